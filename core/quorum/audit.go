@@ -12,16 +12,16 @@ func (q *Quorum) Committed() (end record.Offset, isEstablished bool) {
 
 // Audit looks whether everybody is answered who waits for what has happened.
 func (q *Quorum) Audit(a *assert.Audit) {
-	if q.isOver() {
+	if q.isShutDown() {
 		return
 	}
-	if len(q.waiting) > 0 && (q.leading == 0 || !q.applying && q.waiting[0].end <= q.applied) {
-		a.Wrong("%d wait until the metadata are committed up to %d, and %d is (leads: %t)", len(q.waiting), q.waiting[0].end, q.applied, q.leading != 0)
+	if len(q.pendingCommits) > 0 && (q.leaderEpoch == 0 || !q.applying && q.pendingCommits[0].end <= q.applied) {
+		a.Wrong("%d wait until the metadata are committed up to %d, and %d is (leads: %t)", len(q.pendingCommits), q.pendingCommits[0].end, q.applied, q.leaderEpoch != 0)
 	}
-	if v := &q.votes; len(v.held) > 0 && v.held[0].sequence <= v.durable {
-		a.Wrong("%d answers wait for a vote to be durable, which is", len(v.held))
+	if v := &q.election; len(v.deferred) > 0 && v.deferred[0].sequence <= v.durableSequence {
+		a.Wrong("%d answers wait for a vote to be durable, which is", len(v.deferred))
 	}
-	if s := &q.snapshots.sent; s.bytes != nil && !s.timer.IsSet() {
+	if s := &q.snapshots.cached; s.bytes != nil && !s.timer.IsSet() {
 		a.Wrong("the snapshot %s stays in memory for ever", s.name)
 	}
 }

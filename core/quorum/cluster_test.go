@@ -19,8 +19,8 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// world is several voters, each on a machine of its own.
-type world struct {
+// cluster is several voters, each on a machine of its own.
+type cluster struct {
 	*simworld.World
 	t      *testing.T
 	voters []*voter
@@ -29,32 +29,34 @@ type world struct {
 }
 
 type voter struct {
-	world     *world
-	id        int32
-	machine   *simworld.Machine
-	folder    *storage.Directory
-	quorum    *quorum.Quorum
-	joined    bool
-	committed [][]byte // as the present process's state machine was told
-	leads     bool
-	problems  []string
-	snapshots int     // that it was given
-	named     []int32 // the voters of its settings
-	observes  bool
-	refused   error
+	cluster          *cluster
+	id               int32
+	machine          *simworld.Machine
+	dir              *storage.Directory
+	quorum           *quorum.Quorum
+	joined           bool
+	committed        [][]byte // as the present process's state machine was told
+	leads            bool
+	logLines         []string
+	snapshots        int     // that it was given
+	configuredVoters []int32 // the voters of its settings
+	observes         bool
+	openErr          error
 }
 
-func newWorld(t *testing.T, seed uint64, count int) *world { return newWorldWith(t, seed, count, 0) }
+func newCluster(t *testing.T, seed uint64, count int) *cluster {
+	return newClusterWithSnapshots(t, seed, count, 0)
+}
 
-// newWorldWith is newWorld with snapshots of the metadata, after so many bytes each.
-func newWorldWith(t *testing.T, seed uint64, count int, snapshotBytes int64) *world {
-	w := &world{World: simworld.New(env.NewRandom(seed, 7)), t: t, snapshotBytes: snapshotBytes}
+// newClusterWithSnapshots is newCluster with snapshots of the metadata, after so many bytes each.
+func newClusterWithSnapshots(t *testing.T, seed uint64, count int, snapshotBytes int64) *cluster {
+	w := &cluster{World: simworld.New(env.NewRandom(seed, 7)), t: t, snapshotBytes: snapshotBytes}
 	for range count {
-		w.add().observes = false
+		w.addObserver().observes = false
 	}
 	for _, v := range w.voters {
 		for _, other := range w.voters {
-			v.named = append(v.named, other.id)
+			v.configuredVoters = append(v.configuredVoters, other.id)
 		}
 	}
 	for _, v := range w.voters {
@@ -63,20 +65,20 @@ func newWorldWith(t *testing.T, seed uint64, count int, snapshotBytes int64) *wo
 	return w
 }
 
-// add adds a node to the world that observes, and knows the first one's address.
-func (w *world) add() *voter {
-	v := &voter{world: w, id: int32(len(w.voters) + 1), machine: w.Add(simdisk.Plain(simdisk.PosixMin)), observes: true}
+// addObserver adds a node to the world that observes, and knows the first one's address.
+func (w *cluster) addObserver() *voter {
+	v := &voter{cluster: w, id: int32(len(w.voters) + 1), machine: w.Add(simdisk.Plain(simdisk.PosixMin)), observes: true}
 	w.voters = append(w.voters, v)
 	return v
 }
 
-// wait lets time pass until it holds.
-func (w *world) wait(what string, holds func() bool) {
+// waitUntil lets time pass until it holds.
+func (w *cluster) waitUntil(what string, holds func() bool) {
 	w.t.Helper()
-	for limit := w.Kernel.Now().Add(time.Minute); !holds(); w.pass(10 * time.Millisecond) {
+	for limit := w.Kernel.Now().Add(time.Minute); !holds(); w.advance(10 * time.Millisecond) {
 		if w.Kernel.Now() > limit {
 			for _, v := range w.voters {
-				w.t.Logf("node %d: alive %t, leads %t, joined %t, refused %v, said %q", v.id, v.machine.Node.Alive(), v.leads, v.joined, v.refused, v.problems)
+				w.t.Logf("node %d: alive %t, leads %t, joined %t, refused %v, said %q", v.id, v.machine.Node.Alive(), v.leads, v.joined, v.openErr, v.logLines)
 			}
 			w.t.Fatalf("it takes for ever: %s", what)
 		}
@@ -95,27 +97,27 @@ func (v *voter) Restored(s quorum.Snapshot) error {
 	return nil
 }
 
-func (v *voter) Records() ([]protocol.Record, bool) { return recordsOf(v.world.t, v.committed), true }
+func (v *voter) Records() ([]protocol.Record, bool) { return recordsOf(v.cluster.t, v.committed), true }
 
 func (v *voter) Committed(batch []byte) error {
 	v.committed = append(v.committed, bytes.Clone(batch))
 	return nil
 }
 
-func (v *voter) Say(line string)   { v.problems = append(v.problems, line) }
-func (v *voter) Fail(reason error) { v.problems = append(v.problems, reason.Error()) }
+func (v *voter) Say(line string)   { v.logLines = append(v.logLines, line) }
+func (v *voter) Fail(reason error) { v.logLines = append(v.logLines, reason.Error()) }
 
 func (v *voter) start() {
 	v.quorum, v.joined, v.leads, v.committed = nil, false, false, nil
 	e := v.machine.Start()
 	e.Talk = v
-	o := quorum.Options{Self: v.id, FetchTimeout: 2 * time.Second, ElectionTimeout: time.Second, FrameBytesMax: 1 << 20, SnapshotBytes: v.world.snapshotBytes}
+	o := quorum.Options{Self: v.id, FetchTimeout: 2 * time.Second, ElectionTimeout: time.Second, FrameBytesMax: 1 << 20, SnapshotBytes: v.cluster.snapshotBytes}
 	o.Address, o.Listener = fmt.Sprintf("n%d:9093", v.id-1), "CONTROLLER"
-	for _, id := range v.named {
+	for _, id := range v.configuredVoters {
 		o.Voters = append(o.Voters, quorum.Voter{ID: id, Address: fmt.Sprintf("n%d:9093", id-1)})
 	}
 	if o.Observes = v.observes; v.observes {
-		o.Bootstrap = []string{v.world.Network.HostOf(v.world.voters[0].machine.Node) + ":9093"}
+		o.Bootstrap = []string{v.cluster.Network.HostOf(v.cluster.voters[0].machine.Node) + ":9093"}
 	}
 	e.Loop.Go("start", func(t *task.Task) {
 		d, err := storage.Open(t, e, storage.Options{
@@ -125,21 +127,21 @@ func (v *voter) start() {
 			},
 		})
 		if err != nil {
-			v.world.t.Error(err)
+			v.cluster.t.Error(err)
 			return
 		}
-		v.folder = d
+		v.dir = d
 		server := wire.NewServer(e, wire.Limits{IdleMax: -1}, func(r *wire.Request) {
 			if !v.quorum.Handle(r) {
 				r.Refuse(errors.New("no request of a voter"))
 			}
 		})
 		options := env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: 16, Inspect: wire.NewInspect(e.Work, 1<<20)}
-		if _, err := e.Network.Listen(v.world.Network.HostOf(v.machine.Node)+":9093", options, server.Accept).Wait(t); err != nil {
-			v.world.t.Error(err)
+		if _, err := e.Network.Listen(v.cluster.Network.HostOf(v.machine.Node)+":9093", options, server.Accept).Wait(t); err != nil {
+			v.cluster.t.Error(err)
 			return
 		}
-		if v.quorum, v.refused = quorum.Open(t, e, d, o, v); v.refused != nil {
+		if v.quorum, v.openErr = quorum.Open(t, e, d, o, v); v.openErr != nil {
 			return
 		}
 		server.Serve()
@@ -154,12 +156,12 @@ func (v *voter) crash(power bool) {
 	v.quorum, v.leads = nil, false
 }
 
-func (w *world) pass(d time.Duration) { w.Kernel.Run(w.Kernel.Now().Add(d)) }
+func (w *cluster) advance(d time.Duration) { w.Kernel.Run(w.Kernel.Now().Add(d)) }
 
-// leader waits until a voter leads that the others follow.
-func (w *world) leader() *voter {
+// awaitLeader waits until a voter leads that the others follow.
+func (w *cluster) awaitLeader() *voter {
 	w.t.Helper()
-	for limit := w.Kernel.Now().Add(time.Minute); w.Kernel.Now() < limit; w.pass(10 * time.Millisecond) {
+	for limit := w.Kernel.Now().Add(time.Minute); w.Kernel.Now() < limit; w.advance(10 * time.Millisecond) {
 		for _, v := range w.voters {
 			if v.leads && !slices.ContainsFunc(w.voters, func(other *voter) bool {
 				return other.quorum != nil && other.quorum.Leader() != v.id || other.machine.Node.Alive() && !other.joined
@@ -169,7 +171,7 @@ func (w *world) leader() *voter {
 		}
 	}
 	for _, v := range w.voters {
-		w.t.Logf("voter %d: alive %t, leads %t, joined %t, said %q", v.id, v.machine.Node.Alive(), v.leads, v.joined, v.problems)
+		w.t.Logf("voter %d: alive %t, leads %t, joined %t, said %q", v.id, v.machine.Node.Alive(), v.leads, v.joined, v.logLines)
 	}
 	w.t.Fatal("nobody leads")
 	return nil
@@ -179,7 +181,7 @@ func (w *world) leader() *voter {
 func (v *voter) append(told *[]string, all ...string) {
 	v.machine.Do(func() {
 		for _, name := range all {
-			v.quorum.Append(named(name), func(err error) {
+			v.quorum.Append(namedRecord(name), func(err error) {
 				if err == nil {
 					*told = append(*told, name)
 				}
@@ -188,12 +190,12 @@ func (v *voter) append(told *[]string, all ...string) {
 	})
 }
 
-// agree checks that what was committed anywhere is the same, and has all that somebody was told of.
-func (w *world) agree(told []string) {
+// checkAgreement checks that what was committed anywhere is the same, and has all that somebody was told of.
+func (w *cluster) checkAgreement(told []string) {
 	w.t.Helper()
 	var longest []string
 	for _, v := range w.voters {
-		all := values(w.t, v.committed)
+		all := recordValues(w.t, v.committed)
 		n := min(len(all), len(longest))
 		if !slices.Equal(all[:n], longest[:n]) {
 			w.t.Fatalf("voter %d has %v, and another %v", v.id, all, longest)
@@ -212,31 +214,31 @@ func (w *world) agree(told []string) {
 // The leader dies again and again, with or without its disk's cache. The others go on, and nothing that was committed is lost.
 func TestThreeVotersSurviveTheirLeader(t *testing.T) {
 	for seed := range uint64(20) {
-		w := newWorld(t, seed, 3)
+		w := newCluster(t, seed, 3)
 		var told []string
 		for round := range 6 {
-			leader := w.leader()
+			leader := w.awaitLeader()
 			for i := range 5 {
 				leader.append(&told, fmt.Sprintf("%d-%d", round, i))
-				w.pass(time.Duration(seed*31%7) * 100 * time.Microsecond)
+				w.advance(time.Duration(seed*31%7) * 100 * time.Microsecond)
 			}
 			if round%3 < 2 {
-				w.pass(time.Second)
+				w.advance(time.Second)
 			}
-			w.agree(told)
+			w.checkAgreement(told)
 			if want := 5 * (round + 1); round%3 < 2 && len(told) < want-5*(round/3) {
 				t.Fatalf("seed %d, round %d: %d of %d are committed", seed, round, len(told), want)
 			}
 			leader.crash(round%2 == 0)
-			w.leader()
+			w.awaitLeader()
 			leader.start()
 		}
-		w.leader()
-		w.pass(time.Second)
-		w.agree(told)
+		w.awaitLeader()
+		w.advance(time.Second)
+		w.checkAgreement(told)
 		for _, v := range w.voters {
-			if len(v.committed) != len(w.voters[0].committed) || len(v.problems) > 0 {
-				t.Errorf("seed %d: voter %d has %d batches, voter 1 %d; it said %q", seed, v.id, len(v.committed), len(w.voters[0].committed), v.problems)
+			if len(v.committed) != len(w.voters[0].committed) || len(v.logLines) > 0 {
+				t.Errorf("seed %d: voter %d has %d batches, voter 1 %d; it said %q", seed, v.id, len(v.committed), len(w.voters[0].committed), v.logLines)
 			}
 		}
 	}
@@ -244,8 +246,8 @@ func TestThreeVotersSurviveTheirLeader(t *testing.T) {
 
 // A leader that is cut off stops leading, and what it appended since is gone when it comes back.
 func TestALeaderThatIsCutOffResigns(t *testing.T) {
-	w := newWorld(t, 5, 3)
-	old := w.leader()
+	w := newCluster(t, 5, 3)
+	old := w.awaitLeader()
 	var told, lost []string
 	for _, v := range w.voters {
 		if v != old {
@@ -254,7 +256,7 @@ func TestALeaderThatIsCutOffResigns(t *testing.T) {
 		}
 	}
 	old.append(&lost, "lost")
-	w.pass(10 * time.Second)
+	w.advance(10 * time.Second)
 	if old.leads || len(lost) > 0 {
 		t.Fatalf("after ten seconds alone: leads %t, committed %v", old.leads, lost)
 	}
@@ -263,45 +265,45 @@ func TestALeaderThatIsCutOffResigns(t *testing.T) {
 			v.append(&told, "kept")
 		}
 	}
-	w.pass(time.Second)
+	w.advance(time.Second)
 	for _, v := range w.voters {
 		if v != old {
 			w.Network.Unblock(old.machine.Node, v.machine.Node)
 			w.Network.Unblock(v.machine.Node, old.machine.Node)
 		}
 	}
-	w.leader()
-	w.pass(time.Second)
-	w.agree(told)
-	if got := names(t, old.committed); len(told) != 1 || !slices.Contains(got, "kept") || slices.Contains(got, "lost") {
+	w.awaitLeader()
+	w.advance(time.Second)
+	w.checkAgreement(told)
+	if got := recordNames(t, old.committed); len(told) != 1 || !slices.Contains(got, "kept") || slices.Contains(got, "lost") {
 		t.Errorf("told %v; it has %v", told, got)
 	}
 }
 
 // A node of three whose settings do not name the others any more is still one of three: the log says who votes, and where they are.
 func TestAVoterOfSeveralDoesNotStandAlone(t *testing.T) {
-	w := newWorld(t, 6, 3)
-	v := w.leader()
-	w.pass(time.Second)
+	w := newCluster(t, 6, 3)
+	v := w.awaitLeader()
+	w.advance(time.Second)
 	v.crash(false)
-	v.named = nil
+	v.configuredVoters = nil
 	v.start()
-	if got := w.leader(); got.quorum.Voters() != 3 || v.quorum.Voters() != 3 || v.quorum.Observes() {
+	if got := w.awaitLeader(); got.quorum.Voters() != 3 || v.quorum.Voters() != 3 || v.quorum.Observes() {
 		t.Errorf("there are %d voters, and it knows %d", got.quorum.Voters(), v.quorum.Voters())
 	}
 }
 
 // Two of three voters that wait for the third, to found a cluster, say so.
 func TestAVoterSaysWhatKeepsItFromALeader(t *testing.T) {
-	w := newWorld(t, 7, 3)
+	w := newCluster(t, 7, 3)
 	w.voters[2].crash(false)
-	w.pass(15 * time.Second)
-	said := strings.Join(w.voters[0].problems, "\n")
+	w.advance(15 * time.Second)
+	said := strings.Join(w.voters[0].logLines, "\n")
 	for _, part := range []string{"node 2 at n1:9093: reached", "node 3 at n2:9093: ", "refused", "folder is new"} {
 		if !strings.Contains(said, part) {
 			t.Errorf("%q lacks %q", said, part)
 		}
 	}
 	w.voters[2].start()
-	w.leader()
+	w.awaitLeader()
 }

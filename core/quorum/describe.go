@@ -8,11 +8,11 @@ import (
 // topicName is the topic of the metadata log.
 const topicName = "__cluster_metadata"
 
-// describeQuorum answers a node that asks for the same. Only the leader knows it.
+// handleDescribeQuorum answers a node that asks for the same. Only the leader knows it.
 //
 // Key 55, versions 0–2 (flexible).
-func (q *Quorum) describeQuorum(r *wire.Request, m *protocol.DescribeQuorumRequest) {
-	if !q.leads {
+func (q *Quorum) handleDescribeQuorum(r *wire.Request, m *protocol.DescribeQuorumRequest) {
+	if !q.isActiveLeader {
 		answer := protocol.NewDescribeQuorumResponse()
 		answer.ErrorCode = protocol.ErrNotController
 		r.Answer(answer, nil)
@@ -41,7 +41,7 @@ func WithoutDirectories(m *protocol.DescribeQuorumResponse) {
 
 // Describe tells how the metadata log stands, to who asks for its one partition. Others are unknown.
 func (q *Quorum) Describe(m *protocol.DescribeQuorumRequest) *protocol.DescribeQuorumResponse {
-	answer := protocol.NewDescribeQuorumResponse()
+	response := protocol.NewDescribeQuorumResponse()
 	for i := range m.Topics {
 		topic := protocol.DescribeQuorumResponseTopicData{TopicName: m.Topics[i].TopicName}
 		for _, asked := range m.Topics[i].Partitions {
@@ -53,20 +53,20 @@ func (q *Quorum) Describe(m *protocol.DescribeQuorumRequest) *protocol.DescribeQ
 			case q.failed != nil:
 				row.ErrorCode, row.ErrorMessage = protocol.ErrKafkaStorageError, protocol.String(q.failed.Error())
 			default:
-				q.describe(&row)
+				q.describePartition(&row)
 			}
 			topic.Partitions = append(topic.Partitions, row)
 		}
-		answer.Topics = append(answer.Topics, topic)
+		response.Topics = append(response.Topics, topic)
 	}
-	return answer
+	return response
 }
 
-// describe fills the row in. The leader has always just fetched from itself. Directories are told with kraft.version=1 alone: who sees one
+// describePartition fills the row in. The leader has always just fetched from itself. Directories are told with kraft.version=1 alone: who sees one
 // takes the voters for a set that can be changed (KIP-853).
-func (q *Quorum) describe(row *protocol.DescribeQuorumResponsePartitionData) {
+func (q *Quorum) describePartition(row *protocol.DescribeQuorumResponsePartitionData) {
 	row.LeaderEpoch, row.LeaderId = q.node.Epoch()
-	if !q.leads {
+	if !q.isActiveLeader {
 		row.ErrorCode = protocol.ErrNotLeaderOrFollower
 		return
 	}
@@ -77,22 +77,22 @@ func (q *Quorum) describe(row *protocol.DescribeQuorumResponsePartitionData) {
 			ReplicaId: v.ID, ReplicaDirectoryId: v.Directory, LogEndOffset: int64(q.log.End()), LastFetchTimestamp: now, LastCaughtUpTimestamp: now,
 		}
 		if v.ID != q.options.Self {
-			seen := lag{fetched: -1, caughtUp: -1}
-			if known, ok := q.lags.Get(v.ID); ok {
+			seen := replicaProgress{lastFetchTime: -1, lastCaughtUpTime: -1}
+			if known, ok := q.voterProgress.Get(v.ID); ok {
 				seen = *known
 			}
-			state.LogEndOffset, state.LastFetchTimestamp, state.LastCaughtUpTimestamp = int64(q.node.EndOf(v.ID)), int64(seen.fetched), int64(seen.caughtUp)
+			state.LogEndOffset, state.LastFetchTimestamp, state.LastCaughtUpTimestamp = int64(q.node.EndOf(v.ID)), int64(seen.lastFetchTime), int64(seen.lastCaughtUpTime)
 		}
 		row.CurrentVoters = append(row.CurrentVoters, state)
 	}
-	for id, seen := range q.observers.All {
-		if now-int64(seen.fetched) < observerPatience && !q.isVoter(id, seen.directory) {
+	for id, seen := range q.observerProgress.All {
+		if now-int64(seen.lastFetchTime) < observerExpiryMs && !q.isVoter(id, seen.directory) {
 			directory := seen.directory
 			if q.KRaftVersion() == 0 {
 				directory = protocol.UUID{}
 			}
 			row.Observers = append(row.Observers, protocol.DescribeQuorumReplicaState{
-				ReplicaId: id, ReplicaDirectoryId: directory, LogEndOffset: int64(seen.has), LastFetchTimestamp: int64(seen.fetched), LastCaughtUpTimestamp: int64(seen.caughtUp),
+				ReplicaId: id, ReplicaDirectoryId: directory, LogEndOffset: int64(seen.endOffset), LastFetchTimestamp: int64(seen.lastFetchTime), LastCaughtUpTimestamp: int64(seen.lastCaughtUpTime),
 			})
 		}
 	}

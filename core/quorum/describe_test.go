@@ -11,7 +11,7 @@ import (
 
 // What is not committed yet is above the high watermark, and a directory that is offline has no quorum.
 func TestDescribe(t *testing.T) {
-	r := newRig(t, 1, storage.Fsync)
+	r := newSingleVoter(t, 1, storage.Fsync)
 	r.start()
 	m := protocol.NewDescribeQuorumRequest()
 	m.Topics = []protocol.DescribeQuorumRequestTopicData{{
@@ -27,13 +27,13 @@ func TestDescribe(t *testing.T) {
 			t.Errorf("%s: voters %+v, want one that ends at %d", when, row.CurrentVoters, end)
 		}
 	}
-	r.in(func() {
-		r.quorum.Append(named("a"), func(error) {})
+	r.inStep(func() {
+		r.quorum.Append(namedRecord("a"), func(error) {})
 		want("before the disk has it", protocol.ErrNone, 1, 2)
 	})
-	r.pass(time.Second)
-	r.in(func() { want("afterwards", protocol.ErrNone, 2, 2) })
-	r.in(func() {
+	r.advance(time.Second)
+	r.inStep(func() { want("afterwards", protocol.ErrNone, 2, 2) })
+	r.inStep(func() {
 		r.quorum.Fail(errors.New("broken"))
 		want("when the disk is broken", protocol.ErrKafkaStorageError, 0, 0)
 	})

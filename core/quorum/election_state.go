@@ -11,58 +11,58 @@ import (
 	"barnabas/core/storage"
 )
 
-// votes is the node's state on its way to the disk, and what may not leave before it is there (rule S9).
-type votes struct {
-	written  raft.State
-	sequence uint64 // of the last state that was written
-	durable  uint64 // of the last one that is durable
-	held     []held
+// electionStore is the node's state on its way to the disk, and what may not leave before it is there (rule S9).
+type electionStore struct {
+	written         raft.State
+	writtenSequence uint64 // of the last state that was written
+	durableSequence uint64 // of the last one that is durable
+	deferred        []deferredSend
 }
 
-// held is a request or an answer that leaves when a state is durable.
-type held struct {
+// deferredSend is a request or an answer that leaves when a state is durable.
+type deferredSend struct {
 	sequence uint64
 	send     func()
 }
 
-// writeVote writes the node's state if it has changed.
-func (q *Quorum) writeVote() {
+// persistElectionState writes the node's state if it has changed.
+func (q *Quorum) persistElectionState() {
 	state := q.node.State()
-	if state == q.votes.written || q.isOver() {
+	if state == q.election.written || q.isShutDown() {
 		return
 	}
-	q.votes.written = state
+	q.election.written = state
 	if mutant.On(mutant.VotesInMemory) {
 		q.node.Persisted(state)
 		return
 	}
-	q.votes.sequence++
-	sequence := q.votes.sequence
-	q.directory.Vote(q.encodeVote(state), func() {
-		q.votes.durable = sequence
-		for len(q.votes.held) > 0 && q.votes.held[0].sequence <= sequence {
-			h := q.votes.held[0]
-			q.votes.held = q.votes.held[1:]
+	q.election.writtenSequence++
+	sequence := q.election.writtenSequence
+	q.directory.Vote(q.encodeElectionState(state), func() {
+		q.election.durableSequence = sequence
+		for len(q.election.deferred) > 0 && q.election.deferred[0].sequence <= sequence {
+			h := q.election.deferred[0]
+			q.election.deferred = q.election.deferred[1:]
 			h.send()
 		}
 		q.node.Persisted(state)
-		q.after()
+		q.processNodeOutput()
 	})
 }
 
-// membership is what a node remembers of who votes when its log does not say so any more.
-type membership struct {
+// storedVoters is what a node remembers of who votes when its log does not say so any more.
+type storedVoters struct {
 	known  bool
 	voters []int32
 }
 
-// encodeVote returns a state as the journal keeps it. When the log was cut, who votes follows: number uint16, each id int32.
-func (q *Quorum) encodeVote(s raft.State) []byte {
+// encodeElectionState returns a state as the journal keeps it. When the log was cut, who votes follows: number uint16, each id int32.
+func (q *Quorum) encodeElectionState(s raft.State) []byte {
 	p := s.Encode()
-	if !q.remembered.known {
+	if !q.storedVoters.known {
 		return p
 	}
-	ids := q.remembered.voters
+	ids := q.storedVoters.voters
 	p = binary.BigEndian.AppendUint16(p, uint16(len(ids)))
 	for _, id := range ids {
 		p = binary.BigEndian.AppendUint32(p, uint32(id))
@@ -70,8 +70,8 @@ func (q *Quorum) encodeVote(s raft.State) []byte {
 	return p
 }
 
-// decodeVote is the reverse.
-func decodeVote(p []byte) (s raft.State, m membership, err error) {
+// decodeElectionState is the reverse.
+func decodeElectionState(p []byte) (s raft.State, m storedVoters, err error) {
 	state, rest := p, []byte(nil)
 	if len(p) > raft.StateBytes {
 		state, rest = p[:raft.StateBytes], p[raft.StateBytes:]
@@ -89,30 +89,30 @@ func decodeVote(p []byte) (s raft.State, m membership, err error) {
 	return s, m, nil
 }
 
-// remember has who votes stand in the journal, before anything that cuts the log.
-func (q *Quorum) remember() {
-	if ids := q.constitution.now().members(); !q.remembered.known || !slices.Equal(ids, q.remembered.voters) {
-		q.remembered = membership{true, ids}
-		q.directory.Vote(q.encodeVote(q.votes.written), nil)
+// persistVoters has who votes stand in the journal, before anything that cuts the log.
+func (q *Quorum) persistVoters() {
+	if ids := q.voterHistory.current().voterIDs(); !q.storedVoters.known || !slices.Equal(ids, q.storedVoters.voters) {
+		q.storedVoters = storedVoters{true, ids}
+		q.directory.Vote(q.encodeElectionState(q.election.written), nil)
 	}
 }
 
-// areDurable says whether everything this node has decided on is durable.
-func (v *votes) areDurable() bool { return v.durable == v.sequence }
+// isDurable says whether everything this node has decided on is durable.
+func (v *electionStore) isDurable() bool { return v.durableSequence == v.writtenSequence }
 
 // whenDurable calls send when what the node has decided on is durable.
 func (q *Quorum) whenDurable(send func()) {
-	if q.votes.areDurable() {
+	if q.election.isDurable() {
 		send()
 		return
 	}
-	q.votes.held = append(q.votes.held, held{q.votes.sequence, send})
+	q.election.deferred = append(q.election.deferred, deferredSend{q.election.writtenSequence, send})
 }
 
 // VoteToFile returns what Kafka's quorum-state says of a vote in the form that the journal keeps.
 // Errors: it is none.
 func VoteToFile(vote []byte) (storage.QuorumState, error) {
-	s, _, err := decodeVote(vote)
+	s, _, err := decodeElectionState(vote)
 	return storage.QuorumState{
 		LeaderID: s.LeaderID, LeaderEpoch: record.LeaderEpoch(s.Epoch), VotedID: s.VotedID, VotedDirectory: s.VotedDirectory,
 	}, err

@@ -22,38 +22,38 @@ func (q *Quorum) fetchWait() time.Duration { return min(fetchWaitMax, q.options.
 
 func (q *Quorum) fetchBytes() int { return q.env.Limits.Of(env.LimitMetadataFetch) }
 
-// follow fetches the log from whoever leads, for as long as this node takes part.
-func (q *Quorum) follow(t *task.Task) {
-	for !q.isOver() {
-		if q.isLost() {
-			q.probe(t)
+// runFetchLoop fetches the log from whoever leads, for as long as this node takes part.
+func (q *Quorum) runFetchLoop(t *task.Task) {
+	for !q.isShutDown() {
+		if q.needsLeaderDiscovery() {
+			q.probeForLeader(t)
 			continue
 		}
 		leader, f, ok := q.node.NextFetch()
-		if !ok || !q.votes.areDurable() || q.peerOf(leader) == nil {
-			q.news.Wait(t, task.Never)
+		if !ok || !q.election.isDurable() || q.peerOf(leader) == nil {
+			q.stateChanged.Wait(t, task.Never)
 			continue
 		}
-		reply, err := q.peerOf(leader).fetches.Ask(q.fetchRequest(f), fetchVersion, q.fetchWait()+q.options.FetchTimeout).Wait(t)
+		reply, err := q.peerOf(leader).fetchClient.Ask(q.fetchRequest(f), fetchVersion, q.fetchWait()+q.options.FetchTimeout).Wait(t)
 		if err != nil {
 			t.Sleep(q.env.Loop.Now().Add(fetchBackoff))
 			continue
 		}
-		if q.isOver() {
+		if q.isShutDown() {
 			reply.Release()
 			return
 		}
 		var snapshot storage.MetadataSnapshot
-		snapshot, err = q.accept(f, reply.Message.(*protocol.FetchResponse))
+		snapshot, err = q.handleFetchResponse(f, reply.Message.(*protocol.FetchResponse))
 		reply.Release()
 		if err == nil && snapshot.End > 0 {
-			err = q.takeSnapshot(t, f, leader, snapshot)
+			err = q.installSnapshot(t, f, leader, snapshot)
 		}
-		if err == nil && !q.constitution.now().isKnown() && q.log.End() > 0 {
-			err = q.askVoters(t, leader)
+		if err == nil && !q.voterHistory.current().isKnown() && q.log.End() > 0 {
+			err = q.queryVoters(t, leader)
 		}
 		if err == nil {
-			q.seeToPlace(leader)
+			q.maintainRegistration(leader)
 		}
 		if err != nil {
 			t.Sleep(q.env.Loop.Now().Add(fetchBackoff))
@@ -76,8 +76,8 @@ func (q *Quorum) fetchRequest(f raft.Fetch) *protocol.FetchRequest {
 	return m
 }
 
-// accept applies a leader's answer, and returns the snapshot to take, if there is one. After an error it is better to wait a little.
-func (q *Quorum) accept(f raft.Fetch, m *protocol.FetchResponse) (snapshot storage.MetadataSnapshot, err error) {
+// handleFetchResponse applies a leader's answer, and returns the snapshot to take, if there is one. After an error it is better to wait a little.
+func (q *Quorum) handleFetchResponse(f raft.Fetch, m *protocol.FetchResponse) (snapshot storage.MetadataSnapshot, err error) {
 	if m.ErrorCode != protocol.ErrNone {
 		return snapshot, m.ErrorCode
 	}
@@ -94,25 +94,25 @@ func (q *Quorum) accept(f raft.Fetch, m *protocol.FetchResponse) (snapshot stora
 	accepted, end := q.node.Fetched(f, a)
 	switch accepted {
 	case raft.Append:
-		if err = q.take(row.Records.Bytes); err == nil {
+		if err = q.appendFetched(row.Records.Bytes); err == nil {
 			q.node.Caught(a.Epoch, a.Committed)
 		}
 	case raft.Truncate:
 		q.log.Truncate(end)
-		if q.constitution.cut(end) {
+		if q.voterHistory.truncate(end) {
 			q.votersChanged()
 		}
 	case raft.TakeSnapshot:
 		snapshot = storage.MetadataSnapshot{End: record.Offset(row.SnapshotId.EndOffset), Epoch: record.LeaderEpoch(row.SnapshotId.Epoch)}
 	case raft.Contradict:
-		return snapshot, q.contradict(a.Leader, end)
+		return snapshot, q.failOnLostCommits(a.Leader, end)
 	case raft.Ignore:
 		err = a.Error
 		if a.Error == protocol.ErrNone {
 			err = nil
 		}
 	}
-	q.after()
+	q.processNodeOutput()
 	if accepted == raft.Append && a.Committed >= 0 && q.applied >= a.Committed && !q.caughtUp {
 		q.caughtUp = true
 		q.joined.Raise()
@@ -120,8 +120,8 @@ func (q *Quorum) accept(f raft.Fetch, m *protocol.FetchResponse) (snapshot stora
 	return snapshot, err
 }
 
-// contradict ends this node's part: the leader lacks what was committed here.
-func (q *Quorum) contradict(leader int32, end record.Offset) error {
+// failOnLostCommits ends this node's part: the leader lacks what was committed here.
+func (q *Quorum) failOnLostCommits(leader int32, end record.Offset) error {
 	err := fmt.Errorf("the metadata log of node %d ends at offset %d of this node's, and more was committed: "+
 		"a majority of the voters has lost its log", leader, end)
 	q.Fail(err)
@@ -129,8 +129,8 @@ func (q *Quorum) contradict(leader int32, end record.Offset) error {
 	return err
 }
 
-// take appends what a leader sent (rule S8).
-func (q *Quorum) take(batches []byte) error {
+// appendFetched appends what a leader sent (rule S8).
+func (q *Quorum) appendFetched(batches []byte) error {
 	if len(batches) == 0 {
 		return nil
 	}
@@ -139,7 +139,7 @@ func (q *Quorum) take(batches []byte) error {
 		_, facts.Err = q.log.AppendAsFollower(batches)
 	}
 	if facts.Err == nil {
-		facts.Err = q.noteAppended(batches)
+		facts.Err = q.applyVoterRecords(batches)
 	}
 	if facts.Err != nil {
 		q.env.Talk.Say("refusing fetched batches of " + LogName + ": " + facts.Err.Error())

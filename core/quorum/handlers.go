@@ -17,17 +17,17 @@ import (
 func (q *Quorum) Handle(r *wire.Request) bool {
 	switch m := r.Message.(type) {
 	case *protocol.VoteRequest:
-		q.vote(r, m)
+		q.handleVote(r, m)
 	case *protocol.BeginQuorumEpochRequest:
-		q.beginEpoch(r, m)
+		q.handleBeginEpoch(r, m)
 	case *protocol.EndQuorumEpochRequest:
-		q.endEpoch(r, m)
+		q.handleEndEpoch(r, m)
 	case *protocol.FetchRequest:
-		q.fetch(r, m)
+		q.handleFetch(r, m)
 	case *protocol.FetchSnapshotRequest:
-		q.fetchSnapshot(r, m)
+		q.handleFetchSnapshot(r, m)
 	case *protocol.DescribeQuorumRequest:
-		q.describeQuorum(r, m)
+		q.handleDescribeQuorum(r, m)
 	case *protocol.AddRaftVoterRequest:
 		q.AddVoter(m, func(a *protocol.AddRaftVoterResponse) { r.Answer(a, nil) })
 	case *protocol.RemoveRaftVoterRequest:
@@ -40,10 +40,10 @@ func (q *Quorum) Handle(r *wire.Request) bool {
 	return true
 }
 
-// check says why a request can't be meant for this voter: NONE if it can.
-func (q *Quorum) check(cluster protocol.NullString, voter int32) protocol.Error {
+// validateRequest says why a request can't be meant for this voter: NONE if it can.
+func (q *Quorum) validateRequest(cluster protocol.NullString, voter int32) protocol.Error {
 	switch {
-	case q.isOver():
+	case q.isShutDown():
 		return protocol.ErrNotController
 	case cluster.Valid && cluster.Value != q.directory.Identity.ClusterID:
 		return protocol.ErrInconsistentClusterId
@@ -53,18 +53,18 @@ func (q *Quorum) check(cluster protocol.NullString, voter int32) protocol.Error 
 	return protocol.ErrNone
 }
 
-// answer answers when what the node has decided on is durable.
-func (q *Quorum) answer(r *wire.Request, m protocol.Message) {
-	q.after()
+// respondWhenDurable answers when what the node has decided on is durable.
+func (q *Quorum) respondWhenDurable(r *wire.Request, m protocol.Message) {
+	q.processNodeOutput()
 	q.whenDurable(func() { r.Answer(m, nil) })
 }
 
-// vote answers a candidate.
+// handleVote answers a candidate.
 //
 // Key 52, versions 0–2 (flexible).
-func (q *Quorum) vote(r *wire.Request, m *protocol.VoteRequest) {
+func (q *Quorum) handleVote(r *wire.Request, m *protocol.VoteRequest) {
 	response := protocol.NewVoteResponse()
-	response.ErrorCode = q.check(m.ClusterId, m.VoterId)
+	response.ErrorCode = q.validateRequest(m.ClusterId, m.VoterId)
 	if response.ErrorCode == protocol.ErrNone && (len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 1) {
 		response.ErrorCode = protocol.ErrInvalidRequest
 	}
@@ -72,25 +72,25 @@ func (q *Quorum) vote(r *wire.Request, m *protocol.VoteRequest) {
 		r.Answer(response, nil)
 		return
 	}
-	asked := &m.Topics[0].Partitions[0]
+	partition := &m.Topics[0].Partitions[0]
 	a := q.node.Vote(raft.Vote{
-		Epoch: asked.ReplicaEpoch, Candidate: asked.ReplicaId, Directory: asked.ReplicaDirectoryId, Asked: asked.VoterDirectoryId,
-		LastEpoch: record.LeaderEpoch(asked.LastOffsetEpoch), End: record.Offset(asked.LastOffset), PreVote: asked.PreVote,
+		Epoch: partition.ReplicaEpoch, Candidate: partition.ReplicaId, Directory: partition.ReplicaDirectoryId, Asked: partition.VoterDirectoryId,
+		LastEpoch: record.LeaderEpoch(partition.LastOffsetEpoch), End: record.Offset(partition.LastOffset), PreVote: partition.PreVote,
 	})
 	row := protocol.VoteResponsePartitionData{LeaderId: a.Leader, LeaderEpoch: a.Epoch, VoteGranted: a.Granted}
-	if asked.ReplicaEpoch < a.Epoch {
+	if partition.ReplicaEpoch < a.Epoch {
 		row.ErrorCode = protocol.ErrFencedLeaderEpoch
 	}
 	response.Topics = []protocol.VoteResponseTopicData{{TopicName: topicName, Partitions: []protocol.VoteResponsePartitionData{row}}}
-	q.answer(r, response)
+	q.respondWhenDurable(r, response)
 }
 
-// beginEpoch answers a voter that leads.
+// handleBeginEpoch answers a voter that leads.
 //
 // Key 53, versions 0–1 (flexible from 1).
-func (q *Quorum) beginEpoch(r *wire.Request, m *protocol.BeginQuorumEpochRequest) {
+func (q *Quorum) handleBeginEpoch(r *wire.Request, m *protocol.BeginQuorumEpochRequest) {
 	response := protocol.NewBeginQuorumEpochResponse()
-	response.ErrorCode = q.check(m.ClusterId, m.VoterId)
+	response.ErrorCode = q.validateRequest(m.ClusterId, m.VoterId)
 	if response.ErrorCode == protocol.ErrNone && (len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 1) {
 		response.ErrorCode = protocol.ErrInvalidRequest
 	}
@@ -98,21 +98,21 @@ func (q *Quorum) beginEpoch(r *wire.Request, m *protocol.BeginQuorumEpochRequest
 		r.Answer(response, nil)
 		return
 	}
-	asked := &m.Topics[0].Partitions[0]
-	a, err := q.node.Begin(raft.BeginEpoch{Epoch: asked.LeaderEpoch, Leader: asked.LeaderId})
-	row := protocol.BeginQuorumEpochResponsePartitionData{ErrorCode: codeOf(err), LeaderId: a.Leader, LeaderEpoch: a.Epoch}
+	partition := &m.Topics[0].Partitions[0]
+	a, err := q.node.Begin(raft.BeginEpoch{Epoch: partition.LeaderEpoch, Leader: partition.LeaderId})
+	row := protocol.BeginQuorumEpochResponsePartitionData{ErrorCode: errorCode(err), LeaderId: a.Leader, LeaderEpoch: a.Epoch}
 	response.Topics = []protocol.BeginQuorumEpochResponseTopicData{
 		{TopicName: topicName, Partitions: []protocol.BeginQuorumEpochResponsePartitionData{row}},
 	}
-	q.answer(r, response)
+	q.respondWhenDurable(r, response)
 }
 
-// endEpoch answers a leader that leads no more.
+// handleEndEpoch answers a leader that leads no more.
 //
 // Key 54, versions 0–1 (flexible from 1).
-func (q *Quorum) endEpoch(r *wire.Request, m *protocol.EndQuorumEpochRequest) {
+func (q *Quorum) handleEndEpoch(r *wire.Request, m *protocol.EndQuorumEpochRequest) {
 	response := protocol.NewEndQuorumEpochResponse()
-	response.ErrorCode = q.check(m.ClusterId, -1)
+	response.ErrorCode = q.validateRequest(m.ClusterId, -1)
 	if response.ErrorCode == protocol.ErrNone && (len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 1) {
 		response.ErrorCode = protocol.ErrInvalidRequest
 	}
@@ -120,20 +120,20 @@ func (q *Quorum) endEpoch(r *wire.Request, m *protocol.EndQuorumEpochRequest) {
 		r.Answer(response, nil)
 		return
 	}
-	asked := &m.Topics[0].Partitions[0]
-	end := raft.EndEpoch{Epoch: asked.LeaderEpoch, Leader: asked.LeaderId, Successors: slices.Clone(asked.PreferredSuccessors)}
-	for _, c := range asked.PreferredCandidates {
+	partition := &m.Topics[0].Partitions[0]
+	end := raft.EndEpoch{Epoch: partition.LeaderEpoch, Leader: partition.LeaderId, Successors: slices.Clone(partition.PreferredSuccessors)}
+	for _, c := range partition.PreferredCandidates {
 		end.Successors = append(end.Successors, c.CandidateId)
 	}
 	a, err := q.node.End(end)
-	row := protocol.EndQuorumEpochResponsePartitionData{ErrorCode: codeOf(err), LeaderId: a.Leader, LeaderEpoch: a.Epoch}
+	row := protocol.EndQuorumEpochResponsePartitionData{ErrorCode: errorCode(err), LeaderId: a.Leader, LeaderEpoch: a.Epoch}
 	response.Topics = []protocol.EndQuorumEpochResponseTopicData{
 		{TopicName: topicName, Partitions: []protocol.EndQuorumEpochResponsePartitionData{row}},
 	}
-	q.answer(r, response)
+	q.respondWhenDurable(r, response)
 }
 
-func codeOf(err error) protocol.Error {
+func errorCode(err error) protocol.Error {
 	code := protocol.ErrNone
 	if err != nil && !errors.As(err, &code) {
 		return protocol.ErrUnknownServerError
@@ -141,8 +141,8 @@ func codeOf(err error) protocol.Error {
 	return code
 }
 
-// parked is a fetch of a voter that waits for news.
-type parked struct {
+// delayedFetch is a fetch of a voter that waits for news.
+type delayedFetch struct {
 	request   *wire.Request
 	fetch     raft.Fetch
 	committed record.Offset // that the replica knows of
@@ -150,11 +150,11 @@ type parked struct {
 	timer     task.Timer
 }
 
-// fetch answers a replica that asks for the metadata log: at once if there is news for it.
+// handleFetch answers a replica that asks for the metadata log: at once if there is news for it.
 //
 // Key 1, versions 13–18 (flexible).
-func (q *Quorum) fetch(r *wire.Request, m *protocol.FetchRequest) {
-	code := q.check(m.ClusterId, -1)
+func (q *Quorum) handleFetch(r *wire.Request, m *protocol.FetchRequest) {
+	code := q.validateRequest(m.ClusterId, -1)
 	if code == protocol.ErrNone && (len(m.Topics) != 1 || m.Topics[0].TopicId != protocol.MetadataTopicID() || len(m.Topics[0].Partitions) != 1) {
 		code = protocol.ErrUnknownTopicId
 	}
@@ -164,61 +164,61 @@ func (q *Quorum) fetch(r *wire.Request, m *protocol.FetchRequest) {
 		r.Answer(response, nil)
 		return
 	}
-	asked := &m.Topics[0].Partitions[0]
-	p := &parked{
-		request: r, committed: record.Offset(asked.HighWatermark),
+	partition := &m.Topics[0].Partitions[0]
+	p := &delayedFetch{
+		request: r, committed: record.Offset(partition.HighWatermark),
 		fetch: raft.Fetch{
-			Epoch: asked.CurrentLeaderEpoch, Replica: m.ReplicaState.ReplicaId, Directory: asked.ReplicaDirectoryId,
-			Offset: record.Offset(asked.FetchOffset), LastEpoch: record.LeaderEpoch(asked.LastFetchedEpoch),
+			Epoch: partition.CurrentLeaderEpoch, Replica: m.ReplicaState.ReplicaId, Directory: partition.ReplicaDirectoryId,
+			Offset: record.Offset(partition.FetchOffset), LastEpoch: record.LeaderEpoch(partition.LastFetchedEpoch),
 		},
 		deadline: r.Arrived.Add(time.Duration(m.MaxWaitMs) * time.Millisecond),
 	}
 	a := q.node.Fetch(p.fetch)
 	if a.Error == protocol.ErrNone {
-		q.noteFetch(p.fetch, r.Connection())
-		q.raiseIfNew()
+		q.recordFetch(p.fetch, r.Connection())
+		q.upgradeNewCluster()
 	}
-	q.after()
-	if !q.answerFetch(p, a) {
-		q.parked = append(q.parked, p)
-		q.env.Loop.Arm(&p.timer, p.deadline, q.answerParked)
-	}
-}
-
-// tellParked looks at the fetches that wait, when what is happening now is over.
-func (q *Quorum) tellParked() {
-	if len(q.parked) > 0 && !q.telling {
-		q.telling = true
-		q.env.Loop.Later(q.answerParked)
+	q.processNodeOutput()
+	if !q.tryCompleteFetch(p, a) {
+		q.delayedFetches = append(q.delayedFetches, p)
+		q.env.Loop.Arm(&p.timer, p.deadline, q.completeDelayedFetches)
 	}
 }
 
-func (q *Quorum) answerParked() {
-	waiting := q.parked
-	q.telling, q.parked = false, nil
+// scheduleFetchCheck looks at the fetches that wait, when what is happening now is over.
+func (q *Quorum) scheduleFetchCheck() {
+	if len(q.delayedFetches) > 0 && !q.fetchCheckScheduled {
+		q.fetchCheckScheduled = true
+		q.env.Loop.Later(q.completeDelayedFetches)
+	}
+}
+
+func (q *Quorum) completeDelayedFetches() {
+	waiting := q.delayedFetches
+	q.fetchCheckScheduled, q.delayedFetches = false, nil
 	for _, p := range waiting { // an answer may let the next request of its connection in
-		if !q.answerFetch(p, q.node.Look(p.fetch)) {
-			q.parked = append(q.parked, p)
+		if !q.tryCompleteFetch(p, q.node.Look(p.fetch)) {
+			q.delayedFetches = append(q.delayedFetches, p)
 		}
 	}
 }
 
-// answerFetch answers a fetch if there is news for the replica, or its time is over. It says whether it did.
-func (q *Quorum) answerFetch(p *parked, a raft.FetchAnswer) bool {
+// tryCompleteFetch answers a fetch if there is news for the replica, or its time is over. It says whether it did.
+func (q *Quorum) tryCompleteFetch(p *delayedFetch, a raft.FetchAnswer) bool {
 	if p.request.Closed() {
 		p.timer.Stop()
 		p.request.Answer(protocol.NewFetchResponse(), nil)
 		return true
 	}
 	slice := &storage.Slice{}
-	isNews := q.isOver() || a.Error != protocol.ErrNone || a.Diverges || a.NeedsSnapshot || a.Committed > p.committed
+	isNews := q.isShutDown() || a.Error != protocol.ErrNone || a.Diverges || a.NeedsSnapshot || a.Committed > p.committed
 	if !isNews && p.fetch.Offset >= q.log.End() && q.env.Loop.Now() < p.deadline {
 		return false
 	}
 	if a.Error == protocol.ErrNone && !a.Diverges && !a.NeedsSnapshot && p.fetch.Offset < q.log.End() {
 		err := q.log.Read(slice, p.fetch.Offset, q.log.End(), q.fetchBytes(), true)
 		if errors.Is(err, storage.ErrNotInMemory) {
-			q.log.Load(p.fetch.Offset).Then(func(task.Done, error) { q.tellParked() })
+			q.log.Load(p.fetch.Offset).Then(func(task.Done, error) { q.scheduleFetchCheck() })
 			return false
 		}
 		if err != nil {
@@ -231,7 +231,7 @@ func (q *Quorum) answerFetch(p *parked, a raft.FetchAnswer) bool {
 		response.NodeEndpoints = q.endpointOf(a.Leader)
 	}
 	if a.NeedsSnapshot {
-		q.nameSnapshot(&response.Responses[0].Partitions[0])
+		q.setSnapshotID(&response.Responses[0].Partitions[0])
 	}
 	p.request.Answer(response, slice.Release)
 	return true
@@ -250,10 +250,10 @@ func (q *Quorum) endpointOf(leader int32) []protocol.FetchNodeEndpoint {
 	return []protocol.FetchNodeEndpoint{{NodeId: leader, Host: host, Port: port}}
 }
 
-// nameSnapshot names the snapshot to take. There may be none for a moment, if the last one was damaged.
-func (q *Quorum) nameSnapshot(row *protocol.FetchPartitionData) {
-	if n := len(q.snapshots.kept); n > 0 {
-		row.SnapshotId = protocol.FetchSnapshotId{EndOffset: int64(q.snapshots.kept[n-1].End), Epoch: int32(q.snapshots.kept[n-1].Epoch)}
+// setSnapshotID names the snapshot to take. There may be none for a moment, if the last one was damaged.
+func (q *Quorum) setSnapshotID(row *protocol.FetchPartitionData) {
+	if n := len(q.snapshots.retained); n > 0 {
+		row.SnapshotId = protocol.FetchSnapshotId{EndOffset: int64(q.snapshots.retained[n-1].End), Epoch: int32(q.snapshots.retained[n-1].Epoch)}
 	} else {
 		row.ErrorCode = protocol.ErrKafkaStorageError
 	}

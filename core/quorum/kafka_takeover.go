@@ -16,42 +16,42 @@ import (
 // only voter and the only broker, with one log directory, and every record must have a meaning here. A log that has not begun may name
 // several voters. Nothing is changed. ACLs that would count no more take a word of consent the first time.
 func Examine(t *task.Task, d *storage.Directory, self int32, ignoreACLs bool) error {
-	x := &examiner{self: self, directory: d.Identity.Directory}
+	x := &takeoverChecker{self: self, directory: d.Identity.Directory}
 	log := d.Find(protocol.MetadataTopicID(), 0)
 	if log == nil && d.Logs().Len() > 0 {
 		return errors.New("there is no metadata log")
 	}
-	x.begins = log == nil || log.End() == 0
+	x.isEmptyLog = log == nil || log.End() == 0
 	if log != nil {
 		q := &Quorum{env: env.Env{}, log: log, directory: d, machine: x}
 		var err error
-		if q.applied, err = q.restore(t); err != nil {
+		if q.applied, err = q.restoreSnapshot(t); err != nil {
 			return err
 		}
 		if err := q.replay(t); err != nil {
 			return err
 		}
 	}
-	if x.begins {
-		if err := x.bootstrap(t, d); err != nil {
+	if x.isEmptyLog {
+		if err := x.applyBootstrapRecords(t, d); err != nil {
 			return err
 		}
 	}
-	if err := x.features(); err != nil {
+	if err := x.checkFeatures(); err != nil {
 		return err
 	}
-	if err := x.brokers(); err != nil {
+	if err := x.checkBrokers(); err != nil {
 		return err
 	}
-	if n := x.image.Kept.ACLs.Len(); n > 0 && !x.begins && !ignoreACLs && !d.Returns() {
+	if n := x.image.Kept.ACLs.Len(); n > 0 && !x.isEmptyLog && !ignoreACLs && !d.Returns() {
 		return fmt.Errorf("it has ACLs (%d), and none counts without authorizer.class.name: whoever reaches this broker could read, write and delete everything. "+
 			"Start with the settings that Apache Kafka had; or, to take it over without them, once with --set takeover.ignore.acls=true", n)
 	}
 	return nil
 }
 
-// bootstrap looks at what a cluster begins with that has no records yet.
-func (x *examiner) bootstrap(t *task.Task, d *storage.Directory) error {
+// applyBootstrapRecords looks at what a cluster begins with that has no records yet.
+func (x *takeoverChecker) applyBootstrapRecords(t *task.Task, d *storage.Directory) error {
 	records, err := Bootstrap(t, d)
 	for _, r := range records {
 		if err := x.image.Apply(r, 0); err != nil {
@@ -61,42 +61,42 @@ func (x *examiner) bootstrap(t *task.Task, d *storage.Directory) error {
 	return err
 }
 
-// examiner is a state machine that looks and forgets.
-type examiner struct {
-	self      int32
-	directory [16]byte
-	begins    bool // the log has no record yet
-	image     metadata.Image
+// takeoverChecker is a state machine that looks and forgets.
+type takeoverChecker struct {
+	self       int32
+	directory  [16]byte
+	isEmptyLog bool // the log has no record yet
+	image      metadata.Image
 }
 
-func (x *examiner) Restored(s Snapshot) error {
+func (x *takeoverChecker) Restored(s Snapshot) error {
 	for _, batch := range s.Batches {
-		if err := x.controls(batch); err != nil {
+		if err := x.checkControlBatch(batch); err != nil {
 			return err
 		}
 	}
 	return x.image.Restore(s.Batches, s.End)
 }
 
-func (x *examiner) Committed(batch []byte) error {
-	if err := x.controls(batch); err != nil {
+func (x *takeoverChecker) Committed(batch []byte) error {
+	if err := x.checkControlBatch(batch); err != nil {
 		return err
 	}
 	return x.image.ApplyBatch(batch)
 }
 
-func (x *examiner) Records() ([]protocol.Record, bool) { return nil, false }
+func (x *takeoverChecker) Records() ([]protocol.Record, bool) { return nil, false }
 
-func (x *examiner) Leads()                {}
-func (x *examiner) Appended([]byte) error { return nil }
-func (x *examiner) Resigned()             {}
+func (x *takeoverChecker) Leads()                {}
+func (x *takeoverChecker) Appended([]byte) error { return nil }
+func (x *takeoverChecker) Resigned()             {}
 
-func (x *examiner) controls(batch []byte) error {
+func (x *takeoverChecker) checkControlBatch(batch []byte) error {
 	h, err := record.ParseHeader(batch)
 	if err != nil || !h.Attributes.IsControl() {
 		return err
 	}
-	return walkControls(batch, &h, x.control)
+	return walkControls(batch, &h, x.checkControlRecord)
 }
 
 // walkControls decodes the control records of a batch. Their messages begin with their own version.
@@ -117,42 +117,42 @@ func walkControls(batch []byte, h *record.Header, f func(protocol.Message) error
 	})
 }
 
-// control looks at the voters that a control record names.
-func (x *examiner) control(m protocol.Message) error {
-	if x.begins {
+// checkControlRecord looks at the voters that a control record names.
+func (x *takeoverChecker) checkControlRecord(m protocol.Message) error {
+	if x.isEmptyLog {
 		return nil
 	}
 	switch m := m.(type) {
 	case *protocol.LeaderChangeMessage:
 		for _, v := range m.Voters {
 			if v.VoterId != x.self {
-				return x.notAlone(v.VoterId)
+				return x.otherVoterError(v.VoterId)
 			}
 		}
 	case *protocol.VotersRecord:
 		for _, v := range m.Voters {
 			if v.VoterId != x.self || v.VoterDirectoryId != x.directory {
-				return x.notAlone(v.VoterId)
+				return x.otherVoterError(v.VoterId)
 			}
 		}
 	}
 	return nil
 }
 
-func (x *examiner) notAlone(voter int32) error {
+func (x *takeoverChecker) otherVoterError(voter int32) error {
 	return fmt.Errorf("node %d votes on the metadata beside node %d: a quorum of several can't be joined yet", voter, x.self)
 }
 
-// features looks at what the cluster has finalised.
-func (x *examiner) features() error {
+// checkFeatures looks at what the cluster has finalised.
+func (x *takeoverChecker) checkFeatures() error {
 	if v := x.image.Features.At(metadata.FeatureMetadata); v > metadata.MetadataVersionMax {
 		return fmt.Errorf("the cluster's metadata.version is %d, of a Kafka after 4.3: up to %d is known here", v, metadata.MetadataVersionMax)
 	}
 	return nil
 }
 
-// brokers looks at who is registered.
-func (x *examiner) brokers() error {
+// checkBrokers looks at who is registered.
+func (x *takeoverChecker) checkBrokers() error {
 	for id, b := range x.image.Brokers.All {
 		if id != x.self {
 			return fmt.Errorf("broker %d is registered beside broker %d: a cluster of several can't be joined yet", id, x.self)

@@ -7,11 +7,11 @@ import (
 	"barnabas/core/protocol"
 )
 
-// versionMax is the greatest kraft.version that is known here. From 1 on the log names the voters with their folders, and they can be changed.
-const versionMax = 1
+// maxKRaftVersion is the greatest kraft.version that is known here. From 1 on the log names the voters with their folders, and they can be changed.
+const maxKRaftVersion = 1
 
 // KRaftVersion returns the level of kraft.version, as the log says it.
-func (q *Quorum) KRaftVersion() int16 { return q.constitution.now().version }
+func (q *Quorum) KRaftVersion() int16 { return q.voterHistory.current().version }
 
 // ErrKRaftVersion is why kraft.version can't have another level.
 var ErrKRaftVersion = errors.New("kraft.version can't be that")
@@ -21,24 +21,24 @@ func (q *Quorum) CheckKRaftVersion(level int16) error {
 	if level == q.KRaftVersion() {
 		return nil
 	}
-	if level != versionMax {
-		return fmt.Errorf("%w: it is %d, and may only be raised, up to %d", ErrKRaftVersion, q.KRaftVersion(), versionMax)
+	if level != maxKRaftVersion {
+		return fmt.Errorf("%w: it is %d, and may only be raised, up to %d", ErrKRaftVersion, q.KRaftVersion(), maxKRaftVersion)
 	}
-	_, err := q.placed()
+	_, err := q.votersWithDirectories()
 	return err
 }
 
 // RaiseKRaftVersion gives the quorum another level, and calls done when that is committed, or can't be.
 func (q *Quorum) RaiseKRaftVersion(level int16, done func(error)) {
 	err := q.CheckKRaftVersion(level)
-	if q.isOver() || !q.leads {
+	if q.isShutDown() || !q.isActiveLeader {
 		err = ErrNotLeading
 	}
 	if err != nil || level == q.KRaftVersion() {
 		done(err)
 		return
 	}
-	voters, err := q.placed()
+	voters, err := q.votersWithDirectories()
 	if err == nil {
 		err = q.appendControl(&protocol.KRaftVersionRecord{KRaftVersion: level}, &protocol.VotersRecord{Voters: voters})
 	}
@@ -46,17 +46,17 @@ func (q *Quorum) RaiseKRaftVersion(level int16, done func(error)) {
 		done(err)
 		return
 	}
-	q.waiting = append(q.waiting, appended{q.log.End(), done})
+	q.pendingCommits = append(q.pendingCommits, pendingCommit{q.log.End(), done})
 }
 
-// placed returns the present voters with their folders, which are known from what they fetch, and with where they are.
-func (q *Quorum) placed() (all []protocol.VotersRecordVoter, err error) {
-	for _, id := range q.constitution.now().members() {
-		v := protocol.VotersRecordVoter{VoterId: id, KRaftVersionFeature: protocol.KRaftVersionFeature{MaxSupportedVersion: versionMax}}
+// votersWithDirectories returns the present voters with their folders, which are known from what they fetch, and with where they are.
+func (q *Quorum) votersWithDirectories() (all []protocol.VotersRecordVoter, err error) {
+	for _, id := range q.voterHistory.current().voterIDs() {
+		v := protocol.VotersRecordVoter{VoterId: id, KRaftVersionFeature: protocol.KRaftVersionFeature{MaxSupportedVersion: maxKRaftVersion}}
 		address := q.options.Address
 		if id == q.options.Self {
 			v.VoterDirectoryId = q.directory.Identity.Directory
-		} else if seen, ok := q.lags.Get(id); ok && !seen.directory.IsZero() {
+		} else if seen, ok := q.voterProgress.Get(id); ok && !seen.directory.IsZero() {
 			v.VoterDirectoryId = seen.directory
 			address, _ = q.AddressOf(id)
 		} else {
@@ -77,13 +77,13 @@ func (q *Quorum) endpoints(address string) []protocol.VotersRecordEndpoint {
 	return []protocol.VotersRecordEndpoint{{Name: q.options.Listener, Host: host, Port: uint16(port)}}
 }
 
-// raiseIfNew has a new cluster of several voters begin with the greatest level, once the leader that founds it has heard of all of them.
-func (q *Quorum) raiseIfNew() {
-	if !q.founds || !q.leads || q.IsAlone() {
+// upgradeNewCluster has a new cluster of several voters begin with the greatest level, once the leader that founds it has heard of all of them.
+func (q *Quorum) upgradeNewCluster() {
+	if !q.isFirstLeader || !q.isActiveLeader || q.IsAlone() {
 		return
 	}
-	if _, err := q.placed(); err == nil {
-		q.founds = false
-		q.RaiseKRaftVersion(versionMax, func(error) {})
+	if _, err := q.votersWithDirectories(); err == nil {
+		q.isFirstLeader = false
+		q.RaiseKRaftVersion(maxKRaftVersion, func(error) {})
 	}
 }

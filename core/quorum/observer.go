@@ -9,50 +9,47 @@ import (
 // An observer is told by nobody who leads. It asks the nodes that it knows, one after the other. Each answers with the leader that it
 // knows, and with its address; one that has no error to tell leads itself.
 
-// isLost says whether this node has to ask who leads, or where the leader is.
-func (q *Quorum) isLost() bool {
+// needsLeaderDiscovery says whether this node has to ask who leads, or where the leader is.
+func (q *Quorum) needsLeaderDiscovery() bool {
 	leader := q.Leader()
 	return len(q.peers) > 0 && leader != q.options.Self && q.peerOf(leader) == nil && (leader != raft.NoVoter || !q.node.Votes())
 }
 
 // DescribeRequest returns the DescribeQuorum request for the metadata log.
-func DescribeRequest() *protocol.DescribeQuorumRequest { return aboutQuorum() }
-
-// aboutQuorum asks who votes.
-func aboutQuorum() *protocol.DescribeQuorumRequest {
+func DescribeRequest() *protocol.DescribeQuorumRequest {
 	m := protocol.NewDescribeQuorumRequest()
 	m.Topics = []protocol.DescribeQuorumRequestTopicData{{TopicName: topicName, Partitions: []protocol.DescribeQuorumRequestPartitionData{{}}}}
 	return m
 }
 
-// askVoters asks the leader who votes.
-func (q *Quorum) askVoters(t *task.Task, leader int32) error {
+// queryVoters asks the leader who votes.
+func (q *Quorum) queryVoters(t *task.Task, leader int32) error {
 	p := q.peerOf(leader)
 	if p == nil {
 		return protocol.ErrNotLeaderOrFollower
 	}
-	reply, err := p.fetches.Ask(aboutQuorum(), describeVersion, q.options.FetchTimeout).Wait(t)
+	reply, err := p.fetchClient.Ask(DescribeRequest(), describeVersion, q.options.FetchTimeout).Wait(t)
 	if err != nil {
 		return err
 	}
-	if !q.isOver() {
+	if !q.isShutDown() {
 		q.learnVoters(reply.Message.(*protocol.DescribeQuorumResponse))
-		q.after()
+		q.processNodeOutput()
 	}
 	reply.Release()
 	return nil
 }
 
-// probe asks the next node who leads.
-func (q *Quorum) probe(t *task.Task) {
-	p := q.peers[q.probed%len(q.peers)]
-	q.probed++
+// probeForLeader asks the next node who leads.
+func (q *Quorum) probeForLeader(t *task.Task) {
+	p := q.peers[q.probeCount%len(q.peers)]
+	q.probeCount++
 	m := q.fetchRequest(q.node.Probe())
 	m.MaxWaitMs = 0
-	reply, err := p.fetches.Ask(m, fetchVersion, q.options.FetchTimeout).Wait(t)
-	if p.trouble = err; err == nil && !q.isOver() {
-		p.trouble = q.learn(p, reply.Message.(*protocol.FetchResponse))
-		q.after()
+	reply, err := p.fetchClient.Ask(m, fetchVersion, q.options.FetchTimeout).Wait(t)
+	if p.lastErr = err; err == nil && !q.isShutDown() {
+		p.lastErr = q.handleProbeResponse(p, reply.Message.(*protocol.FetchResponse))
+		q.processNodeOutput()
 	}
 	if reply != nil {
 		reply.Release()
@@ -62,8 +59,8 @@ func (q *Quorum) probe(t *task.Task) {
 	}
 }
 
-// learn takes over what a node says of the leader.
-func (q *Quorum) learn(p *peer, m *protocol.FetchResponse) error {
+// handleProbeResponse takes over what a node says of the leader.
+func (q *Quorum) handleProbeResponse(p *peer, m *protocol.FetchResponse) error {
 	switch {
 	case m.ErrorCode == protocol.ErrInconsistentClusterId:
 		return errOtherCluster
@@ -76,7 +73,7 @@ func (q *Quorum) learn(p *peer, m *protocol.FetchResponse) error {
 	leader := row.CurrentLeader.LeaderId
 	for _, e := range m.NodeEndpoints {
 		if address := joinAddress(e.Host, uint16(e.Port)); e.NodeId >= 0 && e.NodeId != q.options.Self {
-			q.moved(e.NodeId, address)
+			q.setPeerAddress(e.NodeId, address)
 		}
 	}
 	if row.ErrorCode == protocol.ErrNone && leader >= 0 && q.peerOf(leader) == nil {

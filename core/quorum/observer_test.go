@@ -12,36 +12,36 @@ import (
 // They never lead, whoever is gone.
 func TestObserversFollowASingleVoter(t *testing.T) {
 	for seed := range uint64(8) {
-		w := newWorldWith(t, seed, 1, int64(seed%2)*1500)
+		w := newClusterWithSnapshots(t, seed, 1, int64(seed%2)*1500)
 		voter := w.voters[0]
 		var told []string
 		write := func(name string) {
-			w.wait("somebody leads", func() bool { return voter.leads })
+			w.waitUntil("somebody leads", func() bool { return voter.leads })
 			for i := range 30 {
 				voter.append(&told, fmt.Sprint(name, i))
-				w.pass(20 * time.Millisecond)
+				w.advance(20 * time.Millisecond)
 			}
 		}
 		write("a")
-		first, second := w.add(), w.add()
+		first, second := w.addObserver(), w.addObserver()
 		first.start()
 		second.start()
 		write("b")
-		w.wait("the observers have joined", func() bool { return first.joined && second.joined })
+		w.waitUntil("the observers have joined", func() bool { return first.joined && second.joined })
 		first.crash(true)
 		write("c")
 		voter.crash(seed%3 == 0)
 		first.start()
-		w.pass(5 * time.Second)
+		w.advance(5 * time.Second)
 		if first.leads || second.leads {
 			t.Fatal("an observer leads")
 		}
 		voter.start()
 		write("d")
-		w.wait("all have the same", func() bool {
-			return len(values(t, first.committed)) == len(told) && len(values(t, second.committed)) == len(told)
+		w.waitUntil("all have the same", func() bool {
+			return len(recordValues(t, first.committed)) == len(told) && len(recordValues(t, second.committed)) == len(told)
 		})
-		w.agree(told)
+		w.checkAgreement(told)
 		if len(told) != 120 || seed%2 > 0 && first.snapshots == 0 {
 			t.Errorf("seed %d: %d records are committed, and %d snapshots were taken", seed, len(told), first.snapshots)
 		}
@@ -51,23 +51,23 @@ func TestObserversFollowASingleVoter(t *testing.T) {
 // A folder whose log names its node as the only voter goes on as that, whatever the settings say, also when the log was cut.
 func TestAQuorumOfOneStaysOne(t *testing.T) {
 	for _, snapshotBytes := range []int64{0, 700} {
-		w := newWorldWith(t, 1, 1, snapshotBytes)
+		w := newClusterWithSnapshots(t, 1, 1, snapshotBytes)
 		v := w.voters[0]
 		var told []string
-		w.wait("it leads", func() bool { return v.leads })
+		w.waitUntil("it leads", func() bool { return v.leads })
 		for i := range 40 {
 			v.append(&told, fmt.Sprint(i))
-			w.pass(20 * time.Millisecond)
+			w.advance(20 * time.Millisecond)
 		}
 		for _, voters := range [][]int32{{1, 2, 3}, {2}, {2, 3}, {}, {1}} {
 			v.crash(true)
-			v.named, v.problems = voters, nil
+			v.configuredVoters, v.logLines = voters, nil
 			v.start()
-			w.wait("it leads again", func() bool { return v.leads })
-			if got := values(t, v.committed); !slices.Equal(got, told) {
+			w.waitUntil("it leads again", func() bool { return v.leads })
+			if got := recordValues(t, v.committed); !slices.Equal(got, told) {
 				t.Errorf("voters %d: %v are there", voters, got)
 			}
-			said := strings.Join(v.problems, "\n")
+			said := strings.Join(v.logLines, "\n")
 			if speaks := strings.Contains(said, "whose only voter is node 1"); speaks != (len(voters) > 1 || slices.Equal(voters, []int32{2})) {
 				t.Errorf("voters %d: it said %q", voters, said)
 			}
@@ -77,12 +77,12 @@ func TestAQuorumOfOneStaysOne(t *testing.T) {
 
 // A new folder founds no cluster that its settings give to others.
 func TestANewNodeFoundsNoClusterOfOthers(t *testing.T) {
-	w := newWorld(t, 1, 1)
-	v := w.add()
-	v.named, v.observes = []int32{1}, false
+	w := newCluster(t, 1, 1)
+	v := w.addObserver()
+	v.configuredVoters, v.observes = []int32{1}, false
 	v.start()
-	w.pass(time.Second)
-	if v.refused == nil || !strings.Contains(v.refused.Error(), "does not name this node") || v.leads {
-		t.Errorf("refused: %v; leads %t", v.refused, v.leads)
+	w.advance(time.Second)
+	if v.openErr == nil || !strings.Contains(v.openErr.Error(), "does not name this node") || v.leads {
+		t.Errorf("refused: %v; leads %t", v.openErr, v.leads)
 	}
 }

@@ -11,14 +11,14 @@ import (
 
 // peer is another node. Fetches wait for news, and would hold up what comes behind them: they have a connection of their own.
 type peer struct {
-	voter   Voter
-	asks    *wire.Peer
-	fetches *wire.Peer
-	trouble error // that the last request met; nil: it was answered, or there was none
+	voter       Voter
+	rpcClient   *wire.Peer
+	fetchClient *wire.Peer
+	lastErr     error // that the last request met; nil: it was answered, or there was none
 }
 
-// connect takes over what the settings say of where others are.
-func (q *Quorum) connect() {
+// addConfiguredPeers takes over what the settings say of where others are.
+func (q *Quorum) addConfiguredPeers() {
 	for _, v := range q.options.Voters {
 		if v.ID != q.options.Self {
 			q.addPeer(v)
@@ -30,15 +30,15 @@ func (q *Quorum) connect() {
 			q.addPeer(Voter{ID: raft.NoVoter, Address: address})
 		}
 	}
-	q.reach()
+	q.addPeersFromLog()
 }
 
-// reach adds the voters that only the log places.
-func (q *Quorum) reach() {
-	if e := q.constitution.now(); e.record != nil {
+// addPeersFromLog adds the voters that only the log places.
+func (q *Quorum) addPeersFromLog() {
+	if e := q.voterHistory.current(); e.record != nil {
 		for _, v := range e.record.Voters {
 			if v.VoterId != q.options.Self && q.peerOf(v.VoterId) == nil && len(v.Endpoints) > 0 {
-				q.moved(v.VoterId, joinAddress(v.Endpoints[0].Host, v.Endpoints[0].Port))
+				q.setPeerAddress(v.VoterId, joinAddress(v.Endpoints[0].Host, v.Endpoints[0].Port))
 			}
 		}
 	}
@@ -46,8 +46,8 @@ func (q *Quorum) reach() {
 
 func (q *Quorum) addPeer(v Voter) {
 	q.peers = append(q.peers, &peer{
-		voter: v, asks: wire.NewPeer(q.env, v.Address, "raft", q.options.FrameBytesMax),
-		fetches: wire.NewPeer(q.env, v.Address, "raft-fetch", q.options.FrameBytesMax),
+		voter: v, rpcClient: wire.NewPeer(q.env, v.Address, "raft", q.options.FrameBytesMax),
+		fetchClient: wire.NewPeer(q.env, v.Address, "raft-fetch", q.options.FrameBytesMax),
 	})
 }
 
@@ -61,8 +61,8 @@ func (q *Quorum) peerOf(node int32) *peer {
 	return nil
 }
 
-// moved notes where a node is.
-func (q *Quorum) moved(node int32, address string) {
+// setPeerAddress notes where a node is.
+func (q *Quorum) setPeerAddress(node int32, address string) {
 	old := q.peerOf(node)
 	if old != nil && old.voter.Address == address {
 		return

@@ -84,36 +84,36 @@ type Quorum struct {
 	directory *storage.Directory
 	machine   StateMachine
 	node      *raft.Node
-	votes     votes
+	election  electionStore
 	peers     []*peer
 
-	talks        bool // to other nodes: they vote too, or this one observes
-	remembered   membership
-	probed       int                      // how many nodes were asked who leads
-	lags         ordered.Map[int32, *lag] // of voters
-	observers    ordered.Map[int32, *lag]
-	constitution constitution
-	founds       bool // this node leads the first epoch of its cluster
-	place        place
-	snapshots    snapshots
+	networkStarted   bool // to other nodes: they vote too, or this one observes
+	storedVoters     storedVoters
+	probeCount       int                                  // how many nodes were asked who leads
+	voterProgress    ordered.Map[int32, *replicaProgress] // of voters
+	observerProgress ordered.Map[int32, *replicaProgress]
+	voterHistory     voterHistory
+	isFirstLeader    bool // this node leads the first epoch of its cluster
+	registration     voterRegistration
+	snapshots        snapshotState
 
-	applied  record.Offset // the state machine was given everything below
-	applying bool
-	known    int32 // who was found to lead last
-	leading  int32 // the epoch that this node has begun as its leader; 0: none
-	leads    bool  // the state machine knows it
-	caughtUp bool  // with what a leader called committed, since the start
-	news     *task.Signal
-	joined   *task.Signal
-	waiting  []appended
-	parked   []*parked
-	telling  bool // the parked fetches are about to be looked at
-	failed   error
-	stopped  bool
+	applied             record.Offset // the state machine was given everything below
+	applying            bool
+	lastKnownLeader     int32 // who was found to lead last
+	leaderEpoch         int32 // the epoch that this node has begun as its leader; 0: none
+	isActiveLeader      bool  // the state machine knows it
+	caughtUp            bool  // with what a leader called committed, since the start
+	stateChanged        *task.Signal
+	joined              *task.Signal
+	pendingCommits      []pendingCommit
+	delayedFetches      []*delayedFetch
+	fetchCheckScheduled bool // the parked fetches are about to be looked at
+	failed              error
+	stopped             bool
 }
 
-// appended is what is not committed yet.
-type appended struct {
+// pendingCommit is what is not committed yet.
+type pendingCommit struct {
 	end  record.Offset
 	done func(error)
 }
@@ -128,7 +128,7 @@ var ErrNotLeading = fmt.Errorf("%w: another node leads the metadata quorum, or n
 // everything it has is given to the state machine first.
 // Errors: a log that contradicts itself; the disk's.
 func Open(t *task.Task, e env.Env, d *storage.Directory, o Options, machine StateMachine) (*Quorum, error) {
-	q := &Quorum{env: e, options: o, directory: d, machine: machine, news: task.NewSignal(e.Loop), joined: task.NewSignal(e.Loop)}
+	q := &Quorum{env: e, options: o, directory: d, machine: machine, stateChanged: task.NewSignal(e.Loop), joined: task.NewSignal(e.Loop)}
 	q.log = d.Find(protocol.MetadataTopicID(), 0)
 	if q.log == nil {
 		q.log = d.Create(protocol.MetadataTopicID(), 0, LogName)
@@ -136,25 +136,25 @@ func Open(t *task.Task, e env.Env, d *storage.Directory, o Options, machine Stat
 	if o.SegmentBytes > 0 {
 		q.log.LimitSegments(o.SegmentBytes, o.SegmentAge)
 	}
-	state, remembered, err := decodeVote(d.QuorumState())
+	state, remembered, err := decodeElectionState(d.QuorumState())
 	if err != nil {
 		return nil, err
 	}
-	if q.remembered = remembered; remembered.known {
-		q.constitution = constitution{{ids: remembered.voters}}
+	if q.storedVoters = remembered; remembered.known {
+		q.voterHistory = voterHistory{{ids: remembered.voters}}
 	}
-	if q.applied, err = q.restore(t); err != nil {
+	if q.applied, err = q.restoreSnapshot(t); err != nil {
 		return nil, err
 	}
-	q.snapshots.since = e.Loop.Now()
-	if n := len(q.snapshots.kept); n > 0 && q.isBehind(q.snapshots.kept[n-1]) {
+	q.snapshots.lastWritten = e.Loop.Now()
+	if n := len(q.snapshots.retained); n > 0 && q.isLogBehindSnapshot(q.snapshots.retained[n-1]) {
 		// A crash came between a leader's snapshot and the end of the log that it replaces; or one of Kafka's took the log's end.
 		q.log.Reset(q.applied)
 	}
 	if err := q.readVoters(t); err != nil {
 		return nil, err
 	}
-	if err := q.join(); err != nil {
+	if err := q.initVoters(); err != nil {
 		return nil, err
 	}
 	if q.IsAlone() {
@@ -163,39 +163,39 @@ func Open(t *task.Task, e env.Env, d *storage.Directory, o Options, machine Stat
 		}
 	}
 	q.node = raft.New(q.raftOptions(), state, raftLog{q})
-	q.votes.written = state
-	q.log.OnStable(q.onStable)
+	q.election.written = state
+	q.log.OnStable(q.onDurable)
 	if q.IsAlone() {
 		q.node.Tick()
 	}
-	q.takePart()
-	q.after()
+	q.startNetworking()
+	q.processNodeOutput()
 	return q, nil
 }
 
-// takePart begins to talk to other nodes when there are some that matter.
-func (q *Quorum) takePart() {
-	if q.talks || q.IsAlone() {
+// startNetworking begins to talk to other nodes when there are some that matter.
+func (q *Quorum) startNetworking() {
+	if q.networkStarted || q.IsAlone() {
 		return
 	}
-	q.talks = true
-	q.connect()
-	q.tickSoon()
-	q.env.Loop.Go("follow the metadata", q.follow)
+	q.networkStarted = true
+	q.addConfiguredPeers()
+	q.scheduleTick()
+	q.env.Loop.Go("follow the metadata", q.runFetchLoop)
 }
 
-// isBehind says whether the log lacks what a snapshot has.
-func (q *Quorum) isBehind(s storage.MetadataSnapshot) bool {
+// isLogBehindSnapshot says whether the log lacks what a snapshot has.
+func (q *Quorum) isLogBehindSnapshot(s storage.MetadataSnapshot) bool {
 	latest := raftLog{q}.Latest()
 	return s.End > 0 && (s.Epoch > latest || s.Epoch == latest && s.End > q.log.End())
 }
 
 // Join waits until this node leads, or has what was committed when it found a leader.
 func (q *Quorum) Join(t *task.Task) error {
-	for pause := obstaclesFirst; q.failed == nil && !q.leads && !q.caughtUp; {
+	for pause := noLeaderFirstWarning; q.failed == nil && !q.isActiveLeader && !q.caughtUp; {
 		if !q.joined.Wait(t, q.env.Loop.Now().Add(pause)) && !q.stopped {
 			q.env.Talk.Say(q.Obstacles())
-			pause = obstaclesNext
+			pause = noLeaderWarningInterval
 		}
 	}
 	return q.failed
@@ -203,7 +203,7 @@ func (q *Quorum) Join(t *task.Task) error {
 
 // IsAlone says whether this node is the only voter.
 func (q *Quorum) IsAlone() bool {
-	voters := q.constitution.now().voters()
+	voters := q.voterHistory.current().voters()
 	return len(voters) == 1 && voters[0].Is(q.options.Self, q.directory.Identity.Directory)
 }
 
@@ -212,7 +212,7 @@ func (q *Quorum) Observes() bool { return !q.node.Votes() }
 
 // Voters returns how many nodes vote, as far as this node knows.
 func (q *Quorum) Voters() int {
-	if n := len(q.constitution.now().members()); n > 0 {
+	if n := len(q.voterHistory.current().voterIDs()); n > 0 {
 		return n
 	}
 	return max(len(q.options.Voters), len(q.options.Bootstrap), 1) // as many as it was told of
@@ -249,49 +249,49 @@ func (q *Quorum) Leader() int32 {
 }
 
 // Leads says whether this node may append.
-func (q *Quorum) Leads() bool { return q.leads }
+func (q *Quorum) Leads() bool { return q.isActiveLeader }
 
 // End returns the offset the next record will have.
 func (q *Quorum) End() record.Offset { return q.log.End() }
 
-// after does what the caller of a node owes it after every call: it writes its state, sends its requests, and acts on what was
+// processNodeOutput does what the caller of a node owes it after every call: it writes its state, sends its requests, and acts on what was
 // committed.
-func (q *Quorum) after() {
-	q.writeVote()
+func (q *Quorum) processNodeOutput() {
+	q.persistElectionState()
 	epoch, leader := q.node.Epoch()
-	if leader != q.known && leader != raft.NoVoter {
-		q.known = leader
+	if leader != q.lastKnownLeader && leader != raft.NoVoter {
+		q.lastKnownLeader = leader
 		if told := q.options.OnLeader; told != nil {
 			told(leader)
 		}
 	}
 	isLeader := q.node.Role() == raft.Leader
-	if q.leading != 0 && (!isLeader || epoch != q.leading) {
-		q.resigned()
+	if q.leaderEpoch != 0 && (!isLeader || epoch != q.leaderEpoch) {
+		q.onResigned()
 	}
-	if isLeader && q.leading == 0 && q.failed == nil {
-		q.leading = epoch
-		q.forgetFetches()
+	if isLeader && q.leaderEpoch == 0 && q.failed == nil {
+		q.leaderEpoch = epoch
+		q.resetProgress()
 		if err := q.appendLeaderChange(); err != nil {
 			q.Fail(err)
 			return
 		}
 	}
 	q.sendRequests()
-	q.apply()
-	q.news.Raise()
-	q.tellParked()
+	q.applyCommitted()
+	q.stateChanged.Raise()
+	q.scheduleFetchCheck()
 }
 
-// resigned ends what waits at a leader that leads no more.
-func (q *Quorum) resigned() {
-	q.leading = 0
-	if q.leads {
-		q.leads = false
+// onResigned ends what waits at a leader that leads no more.
+func (q *Quorum) onResigned() {
+	q.leaderEpoch = 0
+	if q.isActiveLeader {
+		q.isActiveLeader = false
 		q.machine.Resigned()
 	}
-	waiting := q.waiting
-	q.waiting = nil
+	waiting := q.pendingCommits
+	q.pendingCommits = nil
 	for _, w := range waiting {
 		w.done(ErrResigned)
 	}
@@ -305,14 +305,14 @@ func (q *Quorum) Append(records []protocol.Record, done func(error)) {
 	switch {
 	case q.failed != nil:
 		done(q.failed)
-	case !q.leads:
+	case !q.isActiveLeader:
 		done(ErrNotLeading)
-	case len(records) == 0 && len(q.waiting) == 0:
+	case len(records) == 0 && len(q.pendingCommits) == 0:
 		done(nil)
 	case len(records) == 0:
-		q.waiting = append(q.waiting, appended{q.log.End(), done})
+		q.pendingCommits = append(q.pendingCommits, pendingCommit{q.log.End(), done})
 	default:
-		batch, err := q.batch(records)
+		batch, err := q.buildBatch(records)
 		if err == nil {
 			err = q.append(batch)
 		}
@@ -325,13 +325,13 @@ func (q *Quorum) Append(records []protocol.Record, done func(error)) {
 		}
 		err = q.machine.Appended(batch)
 		assert.That(err == nil, "the controller's own records apply")
-		q.waiting = append(q.waiting, appended{q.log.End(), done})
-		q.tellParked()
+		q.pendingCommits = append(q.pendingCommits, pendingCommit{q.log.End(), done})
+		q.scheduleFetchCheck()
 	}
 }
 
-func (q *Quorum) batch(records []protocol.Record) ([]byte, error) {
-	b := record.NewBuilder(nil, 0, record.LeaderEpoch(q.leading))
+func (q *Quorum) buildBatch(records []protocol.Record) ([]byte, error) {
+	b := record.NewBuilder(nil, 0, record.LeaderEpoch(q.leaderEpoch))
 	now := int64(q.env.Clock.Wall())
 	for _, r := range records {
 		value, err := protocol.AppendRecord(nil, r)
@@ -348,7 +348,7 @@ func (q *Quorum) append(batch []byte) error {
 	if err != nil {
 		return err
 	}
-	_, err = q.log.AppendAsLeader(batch, h, record.LeaderEpoch(q.leading))
+	_, err = q.log.AppendAsLeader(batch, h, record.LeaderEpoch(q.leaderEpoch))
 	return err
 }
 
@@ -356,8 +356,8 @@ func (q *Quorum) append(batch []byte) error {
 // committed.
 func (q *Quorum) appendLeaderChange() error {
 	message := &protocol.LeaderChangeMessage{Version: 0, LeaderId: q.options.Self}
-	e := q.constitution.now()
-	for _, id := range e.members() {
+	e := q.voterHistory.current()
+	for _, id := range e.voterIDs() {
 		message.Voters = append(message.Voters, protocol.LeaderChangeVoter{VoterId: id})
 	}
 	for _, id := range q.node.Electors() {
@@ -365,16 +365,16 @@ func (q *Quorum) appendLeaderChange() error {
 	}
 	messages := []protocol.Message{message}
 	if q.log.End() == 0 { // what the folder was made with is each voter's own, and others learn it from the log
-		messages, q.founds = append(messages, e.records()...), e.version == 0
+		messages, q.isFirstLeader = append(messages, e.controlRecords()...), e.version == 0
 	}
-	if updated := q.updated(e); updated != nil {
+	if updated := q.votersWithOwnEndpoint(e); updated != nil {
 		messages = append(messages, &protocol.KRaftVersionRecord{KRaftVersion: e.version}, updated)
 	}
 	return q.appendControl(messages...)
 }
 
-// updated returns the record of the voters with this node's present address, or nil if that is what the log says.
-func (q *Quorum) updated(e electorate) *protocol.VotersRecord {
+// votersWithOwnEndpoint returns the record of the voters with this node's present address, or nil if that is what the log says.
+func (q *Quorum) votersWithOwnEndpoint(e voterSet) *protocol.VotersRecord {
 	endpoints := q.endpoints(q.options.Address)
 	if e.record == nil || len(endpoints) == 0 {
 		return nil
@@ -388,9 +388,9 @@ func (q *Quorum) updated(e electorate) *protocol.VotersRecord {
 	return m
 }
 
-func (q *Quorum) onStable() {
+func (q *Quorum) onDurable() {
 	q.node.Stable()
-	q.after()
+	q.processNodeOutput()
 }
 
 // Fail ends everything that waits: the log directory is offline, or the log can't be followed any more.
@@ -399,13 +399,13 @@ func (q *Quorum) Fail(err error) {
 		return
 	}
 	q.failed = err
-	waiting := q.waiting
-	q.waiting = nil
+	waiting := q.pendingCommits
+	q.pendingCommits = nil
 	for _, w := range waiting {
 		w.done(err)
 	}
 	q.joined.Raise()
-	q.news.Raise()
+	q.stateChanged.Raise()
 }
 
 // Stop hands leadership over, and takes no more part.
@@ -415,13 +415,13 @@ func (q *Quorum) Stop() {
 	}
 	if !q.IsAlone() {
 		q.node.Resign()
-		q.after()
+		q.processNodeOutput()
 	}
 	q.stopped = true
-	q.news.Raise()
+	q.stateChanged.Raise()
 }
 
-// isOver says whether this node takes no more part: a log directory that is closed or offline takes no votes.
-func (q *Quorum) isOver() bool { return q.stopped || q.failed != nil }
+// isShutDown says whether this node takes no more part: a log directory that is closed or offline takes no votes.
+func (q *Quorum) isShutDown() bool { return q.stopped || q.failed != nil }
 
-var errHole = errors.New("the metadata log has a hole")
+var errLogGap = errors.New("the metadata log has a hole")

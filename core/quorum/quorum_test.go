@@ -18,37 +18,37 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// rig is one voter on one simulated machine.
-type rig struct {
+// singleVoter is one voter on one simulated machine.
+type singleVoter struct {
 	t          *testing.T
 	machine    *simworld.Machine
 	durability storage.Durability
 	directory  *storage.Directory
 	quorum     *quorum.Quorum
-	before     func(*task.Task, env.Disk, *storage.Directory) // with the directory, before the quorum opens
+	beforeOpen func(*task.Task, env.Disk, *storage.Directory) // with the directory, before the quorum opens
 	options    quorum.Options
 
-	checkpointBytes int // of the journal; 0: as often as can be
-	talk            env.Talk
-	mayRefuse       bool
-	refused         error
-	restored        quorum.Snapshot
-	appended        [][]byte // as the present process's state machine was told
-	committed       [][]byte
-	led             int // how much was committed when it began to lead
+	checkpointBytes     int // of the journal; 0: as often as can be
+	logger              env.Talk
+	allowOpenError      bool
+	openErr             error
+	restored            quorum.Snapshot
+	appended            [][]byte // as the present process's state machine was told
+	committed           [][]byte
+	committedAtElection int // how much was committed when it began to lead
 }
 
-func newRig(t *testing.T, seed uint64, d storage.Durability) *rig {
+func newSingleVoter(t *testing.T, seed uint64, d storage.Durability) *singleVoter {
 	machine := simworld.New(env.NewRandom(seed, 5)).Add(simdisk.Plain(simdisk.PosixMin))
-	return &rig{t: t, machine: machine, durability: d, options: quorum.Options{Self: 4}}
+	return &singleVoter{t: t, machine: machine, durability: d, options: quorum.Options{Self: 4}}
 }
 
-func (r *rig) Restored(s quorum.Snapshot) error {
+func (r *singleVoter) Restored(s quorum.Snapshot) error {
 	r.restored = s
 	return nil
 }
 
-func (r *rig) Records() ([]protocol.Record, bool) {
+func (r *singleVoter) Records() ([]protocol.Record, bool) {
 	return recordsOf(r.t, r.restored.Batches, r.committed), true
 }
 
@@ -71,26 +71,26 @@ func recordsOf(t *testing.T, all ...[][]byte) (records []protocol.Record) {
 	return records
 }
 
-func (r *rig) Appended(batch []byte) error {
+func (r *singleVoter) Appended(batch []byte) error {
 	r.appended = append(r.appended, bytes.Clone(batch))
 	return nil
 }
 
-func (r *rig) Leads()    { r.led = len(r.committed) }
-func (r *rig) Resigned() { r.t.Error("a single voter resigned") }
+func (r *singleVoter) Leads()    { r.committedAtElection = len(r.committed) }
+func (r *singleVoter) Resigned() { r.t.Error("a single voter resigned") }
 
-func (r *rig) Committed(batch []byte) error {
+func (r *singleVoter) Committed(batch []byte) error {
 	r.committed = append(r.committed, bytes.Clone(batch))
 	return nil
 }
 
 // start starts a process and returns when the quorum is open.
-func (r *rig) start() {
+func (r *singleVoter) start() {
 	r.t.Helper()
-	r.appended, r.committed, r.quorum, r.refused, r.restored = nil, nil, nil, nil, quorum.Snapshot{}
+	r.appended, r.committed, r.quorum, r.openErr, r.restored = nil, nil, nil, nil, quorum.Snapshot{}
 	e := r.machine.Start()
-	if r.talk != nil {
-		e.Talk = r.talk
+	if r.logger != nil {
+		e.Talk = r.logger
 	}
 	e.Loop.Go("start", func(t *task.Task) {
 		d, err := storage.Open(t, e, storage.Options{
@@ -104,41 +104,41 @@ func (r *rig) start() {
 			return
 		}
 		r.directory = d
-		if r.before != nil {
-			r.before(t, e.Disk, d)
+		if r.beforeOpen != nil {
+			r.beforeOpen(t, e.Disk, d)
 		}
 		var opened *quorum.Quorum
-		if opened, r.refused = quorum.Open(t, e, d, r.options, r); r.refused == nil {
-			r.refused = opened.Join(t)
+		if opened, r.openErr = quorum.Open(t, e, d, r.options, r); r.openErr == nil {
+			r.openErr = opened.Join(t)
 		}
-		if r.refused != nil && !r.mayRefuse {
-			r.t.Error(r.refused)
+		if r.openErr != nil && !r.allowOpenError {
+			r.t.Error(r.openErr)
 		}
-		if r.refused == nil {
+		if r.openErr == nil {
 			r.quorum = opened
 		}
 	})
-	for limit := r.machine.Kernel.Now().Add(time.Minute); r.quorum == nil && r.refused == nil; r.pass(100 * time.Microsecond) {
+	for limit := r.machine.Kernel.Now().Add(time.Minute); r.quorum == nil && r.openErr == nil; r.advance(100 * time.Microsecond) {
 		if r.machine.Kernel.Now() > limit || r.t.Failed() {
 			r.t.Fatal("the quorum does not open")
 		}
 	}
 }
 
-func (r *rig) pass(d time.Duration) { r.machine.Kernel.Run(r.machine.Kernel.Now().Add(d)) }
+func (r *singleVoter) advance(d time.Duration) { r.machine.Kernel.Run(r.machine.Kernel.Now().Add(d)) }
 
-func (r *rig) crash(power bool) { r.machine.Crash(power) }
+func (r *singleVoter) crash(power bool) { r.machine.Crash(power) }
 
-// in has f run within a step.
-func (r *rig) in(f func()) { r.machine.Do(f) }
+// inStep has f run within a step.
+func (r *singleVoter) inStep(f func()) { r.machine.Do(f) }
 
-// named is a record that can be told from others.
-func named(name string) []protocol.Record {
+// namedRecord is a record that can be told from others.
+func namedRecord(name string) []protocol.Record {
 	return []protocol.Record{{Message: &protocol.FeatureLevelRecord{Name: name, FeatureLevel: 1}}}
 }
 
-// names are the records of batches; leader changes show as their epoch.
-func names(t *testing.T, batches [][]byte) (all []string) {
+// recordNames are the records of batches; leader changes show as their epoch.
+func recordNames(t *testing.T, batches [][]byte) (all []string) {
 	t.Helper()
 	for _, batch := range batches {
 		h, err := record.Check(batch)
@@ -162,15 +162,15 @@ func names(t *testing.T, batches [][]byte) (all []string) {
 	return all
 }
 
-func (r *rig) want(when string, want ...string) {
+func (r *singleVoter) wantCommitted(when string, want ...string) {
 	r.t.Helper()
-	if got := names(r.t, r.committed); !slices.Equal(got, want) {
+	if got := recordNames(r.t, r.committed); !slices.Equal(got, want) {
 		r.t.Fatalf("%s: committed %v, want %v", when, got, want)
 	}
-	if len(r.appended) < len(r.committed)-r.led {
+	if len(r.appended) < len(r.committed)-r.committedAtElection {
 		r.t.Fatalf("%s: %d batches are committed and %d appended", when, len(r.committed), len(r.appended))
 	}
-	for i, batch := range r.committed[r.led:] {
+	for i, batch := range r.committed[r.committedAtElection:] {
 		if !bytes.Equal(batch, r.appended[i]) {
 			r.t.Fatalf("%s: batch %d was appended otherwise than it was committed", when, i)
 		}
@@ -178,10 +178,10 @@ func (r *rig) want(when string, want ...string) {
 }
 
 // append appends a record each, and returns what was told to be committed so far.
-func (r *rig) append(told *[]string, all ...string) {
-	r.in(func() {
+func (r *singleVoter) append(told *[]string, all ...string) {
+	r.inStep(func() {
 		for _, name := range all {
-			r.quorum.Append(named(name), func(err error) {
+			r.quorum.Append(namedRecord(name), func(err error) {
 				if err == nil {
 					*told = append(*told, name)
 				}
@@ -191,7 +191,7 @@ func (r *rig) append(told *[]string, all ...string) {
 }
 
 func TestEachStartBeginsANewEpochWithALeaderChange(t *testing.T) {
-	r := newRig(t, 1, storage.Fsync)
+	r := newSingleVoter(t, 1, storage.Fsync)
 	var want []string
 	for start := range int32(4) {
 		r.start()
@@ -199,13 +199,13 @@ func TestEachStartBeginsANewEpochWithALeaderChange(t *testing.T) {
 			t.Fatalf("start %d is in epoch %d", start, r.quorum.Epoch())
 		}
 		want = append(want, fmt.Sprintf("epoch %d", start+1))
-		r.want(fmt.Sprint("start ", start), want...)
+		r.wantCommitted(fmt.Sprint("start ", start), want...)
 		r.crash(start%2 == 0)
 	}
 }
 
 func TestTheLeaderChangeNamesTheLeaderAndTheVoter(t *testing.T) {
-	r := newRig(t, 1, storage.Fsync)
+	r := newSingleVoter(t, 1, storage.Fsync)
 	r.start()
 	first := r.committed[0]
 	h, _ := record.Check(first)
@@ -229,7 +229,7 @@ func TestTheLeaderChangeNamesTheLeaderAndTheVoter(t *testing.T) {
 
 func TestBatchesAreCommittedInOrderWhenTheyAreStable(t *testing.T) {
 	for _, d := range []storage.Durability{storage.Fsync, storage.Replicated} {
-		r := newRig(t, 2, d)
+		r := newSingleVoter(t, 2, d)
 		r.start()
 		var told []string
 		r.append(&told, "a", "b")
@@ -237,11 +237,11 @@ func TestBatchesAreCommittedInOrderWhenTheyAreStable(t *testing.T) {
 			t.Fatalf("%s: in the step itself %v were committed, %d appended", d, told, len(r.appended))
 		}
 		r.append(&told, "c")
-		r.pass(50 * time.Millisecond)
+		r.advance(50 * time.Millisecond)
 		if !slices.Equal(told, []string{"a", "b", "c"}) {
 			t.Fatalf("%s: told %v", d, told)
 		}
-		r.want("all", "epoch 1", "a", "b", "c")
+		r.wantCommitted("all", "epoch 1", "a", "b", "c")
 		if r.quorum.End() != 4 {
 			t.Errorf("the end is %d", r.quorum.End())
 		}
@@ -250,21 +250,21 @@ func TestBatchesAreCommittedInOrderWhenTheyAreStable(t *testing.T) {
 
 // Who appends nothing may have decided so for what was appended before, and is told when that is committed.
 func TestNoRecordsAreCommittedWithThoseBefore(t *testing.T) {
-	r := newRig(t, 2, storage.Fsync)
+	r := newSingleVoter(t, 2, storage.Fsync)
 	r.start()
 	called := 0
 	nothing := func() { r.quorum.Append(nil, func(error) { called++ }) }
-	r.in(nothing)
+	r.inStep(nothing)
 	if called != 1 || r.quorum.End() != 1 {
 		t.Fatalf("with nothing before it: called %d times, end %d", called, r.quorum.End())
 	}
 	var told []string
 	r.append(&told, "a")
-	r.in(nothing)
+	r.inStep(nothing)
 	if len(told) > 0 || called != 1 {
 		t.Fatalf("while one before it is on its way: told %v, called %d times", told, called)
 	}
-	r.pass(50 * time.Millisecond)
+	r.advance(50 * time.Millisecond)
 	if len(told) != 1 || called != 2 {
 		t.Errorf("when that is committed: told %v, called %d times", told, called)
 	}
@@ -276,7 +276,7 @@ func TestACrashTakesNothingThatWasCommitted(t *testing.T) {
 	lost, kept := 0, 0
 	for seed := range uint64(60) {
 		for _, d := range []storage.Durability{storage.Fsync, storage.Replicated} {
-			r := newRig(t, seed, d)
+			r := newSingleVoter(t, seed, d)
 			r.start()
 			all := []string{"epoch 1"} // that was ever appended and may be there
 			var told []string
@@ -285,12 +285,12 @@ func TestACrashTakesNothingThatWasCommitted(t *testing.T) {
 					name := fmt.Sprintf("%d-%d", start, i)
 					all = append(all, name)
 					r.append(&told, name)
-					r.pass(time.Duration(seed*37%11) * 30 * time.Microsecond)
+					r.advance(time.Duration(seed*37%11) * 30 * time.Microsecond)
 				}
 				must := len(r.committed)
 				r.crash((seed+uint64(start))%2 == 0)
 				r.start()
-				got := names(t, r.committed)
+				got := recordNames(t, r.committed)
 				found := len(got) - 1 // the last is this start's leader change
 				if found < must || found > len(all) || !slices.Equal(got[:found], all[:found]) {
 					t.Fatalf("seed %d, %s, start %d: found %v; %d of %v were committed", seed, d, start, got, must, all)
@@ -312,35 +312,35 @@ func TestACrashTakesNothingThatWasCommitted(t *testing.T) {
 }
 
 func TestADirectoryThatFailsEndsWhatWaits(t *testing.T) {
-	r := newRig(t, 3, storage.Fsync)
+	r := newSingleVoter(t, 3, storage.Fsync)
 	r.start()
 	var got []error
 	broken := errors.New("broken")
-	r.in(func() {
-		r.quorum.Append(named("a"), func(err error) { got = append(got, err) })
+	r.inStep(func() {
+		r.quorum.Append(namedRecord("a"), func(err error) { got = append(got, err) })
 		r.quorum.Fail(broken)
-		r.quorum.Append(named("b"), func(err error) { got = append(got, err) })
+		r.quorum.Append(namedRecord("b"), func(err error) { got = append(got, err) })
 	})
-	r.pass(time.Second)
+	r.advance(time.Second)
 	if len(got) != 2 || !errors.Is(got[0], broken) || !errors.Is(got[1], broken) {
 		t.Errorf("%v", got)
 	}
 }
 
 func TestABatchTooLargeForTheJournalIsRefused(t *testing.T) {
-	r := newRig(t, 3, storage.Fsync)
+	r := newSingleVoter(t, 3, storage.Fsync)
 	r.start()
 	var many []protocol.Record
 	for i := range 3000 {
-		many = append(many, named(fmt.Sprint("a long name for a feature ", i))...)
+		many = append(many, namedRecord(fmt.Sprint("a long name for a feature ", i))...)
 	}
 	var refused error
-	r.in(func() { r.quorum.Append(many, func(err error) { refused = err }) })
+	r.inStep(func() { r.quorum.Append(many, func(err error) { refused = err }) })
 	var told []string
 	r.append(&told, "b")
-	r.pass(50 * time.Millisecond)
+	r.advance(50 * time.Millisecond)
 	if refused == nil {
 		t.Error("it was taken")
 	}
-	r.want("after it", "epoch 1", "b")
+	r.wantCommitted("after it", "epoch 1", "b")
 }

@@ -30,7 +30,7 @@ func (l raftLog) Before() record.LeaderEpoch {
 	if epoch := l.q.log.Epochs().Before(); epoch >= 0 {
 		return epoch
 	}
-	for _, s := range l.q.snapshots.kept {
+	for _, s := range l.q.snapshots.retained {
 		if s.End == l.Start() && s.End > 0 {
 			return s.Epoch
 		}
@@ -42,42 +42,42 @@ func (l raftLog) EndOf(epoch record.LeaderEpoch) (record.LeaderEpoch, record.Off
 	return l.q.log.Epochs().EndOf(epoch, l.End())
 }
 
-// tick is the unit of a raft node's patience.
-const tick = 100 * time.Millisecond
+// tickInterval is the unit of a raft node's patience.
+const tickInterval = 100 * time.Millisecond
 
 func (q *Quorum) raftOptions() raft.Options {
 	o := raft.Options{
 		ID: q.options.Self, Directory: q.directory.Identity.Directory, Random: q.env.Random,
-		FetchTicks: max(2, int(q.options.FetchTimeout/tick)), ElectionTicks: max(2, int(q.options.ElectionTimeout/tick)),
+		FetchTicks: max(2, int(q.options.FetchTimeout/tickInterval)), ElectionTicks: max(2, int(q.options.ElectionTimeout/tickInterval)),
 		Committed: q.applied,
 	}
-	e := q.constitution.now()
+	e := q.voterHistory.current()
 	o.Voters, o.VotersEnd = e.voters(), e.end
-	if c := q.constitution; len(c) > 1 {
+	if c := q.voterHistory; len(c) > 1 {
 		o.Leaves = slices.ContainsFunc(c[len(c)-2].voters(), func(v raft.Voter) bool { return v.Is(o.ID, o.Directory) })
 	}
 	return o
 }
 
-// tickSoon lets time pass for the node. Time in which the loop stood still counts as one tick.
-func (q *Quorum) tickSoon() {
-	q.env.Loop.At(q.env.Loop.Now().Add(tick), func() {
-		if !q.isOver() {
+// scheduleTick lets time pass for the node. Time in which the loop stood still counts as one tick.
+func (q *Quorum) scheduleTick() {
+	q.env.Loop.At(q.env.Loop.Now().Add(tickInterval), func() {
+		if !q.isShutDown() {
 			q.node.Tick()
-			q.after()
-			q.tickSoon()
+			q.processNodeOutput()
+			q.scheduleTick()
 		}
 	})
 }
 
 // The versions of the requests between voters, which are those of Kafka 4.3.
 const (
-	voteVersion     = 2
-	beginVersion    = 1
-	endVersion      = 1
-	fetchVersion    = 18
-	snapshotVersion = 1
-	describeVersion = 2
+	voteVersion          = 2
+	beginEpochVersion    = 1
+	endEpochVersion      = 1
+	fetchVersion         = 18
+	fetchSnapshotVersion = 1
+	describeVersion      = 2
 
 	addVoterVersion    = 1
 	removeVoterVersion = 0
@@ -87,7 +87,7 @@ const (
 // sendRequests sends what the node wants to tell others, when its state is durable.
 func (q *Quorum) sendRequests() {
 	for _, r := range q.node.TakeRequests() {
-		if q.isOver() {
+		if q.isShutDown() {
 			return
 		}
 		q.whenDurable(func() { q.send(r) })
@@ -95,21 +95,21 @@ func (q *Quorum) sendRequests() {
 }
 
 func (q *Quorum) send(r raft.Request) {
-	message, version := q.request(r)
+	message, version := q.encodeRequest(r)
 	p := q.peerOf(r.To)
 	if p == nil {
 		return // nobody has said yet where the voter is
 	}
-	p.asks.Ask(message, version, q.options.ElectionTimeout).Then(func(reply *wire.Reply, err error) {
-		p.trouble = err
-		if err != nil || q.isOver() {
+	p.rpcClient.Ask(message, version, q.options.ElectionTimeout).Then(func(reply *wire.Reply, err error) {
+		p.lastErr = err
+		if err != nil || q.isShutDown() {
 			return
 		}
-		a, err := answerOf(reply.Message)
+		a, err := decodeResponse(reply.Message)
 		reply.Release()
 		switch {
 		case errors.Is(err, protocol.ErrInconsistentClusterId):
-			p.trouble = errOtherCluster
+			p.lastErr = errOtherCluster
 			return
 		case err != nil:
 			return
@@ -118,12 +118,12 @@ func (q *Quorum) send(r raft.Request) {
 		default:
 			q.node.Told(a)
 		}
-		q.after()
+		q.processNodeOutput()
 	})
 }
 
-// request returns Kafka's form of a request.
-func (q *Quorum) request(r raft.Request) (protocol.Message, int16) {
+// encodeRequest returns Kafka's form of a request.
+func (q *Quorum) encodeRequest(r raft.Request) (protocol.Message, int16) {
 	cluster := protocol.String(q.directory.Identity.ClusterID)
 	switch {
 	case r.Vote != nil:
@@ -142,7 +142,7 @@ func (q *Quorum) request(r raft.Request) (protocol.Message, int16) {
 				LeaderId: r.Begin.Leader, LeaderEpoch: r.Begin.Epoch,
 			}},
 		}}
-		return m, beginVersion
+		return m, beginEpochVersion
 	default:
 		m := protocol.NewEndQuorumEpochRequest()
 		m.ClusterId = cluster
@@ -153,12 +153,12 @@ func (q *Quorum) request(r raft.Request) (protocol.Message, int16) {
 		m.Topics = []protocol.EndQuorumEpochRequestTopicData{{
 			TopicName: topicName, Partitions: []protocol.EndQuorumEpochRequestPartitionData{row},
 		}}
-		return m, endVersion
+		return m, endEpochVersion
 	}
 }
 
-// answerOf takes a voter's answer apart. An epoch that is fenced is an answer: it comes with the newer one.
-func answerOf(m protocol.Message) (a raft.Answer, err error) {
+// decodeResponse takes a voter's answer apart. An epoch that is fenced is an answer: it comes with the newer one.
+func decodeResponse(m protocol.Message) (a raft.Answer, err error) {
 	code := protocol.ErrUnknownServerError
 	switch m := m.(type) {
 	case *protocol.VoteResponse:
@@ -188,8 +188,8 @@ var errOtherCluster = errors.New("it belongs to another cluster")
 
 // A node that finds no leader says why after a while, and again and again.
 const (
-	obstaclesFirst = 10 * time.Second
-	obstaclesNext  = time.Minute
+	noLeaderFirstWarning    = 10 * time.Second
+	noLeaderWarningInterval = time.Minute
 )
 
 // Obstacles says what keeps this node from finding a leader.
@@ -203,8 +203,8 @@ func (q *Quorum) Obstacles() string {
 		} else {
 			text += fmt.Sprintf("; node %d at %s: ", p.voter.ID, p.voter.Address)
 		}
-		if p.trouble != nil {
-			text += p.trouble.Error()
+		if p.lastErr != nil {
+			text += p.lastErr.Error()
 		} else {
 			text += "reached"
 		}

@@ -10,66 +10,66 @@ import (
 	"barnabas/core/wire"
 )
 
-// lag is what the leader remembers of a voter's fetches, for operators and for voter changes.
-type lag struct {
-	directory protocol.UUID
-	fetched   env.Timestamp // when it last fetched; -1: it has not in this epoch
-	caughtUp  env.Timestamp // when it last had all that the log had at that time; -1: not in this epoch
-	end       record.Offset // of the log when it last fetched
-	has       record.Offset // of the log, by then
+// replicaProgress is what the leader remembers of a voter's fetches, for operators and for voter changes.
+type replicaProgress struct {
+	directory            protocol.UUID
+	lastFetchTime        env.Timestamp // when it last fetched; -1: it has not in this epoch
+	lastCaughtUpTime     env.Timestamp // when it last had all that the log had at that time; -1: not in this epoch
+	leaderEndAtLastFetch record.Offset // of the log when it last fetched
+	endOffset            record.Offset // of the log, by then
 
-	arrived    task.Instant     // when the last fetch arrived, on the monotonic clock
-	connection *wire.Connection // of the last fetch
+	lastFetchArrival task.Instant     // when the last fetch arrived, on the monotonic clock
+	connection       *wire.Connection // of the last fetch
 }
 
-func (q *Quorum) forgetFetches() {
-	q.lags, q.observers = ordered.Map[int32, *lag]{}, ordered.Map[int32, *lag]{}
+func (q *Quorum) resetProgress() {
+	q.voterProgress, q.observerProgress = ordered.Map[int32, *replicaProgress]{}, ordered.Map[int32, *replicaProgress]{}
 }
 
-// noteFetch remembers a voter's fetch. Who asks for what lies behind the end of the last time had caught up with that time.
-func (q *Quorum) noteFetch(f raft.Fetch, c *wire.Connection) {
-	all := &q.observers
+// recordFetch remembers a voter's fetch. Who asks for what lies behind the end of the last time had caught up with that time.
+func (q *Quorum) recordFetch(f raft.Fetch, c *wire.Connection) {
+	all := &q.observerProgress
 	if q.isVoter(f.Replica, f.Directory) {
-		all = &q.lags
+		all = &q.voterProgress
 	}
-	seen := q.lagOf(all, f.Replica)
+	seen := q.progressOf(all, f.Replica)
 	if seen == nil {
 		return
 	}
-	seen.directory, seen.arrived, seen.connection = f.Directory, q.env.Loop.Now(), c
+	seen.directory, seen.lastFetchArrival, seen.connection = f.Directory, q.env.Loop.Now(), c
 	now := q.env.Clock.Wall()
 	switch {
 	case f.Offset >= q.log.End():
-		seen.caughtUp = now
-	case f.Offset >= seen.end:
-		seen.caughtUp = seen.fetched
+		seen.lastCaughtUpTime = now
+	case f.Offset >= seen.leaderEndAtLastFetch:
+		seen.lastCaughtUpTime = seen.lastFetchTime
 	}
-	seen.fetched, seen.end, seen.has = now, q.log.End(), f.Offset
+	seen.lastFetchTime, seen.leaderEndAtLastFetch, seen.endOffset = now, q.log.End(), f.Offset
 }
 
 // isLive reports whether a voter is this node, or has fetched recently over a connection that is
 // still open. An idle voter fetches at least once per fetchWaitMax.
 func (q *Quorum) isLive(id int32) bool {
-	seen, ok := q.lags.Get(id)
+	seen, ok := q.voterProgress.Get(id)
 	return id == q.options.Self ||
-		ok && !seen.connection.Closed() && q.env.Loop.Now().Sub(seen.arrived) < 2*fetchWaitMax
+		ok && !seen.connection.Closed() && q.env.Loop.Now().Sub(seen.lastFetchArrival) < 2*fetchWaitMax
 }
 
-// observersMost bounds how many observers are remembered, and observerPatience for how long one is that does not fetch any more.
+// maxObservers bounds how many observers are remembered, and observerExpiryMs for how long one is that does not fetch any more.
 const (
-	observersMost    = 10_000
-	observerPatience = 5 * 60 * 1000
+	maxObservers     = 10_000
+	observerExpiryMs = 5 * 60 * 1000
 )
 
-// lagOf returns what is known of a replica, or nil for who is none.
-func (q *Quorum) lagOf(all *ordered.Map[int32, *lag], id int32) *lag {
+// progressOf returns what is known of a replica, or nil for who is none.
+func (q *Quorum) progressOf(all *ordered.Map[int32, *replicaProgress], id int32) *replicaProgress {
 	if seen, ok := all.Get(id); ok {
 		return seen
 	}
-	if id < 0 || id == q.options.Self || all.Len() >= observersMost {
+	if id < 0 || id == q.options.Self || all.Len() >= maxObservers {
 		return nil
 	}
-	seen := &lag{fetched: -1, caughtUp: -1}
+	seen := &replicaProgress{lastFetchTime: -1, lastCaughtUpTime: -1}
 	all.Set(id, seen)
 	return seen
 }

@@ -30,23 +30,23 @@ type Snapshot struct {
 	Batches [][]byte // control batches too: they name the voters
 }
 
-// errSnapshot is a snapshot that is not whole.
-var errSnapshot = errors.New("the snapshot is damaged")
+// errCorruptSnapshot is a snapshot that is not whole.
+var errCorruptSnapshot = errors.New("the snapshot is damaged")
 
 // The types of a snapshot's first and last control record.
 const (
-	controlHeader = 3
-	controlFooter = 4
+	controlSnapshotHeader = 3
+	controlSnapshotFooter = 4
 )
 
-// restore has the state machine begin with the newest usable snapshot, and returns where the replay goes on: at the log's
+// restoreSnapshot has the state machine begin with the newest usable snapshot, and returns where the replay goes on: at the log's
 // start if there is none. Errors: the log's start needs one; the disk's.
-func (q *Quorum) restore(t *task.Task) (record.Offset, error) {
+func (q *Quorum) restoreSnapshot(t *task.Task) (record.Offset, error) {
 	names, err := q.log.Snapshots(t)
 	if err != nil {
 		return 0, err
 	}
-	var damaged error
+	var corruption error
 	for i, name := range names {
 		if name.End < q.log.Start() {
 			break // what lies between it and the log is gone
@@ -60,87 +60,87 @@ func (q *Quorum) restore(t *task.Task) (record.Offset, error) {
 			s, err = parseSnapshot(name, p)
 		}
 		if err != nil {
-			damaged = fmt.Errorf("%s/%s: %w", LogName, name, err)
-			q.say(damaged.Error() + "; what it had is taken from older files")
+			corruption = fmt.Errorf("%s/%s: %w", LogName, name, err)
+			q.logLine(corruption.Error() + "; what it had is taken from older files")
 			continue
 		}
-		if err := q.begin(s); err != nil {
+		if err := q.loadSnapshot(s); err != nil {
 			return 0, fmt.Errorf("%s/%s: %w", LogName, name, err)
 		}
-		q.snapshots.kept = slices.DeleteFunc(slices.Clone(names[i:]), func(s storage.MetadataSnapshot) bool { return s.End < q.log.Start() })
-		slices.Reverse(q.snapshots.kept)
+		q.snapshots.retained = slices.DeleteFunc(slices.Clone(names[i:]), func(s storage.MetadataSnapshot) bool { return s.End < q.log.Start() })
+		slices.Reverse(q.snapshots.retained)
 		return s.End, nil
 	}
-	if q.log.Start() > 0 && damaged == nil {
-		damaged = errors.New("no snapshot reaches there")
+	if q.log.Start() > 0 && corruption == nil {
+		corruption = errors.New("no snapshot reaches there")
 	}
 	if q.log.Start() > 0 {
-		return 0, fmt.Errorf("the metadata log begins at offset %d: %w", q.log.Start(), damaged)
+		return 0, fmt.Errorf("the metadata log begins at offset %d: %w", q.log.Start(), corruption)
 	}
 	return 0, nil
 }
 
-// begin gives the state machine a snapshot. Before kraft.version=1 it does not say who votes. Then voters don't change, and what the log or
+// loadSnapshot gives the state machine a snapshot. Before kraft.version=1 it does not say who votes. Then voters don't change, and what the log or
 // the journal said before goes on.
-func (q *Quorum) begin(s Snapshot) error {
-	var said constitution
+func (q *Quorum) loadSnapshot(s Snapshot) error {
+	var history voterHistory
 	for _, batch := range s.Batches {
 		h, err := record.ParseHeader(batch)
 		if err == nil {
-			_, err = said.note(batch, &h, s.End)
+			_, err = history.applyBatch(batch, &h, s.End)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	e := said.now()
-	if before := q.constitution.now(); e.record == nil && !before.named {
+	e := history.current()
+	if before := q.voterHistory.current(); e.record == nil && !before.fromConfig {
 		e.ids = before.ids
 	}
 	e.end = s.End
-	q.constitution = constitution{e}
+	q.voterHistory = voterHistory{e}
 	return q.machine.Restored(s)
 }
 
-// say tells the operator. Who only examines a folder has nobody to tell.
-func (q *Quorum) say(line string) {
+// logLine tells the operator. Who only examines a folder has nobody to tell.
+func (q *Quorum) logLine(line string) {
 	if q.env.Talk != nil {
 		q.env.Talk.Say(line)
 	}
 }
 
 // parseSnapshot takes a snapshot's file apart and checks that it is whole: every batch by its checksum, one after the other
-// without a gap, from a header to a footer. Errors: errSnapshot.
+// without a gap, from a header to a footer. Errors: errCorruptSnapshot.
 func parseSnapshot(name storage.MetadataSnapshot, p []byte) (s Snapshot, err error) {
 	s.End = name.End
 	var kinds []int16
 	for next := record.Offset(0); len(p) > 0; {
 		h, err := record.Check(p)
 		if err != nil {
-			return s, fmt.Errorf("%w: %w", errSnapshot, err)
+			return s, fmt.Errorf("%w: %w", errCorruptSnapshot, err)
 		}
 		if h.BaseOffset != next {
-			return s, fmt.Errorf("%w: a batch has offset %d, not %d", errSnapshot, h.BaseOffset, next)
+			return s, fmt.Errorf("%w: a batch has offset %d, not %d", errCorruptSnapshot, h.BaseOffset, next)
 		}
 		batch := p[:h.Length:h.Length]
 		s.Batches = append(s.Batches, batch)
 		kind := []int16{-1}
 		if h.Attributes.IsControl() {
-			if kind, err = controls(batch, &h); err != nil {
-				return s, fmt.Errorf("%w: %w", errSnapshot, err)
+			if kind, err = controlTypes(batch, &h); err != nil {
+				return s, fmt.Errorf("%w: %w", errCorruptSnapshot, err)
 			}
 		}
 		kinds = append(kinds, kind...)
 		p, next = p[h.Length:], h.EndOffset()
 	}
-	if n := len(kinds); n < 2 || kinds[0] != controlHeader || kinds[n-1] != controlFooter {
-		return s, fmt.Errorf("%w: it does not go from a header to a footer", errSnapshot)
+	if n := len(kinds); n < 2 || kinds[0] != controlSnapshotHeader || kinds[n-1] != controlSnapshotFooter {
+		return s, fmt.Errorf("%w: it does not go from a header to a footer", errCorruptSnapshot)
 	}
 	return s, nil
 }
 
-// controls returns the types of the batch's control records.
-func controls(batch []byte, h *record.Header) (kinds []int16, err error) {
+// controlTypes returns the types of the batch's control records.
+func controlTypes(batch []byte, h *record.Header) (kinds []int16, err error) {
 	err = record.Walk(batch[record.HeaderBytes:h.Length], h.Count, func(r *record.Record) error {
 		kind, err := protocol.ControlType(r.Key)
 		kinds = append(kinds, kind)

@@ -14,19 +14,19 @@ import (
 func offsetOf(n int64) record.Offset     { return record.Offset(n) }
 func epochOf(n int32) record.LeaderEpoch { return record.LeaderEpoch(n) }
 
-// takeSnapshot takes over the snapshot that a leader names, because its log begins behind what this node has.
-func (q *Quorum) takeSnapshot(t *task.Task, f raft.Fetch, leader int32, name storage.MetadataSnapshot) error {
+// installSnapshot takes over the snapshot that a leader names, because its log begins behind what this node has.
+func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name storage.MetadataSnapshot) error {
 	if name.End < q.node.Committed() {
-		return q.contradict(leader, name.End)
+		return q.failOnLostCommits(leader, name.End)
 	}
-	q.say(fmt.Sprintf("the metadata up to offset %d are taken from a snapshot of node %d", name.End, leader))
-	p, err := q.download(t, f, leader, name)
+	q.logLine(fmt.Sprintf("the metadata up to offset %d are taken from a snapshot of node %d", name.End, leader))
+	p, err := q.downloadSnapshot(t, f, leader, name)
 	if err != nil {
 		return err
 	}
 	s, err := parseSnapshot(name, p)
 	if err != nil {
-		q.say(fmt.Sprintf("refusing %s of node %d: %v", name, leader, err))
+		q.logLine(fmt.Sprintf("refusing %s of node %d: %v", name, leader, err))
 		return err
 	}
 	if err := q.log.KeepSnapshot(t, name, p); err != nil {
@@ -35,24 +35,24 @@ func (q *Quorum) takeSnapshot(t *task.Task, f raft.Fetch, leader int32, name sto
 	if err := q.log.SecureFolder(t); err != nil {
 		return err
 	}
-	if q.isOver() || q.node.Role() == raft.Leader || name.End < q.node.Committed() {
+	if q.isShutDown() || q.node.Role() == raft.Leader || name.End < q.node.Committed() {
 		return protocol.ErrNotLeaderOrFollower // it stays, and does no harm: all that it has is committed
 	}
-	if err := q.begin(s); err != nil {
+	if err := q.loadSnapshot(s); err != nil {
 		return err
 	}
 	q.votersChanged()
-	q.remember()
+	q.persistVoters()
 	q.log.Reset(name.End)
 	q.applied = name.End
-	q.snapshots.kept, q.snapshots.bytes, q.snapshots.since = []storage.MetadataSnapshot{name}, 0, q.env.Loop.Now()
+	q.snapshots.retained, q.snapshots.bytesSinceLast, q.snapshots.lastWritten = []storage.MetadataSnapshot{name}, 0, q.env.Loop.Now()
 	q.node.Restored(name.End)
-	q.after()
+	q.processNodeOutput()
 	return q.log.ForgetSnapshots(t, name.End)
 }
 
-// download fetches a snapshot, part by part.
-func (q *Quorum) download(t *task.Task, f raft.Fetch, leader int32, name storage.MetadataSnapshot) (p []byte, err error) {
+// downloadSnapshot fetches a snapshot, part by part.
+func (q *Quorum) downloadSnapshot(t *task.Task, f raft.Fetch, leader int32, name storage.MetadataSnapshot) (p []byte, err error) {
 	for size := int64(1); int64(len(p)) < size; {
 		m := protocol.NewFetchSnapshotRequest()
 		m.ClusterId, m.ReplicaId, m.MaxBytes = protocol.String(q.directory.Identity.ClusterID), q.options.Self, int32(q.env.Limits.Of(env.LimitSnapshotPart))
@@ -62,21 +62,21 @@ func (q *Quorum) download(t *task.Task, f raft.Fetch, leader int32, name storage
 				SnapshotId: protocol.FetchSnapshotRequestSnapshotId{EndOffset: int64(name.End), Epoch: int32(name.Epoch)},
 			}},
 		}}
-		reply, err := q.peerOf(leader).fetches.Ask(m, snapshotVersion, q.options.FetchTimeout).Wait(t)
+		reply, err := q.peerOf(leader).fetchClient.Ask(m, fetchSnapshotVersion, q.options.FetchTimeout).Wait(t)
 		if err != nil {
 			return nil, err
 		}
-		answer := reply.Message.(*protocol.FetchSnapshotResponse)
-		err = snapshotError(answer)
+		response := reply.Message.(*protocol.FetchSnapshotResponse)
+		err = snapshotError(response)
 		if err == nil {
-			row := &answer.Topics[0].Partitions[0]
+			row := &response.Topics[0].Partitions[0]
 			if size = row.Size; row.Position != int64(len(p)) || len(row.UnalignedRecords.Bytes) == 0 {
-				err = fmt.Errorf("%w: bytes from %d of %d on were sent, not from %d", errSnapshot, row.Position, size, len(p))
+				err = fmt.Errorf("%w: bytes from %d of %d on were sent, not from %d", errCorruptSnapshot, row.Position, size, len(p))
 			}
 			p = append(p, row.UnalignedRecords.Bytes...)
 		}
 		reply.Release()
-		if err != nil || q.isOver() {
+		if err != nil || q.isShutDown() {
 			return nil, err
 		}
 		q.node.Downloads(f.Epoch)

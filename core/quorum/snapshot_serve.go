@@ -12,22 +12,22 @@ import (
 	"barnabas/core/wire"
 )
 
-// sentSnapshot is one that others are taking over. It is read and checked once, and stays in memory for as long as they ask for parts.
-type sentSnapshot struct {
+// cachedSnapshot is one that others are taking over. It is read and checked once, and stays in memory for as long as they ask for parts.
+type cachedSnapshot struct {
 	name  storage.MetadataSnapshot
 	bytes []byte
 	timer task.Timer
 }
 
-// sentPatience is how long a snapshot stays in memory that nobody asks for.
-const sentPatience = 30 * time.Second
+// snapshotCacheTimeout is how long a snapshot stays in memory that nobody asks for.
+const snapshotCacheTimeout = 30 * time.Second
 
-// fetchSnapshot answers a replica that asks for a part of a snapshot.
+// handleFetchSnapshot answers a replica that asks for a part of a snapshot.
 //
 // Key 59, versions 0–1 (flexible).
-func (q *Quorum) fetchSnapshot(r *wire.Request, m *protocol.FetchSnapshotRequest) {
+func (q *Quorum) handleFetchSnapshot(r *wire.Request, m *protocol.FetchSnapshotRequest) {
 	response := protocol.NewFetchSnapshotResponse()
-	response.ErrorCode = q.check(m.ClusterId, -1)
+	response.ErrorCode = q.validateRequest(m.ClusterId, -1)
 	if response.ErrorCode == protocol.ErrNone && (len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 1) {
 		response.ErrorCode = protocol.ErrInvalidRequest
 	}
@@ -35,39 +35,39 @@ func (q *Quorum) fetchSnapshot(r *wire.Request, m *protocol.FetchSnapshotRequest
 		r.Answer(response, nil)
 		return
 	}
-	asked := m.Topics[0].Partitions[0]
+	partition := m.Topics[0].Partitions[0]
 	row := protocol.NewFetchSnapshotResponsePartitionSnapshot()
-	row.Index = asked.Partition
+	row.Index = partition.Partition
 	row.CurrentLeader.LeaderEpoch, row.CurrentLeader.LeaderId = q.node.Epoch()
 	row.UnalignedRecords = protocol.Records{Bytes: []byte{}}
 	response.Topics = []protocol.FetchSnapshotResponseTopicSnapshot{
 		{Name: m.Topics[0].Name, Partitions: []protocol.FetchSnapshotResponsePartitionSnapshot{row}},
 	}
-	answered := &response.Topics[0].Partitions[0]
-	if m.Topics[0].Name != topicName || asked.Partition != 0 {
-		answered.ErrorCode = protocol.ErrUnknownTopicOrPartition
+	result := &response.Topics[0].Partitions[0]
+	if m.Topics[0].Name != topicName || partition.Partition != 0 {
+		result.ErrorCode = protocol.ErrUnknownTopicOrPartition
 	} else {
-		answered.ErrorCode = q.node.FetchSnapshot(asked.CurrentLeaderEpoch, m.ReplicaId, asked.ReplicaDirectoryId)
+		result.ErrorCode = q.node.FetchSnapshot(partition.CurrentLeaderEpoch, m.ReplicaId, partition.ReplicaDirectoryId)
 	}
-	if answered.ErrorCode != protocol.ErrNone {
+	if result.ErrorCode != protocol.ErrNone {
 		r.Answer(response, nil)
 		return
 	}
-	name := storage.MetadataSnapshot{End: offsetOf(asked.SnapshotId.EndOffset), Epoch: epochOf(asked.SnapshotId.Epoch)}
-	answered.SnapshotId.EndOffset, answered.SnapshotId.Epoch = asked.SnapshotId.EndOffset, asked.SnapshotId.Epoch
+	name := storage.MetadataSnapshot{End: offsetOf(partition.SnapshotId.EndOffset), Epoch: epochOf(partition.SnapshotId.Epoch)}
+	result.SnapshotId.EndOffset, result.SnapshotId.Epoch = partition.SnapshotId.EndOffset, partition.SnapshotId.Epoch
 	q.env.Loop.Go("send a metadata snapshot", func(t *task.Task) {
 		p, code := q.snapshotToSend(t, name)
-		if code == protocol.ErrNone && (asked.Position < 0 || asked.Position >= int64(len(p))) {
+		if code == protocol.ErrNone && (partition.Position < 0 || partition.Position >= int64(len(p))) {
 			code = protocol.ErrPositionOutOfRange
 		}
-		if answered.ErrorCode = code; code == protocol.ErrNone {
-			end := min(int64(len(p)), asked.Position+int64(min(max(int(m.MaxBytes), 1), q.env.Limits.Of(env.LimitSnapshotPart))))
-			answered.Size, answered.Position = int64(len(p)), asked.Position
+		if result.ErrorCode = code; code == protocol.ErrNone {
+			end := min(int64(len(p)), partition.Position+int64(min(max(int(m.MaxBytes), 1), q.env.Limits.Of(env.LimitSnapshotPart))))
+			result.Size, result.Position = int64(len(p)), partition.Position
 			if mutant.On(mutant.PartsFromStart) {
-				p, end = p[:end-asked.Position], end-asked.Position
-				asked.Position = 0
+				p, end = p[:end-partition.Position], end-partition.Position
+				partition.Position = 0
 			}
-			answered.UnalignedRecords = protocol.Records{Bytes: p[asked.Position:end]}
+			result.UnalignedRecords = protocol.Records{Bytes: p[partition.Position:end]}
 		}
 		r.Answer(response, nil)
 	})
@@ -76,15 +76,15 @@ func (q *Quorum) fetchSnapshot(r *wire.Request, m *protocol.FetchSnapshotRequest
 // snapshotToSend returns the bytes of a snapshot. One that is damaged is given up, and another one is written in its place.
 func (q *Quorum) snapshotToSend(t *task.Task, name storage.MetadataSnapshot) ([]byte, protocol.Error) {
 	s := &q.snapshots
-	s.sent.timer.Stop()
-	q.env.Loop.Arm(&s.sent.timer, q.env.Loop.Now().Add(sentPatience), func() { s.sent.name, s.sent.bytes = storage.MetadataSnapshot{}, nil })
-	if mutant.On(mutant.OtherSnapshotSent) && s.sent.bytes != nil {
-		return s.sent.bytes, protocol.ErrNone
+	s.cached.timer.Stop()
+	q.env.Loop.Arm(&s.cached.timer, q.env.Loop.Now().Add(snapshotCacheTimeout), func() { s.cached.name, s.cached.bytes = storage.MetadataSnapshot{}, nil })
+	if mutant.On(mutant.OtherSnapshotSent) && s.cached.bytes != nil {
+		return s.cached.bytes, protocol.ErrNone
 	}
-	if s.sent.bytes != nil && s.sent.name == name {
-		return s.sent.bytes, protocol.ErrNone
+	if s.cached.bytes != nil && s.cached.name == name {
+		return s.cached.bytes, protocol.ErrNone
 	}
-	if !slices.Contains(s.kept, name) {
+	if !slices.Contains(s.retained, name) {
 		return nil, protocol.ErrSnapshotNotFound
 	}
 	p, err := q.log.ReadSnapshot(t, name)
@@ -92,14 +92,14 @@ func (q *Quorum) snapshotToSend(t *task.Task, name storage.MetadataSnapshot) ([]
 		_, err = parseSnapshot(name, p)
 	}
 	if err != nil {
-		if i := slices.Index(s.kept, name); i >= 0 {
-			s.kept = slices.Delete(slices.Clone(s.kept), i, i+1)
-			s.bytes = max(s.bytes, q.options.SnapshotBytes) // the next one is due
-			q.say(LogName + "/" + name.String() + " can't be given to other nodes, and is written anew: " + err.Error())
+		if i := slices.Index(s.retained, name); i >= 0 {
+			s.retained = slices.Delete(slices.Clone(s.retained), i, i+1)
+			s.bytesSinceLast = max(s.bytesSinceLast, q.options.SnapshotBytes) // the next one is due
+			q.logLine(LogName + "/" + name.String() + " can't be given to other nodes, and is written anew: " + err.Error())
 			q.snapshotIfDue()
 		}
 		return nil, protocol.ErrSnapshotNotFound
 	}
-	s.sent.name, s.sent.bytes = name, p
+	s.cached.name, s.cached.bytes = name, p
 	return p, protocol.ErrNone
 }

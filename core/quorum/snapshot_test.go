@@ -13,8 +13,8 @@ import (
 	"barnabas/core/task"
 )
 
-// control is a batch of one control record, at the offset.
-func control(t *testing.T, base record.Offset, m protocol.Message) []byte {
+// controlBatch is a batch of one control record, at the offset.
+func controlBatch(t *testing.T, base record.Offset, m protocol.Message) []byte {
 	t.Helper()
 	value, err := protocol.AppendControl(nil, m, 0)
 	if err != nil {
@@ -25,13 +25,13 @@ func control(t *testing.T, base record.Offset, m protocol.Message) []byte {
 	return b.Finish(base)
 }
 
-// snapshot is the file of a snapshot that holds one named record for each name.
-func snapshot(t *testing.T, all ...string) []byte {
+// snapshotFile is the file of a snapshot that holds one named record for each name.
+func snapshotFile(t *testing.T, all ...string) []byte {
 	t.Helper()
-	p := control(t, 0, &protocol.SnapshotHeaderRecord{})
+	p := controlBatch(t, 0, &protocol.SnapshotHeaderRecord{})
 	next := record.Offset(1)
 	for _, name := range all {
-		value, err := protocol.AppendRecord(nil, named(name)[0])
+		value, err := protocol.AppendRecord(nil, namedRecord(name)[0])
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -40,13 +40,13 @@ func snapshot(t *testing.T, all ...string) []byte {
 		p = append(p, b.Finish(next)...)
 		next++
 	}
-	return append(p, control(t, next, &protocol.SnapshotFooterRecord{})...)
+	return append(p, controlBatch(t, next, &protocol.SnapshotFooterRecord{})...)
 }
 
 // The newest snapshot that is whole comes first, and the log from its end on after it.
 func TestAReplayBeginsWithTheNewestSnapshot(t *testing.T) {
 	const five, nine = "00000000000000000005-0000000001.checkpoint", "00000000000000000009-0000000001.checkpoint"
-	whole, torn := snapshot(t, "a", "b"), snapshot(t, "c")
+	whole, torn := snapshotFile(t, "a", "b"), snapshotFile(t, "c")
 	torn[len(torn)-3] ^= 1
 	for _, c := range []struct {
 		name    string
@@ -65,13 +65,13 @@ func TestAReplayBeginsWithTheNewestSnapshot(t *testing.T) {
 		{name: "none", start: 5, refused: "no snapshot"},
 		{name: "damaged", files: map[string][]byte{five: torn}, start: 5, refused: "damaged"},
 		{name: "too old", files: map[string][]byte{five: whole}, start: 6, refused: "no snapshot"},
-		{name: "cut off", files: map[string][]byte{five: whole[:len(whole)-len(control(t, 0, &protocol.SnapshotFooterRecord{}))]}, start: 5, refused: "footer"},
+		{name: "cut off", files: map[string][]byte{five: whole[:len(whole)-len(controlBatch(t, 0, &protocol.SnapshotFooterRecord{}))]}, start: 5, refused: "footer"},
 		{name: "being written", files: map[string][]byte{five + ".part": whole}, start: 5, refused: "no snapshot"},
 		{name: "empty", files: map[string][]byte{five: nil}, start: 5, refused: "footer"},
 	} {
-		r := newRig(t, 7, storage.Fsync)
-		r.mayRefuse = c.refused != ""
-		r.before = func(t *task.Task, disk env.Disk, d *storage.Directory) {
+		r := newSingleVoter(t, 7, storage.Fsync)
+		r.allowOpenError = c.refused != ""
+		r.beforeOpen = func(t *task.Task, disk env.Disk, d *storage.Directory) {
 			l := d.Create(protocol.MetadataTopicID(), 0, quorum.LogName)
 			if c.start > 0 {
 				l.Reset(c.start)
@@ -95,8 +95,8 @@ func TestAReplayBeginsWithTheNewestSnapshot(t *testing.T) {
 		r.restored = quorum.Snapshot{}
 		r.start()
 		if c.refused != "" {
-			if r.refused == nil || !strings.Contains(r.refused.Error(), c.refused) {
-				t.Errorf("%s: got %v, want %q", c.name, r.refused, c.refused)
+			if r.openErr == nil || !strings.Contains(r.openErr.Error(), c.refused) {
+				t.Errorf("%s: got %v, want %q", c.name, r.openErr, c.refused)
 			}
 			continue
 		}
@@ -106,7 +106,7 @@ func TestAReplayBeginsWithTheNewestSnapshot(t *testing.T) {
 				batches = append(batches, batch)
 			}
 		}
-		if got := names(t, batches); r.restored.End != c.end || !slices.Equal(got, c.names) {
+		if got := recordNames(t, batches); r.restored.End != c.end || !slices.Equal(got, c.names) {
 			t.Errorf("%s: restored %v up to %d, want %v up to %d", c.name, got, r.restored.End, c.names, c.end)
 		}
 		if h, err := record.Check(r.committed[0]); err != nil || h.BaseOffset != max(c.end, c.start) {

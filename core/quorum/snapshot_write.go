@@ -12,40 +12,40 @@ import (
 	"barnabas/core/task"
 )
 
-// snapshots is what a node knows of its snapshots, and when the next one is due.
-type snapshots struct {
-	kept    []storage.MetadataSnapshot // ascending; the last one was found whole, or written by this process
-	bytes   int64                      // of the log since the last one
-	since   task.Instant               // when that was written
-	newest  env.Timestamp              // of what the state machine was given
-	writing bool
-	failed  string // why the last one could not be written, as it was told
-	sent    sentSnapshot
+// snapshotState is what a node knows of its snapshots, and when the next one is due.
+type snapshotState struct {
+	retained       []storage.MetadataSnapshot // ascending; the last one was found whole, or written by this process
+	bytesSinceLast int64                      // of the log since the last one
+	lastWritten    task.Instant               // when that was written
+	maxTimestamp   env.Timestamp              // of what the state machine was given
+	writing        bool
+	lastFailure    string // why the last one could not be written, as it was told
+	cached         cachedSnapshot
 }
 
-// snapshotRetry is how long after a failed one the next snapshot is tried.
-const snapshotRetry = time.Minute
+// snapshotRetryInterval is how long after a failed one the next snapshot is tried.
+const snapshotRetryInterval = time.Minute
 
 // snapshotIfDue begins to write a snapshot, if enough was committed since the last one, or if that is long ago.
 func (q *Quorum) snapshotIfDue() {
 	s, o := &q.snapshots, &q.options
 	now := q.env.Loop.Now()
-	large := o.SnapshotBytes > 0 && s.bytes >= o.SnapshotBytes
-	old := o.SnapshotInterval > 0 && s.bytes > 0 && now.Sub(s.since) >= o.SnapshotInterval
-	if s.writing || !large && !old || q.isOver() || s.failed != "" && now.Sub(s.since) < snapshotRetry {
+	large := o.SnapshotBytes > 0 && s.bytesSinceLast >= o.SnapshotBytes
+	old := o.SnapshotInterval > 0 && s.bytesSinceLast > 0 && now.Sub(s.lastWritten) >= o.SnapshotInterval
+	if s.writing || !large && !old || q.isShutDown() || s.lastFailure != "" && now.Sub(s.lastWritten) < snapshotRetryInterval {
 		return
 	}
 	s.writing = true
 	q.env.Loop.Go("write a metadata snapshot", func(t *task.Task) {
 		err := q.writeSnapshot(t)
 		s.writing = false
-		if err == nil || errors.Is(err, storage.ErrStopping) || q.isOver() {
-			s.failed = ""
+		if err == nil || errors.Is(err, storage.ErrStopping) || q.isShutDown() {
+			s.lastFailure = ""
 			return
 		}
-		if s.failed != err.Error() {
-			s.failed = err.Error()
-			q.say("no snapshot of the metadata could be written; the log goes on, and it will be tried again: " + s.failed)
+		if s.lastFailure != err.Error() {
+			s.lastFailure = err.Error()
+			q.logLine("no snapshot of the metadata could be written; the log goes on, and it will be tried again: " + s.lastFailure)
 		}
 	})
 }
@@ -58,39 +58,39 @@ func (q *Quorum) writeSnapshot(t *task.Task) error {
 		return nil // in the middle of a metadata transaction: it ends soon
 	}
 	name := storage.MetadataSnapshot{End: q.applied, Epoch: q.epochBefore(q.applied)}
-	bytes := s.bytes
-	s.bytes, s.since = 0, q.env.Loop.Now()
+	bytes := s.bytesSinceLast
+	s.bytesSinceLast, s.lastWritten = 0, q.env.Loop.Now()
 	p, err := q.encodeSnapshot(t, name, records)
 	if err == nil {
 		err = q.log.KeepSnapshot(t, name, p)
 	}
 	if err != nil {
-		s.bytes += bytes
+		s.bytesSinceLast += bytes
 		return err
 	}
-	if n := len(s.kept); n > 0 && s.kept[n-1].End >= name.End {
+	if n := len(s.retained); n > 0 && s.retained[n-1].End >= name.End {
 		return nil // a leader's snapshot was taken over meanwhile
 	}
-	s.kept = append(s.kept, name)
-	return q.cut(t)
+	s.retained = append(s.retained, name)
+	return q.trimLog(t)
 }
 
-// cut has the log begin where the snapshot before the newest one ends: should that one rot, nothing is lost.
-func (q *Quorum) cut(t *task.Task) error {
-	if len(q.snapshots.kept) < 2 {
+// trimLog has the log begin where the snapshot before the newest one ends: should that one rot, nothing is lost.
+func (q *Quorum) trimLog(t *task.Task) error {
+	if len(q.snapshots.retained) < 2 {
 		return nil
 	}
 	if err := q.log.SecureFolder(t); err != nil {
 		return err
 	}
-	kept := q.snapshots.kept
+	kept := q.snapshots.retained
 	if len(kept) < 2 {
 		return nil // see above
 	}
 	kept = kept[len(kept)-2:]
-	q.snapshots.kept = kept
+	q.snapshots.retained = kept
 	if kept[0].End > q.log.Start() {
-		q.remember()
+		q.persistVoters()
 		q.log.MoveStart(kept[0].End)
 	}
 	return q.log.ForgetSnapshots(t, kept[0].End)
@@ -108,8 +108,8 @@ func (q *Quorum) epochBefore(offset record.Offset) record.LeaderEpoch {
 // records is written in a step (rule T2).
 func (q *Quorum) encodeSnapshot(t *task.Task, name storage.MetadataSnapshot, records []protocol.Record) ([]byte, error) {
 	now := int64(q.env.Clock.Wall())
-	header := &protocol.SnapshotHeaderRecord{LastContainedLogTimestamp: int64(q.snapshots.newest)}
-	p, next, err := appendControls(nil, 0, name.Epoch, now, append([]protocol.Message{header}, q.constitution.at(name.End).records()...))
+	header := &protocol.SnapshotHeaderRecord{LastContainedLogTimestamp: int64(q.snapshots.maxTimestamp)}
+	p, next, err := appendControls(nil, 0, name.Epoch, now, append([]protocol.Message{header}, q.voterHistory.at(name.End).controlRecords()...))
 	if err != nil {
 		return nil, err
 	}

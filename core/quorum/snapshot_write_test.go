@@ -12,13 +12,13 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// values are the records of batches, without what the log says of the quorum.
-func values(t *testing.T, all ...[][]byte) []string {
-	return slices.DeleteFunc(names(t, slices.Concat(all...)), func(name string) bool { return strings.HasPrefix(name, "epoch ") })
+// recordValues are the records of batches, without what the log says of the quorum.
+func recordValues(t *testing.T, all ...[][]byte) []string {
+	return slices.DeleteFunc(recordNames(t, slices.Concat(all...)), func(name string) bool { return strings.HasPrefix(name, "epoch ") })
 }
 
-// files returns the names of the snapshots that are in the log's folder, and how many others there are of them.
-func (r *rig) files() (snapshots []string, others int) {
+// snapshotFiles returns the names of the snapshots that are in the log's folder, and how many others there are of them.
+func (r *singleVoter) snapshotFiles() (snapshots []string, others int) {
 	for _, name := range r.machine.Disk.Files() {
 		switch {
 		case !strings.Contains(name, quorum.LogName):
@@ -36,19 +36,19 @@ func (r *rig) files() (snapshots []string, others int) {
 func TestACrashWhileASnapshotIsWrittenLosesNothing(t *testing.T) {
 	cuts, restored := 0, 0
 	for seed := range uint64(60) {
-		r := newRig(t, seed, storage.Fsync)
+		r := newSingleVoter(t, seed, storage.Fsync)
 		r.options.SnapshotBytes, r.checkpointBytes = 700, int(seed%2)<<20
 		r.start()
 		var told []string
 		for start := range 8 {
 			for i := range 12 {
 				r.append(&told, fmt.Sprintf("%d-%d", start, i))
-				r.pass(time.Duration(seed*37%23) * 40 * time.Microsecond)
+				r.advance(time.Duration(seed*37%23) * 40 * time.Microsecond)
 			}
-			r.pass(time.Duration((seed+uint64(start)*7)%40) * 3 * time.Millisecond)
+			r.advance(time.Duration((seed+uint64(start)*7)%40) * 3 * time.Millisecond)
 			r.crash((seed+uint64(start))%2 == 0)
 			r.start()
-			got := values(t, r.restored.Batches, r.committed)
+			got := recordValues(t, r.restored.Batches, r.committed)
 			for _, name := range told {
 				if !slices.Contains(got, name) {
 					t.Fatalf("seed %d, start %d: %s was committed and is gone: %v", seed, start, name, got)
@@ -61,8 +61,8 @@ func TestACrashWhileASnapshotIsWrittenLosesNothing(t *testing.T) {
 				cuts++
 			}
 		}
-		r.pass(time.Second)
-		if snapshots, others := r.files(); len(snapshots) > 3 || others > 0 {
+		r.advance(time.Second)
+		if snapshots, others := r.snapshotFiles(); len(snapshots) > 3 || others > 0 {
 			t.Errorf("seed %d: %d snapshots are kept, %q, and %d others", seed, len(snapshots), snapshots, others)
 		}
 	}
@@ -74,13 +74,13 @@ func TestACrashWhileASnapshotIsWrittenLosesNothing(t *testing.T) {
 // A start makes the log's folder anew if no checkpoint says that it is there. No snapshot is lost in that which the log needs.
 func TestTheLogIsNotCutBeforeItsFolderIsKnown(t *testing.T) {
 	for cut := range 50 {
-		r := newRig(t, 1, storage.Fsync)
+		r := newSingleVoter(t, 1, storage.Fsync)
 		r.options.SnapshotBytes, r.checkpointBytes = 700, 1<<20
 		r.start()
 		var told []string
 		write := func(name string) {
 			r.append(&told, name)
-			r.pass(2 * time.Millisecond)
+			r.advance(2 * time.Millisecond)
 		}
 		for i := 0; r.directory.Find([16]byte{15: 1}, 0).Start() == 0; i++ {
 			write(fmt.Sprint("a", i))
@@ -90,10 +90,10 @@ func TestTheLogIsNotCutBeforeItsFolderIsKnown(t *testing.T) {
 		for i := range cut / 4 {
 			write(fmt.Sprint("b", i))
 		}
-		r.pass(time.Duration(cut%4) * 500 * time.Microsecond)
+		r.advance(time.Duration(cut%4) * 500 * time.Microsecond)
 		r.crash(cut%2 == 0)
 		r.start()
-		if got := values(t, r.restored.Batches, r.committed); len(got) < len(told) || !slices.Equal(got[:len(told)], told) {
+		if got := recordValues(t, r.restored.Batches, r.committed); len(got) < len(told) || !slices.Equal(got[:len(told)], told) {
 			t.Fatalf("cut off after %d: %v are there, and %v were committed", cut, got, told)
 		}
 	}
@@ -101,23 +101,23 @@ func TestTheLogIsNotCutBeforeItsFolderIsKnown(t *testing.T) {
 
 // When the newest snapshot rots, the one before it and the log have everything, and the operator is told.
 func TestADamagedSnapshotIsPassedOver(t *testing.T) {
-	r := newRig(t, 3, storage.Fsync)
-	said := &lines{}
-	r.options.SnapshotBytes, r.talk = 700, said
+	r := newSingleVoter(t, 3, storage.Fsync)
+	said := &logLines{}
+	r.options.SnapshotBytes, r.logger = 700, said
 	r.start()
 	var told []string
 	for i := range 60 {
 		r.append(&told, fmt.Sprint("v", i))
-		r.pass(20 * time.Millisecond)
+		r.advance(20 * time.Millisecond)
 	}
 	r.crash(true)
-	snapshots, _ := r.files()
+	snapshots, _ := r.snapshotFiles()
 	if len(snapshots) < 2 {
 		t.Fatalf("there are %q", snapshots)
 	}
-	spoil(t, r.machine.Disk, snapshots[len(snapshots)-1])
+	corruptFile(t, r.machine.Disk, snapshots[len(snapshots)-1])
 	r.start()
-	if got := values(t, r.restored.Batches, r.committed); !slices.Equal(got, told) || len(told) != 60 {
+	if got := recordValues(t, r.restored.Batches, r.committed); !slices.Equal(got, told) || len(told) != 60 {
 		t.Errorf("of %d records, %d are there", len(told), len(got))
 	}
 	if !strings.Contains(strings.Join(*said, "\n"), strings.TrimPrefix(snapshots[len(snapshots)-1], "data/")+": the snapshot is damaged") {
@@ -125,55 +125,55 @@ func TestADamagedSnapshotIsPassedOver(t *testing.T) {
 	}
 }
 
-// spoil flips a bit of a file at rest.
-func spoil(t *testing.T, m *simdisk.Machine, path string) {
+// corruptFile flips a bit of a file at rest.
+func corruptFile(t *testing.T, m *simdisk.Machine, path string) {
 	t.Helper()
 	if !m.Rot(simdisk.Target{Path: path}, simdisk.FlipBit) {
 		t.Fatalf("%s is not there", path)
 	}
 }
 
-type lines []string
+type logLines []string
 
-func (l *lines) Say(line string) { *l = append(*l, line) }
-func (l *lines) Fail(err error)  { *l = append(*l, err.Error()) }
+func (l *logLines) Say(line string) { *l = append(*l, line) }
+func (l *logLines) Fail(err error)  { *l = append(*l, err.Error()) }
 
 // A voter that was away for so long that the others have dropped what it lacks goes on from a snapshot; so does one with a new disk.
 func TestAVoterThatIsFarBehindTakesASnapshot(t *testing.T) {
 	for seed := range uint64(12) {
-		w := newWorldWith(t, seed, 3, 1500)
+		w := newClusterWithSnapshots(t, seed, 3, 1500)
 		var told []string
-		leader := w.leader()
+		leader := w.awaitLeader()
 		leader.append(&told, "first")
-		w.pass(time.Second)
+		w.advance(time.Second)
 		away := w.voters[seed%3]
 		if away == leader {
 			away = w.voters[(seed+1)%3]
 		}
 		away.crash(seed%2 == 0)
 		for i := range 80 {
-			w.leader().append(&told, fmt.Sprint("v", i))
-			w.pass(50 * time.Millisecond)
+			w.awaitLeader().append(&told, fmt.Sprint("v", i))
+			w.advance(50 * time.Millisecond)
 		}
 		if seed%4 > 1 {
 			away.machine.ReplaceDisk(simdisk.Plain(simdisk.PosixMin))
 		}
 		away.start()
 		if seed%3 == 0 { // it is cut off in the middle
-			w.pass(time.Duration(seed+1) * 7 * time.Millisecond)
+			w.advance(time.Duration(seed+1) * 7 * time.Millisecond)
 			away.crash(seed%2 == 0)
 			away.start()
 		}
-		w.leader()
-		w.pass(2 * time.Second)
-		w.agree(told)
-		if got := values(t, away.committed); away.snapshots == 0 || len(got) != 81 {
-			t.Fatalf("seed %d: after %d snapshots the voter has %d records of 81; it said %q", seed, away.snapshots, len(got), away.problems)
+		w.awaitLeader()
+		w.advance(2 * time.Second)
+		w.checkAgreement(told)
+		if got := recordValues(t, away.committed); away.snapshots == 0 || len(got) != 81 {
+			t.Fatalf("seed %d: after %d snapshots the voter has %d records of 81; it said %q", seed, away.snapshots, len(got), away.logLines)
 		}
 		// It counts in full: without the leader the other two go on.
-		w.leader().crash(true)
-		w.leader().append(&told, "last")
-		w.pass(time.Second)
+		w.awaitLeader().crash(true)
+		w.awaitLeader().append(&told, "last")
+		w.advance(time.Second)
 		if len(told) != 82 {
 			t.Errorf("seed %d: %d records of 82 are committed", seed, len(told))
 		}
@@ -182,8 +182,8 @@ func TestAVoterThatIsFarBehindTakesASnapshot(t *testing.T) {
 
 // A leader whose snapshot has rotted gives it to nobody, and writes another one.
 func TestADamagedSnapshotIsGivenToNobody(t *testing.T) {
-	w := newWorldWith(t, 1, 3, 1500)
-	leader := w.leader()
+	w := newClusterWithSnapshots(t, 1, 3, 1500)
+	leader := w.awaitLeader()
 	away := w.voters[0]
 	if away == leader {
 		away = w.voters[1]
@@ -192,18 +192,18 @@ func TestADamagedSnapshotIsGivenToNobody(t *testing.T) {
 	var told []string
 	for i := range 80 {
 		leader.append(&told, fmt.Sprint("v", i))
-		w.pass(50 * time.Millisecond)
+		w.advance(50 * time.Millisecond)
 	}
 	for _, name := range leader.machine.Disk.Files() {
 		if strings.HasSuffix(name, ".checkpoint") && strings.Contains(name, quorum.LogName) {
-			spoil(t, leader.machine.Disk, name)
+			corruptFile(t, leader.machine.Disk, name)
 		}
 	}
 	away.start()
-	w.leader()
-	w.pass(time.Second)
-	w.agree(told)
-	if said := strings.Join(leader.problems, "\n"); !strings.Contains(said, "is written anew") || len(values(t, away.committed)) != 80 {
-		t.Errorf("the voter has %d records of 80; the leader said %q, the voter %q", len(values(t, away.committed)), said, away.problems)
+	w.awaitLeader()
+	w.advance(time.Second)
+	w.checkAgreement(told)
+	if said := strings.Join(leader.logLines, "\n"); !strings.Contains(said, "is written anew") || len(recordValues(t, away.committed)) != 80 {
+		t.Errorf("the voter has %d records of 80; the leader said %q, the voter %q", len(recordValues(t, away.committed)), said, away.logLines)
 	}
 }

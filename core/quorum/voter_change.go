@@ -14,23 +14,23 @@ import (
 // Voters change one at a time (KIP-853), and only with kraft.version=1: then a record names them with their folders. A change is appended when
 // the one before is committed, and is committed by those who vote after it.
 
-// changePatience is how long a change waits for what has to come first, and to be committed. Kafka's tools wait longer.
+// voterChangeTimeout is how long a change waits for what has to come first, and to be committed. Kafka's tools wait longer.
 const (
-	changePatience = 20 * time.Second
-	changePause    = 50 * time.Millisecond
+	voterChangeTimeout       = 20 * time.Second
+	voterChangeRetryInterval = 50 * time.Millisecond
 	// livenessWait is how long a removal waits for voters that are reconnecting or have yet to find
 	// a new leader.
 	livenessWait = 2 * time.Second
 )
 
-// outcome is what somebody is told who asked for other voters.
-type outcome struct {
+// changeResult is what somebody is told who asked for other voters.
+type changeResult struct {
 	code protocol.Error
 	text string
 }
 
-func refused(code protocol.Error, format string, values ...any) *outcome {
-	return &outcome{code, fmt.Sprintf(format, values...)}
+func rejectChange(code protocol.Error, format string, values ...any) *changeResult {
+	return &changeResult{code, fmt.Sprintf(format, values...)}
 }
 
 // AddVoter makes an observer a voter, when it has all of the log.
@@ -42,27 +42,27 @@ func refused(code protocol.Error, format string, values ...any) *outcome {
 //   - REQUEST_TIMED_OUT: another change is under way, or the node does not keep up.
 func (q *Quorum) AddVoter(m *protocol.AddRaftVoterRequest, done func(*protocol.AddRaftVoterResponse)) {
 	voter := protocol.VotersRecordVoter{
-		VoterId: m.VoterId, VoterDirectoryId: m.VoterDirectoryId, KRaftVersionFeature: protocol.KRaftVersionFeature{MaxSupportedVersion: versionMax},
+		VoterId: m.VoterId, VoterDirectoryId: m.VoterDirectoryId, KRaftVersionFeature: protocol.KRaftVersionFeature{MaxSupportedVersion: maxKRaftVersion},
 	}
 	for _, l := range m.Listeners {
 		voter.Endpoints = append(voter.Endpoints, protocol.VotersRecordEndpoint(l))
 	}
-	patience := changePatience
+	timeout := voterChangeTimeout
 	if m.TimeoutMs > 0 {
-		patience = min(patience, time.Duration(m.TimeoutMs)*time.Millisecond)
+		timeout = min(timeout, time.Duration(m.TimeoutMs)*time.Millisecond)
 	}
-	q.change(m.ClusterId, patience, m.AckWhenCommitted, func() ([]protocol.VotersRecordVoter, *outcome) {
-		all := q.constitution.now().record.Voters
+	q.changeVoters(m.ClusterId, timeout, m.AckWhenCommitted, func() ([]protocol.VotersRecordVoter, *changeResult) {
+		all := q.voterHistory.current().record.Voters
 		switch {
 		case m.VoterId < 0 || m.VoterDirectoryId.IsZero() || len(voter.Endpoints) == 0:
-			return nil, refused(protocol.ErrInvalidRequest, "a voter has an id, a directory id and a listener for the other voters")
+			return nil, rejectChange(protocol.ErrInvalidRequest, "a voter has an id, a directory id and a listener for the other voters")
 		case slices.ContainsFunc(all, func(v protocol.VotersRecordVoter) bool { return v.VoterId == m.VoterId }):
-			return nil, refused(protocol.ErrDuplicateVoter, "node %d is one of the voters %d", m.VoterId, q.constitution.now().members())
-		case !q.keepsUp(m.VoterId, m.VoterDirectoryId):
-			return nil, refused(protocol.ErrRequestTimedOut, "node %d with the directory id %s does not follow the metadata, or lags behind", m.VoterId, m.VoterDirectoryId)
+			return nil, rejectChange(protocol.ErrDuplicateVoter, "node %d is one of the voters %d", m.VoterId, q.voterHistory.current().voterIDs())
+		case !q.isObserverCaughtUp(m.VoterId, m.VoterDirectoryId):
+			return nil, rejectChange(protocol.ErrRequestTimedOut, "node %d with the directory id %s does not follow the metadata, or lags behind", m.VoterId, m.VoterDirectoryId)
 		}
 		return append(slices.Clone(all), voter), nil
-	}, func(o outcome) {
+	}, func(o changeResult) {
 		answer := protocol.NewAddRaftVoterResponse()
 		answer.ErrorCode, answer.ErrorMessage = o.code, o.message()
 		done(answer)
@@ -78,23 +78,23 @@ func (q *Quorum) AddVoter(m *protocol.AddRaftVoterRequest, done func(*protocol.A
 //     majority it could be neither committed nor undone.
 func (q *Quorum) RemoveVoter(m *protocol.RemoveRaftVoterRequest, done func(*protocol.RemoveRaftVoterResponse)) {
 	rejectAt := q.env.Loop.Now().Add(livenessWait)
-	q.change(m.ClusterId, changePatience, true, func() ([]protocol.VotersRecordVoter, *outcome) {
-		all := q.constitution.now().record.Voters
+	q.changeVoters(m.ClusterId, voterChangeTimeout, true, func() ([]protocol.VotersRecordVoter, *changeResult) {
+		all := q.voterHistory.current().record.Voters
 		left := slices.DeleteFunc(slices.Clone(all), func(v protocol.VotersRecordVoter) bool {
 			return v.VoterId == m.VoterId && v.VoterDirectoryId == m.VoterDirectoryId
 		})
 		switch {
 		case len(left) == len(all):
-			return nil, refused(protocol.ErrVoterNotFound, "node %d with the directory id %s is none of the voters %d",
-				m.VoterId, m.VoterDirectoryId, q.constitution.now().members())
+			return nil, rejectChange(protocol.ErrVoterNotFound, "node %d with the directory id %s is none of the voters %d",
+				m.VoterId, m.VoterDirectoryId, q.voterHistory.current().voterIDs())
 		case len(left) == 0:
-			return nil, refused(protocol.ErrInvalidRequest, "node %d is the only voter: add another one first", m.VoterId)
+			return nil, rejectChange(protocol.ErrInvalidRequest, "node %d is the only voter: add another one first", m.VoterId)
 		}
 		if why := q.checkLiveMajority(m.VoterId, left, rejectAt); why != nil {
 			return nil, why
 		}
 		return left, nil
-	}, func(o outcome) {
+	}, func(o changeResult) {
 		answer := protocol.NewRemoveRaftVoterResponse()
 		answer.ErrorCode, answer.ErrorMessage = o.code, o.message()
 		done(answer)
@@ -103,7 +103,7 @@ func (q *Quorum) RemoveVoter(m *protocol.RemoveRaftVoterRequest, done func(*prot
 
 // checkLiveMajority rejects a removal unless a majority of the remaining voters is live. Before
 // rejectAt the outcome is REQUEST_TIMED_OUT, which change retries.
-func (q *Quorum) checkLiveMajority(removed int32, left []protocol.VotersRecordVoter, rejectAt task.Instant) *outcome {
+func (q *Quorum) checkLiveMajority(removed int32, left []protocol.VotersRecordVoter, rejectAt task.Instant) *changeResult {
 	var down []int32
 	for _, v := range left {
 		if !q.isLive(v.VoterId) {
@@ -117,109 +117,109 @@ func (q *Quorum) checkLiveMajority(removed int32, left []protocol.VotersRecordVo
 	if q.env.Loop.Now() < rejectAt {
 		code = protocol.ErrRequestTimedOut
 	}
-	return refused(code, "removing voter %d would leave no live majority: the voters %d are not fetching "+
+	return rejectChange(code, "removing voter %d would leave no live majority: the voters %d are not fetching "+
 		"from the controller; start or remove them first", removed, down)
 }
 
-func (o outcome) message() protocol.NullString {
+func (o changeResult) message() protocol.NullString {
 	if o.text == "" {
 		return protocol.NullString{}
 	}
 	return protocol.String(o.text)
 }
 
-// keepsUp says whether a replica has lately had all that the log had then.
-func (q *Quorum) keepsUp(id int32, directory protocol.UUID) bool {
-	seen, ok := q.observers.Get(id)
+// isObserverCaughtUp says whether a replica has lately had all that the log had then.
+func (q *Quorum) isObserverCaughtUp(id int32, directory protocol.UUID) bool {
+	seen, ok := q.observerProgress.Get(id)
 	patience := 2 * max(q.options.FetchTimeout, fetchWaitMax).Milliseconds()
-	return ok && seen.directory == directory && seen.caughtUp >= 0 && int64(q.env.Clock.Wall())-int64(seen.caughtUp) < patience
+	return ok && seen.directory == directory && seen.lastCaughtUpTime >= 0 && int64(q.env.Clock.Wall())-int64(seen.lastCaughtUpTime) < patience
 }
 
-// change appends a record that names other voters, as soon as that is possible, and tells what came of it.
-func (q *Quorum) change(cluster protocol.NullString, patience time.Duration, waits bool, decide func() ([]protocol.VotersRecordVoter, *outcome), done func(outcome)) {
+// changeVoters appends a record that names other voters, as soon as that is possible, and tells what came of it.
+func (q *Quorum) changeVoters(cluster protocol.NullString, timeout time.Duration, awaitCommit bool, decide func() ([]protocol.VotersRecordVoter, *changeResult), done func(changeResult)) {
 	if cluster.Valid && cluster.Value != "" && cluster.Value != q.directory.Identity.ClusterID {
-		done(outcome{protocol.ErrInconsistentClusterId, "this cluster is " + q.directory.Identity.ClusterID})
+		done(changeResult{protocol.ErrInconsistentClusterId, "this cluster is " + q.directory.Identity.ClusterID})
 		return
 	}
 	q.env.Loop.Go("change the voters", func(t *task.Task) {
-		limit := q.env.Loop.Now().Add(patience)
+		limit := q.env.Loop.Now().Add(timeout)
 		for {
-			voters, why := q.mayChange()
+			voters, why := q.checkCanChangeVoters()
 			if why == nil {
 				voters, why = decide()
 			}
 			if why == nil {
-				q.appendVoters(voters, waits, limit, done)
+				q.appendVoters(voters, awaitCommit, limit, done)
 				return
 			}
 			if why.code != protocol.ErrRequestTimedOut || q.env.Loop.Now() >= limit {
 				done(*why)
 				return
 			}
-			t.Sleep(q.env.Loop.Now().Add(changePause))
+			t.Sleep(q.env.Loop.Now().Add(voterChangeRetryInterval))
 		}
 	})
 }
 
-// mayChange says why the voters can't be changed now.
-func (q *Quorum) mayChange() (none []protocol.VotersRecordVoter, why *outcome) {
-	e := q.constitution.now()
+// checkCanChangeVoters says why the voters can't be changed now.
+func (q *Quorum) checkCanChangeVoters() (none []protocol.VotersRecordVoter, why *changeResult) {
+	e := q.voterHistory.current()
 	switch {
-	case q.isOver() || !q.leads:
-		return nil, refused(protocol.ErrNotController, "another node leads the metadata, or none does")
+	case q.isShutDown() || !q.isActiveLeader:
+		return nil, rejectChange(protocol.ErrNotController, "another node leads the metadata, or none does")
 	case e.version < 1 || e.record == nil:
-		return nil, refused(protocol.ErrUnsupportedVersion, "with kraft.version=0 voters can't be changed: raise it to 1 first")
+		return nil, rejectChange(protocol.ErrUnsupportedVersion, "with kraft.version=0 voters can't be changed: raise it to 1 first")
 	case !q.node.MayChangeVoters():
-		return nil, refused(protocol.ErrRequestTimedOut, "the last change of the voters is not committed yet")
+		return nil, rejectChange(protocol.ErrRequestTimedOut, "the last change of the voters is not committed yet")
 	}
 	return nil, nil
 }
 
 // appendVoters appends the record that names the voters, and calls done when it is committed.
-func (q *Quorum) appendVoters(voters []protocol.VotersRecordVoter, waits bool, limit task.Instant, done func(outcome)) {
-	before := q.constitution.now().members()
+func (q *Quorum) appendVoters(voters []protocol.VotersRecordVoter, awaitCommit bool, limit task.Instant, done func(changeResult)) {
+	before := q.voterHistory.current().voterIDs()
 	if err := q.appendControl(&protocol.VotersRecord{Voters: voters}); err != nil {
-		done(outcome{codeOf(err), err.Error()})
+		done(changeResult{errorCode(err), err.Error()})
 		return
 	}
-	q.say(fmt.Sprintf("the voters of the metadata change from the nodes %d to %d", before, q.constitution.now().members()))
-	if !waits {
-		done(outcome{})
+	q.logLine(fmt.Sprintf("the voters of the metadata change from the nodes %d to %d", before, q.voterHistory.current().voterIDs()))
+	if !awaitCommit {
+		done(changeResult{})
 		return
 	}
 	var timer task.Timer
 	answered := false
-	answer := func(o outcome) {
+	answer := func(o changeResult) {
 		if timer.Stop(); !answered {
 			answered = true
 			done(o)
 		}
 	}
 	q.env.Loop.Arm(&timer, limit, func() {
-		answer(outcome{protocol.ErrRequestTimedOut, "the change is not committed yet, and may be later"})
+		answer(changeResult{protocol.ErrRequestTimedOut, "the change is not committed yet, and may be later"})
 	})
-	q.waiting = append(q.waiting, appended{q.log.End(), func(err error) {
+	q.pendingCommits = append(q.pendingCommits, pendingCommit{q.log.End(), func(err error) {
 		if err != nil {
-			answer(outcome{protocol.ErrRequestTimedOut, "this node leads no more, and the change may be committed or not: " + err.Error()})
+			answer(changeResult{protocol.ErrRequestTimedOut, "this node leads no more, and the change may be committed or not: " + err.Error()})
 			return
 		}
-		answer(outcome{})
+		answer(changeResult{})
 	}})
 }
 
 // appendControl appends control records as the leader, and goes by them.
 func (q *Quorum) appendControl(messages ...protocol.Message) error {
-	p, _, err := appendControls(nil, q.log.End(), record.LeaderEpoch(q.leading), int64(q.env.Clock.Wall()), messages)
+	p, _, err := appendControls(nil, q.log.End(), record.LeaderEpoch(q.leaderEpoch), int64(q.env.Clock.Wall()), messages)
 	if err == nil {
 		err = q.append(p)
 	}
-	if err == nil && q.leads {
+	if err == nil && q.isActiveLeader {
 		err = q.machine.Appended(p)
 	}
 	if err == nil {
-		err = q.noteAppended(p)
+		err = q.applyVoterRecords(p)
 	}
-	q.tellParked()
+	q.scheduleFetchCheck()
 	return err
 }
 

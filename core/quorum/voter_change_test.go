@@ -12,14 +12,14 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// directory returns the id of the folder that a node votes with.
-func (v *voter) directory() protocol.UUID { return v.folder.Identity.Directory }
+// directoryID returns the id of the folder that a node votes with.
+func (v *voter) directoryID() protocol.UUID { return v.dir.Identity.Directory }
 
-// raise has the leader raise kraft.version to 1.
-func (w *world) raise() {
+// upgradeKRaftVersion has the leader raise kraft.version to 1.
+func (w *cluster) upgradeKRaftVersion() {
 	w.t.Helper()
 	raised := false
-	leader := w.leader()
+	leader := w.awaitLeader()
 	leader.machine.Do(func() {
 		leader.quorum.RaiseKRaftVersion(1, func(err error) {
 			if raised = true; err != nil {
@@ -27,57 +27,57 @@ func (w *world) raise() {
 			}
 		})
 	})
-	w.wait("kraft.version is 1", func() bool { return raised })
+	w.waitUntil("kraft.version is 1", func() bool { return raised })
 }
 
 // addVoter has the leader add a voter, and returns what it answers.
-func (w *world) addVoter(v *voter) protocol.Error {
+func (w *cluster) addVoter(v *voter) protocol.Error {
 	w.t.Helper()
 	m := protocol.NewAddRaftVoterRequest()
-	m.ClusterId, m.VoterId, m.VoterDirectoryId, m.TimeoutMs = protocol.String("cluster"), v.id, v.directory(), 10_000
+	m.ClusterId, m.VoterId, m.VoterDirectoryId, m.TimeoutMs = protocol.String("cluster"), v.id, v.directoryID(), 10_000
 	m.Listeners = []protocol.AddRaftVoterListener{{Name: "CONTROLLER", Host: fmt.Sprintf("n%d", v.id-1), Port: 9093}}
 	code, answered := protocol.ErrNone, false
-	leader := w.leader()
+	leader := w.awaitLeader()
 	leader.machine.Do(func() {
 		leader.quorum.AddVoter(m, func(a *protocol.AddRaftVoterResponse) { code, answered = a.ErrorCode, true })
 	})
-	w.wait("an answer", func() bool { return answered })
+	w.waitUntil("an answer", func() bool { return answered })
 	return code
 }
 
 // removeVoter has the leader remove a voter, and returns what it answers.
-func (w *world) removeVoter(id int32, directory protocol.UUID) protocol.Error {
+func (w *cluster) removeVoter(id int32, directory protocol.UUID) protocol.Error {
 	w.t.Helper()
 	m := protocol.NewRemoveRaftVoterRequest()
 	m.ClusterId, m.VoterId, m.VoterDirectoryId = protocol.String("cluster"), id, directory
 	code, answered := protocol.ErrNone, false
-	leader := w.leader()
+	leader := w.awaitLeader()
 	leader.machine.Do(func() {
 		leader.quorum.RemoveVoter(m, func(a *protocol.RemoveRaftVoterResponse) { code, answered = a.ErrorCode, true })
 	})
-	w.wait("an answer", func() bool { return answered })
+	w.waitUntil("an answer", func() bool { return answered })
 	return code
 }
 
 // A single voter becomes three, and then it may die. It may also be removed while it leads.
 func TestASingleVoterBecomesThree(t *testing.T) {
 	for _, snapshotBytes := range []int64{0, 700} {
-		w := newWorldWith(t, 1, 1, snapshotBytes)
+		w := newClusterWithSnapshots(t, 1, 1, snapshotBytes)
 		first := w.voters[0]
-		w.wait("it leads", func() bool { return first.leads })
+		w.waitUntil("it leads", func() bool { return first.leads })
 		var told []string
 		for i := range 30 {
 			first.append(&told, fmt.Sprint(i))
-			w.pass(20 * time.Millisecond)
+			w.advance(20 * time.Millisecond)
 		}
-		second, third := w.add(), w.add()
+		second, third := w.addObserver(), w.addObserver()
 		second.start()
 		third.start()
-		w.wait("the others follow", func() bool { return second.joined && third.joined })
+		w.waitUntil("the others follow", func() bool { return second.joined && third.joined })
 		if code := w.addVoter(second); code != protocol.ErrUnsupportedVersion {
 			t.Errorf("with kraft.version=0 a voter is added: %v", code)
 		}
-		w.raise()
+		w.upgradeKRaftVersion()
 		for _, v := range []*voter{second, third} {
 			if code := w.addVoter(v); code != protocol.ErrNone {
 				t.Fatalf("node %d is not added: %v", v.id, code)
@@ -87,18 +87,18 @@ func TestASingleVoterBecomesThree(t *testing.T) {
 			t.Errorf("a voter is added twice: %v", code)
 		}
 		first.crash(true)
-		leader := w.leader()
+		leader := w.awaitLeader()
 		leader.append(&told, "without the first")
-		w.pass(time.Second)
+		w.advance(time.Second)
 		first.start()
-		w.leader()
-		if code := w.removeVoter(leader.id, leader.directory()); code != protocol.ErrNone || len(told) != 31 {
+		w.awaitLeader()
+		if code := w.removeVoter(leader.id, leader.directoryID()); code != protocol.ErrNone || len(told) != 31 {
 			t.Errorf("the leader can't be removed: %v; %d records are committed", code, len(told))
 		}
-		w.wait("another voter leads", func() bool { return !leader.leads && w.leader() != leader })
-		w.leader().append(&told, "without the leader")
-		w.pass(time.Second)
-		w.agree(told)
+		w.waitUntil("another voter leads", func() bool { return !leader.leads && w.awaitLeader() != leader })
+		w.awaitLeader().append(&told, "without the leader")
+		w.advance(time.Second)
+		w.checkAgreement(told)
 		if !leader.quorum.Observes() || leader.quorum.Voters() != 2 || len(told) != 32 {
 			t.Errorf("the removed leader observes: %t, of %d voters; %d records are committed", leader.quorum.Observes(), leader.quorum.Voters(), len(told))
 		}
@@ -106,7 +106,7 @@ func TestASingleVoterBecomesThree(t *testing.T) {
 			v.crash(true)
 			v.start()
 		}
-		if got := w.leader(); got == leader || got.quorum.Voters() != 2 {
+		if got := w.awaitLeader(); got == leader || got.quorum.Voters() != 2 {
 			t.Errorf("after a start node %d leads %d voters", got.id, got.quorum.Voters())
 		}
 	}
@@ -114,25 +114,25 @@ func TestASingleVoterBecomesThree(t *testing.T) {
 
 // Three voters begin with kraft.version=1. One with a new disk is another one: it follows, and takes its former place by itself.
 func TestANewDiskTakesItsPlace(t *testing.T) {
-	w := newWorldWith(t, 2, 3, 900)
-	w.wait("kraft.version is 1", func() bool { return w.leader().quorum.KRaftVersion() == 1 })
+	w := newClusterWithSnapshots(t, 2, 3, 900)
+	w.waitUntil("kraft.version is 1", func() bool { return w.awaitLeader().quorum.KRaftVersion() == 1 })
 	var told []string
 	for round := range 4 {
-		lost := w.voters[(int(w.leader().id)+round)%3]
-		former := lost.directory()
+		lost := w.voters[(int(w.awaitLeader().id)+round)%3]
+		former := lost.directoryID()
 		lost.crash(true)
 		lost.machine.ReplaceDisk(simdisk.Plain(simdisk.PosixMin))
-		w.leader().append(&told, fmt.Sprint(round))
-		w.pass(time.Second)
+		w.awaitLeader().append(&told, fmt.Sprint(round))
+		w.advance(time.Second)
 		lost.start()
-		w.wait("it follows", func() bool { return lost.joined })
-		if lost.quorum.Observes() != true || lost.directory() == former {
+		w.waitUntil("it follows", func() bool { return lost.joined })
+		if lost.quorum.Observes() != true || lost.directoryID() == former {
 			t.Errorf("round %d: a new disk votes at once", round)
 		}
-		w.wait("it votes again", func() bool { return !lost.quorum.Observes() && w.leader().quorum.Voters() == 3 })
+		w.waitUntil("it votes again", func() bool { return !lost.quorum.Observes() && w.awaitLeader().quorum.Voters() == 3 })
 	}
-	w.pass(time.Second)
-	w.agree(told)
+	w.advance(time.Second)
+	w.checkAgreement(told)
 	if !slices.Equal(told, []string{"0", "1", "2", "3"}) {
 		t.Errorf("%q are committed", told)
 	}
@@ -142,51 +142,51 @@ func TestANewDiskTakesItsPlace(t *testing.T) {
 func TestVotersChangeUnderFaults(t *testing.T) {
 	changes := 0
 	for seed := range uint64(12) {
-		w := newWorldWith(t, 100+seed, 3, []int64{0, 900}[seed%2])
+		w := newClusterWithSnapshots(t, 100+seed, 3, []int64{0, 900}[seed%2])
 		draw := rand.New(rand.NewPCG(seed, 1))
-		w.wait("kraft.version is 1", func() bool { return w.leader().quorum.KRaftVersion() == 1 })
+		w.waitUntil("kraft.version is 1", func() bool { return w.awaitLeader().quorum.KRaftVersion() == 1 })
 		for range 2 {
-			w.add().start()
+			w.addObserver().start()
 		}
-		w.wait("all follow", func() bool {
+		w.waitUntil("all follow", func() bool {
 			return !slices.ContainsFunc(w.voters, func(v *voter) bool { return !v.joined })
 		})
 		var told []string
 		for i := range 40 {
-			leader, v := w.leads(), w.voters[draw.IntN(len(w.voters))]
+			leader, v := w.anyLeader(), w.voters[draw.IntN(len(w.voters))]
 			if leader != nil {
 				leader.append(&told, fmt.Sprint(i))
 			}
 			switch n := draw.IntN(10); {
 			case leader == nil || v.quorum == nil:
 			case n < 3 && leader.quorum.Voters() < 5:
-				leader.change(addition(v), &changes)
+				leader.requestChange(addVoterRequest(v), &changes)
 			case n < 6 && leader.quorum.Voters() > 3:
-				leader.change(removal(v), &changes)
+				leader.requestChange(removeVoterRequest(v), &changes)
 			case n < 8:
 				v.crash(n == 6)
-				w.pass(time.Duration(draw.IntN(1500)) * time.Millisecond)
+				w.advance(time.Duration(draw.IntN(1500)) * time.Millisecond)
 				v.start()
 			case n == 8:
 				w.Network.Block(v.machine.Node, leader.machine.Node)
-				w.pass(time.Duration(draw.IntN(4000)) * time.Millisecond)
+				w.advance(time.Duration(draw.IntN(4000)) * time.Millisecond)
 				w.Network.Unblock(v.machine.Node, leader.machine.Node)
 			}
-			w.pass(time.Duration(draw.IntN(300)) * time.Millisecond)
+			w.advance(time.Duration(draw.IntN(300)) * time.Millisecond)
 		}
 		before := len(told)
-		w.leader().append(&told, "last")
-		w.wait("a last record", func() bool { return len(told) > before })
-		w.pass(2 * time.Second)
-		w.agree(told)
+		w.awaitLeader().append(&told, "last")
+		w.waitUntil("a last record", func() bool { return len(told) > before })
+		w.advance(2 * time.Second)
+		w.checkAgreement(told)
 	}
 	if changes < 20 {
 		t.Errorf("only %d changes of voters were committed", changes)
 	}
 }
 
-// leads returns a node that leads for all it knows, or nil.
-func (w *world) leads() *voter {
+// anyLeader returns a node that leads for all it knows, or nil.
+func (w *cluster) anyLeader() *voter {
 	for _, v := range w.voters {
 		if v.leads {
 			return v
@@ -195,21 +195,21 @@ func (w *world) leads() *voter {
 	return nil
 }
 
-func addition(v *voter) protocol.Message {
+func addVoterRequest(v *voter) protocol.Message {
 	m := protocol.NewAddRaftVoterRequest()
-	m.ClusterId, m.VoterId, m.VoterDirectoryId, m.TimeoutMs = protocol.String("cluster"), v.id, v.directory(), 3000
+	m.ClusterId, m.VoterId, m.VoterDirectoryId, m.TimeoutMs = protocol.String("cluster"), v.id, v.directoryID(), 3000
 	m.Listeners = []protocol.AddRaftVoterListener{{Name: "CONTROLLER", Host: fmt.Sprintf("n%d", v.id-1), Port: 9093}}
 	return m
 }
 
-func removal(v *voter) protocol.Message {
+func removeVoterRequest(v *voter) protocol.Message {
 	m := protocol.NewRemoveRaftVoterRequest()
-	m.ClusterId, m.VoterId, m.VoterDirectoryId = protocol.String("cluster"), v.id, v.directory()
+	m.ClusterId, m.VoterId, m.VoterDirectoryId = protocol.String("cluster"), v.id, v.directoryID()
 	return m
 }
 
-// change asks for other voters, and counts what is committed.
-func (v *voter) change(m protocol.Message, changes *int) {
+// requestChange asks for other voters, and counts what is committed.
+func (v *voter) requestChange(m protocol.Message, changes *int) {
 	count := func(code protocol.Error) {
 		if code == protocol.ErrNone {
 			*changes++
@@ -228,14 +228,14 @@ func (v *voter) change(m protocol.Message, changes *int) {
 // Leaders remove themselves until one voter is left. It leads, also if its process ends before it has.
 func TestTheLastVoterLeads(t *testing.T) {
 	for seed := range uint64(4) {
-		w := newWorld(t, 200+seed, 3)
-		w.wait("kraft.version is 1", func() bool { return w.leader().quorum.KRaftVersion() == 1 })
+		w := newCluster(t, 200+seed, 3)
+		w.waitUntil("kraft.version is 1", func() bool { return w.awaitLeader().quorum.KRaftVersion() == 1 })
 		var told []string
-		w.leader().append(&told, "of three")
+		w.awaitLeader().append(&told, "of three")
 		for range 2 {
-			w.wait("a voter leads", func() bool { return !w.leader().quorum.Observes() })
-			leader := w.leader()
-			if code := w.removeVoter(leader.id, leader.directory()); code != protocol.ErrNone {
+			w.waitUntil("a voter leads", func() bool { return !w.awaitLeader().quorum.Observes() })
+			leader := w.awaitLeader()
+			if code := w.removeVoter(leader.id, leader.directoryID()); code != protocol.ErrNone {
 				t.Fatalf("the leader can't be removed: %v", code)
 			}
 		}
@@ -245,9 +245,9 @@ func TestTheLastVoterLeads(t *testing.T) {
 				v.start()
 			}
 		}
-		w.leader().append(&told, "of one")
-		w.wait("it commits a record", func() bool { return len(told) == 2 })
-		w.agree(told)
+		w.awaitLeader().append(&told, "of one")
+		w.waitUntil("it commits a record", func() bool { return len(told) == 2 })
+		w.checkAgreement(told)
 	}
 }
 
@@ -255,20 +255,20 @@ func TestTheLastVoterLeads(t *testing.T) {
 // the other one is the voter.
 func TestALeaderThatRemovedItselfIsNeeded(t *testing.T) {
 	for _, restarts := range []bool{false, true} {
-		w := newWorld(t, 300, 3)
-		w.wait("kraft.version is 1", func() bool { return w.leader().quorum.KRaftVersion() == 1 })
-		leader := w.leader()
-		if code := w.removeVoter(leader.id, leader.directory()); code != protocol.ErrNone {
+		w := newCluster(t, 300, 3)
+		w.waitUntil("kraft.version is 1", func() bool { return w.awaitLeader().quorum.KRaftVersion() == 1 })
+		leader := w.awaitLeader()
+		if code := w.removeVoter(leader.id, leader.directoryID()); code != protocol.ErrNone {
 			t.Fatalf("the leader can't be removed: %v", code)
 		}
-		w.wait("a voter leads", func() bool { return !w.leader().quorum.Observes() })
-		leader = w.leader()
+		w.waitUntil("a voter leads", func() bool { return !w.awaitLeader().quorum.Observes() })
+		leader = w.awaitLeader()
 		for _, v := range w.voters {
 			w.Network.Block(leader.machine.Node, v.machine.Node)
 		}
 		changes := 0
-		leader.change(removal(leader), &changes)
-		w.wait("it resigns", func() bool { return !leader.leads })
+		leader.requestChange(removeVoterRequest(leader), &changes)
+		w.waitUntil("it resigns", func() bool { return !leader.leads })
 		if restarts {
 			leader.crash(true)
 			leader.start()
@@ -276,36 +276,36 @@ func TestALeaderThatRemovedItselfIsNeeded(t *testing.T) {
 		for _, v := range w.voters {
 			w.Network.Unblock(leader.machine.Node, v.machine.Node)
 		}
-		w.wait("the other one leads", func() bool { return w.leader() != leader })
+		w.waitUntil("the other one leads", func() bool { return w.awaitLeader() != leader })
 		var told []string
-		w.leader().append(&told, "after")
-		w.wait("it commits a record", func() bool { return len(told) == 1 })
-		w.agree(told)
+		w.awaitLeader().append(&told, "after")
+		w.waitUntil("it commits a record", func() bool { return len(told) == 1 })
+		w.checkAgreement(told)
 	}
 }
 
 // A voter that stood still, and whose place another node has taken, does not take it back while that one is away.
 func TestAFormerVoterGivesWay(t *testing.T) {
-	w := newWorld(t, 400, 3)
-	w.wait("kraft.version is 1", func() bool { return w.leader().quorum.KRaftVersion() == 1 })
-	former := w.voters[w.leader().id%3]
+	w := newCluster(t, 400, 3)
+	w.waitUntil("kraft.version is 1", func() bool { return w.awaitLeader().quorum.KRaftVersion() == 1 })
+	former := w.voters[w.awaitLeader().id%3]
 	former.machine.Node.Pause()
-	next := w.add()
-	next.id, next.named, next.observes = former.id, former.named, false
+	next := w.addObserver()
+	next.id, next.configuredVoters, next.observes = former.id, former.configuredVoters, false
 	w.Network.Succeed(former.machine.Node, next.machine.Node)
 	next.start()
-	w.wait("the next one votes", func() bool { return next.joined && !next.quorum.Observes() })
-	w.pass(time.Second)
+	w.waitUntil("the next one votes", func() bool { return next.joined && !next.quorum.Observes() })
+	w.advance(time.Second)
 	next.crash(true)
-	w.pass(3 * placePatience)
+	w.advance(3 * pastReplaceTimeout)
 	former.machine.Node.Resume()
-	w.pass(3 * placePatience)
+	w.advance(3 * pastReplaceTimeout)
 	next.start()
-	w.wait("the next one votes again", func() bool { return next.joined && !next.quorum.Observes() })
-	if !strings.Contains(strings.Join(former.problems, "\n"), "has taken the place of this one") {
-		t.Errorf("the former voter goes on, and says %q", former.problems)
+	w.waitUntil("the next one votes again", func() bool { return next.joined && !next.quorum.Observes() })
+	if !strings.Contains(strings.Join(former.logLines, "\n"), "has taken the place of this one") {
+		t.Errorf("the former voter goes on, and says %q", former.logLines)
 	}
 }
 
-// placePatience is longer than a voter may be silent before another node takes its place.
-const placePatience = 6 * time.Second
+// pastReplaceTimeout is longer than a voter may be silent before another node takes its place.
+const pastReplaceTimeout = 6 * time.Second

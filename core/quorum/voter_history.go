@@ -15,28 +15,28 @@ import (
 // they change (KIP-853). Before that, the first record of each epoch names them, and they stay the same. What was appended counts,
 // committed or not, so a node has to go back to what stood before when it cuts its log.
 
-// electorate is who votes, by one record of the log.
-type electorate struct {
-	end     record.Offset          // behind the record; what a snapshot, the journal or the settings say is as old as the log
-	version int16                  // kraft.version
-	record  *protocol.VotersRecord // nil before kraft.version=1
-	ids     []int32                // then these; nil: it is not known
-	named   bool                   // by the settings alone: the cluster begins
+// voterSet is who votes, by one record of the log.
+type voterSet struct {
+	end        record.Offset          // behind the record; what a snapshot, the journal or the settings say is as old as the log
+	version    int16                  // kraft.version
+	record     *protocol.VotersRecord // nil before kraft.version=1
+	ids        []int32                // then these; nil: it is not known
+	fromConfig bool                   // by the settings alone: the cluster begins
 }
 
-// constitution is what the log has said of the quorum, the oldest first. The first one is as old as what is committed and applied.
-type constitution []electorate
+// voterHistory is what the log has said of the quorum, the oldest first. The first one is as old as what is committed and applied.
+type voterHistory []voterSet
 
-// now returns who votes.
-func (c constitution) now() electorate {
+// current returns who votes.
+func (c voterHistory) current() voterSet {
 	if len(c) == 0 {
-		return electorate{}
+		return voterSet{}
 	}
 	return c[len(c)-1]
 }
 
 // at returns who voted by what the log had below the offset.
-func (c constitution) at(offset record.Offset) (e electorate) {
+func (c voterHistory) at(offset record.Offset) (e voterSet) {
 	for i, said := range c {
 		if i == 0 || said.end <= offset {
 			e = said
@@ -45,27 +45,27 @@ func (c constitution) at(offset record.Offset) (e electorate) {
 	return e
 }
 
-// cut forgets what was said behind the offset, and says whether there was something.
-func (c *constitution) cut(offset record.Offset) bool {
+// truncate forgets what was said behind the offset, and says whether there was something.
+func (c *voterHistory) truncate(offset record.Offset) bool {
 	n := len(*c)
-	for len(*c) > 1 && c.now().end > offset {
+	for len(*c) > 1 && c.current().end > offset {
 		*c = (*c)[:len(*c)-1]
 	}
 	return len(*c) < n
 }
 
-// settle forgets what was replaced before the offset. Nothing below it is ever cut off.
-func (c *constitution) settle(offset record.Offset) {
+// discardBefore forgets what was replaced before the offset. Nothing below it is ever cut off.
+func (c *voterHistory) discardBefore(offset record.Offset) {
 	for len(*c) > 1 && (*c)[1].end <= offset {
 		*c = (*c)[1:]
 	}
 }
 
 // isKnown says whether something names the voters.
-func (e electorate) isKnown() bool { return e.record != nil || e.ids != nil }
+func (e voterSet) isKnown() bool { return e.record != nil || e.ids != nil }
 
 // voters returns those who vote, in ascending order.
-func (e electorate) voters() (all []raft.Voter) {
+func (e voterSet) voters() (all []raft.Voter) {
 	if e.record == nil {
 		for _, id := range e.ids {
 			all = append(all, raft.Voter{ID: id})
@@ -79,16 +79,16 @@ func (e electorate) voters() (all []raft.Voter) {
 	return all
 }
 
-// members returns their ids.
-func (e electorate) members() (ids []int32) {
+// voterIDs returns their ids.
+func (e voterSet) voterIDs() (ids []int32) {
 	for _, v := range e.voters() {
 		ids = append(ids, v.ID)
 	}
 	return ids
 }
 
-// records returns control records that say the same.
-func (e electorate) records() (all []protocol.Message) {
+// controlRecords returns control records that say the same.
+func (e voterSet) controlRecords() (all []protocol.Message) {
 	if e.version > 0 {
 		all = append(all, &protocol.KRaftVersionRecord{KRaftVersion: e.version})
 	}
@@ -98,21 +98,21 @@ func (e electorate) records() (all []protocol.Message) {
 	return all
 }
 
-// note takes over what a batch of the log says of the quorum, and says whether that is something new.
-func (c *constitution) note(batch []byte, h *record.Header, end record.Offset) (bool, error) {
+// applyBatch takes over what a batch of the log says of the quorum, and says whether that is something new.
+func (c *voterHistory) applyBatch(batch []byte, h *record.Header, end record.Offset) (bool, error) {
 	if !h.Attributes.IsControl() {
 		return false, nil
 	}
-	next, isNew := c.now(), false
+	next, isNew := c.current(), false
 	err := walkControls(batch, h, func(m protocol.Message) error {
 		switch m := m.(type) {
 		case *protocol.KRaftVersionRecord:
 			next.version, isNew = m.KRaftVersion, true
 		case *protocol.VotersRecord:
-			next.record, next.ids, next.named, isNew = m, nil, false, true
+			next.record, next.ids, next.fromConfig, isNew = m, nil, false, true
 		case *protocol.LeaderChangeMessage:
-			if ids := votersOf(m); next.record == nil && (next.named || !slices.Equal(ids, next.ids)) {
-				next.ids, next.named, isNew = ids, false, true
+			if ids := leaderChangeVoterIDs(m); next.record == nil && (next.fromConfig || !slices.Equal(ids, next.ids)) {
+				next.ids, next.fromConfig, isNew = ids, false, true
 			}
 		}
 		return nil
@@ -123,7 +123,7 @@ func (c *constitution) note(batch []byte, h *record.Header, end record.Offset) (
 	return isNew, err
 }
 
-func votersOf(m *protocol.LeaderChangeMessage) (ids []int32) {
+func leaderChangeVoterIDs(m *protocol.LeaderChangeMessage) (ids []int32) {
 	for _, v := range m.Voters {
 		ids = append(ids, v.VoterId)
 	}
@@ -135,7 +135,7 @@ func votersOf(m *protocol.LeaderChangeMessage) (ids []int32) {
 // kraft.version=1 the snapshot does not say who votes.
 func (q *Quorum) readVoters(t *task.Task) error {
 	at := max(q.applied, q.log.Start())
-	if all := q.log.Epochs().All(); len(all) > 0 && all[len(all)-1].Start < at && q.constitution.now().record == nil {
+	if all := q.log.Epochs().All(); len(all) > 0 && all[len(all)-1].Start < at && q.voterHistory.current().record == nil {
 		if _, err := q.readControls(t, all[len(all)-1].Start, 1); err != nil {
 			return err
 		}
@@ -146,7 +146,7 @@ func (q *Quorum) readVoters(t *task.Task) error {
 			return err
 		}
 		if end <= at {
-			return errHole
+			return errLogGap
 		}
 		at = end
 		t.Yield()
@@ -170,7 +170,7 @@ func (q *Quorum) readControls(t *task.Task, at record.Offset, bytes int) (record
 	for batch := range slice.Batches {
 		h, err := record.Check(batch)
 		if err == nil {
-			_, err = q.constitution.note(batch, &h, h.EndOffset())
+			_, err = q.voterHistory.applyBatch(batch, &h, h.EndOffset())
 		}
 		if err != nil {
 			return 0, err
@@ -179,15 +179,15 @@ func (q *Quorum) readControls(t *task.Task, at record.Offset, bytes int) (record
 	return slice.End, nil
 }
 
-// noteAppended takes over what batches say of the quorum that were appended now.
-func (q *Quorum) noteAppended(batches []byte) error {
+// applyVoterRecords takes over what batches say of the quorum that were appended now.
+func (q *Quorum) applyVoterRecords(batches []byte) error {
 	changed := false
 	for len(batches) > 0 {
 		h, err := record.ParseHeader(batches)
 		if err != nil {
 			return err
 		}
-		isNew, err := q.constitution.note(batches[:h.Length], &h, h.EndOffset())
+		isNew, err := q.voterHistory.applyBatch(batches[:h.Length], &h, h.EndOffset())
 		if err != nil {
 			return err
 		}
@@ -201,11 +201,11 @@ func (q *Quorum) noteAppended(batches []byte) error {
 
 // votersChanged has the node go by what the log says now.
 func (q *Quorum) votersChanged() {
-	e := q.constitution.now()
-	if q.caughtUp || q.leads { // else it has just started, perhaps with a disk that was away
-		q.place.voted = q.place.voted || slices.Contains(q.node.Voters(), raft.Voter{ID: q.options.Self, Directory: q.directory.Identity.Directory})
+	e := q.voterHistory.current()
+	if q.caughtUp || q.isActiveLeader { // else it has just started, perhaps with a disk that was away
+		q.registration.wasVoter = q.registration.wasVoter || slices.Contains(q.node.Voters(), raft.Voter{ID: q.options.Self, Directory: q.directory.Identity.Directory})
 	}
 	q.node.SetVoters(e.voters(), e.end)
-	q.reach()
-	q.takePart()
+	q.addPeersFromLog()
+	q.startNetworking()
 }

@@ -27,23 +27,23 @@ func (o *Options) CheckFounding() error {
 	return nil
 }
 
-// join decides who votes when this node starts: the log says it, or the journal if that part of the log was cut, or the settings.
-func (q *Quorum) join() error {
-	e := q.constitution.now()
-	if !e.isKnown() && !q.remembered.known {
-		return q.joinNamed()
+// initVoters decides who votes when this node starts: the log says it, or the journal if that part of the log was cut, or the settings.
+func (q *Quorum) initVoters() error {
+	e := q.voterHistory.current()
+	if !e.isKnown() && !q.storedVoters.known {
+		return q.initVotersFromConfig()
 	}
-	ids, named := e.members(), idsOf(q.options.Voters)
+	ids, named := e.voterIDs(), voterIDs(q.options.Voters)
 	votes := slices.ContainsFunc(e.voters(), func(v raft.Voter) bool { return v.Is(q.options.Self, q.directory.Identity.Directory) })
 	switch {
 	case votes && len(ids) == 1 && (len(named) > 1 || len(named) == 1 && named[0] != q.options.Self):
-		q.say(fmt.Sprintf("this folder belongs to a cluster whose only voter is node %d, and goes on as that: "+
+		q.logLine(fmt.Sprintf("this folder belongs to a cluster whose only voter is node %d, and goes on as that: "+
 			"who votes stands in the metadata, and controller.quorum.voters only says where voters are", q.options.Self))
 	case votes && len(named) > 0 && !slices.Equal(ids, named):
-		q.say(fmt.Sprintf("the voters of this cluster are the nodes %d: "+
+		q.logLine(fmt.Sprintf("the voters of this cluster are the nodes %d: "+
 			"who votes stands in the metadata, and controller.quorum.voters only says where voters are", ids))
 	case slices.Contains(ids, q.options.Self) && !votes:
-		q.say(fmt.Sprintf("node %d votes with another data folder: with this one it only follows, until it is made a voter anew", q.options.Self))
+		q.logLine(fmt.Sprintf("node %d votes with another data folder: with this one it only follows, until it is made a voter anew", q.options.Self))
 	}
 	isPlaced := len(q.options.Bootstrap) > 0 || e.record != nil || slices.ContainsFunc(named, func(id int32) bool { return id != q.options.Self })
 	if !isPlaced && !(votes && len(ids) == 1) {
@@ -53,13 +53,13 @@ func (q *Quorum) join() error {
 	return nil
 }
 
-// joinNamed goes by the settings: the log is new, or one of Apache Kafka's that does not say it.
-func (q *Quorum) joinNamed() error {
+// initVotersFromConfig goes by the settings: the log is new, or one of Apache Kafka's that does not say it.
+func (q *Quorum) initVotersFromConfig() error {
 	o := &q.options
 	if err := o.CheckFounding(); err != nil {
 		return err
 	}
-	ids := idsOf(o.Voters)
+	ids := voterIDs(o.Voters)
 	switch {
 	case slices.Contains(ids, o.Self):
 	case len(o.Bootstrap) > 0, (o.Observes || o.Formatted) && len(o.Voters) > 0:
@@ -67,11 +67,11 @@ func (q *Quorum) joinNamed() error {
 	default:
 		ids = []int32{o.Self}
 	}
-	q.constitution = constitution{{ids: ids, named: true}}
+	q.voterHistory = voterHistory{{ids: ids, fromConfig: true}}
 	return nil
 }
 
-func idsOf(voters []Voter) (ids []int32) {
+func voterIDs(voters []Voter) (ids []int32) {
 	for _, v := range voters {
 		ids = append(ids, v.ID)
 	}
@@ -81,15 +81,15 @@ func idsOf(voters []Voter) (ids []int32) {
 // learnVoters asks the leader who votes. Before kraft.version=1 a snapshot does not say it, and the log behind the snapshot may not either.
 func (q *Quorum) learnVoters(m *protocol.DescribeQuorumResponse) {
 	if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 1 || m.Topics[0].Partitions[0].ErrorCode != protocol.ErrNone ||
-		q.constitution.now().isKnown() {
+		q.voterHistory.current().isKnown() {
 		return
 	}
-	e := electorate{end: q.constitution.now().end}
+	e := voterSet{end: q.voterHistory.current().end}
 	for _, v := range m.Topics[0].Partitions[0].CurrentVoters {
 		e.ids = append(e.ids, v.ReplicaId)
 	}
 	slices.Sort(e.ids)
-	q.constitution = constitution{e}
+	q.voterHistory = voterHistory{e}
 	q.votersChanged()
-	q.remember()
+	q.persistVoters()
 }

@@ -19,18 +19,18 @@ type entry struct {
 
 // member is one voter with its disk. What it writes becomes durable later, in the order in which it was written.
 type member struct {
-	id      int32
-	node    *Node // nil while it is down
-	log     []entry
-	start   int // what lies below is in a snapshot, and hidden from the node
-	stable  int
-	cuts    int
-	disk    disk
-	writes  []write
-	written State // the last state that was given to the disk
-	holds   []held
-	led     int32 // the last epoch in which it was seen to lead
-	shown   int   // how much of its committed log was compared
+	id              int32
+	node            *Node // nil while it is down
+	log             []entry
+	start           int // what lies below is in a snapshot, and hidden from the node
+	durableEnd      int
+	truncations     int
+	disk            disk
+	writes          []write
+	written         State // the last state that was given to the disk
+	deferred        []deferredMessage
+	lastLeaderEpoch int32 // the last epoch in which it was seen to lead
+	checkedEnd      int   // how much of its committed log was compared
 }
 
 type disk struct {
@@ -45,15 +45,15 @@ type write struct {
 	done   func()
 }
 
-// held is a message that leaves when the state is durable.
-type held struct {
+// deferredMessage is a message that leaves when the state is durable.
+type deferredMessage struct {
 	state State
 	send  func()
 }
 
 func (m *member) Start() record.Offset     { return record.Offset(m.start) }
 func (m *member) End() record.Offset       { return record.Offset(len(m.log)) }
-func (m *member) StableEnd() record.Offset { return record.Offset(m.stable) }
+func (m *member) StableEnd() record.Offset { return record.Offset(m.durableEnd) }
 
 func (m *member) Before() record.LeaderEpoch {
 	if m.start == 0 {
@@ -80,24 +80,24 @@ func (m *member) EndOf(epoch record.LeaderEpoch) (record.LeaderEpoch, record.Off
 
 // cluster is some voters, and a network that loses, repeats and reorders.
 type cluster struct {
-	t       *testing.T
-	name    string
-	draw    *rand.Rand
-	members []*member
-	flying  []func()
-	starts  uint64
-	next    int
+	t        *testing.T
+	name     string
+	random   *rand.Rand
+	members  []*member
+	inFlight []func()
+	starts   uint64
+	next     int
 
 	snapshots int // that were taken over
-	cuts      bool
+	trimsLogs bool
 
-	leaders map[int32]int32 // by epoch
-	truth   []entry         // everything that was ever committed
+	leaders   map[int32]int32 // by epoch
+	committed []entry         // everything that was ever committed
 }
 
 func newCluster(t *testing.T, voters int, seed uint64) *cluster {
 	c := &cluster{
-		t: t, name: fmt.Sprintf("%d voters, seed %d", voters, seed), draw: rand.New(rand.NewPCG(seed, uint64(voters))),
+		t: t, name: fmt.Sprintf("%d voters, seed %d", voters, seed), random: rand.New(rand.NewPCG(seed, uint64(voters))),
 		leaders: make(map[int32]int32),
 	}
 	for i := range voters {
@@ -111,22 +111,22 @@ func newCluster(t *testing.T, voters int, seed uint64) *cluster {
 
 func (c *cluster) start(m *member) {
 	c.starts++
-	m.log, m.start, m.stable, m.writes, m.holds = slices.Clone(m.disk.log), m.disk.start, len(m.disk.log), nil, nil
-	m.written, m.shown, m.led = m.disk.state, 0, 0
+	m.log, m.start, m.durableEnd, m.writes, m.deferred = slices.Clone(m.disk.log), m.disk.start, len(m.disk.log), nil, nil
+	m.written, m.checkedEnd, m.lastLeaderEpoch = m.disk.state, 0, 0
 	var voters []Voter
 	for _, other := range c.members {
 		voters = append(voters, Voter{ID: other.id})
 	}
 	m.node = New(Options{
-		ID: m.id, Directory: protocol.UUID{byte(m.id)}, Voters: voters, Random: env.NewRandom(c.starts, c.draw.Uint64()),
+		ID: m.id, Directory: protocol.UUID{byte(m.id)}, Voters: voters, Random: env.NewRandom(c.starts, c.random.Uint64()),
 		FetchTicks: 10, ElectionTicks: 5, Committed: record.Offset(m.start),
 	}, m.disk.state, m)
-	c.after(m)
+	c.afterCall(m)
 }
 
 // crash ends a voter. Of what was not durable yet, some of the first writes may be there all the same.
 func (c *cluster) crash(m *member) {
-	for _, w := range m.writes[:c.draw.IntN(len(m.writes)+1)] {
+	for _, w := range m.writes[:c.random.IntN(len(m.writes)+1)] {
 		w.change(&m.disk)
 	}
 	m.node = nil
@@ -141,59 +141,59 @@ func (c *cluster) sync(m *member) {
 	m.writes = m.writes[1:]
 	w.change(&m.disk)
 	w.done()
-	c.after(m)
+	c.afterCall(m)
 }
 
-// after does what the caller of a node owes it after every call.
-func (c *cluster) after(m *member) {
+// afterCall does what the caller of a node owes it after every call.
+func (c *cluster) afterCall(m *member) {
 	if s := m.node.State(); s != m.written {
 		m.written = s
 		m.writes = append(m.writes, write{false, func(d *disk) { d.state = s }, func() {
-			for len(m.holds) > 0 && m.holds[0].state == s {
-				c.flying = append(c.flying, m.holds[0].send)
-				m.holds = m.holds[1:]
+			for len(m.deferred) > 0 && m.deferred[0].state == s {
+				c.inFlight = append(c.inFlight, m.deferred[0].send)
+				m.deferred = m.deferred[1:]
 			}
 			m.node.Persisted(s)
 		}})
 	}
-	if epoch, _ := m.node.Epoch(); m.node.Role() == Leader && m.led != epoch {
-		m.led = epoch
-		c.judgeLeader(m, epoch)
+	if epoch, _ := m.node.Epoch(); m.node.Role() == Leader && m.lastLeaderEpoch != epoch {
+		m.lastLeaderEpoch = epoch
+		c.checkLeader(m, epoch)
 		c.append(m, entry{record.LeaderEpoch(epoch), 0})
 	}
 	for _, r := range m.node.TakeRequests() {
 		c.send(m, func() { c.deliver(m, r) })
 	}
-	c.judgeCommitted(m)
+	c.checkCommitted(m)
 }
 
 // send has a message leave when the state it tells of is durable.
 func (c *cluster) send(m *member, f func()) {
-	if m.disk.state == m.written && len(m.holds) == 0 {
-		c.flying = append(c.flying, f)
+	if m.disk.state == m.written && len(m.deferred) == 0 {
+		c.inFlight = append(c.inFlight, f)
 		return
 	}
-	m.holds = append(m.holds, held{m.written, f})
+	m.deferred = append(m.deferred, deferredMessage{m.written, f})
 }
 
 func (c *cluster) append(m *member, all ...entry) {
 	m.log = append(m.log, all...)
-	end, cuts := len(m.log), m.cuts
+	end, cuts := len(m.log), m.truncations
 	m.writes = append(m.writes, write{true, func(d *disk) { d.log = append(d.log, all...) }, func() {
-		if m.cuts == cuts {
-			m.stable = end
+		if m.truncations == cuts {
+			m.durableEnd = end
 			m.node.Stable()
 		}
 	}})
 }
 
 func (c *cluster) truncate(m *member, end int) {
-	m.log, m.stable = slices.Clone(m.log[:end]), min(m.stable, end)
-	m.cuts++
-	cuts := m.cuts
+	m.log, m.durableEnd = slices.Clone(m.log[:end]), min(m.durableEnd, end)
+	m.truncations++
+	cuts := m.truncations
 	m.writes = append(m.writes, write{true, func(d *disk) { d.log = slices.Clone(d.log[:end]) }, func() {
-		if m.cuts == cuts {
-			m.stable = end
+		if m.truncations == cuts {
+			m.durableEnd = end
 		}
 	}})
 }
@@ -213,7 +213,7 @@ func (c *cluster) deliver(from *member, r Request) {
 	case r.End != nil:
 		answer, _ = to.node.End(*r.End)
 	}
-	c.after(to)
+	c.afterCall(to)
 	asker := from.node
 	c.send(to, func() {
 		if from.node != asker || asker == nil {
@@ -224,7 +224,7 @@ func (c *cluster) deliver(from *member, r Request) {
 		} else {
 			from.node.Told(answer)
 		}
-		c.after(from)
+		c.afterCall(from)
 	})
 }
 
@@ -247,22 +247,22 @@ func (c *cluster) fetch(m *member) {
 		var records, snapshot []entry
 		switch {
 		case a.NeedsSnapshot:
-			snapshot = slices.Clone(to.log[:to.start+c.draw.IntN(int(to.node.Committed())-to.start+1)])
+			snapshot = slices.Clone(to.log[:to.start+c.random.IntN(int(to.node.Committed())-to.start+1)])
 			c.snapshots++
 		case a.Error == protocol.ErrNone && !a.Diverges:
 			records = slices.Clone(to.log[f.Offset:])
-			records = records[:min(len(records), 1+c.draw.IntN(4))]
+			records = records[:min(len(records), 1+c.random.IntN(4))]
 		}
-		c.after(to)
+		c.afterCall(to)
 		c.send(to, func() {
 			if m.node == asker && asker != nil {
-				c.fetched(m, f, a, records, snapshot)
+				c.handleFetchResponse(m, f, a, records, snapshot)
 			}
 		})
 	})
 }
 
-func (c *cluster) fetched(m *member, f Fetch, a FetchAnswer, records, snapshot []entry) {
+func (c *cluster) handleFetchResponse(m *member, f Fetch, a FetchAnswer, records, snapshot []entry) {
 	switch accepted, offset := m.node.Fetched(f, a); accepted {
 	case Append:
 		if len(records) > 0 {
@@ -277,13 +277,13 @@ func (c *cluster) fetched(m *member, f Fetch, a FetchAnswer, records, snapshot [
 		c.t.Fatalf("%s: voter %d: unexpected answer %+v to %+v", c.name, m.id, a, f)
 	case Ignore:
 	}
-	c.after(m)
+	c.afterCall(m)
 }
 
-// cut has a voter's log begin behind some of what is committed.
-func (c *cluster) cut(m *member) {
+// trimLog has a voter's log begin behind some of what is committed.
+func (c *cluster) trimLog(m *member) {
 	if m.node != nil {
-		start := m.start + c.draw.IntN(int(m.node.Committed())-m.start+1)
+		start := m.start + c.random.IntN(int(m.node.Committed())-m.start+1)
 		m.start = start
 		m.writes = append(m.writes, write{true, func(d *disk) { d.start = max(d.start, start) }, func() {}})
 	}
@@ -295,43 +295,43 @@ func (c *cluster) restore(m *member, snapshot []entry) {
 	if end < int(m.node.Committed()) {
 		c.t.Fatalf("%s: voter %d has %d records committed, and gets a snapshot of %d", c.name, m.id, m.node.Committed(), end)
 	}
-	m.log, m.start, m.stable = snapshot, end, end
-	m.cuts++
+	m.log, m.start, m.durableEnd = snapshot, end, end
+	m.truncations++
 	m.disk.log, m.disk.start = slices.Clone(snapshot), end // it is taken when it is durable, and what was on its way to the log is void
 	m.writes = slices.DeleteFunc(m.writes, func(w write) bool { return w.log })
 	m.node.Restored(record.Offset(end))
 }
 
-// judgeLeader checks that an epoch has one leader, and that it has everything that was committed.
-func (c *cluster) judgeLeader(m *member, epoch int32) {
+// checkLeader checks that an epoch has one leader, and that it has everything that was committed.
+func (c *cluster) checkLeader(m *member, epoch int32) {
 	if other, ok := c.leaders[epoch]; ok {
 		c.t.Fatalf("%s: epoch %d has the leaders %d and %d", c.name, epoch, other, m.id)
 	}
 	c.leaders[epoch] = m.id
-	if len(m.log) < len(c.truth) || !slices.Equal(m.log[:len(c.truth)], c.truth) {
-		c.t.Fatalf("%s: voter %d leads in epoch %d with %v, and %v is committed", c.name, m.id, epoch, m.log, c.truth)
+	if len(m.log) < len(c.committed) || !slices.Equal(m.log[:len(c.committed)], c.committed) {
+		c.t.Fatalf("%s: voter %d leads in epoch %d with %v, and %v is committed", c.name, m.id, epoch, m.log, c.committed)
 	}
 }
 
-// judgeCommitted checks that what a voter calls committed is what all others do, and survives its crash.
-func (c *cluster) judgeCommitted(m *member) {
+// checkCommitted checks that what a voter calls committed is what all others do, and survives its crash.
+func (c *cluster) checkCommitted(m *member) {
 	end := int(m.node.Committed())
-	if end > len(m.disk.log) || end < m.shown {
-		c.t.Fatalf("%s: voter %d calls %d records committed, after %d, and has %d durably", c.name, m.id, end, m.shown, len(m.disk.log))
+	if end > len(m.disk.log) || end < m.checkedEnd {
+		c.t.Fatalf("%s: voter %d calls %d records committed, after %d, and has %d durably", c.name, m.id, end, m.checkedEnd, len(m.disk.log))
 	}
-	for i := m.shown; i < end; i++ {
-		if i == len(c.truth) {
-			c.truth = append(c.truth, m.log[i])
+	for i := m.checkedEnd; i < end; i++ {
+		if i == len(c.committed) {
+			c.committed = append(c.committed, m.log[i])
 		}
-		if c.truth[i] != m.log[i] || c.truth[i] != m.disk.log[i] {
-			c.t.Fatalf("%s: voter %d has %v committed at %d, and it was %v", c.name, m.id, m.log[i], i, c.truth[i])
+		if c.committed[i] != m.log[i] || c.committed[i] != m.disk.log[i] {
+			c.t.Fatalf("%s: voter %d has %v committed at %d, and it was %v", c.name, m.id, m.log[i], i, c.committed[i])
 		}
 	}
-	m.shown = end
+	m.checkedEnd = end
 }
 
-// judgeLogs checks that two logs that have a record of one epoch at one offset are the same up to there.
-func (c *cluster) judgeLogs() {
+// checkLogs checks that two logs that have a record of one epoch at one offset are the same up to there.
+func (c *cluster) checkLogs() {
 	for i, a := range c.members {
 		for _, b := range c.members[:i] {
 			for k := min(len(a.log), len(b.log)) - 1; k >= 0; k-- {
@@ -357,15 +357,15 @@ func (c *cluster) propose(m *member) {
 
 // step does one thing at random.
 func (c *cluster) step(crashes bool) {
-	m := c.members[c.draw.IntN(len(c.members))]
-	switch n := c.draw.IntN(100); {
-	case n < 40 && len(c.flying) > 0:
-		i := c.draw.IntN(len(c.flying))
-		f := c.flying[i]
-		if c.draw.IntN(10) > 0 { // else it comes again
-			c.flying = slices.Delete(c.flying, i, i+1)
+	m := c.members[c.random.IntN(len(c.members))]
+	switch n := c.random.IntN(100); {
+	case n < 40 && len(c.inFlight) > 0:
+		i := c.random.IntN(len(c.inFlight))
+		f := c.inFlight[i]
+		if c.random.IntN(10) > 0 { // else it comes again
+			c.inFlight = slices.Delete(c.inFlight, i, i+1)
 		}
-		if c.draw.IntN(10) > 0 { // else it is lost
+		if c.random.IntN(10) > 0 { // else it is lost
 			f()
 		}
 	case n < 60:
@@ -375,15 +375,15 @@ func (c *cluster) step(crashes bool) {
 	case n < 90:
 		if m.node != nil {
 			m.node.Tick()
-			c.after(m)
+			c.afterCall(m)
 		}
 	case n < 97:
 		c.propose(m)
-	case n < 98 && c.cuts && c.draw.IntN(2) == 0:
-		c.cut(m)
+	case n < 98 && c.trimsLogs && c.random.IntN(2) == 0:
+		c.trimLog(m)
 	case n < 98 && m.node != nil:
 		m.node.Resign()
-		c.after(m)
+		c.afterCall(m)
 	case crashes && m.node != nil:
 		c.crash(m)
 	case m.node == nil:
@@ -391,8 +391,8 @@ func (c *cluster) step(crashes bool) {
 	}
 }
 
-// settle lets time pass without faults, and returns how many ticks it took until a record was committed everywhere.
-func (c *cluster) settle(ticks int) int {
+// runUntilCommitted lets time pass without faults, and returns how many ticks it took until a record was committed everywhere.
+func (c *cluster) runUntilCommitted(ticks int) int {
 	c.next++
 	mark := c.next
 	proposed := int32(0)
@@ -402,7 +402,7 @@ func (c *cluster) settle(ticks int) int {
 				continue
 			}
 			m.node.Tick()
-			c.after(m)
+			c.afterCall(m)
 			if epoch, _ := m.node.Epoch(); m.node.IsEstablished() && epoch != proposed {
 				proposed = epoch
 				c.append(m, entry{record.LeaderEpoch(epoch), mark})
@@ -415,8 +415,8 @@ func (c *cluster) settle(ticks int) int {
 				}
 				c.fetch(m)
 			}
-			flying := c.flying
-			c.flying = nil
+			flying := c.inFlight
+			c.inFlight = nil
 			for _, f := range flying {
 				f()
 			}
@@ -441,18 +441,18 @@ func TestVotersAgree(t *testing.T) {
 	for _, voters := range []int{1, 3, 5} {
 		for seed := range uint64(seeds) {
 			c := newCluster(t, voters, seed)
-			c.cuts = seed%2 > 0
+			c.trimsLogs = seed%2 > 0
 			if seed%3 > 0 { // a cluster is founded when all its voters are there
-				if c.settle(200) < 0 {
+				if c.runUntilCommitted(200) < 0 {
 					t.Fatalf("%s: nobody leads at first", c.name)
 				}
 			}
 			for range steps {
 				c.step(true)
 			}
-			c.judgeLogs()
-			down := c.endSome()
-			took := c.settle(400)
+			c.checkLogs()
+			down := c.stopMinority()
+			took := c.runUntilCommitted(400)
 			if took < 0 {
 				for _, m := range c.members {
 					if m.node != nil {
@@ -461,8 +461,8 @@ func TestVotersAgree(t *testing.T) {
 				}
 				t.Fatalf("%s: with %d voters down, nothing is committed any more", c.name, down)
 			}
-			c.judgeLogs()
-			longest, committed, epochs = max(longest, took), committed+len(c.truth), epochs+len(c.leaders)
+			c.checkLogs()
+			longest, committed, epochs = max(longest, took), committed+len(c.committed), epochs+len(c.leaders)
 			snapshots += c.snapshots
 		}
 	}
@@ -472,9 +472,9 @@ func TestVotersAgree(t *testing.T) {
 	}
 }
 
-// endSome leaves some voters down, at most so many that the others can go on, starts all others, and returns how many are down.
+// stopMinority leaves some voters down, at most so many that the others can go on, starts all others, and returns how many are down.
 // Voters without records don't count: they wait for a leader to take them in.
-func (c *cluster) endSome() (down int) {
+func (c *cluster) stopMinority() (down int) {
 	useful := 0
 	for _, m := range c.members {
 		if !m.disk.state.New && len(m.disk.log) > 0 {
@@ -483,7 +483,7 @@ func (c *cluster) endSome() (down int) {
 	}
 	for _, m := range c.members {
 		isUseful := !m.disk.state.New && len(m.disk.log) > 0
-		if down < (len(c.members)-1)/2 && isUseful && useful > len(c.members)/2+1 && c.draw.IntN(2) == 0 {
+		if down < (len(c.members)-1)/2 && isUseful && useful > len(c.members)/2+1 && c.random.IntN(2) == 0 {
 			if m.node != nil {
 				c.crash(m)
 			}

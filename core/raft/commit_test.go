@@ -25,14 +25,14 @@ func TestRecordsOfEarlierEpochsAreCommittedWithOneOfThisEpoch(t *testing.T) {
 	if a := leader.node.Fetch(Fetch{Epoch: 3, Replica: 2, Offset: 2, LastEpoch: 2}); a.Committed != -1 || leader.node.Committed() != 0 {
 		t.Errorf("two of three have records of epochs 1 and 2: the leader of epoch 3 says %d, and commits %d", a.Committed, leader.node.Committed())
 	}
-	leader.log, leader.stable = append(leader.log, entry{3, 0}), 3
+	leader.log, leader.durableEnd = append(leader.log, entry{3, 0}), 3
 	if a := leader.node.Fetch(Fetch{Epoch: 3, Replica: 2, Offset: 3, LastEpoch: 3}); a.Committed != 3 || leader.node.Committed() != 3 {
 		t.Errorf("two of three have a record of epoch 3: the leader says %d, and commits %d", a.Committed, leader.node.Committed())
 	}
 }
 
-// lastStands returns what a node does at its start that is the only voter, and whose last leader has removed itself.
-func lastStands(t *testing.T) Role {
+// soleVoterRole returns what a node does at its start that is the only voter, and whose last leader has removed itself.
+func soleVoterRole(t *testing.T) Role {
 	c := newCluster(t, 1, 1)
 	last := c.members[0]
 	last.disk = disk{state: State{Epoch: 2, LeaderID: 9, VotedID: NoVoter}, log: []entry{{1, 1}, {2, 2}}}
@@ -42,7 +42,7 @@ func lastStands(t *testing.T) Role {
 }
 
 func TestTheLastVoterStands(t *testing.T) {
-	if role := lastStands(t); role != Candidate {
+	if role := soleVoterRole(t); role != Candidate {
 		t.Errorf("it is %v", role)
 	}
 }
@@ -50,7 +50,7 @@ func TestTheLastVoterStands(t *testing.T) {
 // A leader whose disk hangs commits nothing. It makes room for one whose disk works.
 func TestALeaderWhoseDiskHangsResigns(t *testing.T) {
 	c := newCluster(t, 3, 4)
-	if c.settle(200) < 0 {
+	if c.runUntilCommitted(200) < 0 {
 		t.Fatal("nobody leads at first")
 	}
 	leads := func(m *member) bool { return m.node.Role() == Leader }
@@ -60,19 +60,19 @@ func TestALeaderWhoseDiskHangsResigns(t *testing.T) {
 	for range 100 { // of the others only, and the leader takes part but for its disk
 		old.writes = nil
 		old.node.Tick()
-		c.after(old)
+		c.afterCall(old)
 		for _, m := range c.members {
 			if m != old {
 				m.node.Tick()
-				c.after(m)
+				c.afterCall(m)
 				for len(m.writes) > 0 {
 					c.sync(m)
 				}
 			}
 			c.fetch(m)
 		}
-		flying := c.flying
-		c.flying = nil
+		flying := c.inFlight
+		c.inFlight = nil
 		for _, f := range flying {
 			f()
 		}

@@ -7,29 +7,29 @@ import (
 	"barnabas/core/protocol"
 )
 
-// ask asks the other voters whether they would vote for this one. A voter that was cut off learns in this way that the others
+// startPreVote asks the other voters whether they would vote for this one. A voter that was cut off learns in this way that the others
 // have a leader, and disturbs nobody (KIP-996).
-func (n *Node) ask() {
-	n.become(Prospective)
+func (n *Node) startPreVote() {
+	n.transitionTo(Prospective)
 	if n.Votes() {
-		n.votes = []vote{{n.options.ID, true}}
+		n.votes = []voteResult{{n.options.ID, true}}
 	}
 	n.requestVotes(true)
-	n.count()
+	n.tallyVotes()
 }
 
-// stand begins an epoch and asks for votes in it.
-func (n *Node) stand() {
+// startElection begins an epoch and asks for votes in it.
+func (n *Node) startElection() {
 	n.state.Epoch++
 	n.state.LeaderID, n.state.VotedID, n.state.VotedDirectory = NoVoter, n.options.ID, n.options.Directory
-	n.become(Candidate)
+	n.transitionTo(Candidate)
 	n.requestVotes(false)
 }
 
 func (n *Node) requestVotes(pre bool) {
 	for _, v := range n.voters {
 		if v.ID != n.options.ID {
-			n.requests = append(n.requests, Request{To: v.ID, Vote: &Vote{
+			n.outbox = append(n.outbox, Request{To: v.ID, Vote: &Vote{
 				Epoch: n.state.Epoch, Candidate: n.options.ID, Directory: n.options.Directory, Asked: v.Directory,
 				LastEpoch: n.log.Latest(), End: n.log.End(), PreVote: pre,
 			}})
@@ -40,32 +40,32 @@ func (n *Node) requestVotes(pre bool) {
 // Persisted says that this state is durable. A candidate's own vote counts from then on.
 func (n *Node) Persisted(s State) {
 	if n.role == Candidate && s == n.state && n.Votes() {
-		n.counted(n.options.ID, true)
+		n.recordVote(n.options.ID, true)
 	}
 }
 
 // Voted takes over what a voter answered to a Vote.
-func (n *Node) Voted(asked *Vote, from int32, a Answer) {
-	n.enter(a.Epoch, a.Leader)
+func (n *Node) Voted(request *Vote, from int32, a Answer) {
+	n.observeEpoch(a.Epoch, a.Leader)
 	role := Candidate
-	if asked.PreVote {
+	if request.PreVote {
 		role = Prospective
 	}
-	if n.role == role && asked.Epoch == n.state.Epoch {
-		n.counted(from, a.Granted)
+	if n.role == role && request.Epoch == n.state.Epoch {
+		n.recordVote(from, a.Granted)
 	}
 }
 
-// counted notes a vote, once.
-func (n *Node) counted(from int32, granted bool) {
-	if !slices.ContainsFunc(n.votes, func(v vote) bool { return v.voter == from }) {
-		n.votes = append(n.votes, vote{from, granted})
-		n.count()
+// recordVote notes a vote, once.
+func (n *Node) recordVote(from int32, granted bool) {
+	if !slices.ContainsFunc(n.votes, func(v voteResult) bool { return v.voter == from }) {
+		n.votes = append(n.votes, voteResult{from, granted})
+		n.tallyVotes()
 	}
 }
 
-// count looks whether the votes decide.
-func (n *Node) count() {
+// tallyVotes looks whether the votes decide.
+func (n *Node) tallyVotes() {
 	granted, needed := 0, n.majority()
 	for _, v := range n.votes {
 		if v.granted {
@@ -77,66 +77,66 @@ func (n *Node) count() {
 		// others may have committed records since. One of them that has lost its disk would vote for it now.
 		needed = len(n.voters)
 	}
-	switch refused := len(n.votes) - granted; {
+	switch rejected := len(n.votes) - granted; {
 	case granted >= needed && n.role == Prospective:
-		n.stand()
+		n.startElection()
 	case granted >= needed:
-		n.lead()
-	case refused > len(n.voters)-needed && n.role == Prospective:
-		n.giveUp()
+		n.becomeLeader()
+	case rejected > len(n.voters)-needed && n.role == Prospective:
+		n.abandonPreVote()
 	}
 }
 
-// giveUp ends a pre-vote that was lost. If there was a leader, the voter tries to fetch from it again.
-func (n *Node) giveUp() {
+// abandonPreVote ends a pre-vote that was lost. If there was a leader, the voter tries to fetch from it again.
+func (n *Node) abandonPreVote() {
 	if n.state.LeaderID != NoVoter {
-		n.become(Follower)
+		n.transitionTo(Follower)
 	} else {
-		n.become(Unattached)
+		n.transitionTo(Unattached)
 	}
 }
 
 // Vote answers a candidate.
 func (n *Node) Vote(v Vote) Answer {
-	if !n.isAsked(v) {
-		return n.answer(false)
+	if !n.isEligibleVoter(v) {
+		return n.response(false)
 	}
-	n.enter(v.Epoch, NoVoter)
-	if v.Epoch < n.state.Epoch || !n.mayLead(v) {
-		return n.answer(false)
+	n.observeEpoch(v.Epoch, NoVoter)
+	if v.Epoch < n.state.Epoch || !n.isCandidateUpToDate(v) {
+		return n.response(false)
 	}
 	if v.PreVote {
 		// A follower that has fetched from its leader knows that there is no need for another one.
-		return n.answer(n.role != Leader && !(n.role == Follower && n.fetched))
+		return n.response(n.role != Leader && !(n.role == Follower && n.hasFetchedFromLeader))
 	}
 	hasVoted := n.state.VotedID != NoVoter
 	if mutant.On(mutant.VotedTwice) {
 		hasVoted = false
 	}
 	if hasVoted {
-		return n.answer(n.state.VotedID == v.Candidate && n.state.VotedDirectory == v.Directory)
+		return n.response(n.state.VotedID == v.Candidate && n.state.VotedDirectory == v.Directory)
 	}
 	if n.state.LeaderID != NoVoter {
-		return n.answer(false)
+		return n.response(false)
 	}
 	n.state.VotedID, n.state.VotedDirectory = v.Candidate, v.Directory
-	n.become(Unattached)
-	return n.answer(true)
+	n.transitionTo(Unattached)
+	return n.response(true)
 }
 
-// isAsked says whether this node may give the vote. A candidate that names its folder has a log that names the voters with theirs. That log
+// isEligibleVoter says whether this node may give the vote. A candidate that names its folder has a log that names the voters with theirs. That log
 // counts, since it may be newer than this node's. Else both must be voters by what this node knows.
-func (n *Node) isAsked(v Vote) bool {
+func (n *Node) isEligibleVoter(v Vote) bool {
 	if v.Asked != (protocol.UUID{}) {
 		return Voter{n.options.ID, v.Asked}.Is(n.options.ID, n.options.Directory)
 	}
 	return n.Votes() && slices.ContainsFunc(n.voters, func(voter Voter) bool { return voter.Is(v.Candidate, v.Directory) })
 }
 
-// mayLead says whether the candidate's log has everything that this voter's has. For a new voter that says nothing if the
+// isCandidateUpToDate says whether the candidate's log has everything that this voter's has. For a new voter that says nothing if the
 // candidate has a log: the new voter may have had more before it lost its disk. It has not if the candidate led in the epoch in
 // which this voter gave it its vote, and has crashed since.
-func (n *Node) mayLead(v Vote) bool {
+func (n *Node) isCandidateUpToDate(v Vote) bool {
 	if n.state.New && v.Epoch == n.state.Epoch && v.Candidate == n.state.VotedID && int32(v.LastEpoch) == v.Epoch {
 		n.state.New = false
 	}
@@ -150,7 +150,7 @@ func (n *Node) mayLead(v Vote) bool {
 	return v.LastEpoch > last || v.LastEpoch == last && v.End >= n.log.End()
 }
 
-func (n *Node) answer(granted bool) Answer {
+func (n *Node) response(granted bool) Answer {
 	return Answer{Epoch: n.state.Epoch, Leader: n.state.LeaderID, Granted: granted}
 }
 
@@ -158,27 +158,27 @@ func (n *Node) answer(granted bool) Answer {
 // Errors: FENCED_LEADER_EPOCH.
 func (n *Node) Begin(b BeginEpoch) (Answer, error) {
 	if b.Epoch < n.state.Epoch {
-		return n.answer(false), protocol.ErrFencedLeaderEpoch
+		return n.response(false), protocol.ErrFencedLeaderEpoch
 	}
-	n.enter(b.Epoch, b.Leader)
-	return n.answer(false), nil
+	n.observeEpoch(b.Epoch, b.Leader)
+	return n.response(false), nil
 }
 
 // End answers a leader that leads no more. The successors stand one after the other.
 // Errors: FENCED_LEADER_EPOCH.
 func (n *Node) End(e EndEpoch) (Answer, error) {
 	if e.Epoch < n.state.Epoch {
-		return n.answer(false), protocol.ErrFencedLeaderEpoch
+		return n.response(false), protocol.ErrFencedLeaderEpoch
 	}
-	n.enter(e.Epoch, e.Leader)
+	n.observeEpoch(e.Epoch, e.Leader)
 	if n.role == Follower && n.state.LeaderID == e.Leader {
-		place := max(0, slices.Index(e.Successors, n.options.ID))
+		rank := max(0, slices.Index(e.Successors, n.options.ID))
 		n.state.LeaderID = NoVoter
-		n.become(Unattached)
-		n.patience = 1 + place*n.options.ElectionTicks
+		n.transitionTo(Unattached)
+		n.timeoutTicks = 1 + rank*n.options.ElectionTicks
 	}
-	return n.answer(false), nil
+	return n.response(false), nil
 }
 
 // Told takes over what a voter answered to a BeginEpoch or an EndEpoch.
-func (n *Node) Told(a Answer) { n.enter(a.Epoch, a.Leader) }
+func (n *Node) Told(a Answer) { n.observeEpoch(a.Epoch, a.Leader) }

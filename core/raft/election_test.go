@@ -6,9 +6,9 @@ import (
 	"barnabas/fuzz/explore"
 )
 
-// votes returns whether a voter gives its vote to two candidates who ask in the same epoch, one after the other.
-func votes() (first, second bool) {
-	voter := &newSmall(&rules{epochs: 3}, left{}, oldDisks()).voters[2].Node
+// voteTwice returns whether a voter gives its vote to two candidates who ask in the same epoch, one after the other.
+func voteTwice() (first, second bool) {
+	voter := &newModel(&modelConfig{maxEpoch: 3}, eventBudget{}, bootstrappedDisks()).voters[2].Node
 	ask := func(candidate int32) bool {
 		return voter.Vote(Vote{Epoch: 2, Candidate: candidate, LastEpoch: 1, End: 1}).Granted
 	}
@@ -16,7 +16,7 @@ func votes() (first, second bool) {
 }
 
 func TestAVoterVotesOnceInAnEpoch(t *testing.T) {
-	if first, second := votes(); !first || second {
+	if first, second := voteTwice(); !first || second {
 		t.Errorf("the first candidate gets the vote: %t, the second: %t", first, second)
 	}
 }

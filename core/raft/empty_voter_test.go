@@ -2,8 +2,8 @@ package raft
 
 import "testing"
 
-// lose takes a voter's disk away, and ends it.
-func (c *cluster) lose(m *member) {
+// loseDisk takes a voter's disk away, and ends it.
+func (c *cluster) loseDisk(m *member) {
 	if m.node != nil {
 		c.crash(m)
 	}
@@ -14,27 +14,27 @@ func (c *cluster) lose(m *member) {
 func TestAVoterThatLostItsDiskElectsNobody(t *testing.T) {
 	for seed := range uint64(100) {
 		c := newCluster(t, 3, seed)
-		if c.settle(200) < 0 {
+		if c.runUntilCommitted(200) < 0 {
 			t.Fatal("nobody leads at first")
 		}
 		first, second, behind := c.members[0], c.members[1], c.members[2]
 		c.crash(behind)
-		if c.settle(200) < 0 {
+		if c.runUntilCommitted(200) < 0 {
 			t.Fatal("two of three can't go on")
 		}
 		c.crash(first)
-		c.lose(second)
+		c.loseDisk(second)
 		c.start(second)
 		c.start(behind)
-		if c.settle(200) >= 0 {
+		if c.runUntilCommitted(200) >= 0 {
 			t.Fatalf("%s: records were committed without those of before", c.name)
 		}
 		c.start(first)
-		if c.settle(200) < 0 {
+		if c.runUntilCommitted(200) < 0 {
 			t.Fatalf("%s: nobody leads when all are back", c.name)
 		}
 		c.crash(first)
-		if c.settle(200) < 0 {
+		if c.runUntilCommitted(200) < 0 {
 			t.Fatalf("%s: the voter with the new disk does not vote though it has the log", c.name)
 		}
 	}
@@ -44,20 +44,20 @@ func TestAVoterThatLostItsDiskElectsNobody(t *testing.T) {
 func TestAClusterIsFoundedByAllItsVoters(t *testing.T) {
 	c := newCluster(t, 3, 1)
 	c.crash(c.members[0])
-	if c.settle(200) >= 0 {
+	if c.runUntilCommitted(200) >= 0 {
 		t.Fatal("two new voters founded a cluster without the third")
 	}
 	c.start(c.members[0])
-	if c.settle(200) < 0 {
+	if c.runUntilCommitted(200) < 0 {
 		t.Fatal("three new voters do not found a cluster")
 	}
 	for _, m := range c.members[1:] {
-		c.lose(m)
+		c.loseDisk(m)
 		c.start(m)
 	}
 	c.crash(c.members[0]) // a leader that goes on would take them in
 	c.start(c.members[0])
-	if c.settle(200) >= 0 {
+	if c.runUntilCommitted(200) >= 0 {
 		t.Fatal("two voters lost their disks, and the cluster goes on as if nothing were lost")
 	}
 }

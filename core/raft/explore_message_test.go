@@ -8,142 +8,142 @@ import (
 	"barnabas/fuzz/explore"
 )
 
-// letter is a request, and then its answer.
-type letter struct {
-	From, To int32
-	Request  Request
-	Fetch    *Fetch
-	Answered bool
-	Unheard  bool // who asked does not wait for the answer any more
-	Answer   Answer
-	Fetched  FetchAnswer
-	Records  []item
+// message is a request, and then its answer.
+type message struct {
+	From, To      int32
+	Request       Request
+	Fetch         *Fetch
+	HasResponse   bool
+	Abandoned     bool // who asked does not wait for the answer any more
+	Response      Answer
+	FetchResponse FetchAnswer
+	Records       []modelRecord
 }
 
-type sealed struct {
-	*letter
+type hashedMessage struct {
+	*message
 	Print *explore.Print
 }
 
-func seal(l letter) sealed { return sealed{&l, explore.PrintOf(&l)} }
+func hashMessage(l message) hashedMessage { return hashedMessage{&l, explore.PrintOf(&l)} }
 
-// giveUp has a follower wait for an answer no more.
-func (w *small) giveUp(l sealed) {
-	if !l.Answered {
-		request := *l.letter
-		request.Unheard = true
-		w.letters = append(w.letters, seal(request))
+// abandonFetch has a follower wait for an answer no more.
+func (w *model) abandonFetch(l hashedMessage) {
+	if !l.HasResponse {
+		request := *l.message
+		request.Abandoned = true
+		w.messages = append(w.messages, hashMessage(request))
 	}
 }
 
 // send has a letter leave when the state that it tells of is durable.
-func (w *small) send(k *keeper, l letter) {
-	if k.isDurable() || w.rules.bug == voteToldEarly {
-		w.leave(k, seal(l))
+func (w *model) send(k *modelVoter, l message) {
+	if k.isDurable() || w.config.bug == voteSentBeforeSync {
+		w.transmit(k, hashMessage(l))
 	} else {
-		k.Held = append(k.Held, seal(l))
+		k.Deferred = append(k.Deferred, hashMessage(l))
 	}
 }
 
-func (w *small) leave(k *keeper, l sealed) {
-	k.Told = State{Epoch: k.Node.state.Epoch, VotedID: k.Node.state.VotedID}
-	if !slices.ContainsFunc(w.letters, func(other sealed) bool { return *other.Print == *l.Print }) {
-		w.letters = append(w.letters, l)
+func (w *model) transmit(k *modelVoter, l hashedMessage) {
+	k.Announced = State{Epoch: k.Node.state.Epoch, VotedID: k.Node.state.VotedID}
+	if !slices.ContainsFunc(w.messages, func(other hashedMessage) bool { return *other.Print == *l.Print }) {
+		w.messages = append(w.messages, l)
 	}
 }
 
-// arrive gives a request to whom it asks, or an answer to who asked.
-func (w *small) arrive(l sealed) error {
-	if l.Answered {
+// deliver gives a request to whom it asks, or an answer to who asked.
+func (w *model) deliver(l hashedMessage) error {
+	if l.HasResponse {
 		i := int(l.From - explore.A)
-		k := w.touch(i)
+		k := w.mutableVoter(i)
 		switch {
 		case l.Fetch != nil:
-			if err := w.fetched(k, l); err != nil {
+			if err := w.handleFetchResponse(k, l); err != nil {
 				return err
 			}
 		case l.Request.Vote != nil:
-			k.Node.Voted(l.Request.Vote, l.To, l.Answer)
+			k.Node.Voted(l.Request.Vote, l.To, l.Response)
 		default:
-			k.Node.Told(l.Answer)
+			k.Node.Told(l.Response)
 		}
-		return w.settle(i)
+		return w.afterCall(i)
 	}
 	i := int(l.To - explore.A)
-	k, answer := w.touch(i), *l.letter
-	answer.Answered = true
+	k, answer := w.mutableVoter(i), *l.message
+	answer.HasResponse = true
 	switch r := l.Request; {
 	case l.Fetch != nil:
-		answer.Fetched = k.Node.Fetch(*l.Fetch)
-		if a := answer.Fetched; a.Error == protocol.ErrNone && !a.Diverges {
+		answer.FetchResponse = k.Node.Fetch(*l.Fetch)
+		if a := answer.FetchResponse; a.Error == protocol.ErrNone && !a.Diverges {
 			answer.Records = slices.Clone(k.Log[l.Fetch.Offset:min(len(k.Log), int(l.Fetch.Offset)+1)]) // the next one alone
 		}
-		w.countAll(k)
+		w.commitOlderEpochs(k)
 	case r.Vote != nil:
-		answer.Answer = w.vote(k, *r.Vote)
-		if r.Vote.PreVote && answer.Answer.Granted {
-			if err := w.judgePreVote(k, *r.Vote); err != nil {
+		answer.Response = w.vote(k, *r.Vote)
+		if r.Vote.PreVote && answer.Response.Granted {
+			if err := w.checkPreVote(k, *r.Vote); err != nil {
 				return err
 			}
 		}
 	case r.Begin != nil:
-		answer.Answer, _ = k.Node.Begin(*r.Begin)
+		answer.Response, _ = k.Node.Begin(*r.Begin)
 	case r.End != nil:
-		answer.Answer, _ = k.Node.End(*r.End)
+		answer.Response, _ = k.Node.End(*r.End)
 	}
-	if err := w.settle(i); err != nil {
+	if err := w.afterCall(i); err != nil {
 		return err
 	}
-	if !l.Unheard {
+	if !l.Abandoned {
 		w.send(k, answer)
 	}
 	return nil
 }
 
-func (w *small) fetched(k *keeper, l sealed) error {
-	switch accepted, offset := k.Node.Fetched(*l.Fetch, l.Fetched); accepted {
+func (w *model) handleFetchResponse(k *modelVoter, l hashedMessage) error {
+	switch accepted, offset := k.Node.Fetched(*l.Fetch, l.FetchResponse); accepted {
 	case Append:
 		k.Log = append(k.Log, l.Records...)
-		k.Node.Caught(l.Fetched.Epoch, l.Fetched.Committed)
+		k.Node.Caught(l.FetchResponse.Epoch, l.FetchResponse.Committed)
 	case Truncate:
-		if truth := w.past.Truth; int(offset) < len(truth) && len(k.Log) > int(offset) && k.Log[offset] == truth[offset] {
-			return fmt.Errorf("%s cuts %v at %d, and %v is committed", name(k.ID), k.Log, offset, truth)
+		if truth := w.history.Committed; int(offset) < len(truth) && len(k.Log) > int(offset) && k.Log[offset] == truth[offset] {
+			return fmt.Errorf("%s cuts %v at %d, and %v is committed", voterName(k.ID), k.Log, offset, truth)
 		}
 		k.Log = k.Log[:offset]
-		k.stable = min(k.stable, int(offset))
+		k.durableEnd = min(k.durableEnd, int(offset))
 	case TakeSnapshot, Contradict:
-		return fmt.Errorf("voter %s has %v, and gets %+v", name(k.ID), k.Log, l.Fetched)
+		return fmt.Errorf("voter %s has %v, and gets %+v", voterName(k.ID), k.Log, l.FetchResponse)
 	case Ignore:
 	}
 	return nil
 }
 
 // isFetching says whether the voter waits for the answer to this Fetch.
-func (w *small) isFetching(k *keeper, f Fetch) bool {
-	waits := func(l sealed) bool { return l.Fetch != nil && *l.Fetch == f && l.From == k.ID && !l.Unheard }
-	return slices.ContainsFunc(w.letters, waits) || slices.ContainsFunc(k.Held, waits)
+func (w *model) isFetching(k *modelVoter, f Fetch) bool {
+	waits := func(l hashedMessage) bool { return l.Fetch != nil && *l.Fetch == f && l.From == k.ID && !l.Abandoned }
+	return slices.ContainsFunc(w.messages, waits) || slices.ContainsFunc(k.Deferred, waits)
 }
 
-// forget drops what makes no difference any more, so that more states are equal.
-func (w *small) forget() {
-	oldest := w.rules.epochs
+// pruneMessages drops what makes no difference any more, so that more states are equal.
+func (w *model) pruneMessages() {
+	oldest := w.config.maxEpoch
 	for _, k := range w.voters {
 		oldest = min(oldest, k.Disk.state.Epoch, k.Node.state.Epoch)
 	}
-	w.letters = slices.DeleteFunc(w.letters, func(l sealed) bool {
-		if l.Answered {
-			return !w.voters[l.From-explore.A].learnsFrom(l.letter)
+	w.messages = slices.DeleteFunc(w.messages, func(l hashedMessage) bool {
+		if l.HasResponse {
+			return !w.voters[l.From-explore.A].learnsFrom(l.message)
 		}
-		return !w.voters[l.To-explore.A].mayGrant(l.letter)
+		return !w.voters[l.To-explore.A].mayGrant(l.message)
 	})
-	now := known{*w.past, *w.left}
-	clear(now.Past.Leaders[:oldest])
-	w.past, w.rest = &now.Past, explore.PrintOf(&now)
+	now := sharedState{*w.history, *w.budget}
+	clear(now.History.Leaders[:oldest])
+	w.history, w.sharedFingerprint = &now.History, explore.PrintOf(&now)
 }
 
 // mayGrant says whether a request may still get what it asks for from the voter that it goes to. If not, its answer can at most say
 // that there is a later epoch, and others say that too.
-func (k *keeper) mayGrant(l *letter) bool {
+func (k *modelVoter) mayGrant(l *message) bool {
 	n := &k.Node
 	switch v := l.Request.Vote; {
 	case l.Fetch != nil:
@@ -156,11 +156,11 @@ func (k *keeper) mayGrant(l *letter) bool {
 }
 
 // learnsFrom says whether an answer may still change something at the voter that asked.
-func (k *keeper) learnsFrom(l *letter) bool {
+func (k *modelVoter) learnsFrom(l *message) bool {
 	n := &k.Node
-	epoch, leader := l.Answer.Epoch, l.Answer.Leader
+	epoch, leader := l.Response.Epoch, l.Response.Leader
 	if l.Fetch != nil {
-		epoch, leader = l.Fetched.Epoch, l.Fetched.Leader
+		epoch, leader = l.FetchResponse.Epoch, l.FetchResponse.Leader
 	}
 	if epoch > n.state.Epoch || epoch == n.state.Epoch && leader != NoVoter && leader != k.ID && n.state.LeaderID == NoVoter {
 		return true
@@ -168,7 +168,7 @@ func (k *keeper) learnsFrom(l *letter) bool {
 	switch v := l.Request.Vote; {
 	case l.Fetch != nil:
 		return l.Fetch.Epoch == n.state.Epoch
-	case v == nil || !l.Answer.Granted || v.Epoch < n.state.Epoch: // a refusal does what impatience does
+	case v == nil || !l.Response.Granted || v.Epoch < n.state.Epoch: // a refusal does what impatience does
 		return false
 	default:
 		return v.PreVote || n.role == Candidate

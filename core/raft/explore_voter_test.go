@@ -10,60 +10,60 @@ import (
 	"barnabas/fuzz/explore"
 )
 
-// item is a record of the log.
-type item struct {
+// modelRecord is a record of the log.
+type modelRecord struct {
 	epoch  record.LeaderEpoch
 	value  int
 	voters [3]Voter // if the record says who votes
 }
 
 // String returns the record's epoch, and what else is known of it.
-func (r item) String() string {
+func (r modelRecord) String() string {
 	text := fmt.Sprintf("epoch %d", r.epoch)
 	if r.value != 0 {
 		text += fmt.Sprintf(" value %d", r.value)
 	}
 	for _, v := range r.voters {
 		if v.ID != 0 {
-			text += fmt.Sprintf(" %s%d", name(v.ID), v.Directory[8])
+			text += fmt.Sprintf(" %s%d", voterName(v.ID), v.Directory[8])
 		}
 	}
 	return text
 }
 
-// platter is what a disk holds.
-type platter struct {
+// modelDisk is what a disk holds.
+type modelDisk struct {
 	state State
-	log   []item
+	log   []modelRecord
 }
 
-// keeper is a voter and its disk. What it has written since the last sync is one commit of the journal: a crash leaves all of it or
+// modelVoter is a voter and its disk. What it has written since the last sync is one commit of the journal: a crash leaves all of it or
 // nothing.
-type keeper struct {
-	ID     int32
-	Node   Node
-	Log    []item
-	stable int
-	Disk   platter
-	Held   []sealed // they leave when the state is durable
-	Told   State    // the last one that others heard of
-	Lost   uint8    // how many disks
-	Led    int32    // the last epoch in which it was seen to lead
+type modelVoter struct {
+	ID              int32
+	Node            Node
+	Log             []modelRecord
+	durableEnd      int
+	Disk            modelDisk
+	Deferred        []hashedMessage // they leave when the state is durable
+	Announced       State           // the last one that others heard of
+	LostDisks       uint8           // how many disks
+	LastLeaderEpoch int32           // the last epoch in which it was seen to lead
 }
 
-func (k *keeper) Start() record.Offset       { return 0 }
-func (k *keeper) Before() record.LeaderEpoch { return -1 }
-func (k *keeper) End() record.Offset         { return record.Offset(len(k.Log)) }
-func (k *keeper) StableEnd() record.Offset   { return record.Offset(k.stable) }
+func (k *modelVoter) Start() record.Offset       { return 0 }
+func (k *modelVoter) Before() record.LeaderEpoch { return -1 }
+func (k *modelVoter) End() record.Offset         { return record.Offset(len(k.Log)) }
+func (k *modelVoter) StableEnd() record.Offset   { return record.Offset(k.durableEnd) }
 
-func (k *keeper) Latest() record.LeaderEpoch {
+func (k *modelVoter) Latest() record.LeaderEpoch {
 	if len(k.Log) == 0 {
 		return -1
 	}
 	return k.Log[len(k.Log)-1].epoch
 }
 
-func (k *keeper) EndOf(epoch record.LeaderEpoch) (record.LeaderEpoch, record.Offset) {
+func (k *modelVoter) EndOf(epoch record.LeaderEpoch) (record.LeaderEpoch, record.Offset) {
 	for i, e := range slices.Backward(k.Log) {
 		if e.epoch <= epoch {
 			return e.epoch, record.Offset(i + 1)
@@ -73,16 +73,16 @@ func (k *keeper) EndOf(epoch record.LeaderEpoch) (record.LeaderEpoch, record.Off
 }
 
 // directory returns the id of the voter's data folder. Those of one node differ.
-func (k *keeper) directory() protocol.UUID { return protocol.UUID{0: byte(k.ID), 8: k.Lost} }
+func (k *modelVoter) directory() protocol.UUID { return protocol.UUID{0: byte(k.ID), 8: k.LostDisks} }
 
-func (k *keeper) isDurable() bool { return k.Disk.state == k.Node.State() }
+func (k *modelVoter) isDurable() bool { return k.Disk.state == k.Node.State() }
 
-func (k *keeper) isDirty() bool {
-	return !k.isDurable() || k.stable < len(k.Log) || len(k.Disk.log) > len(k.Log)
+func (k *modelVoter) isDirty() bool {
+	return !k.isDurable() || k.durableEnd < len(k.Log) || len(k.Disk.log) > len(k.Log)
 }
 
-func (w *small) start(k *keeper) {
-	k.Log, k.stable, k.Held, k.Led = slices.Clone(k.Disk.log), len(k.Disk.log), nil, 0
+func (w *model) start(k *modelVoter) {
+	k.Log, k.durableEnd, k.Deferred, k.LastLeaderEpoch = slices.Clone(k.Disk.log), len(k.Disk.log), nil, 0
 	voters, end := votersIn(k.Log)
 	k.Node = *New(Options{
 		ID: k.ID, Directory: k.directory(), Voters: voters, VotersEnd: end,
@@ -91,7 +91,7 @@ func (w *small) start(k *keeper) {
 }
 
 // votersIn returns who votes by the newest record that says so, and where that ends.
-func votersIn(log []item) (voters []Voter, end record.Offset) {
+func votersIn(log []modelRecord) (voters []Voter, end record.Offset) {
 	all := [3]Voter{{ID: explore.A}, {ID: explore.B}, {ID: explore.C}}
 	for i, r := range log {
 		if r.voters != ([3]Voter{}) {
@@ -107,9 +107,9 @@ func votersIn(log []item) (voters []Voter, end record.Offset) {
 }
 
 // changeVoters has a leader add a voter, or remove one.
-func (w *small) changeVoters(k *keeper, i int) {
-	w.spend().Changes--
-	changed := item{epoch: record.LeaderEpoch(k.Node.state.Epoch)}
+func (w *model) changeVoters(k *modelVoter, i int) {
+	w.mutableBudget().Changes--
+	changed := modelRecord{epoch: record.LeaderEpoch(k.Node.state.Epoch)}
 	for _, v := range k.Node.Voters() {
 		changed.voters[v.ID-explore.A] = v
 	}
@@ -122,97 +122,97 @@ func (w *small) changeVoters(k *keeper, i int) {
 }
 
 // mayChange says whether a leader may change who votes.
-func (w *small) mayChange(k *keeper) bool {
+func (w *model) mayChange(k *modelVoter) bool {
 	n := &k.Node
-	return n.MayChangeVoters() || w.rules.bug == votersChangedTwice && n.IsEstablished()
+	return n.MayChangeVoters() || w.config.bug == votersChangedTwice && n.IsEstablished()
 }
 
-func (w *small) crash(k *keeper, kind explore.Move) error {
-	if kind == crashesAfter {
-		k.Disk = platter{state: k.Node.State(), log: k.Log}
+func (w *model) crash(k *modelVoter, kind explore.Move) error {
+	if kind == moveCrashAfterSync {
+		k.Disk = modelDisk{state: k.Node.State(), log: k.Log}
 	}
-	if kind == losesDisk {
-		w.left.Disks--
-		k.Disk, k.Told = platter{state: Initial()}, State{}
-		k.Lost++
+	if kind == moveLoseDisk {
+		w.budget.Disks--
+		k.Disk, k.Announced = modelDisk{state: Initial()}, State{}
+		k.LostDisks++
 	}
-	letters := w.letters
-	w.letters = nil
+	letters := w.messages
+	w.messages = nil
 	for _, l := range letters {
-		if l.From == k.ID && !l.Unheard {
-			w.giveUp(l)
+		if l.From == k.ID && !l.Abandoned {
+			w.abandonFetch(l)
 		} else {
-			w.letters = append(w.letters, l)
+			w.messages = append(w.messages, l)
 		}
 	}
-	if told, now := k.Told, k.Disk.state; !w.rules.unremembered && (told.Epoch > now.Epoch || told.Epoch == now.Epoch && told.VotedID > 0 && told.VotedID != now.VotedID) {
+	if told, now := k.Announced, k.Disk.state; !w.config.skipDurabilityCheck && (told.Epoch > now.Epoch || told.Epoch == now.Epoch && told.VotedID > 0 && told.VotedID != now.VotedID) {
 		return fmt.Errorf("voter %s comes back in epoch %d with its vote for %s, and others know of epoch %d and of its vote for %s",
-			name(k.ID), now.Epoch, name(now.VotedID), told.Epoch, name(told.VotedID))
+			voterName(k.ID), now.Epoch, voterName(now.VotedID), told.Epoch, voterName(told.VotedID))
 	}
 	w.start(k)
 	return nil
 }
 
-func (w *small) sync(k *keeper) {
+func (w *model) sync(k *modelVoter) {
 	s := k.Node.State()
-	k.Disk, k.stable = platter{state: s, log: k.Log}, len(k.Log)
-	held := k.Held
-	k.Held = nil
+	k.Disk, k.durableEnd = modelDisk{state: s, log: k.Log}, len(k.Log)
+	held := k.Deferred
+	k.Deferred = nil
 	for _, l := range held {
-		w.leave(k, l)
+		w.transmit(k, l)
 	}
 	k.Node.Persisted(s)
 	k.Node.Stable()
 }
 
-// settle does what the caller of a node owes it after every call, judges, and forgets what makes no difference any more.
-func (w *small) settle(i int) error {
+// afterCall does what the caller of a node owes it after every call, judges, and forgets what makes no difference any more.
+func (w *model) afterCall(i int) error {
 	k := w.voters[i]
 	n := &k.Node
 	for {
 		if voters, end := votersIn(k.Log); end != n.votersEnd || !slices.Equal(voters, n.voters) {
 			n.SetVoters(voters, end)
 		}
-		if n.role == Leader && k.Led != n.state.Epoch {
-			k.Led = n.state.Epoch
-			if err := w.judgeLeader(k); err != nil {
+		if n.role == Leader && k.LastLeaderEpoch != n.state.Epoch {
+			k.LastLeaderEpoch = n.state.Epoch
+			if err := w.checkLeader(k); err != nil {
 				return err
 			}
-			k.Log = append(k.Log, item{epoch: record.LeaderEpoch(n.state.Epoch)})
+			k.Log = append(k.Log, modelRecord{epoch: record.LeaderEpoch(n.state.Epoch)})
 		}
 		for _, r := range n.TakeRequests() {
 			if r.Begin == nil { // it may come at any time: see Moves
-				w.send(k, letter{From: k.ID, To: r.To, Request: r})
+				w.send(k, message{From: k.ID, To: r.To, Request: r})
 			}
 		}
 		if leader, f, ok := n.NextFetch(); ok && !w.isFetching(k, f) {
-			w.send(k, letter{From: k.ID, To: leader, Fetch: &f})
+			w.send(k, message{From: k.ID, To: leader, Fetch: &f})
 		}
-		if w.rules.slowDisks && w.left.Crashes > 0 || !k.isDirty() {
+		if w.config.slowDisks && w.budget.Crashes > 0 || !k.isDirty() {
 			break
 		}
 		w.sync(k)
 	}
-	if err := w.judge(k); err != nil {
+	if err := w.checkVoter(k); err != nil {
 		return err
 	}
-	k.forget(w.rules, w.left)
-	w.prints[i] = explore.PrintOf(k)
+	k.normalize(w.config, w.budget)
+	w.fingerprints[i] = explore.PrintOf(k)
 	return nil
 }
 
-// forget drops what a voter knows that makes no difference any more.
-func (k *keeper) forget(r *rules, l *left) {
+// normalize drops what a voter knows that makes no difference any more.
+func (k *modelVoter) normalize(r *modelConfig, l *eventBudget) {
 	n := &k.Node
-	n.ticks, n.patience, n.draws, n.stable, n.stuck, n.electors = 0, 0, 0, 0, 0, nil
+	n.ticks, n.timeoutTicks, n.timeoutCount, n.lastDurableEnd, n.stalledTicks, n.grantingVoters = 0, 0, 0, 0, 0, nil
 	for i := range n.replicas {
-		n.replicas[i].silent = 0
+		n.replicas[i].ticksSinceFetch = 0
 	}
-	n.fetched = n.fetched && r.preVotes // only pre-votes ask for it
+	n.hasFetchedFromLeader = n.hasFetchedFromLeader && r.preVotes // only pre-votes ask for it
 	if n.role != Leader {
-		k.Led, n.epochStart, n.committed = 0, 0, 0 // what is committed was judged, and is learned again
+		k.LastLeaderEpoch, n.epochStart, n.committed = 0, 0, 0 // what is committed was judged, and is learned again
 	}
 	if l.Crashes == 0 || !r.slowDisks {
-		k.Told = State{}
+		k.Announced = State{}
 	}
 }

@@ -10,16 +10,16 @@ import (
 // Fetch answers a replica that asks for the log, and notes what it has.
 func (n *Node) Fetch(f Fetch) FetchAnswer {
 	a := n.Look(f)
-	i := slices.IndexFunc(n.replicas, func(r replica) bool { return r.voter.Is(f.Replica, f.Directory) })
+	i := slices.IndexFunc(n.replicas, func(r replicaState) bool { return r.voter.Is(f.Replica, f.Directory) })
 	if a.Error != protocol.ErrNone || i < 0 {
 		return a
 	}
 	r := &n.replicas[i]
-	r.silent = 0
+	r.ticksSinceFetch = 0
 	if !a.Diverges && !a.NeedsSnapshot {
-		r.end = f.Offset
-		n.advance()
-		a.Committed = n.told()
+		r.endOffset = f.Offset
+		n.advanceCommitted()
+		a.Committed = n.highWatermarkForReplicas()
 	}
 	return a
 }
@@ -34,7 +34,7 @@ func (n *Node) Look(f Fetch) FetchAnswer {
 		a.Error = protocol.ErrUnknownLeaderEpoch
 	case n.role != Leader:
 		a.Error = protocol.ErrNotLeaderOrFollower
-	case n.lacks(f):
+	case n.needsSnapshot(f):
 		a.NeedsSnapshot = true
 	case f.Offset > 0 && f.LastEpoch >= 0:
 		epoch, end := n.log.EndOf(f.LastEpoch)
@@ -47,14 +47,14 @@ func (n *Node) Look(f Fetch) FetchAnswer {
 		a.Error = protocol.ErrOffsetOutOfRange
 	}
 	if a.Error == protocol.ErrNone {
-		a.Committed = n.told()
+		a.Committed = n.highWatermarkForReplicas()
 	}
 	return a
 }
 
-// lacks says whether the replica misses records from before this log's start. Those that it has there may be others than this log
+// needsSnapshot says whether the replica misses records from before this log's start. Those that it has there may be others than this log
 // had; the epoch of the last one tells.
-func (n *Node) lacks(f Fetch) bool {
+func (n *Node) needsSnapshot(f Fetch) bool {
 	start, before := n.log.Start(), n.log.Before()
 	return f.Offset < start || start > 0 && (f.Offset == start && f.LastEpoch != before || f.LastEpoch < before)
 }
@@ -71,7 +71,7 @@ func (n *Node) FetchSnapshot(epoch, replica int32, directory protocol.UUID) prot
 	}
 	for i := range n.replicas {
 		if r := &n.replicas[i]; r.voter.Is(replica, directory) {
-			r.silent = 0
+			r.ticksSinceFetch = 0
 		}
 	}
 	return protocol.ErrNone
@@ -80,15 +80,15 @@ func (n *Node) FetchSnapshot(epoch, replica int32, directory protocol.UUID) prot
 // Downloads notes that the leader of the epoch has sent a part of its snapshot.
 func (n *Node) Downloads(epoch int32) {
 	if n.role == Follower && n.state.Epoch == epoch {
-		n.ticks, n.fetched = 0, true
+		n.ticks, n.hasFetchedFromLeader = 0, true
 	}
 }
 
 // Restored says that the log begins with a snapshot now, which has committed records only. Requires: this node does not lead.
 func (n *Node) Restored(end record.Offset) { n.committed = max(n.committed, end) }
 
-// told is what replicas are told to be committed.
-func (n *Node) told() record.Offset {
+// highWatermarkForReplicas is what replicas are told to be committed.
+func (n *Node) highWatermarkForReplicas() record.Offset {
 	if !n.IsEstablished() {
 		return -1
 	}
@@ -125,13 +125,13 @@ const (
 
 // Fetched takes over what the leader answered, and says what to do with it. An answer to what this node would not ask any more
 // changes nothing in the log (KAFKA-18991).
-func (n *Node) Fetched(asked Fetch, a FetchAnswer) (Accepted, record.Offset) {
-	n.enter(a.Epoch, a.Leader)
+func (n *Node) Fetched(request Fetch, a FetchAnswer) (Accepted, record.Offset) {
+	n.observeEpoch(a.Epoch, a.Leader)
 	_, now, ok := n.NextFetch()
-	if !ok || now != asked || a.Error != protocol.ErrNone {
+	if !ok || now != request || a.Error != protocol.ErrNone {
 		return Ignore, 0
 	}
-	n.ticks, n.fetched = 0, true
+	n.ticks, n.hasFetchedFromLeader = 0, true
 	switch {
 	case a.NeedsSnapshot:
 		return TakeSnapshot, 0

@@ -11,11 +11,11 @@ import (
 func TestVotesFindMutants(t *testing.T) {
 	defer mutant.Switch(mutant.None)
 	mutant.Switch(mutant.VotedTwice)
-	if first, second := votes(); !first || !second {
+	if first, second := voteTwice(); !first || !second {
 		t.Error("TestAVoterVotesOnceInAnEpoch does not notice a voter that votes twice")
 	}
 	mutant.Switch(mutant.LastVoterFollows)
-	if lastStands(t) == Candidate {
+	if soleVoterRole(t) == Candidate {
 		t.Error("TestTheLastVoterStands does not notice that the last voter follows somebody")
 	}
 }

@@ -62,43 +62,43 @@ type Node struct {
 	state   State
 	role    Role
 
-	voters    []Voter
-	votersEnd record.Offset // of the record that names them
-	leaves    bool          // this node is none of them any more, and was until that record
+	voters         []Voter
+	votersEnd      record.Offset // of the record that names them
+	isBeingRemoved bool          // this node is none of them any more, and was until that record
 
-	ticks    int // since the role began, or since the leader answered
-	patience int // after so many ticks the node asks for votes, or gives up doing so
-	draws    uint64
-	fetched  bool // from this leader, with success: then it is known to live
-	votes    []vote
+	ticks                int // since the role began, or since the leader answered
+	timeoutTicks         int // after so many ticks the node asks for votes, or gives up doing so
+	timeoutCount         uint64
+	hasFetchedFromLeader bool // from this leader, with success: then it is known to live
+	votes                []voteResult
 
-	electors   []int32       // at a leader: the voters that elected it
-	replicas   []replica     // at a leader: the other voters
-	stable     record.Offset // at a leader: its log's stable end as of the last tick
-	stuck      int           // ticks for which that has not moved, though there was more to make stable
-	epochStart record.Offset
-	committed  record.Offset
-	requests   []Request
+	grantingVoters []int32        // at a leader: the voters that elected it
+	replicas       []replicaState // at a leader: the other voters
+	lastDurableEnd record.Offset  // at a leader: its log's stable end as of the last tick
+	stalledTicks   int            // ticks for which that has not moved, though there was more to make stable
+	epochStart     record.Offset
+	committed      record.Offset
+	outbox         []Request
 }
 
-// vote is what a voter answered to the present question.
-type vote struct {
+// voteResult is what a voter answered to the present question.
+type voteResult struct {
 	voter   int32
 	granted bool
 }
 
-// replica is what a leader knows of another voter.
-type replica struct {
-	voter  Voter
-	end    record.Offset // it has everything below, durably; -1: it has not fetched in this epoch
-	silent int           // ticks since its last fetch
+// replicaState is what a leader knows of another voter.
+type replicaState struct {
+	voter           Voter
+	endOffset       record.Offset // it has everything below, durably; -1: it has not fetched in this epoch
+	ticksSinceFetch int           // ticks since its last fetch
 }
 
 // New returns a node that starts with this state. A node that led in the state's epoch does not lead on: it may have lost
 // records of that epoch that it gave offsets to (KAFKA-10527).
 func New(o Options, state State, log Log) *Node {
 	n := &Node{options: o, log: log, state: state, committed: o.Committed, voters: o.Voters, votersEnd: o.VotersEnd}
-	n.leaves = o.Leaves && !n.Votes()
+	n.isBeingRemoved = o.Leaves && !n.Votes()
 	if state == Initial() && log.End() == 0 && len(o.Voters) > 1 && slices.Contains(o.Voters, Voter{ID: o.ID}) {
 		n.state.New = true
 	}
@@ -109,19 +109,19 @@ func New(o Options, state State, log Log) *Node {
 		follows = hadOtherLeader
 	}
 	if follows {
-		n.become(Follower)
+		n.transitionTo(Follower)
 		return n
 	}
 	if mutant.On(mutant.LeadsOnAfterRestart) && state.LeaderID == o.ID {
-		n.lead()
+		n.becomeLeader()
 		return n
 	}
 	n.state.LeaderID = NoVoter
-	n.become(Unattached)
-	n.patience -= o.ElectionTicks // to ask early disturbs nobody, and a cluster that starts has no leader yet
+	n.transitionTo(Unattached)
+	n.timeoutTicks -= o.ElectionTicks // to ask early disturbs nobody, and a cluster that starts has no leader yet
 	if isAlone {
 		// Nobody else could have another log, and there is nobody to wait for.
-		n.committed, n.patience = log.StableEnd(), 0
+		n.committed, n.timeoutTicks = log.StableEnd(), 0
 	}
 	return n
 }
@@ -146,13 +146,13 @@ func (n *Node) EpochStart() record.Offset { return n.epochStart }
 func (n *Node) IsEstablished() bool { return n.role == Leader && n.committed > n.epochStart }
 
 // Electors returns the voters that elected this node. Requires: it leads.
-func (n *Node) Electors() []int32 { return n.electors }
+func (n *Node) Electors() []int32 { return n.grantingVoters }
 
 // EndOf returns how far another voter has the log durably, or -1 where this node does not know or does not lead.
 func (n *Node) EndOf(voter int32) record.Offset {
 	for _, r := range n.replicas {
 		if r.voter.ID == voter {
-			return r.end
+			return r.endOffset
 		}
 	}
 	return -1
@@ -160,34 +160,34 @@ func (n *Node) EndOf(voter int32) record.Offset {
 
 // TakeRequests returns what to send since the last call.
 func (n *Node) TakeRequests() []Request {
-	requests := n.requests
-	n.requests = nil
+	requests := n.outbox
+	n.outbox = nil
 	return requests
 }
 
 func (n *Node) majority() int { return len(n.voters)/2 + 1 }
 
-func (n *Node) become(r Role) {
-	n.role, n.ticks, n.votes, n.fetched = r, 0, nil, false
+func (n *Node) transitionTo(r Role) {
+	n.role, n.ticks, n.votes, n.hasFetchedFromLeader = r, 0, nil, false
 	switch r {
 	case Unattached, Prospective, Candidate:
-		n.patience = n.drawPatience()
+		n.timeoutTicks = n.randomElectionTimeout()
 	case Follower:
-		n.patience = n.options.FetchTicks
+		n.timeoutTicks = n.options.FetchTicks
 	case Leader:
 	}
 }
 
-// drawPatience returns a time that differs from voter to voter and from try to try, so that two voters do not go on standing
+// randomElectionTimeout returns a time that differs from voter to voter and from try to try, so that two voters do not go on standing
 // against each other.
-func (n *Node) drawPatience() int {
-	n.draws++
-	most := uint64(n.options.ElectionTicks)
-	return n.options.ElectionTicks + int(n.options.Random.Below(most, env.StreamElection, uint64(n.options.ID), n.draws))
+func (n *Node) randomElectionTimeout() int {
+	n.timeoutCount++
+	maxJitter := uint64(n.options.ElectionTicks)
+	return n.options.ElectionTicks + int(n.options.Random.Below(maxJitter, env.StreamElection, uint64(n.options.ID), n.timeoutCount))
 }
 
-// enter takes over an epoch that somebody else knows, or the present one's leader. A leader of an older epoch resigns with it.
-func (n *Node) enter(epoch, leader int32) {
+// observeEpoch takes over an epoch that somebody else knows, or the present one's leader. A leader of an older epoch resigns with it.
+func (n *Node) observeEpoch(epoch, leader int32) {
 	if leader == n.options.ID {
 		leader = NoVoter
 	}
@@ -203,9 +203,9 @@ func (n *Node) enter(epoch, leader int32) {
 		n.state.New = false // a new voter votes for who has nothing, and that one was elected by all: nobody had more
 	}
 	if leader == NoVoter {
-		n.become(Unattached)
+		n.transitionTo(Unattached)
 	} else {
-		n.become(Follower)
+		n.transitionTo(Follower)
 	}
 }
 
@@ -216,19 +216,19 @@ func (n *Node) Tick() {
 		n.tickLeader()
 		return
 	}
-	if n.ticks < n.patience {
+	if n.ticks < n.timeoutTicks {
 		return
 	}
-	if !n.mayStand() {
+	if !n.canCampaign() {
 		n.state.LeaderID = NoVoter // another node may know who leads now
-		n.become(Unattached)
+		n.transitionTo(Unattached)
 		return
 	}
 	switch n.role {
 	case Unattached, Follower, Candidate:
-		n.ask()
+		n.startPreVote()
 	case Prospective:
-		n.giveUp()
+		n.abandonPreVote()
 	case Leader:
 	}
 }
@@ -236,7 +236,7 @@ func (n *Node) Tick() {
 // tickLeader reminds voters that are silent who leads, and resigns when a majority is. Otherwise a leader that is cut off would
 // go on leading the brokers that still reach it (KAFKA-15489).
 func (n *Node) tickLeader() {
-	if n.retire() {
+	if n.resignIfRemoved() {
 		return
 	}
 	heard := 0
@@ -245,34 +245,34 @@ func (n *Node) tickLeader() {
 	}
 	for i := range n.replicas {
 		r := &n.replicas[i]
-		r.silent++
-		if r.silent < n.options.FetchTicks*3/2 {
+		r.ticksSinceFetch++
+		if r.ticksSinceFetch < n.options.FetchTicks*3/2 {
 			heard++
 		}
-		if r.silent%max(1, n.options.FetchTicks/2) == 0 {
-			n.begin(r.voter)
+		if r.ticksSinceFetch%max(1, n.options.FetchTicks/2) == 0 {
+			n.sendBeginEpoch(r.voter)
 		}
 	}
-	if heard < n.majority() || n.isStuck() {
-		n.resign()
+	if heard < n.majority() || n.isDiskStalled() {
+		n.stepDown()
 	}
 }
 
-// isStuck says whether this leader's disk hangs: it can't commit anything, and another voter may.
-func (n *Node) isStuck() bool {
-	if stable := n.log.StableEnd(); stable == n.log.End() || stable != n.stable {
-		n.stable, n.stuck = stable, 0
+// isDiskStalled says whether this leader's disk hangs: it can't commit anything, and another voter may.
+func (n *Node) isDiskStalled() bool {
+	if stable := n.log.StableEnd(); stable == n.log.End() || stable != n.lastDurableEnd {
+		n.lastDurableEnd, n.stalledTicks = stable, 0
 	} else {
-		n.stuck++
+		n.stalledTicks++
 	}
-	return n.stuck > n.options.FetchTicks*3/2
+	return n.stalledTicks > n.options.FetchTicks*3/2
 }
 
-// resign stops leading. The epoch has no other leader, and this node has voted in it for itself.
-func (n *Node) resign() {
+// stepDown stops leading. The epoch has no other leader, and this node has voted in it for itself.
+func (n *Node) stepDown() {
 	n.state.LeaderID = NoVoter
 	n.replicas = nil
-	n.become(Unattached)
+	n.transitionTo(Unattached)
 }
 
 // Resign stops leading, if this node leads, because it is about to end. The voter that has most of the log is asked to stand first.
@@ -281,53 +281,53 @@ func (n *Node) Resign() {
 		return
 	}
 	others := slices.Clone(n.replicas)
-	slices.SortStableFunc(others, func(a, b replica) int { return int(min(1, max(-1, b.end-a.end))) })
+	slices.SortStableFunc(others, func(a, b replicaState) int { return int(min(1, max(-1, b.endOffset-a.endOffset))) })
 	end := EndEpoch{Epoch: n.state.Epoch, Leader: n.options.ID}
 	for _, r := range others {
 		end.Successors = append(end.Successors, r.voter.ID)
 	}
 	for _, r := range others {
-		n.requests = append(n.requests, Request{To: r.voter.ID, End: &end})
+		n.outbox = append(n.outbox, Request{To: r.voter.ID, End: &end})
 	}
-	n.resign()
-	n.patience += 2 * n.options.ElectionTicks
+	n.stepDown()
+	n.timeoutTicks += 2 * n.options.ElectionTicks
 }
 
-// lead begins to lead in the present epoch. The caller appends a record of the epoch at once: nothing before it counts as
+// becomeLeader begins to lead in the present epoch. The caller appends a record of the epoch at once: nothing before it counts as
 // committed until that one does (KAFKA-12619).
-func (n *Node) lead() {
+func (n *Node) becomeLeader() {
 	n.state.LeaderID, n.state.New = n.options.ID, false
-	n.electors = nil
+	n.grantingVoters = nil
 	for _, v := range n.votes {
 		if v.granted {
-			n.electors = append(n.electors, v.voter)
+			n.grantingVoters = append(n.grantingVoters, v.voter)
 		}
 	}
-	n.become(Leader)
-	n.epochStart, n.stuck = n.log.End(), 0
+	n.transitionTo(Leader)
+	n.epochStart, n.stalledTicks = n.log.End(), 0
 	n.replicas = nil
-	n.replicas = n.others()
+	n.replicas = n.rebuildReplicaStates()
 }
 
-func (n *Node) begin(v Voter) {
-	n.requests = append(n.requests, Request{To: v.ID, Begin: &BeginEpoch{Epoch: n.state.Epoch, Leader: n.options.ID}})
+func (n *Node) sendBeginEpoch(v Voter) {
+	n.outbox = append(n.outbox, Request{To: v.ID, Begin: &BeginEpoch{Epoch: n.state.Epoch, Leader: n.options.ID}})
 }
 
 // Stable says that the log's stable end has moved.
 func (n *Node) Stable() {
 	if n.role == Leader {
-		n.advance()
+		n.advanceCommitted()
 	}
 }
 
-// advance commits what a majority has durably, once that reaches into this epoch.
-func (n *Node) advance() {
+// advanceCommitted commits what a majority has durably, once that reaches into this epoch.
+func (n *Node) advanceCommitted() {
 	var ends []record.Offset
 	if n.Votes() {
 		ends = append(ends, n.log.StableEnd())
 	}
 	for _, r := range n.replicas {
-		ends = append(ends, r.end)
+		ends = append(ends, r.endOffset)
 	}
 	slices.Sort(ends)
 	needed := n.majority()

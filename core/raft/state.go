@@ -26,8 +26,8 @@ type State struct {
 func Initial() State { return State{LeaderID: NoVoter, VotedID: NoVoter} }
 
 const (
-	stateVersion    = 1
-	stateVersionNew = 2 // the same, of a voter that is new
+	stateVersion         = 1
+	stateVersionNewVoter = 2 // the same, of a voter that is new
 )
 
 // StateBytes is how many bytes Encode returns.
@@ -37,7 +37,7 @@ const StateBytes = 2 + 4 + 4 + 4 + 16
 func (s State) Encode() []byte {
 	version := uint16(stateVersion)
 	if s.New {
-		version = stateVersionNew
+		version = stateVersionNewVoter
 	}
 	p := binary.BigEndian.AppendUint16(make([]byte, 0, StateBytes), version)
 	p = binary.BigEndian.AppendUint32(p, uint32(s.Epoch))
@@ -51,13 +51,13 @@ func Decode(p []byte) (State, error) {
 	if p == nil {
 		return Initial(), nil
 	}
-	if len(p) != StateBytes || binary.BigEndian.Uint16(p) != stateVersion && binary.BigEndian.Uint16(p) != stateVersionNew {
-		return State{}, fmt.Errorf("quorum state of %d bytes is not of version %d or %d", len(p), stateVersion, stateVersionNew)
+	if len(p) != StateBytes || binary.BigEndian.Uint16(p) != stateVersion && binary.BigEndian.Uint16(p) != stateVersionNewVoter {
+		return State{}, fmt.Errorf("quorum state of %d bytes is not of version %d or %d", len(p), stateVersion, stateVersionNewVoter)
 	}
 	s := State{
 		Epoch: int32(binary.BigEndian.Uint32(p[2:])), LeaderID: int32(binary.BigEndian.Uint32(p[6:])),
 		VotedID: int32(binary.BigEndian.Uint32(p[10:])), VotedDirectory: protocol.UUID(p[14:]),
-		New: binary.BigEndian.Uint16(p) == stateVersionNew,
+		New: binary.BigEndian.Uint16(p) == stateVersionNewVoter,
 	}
 	if s.Epoch < 0 {
 		return State{}, fmt.Errorf("quorum state has epoch %d", s.Epoch)

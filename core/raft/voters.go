@@ -31,33 +31,33 @@ func (v Voter) Is(id int32, directory protocol.UUID) bool {
 // SetVoters tells who votes by the newest record in the log that says so; end is where that record ends. The caller tells it after it has
 // appended such a record, and after it has cut one off.
 func (n *Node) SetVoters(voters []Voter, end record.Offset) {
-	voted := n.mayStand()
+	voted := n.canCampaign()
 	n.voters, n.votersEnd = voters, end
-	n.leaves = voted && !n.Votes()
+	n.isBeingRemoved = voted && !n.Votes()
 	switch n.role {
 	case Leader:
-		n.replicas = n.others()
-		n.advance()
+		n.replicas = n.rebuildReplicaStates()
+		n.advanceCommitted()
 	case Prospective, Candidate:
-		if !n.mayStand() {
-			n.become(Unattached)
+		if !n.canCampaign() {
+			n.transitionTo(Unattached)
 		}
 	case Unattached, Follower:
 	}
 }
 
-// others returns what this leader knows of the other voters, and tells new ones that it leads.
-func (n *Node) others() (all []replica) {
+// rebuildReplicaStates returns what this leader knows of the other voters, and tells new ones that it leads.
+func (n *Node) rebuildReplicaStates() (all []replicaState) {
 	for _, v := range n.voters {
 		if v.Is(n.options.ID, n.options.Directory) {
 			continue
 		}
-		if i := slices.IndexFunc(n.replicas, func(r replica) bool { return r.voter == v }); i >= 0 {
+		if i := slices.IndexFunc(n.replicas, func(r replicaState) bool { return r.voter == v }); i >= 0 {
 			all = append(all, n.replicas[i])
 			continue
 		}
-		all = append(all, replica{voter: v, end: -1})
-		n.begin(v)
+		all = append(all, replicaState{voter: v, endOffset: -1})
+		n.sendBeginEpoch(v)
 	}
 	return all
 }
@@ -70,9 +70,9 @@ func (n *Node) Votes() bool {
 	return slices.ContainsFunc(n.voters, func(v Voter) bool { return v.Is(n.options.ID, n.options.Directory) })
 }
 
-// mayStand says whether this node may ask for votes. One that is being removed may, until that is committed, and does not count its own. It may
+// canCampaign says whether this node may ask for votes. One that is being removed may, until that is committed, and does not count its own. It may
 // be the only one that has the record which removes it, and then it would elect no voter whose log is shorter.
-func (n *Node) mayStand() bool { return n.Votes() || n.leaves && n.committed < n.votersEnd }
+func (n *Node) canCampaign() bool { return n.Votes() || n.isBeingRemoved && n.committed < n.votersEnd }
 
 // MayChangeVoters says whether this node may append a record that adds or removes one voter. It leads, and has committed a record of its
 // epoch, so no change of an earlier leader can turn up any more; and the last change is committed.
@@ -83,8 +83,8 @@ func (n *Node) MayChangeVoters() bool {
 	return n.IsEstablished() && n.votersEnd <= n.committed
 }
 
-// retire has a leader that is no voter any more resign, when that is committed. Until then it leads, and does not count itself.
-func (n *Node) retire() bool {
+// resignIfRemoved has a leader that is no voter any more resign, when that is committed. Until then it leads, and does not count itself.
+func (n *Node) resignIfRemoved() bool {
 	if n.Votes() || n.committed < n.votersEnd {
 		return false
 	}
