@@ -172,15 +172,15 @@ func (c *coder) presentTagged(present bool, size int, field string) bool {
 
 // What array and nullArray return beside the number of elements to make room for.
 const (
-	nothing = -1 // to be made: the array is being written, or what was read is empty where it cannot be null
-	gotNull = -2 // null was read
+	noAllocation = -1 // to be made: the array is being written, or what was read is empty where it cannot be null
+	gotNull      = -2 // null was read
 )
 
 // array writes the number of an array's elements, or reads how many to make room for. See [Reader.ArrayLen].
 func (c *coder) array(n, least, size int, field string) int {
 	if c.w != nil {
 		c.w.Length(c.flexible, n)
-		return nothing
+		return noAllocation
 	}
 	return c.r.ArrayLen(c.flexible, false, least, size, field)
 }
@@ -189,7 +189,7 @@ func (c *coder) array(n, least, size int, field string) int {
 func (c *coder) nullArray(n int, isNull, nullable bool, least, size int, field string) int {
 	if c.w != nil {
 		c.w.ArrayLen(c.flexible, nullable, isNull, n, field)
-		return nothing
+		return noAllocation
 	}
 	if n = c.r.ArrayLen(c.flexible, nullable, least, size, field); n < 0 {
 		return gotNull
@@ -216,10 +216,10 @@ type tagCoder struct {
 	sent  uint64 // to be written, by tag
 	start int    // of the field being written; 0: none
 
-	left  int    // to be read
-	seen  uint64 // of those read, by tag
-	outer tagOuter
-	open  bool // a field is being read
+	remaining int    // to be read
+	seen      uint64 // of those read, by tag
+	outer     savedSection
+	inField   bool // a field is being read
 }
 
 func (c *coder) tags(sent uint64, name string) tagCoder {
@@ -227,7 +227,7 @@ func (c *coder) tags(sent uint64, name string) tagCoder {
 	if c.w != nil {
 		c.w.Uvarint(uint32(bits.OnesCount64(sent)))
 	} else {
-		t.left = c.r.tags(name)
+		t.remaining = c.r.tags(name)
 	}
 	return t
 }
@@ -250,15 +250,15 @@ func (t *tagCoder) next(c *coder) bool {
 }
 
 func (t *tagCoder) nextRead(r *Reader) bool {
-	if t.open {
+	if t.inField {
 		r.leaveTag(t.outer, t.name)
 	}
-	if t.left == 0 || r.err != nil {
+	if t.remaining == 0 || r.err != nil {
 		return false
 	}
-	t.left--
+	t.remaining--
 	t.tag, t.outer = r.enterTag(t.name)
-	t.open = true
+	t.inField = true
 	// A field that came twice would be read into what the first left behind.
 	if t.tag < 64 {
 		if t.seen&(1<<t.tag) != 0 {
@@ -273,6 +273,6 @@ func (t *tagCoder) nextRead(r *Reader) bool {
 func (t *tagCoder) skip(c *coder) {
 	if c.w == nil {
 		c.r.skipTag(t.outer)
-		t.open = false
+		t.inField = false
 	}
 }

@@ -235,7 +235,7 @@ func (m *CompactInner) Default() {
 }
 
 func (m *CompactInner) code(c *coder, version int16) {
-	if n := c.nullArray(len(m.Q), m.Q == nil, true, leastString(c.flexible), 16, "CompactInner.Q"); n >= 0 {
+	if n := c.nullArray(len(m.Q), m.Q == nil, true, minStringBytes(c.flexible), 16, "CompactInner.Q"); n >= 0 {
 		m.Q = make([]string, n)
 	} else if n == gotNull {
 		m.Q = nil

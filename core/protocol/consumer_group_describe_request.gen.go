@@ -39,7 +39,7 @@ func (m *ConsumerGroupDescribeRequest) Decode(r *Reader, version int16) {
 }
 
 func (m *ConsumerGroupDescribeRequest) code(c *coder, _ int16) {
-	if n := c.array(len(m.GroupIds), leastString(c.flexible), 16, "ConsumerGroupDescribeRequest.GroupIds"); n > 0 {
+	if n := c.array(len(m.GroupIds), minStringBytes(c.flexible), 16, "ConsumerGroupDescribeRequest.GroupIds"); n > 0 {
 		m.GroupIds = make([]string, n)
 	}
 	for i := range m.GroupIds {

@@ -141,7 +141,7 @@ func (m *ConsumerGroupDescribeMember) code(c *coder, version int16) {
 	c.int32(&m.MemberEpoch, "ConsumerGroupDescribeMember.MemberEpoch")
 	c.string(&m.ClientId, "ConsumerGroupDescribeMember.ClientId")
 	c.string(&m.ClientHost, "ConsumerGroupDescribeMember.ClientHost")
-	if n := c.array(len(m.SubscribedTopicNames), leastString(c.flexible), 16, "ConsumerGroupDescribeMember.SubscribedTopicNames"); n > 0 {
+	if n := c.array(len(m.SubscribedTopicNames), minStringBytes(c.flexible), 16, "ConsumerGroupDescribeMember.SubscribedTopicNames"); n > 0 {
 		m.SubscribedTopicNames = make([]string, n)
 	}
 	for i := range m.SubscribedTopicNames {

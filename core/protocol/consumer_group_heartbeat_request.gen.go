@@ -78,7 +78,7 @@ func (m *ConsumerGroupHeartbeatRequest) Decode(r *Reader, version int16) {
 	m.RackId = r.NullString(flexible, true, "ConsumerGroupHeartbeatRequest.RackId")
 	m.RebalanceTimeoutMs = r.Int32("ConsumerGroupHeartbeatRequest.RebalanceTimeoutMs")
 	m.SubscribedTopicNames = nil
-	if n := r.ArrayLen(flexible, true, leastString(flexible), 16, "ConsumerGroupHeartbeatRequest.SubscribedTopicNames"); n >= 0 {
+	if n := r.ArrayLen(flexible, true, minStringBytes(flexible), 16, "ConsumerGroupHeartbeatRequest.SubscribedTopicNames"); n >= 0 {
 		m.SubscribedTopicNames = make([]string, n)
 		for i := range m.SubscribedTopicNames {
 			m.SubscribedTopicNames[i] = r.String(flexible, "ConsumerGroupHeartbeatRequest.SubscribedTopicNames")
@@ -126,11 +126,11 @@ func (m *ConsumerGroupHeartbeatRequestTopicPartitions) encode(w *Writer, _ int16
 }
 
 func (m *ConsumerGroupHeartbeatRequestTopicPartitions) decode(r *Reader, _ int16) {
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	m.TopicId = r.UUID("ConsumerGroupHeartbeatRequestTopicPartitions.TopicId")
 	if n := r.ArrayLen(flexible, false, 4, 4, "ConsumerGroupHeartbeatRequestTopicPartitions.Partitions"); n > 0 {
-		m.Partitions = again(m.Partitions, n)
+		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i] = r.Int32("ConsumerGroupHeartbeatRequestTopicPartitions.Partitions")
 		}
@@ -138,8 +138,8 @@ func (m *ConsumerGroupHeartbeatRequestTopicPartitions) decode(r *Reader, _ int16
 	r.skipTags("ConsumerGroupHeartbeatRequestTopicPartitions")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ConsumerGroupHeartbeatRequestTopicPartitions) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ConsumerGroupHeartbeatRequestTopicPartitions) resetForReuse() {
 	kept0 := m.Partitions[:0]
 	*m = ConsumerGroupHeartbeatRequestTopicPartitions{}
 	m.Partitions = kept0

@@ -98,10 +98,10 @@ func (m *ConsumerGroupHeartbeatAssignment) encode(w *Writer, version int16) {
 }
 
 func (m *ConsumerGroupHeartbeatAssignment) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	if n := r.ArrayLen(flexible, false, 18, 40, "ConsumerGroupHeartbeatAssignment.TopicPartitions"); n > 0 {
-		m.TopicPartitions = again(m.TopicPartitions, n)
+		m.TopicPartitions = reuseSlice(m.TopicPartitions, n)
 		for i := range m.TopicPartitions {
 			m.TopicPartitions[i].decode(r, version)
 			if r.err != nil {
@@ -112,8 +112,8 @@ func (m *ConsumerGroupHeartbeatAssignment) decode(r *Reader, version int16) {
 	r.skipTags("ConsumerGroupHeartbeatAssignment")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ConsumerGroupHeartbeatAssignment) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ConsumerGroupHeartbeatAssignment) resetForReuse() {
 	kept0 := m.TopicPartitions[:0]
 	m.Default()
 	m.TopicPartitions = kept0
@@ -141,11 +141,11 @@ func (m *ConsumerGroupHeartbeatResponseTopicPartitions) encode(w *Writer, _ int1
 }
 
 func (m *ConsumerGroupHeartbeatResponseTopicPartitions) decode(r *Reader, _ int16) {
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	m.TopicId = r.UUID("ConsumerGroupHeartbeatResponseTopicPartitions.TopicId")
 	if n := r.ArrayLen(flexible, false, 4, 4, "ConsumerGroupHeartbeatResponseTopicPartitions.Partitions"); n > 0 {
-		m.Partitions = again(m.Partitions, n)
+		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i] = r.Int32("ConsumerGroupHeartbeatResponseTopicPartitions.Partitions")
 		}
@@ -153,8 +153,8 @@ func (m *ConsumerGroupHeartbeatResponseTopicPartitions) decode(r *Reader, _ int1
 	r.skipTags("ConsumerGroupHeartbeatResponseTopicPartitions")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ConsumerGroupHeartbeatResponseTopicPartitions) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ConsumerGroupHeartbeatResponseTopicPartitions) resetForReuse() {
 	kept0 := m.Partitions[:0]
 	*m = ConsumerGroupHeartbeatResponseTopicPartitions{}
 	m.Partitions = kept0

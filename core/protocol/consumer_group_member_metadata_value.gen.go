@@ -57,7 +57,7 @@ func (m *ConsumerGroupMemberMetadataValue) code(c *coder, version int16) {
 	c.nullString(&m.RackId, false, true, "ConsumerGroupMemberMetadataValue.RackId")
 	c.string(&m.ClientId, "ConsumerGroupMemberMetadataValue.ClientId")
 	c.string(&m.ClientHost, "ConsumerGroupMemberMetadataValue.ClientHost")
-	if n := c.array(len(m.SubscribedTopicNames), leastString(c.flexible), 16, "ConsumerGroupMemberMetadataValue.SubscribedTopicNames"); n > 0 {
+	if n := c.array(len(m.SubscribedTopicNames), minStringBytes(c.flexible), 16, "ConsumerGroupMemberMetadataValue.SubscribedTopicNames"); n > 0 {
 		m.SubscribedTopicNames = make([]string, n)
 	}
 	for i := range m.SubscribedTopicNames {

@@ -86,7 +86,7 @@ func NewPartitionMetadata() (m PartitionMetadata) { return m }
 
 func (m *PartitionMetadata) code(c *coder, _ int16) {
 	c.int32(&m.Partition, "PartitionMetadata.Partition")
-	if n := c.array(len(m.Racks), leastString(c.flexible), 16, "PartitionMetadata.Racks"); n > 0 {
+	if n := c.array(len(m.Racks), minStringBytes(c.flexible), 16, "PartitionMetadata.Racks"); n > 0 {
 		m.Racks = make([]string, n)
 	}
 	for i := range m.Racks {

@@ -40,7 +40,7 @@ func (m *ConsumerGroupRegularExpressionValue) Decode(r *Reader, version int16) {
 }
 
 func (m *ConsumerGroupRegularExpressionValue) code(c *coder, _ int16) {
-	if n := c.array(len(m.Topics), leastString(c.flexible), 16, "ConsumerGroupRegularExpressionValue.Topics"); n > 0 {
+	if n := c.array(len(m.Topics), minStringBytes(c.flexible), 16, "ConsumerGroupRegularExpressionValue.Topics"); n > 0 {
 		m.Topics = make([]string, n)
 	}
 	for i := range m.Topics {

@@ -44,7 +44,7 @@ func (m *ConsumerProtocolSubscription) Decode(r *Reader, version int16) {
 }
 
 func (m *ConsumerProtocolSubscription) code(c *coder, version int16) {
-	if n := c.array(len(m.Topics), leastString(c.flexible), 16, "ConsumerProtocolSubscription.Topics"); n > 0 {
+	if n := c.array(len(m.Topics), minStringBytes(c.flexible), 16, "ConsumerProtocolSubscription.Topics"); n > 0 {
 		m.Topics = make([]string, n)
 	}
 	for i := range m.Topics {

@@ -46,7 +46,7 @@ func (m *DelegationTokenRecord) Decode(r *Reader, version int16) {
 func (m *DelegationTokenRecord) code(c *coder, _ int16) {
 	c.string(&m.Owner, "DelegationTokenRecord.Owner")
 	c.string(&m.Requester, "DelegationTokenRecord.Requester")
-	if n := c.array(len(m.Renewers), leastString(c.flexible), 16, "DelegationTokenRecord.Renewers"); n > 0 {
+	if n := c.array(len(m.Renewers), minStringBytes(c.flexible), 16, "DelegationTokenRecord.Renewers"); n > 0 {
 		m.Renewers = make([]string, n)
 	}
 	for i := range m.Renewers {

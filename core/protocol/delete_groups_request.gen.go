@@ -38,7 +38,7 @@ func (m *DeleteGroupsRequest) Decode(r *Reader, version int16) {
 }
 
 func (m *DeleteGroupsRequest) code(c *coder, _ int16) {
-	if n := c.array(len(m.GroupsNames), leastString(c.flexible), 16, "DeleteGroupsRequest.GroupsNames"); n > 0 {
+	if n := c.array(len(m.GroupsNames), minStringBytes(c.flexible), 16, "DeleteGroupsRequest.GroupsNames"); n > 0 {
 		m.GroupsNames = make([]string, n)
 	}
 	for i := range m.GroupsNames {

@@ -53,7 +53,7 @@ func (m *DeleteTopicsRequest) code(c *coder, version int16) {
 		c.absent("DeleteTopicsRequest.Topics", version)
 	}
 	if version <= 5 {
-		if n := c.array(len(m.TopicNames), leastString(c.flexible), 16, "DeleteTopicsRequest.TopicNames"); n > 0 {
+		if n := c.array(len(m.TopicNames), minStringBytes(c.flexible), 16, "DeleteTopicsRequest.TopicNames"); n > 0 {
 			m.TopicNames = make([]string, n)
 		}
 		for i := range m.TopicNames {

@@ -83,7 +83,7 @@ func (m *DescribeConfigsResource) Default() {
 func (m *DescribeConfigsResource) code(c *coder, _ int16) {
 	c.int8(&m.ResourceType, "DescribeConfigsResource.ResourceType")
 	c.string(&m.ResourceName, "DescribeConfigsResource.ResourceName")
-	if n := c.nullArray(len(m.ConfigurationKeys), m.ConfigurationKeys == nil, true, leastString(c.flexible), 16, "DescribeConfigsResource.ConfigurationKeys"); n >= 0 {
+	if n := c.nullArray(len(m.ConfigurationKeys), m.ConfigurationKeys == nil, true, minStringBytes(c.flexible), 16, "DescribeConfigsResource.ConfigurationKeys"); n >= 0 {
 		m.ConfigurationKeys = make([]string, n)
 	} else if n == gotNull {
 		m.ConfigurationKeys = nil

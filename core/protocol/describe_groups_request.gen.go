@@ -39,7 +39,7 @@ func (m *DescribeGroupsRequest) Decode(r *Reader, version int16) {
 }
 
 func (m *DescribeGroupsRequest) code(c *coder, version int16) {
-	if n := c.array(len(m.Groups), leastString(c.flexible), 16, "DescribeGroupsRequest.Groups"); n > 0 {
+	if n := c.array(len(m.Groups), minStringBytes(c.flexible), 16, "DescribeGroupsRequest.Groups"); n > 0 {
 		m.Groups = make([]string, n)
 	}
 	for i := range m.Groups {

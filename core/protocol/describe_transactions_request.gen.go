@@ -38,7 +38,7 @@ func (m *DescribeTransactionsRequest) Decode(r *Reader, version int16) {
 }
 
 func (m *DescribeTransactionsRequest) code(c *coder, _ int16) {
-	if n := c.array(len(m.TransactionalIds), leastString(c.flexible), 16, "DescribeTransactionsRequest.TransactionalIds"); n > 0 {
+	if n := c.array(len(m.TransactionalIds), minStringBytes(c.flexible), 16, "DescribeTransactionsRequest.TransactionalIds"); n > 0 {
 		m.TransactionalIds = make([]string, n)
 	}
 	for i := range m.TransactionalIds {

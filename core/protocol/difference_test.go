@@ -69,7 +69,7 @@ func TestCompactCodeDoesWhatStraightCodeDoes(t *testing.T) {
 			one, other := NewWriter(nil), NewWriter(nil)
 			straight.Encode(one, version)
 			compact.Encode(other, version)
-			if alike(one.Err()) != alike(other.Err()) || one.Err() == nil && !bytes.Equal(one.Bytes(), other.Bytes()) {
+			if normalizeError(one.Err()) != normalizeError(other.Err()) || one.Err() == nil && !bytes.Equal(one.Bytes(), other.Bytes()) {
 				t.Fatalf("version %d seed %d: %v and %v\n%x\n%x", version, seed, one.Err(), other.Err(), one.Bytes(), other.Bytes())
 			}
 			if one.Err() != nil {
@@ -99,7 +99,7 @@ func TestCompactCodeDoesWhatStraightCodeDoes(t *testing.T) {
 			}
 			straight = NewEverything()
 			err := decode(straight, b, version, 1<<16)
-			if again := decode(compact, b, version, 1<<16); alike(err) != alike(again) {
+			if again := decode(compact, b, version, 1<<16); normalizeError(err) != normalizeError(again) {
 				t.Fatalf("version %d seed %d: %v and %v\n%x", version, seed, err, again, b)
 			}
 			if err != nil {
@@ -119,8 +119,8 @@ func TestCompactCodeDoesWhatStraightCodeDoes(t *testing.T) {
 	}
 }
 
-// alike is an error without what compact code words otherwise: names of types, and where a tagged field went wrong.
-func alike(err error) string {
+// normalizeError is an error without what compact code words otherwise: names of types, and where a tagged field went wrong.
+func normalizeError(err error) string {
 	text := strings.ReplaceAll(fmt.Sprint(err), "Compact", "Everything")
 	if strings.Contains(text, "in the tagged field") {
 		return "in the tagged field"

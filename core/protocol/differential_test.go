@@ -83,7 +83,7 @@ func TestEveryKeyAndVersionEncodesAsKmsgDoes(t *testing.T) {
 	}
 	fields := 0
 	for key, list := range kmsgFieldsFound {
-		if fields += len(list); kafkasFields(key[0]) != len(list) {
+		if fields += len(list); kafkaFieldCount(key[0]) != len(list) {
 			t.Errorf("%s has %d fields, of which %d were compared", key[0].Name(), key[0].NumField(), len(list))
 		}
 	}
@@ -103,7 +103,7 @@ func compare(t *testing.T, version int16, seed uint64, m, again Message, theirs,
 	}
 	m.Default()
 	fromKmsg(t, reflect.ValueOf(back).Elem(), reflect.ValueOf(m).Elem())
-	removeUnjudged(version, reflect.ValueOf(m).Elem())
+	resetUnchecked(version, reflect.ValueOf(m).Elem())
 	toKmsg(t, reflect.ValueOf(m).Elem(), reflect.ValueOf(back).Elem())
 	want := back.AppendTo(nil)
 
@@ -227,10 +227,10 @@ func kmsgFields(t *testing.T, ours, theirs reflect.Type) []int {
 			left = append(left, j)
 		}
 	}
-	if len(left) != kafkasFields(ours) {
-		t.Fatalf("%s has %d fields, kmsg's %s %d", ours.Name(), kafkasFields(ours), theirs.Name(), len(left))
+	if len(left) != kafkaFieldCount(ours) {
+		t.Fatalf("%s has %d fields, kmsg's %s %d", ours.Name(), kafkaFieldCount(ours), theirs.Name(), len(left))
 	}
-	fields := make([]int, kafkasFields(ours))
+	fields := make([]int, kafkaFieldCount(ours))
 	var unnamed []int
 	for i := range fields {
 		at := slices.IndexFunc(left, func(j int) bool {
@@ -253,8 +253,8 @@ func kmsgFields(t *testing.T, ours, theirs reflect.Type) []int {
 // extensions are the tagged fields that Kafka does not have. Each is the last field of its message.
 var extensions = map[string]bool{"BrokerHeartbeatRequest.LogSummaries": true, "BrokerRegistrationRequest.Shutdown": true}
 
-// kafkasFields returns the number of a struct's fields, without an extension.
-func kafkasFields(ours reflect.Type) int {
+// kafkaFieldCount returns the number of a struct's fields, without an extension.
+func kafkaFieldCount(ours reflect.Type) int {
 	n := ours.NumField()
 	if n > 0 && extensions[ours.Name()+"."+ours.Field(n-1).Name] {
 		return n - 1
@@ -265,9 +265,9 @@ func kafkasFields(ours reflect.Type) int {
 // kmsgFieldsFound keeps what kmsgFields found, by both types.
 var kmsgFieldsFound = map[[2]reflect.Type][]int{}
 
-// kmsgUnjudged lists the fields that kmsg does not keep to their versions, with these: it sends and takes the tagged ones
+// kmsgUnchecked lists the fields that kmsg does not keep to their versions, with these: it sends and takes the tagged ones
 // in all flexible versions, and its defaults of the others are not Kafka's.
-var kmsgUnjudged = map[string][2]int16{
+var kmsgUnchecked = map[string][2]int16{
 	"ProduceResponse.NodeEndpoints":                            {10, 13}, // tagged
 	"PartitionProduceResponse.CurrentLeader":                   {10, 13}, // tagged
 	"FetchRequest.ReplicaState":                                {15, 18}, // tagged
@@ -294,8 +294,8 @@ var kmsgUnjudged = map[string][2]int16{
 // kmsgNulls lists the records that kmsg lets be null, and Kafka does not.
 var kmsgNulls = map[string]bool{"ShareFetchPartitionData.Records": true}
 
-// removeUnjudged sets those fields to Kafka's defaults in the versions that lack them.
-func removeUnjudged(version int16, v reflect.Value) {
+// resetUnchecked sets those fields to Kafka's defaults in the versions that lack them.
+func resetUnchecked(version int16, v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
 		fresh := reflect.New(v.Type())
@@ -307,18 +307,18 @@ func removeUnjudged(version int16, v reflect.Value) {
 			if r, ok := v.Field(i).Addr().Interface().(*Records); ok && kmsgNulls[name] && r.Null() {
 				r.Bytes = []byte{}
 			}
-			if in, ok := kmsgUnjudged[name]; ok && (version < in[0] || version > in[1]) {
+			if in, ok := kmsgUnchecked[name]; ok && (version < in[0] || version > in[1]) {
 				v.Field(i).Set(fresh.Elem().Field(i))
 			}
-			removeUnjudged(version, v.Field(i))
+			resetUnchecked(version, v.Field(i))
 		}
 	case reflect.Pointer:
 		if !v.IsNil() {
-			removeUnjudged(version, v.Elem())
+			resetUnchecked(version, v.Elem())
 		}
 	case reflect.Slice:
 		for i := range v.Len() {
-			removeUnjudged(version, v.Index(i))
+			resetUnchecked(version, v.Index(i))
 		}
 	}
 }

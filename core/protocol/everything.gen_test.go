@@ -185,7 +185,7 @@ func (m *Everything) Decode(r *Reader, version int16) {
 		r.badVersion("Everything", version)
 		return
 	}
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 4
 	m.A = r.Bool("Everything.A")
 	m.B = r.Int8("Everything.B")
@@ -217,7 +217,7 @@ func (m *Everything) Decode(r *Reader, version int16) {
 	}
 	if version >= 7 {
 		if n := r.ArrayLen(flexible, false, leastEverythingLeaf(version), 32, "Everything.T"); n > 0 {
-			m.T = again(m.T, n)
+			m.T = reuseSlice(m.T, n)
 			for i := range m.T {
 				m.T[i].decode(r, version)
 				if r.err != nil {
@@ -282,8 +282,8 @@ func (m *Everything) Decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *Everything) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *Everything) resetForReuse() {
 	kept0 := m.T[:0]
 	m.Default()
 	m.T = kept0
@@ -338,7 +338,7 @@ func (m *EverythingInner) decode(r *Reader, version int16) {
 	m.Default()
 	flexible := version >= 4
 	m.Q = nil
-	if n := r.ArrayLen(flexible, true, leastString(flexible), 16, "EverythingInner.Q"); n >= 0 {
+	if n := r.ArrayLen(flexible, true, minStringBytes(flexible), 16, "EverythingInner.Q"); n >= 0 {
 		m.Q = make([]string, n)
 		for i := range m.Q {
 			m.Q[i] = r.String(flexible, "EverythingInner.Q")
@@ -408,13 +408,13 @@ func (m *EverythingLeaf) encode(w *Writer, version int16) {
 }
 
 func (m *EverythingLeaf) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	if version >= 6 {
 		m.S = r.Int32("EverythingLeaf.S")
 	}
 	if n := r.ArrayLen(flexible, false, 3, 2, "EverythingLeaf.X"); n > 0 {
-		m.X = again(m.X, n)
+		m.X = reuseSlice(m.X, n)
 		for i := range m.X {
 			m.X[i].decode(r, version)
 			if r.err != nil {
@@ -425,8 +425,8 @@ func (m *EverythingLeaf) decode(r *Reader, version int16) {
 	r.skipTags("EverythingLeaf")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *EverythingLeaf) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *EverythingLeaf) resetForReuse() {
 	kept0 := m.X[:0]
 	m.Default()
 	m.X = kept0

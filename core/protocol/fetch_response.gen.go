@@ -75,7 +75,7 @@ func (m *FetchResponse) Decode(r *Reader, version int16) {
 		r.badVersion("FetchResponse", version)
 		return
 	}
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 12
 	m.ThrottleTimeMs = r.Int32("FetchResponse.ThrottleTimeMs")
 	if version >= 7 {
@@ -85,7 +85,7 @@ func (m *FetchResponse) Decode(r *Reader, version int16) {
 		m.SessionId = r.Int32("FetchResponse.SessionId")
 	}
 	if n := r.ArrayLen(flexible, false, leastFetchableTopicResponse(version), 56, "FetchResponse.Responses"); n > 0 {
-		m.Responses = again(m.Responses, n)
+		m.Responses = reuseSlice(m.Responses, n)
 		for i := range m.Responses {
 			m.Responses[i].decode(r, version)
 			if r.err != nil {
@@ -115,8 +115,8 @@ func (m *FetchResponse) Decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *FetchResponse) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *FetchResponse) resetForReuse() {
 	kept0 := m.Responses[:0]
 	m.Default()
 	m.Responses = kept0
@@ -150,7 +150,7 @@ func (m *FetchableTopicResponse) encode(w *Writer, version int16) {
 }
 
 func (m *FetchableTopicResponse) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 12
 	if version <= 12 {
 		m.Topic = r.String(flexible, "FetchableTopicResponse.Topic")
@@ -159,7 +159,7 @@ func (m *FetchableTopicResponse) decode(r *Reader, version int16) {
 		m.TopicId = r.UUID("FetchableTopicResponse.TopicId")
 	}
 	if n := r.ArrayLen(flexible, false, leastFetchPartitionData(version), 152, "FetchableTopicResponse.Partitions"); n > 0 {
-		m.Partitions = again(m.Partitions, n)
+		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
 			if r.err != nil {
@@ -172,8 +172,8 @@ func (m *FetchableTopicResponse) decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *FetchableTopicResponse) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *FetchableTopicResponse) resetForReuse() {
 	kept0 := m.Partitions[:0]
 	*m = FetchableTopicResponse{}
 	m.Partitions = kept0

@@ -51,7 +51,7 @@ func (m *FindCoordinatorRequest) code(c *coder, version int16) {
 		c.absent("FindCoordinatorRequest.KeyType", version)
 	}
 	if version >= 4 {
-		if n := c.array(len(m.CoordinatorKeys), leastString(c.flexible), 16, "FindCoordinatorRequest.CoordinatorKeys"); n > 0 {
+		if n := c.array(len(m.CoordinatorKeys), minStringBytes(c.flexible), 16, "FindCoordinatorRequest.CoordinatorKeys"); n > 0 {
 			m.CoordinatorKeys = make([]string, n)
 		}
 		for i := range m.CoordinatorKeys {

@@ -25,7 +25,7 @@ func (e *UnsupportedError) Error() string {
 func DecodeRequestHeader(r *Reader) (RequestHeader, error) {
 	var h RequestHeader
 	if len(r.b) < 8 {
-		r.short("RequestHeader", 8)
+		r.failShort("RequestHeader", 8)
 		return h, r.err
 	}
 	key := int16(binary.BigEndian.Uint16(r.b))
@@ -88,10 +88,10 @@ func EncodeResponse(w *Writer, version int16, correlationID int32, m Message) er
 }
 
 // frameStart is where a frame begins in a Writer.
-type frameStart struct{ buf, refs, extern int }
+type frameStart struct{ buf, refs, referencedBytes int }
 
 func (w *Writer) beginFrame() frameStart {
-	start := frameStart{len(w.buf), len(w.refs), w.extern}
+	start := frameStart{len(w.buf), len(w.refs), w.referencedBytes}
 	w.Int32(0)
 	return start
 }
@@ -99,10 +99,10 @@ func (w *Writer) beginFrame() frameStart {
 func (w *Writer) endFrame(start frameStart) error {
 	if err := w.err; err != nil {
 		clear(w.refs[start.refs:])
-		w.buf, w.refs, w.extern, w.err = w.buf[:start.buf], w.refs[:start.refs], start.extern, nil
+		w.buf, w.refs, w.referencedBytes, w.err = w.buf[:start.buf], w.refs[:start.refs], start.referencedBytes, nil
 		return err
 	}
-	size := len(w.buf) - start.buf - 4 + w.extern - start.extern
+	size := len(w.buf) - start.buf - 4 + w.referencedBytes - start.referencedBytes
 	binary.BigEndian.PutUint32(w.buf[start.buf:], uint32(size))
 	return nil
 }

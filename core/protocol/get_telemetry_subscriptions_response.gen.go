@@ -62,7 +62,7 @@ func (m *GetTelemetrySubscriptionsResponse) code(c *coder, _ int16) {
 	c.int32(&m.PushIntervalMs, "GetTelemetrySubscriptionsResponse.PushIntervalMs")
 	c.int32(&m.TelemetryMaxBytes, "GetTelemetrySubscriptionsResponse.TelemetryMaxBytes")
 	c.bool(&m.DeltaTemporality, "GetTelemetrySubscriptionsResponse.DeltaTemporality")
-	if n := c.array(len(m.RequestedMetrics), leastString(c.flexible), 16, "GetTelemetrySubscriptionsResponse.RequestedMetrics"); n > 0 {
+	if n := c.array(len(m.RequestedMetrics), minStringBytes(c.flexible), 16, "GetTelemetrySubscriptionsResponse.RequestedMetrics"); n > 0 {
 		m.RequestedMetrics = make([]string, n)
 	}
 	for i := range m.RequestedMetrics {

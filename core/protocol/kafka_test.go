@@ -47,7 +47,7 @@ func TestKafkasMessages(t *testing.T) {
 			values[field] = value
 		}
 		t.Run(strings.ReplaceAll(lines[0], ",", ""), func(t *testing.T) {
-			kafkasMessage(t, fresh[name](), version, wire, values)
+			checkKafkaMessage(t, fresh[name](), version, wire, values)
 		})
 	}
 	for head := range want {
@@ -67,7 +67,7 @@ func apiOf(m Message) (API, bool) {
 	return API{}, false
 }
 
-func kafkasMessage(t *testing.T, m Message, version int16, wire []byte, values map[string]string) {
+func checkKafkaMessage(t *testing.T, m Message, version int16, wire []byte, values map[string]string) {
 	r := NewReader(wire, 1<<16)
 	m.Decode(r, version)
 	if err := r.Done(); err != nil {
@@ -79,7 +79,7 @@ func kafkasMessage(t *testing.T, m Message, version int16, wire []byte, values m
 		t.Errorf("encoded, with %v,\n%x\nnot\n%x", w.Err(), w.Bytes(), wire)
 	}
 	got := map[string]string{}
-	kafkasLeaves("", reflect.ValueOf(m).Elem(), got)
+	kafkaLeaves("", reflect.ValueOf(m).Elem(), got)
 	for field, want := range values {
 		if got[field] != want {
 			t.Errorf("%s is %q, not %q", field, got[field], want)
@@ -87,8 +87,8 @@ func kafkasMessage(t *testing.T, m Message, version int16, wire []byte, values m
 	}
 }
 
-// kafkasLeaves collects the values of a message's fields by their paths, written as the file writes them.
-func kafkasLeaves(path string, v reflect.Value, out map[string]string) {
+// kafkaLeaves collects the values of a message's fields by their paths, written as the file writes them.
+func kafkaLeaves(path string, v reflect.Value, out map[string]string) {
 	switch x := v.Interface().(type) {
 	case UUID:
 		out[path] = x.String()
@@ -120,18 +120,18 @@ func kafkasLeaves(path string, v reflect.Value, out map[string]string) {
 		if v.IsNil() {
 			out[path] = "null"
 		} else {
-			kafkasLeaves(path, v.Elem(), out)
+			kafkaLeaves(path, v.Elem(), out)
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
-			kafkasLeaves(strings.TrimPrefix(path+"."+v.Type().Field(i).Name, "."), v.Field(i), out)
+			kafkaLeaves(strings.TrimPrefix(path+"."+v.Type().Field(i).Name, "."), v.Field(i), out)
 		}
 	case reflect.Slice:
 		if v.IsNil() {
 			out[path] = "null"
 		}
 		for i := range v.Len() {
-			kafkasLeaves(fmt.Sprintf("%s[%d]", path, i), v.Index(i), out)
+			kafkaLeaves(fmt.Sprintf("%s[%d]", path, i), v.Index(i), out)
 		}
 	default:
 		out[path] = fmt.Sprint(v.Interface())
@@ -154,7 +154,7 @@ func TestKafkasDefaults(t *testing.T) {
 	everyMessage(func(name string, fresh func() Message, _ int16) {
 		if !seen[name] && name != "Everything" && name != "Compact" {
 			seen[name] = true
-			kafkasDefaults(t, name, reflect.ValueOf(fresh()).Elem(), want)
+			checkKafkaDefaults(t, name, reflect.ValueOf(fresh()).Elem(), want)
 		}
 	})
 	for field, value := range want {
@@ -165,7 +165,7 @@ func TestKafkasDefaults(t *testing.T) {
 	}
 }
 
-func kafkasDefaults(t *testing.T, path string, v reflect.Value, want map[string]string) {
+func checkKafkaDefaults(t *testing.T, path string, v reflect.Value, want map[string]string) {
 	for i := range v.NumField() {
 		name := path + "." + v.Type().Field(i).Name
 		expected, listed := want[name]
@@ -208,7 +208,7 @@ func kafkasDefaults(t *testing.T, path string, v reflect.Value, want map[string]
 			if d, ok := fresh.Interface().(interface{ Default() }); ok {
 				d.Default()
 			}
-			kafkasDefaults(t, name, fresh.Elem(), want)
+			checkKafkaDefaults(t, name, fresh.Elem(), want)
 		}
 	}
 }

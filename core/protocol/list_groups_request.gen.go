@@ -40,7 +40,7 @@ func (m *ListGroupsRequest) Decode(r *Reader, version int16) {
 
 func (m *ListGroupsRequest) code(c *coder, version int16) {
 	if version >= 4 {
-		if n := c.array(len(m.StatesFilter), leastString(c.flexible), 16, "ListGroupsRequest.StatesFilter"); n > 0 {
+		if n := c.array(len(m.StatesFilter), minStringBytes(c.flexible), 16, "ListGroupsRequest.StatesFilter"); n > 0 {
 			m.StatesFilter = make([]string, n)
 		}
 		for i := range m.StatesFilter {
@@ -50,7 +50,7 @@ func (m *ListGroupsRequest) code(c *coder, version int16) {
 		c.absent("ListGroupsRequest.StatesFilter", version)
 	}
 	if version >= 5 {
-		if n := c.array(len(m.TypesFilter), leastString(c.flexible), 16, "ListGroupsRequest.TypesFilter"); n > 0 {
+		if n := c.array(len(m.TypesFilter), minStringBytes(c.flexible), 16, "ListGroupsRequest.TypesFilter"); n > 0 {
 			m.TypesFilter = make([]string, n)
 		}
 		for i := range m.TypesFilter {

@@ -56,14 +56,14 @@ func (m *ListOffsetsRequest) Decode(r *Reader, version int16) {
 		r.badVersion("ListOffsetsRequest", version)
 		return
 	}
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 6
 	m.ReplicaId = r.Int32("ListOffsetsRequest.ReplicaId")
 	if version >= 2 {
 		m.IsolationLevel = r.Int8("ListOffsetsRequest.IsolationLevel")
 	}
 	if n := r.ArrayLen(flexible, false, leastListOffsetsTopic(version), 40, "ListOffsetsRequest.Topics"); n > 0 {
-		m.Topics = again(m.Topics, n)
+		m.Topics = reuseSlice(m.Topics, n)
 		for i := range m.Topics {
 			m.Topics[i].decode(r, version)
 			if r.err != nil {
@@ -79,8 +79,8 @@ func (m *ListOffsetsRequest) Decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ListOffsetsRequest) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ListOffsetsRequest) resetForReuse() {
 	kept0 := m.Topics[:0]
 	m.Default()
 	m.Topics = kept0
@@ -108,11 +108,11 @@ func (m *ListOffsetsTopic) encode(w *Writer, version int16) {
 }
 
 func (m *ListOffsetsTopic) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 6
 	m.Name = r.String(flexible, "ListOffsetsTopic.Name")
 	if n := r.ArrayLen(flexible, false, leastListOffsetsPartition(version), 16, "ListOffsetsTopic.Partitions"); n > 0 {
-		m.Partitions = again(m.Partitions, n)
+		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
 			if r.err != nil {
@@ -125,8 +125,8 @@ func (m *ListOffsetsTopic) decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ListOffsetsTopic) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ListOffsetsTopic) resetForReuse() {
 	kept0 := m.Partitions[:0]
 	*m = ListOffsetsTopic{}
 	m.Partitions = kept0

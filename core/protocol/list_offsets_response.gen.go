@@ -51,13 +51,13 @@ func (m *ListOffsetsResponse) Decode(r *Reader, version int16) {
 		r.badVersion("ListOffsetsResponse", version)
 		return
 	}
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 6
 	if version >= 2 {
 		m.ThrottleTimeMs = r.Int32("ListOffsetsResponse.ThrottleTimeMs")
 	}
 	if n := r.ArrayLen(flexible, false, leastListOffsetsTopicResponse(version), 40, "ListOffsetsResponse.Topics"); n > 0 {
-		m.Topics = again(m.Topics, n)
+		m.Topics = reuseSlice(m.Topics, n)
 		for i := range m.Topics {
 			m.Topics[i].decode(r, version)
 			if r.err != nil {
@@ -70,8 +70,8 @@ func (m *ListOffsetsResponse) Decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ListOffsetsResponse) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ListOffsetsResponse) resetForReuse() {
 	kept0 := m.Topics[:0]
 	m.Default()
 	m.Topics = kept0
@@ -99,11 +99,11 @@ func (m *ListOffsetsTopicResponse) encode(w *Writer, version int16) {
 }
 
 func (m *ListOffsetsTopicResponse) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 6
 	m.Name = r.String(flexible, "ListOffsetsTopicResponse.Name")
 	if n := r.ArrayLen(flexible, false, leastListOffsetsPartitionResponse(version), 32, "ListOffsetsTopicResponse.Partitions"); n > 0 {
-		m.Partitions = again(m.Partitions, n)
+		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
 			if r.err != nil {
@@ -116,8 +116,8 @@ func (m *ListOffsetsTopicResponse) decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ListOffsetsTopicResponse) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ListOffsetsTopicResponse) resetForReuse() {
 	kept0 := m.Partitions[:0]
 	*m = ListOffsetsTopicResponse{}
 	m.Partitions = kept0

@@ -43,7 +43,7 @@ func (m *ListTransactionsRequest) Decode(r *Reader, version int16) {
 }
 
 func (m *ListTransactionsRequest) code(c *coder, version int16) {
-	if n := c.array(len(m.StateFilters), leastString(c.flexible), 16, "ListTransactionsRequest.StateFilters"); n > 0 {
+	if n := c.array(len(m.StateFilters), minStringBytes(c.flexible), 16, "ListTransactionsRequest.StateFilters"); n > 0 {
 		m.StateFilters = make([]string, n)
 	}
 	for i := range m.StateFilters {

@@ -46,7 +46,7 @@ func (m *ListTransactionsResponse) Decode(r *Reader, version int16) {
 func (m *ListTransactionsResponse) code(c *coder, version int16) {
 	c.int32(&m.ThrottleTimeMs, "ListTransactionsResponse.ThrottleTimeMs")
 	c.error(&m.ErrorCode, "ListTransactionsResponse.ErrorCode")
-	if n := c.array(len(m.UnknownStateFilters), leastString(c.flexible), 16, "ListTransactionsResponse.UnknownStateFilters"); n > 0 {
+	if n := c.array(len(m.UnknownStateFilters), minStringBytes(c.flexible), 16, "ListTransactionsResponse.UnknownStateFilters"); n > 0 {
 		m.UnknownStateFilters = make([]string, n)
 	}
 	for i := range m.UnknownStateFilters {

@@ -77,13 +77,13 @@ func (m *MetadataResponse) Decode(r *Reader, version int16) {
 		r.badVersion("MetadataResponse", version)
 		return
 	}
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 9
 	if version >= 3 {
 		m.ThrottleTimeMs = r.Int32("MetadataResponse.ThrottleTimeMs")
 	}
 	if n := r.ArrayLen(flexible, false, leastMetadataResponseBroker(version), 56, "MetadataResponse.Brokers"); n > 0 {
-		m.Brokers = again(m.Brokers, n)
+		m.Brokers = reuseSlice(m.Brokers, n)
 		for i := range m.Brokers {
 			m.Brokers[i].decode(r, version)
 			if r.err != nil {
@@ -98,7 +98,7 @@ func (m *MetadataResponse) Decode(r *Reader, version int16) {
 		m.ControllerId = r.Int32("MetadataResponse.ControllerId")
 	}
 	if n := r.ArrayLen(flexible, false, leastMetadataResponseTopic(version), 88, "MetadataResponse.Topics"); n > 0 {
-		m.Topics = again(m.Topics, n)
+		m.Topics = reuseSlice(m.Topics, n)
 		for i := range m.Topics {
 			m.Topics[i].decode(r, version)
 			if r.err != nil {
@@ -117,8 +117,8 @@ func (m *MetadataResponse) Decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *MetadataResponse) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *MetadataResponse) resetForReuse() {
 	kept0, kept1 := m.Brokers[:0], m.Topics[:0]
 	m.Default()
 	m.Brokers, m.Topics = kept0, kept1
@@ -221,7 +221,7 @@ func (m *MetadataResponseTopic) encode(w *Writer, version int16) {
 }
 
 func (m *MetadataResponseTopic) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 9
 	m.ErrorCode = r.Error("MetadataResponseTopic.ErrorCode")
 	m.Name = r.NullString(flexible, version >= 12, "MetadataResponseTopic.Name")
@@ -232,7 +232,7 @@ func (m *MetadataResponseTopic) decode(r *Reader, version int16) {
 		m.IsInternal = r.Bool("MetadataResponseTopic.IsInternal")
 	}
 	if n := r.ArrayLen(flexible, false, leastMetadataResponsePartition(version), 88, "MetadataResponseTopic.Partitions"); n > 0 {
-		m.Partitions = again(m.Partitions, n)
+		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
 			if r.err != nil {
@@ -248,8 +248,8 @@ func (m *MetadataResponseTopic) decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *MetadataResponseTopic) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *MetadataResponseTopic) resetForReuse() {
 	kept0 := m.Partitions[:0]
 	m.Default()
 	m.Partitions = kept0
@@ -324,7 +324,7 @@ func (m *MetadataResponsePartition) encode(w *Writer, version int16) {
 }
 
 func (m *MetadataResponsePartition) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 9
 	m.ErrorCode = r.Error("MetadataResponsePartition.ErrorCode")
 	m.PartitionIndex = r.Int32("MetadataResponsePartition.PartitionIndex")
@@ -333,20 +333,20 @@ func (m *MetadataResponsePartition) decode(r *Reader, version int16) {
 		m.LeaderEpoch = r.Int32("MetadataResponsePartition.LeaderEpoch")
 	}
 	if n := r.ArrayLen(flexible, false, 4, 4, "MetadataResponsePartition.ReplicaNodes"); n > 0 {
-		m.ReplicaNodes = again(m.ReplicaNodes, n)
+		m.ReplicaNodes = reuseSlice(m.ReplicaNodes, n)
 		for i := range m.ReplicaNodes {
 			m.ReplicaNodes[i] = r.Int32("MetadataResponsePartition.ReplicaNodes")
 		}
 	}
 	if n := r.ArrayLen(flexible, false, 4, 4, "MetadataResponsePartition.IsrNodes"); n > 0 {
-		m.IsrNodes = again(m.IsrNodes, n)
+		m.IsrNodes = reuseSlice(m.IsrNodes, n)
 		for i := range m.IsrNodes {
 			m.IsrNodes[i] = r.Int32("MetadataResponsePartition.IsrNodes")
 		}
 	}
 	if version >= 5 {
 		if n := r.ArrayLen(flexible, false, 4, 4, "MetadataResponsePartition.OfflineReplicas"); n > 0 {
-			m.OfflineReplicas = again(m.OfflineReplicas, n)
+			m.OfflineReplicas = reuseSlice(m.OfflineReplicas, n)
 			for i := range m.OfflineReplicas {
 				m.OfflineReplicas[i] = r.Int32("MetadataResponsePartition.OfflineReplicas")
 			}
@@ -357,8 +357,8 @@ func (m *MetadataResponsePartition) decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *MetadataResponsePartition) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *MetadataResponsePartition) resetForReuse() {
 	kept0, kept1, kept2 := m.ReplicaNodes[:0], m.IsrNodes[:0], m.OfflineReplicas[:0]
 	m.Default()
 	m.ReplicaNodes, m.IsrNodes, m.OfflineReplicas = kept0, kept1, kept2

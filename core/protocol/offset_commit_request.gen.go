@@ -63,7 +63,7 @@ func (m *OffsetCommitRequest) Decode(r *Reader, version int16) {
 		r.badVersion("OffsetCommitRequest", version)
 		return
 	}
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 8
 	m.GroupId = r.String(flexible, "OffsetCommitRequest.GroupId")
 	m.GenerationIdOrMemberEpoch = r.Int32("OffsetCommitRequest.GenerationIdOrMemberEpoch")
@@ -75,7 +75,7 @@ func (m *OffsetCommitRequest) Decode(r *Reader, version int16) {
 		m.RetentionTimeMs = r.Int64("OffsetCommitRequest.RetentionTimeMs")
 	}
 	if n := r.ArrayLen(flexible, false, leastOffsetCommitRequestTopic(version), 56, "OffsetCommitRequest.Topics"); n > 0 {
-		m.Topics = again(m.Topics, n)
+		m.Topics = reuseSlice(m.Topics, n)
 		for i := range m.Topics {
 			m.Topics[i].decode(r, version)
 			if r.err != nil {
@@ -88,8 +88,8 @@ func (m *OffsetCommitRequest) Decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *OffsetCommitRequest) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *OffsetCommitRequest) resetForReuse() {
 	kept0 := m.Topics[:0]
 	m.Default()
 	m.Topics = kept0
@@ -123,7 +123,7 @@ func (m *OffsetCommitRequestTopic) encode(w *Writer, version int16) {
 }
 
 func (m *OffsetCommitRequestTopic) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 8
 	if version <= 9 {
 		m.Name = r.String(flexible, "OffsetCommitRequestTopic.Name")
@@ -132,7 +132,7 @@ func (m *OffsetCommitRequestTopic) decode(r *Reader, version int16) {
 		m.TopicId = r.UUID("OffsetCommitRequestTopic.TopicId")
 	}
 	if n := r.ArrayLen(flexible, false, leastOffsetCommitRequestPartition(version), 48, "OffsetCommitRequestTopic.Partitions"); n > 0 {
-		m.Partitions = again(m.Partitions, n)
+		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
 			if r.err != nil {
@@ -145,8 +145,8 @@ func (m *OffsetCommitRequestTopic) decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *OffsetCommitRequestTopic) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *OffsetCommitRequestTopic) resetForReuse() {
 	kept0 := m.Partitions[:0]
 	*m = OffsetCommitRequestTopic{}
 	m.Partitions = kept0

@@ -51,13 +51,13 @@ func (m *OffsetCommitResponse) Decode(r *Reader, version int16) {
 		r.badVersion("OffsetCommitResponse", version)
 		return
 	}
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 8
 	if version >= 3 {
 		m.ThrottleTimeMs = r.Int32("OffsetCommitResponse.ThrottleTimeMs")
 	}
 	if n := r.ArrayLen(flexible, false, leastOffsetCommitResponseTopic(version), 56, "OffsetCommitResponse.Topics"); n > 0 {
-		m.Topics = again(m.Topics, n)
+		m.Topics = reuseSlice(m.Topics, n)
 		for i := range m.Topics {
 			m.Topics[i].decode(r, version)
 			if r.err != nil {
@@ -70,8 +70,8 @@ func (m *OffsetCommitResponse) Decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *OffsetCommitResponse) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *OffsetCommitResponse) resetForReuse() {
 	kept0 := m.Topics[:0]
 	m.Default()
 	m.Topics = kept0
@@ -105,7 +105,7 @@ func (m *OffsetCommitResponseTopic) encode(w *Writer, version int16) {
 }
 
 func (m *OffsetCommitResponseTopic) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 8
 	if version <= 9 {
 		m.Name = r.String(flexible, "OffsetCommitResponseTopic.Name")
@@ -114,7 +114,7 @@ func (m *OffsetCommitResponseTopic) decode(r *Reader, version int16) {
 		m.TopicId = r.UUID("OffsetCommitResponseTopic.TopicId")
 	}
 	if n := r.ArrayLen(flexible, false, leastOffsetCommitResponsePartition(version), 8, "OffsetCommitResponseTopic.Partitions"); n > 0 {
-		m.Partitions = again(m.Partitions, n)
+		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
 			if r.err != nil {
@@ -127,8 +127,8 @@ func (m *OffsetCommitResponseTopic) decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *OffsetCommitResponseTopic) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *OffsetCommitResponseTopic) resetForReuse() {
 	kept0 := m.Partitions[:0]
 	*m = OffsetCommitResponseTopic{}
 	m.Partitions = kept0

@@ -71,7 +71,7 @@ func (m *OffsetFetchRequest) Decode(r *Reader, version int16) {
 		r.badVersion("OffsetFetchRequest", version)
 		return
 	}
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 6
 	if version <= 7 {
 		m.GroupId = r.String(flexible, "OffsetFetchRequest.GroupId")
@@ -90,7 +90,7 @@ func (m *OffsetFetchRequest) Decode(r *Reader, version int16) {
 	}
 	if version >= 8 {
 		if n := r.ArrayLen(flexible, false, leastOffsetFetchRequestGroup(version), 72, "OffsetFetchRequest.Groups"); n > 0 {
-			m.Groups = again(m.Groups, n)
+			m.Groups = reuseSlice(m.Groups, n)
 			for i := range m.Groups {
 				m.Groups[i].decode(r, version)
 				if r.err != nil {
@@ -107,8 +107,8 @@ func (m *OffsetFetchRequest) Decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *OffsetFetchRequest) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *OffsetFetchRequest) resetForReuse() {
 	kept0 := m.Groups[:0]
 	m.Default()
 	m.Groups = kept0
@@ -136,11 +136,11 @@ func (m *OffsetFetchRequestTopic) encode(w *Writer, version int16) {
 }
 
 func (m *OffsetFetchRequestTopic) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 6
 	m.Name = r.String(flexible, "OffsetFetchRequestTopic.Name")
 	if n := r.ArrayLen(flexible, false, 4, 4, "OffsetFetchRequestTopic.PartitionIndexes"); n > 0 {
-		m.PartitionIndexes = again(m.PartitionIndexes, n)
+		m.PartitionIndexes = reuseSlice(m.PartitionIndexes, n)
 		for i := range m.PartitionIndexes {
 			m.PartitionIndexes[i] = r.Int32("OffsetFetchRequestTopic.PartitionIndexes")
 		}
@@ -150,8 +150,8 @@ func (m *OffsetFetchRequestTopic) decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *OffsetFetchRequestTopic) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *OffsetFetchRequestTopic) resetForReuse() {
 	kept0 := m.PartitionIndexes[:0]
 	*m = OffsetFetchRequestTopic{}
 	m.PartitionIndexes = kept0
@@ -260,7 +260,7 @@ func (m *OffsetFetchRequestTopics) encode(w *Writer, version int16) {
 }
 
 func (m *OffsetFetchRequestTopics) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	if version <= 9 {
 		m.Name = r.String(flexible, "OffsetFetchRequestTopics.Name")
@@ -269,7 +269,7 @@ func (m *OffsetFetchRequestTopics) decode(r *Reader, version int16) {
 		m.TopicId = r.UUID("OffsetFetchRequestTopics.TopicId")
 	}
 	if n := r.ArrayLen(flexible, false, 4, 4, "OffsetFetchRequestTopics.PartitionIndexes"); n > 0 {
-		m.PartitionIndexes = again(m.PartitionIndexes, n)
+		m.PartitionIndexes = reuseSlice(m.PartitionIndexes, n)
 		for i := range m.PartitionIndexes {
 			m.PartitionIndexes[i] = r.Int32("OffsetFetchRequestTopics.PartitionIndexes")
 		}
@@ -277,8 +277,8 @@ func (m *OffsetFetchRequestTopics) decode(r *Reader, version int16) {
 	r.skipTags("OffsetFetchRequestTopics")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *OffsetFetchRequestTopics) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *OffsetFetchRequestTopics) resetForReuse() {
 	kept0 := m.PartitionIndexes[:0]
 	*m = OffsetFetchRequestTopics{}
 	m.PartitionIndexes = kept0

@@ -68,14 +68,14 @@ func (m *OffsetFetchResponse) Decode(r *Reader, version int16) {
 		r.badVersion("OffsetFetchResponse", version)
 		return
 	}
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 6
 	if version >= 3 {
 		m.ThrottleTimeMs = r.Int32("OffsetFetchResponse.ThrottleTimeMs")
 	}
 	if version <= 7 {
 		if n := r.ArrayLen(flexible, false, leastOffsetFetchResponseTopic(version), 40, "OffsetFetchResponse.Topics"); n > 0 {
-			m.Topics = again(m.Topics, n)
+			m.Topics = reuseSlice(m.Topics, n)
 			for i := range m.Topics {
 				m.Topics[i].decode(r, version)
 				if r.err != nil {
@@ -89,7 +89,7 @@ func (m *OffsetFetchResponse) Decode(r *Reader, version int16) {
 	}
 	if version >= 8 {
 		if n := r.ArrayLen(flexible, false, 5, 48, "OffsetFetchResponse.Groups"); n > 0 {
-			m.Groups = again(m.Groups, n)
+			m.Groups = reuseSlice(m.Groups, n)
 			for i := range m.Groups {
 				m.Groups[i].decode(r, version)
 				if r.err != nil {
@@ -103,8 +103,8 @@ func (m *OffsetFetchResponse) Decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *OffsetFetchResponse) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *OffsetFetchResponse) resetForReuse() {
 	kept0, kept1 := m.Topics[:0], m.Groups[:0]
 	m.Default()
 	m.Topics, m.Groups = kept0, kept1
@@ -132,11 +132,11 @@ func (m *OffsetFetchResponseTopic) encode(w *Writer, version int16) {
 }
 
 func (m *OffsetFetchResponseTopic) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 6
 	m.Name = r.String(flexible, "OffsetFetchResponseTopic.Name")
 	if n := r.ArrayLen(flexible, false, leastOffsetFetchResponsePartition(version), 56, "OffsetFetchResponseTopic.Partitions"); n > 0 {
-		m.Partitions = again(m.Partitions, n)
+		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
 			if r.err != nil {
@@ -149,8 +149,8 @@ func (m *OffsetFetchResponseTopic) decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *OffsetFetchResponseTopic) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *OffsetFetchResponseTopic) resetForReuse() {
 	kept0 := m.Partitions[:0]
 	*m = OffsetFetchResponseTopic{}
 	m.Partitions = kept0
@@ -186,11 +186,11 @@ func (m *OffsetFetchResponseGroup) encode(w *Writer, version int16) {
 }
 
 func (m *OffsetFetchResponseGroup) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	m.GroupId = r.String(flexible, "OffsetFetchResponseGroup.GroupId")
 	if n := r.ArrayLen(flexible, false, leastOffsetFetchResponseTopics(version), 56, "OffsetFetchResponseGroup.Topics"); n > 0 {
-		m.Topics = again(m.Topics, n)
+		m.Topics = reuseSlice(m.Topics, n)
 		for i := range m.Topics {
 			m.Topics[i].decode(r, version)
 			if r.err != nil {
@@ -202,8 +202,8 @@ func (m *OffsetFetchResponseGroup) decode(r *Reader, version int16) {
 	r.skipTags("OffsetFetchResponseGroup")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *OffsetFetchResponseGroup) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *OffsetFetchResponseGroup) resetForReuse() {
 	kept0 := m.Topics[:0]
 	*m = OffsetFetchResponseGroup{}
 	m.Topics = kept0
@@ -295,7 +295,7 @@ func (m *OffsetFetchResponseTopics) encode(w *Writer, version int16) {
 }
 
 func (m *OffsetFetchResponseTopics) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	if version <= 9 {
 		m.Name = r.String(flexible, "OffsetFetchResponseTopics.Name")
@@ -304,7 +304,7 @@ func (m *OffsetFetchResponseTopics) decode(r *Reader, version int16) {
 		m.TopicId = r.UUID("OffsetFetchResponseTopics.TopicId")
 	}
 	if n := r.ArrayLen(flexible, false, 20, 56, "OffsetFetchResponseTopics.Partitions"); n > 0 {
-		m.Partitions = again(m.Partitions, n)
+		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
 			if r.err != nil {
@@ -315,8 +315,8 @@ func (m *OffsetFetchResponseTopics) decode(r *Reader, version int16) {
 	r.skipTags("OffsetFetchResponseTopics")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *OffsetFetchResponseTopics) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *OffsetFetchResponseTopics) resetForReuse() {
 	kept0 := m.Partitions[:0]
 	*m = OffsetFetchResponseTopics{}
 	m.Partitions = kept0

@@ -50,13 +50,13 @@ func (m *ProduceRequest) Decode(r *Reader, version int16) {
 		r.badVersion("ProduceRequest", version)
 		return
 	}
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 9
 	m.TransactionalId = r.NullString(flexible, true, "ProduceRequest.TransactionalId")
 	m.Acks = r.Int16("ProduceRequest.Acks")
 	m.TimeoutMs = r.Int32("ProduceRequest.TimeoutMs")
 	if n := r.ArrayLen(flexible, false, leastTopicProduceData(version), 56, "ProduceRequest.TopicData"); n > 0 {
-		m.TopicData = again(m.TopicData, n)
+		m.TopicData = reuseSlice(m.TopicData, n)
 		for i := range m.TopicData {
 			m.TopicData[i].decode(r, version)
 			if r.err != nil {
@@ -69,8 +69,8 @@ func (m *ProduceRequest) Decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ProduceRequest) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ProduceRequest) resetForReuse() {
 	kept0 := m.TopicData[:0]
 	m.Default()
 	m.TopicData = kept0
@@ -104,7 +104,7 @@ func (m *TopicProduceData) encode(w *Writer, version int16) {
 }
 
 func (m *TopicProduceData) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 9
 	if version <= 12 {
 		m.Name = r.String(flexible, "TopicProduceData.Name")
@@ -113,7 +113,7 @@ func (m *TopicProduceData) decode(r *Reader, version int16) {
 		m.TopicId = r.UUID("TopicProduceData.TopicId")
 	}
 	if n := r.ArrayLen(flexible, false, leastPartitionProduceData(version), 56, "TopicProduceData.PartitionData"); n > 0 {
-		m.PartitionData = again(m.PartitionData, n)
+		m.PartitionData = reuseSlice(m.PartitionData, n)
 		for i := range m.PartitionData {
 			m.PartitionData[i].decode(r, version)
 			if r.err != nil {
@@ -126,8 +126,8 @@ func (m *TopicProduceData) decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *TopicProduceData) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *TopicProduceData) resetForReuse() {
 	kept0 := m.PartitionData[:0]
 	*m = TopicProduceData{}
 	m.PartitionData = kept0

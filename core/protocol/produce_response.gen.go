@@ -65,10 +65,10 @@ func (m *ProduceResponse) Decode(r *Reader, version int16) {
 		r.badVersion("ProduceResponse", version)
 		return
 	}
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 9
 	if n := r.ArrayLen(flexible, false, leastTopicProduceResponse(version), 56, "ProduceResponse.Responses"); n > 0 {
-		m.Responses = again(m.Responses, n)
+		m.Responses = reuseSlice(m.Responses, n)
 		for i := range m.Responses {
 			m.Responses[i].decode(r, version)
 			if r.err != nil {
@@ -99,8 +99,8 @@ func (m *ProduceResponse) Decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ProduceResponse) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ProduceResponse) resetForReuse() {
 	kept0 := m.Responses[:0]
 	m.Default()
 	m.Responses = kept0
@@ -134,7 +134,7 @@ func (m *TopicProduceResponse) encode(w *Writer, version int16) {
 }
 
 func (m *TopicProduceResponse) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 9
 	if version <= 12 {
 		m.Name = r.String(flexible, "TopicProduceResponse.Name")
@@ -143,7 +143,7 @@ func (m *TopicProduceResponse) decode(r *Reader, version int16) {
 		m.TopicId = r.UUID("TopicProduceResponse.TopicId")
 	}
 	if n := r.ArrayLen(flexible, false, leastPartitionProduceResponse(version), 88, "TopicProduceResponse.PartitionResponses"); n > 0 {
-		m.PartitionResponses = again(m.PartitionResponses, n)
+		m.PartitionResponses = reuseSlice(m.PartitionResponses, n)
 		for i := range m.PartitionResponses {
 			m.PartitionResponses[i].decode(r, version)
 			if r.err != nil {
@@ -156,8 +156,8 @@ func (m *TopicProduceResponse) decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *TopicProduceResponse) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *TopicProduceResponse) resetForReuse() {
 	kept0 := m.PartitionResponses[:0]
 	*m = TopicProduceResponse{}
 	m.PartitionResponses = kept0
@@ -266,7 +266,7 @@ func (m *PartitionProduceResponse) encode(w *Writer, version int16) {
 }
 
 func (m *PartitionProduceResponse) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	flexible := version >= 9
 	m.Index = r.Int32("PartitionProduceResponse.Index")
 	m.ErrorCode = r.Error("PartitionProduceResponse.ErrorCode")
@@ -277,7 +277,7 @@ func (m *PartitionProduceResponse) decode(r *Reader, version int16) {
 	}
 	if version >= 8 {
 		if n := r.ArrayLen(flexible, false, 6, 32, "PartitionProduceResponse.RecordErrors"); n > 0 {
-			m.RecordErrors = again(m.RecordErrors, n)
+			m.RecordErrors = reuseSlice(m.RecordErrors, n)
 			for i := range m.RecordErrors {
 				m.RecordErrors[i].decode(r, version)
 				if r.err != nil {
@@ -303,8 +303,8 @@ func (m *PartitionProduceResponse) decode(r *Reader, version int16) {
 	}
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *PartitionProduceResponse) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *PartitionProduceResponse) resetForReuse() {
 	kept0 := m.RecordErrors[:0]
 	m.Default()
 	m.RecordErrors = kept0

@@ -13,12 +13,12 @@ import (
 // Its error is sticky: after the first one every read gives zero and changes nothing, so that callers look once, at
 // the end, with [Reader.Done] or [Reader.Err]. The field names it is given serve only to say where the error is.
 type Reader struct {
-	b      []byte // what is left of the section being read: the input, or one tagged field of it
-	end    int    // where in the whole input b ends
-	budget int    // bytes that may still be allocated
-	most   int    // elements of arrays that may still come, and one; 0: no bound
-	names  *Names // nil: every string is a new one
-	err    error
+	b             []byte // what is left of the section being read: the input, or one tagged field of it
+	end           int    // where in the whole input b ends
+	budget        int    // bytes that may still be allocated
+	elementBudget int    // elements of arrays that may still come, and one; 0: no bound
+	names         *Names // nil: every string is a new one
+	err           error
 }
 
 // Names are strings that were read before, so that one that comes again and again, such as a client's id or a topic's name,
@@ -31,8 +31,8 @@ type Names struct {
 // nameBytesMax is how long a string may be to be kept: topics' names are no longer.
 const nameBytesMax = 249
 
-// find returns b as a string.
-func (n *Names) find(b []byte) string {
+// intern returns b as a string.
+func (n *Names) intern(b []byte) string {
 	for _, known := range n.known {
 		if string(b) == known {
 			return known
@@ -85,10 +85,10 @@ func (r *Reader) Done() error {
 func (r *Reader) Position() int { return r.end - len(r.b) }
 
 // Limit bounds the elements of all arrays together. What an element costs to answer is not seen in its bytes.
-func (r *Reader) Limit(elements int) { r.most = elements + 1 }
+func (r *Reader) Limit(elements int) { r.elementBudget = elements + 1 }
 
 // Left returns how many elements there may still be.
-func (r *Reader) Left() int { return r.most - 1 }
+func (r *Reader) Left() int { return r.elementBudget - 1 }
 
 // Budget returns how many bytes may still be allocated.
 func (r *Reader) Budget() int { return r.budget }
@@ -107,7 +107,7 @@ func (r *Reader) fail(field, reason string) {
 	r.b, r.end = nil, 0
 }
 
-func (r *Reader) short(field string, need int) {
+func (r *Reader) failShort(field string, need int) {
 	if r.err == nil {
 		r.fail(field, fmt.Sprintf("needs %d bytes, %d are left", need, len(r.b)))
 	}
@@ -126,7 +126,7 @@ func (r *Reader) charge(n int, field string) bool {
 // take returns the next n bytes, aliasing the input. An append to them never writes into what follows.
 func (r *Reader) take(n int, field string) []byte {
 	if n < 0 || n > len(r.b) {
-		r.short(field, n)
+		r.failShort(field, n)
 		return nil
 	}
 	b := r.b[:n:n]
@@ -141,7 +141,7 @@ func (r *Reader) Bool(field string) bool { return r.Int8(field) != 0 }
 
 func (r *Reader) Int8(field string) int8 {
 	if len(r.b) < 1 {
-		r.short(field, 1)
+		r.failShort(field, 1)
 		return 0
 	}
 	v := r.b[0]
@@ -151,7 +151,7 @@ func (r *Reader) Int8(field string) int8 {
 
 func (r *Reader) Uint16(field string) uint16 {
 	if len(r.b) < 2 {
-		r.short(field, 2)
+		r.failShort(field, 2)
 		return 0
 	}
 	v := binary.BigEndian.Uint16(r.b)
@@ -161,7 +161,7 @@ func (r *Reader) Uint16(field string) uint16 {
 
 func (r *Reader) Uint32(field string) uint32 {
 	if len(r.b) < 4 {
-		r.short(field, 4)
+		r.failShort(field, 4)
 		return 0
 	}
 	v := binary.BigEndian.Uint32(r.b)
@@ -171,7 +171,7 @@ func (r *Reader) Uint32(field string) uint32 {
 
 func (r *Reader) uint64(field string) uint64 {
 	if len(r.b) < 8 {
-		r.short(field, 8)
+		r.failShort(field, 8)
 		return 0
 	}
 	v := binary.BigEndian.Uint64(r.b)
@@ -187,7 +187,7 @@ func (r *Reader) Float64(field string) float64 { return math.Float64frombits(r.u
 
 func (r *Reader) UUID(field string) UUID {
 	if len(r.b) < len(UUID{}) {
-		r.short(field, len(UUID{}))
+		r.failShort(field, len(UUID{}))
 		return UUID{}
 	}
 	v := UUID(r.b)

@@ -33,16 +33,16 @@ func (r *Reader) length(flexible bool, field string) int {
 	return int(r.Int32(field))
 }
 
-// present checks a length that must not be null.
-func (r *Reader) present(n int, field string) bool {
+// requireNonNull checks a length that must not be null.
+func (r *Reader) requireNonNull(n int, field string) bool {
 	if n >= 0 {
 		return true
 	}
-	r.negative(n, field)
+	r.failNegative(n, field)
 	return false
 }
 
-func (r *Reader) negative(n int, field string) {
+func (r *Reader) failNegative(n int, field string) {
 	if n == null {
 		r.fail(field, "null, but this version has no null here")
 	} else {
@@ -50,16 +50,16 @@ func (r *Reader) negative(n int, field string) {
 	}
 }
 
-// some tells a value from null.
-func (r *Reader) some(n int, field string) bool {
+// isNonNull tells a value from null.
+func (r *Reader) isNonNull(n int, field string) bool {
 	if n < null {
-		r.negative(n, field)
+		r.failNegative(n, field)
 	}
 	return n >= 0
 }
 
-// leastString is the least encoded size of a string.
-func leastString(flexible bool) int {
+// minStringBytes is the least encoded size of a string.
+func minStringBytes(flexible bool) int {
 	if flexible {
 		return 1
 	}
@@ -69,7 +69,7 @@ func leastString(flexible bool) int {
 // String reads a string that is not null.
 func (r *Reader) String(flexible bool, field string) string {
 	n := r.stringLen(flexible, field)
-	if r.err != nil || !r.present(n, field) {
+	if r.err != nil || !r.requireNonNull(n, field) {
 		return ""
 	}
 	return r.text(n, field)
@@ -81,7 +81,7 @@ func (r *Reader) NullString(flexible, nullable bool, field string) NullString {
 	if r.err != nil {
 		return NullString{}
 	}
-	if nullable && !r.some(n, field) || !nullable && !r.present(n, field) {
+	if nullable && !r.isNonNull(n, field) || !nullable && !r.requireNonNull(n, field) {
 		return NullString{}
 	}
 	return NullString{Value: r.text(n, field), Valid: true}
@@ -93,13 +93,13 @@ func (r *Reader) text(n int, field string) string {
 		return ""
 	}
 	if r.names != nil {
-		return r.names.find(b)
+		return r.names.intern(b)
 	}
 	return string(b)
 }
 
-// again returns an array of n elements of any content, in the memory of s if it has room.
-func again[T any](s []T, n int) []T {
+// reuseSlice returns an array of n elements of any content, in the memory of s if it has room.
+func reuseSlice[T any](s []T, n int) []T {
 	if n <= cap(s) {
 		return s[:n]
 	}
@@ -112,7 +112,7 @@ func (r *Reader) Bytes(flexible, nullable bool, field string) []byte {
 	if r.err != nil {
 		return nil
 	}
-	if nullable && !r.some(n, field) || !nullable && !r.present(n, field) {
+	if nullable && !r.isNonNull(n, field) || !nullable && !r.requireNonNull(n, field) {
 		return nil
 	}
 	return r.take(n, field)
@@ -130,19 +130,19 @@ func (r *Reader) ArrayLen(flexible, nullable bool, least, size int, field string
 	if r.err != nil {
 		return null
 	}
-	if nullable && !r.some(n, field) || !nullable && !r.present(n, field) {
+	if nullable && !r.isNonNull(n, field) || !nullable && !r.requireNonNull(n, field) {
 		return null
 	}
 	if n > len(r.b)/least {
 		r.fail(field, fmt.Sprintf("%d elements of at least %d bytes, %d bytes are left", n, least, len(r.b)))
 		return null
 	}
-	if r.most > 0 {
-		if n >= r.most {
-			r.fail(field, fmt.Sprintf("%d elements, %d more are answered in one request", n, r.most-1))
+	if r.elementBudget > 0 {
+		if n >= r.elementBudget {
+			r.fail(field, fmt.Sprintf("%d elements, %d more are answered in one request", n, r.elementBudget-1))
 			return null
 		}
-		r.most -= n
+		r.elementBudget -= n
 	}
 	if !r.charge(n*size, field) {
 		return null
@@ -172,28 +172,28 @@ func (r *Reader) skipTags(name string) {
 	}
 }
 
-// tagOuter is what surrounds a tagged field, while that is being read.
-type tagOuter struct {
+// savedSection is what surrounds a tagged field, while that is being read.
+type savedSection struct {
 	b   []byte
 	end int
 }
 
 // enterTag reads a tag and its size, and narrows the reader to the field's bytes.
-func (r *Reader) enterTag(name string) (tag uint32, outer tagOuter) {
+func (r *Reader) enterTag(name string) (tag uint32, outer savedSection) {
 	tag = r.Uvarint(name)
 	size := int(r.Uvarint(name))
 	if size > len(r.b) {
-		r.short(name, size)
-		return tag, tagOuter{}
+		r.failShort(name, size)
+		return tag, savedSection{}
 	}
-	outer = tagOuter{b: r.b[size:], end: r.end}
+	outer = savedSection{b: r.b[size:], end: r.end}
 	r.end -= len(r.b) - size
 	r.b = r.b[:size:size]
 	return tag, outer
 }
 
 // leaveTag goes back to what follows the tagged field, all of which must have been read.
-func (r *Reader) leaveTag(outer tagOuter, field string) {
+func (r *Reader) leaveTag(outer savedSection, field string) {
 	if r.err != nil {
 		return
 	}
@@ -205,7 +205,7 @@ func (r *Reader) leaveTag(outer tagOuter, field string) {
 }
 
 // skipTag goes back to what follows a tagged field that nobody here knows.
-func (r *Reader) skipTag(outer tagOuter) {
+func (r *Reader) skipTag(outer savedSection) {
 	if r.err == nil {
 		r.b, r.end = outer.b, outer.end
 	}

@@ -40,7 +40,7 @@ func (m *SaslHandshakeResponse) Decode(r *Reader, version int16) {
 
 func (m *SaslHandshakeResponse) code(c *coder, _ int16) {
 	c.error(&m.ErrorCode, "SaslHandshakeResponse.ErrorCode")
-	if n := c.array(len(m.Mechanisms), leastString(c.flexible), 16, "SaslHandshakeResponse.Mechanisms"); n > 0 {
+	if n := c.array(len(m.Mechanisms), minStringBytes(c.flexible), 16, "SaslHandshakeResponse.Mechanisms"); n > 0 {
 		m.Mechanisms = make([]string, n)
 	}
 	for i := range m.Mechanisms {

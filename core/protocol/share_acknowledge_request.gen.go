@@ -56,7 +56,7 @@ func (m *ShareAcknowledgeRequest) Decode(r *Reader, version int16) {
 		r.badVersion("ShareAcknowledgeRequest", version)
 		return
 	}
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	m.GroupId = r.NullString(flexible, true, "ShareAcknowledgeRequest.GroupId")
 	m.MemberId = r.NullString(flexible, true, "ShareAcknowledgeRequest.MemberId")
@@ -65,7 +65,7 @@ func (m *ShareAcknowledgeRequest) Decode(r *Reader, version int16) {
 		m.IsRenewAck = r.Bool("ShareAcknowledgeRequest.IsRenewAck")
 	}
 	if n := r.ArrayLen(flexible, false, 18, 40, "ShareAcknowledgeRequest.Topics"); n > 0 {
-		m.Topics = again(m.Topics, n)
+		m.Topics = reuseSlice(m.Topics, n)
 		for i := range m.Topics {
 			m.Topics[i].decode(r, version)
 			if r.err != nil {
@@ -76,8 +76,8 @@ func (m *ShareAcknowledgeRequest) Decode(r *Reader, version int16) {
 	r.skipTags("ShareAcknowledgeRequest")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ShareAcknowledgeRequest) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ShareAcknowledgeRequest) resetForReuse() {
 	kept0 := m.Topics[:0]
 	m.Default()
 	m.Topics = kept0
@@ -103,11 +103,11 @@ func (m *AcknowledgeTopic) encode(w *Writer, version int16) {
 }
 
 func (m *AcknowledgeTopic) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	m.TopicId = r.UUID("AcknowledgeTopic.TopicId")
 	if n := r.ArrayLen(flexible, false, 6, 32, "AcknowledgeTopic.Partitions"); n > 0 {
-		m.Partitions = again(m.Partitions, n)
+		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
 			if r.err != nil {
@@ -118,8 +118,8 @@ func (m *AcknowledgeTopic) decode(r *Reader, version int16) {
 	r.skipTags("AcknowledgeTopic")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *AcknowledgeTopic) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *AcknowledgeTopic) resetForReuse() {
 	kept0 := m.Partitions[:0]
 	*m = AcknowledgeTopic{}
 	m.Partitions = kept0
@@ -145,11 +145,11 @@ func (m *AcknowledgePartition) encode(w *Writer, version int16) {
 }
 
 func (m *AcknowledgePartition) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	m.PartitionIndex = r.Int32("AcknowledgePartition.PartitionIndex")
 	if n := r.ArrayLen(flexible, false, 18, 40, "AcknowledgePartition.AcknowledgementBatches"); n > 0 {
-		m.AcknowledgementBatches = again(m.AcknowledgementBatches, n)
+		m.AcknowledgementBatches = reuseSlice(m.AcknowledgementBatches, n)
 		for i := range m.AcknowledgementBatches {
 			m.AcknowledgementBatches[i].decode(r, version)
 			if r.err != nil {
@@ -160,8 +160,8 @@ func (m *AcknowledgePartition) decode(r *Reader, version int16) {
 	r.skipTags("AcknowledgePartition")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *AcknowledgePartition) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *AcknowledgePartition) resetForReuse() {
 	kept0 := m.AcknowledgementBatches[:0]
 	*m = AcknowledgePartition{}
 	m.AcknowledgementBatches = kept0
@@ -189,12 +189,12 @@ func (m *ShareAcknowledgeAcknowledgementBatch) encode(w *Writer, _ int16) {
 }
 
 func (m *ShareAcknowledgeAcknowledgementBatch) decode(r *Reader, _ int16) {
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	m.FirstOffset = r.Int64("ShareAcknowledgeAcknowledgementBatch.FirstOffset")
 	m.LastOffset = r.Int64("ShareAcknowledgeAcknowledgementBatch.LastOffset")
 	if n := r.ArrayLen(flexible, false, 1, 1, "ShareAcknowledgeAcknowledgementBatch.AcknowledgeTypes"); n > 0 {
-		m.AcknowledgeTypes = again(m.AcknowledgeTypes, n)
+		m.AcknowledgeTypes = reuseSlice(m.AcknowledgeTypes, n)
 		for i := range m.AcknowledgeTypes {
 			m.AcknowledgeTypes[i] = r.Int8("ShareAcknowledgeAcknowledgementBatch.AcknowledgeTypes")
 		}
@@ -202,8 +202,8 @@ func (m *ShareAcknowledgeAcknowledgementBatch) decode(r *Reader, _ int16) {
 	r.skipTags("ShareAcknowledgeAcknowledgementBatch")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ShareAcknowledgeAcknowledgementBatch) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ShareAcknowledgeAcknowledgementBatch) resetForReuse() {
 	kept0 := m.AcknowledgeTypes[:0]
 	*m = ShareAcknowledgeAcknowledgementBatch{}
 	m.AcknowledgeTypes = kept0

@@ -60,7 +60,7 @@ func (m *ShareAcknowledgeResponse) Decode(r *Reader, version int16) {
 		r.badVersion("ShareAcknowledgeResponse", version)
 		return
 	}
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	m.ThrottleTimeMs = r.Int32("ShareAcknowledgeResponse.ThrottleTimeMs")
 	m.ErrorCode = r.Error("ShareAcknowledgeResponse.ErrorCode")
@@ -69,7 +69,7 @@ func (m *ShareAcknowledgeResponse) Decode(r *Reader, version int16) {
 		m.AcquisitionLockTimeoutMs = r.Int32("ShareAcknowledgeResponse.AcquisitionLockTimeoutMs")
 	}
 	if n := r.ArrayLen(flexible, false, 18, 40, "ShareAcknowledgeResponse.Responses"); n > 0 {
-		m.Responses = again(m.Responses, n)
+		m.Responses = reuseSlice(m.Responses, n)
 		for i := range m.Responses {
 			m.Responses[i].decode(r, version)
 			if r.err != nil {
@@ -78,7 +78,7 @@ func (m *ShareAcknowledgeResponse) Decode(r *Reader, version int16) {
 		}
 	}
 	if n := r.ArrayLen(flexible, false, 11, 56, "ShareAcknowledgeResponse.NodeEndpoints"); n > 0 {
-		m.NodeEndpoints = again(m.NodeEndpoints, n)
+		m.NodeEndpoints = reuseSlice(m.NodeEndpoints, n)
 		for i := range m.NodeEndpoints {
 			m.NodeEndpoints[i].decode(r, version)
 			if r.err != nil {
@@ -89,8 +89,8 @@ func (m *ShareAcknowledgeResponse) Decode(r *Reader, version int16) {
 	r.skipTags("ShareAcknowledgeResponse")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ShareAcknowledgeResponse) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ShareAcknowledgeResponse) resetForReuse() {
 	kept0, kept1 := m.Responses[:0], m.NodeEndpoints[:0]
 	m.Default()
 	m.Responses, m.NodeEndpoints = kept0, kept1
@@ -116,11 +116,11 @@ func (m *ShareAcknowledgeTopicResponse) encode(w *Writer, version int16) {
 }
 
 func (m *ShareAcknowledgeTopicResponse) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	m.TopicId = r.UUID("ShareAcknowledgeTopicResponse.TopicId")
 	if n := r.ArrayLen(flexible, false, 17, 40, "ShareAcknowledgeTopicResponse.Partitions"); n > 0 {
-		m.Partitions = again(m.Partitions, n)
+		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
 			if r.err != nil {
@@ -131,8 +131,8 @@ func (m *ShareAcknowledgeTopicResponse) decode(r *Reader, version int16) {
 	r.skipTags("ShareAcknowledgeTopicResponse")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ShareAcknowledgeTopicResponse) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ShareAcknowledgeTopicResponse) resetForReuse() {
 	kept0 := m.Partitions[:0]
 	*m = ShareAcknowledgeTopicResponse{}
 	m.Partitions = kept0

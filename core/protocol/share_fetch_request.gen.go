@@ -76,7 +76,7 @@ func (m *ShareFetchRequest) Decode(r *Reader, version int16) {
 		r.badVersion("ShareFetchRequest", version)
 		return
 	}
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	m.GroupId = r.NullString(flexible, true, "ShareFetchRequest.GroupId")
 	m.MemberId = r.NullString(flexible, true, "ShareFetchRequest.MemberId")
@@ -93,7 +93,7 @@ func (m *ShareFetchRequest) Decode(r *Reader, version int16) {
 		m.IsRenewAck = r.Bool("ShareFetchRequest.IsRenewAck")
 	}
 	if n := r.ArrayLen(flexible, false, 18, 40, "ShareFetchRequest.Topics"); n > 0 {
-		m.Topics = again(m.Topics, n)
+		m.Topics = reuseSlice(m.Topics, n)
 		for i := range m.Topics {
 			m.Topics[i].decode(r, version)
 			if r.err != nil {
@@ -102,7 +102,7 @@ func (m *ShareFetchRequest) Decode(r *Reader, version int16) {
 		}
 	}
 	if n := r.ArrayLen(flexible, false, 18, 40, "ShareFetchRequest.ForgottenTopicsData"); n > 0 {
-		m.ForgottenTopicsData = again(m.ForgottenTopicsData, n)
+		m.ForgottenTopicsData = reuseSlice(m.ForgottenTopicsData, n)
 		for i := range m.ForgottenTopicsData {
 			m.ForgottenTopicsData[i].decode(r, version)
 			if r.err != nil {
@@ -113,8 +113,8 @@ func (m *ShareFetchRequest) Decode(r *Reader, version int16) {
 	r.skipTags("ShareFetchRequest")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ShareFetchRequest) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ShareFetchRequest) resetForReuse() {
 	kept0, kept1 := m.Topics[:0], m.ForgottenTopicsData[:0]
 	m.Default()
 	m.Topics, m.ForgottenTopicsData = kept0, kept1
@@ -140,11 +140,11 @@ func (m *ShareFetchFetchTopic) encode(w *Writer, version int16) {
 }
 
 func (m *ShareFetchFetchTopic) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	m.TopicId = r.UUID("ShareFetchFetchTopic.TopicId")
 	if n := r.ArrayLen(flexible, false, 6, 32, "ShareFetchFetchTopic.Partitions"); n > 0 {
-		m.Partitions = again(m.Partitions, n)
+		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
 			if r.err != nil {
@@ -155,8 +155,8 @@ func (m *ShareFetchFetchTopic) decode(r *Reader, version int16) {
 	r.skipTags("ShareFetchFetchTopic")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ShareFetchFetchTopic) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ShareFetchFetchTopic) resetForReuse() {
 	kept0 := m.Partitions[:0]
 	*m = ShareFetchFetchTopic{}
 	m.Partitions = kept0
@@ -182,11 +182,11 @@ func (m *ShareFetchForgottenTopic) encode(w *Writer, _ int16) {
 }
 
 func (m *ShareFetchForgottenTopic) decode(r *Reader, _ int16) {
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	m.TopicId = r.UUID("ShareFetchForgottenTopic.TopicId")
 	if n := r.ArrayLen(flexible, false, 4, 4, "ShareFetchForgottenTopic.Partitions"); n > 0 {
-		m.Partitions = again(m.Partitions, n)
+		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i] = r.Int32("ShareFetchForgottenTopic.Partitions")
 		}
@@ -194,8 +194,8 @@ func (m *ShareFetchForgottenTopic) decode(r *Reader, _ int16) {
 	r.skipTags("ShareFetchForgottenTopic")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ShareFetchForgottenTopic) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ShareFetchForgottenTopic) resetForReuse() {
 	kept0 := m.Partitions[:0]
 	*m = ShareFetchForgottenTopic{}
 	m.Partitions = kept0
@@ -221,11 +221,11 @@ func (m *ShareFetchFetchPartition) encode(w *Writer, version int16) {
 }
 
 func (m *ShareFetchFetchPartition) decode(r *Reader, version int16) {
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	m.PartitionIndex = r.Int32("ShareFetchFetchPartition.PartitionIndex")
 	if n := r.ArrayLen(flexible, false, 18, 40, "ShareFetchFetchPartition.AcknowledgementBatches"); n > 0 {
-		m.AcknowledgementBatches = again(m.AcknowledgementBatches, n)
+		m.AcknowledgementBatches = reuseSlice(m.AcknowledgementBatches, n)
 		for i := range m.AcknowledgementBatches {
 			m.AcknowledgementBatches[i].decode(r, version)
 			if r.err != nil {
@@ -236,8 +236,8 @@ func (m *ShareFetchFetchPartition) decode(r *Reader, version int16) {
 	r.skipTags("ShareFetchFetchPartition")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ShareFetchFetchPartition) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ShareFetchFetchPartition) resetForReuse() {
 	kept0 := m.AcknowledgementBatches[:0]
 	*m = ShareFetchFetchPartition{}
 	m.AcknowledgementBatches = kept0
@@ -265,12 +265,12 @@ func (m *ShareFetchAcknowledgementBatch) encode(w *Writer, _ int16) {
 }
 
 func (m *ShareFetchAcknowledgementBatch) decode(r *Reader, _ int16) {
-	m.again()
+	m.resetForReuse()
 	const flexible = true
 	m.FirstOffset = r.Int64("ShareFetchAcknowledgementBatch.FirstOffset")
 	m.LastOffset = r.Int64("ShareFetchAcknowledgementBatch.LastOffset")
 	if n := r.ArrayLen(flexible, false, 1, 1, "ShareFetchAcknowledgementBatch.AcknowledgeTypes"); n > 0 {
-		m.AcknowledgeTypes = again(m.AcknowledgeTypes, n)
+		m.AcknowledgeTypes = reuseSlice(m.AcknowledgeTypes, n)
 		for i := range m.AcknowledgeTypes {
 			m.AcknowledgeTypes[i] = r.Int8("ShareFetchAcknowledgementBatch.AcknowledgeTypes")
 		}
@@ -278,8 +278,8 @@ func (m *ShareFetchAcknowledgementBatch) decode(r *Reader, _ int16) {
 	r.skipTags("ShareFetchAcknowledgementBatch")
 }
 
-// again is Default, but for the memory of arrays: they are decoded into once more.
-func (m *ShareFetchAcknowledgementBatch) again() {
+// resetForReuse is Default, except that arrays keep their memory for the next Decode.
+func (m *ShareFetchAcknowledgementBatch) resetForReuse() {
 	kept0 := m.AcknowledgeTypes[:0]
 	*m = ShareFetchAcknowledgementBatch{}
 	m.AcknowledgeTypes = kept0

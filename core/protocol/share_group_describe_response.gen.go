@@ -123,7 +123,7 @@ func (m *ShareGroupDescribeMember) code(c *coder, version int16) {
 	c.int32(&m.MemberEpoch, "ShareGroupDescribeMember.MemberEpoch")
 	c.string(&m.ClientId, "ShareGroupDescribeMember.ClientId")
 	c.string(&m.ClientHost, "ShareGroupDescribeMember.ClientHost")
-	if n := c.array(len(m.SubscribedTopicNames), leastString(c.flexible), 16, "ShareGroupDescribeMember.SubscribedTopicNames"); n > 0 {
+	if n := c.array(len(m.SubscribedTopicNames), minStringBytes(c.flexible), 16, "ShareGroupDescribeMember.SubscribedTopicNames"); n > 0 {
 		m.SubscribedTopicNames = make([]string, n)
 	}
 	for i := range m.SubscribedTopicNames {

@@ -46,7 +46,7 @@ func (m *ShareGroupHeartbeatRequest) code(c *coder, _ int16) {
 	c.string(&m.MemberId, "ShareGroupHeartbeatRequest.MemberId")
 	c.int32(&m.MemberEpoch, "ShareGroupHeartbeatRequest.MemberEpoch")
 	c.nullString(&m.RackId, false, true, "ShareGroupHeartbeatRequest.RackId")
-	if n := c.nullArray(len(m.SubscribedTopicNames), m.SubscribedTopicNames == nil, true, leastString(c.flexible), 16, "ShareGroupHeartbeatRequest.SubscribedTopicNames"); n >= 0 {
+	if n := c.nullArray(len(m.SubscribedTopicNames), m.SubscribedTopicNames == nil, true, minStringBytes(c.flexible), 16, "ShareGroupHeartbeatRequest.SubscribedTopicNames"); n >= 0 {
 		m.SubscribedTopicNames = make([]string, n)
 	}
 	for i := range m.SubscribedTopicNames {

@@ -46,7 +46,7 @@ func (m *ShareGroupMemberMetadataValue) code(c *coder, _ int16) {
 	c.nullString(&m.RackId, false, true, "ShareGroupMemberMetadataValue.RackId")
 	c.string(&m.ClientId, "ShareGroupMemberMetadataValue.ClientId")
 	c.string(&m.ClientHost, "ShareGroupMemberMetadataValue.ClientHost")
-	if n := c.array(len(m.SubscribedTopicNames), leastString(c.flexible), 16, "ShareGroupMemberMetadataValue.SubscribedTopicNames"); n > 0 {
+	if n := c.array(len(m.SubscribedTopicNames), minStringBytes(c.flexible), 16, "ShareGroupMemberMetadataValue.SubscribedTopicNames"); n > 0 {
 		m.SubscribedTopicNames = make([]string, n)
 	}
 	for i := range m.SubscribedTopicNames {

@@ -211,13 +211,13 @@ func NewStreamsGroupDescribeSubtopology() (m StreamsGroupDescribeSubtopology) { 
 
 func (m *StreamsGroupDescribeSubtopology) code(c *coder, version int16) {
 	c.string(&m.SubtopologyId, "StreamsGroupDescribeSubtopology.SubtopologyId")
-	if n := c.array(len(m.SourceTopics), leastString(c.flexible), 16, "StreamsGroupDescribeSubtopology.SourceTopics"); n > 0 {
+	if n := c.array(len(m.SourceTopics), minStringBytes(c.flexible), 16, "StreamsGroupDescribeSubtopology.SourceTopics"); n > 0 {
 		m.SourceTopics = make([]string, n)
 	}
 	for i := range m.SourceTopics {
 		c.string(&m.SourceTopics[i], "StreamsGroupDescribeSubtopology.SourceTopics")
 	}
-	if n := c.array(len(m.RepartitionSinkTopics), leastString(c.flexible), 16, "StreamsGroupDescribeSubtopology.RepartitionSinkTopics"); n > 0 {
+	if n := c.array(len(m.RepartitionSinkTopics), minStringBytes(c.flexible), 16, "StreamsGroupDescribeSubtopology.RepartitionSinkTopics"); n > 0 {
 		m.RepartitionSinkTopics = make([]string, n)
 	}
 	for i := range m.RepartitionSinkTopics {

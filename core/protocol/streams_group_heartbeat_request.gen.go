@@ -233,13 +233,13 @@ func NewStreamsGroupHeartbeatSubtopology() (m StreamsGroupHeartbeatSubtopology) 
 
 func (m *StreamsGroupHeartbeatSubtopology) code(c *coder, version int16) {
 	c.string(&m.SubtopologyId, "StreamsGroupHeartbeatSubtopology.SubtopologyId")
-	if n := c.array(len(m.SourceTopics), leastString(c.flexible), 16, "StreamsGroupHeartbeatSubtopology.SourceTopics"); n > 0 {
+	if n := c.array(len(m.SourceTopics), minStringBytes(c.flexible), 16, "StreamsGroupHeartbeatSubtopology.SourceTopics"); n > 0 {
 		m.SourceTopics = make([]string, n)
 	}
 	for i := range m.SourceTopics {
 		c.string(&m.SourceTopics[i], "StreamsGroupHeartbeatSubtopology.SourceTopics")
 	}
-	if n := c.array(len(m.SourceTopicRegex), leastString(c.flexible), 16, "StreamsGroupHeartbeatSubtopology.SourceTopicRegex"); n > 0 {
+	if n := c.array(len(m.SourceTopicRegex), minStringBytes(c.flexible), 16, "StreamsGroupHeartbeatSubtopology.SourceTopicRegex"); n > 0 {
 		m.SourceTopicRegex = make([]string, n)
 	}
 	for i := range m.SourceTopicRegex {
@@ -253,7 +253,7 @@ func (m *StreamsGroupHeartbeatSubtopology) code(c *coder, version int16) {
 			return
 		}
 	}
-	if n := c.array(len(m.RepartitionSinkTopics), leastString(c.flexible), 16, "StreamsGroupHeartbeatSubtopology.RepartitionSinkTopics"); n > 0 {
+	if n := c.array(len(m.RepartitionSinkTopics), minStringBytes(c.flexible), 16, "StreamsGroupHeartbeatSubtopology.RepartitionSinkTopics"); n > 0 {
 		m.RepartitionSinkTopics = make([]string, n)
 	}
 	for i := range m.RepartitionSinkTopics {

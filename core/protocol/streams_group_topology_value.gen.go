@@ -67,13 +67,13 @@ func NewStreamsGroupTopologySubtopology() (m StreamsGroupTopologySubtopology) { 
 
 func (m *StreamsGroupTopologySubtopology) code(c *coder, version int16) {
 	c.string(&m.SubtopologyId, "StreamsGroupTopologySubtopology.SubtopologyId")
-	if n := c.array(len(m.SourceTopics), leastString(c.flexible), 16, "StreamsGroupTopologySubtopology.SourceTopics"); n > 0 {
+	if n := c.array(len(m.SourceTopics), minStringBytes(c.flexible), 16, "StreamsGroupTopologySubtopology.SourceTopics"); n > 0 {
 		m.SourceTopics = make([]string, n)
 	}
 	for i := range m.SourceTopics {
 		c.string(&m.SourceTopics[i], "StreamsGroupTopologySubtopology.SourceTopics")
 	}
-	if n := c.array(len(m.SourceTopicRegex), leastString(c.flexible), 16, "StreamsGroupTopologySubtopology.SourceTopicRegex"); n > 0 {
+	if n := c.array(len(m.SourceTopicRegex), minStringBytes(c.flexible), 16, "StreamsGroupTopologySubtopology.SourceTopicRegex"); n > 0 {
 		m.SourceTopicRegex = make([]string, n)
 	}
 	for i := range m.SourceTopicRegex {
@@ -87,7 +87,7 @@ func (m *StreamsGroupTopologySubtopology) code(c *coder, version int16) {
 			return
 		}
 	}
-	if n := c.array(len(m.RepartitionSinkTopics), leastString(c.flexible), 16, "StreamsGroupTopologySubtopology.RepartitionSinkTopics"); n > 0 {
+	if n := c.array(len(m.RepartitionSinkTopics), minStringBytes(c.flexible), 16, "StreamsGroupTopologySubtopology.RepartitionSinkTopics"); n > 0 {
 		m.RepartitionSinkTopics = make([]string, n)
 	}
 	for i := range m.RepartitionSinkTopics {

@@ -12,10 +12,10 @@ import (
 //
 // Its error is sticky, and names the first value that the version has no place for.
 type Writer struct {
-	buf    []byte
-	refs   []reference
-	extern int // bytes in refs
-	err    error
+	buf             []byte
+	refs            []reference
+	referencedBytes int // bytes in refs
+	err             error
 }
 
 // reference is a run of bytes that belongs into the output before buf[at].
@@ -45,7 +45,7 @@ func (w *Writer) Reset(buf []byte) {
 func (w *Writer) Err() error { return w.err }
 
 // Len is the number of bytes written, those in references too.
-func (w *Writer) Len() int { return len(w.buf) + w.extern }
+func (w *Writer) Len() int { return len(w.buf) + w.referencedBytes }
 
 // Buffer returns the memory that the writer appends to now, which may have grown: for who uses it again after Reset.
 func (w *Writer) Buffer() []byte { return w.buf }

@@ -35,7 +35,7 @@ func (w *Writer) NullString(flexible, nullable bool, s NullString, field string)
 	case s.Valid:
 		w.String(flexible, s.Value, field)
 	case !nullable:
-		w.null(field)
+		w.failNull(field)
 	case flexible:
 		w.buf = append(w.buf, 0)
 	default:
@@ -43,8 +43,8 @@ func (w *Writer) NullString(flexible, nullable bool, s NullString, field string)
 	}
 }
 
-// null reports a null where the version has none.
-func (w *Writer) null(field string) { w.fail(field, "null, but the version has no null here") }
+// failNull reports a null where the version has none.
+func (w *Writer) failNull(field string) { w.fail(field, "null, but the version has no null here") }
 
 // BytesField appends a bytes field; nil is null where nullable says so, and empty elsewhere.
 func (w *Writer) BytesField(flexible, nullable bool, b []byte) {
@@ -67,7 +67,7 @@ func (w *Writer) Records(flexible, nullable bool, r Records) {
 	for _, part := range r.Parts {
 		if len(part) > 0 {
 			w.refs = append(w.refs, reference{at: len(w.buf), part: part})
-			w.extern += len(part)
+			w.referencedBytes += len(part)
 		}
 	}
 }
@@ -78,7 +78,7 @@ func (w *Writer) ArrayLen(flexible, nullable, isNull bool, n int, field string) 
 		if nullable {
 			n = null
 		} else {
-			w.null(field)
+			w.failNull(field)
 		}
 	}
 	w.Length(flexible, n)

@@ -10,18 +10,18 @@ import (
 // versions is an inclusive range.
 type versions struct{ min, max int }
 
-// open is the end of a range written 3+.
-const open = math.MaxInt16
+// openEnded is the end of a range written 3+.
+const openEnded = math.MaxInt16
 
 func (v versions) contains(version int) bool { return v.min <= version && version <= v.max }
 func (v versions) empty() bool               { return v.min > v.max }
 
-func (v versions) within(o versions) versions {
+func (v versions) intersect(o versions) versions {
 	return versions{max(v.min, o.min), min(v.max, o.max)}
 }
 
-// none is a range that contains nothing.
-func none() versions { return versions{1, 0} }
+// noVersions is a range that contains nothing.
+func noVersions() versions { return versions{1, 0} }
 
 // definition is one file.
 type definition struct {
@@ -42,23 +42,23 @@ type structure struct {
 	fields  []*field
 	message *definition // of top-level structs
 	def     *definition
-	reach   versions // in which the struct occurs
+	usedIn  versions // in which the struct occurs
 	element bool     // of an array
 }
 
 // field becomes a field of one.
 type field struct {
-	message    *definition
-	name       string
-	typ        string     // without []
-	array      bool       // of typ
-	structure  *structure // if typ names one
-	versions   versions
-	nullable   versions
-	def        string // as written; "" is Kafka's zero
-	tag        int    // -1: not tagged
-	inflexible bool
-	ignorable  bool
+	message      *definition
+	name         string
+	typ          string     // without []
+	array        bool       // of typ
+	structure    *structure // if typ names one
+	versions     versions
+	nullable     versions
+	defaultValue string // as written; "" is Kafka's zero
+	tag          int    // -1: not tagged
+	inflexible   bool
+	ignorable    bool
 }
 
 // parse reads one definition file: one definition, or those of an internal topic's key and value.
@@ -70,7 +70,7 @@ func parse(text string) ([]*definition, error) {
 		if line == "" {
 			continue
 		}
-		if err := p.line(line); err != nil {
+		if err := p.parseLine(line); err != nil {
 			return nil, fmt.Errorf("line %d: %w", i+1, err)
 		}
 	}
@@ -97,13 +97,13 @@ func parse(text string) ([]*definition, error) {
 
 // finish narrows the versions of a message's fields to those in which their structs occur.
 func (s *structure) finish() error {
-	s.reach = s.def.versions
-	s.reaches()
+	s.usedIn = s.def.versions
+	s.computeUsedVersions()
 	for _, s := range structures(s) {
 		for _, f := range s.fields {
-			f.versions = f.versions.within(s.reach)
-			f.nullable = f.nullable.within(f.versions)
-			if err := f.checkLeast(); err != nil {
+			f.versions = f.versions.intersect(s.usedIn)
+			f.nullable = f.nullable.intersect(f.versions)
+			if err := f.checkMinSize(); err != nil {
 				return err
 			}
 		}
@@ -111,17 +111,17 @@ func (s *structure) finish() error {
 	return nil
 }
 
-// reaches works out in which versions the structs below s occur: those of the fields that have them, where the struct
+// computeUsedVersions works out in which versions the structs below s occur: those of the fields that have them, where the struct
 // with the field occurs.
-func (s *structure) reaches() {
+func (s *structure) computeUsedVersions() {
 	for _, f := range s.fields {
 		if sub := f.structure; sub != nil {
-			v := f.versions.within(s.reach)
-			if !sub.reach.empty() {
-				v = versions{min(sub.reach.min, v.min), max(sub.reach.max, v.max)}
+			v := f.versions.intersect(s.usedIn)
+			if !sub.usedIn.empty() {
+				v = versions{min(sub.usedIn.min, v.min), max(sub.usedIn.max, v.max)}
 			}
-			sub.reach = v
-			sub.reaches()
+			sub.usedIn = v
+			sub.computeUsedVersions()
 		}
 	}
 }
@@ -133,24 +133,24 @@ type parser struct {
 	structs map[string]*structure
 }
 
-func (p *parser) line(line string) error {
+func (p *parser) parseLine(line string) error {
 	words := strings.Fields(line)
 	indent := len(line) - len(strings.TrimLeft(line, " "))
 	switch {
 	case p.def == nil:
-		return p.head(words)
+		return p.parseHeader(words)
 	case indent == 0 && p.def.kind == "api" && (line == "request" || line == "response"):
-		p.message(p.def.name + strings.ToUpper(line[:1]) + line[1:])
+		p.beginMessage(p.def.name + strings.ToUpper(line[:1]) + line[1:])
 		return nil
 	case indent == 0 && p.def.topic != "" && (line == "key" || line == "value"):
 		p.def = p.defs[map[string]int{"key": 0, "value": 1}[line]]
-		p.message(p.def.name)
+		p.beginMessage(p.def.name)
 		return nil
 	case indent == 0 || indent%2 != 0 || indent/2 > len(p.stack):
 		return fmt.Errorf("%q stands at the wrong depth", words[0])
 	}
 	p.stack = p.stack[:indent/2]
-	f, err := p.field(words)
+	f, err := p.parseField(words)
 	if err != nil {
 		return err
 	}
@@ -170,9 +170,9 @@ func (p *parser) line(line string) error {
 	return nil
 }
 
-// head reads the first line.
-func (p *parser) head(words []string) error {
-	d := &definition{kind: words[0], key: -1, flexible: none()}
+// parseHeader reads the first line.
+func (p *parser) parseHeader(words []string) error {
+	d := &definition{kind: words[0], key: -1, flexible: noVersions()}
 	words = words[1:]
 	switch d.kind {
 	case "api", "record", "control":
@@ -217,11 +217,11 @@ func (p *parser) head(words []string) error {
 	case "api":
 	case "internal":
 		// A key has a single version, 0, which is not flexible.
-		key := &definition{kind: "key", topic: d.topic, key: d.key, name: d.name + "Key", flexible: none()}
+		key := &definition{kind: "key", topic: d.topic, key: d.key, name: d.name + "Key", flexible: noVersions()}
 		d.kind, d.name = "value", d.name+"Value"
 		p.defs = []*definition{key, d}
 	default:
-		p.message(d.name)
+		p.beginMessage(d.name)
 	}
 	return nil
 }
@@ -234,18 +234,18 @@ func withoutHot(words []string) ([]string, bool) {
 	return words, false
 }
 
-func (p *parser) message(name string) {
+func (p *parser) beginMessage(name string) {
 	s := &structure{name: name, message: p.def, def: p.def}
 	p.def.messages = append(p.def.messages, s)
 	p.stack = []*structure{s}
 }
 
-// field reads a field's line.
-func (p *parser) field(words []string) (*field, error) {
+// parseField reads a field's line.
+func (p *parser) parseField(words []string) (*field, error) {
 	if len(p.stack) == 0 || len(words) < 2 {
 		return nil, fmt.Errorf("%q is not a field", strings.Join(words, " "))
 	}
-	f := &field{message: p.def, name: words[0], versions: p.def.versions, nullable: none(), tag: -1}
+	f := &field{message: p.def, name: words[0], versions: p.def.versions, nullable: noVersions(), tag: -1}
 	f.typ, f.array = strings.TrimPrefix(words[1], "[]"), strings.HasPrefix(words[1], "[]")
 	words = words[2:]
 	if len(words) > 0 && isVersions(words[0]) {
@@ -253,14 +253,14 @@ func (p *parser) field(words []string) (*field, error) {
 		if err != nil {
 			return nil, err
 		}
-		f.versions, words = v.within(p.def.versions), words[1:]
+		f.versions, words = v.intersect(p.def.versions), words[1:]
 	}
-	if err := f.options(words); err != nil {
+	if err := f.parseOptions(words); err != nil {
 		return nil, err
 	}
 	if f.typ[0] >= 'A' && f.typ[0] <= 'Z' {
 		if p.structs[f.typ] == nil {
-			p.structs[f.typ] = &structure{name: f.typ, def: p.def, reach: none()}
+			p.structs[f.typ] = &structure{name: f.typ, def: p.def, usedIn: noVersions()}
 		}
 		f.structure = p.structs[f.typ]
 		f.structure.element = f.structure.element || f.array
@@ -268,7 +268,7 @@ func (p *parser) field(words []string) (*field, error) {
 	return f, p.check(f)
 }
 
-func (f *field) options(words []string) error {
+func (f *field) parseOptions(words []string) error {
 	for len(words) > 0 {
 		word := words[0]
 		words = words[1:]
@@ -284,14 +284,14 @@ func (f *field) options(words []string) error {
 				if err != nil {
 					return err
 				}
-				f.nullable, words = v.within(f.versions), words[1:]
+				f.nullable, words = v.intersect(f.versions), words[1:]
 			}
 		case "=", "tag":
 			if len(words) == 0 {
 				return fmt.Errorf("nothing after %q", word)
 			}
 			if word == "=" {
-				f.def = words[0]
+				f.defaultValue = words[0]
 			} else if tag, err := strconv.Atoi(words[0]); err != nil {
 				return err
 			} else {
@@ -309,19 +309,19 @@ func (f *field) options(words []string) error {
 func (p *parser) check(f *field) error {
 	basic := f.structure == nil
 	switch {
-	case basic && !known(f.typ):
+	case basic && !isBasicType(f.typ):
 		return fmt.Errorf("%s: unknown type %q", f.name, f.typ)
 	case f.array && (f.typ == "records" || f.typ == "bytes"):
 		return fmt.Errorf("%s: arrays of %s are not done", f.name, f.typ)
 	case f.tag >= 0 && f.typ == "records":
 		return fmt.Errorf("%s: tagged records would have to be moved", f.name)
-	case f.tag >= 0 && f.versions.within(p.def.flexible) != f.versions:
+	case f.tag >= 0 && f.versions.intersect(p.def.flexible) != f.versions:
 		return fmt.Errorf("%s: tagged where the message is not flexible", f.name)
 	case f.versions.empty():
 		return fmt.Errorf("%s: in no version of the message", f.name)
 	case !f.nullable.empty() && !f.canBeNull():
 		return fmt.Errorf("%s: a %s cannot be null", f.name, f.typ)
-	case f.def == "null" && f.nullable.empty():
+	case f.defaultValue == "null" && f.nullable.empty():
 		return fmt.Errorf("%s: null by default, but never null", f.name)
 	case f.nullStruct() && f.nullable != f.versions:
 		return fmt.Errorf("%s: a struct that may be null may be so in all its versions", f.name)
@@ -331,10 +331,10 @@ func (p *parser) check(f *field) error {
 	return nil
 }
 
-// checkLeast refuses arrays whose elements may take no bytes: their number could not be checked against anything.
-func (f *field) checkLeast() error {
+// checkMinSize refuses arrays whose elements may take no bytes: their number could not be checked against anything.
+func (f *field) checkMinSize() error {
 	for v := f.versions.min; f.array && v <= f.versions.max; v++ {
-		if f.leastElem(v) == 0 {
+		if f.minElemSize(v) == 0 {
 			return fmt.Errorf("%s: an element takes no bytes in version %d", f.name, v)
 		}
 	}
@@ -345,8 +345,8 @@ func (f *field) canBeNull() bool {
 	return f.array || f.structure != nil || f.typ == "string" || f.typ == "bytes" || f.typ == "records"
 }
 
-func known(typ string) bool {
-	_, ok := basics()[typ]
+func isBasicType(typ string) bool {
+	_, ok := basicTypes()[typ]
 	return ok
 }
 
@@ -356,7 +356,7 @@ func parseVersions(word string) (versions, error) {
 	first, last, isRange := strings.Cut(word, "-")
 	if rest, ok := strings.CutSuffix(word, "+"); ok {
 		n, err := strconv.Atoi(rest)
-		return versions{n, open}, err
+		return versions{n, openEnded}, err
 	}
 	v := versions{}
 	var err error

@@ -32,11 +32,11 @@ func emitMessage(m *structure) ([]byte, error) {
 		if s.def.hot {
 			e.encode(s)
 			e.decode(s)
-			e.again(s)
+			e.prepareReuse(s)
 		} else {
 			e.compact(s)
 		}
-		e.least(s)
+		e.minSize(s)
 		e.isDefault(s, m)
 	}
 	return e.source()
@@ -65,13 +65,13 @@ func (e *emitter) structure(s, top *structure) {
 	}
 	e.p("type %s struct {", s.name)
 	for _, f := range s.fields {
-		e.p("%s %s%s", f.name, f.goType(), f.note(s.reach))
+		e.p("%s %s%s", f.name, f.goType(), f.comment(s.usedIn))
 	}
 	e.p("}\n")
 }
 
-// note says in which versions a field exists or may be null.
-func (f *field) note(all versions) string {
+// comment says in which versions a field exists or may be null.
+func (f *field) comment(all versions) string {
 	text := ""
 	if f.versions != all {
 		text = f.versions.text(all)
@@ -108,7 +108,7 @@ func (v versions) text(all versions) string {
 // zero is the Go value of the field's default, or "" if that is Go's zero.
 func (f *field) zero() string {
 	switch {
-	case f.def == "null":
+	case f.defaultValue == "null":
 		return ""
 	case f.array && !f.nullable.empty():
 		return f.goType() + "{}"
@@ -119,15 +119,15 @@ func (f *field) zero() string {
 	case f.structure != nil:
 		return "" // has defaults of its own, see defaults
 	case f.nullString():
-		return fmt.Sprintf("NullString{Value: %q, Valid: true}", f.def)
-	case f.typ == "string" && f.def != "":
-		return fmt.Sprintf("%q", f.def)
+		return fmt.Sprintf("NullString{Value: %q, Valid: true}", f.defaultValue)
+	case f.typ == "string" && f.defaultValue != "":
+		return fmt.Sprintf("%q", f.defaultValue)
 	case f.typ == "bytes" && !f.nullable.empty():
 		return "[]byte{}"
 	case f.typ == "records" && !f.nullable.empty():
 		return ""
 	}
-	return f.def
+	return f.defaultValue
 }
 
 func (e *emitter) defaults(s *structure) {
@@ -163,7 +163,7 @@ func (e *emitter) defaults(s *structure) {
 	}
 	e.p("}")
 	for _, f := range s.fields {
-		if f.structure != nil && !f.array && f.def != "null" && f.structure.hasDefaults() {
+		if f.structure != nil && !f.array && f.defaultValue != "null" && f.structure.hasDefaults() {
 			e.p("m.%s.Default()", f.name)
 		}
 	}
@@ -174,30 +174,30 @@ func (e *emitter) defaults(s *structure) {
 // where the straight code may read it twice.
 func (s *structure) hasDefault() bool { return s.hasDefaults() || s.def.hot && !s.element }
 
-// least writes the least encoded size of a struct that is an array's element, by version.
-func (e *emitter) least(s *structure) {
+// minSize writes the least encoded size of a struct that is an array's element, by version.
+func (e *emitter) minSize(s *structure) {
 	if s.message != nil {
 		return
 	}
-	size := s.leastSize
-	if !s.element || constant(s.reach, size) {
+	size := s.minSizeAt
+	if !s.element || isConstantSize(s.usedIn, size) {
 		return
 	}
 	e.p("// least%s is its least encoded size.", s.name)
 	e.p("func least%s(version int16) int {", s.name)
-	for v := s.reach.max; v > s.reach.min; v-- {
+	for v := s.usedIn.max; v > s.usedIn.min; v-- {
 		if size(v) != size(v-1) {
 			e.p("if version >= %d {\nreturn %d\n}", v, size(v))
 		}
 	}
-	e.p("return %d\n}\n", size(s.reach.min))
+	e.p("return %d\n}\n", size(s.usedIn.min))
 }
 
-func (s *structure) leastSize(version int) int {
-	return s.least(version, s.def.flexible.contains(version))
+func (s *structure) minSizeAt(version int) int {
+	return s.minEncodedSize(version, s.def.flexible.contains(version))
 }
 
-func constant(v versions, size func(int) int) bool {
+func isConstantSize(v versions, size func(int) int) bool {
 	for i := v.min; i < v.max; i++ {
 		if size(i) != size(i+1) {
 			return false
@@ -211,7 +211,7 @@ func (e *emitter) isDefault(s, top *structure) {
 	used := false
 	for _, o := range structures(top) {
 		for _, f := range o.fields {
-			used = used || f.structure == s && !f.array && f.def != "null"
+			used = used || f.structure == s && !f.array && f.defaultValue != "null"
 		}
 	}
 	if !used {
@@ -232,11 +232,11 @@ func (e *emitter) isDefault(s, top *structure) {
 func (f *field) notDefault() string {
 	x := "m." + f.name
 	switch {
-	case f.def == "null" && f.nullString():
+	case f.defaultValue == "null" && f.nullString():
 		return x + ".Valid"
-	case f.def == "null" && f.typ == "records":
+	case f.defaultValue == "null" && f.typ == "records":
 		return "!" + x + ".Null()"
-	case f.def == "null":
+	case f.defaultValue == "null":
 		return x + " != nil"
 	case f.array && !f.nullable.empty(), f.typ == "bytes" && !f.nullable.empty():
 		return fmt.Sprintf("%s == nil || len(%s) > 0", x, x)
@@ -252,14 +252,14 @@ func (f *field) notDefault() string {
 		return x + ".Len() > 0"
 	case f.typ == "uuid":
 		return "!" + x + ".IsZero()"
-	case f.typ == "bool" && f.def == "true":
+	case f.typ == "bool" && f.defaultValue == "true":
 		return "!" + x
 	case f.typ == "bool":
 		return x
 	case f.typ == "string":
-		return fmt.Sprintf("%s != %q", x, f.def)
-	case f.def == "":
+		return fmt.Sprintf("%s != %q", x, f.defaultValue)
+	case f.defaultValue == "":
 		return x + " != 0"
 	}
-	return x + " != " + f.def
+	return x + " != " + f.defaultValue
 }

@@ -9,7 +9,7 @@ import (
 
 // condition is a Go expression on version, given that version is within all; "" is always, "false" never.
 func (v versions) condition(all versions) string {
-	v = v.within(all)
+	v = v.intersect(all)
 	switch {
 	case v.empty():
 		return "false"
@@ -27,7 +27,7 @@ func (v versions) condition(all versions) string {
 
 // outside is the opposite.
 func (v versions) outside(all versions) string {
-	v = v.within(all)
+	v = v.intersect(all)
 	switch {
 	case v.max == all.max:
 		return fmt.Sprintf("version < %d", v.min)
@@ -37,8 +37,8 @@ func (v versions) outside(all versions) string {
 	return fmt.Sprintf("(version < %d || version > %d)", v.min, v.max)
 }
 
-// group puts a condition in parentheses where it stands beside another.
-func group(condition string) string {
+// parenthesize puts a condition in parentheses where it stands beside another.
+func parenthesize(condition string) string {
 	if strings.Contains(condition, "||") {
 		return "(" + condition + ")"
 	}
@@ -62,21 +62,21 @@ func (f *field) flexible() string {
 
 // usesVersion tells whether the code of a struct, without its messages' check, looks at version.
 func (s *structure) usesVersion() bool {
-	if f := s.def.flexible.condition(s.reach); f != "" && f != "false" {
+	if f := s.def.flexible.condition(s.usedIn); f != "" && f != "false" {
 		return true
 	}
 	for _, f := range s.fields {
-		if f.versions.condition(s.reach) != "" || f.structure != nil {
+		if f.versions.condition(s.usedIn) != "" || f.structure != nil {
 			return true
 		}
-		if !f.nullable.empty() && f.nullable.within(f.versions) != f.versions {
+		if !f.nullable.empty() && f.nullable.intersect(f.versions) != f.versions {
 			return true
 		}
 	}
 	return false
 }
 
-func (s *structure) head(e *emitter, method, with string) {
+func (s *structure) emitSignature(e *emitter, method, with string) {
 	d := s.def
 	if s.message != nil {
 		e.p("// %s implements [Message].", method)
@@ -101,7 +101,7 @@ func (e *emitter) withFlexible(s *structure, body func()) {
 		return
 	}
 	e.Truncate(before)
-	if c := s.def.flexible.expr(s.reach); c == "true" || c == "false" {
+	if c := s.def.flexible.expr(s.usedIn); c == "true" || c == "false" {
 		e.p("const flexible = %s", c)
 	} else {
 		e.p("flexible := %s", c)
@@ -137,24 +137,24 @@ func (e *emitter) encode(s *structure) {
 	if s.message != nil {
 		method = "Encode"
 	}
-	s.head(e, method, "w *Writer")
+	s.emitSignature(e, method, "w *Writer")
 	e.withFlexible(s, func() { e.encodeFields(s) })
 	e.p("}\n")
 }
 
 func (e *emitter) encodeFields(s *structure) {
-	all := s.reach
+	all := s.usedIn
 	for _, f := range s.fields {
 		condition := f.versions.condition(all)
 		if f.tag < 0 {
-			e.when(condition, func() { e.encodeField(s, f, f.nullable.expr(f.versions.within(all))) })
+			e.when(condition, func() { e.encodeField(s, f, f.nullable.expr(f.versions.intersect(all))) })
 		}
 		if condition != "" && !f.ignorable {
 			if f.tag < 0 {
 				e.Truncate(e.Len() - 1)
-				e.p(" else if %s {", f.lost())
+				e.p(" else if %s {", f.lossCondition())
 			} else {
-				e.p("if %s && %s {", f.versions.outside(all), group(f.lost()))
+				e.p("if %s && %s {", f.versions.outside(all), parenthesize(f.lossCondition()))
 			}
 			e.p("w.absent(%q, version)\n}", s.name+"."+f.name)
 		}
@@ -162,19 +162,19 @@ func (e *emitter) encodeFields(s *structure) {
 	e.encodeTags(s)
 }
 
-// lost is the condition that dropping the field loses something. Null and empty strings and arrays are alike here.
-func (f *field) lost() string {
-	if f.nullString() && f.def == "" {
+// lossCondition is the condition that dropping the field loses something. Null and empty strings and arrays are alike here.
+func (f *field) lossCondition() string {
+	if f.nullString() && f.defaultValue == "" {
 		return fmt.Sprintf("!m.%s.empty()", f.name)
 	}
-	if f.array && f.def == "" {
+	if f.array && f.defaultValue == "" {
 		return fmt.Sprintf("len(m.%s) > 0", f.name)
 	}
 	return f.notDefault()
 }
 
 func (e *emitter) encodeTags(s *structure) {
-	condition := s.def.flexible.condition(s.reach)
+	condition := s.def.flexible.condition(s.usedIn)
 	if condition == "false" {
 		return
 	}
@@ -189,11 +189,11 @@ func (e *emitter) encodeTags(s *structure) {
 		}
 		e.p("tags := uint32(0)")
 		for _, f := range list {
-			e.when(f.sent(s), func() { e.p("tags++") })
+			e.when(f.sendCondition(s), func() { e.p("tags++") })
 		}
 		e.p("w.Uvarint(tags)")
 		for _, f := range list {
-			e.when(f.sent(s), func() {
+			e.when(f.sendCondition(s), func() {
 				e.p("start := w.beginTag(%d)", f.tag)
 				e.encodeField(s, f, f.nullable.expr(f.versions))
 				e.p("w.endTag(start)")
@@ -202,11 +202,11 @@ func (e *emitter) encodeTags(s *structure) {
 	})
 }
 
-// sent is the condition that a tagged field is sent, in a flexible version.
-func (f *field) sent(s *structure) string {
-	all := s.reach.within(f.message.flexible)
-	if c := f.versions.within(all).condition(all); c != "" {
-		return c + " && " + group(f.notDefault())
+// sendCondition is the condition that a tagged field is sent, in a flexible version.
+func (f *field) sendCondition(s *structure) string {
+	all := s.usedIn.intersect(f.message.flexible)
+	if c := f.versions.intersect(all).condition(all); c != "" {
+		return c + " && " + parenthesize(f.notDefault())
 	}
 	return f.notDefault()
 }
@@ -237,7 +237,7 @@ func (e *emitter) encodeField(s *structure, f *field, nullable string) {
 		case f.typ == "records":
 			e.p("w.Records(%s, %s, %s)", flexible, nullable, x)
 		default:
-			e.p("w.%s(%s)", basics()[f.typ].method, x)
+			e.p("w.%s(%s)", basicTypes()[f.typ].method, x)
 		}
 		return
 	}
@@ -252,7 +252,7 @@ func (e *emitter) encodeField(s *structure, f *field, nullable string) {
 	case f.typ == "string":
 		e.p("for _, v := range %s {\nw.String(%s, v, %q)\n}", x, flexible, where)
 	default:
-		e.p("for _, v := range %s {\nw.%s(v)\n}", x, basics()[f.typ].method)
+		e.p("for _, v := range %s {\nw.%s(v)\n}", x, basicTypes()[f.typ].method)
 	}
 }
 
@@ -261,9 +261,9 @@ func (e *emitter) decode(s *structure) {
 	if s.message != nil {
 		method = "Decode"
 	}
-	s.head(e, method, "r *Reader")
-	if s.keeps() {
-		e.p("m.again()")
+	s.emitSignature(e, method, "r *Reader")
+	if s.hasReusedArrays() {
+		e.p("m.resetForReuse()")
 	} else if s.message != nil || s.hasDefault() {
 		e.p("m.Default()")
 	}
@@ -271,24 +271,24 @@ func (e *emitter) decode(s *structure) {
 	e.p("}\n")
 }
 
-// kept tells whether a field's array is decoded into again.
-func (f *field) kept() bool { return f.array && f.tag < 0 && f.nullable.empty() }
+// isReused tells whether a field's array is decoded into again.
+func (f *field) isReused() bool { return f.array && f.tag < 0 && f.nullable.empty() }
 
-// keeps tells whether a struct has arrays that are decoded into again.
-func (s *structure) keeps() bool {
-	return slices.ContainsFunc(s.fields, (*field).kept)
+// hasReusedArrays tells whether a struct has arrays that are decoded into again.
+func (s *structure) hasReusedArrays() bool {
+	return slices.ContainsFunc(s.fields, (*field).isReused)
 }
 
-// again writes the method that makes a struct ready to be decoded into once more.
-func (e *emitter) again(s *structure) {
-	if !s.keeps() {
+// prepareReuse writes the method that makes a struct ready to be decoded into once more.
+func (e *emitter) prepareReuse(s *structure) {
+	if !s.hasReusedArrays() {
 		return
 	}
-	e.p("// again is Default, but for the memory of arrays: they are decoded into once more.")
-	e.p("func (m *%s) again() {", s.name)
+	e.p("// resetForReuse is Default, except that arrays keep their memory for the next Decode.")
+	e.p("func (m *%s) resetForReuse() {", s.name)
 	var names, kept []string
 	for _, f := range s.fields {
-		if f.kept() {
+		if f.isReused() {
 			names = append(names, "m."+f.name)
 			kept = append(kept, "m."+f.name+"[:0]")
 		}
@@ -308,10 +308,10 @@ func (e *emitter) again(s *structure) {
 }
 
 func (e *emitter) decodeFields(s *structure) {
-	all := s.reach
+	all := s.usedIn
 	for _, f := range s.fields {
 		if f.tag < 0 {
-			e.when(f.versions.condition(all), func() { e.decodeField(s, f, f.nullable.expr(f.versions.within(all))) })
+			e.when(f.versions.condition(all), func() { e.decodeField(s, f, f.nullable.expr(f.versions.intersect(all))) })
 		}
 	}
 	if condition := s.def.flexible.condition(all); condition != "false" {
@@ -328,13 +328,13 @@ func (e *emitter) decodeTags(s *structure) {
 		e.p("r.skipTags(%q)", s.name)
 		return
 	}
-	all := s.reach.within(s.def.flexible)
+	all := s.usedIn.intersect(s.def.flexible)
 	e.p("for n := r.tags(%q); n > 0 && r.err == nil; n-- {", s.name)
 	e.p("tag, outer := r.enterTag(%q)", s.name)
 	e.p("switch {")
 	for _, f := range list {
 		condition := fmt.Sprintf("tag == %d", f.tag)
-		if c := f.versions.within(all).condition(all); c != "" {
+		if c := f.versions.intersect(all).condition(all); c != "" {
 			condition += " && " + c
 		}
 		e.p("case %s:", condition)
@@ -364,7 +364,7 @@ func (e *emitter) decodeField(s *structure, f *field, nullable string) {
 		case f.typ == "records":
 			e.p("%s = r.Records(%s, %s, %q)", x, flexible, nullable, where)
 		default:
-			e.p("%s = r.%s(%q)", x, basics()[f.typ].method, where)
+			e.p("%s = r.%s(%q)", x, basicTypes()[f.typ].method, where)
 		}
 		return
 	}
@@ -373,10 +373,10 @@ func (e *emitter) decodeField(s *structure, f *field, nullable string) {
 	if canBeNull {
 		e.p("%s = nil", x)
 	}
-	e.p("if n := r.ArrayLen(%s, %s, %s, %d, %q); n %s 0 {", flexible, nullable, f.leastExpr("flexible"), size, where,
+	e.p("if n := r.ArrayLen(%s, %s, %s, %d, %q); n %s 0 {", flexible, nullable, f.minSizeExpr("flexible"), size, where,
 		map[bool]string{true: ">=", false: ">"}[canBeNull])
-	if f.kept() {
-		e.p("%s = again(%s, n)", x, x)
+	if f.isReused() {
+		e.p("%s = reuseSlice(%s, n)", x, x)
 	} else {
 		e.p("%s = make([]%s, n)", x, f.elemType())
 	}
@@ -389,21 +389,21 @@ func (e *emitter) decodeField(s *structure, f *field, nullable string) {
 		e.p("%s[i] = r.String(%s, %q)", x, flexible, where)
 		e.p("if r.err != nil {\nreturn\n}")
 	default:
-		e.p("%s[i] = r.%s(%q)", x, basics()[f.typ].method, where)
+		e.p("%s[i] = r.%s(%q)", x, basicTypes()[f.typ].method, where)
 	}
 	e.p("}\n}")
 }
 
-// leastExpr is the least encoded size of an element, as a Go expression.
-func (f *field) leastExpr(flexible string) string {
+// minSizeExpr is the least encoded size of an element, as a Go expression.
+func (f *field) minSizeExpr(flexible string) string {
 	if s := f.structure; s != nil {
-		if size := s.leastSize; constant(s.reach, size) {
-			return fmt.Sprint(size(s.reach.min))
+		if size := s.minSizeAt; isConstantSize(s.usedIn, size) {
+			return fmt.Sprint(size(s.usedIn.min))
 		}
 		return fmt.Sprintf("least%s(version)", s.name)
 	}
 	if f.typ == "string" && !f.inflexible {
-		return "leastString(" + flexible + ")"
+		return "minStringBytes(" + flexible + ")"
 	}
-	return fmt.Sprint(basics()[f.typ].least)
+	return fmt.Sprint(basicTypes()[f.typ].minEncodedSize)
 }

@@ -36,19 +36,19 @@ func (e *emitter) compact(s *structure) {
 }
 
 func (e *emitter) compactOne(s *structure, f *field) {
-	all := s.reach
+	all := s.usedIn
 	condition := f.versions.condition(all)
 	if f.tag < 0 {
-		e.when(condition, func() { e.compactField(s, f, f.nullable.expr(f.versions.within(all))) })
+		e.when(condition, func() { e.compactField(s, f, f.nullable.expr(f.versions.intersect(all))) })
 	}
 	if condition == "" || f.ignorable {
 		return
 	}
 	if f.tag < 0 {
 		e.Truncate(e.Len() - 1)
-		e.p(" else if %s {", f.lost())
+		e.p(" else if %s {", f.lossCondition())
 	} else {
-		e.p("if %s && %s {", f.versions.outside(all), group(f.lost()))
+		e.p("if %s && %s {", f.versions.outside(all), parenthesize(f.lossCondition()))
 	}
 	e.p("c.absent(%q, version)\n}", s.name+"."+f.name)
 }
@@ -56,10 +56,10 @@ func (e *emitter) compactOne(s *structure, f *field) {
 // usesVersionCompact tells whether the method looks at version.
 func (s *structure) usesVersionCompact() bool {
 	for _, f := range s.fields {
-		if f.versions.condition(s.reach) != "" || f.structure != nil {
+		if f.versions.condition(s.usedIn) != "" || f.structure != nil {
 			return true
 		}
-		if !f.nullable.empty() && f.nullable.within(f.versions) != f.versions {
+		if !f.nullable.empty() && f.nullable.intersect(f.versions) != f.versions {
 			return true
 		}
 	}
@@ -67,7 +67,7 @@ func (s *structure) usesVersionCompact() bool {
 }
 
 func (e *emitter) compactTags(s *structure) {
-	condition := s.def.flexible.condition(s.reach)
+	condition := s.def.flexible.condition(s.usedIn)
 	if condition == "false" {
 		return
 	}
@@ -79,13 +79,13 @@ func (e *emitter) compactTags(s *structure) {
 	e.when("c.flexible", func() {
 		e.p("sent := uint64(0)")
 		for _, f := range list {
-			e.when(f.sent(s), func() { e.p("sent |= 1 << %d", f.tag) })
+			e.when(f.sendCondition(s), func() { e.p("sent |= 1 << %d", f.tag) })
 		}
-		all := s.reach.within(s.def.flexible)
+		all := s.usedIn.intersect(s.def.flexible)
 		e.p("for t := c.tags(sent, %q); t.next(c); {\nswitch {", s.name)
 		for _, f := range list {
 			condition := fmt.Sprintf("t.tag == %d", f.tag)
-			if c := f.versions.within(all).condition(all); c != "" {
+			if c := f.versions.intersect(all).condition(all); c != "" {
 				condition += " && " + c
 			}
 			e.p("case %s:", condition)
@@ -110,7 +110,7 @@ func (e *emitter) compactField(s *structure, f *field, nullable string) {
 			e.p("%s.Default()", x)
 		}
 		e.p("}\n%s.code(c, version)", x)
-		if f.def != "null" {
+		if f.defaultValue != "null" {
 			e.p("} else {\n%s = nil", x)
 		}
 		e.p("}")
@@ -131,7 +131,7 @@ func (e *emitter) compactField(s *structure, f *field, nullable string) {
 
 func (e *emitter) compactArray(f *field, x, where, nullable string) {
 	size, _ := f.elemSize()
-	least := f.leastExpr("c.flexible")
+	least := f.minSizeExpr("c.flexible")
 	if f.nullable.empty() {
 		e.p("if n := c.array(len(%s), %s, %d, %q); n > 0 {", x, least, size, where)
 	} else {

@@ -10,14 +10,14 @@ import (
 func emitTables(defs []*definition) ([]byte, error) {
 	e := &emitter{}
 	e.p("// The API keys.\nconst (")
-	e.each(defs, "api", func(d *definition) { e.p("Key%s int16 = %d", d.name, d.key) })
+	e.forEach(defs, "api", func(d *definition) { e.p("Key%s int16 = %d", d.name, d.key) })
 	e.p(")\n")
 	e.p("// The control record types.\nconst (")
-	e.each(defs, "control", func(d *definition) { e.p("Control%s int16 = %d", d.name, d.key) })
+	e.forEach(defs, "control", func(d *definition) { e.p("Control%s int16 = %d", d.name, d.key) })
 	e.p(")\n")
 
 	e.p("// APIByKey returns an API's row of the table.\nfunc APIByKey(key int16) (API, bool) {\nswitch key {")
-	e.each(defs, "api", func(d *definition) {
+	e.forEach(defs, "api", func(d *definition) {
 		flexible := int(d.flexible.min)
 		if d.flexible.empty() {
 			flexible = -1
@@ -27,13 +27,13 @@ func emitTables(defs []*definition) ([]byte, error) {
 	})
 	e.p("}\nreturn API{}, false\n}\n")
 	e.p("// maxKey is the greatest API key.")
-	e.p("const maxKey = %d\n", greatest(defs, "api"))
+	e.p("const maxKey = %d\n", maxKey(defs, "api"))
 
 	for _, kind := range []string{"Request", "Response"} {
 		e.p("// New%s returns the %s of an API, with Kafka's defaults, or nil if there is no such API.", kind,
 			strings.ToLower(kind))
 		e.p("func New%s(key int16) Message {\nswitch key {", kind)
-		e.each(defs, "api", func(d *definition) { e.p("case %d:\nreturn New%s%s()", d.key, d.name, kind) })
+		e.forEach(defs, "api", func(d *definition) { e.p("case %d:\nreturn New%s%s()", d.key, d.name, kind) })
 		e.p("}\nreturn nil\n}\n")
 	}
 	e.constructor(defs, "record", "metadata record of an id", "newRecord")
@@ -50,10 +50,10 @@ func emitTables(defs []*definition) ([]byte, error) {
 		e.constructor(own, "value", "value of "+topic+"'s records of a type", "new"+name+"Value")
 	}
 	e.p("// maxInternalKey is the greatest type of an internal topic's records.")
-	e.p("const maxInternalKey = %d\n", greatest(defs, "value"))
+	e.p("const maxInternalKey = %d\n", maxKey(defs, "value"))
 	e.p("// internalName is the name of the type that a value belongs to.")
 	e.p("func internalName(m Message) string {\nswitch m.(type) {")
-	e.each(defs, "value", func(d *definition) {
+	e.forEach(defs, "value", func(d *definition) {
 		e.p("case *%s:\nreturn %q", d.name, strings.TrimSuffix(d.name, "Value"))
 	})
 	e.p("}\nreturn \"\"\n}\n")
@@ -63,13 +63,13 @@ func emitTables(defs []*definition) ([]byte, error) {
 func (e *emitter) constructor(defs []*definition, kind, what, name string) {
 	e.p("// %s returns the %s, and its least and greatest versions, or nil if it is unknown.", name, what)
 	e.p("func %s(key int16) (m Message, least, greatest int16) {\nswitch key {", name)
-	e.each(defs, kind, func(d *definition) {
+	e.forEach(defs, kind, func(d *definition) {
 		e.p("case %d:\nreturn New%s(), %d, %d", d.key, d.name, d.versions.min, d.versions.max)
 	})
 	e.p("}\nreturn nil, 0, 0\n}\n")
 }
 
-func greatest(defs []*definition, kind string) int {
+func maxKey(defs []*definition, kind string) int {
 	key := 0
 	for _, d := range defs {
 		if d.kind == kind {
@@ -79,7 +79,7 @@ func greatest(defs []*definition, kind string) int {
 	return key
 }
 
-func (e *emitter) each(defs []*definition, kind string, do func(*definition)) {
+func (e *emitter) forEach(defs []*definition, kind string, do func(*definition)) {
 	for _, d := range defs {
 		if d.kind == kind {
 			do(d)

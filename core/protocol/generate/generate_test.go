@@ -100,7 +100,7 @@ func TestNullDefaultsAreKafkas(t *testing.T) {
 			kafkas[name] = true
 		}
 	}
-	defs, err := generateFolder("../definitions", "", map[string][]byte{})
+	defs, err := generateDir("../definitions", "", map[string][]byte{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +128,7 @@ func TestNullDefaultsAreKafkas(t *testing.T) {
 func nullsBelow(path string, s *structure, out map[string]bool) {
 	for _, f := range s.fields {
 		name := path + "." + f.name
-		if f.def == "null" {
+		if f.defaultValue == "null" {
 			out[name] = true
 		}
 		if f.structure != nil {

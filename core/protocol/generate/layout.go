@@ -1,16 +1,16 @@
 package main
 
-// basic is what the generator knows of a type that is not a struct.
-type basic struct {
-	goType string
-	method string // of Reader and Writer, for those that need neither length nor null
-	least  int    // encoded bytes at least, in versions that are not flexible
-	size   int    // bytes in memory, on 64-bit machines
-	align  int
+// basicType is what the generator knows of a type that is not a struct.
+type basicType struct {
+	goType         string
+	method         string // of Reader and Writer, for those that need neither length nor null
+	minEncodedSize int    // encoded bytes at least, in versions that are not flexible
+	size           int    // bytes in memory, on 64-bit machines
+	align          int
 }
 
-func basics() map[string]basic {
-	return map[string]basic{
+func basicTypes() map[string]basicType {
+	return map[string]basicType{
 		"bool":    {"bool", "Bool", 1, 1, 1},
 		"int8":    {"int8", "Int8", 1, 1, 1},
 		"int16":   {"int16", "Int16", 2, 2, 2},
@@ -46,7 +46,7 @@ func (f *field) elemType() string {
 	case f.nullString():
 		return "NullString"
 	}
-	return basics()[f.typ].goType
+	return basicTypes()[f.typ].goType
 }
 
 func (f *field) nullString() bool { return f.typ == "string" && !f.array && !f.nullable.empty() }
@@ -65,7 +65,7 @@ func (f *field) elemSize() (size, align int) {
 	if f.nullString() {
 		return 24, 8
 	}
-	b := basics()[f.typ]
+	b := basicTypes()[f.typ]
 	return b.size, b.align
 }
 
@@ -83,27 +83,27 @@ func (s *structure) size() (size, align int) {
 	return (size + align - 1) / align * align, align
 }
 
-// leastElem is the least encoded size of the field, or of one element of it.
-func (f *field) leastElem(version int) int {
+// minElemSize is the least encoded size of the field, or of one element of it.
+func (f *field) minElemSize(version int) int {
 	flexible := f.flexibleIn(version)
 	if f.nullStruct() {
 		return 1 // whether there is one
 	}
 	if f.structure != nil {
-		return f.structure.least(version, flexible)
+		return f.structure.minEncodedSize(version, flexible)
 	}
-	if flexible && basics()[f.typ].method == "" {
+	if flexible && basicTypes()[f.typ].method == "" {
 		return 1
 	}
-	return basics()[f.typ].least
+	return basicTypes()[f.typ].minEncodedSize
 }
 
 func (f *field) flexibleIn(version int) bool {
 	return f.message.flexible.contains(version) && !f.inflexible
 }
 
-// least is the least encoded size of a struct.
-func (s *structure) least(version int, flexible bool) int {
+// minEncodedSize is the least encoded size of a struct.
+func (s *structure) minEncodedSize(version int, flexible bool) int {
 	n := 0
 	if flexible {
 		n = 1 // the number of tagged fields
@@ -116,7 +116,7 @@ func (s *structure) least(version int, flexible bool) int {
 		case f.array:
 			n += 4
 		default:
-			n += f.leastElem(version)
+			n += f.minElemSize(version)
 		}
 	}
 	return n

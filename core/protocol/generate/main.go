@@ -50,7 +50,7 @@ func run(dir string) error {
 // generate returns the generated files, by name, of the definitions in dir.
 func generate(dir string) (map[string][]byte, error) {
 	files := map[string][]byte{}
-	defs, err := generateFolder(dir, ".gen.go", files)
+	defs, err := generateDir(dir, ".gen.go", files)
 	if err != nil {
 		return nil, err
 	}
@@ -58,15 +58,15 @@ func generate(dir string) (map[string][]byte, error) {
 		return nil, err
 	}
 	// Messages that tests alone use stand in no table.
-	more, err := generateFolder(filepath.Join(dir, "test"), ".gen_test.go", files)
+	more, err := generateDir(filepath.Join(dir, "test"), ".gen_test.go", files)
 	if err != nil {
 		return nil, err
 	}
-	return files, unique(append(defs, more...))
+	return files, checkUnique(append(defs, more...))
 }
 
-// generateFolder adds the files of one folder's definitions, and returns these by key.
-func generateFolder(dir, suffix string, files map[string][]byte) ([]*definition, error) {
+// generateDir adds the files of one folder's definitions, and returns these by key.
+func generateDir(dir, suffix string, files map[string][]byte) ([]*definition, error) {
 	paths, err := filepath.Glob(filepath.Join(dir, "*.txt"))
 	if err != nil {
 		return nil, err
@@ -108,8 +108,8 @@ func generateFolder(dir, suffix string, files map[string][]byte) ([]*definition,
 	return defs, nil
 }
 
-// unique refuses two structs of one name, and two messages of one key.
-func unique(defs []*definition) error {
+// checkUnique refuses two structs of one name, and two messages of one key.
+func checkUnique(defs []*definition) error {
 	seen := map[string]bool{}
 	for _, d := range defs {
 		names := []string{}
