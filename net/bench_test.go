@@ -15,7 +15,7 @@ func BenchmarkEcho(b *testing.B) {
 		size, pipeline int
 	}{{"100B", 100, 1}, {"1KB", 1000, 1}, {"100B/16", 100, 16}, {"1KB/16", 1000, 16}, {"100KB", 100_000, 1}} {
 		b.Run(c.name, func(b *testing.B) {
-			w := newWorld(b, net.Options{})
+			w := newHarness(b, net.Options{})
 			answer := frame(make([]byte, c.size))
 			parts := [][]byte{answer[:4], answer[4:]}
 			listener := w.listen(b, "127.0.0.1:0", func(conn env.Conn) env.ConnHandler {

@@ -13,104 +13,104 @@ import (
 // exceed it, until it is released; and while somebody waits, frames that do not come on are given up (see relieve). Small
 // frames have an eighth for themselves, so that they pass wherever large ones wait.
 type budget struct {
-	max     int64        // 0: no bound
-	used    atomic.Int64 // by all frames
-	small   atomic.Int64 // by small ones
-	waiting atomic.Int32
-	relieve func()        // called while somebody waits,
-	every   time.Duration // so often
+	max              int64        // 0: no bound
+	used             atomic.Int64 // by all frames
+	smallUsed        atomic.Int64 // by small ones
+	waiting          atomic.Int32
+	onPressure       func()        // called while somebody waits,
+	pressureInterval time.Duration // so often
 
-	mu       sync.Mutex
-	queue    []*waiter // in the order they came
-	smalls   []*waiter // the same, for small frames
-	came     int64     // how many ever waited
-	over     *account  // whose unfinished frame exceeds
-	exceeded atomic.Bool
+	mu          sync.Mutex
+	queue       []*waiter // in the order they came
+	smallQueue  []*waiter // the same, for small frames
+	waiterCount int64     // how many ever waited
+	overdrawnBy *account  // whose unfinished frame exceeds
+	exceeded    atomic.Bool
 }
 
 // account is what one connection takes of it.
 type account struct {
-	budget *budget
-	waits  atomic.Bool // for memory, or for the loop: it is not the peer who lets us wait
+	budget    *budget
+	isWaiting atomic.Bool // for memory, or for the loop: it is not the peer who lets us wait
 }
 
 // waiter is a reader that waits for so many bytes.
 type waiter struct {
-	account *account
-	bytes   int64
-	number  int64 // the less, the longer it waits
-	ready   chan struct{}
+	account  *account
+	bytes    int64
+	sequence int64 // the less, the longer it waits
+	ready    chan struct{}
 }
 
-// smallBytes is the size of frames that pass where larger ones wait.
-const smallBytes = 64 << 10
+// smallFrameBytes is the size of frames that pass where larger ones wait.
+const smallFrameBytes = 64 << 10
 
-// hasFor says whether n bytes that were added to what is used may stay.
-func (b *budget) hasFor(n, used int64) bool {
-	return b.max == 0 || used <= b.max && b.waiting.Load() == 0 || n <= smallBytes && b.small.Load() <= b.max/8
+// fits says whether n bytes that were added to what is used may stay.
+func (b *budget) fits(n, used int64) bool {
+	return b.max == 0 || used <= b.max && b.waiting.Load() == 0 || n <= smallFrameBytes && b.smallUsed.Load() <= b.max/8
 }
 
-// count adds n bytes, or takes them away.
-func (b *budget) count(n int64) int64 {
-	if -smallBytes <= n && n <= smallBytes {
-		b.small.Add(n)
+// adjust adds n bytes, or takes them away.
+func (b *budget) adjust(n int64) int64 {
+	if -smallFrameBytes <= n && n <= smallFrameBytes {
+		b.smallUsed.Add(n)
 	}
 	return b.used.Add(n)
 }
 
-// take takes n bytes if there are as many. Else call await: what this one looked at may have kept others from getting some.
-func (a *account) take(n int64) bool {
-	if a.budget.hasFor(n, a.budget.count(n)) {
+// tryAcquire takes n bytes if there are as many. Else call await: what this one looked at may have kept others from getting some.
+func (a *account) tryAcquire(n int64) bool {
+	if a.budget.fits(n, a.budget.adjust(n)) {
 		return true
 	}
-	a.budget.count(-n)
+	a.budget.adjust(-n)
 	return false
 }
 
-// await takes n bytes when there are as many, or when gone is closed, since the connection ends then. It says how long it
+// acquire takes n bytes when there are as many, or when gone is closed, since the connection ends then. It says how long it
 // waited.
-func (a *account) await(n int64, gone <-chan struct{}) time.Duration {
+func (a *account) acquire(n int64, gone <-chan struct{}) time.Duration {
 	b, begun := a.budget, time.Now()
 	b.mu.Lock()
-	if b.over == a { // its frame must get whole, so it waits for nobody
-		b.count(n)
+	if b.overdrawnBy == a { // its frame must get whole, so it waits for nobody
+		b.adjust(n)
 		b.mu.Unlock()
 		return 0
 	}
 	b.waiting.Add(1) // before it is looked how much there is, so that whoever gives some back sees it
-	b.came++
-	w := &waiter{a, n, b.came, make(chan struct{})}
-	if n <= smallBytes {
-		b.smalls = append(b.smalls, w)
+	b.waiterCount++
+	w := &waiter{a, n, b.waiterCount, make(chan struct{})}
+	if n <= smallFrameBytes {
+		b.smallQueue = append(b.smallQueue, w)
 	} else {
 		b.queue = append(b.queue, w)
 	}
 	b.grant()
 	b.mu.Unlock()
-	a.waits.Store(true)
+	a.isWaiting.Store(true)
 	w.wait(gone)
-	a.waits.Store(false)
+	a.isWaiting.Store(false)
 	return time.Since(begun)
 }
 
-// end is told that the account's unfinished frame is whole, or given up. It says whether that was the one that exceeds: then
+// endFrame is told that the account's unfinished frame is whole, or given up. It says whether that was the one that exceeds: then
 // settle is to be called when it is released.
-func (a *account) end() (exceeds bool) {
+func (a *account) endFrame() (exceeds bool) {
 	b := a.budget
 	if !b.exceeded.Load() {
 		return false
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.over != a {
+	if b.overdrawnBy != a {
 		return false
 	}
-	b.over = nil
+	b.overdrawnBy = nil
 	return true
 }
 
-// settle lets another frame exceed.
-func (b *budget) settle() {
+// endOverdraft lets another frame exceed.
+func (b *budget) endOverdraft() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.exceeded.Store(false)
@@ -120,34 +120,34 @@ func (b *budget) settle() {
 // wait returns when there is memory, or the connection ends.
 func (w *waiter) wait(gone <-chan struct{}) {
 	b := w.account.budget
-	timer := time.NewTimer(max(b.every, time.Millisecond))
+	timer := time.NewTimer(max(b.pressureInterval, time.Millisecond))
 	defer timer.Stop()
 	for {
 		select {
 		case <-w.ready:
 			return
 		case <-gone:
-			b.giveUp(w)
+			b.cancelWait(w)
 			return
 		case <-timer.C:
-			if b.relieve != nil {
-				b.relieve()
+			if b.onPressure != nil {
+				b.onPressure()
 			}
-			timer.Reset(max(b.every, time.Millisecond))
+			timer.Reset(max(b.pressureInterval, time.Millisecond))
 		}
 	}
 }
 
-// giveUp ends a wait, unless it has just got what it waited for.
-func (b *budget) giveUp(w *waiter) {
+// cancelWait ends a wait, unless it has just got what it waited for.
+func (b *budget) cancelWait(w *waiter) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, queue := range []*[]*waiter{&b.queue, &b.smalls} {
+	for _, queue := range []*[]*waiter{&b.queue, &b.smallQueue} {
 		for i, other := range *queue {
 			if other == w {
 				*queue = append((*queue)[:i], (*queue)[i+1:]...)
 				b.waiting.Add(-1)
-				b.count(w.bytes)
+				b.adjust(w.bytes)
 				return
 			}
 		}
@@ -157,41 +157,41 @@ func (b *budget) giveUp(w *waiter) {
 // grant gives those that wait what there is, in their order. Requires: b.mu is held.
 func (b *budget) grant() {
 	for {
-		for len(b.smalls) > 0 && (b.small.Load()+b.smalls[0].bytes <= b.max/8 || b.used.Load()+b.smalls[0].bytes <= b.max) {
-			b.smalls = b.give(b.smalls)
+		for len(b.smallQueue) > 0 && (b.smallUsed.Load()+b.smallQueue[0].bytes <= b.max/8 || b.used.Load()+b.smallQueue[0].bytes <= b.max) {
+			b.smallQueue = b.grantFirst(b.smallQueue)
 		}
 		for len(b.queue) > 0 && b.used.Load()+b.queue[0].bytes <= b.max {
-			b.queue = b.give(b.queue)
+			b.queue = b.grantFirst(b.queue)
 		}
-		if b.exceeded.Load() || len(b.smalls)+len(b.queue) == 0 {
+		if b.exceeded.Load() || len(b.smallQueue)+len(b.queue) == 0 {
 			return
 		}
 		// Small ones, too, may all be half there.
 		longest := &b.queue
-		if len(b.queue) == 0 || len(b.smalls) > 0 && b.smalls[0].number < b.queue[0].number {
-			longest = &b.smalls
+		if len(b.queue) == 0 || len(b.smallQueue) > 0 && b.smallQueue[0].sequence < b.queue[0].sequence {
+			longest = &b.smallQueue
 		}
-		b.over = (*longest)[0].account
+		b.overdrawnBy = (*longest)[0].account
 		b.exceeded.Store(true)
-		*longest = b.give(*longest)
+		*longest = b.grantFirst(*longest)
 	}
 }
 
-// give gives the first one what it waits for, and returns the others.
-func (b *budget) give(queue []*waiter) []*waiter {
+// grantFirst gives the first one what it waits for, and returns the others.
+func (b *budget) grantFirst(queue []*waiter) []*waiter {
 	w := queue[0]
 	queue[0] = nil
-	b.count(w.bytes)
+	b.adjust(w.bytes)
 	b.waiting.Add(-1)
 	close(w.ready)
 	return queue[1:]
 }
 
-// wanted returns how many bytes are waited for.
-func (b *budget) wanted() (n int64) {
+// wantedBytes returns how many bytes are waited for.
+func (b *budget) wantedBytes() (n int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, queue := range [][]*waiter{b.queue, b.smalls} {
+	for _, queue := range [][]*waiter{b.queue, b.smallQueue} {
 		for _, w := range queue {
 			n += w.bytes
 		}
@@ -199,14 +199,14 @@ func (b *budget) wanted() (n int64) {
 	return n
 }
 
-// add takes n bytes without waiting.
-func (a *account) add(n int64) { a.budget.used.Add(n) }
+// charge takes n bytes without waiting.
+func (a *account) charge(n int64) { a.budget.used.Add(n) }
 
-// leave gives back a frame of n bytes, and what was added for it.
-func (a *account) leave(n, added int64) {
+// release gives back a frame of n bytes, and what was added for it.
+func (a *account) release(n, added int64) {
 	b := a.budget
 	b.used.Add(-added)
-	b.count(-n)
+	b.adjust(-n)
 	if b.waiting.Load() > 0 {
 		b.mu.Lock()
 		b.grant()

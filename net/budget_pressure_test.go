@@ -12,21 +12,21 @@ import (
 
 // Frames that a keeping listener tells apart by their size.
 const (
-	kept   = 2 << 20 // never released: others wait for its memory
-	asking = 7       // has an answer that nobody reads
+	retainedFrameBytes       = 2 << 20 // never released: others wait for its memory
+	unreadResponseFrameBytes = 7       // has an answer that nobody reads
 )
 
-// keeping takes connections whose frames are answered with a byte each, but for those above.
-func (w *world) keeping(t *testing.T, o env.ConnOptions) (address string) {
+// listenRetaining takes connections whose frames are answered with a byte each, but for those above.
+func (w *harness) listenRetaining(t *testing.T, o env.ConnOptions) (address string) {
 	return w.listenWith(t, o, "127.0.0.1:0", func(c env.Conn) env.ConnHandler {
-		return holding{func(f *env.Frame) {
+		return holdingHandler{func(f *env.Frame) {
 			size := len(f.Bytes)
-			if size == kept {
+			if size == retainedFrameBytes {
 				return
 			}
 			f.Release()
 			answer := make([]byte, 1)
-			if size == asking {
+			if size == unreadResponseFrameBytes {
 				answer = make([]byte, 64<<20)
 			}
 			c.Send([][]byte{answer}, nil)
@@ -40,23 +40,23 @@ func send(socket stdnet.Conn, size, without int) {
 	go func() { _, _ = socket.Write(p[:len(p)-without]) }()
 }
 
-func answered(socket stdnet.Conn) error {
+func awaitResponse(socket stdnet.Conn) error {
 	_, err := io.ReadFull(socket, make([]byte, 1))
 	return err
 }
 
 // A slow peer whose frames get whole, one after another, is none that stands still.
 func TestSlowFramesAreNotStalled(t *testing.T) {
-	w := newWorld(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 100 * time.Millisecond})
-	address := w.keeping(t, bound)
-	send(connect(t, address), kept, 0)
-	send(connect(t, address), kept, 0) // waits as long as the test lasts
+	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 100 * time.Millisecond})
+	address := w.listenRetaining(t, defaultOptions)
+	send(connect(t, address), retainedFrameBytes, 0)
+	send(connect(t, address), retainedFrameBytes, 0) // waits as long as the test lasts
 	slow, p := connect(t, address), frame(make([]byte, 1000))
 	_, _ = slow.Write(p[:500])
 	for range 40 {
 		<-time.After(10 * time.Millisecond) // it is slow
 		_, _ = slow.Write(append(p[500:len(p):len(p)], p[:500]...))
-		if err := answered(slow); err != nil {
+		if err := awaitResponse(slow); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -64,9 +64,9 @@ func TestSlowFramesAreNotStalled(t *testing.T) {
 
 // Nor is a frame that came whole, however long it takes to look at it.
 func TestAFrameThatIsLookedAtIsNotStalled(t *testing.T) {
-	w := newWorld(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 20 * time.Millisecond})
+	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 20 * time.Millisecond})
 	looks, ends := make(chan struct{}), make(chan struct{})
-	o := bound
+	o := defaultOptions
 	o.Inspect = func(p []byte, _ env.Facts) env.Facts {
 		if len(p) == 600<<10 {
 			close(looks)
@@ -74,16 +74,16 @@ func TestAFrameThatIsLookedAtIsNotStalled(t *testing.T) {
 		}
 		return nil
 	}
-	address := w.keeping(t, o)
+	address := w.listenRetaining(t, o)
 	socket := connect(t, address)
 	send(socket, 600<<10, 0)
 	<-looks
-	send(connect(t, address), kept, 0)
-	send(connect(t, address), kept, 0)
+	send(connect(t, address), retainedFrameBytes, 0)
+	send(connect(t, address), retainedFrameBytes, 0)
 	<-time.After(200 * time.Millisecond) // for as often as it would take to find it stalled
 	close(ends)
 	for range 2 {
-		if err := answered(socket); err != nil {
+		if err := awaitResponse(socket); err != nil {
 			t.Error(err)
 		}
 		send(socket, 1, 0) // and the connection goes on
@@ -92,31 +92,31 @@ func TestAFrameThatIsLookedAtIsNotStalled(t *testing.T) {
 
 // Who was given up holds nothing any more, though the socket stays a while for what its peer has not read.
 func TestWhoWasGivenUpHidesNobody(t *testing.T) {
-	w := newWorld(t, net.Options{FrameMemoryMax: 7 << 19, StalledTimeout: 20 * time.Millisecond})
-	address := w.keeping(t, bound)
+	w := newHarness(t, net.Options{FrameMemoryMax: 7 << 19, StalledTimeout: 20 * time.Millisecond})
+	address := w.listenRetaining(t, defaultOptions)
 	for range 2 {
 		socket := connect(t, address)
-		send(socket, asking, 0)
-		if err := answered(socket); err != nil {
+		send(socket, unreadResponseFrameBytes, 0)
+		if err := awaitResponse(socket); err != nil {
 			t.Fatal(err)
 		}
 		send(socket, 600<<10, 1)
 	}
-	send(connect(t, address), kept, 0)
+	send(connect(t, address), retainedFrameBytes, 0)
 	last, begun := connect(t, address), time.Now()
 	send(last, 600<<10, 0) // needs the memory of both
-	if err := answered(last); err != nil || time.Since(begun) > 2*time.Second {
+	if err := awaitResponse(last); err != nil || time.Since(begun) > 2*time.Second {
 		t.Errorf("it took %v: %v", time.Since(begun), err)
 	}
 }
 
 // Nor has a peer less time for its frame because we let it wait.
 func TestWaitingForMemoryIsNotThePeersTime(t *testing.T) {
-	w := newWorld(t, net.Options{FrameMemoryMax: 1 << 19, HalfSentTimeout: 50 * time.Millisecond})
+	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 19, HalfSentTimeout: 50 * time.Millisecond})
 	var held *env.Frame
 	address := w.listen(t, "127.0.0.1:0", func(c env.Conn) env.ConnHandler {
-		return holding{func(f *env.Frame) {
-			if len(f.Bytes) == kept {
+		return holdingHandler{func(f *env.Frame) {
+			if len(f.Bytes) == retainedFrameBytes {
 				held = f
 				return
 			}
@@ -124,7 +124,7 @@ func TestWaitingForMemoryIsNotThePeersTime(t *testing.T) {
 			c.Send([][]byte{{1}}, nil)
 		}}
 	}).Address()
-	send(connect(t, address), kept, 0)
+	send(connect(t, address), retainedFrameBytes, 0)
 	w.until(t, "what takes all memory", func() bool { return held != nil })
 	socket, p := connect(t, address), frame(make([]byte, 60_000))
 	_, _ = socket.Write(p[:4+4096]) // as much as memory is taken for at first
@@ -132,29 +132,29 @@ func TestWaitingForMemoryIsNotThePeersTime(t *testing.T) {
 	_, _ = socket.Write(p[4+4096:])
 	<-time.After(500 * time.Millisecond) // more than it has for so much
 	w.do(func() { held.Release() })
-	if err := answered(socket); err != nil {
+	if err := awaitResponse(socket); err != nil {
 		t.Error(err)
 	}
 }
 
 // What came whole is answered, though what came with it has to wait: its memory may be what others wait for.
 func TestAWholeFrameDoesNotWaitForTheNext(t *testing.T) {
-	w := newWorld(t, net.Options{FrameMemoryMax: 4 << 10})
-	address := w.keeping(t, bound)
-	send(connect(t, address), kept, 0)
+	w := newHarness(t, net.Options{FrameMemoryMax: 4 << 10})
+	address := w.listenRetaining(t, defaultOptions)
+	send(connect(t, address), retainedFrameBytes, 0)
 	socket := connect(t, address)
 	_, _ = socket.Write(append(frame(make([]byte, 100)), frame(make([]byte, 5000))...))
-	if err := answered(socket); err != nil {
+	if err := awaitResponse(socket); err != nil {
 		t.Error(err)
 	}
 }
 
-// patient keeps every frame until it is hurried.
-type patient struct{ held []*env.Frame }
+// holdUntilPressure keeps every frame until it is hurried.
+type holdUntilPressure struct{ held []*env.Frame }
 
-func (p *patient) OnFrame(f *env.Frame) { p.held = append(p.held, f) }
-func (p *patient) OnClose(error)        { p.OnHurry() }
-func (p *patient) OnHurry() {
+func (p *holdUntilPressure) OnFrame(f *env.Frame) { p.held = append(p.held, f) }
+func (p *holdUntilPressure) OnClose(error)        { p.OnHurry() }
+func (p *holdUntilPressure) OnHurry() {
 	for _, f := range p.held {
 		f.Release()
 	}
@@ -163,13 +163,13 @@ func (p *patient) OnHurry() {
 
 // Whoever holds frames to wait for something hears that others need their memory.
 func TestWhoHoldsMemoryIsHurried(t *testing.T) {
-	w := newWorld(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 20 * time.Millisecond})
+	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 20 * time.Millisecond})
 	patients := 0
 	address := w.listen(t, "127.0.0.1:0", func(c env.Conn) env.ConnHandler {
 		if patients++; patients > 5 {
 			return &handler{conn: c}
 		}
-		return &patient{}
+		return &holdUntilPressure{}
 	}).Address()
 	for range 5 {
 		send(connect(t, address), 600<<10, 0)

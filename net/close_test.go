@@ -9,8 +9,8 @@ import (
 	"barnabas/net"
 )
 
-// one listens for a single connection and returns its handler, with a plain socket at the other end.
-func (w *world) one(t *testing.T) (server *handler, socket socket) {
+// acceptOne listens for a single connection and returns its handler, with a plain socket at the other end.
+func (w *harness) acceptOne(t *testing.T) (server *handler, socket socket) {
 	t.Helper()
 	server = &handler{}
 	listener := w.listen(t, "127.0.0.1:0", func(c env.Conn) env.ConnHandler {
@@ -29,8 +29,8 @@ type socket interface {
 
 // What was queued arrives even if the peer had sent more than we have read: closing the socket at once would reset it.
 func TestCloseWithUnreadBytesLosesNothing(t *testing.T) {
-	w := newWorld(t, net.Options{})
-	server, socket := w.one(t)
+	w := newHarness(t, net.Options{})
+	server, socket := w.acceptOne(t)
 	answer := bytes.Repeat([]byte("answer"), 300_000)
 	w.do(func() {
 		server.onFrame = func(f *env.Frame) {
@@ -52,8 +52,8 @@ func TestCloseWithUnreadBytesLosesNothing(t *testing.T) {
 }
 
 func TestHalfClosedPeerGetsLargeAnswersToo(t *testing.T) {
-	w := newWorld(t, net.Options{})
-	socket := connect(t, w.echoing(t, "127.0.0.1:0").Address())
+	w := newHarness(t, net.Options{})
+	socket := connect(t, w.listenEcho(t, "127.0.0.1:0").Address())
 	const frames, size = 20, 300_000
 	go func() {
 		for i := range frames {
@@ -69,9 +69,9 @@ func TestHalfClosedPeerGetsLargeAnswersToo(t *testing.T) {
 
 // We closed it, whatever the peer did at the same time.
 func TestWhoClosesHearsNoError(t *testing.T) {
-	w := newWorld(t, net.Options{})
+	w := newHarness(t, net.Options{})
 	for range 50 {
-		server, socket := w.one(t)
+		server, socket := w.acceptOne(t)
 		w.do(func() {
 			server.onFrame = func(f *env.Frame) {
 				f.Release()
@@ -91,8 +91,8 @@ func TestWhoClosesHearsNoError(t *testing.T) {
 
 // A socket that takes only a part of what the loop tries to send gets the rest from the writer.
 func TestPartlyTakenSendsGoOn(t *testing.T) {
-	w := newWorld(t, net.Options{})
-	server, socket := w.one(t)
+	w := newHarness(t, net.Options{})
+	server, socket := w.acceptOne(t)
 	const sends, size = 200, 60_001
 	done := 0
 	for i := range sends {

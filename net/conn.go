@@ -14,13 +14,13 @@ import (
 type conn struct {
 	network       *Network
 	id            uint64
-	carrier       carrier
+	transport     transport
 	options       env.ConnOptions
 	local, remote string
 	peer          string
-	taken         bool  // by a listener
+	isAccepted    bool  // by a listener
 	slot          *slot // its share of the limits, when taken
-	pressed       pressed
+	progress      readProgress
 	reader        reader
 
 	// The loop's alone.
@@ -33,21 +33,21 @@ type conn struct {
 
 	sent atomic.Int64 // bytes
 
-	allowed atomic.Pointer[env.ConnOptions] // that the reader is to take over
+	nextOptions atomic.Pointer[env.ConnOptions] // that the reader is to take over
 
-	gone     chan struct{} // closed: no frame is delivered any more
-	over     chan struct{} // closed: the socket may be closed
-	goneOnce sync.Once
-	overOnce sync.Once
+	readStopped     chan struct{} // closed: no frame is delivered any more
+	closable        chan struct{} // closed: the socket may be closed
+	readStoppedOnce sync.Once
+	closableOnce    sync.Once
 
-	mu         sync.Mutex
-	queue      []outgoing // the writer's
-	writing    bool       // a writer goroutine runs
-	closeAsked bool
-	readerGone bool
-	endPosted  bool
-	cause      error // why it ended, when we did not close it
-	ending     bool  // the deadlines are those of the end
+	mu             sync.Mutex
+	queue          []outgoing // the writer's
+	writing        bool       // a writer goroutine runs
+	closeRequested bool
+	readerDone     bool
+	closePosted    bool
+	cause          error // why it ended, when we did not close it
+	lingering      bool  // the deadlines are those of the end
 }
 
 // outgoing is one Send on its way.
@@ -56,19 +56,19 @@ type outgoing struct {
 	sent  func()
 }
 
-// adopt makes a connection of a socket. dialled is the HOST:PORT that was asked for, or "" if a listener took the connection.
-func (n *Network) adopt(socket *stdnet.TCPConn, options env.ConnOptions, dialled string) (*conn, error) {
+// newConn makes a connection of a socket. dialled is the HOST:PORT that was asked for, or "" if a listener took the connection.
+func (n *Network) newConn(socket *stdnet.TCPConn, options env.ConnOptions, dialled string) (*conn, error) {
 	c := &conn{
-		network: n, id: n.ids.Add(1), options: options, taken: dialled == "",
+		network: n, id: n.ids.Add(1), options: options, isAccepted: dialled == "",
 		local: socket.LocalAddr().String(), remote: socket.RemoteAddr().String(),
-		gone: make(chan struct{}), over: make(chan struct{}),
+		readStopped: make(chan struct{}), closable: make(chan struct{}),
 	}
-	if err := c.carry(socket, dialled); err != nil {
+	if err := c.initTransport(socket, dialled); err != nil {
 		_ = socket.Close()
 		return nil, err
 	}
-	c.reader.prepare(c)
-	if !n.enter(c) {
+	c.reader.init(c)
+	if !n.register(c) {
 		_ = socket.Close()
 		return nil, stdnet.ErrClosed
 	}
@@ -78,7 +78,7 @@ func (n *Network) adopt(socket *stdnet.TCPConn, options env.ConnOptions, dialled
 // start gives the connection its handler and begins to read. On the loop.
 func (c *conn) start(handler env.ConnHandler) {
 	c.handler = handler
-	c.network.group.Go(c.read)
+	c.network.group.Go(c.readLoop)
 }
 
 // ID tells the connection apart.
@@ -95,9 +95,9 @@ func (c *conn) Peer() string { return c.peer }
 
 // Allow has other options hold from the next frame on. The reader takes them over when the frame is released that is held now.
 func (c *conn) Allow(options env.ConnOptions) {
-	c.allowed.Store(&options)
-	if c.taken {
-		c.network.authenticated(c.slot)
+	c.nextOptions.Store(&options)
+	if c.isAccepted {
+		c.network.markAuthenticated(c.slot)
 	}
 }
 
@@ -108,7 +108,7 @@ func (c *conn) BytesSent() int64 { return c.sent.Load() }
 func (c *conn) Send(parts [][]byte, sent func()) {
 	if c.closing || c.dead {
 		if sent != nil {
-			c.network.postSents([]func(){sent})
+			c.network.postSentCallbacks([]func(){sent})
 		}
 		return
 	}
@@ -116,18 +116,18 @@ func (c *conn) Send(parts [][]byte, sent func()) {
 	for _, p := range parts {
 		c.outBytes += len(p)
 	}
-	c.soil()
+	c.markDirty()
 }
 
 // Close ends the connection after what was queued has left.
 func (c *conn) Close() {
 	if !c.closing && !c.dead {
 		c.closing = true
-		c.soil()
+		c.markDirty()
 	}
 }
 
-func (c *conn) soil() {
+func (c *conn) markDirty() {
 	if !c.dirty {
 		c.dirty = true
 		c.network.dirty = append(c.network.dirty, c)
@@ -137,13 +137,13 @@ func (c *conn) soil() {
 // outputDone runs when a connection that we close has nothing left to send. The peer is told, and has a while to read
 // it: closing at once would destroy what it has not read yet, if we had not read all of its own.
 func (c *conn) outputDone() {
-	c.silence()
-	c.carrier.endWriting()
+	c.stopReading()
+	c.transport.closeWrite()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.ending = true
-	_ = c.carrier.SetReadDeadline(lingerEnd())
-	c.postEnd()
+	c.lingering = true
+	_ = c.transport.SetReadDeadline(lingerDeadline())
+	c.postClose()
 }
 
 // fail ends the connection because a write failed. On the loop or the writer.
@@ -152,29 +152,29 @@ func (c *conn) fail(err error) {
 	if c.cause == nil {
 		c.cause = closedError(err)
 	}
-	c.ending = true
-	_ = c.carrier.SetReadDeadline(time.Unix(1, 0))
+	c.lingering = true
+	_ = c.transport.SetReadDeadline(time.Unix(1, 0))
 	c.mu.Unlock()
-	c.silence()
+	c.stopReading()
 }
 
-// deadline has reading end at a time, unless the connection is ending anyway.
-func (c *conn) deadline(at time.Time) {
+// setReadDeadline has reading end at a time, unless the connection is ending anyway.
+func (c *conn) setReadDeadline(at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.ending {
-		_ = c.carrier.SetReadDeadline(at)
+	if !c.lingering {
+		_ = c.transport.SetReadDeadline(at)
 	}
 }
 
-// expectReading has writing end after a while. It says false when the connection ends anyway, at a time of its own.
-func (c *conn) expectReading(within time.Duration) bool {
+// setWriteTimeout has writing end after a while. It says false when the connection ends anyway, at a time of its own.
+func (c *conn) setWriteTimeout(within time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.closeAsked || c.readerGone {
+	if c.closeRequested || c.readerDone {
 		return false
 	}
-	_ = c.carrier.SetWriteDeadline(time.Now().Add(within))
+	_ = c.transport.SetWriteDeadline(time.Now().Add(within))
 	return true
 }
 
@@ -182,42 +182,42 @@ func (c *conn) expectReading(within time.Duration) bool {
 func (c *conn) readerEnded(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.readerGone = true
+	c.readerDone = true
 	if c.cause == nil {
 		c.cause = err
 	}
 	if c.writing {
-		_ = c.carrier.SetWriteDeadline(lingerEnd())
+		_ = c.transport.SetWriteDeadline(lingerDeadline())
 		return // the writer posts the end
 	}
-	c.postEnd()
+	c.postClose()
 }
 
-// postEnd tells the loop, once. Requires: c.mu is held.
-func (c *conn) postEnd() {
-	if !c.endPosted {
-		c.endPosted = true
-		c.network.host.Post((*ended)(c), false)
+// postClose tells the loop, once. Requires: c.mu is held.
+func (c *conn) postClose() {
+	if !c.closePosted {
+		c.closePosted = true
+		c.network.host.Post((*closeEvent)(c), false)
 	}
 }
 
-// silence has the reader deliver no more frames, also one that waits for frames to be released.
-func (c *conn) silence() { c.goneOnce.Do(func() { close(c.gone) }) }
+// stopReading has the reader deliver no more frames, also one that waits for frames to be released.
+func (c *conn) stopReading() { c.readStoppedOnce.Do(func() { close(c.readStopped) }) }
 
-// release lets the reader close the socket.
-func (c *conn) release() { c.overOnce.Do(func() { close(c.over) }) }
+// allowClose lets the reader close the socket.
+func (c *conn) allowClose() { c.closableOnce.Do(func() { close(c.closable) }) }
 
-// abandon gives the socket up at once, without telling anybody: the network ends.
-func (c *conn) abandon() {
-	c.silence()
-	c.release()
-	_ = c.carrier.Close()
+// abort gives the socket up at once, without telling anybody: the network ends.
+func (c *conn) abort() {
+	c.stopReading()
+	c.allowClose()
+	_ = c.transport.Close()
 }
 
-// ended is the connection as the input that tells its handler of the end.
-type ended conn
+// closeEvent is the connection as the input that tells its handler of the end.
+type closeEvent conn
 
-func (e *ended) Happen() {
+func (e *closeEvent) Happen() {
 	c := (*conn)(e)
 	if !c.closing {
 		c.dead = true
@@ -228,8 +228,8 @@ func (e *ended) Happen() {
 	}
 	c.mu.Lock()
 	if c.writing { // the step before left something to the writer, which owns it until it is sent
-		c.endPosted = false
-		_ = c.carrier.SetWriteDeadline(lingerEnd())
+		c.closePosted = false
+		_ = c.transport.SetWriteDeadline(lingerDeadline())
 		c.mu.Unlock()
 		return
 	}
@@ -239,17 +239,17 @@ func (e *ended) Happen() {
 		cause = nil
 	}
 	c.dead = true
-	c.release()
+	c.allowClose()
 	c.handler.OnClose(cause)
 }
 
-// burst is the frames of one read, as one input.
-type burst struct {
+// frameBatch is the frames of one read, as one input.
+type frameBatch struct {
 	conn   *conn
 	frames []*env.Frame
 }
 
-func (b *burst) Happen() {
+func (b *frameBatch) Happen() {
 	c := b.conn
 	for i, f := range b.frames {
 		b.frames[i] = nil
@@ -260,52 +260,52 @@ func (b *burst) Happen() {
 		}
 	}
 	b.conn, b.frames = nil, b.frames[:0]
-	bursts.Put(b)
+	frameBatchPool.Put(b)
 }
 
-// bursts holds emptied bursts.
-var bursts = sync.Pool{New: func() any { return new(burst) }}
+// frameBatchPool holds emptied bursts.
+var frameBatchPool = sync.Pool{New: func() any { return new(frameBatch) }}
 
-// room counts the frames that are held, and their memory, and lets the reader wait for less.
-type room struct {
-	max      int64
-	bytesMax int64
-	held     atomic.Int64
-	bytes    atomic.Int64
-	starved  atomic.Bool
-	token    chan struct{}
+// inFlightLimit counts the frames that are held, and their memory, and lets the reader wait for less.
+type inFlightLimit struct {
+	max           int64
+	bytesMax      int64
+	held          atomic.Int64
+	bytes         atomic.Int64
+	readerWaiting atomic.Bool
+	wakeup        chan struct{}
 }
 
-// enter counts a frame that is about to be delivered.
-func (r *room) enter(bytes int64) {
+// add counts a frame that is about to be delivered.
+func (r *inFlightLimit) add(bytes int64) {
 	r.held.Add(1)
 	r.bytes.Add(bytes)
 }
 
-// leave counts a frame that was released.
-func (r *room) leave(bytes int64) {
+// remove counts a frame that was released.
+func (r *inFlightLimit) remove(bytes int64) {
 	r.bytes.Add(-bytes)
 	r.held.Add(-1)
-	if r.starved.CompareAndSwap(true, false) {
+	if r.readerWaiting.CompareAndSwap(true, false) {
 		select {
-		case r.token <- struct{}{}:
+		case r.wakeup <- struct{}{}:
 		default:
 		}
 	}
 }
 
-func (r *room) full() bool { return r.held.Load() >= r.max || r.bytes.Load() >= r.bytesMax }
+func (r *inFlightLimit) full() bool { return r.held.Load() >= r.max || r.bytes.Load() >= r.bytesMax }
 
 // wait returns when there is room (true) or gone is closed.
-func (r *room) wait(gone chan struct{}) bool {
+func (r *inFlightLimit) wait(gone chan struct{}) bool {
 	for r.full() {
-		r.starved.Store(true)
+		r.readerWaiting.Store(true)
 		if !r.full() {
-			r.starved.Store(false)
+			r.readerWaiting.Store(false)
 			break
 		}
 		select {
-		case <-r.token:
+		case <-r.wakeup:
 		case <-gone:
 			return false
 		}
@@ -313,4 +313,4 @@ func (r *room) wait(gone chan struct{}) bool {
 	return true
 }
 
-func lingerEnd() time.Time { return time.Now().Add(lingerTimeout) }
+func lingerDeadline() time.Time { return time.Now().Add(lingerTimeout) }

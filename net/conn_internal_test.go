@@ -9,10 +9,10 @@ import (
 	"barnabas/net/host"
 )
 
-type nobody struct{ onClose func() }
+type discardHandler struct{ onClose func() }
 
-func (nobody) OnFrame(f *env.Frame) { f.Release() }
-func (n nobody) OnClose(error)      { n.onClose() }
+func (discardHandler) OnFrame(f *env.Frame) { f.Release() }
+func (n discardHandler) OnClose(error)      { n.onClose() }
 
 // Connections that ended leave nothing behind that grows.
 func TestEndedConnectionsAreForgotten(t *testing.T) {
@@ -23,7 +23,7 @@ func TestEndedConnectionsAreForgotten(t *testing.T) {
 	stop, ended := make(chan struct{}), 0
 	h.Loop().Later(func() {
 		n.Listen("127.0.0.1:0", env.ConnOptions{FrameBytesMax: 1, FramesHeldMax: 1}, func(env.Conn) env.ConnHandler {
-			return nobody{func() {
+			return discardHandler{func() {
 				if ended++; ended == count {
 					close(stop)
 				}

@@ -6,9 +6,9 @@ import (
 	"syscall"
 )
 
-// carefully copies bytes of which some may be shown from a file. The device can't always give them again: then the connection fails, as with a
+// recoverMemoryFault copies bytes of which some may be shown from a file. The device can't always give them again: then the connection fails, as with a
 // write that the kernel copies, and not the process.
-func carefully(copies func()) (err error) {
+func recoverMemoryFault(copies func()) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		switch cause := recover().(type) {
@@ -23,9 +23,9 @@ func carefully(copies func()) (err error) {
 	return nil
 }
 
-// fill copies as much of the buffers into p as it takes, and cuts that off.
-func fill(p []byte, buffers *stdnet.Buffers) (n int, err error) {
-	err = carefully(func() {
+// copyFromBuffers copies as much of the buffers into p as it takes, and cuts that off.
+func copyFromBuffers(p []byte, buffers *stdnet.Buffers) (n int, err error) {
+	err = recoverMemoryFault(func() {
 		for n < len(p) && len(*buffers) > 0 {
 			first := &(*buffers)[0]
 			copied := copy(p[n:], *first)

@@ -23,14 +23,14 @@ func TestAPartThatIsGone(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = syscall.Munmap(shown) }()
-	a := attempt{parts: [][]byte{[]byte("head"), shown}}
-	if err := a.join(); err != nil || len(a.flat) != 104 {
-		t.Errorf("%d bytes, %v", len(a.flat), err)
+	a := directWrite{parts: [][]byte{[]byte("head"), shown}}
+	if err := a.coalesce(); err != nil || len(a.coalesced) != 104 {
+		t.Errorf("%d bytes, %v", len(a.coalesced), err)
 	}
 	if err := file.Truncate(0); err != nil {
 		t.Fatal(err)
 	}
-	if err := a.join(); err != syscall.EFAULT {
+	if err := a.coalesce(); err != syscall.EFAULT {
 		t.Errorf("got %v", err)
 	}
 }

@@ -36,15 +36,15 @@ func frame(payload []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(payload))), payload...)
 }
 
-var bound = env.ConnOptions{FrameBytesMax: 8 << 20, FramesHeldMax: 64}
+var defaultOptions = env.ConnOptions{FrameBytesMax: 8 << 20, FramesHeldMax: 64}
 
 // listen takes connections at a free port; each gets a handler of make.
-func (w *world) listen(t testing.TB, address string, accept func(c env.Conn) env.ConnHandler) env.Listener {
+func (w *harness) listen(t testing.TB, address string, accept func(c env.Conn) env.ConnHandler) env.Listener {
 	t.Helper()
-	return w.listenWith(t, bound, address, accept)
+	return w.listenWith(t, defaultOptions, address, accept)
 }
 
-func (w *world) listenWith(t testing.TB, o env.ConnOptions, address string, accept func(c env.Conn) env.ConnHandler) env.Listener {
+func (w *harness) listenWith(t testing.TB, o env.ConnOptions, address string, accept func(c env.Conn) env.ConnHandler) env.Listener {
 	t.Helper()
 	var listener env.Listener
 	var failed error
@@ -58,7 +58,7 @@ func (w *world) listenWith(t testing.TB, o env.ConnOptions, address string, acce
 	return listener
 }
 
-func (w *world) echoing(t testing.TB, address string) env.Listener {
+func (w *harness) listenEcho(t testing.TB, address string) env.Listener {
 	t.Helper()
 	return w.listen(t, address, func(c env.Conn) env.ConnHandler { return &handler{conn: c} })
 }
@@ -71,7 +71,7 @@ func connect(t testing.TB, address string) *stdnet.TCPConn {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = socket.Close() })
-	_ = socket.SetDeadline(time.Now().Add(patience))
+	_ = socket.SetDeadline(time.Now().Add(testTimeout))
 	return socket.(*stdnet.TCPConn)
 }
 

@@ -15,29 +15,29 @@ import (
 	"barnabas/net"
 )
 
-// ends says whether the peer closes the connection soon.
-func ends(socket stdnet.Conn) bool {
+// isClosedSoon says whether the peer closes the connection soon.
+func isClosedSoon(socket stdnet.Conn) bool {
 	_ = socket.SetReadDeadline(time.Now().Add(10 * time.Second))
 	_, err := io.Copy(io.Discard, socket)
 	return err == nil || !strings.Contains(err.Error(), "timeout")
 }
 
 func TestAHalfSentFrameIsNotWaitedForForEver(t *testing.T) {
-	w := newWorld(t, net.Options{HalfSentTimeout: 50 * time.Millisecond})
-	address := w.echoing(t, "127.0.0.1:0").Address()
+	w := newHarness(t, net.Options{HalfSentTimeout: 50 * time.Millisecond})
+	address := w.listenEcho(t, "127.0.0.1:0").Address()
 	for name, part := range map[string]int{"half a length": 2, "a length": 4, "some of it": 100} {
 		socket := connect(t, address)
 		exchange(t, socket, []byte("a whole one before"))
 		_, _ = socket.Write(frame(make([]byte, 1000))[:part])
-		if !ends(socket) {
+		if !isClosedSoon(socket) {
 			t.Errorf("%s: the connection stays", name)
 		}
 	}
 }
 
 func TestAnIdleConnectionIsNotHalfSent(t *testing.T) {
-	w := newWorld(t, net.Options{HalfSentTimeout: 50 * time.Millisecond})
-	socket := connect(t, w.echoing(t, "127.0.0.1:0").Address())
+	w := newHarness(t, net.Options{HalfSentTimeout: 50 * time.Millisecond})
+	socket := connect(t, w.listenEcho(t, "127.0.0.1:0").Address())
 	exchange(t, socket, []byte("one"))
 	p := frame(make([]byte, 2000))
 	_, _ = socket.Write(p[:1000]) // it has a deadline now
@@ -51,7 +51,7 @@ func TestAnIdleConnectionIsNotHalfSent(t *testing.T) {
 }
 
 func TestAPeerThatDoesNotReadIsGivenUp(t *testing.T) {
-	w := newWorld(t, net.Options{UnreadTimeout: 50 * time.Millisecond})
+	w := newHarness(t, net.Options{UnreadTimeout: 50 * time.Millisecond})
 	server := &handler{}
 	listener := w.listen(t, "127.0.0.1:0", func(c env.Conn) env.ConnHandler { server.conn = c; return server })
 	socket := connect(t, listener.Address())
@@ -68,15 +68,15 @@ func TestAPeerThatDoesNotReadIsGivenUp(t *testing.T) {
 
 func TestConnectionsOfOneAddressAreBounded(t *testing.T) {
 	said := make(chan string, 10)
-	w := newWorld(t, net.Options{
+	w := newHarness(t, net.Options{
 		Limits: net.Limits{ConnectionsPerIPMax: 2, OverridesPerIP: map[string]int{"127.0.0.2": 1}},
 		Say:    func(line string) { said <- line },
 	})
-	address := w.echoing(t, "127.0.0.1:0").Address()
+	address := w.listenEcho(t, "127.0.0.1:0").Address()
 	one, two := connect(t, address), connect(t, address)
 	exchange(t, one, []byte("one"))
 	exchange(t, two, []byte("two"))
-	if !ends(connect(t, address)) {
+	if !isClosedSoon(connect(t, address)) {
 		t.Error("a third connection stays")
 	}
 	if line := <-said; !strings.Contains(line, "max.connections.per.ip=2 of 127.0.0.1") {
@@ -100,12 +100,12 @@ func TestConnectionsOfOneAddressAreBounded(t *testing.T) {
 // Whatever the limits allow, there are no more connections than the process has descriptors for.
 func TestConnectionsAreNoMoreThanThereIsRoomFor(t *testing.T) {
 	said := make(chan string, 10)
-	w := newWorld(t, net.Options{Limits: net.Limits{ConnectionsMax: 5}, ConnectionsRoom: 2, Say: func(line string) { said <- line }})
-	address := w.echoing(t, "127.0.0.1:0").Address()
+	w := newHarness(t, net.Options{Limits: net.Limits{ConnectionsMax: 5}, ConnectionsRoom: 2, Say: func(line string) { said <- line }})
+	address := w.listenEcho(t, "127.0.0.1:0").Address()
 	for range 2 {
 		exchange(t, connect(t, address), []byte("x"))
 	}
-	if !ends(connect(t, address)) {
+	if !isClosedSoon(connect(t, address)) {
 		t.Error("a third connection stays")
 	}
 	if line := <-said; !strings.Contains(line, "2 are open") || !strings.Contains(line, "ulimit -n") {
@@ -117,8 +117,8 @@ func TestConnectionsAreNoMoreThanThereIsRoomFor(t *testing.T) {
 func TestConnectionsOfASecondAreBounded(t *testing.T) {
 	const perSecond, count = 40, 60
 	said := make(chan string, 10)
-	w := newWorld(t, net.Options{Limits: net.Limits{ConnectionsPerSecond: perSecond}, Say: func(line string) { said <- line }})
-	address := w.echoing(t, "127.0.0.1:0").Address()
+	w := newHarness(t, net.Options{Limits: net.Limits{ConnectionsPerSecond: perSecond}, Say: func(line string) { said <- line }})
+	address := w.listenEcho(t, "127.0.0.1:0").Address()
 	begun := time.Now()
 	for range count {
 		exchange(t, connect(t, address), []byte("x"))
@@ -136,30 +136,30 @@ func TestConnectionsOfASecondAreBounded(t *testing.T) {
 
 // Limits that change hold for the connections that come from then on.
 func TestLimitsChange(t *testing.T) {
-	w := newWorld(t, net.Options{})
-	address := w.echoing(t, "127.0.0.1:0").Address()
+	w := newHarness(t, net.Options{})
+	address := w.listenEcho(t, "127.0.0.1:0").Address()
 	exchange(t, connect(t, address), []byte("one"))
 	w.network.SetLimits(net.Limits{ConnectionsPerIPMax: 1})
-	if !ends(connect(t, address)) {
+	if !isClosedSoon(connect(t, address)) {
 		t.Error("a second connection stays")
 	}
 	w.network.SetLimits(net.Limits{ConnectionsPerIPMax: -1, OverridesPerIP: map[string]int{"127.0.0.1": 2}})
 	exchange(t, connect(t, address), []byte("two"))
-	if !ends(connect(t, address)) {
+	if !isClosedSoon(connect(t, address)) {
 		t.Error("a third connection stays")
 	}
 	w.network.SetLimits(net.Limits{ConnectionsPerIPMax: -1})
-	if !ends(connect(t, address)) {
+	if !isClosedSoon(connect(t, address)) {
 		t.Error("a connection stays where none may be")
 	}
 }
 
 // More frames than there is memory for are held back until the loop releases some.
 func TestBeyondTheBudgetNothingIsRead(t *testing.T) {
-	w := newWorld(t, net.Options{FrameMemoryMax: 1 << 20})
+	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20})
 	var held []*env.Frame
 	listener := w.listen(t, "127.0.0.1:0", func(c env.Conn) env.ConnHandler {
-		return holding{func(f *env.Frame) { held = append(held, f) }}
+		return holdingHandler{func(f *env.Frame) { held = append(held, f) }}
 	})
 	const size, count = 256 << 10, 20
 	for range count {
@@ -188,16 +188,16 @@ func TestBeyondTheBudgetNothingIsRead(t *testing.T) {
 	}
 }
 
-type holding struct{ take func(*env.Frame) }
+type holdingHandler struct{ take func(*env.Frame) }
 
-func (h holding) OnFrame(f *env.Frame) { h.take(f) }
-func (holding) OnClose(error)          {}
+func (h holdingHandler) OnFrame(f *env.Frame) { h.take(f) }
+func (holdingHandler) OnClose(error)          {}
 
 // Unfinished frames that do not come on give way to those who wait for their memory.
 func TestAStalledFrameGivesWay(t *testing.T) {
 	said := make(chan string, 10)
-	w := newWorld(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 20 * time.Millisecond, Say: func(line string) { said <- line }})
-	address := w.echoing(t, "127.0.0.1:0").Address()
+	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 20 * time.Millisecond, Say: func(line string) { said <- line }})
+	address := w.listenEcho(t, "127.0.0.1:0").Address()
 	p := frame(make([]byte, 600<<10))
 	for range 3 {
 		_, _ = connect(t, address).Write(p[:len(p)-1])
@@ -210,10 +210,10 @@ func TestAStalledFrameGivesWay(t *testing.T) {
 
 // One connection holds no more than its share, whatever the loop does with its frames.
 func TestOneConnectionHoldsAShare(t *testing.T) {
-	w := newWorld(t, net.Options{})
+	w := newHarness(t, net.Options{})
 	var held []*env.Frame
 	listener := w.listen(t, "127.0.0.1:0", func(c env.Conn) env.ConnHandler {
-		return holding{func(f *env.Frame) { held = append(held, f) }}
+		return holdingHandler{func(f *env.Frame) { held = append(held, f) }}
 	})
 	socket := connect(t, listener.Address())
 	go func() {
@@ -237,10 +237,10 @@ func TestOneConnectionHoldsAShare(t *testing.T) {
 
 // A length alone costs little.
 func TestClaimsTakeLittleMemory(t *testing.T) {
-	w := newWorld(t, net.Options{FrameMemoryMax: 4 << 20})
-	address := w.echoing(t, "127.0.0.1:0").Address()
+	w := newHarness(t, net.Options{FrameMemoryMax: 4 << 20})
+	address := w.listenEcho(t, "127.0.0.1:0").Address()
 	var claim [4]byte
-	binary.BigEndian.PutUint32(claim[:], uint32(bound.FrameBytesMax))
+	binary.BigEndian.PutUint32(claim[:], uint32(defaultOptions.FrameBytesMax))
 	for range 40 {
 		socket := connect(t, address)
 		_, _ = socket.Write(claim[:])
@@ -249,8 +249,8 @@ func TestClaimsTakeLittleMemory(t *testing.T) {
 }
 
 func TestABrowserIsToldWhatThePortSpeaks(t *testing.T) {
-	w := newWorld(t, net.Options{})
-	socket := connect(t, w.echoing(t, "127.0.0.1:0").Address())
+	w := newHarness(t, net.Options{})
+	socket := connect(t, w.listenEcho(t, "127.0.0.1:0").Address())
 	_, _ = socket.Write([]byte("GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n"))
 	response, err := http.ReadResponse(bufio.NewReader(socket), nil)
 	if err != nil {

@@ -29,7 +29,7 @@ type ListenerLimits struct{ ConnectionsMax, ConnectionsPerSecond int }
 // the connections that brokers and voters need.
 type Pool uint8
 
-// The pools.
+// The numPools.
 const (
 	// ClientPool is subject to all limits. Inter-broker connections count toward its ConnectionsMax.
 	ClientPool Pool = iota
@@ -37,7 +37,7 @@ const (
 	InterBrokerPool
 	// ControllerPool has its own count for each limit.
 	ControllerPool
-	pools
+	numPools
 )
 
 // ListenerOptions describe how a listener is used.
@@ -54,7 +54,7 @@ type ListenerOptions struct {
 type usage struct {
 	open            int
 	perIP           map[string]int // of a pool
-	pace            pace
+	rate            tokenBucket
 	unauthenticated list.List // of a listener that serves nodes: *slot, oldest first
 }
 
@@ -90,7 +90,7 @@ func (n *Network) Counts() Counts {
 	return n.counts
 }
 
-func beyond(n, most int) bool { return most != 0 && n >= most }
+func atLimit(n, most int) bool { return most != 0 && n >= most }
 
 // usageOf returns the counts of a listener. Requires: n.mu is held.
 func (n *Network) usageOf(listener string) *usage {
@@ -106,19 +106,19 @@ func (n *Network) admit(listener string, socket *stdnet.TCPConn) *slot {
 	defer n.mu.Unlock()
 	options := n.options.Listeners[listener]
 	s := &slot{ip: ipOf(socket.RemoteAddr()), pool: &n.poolUsage[options.Pool], listener: n.usageOf(listener), socket: socket}
-	if limit := n.mostOf(s.ip); beyond(s.pool.perIP[s.ip], limit) {
+	if limit := n.limitForIP(s.ip); atLimit(s.pool.perIP[s.ip], limit) {
 		n.counts.Refused++
-		n.refusals.say(n, fmt.Sprintf("refusing a connection: max.connections.per.ip=%d of %s are open", max(0, limit), s.ip))
+		n.rejectionLog.log(n, fmt.Sprintf("refusing a connection: max.connections.per.ip=%d of %s are open", max(0, limit), s.ip))
 		return nil
 	}
-	if reason := n.exceeded(listener, options.Pool); reason != "" {
+	if reason := n.exceededLimit(listener, options.Pool); reason != "" {
 		n.counts.Refused++
 		oldest := s.listener.unauthenticated.Front()
 		if oldest == nil {
-			n.refusals.say(n, "refusing a connection: "+reason)
+			n.rejectionLog.log(n, "refusing a connection: "+reason)
 			return nil
 		}
-		n.refusals.say(n, "closing the oldest unauthenticated connection: "+reason)
+		n.rejectionLog.log(n, "closing the oldest unauthenticated connection: "+reason)
 		evicted := oldest.Value.(*slot)
 		evicted.release()
 		n.group.Go(func() { _ = evicted.socket.Close() }) // Close waits for the socket's reader
@@ -135,17 +135,17 @@ func (n *Network) admit(listener string, socket *stdnet.TCPConn) *slot {
 	return s
 }
 
-// exceeded names the limit that one more connection to the listener would exceed, or returns "".
-func (n *Network) exceeded(listener string, pool Pool) string {
+// exceededLimit names the limit that one more connection to the listener would exceed, or returns "".
+func (n *Network) exceededLimit(listener string, pool Pool) string {
 	clients, brokers, voters := n.poolUsage[ClientPool].open, n.poolUsage[InterBrokerPool].open, n.poolUsage[ControllerPool].open
 	all := clients + brokers + voters
-	counted := [pools]int{ClientPool: clients + brokers, ControllerPool: voters}[pool]
+	counted := [numPools]int{ClientPool: clients + brokers, ControllerPool: voters}[pool]
 	switch own := n.limits.OfListener[listener].ConnectionsMax; {
-	case beyond(all+n.reservedForOthers(pool), n.options.ConnectionsRoom):
+	case atLimit(all+n.reservedForOthers(pool), n.options.ConnectionsRoom):
 		return fmt.Sprintf("%d are open, and what else the process may open is for files; raise its limit (ulimit -n) for more", all)
-	case beyond(n.usageOf(listener).open, own):
+	case atLimit(n.usageOf(listener).open, own):
 		return fmt.Sprintf("max.connections=%d of listener %s are open", max(0, own), listener)
-	case pool != InterBrokerPool && beyond(counted, n.limits.ConnectionsMax):
+	case pool != InterBrokerPool && atLimit(counted, n.limits.ConnectionsMax):
 		return fmt.Sprintf("max.connections=%d are open", max(0, n.limits.ConnectionsMax))
 	}
 	return ""
@@ -153,7 +153,7 @@ func (n *Network) exceeded(listener string, pool Pool) string {
 
 // reservedForOthers returns how many file descriptors a pool must leave unused for the other pools of nodes.
 func (n *Network) reservedForOthers(pool Pool) (reserved int) {
-	var exists [pools]bool
+	var exists [numPools]bool
 	for _, o := range n.options.Listeners {
 		exists[o.Pool] = true
 	}
@@ -165,14 +165,14 @@ func (n *Network) reservedForOthers(pool Pool) (reserved int) {
 	return reserved
 }
 
-// authenticated protects a connection from being replaced.
-func (n *Network) authenticated(s *slot) {
+// markAuthenticated protects a connection from being replaced.
+func (n *Network) markAuthenticated(s *slot) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	s.leavePending()
+	s.removeFromPending()
 }
 
-func (s *slot) leavePending() {
+func (s *slot) removeFromPending() {
 	if s.pending != nil {
 		s.listener.unauthenticated.Remove(s.pending)
 		s.pending = nil
@@ -182,63 +182,63 @@ func (s *slot) leavePending() {
 // AcceptAll ends the hold of Options.HoldClients. Call it once.
 func (n *Network) AcceptAll() { close(n.accepting) }
 
-func (n *Network) mostOf(ip string) int {
+func (n *Network) limitForIP(ip string) int {
 	if most, ok := n.limits.OverridesPerIP[ip]; ok {
 		return most
 	}
 	return n.limits.ConnectionsPerIPMax
 }
 
-// failed tells of connections that could not be taken, and wait in the kernel.
-func (n *Network) failed(address string, err error) {
+// logAcceptError tells of connections that could not be taken, and wait in the kernel.
+func (n *Network) logAcceptError(address string, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.failures.say(n, fmt.Sprintf("connections to %s wait, since none can be taken: %v", address, err))
+	n.acceptErrorLog.log(n, fmt.Sprintf("connections to %s wait, since none can be taken: %v", address, err))
 }
 
-// misunderstood tells of a client that does not speak as its listener does.
-func (n *Network) misunderstood(line string) {
+// logProtocolError tells of a client that does not speak as its listener does.
+func (n *Network) logProtocolError(line string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.strangers.say(n, line)
+	n.protocolErrorLog.log(n, line)
 }
 
-// pause returns how long a connection that was taken has to wait for its turn.
-func (n *Network) pause(listener string, now time.Time) time.Duration {
+// acceptDelay returns how long a connection that was taken has to wait for its turn.
+func (n *Network) acceptDelay(listener string, now time.Time) time.Duration {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	rate := n.limits.OfListener[listener].ConnectionsPerSecond
-	wait := n.usageOf(listener).pace.take(now, rate)
+	wait := n.usageOf(listener).rate.take(now, rate)
 	if pool := n.options.Listeners[listener].Pool; pool != InterBrokerPool {
-		if shared := n.poolUsage[pool].pace.take(now, n.limits.ConnectionsPerSecond); shared > max(wait, 0) {
+		if shared := n.poolUsage[pool].rate.take(now, n.limits.ConnectionsPerSecond); shared > max(wait, 0) {
 			wait, rate = shared, n.limits.ConnectionsPerSecond
 		}
 	}
 	if wait > 0 {
 		n.counts.Delayed++
-		n.delays.say(n, fmt.Sprintf("delaying connections: max.connection.creation.rate=%d a second", rate))
+		n.delayLog.log(n, fmt.Sprintf("delaying connections: max.connection.creation.rate=%d a second", rate))
 	}
 	return wait
 }
 
-// pace spaces events so that there are only so many a second, with as many at once after a quiet second: a token bucket,
+// tokenBucket spaces events so that there are only so many a second, with as many at once after a quiet second: a token bucket,
 // kept as the time at which it will be full.
-type pace struct{ full time.Time }
+type tokenBucket struct{ fullAt time.Time }
 
 // take takes a token, and returns how long it is until there is one.
-func (p *pace) take(now time.Time, perSecond int) time.Duration {
+func (p *tokenBucket) take(now time.Time, perSecond int) time.Duration {
 	if perSecond <= 0 {
 		return 0
 	}
-	if p.full.Before(now) {
-		p.full = now
+	if p.fullAt.Before(now) {
+		p.fullAt = now
 	}
-	p.full = p.full.Add(time.Second / time.Duration(perSecond))
-	return p.full.Sub(now) - time.Second
+	p.fullAt = p.fullAt.Add(time.Second / time.Duration(perSecond))
+	return p.fullAt.Sub(now) - time.Second
 }
 
-// giveBack ends what admit began.
-func (n *Network) giveBack(s *slot) {
+// releaseSlot ends what admit began.
+func (n *Network) releaseSlot(s *slot) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	s.release()
@@ -249,7 +249,7 @@ func (s *slot) release() {
 		return
 	}
 	s.isReleased = true
-	s.leavePending()
+	s.removeFromPending()
 	s.listener.open--
 	s.pool.open--
 	if s.pool.perIP[s.ip]--; s.pool.perIP[s.ip] == 0 {
@@ -257,25 +257,25 @@ func (s *slot) release() {
 	}
 }
 
-// seldom keeps what is said of connections to a line in a while.
-type seldom struct {
+// rateLimitedLog keeps what is said of connections to a line in a while.
+type rateLimitedLog struct {
 	quietUntil time.Time
-	unsaid     int
+	suppressed int
 }
 
-const quiet = 10 * time.Second
+const logInterval = 10 * time.Second
 
-// say tells the operator. Requires: n.mu is held.
-func (r *seldom) say(n *Network, line string) {
+// log tells the operator. Requires: n.mu is held.
+func (r *rateLimitedLog) log(n *Network, line string) {
 	now := time.Now()
 	if n.options.Say == nil || now.Before(r.quietUntil) {
-		r.unsaid++
+		r.suppressed++
 		return
 	}
-	if r.unsaid > 0 {
-		line += fmt.Sprintf(" (and %d more since the last such line)", r.unsaid)
+	if r.suppressed > 0 {
+		line += fmt.Sprintf(" (and %d more since the last such line)", r.suppressed)
 	}
-	r.unsaid, r.quietUntil = 0, now.Add(quiet)
+	r.suppressed, r.quietUntil = 0, now.Add(logInterval)
 	n.host.Post(host.Call(func() { n.options.Say(line) }), false)
 }
 

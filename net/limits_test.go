@@ -8,8 +8,8 @@ import (
 	"barnabas/net"
 )
 
-// echoingAs opens a named listener. Its connections count as authenticated once the returned function is called.
-func (w *world) echoingAs(t *testing.T, name string) (address string, authenticate func()) {
+// listenNamedEcho opens a named listener. Its connections count as authenticated once the returned function is called.
+func (w *harness) listenNamedEcho(t *testing.T, name string) (address string, authenticate func()) {
 	t.Helper()
 	options := env.ConnOptions{FrameBytesMax: 1 << 10, FramesHeldMax: 4, Listener: name}
 	var conns []env.Conn
@@ -29,7 +29,7 @@ func (w *world) echoingAs(t *testing.T, name string) (address string, authentica
 	}
 }
 
-func open(t *testing.T, address string, n int) (all []*stdnet.TCPConn) {
+func openConns(t *testing.T, address string, n int) (all []*stdnet.TCPConn) {
 	t.Helper()
 	for range n {
 		all = append(all, connect(t, address))
@@ -50,30 +50,30 @@ func TestClientsCannotLockOutNodes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.options.Listeners = map[string]net.ListenerOptions{"IN": {Pool: net.InterBrokerPool}, "C": {Pool: net.ControllerPool}}
-			w := newWorld(t, c.options)
-			clients, _ := w.echoingAs(t, "OUT")
-			open(t, clients, c.clients)
-			if !ends(connect(t, clients)) {
+			w := newHarness(t, c.options)
+			clients, _ := w.listenNamedEcho(t, "OUT")
+			openConns(t, clients, c.clients)
+			if !isClosedSoon(connect(t, clients)) {
 				t.Error("a client beyond the limit was accepted")
 			}
 			for _, listener := range []string{"IN", "C"} {
-				address, _ := w.echoingAs(t, listener)
-				open(t, address, 2)
+				address, _ := w.listenNamedEcho(t, listener)
+				openConns(t, address, 2)
 			}
 		})
 	}
 }
 
 func TestConnectionRateOfOneListener(t *testing.T) {
-	w := newWorld(t, net.Options{
+	w := newHarness(t, net.Options{
 		Limits:    net.Limits{ConnectionsPerSecond: 1, OfListener: map[string]net.ListenerLimits{"LIMITED": {ConnectionsPerSecond: 1}}},
 		Listeners: map[string]net.ListenerOptions{"IN": {Pool: net.InterBrokerPool}, "LIMITED": {Pool: net.InterBrokerPool}},
 	})
-	exempt, _ := w.echoingAs(t, "IN")
-	if open(t, exempt, 3); w.network.Counts().Delayed != 0 {
+	exempt, _ := w.listenNamedEcho(t, "IN")
+	if openConns(t, exempt, 3); w.network.Counts().Delayed != 0 {
 		t.Error("the inter-broker listener is subject to the broker's rate")
 	}
-	limited, _ := w.echoingAs(t, "LIMITED")
+	limited, _ := w.listenNamedEcho(t, "LIMITED")
 	for range 10 {
 		connect(t, limited)
 	}
@@ -81,18 +81,18 @@ func TestConnectionRateOfOneListener(t *testing.T) {
 }
 
 func TestUnauthenticatedConnectionsYieldToNewOnes(t *testing.T) {
-	w := newWorld(t, net.Options{
+	w := newHarness(t, net.Options{
 		Limits: net.Limits{ConnectionsMax: 3}, Listeners: map[string]net.ListenerOptions{"IN": {ServesNodes: true, HasSASL: true}},
 	})
-	address, authenticate := w.echoingAs(t, "IN")
-	node := open(t, address, 1)[0]
+	address, authenticate := w.listenNamedEcho(t, "IN")
+	node := openConns(t, address, 1)[0]
 	authenticate()
-	idle := open(t, address, 3)
-	if !ends(idle[0]) {
+	idle := openConns(t, address, 3)
+	if !isClosedSoon(idle[0]) {
 		t.Error("the oldest unauthenticated connection stays")
 	}
 	authenticate()
-	if !ends(connect(t, address)) {
+	if !isClosedSoon(connect(t, address)) {
 		t.Error("a connection beyond the limit was accepted")
 	}
 	for _, c := range []*stdnet.TCPConn{node, idle[1], idle[2]} {

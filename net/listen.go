@@ -20,8 +20,8 @@ type listener struct {
 	address string
 	closed  bool // the loop's alone
 
-	gone     chan struct{}
-	goneOnce sync.Once
+	done     chan struct{}
+	doneOnce sync.Once
 	sockets  []*stdnet.TCPListener
 }
 
@@ -39,26 +39,26 @@ func (l *listener) Close() {
 }
 
 func (l *listener) closeSockets() {
-	l.goneOnce.Do(func() { close(l.gone) })
+	l.doneOnce.Do(func() { close(l.done) })
 	for _, s := range l.sockets {
 		_ = s.Close()
 	}
 }
 
-// portTries is how often a free port is looked for that both IP versions have.
-const portTries = 16
+// maxPortAttempts is how often a free port is looked for that both IP versions have.
+const maxPortAttempts = 16
 
 // open binds the sockets, unless they were reserved. It may look a name up, so it does not run on the loop.
 func (l *listener) open(address string) error {
-	l.gone = make(chan struct{})
-	if l.sockets = l.network.reserved(address); l.sockets != nil {
+	l.done = make(chan struct{})
+	if l.sockets = l.network.reservedSockets(address); l.sockets != nil {
 		l.address = address
-		return l.enter()
+		return l.register()
 	}
 	if err := l.openSockets(address); err != nil {
 		return err
 	}
-	return l.enter()
+	return l.register()
 }
 
 func (l *listener) openSockets(address string) error {
@@ -80,7 +80,7 @@ func (l *listener) openSockets(address string) error {
 	return nil
 }
 
-func (l *listener) enter() error {
+func (l *listener) register() error {
 	n := l.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -108,7 +108,7 @@ func (l *listener) openLocalhost(port string) error {
 		switch {
 		case err6 == nil || isUnavailable(err6) && len(l.sockets) > 0:
 			return nil
-		case port == "0" && errors.Is(err6, syscall.EADDRINUSE) && try < portTries:
+		case port == "0" && errors.Is(err6, syscall.EADDRINUSE) && try < maxPortAttempts:
 			_ = l.sockets[0].Close()
 			l.sockets = nil
 		default:
@@ -131,110 +131,110 @@ func (l *listener) bind(address string) error {
 // start begins to take connections. On the loop.
 func (l *listener) start() {
 	for _, s := range l.sockets {
-		l.network.group.Go(func() { l.take(s) })
+		l.network.group.Go(func() { l.acceptLoop(s) })
 	}
 }
 
 const (
-	pauseMin = 5 * time.Millisecond
-	pauseMax = time.Second
+	minAcceptBackoff = 5 * time.Millisecond
+	maxAcceptBackoff = time.Second
 )
 
-// take is the goroutine of one listening socket. An error that is not our own closing (no file descriptor left, a peer
+// acceptLoop is the goroutine of one listening socket. An error that is not our own closing (no file descriptor left, a peer
 // that is gone already) passes: it tries again after a pause.
-func (l *listener) take(socket *stdnet.TCPListener) {
+func (l *listener) acceptLoop(socket *stdnet.TCPListener) {
 	if n := l.network; n.options.HoldClients && n.options.Listeners[l.options.Listener].Pool != ControllerPool {
 		select {
 		case <-n.accepting:
-		case <-l.gone:
+		case <-l.done:
 			return
 		}
 	}
-	pause := pauseMin
+	pause := minAcceptBackoff
 	for {
 		taken, err := socket.AcceptTCP()
 		if err == nil {
-			pause = pauseMin
-			if !l.wait(l.network.pause(l.options.Listener, time.Now())) {
+			pause = minAcceptBackoff
+			if !l.sleep(l.network.acceptDelay(l.options.Listener, time.Now())) {
 				_ = taken.Close()
 				return
 			}
-			l.taken(taken)
+			l.handleAccepted(taken)
 			continue
 		}
 		if errors.Is(err, stdnet.ErrClosed) {
 			return
 		}
-		l.network.failed(l.address, err)
-		if !l.wait(pause) {
+		l.network.logAcceptError(l.address, err)
+		if !l.sleep(pause) {
 			return
 		}
-		pause = min(2*pause, pauseMax)
+		pause = min(2*pause, maxAcceptBackoff)
 	}
 }
 
-// wait waits, and says whether the listener still stands. Those that come meanwhile wait in the kernel.
-func (l *listener) wait(d time.Duration) bool {
+// sleep waits, and says whether the listener still stands. Those that come meanwhile wait in the kernel.
+func (l *listener) sleep(d time.Duration) bool {
 	if d <= 0 {
 		return true
 	}
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
-	case <-l.gone:
+	case <-l.done:
 		return false
 	case <-timer.C:
 		return true
 	}
 }
 
-func (l *listener) taken(socket *stdnet.TCPConn) {
+func (l *listener) handleAccepted(socket *stdnet.TCPConn) {
 	n := l.network
 	slot := n.admit(l.options.Listener, socket)
 	if slot == nil {
 		_ = socket.Close()
 		return
 	}
-	c, err := n.adopt(socket, l.options, "")
+	c, err := n.newConn(socket, l.options, "")
 	if err != nil {
-		n.giveBack(slot)
+		n.releaseSlot(slot)
 		return
 	}
 	c.slot = slot
-	if _, ok := c.carrier.(*encrypted); ok {
-		n.group.Go(func() { l.greet(c) })
+	if _, ok := c.transport.(*tlsTransport); ok {
+		n.group.Go(func() { l.handshake(c) })
 		return
 	}
-	n.host.Post(&accepted{l, c}, false)
+	n.host.Post(&acceptEvent{l, c}, false)
 }
 
-// accepted is a connection that was taken, as an input.
-type accepted struct {
+// acceptEvent is a connection that was taken, as an input.
+type acceptEvent struct {
 	listener *listener
 	conn     *conn
 }
 
-func (a *accepted) Happen() {
+func (a *acceptEvent) Happen() {
 	if a.listener.closed {
-		a.conn.refuse()
+		a.conn.reject()
 		return
 	}
 	handler := a.listener.accept(a.conn)
 	if handler == nil {
-		a.conn.refuse()
+		a.conn.reject()
 		return
 	}
 	a.conn.start(handler)
 }
 
-// refuse gives up a connection that has no handler. The loop does not know it, or will not ask again.
-func (c *conn) refuse() {
+// reject gives up a connection that has no handler. The loop does not know it, or will not ask again.
+func (c *conn) reject() {
 	c.closing, c.dead = true, true
-	c.abandon()
-	if c.taken {
-		c.network.giveBack(c.slot)
+	c.abort()
+	if c.isAccepted {
+		c.network.releaseSlot(c.slot)
 	}
-	c.network.leave(c)
+	c.network.unregister(c)
 }
 
 // isUnavailable says that the machine has no such IP version or loopback address.

@@ -11,7 +11,7 @@
 // Memory: frames and read buffers are pooled; an idle connection holds neither. What is queued to send is not bounded
 // here: whoever sends bounds it by answering in order (rule T4) and by waiting for sent.
 //
-// A connection reads and writes through its carrier: a socket, or TLS over one (tls.go).
+// A connection reads and writes through its transport: a socket, or TLS over one (tls.go).
 //
 // What it does not do: it knows no request and no answer, and no certificate: package secure does.
 package net
@@ -77,37 +77,37 @@ const lingerTimeout = 3 * time.Second
 
 // Network is env.Network over TCP. Make one with New.
 type Network struct {
-	host    *host.Host
-	options Options
-	memory  memory
-	budget  budget
-	ids     atomic.Uint64
-	context context.Context
-	cancel  context.CancelFunc
-	group   sync.WaitGroup // every goroutine; only the loop's goroutine adds to it, and those that are in it
-	hands   chan struct{}  // one for each handshake that may compute at once
+	host           *host.Host
+	options        Options
+	frames         framePool
+	budget         budget
+	ids            atomic.Uint64
+	context        context.Context
+	cancel         context.CancelFunc
+	group          sync.WaitGroup // every goroutine; only the loop's goroutine adds to it, and those that are in it
+	handshakeSlots chan struct{}  // one for each handshake that may compute at once
 
 	accepting chan struct{} // closed by AcceptAll
 
 	// The loop's alone.
-	dirty   []*conn // have something to send, or to close
-	sents   []func()
-	attempt attempt
+	dirty         []*conn // have something to send, or to close
+	sentCallbacks []func()
+	directWrite   directWrite
 
-	mu            sync.Mutex
-	limits        Limits
-	counts        Counts
-	conns         map[*conn]struct{}
-	poolUsage     [pools]usage
-	listenerUsage map[string]*usage
-	refusals      seldom
-	delays        seldom
-	failures      seldom
-	strangers     seldom
-	stalled       seldom
-	relieved      time.Time // when it was last looked who holds memory that others wait for
-	listeners     map[*listener]struct{}
-	stopped       bool
+	mu                sync.Mutex
+	limits            Limits
+	counts            Counts
+	conns             map[*conn]struct{}
+	poolUsage         [numPools]usage
+	listenerUsage     map[string]*usage
+	rejectionLog      rateLimitedLog
+	delayLog          rateLimitedLog
+	acceptErrorLog    rateLimitedLog
+	protocolErrorLog  rateLimitedLog
+	stallLog          rateLimitedLog
+	lastPressureCheck time.Time // when it was last looked who holds memory that others wait for
+	listeners         map[*listener]struct{}
+	stopped           bool
 }
 
 // New returns the network of the host's loop. It ends with the host. Call before the host runs.
@@ -126,12 +126,12 @@ func New(h *host.Host, options Options) *Network {
 	if options.UnreadTimeout == 0 {
 		n.options.UnreadTimeout = unreadTimeout
 	}
-	n.hands = make(chan struct{}, max(1, min(runtime.GOMAXPROCS(0), runtime.NumCPU())/2))
+	n.handshakeSlots = make(chan struct{}, max(1, min(runtime.GOMAXPROCS(0), runtime.NumCPU())/2))
 	n.limits = options.Limits
-	n.memory.poison = options.Poison
-	n.budget.max, n.budget.relieve, n.budget.every = options.FrameMemoryMax, n.relieve, cmp.Or(options.StalledTimeout, stalledTimeout)/2
+	n.frames.poison = options.Poison
+	n.budget.max, n.budget.onPressure, n.budget.pressureInterval = options.FrameMemoryMax, n.relievePressure, cmp.Or(options.StalledTimeout, stalledTimeout)/2
 	n.context, n.cancel = context.WithCancel(context.Background())
-	n.attempt.prepare()
+	n.directWrite.prepare()
 	h.AfterStep(n.flush)
 	h.AtEnd(n.stop)
 	return n
@@ -182,12 +182,12 @@ func (n *Network) dial(address string, options env.ConnOptions) (*conn, error) {
 	if err != nil {
 		return nil, dialError(address, err)
 	}
-	c, err := n.adopt(socket.(*stdnet.TCPConn), options, address)
+	c, err := n.newConn(socket.(*stdnet.TCPConn), options, address)
 	if err != nil {
 		return nil, err
 	}
-	if err = c.shakeHands(n.options.DialTimeout); err != nil {
-		c.refuse()
+	if err = c.handshake(n.options.DialTimeout); err != nil {
+		c.reject()
 		return nil, tlsDialError(address, err)
 	}
 	return c, nil
@@ -204,33 +204,33 @@ func (n *Network) flush() {
 		c.flush()
 	}
 	n.dirty = n.dirty[:0]
-	if len(n.sents) > 0 {
-		n.postSents(n.sents)
-		clear(n.sents)
-		n.sents = n.sents[:0]
+	if len(n.sentCallbacks) > 0 {
+		n.postSentCallbacks(n.sentCallbacks)
+		clear(n.sentCallbacks)
+		n.sentCallbacks = n.sentCallbacks[:0]
 	}
 }
 
-// postSents has the callbacks run as one completion. The slice is the caller's.
-func (n *Network) postSents(sents []func()) {
-	s := sentInputs.Get().(*sentInput)
+// postSentCallbacks has the callbacks run as one completion. The slice is the caller's.
+func (n *Network) postSentCallbacks(sents []func()) {
+	s := sentEventPool.Get().(*sentEvent)
 	s.callbacks = append(s.callbacks, sents...)
 	n.host.Post(s, true)
 }
 
-// sentInput is sends that are over, as one input.
-type sentInput struct{ callbacks []func() }
+// sentEvent is sends that are over, as one input.
+type sentEvent struct{ callbacks []func() }
 
-// sentInputs holds emptied ones.
-var sentInputs = sync.Pool{New: func() any { return new(sentInput) }}
+// sentEventPool holds emptied ones.
+var sentEventPool = sync.Pool{New: func() any { return new(sentEvent) }}
 
-func (s *sentInput) Happen() {
+func (s *sentEvent) Happen() {
 	for i, sent := range s.callbacks {
 		sent()
 		s.callbacks[i] = nil
 	}
 	s.callbacks = s.callbacks[:0]
-	sentInputs.Put(s)
+	sentEventPool.Put(s)
 }
 
 // stop gives every socket up and waits for every goroutine. It runs after the last step.
@@ -245,13 +245,13 @@ func (n *Network) stop() {
 		l.closeSockets()
 	}
 	for c := range conns {
-		c.abandon()
+		c.abort()
 	}
 	n.group.Wait()
 }
 
-// enter notes a connection, so that stop finds it. It says whether the network still stands.
-func (n *Network) enter(c *conn) bool {
+// register notes a connection, so that stop finds it. It says whether the network still stands.
+func (n *Network) register(c *conn) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.stopped {
@@ -261,7 +261,7 @@ func (n *Network) enter(c *conn) bool {
 	return true
 }
 
-func (n *Network) leave(c *conn) {
+func (n *Network) unregister(c *conn) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	delete(n.conns, c)

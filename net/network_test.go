@@ -11,17 +11,17 @@ import (
 	"barnabas/net/host"
 )
 
-// patience is how long a test waits for what must come. It only ends tests that fail.
-const patience = 20 * time.Second
+// testTimeout is how long a test waits for what must come. It only ends tests that fail.
+const testTimeout = 20 * time.Second
 
 func TestNetwork(t *testing.T) {
 	envtest.Network(t, func(t *testing.T) *envtest.NetworkWorld {
-		return newWorld(t, net.Options{Poison: true}).suite()
+		return newHarness(t, net.Options{Poison: true}).suite()
 	})
 }
 
-// world is a host that runs, with a network: both sides of every connection.
-type world struct {
+// harness is a host that runs, with a network: both sides of every connection.
+type harness struct {
 	host    *host.Host
 	network *net.Network
 	stop    chan struct{}
@@ -36,13 +36,13 @@ type wait struct {
 	met  chan struct{}
 }
 
-func newWorld(t testing.TB, options net.Options) *world {
+func newHarness(t testing.TB, options net.Options) *harness {
 	checkGoroutines(t)
-	w := &world{
+	w := &harness{
 		host: host.New(host.Options{}), stop: make(chan struct{}), ended: make(chan error, 1), waits: make(chan wait, 1),
 	}
 	w.network = net.New(w.host, options)
-	w.host.AfterStep(w.askCond)
+	w.host.AfterStep(w.checkCond)
 	go func() { w.ended <- w.host.Run(w.stop) }()
 	t.Cleanup(func() {
 		close(w.stop)
@@ -53,14 +53,14 @@ func newWorld(t testing.TB, options net.Options) *world {
 	return w
 }
 
-func (w *world) askCond() {
+func (w *harness) checkCond() {
 	if w.cond.cond != nil && w.cond.cond() {
 		close(w.cond.met)
 		w.cond = wait{}
 	}
 }
 
-func (w *world) do(f func()) {
+func (w *harness) do(f func()) {
 	done := make(chan struct{})
 	w.host.Post(host.Call(func() {
 		defer close(done)
@@ -69,18 +69,18 @@ func (w *world) do(f func()) {
 	<-done
 }
 
-func (w *world) until(t testing.TB, what string, cond func() bool) {
+func (w *harness) until(t testing.TB, what string, cond func() bool) {
 	t.Helper()
 	met := make(chan struct{})
 	w.do(func() { w.cond = wait{cond, met} })
 	select {
 	case <-met:
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatalf("waited in vain for %s", what)
 	}
 }
 
-func (w *world) suite() *envtest.NetworkWorld {
+func (w *harness) suite() *envtest.NetworkWorld {
 	side := envtest.NetworkSide{Loop: w.host.Loop(), Network: w.network, Do: w.do}
 	return &envtest.NetworkWorld{
 		Host: "localhost", Server: side, Client: side,
@@ -92,7 +92,7 @@ func (w *world) suite() *envtest.NetworkWorld {
 func checkGoroutines(t testing.TB) {
 	before := runtime.NumGoroutine()
 	t.Cleanup(func() {
-		for deadline := time.Now().Add(patience); ; runtime.Gosched() {
+		for deadline := time.Now().Add(testTimeout); ; runtime.Gosched() {
 			if runtime.NumGoroutine() <= before {
 				return
 			}

@@ -7,9 +7,9 @@ import (
 	"syscall"
 )
 
-// turn does one read. A buffer is taken from the pool only when there is something to read, so that an idle connection
+// socketRead does one read. A buffer is taken from the pool only when there is something to read, so that an idle connection
 // holds none.
-type turn struct {
+type socketRead struct {
 	gap    []byte // where to read to; nil: a shared buffer
 	buffer *readBuffer
 	n      int
@@ -17,25 +17,25 @@ type turn struct {
 	try    func(fd uintptr) bool
 }
 
-func (t *turn) prepare() { t.try = t.once }
+func (t *socketRead) prepare() { t.try = t.once }
 
-// into reads into p.
-func (t *turn) into(from *plain, p []byte) (int, error) {
+// readInto reads into p.
+func (t *socketRead) readInto(from *plainTransport, p []byte) (int, error) {
 	t.gap = p
 	err := t.run(from)
 	t.gap = nil
 	return t.n, err
 }
 
-// shared reads into a buffer from the pool, which the caller gives back.
-func (t *turn) shared(from *plain) (*readBuffer, int, error) {
+// readPooled reads into a buffer from the pool, which the caller gives back.
+func (t *socketRead) readPooled(from *plainTransport) (*readBuffer, int, error) {
 	err := t.run(from)
 	buffer := t.buffer
 	t.buffer = nil
 	return buffer, t.n, err
 }
 
-func (t *turn) run(from *plain) error {
+func (t *socketRead) run(from *plainTransport) error {
 	t.n, t.err = 0, nil
 	if err := from.raw.Read(t.try); err != nil {
 		return err
@@ -47,7 +47,7 @@ func (t *turn) run(from *plain) error {
 }
 
 // once tries to read and says whether the turn is over; if not, the runtime waits for the socket and calls again.
-func (t *turn) once(fd uintptr) bool {
+func (t *socketRead) once(fd uintptr) bool {
 	p := t.gap
 	if p == nil {
 		t.buffer = readBuffers.Get().(*readBuffer)

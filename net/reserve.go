@@ -28,8 +28,8 @@ func (r *Reserved) Close() {
 	}
 }
 
-// adjacentTries is how often adjacent free ports are looked for. On a busy machine the next port is often taken.
-const adjacentTries = 64
+// maxAdjacentPortAttempts is how often adjacent free ports are looked for. On a busy machine the next port is often taken.
+const maxAdjacentPortAttempts = 64
 
 // Reserve binds the address and those with the next ports, count in all. With port 0 it looks for free ones. Errors: ErrAddressInUse,
 // and what else keeps a listener from an address.
@@ -44,7 +44,7 @@ func Reserve(address string, count int) ([]*Reserved, error) {
 	}
 	for try := 1; ; try++ {
 		all, err := reserveFrom(hostname, first, count)
-		if err == nil || first != 0 || !errors.Is(err, env.ErrAddressInUse) || try == adjacentTries {
+		if err == nil || first != 0 || !errors.Is(err, env.ErrAddressInUse) || try == maxAdjacentPortAttempts {
 			return all, err
 		}
 	}
@@ -54,7 +54,7 @@ const maxPort = 1<<16 - 1
 
 func reserveFrom(hostname string, port, count int) (all []*Reserved, err error) {
 	for range count {
-		l := &listener{network: &Network{context: context.Background()}, gone: make(chan struct{})}
+		l := &listener{network: &Network{context: context.Background()}, done: make(chan struct{})}
 		if port > maxPort {
 			err = fmt.Errorf("%w: there is no port above %d", env.ErrAddressInUse, maxPort)
 		} else {
@@ -72,8 +72,8 @@ func reserveFrom(hostname string, port, count int) (all []*Reserved, err error) 
 	return all, nil
 }
 
-// reserved returns the sockets that were bound for the address, or nil.
-func (n *Network) reserved(address string) []*stdnet.TCPListener {
+// reservedSockets returns the sockets that were bound for the address, or nil.
+func (n *Network) reservedSockets(address string) []*stdnet.TCPListener {
 	for _, r := range n.options.Reserved {
 		if r.address == address {
 			return r.sockets

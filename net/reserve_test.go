@@ -37,7 +37,7 @@ func TestReserve(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer early.Close()
-	w := newWorld(t, net.Options{Reserved: all})
+	w := newHarness(t, net.Options{Reserved: all})
 	var taken int
 	l := w.listen(t, all[1].Address(), func(c env.Conn) env.ConnHandler { taken++; return &handler{conn: c} })
 	if l.Address() != all[1].Address() {

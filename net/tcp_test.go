@@ -16,8 +16,8 @@ import (
 )
 
 func TestLocalhostMeansBothIPVersions(t *testing.T) {
-	w := newWorld(t, net.Options{})
-	listener := w.echoing(t, "localhost:0")
+	w := newHarness(t, net.Options{})
+	listener := w.listenEcho(t, "localhost:0")
 	name, port, _ := stdnet.SplitHostPort(listener.Address())
 	if name != "localhost" || port == "0" {
 		t.Errorf("listening at %s", listener.Address())
@@ -32,8 +32,8 @@ func TestLocalhostMeansBothIPVersions(t *testing.T) {
 }
 
 func TestHalfClosedPeerGetsItsAnswers(t *testing.T) {
-	w := newWorld(t, net.Options{})
-	socket := connect(t, w.echoing(t, "127.0.0.1:0").Address())
+	w := newHarness(t, net.Options{})
+	socket := connect(t, w.listenEcho(t, "127.0.0.1:0").Address())
 	var sent []byte
 	for i := range 100 {
 		sent = append(sent, frame(bytes.Repeat([]byte{byte(i)}, i))...)
@@ -47,7 +47,7 @@ func TestHalfClosedPeerGetsItsAnswers(t *testing.T) {
 }
 
 func TestResetIsHeardOnce(t *testing.T) {
-	w := newWorld(t, net.Options{})
+	w := newHarness(t, net.Options{})
 	server := &handler{}
 	listener := w.listen(t, "127.0.0.1:0", func(c env.Conn) env.ConnHandler { server.conn = c; return server })
 	socket := connect(t, listener.Address())
@@ -64,7 +64,7 @@ func TestResetIsHeardOnce(t *testing.T) {
 
 // A peer that does not read fills our queue, not our loop; the queue is freed when it goes away.
 func TestPeerThatDoesNotRead(t *testing.T) {
-	w := newWorld(t, net.Options{})
+	w := newHarness(t, net.Options{})
 	server := &handler{}
 	listener := w.listen(t, "127.0.0.1:0", func(c env.Conn) env.ConnHandler { server.conn = c; return server })
 	lazy := connect(t, listener.Address())
@@ -77,7 +77,7 @@ func TestPeerThatDoesNotRead(t *testing.T) {
 			server.conn.Send([][]byte{piece}, func() { done++ })
 		}
 	})
-	exchange(t, connect(t, w.echoing(t, "127.0.0.1:0").Address()), []byte("others are served"))
+	exchange(t, connect(t, w.listenEcho(t, "127.0.0.1:0").Address()), []byte("others are served"))
 	w.do(func() {
 		if done == sends {
 			t.Error("64 MiB were taken by a peer that reads nothing")
@@ -95,7 +95,7 @@ func TestPeerThatDoesNotRead(t *testing.T) {
 
 // The order holds when small sends follow large ones that the writer is still busy with.
 func TestWritersAndTheLoopKeepOneOrder(t *testing.T) {
-	w := newWorld(t, net.Options{})
+	w := newHarness(t, net.Options{})
 	server := &handler{}
 	listener := w.listen(t, "127.0.0.1:0", func(c env.Conn) env.ConnHandler { server.conn = c; return server })
 	socket := connect(t, listener.Address())
@@ -129,7 +129,7 @@ func TestWritersAndTheLoopKeepOneOrder(t *testing.T) {
 }
 
 func TestReleasedFramesAreSpoilt(t *testing.T) {
-	w := newWorld(t, net.Options{Poison: true})
+	w := newHarness(t, net.Options{Poison: true})
 	server := &handler{}
 	server.onFrame = func(f *env.Frame) {
 		kept := f.Bytes
@@ -145,8 +145,8 @@ func TestReleasedFramesAreSpoilt(t *testing.T) {
 }
 
 func TestConnectionsMax(t *testing.T) {
-	w := newWorld(t, net.Options{Limits: net.Limits{ConnectionsMax: 2}})
-	listener := w.echoing(t, "127.0.0.1:0")
+	w := newHarness(t, net.Options{Limits: net.Limits{ConnectionsMax: 2}})
+	listener := w.listenEcho(t, "127.0.0.1:0")
 	one, two := connect(t, listener.Address()), connect(t, listener.Address())
 	exchange(t, one, []byte("1"))
 	exchange(t, two, []byte("2"))
@@ -155,7 +155,7 @@ func TestConnectionsMax(t *testing.T) {
 		t.Errorf("a connection too many is not closed: %d bytes, %v", n, err)
 	}
 	_ = one.Close()
-	for deadline := time.Now().Add(patience); ; { // the place is free once the loop heard of the end
+	for deadline := time.Now().Add(testTimeout); ; { // the place is free once the loop heard of the end
 		four := connect(t, listener.Address())
 		_, _ = four.Write(frame([]byte("4")))
 		if _, err := io.ReadFull(four, make([]byte, 5)); err == nil {
@@ -169,12 +169,12 @@ func TestConnectionsMax(t *testing.T) {
 }
 
 func TestCongestionControl(t *testing.T) {
-	w := newWorld(t, net.Options{Congestion: "reno"})
-	exchange(t, connect(t, w.echoing(t, "localhost:0").Address()), []byte("reno"))
-	bad := newWorld(t, net.Options{Congestion: "nonesuch"})
+	w := newHarness(t, net.Options{Congestion: "reno"})
+	exchange(t, connect(t, w.listenEcho(t, "localhost:0").Address()), []byte("reno"))
+	bad := newHarness(t, net.Options{Congestion: "nonesuch"})
 	var failed error
 	bad.do(func() {
-		bad.network.Listen("localhost:0", bound, nil).Then(func(_ env.Listener, err error) { failed = err })
+		bad.network.Listen("localhost:0", defaultOptions, nil).Then(func(_ env.Listener, err error) { failed = err })
 	})
 	bad.until(t, "an answer", func() bool { return failed != nil })
 	if !strings.Contains(failed.Error(), "nonesuch") {
@@ -184,7 +184,7 @@ func TestCongestionControl(t *testing.T) {
 
 // The host's end leaves no socket and no goroutine, whatever was going on.
 func TestEndInTheMiddleOfEverything(t *testing.T) {
-	w := newWorld(t, net.Options{})
+	w := newHarness(t, net.Options{})
 	var conns []env.Conn
 	listener := w.listen(t, "127.0.0.1:0", func(c env.Conn) env.ConnHandler {
 		conns = append(conns, c)
@@ -208,6 +208,6 @@ func TestEndInTheMiddleOfEverything(t *testing.T) {
 				c.Close()
 			}
 		}
-		w.network.Dial("192.0.2.1:9", bound, &handler{})
+		w.network.Dial("192.0.2.1:9", defaultOptions, &handler{})
 	})
 }

@@ -25,20 +25,20 @@ type TLS interface {
 	Subject(state *tls.ConnectionState) string
 }
 
-// encrypted is a carrier that speaks TLS. It offers no way to the socket beneath.
-type encrypted struct {
+// tlsTransport is a carrier that speaks TLS. It offers no way to the socket beneath.
+type tlsTransport struct {
 	tls     *tls.Conn
-	beneath *beneath
+	socket  *tlsSocket
 	conn    *conn
 	subject func(*tls.ConnectionState) string
 	first   [1]byte
 }
 
-// recordBytes is how much one TLS record holds at most. Each costs a system call.
-const recordBytes = 16 << 10
+// tlsRecordBytes is how much one TLS record holds at most. Each costs a system call.
+const tlsRecordBytes = 16 << 10
 
-// records are shared by all connections while they write.
-var records = sync.Pool{New: func() any { return new([recordBytes]byte) }}
+// tlsRecordPool are shared by all connections while they write.
+var tlsRecordPool = sync.Pool{New: func() any { return new([tlsRecordBytes]byte) }}
 
 // handshakeTimeout is how long a client may take until it is known to speak TLS.
 const handshakeTimeout = 10 * time.Second
@@ -47,36 +47,36 @@ const handshakeTimeout = 10 * time.Second
 // budget for requests, before the peer is authenticated.
 const handshakeBytesMax = 64 << 10
 
-// carry gives the connection its carrier. dialled is the HOST:PORT that this broker asked for, or "" if the peer connected to it.
-func (c *conn) carry(socket *stdnet.TCPConn, dialled string) (err error) {
+// initTransport gives the connection its carrier. dialled is the HOST:PORT that this broker asked for, or "" if the peer connected to it.
+func (c *conn) initTransport(socket *stdnet.TCPConn, dialled string) (err error) {
 	settings := c.network.options.TLS[c.options.Listener]
 	if settings == nil {
-		c.carrier, err = newPlain(c, socket)
+		c.transport, err = newPlainTransport(c, socket)
 		return err
 	}
-	e := &encrypted{beneath: &beneath{socket: socket, conn: c}, conn: c, subject: settings.Subject}
+	e := &tlsTransport{socket: &tlsSocket{socket: socket, conn: c}, conn: c, subject: settings.Subject}
 	if dialled == "" {
-		e.beneath.hands = c.network.hands
-		e.tls = tls.Server(e.beneath, settings.Server())
+		e.socket.handshakeSlots = c.network.handshakeSlots
+		e.tls = tls.Server(e.socket, settings.Server())
 	} else {
 		host, _, _ := stdnet.SplitHostPort(dialled)
-		e.tls = tls.Client(e.beneath, settings.Client(host))
+		e.tls = tls.Client(e.socket, settings.Client(host))
 	}
-	c.carrier = e
+	c.transport = e
 	return nil
 }
 
-// shakeHands begins TLS, if it is spoken. It waits for the peer, so it does not run on the loop.
-func (c *conn) shakeHands(within time.Duration) error {
-	e, ok := c.carrier.(*encrypted)
+// handshake begins TLS, if it is spoken. It waits for the peer, so it does not run on the loop.
+func (c *conn) handshake(within time.Duration) error {
+	e, ok := c.transport.(*tlsTransport)
 	if !ok {
 		return nil
 	}
-	b := e.beneath
+	b := e.socket
 	_ = b.SetDeadline(time.Now().Add(within))
-	b.begin()
+	b.beginHandshake()
 	err := e.tls.HandshakeContext(context.Background())
-	b.end()
+	b.endHandshake()
 	if err != nil {
 		return err
 	}
@@ -86,19 +86,19 @@ func (c *conn) shakeHands(within time.Duration) error {
 	return nil
 }
 
-// greet shakes hands with a client that connected. The loop hears of it only when it speaks TLS.
-func (l *listener) greet(c *conn) {
-	if err := c.shakeHands(handshakeTimeout); err != nil {
-		c.refuse()
+// handshake shakes hands with a client that connected. The loop hears of it only when it speaks TLS.
+func (l *listener) handshake(c *conn) {
+	if err := c.handshake(handshakeTimeout); err != nil {
+		c.reject()
 		if !errors.Is(err, io.EOF) && !errors.Is(err, stdnet.ErrClosed) { // a port probe, or closed at a limit
-			l.network.misunderstood(fmt.Sprintf("closing a connection of %s to %s, which speaks TLS: %s", c.remote, l.address, explainHandshake(err)))
+			l.network.logProtocolError(fmt.Sprintf("closing a connection of %s to %s, which speaks TLS: %s", c.remote, l.address, explainHandshake(err)))
 		}
 		return
 	}
 	if !l.network.options.Listeners[l.options.Listener].HasSASL {
-		l.network.authenticated(c.slot)
+		l.network.markAuthenticated(c.slot)
 	}
-	l.network.host.Post(&accepted{l, c}, false)
+	l.network.host.Post(&acceptEvent{l, c}, false)
 }
 
 // explainHandshake says what an operator can do about a handshake with a client that failed.
@@ -113,28 +113,28 @@ func explainHandshake(err error) string {
 	return err.Error()
 }
 
-func (e *encrypted) into(p []byte) (int, error) {
+func (e *tlsTransport) readInto(p []byte) (int, error) {
 	n, err := e.tls.Read(p)
 	if err != nil {
 		return n, err
 	}
-	return e.rest(p, n), nil
+	return e.readBuffered(p, n), nil
 }
 
-// shared waits with a single byte, so that an idle connection holds no buffer.
-func (e *encrypted) shared() (*readBuffer, int, error) {
+// readPooled waits with a single byte, so that an idle connection holds no buffer.
+func (e *tlsTransport) readPooled() (*readBuffer, int, error) {
 	if _, err := e.tls.Read(e.first[:]); err != nil {
 		return nil, 0, err
 	}
 	buffer := readBuffers.Get().(*readBuffer)
 	buffer[0] = e.first[0]
-	return buffer, e.rest(buffer[:], 1), nil
+	return buffer, e.readBuffered(buffer[:], 1), nil
 }
 
-// rest adds what has been received and decrypted already to the n bytes in p. An error that is due comes with the next read.
-func (e *encrypted) rest(p []byte, n int) int {
-	e.beneath.exhausted = true
-	defer func() { e.beneath.exhausted = false }()
+// readBuffered adds what has been received and decrypted already to the n bytes in p. An error that is due comes with the next read.
+func (e *tlsTransport) readBuffered(p []byte, n int) int {
+	e.socket.bufferedOnly = true
+	defer func() { e.socket.bufferedOnly = false }()
 	for n < len(p) {
 		more, err := e.tls.Read(p[n:])
 		if n += more; err != nil || more == 0 {
@@ -144,14 +144,14 @@ func (e *encrypted) rest(p []byte, n int) int {
 	return n
 }
 
-// attempt leaves everything to the writer.
-func (e *encrypted) attempt([]outgoing) (int, error) { return 0, nil }
+// tryWrite leaves everything to the writer.
+func (e *tlsTransport) tryWrite([]outgoing) (int, error) { return 0, nil }
 
-func (e *encrypted) writeAll(buffers stdnet.Buffers) error {
-	record := records.Get().(*[recordBytes]byte)
-	defer records.Put(record)
+func (e *tlsTransport) writeAll(buffers stdnet.Buffers) error {
+	record := tlsRecordPool.Get().(*[tlsRecordBytes]byte)
+	defer tlsRecordPool.Put(record)
 	for len(buffers) > 0 {
-		n, err := fill(record[:], &buffers)
+		n, err := copyFromBuffers(record[:], &buffers)
 		if err != nil {
 			return err
 		}
@@ -162,65 +162,65 @@ func (e *encrypted) writeAll(buffers stdnet.Buffers) error {
 	return nil
 }
 
-// endWriting has a goroutine of its own: the peer may take nothing for a while.
-func (e *encrypted) endWriting() {
+// closeWrite has a goroutine of its own: the peer may take nothing for a while.
+func (e *tlsTransport) closeWrite() {
 	e.conn.network.group.Go(func() {
 		_ = e.tls.CloseWrite()
-		_ = e.beneath.socket.CloseWrite()
+		_ = e.socket.socket.CloseWrite()
 	})
 }
 
-func (e *encrypted) SetReadDeadline(at time.Time) error { return e.beneath.SetReadDeadline(at) }
+func (e *tlsTransport) SetReadDeadline(at time.Time) error { return e.socket.SetReadDeadline(at) }
 
-func (e *encrypted) SetWriteDeadline(at time.Time) error { return e.beneath.SetWriteDeadline(at) }
+func (e *tlsTransport) SetWriteDeadline(at time.Time) error { return e.socket.SetWriteDeadline(at) }
 
-func (e *encrypted) Close() error { return e.beneath.Close() }
+func (e *tlsTransport) Close() error { return e.socket.Close() }
 
-// beneath is the socket as TLS sees it. Time is measured here: TLS never writes again after a write that timed out, and a peer may pause.
-type beneath struct {
-	socket *stdnet.TCPConn
-	conn   *conn
-	hands  chan struct{} // nil: none is needed
+// tlsSocket is the socket as TLS sees it. Time is measured here: TLS never writes again after a write that timed out, and a peer may pause.
+type tlsSocket struct {
+	socket         *stdnet.TCPConn
+	conn           *conn
+	handshakeSlots chan struct{} // nil: none is needed
 
-	shaking   bool
-	received  int  // bytes, during the handshake
-	exhausted bool // the reader wants only what is here already
+	inHandshake  bool
+	received     int  // bytes, during the handshake
+	bufferedOnly bool // the reader wants only what is here already
 }
 
-// begin and end are around a handshake. While it computes it has one of the network's hands: when ten thousand clients come at once, some
+// beginHandshake and end are around a handshake. While it computes it has one of the network's hands: when ten thousand clients come at once, some
 // cores go on serving the others.
-func (b *beneath) begin() {
-	b.shaking = true
-	b.take()
+func (b *tlsSocket) beginHandshake() {
+	b.inHandshake = true
+	b.acquireSlot()
 }
 
-func (b *beneath) end() {
-	b.give()
-	b.shaking = false
+func (b *tlsSocket) endHandshake() {
+	b.releaseSlot()
+	b.inHandshake = false
 }
 
-func (b *beneath) take() {
-	if b.hands != nil {
-		b.hands <- struct{}{}
+func (b *tlsSocket) acquireSlot() {
+	if b.handshakeSlots != nil {
+		b.handshakeSlots <- struct{}{}
 	}
 }
 
-func (b *beneath) give() {
-	if b.hands != nil {
-		<-b.hands
+func (b *tlsSocket) releaseSlot() {
+	if b.handshakeSlots != nil {
+		<-b.handshakeSlots
 	}
 }
 
 // Read reads from the socket. Whoever waits for the peer in a handshake needs no hand.
-func (b *beneath) Read(p []byte) (int, error) {
+func (b *tlsSocket) Read(p []byte) (int, error) {
 	switch {
-	case b.exhausted:
-		return 0, errExhausted{}
-	case b.shaking && b.received >= handshakeBytesMax:
+	case b.bufferedOnly:
+		return 0, errWouldBlock{}
+	case b.inHandshake && b.received >= handshakeBytesMax:
 		return 0, fmt.Errorf("the TLS handshake is longer than %d bytes", handshakeBytesMax)
-	case b.shaking:
-		b.give()
-		defer b.take()
+	case b.inHandshake:
+		b.releaseSlot()
+		defer b.acquireSlot()
 		n, err := b.socket.Read(p[:min(len(p), handshakeBytesMax-b.received)])
 		b.received += n
 		return n, err
@@ -229,12 +229,12 @@ func (b *beneath) Read(p []byte) (int, error) {
 }
 
 // Write writes everything, or fails for good.
-func (b *beneath) Write(p []byte) (int, error) {
-	if b.shaking {
+func (b *tlsSocket) Write(p []byte) (int, error) {
+	if b.inHandshake {
 		return b.socket.Write(p)
 	}
 	done := 0
-	err := b.conn.persist(func() (int64, error) {
+	err := b.conn.retryWrite(func() (int64, error) {
 		n, err := b.socket.Write(p[done:])
 		done += n
 		return int64(n), err
@@ -242,19 +242,19 @@ func (b *beneath) Write(p []byte) (int, error) {
 	return done, err
 }
 
-func (b *beneath) Close() error                        { return b.socket.Close() }
-func (b *beneath) LocalAddr() stdnet.Addr              { return b.socket.LocalAddr() }
-func (b *beneath) RemoteAddr() stdnet.Addr             { return b.socket.RemoteAddr() }
-func (b *beneath) SetDeadline(at time.Time) error      { return b.socket.SetDeadline(at) }
-func (b *beneath) SetReadDeadline(at time.Time) error  { return b.socket.SetReadDeadline(at) }
-func (b *beneath) SetWriteDeadline(at time.Time) error { return b.socket.SetWriteDeadline(at) }
+func (b *tlsSocket) Close() error                        { return b.socket.Close() }
+func (b *tlsSocket) LocalAddr() stdnet.Addr              { return b.socket.LocalAddr() }
+func (b *tlsSocket) RemoteAddr() stdnet.Addr             { return b.socket.RemoteAddr() }
+func (b *tlsSocket) SetDeadline(at time.Time) error      { return b.socket.SetDeadline(at) }
+func (b *tlsSocket) SetReadDeadline(at time.Time) error  { return b.socket.SetReadDeadline(at) }
+func (b *tlsSocket) SetWriteDeadline(at time.Time) error { return b.socket.SetWriteDeadline(at) }
 
-// errExhausted ends a read that only wants what is here already. TLS goes on after it, as after any error that passes.
-type errExhausted struct{}
+// errWouldBlock ends a read that only wants what is here already. TLS goes on after it, as after any error that passes.
+type errWouldBlock struct{}
 
-func (errExhausted) Error() string   { return "nothing more is here yet" }
-func (errExhausted) Timeout() bool   { return true }
-func (errExhausted) Temporary() bool { return true }
+func (errWouldBlock) Error() string   { return "nothing more is here yet" }
+func (errWouldBlock) Timeout() bool   { return true }
+func (errWouldBlock) Temporary() bool { return true }
 
 // tlsDialError says why another broker could not be reached by TLS.
 func tlsDialError(address string, err error) error {

@@ -18,8 +18,8 @@ import (
 	"barnabas/net/secure"
 )
 
-// keeperFor makes certificates for localhost. Clients must show theirs, too, if auth says so.
-func keeperFor(t testing.TB, auth string) *secure.Keeper {
+// newCertificates makes certificates for localhost. Clients must show theirs, too, if auth says so.
+func newCertificates(t testing.TB, auth string) *secure.Keeper {
 	t.Helper()
 	trial := secure.TrialIn(t.TempDir())
 	if _, err := trial.Ensure([]string{"localhost", "127.0.0.1", "::1"}, time.Now()); err != nil {
@@ -36,41 +36,41 @@ func keeperFor(t testing.TB, auth string) *secure.Keeper {
 	return k
 }
 
-// encrypted is a network whose connections are all those of the listener SAFE.
-type encrypted struct{ env.Network }
+// tlsNetwork is a network whose connections are all those of the listener SAFE.
+type tlsNetwork struct{ env.Network }
 
-func (n encrypted) Listen(address string, options env.ConnOptions, accept func(env.Conn) env.ConnHandler) *task.Pending[env.Listener] {
+func (n tlsNetwork) Listen(address string, options env.ConnOptions, accept func(env.Conn) env.ConnHandler) *task.Pending[env.Listener] {
 	options.Listener = "SAFE"
 	return n.Network.Listen(address, options, accept)
 }
 
-func (n encrypted) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
+func (n tlsNetwork) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
 	options.Listener = "SAFE"
 	return n.Network.Dial(address, options, handler)
 }
 
-func newEncryptedWorld(t testing.TB, auth string, options net.Options) (*world, *secure.Keeper) {
-	k := keeperFor(t, auth)
+func newTLSHarness(t testing.TB, auth string, options net.Options) (*harness, *secure.Keeper) {
+	k := newCertificates(t, auth)
 	options.TLS = map[string]net.TLS{"SAFE": k}
-	return newWorld(t, options), k
+	return newHarness(t, options), k
 }
 
 // What holds for connections holds within TLS.
 func TestNetworkWithTLS(t *testing.T) {
 	envtest.Network(t, func(t *testing.T) *envtest.NetworkWorld {
-		w, _ := newEncryptedWorld(t, "required", net.Options{Poison: true})
+		w, _ := newTLSHarness(t, "required", net.Options{Poison: true})
 		suite := w.suite()
-		suite.Server.Network, suite.Client.Network = encrypted{w.network}, encrypted{w.network}
+		suite.Server.Network, suite.Client.Network = tlsNetwork{w.network}, tlsNetwork{w.network}
 		return suite
 	})
 }
 
-// listenSafely listens within TLS.
-func (w *world) listenSafely(t testing.TB, accept func(env.Conn) env.ConnHandler) env.Listener {
+// listenTLS listens within TLS.
+func (w *harness) listenTLS(t testing.TB, accept func(env.Conn) env.ConnHandler) env.Listener {
 	t.Helper()
 	var listener env.Listener
 	var failed error
-	options := bound
+	options := defaultOptions
 	options.Listener = "SAFE"
 	w.do(func() {
 		w.network.Listen("localhost:0", options, accept).Then(func(l env.Listener, err error) { listener, failed = l, err })
@@ -82,24 +82,24 @@ func (w *world) listenSafely(t testing.TB, accept func(env.Conn) env.ConnHandler
 	return listener
 }
 
-func connectSafely(t testing.TB, address string, config *tls.Config) *tls.Conn {
+func connectTLS(t testing.TB, address string, config *tls.Config) *tls.Conn {
 	t.Helper()
 	return tls.Client(connect(t, address), config)
 }
 
 // A client that shows a certificate is known by its subject.
 func TestPeerIsTheSubjectOfTheCertificate(t *testing.T) {
-	w, k := newEncryptedWorld(t, "requested", net.Options{})
+	w, k := newTLSHarness(t, "requested", net.Options{})
 	var peers []string
-	listener := w.listenSafely(t, func(c env.Conn) env.ConnHandler {
+	listener := w.listenTLS(t, func(c env.Conn) env.ConnHandler {
 		peers = append(peers, c.Peer())
 		return &handler{conn: c}
 	})
 	own := k.Client("localhost")
-	exchange(t, connectSafely(t, listener.Address(), own), []byte("known"))
+	exchange(t, connectTLS(t, listener.Address(), own), []byte("known"))
 	own = k.Client("localhost")
 	own.Certificates = nil
-	exchange(t, connectSafely(t, listener.Address(), own), []byte("unknown"))
+	exchange(t, connectTLS(t, listener.Address(), own), []byte("unknown"))
 	w.do(func() {
 		if len(peers) != 2 || peers[0] != secure.TrialSubject || peers[1] != "" {
 			t.Errorf("the clients are %q", peers)
@@ -109,10 +109,10 @@ func TestPeerIsTheSubjectOfTheCertificate(t *testing.T) {
 
 // A peer may read nothing for a while. TLS never writes again after a write that timed out, so no write of it may.
 func TestPeerMayPauseWithinTLS(t *testing.T) {
-	w, k := newEncryptedWorld(t, "none", net.Options{UnreadTimeout: 6 * time.Second}) // it is looked ten times a second whether the peer reads
+	w, k := newTLSHarness(t, "none", net.Options{UnreadTimeout: 6 * time.Second}) // it is looked ten times a second whether the peer reads
 	server := &handler{}
-	listener := w.listenSafely(t, func(c env.Conn) env.ConnHandler { server.conn = c; return server })
-	lazy := connectSafely(t, listener.Address(), k.Client("localhost"))
+	listener := w.listenTLS(t, func(c env.Conn) env.ConnHandler { server.conn = c; return server })
+	lazy := connectTLS(t, listener.Address(), k.Client("localhost"))
 	if err := lazy.Handshake(); err != nil {
 		t.Fatal(err)
 	}
@@ -132,8 +132,8 @@ func TestPeerMayPauseWithinTLS(t *testing.T) {
 // Whoever speaks otherwise than the listener is sent away, and the operator hears what to do.
 func TestStrangersToTLS(t *testing.T) {
 	var said atomic.Value
-	w, k := newEncryptedWorld(t, "required", net.Options{Say: func(line string) { said.Store(line) }})
-	listener := w.listenSafely(t, func(c env.Conn) env.ConnHandler { return &handler{conn: c} })
+	w, k := newTLSHarness(t, "required", net.Options{Say: func(line string) { said.Store(line) }})
+	listener := w.listenTLS(t, func(c env.Conn) env.ConnHandler { return &handler{conn: c} })
 	expect := func(what string) {
 		t.Helper()
 		w.until(t, "a line about it", func() bool { return said.Load() != nil })
@@ -150,7 +150,7 @@ func TestStrangersToTLS(t *testing.T) {
 
 	nobody := k.Client("localhost")
 	nobody.Certificates = nil
-	anonymous := connectSafely(t, listener.Address(), nobody)
+	anonymous := connectTLS(t, listener.Address(), nobody)
 	_, _ = anonymous.Write(frame([]byte("who am I")))
 	if _, err := anonymous.Read(make([]byte, 1)); err == nil {
 		t.Error("a client without a certificate is served")
@@ -160,16 +160,16 @@ func TestStrangersToTLS(t *testing.T) {
 // A broker that is dialled must be who it is said to be.
 func TestDialledBrokerIsVerified(t *testing.T) {
 	echo := func(c env.Conn) env.ConnHandler { return &handler{conn: c} }
-	other, _ := newEncryptedWorld(t, "none", net.Options{})
-	stranger := other.listenSafely(t, echo).Address()
-	inClear := newWorld(t, net.Options{}).echoing(t, "localhost:0").Address()
-	w, _ := newEncryptedWorld(t, "none", net.Options{}) // the last one, which is checked first for goroutines that are left
-	options := bound
+	other, _ := newTLSHarness(t, "none", net.Options{})
+	stranger := other.listenTLS(t, echo).Address()
+	inClear := newHarness(t, net.Options{}).listenEcho(t, "localhost:0").Address()
+	w, _ := newTLSHarness(t, "none", net.Options{}) // the last one, which is checked first for goroutines that are left
+	options := defaultOptions
 	options.Listener = "SAFE"
 	for _, c := range []struct {
 		address, want string
 	}{
-		{w.listenSafely(t, echo).Address(), ""}, {stranger, "unknown authority"}, {inClear, "TLS"},
+		{w.listenTLS(t, echo).Address(), ""}, {stranger, "unknown authority"}, {inClear, "TLS"},
 	} {
 		done, failed := false, error(nil)
 		w.do(func() {
@@ -184,9 +184,9 @@ func TestDialledBrokerIsVerified(t *testing.T) {
 
 // What a client sends in pieces of one byte arrives, also when each is a record of TLS.
 func TestRecordsOfOneByte(t *testing.T) {
-	w, k := newEncryptedWorld(t, "none", net.Options{})
-	listener := w.listenSafely(t, func(c env.Conn) env.ConnHandler { return &handler{conn: c} })
-	c := connectSafely(t, listener.Address(), k.Client("localhost"))
+	w, k := newTLSHarness(t, "none", net.Options{})
+	listener := w.listenTLS(t, func(c env.Conn) env.ConnHandler { return &handler{conn: c} })
+	c := connectTLS(t, listener.Address(), k.Client("localhost"))
 	sent := frame([]byte("slowly"))
 	for i := range sent {
 		if _, err := c.Write(sent[i : i+1]); err != nil {
@@ -202,13 +202,13 @@ func TestRecordsOfOneByte(t *testing.T) {
 // A certificate chain is buffered before it is verified, so its length is bounded.
 func TestLongHandshakeIsRejected(t *testing.T) {
 	var said atomic.Value
-	w, k := newEncryptedWorld(t, "required", net.Options{Say: func(line string) { said.Store(line) }})
-	listener := w.listenSafely(t, func(c env.Conn) env.ConnHandler { return &handler{conn: c} })
+	w, k := newTLSHarness(t, "required", net.Options{Say: func(line string) { said.Store(line) }})
+	listener := w.listenTLS(t, func(c env.Conn) env.ConnHandler { return &handler{conn: c} })
 	config := k.Client("localhost")
 	long := config.Certificates[0]
 	long.Certificate = [][]byte{long.Certificate[0], make([]byte, 100<<10)}
 	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &long, nil }
-	_ = connectSafely(t, listener.Address(), config).Handshake() // in TLS 1.3 the client finishes first
+	_ = connectTLS(t, listener.Address(), config).Handshake() // in TLS 1.3 the client finishes first
 	w.until(t, "a line about it", func() bool { return said.Load() != nil })
 	if line := said.Load().(string); !strings.Contains(line, "the TLS handshake is longer than 65536 bytes") {
 		t.Errorf("logged %q", line)
@@ -218,7 +218,7 @@ func TestLongHandshakeIsRejected(t *testing.T) {
 func TestEmptySubjectDiffersFromNoCertificate(t *testing.T) {
 	chain := []*x509.Certificate{{RawSubject: []byte{0x30, 0}}}
 	state := &tls.ConnectionState{PeerCertificates: chain, VerifiedChains: [][]*x509.Certificate{chain}}
-	if got := keeperFor(t, "required").Subject(state); got != env.EmptySubject {
+	if got := newCertificates(t, "required").Subject(state); got != env.EmptySubject {
 		t.Errorf("subject: got %q, want %q", got, env.EmptySubject)
 	}
 }

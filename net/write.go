@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-// directBytes is how much the loop itself tries to send of one connection after a step. More would keep it from the
+// directWriteBytes is how much the loop itself tries to send of one connection after a step. More would keep it from the
 // next step for longer than waking a writer takes.
-const directBytes = 64 << 10
+const directWriteBytes = 64 << 10
 
-// batchBytes is about how much a writer sends before it says so, and so how long memory stays with it.
-const batchBytes = 1 << 20
+// writeBatchBytes is about how much a writer sends before it says so, and so how long memory stays with it.
+const writeBatchBytes = 1 << 20
 
 // flush sends what the step queued on the connection. On the loop, after the step.
 func (c *conn) flush() {
@@ -33,9 +33,9 @@ func (c *conn) flushOut() {
 	busy := c.writing
 	c.mu.Unlock()
 	written := 0
-	if !busy && total <= directBytes {
+	if !busy && total <= directWriteBytes {
 		var err error
-		written, err = c.carrier.attempt(c.out)
+		written, err = c.transport.tryWrite(c.out)
 		c.sent.Add(int64(written))
 		if err != nil {
 			c.fail(err)
@@ -45,18 +45,18 @@ func (c *conn) flushOut() {
 	if written == total && !busy {
 		for i, o := range c.out {
 			if o.sent != nil {
-				c.network.sents = append(c.network.sents, o.sent)
+				c.network.sentCallbacks = append(c.network.sentCallbacks, o.sent)
 			}
 			c.out[i] = outgoing{}
 		}
 		c.out = c.out[:0]
 		return
 	}
-	c.handOver(written)
+	c.handOffToWriter(written)
 }
 
-// handOver gives the step's output to the writer, the first written bytes of which have left already.
-func (c *conn) handOver(written int) {
+// handOffToWriter gives the step's output to the writer, the first written bytes of which have left already.
+func (c *conn) handOffToWriter(written int) {
 	out := c.out
 	c.out = nil
 	c.mu.Lock()
@@ -65,29 +65,29 @@ func (c *conn) handOver(written int) {
 	c.writing = true
 	c.mu.Unlock()
 	if start {
-		c.network.group.Go(func() { c.write(written) })
+		c.network.group.Go(func() { c.writeLoop(written) })
 	}
 }
 
 // flushClose begins the end of a connection that we close: now, or when the writer is done.
 func (c *conn) flushClose() {
 	c.mu.Lock()
-	first := !c.closeAsked
-	c.closeAsked = true
+	first := !c.closeRequested
+	c.closeRequested = true
 	writing := c.writing
 	c.mu.Unlock()
 	switch {
 	case !first:
 	case writing:
-		c.silence()
-		_ = c.carrier.SetWriteDeadline(lingerEnd())
+		c.stopReading()
+		_ = c.transport.SetWriteDeadline(lingerDeadline())
 	default:
 		c.outputDone()
 	}
 }
 
-// write is the writer goroutine: it runs until the queue is empty. skip bytes of the first output have left already.
-func (c *conn) write(skip int) {
+// writeLoop is the writer goroutine: it runs until the queue is empty. skip bytes of the first output have left already.
+func (c *conn) writeLoop(skip int) {
 	for {
 		batch := c.nextBatch()
 		if len(batch) == 0 {
@@ -95,24 +95,24 @@ func (c *conn) write(skip int) {
 		}
 		buffers, sents := gather(batch, skip)
 		skip = 0
-		if err := c.carrier.writeAll(buffers); err != nil {
+		if err := c.transport.writeAll(buffers); err != nil {
 			c.fail(err)
 		}
 		if len(sents) > 0 {
-			c.network.postSents(sents)
+			c.network.postSentCallbacks(sents)
 		}
 	}
 }
 
-// tellParts is how often, while a peer may take nothing, it is noted how much it has taken of a long answer: every second, of a minute.
-const tellParts = 60
+// progressChecks is how often, while a peer may take nothing, it is noted how much it has taken of a long answer: every second, of a minute.
+const progressChecks = 60
 
-// persist repeats a write to the socket until all has left, as long as the peer takes some of it now and then. The socket has a deadline
+// retryWrite repeats a write to the socket until all has left, as long as the peer takes some of it now and then. The socket has a deadline
 // meanwhile: write ends with os.ErrDeadlineExceeded, and goes on where it was when it is called again.
-func (c *conn) persist(write func() (int64, error)) error {
+func (c *conn) retryWrite(write func() (int64, error)) error {
 	for last := time.Now(); ; {
 		longest := c.network.options.UnreadTimeout
-		patient := c.expectReading(min(longest-time.Since(last), longest/tellParts))
+		patient := c.setWriteTimeout(min(longest-time.Since(last), longest/progressChecks))
 		n, err := write()
 		if c.sent.Add(n); n > 0 {
 			last = time.Now()
@@ -133,7 +133,7 @@ func (c *conn) nextBatch() []outgoing {
 	if len(c.queue) > 0 {
 		defer c.mu.Unlock()
 		n, bytes := 0, 0
-		for n < len(c.queue) && bytes < batchBytes {
+		for n < len(c.queue) && bytes < writeBatchBytes {
 			for _, p := range c.queue[n].parts {
 				bytes += len(p)
 			}
@@ -145,12 +145,12 @@ func (c *conn) nextBatch() []outgoing {
 	}
 	c.queue = nil
 	c.writing = false
-	if !c.closeAsked && !c.readerGone {
-		_ = c.carrier.SetWriteDeadline(time.Time{}) // the loop's own writes have none
+	if !c.closeRequested && !c.readerDone {
+		_ = c.transport.SetWriteDeadline(time.Time{}) // the loop's own writes have none
 	}
-	closed := c.closeAsked && c.cause == nil
-	if c.readerGone {
-		c.postEnd()
+	closed := c.closeRequested && c.cause == nil
+	if c.readerDone {
+		c.postClose()
 	}
 	c.mu.Unlock()
 	if closed {

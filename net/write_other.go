@@ -4,9 +4,9 @@ package net
 
 import "syscall"
 
-// attempt sends nothing: where a socket can't be written to without waiting, writers do it all.
-type attempt struct{}
+// directWrite sends nothing: where a socket can't be written to without waiting, writers do it all.
+type directWrite struct{}
 
-func (a *attempt) prepare() {}
+func (a *directWrite) prepare() {}
 
-func (a *attempt) write(syscall.RawConn, []outgoing) (int, error) { return 0, nil }
+func (a *directWrite) write(syscall.RawConn, []outgoing) (int, error) { return 0, nil }

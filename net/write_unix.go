@@ -4,21 +4,21 @@ package net
 
 import "syscall"
 
-// attempt is one non-blocking write by the loop.
-type attempt struct {
-	parts [][]byte
-	total int
-	n     int
-	err   error
-	try   func(fd uintptr) bool
-	flat  []byte // for many small parts
-	vector
+// directWrite is one non-blocking write by the loop.
+type directWrite struct {
+	parts     [][]byte
+	total     int
+	n         int
+	err       error
+	try       func(fd uintptr) bool
+	coalesced []byte // for many small parts
+	iovecs
 }
 
-func (a *attempt) prepare() { a.try = a.once }
+func (a *directWrite) prepare() { a.try = a.once }
 
 // write sends as much of out as the socket takes at once, and returns how much that was.
-func (a *attempt) write(raw syscall.RawConn, out []outgoing) (int, error) {
+func (a *directWrite) write(raw syscall.RawConn, out []outgoing) (int, error) {
 	for _, o := range out {
 		for _, p := range o.parts {
 			if len(p) > 0 {
@@ -38,7 +38,7 @@ func (a *attempt) write(raw syscall.RawConn, out []outgoing) (int, error) {
 }
 
 // once always says that the attempt is over: the loop does not wait for sockets.
-func (a *attempt) once(fd uintptr) bool {
+func (a *directWrite) once(fd uintptr) bool {
 	if a.total == 0 {
 		return true
 	}
@@ -58,29 +58,29 @@ func (a *attempt) once(fd uintptr) bool {
 	}
 }
 
-// flatBytes is up to where copying parts together costs less than handing the kernel a list of them.
-const flatBytes = 16 << 10
+// coalesceBytes is up to where copying parts together costs less than handing the kernel a list of them.
+const coalesceBytes = 16 << 10
 
-func (a *attempt) send(fd int) (int, error) {
+func (a *directWrite) send(fd int) (int, error) {
 	switch {
 	case len(a.parts) == 1:
 		return syscall.Write(fd, a.parts[0])
-	case a.total > flatBytes && len(a.parts) <= vectorMax:
-		return a.vector.write(fd, a.parts)
+	case a.total > coalesceBytes && len(a.parts) <= maxIovecs:
+		return a.iovecs.write(fd, a.parts)
 	default:
-		if err := a.join(); err != nil {
+		if err := a.coalesce(); err != nil {
 			return 0, err
 		}
-		return syscall.Write(fd, a.flat)
+		return syscall.Write(fd, a.coalesced)
 	}
 }
 
-// join copies the parts together.
-func (a *attempt) join() error {
-	a.flat = a.flat[:0]
-	return carefully(func() {
+// coalesce copies the parts together.
+func (a *directWrite) coalesce() error {
+	a.coalesced = a.coalesced[:0]
+	return recoverMemoryFault(func() {
 		for _, p := range a.parts {
-			a.flat = append(a.flat, p...)
+			a.coalesced = append(a.coalesced, p...)
 		}
 	})
 }

@@ -6,14 +6,14 @@ import (
 	"unsafe"
 )
 
-// vectorMax is how many parts one writev takes (IOV_MAX).
-const vectorMax = 1024
+// maxIovecs is how many parts one writev takes (IOV_MAX).
+const maxIovecs = 1024
 
-// vector is the memory of writev's list.
-type vector struct{ list []syscall.Iovec }
+// iovecs is the memory of writev's list.
+type iovecs struct{ list []syscall.Iovec }
 
 // write is writev(2), which package syscall does not wrap.
-func (v *vector) write(fd int, parts [][]byte) (int, error) {
+func (v *iovecs) write(fd int, parts [][]byte) (int, error) {
 	for _, p := range parts {
 		entry := syscall.Iovec{Base: unsafe.SliceData(p)}
 		entry.SetLen(len(p))

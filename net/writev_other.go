@@ -2,9 +2,9 @@
 
 package net
 
-// vectorMax is zero where there is no portable writev: parts are copied together instead.
-const vectorMax = 0
+// maxIovecs is zero where there is no portable writev: parts are copied together instead.
+const maxIovecs = 0
 
-type vector struct{}
+type iovecs struct{}
 
-func (v *vector) write(int, [][]byte) (int, error) { panic("there is no writev here") }
+func (v *iovecs) write(int, [][]byte) (int, error) { panic("there is no writev here") }

@@ -11,20 +11,20 @@ import (
 	"barnabas/net/server"
 )
 
-// patience is how long a broker may take to start or to stop. It only ends tests that fail.
-const patience = time.Minute
+// startStopTimeout is how long a broker may take to start or to stop. It only ends tests that fail.
+const startStopTimeout = time.Minute
 
 // Broker is a broker of this process. Its methods fail the test if they can't do what they say, so they are called from the
 // goroutine of the test, one at a time. Clients may use the broker from any goroutine meanwhile.
 type Broker struct {
-	t       testing.TB
-	folder  string
-	given   []string
-	address string
-	life    *life // nil: it does not run
-	faults  fault.Set
-	world   fault.Machines // the broker's own
-	machine *fault.Machine
+	t         testing.TB
+	dataDir   string
+	overrides []string
+	address   string
+	process   *process // nil: it does not run
+	faults    fault.Set
+	machines  fault.Machines // the broker's own
+	machine   *fault.Machine
 }
 
 // Start starts a broker on a free port of the loopback address, with its data in a temporary folder, and returns when the
@@ -33,11 +33,11 @@ type Broker struct {
 //	b := brokertest.Start(t, "num.partitions=3", "log.retention.ms=1000")
 func Start(t testing.TB, settings ...string) *Broker {
 	t.Helper()
-	b := &Broker{t: t, folder: t.TempDir(), given: settings, address: "127.0.0.1:0"}
-	b.faults.World = commanded{b}
+	b := &Broker{t: t, dataDir: t.TempDir(), overrides: settings, address: "127.0.0.1:0"}
+	b.faults.World = faultTarget{b}
 	// After the folder, so that the broker ends before its folder is removed.
 	t.Cleanup(func() {
-		if b.life != nil {
+		if b.process != nil {
 			b.Kill()
 		}
 	})
@@ -49,13 +49,13 @@ func Start(t testing.TB, settings ...string) *Broker {
 func (b *Broker) Address() string { return b.address }
 
 // Folder returns the broker's data folder. It is removed after the test.
-func (b *Broker) Folder() string { return b.folder }
+func (b *Broker) Folder() string { return b.dataDir }
 
 // Kill ends the broker at once, as kill -9 would: what it has not answered is not answered any more, and connections break.
 func (b *Broker) Kill() {
 	b.t.Helper()
 	life := b.running()
-	b.life = nil
+	b.process = nil
 	_ = b.machine.Kill() // it may have ended just now
 	if err := life.wait(); !errors.Is(err, fault.ErrKilled) {
 		b.t.Errorf("brokertest: the broker had ended before it was killed: %v", err)
@@ -66,7 +66,7 @@ func (b *Broker) Kill() {
 func (b *Broker) Stop() {
 	b.t.Helper()
 	life := b.running()
-	b.life = nil
+	b.process = nil
 	if err := life.stop(); err != nil {
 		b.t.Errorf("brokertest: the broker did not stop cleanly: %v", err)
 	}
@@ -76,19 +76,19 @@ func (b *Broker) Stop() {
 // that still runs is stopped first.
 func (b *Broker) Restart() {
 	b.t.Helper()
-	if b.life != nil {
+	if b.process != nil {
 		b.Stop()
 	}
 	settings, err := b.settings()
 	if err != nil {
 		b.t.Fatalf("brokertest: %v", err)
 	}
-	b.machine = b.world.Of(int32(settings.Int("node.id")))
-	life, address, err := begin(server.Options{Settings: settings, Faults: &b.faults, Machine: b.machine, Say: func(line string) { b.t.Logf("barnabas: %s", line) }})
+	b.machine = b.machines.Of(int32(settings.Int("node.id")))
+	life, address, err := startProcess(server.Options{Settings: settings, Faults: &b.faults, Machine: b.machine, Say: func(line string) { b.t.Logf("barnabas: %s", line) }})
 	if err != nil {
 		b.t.Fatalf("brokertest: the broker does not start: %v", err)
 	}
-	b.life, b.address = life, address
+	b.process, b.address = life, address
 }
 
 // Fail has requests, the broker or its disk fail, in the words of barnabas fault add. It returns a function that says how often that has
@@ -106,17 +106,17 @@ func (b *Broker) Fail(words string) (happened func() int) {
 	return func() int { return b.faults.Happened(done.Number) }
 }
 
-// commanded is the broker as Fail's words see it.
-type commanded struct{ b *Broker }
+// faultTarget is the broker as Fail's words see it.
+type faultTarget struct{ b *Broker }
 
 // Do kills and starts the broker as its methods do, and leaves the rest to its machine.
-func (c commanded) Do(d *fault.BrokerFault) error {
+func (c faultTarget) Do(d *fault.BrokerFault) error {
 	b := c.b
-	if _, err := b.world.Named(d); err != nil {
+	if _, err := b.machines.Named(d); err != nil {
 		return err
 	}
-	if b.life != nil && b.life.alive.Err() != nil && b.machine.EndedOnCommand(b.life.err) {
-		b.life = nil // its disk has failed on command
+	if b.process != nil && b.process.alive.Err() != nil && b.machine.EndedOnCommand(b.process.err) {
+		b.process = nil // its disk has failed on command
 	}
 	switch {
 	case d.Verb == fault.Kill && d.For > 0:
@@ -125,13 +125,13 @@ func (c commanded) Do(d *fault.BrokerFault) error {
 		b.Kill()
 		d.Took()
 		return nil
-	case d.Verb == fault.Back && b.life == nil:
+	case d.Verb == fault.Back && b.process == nil:
 		b.machine.Heal()
 		b.Restart()
 		d.Took()
 		return nil
 	}
-	return b.world.Do(d)
+	return b.machines.Do(d)
 }
 
 // Pause halts the broker, as SIGSTOP would: connections stay, new ones are made, and nothing is answered until Resume.
@@ -150,25 +150,25 @@ func (b *Broker) Resume() {
 	b.machine.Resume()
 }
 
-func (b *Broker) running() *life {
+func (b *Broker) running() *process {
 	b.t.Helper()
-	if b.life == nil {
+	if b.process == nil {
 		b.t.Fatal("brokertest: the broker does not run; Restart starts it again")
 	}
-	return b.life
+	return b.process
 }
 
 // settings are those of the test, on top of what makes a broker small and quick to start.
 func (b *Broker) settings() (*config.Settings, error) {
 	pairs := []config.Pair{
 		{Name: "listeners", Value: "PLAINTEXT://" + b.address},
-		{Name: "log.dirs", Value: b.folder},
+		{Name: "log.dirs", Value: b.dataDir},
 		// A start writes its first segment in full. A test that raises message.max.bytes may have to raise this as well.
 		{Name: "journal.segment.bytes", Value: "4194304"},
 		// No test waits for more members of a group than it has.
 		{Name: "group.initial.rebalance.delay.ms", Value: "0"},
 	}
-	for _, text := range b.given {
+	for _, text := range b.overrides {
 		name, value, found := strings.Cut(text, "=")
 		if !found || name == "" {
 			return nil, errors.New(text + " is no setting; write key=value")

@@ -99,24 +99,24 @@ func TestBrokersKnowNothingOfEachOther(t *testing.T) {
 	}
 }
 
-// failing is a test whose failures are looked at.
-type failing struct {
+// recordingTB is a test whose failures are looked at.
+type recordingTB struct {
 	testing.TB
-	said []string
+	failures []string
 }
 
-func (f *failing) Helper() {}
+func (f *recordingTB) Helper() {}
 
-func (f *failing) Errorf(format string, arguments ...any) {
-	f.said = append(f.said, fmt.Sprintf(format, arguments...))
+func (f *recordingTB) Errorf(format string, arguments ...any) {
+	f.failures = append(f.failures, fmt.Sprintf(format, arguments...))
 }
 
-func (f *failing) Fatalf(format string, arguments ...any) {
+func (f *recordingTB) Fatalf(format string, arguments ...any) {
 	f.Errorf(format, arguments...)
 	panic(errFatal)
 }
 
-func (f *failing) Fatal(arguments ...any) { f.Fatalf("%s", fmt.Sprint(arguments...)) }
+func (f *recordingTB) Fatal(arguments ...any) { f.Fatalf("%s", fmt.Sprint(arguments...)) }
 
 var errFatal = errors.New("fatal")
 
@@ -130,7 +130,7 @@ func TestWhatIsWrongFailsTheTest(t *testing.T) {
 		{func(t testing.TB) { brokertest.Start(t, "log.dirs=/dev/null/x") }, "the broker does not start"},
 		{func(t testing.TB) { b := brokertest.Start(t); b.Kill(); b.Pause() }, "the broker does not run; Restart starts it again"},
 	} {
-		f := &failing{TB: t}
+		f := &recordingTB{TB: t}
 		func() {
 			defer func() {
 				if cause := recover(); cause != nil && cause != any(errFatal) {
@@ -139,8 +139,8 @@ func TestWhatIsWrongFailsTheTest(t *testing.T) {
 			}()
 			c.does(f)
 		}()
-		if len(f.said) != 1 || !strings.Contains(f.said[0], c.want) {
-			t.Errorf("said %q, want %q", f.said, c.want)
+		if len(f.failures) != 1 || !strings.Contains(f.failures[0], c.want) {
+			t.Errorf("said %q, want %q", f.failures, c.want)
 		}
 	}
 }

@@ -25,11 +25,11 @@ type BrokerFault struct {
 	Partition                 int32
 	To                        int32 // the broker it moves to; -1: any other one
 
-	took *atomic.Int64
+	effects *atomic.Int64
 }
 
 // Took notes that it took effect. Who has it happen calls that, once or for each operation that it is about.
-func (d *BrokerFault) Took() { d.took.Add(1) }
+func (d *BrokerFault) Took() { d.effects.Add(1) }
 
 // Verb is what happens.
 type Verb uint8
@@ -66,7 +66,7 @@ func isBrokerFault(words []string) bool {
 // ParseBrokerFault reads what is to happen to a broker. Errors name what does not exist, and the nearest that does.
 func ParseBrokerFault(text string) (*BrokerFault, error) {
 	words := strings.Fields(text)
-	d := &BrokerFault{Text: strings.Join(words, " "), Broker: -1, To: -1, took: new(atomic.Int64)}
+	d := &BrokerFault{Text: strings.Join(words, " "), Broker: -1, To: -1, effects: new(atomic.Int64)}
 	happens, given := "", map[string]bool{}
 	for _, word := range words {
 		field, value, isField := strings.Cut(word, "=")
@@ -88,7 +88,7 @@ func ParseBrokerFault(text string) (*BrokerFault, error) {
 			happens, d.Verb = word, verb
 		}
 		given[field] = true
-		if err := d.set(field, value); err != nil {
+		if err := d.setField(field, value); err != nil {
 			return nil, fmt.Errorf("%s=%s: %w", field, value, err)
 		}
 	}
@@ -98,18 +98,18 @@ func ParseBrokerFault(text string) (*BrokerFault, error) {
 	return d, d.check(happens, given)
 }
 
-func (d *BrokerFault) set(field, value string) (err error) {
+func (d *BrokerFault) setField(field, value string) (err error) {
 	switch field {
 	case "broker":
-		d.Broker, err = number(value, 0)
+		d.Broker, err = parseNumber(value, 0)
 	case "to":
-		d.To, err = number(value, 0)
+		d.To, err = parseNumber(value, 0)
 	case "partition":
-		d.Partition, err = number(value, 0)
+		d.Partition, err = parseNumber(value, 0)
 	case "delay":
-		d.Delay, err = duration(value)
+		d.Delay, err = parseDuration(value)
 	case "for":
-		d.For, err = duration(value)
+		d.For, err = parseDuration(value)
 	case "topic":
 		d.Topic = value
 	case "group":
@@ -125,8 +125,8 @@ func (d *BrokerFault) set(field, value string) (err error) {
 	return err
 }
 
-// fits says which fields go with what happens.
-func (d *BrokerFault) fits() []string {
+// allowedFields says which fields go with what happens.
+func (d *BrokerFault) allowedFields() []string {
 	switch d.Verb {
 	case Back:
 		return []string{"broker"}
@@ -143,7 +143,7 @@ func (d *BrokerFault) fits() []string {
 // check says whether the fields make sense together.
 func (d *BrokerFault) check(happens string, given map[string]bool) error {
 	for _, field := range brokerFields {
-		if given[field] && !slices.Contains(d.fits(), field) {
+		if given[field] && !slices.Contains(d.allowedFields(), field) {
 			return fmt.Errorf("%s has no %s", happens, field)
 		}
 	}

@@ -47,17 +47,17 @@ func TestParseDeed(t *testing.T) {
 			t.Errorf("%q: %v", text, err)
 			continue
 		}
-		got.took = nil
+		got.effects = nil
 		if want.Text = text; *got != want {
 			t.Errorf("%q: %+v, want %+v", text, *got, want)
 		}
 	}
 }
 
-// world notes what is to happen.
-type world struct{ done []Verb }
+// recordingTarget notes what is to happen.
+type recordingTarget struct{ done []Verb }
 
-func (w *world) Do(d *BrokerFault) error {
+func (w *recordingTarget) Do(d *BrokerFault) error {
 	w.done = append(w.done, d.Verb)
 	if d.Verb != Back {
 		d.Took()
@@ -67,7 +67,7 @@ func (w *world) Do(d *BrokerFault) error {
 
 // One list has what happened to requests and to brokers, and the end of all faults brings the brokers back.
 func TestASetHasDeedsDone(t *testing.T) {
-	w := &world{}
+	w := &recordingTarget{}
 	s := &Set{World: w}
 	for _, text := range []string{"Produce lose=answer", "broker=2 kill"} {
 		if _, err := s.Do(text); err != nil {

@@ -13,11 +13,11 @@ import (
 // clientID is what the faults' own requests come from. Nothing happens to them.
 const clientID = "barnabas-fault"
 
-// answerBytesMax bounds what is read of one answer.
-const answerBytesMax = 100 << 20
+// maxResponseBytes bounds what is read of one answer.
+const maxResponseBytes = 100 << 20
 
-// ask sends a request to the broker at an address, and returns the answer.
-func ask[R protocol.Message](address string, m protocol.Message) (answer R, err error) {
+// roundTrip sends a request to the broker at an address, and returns the answer.
+func roundTrip[R protocol.Message](address string, m protocol.Message) (answer R, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("the broker at %s: %w", address, err)
@@ -29,12 +29,12 @@ func ask[R protocol.Message](address string, m protocol.Message) (answer R, err 
 	if err := protocol.EncodeRequest(w, header, m); err != nil {
 		return answer, err
 	}
-	connection, err := net.DialTimeout("tcp", address, patience)
+	connection, err := net.DialTimeout("tcp", address, waitTimeout)
 	if err != nil {
 		return answer, err
 	}
 	defer connection.Close()
-	if err := connection.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := connection.SetDeadline(time.Now().Add(waitTimeout)); err != nil {
 		return answer, err
 	}
 	if _, err := connection.Write(w.Bytes()); err != nil {
@@ -45,7 +45,7 @@ func ask[R protocol.Message](address string, m protocol.Message) (answer R, err 
 		return answer, err
 	}
 	n := binary.BigEndian.Uint32(size[:])
-	if n > answerBytesMax {
+	if n > maxResponseBytes {
 		return answer, fmt.Errorf("an answer of %d bytes is none of Kafka's protocol", n)
 	}
 	frame := make([]byte, n)

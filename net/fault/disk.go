@@ -9,25 +9,25 @@ import (
 	"barnabas/core/task"
 )
 
-// diskTrouble is what is wrong with a disk: one of them.
-type diskTrouble struct {
+// diskFault is what is wrong with a disk: one of them.
+type diskFault struct {
 	cause *BrokerFault
 	delay time.Duration // of each operation
 	full  bool
 	fails bool
 }
 
-// effect is what an operation does to the disk.
-type effect uint8
+// spaceUse is what an operation does to the disk.
+type spaceUse uint8
 
 const (
-	takesNothing effect = iota
-	takesRoom           // which a full disk has not
+	needsNoSpace spaceUse = iota
+	needsSpace            // which a full disk has not
 )
 
 var (
-	errFull  = fmt.Errorf("%w (on command)", env.ErrNoSpace)
-	errFails = fmt.Errorf("%w (on command)", env.ErrIO)
+	errInjectedFull = fmt.Errorf("%w (on command)", env.ErrNoSpace)
+	errInjectedIO   = fmt.Errorf("%w (on command)", env.ErrIO)
 )
 
 // disk is a disk that may be slow or full, or fail. It never changes a byte: what it refuses was not done at all.
@@ -40,18 +40,18 @@ type disk struct {
 // Disk returns the disk as the broker is to see it.
 func (p *Process) Disk(well env.Disk, loop *task.Loop) env.Disk { return &disk{well, p.machine, loop} }
 
-// meet begins an operation, unless the disk refuses it. A slow disk does it at once and says so later: whoever closes a file may rely on what has
+// withDiskFault begins an operation, unless the disk refuses it. A slow disk does it at once and says so later: whoever closes a file may rely on what has
 // begun.
-func meet[T any](d *disk, e effect, begin func() *task.Pending[T]) *task.Pending[T] {
+func withDiskFault[T any](d *disk, e spaceUse, begin func() *task.Pending[T]) *task.Pending[T] {
 	switch trouble := d.machine.disk.Load(); {
 	case trouble == nil:
 		return begin()
 	case trouble.fails:
 		trouble.cause.Took()
-		return refused[T](d, errFails)
-	case trouble.full && e == takesRoom:
+		return failLater[T](d, errInjectedIO)
+	case trouble.full && e == needsSpace:
 		trouble.cause.Took()
-		return refused[T](d, errFull)
+		return failLater[T](d, errInjectedFull)
 	case trouble.delay > 0:
 		trouble.cause.Took()
 		late := task.NewPending[T](d.loop)
@@ -63,8 +63,8 @@ func meet[T any](d *disk, e effect, begin func() *task.Pending[T]) *task.Pending
 	return begin()
 }
 
-// refused fails in a later step, as all operations do.
-func refused[T any](d *disk, err error) *task.Pending[T] {
+// failLater fails in a later step, as all operations do.
+func failLater[T any](d *disk, err error) *task.Pending[T] {
 	outcome := task.NewPending[T](d.loop)
 	d.loop.At(d.loop.Now().Add(1), func() {
 		var nothing T
@@ -75,7 +75,7 @@ func refused[T any](d *disk, err error) *task.Pending[T] {
 
 // Open opens a file. A full disk has no room for a new one.
 func (d *disk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
-	return meet(d, takesNothing, func() *task.Pending[env.File] {
+	return withDiskFault(d, needsNoSpace, func() *task.Pending[env.File] {
 		trouble := d.machine.disk.Load()
 		isFull := trouble != nil && trouble.full
 		if isFull {
@@ -86,7 +86,7 @@ func (d *disk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
 			switch {
 			case isFull && errors.Is(err, env.ErrNotExist):
 				trouble.cause.Took()
-				opened.Complete(nil, errFull)
+				opened.Complete(nil, errInjectedFull)
 			case err != nil:
 				opened.Complete(nil, err)
 			default:
@@ -106,27 +106,27 @@ func (d *disk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
 
 // List returns the names in a folder.
 func (d *disk) List(folder string) *task.Pending[[]string] {
-	return meet(d, takesNothing, func() *task.Pending[[]string] { return d.Disk.List(folder) })
+	return withDiskFault(d, needsNoSpace, func() *task.Pending[[]string] { return d.Disk.List(folder) })
 }
 
 // MakeFolder makes a folder.
 func (d *disk) MakeFolder(folder string) *task.Pending[task.Done] {
-	return meet(d, takesRoom, func() *task.Pending[task.Done] { return d.Disk.MakeFolder(folder) })
+	return withDiskFault(d, needsSpace, func() *task.Pending[task.Done] { return d.Disk.MakeFolder(folder) })
 }
 
 // Rename gives a file or folder another name.
 func (d *disk) Rename(from, to string) *task.Pending[task.Done] {
-	return meet(d, takesNothing, func() *task.Pending[task.Done] { return d.Disk.Rename(from, to) })
+	return withDiskFault(d, needsNoSpace, func() *task.Pending[task.Done] { return d.Disk.Rename(from, to) })
 }
 
 // Remove removes a file or an empty folder.
 func (d *disk) Remove(path string) *task.Pending[task.Done] {
-	return meet(d, takesNothing, func() *task.Pending[task.Done] { return d.Disk.Remove(path) })
+	return withDiskFault(d, needsNoSpace, func() *task.Pending[task.Done] { return d.Disk.Remove(path) })
 }
 
 // SyncDir makes names durable.
 func (d *disk) SyncDir(folder string) *task.Pending[task.Done] {
-	return meet(d, takesNothing, func() *task.Pending[task.Done] { return d.Disk.SyncDir(folder) })
+	return withDiskFault(d, needsNoSpace, func() *task.Pending[task.Done] { return d.Disk.SyncDir(folder) })
 }
 
 // file is a file on such a disk.
@@ -137,42 +137,42 @@ type file struct {
 }
 
 // grow says what a write up to there does to the disk.
-func (f *file) grow(end int64) effect {
+func (f *file) grow(end int64) spaceUse {
 	if end <= f.size {
-		return takesNothing
+		return needsNoSpace
 	}
 	if trouble := f.disk.machine.disk.Load(); trouble == nil || !trouble.full && !trouble.fails {
 		f.size = end
 	}
-	return takesRoom
+	return needsSpace
 }
 
 // Size returns the length.
-func (f *file) Size() *task.Pending[int64] { return meet(f.disk, takesNothing, f.File.Size) }
+func (f *file) Size() *task.Pending[int64] { return withDiskFault(f.disk, needsNoSpace, f.File.Size) }
 
 // Modified returns when the file was last written.
 func (f *file) Modified() *task.Pending[env.Timestamp] {
-	return meet(f.disk, takesNothing, f.File.Modified)
+	return withDiskFault(f.disk, needsNoSpace, f.File.Modified)
 }
 
 // ReadAt reads.
 func (f *file) ReadAt(p []byte, offset int64) *task.Pending[int] {
-	return meet(f.disk, takesNothing, func() *task.Pending[int] { return f.File.ReadAt(p, offset) })
+	return withDiskFault(f.disk, needsNoSpace, func() *task.Pending[int] { return f.File.ReadAt(p, offset) })
 }
 
 // ReadCached reads, from the system's cache too.
 func (f *file) ReadCached(p []byte, offset int64) *task.Pending[int] {
-	return meet(f.disk, takesNothing, func() *task.Pending[int] { return f.File.ReadCached(p, offset) })
+	return withDiskFault(f.disk, needsNoSpace, func() *task.Pending[int] { return f.File.ReadCached(p, offset) })
 }
 
 // View brings a part into memory.
 func (f *file) View(offset int64, size int, inspect env.Look) *task.Pending[env.View] {
-	return meet(f.disk, takesNothing, func() *task.Pending[env.View] { return f.File.View(offset, size, inspect) })
+	return withDiskFault(f.disk, needsNoSpace, func() *task.Pending[env.View] { return f.File.View(offset, size, inspect) })
 }
 
 // WriteAt writes.
 func (f *file) WriteAt(p []byte, offset int64) *task.Pending[task.Done] {
-	return meet(f.disk, f.grow(offset+int64(len(p))), func() *task.Pending[task.Done] { return f.File.WriteAt(p, offset) })
+	return withDiskFault(f.disk, f.grow(offset+int64(len(p))), func() *task.Pending[task.Done] { return f.File.WriteAt(p, offset) })
 }
 
 // WriteParts writes.
@@ -181,17 +181,17 @@ func (f *file) WriteParts(parts [][]byte, offset int64) *task.Pending[task.Done]
 	for _, p := range parts {
 		end += int64(len(p))
 	}
-	return meet(f.disk, f.grow(end), func() *task.Pending[task.Done] { return f.File.WriteParts(parts, offset) })
+	return withDiskFault(f.disk, f.grow(end), func() *task.Pending[task.Done] { return f.File.WriteParts(parts, offset) })
 }
 
 // WriteCached writes.
 func (f *file) WriteCached(p []byte, offset int64) *task.Pending[task.Done] {
-	return meet(f.disk, f.grow(offset+int64(len(p))), func() *task.Pending[task.Done] { return f.File.WriteCached(p, offset) })
+	return withDiskFault(f.disk, f.grow(offset+int64(len(p))), func() *task.Pending[task.Done] { return f.File.WriteCached(p, offset) })
 }
 
 // WriteSync writes, and makes that durable.
 func (f *file) WriteSync(p []byte, offset int64) *task.Pending[task.Done] {
-	return meet(f.disk, f.grow(offset+int64(len(p))), func() *task.Pending[task.Done] { return f.File.WriteSync(p, offset) })
+	return withDiskFault(f.disk, f.grow(offset+int64(len(p))), func() *task.Pending[task.Done] { return f.File.WriteSync(p, offset) })
 }
 
 // Truncate sets the length.
@@ -200,8 +200,10 @@ func (f *file) Truncate(size int64) *task.Pending[task.Done] {
 	if size < f.size {
 		f.size = size
 	}
-	return meet(f.disk, e, func() *task.Pending[task.Done] { return f.File.Truncate(size) })
+	return withDiskFault(f.disk, e, func() *task.Pending[task.Done] { return f.File.Truncate(size) })
 }
 
 // Sync makes all durable.
-func (f *file) Sync() *task.Pending[task.Done] { return meet(f.disk, takesNothing, f.File.Sync) }
+func (f *file) Sync() *task.Pending[task.Done] {
+	return withDiskFault(f.disk, needsNoSpace, f.File.Sync)
+}

@@ -18,9 +18,9 @@ const (
 	transactionsTopic = "__transaction_state"
 )
 
-// lead has another broker lead or coordinate something, or a group's members join anew. It asks for that as an operator's tools do, so the
+// changeLeadership has another broker lead or coordinate something, or a group's members join anew. It asks for that as an operator's tools do, so the
 // cluster's own controller and coordinators see to it.
-func (a *Machines) lead(d *BrokerFault) (err error) {
+func (a *Machines) changeLeadership(d *BrokerFault) (err error) {
 	defer func() {
 		if err == nil {
 			d.Took()
@@ -34,28 +34,28 @@ func (a *Machines) lead(d *BrokerFault) (err error) {
 	case d.Verb == Rebalance:
 		return rebalance(at, d.Group)
 	case d.Topic != "":
-		return move(at, d.Topic, func(int) int32 { return d.Partition }, d.To)
+		return moveLeader(at, d.Topic, func(int) int32 { return d.Partition }, d.To)
 	case d.Group != "":
-		return move(at, groupsTopic, func(partitions int) int32 { return api.PartitionOf(d.Group, partitions) }, d.To)
+		return moveLeader(at, groupsTopic, func(partitions int) int32 { return api.PartitionOf(d.Group, partitions) }, d.To)
 	}
-	return move(at, transactionsTopic, func(partitions int) int32 { return api.PartitionOf(d.Transaction, partitions) }, d.To)
+	return moveLeader(at, transactionsTopic, func(partitions int) int32 { return api.PartitionOf(d.Transaction, partitions) }, d.To)
 }
 
 // anyAddress is where some broker answers.
 func (a *Machines) anyAddress() (string, error) {
 	for _, id := range a.ids() {
-		if at := a.Of(id).inReach(); at != "" {
+		if at := a.Of(id).reachableAddress(); at != "" {
 			return at, nil
 		}
 	}
 	return "", errors.New("no broker is there to be asked: add back first")
 }
 
-// inReach returns the broker's address if it can answer, else "".
-func (m *Machine) inReach() string {
+// reachableAddress returns the broker's address if it can answer, else "".
+func (m *Machine) reachableAddress() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.process == nil || m.cut != nil || m.process.paused != nil {
+	if m.process == nil || m.isolation != nil || m.process.paused != nil {
 		return ""
 	}
 	return m.address
@@ -65,7 +65,7 @@ func (m *Machine) inReach() string {
 func partitionAt(at, topic string, which func(partitions int) int32) (*protocol.MetadataResponsePartition, error) {
 	m := protocol.NewMetadataRequest()
 	m.Topics, m.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{{Name: protocol.String(topic)}}, false
-	answer, err := ask[*protocol.MetadataResponse](at, m)
+	answer, err := roundTrip[*protocol.MetadataResponse](at, m)
 	if err != nil {
 		return nil, err
 	}
@@ -82,8 +82,8 @@ func partitionAt(at, topic string, which func(partitions int) int32) (*protocol.
 	return nil, fmt.Errorf("topic %s has no partition %d", topic, number)
 }
 
-// move has another replica lead the partition: it becomes the preferred one, and is elected.
-func move(at, topic string, which func(partitions int) int32, to int32) error {
+// moveLeader has another replica lead the partition: it becomes the preferred one, and is elected.
+func moveLeader(at, topic string, which func(partitions int) int32, to int32) error {
 	p, err := partitionAt(at, topic, which)
 	if err != nil {
 		return err
@@ -106,7 +106,7 @@ func move(at, topic string, which func(partitions int) int32, to int32) error {
 	prefer.Topics = []protocol.ReassignableTopic{{
 		Name: topic, Partitions: []protocol.ReassignablePartition{{PartitionIndex: p.PartitionIndex, Replicas: order}},
 	}}
-	preferred, err := ask[*protocol.AlterPartitionReassignmentsResponse](at, prefer)
+	preferred, err := roundTrip[*protocol.AlterPartitionReassignmentsResponse](at, prefer)
 	if err != nil {
 		return err
 	}
@@ -118,8 +118,8 @@ func move(at, topic string, which func(partitions int) int32, to int32) error {
 	}
 	elect := protocol.NewElectLeadersRequest()
 	elect.TopicPartitions = []protocol.ElectLeadersTopicPartitions{{Topic: topic, Partitions: []int32{p.PartitionIndex}}}
-	for deadline := time.Now().Add(patience); ; time.Sleep(10 * time.Millisecond) {
-		if _, err := ask[*protocol.ElectLeadersResponse](at, elect); err != nil {
+	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(10 * time.Millisecond) {
+		if _, err := roundTrip[*protocol.ElectLeadersResponse](at, elect); err != nil {
 			return err
 		}
 		switch now, err := partitionAt(at, topic, which); {
@@ -128,7 +128,7 @@ func move(at, topic string, which func(partitions int) int32, to int32) error {
 		case now.LeaderId == to:
 			return nil
 		case time.Now().After(deadline):
-			return fmt.Errorf("broker %d does not lead %s-%d after %v", to, topic, p.PartitionIndex, patience)
+			return fmt.Errorf("broker %d does not lead %s-%d after %v", to, topic, p.PartitionIndex, waitTimeout)
 		}
 	}
 }
@@ -138,7 +138,7 @@ func move(at, topic string, which func(partitions int) int32, to int32) error {
 func rebalance(at, group string) error {
 	find := protocol.NewFindCoordinatorRequest()
 	find.CoordinatorKeys = []string{group}
-	found, err := ask[*protocol.FindCoordinatorResponse](at, find)
+	found, err := roundTrip[*protocol.FindCoordinatorResponse](at, find)
 	if err != nil {
 		return err
 	}
@@ -149,22 +149,22 @@ func rebalance(at, group string) error {
 	at = net.JoinHostPort(coordinator.Host, strconv.Itoa(int(coordinator.Port)))
 	describe := protocol.NewDescribeGroupsRequest()
 	describe.Groups = []string{group}
-	classic, err := ask[*protocol.DescribeGroupsResponse](at, describe)
+	classic, err := roundTrip[*protocol.DescribeGroupsResponse](at, describe)
 	if err != nil {
 		return err
 	}
 	if members := classic.Groups[0].Members; len(members) > 0 {
 		leave := protocol.NewLeaveGroupRequest()
 		leave.GroupId, leave.Members = group, []protocol.MemberIdentity{{MemberId: members[0].MemberId}}
-		left, err := ask[*protocol.LeaveGroupResponse](at, leave)
+		left, err := roundTrip[*protocol.LeaveGroupResponse](at, leave)
 		if err != nil {
 			return err
 		}
-		return coded(left.ErrorCode, left.Members[0].ErrorCode)
+		return firstError(left.ErrorCode, left.Members[0].ErrorCode)
 	}
 	describeNew := protocol.NewConsumerGroupDescribeRequest()
 	describeNew.GroupIds = []string{group}
-	consumers, err := ask[*protocol.ConsumerGroupDescribeResponse](at, describeNew)
+	consumers, err := roundTrip[*protocol.ConsumerGroupDescribeResponse](at, describeNew)
 	if err != nil {
 		return err
 	}
@@ -173,15 +173,15 @@ func rebalance(at, group string) error {
 	}
 	leave := protocol.NewConsumerGroupHeartbeatRequest()
 	leave.GroupId, leave.MemberId, leave.MemberEpoch = group, consumers.Groups[0].Members[0].MemberId, -1
-	left, err := ask[*protocol.ConsumerGroupHeartbeatResponse](at, leave)
+	left, err := roundTrip[*protocol.ConsumerGroupHeartbeatResponse](at, leave)
 	if err != nil {
 		return err
 	}
-	return coded(left.ErrorCode)
+	return firstError(left.ErrorCode)
 }
 
-// coded returns the first code that is an error.
-func coded(codes ...protocol.Error) error {
+// firstError returns the first code that is an error.
+func firstError(codes ...protocol.Error) error {
 	for _, code := range codes {
 		if code != protocol.ErrNone {
 			return code

@@ -11,39 +11,39 @@ import (
 // ErrKilled is why a broker ends that is killed on command.
 var ErrKilled = errors.New("killed on command")
 
-// patience is how long is waited for a broker to stand still, to end, or to be ready.
-const patience = 30 * time.Second
+// waitTimeout is how long is waited for a broker to stand still, to end, or to be ready.
+const waitTimeout = 30 * time.Second
 
 // Machine is what one broker of the real world runs on, as far as that fails on command: its process, its disk and its network. It outlives the
 // process. Its methods may be called from any goroutine.
 type Machine struct {
-	disk atomic.Pointer[diskTrouble] // nil: it is well
+	disk atomic.Pointer[diskFault] // nil: it is well
 
-	mu      sync.Mutex
-	process *Process      // nil: none runs
-	cut     *BrokerFault  // why it is off from everybody; nil: it is connected
-	turn    int           // of what happens: a time that is over ends nothing later
-	wanted  chan struct{} // closed: after the last process another one is to begin; nil: there was none
-	isBack  bool          // it is closed
-	address string        // where clients reach the broker; "": it has never been ready, or has no such place
+	mu                 sync.Mutex
+	process            *Process      // nil: none runs
+	isolation          *BrokerFault  // why it is off from everybody; nil: it is connected
+	generation         int           // of what happens: a time that is over ends nothing later
+	restartRequested   chan struct{} // closed: after the last process another one is to begin; nil: there was none
+	isRestartRequested bool          // it is closed
+	address            string        // where clients reach the broker; "": it has never been ready, or has no such place
 }
 
 // Process is one run of the broker.
 type Process struct {
-	machine *Machine
-	kill    func(reason error)
-	post    func(f func()) // has f called on the broker's loop
-	network *network       // nil: it has none yet
-	halts   chan *halt     // the next one, on its way to the loop
-	paused  *halt          // nil: the broker turns
-	ready   chan struct{}  // closed: it takes records
-	ended   chan struct{}  // closed: it does nothing more
+	machine       *Machine
+	kill          func(reason error)
+	post          func(f func())     // has f called on the broker's loop
+	network       *network           // nil: it has none yet
+	pauseRequests chan *pauseRequest // the next one, on its way to the loop
+	paused        *pauseRequest      // nil: the broker turns
+	ready         chan struct{}      // closed: it takes records
+	ended         chan struct{}      // closed: it does nothing more
 }
 
-// halt is one pause.
-type halt struct {
-	stands chan struct{} // closed when the broker stands still
-	over   chan struct{} // closed to let it go on
+// pauseRequest is one pause.
+type pauseRequest struct {
+	paused  chan struct{} // closed when the broker stands still
+	resumed chan struct{} // closed to let it go on
 }
 
 // Begin says that a process of the broker begins. kill ends it after the present step, and post has a function called on its loop.
@@ -51,7 +51,7 @@ func (m *Machine) Begin(kill func(reason error), post func(f func())) *Process {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.process = &Process{
-		machine: m, kill: kill, post: post, halts: make(chan *halt, 1), ready: make(chan struct{}), ended: make(chan struct{}),
+		machine: m, kill: kill, post: post, pauseRequests: make(chan *pauseRequest, 1), ready: make(chan struct{}), ended: make(chan struct{}),
 	}
 	return m.process
 }
@@ -68,16 +68,16 @@ func (p *Process) Ready(address string) {
 func (p *Process) End() {
 	p.machine.mu.Lock()
 	defer p.machine.mu.Unlock()
-	p.machine.process, p.machine.wanted, p.machine.isBack = nil, make(chan struct{}), false
+	p.machine.process, p.machine.restartRequested, p.machine.isRestartRequested = nil, make(chan struct{}), false
 	close(p.ended)
 }
 
 // Halt stands still while there is a pause. It is called on the broker's loop after each step.
 func (p *Process) Halt() {
 	select {
-	case h := <-p.halts:
-		close(h.stands)
-		<-h.over
+	case h := <-p.pauseRequests:
+		close(h.paused)
+		<-h.resumed
 	default:
 	}
 }
@@ -90,12 +90,12 @@ func (m *Machine) Pause() error {
 		m.mu.Unlock()
 		return errIf(p == nil, errDown)
 	}
-	h := &halt{stands: make(chan struct{}), over: make(chan struct{})}
+	h := &pauseRequest{paused: make(chan struct{}), resumed: make(chan struct{})}
 	p.paused = h
-	p.halts <- h
+	p.pauseRequests <- h
 	m.mu.Unlock()
 	p.post(func() {}) // a loop that sleeps looks for pauses only when it turns
-	return p.await(h.stands, "does not stand still")
+	return p.await(h.paused, "does not stand still")
 }
 
 // Resume lets a paused broker go on. It does nothing to one that is not paused.
@@ -103,7 +103,7 @@ func (m *Machine) Resume() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if p := m.process; p != nil && p.paused != nil {
-		close(p.paused.over)
+		close(p.paused.resumed)
 		p.paused = nil
 	}
 }
@@ -121,8 +121,8 @@ func (m *Machine) Kill() error {
 	select {
 	case <-p.ended:
 		return nil
-	case <-time.After(patience):
-		return fmt.Errorf("it has not ended after %v", patience)
+	case <-time.After(waitTimeout):
+		return fmt.Errorf("it has not ended after %v", waitTimeout)
 	}
 }
 
@@ -142,8 +142,8 @@ func (p *Process) await(done <-chan struct{}, what string) error {
 		return nil
 	case <-p.ended:
 		return errors.New("it has ended")
-	case <-time.After(patience):
-		return fmt.Errorf("it %s after %v", what, patience)
+	case <-time.After(waitTimeout):
+		return fmt.Errorf("it %s after %v", what, waitTimeout)
 	}
 }
 
@@ -156,7 +156,7 @@ func (m *Machine) EndedOnCommand(err error) bool {
 // AwaitBack returns when the broker is wanted back (true), or stop is closed.
 func (m *Machine) AwaitBack(stop <-chan struct{}) bool {
 	m.mu.Lock()
-	wanted := m.wanted
+	wanted := m.restartRequested
 	m.mu.Unlock()
 	select {
 	case <-wanted:
@@ -166,20 +166,20 @@ func (m *Machine) AwaitBack(stop <-chan struct{}) bool {
 	}
 }
 
-// setCut cuts the broker off, or connects it again (nil).
-func (m *Machine) setCut(cut *BrokerFault) {
+// setIsolation cuts the broker off, or connects it again (nil).
+func (m *Machine) setIsolation(cut *BrokerFault) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.cut = cut
+	m.isolation = cut
 	if p := m.process; p != nil && p.network != nil {
-		p.post(func() { p.network.setCut(cut) })
+		p.post(func() { p.network.setIsolation(cut) })
 	}
 }
 
 // Heal ends all that goes wrong with a process that runs.
 func (m *Machine) Heal() {
 	m.disk.Store(nil)
-	m.setCut(nil)
+	m.setIsolation(nil)
 	m.Resume()
 }
 
@@ -187,12 +187,12 @@ func (m *Machine) Heal() {
 func (m *Machine) Back() error {
 	m.Heal()
 	m.mu.Lock()
-	if m.process == nil && m.wanted != nil && !m.isBack {
-		close(m.wanted)
-		m.isBack = true
+	if m.process == nil && m.restartRequested != nil && !m.isRestartRequested {
+		close(m.restartRequested)
+		m.isRestartRequested = true
 	}
 	m.mu.Unlock()
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
 		m.mu.Lock()
 		p := m.process
 		m.mu.Unlock()
@@ -200,14 +200,14 @@ func (m *Machine) Back() error {
 			return p.await(p.ready, "is not ready")
 		}
 	}
-	return fmt.Errorf("it does not start within %v", patience)
+	return fmt.Errorf("it does not start within %v", waitTimeout)
 }
 
-// do does what is to happen to this broker, and ends it when its time is over.
-func (m *Machine) do(d *BrokerFault) (err error) {
+// inject does what is to happen to this broker, and ends it when its time is over.
+func (m *Machine) inject(d *BrokerFault) (err error) {
 	m.mu.Lock()
-	m.turn++
-	turn := m.turn
+	m.generation++
+	turn := m.generation
 	m.mu.Unlock()
 	switch d.Verb {
 	case Kill:
@@ -219,13 +219,13 @@ func (m *Machine) do(d *BrokerFault) (err error) {
 			d.Took()
 		}
 	case Cut:
-		m.setCut(d)
+		m.setIsolation(d)
 	case SlowDisk:
-		m.disk.Store(&diskTrouble{cause: d, delay: d.Delay})
+		m.disk.Store(&diskFault{cause: d, delay: d.Delay})
 	case FullDisk:
-		m.disk.Store(&diskTrouble{cause: d, full: true})
+		m.disk.Store(&diskFault{cause: d, full: true})
 	case FailingDisk:
-		m.disk.Store(&diskTrouble{cause: d, fails: true})
+		m.disk.Store(&diskFault{cause: d, fails: true})
 	case Back:
 		d.Took()
 		return m.Back()
@@ -233,7 +233,7 @@ func (m *Machine) do(d *BrokerFault) (err error) {
 	if err == nil && d.For > 0 {
 		time.AfterFunc(d.For, func() {
 			m.mu.Lock()
-			isLast := m.turn == turn
+			isLast := m.generation == turn
 			m.mu.Unlock()
 			if isLast {
 				_ = m.Back() // the broker itself says why it does not start

@@ -45,11 +45,11 @@ func (a *Machines) Named(d *BrokerFault) ([]int32, error) { return d.Among(a.ids
 func (d *BrokerFault) Among(ids []int32) ([]int32, error) {
 	switch {
 	case d.Broker >= 0 && !slices.Contains(ids, d.Broker):
-		return nil, fmt.Errorf("there is no broker %d; there %s", d.Broker, list(ids))
+		return nil, fmt.Errorf("there is no broker %d; there %s", d.Broker, formatIDs(ids))
 	case d.Broker >= 0:
 		return []int32{d.Broker}, nil
 	case d.Verb != Back && len(ids) != 1:
-		return nil, fmt.Errorf("say which broker, as in broker=%d; there %s", ids[0], list(ids))
+		return nil, fmt.Errorf("say which broker, as in broker=%d; there %s", ids[0], formatIDs(ids))
 	}
 	return ids, nil
 }
@@ -57,7 +57,7 @@ func (d *BrokerFault) Among(ids []int32) ([]int32, error) {
 // Do has something happen to a broker.
 func (a *Machines) Do(d *BrokerFault) error {
 	if d.Verb == Move || d.Verb == Rebalance {
-		return a.lead(d)
+		return a.changeLeadership(d)
 	}
 	ids, err := a.Named(d)
 	if err != nil {
@@ -66,13 +66,13 @@ func (a *Machines) Do(d *BrokerFault) error {
 	failed := make([]error, len(ids))
 	var group sync.WaitGroup
 	for i, id := range ids { // together: one alone may wait for others
-		group.Go(func() { failed[i] = a.Of(id).do(d) })
+		group.Go(func() { failed[i] = a.Of(id).inject(d) })
 	}
 	group.Wait()
 	return errors.Join(failed...)
 }
 
-func list(ids []int32) string {
+func formatIDs(ids []int32) string {
 	if len(ids) == 1 {
 		return fmt.Sprintf("is %d", ids[0])
 	}

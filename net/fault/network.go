@@ -12,9 +12,9 @@ import (
 // in its order, as when the system had sent it again and again.
 type network struct {
 	env.Network
-	loop *task.Loop
-	cut  *BrokerFault // nil: it is connected
-	held []func()     // what has happened since, at either side
+	loop      *task.Loop
+	isolation *BrokerFault // nil: it is connected
+	deferred  []func()     // what has happened since, at either side
 }
 
 // Network returns the network as the broker is to see it.
@@ -22,25 +22,25 @@ func (p *Process) Network(whole env.Network, loop *task.Loop) env.Network {
 	m := p.machine
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	p.network = &network{Network: whole, loop: loop, cut: m.cut}
+	p.network = &network{Network: whole, loop: loop, isolation: m.isolation}
 	return p.network
 }
 
-// setCut is called on the broker's loop.
-func (n *network) setCut(cut *BrokerFault) {
-	n.cut = cut
-	for n.cut == nil && len(n.held) > 0 {
-		f := n.held[0]
-		n.held = n.held[1:]
+// setIsolation is called on the broker's loop.
+func (n *network) setIsolation(cut *BrokerFault) {
+	n.isolation = cut
+	for n.isolation == nil && len(n.deferred) > 0 {
+		f := n.deferred[0]
+		n.deferred = n.deferred[1:]
 		f()
 	}
 }
 
-// pass does something now, or when the broker is connected again.
-func (n *network) pass(f func()) {
-	if n.cut != nil {
-		n.cut.Took()
-		n.held = append(n.held, f)
+// runOrDefer does something now, or when the broker is connected again.
+func (n *network) runOrDefer(f func()) {
+	if n.isolation != nil {
+		n.isolation.Took()
+		n.deferred = append(n.deferred, f)
 		return
 	}
 	f()
@@ -50,16 +50,16 @@ func (n *network) pass(f func()) {
 func (n *network) Listen(address string, options env.ConnOptions, accept func(env.Conn) env.ConnHandler) *task.Pending[env.Listener] {
 	return n.Network.Listen(address, options, func(inner env.Conn) env.ConnHandler {
 		c := &conn{Conn: inner, network: n}
-		if n.cut == nil {
+		if n.isolation == nil {
 			c.handler = accept(c)
 			if c.handler == nil {
 				return nil
 			}
 			return c
 		}
-		n.pass(func() {
+		n.runOrDefer(func() {
 			if c.handler = accept(c); c.handler == nil {
-				c.handler = nobody{}
+				c.handler = discardHandler{}
 				inner.Close()
 			}
 		})
@@ -67,18 +67,18 @@ func (n *network) Listen(address string, options env.ConnOptions, accept func(en
 	})
 }
 
-// noAnswerAfter is how long somebody who is cut off waits for an answer to Dial.
-const noAnswerAfter = 10 * time.Second
+// isolatedDialTimeout is how long somebody who is cut off waits for an answer to Dial.
+const isolatedDialTimeout = 10 * time.Second
 
 // Dial connects.
 func (n *network) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
 	dialled := task.NewPending[env.Conn](n.loop)
 	c := &conn{network: n, handler: handler}
 	var silence *task.Timer
-	if n.cut != nil {
-		silence = n.loop.At(n.loop.Now().Add(noAnswerAfter), func() { dialled.Complete(nil, fmt.Errorf("%w: %s", env.ErrNoAnswer, address)) })
+	if n.isolation != nil {
+		silence = n.loop.At(n.loop.Now().Add(isolatedDialTimeout), func() { dialled.Complete(nil, fmt.Errorf("%w: %s", env.ErrNoAnswer, address)) })
 	}
-	n.pass(func() {
+	n.runOrDefer(func() {
 		if dialled.IsDone() {
 			return
 		}
@@ -88,7 +88,7 @@ func (n *network) Dial(address string, options env.ConnOptions, handler env.Conn
 				dialled.Complete(nil, err)
 				return
 			}
-			n.pass(func() { dialled.Complete(c, nil) })
+			n.runOrDefer(func() { dialled.Complete(c, nil) })
 		})
 	})
 	return dialled
@@ -104,18 +104,18 @@ type conn struct {
 
 // Send queues bytes.
 func (c *conn) Send(parts [][]byte, sent func()) {
-	c.network.pass(func() { c.Conn.Send(parts, sent) })
+	c.network.runOrDefer(func() { c.Conn.Send(parts, sent) })
 }
 
 // Close ends the connection after what was queued before.
 func (c *conn) Close() {
 	c.closed = true
-	c.network.pass(c.Conn.Close)
+	c.network.runOrDefer(c.Conn.Close)
 }
 
 // OnFrame receives a frame.
 func (c *conn) OnFrame(f *env.Frame) {
-	c.network.pass(func() {
+	c.network.runOrDefer(func() {
 		if c.closed {
 			f.Release()
 			return
@@ -126,7 +126,7 @@ func (c *conn) OnFrame(f *env.Frame) {
 
 // OnClose is told of the end.
 func (c *conn) OnClose(err error) {
-	c.network.pass(func() { c.handler.OnClose(err) })
+	c.network.runOrDefer(func() { c.handler.OnClose(err) })
 }
 
 // OnHurry is told that others wait for memory.
@@ -136,8 +136,8 @@ func (c *conn) OnHurry() {
 	}
 }
 
-// nobody handles a connection that was not wanted.
-type nobody struct{}
+// discardHandler handles a connection that was not wanted.
+type discardHandler struct{}
 
-func (nobody) OnFrame(f *env.Frame) { f.Release() }
-func (nobody) OnClose(error)        {}
+func (discardHandler) OnFrame(f *env.Frame) { f.Release() }
+func (discardHandler) OnClose(error)        {}

@@ -7,13 +7,13 @@ import (
 	"barnabas/core/protocol"
 )
 
-// names says whether such a request can name things of a kind, and partitions of them. It looks at what the broker finds in requests that have
+// requestNamesResource says whether such a request can name things of a kind, and partitions of them. It looks at what the broker finds in requests that have
 // something everywhere.
-func names(key int16, kind api.Resource) (named, partitions bool) {
+func requestNamesResource(key int16, kind api.Resource) (named, partitions bool) {
 	row := api.NewRows()[key]
 	for _, number := range []int64{0, 1, 2, 32} { // of the kinds of coordinators and resources
 		m := protocol.NewRequest(key)
-		fill(reflect.ValueOf(m).Elem(), number)
+		fillFields(reflect.ValueOf(m).Elem(), number)
 		row.Names(m, func(thing api.Thing) {
 			if thing.Resource == kind {
 				named, partitions = true, partitions || thing.Partition >= 0
@@ -23,18 +23,18 @@ func names(key int16, kind api.Resource) (named, partitions bool) {
 	return named, partitions
 }
 
-// fill puts something into each field.
-func fill(v reflect.Value, number int64) {
+// fillFields puts something into each field.
+func fillFields(v reflect.Value, number int64) {
 	switch v.Kind() {
 	case reflect.Struct:
 		for i := range v.NumField() {
 			if v.Type().Field(i).IsExported() {
-				fill(v.Field(i), number)
+				fillFields(v.Field(i), number)
 			}
 		}
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
-		fill(v.Index(0), number)
+		fillFields(v.Index(0), number)
 	case reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
 		v.SetInt(number)
 	case reflect.String:
@@ -44,7 +44,7 @@ func fill(v reflect.Value, number int64) {
 	}
 }
 
-// throttled is the field in which an answer says how long its client should wait, if it has one.
-func throttled(answer protocol.Message) reflect.Value {
+// throttleField is the field in which an answer says how long its client should wait, if it has one.
+func throttleField(answer protocol.Message) reflect.Value {
 	return reflect.ValueOf(answer).Elem().FieldByName("ThrottleTimeMs")
 }

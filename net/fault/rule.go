@@ -17,25 +17,25 @@ import (
 type Rule struct {
 	Text string // as it was written
 
-	key       int16 // of the request
-	client    string
-	broker    int32     // -1: any
-	things    []thing   // that the request must name
-	partition int32     // of the topic; -1: any
-	happens   api.Fault // without Of
-	times     int       // it happens so often; 0: without end
-	every     int       // it happens to each request of so many that match
-	chance    float64   // it happens to a request that matches; 1: to all
-	seed      uint64    // of the chances
+	key         int16 // of the request
+	client      string
+	broker      int32             // -1: any
+	resources   []resourcePattern // that the request must name
+	partition   int32             // of the topic; -1: any
+	fault       api.Fault         // without Of
+	times       int               // it happens so often; 0: without end
+	every       int               // it happens to each request of so many that match
+	probability float64           // it happens to a request that matches; 1: to all
+	seed        uint64            // of the chances
 }
 
-// thing is a name, in which * stands for any letters.
-type thing struct {
+// resourcePattern is a name, in which * stands for any letters.
+type resourcePattern struct {
 	kind api.Resource
 	name string
 }
 
-var kinds = map[api.Resource]string{api.ResourceTopic: "topic", api.ResourceGroup: "group", api.ResourceTransactionalID: "transaction"}
+var resourceNames = map[api.Resource]string{api.ResourceTopic: "topic", api.ResourceGroup: "group", api.ResourceTransactionalID: "transaction"}
 
 // fields are the words before the =, in the order in which an error lists them.
 var fields = []string{"topic", "partition", "group", "transaction", "client", "broker", "error", "delay", "lose", "throttle", "times", "every", "chance", "seed"}
@@ -49,9 +49,9 @@ func Parse(text string) (*Rule, error) {
 	if isBrokerFault(words) {
 		return nil, errNoWorld
 	}
-	r := &Rule{Text: strings.Join(words, " "), broker: -1, partition: -1, every: 1, chance: 1}
+	r := &Rule{Text: strings.Join(words, " "), broker: -1, partition: -1, every: 1, probability: 1}
 	var err error
-	if r.key, err = request(words[0]); err != nil {
+	if r.key, err = parseAPIKey(words[0]); err != nil {
 		return nil, err
 	}
 	given := map[string]bool{}
@@ -66,15 +66,15 @@ func Parse(text string) (*Rule, error) {
 			return nil, fmt.Errorf("%s is given twice", field)
 		}
 		given[field] = true
-		if err := r.set(field, value); err != nil {
+		if err := r.setField(field, value); err != nil {
 			return nil, fmt.Errorf("%s=%s: %w", field, value, err)
 		}
 	}
 	return r, r.check(given)
 }
 
-// request finds the key of a request that clients send.
-func request(name string) (int16, error) {
+// parseAPIKey finds the key of a request that clients send.
+func parseAPIKey(name string) (int16, error) {
 	var names []string
 	for _, row := range api.Table() {
 		described, _ := protocol.APIByKey(row.Key)
@@ -86,32 +86,32 @@ func request(name string) (int16, error) {
 	return 0, fmt.Errorf("there is no request %q%s", name, config.Hint(name, names))
 }
 
-func (r *Rule) set(field, value string) (err error) {
+func (r *Rule) setField(field, value string) (err error) {
 	switch field {
 	case "topic":
-		r.things = append(r.things, thing{api.ResourceTopic, value})
+		r.resources = append(r.resources, resourcePattern{api.ResourceTopic, value})
 	case "group":
-		r.things = append(r.things, thing{api.ResourceGroup, value})
+		r.resources = append(r.resources, resourcePattern{api.ResourceGroup, value})
 	case "transaction":
-		r.things = append(r.things, thing{api.ResourceTransactionalID, value})
+		r.resources = append(r.resources, resourcePattern{api.ResourceTransactionalID, value})
 	case "client":
 		r.client = value
 	case "partition":
-		r.partition, err = number(value, 0)
+		r.partition, err = parseNumber(value, 0)
 	case "broker":
-		r.broker, err = number(value, 0)
+		r.broker, err = parseNumber(value, 0)
 	case "times":
 		var n int32
-		n, err = number(value, 1)
+		n, err = parseNumber(value, 1)
 		r.times = int(n)
 	case "every":
 		var n int32
-		n, err = number(value, 1)
+		n, err = parseNumber(value, 1)
 		r.every = int(n)
 	case "chance":
 		percent, isPercent := strings.CutSuffix(value, "%")
-		r.chance, err = strconv.ParseFloat(percent, 64)
-		if r.chance /= 100; err != nil || !isPercent || !(r.chance > 0 && r.chance <= 1) {
+		r.probability, err = strconv.ParseFloat(percent, 64)
+		if r.probability /= 100; err != nil || !isPercent || !(r.probability > 0 && r.probability <= 1) {
 			return fmt.Errorf("a part of the requests like 10%% is wanted")
 		}
 	case "seed":
@@ -119,18 +119,18 @@ func (r *Rule) set(field, value string) (err error) {
 			return fmt.Errorf("a number from 0 on is wanted")
 		}
 	case "error":
-		r.happens.Error, err = code(value)
+		r.fault.Error, err = parseErrorCode(value)
 	case "delay":
-		r.happens.Delay, err = duration(value)
+		r.fault.Delay, err = parseDuration(value)
 	case "throttle":
-		r.happens.Throttle, err = duration(value)
-		r.happens.Throttled = func(answer protocol.Message) { throttled(answer).SetInt(r.happens.Throttle.Milliseconds()) }
+		r.fault.Throttle, err = parseDuration(value)
+		r.fault.Throttled = func(answer protocol.Message) { throttleField(answer).SetInt(r.fault.Throttle.Milliseconds()) }
 	case "lose":
 		switch value {
 		case "request":
-			r.happens.Lost = true
+			r.fault.Lost = true
 		case "answer":
-			r.happens.AnswerLost = true
+			r.fault.AnswerLost = true
 		default:
 			return fmt.Errorf("a request or an answer can be lost")
 		}
@@ -138,7 +138,7 @@ func (r *Rule) set(field, value string) (err error) {
 	return err
 }
 
-func duration(text string) (time.Duration, error) {
+func parseDuration(text string) (time.Duration, error) {
 	d, err := time.ParseDuration(text)
 	if err != nil || d < time.Millisecond || d > durationMax {
 		return 0, fmt.Errorf("a time like 2s or 500ms is wanted")
@@ -149,7 +149,7 @@ func duration(text string) (time.Duration, error) {
 // durationMax is what fits into throttle_time_ms.
 const durationMax = math.MaxInt32 * time.Millisecond
 
-func number(text string, least int32) (int32, error) {
+func parseNumber(text string, least int32) (int32, error) {
 	n, err := strconv.ParseInt(text, 10, 32)
 	if err != nil || int32(n) < least {
 		return 0, fmt.Errorf("a number from %d on is wanted", least)
@@ -157,14 +157,14 @@ func number(text string, least int32) (int32, error) {
 	return int32(n), nil
 }
 
-// errorsMax is above every code of an error.
-const errorsMax = 1000
+// maxErrorCode is above every code of an error.
+const maxErrorCode = 1000
 
-// code finds an error of the protocol by its name or its number.
-func code(text string) (protocol.Error, error) {
+// parseErrorCode finds an error of the protocol by its name or its number.
+func parseErrorCode(text string) (protocol.Error, error) {
 	number, err := strconv.ParseInt(text, 10, 16)
 	var names []string
-	for n := int16(-1); n < errorsMax; n++ {
+	for n := int16(-1); n < maxErrorCode; n++ {
 		e := protocol.Error(n)
 		if e == protocol.ErrNone || !e.Known() {
 			continue
@@ -180,7 +180,7 @@ func code(text string) (protocol.Error, error) {
 // check says whether the fields make sense together.
 func (r *Rule) check(given map[string]bool) error {
 	described, _ := protocol.APIByKey(r.key)
-	f := &r.happens
+	f := &r.fault
 	switch {
 	case f.Error == protocol.ErrNone && f.Delay == 0 && !f.Lost && !f.AnswerLost && f.Throttle == 0:
 		return fmt.Errorf("nothing happens: add error=…, delay=…, lose=… or throttle=…")
@@ -188,7 +188,7 @@ func (r *Rule) check(given map[string]bool) error {
 		return fmt.Errorf("a request that is lost has no error: leave out error or lose")
 	case f.Throttle > 0 && (f.Lost || f.AnswerLost):
 		return fmt.Errorf("throttle needs an answer that says so: leave out lose")
-	case f.Throttle > 0 && !throttled(protocol.NewResponse(r.key)).IsValid():
+	case f.Throttle > 0 && !throttleField(protocol.NewResponse(r.key)).IsValid():
 		return fmt.Errorf("answers to %s say nothing of throttling", described.Name)
 	case given["every"] && given["chance"]:
 		return fmt.Errorf("it happens to every so many requests or by chance: leave out every or chance")
@@ -197,11 +197,11 @@ func (r *Rule) check(given map[string]bool) error {
 	case given["partition"] && !given["topic"]:
 		return fmt.Errorf("partition needs a topic")
 	}
-	for _, t := range r.things {
-		named, partitions := names(r.key, t.kind)
+	for _, t := range r.resources {
+		named, partitions := requestNamesResource(r.key, t.kind)
 		switch {
 		case !named:
-			return fmt.Errorf("%s names no %s", described.Name, kinds[t.kind])
+			return fmt.Errorf("%s names no %s", described.Name, resourceNames[t.kind])
 		case r.partition >= 0 && t.kind == api.ResourceTopic && !partitions:
 			return fmt.Errorf("%s names topics, and no partitions", described.Name)
 		}

@@ -46,18 +46,18 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
-// asked is a request of a client that names things.
-type asked struct {
-	key    int16
-	client string
-	broker int32
-	things []api.Thing
+// testRequest is a request of a client that names things.
+type testRequest struct {
+	key       int16
+	client    string
+	broker    int32
+	resources []api.Thing
 }
 
-func (q asked) draw(s *Set) *api.Fault {
+func (q testRequest) chooseFault(s *Set) *api.Fault {
 	r := &wire.Request{Header: protocol.RequestHeader{RequestApiKey: q.key, ClientId: protocol.String(q.client)}}
 	return s.Of(q.broker).Draw(r, func(f func(api.Thing)) {
-		for _, thing := range q.things {
+		for _, thing := range q.resources {
 			f(thing)
 		}
 	})
@@ -71,7 +71,7 @@ func group(name string) api.Thing {
 	return api.Thing{Resource: api.ResourceGroup, Name: name, Partition: -1}
 }
 
-func set(t *testing.T, texts ...string) *Set {
+func newSet(t *testing.T, texts ...string) *Set {
 	t.Helper()
 	s := &Set{}
 	for _, text := range texts {
@@ -86,7 +86,7 @@ func set(t *testing.T, texts ...string) *Set {
 
 // A fault happens to the requests that it is about, and to no other.
 func TestFaultsAreAboutRequests(t *testing.T) {
-	commit := asked{protocol.KeyOffsetCommit, "report-7", 2, []api.Thing{group("billing"), topic("orders", 0), topic("orders", 3)}}
+	commit := testRequest{protocol.KeyOffsetCommit, "report-7", 2, []api.Thing{group("billing"), topic("orders", 0), topic("orders", 3)}}
 	for text, want := range map[string]bool{
 		"OffsetCommit delay=1s":                                 true,
 		"offsetcommit delay=1s":                                 true,
@@ -106,7 +106,7 @@ func TestFaultsAreAboutRequests(t *testing.T) {
 		"OffsetCommit group=billing topic=orders error=16":      true,
 		"OffsetCommit topic=orders partition=3 group=* error=3": true,
 	} {
-		if got := commit.draw(set(t, text)) != nil; got != want {
+		if got := commit.chooseFault(newSet(t, text)) != nil; got != want {
 			t.Errorf("%q happens: %v", text, got)
 		}
 	}
@@ -114,15 +114,15 @@ func TestFaultsAreAboutRequests(t *testing.T) {
 
 // An error is that of what the fault names: of one partition, or of the whole group.
 func TestErrorsBelongToThings(t *testing.T) {
-	commit := asked{key: protocol.KeyOffsetCommit, things: []api.Thing{group("billing"), topic("orders", 0), topic("orders", 3)}}
+	commit := testRequest{key: protocol.KeyOffsetCommit, resources: []api.Thing{group("billing"), topic("orders", 0), topic("orders", 3)}}
 	for text, want := range map[string][]api.Thing{
 		"OffsetCommit group=billing error=REBALANCE_IN_PROGRESS":            {group("billing")},
 		"OffsetCommit group=billing topic=orders error=27":                  {topic("orders", 0), topic("orders", 3)},
 		"OffsetCommit topic=orders partition=3 error=rebalance_in_progress": {topic("orders", 3)},
 	} {
-		fault := commit.draw(set(t, text))
+		fault := commit.chooseFault(newSet(t, text))
 		var refused []api.Thing
-		for _, thing := range commit.things {
+		for _, thing := range commit.resources {
 			if fault.Of(thing) {
 				refused = append(refused, thing)
 			}
@@ -131,17 +131,17 @@ func TestErrorsBelongToThings(t *testing.T) {
 			t.Errorf("%q: %s of %v, want %v", text, fault.Error.Name(), refused, want)
 		}
 	}
-	if fault := commit.draw(set(t, "OffsetCommit error=27")); fault.Of != nil {
+	if fault := commit.chooseFault(newSet(t, "OffsetCommit error=27")); fault.Of != nil {
 		t.Error("an error of no thing is not that of the whole")
 	}
 }
 
 // Faults count: the first one that is about a request happens, so often as it says, and the list tells.
 func TestFaultsHappenSoOften(t *testing.T) {
-	s := set(t, "Produce lose=answer times=2", "Produce delay=2s every=3")
+	s := newSet(t, "Produce lose=answer times=2", "Produce delay=2s every=3")
 	var got []time.Duration
 	for range 8 {
-		switch fault := (asked{key: protocol.KeyProduce}).draw(s); {
+		switch fault := (testRequest{key: protocol.KeyProduce}).chooseFault(s); {
 		case fault == nil:
 			got = append(got, 0)
 		case fault.AnswerLost:
@@ -157,7 +157,7 @@ func TestFaultsHappenSoOften(t *testing.T) {
 	if all := s.List(); !slices.Equal(all, want) {
 		t.Errorf("%v, want %v", all, want)
 	}
-	if n := s.Clear(); n != 2 || (asked{key: protocol.KeyProduce}).draw(s) != nil || len(s.List()) != 0 {
+	if n := s.Clear(); n != 2 || (testRequest{key: protocol.KeyProduce}).chooseFault(s) != nil || len(s.List()) != 0 {
 		t.Errorf("%d are cleared, and something is left", n)
 	}
 }
@@ -166,9 +166,9 @@ func TestFaultsHappenSoOften(t *testing.T) {
 func TestFaultsHappenByChance(t *testing.T) {
 	const requests = 1000
 	drawn := func(text string) (all []bool) {
-		s := set(t, text)
+		s := newSet(t, text)
 		for range requests {
-			all = append(all, (asked{key: protocol.KeyProduce}).draw(s) != nil)
+			all = append(all, (testRequest{key: protocol.KeyProduce}).chooseFault(s) != nil)
 		}
 		return all
 	}
@@ -192,7 +192,7 @@ func TestFaultsHappenByChance(t *testing.T) {
 
 // An answer that is throttled says so.
 func TestThrottledAnswersSaySo(t *testing.T) {
-	fault := (asked{key: protocol.KeyProduce}).draw(set(t, "Produce throttle=1500ms"))
+	fault := (testRequest{key: protocol.KeyProduce}).chooseFault(newSet(t, "Produce throttle=1500ms"))
 	answer := &protocol.ProduceResponse{}
 	if fault.Throttled(answer); fault.Throttle != 1500*time.Millisecond || answer.ThrottleTimeMs != 1500 {
 		t.Errorf("%v, and the answer says %d ms", fault.Throttle, answer.ThrottleTimeMs)

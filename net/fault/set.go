@@ -19,9 +19,9 @@ type Set struct {
 	// World is where things happen to brokers. Nil: requests alone fail. It is set before anybody uses the Set.
 	World World
 
-	mu    sync.Mutex
-	rules []*state
-	last  int // number
+	mu         sync.Mutex
+	rules      []*activeFault
+	lastNumber int // number
 }
 
 // World is who has things happen to brokers.
@@ -30,12 +30,12 @@ type World interface {
 	Do(d *BrokerFault) error
 }
 
-// state is a rule and what became of it.
-type state struct {
+// activeFault is a rule and what became of it.
+type activeFault struct {
 	Status
-	rule    *Rule        // nil: it is one of a broker
-	cause   *BrokerFault // nil: it is one of requests
-	chances *rand.Rand
+	rule   *Rule        // nil: it is one of a broker
+	cause  *BrokerFault // nil: it is one of requests
+	random *rand.Rand
 }
 
 // Status is what there is to say of a fault.
@@ -50,8 +50,8 @@ type Status struct {
 func (s *Set) Add(r *Rule) Status {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.last++
-	added := &state{Status: Status{Number: s.last, Fault: r.Text}, rule: r, chances: rand.New(rand.NewPCG(r.seed, 0))}
+	s.lastNumber++
+	added := &activeFault{Status: Status{Number: s.lastNumber, Fault: r.Text}, rule: r, random: rand.New(rand.NewPCG(r.seed, 0))}
 	s.rules = append(s.rules, added)
 	return added.Status
 }
@@ -77,10 +77,10 @@ func (s *Set) Do(text string) (Status, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.last++
-	done := &state{Status: Status{Number: s.last, Fault: d.Text}, cause: d}
+	s.lastNumber++
+	done := &activeFault{Status: Status{Number: s.lastNumber, Fault: d.Text}, cause: d}
 	s.rules = append(s.rules, done)
-	return done.now(), nil
+	return done.status(), nil
 }
 
 var errNoWorld = errors.New("here only requests fail on command, and no brokers")
@@ -101,7 +101,7 @@ func (s *Set) End() (int, error) {
 	if s.World == nil {
 		return n, nil
 	}
-	return n, s.World.Do(&BrokerFault{Verb: Back, Broker: -1, To: -1, took: new(atomic.Int64)})
+	return n, s.World.Do(&BrokerFault{Verb: Back, Broker: -1, To: -1, effects: new(atomic.Int64)})
 }
 
 // List returns all faults, also those that are over.
@@ -110,14 +110,14 @@ func (s *Set) List() []Status {
 	defer s.mu.Unlock()
 	all := make([]Status, len(s.rules))
 	for i, x := range s.rules {
-		all[i] = x.now()
+		all[i] = x.status()
 	}
 	return all
 }
 
-func (x *state) now() Status {
+func (x *activeFault) status() Status {
 	if x.cause != nil {
-		x.Happened = int(x.cause.took.Load())
+		x.Happened = int(x.cause.effects.Load())
 	}
 	return x.Status
 }
@@ -142,41 +142,43 @@ func (s *Set) Clear() int {
 }
 
 // Of returns what draws the faults of one broker.
-func (s *Set) Of(broker int32) api.Faults { return drawer{s, broker} }
+func (s *Set) Of(broker int32) api.Faults { return brokerFaults{s, broker} }
 
-type drawer struct {
+type brokerFaults struct {
 	set    *Set
 	broker int32
 }
 
 // Any says whether a fault may still happen.
-func (d drawer) Any() bool {
+func (d brokerFaults) Any() bool {
 	d.set.mu.Lock()
 	defer d.set.mu.Unlock()
-	return slices.ContainsFunc(d.set.rules, func(x *state) bool { return !x.isOver() })
+	return slices.ContainsFunc(d.set.rules, func(x *activeFault) bool { return !x.isExhausted() })
 }
 
-// isOver says whether the fault has happened as often as it may.
-func (x *state) isOver() bool { return x.rule == nil || x.rule.times > 0 && x.Happened >= x.rule.times }
+// isExhausted says whether the fault has happened as often as it may.
+func (x *activeFault) isExhausted() bool {
+	return x.rule == nil || x.rule.times > 0 && x.Happened >= x.rule.times
+}
 
 // Draw is called by the broker for each request.
-func (d drawer) Draw(r *wire.Request, things func(func(api.Thing))) *api.Fault {
+func (d brokerFaults) Draw(r *wire.Request, things func(func(api.Thing))) *api.Fault {
 	if r.Header.ClientId.Value == clientID {
 		return nil
 	}
 	d.set.mu.Lock()
 	defer d.set.mu.Unlock()
 	for _, x := range d.set.rules {
-		if x.isOver() || !x.rule.matches(d.broker, r.Header.RequestApiKey, r.Header.ClientId.Value, things) {
+		if x.isExhausted() || !x.rule.matches(d.broker, r.Header.RequestApiKey, r.Header.ClientId.Value, things) {
 			continue
 		}
-		if x.Matched++; x.Matched%x.rule.every != 0 || x.chances.Float64() >= x.rule.chance {
+		if x.Matched++; x.Matched%x.rule.every != 0 || x.random.Float64() >= x.rule.probability {
 			continue
 		}
 		x.Happened++
-		fault := x.rule.happens
-		if fault.Error != protocol.ErrNone && len(x.rule.things) > 0 {
-			fault.Of = x.rule.refuses
+		fault := x.rule.fault
+		if fault.Error != protocol.ErrNone && len(x.rule.resources) > 0 {
+			fault.Of = x.rule.rejects
 		}
 		return &fault
 	}
@@ -185,12 +187,12 @@ func (d drawer) Draw(r *wire.Request, things func(func(api.Thing))) *api.Fault {
 
 // matches says whether the request is one that the fault is about.
 func (r *Rule) matches(broker int32, key int16, client string, things func(func(api.Thing))) bool {
-	if r.key != key || r.broker >= 0 && r.broker != broker || r.client != "" && !like(r.client, client) {
+	if r.key != key || r.broker >= 0 && r.broker != broker || r.client != "" && !matchGlob(r.client, client) {
 		return false
 	}
-	for _, t := range r.things {
+	for _, t := range r.resources {
 		named := false
-		things(func(thing api.Thing) { named = named || r.means(t, thing) })
+		things(func(thing api.Thing) { named = named || r.matchesResource(t, thing) })
 		if !named {
 			return false
 		}
@@ -198,24 +200,24 @@ func (r *Rule) matches(broker int32, key int16, client string, things func(func(
 	return true
 }
 
-func (r *Rule) means(t thing, thing api.Thing) bool {
-	return t.kind == thing.Resource && like(t.name, thing.Name) &&
+func (r *Rule) matchesResource(t resourcePattern, thing api.Thing) bool {
+	return t.kind == thing.Resource && matchGlob(t.name, thing.Name) &&
 		(t.kind != api.ResourceTopic || r.partition < 0 || r.partition == thing.Partition)
 }
 
-// refuses says whether the error is that thing's: the topic's, if the fault names one beside a group.
-func (r *Rule) refuses(thing api.Thing) bool {
-	last := r.things[0]
-	for _, t := range r.things {
+// rejects says whether the error is that thing's: the topic's, if the fault names one beside a group.
+func (r *Rule) rejects(thing api.Thing) bool {
+	last := r.resources[0]
+	for _, t := range r.resources {
 		if t.kind == api.ResourceTopic {
 			last = t
 		}
 	}
-	return r.means(last, thing)
+	return r.matchesResource(last, thing)
 }
 
-// like says whether the name is what the pattern means, in which * stands for any letters.
-func like(pattern, name string) bool {
+// matchGlob says whether the name is what the pattern means, in which * stands for any letters.
+func matchGlob(pattern, name string) bool {
 	parts := strings.Split(pattern, "*")
 	if len(parts) == 1 {
 		return pattern == name

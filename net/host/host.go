@@ -32,45 +32,45 @@ type Options struct {
 
 // Host runs one loop. Make one with New.
 type Host struct {
-	loop    *task.Loop
-	say     func(string)
-	start   time.Time
-	wall    env.Timestamp // of the present step
-	stepped time.Time     // when it began
-	flushes []func()      // what leaves after a step
-	begins  []func(done func())
-	ends    []func()
+	loop      *task.Loop
+	log       func(string)
+	start     time.Time
+	wall      env.Timestamp // of the present step
+	stepStart time.Time     // when it began
+	flushes   []func()      // what leaves after a step
+	stopHooks []func(done func())
+	endHooks  []func()
 
 	mu          sync.Mutex
 	completions []task.Input
 	arrivals    []task.Input
 	sleeping    bool
-	over        bool // nothing is taken any more
-	ending      bool // the loop goes on no further than the present step
+	finished    bool // nothing is taken any more
+	exiting     bool // the loop goes on no further than the present step
 	reason      error
 
 	wake chan struct{} // a token when a post found the loop sleeping
 
-	alarm      *time.Timer // wakes the loop at alarmedAt
-	alarmedAt  task.Instant
-	spare      [2][]task.Input // emptied lists of the step before
-	stopsToRun int
-	sleeps     int // how often the loop went to sleep; tests look at it
+	alarm         *time.Timer // wakes the loop at alarmDeadline
+	alarmDeadline task.Instant
+	spare         [2][]task.Input // emptied lists of the step before
+	pendingStops  int
+	sleeps        int // how often the loop went to sleep; tests look at it
 }
 
-// tasksKept is how many tasks that have ended wait for other stories: what a checkpoint starts at once.
-const tasksKept = 32
+// maxIdleTasks is how many tasks that have ended wait for other stories: what a checkpoint starts at once.
+const maxIdleTasks = 32
 
 // New returns a host at instant zero. Nothing runs before Run.
 func New(options Options) *Host {
 	h := &Host{
-		loop: task.NewLoop(0, nil), say: options.Say, start: time.Now(),
-		wake: make(chan struct{}, 1), alarmedAt: task.Never,
+		loop: task.NewLoop(0, nil), log: options.Say, start: time.Now(),
+		wake: make(chan struct{}, 1), alarmDeadline: task.Never,
 	}
-	h.wall, h.stepped = env.Timestamp(h.start.UnixMilli()), h.start
-	h.alarm = time.AfterFunc(time.Hour, h.rouse)
+	h.wall, h.stepStart = env.Timestamp(h.start.UnixMilli()), h.start
+	h.alarm = time.AfterFunc(time.Hour, h.wakeIfSleeping)
 	h.alarm.Stop()
-	h.loop.KeepTasks(tasksKept)
+	h.loop.KeepTasks(maxIdleTasks)
 	return h
 }
 
@@ -82,10 +82,10 @@ func (h *Host) Env(disk env.Disk, network env.Network) env.Env {
 	var seed [16]byte
 	secrets{}.Fill(seed[:])
 	return env.Env{
-		Loop: h.loop, Clock: clock{h}, Disk: disk, Network: network, Work: newWork(h),
+		Loop: h.loop, Clock: clock{h}, Disk: disk, Network: network, Work: newWorkerPool(h),
 		Random:  env.NewRandom(binary.NativeEndian.Uint64(seed[:8]), binary.NativeEndian.Uint64(seed[8:])),
-		Secrets: secrets{}, Probe: env.NoProbe{}, Talk: talk{h},
-		Elapsed: func() time.Duration { return time.Since(h.stepped) },
+		Secrets: secrets{}, Probe: env.NoProbe{}, Talk: logger{h},
+		Elapsed: func() time.Duration { return time.Since(h.stepStart) },
 	}
 }
 
@@ -95,11 +95,11 @@ func (h *Host) AfterStep(flush func()) { h.flushes = append(h.flushes, flush) }
 
 // AtStop has begin called on the loop when a stop was asked for. The host goes on until every begin's done was called;
 // done may be called from any goroutine, once. Call before Run.
-func (h *Host) AtStop(begin func(done func())) { h.begins = append(h.begins, begin) }
+func (h *Host) AtStop(begin func(done func())) { h.stopHooks = append(h.stopHooks, begin) }
 
 // AtEnd has f called after the last step, newest first: the place where the world's parts give up what they hold. They
 // must be inert afterwards. Call before Run.
-func (h *Host) AtEnd(f func()) { h.ends = append(h.ends, f) }
+func (h *Host) AtEnd(f func()) { h.endHooks = append(h.endHooks, f) }
 
 // Fail ends the host after the present step, with the reason as Run's error. It may be called from any goroutine; the
 // first reason counts.
@@ -109,14 +109,14 @@ func (h *Host) Fail(reason error) {
 		h.reason = reason
 	}
 	h.mu.Unlock()
-	h.end()
+	h.exit()
 }
 
-func (h *Host) end() {
+func (h *Host) exit() {
 	h.mu.Lock()
-	h.ending = true
+	h.exiting = true
 	h.mu.Unlock()
-	h.rouse()
+	h.wakeIfSleeping()
 }
 
 type clock struct{ h *Host }
@@ -128,12 +128,12 @@ type secrets struct{}
 
 func (secrets) Fill(p []byte) { _, _ = rand.Read(p) }
 
-type talk struct{ h *Host }
+type logger struct{ h *Host }
 
-func (t talk) Say(line string) {
-	if t.h.say != nil {
-		t.h.say(line)
+func (t logger) Say(line string) {
+	if t.h.log != nil {
+		t.h.log(line)
 	}
 }
 
-func (t talk) Fail(reason error) { t.h.Fail(reason) }
+func (t logger) Fail(reason error) { t.h.Fail(reason) }

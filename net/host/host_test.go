@@ -12,11 +12,11 @@ import (
 	"barnabas/net/host"
 )
 
-// patience is how long a test waits for what must come. It only ends tests that fail.
-const patience = 20 * time.Second
+// testTimeout is how long a test waits for what must come. It only ends tests that fail.
+const testTimeout = 20 * time.Second
 
-// running runs the host until the test ends; end stops it and returns what Run returned.
-func running(t *testing.T, h *host.Host) (end func() error) {
+// runHost runs the host until the test ends; end stops it and returns what Run returned.
+func runHost(t *testing.T, h *host.Host) (end func() error) {
 	t.Helper()
 	stop, ended := make(chan struct{}), make(chan error, 1)
 	go func() { ended <- h.Run(stop) }()
@@ -25,7 +25,7 @@ func running(t *testing.T, h *host.Host) (end func() error) {
 		select {
 		case err := <-ended:
 			return err
-		case <-time.After(patience):
+		case <-time.After(testTimeout):
 			t.Error("the host does not end")
 			return nil
 		}
@@ -38,14 +38,14 @@ func await(t *testing.T, what string, c <-chan struct{}) {
 	t.Helper()
 	select {
 	case <-c:
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatalf("waited in vain for %s", what)
 	}
 }
 
 func TestInputsOfEveryGoroutineArriveInItsOrder(t *testing.T) {
 	h := host.New(host.Options{})
-	running(t, h)
+	runHost(t, h)
 	const posters, posts = 4, 5000
 	next := make([]int, posters)
 	left := posters * posts
@@ -84,7 +84,7 @@ func TestStepTakesTheWholeInboxCompletionsFirst(t *testing.T) {
 	}), false)
 	h.Post(note("completion 2"), true)
 	h.Post(note("arrival 2"), false)
-	end := running(t, h)
+	end := runHost(t, h)
 	await(t, "the next step", done)
 	_ = end()
 	want := []string{"completion 1", "completion 2", "arrival 1", "continuation", "arrival 2", "flush"}
@@ -110,7 +110,7 @@ func TestTimersFireAndTheLoopSleepsUntilThen(t *testing.T) {
 		})
 		h.Loop().At(now.Add(10*time.Millisecond), func() { atFirst = steps })
 	}), false)
-	end := running(t, h)
+	end := runHost(t, h)
 	await(t, "the timers", done)
 	_ = end()
 	if atFirst < 1 || atSecond-atFirst > 2 || atFirst > 3 {
@@ -128,7 +128,7 @@ func TestWhatIsReadyBetweenStepsRunsWithoutAnInput(t *testing.T) {
 		}
 		close(done)
 	})
-	running(t, h)
+	runHost(t, h)
 	await(t, "the task", done)
 }
 
@@ -202,7 +202,7 @@ func TestWallClockStandsStillInAStepAndIsNow(t *testing.T) {
 			}
 		}
 	}), false)
-	running(t, h)
+	runHost(t, h)
 	await(t, "the step", done)
 }
 
@@ -219,7 +219,7 @@ func TestElapsedGoesOnWithinAStep(t *testing.T) {
 			t.Errorf("%v, and a millisecond later %v", first, last)
 		}
 	}), false)
-	running(t, h)
+	runHost(t, h)
 	await(t, "the step", done)
 }
 

@@ -18,7 +18,7 @@ func (c Call) Happen() { c() }
 // After the host's end inputs are dropped.
 func (h *Host) Post(in task.Input, completion bool) {
 	h.mu.Lock()
-	if h.over {
+	if h.finished {
 		h.mu.Unlock()
 		return
 	}
@@ -31,23 +31,23 @@ func (h *Host) Post(in task.Input, completion bool) {
 	h.sleeping = false
 	h.mu.Unlock()
 	if asleep {
-		h.token()
+		h.signalWake()
 	}
 }
 
-// rouse wakes the loop if it sleeps.
-func (h *Host) rouse() {
+// wakeIfSleeping wakes the loop if it sleeps.
+func (h *Host) wakeIfSleeping() {
 	h.mu.Lock()
 	asleep := h.sleeping
 	h.sleeping = false
 	h.mu.Unlock()
 	if asleep {
-		h.token()
+		h.signalWake()
 	}
 }
 
-// token never blocks: a token that nobody took yet wakes the loop as well as a second one.
-func (h *Host) token() {
+// signalWake never blocks: a token that nobody took yet wakes the loop as well as a second one.
+func (h *Host) signalWake() {
 	select {
 	case h.wake <- struct{}{}:
 	default:
@@ -75,12 +75,12 @@ func (h *Host) Run(stop <-chan struct{}) error {
 
 // step waits for something to do and does it. It says whether to go on.
 func (h *Host) step() bool {
-	completions, arrivals, ending := h.take()
+	completions, arrivals, ending := h.takeInputs()
 	if ending {
 		return false
 	}
 	now := time.Now()
-	h.wall, h.stepped = env.Timestamp(now.UnixMilli()), now
+	h.wall, h.stepStart = env.Timestamp(now.UnixMilli()), now
 	h.loop.Step(h.instant(now), completions, arrivals)
 	for _, flush := range h.flushes {
 		flush()
@@ -93,16 +93,16 @@ func (h *Host) step() bool {
 
 func (h *Host) instant(now time.Time) task.Instant { return task.Instant(now.Sub(h.start)) }
 
-// take empties the inbox. It sleeps while there is nothing in it and no deadline has come.
-func (h *Host) take() (completions, arrivals []task.Input, ending bool) {
+// takeInputs empties the inbox. It sleeps while there is nothing in it and no deadline has come.
+func (h *Host) takeInputs() (completions, arrivals []task.Input, ending bool) {
 	for {
 		deadline := h.loop.NextDeadline()
 		due := deadline != task.Never && deadline <= h.instant(time.Now())
 		h.mu.Lock()
-		if due || h.ending || len(h.completions)+len(h.arrivals) > 0 {
+		if due || h.exiting || len(h.completions)+len(h.arrivals) > 0 {
 			completions, arrivals = h.completions, h.arrivals
 			h.completions, h.arrivals = h.spare[0], h.spare[1]
-			ending = h.ending
+			ending = h.exiting
 			h.mu.Unlock()
 			return completions, arrivals, ending
 		}
@@ -117,10 +117,10 @@ func (h *Host) take() (completions, arrivals []task.Input, ending bool) {
 // setAlarm has the alarm wake the loop at the deadline. An alarm that stands is left alone: most sleeps end by a post,
 // with the same deadline still ahead.
 func (h *Host) setAlarm(deadline task.Instant) {
-	if deadline == h.alarmedAt {
+	if deadline == h.alarmDeadline {
 		return
 	}
-	h.alarmedAt = deadline
+	h.alarmDeadline = deadline
 	if deadline == task.Never {
 		h.alarm.Stop()
 		return
@@ -130,20 +130,20 @@ func (h *Host) setAlarm(deadline task.Instant) {
 
 // beginStop runs on the loop when a stop was asked for.
 func (h *Host) beginStop() {
-	h.stopsToRun = len(h.begins)
-	if h.stopsToRun == 0 {
-		h.end()
+	h.pendingStops = len(h.stopHooks)
+	if h.pendingStops == 0 {
+		h.exit()
 		return
 	}
-	for _, begin := range h.begins {
-		begin(sync.OnceFunc(func() { h.Post(Call(h.oneStopped), true) }))
+	for _, begin := range h.stopHooks {
+		begin(sync.OnceFunc(func() { h.Post(Call(h.onStopHookDone), true) }))
 	}
 }
 
-func (h *Host) oneStopped() {
-	h.stopsToRun--
-	if h.stopsToRun == 0 {
-		h.end()
+func (h *Host) onStopHookDone() {
+	h.pendingStops--
+	if h.pendingStops == 0 {
+		h.exit()
 	}
 }
 
@@ -151,10 +151,10 @@ func (h *Host) oneStopped() {
 func (h *Host) finish() error {
 	h.alarm.Stop()
 	h.mu.Lock()
-	h.over = true
+	h.finished = true
 	h.mu.Unlock()
-	for i := len(h.ends) - 1; i >= 0; i-- {
-		h.ends[i]()
+	for i := len(h.endHooks) - 1; i >= 0; i-- {
+		h.endHooks[i]()
 	}
 	h.loop.Kill()
 	h.mu.Lock()

@@ -6,27 +6,27 @@ import (
 	"barnabas/core/task"
 )
 
-// work is env.Work on goroutines, as many at once as there are processors.
-type work struct {
-	host   *Host
-	places chan int
+// workerPool is env.Work on goroutines, as many at once as there are processors.
+type workerPool struct {
+	host  *Host
+	slots chan int
 }
 
-func newWork(h *Host) *work {
+func newWorkerPool(h *Host) *workerPool {
 	n := min(runtime.GOMAXPROCS(0), runtime.NumCPU())
-	w := &work{h, make(chan int, n)}
+	w := &workerPool{h, make(chan int, n)}
 	for i := range n {
-		w.places <- i
+		w.slots <- i
 	}
 	return w
 }
 
-func (w *work) Places() int     { return cap(w.places) }
-func (w *work) Enter() int      { return <-w.places }
-func (w *work) Leave(place int) { w.places <- place }
+func (w *workerPool) Places() int     { return cap(w.slots) }
+func (w *workerPool) Enter() int      { return <-w.slots }
+func (w *workerPool) Leave(place int) { w.slots <- place }
 
 // Do runs f on a goroutine of its own. The host's end does not wait for it: what it completes then reaches nobody.
-func (w *work) Do(f func(place int)) *task.Pending[task.Done] {
+func (w *workerPool) Do(f func(place int)) *task.Pending[task.Done] {
 	done := task.NewPending[task.Done](w.host.loop)
 	go func() {
 		place := w.Enter()

@@ -9,44 +9,44 @@ import (
 
 // options are what the settings say beside certificates.
 type options struct {
-	least, most uint16   // versions
-	versions    []uint16 // nil: all from least to most
-	suites      []uint16 // of TLS 1.2; nil: Go's own choice
-	suites13    []uint16 // of TLS 1.3; nil: all
-	clients     tls.ClientAuthType
-	identifies  bool // a broker's certificate must name the host that was dialled
+	minVersion, maxVersion uint16   // versions
+	versions               []uint16 // nil: all from least to most
+	suites                 []uint16 // of TLS 1.2; nil: Go's own choice
+	suites13               []uint16 // of TLS 1.3; nil: all
+	clientAuth             tls.ClientAuthType
+	verifyHostname         bool // a broker's certificate must name the host that was dialled
 }
 
 var versions = map[string]uint16{"TLSv1": tls.VersionTLS10, "TLSv1.1": tls.VersionTLS11, "TLSv1.2": tls.VersionTLS12, "TLSv1.3": tls.VersionTLS13}
 
 func readOptions(s Settings, serves bool) (o options, err error) {
-	for _, word := range words(s("ssl.enabled.protocols")) {
+	for _, word := range splitList(s("ssl.enabled.protocols")) {
 		v, ok := versions[word]
 		if !ok {
 			return o, fmt.Errorf("ssl.enabled.protocols holds %q, which is none of TLSv1.2, TLSv1.3", word)
 		}
-		if o.least == 0 || v < o.least {
-			o.least = v
+		if o.minVersion == 0 || v < o.minVersion {
+			o.minVersion = v
 		}
-		o.most, o.versions = max(o.most, v), append(o.versions, v)
+		o.maxVersion, o.versions = max(o.maxVersion, v), append(o.versions, v)
 	}
-	if o.least == 0 {
-		o.least, o.most = tls.VersionTLS12, tls.VersionTLS13
+	if o.minVersion == 0 {
+		o.minVersion, o.maxVersion = tls.VersionTLS12, tls.VersionTLS13
 	}
-	if err = o.readSuites(words(s("ssl.cipher.suites")), serves); err != nil {
+	if err = o.readSuites(splitList(s("ssl.cipher.suites")), serves); err != nil {
 		return o, err
 	}
 	switch auth := s("ssl.client.auth"); auth { // the other modes of crypto/tls take any certificate, also one that nobody vouches for
 	case "", "none":
-		o.clients = tls.NoClientCert
+		o.clientAuth = tls.NoClientCert
 	case "requested":
-		o.clients = tls.VerifyClientCertIfGiven
+		o.clientAuth = tls.VerifyClientCertIfGiven
 	case "required":
-		o.clients = tls.RequireAndVerifyClientCert
+		o.clientAuth = tls.RequireAndVerifyClientCert
 	default:
 		return o, fmt.Errorf("ssl.client.auth=%s is none of none, requested, required", auth)
 	}
-	o.identifies = !slices.Contains([]string{"", "none"}, strings.ToLower(s("ssl.endpoint.identification.algorithm")))
+	o.verifyHostname = !slices.Contains([]string{"", "none"}, strings.ToLower(s("ssl.endpoint.identification.algorithm")))
 	return o, nil
 }
 
@@ -67,16 +67,16 @@ func (o *options) readSuites(names []string, serves bool) error {
 		}
 	}
 	if o.suites == nil {
-		o.least = tls.VersionTLS13
+		o.minVersion = tls.VersionTLS13
 	}
 	if o.suites13 == nil {
-		o.most = min(o.most, tls.VersionTLS12)
+		o.maxVersion = min(o.maxVersion, tls.VersionTLS12)
 	}
 	switch list := strings.Join(names, ","); {
-	case o.least > o.most:
+	case o.minVersion > o.maxVersion:
 		return fmt.Errorf("ssl.cipher.suites=%s names none that is safe and fits ssl.enabled.protocols; "+
 			"remove it, or add TLS_AES_128_GCM_SHA256 and TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", list)
-	case serves && o.most == tls.VersionTLS13 && !slices.Contains(o.suites13, tls.TLS_AES_128_GCM_SHA256):
+	case serves && o.maxVersion == tls.VersionTLS13 && !slices.Contains(o.suites13, tls.TLS_AES_128_GCM_SHA256):
 		return fmt.Errorf("ssl.cipher.suites=%s cannot be enforced for TLS 1.3; "+
 			"add TLS_AES_128_GCM_SHA256, or list only TLS 1.2 suites", list)
 	}
@@ -94,7 +94,7 @@ func (o options) checkNegotiated(s tls.ConnectionState) error {
 	return nil
 }
 
-func words(list string) (all []string) {
+func splitList(list string) (all []string) {
 	for _, word := range strings.Split(list, ",") {
 		if word = strings.TrimSpace(word); word != "" {
 			all = append(all, word)
@@ -106,7 +106,7 @@ func words(list string) (all []string) {
 // config returns what holds for both sides. Whole records are sent from the first one on, since answers of a broker are long.
 func (o options) config() *tls.Config {
 	return &tls.Config{
-		MinVersion: o.least, MaxVersion: o.most, CipherSuites: o.suites, VerifyConnection: o.checkNegotiated,
+		MinVersion: o.minVersion, MaxVersion: o.maxVersion, CipherSuites: o.suites, VerifyConnection: o.checkNegotiated,
 		DynamicRecordSizingDisabled: true,
 	}
 }

@@ -27,8 +27,8 @@ type algorithm struct {
 	Detail asn1.RawValue `asn1:"optional"`
 }
 
-// derivation holds the parameters of PBKDF2. The older schemes have only the first two.
-type derivation struct {
+// kdfParameters holds the parameters of PBKDF2. The older schemes have only the first two.
+type kdfParameters struct {
 	Salt       []byte
 	Iterations int
 	KeyBytes   int       `asn1:"optional"`
@@ -72,21 +72,21 @@ func errUnsupported(id asn1.ObjectIdentifier) error {
 	return fmt.Errorf("algorithm %v is not supported; encrypt with AES (openssl pkcs8 -topk8, or keytool -importkeystore)", id)
 }
 
-// secret is a password in the two encodings that the schemes use.
-type secret struct {
+// encodedPassword is a password in the two encodings that the schemes use.
+type encodedPassword struct {
 	text string
 	bmp  []byte // UTF-16BE with a terminator
 }
 
-func newSecret(password string) secret {
-	s := secret{text: password}
+func encodePassword(password string) encodedPassword {
+	s := encodedPassword{text: password}
 	for _, unit := range utf16.Encode([]rune(password + "\x00")) {
 		s.bmp = binary.BigEndian.AppendUint16(s.bmp, unit)
 	}
 	return s
 }
 
-func parseDerivation(a algorithm) (d derivation, err error) {
+func parseKDFParameters(a algorithm) (d kdfParameters, err error) {
 	if _, err := asn1.Unmarshal(a.Detail.FullBytes, &d); err != nil || d.Iterations < 1 || d.Iterations > iterationsMax {
 		return d, errParameters
 	}
@@ -94,11 +94,11 @@ func parseDerivation(a algorithm) (d derivation, err error) {
 }
 
 // pbkdf2Key derives a key of the given size, or of the size in the parameters if that is 0.
-func (s secret) pbkdf2Key(kdf algorithm, size int) ([]byte, error) {
+func (s encodedPassword) pbkdf2Key(kdf algorithm, size int) ([]byte, error) {
 	if kdf.ID.String() != oidPBKDF2 {
 		return nil, errUnsupported(kdf.ID)
 	}
-	d, err := parseDerivation(kdf)
+	d, err := parseKDFParameters(kdf)
 	if size == 0 {
 		size = d.KeyBytes
 	}
@@ -120,7 +120,7 @@ const (
 )
 
 // pkcs12Key is the key derivation of RFC 7292, appendix B.2.
-func (s secret) pkcs12Key(h hash.Hash, purpose byte, d derivation, size int) (key []byte) {
+func (s encodedPassword) pkcs12Key(h hash.Hash, purpose byte, d kdfParameters, size int) (key []byte) {
 	block := h.BlockSize()
 	fill := func(p []byte) []byte {
 		n := (len(p) + block - 1) / block * block
@@ -148,7 +148,7 @@ func (s secret) pkcs12Key(h hash.Hash, purpose byte, d derivation, size int) (ke
 }
 
 // cipherFor returns the cipher and the IV of a password-based scheme.
-func (s secret) cipherFor(scheme algorithm) (block cipher.Block, iv []byte, err error) {
+func (s encodedPassword) cipherFor(scheme algorithm) (block cipher.Block, iv []byte, err error) {
 	if scheme.ID.String() == oidPBES2 {
 		var params struct{ KDF, Cipher algorithm }
 		if _, err := asn1.Unmarshal(scheme.Detail.FullBytes, &params); err != nil {
@@ -169,7 +169,7 @@ func (s secret) cipherFor(scheme algorithm) (block cipher.Block, iv []byte, err 
 	if !isPKCS12 && scheme.ID.String() != oidPBEWithMD5AndDES {
 		return nil, nil, errUnsupported(scheme.ID)
 	}
-	d, err := parseDerivation(scheme)
+	d, err := parseKDFParameters(scheme)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -187,7 +187,7 @@ func (s secret) cipherFor(scheme algorithm) (block cipher.Block, iv []byte, err 
 
 // decrypt returns the ASN.1 value in the ciphertext. Only the padding and the framing of that value
 // reveal a wrong password.
-func (s secret) decrypt(scheme algorithm, ciphertext []byte) ([]byte, error) {
+func (s encodedPassword) decrypt(scheme algorithm, ciphertext []byte) ([]byte, error) {
 	block, iv, err := s.cipherFor(scheme)
 	if err != nil {
 		return nil, err
@@ -206,7 +206,7 @@ func (s secret) decrypt(scheme algorithm, ciphertext []byte) ([]byte, error) {
 }
 
 // decryptKey parses an encrypted PKCS#8 private key.
-func decryptKey(der []byte, password secret) (any, error) {
+func decryptKey(der []byte, password encodedPassword) (any, error) {
 	var encrypted struct {
 		Scheme algorithm
 		Data   []byte

@@ -37,7 +37,7 @@ func readPEM(text, keyPassword string) (e entries, err error) {
 				case err != nil:
 					return nil, errors.New("the private key is not valid base64")
 				case kind == "ENCRYPTED PRIVATE KEY":
-					return decryptKey(der, newSecret(keyPassword))
+					return decryptKey(der, encodePassword(keyPassword))
 				}
 				return parseKey(kind, der)
 			}})

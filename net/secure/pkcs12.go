@@ -60,7 +60,7 @@ type macData struct {
 var errCorruptPKCS12 = errors.New("the PKCS12 store is truncated, corrupt, or not in DER; rewrite it with keytool -importkeystore")
 
 // verify checks the integrity of the store's content.
-func (m *macData) verify(content []byte, password secret) (err error) {
+func (m *macData) verify(content []byte, password encodedPassword) (err error) {
 	var key []byte
 	id := m.Digest.Algorithm.ID
 	newHash := macHashes[id.String()]
@@ -82,7 +82,7 @@ func (m *macData) verify(content []byte, password secret) (err error) {
 		return errParameters
 	default:
 		h := newHash()
-		key = password.pkcs12Key(h, forMAC, derivation{Salt: m.Salt, Iterations: m.Iterations}, h.Size())
+		key = password.pkcs12Key(h, forMAC, kdfParameters{Salt: m.Salt, Iterations: m.Iterations}, h.Size())
 	}
 	mac := hmac.New(newHash, key)
 	mac.Write(content)
@@ -93,7 +93,7 @@ func (m *macData) verify(content []byte, password secret) (err error) {
 }
 
 // pkcs12Bags returns the bags of a store, and the encoding of the password that opened it.
-func pkcs12Bags(file []byte, text string) (bags []typedValue, password secret, err error) {
+func pkcs12Bags(file []byte, text string) (bags []typedValue, password encodedPassword, err error) {
 	var pfx struct {
 		Version int
 		Content typedValue
@@ -104,14 +104,14 @@ func pkcs12Bags(file []byte, text string) (bags []typedValue, password secret, e
 	if !parses(file, &pfx) || !parses(pfx.Content.Value.Bytes, &content) || !parses(content, &safes) {
 		return nil, password, errCorruptPKCS12
 	}
-	password = newSecret(text)
+	password = encodePassword(text)
 	if pfx.MAC.Digest.Algorithm.ID != nil {
 		err := pfx.MAC.verify(content, password)
 		switch {
 		case err != nil && text != "":
 			return nil, password, err
-		case err != nil && pfx.MAC.verify(content, secret{}) == nil: // an empty password without a terminator
-			password = secret{}
+		case err != nil && pfx.MAC.verify(content, encodedPassword{}) == nil: // an empty password without a terminator
+			password = encodedPassword{}
 		} // Java, too, skips the integrity check if no password is set
 	}
 	for _, safe := range safes {
@@ -128,7 +128,7 @@ func pkcs12Bags(file []byte, text string) (bags []typedValue, password secret, e
 	return bags, password, nil
 }
 
-func openSafe(safe typedValue, password secret) (plain []byte, err error) {
+func openSafe(safe typedValue, password encodedPassword) (plain []byte, err error) {
 	var encrypted struct {
 		Version int
 		Content struct {
@@ -167,7 +167,7 @@ func (s store) readPKCS12() (e entries, err error) {
 			e.keys = append(e.keys, keyEntry{name: name, open: func() (any, error) {
 				key, err := decryptKey(bag.Value.Bytes, password)
 				if err != nil && s.keyPassword != s.password {
-					return decryptKey(bag.Value.Bytes, newSecret(s.keyPassword))
+					return decryptKey(bag.Value.Bytes, encodePassword(s.keyPassword))
 				}
 				return key, err
 			}})

@@ -21,17 +21,17 @@ type Settings func(name string) string
 // Keeper has the certificates of one listener, or of a client. Make one with New. It may be used from any goroutine.
 type Keeper struct {
 	settings    Settings
-	serves      bool
-	now         atomic.Pointer[kept]
+	isServer    bool
+	current     atomic.Pointer[tlsMaterial]
 	isSuspended atomic.Bool
 
-	mu      sync.Mutex   // one renewal at a time
-	renewed atomic.Int64 // by Fresh, in nanoseconds
+	mu         sync.Mutex   // one renewal at a time
+	lastReload atomic.Int64 // by Fresh, in nanoseconds
 }
 
-// kept is what the settings and their files say at a time.
-type kept struct {
-	content  [sha256.Size]byte // of all that was read
+// tlsMaterial is what the settings and their files say at a time.
+type tlsMaterial struct {
+	digest   [sha256.Size]byte // of all that was read
 	options  options
 	keys     []tls.Certificate
 	trusted  *x509.CertPool // nil: the authorities of this machine
@@ -39,8 +39,8 @@ type kept struct {
 	warnings []string
 }
 
-// settingNames are what counts beside the content of files.
-var settingNames = []string{
+// configNames are what counts beside the content of files.
+var configNames = []string{
 	"ssl.enabled.protocols", "ssl.cipher.suites", "ssl.client.auth", "ssl.endpoint.identification.algorithm", "ssl.keystore.location",
 	"ssl.truststore.location", "ssl.key.password", "ssl.keystore.password", "ssl.truststore.password", "ssl.keystore.key", "ssl.keystore.certificate.chain", "ssl.truststore.certificates",
 }
@@ -60,17 +60,17 @@ func (s Settings) values(names []string) string {
 
 // Equal reports whether both describe the same TLS configuration.
 func (s Settings) Equal(other Settings) bool {
-	return s.values(settingNames) == other.values(settingNames)
+	return s.values(configNames) == other.values(configNames)
 }
 
 // New reads the certificates that the settings name. serves says that they are those of a listener, which needs a key of its own.
 func New(settings Settings, serves bool) (*Keeper, error) {
-	k := &Keeper{settings: settings, serves: serves}
-	now, err := k.read()
+	k := &Keeper{settings: settings, isServer: serves}
+	now, err := k.load()
 	if err != nil {
 		return nil, err
 	}
-	k.now.Store(now)
+	k.current.Store(now)
 	return k, nil
 }
 
@@ -79,11 +79,11 @@ func New(settings Settings, serves bool) (*Keeper, error) {
 func (k *Keeper) Renew() (changed bool, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	next, err := k.read()
-	if changed = err == nil && next.content != k.now.Load().content; changed {
-		k.now.Store(next)
+	next, err := k.load()
+	if changed = err == nil && next.digest != k.current.Load().digest; changed {
+		k.current.Store(next)
 	}
-	k.isSuspended.Store(err != nil && k.settings.values(policyNames) != k.now.Load().policy)
+	k.isSuspended.Store(err != nil && k.settings.values(policyNames) != k.current.Load().policy)
 	return changed, err
 }
 
@@ -92,31 +92,31 @@ func (k *Keeper) Renew() (changed bool, err error) {
 func (k *Keeper) IsSuspended() bool { return k.isSuspended.Load() }
 
 // Warnings name the store entries that were skipped or that peers may reject.
-func (k *Keeper) Warnings() []string { return k.now.Load().warnings }
+func (k *Keeper) Warnings() []string { return k.current.Load().warnings }
 
 // Fresh renews at most every ten seconds, for users who have no clock of their own.
 func (k *Keeper) Fresh(now time.Time) *Keeper {
-	if last := k.renewed.Load(); now.UnixNano()-last > int64(10*time.Second) && k.renewed.CompareAndSwap(last, now.UnixNano()) {
+	if last := k.lastReload.Load(); now.UnixNano()-last > int64(10*time.Second) && k.lastReload.CompareAndSwap(last, now.UnixNano()) {
 		_, _ = k.Renew() // the listener with the same certificate tells of trouble
 	}
 	return k
 }
 
-// read reads the stores.
-func (k *Keeper) read() (now *kept, err error) {
+// load reads the stores.
+func (k *Keeper) load() (now *tlsMaterial, err error) {
 	s, sum := k.settings, sha256.New()
-	now = &kept{policy: s.values(policyNames)}
-	sum.Write([]byte(s.values(settingNames)))
-	if now.options, err = readOptions(s, k.serves); err != nil {
+	now = &tlsMaterial{policy: s.values(policyNames)}
+	sum.Write([]byte(s.values(configNames)))
+	if now.options, err = readOptions(s, k.isServer); err != nil {
 		return nil, err
 	}
 	// load parses the inline PEM if there is any, or else the file. kind is ssl.keystore or ssl.truststore.
 	load := func(kind string, inline []string, parse func(store) ([]string, error)) (err error) {
 		location, password := s(kind+".location"), s(kind+".password")
-		st := store{password: password, keyPassword: first(s("ssl.key.password"), password), passwordConfig: kind + ".password"}
+		st := store{password: password, keyPassword: firstNonEmpty(s("ssl.key.password"), password), passwordConfig: kind + ".password"}
 		source := strings.Join(inline, " and ")
 		switch {
-		case s.has(inline...) && location != "" && k.serves:
+		case s.has(inline...) && location != "" && k.isServer:
 			return fmt.Errorf("%s.location would be ignored in favor of %s; remove one of them", kind, source)
 		case s.has(inline...):
 			for _, name := range inline {
@@ -148,7 +148,7 @@ func (k *Keeper) read() (now *kept, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if now.keys == nil && k.serves {
+	if now.keys == nil && k.isServer {
 		return nil, errors.New("there is no certificate for it: name one with ssl.keystore.location, or try things out with --tls, which makes one")
 	}
 	err = load("ssl.truststore", []string{"ssl.truststore.certificates"}, func(st store) (warnings []string, err error) {
@@ -158,14 +158,14 @@ func (k *Keeper) read() (now *kept, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if now.trusted == nil && k.serves && now.options.clients != tls.NoClientCert { // otherwise every public CA would be trusted
+	if now.trusted == nil && k.isServer && now.options.clientAuth != tls.NoClientCert { // otherwise every public CA would be trusted
 		return nil, fmt.Errorf("ssl.client.auth=%s needs ssl.truststore.location, with the authorities that vouch for clients", s("ssl.client.auth"))
 	}
-	sum.Sum(now.content[:0])
+	sum.Sum(now.digest[:0])
 	return now, nil
 }
 
-func first(words ...string) string {
+func firstNonEmpty(words ...string) string {
 	for _, w := range words {
 		if w != "" {
 			return w
@@ -181,16 +181,16 @@ func (k *Keeper) Server() *tls.Config {
 			return nil, errors.New("the listener's changed TLS configs cannot be loaded")
 		}}
 	}
-	now := k.now.Load()
+	now := k.current.Load()
 	c := now.options.config()
-	c.Certificates, c.ClientAuth, c.ClientCAs = now.keys, now.options.clients, now.trusted
+	c.Certificates, c.ClientAuth, c.ClientCAs = now.keys, now.options.clientAuth, now.trusted
 	c.SessionTicketsDisabled = true // connections last, and tickets would outlive a certificate
 	return c
 }
 
 // Client returns the configuration for a broker that is dialled by this host name or address.
 func (k *Keeper) Client(host string) *tls.Config {
-	now := k.now.Load()
+	now := k.current.Load()
 	c := now.options.config()
 	c.Certificates, c.ServerName = now.keys, host
 	c.InsecureSkipVerify = true // VerifyConnection does it, as Java does
@@ -211,7 +211,7 @@ func (k *Keeper) Subject(state *tls.ConnectionState) string {
 // Expires returns when the first of the listener's certificates runs out.
 func (k *Keeper) Expires() time.Time {
 	var soonest time.Time
-	for _, pair := range k.now.Load().keys {
+	for _, pair := range k.current.Load().keys {
 		for _, der := range pair.Certificate {
 			if c, err := x509.ParseCertificate(der); err == nil && (soonest.IsZero() || c.NotAfter.Before(soonest)) {
 				soonest = c.NotAfter
@@ -223,8 +223,8 @@ func (k *Keeper) Expires() time.Time {
 
 // CoversForNodes says whether other brokers accept the certificate for the host. They take a common name, too, as Java does.
 func (k *Keeper) CoversForNodes(host string) error {
-	for _, pair := range k.now.Load().keys {
-		if isCalled(pair.Leaf, host) {
+	for _, pair := range k.current.Load().keys {
+		if matchesCommonName(pair.Leaf, host) {
 			return nil
 		}
 	}
@@ -234,7 +234,7 @@ func (k *Keeper) CoversForNodes(host string) error {
 // Covers says whether clients that dial the host accept the certificate. Errors: they don't, and why.
 func (k *Keeper) Covers(host string) error {
 	var err error
-	for _, pair := range k.now.Load().keys {
+	for _, pair := range k.current.Load().keys {
 		if err = pair.Leaf.VerifyHostname(host); err == nil {
 			return nil
 		}

@@ -25,19 +25,19 @@ import (
 type Trial struct {
 	Keys      string // the file with the broker's key and certificate
 	Authority string // the file with the authority's certificate, which clients trust
-	signs     string // the file with the authority's key
+	caKeyFile string // the file with the authority's key
 }
 
 // TrialIn returns where they are in a folder.
 func TrialIn(folder string) Trial {
 	return Trial{
-		Keys: filepath.Join(folder, "tls.pem"), Authority: filepath.Join(folder, "tls-authority.pem"), signs: filepath.Join(folder, "tls-authority-key.pem"),
+		Keys: filepath.Join(folder, "tls.pem"), Authority: filepath.Join(folder, "tls-authority.pem"), caKeyFile: filepath.Join(folder, "tls-authority-key.pem"),
 	}
 }
 
 const (
-	trialLife     = 90 * 24 * time.Hour
-	authorityLife = 10 * 365 * 24 * time.Hour
+	certificateValidity = 90 * 24 * time.Hour
+	caValidity          = 10 * 365 * 24 * time.Hour
 	// renewBefore is how long before its end a certificate is made anew.
 	renewBefore = 30 * 24 * time.Hour
 )
@@ -53,11 +53,11 @@ func (t Trial) Ensure(hosts []string, now time.Time) (made time.Duration, err er
 			err = fmt.Errorf("could not make a certificate for trying things out: %w", err)
 		}
 	}()
-	authority, key, err := t.authority(now)
+	authority, key, err := t.ensureCA(now)
 	if err != nil {
 		return 0, err
 	}
-	if old, err := tls.LoadX509KeyPair(t.Keys, t.Keys); err == nil && isGood(old.Leaf, authority, hosts, now) {
+	if old, err := tls.LoadX509KeyPair(t.Keys, t.Keys); err == nil && isReusable(old.Leaf, authority, hosts, now) {
 		return 0, nil
 	}
 	own, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -65,7 +65,7 @@ func (t Trial) Ensure(hosts []string, now time.Time) (made time.Duration, err er
 		return 0, err
 	}
 	leaf := &x509.Certificate{
-		SerialNumber: serial(), Subject: pkix.Name{CommonName: "barnabas-broker"}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(trialLife),
+		SerialNumber: newSerialNumber(), Subject: pkix.Name{CommonName: "barnabas-broker"}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(certificateValidity),
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 		BasicConstraintsValid: true,
 	}
@@ -80,18 +80,18 @@ func (t Trial) Ensure(hosts []string, now time.Time) (made time.Duration, err er
 	if err != nil {
 		return 0, err
 	}
-	return trialLife, writePEM(t.Keys, own, der)
+	return certificateValidity, writePEM(t.Keys, own, der)
 }
 
-// isGood says whether the certificate can go on to be used.
-func isGood(c, authority *x509.Certificate, hosts []string, now time.Time) bool {
+// isReusable says whether the certificate can go on to be used.
+func isReusable(c, authority *x509.Certificate, hosts []string, now time.Time) bool {
 	return c.CheckSignatureFrom(authority) == nil && now.Add(renewBefore).Before(c.NotAfter) &&
 		!slices.ContainsFunc(hosts, func(host string) bool { return c.VerifyHostname(host) != nil })
 }
 
-// authority returns the authority, and makes it if there is none.
-func (t Trial) authority(now time.Time) (*x509.Certificate, crypto.Signer, error) {
-	if certificate, key, err := t.readAuthority(); err == nil && now.Add(trialLife).Before(certificate.NotAfter) {
+// ensureCA returns the authority, and makes it if there is none.
+func (t Trial) ensureCA(now time.Time) (*x509.Certificate, crypto.Signer, error) {
+	if certificate, key, err := t.readCA(); err == nil && now.Add(certificateValidity).Before(certificate.NotAfter) {
 		return certificate, key, nil
 	} else if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, nil, err
@@ -101,38 +101,38 @@ func (t Trial) authority(now time.Time) (*x509.Certificate, crypto.Signer, error
 		return nil, nil, err
 	}
 	template := &x509.Certificate{
-		SerialNumber: serial(), Subject: pkix.Name{CommonName: "Barnabas, for trying things out"}, NotBefore: now.Add(-time.Hour),
-		NotAfter: now.Add(authorityLife), KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign, IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true,
+		SerialNumber: newSerialNumber(), Subject: pkix.Name{CommonName: "Barnabas, for trying things out"}, NotBefore: now.Add(-time.Hour),
+		NotAfter: now.Add(caValidity), KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign, IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
 		return nil, nil, err
 	}
-	if err = errors.Join(writePEM(t.signs, key, nil), writePEM(t.Authority, nil, der)); err != nil {
+	if err = errors.Join(writePEM(t.caKeyFile, key, nil), writePEM(t.Authority, nil, der)); err != nil {
 		return nil, nil, err
 	}
 	certificate, err := x509.ParseCertificate(der)
 	return certificate, key, err
 }
 
-func (t Trial) readAuthority() (*x509.Certificate, crypto.Signer, error) {
+func (t Trial) readCA() (*x509.Certificate, crypto.Signer, error) {
 	certificate, err := os.ReadFile(t.Authority)
 	if err != nil {
 		return nil, nil, err
 	}
-	key, err := os.ReadFile(t.signs)
+	key, err := os.ReadFile(t.caKeyFile)
 	if err != nil {
 		return nil, nil, err
 	}
 	pair, err := tls.X509KeyPair(certificate, key)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%s and %s: %w", t.Authority, t.signs, err)
+		return nil, nil, fmt.Errorf("%s and %s: %w", t.Authority, t.caKeyFile, err)
 	}
 	return pair.Leaf, pair.PrivateKey.(crypto.Signer), nil
 }
 
-// makeFolder makes the folder for this user alone, if there is none. Those above it are nobody's secret.
-func makeFolder(folder string) error {
+// createPrivateDir makes the folder for this user alone, if there is none. Those above it are nobody's secret.
+func createPrivateDir(folder string) error {
 	if err := os.MkdirAll(filepath.Dir(folder), 0o755); err != nil {
 		return err
 	}
@@ -142,8 +142,8 @@ func makeFolder(folder string) error {
 	return nil
 }
 
-// serial is a number that no other certificate has.
-func serial() *big.Int {
+// newSerialNumber is a number that no other certificate has.
+func newSerialNumber() *big.Int {
 	n, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {
 		panic(err) // the system has no randomness
@@ -169,7 +169,7 @@ func writePEM(path string, key crypto.Signer, certificate []byte) error {
 
 // WriteSecret writes a file that this user alone may read, whole or not at all. It makes the folder if there is none.
 func WriteSecret(path string, content []byte) error {
-	if err := makeFolder(filepath.Dir(path)); err != nil {
+	if err := createPrivateDir(filepath.Dir(path)); err != nil {
 		return err
 	}
 	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*") // with 0600

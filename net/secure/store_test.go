@@ -42,7 +42,7 @@ func TestStoresOfJava(t *testing.T) {
 			if err != nil {
 				t.Fatal(name, err)
 			}
-			leaf := k.now.Load().keys[0].Leaf
+			leaf := k.current.Load().keys[0].Leaf
 			if got := Subject(leaf); got != "CN=broker1.example.com,OU=Kafka,O=Example\\, Inc.,C=DE" {
 				t.Errorf("%s is of %s", name, got)
 			}
@@ -52,7 +52,7 @@ func TestStoresOfJava(t *testing.T) {
 			if err := k.Covers("broker2.example.com"); err == nil {
 				t.Errorf("%s is taken for that of another host", name)
 			}
-			if err := k.now.Load().verify([]*x509.Certificate{leaf}, "broker1.example.com"); err != nil {
+			if err := k.current.Load().verify([]*x509.Certificate{leaf}, "broker1.example.com"); err != nil {
 				t.Errorf("%s is not vouched for by its own trust store: %v", name, err)
 			}
 		}

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// named are the attributes that Java calls by a name. All others are written as numbers.
-var named = map[string]string{
+// attributeNames are the attributes that Java calls by a name. All others are written as numbers.
+var attributeNames = map[string]string{
 	"2.5.4.3": "CN", "2.5.4.6": "C", "2.5.4.7": "L", "2.5.4.8": "ST", "2.5.4.9": "STREET", "2.5.4.10": "O", "2.5.4.11": "OU",
 	"0.9.2342.19200300.100.1.25": "DC", "0.9.2342.19200300.100.1.1": "UID",
 }
@@ -40,7 +40,7 @@ func Subject(c *x509.Certificate) string {
 }
 
 func (a attribute) text() string {
-	name, known := named[a.Type.String()]
+	name, known := attributeNames[a.Type.String()]
 	if !known || !isText(a.Value) {
 		if !known {
 			name = a.Type.String()

@@ -8,7 +8,7 @@ import (
 )
 
 // verify checks the certificates of a broker that was dialled.
-func (k *kept) verify(chain []*x509.Certificate, host string) error {
+func (k *tlsMaterial) verify(chain []*x509.Certificate, host string) error {
 	if len(chain) == 0 {
 		return errors.New("the broker showed no certificate")
 	}
@@ -19,19 +19,19 @@ func (k *kept) verify(chain []*x509.Certificate, host string) error {
 	if _, err := chain[0].Verify(options); err != nil {
 		return err
 	}
-	if !k.options.identifies {
+	if !k.options.verifyHostname {
 		return nil
 	}
 	err := chain[0].VerifyHostname(host)
-	if err != nil && isCalled(chain[0], host) {
+	if err != nil && matchesCommonName(chain[0], host) {
 		return nil
 	}
 	return err
 }
 
-// isCalled says whether the certificate names the host as its common name, and nowhere else. Java takes that, and certificates of Kafka's
+// matchesCommonName says whether the certificate names the host as its common name, and nowhere else. Java takes that, and certificates of Kafka's
 // brokers may be so. Go alone does not.
-func isCalled(c *x509.Certificate, host string) bool {
+func matchesCommonName(c *x509.Certificate, host string) bool {
 	if len(c.DNSNames) > 0 || net.ParseIP(host) != nil {
 		return false
 	}

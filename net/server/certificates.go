@@ -16,17 +16,17 @@ import (
 
 // certificates are those of the listeners that speak TLS.
 type certificates struct {
-	server  *Server
-	keepers []*keeper
+	server    *Server
+	listeners []*listenerCertificates
 }
 
-type keeper struct {
+type listenerCertificates struct {
 	*secure.Keeper
 	listener config.Listener
 
-	mu      sync.Mutex // the watcher and the event loop both renew
-	trouble string     // that was told
-	warned  time.Time  // that it runs out
+	mu                sync.Mutex // the watcher and the event loop both renew
+	lastError         string     // that was told
+	lastExpiryWarning time.Time  // that it runs out
 }
 
 // readCertificates reads them. Errors: a listener has none, or one that can't be used.
@@ -34,18 +34,18 @@ func (s *Server) readCertificates() (*certificates, error) {
 	c := &certificates{server: s}
 	settings := s.options.Settings
 	for _, l := range slices.Concat(settings.Listeners(), settings.Meeting(), []config.Listener{settings.ControllerListener()}) {
-		isKnown := slices.ContainsFunc(c.keepers, func(k *keeper) bool { return k.listener.Name == l.Name })
+		isKnown := slices.ContainsFunc(c.listeners, func(k *listenerCertificates) bool { return k.listener.Name == l.Name })
 		if !l.Protocol.HasTLS() || isKnown {
 			continue
 		}
-		k, err := secure.New(TLSOf(s.now.Load, l), l.Address != "")
+		k, err := secure.New(TLSOf(s.settings.Load, l), l.Address != "")
 		if err != nil {
 			return nil, fmt.Errorf("listener %s speaks TLS: %w", l.Name, err)
 		}
 		for _, warning := range k.Warnings() {
 			s.options.Say(fmt.Sprintf("listener %s: %s", l.Name, warning))
 		}
-		c.keepers = append(c.keepers, &keeper{Keeper: k, listener: l})
+		c.listeners = append(c.listeners, &listenerCertificates{Keeper: k, listener: l})
 	}
 	return c, nil
 }
@@ -77,25 +77,25 @@ var alternatives = map[string][]string{
 // byListener is what the network takes.
 func (c *certificates) byListener() map[string]net.TLS {
 	all := make(map[string]net.TLS)
-	for _, k := range c.keepers {
+	for _, k := range c.listeners {
 		all[k.listener.Name] = k
 	}
 	return all
 }
 
-// readEvery is how often certificates are read again: whoever renews them need not tell the broker.
-const readEvery = 10 * time.Second
+// reloadInterval is how often certificates are read again: whoever renews them need not tell the broker.
+const reloadInterval = 10 * time.Second
 
 // watch reads the certificates again and again, and tells what an operator should know, until ended is closed.
 func (c *certificates) watch(ended <-chan struct{}) {
-	if len(c.keepers) == 0 {
+	if len(c.listeners) == 0 {
 		return
 	}
-	ticker := time.NewTicker(readEvery)
+	ticker := time.NewTicker(reloadInterval)
 	defer ticker.Stop()
 	for {
-		for _, k := range c.keepers {
-			k.look(time.Now(), c.say)
+		for _, k := range c.listeners {
+			k.reloadAndCheckExpiry(time.Now(), c.log)
 		}
 		select {
 		case <-ticker.C:
@@ -105,19 +105,19 @@ func (c *certificates) watch(ended <-chan struct{}) {
 	}
 }
 
-func (c *certificates) say(line string) {
+func (c *certificates) log(line string) {
 	c.server.host.Post(host.Call(func() { c.server.options.Say(line) }), false)
 }
 
 const (
 	day = 24 * time.Hour
-	// expiresSoon is when the operator is told that a certificate runs out, and warnEvery how often.
-	expiresSoon = 30 * day
-	warnEvery   = day
+	// expiryWarningPeriod is when the operator is told that a certificate runs out, and expiryWarningInterval how often.
+	expiryWarningPeriod   = 30 * day
+	expiryWarningInterval = day
 )
 
-// renew reloads the stores and logs the outcome if it changed.
-func (k *keeper) renew(say func(string)) {
+// reload reloads the stores and logs the outcome if it changed.
+func (k *listenerCertificates) reload(say func(string)) {
 	var lines []string
 	k.mu.Lock()
 	changed, err := k.Renew()
@@ -133,27 +133,27 @@ func (k *keeper) renew(say func(string)) {
 		for _, warning := range k.Warnings() {
 			lines = append(lines, fmt.Sprintf("listener %s: %s", k.listener.Name, warning))
 		}
-		k.warned = time.Time{}
+		k.lastExpiryWarning = time.Time{}
 	}
-	if trouble != k.trouble && trouble != "" {
+	if trouble != k.lastError && trouble != "" {
 		lines = append(lines, trouble)
 	}
-	k.trouble = trouble
+	k.lastError = trouble
 	k.mu.Unlock()
 	for _, line := range lines { // outside the lock: say may wait for the event loop
 		say(line)
 	}
 }
 
-// look renews the certificate if its files changed.
-func (k *keeper) look(now time.Time, say func(string)) {
-	k.renew(say)
+// reloadAndCheckExpiry renews the certificate if its files changed.
+func (k *listenerCertificates) reloadAndCheckExpiry(now time.Time, say func(string)) {
+	k.reload(say)
 	expires := k.Expires()
 	left := expires.Sub(now)
 	k.mu.Lock()
-	isDue := !expires.IsZero() && left <= expiresSoon && now.Sub(k.warned) >= warnEvery
+	isDue := !expires.IsZero() && left <= expiryWarningPeriod && now.Sub(k.lastExpiryWarning) >= expiryWarningInterval
 	if isDue {
-		k.warned = now
+		k.lastExpiryWarning = now
 	}
 	k.mu.Unlock()
 	if !isDue {
@@ -166,44 +166,44 @@ func (k *keeper) look(now time.Time, say func(string)) {
 	say(fmt.Sprintf("the certificate of listener %s runs out in %d days: put a new one in its place, and this broker takes it by itself", k.listener.Name, left/day))
 }
 
-// compare tells which addresses that clients are told are not in the certificate: they would refuse to connect there. It is called once the
+// checkAdvertisedHosts tells which addresses that clients are told are not in the certificate: they would refuse to connect there. It is called once the
 // listeners are open; addresses are those they have.
-func (c *certificates) compare(addresses []string) {
+func (c *certificates) checkAdvertisedHosts(addresses []string) {
 	for i, l := range c.server.options.Settings.Listeners() {
-		at := slices.IndexFunc(c.keepers, func(k *keeper) bool { return k.listener.Name == l.Name })
+		at := slices.IndexFunc(c.listeners, func(k *listenerCertificates) bool { return k.listener.Name == l.Name })
 		if at < 0 || i >= len(addresses) {
 			continue
 		}
-		told := first(l.Advertised, addresses[i])
+		told := firstNonEmpty(l.Advertised, addresses[i])
 		host, _, err := stdnet.SplitHostPort(told)
 		if ip := stdnet.ParseIP(host); err != nil || host == "" || ip != nil && ip.IsUnspecified() {
 			host = hostName()
 		}
-		if err := c.keepers[at].Covers(host); err != nil {
+		if err := c.listeners[at].Covers(host); err != nil {
 			c.server.options.Say(fmt.Sprintf("clients of listener %s are told to connect to %s, which its certificate does not name: %s; most will refuse it",
 				l.Name, told, strings.TrimPrefix(err.Error(), "x509: ")))
 		}
 	}
-	c.compareController()
+	c.checkControllerHost()
 }
 
-// compareController does the same for the address at which other nodes reach this one's controller.
-func (c *certificates) compareController() {
+// checkControllerHost does the same for the address at which other nodes reach this one's controller.
+func (c *certificates) checkControllerHost() {
 	s := c.server.options.Settings
 	for _, v := range s.Voters() {
-		at := slices.IndexFunc(c.keepers, func(k *keeper) bool { return k.listener.Name == s.ControllerListener().Name })
+		at := slices.IndexFunc(c.listeners, func(k *listenerCertificates) bool { return k.listener.Name == s.ControllerListener().Name })
 		host, _, _ := stdnet.SplitHostPort(v.Address)
 		if int(v.ID) != s.Int("node.id") || at < 0 || host == "" {
 			continue
 		}
-		if err := c.keepers[at].CoversForNodes(host); err != nil {
+		if err := c.listeners[at].CoversForNodes(host); err != nil {
 			c.server.options.Say(fmt.Sprintf("other nodes reach this one's controller at %s, which its certificate does not name: %s; they will refuse it",
 				v.Address, strings.TrimPrefix(err.Error(), "x509: ")))
 		}
 	}
 }
 
-func first(words ...string) string {
+func firstNonEmpty(words ...string) string {
 	for _, w := range words {
 		if w != "" {
 			return w

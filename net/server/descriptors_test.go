@@ -34,12 +34,12 @@ func TestDescriptorsAreShared(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := shareOf(c.most, s)
+		got := divideDescriptors(c.most, s)
 		if got.files != c.files || got.connections != c.connections {
 			t.Errorf("%d descriptors, %s: %d files and %d connections, want %d and %d",
 				c.most, c.given, got.files, got.connections, c.files, c.connections)
 		}
-		line := got.note(s, 0)
+		line := got.warning(s, 0)
 		for _, part := range strings.Split(c.says, "|") {
 			if !strings.Contains(line, part) || c.says == "" && line != "" {
 				t.Errorf("%d descriptors, %s: it says %q, want %q", c.most, c.given, line, part)

@@ -15,7 +15,7 @@ import (
 )
 
 // networkOptions are what the settings allow clients.
-func (s *Server) networkOptions(share share) net.Options {
+func (s *Server) networkOptions(share descriptorBudget) net.Options {
 	settings := s.options.Settings
 	limits, _ := s.hosts.limits(settings)
 	return net.Options{

@@ -52,7 +52,7 @@ type Certificate struct {
 
 // Certificates are those of the listeners that speak TLS. Requires: as Counts.
 func (s *Server) Certificates() (all []Certificate) {
-	for _, k := range s.certificates.keepers {
+	for _, k := range s.certificates.listeners {
 		if expires := k.Expires(); !expires.IsZero() {
 			all = append(all, Certificate{k.listener.Name, expires})
 		}

@@ -16,8 +16,8 @@ const overridesConfig = "max.connections.per.ip.overrides"
 
 // verifySettings reports why the changes in candidate could not take effect. It runs on a worker.
 func (s *Server) verifySettings(ctx context.Context, candidate *config.Settings) error {
-	current := s.now.Load()
-	for _, k := range s.certificates.keepers {
+	current := s.settings.Load()
+	for _, k := range s.certificates.listeners {
 		next := TLSOf(func() *config.Settings { return candidate }, k.listener)
 		if next.Equal(TLSOf(func() *config.Settings { return current }, k.listener)) {
 			continue
@@ -35,10 +35,10 @@ func (s *Server) verifySettings(ctx context.Context, candidate *config.Settings)
 // applySettings puts new settings into effect before the event loop continues, so they apply to every
 // connection that follows the AlterConfigs response.
 func (s *Server) applySettings(ctx context.Context, now *config.Settings) {
-	before := s.now.Swap(now)
-	for _, k := range s.certificates.keepers {
-		if !TLSOf(func() *config.Settings { return before }, k.listener).Equal(TLSOf(s.now.Load, k.listener)) {
-			k.renew(s.options.Say)
+	before := s.settings.Swap(now)
+	for _, k := range s.certificates.listeners {
+		if !TLSOf(func() *config.Settings { return before }, k.listener).Equal(TLSOf(s.settings.Load, k.listener)) {
+			k.reload(s.options.Say)
 		}
 	}
 	if !s.applyLimits() && !slices.Equal(before.List(overridesConfig), now.List(overridesConfig)) {
@@ -47,7 +47,7 @@ func (s *Server) applySettings(ctx context.Context, now *config.Settings) {
 }
 
 func (s *Server) applyLimits() (isComplete bool) {
-	limits, isComplete := s.hosts.limits(s.now.Load())
+	limits, isComplete := s.hosts.limits(s.settings.Load())
 	s.network.SetLimits(limits)
 	return isComplete
 }
@@ -55,7 +55,7 @@ func (s *Server) applyLimits() (isComplete bool) {
 // resolveHosts looks up host names in the background, applies the limits, and calls then on the event loop.
 func (s *Server) resolveHosts(ctx context.Context, then func()) {
 	go func() {
-		err := s.hosts.resolve(ctx, s.now.Load())
+		err := s.hosts.resolve(ctx, s.settings.Load())
 		s.host.Post(host.Call(func() {
 			if err != nil {
 				s.options.Say(err.Error())

@@ -20,7 +20,7 @@ import (
 	"barnabas/net/secure"
 )
 
-func newAuthority(t *testing.T) secure.Trial {
+func newCA(t *testing.T) secure.Trial {
 	t.Helper()
 	trial := secure.TrialIn(t.TempDir())
 	if _, err := trial.Ensure([]string{"127.0.0.1"}, time.Now()); err != nil {
@@ -61,8 +61,8 @@ func alter(ctx context.Context, admin *kadm.Client, name, value string) error {
 	return fmt.Errorf("%w: %s", responses[0].Err, responses[0].ErrMessage)
 }
 
-// ask sends an ApiVersions request and waits for the start of the response.
-func ask(c net.Conn) error {
+// pingAPIVersions sends an ApiVersions request and waits for the start of the response.
+func pingAPIVersions(c net.Conn) error {
 	defer c.Close()
 	_ = c.SetDeadline(time.Now().Add(time.Minute))
 	if _, err := c.Write([]byte{0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0, 0}); err != nil {
@@ -72,12 +72,12 @@ func ask(c net.Conn) error {
 	return err
 }
 
-// askTLS dials as soon as the port is open.
-func askTLS(ctx context.Context, address string, settings *tls.Config) error {
+// pingTLS dials as soon as the port is open.
+func pingTLS(ctx context.Context, address string, settings *tls.Config) error {
 	retry := time.Tick(200 * time.Microsecond)
 	for {
 		if c, err := net.Dial("tcp", address); err == nil {
-			return ask(tls.Client(c, settings))
+			return pingAPIVersions(tls.Client(c, settings))
 		}
 		select {
 		case <-retry:
@@ -88,7 +88,7 @@ func askTLS(ctx context.Context, address string, settings *tls.Config) error {
 }
 
 func TestDynamicStoresHoldFromTheFirstConnection(t *testing.T) {
-	old, next := newAuthority(t), newAuthority(t)
+	old, next := newCA(t), newCA(t)
 	free, err := net.Listen("tcp", "127.0.0.1:0") // the port must stay the same across the restart
 	if err != nil {
 		t.Fatal(err)
@@ -115,20 +115,20 @@ func TestDynamicStoresHoldFromTheFirstConnection(t *testing.T) {
 		t.Fatal(err)
 	}
 	address, trusted, revoked, stale := b.Address(), clientTLS(t, next, next), clientTLS(t, old, next), clientTLS(t, old, old)
-	if err := askTLS(ctx, address, trusted); err != nil {
+	if err := pingTLS(ctx, address, trusted); err != nil {
 		t.Errorf("new stores: %v", err)
 	}
-	if askTLS(ctx, address, revoked) == nil {
+	if pingTLS(ctx, address, revoked) == nil {
 		t.Error("a client of the removed CA is served")
 	}
 	b.Stop()
 	early := make(chan error)
-	go func() { early <- askTLS(ctx, address, stale) }()
+	go func() { early <- pingTLS(ctx, address, stale) }()
 	b.Restart()
 	if <-early == nil {
 		t.Error("the static stores apply to a connection during the restart")
 	}
-	if err := askTLS(ctx, address, trusted); err != nil {
+	if err := pingTLS(ctx, address, trusted); err != nil {
 		t.Errorf("after the restart: %v", err)
 	}
 }
@@ -138,13 +138,13 @@ func TestHostNamesAndListenerLimits(t *testing.T) {
 	if err := alter(t.Context(), newAdmin(t, b.Address()), "listener.name.plaintext.max.connections", "0"); err != nil {
 		t.Fatal(err)
 	}
-	if c, err := net.Dial("tcp", b.Address()); err == nil && ask(c) == nil {
+	if c, err := net.Dial("tcp", b.Address()); err == nil && pingAPIVersions(c) == nil {
 		t.Error("a connection beyond the listener's limit is served")
 	}
 }
 
 func TestMappingRulesOfOneListener(t *testing.T) {
-	trial := newAuthority(t)
+	trial := newCA(t)
 	b := brokertest.Start(t, "listeners=SSL://127.0.0.1:0", "ssl.client.auth=required", "ssl.keystore.location="+trial.Keys,
 		"ssl.truststore.location="+trial.Authority, "listener.name.ssl.ssl.principal.mapping.rules=RULE:^.*$/intern/",
 		"authorizer.class.name="+config.StandardAuthorizer, "super.users=User:intern")

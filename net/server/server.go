@@ -60,16 +60,16 @@ type Server struct {
 	files   *disk.Disk
 	broker  *core.Broker
 
-	now          atomic.Pointer[config.Settings] // in force
+	settings     atomic.Pointer[config.Settings] // in force
 	certificates *certificates
-	tokens       tokenKeys
+	tokens       tokenValidators
 	hosts        hostCache
 }
 
 // New returns a server that touches neither disk nor network before Run.
 func New(options Options) *Server {
 	s := &Server{options: options, host: host.New(host.Options{Say: options.Say})}
-	s.now.Store(options.Settings)
+	s.settings.Store(options.Settings)
 	return s
 }
 
@@ -84,14 +84,14 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	s.certificates = certificates
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	if s.tokens, err = s.readTokenKeys(ctx); err != nil {
+	if s.tokens, err = s.newTokenValidators(ctx); err != nil {
 		return err
 	}
 	if err := s.hosts.resolve(ctx, settings); err != nil {
 		return err
 	}
-	share := shareOf(disk.DescriptorsMax()/max(s.options.Brokers, 1), settings)
-	if line := share.note(settings, s.options.Brokers); line != "" {
+	share := divideDescriptors(disk.DescriptorsMax()/max(s.options.Brokers, 1), settings)
+	if line := share.warning(settings, s.options.Brokers); line != "" {
 		s.options.Say(line)
 	}
 	files := disk.New(s.host.Loop(), func(in task.Input) { s.host.Post(in, true) }, disk.Options{
@@ -104,28 +104,28 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	options.TLS, options.HoldClients = certificates.byListener(), true
 	s.network = net.New(s.host, options)
 	go certificates.watch(ctx.Done())
-	s.tokens.watch(ctx, certificates.say)
+	s.tokens.watch(ctx, certificates.log)
 	var faults api.Faults
 	if s.options.Faults != nil {
 		faults = s.options.Faults.Of(int32(settings.Int("node.id")))
 	}
 	world, isReady := s.host.Env(files, s.network), func(string) {}
 	if s.options.Machine != nil {
-		process := s.mayFail(&world, stop)
+		process := s.enableFaultInjection(&world, stop)
 		defer process.End()
 		isReady = process.Ready
 	}
 	s.broker = core.Open(world, core.Options{
 		Faults: faults, CheckToken: s.tokens.check,
 		Settings: settings, Listeners: s.listeners(), Host: hostName(),
-		Folder: absolute(settings.Folder()), OpenFilesMax: share.files, ClusterID: s.options.ClusterID, StopsWithAll: s.options.Brokers > 1,
+		Folder: absolutePath(settings.Folder()), OpenFilesMax: share.files, ClusterID: s.options.ClusterID, StopsWithAll: s.options.Brokers > 1,
 		OnSettings:     func(now *config.Settings) { s.applySettings(ctx, now) },
 		VerifySettings: func(candidate *config.Settings) error { return s.verifySettings(ctx, candidate) },
 	})
 	s.broker.Ready().Then(func(started core.Started, err error) {
 		if err == nil {
 			s.admitClients(ctx)
-			certificates.compare(started.Addresses)
+			certificates.checkAdvertisedHosts(started.Addresses)
 			err = s.options.Ready(Started{Started: started, Disk: files.Describe()})
 		}
 		if err != nil {
@@ -146,8 +146,8 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	return s.host.Run(stop)
 }
 
-// mayFail has the broker's world fail on command. Whatever goes wrong is over when the broker is to stop.
-func (s *Server) mayFail(world *env.Env, stop <-chan struct{}) *fault.Process {
+// enableFaultInjection has the broker's world fail on command. Whatever goes wrong is over when the broker is to stop.
+func (s *Server) enableFaultInjection(world *env.Env, stop <-chan struct{}) *fault.Process {
 	m, loop := s.options.Machine, s.host.Loop()
 	process := m.Begin(s.host.Fail, func(f func()) { s.host.Post(host.Call(f), false) })
 	world.Disk, world.Network = process.Disk(world.Disk, loop), process.Network(world.Network, loop)
@@ -181,8 +181,8 @@ func hostName() string {
 	return name
 }
 
-// absolute returns the folder's path from the root on, by which others than this process find it.
-func absolute(folder string) string {
+// absolutePath returns the folder's path from the root on, by which others than this process find it.
+func absolutePath(folder string) string {
 	if path, err := filepath.Abs(folder); err == nil {
 		return path
 	}

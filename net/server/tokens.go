@@ -10,19 +10,19 @@ import (
 	"barnabas/net/tokens"
 )
 
-// tokenKeys are those that sign the tokens of clients, by the names of the listeners that take tokens.
-type tokenKeys map[string]*tokens.Keeper
+// tokenValidators are those that sign the tokens of clients, by the names of the listeners that take tokens.
+type tokenValidators map[string]*tokens.Keeper
 
-// readTokenKeys loads the JWKS of each listener that accepts tokens.
-func (s *Server) readTokenKeys(ctx context.Context) (tokenKeys, error) {
-	all := make(tokenKeys)
+// newTokenValidators loads the JWKS of each listener that accepts tokens.
+func (s *Server) newTokenValidators(ctx context.Context) (tokenValidators, error) {
+	all := make(tokenValidators)
 	settings := s.options.Settings
 	for _, l := range settings.AllListeners() {
 		t, takes := settings.Tokens(l)
 		if !takes {
 			continue
 		}
-		k, err := newTokenKeeper(ctx, t)
+		k, err := newTokenValidator(ctx, t)
 		if err != nil {
 			return nil, fmt.Errorf("listener %s: cannot load sasl.oauthbearer.jwks.endpoint.url: %w", l.Name, err)
 		}
@@ -34,7 +34,7 @@ func (s *Server) readTokenKeys(ctx context.Context) (tokenKeys, error) {
 	return all, nil
 }
 
-func newTokenKeeper(ctx context.Context, t config.Tokens) (*tokens.Keeper, error) {
+func newTokenValidator(ctx context.Context, t config.Tokens) (*tokens.Keeper, error) {
 	endpoint, err := secure.New(func(name string) string {
 		if name == "ssl.endpoint.identification.algorithm" {
 			return "https"
@@ -51,7 +51,7 @@ func newTokenKeeper(ctx context.Context, t config.Tokens) (*tokens.Keeper, error
 }
 
 // check is what the broker asks about a token.
-func (k tokenKeys) check(listener, token string) (user string, lasts time.Duration, err error) {
+func (k tokenValidators) check(listener, token string) (user string, lasts time.Duration, err error) {
 	keeper := k[listener]
 	if keeper == nil {
 		return "", 0, fmt.Errorf("listener %s takes no tokens", listener)
@@ -60,7 +60,7 @@ func (k tokenKeys) check(listener, token string) (user string, lasts time.Durati
 }
 
 // watch refreshes the keys in the background until ctx ends.
-func (k tokenKeys) watch(ctx context.Context, say func(string)) {
+func (k tokenValidators) watch(ctx context.Context, say func(string)) {
 	for listener, keeper := range k {
 		go keeper.Watch(ctx, func(line string) { say(fmt.Sprintf("listener %s: %s", listener, line)) })
 	}

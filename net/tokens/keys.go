@@ -34,8 +34,8 @@ var (
 // rsaBitsMin is how long an RSA key has to be (RFC 7518).
 const rsaBitsMin = 2048
 
-// written is a key as JWKS has it (RFC 7517).
-type written struct {
+// jwk is a key as JWKS has it (RFC 7517).
+type jwk struct {
 	Type      string `json:"kty"`
 	ID        string `json:"kid"`
 	Use       string `json:"use"`
@@ -67,7 +67,7 @@ func readKeys(text string) (*keySet, error) {
 	}
 	set := &keySet{}
 	for i, raw := range jwks.Keys {
-		var w written
+		var w jwk
 		var k key
 		err := json.Unmarshal(raw, &w)
 		switch {
@@ -77,7 +77,7 @@ func readKeys(text string) (*keySet, error) {
 			continue
 		default:
 			k.id = w.ID
-			k.public, k.algorithms, err = w.read()
+			k.public, k.algorithms, err = w.publicKey()
 		}
 		if w.Algorithm != "" {
 			k.algorithms = slices.DeleteFunc(slices.Clone(k.algorithms), func(a string) bool { return a != w.Algorithm })
@@ -104,11 +104,11 @@ func readKeys(text string) (*keySet, error) {
 // skippedMax bounds the log lines that one JWKS can cause.
 const skippedMax = 10
 
-// read returns the key and what it may sign with. That is nothing if the key is a secret, which whoever checks a token could also sign with.
-func (w *written) read() (public any, algorithms []string, err error) {
+// publicKey returns the key and what it may sign with. That is nothing if the key is a secret, which whoever checks a token could also sign with.
+func (w *jwk) publicKey() (public any, algorithms []string, err error) {
 	switch w.Type {
 	case "RSA":
-		n, e := number(w.N), number(w.E)
+		n, e := decodeBigInt(w.N), decodeBigInt(w.E)
 		if n == nil || e == nil || !e.IsInt64() || e.Int64() < 3 || e.Int64() > 1<<31-1 {
 			return nil, nil, errors.New("is no RSA key: n or e can't be read")
 		}
@@ -122,7 +122,7 @@ func (w *written) read() (public any, algorithms []string, err error) {
 			return nil, nil, nil
 		}
 		size := (c.curve.Params().BitSize + 7) / 8
-		x, y := number(w.X), number(w.Y) // some issuers drop or add a leading zero byte
+		x, y := decodeBigInt(w.X), decodeBigInt(w.Y) // some issuers drop or add a leading zero byte
 		if x == nil || y == nil || max(x.BitLen(), y.BitLen()) > 8*size {
 			return nil, nil, fmt.Errorf("is no key on the curve %s: x or y can't be read", w.Curve)
 		}
@@ -135,7 +135,7 @@ func (w *written) read() (public any, algorithms []string, err error) {
 		if w.Curve != "Ed25519" {
 			return nil, nil, nil
 		}
-		x := decoded(w.X)
+		x := decodeBase64(w.X)
 		if len(x) != ed25519.PublicKeySize {
 			return nil, nil, errors.New("is no key of Ed25519: x can't be read")
 		}
@@ -147,7 +147,7 @@ func (w *written) read() (public any, algorithms []string, err error) {
 // toRawURL maps both base64 alphabets, with or without padding, to the one that RFC 7518 prescribes.
 var toRawURL = strings.NewReplacer("+", "-", "/", "_", "=", "", " ", "")
 
-func decoded(text string) []byte {
+func decodeBase64(text string) []byte {
 	p, err := base64.RawURLEncoding.DecodeString(toRawURL.Replace(text))
 	if err != nil {
 		return nil
@@ -155,8 +155,8 @@ func decoded(text string) []byte {
 	return p
 }
 
-func number(text string) *big.Int {
-	p := decoded(text)
+func decodeBigInt(text string) *big.Int {
+	p := decodeBase64(text)
 	if len(p) == 0 {
 		return nil
 	}

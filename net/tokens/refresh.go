@@ -11,11 +11,11 @@ const (
 	// pollInterval is how often a file is read, and how soon a failed fetch is retried.
 	pollInterval = 10 * time.Second
 	refreshMin   = time.Second
-	// demandInterval is the minimum time between fetches caused by unknown key ids, which any
+	// onDemandRefreshInterval is the minimum time between fetches caused by unknown key ids, which any
 	// unauthenticated client can send.
-	demandInterval = 10 * time.Second
-	// demandWait is how long the authentication that caused a fetch waits for it. It occupies a worker.
-	demandWait = time.Second
+	onDemandRefreshInterval = 10 * time.Second
+	// onDemandRefreshWait is how long the authentication that caused a fetch waits for it. It occupies a worker.
+	onDemandRefreshWait = time.Second
 )
 
 // Renew reloads the keys and reports whether they changed. If the JWKS cannot be read or parsed, the
@@ -25,23 +25,23 @@ func (k *Keeper) Renew(ctx context.Context) (changed bool, err error) {
 	defer k.mu.Unlock()
 	text, err := k.source.read(ctx)
 	k.isUnreachable.Store(err != nil)
-	if err != nil || k.text != "" && text == k.text {
+	if err != nil || k.jwks != "" && text == k.jwks {
 		return false, err
 	}
 	set, err := readKeys(text)
 	if set != nil {
-		k.set.Store(set)
-		k.text = ""
+		k.keys.Store(set)
+		k.jwks = ""
 	}
 	if err != nil {
 		return false, fmt.Errorf("%s %w", k.source.name, err)
 	}
-	k.text = text
+	k.jwks = text
 	return true, nil
 }
 
 // Warnings name the keys of the current JWKS that were skipped.
-func (k *Keeper) Warnings() []string { return k.set.Load().skipped }
+func (k *Keeper) Warnings() []string { return k.keys.Load().skipped }
 
 // Watch reloads the keys periodically and on demand until ctx ends, and logs each change of state.
 func (k *Keeper) Watch(ctx context.Context, log func(string)) {
@@ -59,7 +59,7 @@ func (k *Keeper) Watch(ctx context.Context, log func(string)) {
 		case <-ctx.Done():
 			return
 		case <-time.After(interval):
-		case done = <-k.demands:
+		case done = <-k.refreshRequests:
 		}
 		changed, err := k.Renew(ctx)
 		close(done)
@@ -68,12 +68,12 @@ func (k *Keeper) Watch(ctx context.Context, log func(string)) {
 		switch {
 		case errors.Is(err, context.Canceled):
 		case err != nil:
-			failure = fmt.Sprintf("JWKS refresh failed, %d keys stay in use: %v", len(k.set.Load().keys), err)
+			failure = fmt.Sprintf("JWKS refresh failed, %d keys stay in use: %v", len(k.keys.Load().keys), err)
 			if failure != previous {
 				log(failure)
 			}
 		case changed || previous != "":
-			log(fmt.Sprintf("loaded %d keys from %s", len(k.set.Load().keys), k.source.name))
+			log(fmt.Sprintf("loaded %d keys from %s", len(k.keys.Load().keys), k.source.name))
 			for _, warning := range k.Warnings() {
 				log(warning)
 			}
@@ -81,16 +81,16 @@ func (k *Keeper) Watch(ctx context.Context, log func(string)) {
 	}
 }
 
-// demandRefresh asks Watch for a fetch, at most once per demandInterval, and reports whether the fetch
-// finished within demandWait. It does not wait for an endpoint that is known to be down.
-func (k *Keeper) demandRefresh() bool {
-	now, last := time.Now(), k.lastDemand.Load()
-	if k.source.client == nil || last != nil && now.Sub(*last) < demandInterval || !k.lastDemand.CompareAndSwap(last, &now) {
+// requestRefresh asks Watch for a fetch, at most once per onDemandRefreshInterval, and reports whether the fetch
+// finished within onDemandRefreshWait. It does not wait for an endpoint that is known to be down.
+func (k *Keeper) requestRefresh() bool {
+	now, last := time.Now(), k.lastRefreshRequest.Load()
+	if k.source.client == nil || last != nil && now.Sub(*last) < onDemandRefreshInterval || !k.lastRefreshRequest.CompareAndSwap(last, &now) {
 		return false
 	}
 	done := make(chan struct{})
 	select {
-	case k.demands <- done:
+	case k.refreshRequests <- done:
 	default:
 		return false
 	}
@@ -100,7 +100,7 @@ func (k *Keeper) demandRefresh() bool {
 	select {
 	case <-done:
 		return true
-	case <-time.After(demandWait):
+	case <-time.After(onDemandRefreshWait):
 		return false
 	}
 }

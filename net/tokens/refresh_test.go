@@ -32,7 +32,7 @@ type endpoint struct {
 func newEndpoint(t *testing.T, i *issuer) *endpoint {
 	t.Helper()
 	e := &endpoint{settings: i.settings()}
-	e.serve(set(published("e", i.ec.Public())))
+	e.serve(encodeJWKS(encodeJWK("e", i.ec.Public())))
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		e.requests.Add(1)
 		e.handler.Load().(http.HandlerFunc)(w, r)
@@ -69,7 +69,7 @@ func TestUnknownKeyIDRefreshesOnce(t *testing.T) {
 	if _, _, err := k.Check(old); err != nil || e.requests.Load() != 1 {
 		t.Fatalf("a known key: %v after %d requests", err, e.requests.Load())
 	}
-	e.serve(set(published("f", next.ec.Public())))
+	e.serve(encodeJWKS(encodeJWK("f", next.ec.Public())))
 	_, _, _ = k.Check(rotated) // succeeds unless the machine is slow
 	<-lines
 	if _, _, err := k.Check(rotated); err != nil {
@@ -90,7 +90,7 @@ func TestKeysAreRefreshedPeriodically(t *testing.T) {
 	e := newEndpoint(t, i)
 	e.settings.Refresh = 0
 	k, lines := e.watched(t)
-	e.serve(set())
+	e.serve(encodeJWKS())
 	if line := <-lines; !strings.Contains(line, "0 keys") {
 		t.Errorf("log: got %q", line)
 	}
@@ -138,9 +138,9 @@ func TestEndpointCertificateIsVerified(t *testing.T) {
 
 func TestUnusableKeysAreSkipped(t *testing.T) {
 	i := newIssuer(t)
-	short := published("short", &rsa.PublicKey{N: new(big.Int).Lsh(big.NewInt(1), 1023), E: 65537})
+	short := encodeJWK("short", &rsa.PublicKey{N: new(big.Int).Lsh(big.NewInt(1), 1023), E: 65537})
 	padded := fmt.Sprintf(`{"kty":"RSA","kid":"r","e":"AQAB","n":%q}`, base64.StdEncoding.EncodeToString(i.rsa.N.Bytes()))
-	i.publish(t, "\uFEFF"+set(short, `{"kty":7}`, padded))
+	i.publish(t, "\uFEFF"+encodeJWKS(short, `{"kty":7}`, padded))
 	k, err := tokens.New(t.Context(), i.settings())
 	if err != nil {
 		t.Fatal(err)

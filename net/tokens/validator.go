@@ -29,14 +29,14 @@ type Keeper struct {
 	settings Settings
 	parser   *jwt.Parser
 	source   source
-	set      atomic.Pointer[keySet]
+	keys     atomic.Pointer[keySet]
 
-	demands       chan chan struct{} // requests for a refresh; Watch closes each when it is done
-	lastDemand    atomic.Pointer[time.Time]
-	isUnreachable atomic.Bool // the last fetch failed
+	refreshRequests    chan chan struct{} // requests for a refresh; Watch closes each when it is done
+	lastRefreshRequest atomic.Pointer[time.Time]
+	isUnreachable      atomic.Bool // the last fetch failed
 
 	mu   sync.Mutex // one renewal at a time
-	text string     // that the keys were read from
+	jwks string     // that the keys were read from
 }
 
 // New reads the keys. Errors: there are none that can be used.
@@ -48,7 +48,7 @@ func New(ctx context.Context, settings Settings) (*Keeper, error) {
 	if err != nil {
 		return nil, err
 	}
-	k := &Keeper{settings: settings, source: source, demands: make(chan chan struct{}, 1), parser: jwt.NewParser(
+	k := &Keeper{settings: settings, source: source, refreshRequests: make(chan chan struct{}, 1), parser: jwt.NewParser(
 		jwt.WithValidMethods(allAlgorithms), jwt.WithAudience(settings.Audiences...), jwt.WithIssuer(settings.Issuer),
 		jwt.WithExpirationRequired(), jwt.WithLeeway(settings.Skew), jwt.WithStrictDecoding(),
 	)}
@@ -61,12 +61,12 @@ func New(ctx context.Context, settings Settings) (*Keeper, error) {
 // Check says whose token that is, and how long it is good. Errors say what is wrong with it.
 func (k *Keeper) Check(token string) (user string, lasts time.Duration, err error) {
 	claims := jwt.MapClaims{}
-	_, err = k.parser.ParseWithClaims(token, claims, k.find)
-	if errors.Is(err, errNoKey) && k.demandRefresh() {
-		_, err = k.parser.ParseWithClaims(token, claims, k.find)
+	_, err = k.parser.ParseWithClaims(token, claims, k.findKeys)
+	if errors.Is(err, errNoKey) && k.requestRefresh() {
+		_, err = k.parser.ParseWithClaims(token, claims, k.findKeys)
 	}
 	if err != nil {
-		return "", 0, explain(err)
+		return "", 0, explainRejection(err)
 	}
 	user, _ = claims[k.settings.Subject].(string)
 	if user == "" {
@@ -88,14 +88,14 @@ var (
 	errNoKey   = errors.New("the token is signed with a key that is not known here")
 )
 
-// find returns the keys that may have signed a token.
-func (k *Keeper) find(token *jwt.Token) (any, error) {
+// findKeys returns the keys that may have signed a token.
+func (k *Keeper) findKeys(token *jwt.Token) (any, error) {
 	if _, has := token.Header[jwt.HeaderCritical]; has {
 		return nil, errors.New("the token has an extension that nobody knows here (crit)")
 	}
 	id, named := token.Header["kid"].(string)
 	var set jwt.VerificationKeySet
-	for _, key := range k.set.Load().keys {
+	for _, key := range k.keys.Load().keys {
 		if (!named || key.id == id) && slices.Contains(key.algorithms, token.Method.Alg()) {
 			set.Keys = append(set.Keys, key.public)
 		}
@@ -106,8 +106,8 @@ func (k *Keeper) find(token *jwt.Token) (any, error) {
 	return set, nil
 }
 
-// explain says in a few words why a token is refused.
-func explain(err error) error {
+// explainRejection says in a few words why a token is refused.
+func explainRejection(err error) error {
 	for _, e := range []struct{ why, says error }{
 		{errNoKey, errNoKey},
 		{jwt.ErrTokenExpired, errExpired},

@@ -25,24 +25,24 @@ import (
 	"barnabas/net/tokens"
 )
 
-func encoded(p []byte) string { return base64.RawURLEncoding.EncodeToString(p) }
+func encodeBase64(p []byte) string { return base64.RawURLEncoding.EncodeToString(p) }
 
-// published returns a key as JWKS has it.
-func published(id string, public crypto.PublicKey) string {
+// encodeJWK returns a key as JWKS has it.
+func encodeJWK(id string, public crypto.PublicKey) string {
 	switch k := public.(type) {
 	case *rsa.PublicKey:
-		return fmt.Sprintf(`{"kty":"RSA","kid":%q,"use":"sig","n":%q,"e":%q}`, id, encoded(k.N.Bytes()), encoded(big.NewInt(int64(k.E)).Bytes()))
+		return fmt.Sprintf(`{"kty":"RSA","kid":%q,"use":"sig","n":%q,"e":%q}`, id, encodeBase64(k.N.Bytes()), encodeBase64(big.NewInt(int64(k.E)).Bytes()))
 	case *ecdsa.PublicKey:
 		point, _ := k.Bytes()
 		half := len(point) / 2
-		return fmt.Sprintf(`{"kty":"EC","kid":%q,"crv":%q,"x":%q,"y":%q}`, id, k.Params().Name, encoded(point[1:1+half]), encoded(point[1+half:]))
+		return fmt.Sprintf(`{"kty":"EC","kid":%q,"crv":%q,"x":%q,"y":%q}`, id, k.Params().Name, encodeBase64(point[1:1+half]), encodeBase64(point[1+half:]))
 	case ed25519.PublicKey:
-		return fmt.Sprintf(`{"kty":"OKP","kid":%q,"crv":"Ed25519","x":%q}`, id, encoded(k))
+		return fmt.Sprintf(`{"kty":"OKP","kid":%q,"crv":"Ed25519","x":%q}`, id, encodeBase64(k))
 	}
 	panic("no such key")
 }
 
-func set(keys ...string) string { return `{"keys":[` + strings.Join(keys, ",") + `]}` }
+func encodeJWKS(keys ...string) string { return `{"keys":[` + strings.Join(keys, ",") + `]}` }
 
 // issuer makes tokens with a key of each kind, and has published the keys in a file.
 type issuer struct {
@@ -66,7 +66,7 @@ func newIssuer(t *testing.T) *issuer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	i.publish(t, set(published("r", i.rsa.Public()), published("e", i.ec.Public()), published("d", i.ed.Public())))
+	i.publish(t, encodeJWKS(encodeJWK("r", i.rsa.Public()), encodeJWK("e", i.ec.Public()), encodeJWK("d", i.ed.Public())))
 	return i
 }
 
@@ -197,11 +197,11 @@ func TestKeysAreReadAgain(t *testing.T) {
 		}
 	}
 	look("nothing happened", false, false, true, false)
-	i.publish(t, set(published("e", i.ec.Public()), published("f", next.ec.Public())))
+	i.publish(t, encodeJWKS(encodeJWK("e", i.ec.Public()), encodeJWK("f", next.ec.Public())))
 	look("there is a key more", true, false, true, true)
 	i.publish(t, `{"keys":[{"kty":`)
 	look("half of a file", false, true, true, true)
-	i.publish(t, set(published("f", next.ec.Public())))
+	i.publish(t, encodeJWKS(encodeJWK("f", next.ec.Public())))
 	look("the old key is gone", true, false, false, true)
 }
 
@@ -209,16 +209,16 @@ func TestKeysThatCannotBeUsed(t *testing.T) {
 	i := newIssuer(t)
 	short := new(big.Int).Lsh(big.NewInt(1), 1023)
 	for text, want := range map[string]string{
-		"":                                  "JWKS",
-		set():                               "no public key",
-		`{"keys":null}`:                     "no public key",
-		set(`{"kty":"oct","k":"c2VjcmV0"}`): "no public key",
-		set(strings.Replace(published("r", i.rsa.Public()), `"sig"`, `"enc"`, 1)):                                         "no public key",
-		set(`{"kty":"EC","crv":"secp256k1","x":"AA","y":"AA"}`):                                                           "no public key",
-		set(`{"kty":"EC","crv":"P-256","x":"AA","y":"!"}`):                                                                "can't be read",
-		set(`{"kty":"EC","crv":"P-256","x":"` + encoded(make([]byte, 32)) + `","y":"` + encoded(make([]byte, 32)) + `"}`): "no key on the curve",
-		set(published("r", &rsa.PublicKey{N: short, E: 65537})):                                                           "too short",
-		set(`{"kty":"RSA","n":"AQAB","e":""}`):                                                                            "can't be read",
+		"":              "JWKS",
+		encodeJWKS():    "no public key",
+		`{"keys":null}`: "no public key",
+		encodeJWKS(`{"kty":"oct","k":"c2VjcmV0"}`):                                                                                         "no public key",
+		encodeJWKS(strings.Replace(encodeJWK("r", i.rsa.Public()), `"sig"`, `"enc"`, 1)):                                                   "no public key",
+		encodeJWKS(`{"kty":"EC","crv":"secp256k1","x":"AA","y":"AA"}`):                                                                     "no public key",
+		encodeJWKS(`{"kty":"EC","crv":"P-256","x":"AA","y":"!"}`):                                                                          "can't be read",
+		encodeJWKS(`{"kty":"EC","crv":"P-256","x":"` + encodeBase64(make([]byte, 32)) + `","y":"` + encodeBase64(make([]byte, 32)) + `"}`): "no key on the curve",
+		encodeJWKS(encodeJWK("r", &rsa.PublicKey{N: short, E: 65537})):                                                                     "too short",
+		encodeJWKS(`{"kty":"RSA","n":"AQAB","e":""}`):                                                                                      "can't be read",
 	} {
 		i.publish(t, text)
 		if _, err := tokens.New(t.Context(), i.settings()); err == nil || !strings.Contains(err.Error(), want) {
@@ -236,7 +236,7 @@ func TestTheKeyOfTheStandard(t *testing.T) {
 			"DtEhU3ljbEg8L38VWAfUAqOyKAM6-Xx-F4GawxaepmXFCgfTjDxw5djxLa8ISlSApmWQxfKTUJqPP3-Kg6NU1Q"
 	)
 	i := newIssuer(t)
-	i.publish(t, set(key))
+	i.publish(t, encodeJWKS(key))
 	k, err := tokens.New(t.Context(), i.settings())
 	if err != nil {
 		t.Fatal(err)
