@@ -11,16 +11,16 @@ type Audit struct {
 	// Found has a sentence for each thing that does not fit.
 	Found []string
 
-	of string
+	component string
 }
 
 // Of has what is found from now on be said of a part of the broker.
 func (a *Audit) Of(part string) *Audit {
-	a.of = part
+	a.component = part
 	return a
 }
 
 // Wrong notes that something does not fit.
 func (a *Audit) Wrong(format string, args ...any) {
-	a.Found = append(a.Found, a.of+": "+fmt.Sprintf(format, args...))
+	a.Found = append(a.Found, a.component+": "+fmt.Sprintf(format, args...))
 }

@@ -22,18 +22,18 @@ import (
 // Codec is the number of a codec, as it stands in a batch's attributes.
 type Codec int8
 
-// The codecs of Kafka.
+// The numCodecs of Kafka.
 const (
 	None Codec = iota
 	Gzip
 	Snappy
 	LZ4
 	Zstd
-	codecs
+	numCodecs
 )
 
 // Known says whether there is such a codec.
-func (c Codec) Known() bool { return c >= None && c < codecs }
+func (c Codec) Known() bool { return c >= None && c < numCodecs }
 
 // String returns the codec's name in Kafka's settings; none is "uncompressed".
 func (c Codec) String() string {
@@ -45,7 +45,7 @@ func (c Codec) String() string {
 
 // ByName returns the codec of that name in Kafka's settings.
 func ByName(name string) (Codec, bool) {
-	for c := None; c < codecs; c++ {
+	for c := None; c < numCodecs; c++ {
 		if c.String() == name {
 			return c, true
 		}
@@ -64,8 +64,8 @@ var (
 const Unbounded int64 = 1 << 62
 
 const (
-	// windowMax is how far back a zstd stream may refer, which it needs memory for; see window.go.
+	// windowMax is how far back a zstd stream may refer, which it needs memory for; see zstd_window.go.
 	windowMax = 8 << 20
-	// keptMax is how much memory for one snappy block is kept for the next batch.
-	keptMax = 256 << 10
+	// maxRetainedBytes is how much memory for one snappy block is kept for the next batch.
+	maxRetainedBytes = 256 << 10
 )

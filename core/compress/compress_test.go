@@ -13,10 +13,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-var real = []Codec{Gzip, Snappy, LZ4, Zstd}
+var allCodecs = []Codec{Gzip, Snappy, LZ4, Zstd}
 
-// foreign are compressors of a client.
-func foreign(t testing.TB) map[Codec]kgo.Compressor {
+// clientCompressors are compressors of a client.
+func clientCompressors(t testing.TB) map[Codec]kgo.Compressor {
 	all := map[Codec]kgo.Compressor{}
 	for codec, theirs := range map[Codec]kgo.CompressionCodec{
 		Gzip: kgo.GzipCompression(), Snappy: kgo.SnappyCompression(), LZ4: kgo.Lz4Compression(), Zstd: kgo.ZstdCompression(),
@@ -30,14 +30,14 @@ func foreign(t testing.TB) map[Codec]kgo.Compressor {
 	return all
 }
 
-func pack(t testing.TB, c kgo.Compressor, p []byte) []byte {
+func compressWith(t testing.TB, c kgo.Compressor, p []byte) []byte {
 	var out bytes.Buffer
 	packed, _ := c.Compress(&out, p)
 	return bytes.Clone(packed)
 }
 
-// open opens p through reads of so many bytes.
-func open(d *Decoder, codec Codec, p []byte, most int64, step int) ([]byte, error) {
+// decompressInSteps opens p through reads of so many bytes.
+func decompressInSteps(d *Decoder, codec Codec, p []byte, most int64, step int) ([]byte, error) {
 	defer d.Close()
 	stream, err := d.Open(int(codec), p, most)
 	if err != nil {
@@ -57,20 +57,20 @@ func open(d *Decoder, codec Codec, p []byte, most int64, step int) ([]byte, erro
 	}
 }
 
-// content draws bytes that repeat themselves more or less. No batch is without: Java reads no snappy of nothing.
-func content(t *rapid.T) []byte {
+// randomContent draws bytes that repeat themselves more or less. No batch is without: Java reads no snappy of nothing.
+func randomContent(t *rapid.T) []byte {
 	piece := rapid.SliceOfN(rapid.Byte(), 1, 3000).Draw(t, "piece")
 	return bytes.Repeat(piece, rapid.IntRange(1, 60).Draw(t, "times"))
 }
 
 func TestWhatAClientCompressesIsOpened(t *testing.T) {
-	theirs := foreign(t)
+	theirs := clientCompressors(t)
 	var d Decoder // one for all: nothing of a batch is left for the next
 	rapid.Check(t, func(t *rapid.T) {
-		p := content(t)
-		codec := rapid.SampledFrom(real).Draw(t, "codec")
-		packed := pack(nil, theirs[codec], p)
-		got, err := open(&d, codec, packed, int64(len(p)), rapid.SampledFrom([]int{1, 7, 4096, 1 << 20}).Draw(t, "step"))
+		p := randomContent(t)
+		codec := rapid.SampledFrom(allCodecs).Draw(t, "codec")
+		packed := compressWith(nil, theirs[codec], p)
+		got, err := decompressInSteps(&d, codec, packed, int64(len(p)), rapid.SampledFrom([]int{1, 7, 4096, 1 << 20}).Draw(t, "step"))
 		if err != nil || !bytes.Equal(got, p) {
 			t.Fatalf("%v: %d bytes of %d: %v", codec, len(got), len(p), err)
 		}
@@ -82,15 +82,15 @@ func TestWhatWeCompressAClientOpens(t *testing.T) {
 	var e Encoder
 	levels := map[Codec][]int{Gzip: {-1, 1, 9}, Snappy: {0}, LZ4: {1, 9, 17}, Zstd: {-131072, 1, 3, 22}}
 	rapid.Check(t, func(t *rapid.T) {
-		p := content(t)
-		codec := rapid.SampledFrom(real).Draw(t, "codec")
+		p := randomContent(t)
+		codec := rapid.SampledFrom(allCodecs).Draw(t, "codec")
 		level := rapid.SampledFrom(levels[codec]).Draw(t, "level")
 		packed, err := e.Append([]byte("before"), codec, level, bytes.NewReader(p), int64(len(p)), 1<<20)
 		if err != nil || !bytes.HasPrefix(packed, []byte("before")) {
 			t.Fatal(err)
 		}
 		packed = packed[len("before"):]
-		again, err := open(&d, codec, packed, int64(len(p)), 4096)
+		again, err := decompressInSteps(&d, codec, packed, int64(len(p)), 4096)
 		if err != nil || !bytes.Equal(again, p) {
 			t.Fatalf("%v: we read %d bytes of %d: %v", codec, len(again), len(p), err)
 		}
@@ -104,13 +104,13 @@ func TestWhatWeCompressAClientOpens(t *testing.T) {
 func TestTheCapIsExact(t *testing.T) {
 	var d Decoder
 	p := bytes.Repeat([]byte("0123456789"), 20_000)
-	for codec, c := range foreign(t) {
-		packed := pack(t, c, p)
+	for codec, c := range clientCompressors(t) {
+		packed := compressWith(t, c, p)
 		for _, step := range []int{1 << 10, 1 << 20} {
-			if got, err := open(&d, codec, packed, int64(len(p)), step); err != nil || len(got) != len(p) {
+			if got, err := decompressInSteps(&d, codec, packed, int64(len(p)), step); err != nil || len(got) != len(p) {
 				t.Errorf("%v, all that is allowed: %d bytes, %v", codec, len(got), err)
 			}
-			got, err := open(&d, codec, packed, int64(len(p))-1, step)
+			got, err := decompressInSteps(&d, codec, packed, int64(len(p))-1, step)
 			if !errors.Is(err, ErrTooLarge) || len(got) >= len(p) {
 				t.Errorf("%v, one byte more: %d bytes, %v", codec, len(got), err)
 			}
@@ -128,11 +128,11 @@ func bombs(t testing.TB) map[string]struct {
 		p     []byte
 	}{}
 	zeros := make([]byte, 64<<20)
-	for codec, c := range foreign(t) {
+	for codec, c := range clientCompressors(t) {
 		all[codec.String()+" of zeros"] = struct {
 			codec Codec
 			p     []byte
-		}{codec, pack(t, c, zeros)}
+		}{codec, compressWith(t, c, zeros)}
 	}
 	add := func(name string, codec Codec, p string) {
 		all[name] = struct {
@@ -179,10 +179,10 @@ func TestBombsCostLittle(t *testing.T) {
 func TestDamageIsAnError(t *testing.T) {
 	var d Decoder
 	p := bytes.Repeat([]byte("some text, "), 5000)
-	for codec, c := range foreign(t) {
-		packed := pack(t, c, p)
+	for codec, c := range clientCompressors(t) {
+		packed := compressWith(t, c, p)
 		for cut := range packed {
-			if got, err := open(&d, codec, packed[:cut], 1<<20, 4096); err == nil && len(got) == len(p) && cut < len(packed)-8 {
+			if got, err := decompressInSteps(&d, codec, packed[:cut], 1<<20, 4096); err == nil && len(got) == len(p) && cut < len(packed)-8 {
 				t.Fatalf("%v cut at %d of %d holds all", codec, cut, len(packed))
 			}
 		}
@@ -204,7 +204,7 @@ func TestDamageIsAnError(t *testing.T) {
 		{"a framed block of negative length", Snappy, framedMagic + "\x00\x00\x00\x01\x00\x00\x00\x01\xff\xff\xff\xff", ErrCorrupt},
 		{"a framed block that is cut off", Snappy, framedMagic + "\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x09abc", ErrCorrupt},
 	} {
-		if got, err := open(&d, c.codec, []byte(c.p), 1<<20, 4096); !errors.Is(err, c.want) {
+		if got, err := decompressInSteps(&d, c.codec, []byte(c.p), 1<<20, 4096); !errors.Is(err, c.want) {
 			t.Errorf("%s: %q, %v, want %v", c.name, got, err, c.want)
 		}
 	}
@@ -216,7 +216,7 @@ func TestFramedSnappyStreamsMayFollowEachOther(t *testing.T) {
 	var d Decoder
 	one, _ := e.Append(nil, Snappy, 0, strings.NewReader(strings.Repeat("a", 70_000)), 70_000, 1<<20)
 	two, _ := e.Append(one, Snappy, 0, strings.NewReader("b"), 1, 1<<20)
-	got, err := open(&d, Snappy, two, 1<<20, 100)
+	got, err := decompressInSteps(&d, Snappy, two, 1<<20, 100)
 	if err != nil || string(got) != strings.Repeat("a", 70_000)+"b" {
 		t.Errorf("%d bytes, %v", len(got), err)
 	}
@@ -226,8 +226,8 @@ func TestOpeningTakesNoMemoryOnceItIsWarm(t *testing.T) {
 	var d Decoder
 	p := bytes.Repeat([]byte("some text, "), 5000)
 	buffer := make([]byte, 8192)
-	for codec, c := range foreign(t) {
-		packed := pack(t, c, p)
+	for codec, c := range clientCompressors(t) {
+		packed := compressWith(t, c, p)
 		got := testing.AllocsPerRun(50, func() {
 			stream, err := d.Open(int(codec), packed, 1<<20)
 			for err == nil {

@@ -13,59 +13,59 @@ import (
 
 // Decoder opens one batch at a time. The zero value is ready.
 type Decoder struct {
-	in     bytes.Reader
-	from   io.Reader // of the codec in use
-	left   int64     // bytes that may still come out
-	codec  Codec
-	gzip   *gzip.Reader
-	snappy snappyReader
-	lz4    *lz4.Reader
-	zstd   *zstd.Decoder
-	narrow narrowed
+	in            bytes.Reader
+	source        io.Reader // of the codec in use
+	remaining     int64     // bytes that may still come out
+	codec         Codec
+	gzip          *gzip.Reader
+	snappy        snappyReader
+	lz4           *lz4.Reader
+	zstd          *zstd.Decoder
+	windowLimiter windowLimiter
 }
 
 // Open returns what p holds compressed, as a stream. After most bytes of it reading fails with ErrTooLarge; what the codec
 // can't read fails with ErrCorrupt. The stream reads p as it goes; it ends with Close, or with the next Open.
 // Errors: ErrCodec, ErrCorrupt.
-func (d *Decoder) Open(codec int, p []byte, most int64) (io.Reader, error) {
+func (d *Decoder) Open(codec int, p []byte, limit int64) (io.Reader, error) {
 	d.in.Reset(p)
-	d.left, d.codec, d.from = most, Codec(codec), nil
+	d.remaining, d.codec, d.source = limit, Codec(codec), nil
 	var err error
 	switch d.codec {
 	case None:
-		d.from = &d.in
+		d.source = &d.in
 	case Gzip:
 		err = d.openGzip()
 	case Snappy:
-		d.snappy.reset(p, most)
-		d.from = &d.snappy
+		d.snappy.reset(p, limit)
+		d.source = &d.snappy
 	case LZ4:
 		if d.lz4 == nil {
 			d.lz4 = lz4.NewReader(nil)
 		}
 		d.lz4.Reset(&d.in)
-		d.from = d.lz4
+		d.source = d.lz4
 	case Zstd:
 		err = d.openZstd(p)
 	default:
 		return nil, fmt.Errorf("%w: %d", ErrCodec, codec)
 	}
 	if err != nil {
-		return nil, d.broken(err)
+		return nil, d.corruptError(err)
 	}
 	return d, nil
 }
 
 func (d *Decoder) openGzip() error {
 	if d.gzip != nil {
-		d.from = d.gzip
+		d.source = d.gzip
 		return d.gzip.Reset(&d.in)
 	}
 	opened, err := gzip.NewReader(&d.in)
 	if err != nil {
 		return err
 	}
-	d.gzip, d.from = opened, opened
+	d.gzip, d.source = opened, opened
 	return nil
 }
 
@@ -78,9 +78,9 @@ func (d *Decoder) openZstd(p []byte) error {
 		}
 		d.zstd = opened
 	}
-	d.from = d.zstd
-	if d.narrow.narrow(p, &d.in) {
-		return d.zstd.Reset(&d.narrow)
+	d.source = d.zstd
+	if d.windowLimiter.reset(p, &d.in) {
+		return d.zstd.Reset(&d.windowLimiter)
 	}
 	return d.zstd.Reset(&d.in)
 }
@@ -90,17 +90,17 @@ func (d *Decoder) Read(p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil
 	}
-	if d.from == nil {
+	if d.source == nil {
 		return 0, io.EOF
 	}
 	// One byte beyond the cap tells that there is more from that there is an end.
-	n, err := d.from.Read(p[:min(int64(len(p)), d.left+1)])
-	d.left -= int64(n)
-	if d.left < 0 {
+	n, err := d.source.Read(p[:min(int64(len(p)), d.remaining+1)])
+	d.remaining -= int64(n)
+	if d.remaining < 0 {
 		return 0, ErrTooLarge
 	}
 	if err != nil && err != io.EOF {
-		return n, d.broken(err)
+		return n, d.corruptError(err)
 	}
 	return n, err
 }
@@ -108,11 +108,11 @@ func (d *Decoder) Read(p []byte) (int, error) {
 // Close lets go of the batch. The codecs' memory is kept for the next.
 func (d *Decoder) Close() {
 	d.in.Reset(nil)
-	d.from = nil
+	d.source = nil
 	d.snappy.close()
 }
 
-func (d *Decoder) broken(err error) error {
+func (d *Decoder) corruptError(err error) error {
 	switch {
 	case errors.Is(err, ErrTooLarge), errors.Is(err, ErrCorrupt):
 		return err

@@ -2,8 +2,8 @@ package compress
 
 import "io"
 
-// openedMax bounds what Opened returns.
-const openedMax = 64 << 20
+// maxDecompressedBytes bounds what Opened returns.
+const maxDecompressedBytes = 64 << 20
 
 // Opened returns records uncompressed: those given, if they are.
 func Opened(codec int, records []byte) ([]byte, error) {
@@ -12,7 +12,7 @@ func Opened(codec int, records []byte) ([]byte, error) {
 	}
 	var decoder Decoder
 	defer decoder.Close()
-	stream, err := decoder.Open(codec, records, openedMax)
+	stream, err := decoder.Open(codec, records, maxDecompressedBytes)
 	if err != nil {
 		return nil, err
 	}

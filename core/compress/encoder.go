@@ -13,30 +13,30 @@ import (
 // Encoder compresses one batch at a time. The zero value is ready. What a codec needs is made for each batch anew: few
 // topics have a compression.type of their own, and levels differ.
 type Encoder struct {
-	piece  []byte // on its way from a stream to the codec
+	chunk  []byte // on its way from a stream to the codec
 	snappy snappyWriter
 }
 
-// pieceBytes is how much of a stream is compressed at once.
-const pieceBytes = 32 << 10
+// chunkBytes is how much of a stream is compressed at once.
+const chunkBytes = 32 << 10
 
 // Append appends what the stream gives, compressed, to dst, as it comes: no more of it is held than a codec looks back. size is
 // how long the stream is. level is the one of Kafka's setting for the codec (compression.gzip.level, …); snappy has none.
 // Errors: ErrOutput when more than most bytes would be appended; ErrCodec; the stream's.
 func (e *Encoder) Append(dst []byte, codec Codec, level int, from io.Reader, size int64, most int) ([]byte, error) {
-	out := &bounded{p: dst, most: len(dst) + most}
+	out := &limitedWriter{buf: dst, limit: len(dst) + most}
 	w, err := e.writer(out, codec, level, size)
 	if err != nil {
 		return dst, fmt.Errorf("%v at level %d: %w", codec, level, err)
 	}
-	if e.piece == nil {
-		e.piece = make([]byte, pieceBytes)
+	if e.chunk == nil {
+		e.chunk = make([]byte, chunkBytes)
 	}
 	for err == nil {
 		var n int
-		n, err = from.Read(e.piece)
+		n, err = from.Read(e.chunk)
 		if n > 0 {
-			if _, failed := w.Write(e.piece[:n]); failed != nil {
+			if _, failed := w.Write(e.chunk[:n]); failed != nil {
 				err = failed
 			}
 		}
@@ -49,38 +49,38 @@ func (e *Encoder) Append(dst []byte, codec Codec, level int, from io.Reader, siz
 	if out.full { // whatever the codec made of that
 		err = ErrOutput
 	}
-	return out.p, err
+	return out.buf, err
 }
 
 // ErrOutput is returned when compressed records do not fit.
 var ErrOutput = errors.New("the records are larger than allowed when compressed")
 
-// bounded takes so many bytes and no more.
-type bounded struct {
-	p    []byte
-	most int
-	full bool
+// limitedWriter takes so many bytes and no more.
+type limitedWriter struct {
+	buf   []byte
+	limit int
+	full  bool
 }
 
-func (b *bounded) Write(p []byte) (int, error) {
-	if b.full = b.full || len(p) > b.most-len(b.p); b.full {
+func (b *limitedWriter) Write(p []byte) (int, error) {
+	if b.full = b.full || len(p) > b.limit-len(b.buf); b.full {
 		return 0, ErrOutput
 	}
-	b.p = append(b.p, p...)
+	b.buf = append(b.buf, p...)
 	return len(p), nil
 }
 
 // Close does nothing: bounded is the writer of what is not compressed.
-func (b *bounded) Close() error { return nil }
+func (b *limitedWriter) Close() error { return nil }
 
-func (e *Encoder) writer(out *bounded, codec Codec, level int, size int64) (io.WriteCloser, error) {
+func (e *Encoder) writer(out *limitedWriter, codec Codec, level int, size int64) (io.WriteCloser, error) {
 	switch codec {
 	case None:
 		return out, nil
 	case Gzip:
 		return gzip.NewWriterLevel(out, level)
 	case Snappy:
-		e.snappy = snappyWriter{to: out, block: e.snappy.block[:0], packed: e.snappy.packed}
+		e.snappy = snappyWriter{out: out, block: e.snappy.block[:0], compressed: e.snappy.compressed}
 		return &e.snappy, nil
 	case LZ4:
 		return lz4Writer(out, level)

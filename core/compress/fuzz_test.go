@@ -9,9 +9,9 @@ import (
 
 // FuzzOpen opens anything: no more comes out than is allowed, errors are ours, and a second look finds the same.
 func FuzzOpen(f *testing.F) {
-	for codec, c := range foreign(f) {
+	for codec, c := range clientCompressors(f) {
 		for _, p := range [][]byte{nil, []byte("a"), bytes.Repeat([]byte("text "), 1000), make([]byte, 100_000)} {
-			f.Add(uint8(codec), uint16(2000), pack(f, c, p))
+			f.Add(uint8(codec), uint16(2000), compressWith(f, c, p))
 		}
 	}
 	for _, bomb := range bombs(f) {

@@ -27,70 +27,70 @@ const ratioMax = 22
 
 // snappyReader gives out block after block.
 type snappyReader struct {
-	p      []byte // what is not opened yet
-	framed bool
-	most   int64
-	block  []byte // an opened block
-	given  int    // bytes of it that were read
-	large  snappyBlock
+	input   []byte // what is not opened yet
+	framed  bool
+	limit   int64
+	block   []byte // an opened block
+	readPos int    // bytes of it that were read
+	large   snappyBlockStream
 }
 
 func (s *snappyReader) reset(p []byte, most int64) {
-	s.p, s.most, s.given, s.block = p, most, 0, s.block[:0]
+	s.input, s.limit, s.readPos, s.block = p, most, 0, s.block[:0]
 	s.large.close()
 	s.framed = len(p) >= framedHeaderBytes && string(p[:len(framedMagic)]) == framedMagic
 }
 
 func (s *snappyReader) close() {
-	s.p, s.given, s.block = nil, 0, s.block[:0]
+	s.input, s.readPos, s.block = nil, 0, s.block[:0]
 	s.large.close()
-	if cap(s.block) > keptMax {
+	if cap(s.block) > maxRetainedBytes {
 		s.block = nil
 	}
 }
 
 // Read reads from the present block.
 func (s *snappyReader) Read(p []byte) (int, error) {
-	for s.given == len(s.block) {
+	for s.readPos == len(s.block) {
 		if n, err := s.large.Read(p); err == nil {
 			return n, nil
 		}
-		if len(s.p) == 0 {
+		if len(s.input) == 0 {
 			return 0, io.EOF
 		}
-		if err := s.next(); err != nil {
+		if err := s.nextBlock(); err != nil {
 			return 0, err
 		}
 	}
-	n := copy(p, s.block[s.given:])
-	s.given += n
+	n := copy(p, s.block[s.readPos:])
+	s.readPos += n
 	return n, nil
 }
 
-// next opens the next block.
-func (s *snappyReader) next() error {
-	block := s.p
+// nextBlock opens the next block.
+func (s *snappyReader) nextBlock() error {
+	block := s.input
 	if s.framed {
-		if len(s.p) >= framedHeaderBytes && string(s.p[:len(framedMagic)]) == framedMagic { // streams may follow each other
-			s.p = s.p[framedHeaderBytes:]
-			s.block, s.given = s.block[:0], 0
+		if len(s.input) >= framedHeaderBytes && string(s.input[:len(framedMagic)]) == framedMagic { // streams may follow each other
+			s.input = s.input[framedHeaderBytes:]
+			s.block, s.readPos = s.block[:0], 0
 			return nil
 		}
-		if len(s.p) < 4 {
+		if len(s.input) < 4 {
 			return io.ErrUnexpectedEOF
 		}
-		length := int64(int32(binary.BigEndian.Uint32(s.p)))
-		if length < 0 || length > int64(len(s.p)-4) {
-			return fmt.Errorf("a block of %d bytes with %d left", length, len(s.p)-4)
+		length := int64(int32(binary.BigEndian.Uint32(s.input)))
+		if length < 0 || length > int64(len(s.input)-4) {
+			return fmt.Errorf("a block of %d bytes with %d left", length, len(s.input)-4)
 		}
-		block, s.p = s.p[4:4+length], s.p[4+length:]
+		block, s.input = s.input[4:4+length], s.input[4+length:]
 	} else {
-		s.p = nil
+		s.input = nil
 	}
-	return s.open(block)
+	return s.decodeBlock(block)
 }
 
-func (s *snappyReader) open(block []byte) error {
+func (s *snappyReader) decodeBlock(block []byte) error {
 	size, err := snappy.DecodedLen(block)
 	if err != nil {
 		return err
@@ -98,12 +98,12 @@ func (s *snappyReader) open(block []byte) error {
 	if int64(size) > ratioMax*int64(len(block)) {
 		return fmt.Errorf("%d bytes that claim to hold %d", len(block), size)
 	}
-	if int64(size) > s.most {
+	if int64(size) > s.limit {
 		return ErrTooLarge
 	}
-	s.most -= int64(size)
-	s.block, s.given = s.block[:0], 0
-	if size > blockWholeMax {
+	s.limit -= int64(size)
+	s.block, s.readPos = s.block[:0], 0
+	if size > maxOneShotBlockBytes {
 		_, head := binary.Uvarint(block)
 		return s.large.open(block[head:], size)
 	}
@@ -116,10 +116,10 @@ func (s *snappyReader) open(block []byte) error {
 
 // snappyWriter writes as Java's library does.
 type snappyWriter struct {
-	to     io.Writer
-	block  []byte // what is not written yet
-	packed []byte
-	begun  bool
+	out         io.Writer
+	block       []byte // what is not written yet
+	compressed  []byte
+	wroteHeader bool
 }
 
 // Write writes every block that becomes full.
@@ -136,25 +136,25 @@ func (s *snappyWriter) Write(p []byte) (n int, err error) {
 
 // Close writes the last block.
 func (s *snappyWriter) Close() error {
-	if len(s.block) == 0 && s.begun {
+	if len(s.block) == 0 && s.wroteHeader {
 		return nil
 	}
 	return s.flush()
 }
 
 func (s *snappyWriter) flush() error {
-	s.packed = s.packed[:0]
-	if !s.begun {
-		s.packed = append(append(s.packed, framedMagic...), 0, 0, 0, 1, 0, 0, 0, 1)
-		s.begun = true
+	s.compressed = s.compressed[:0]
+	if !s.wroteHeader {
+		s.compressed = append(append(s.compressed, framedMagic...), 0, 0, 0, 1, 0, 0, 0, 1)
+		s.wroteHeader = true
 	}
 	if len(s.block) > 0 {
-		at := len(s.packed) + 4
-		s.packed = slices.Grow(s.packed, 4+snappy.MaxEncodedLen(len(s.block)))
-		block := snappy.Encode(s.packed[at:cap(s.packed)], s.block)
-		s.packed = append(binary.BigEndian.AppendUint32(s.packed, uint32(len(block))), block...)
+		at := len(s.compressed) + 4
+		s.compressed = slices.Grow(s.compressed, 4+snappy.MaxEncodedLen(len(s.block)))
+		block := snappy.Encode(s.compressed[at:cap(s.compressed)], s.block)
+		s.compressed = append(binary.BigEndian.AppendUint32(s.compressed, uint32(len(block))), block...)
 		s.block = s.block[:0]
 	}
-	_, err := s.to.Write(s.packed)
+	_, err := s.out.Write(s.compressed)
 	return err
 }

@@ -20,9 +20,9 @@ func elements(block []byte) (p []byte, size int) {
 }
 
 func TestABlockInPiecesHoldsWhatTheLibraryFinds(t *testing.T) {
-	var b snappyBlock // one for all
+	var b snappyBlockStream // one for all
 	rapid.Check(t, func(t *rapid.T) {
-		want := content(t)
+		want := randomContent(t)
 		p, size := elements(snappy.Encode(nil, want))
 		for range rapid.IntRange(0, 2).Draw(t, "changes") {
 			p[rapid.IntRange(0, len(p)-1).Draw(t, "at")] = rapid.Byte().Draw(t, "byte")
@@ -74,7 +74,7 @@ func TestALargeBlockTakesLittleMemory(t *testing.T) {
 func TestOutputIsBounded(t *testing.T) {
 	p := bytes.Repeat([]byte("0123456789"), 20_000)
 	var e Encoder
-	for codec := None; codec < codecs; codec++ {
+	for codec := None; codec < numCodecs; codec++ {
 		pack := func(most int) ([]byte, error) {
 			return e.Append([]byte("before"), codec, 1, bytes.NewReader(p), int64(len(p)), most)
 		}

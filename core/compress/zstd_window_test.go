@@ -19,12 +19,12 @@ func TestWhatKafkaCompressesAtItsHighestLevelsIsOpened(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, step := range []int{1, 100} {
-			if got, err := open(&d, Zstd, p, 100, step); err != nil || string(got) != "hello hello hello hello" {
+			if got, err := decompressInSteps(&d, Zstd, p, 100, step); err != nil || string(got) != "hello hello hello hello" {
 				t.Errorf("%s: %q, %v", text, got, err)
 			}
 		}
 		p[5] = 0x90 // 256 MiB, which Kafka does not open either
-		if _, err := open(&d, Zstd, p, 100, 100); !errors.Is(err, ErrCorrupt) {
+		if _, err := decompressInSteps(&d, Zstd, p, 100, 100); !errors.Is(err, ErrCorrupt) {
 			t.Errorf("256 MiB: %v", err)
 		}
 	}

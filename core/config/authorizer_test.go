@@ -12,8 +12,8 @@ func TestRightsAreReadOrRefused(t *testing.T) {
 		given []string
 		want  string // of the error, or of the users
 	}{
-		{[]string{authorizer + "=" + StandardAuthorizer, "super.users=User:admin; User:CN=a,O=b;"}, "[User:admin User:CN=a,O=b]"},
-		{[]string{authorizer + "=com.example.Own"}, "the only authorizer is " + StandardAuthorizer},
+		{[]string{authorizerConfig + "=" + StandardAuthorizer, "super.users=User:admin; User:CN=a,O=b;"}, "[User:admin User:CN=a,O=b]"},
+		{[]string{authorizerConfig + "=com.example.Own"}, "the only authorizer is " + StandardAuthorizer},
 		{[]string{"super.users=admin"}, `"admin" is no user; write User:NAME`},
 	} {
 		s, _, err := Parse(pairs(c.given...))

@@ -17,8 +17,8 @@ var clientMetricsRules = []struct {
 	{"interval.ms", between(Int, 100, 3_600_000)}, {"match", Rule{Type: List}}, {"metrics", Rule{Type: List}},
 }
 
-// clientsMatchedBy is what a subscription may tell clients apart by.
-var clientsMatchedBy = []string{
+// clientMatchKeys is what a subscription may tell clients apart by.
+var clientMatchKeys = []string{
 	"client_instance_id", "client_id", "client_software_name", "client_software_version", "client_source_address", "client_source_port",
 }
 
@@ -37,7 +37,7 @@ func ValidateClientMetrics(name, text string) error {
 	if !found {
 		return fmt.Errorf("%s: there is no such setting of client metrics; there are interval.ms, match and metrics", name)
 	}
-	v, err := rule.read(text)
+	v, err := rule.parse(text)
 	if err == nil && name == "match" {
 		err = checkMatch(v.list)
 	}
@@ -51,8 +51,8 @@ func ValidateClientMetrics(name, text string) error {
 func checkMatch(words []string) error {
 	for _, word := range words {
 		by, expression, isPair := strings.Cut(word, "=")
-		if !isPair || !slices.Contains(clientsMatchedBy, strings.TrimSpace(by)) {
-			return fmt.Errorf("holds %q; write NAME=EXPRESSION, with one of these names: %s", word, strings.Join(clientsMatchedBy, ", "))
+		if !isPair || !slices.Contains(clientMatchKeys, strings.TrimSpace(by)) {
+			return fmt.Errorf("holds %q; write NAME=EXPRESSION, with one of these names: %s", word, strings.Join(clientMatchKeys, ", "))
 		}
 		_, err := syntax.Parse(strings.TrimSpace(expression), syntax.Perl)
 		var bad *syntax.Error

@@ -50,11 +50,11 @@ var clusterRows = []Row{
 		Meaning: "a replica that has not caught up with its leader for this long is not in sync any more",
 	},
 	{
-		Name: "leader.replication.throttled.rate", Rule: atLeast(Long, 0), Default: forever, Dynamic: true,
+		Name: "leader.replication.throttled.rate", Rule: atLeast(Long, 0), Default: longMaxText, Dynamic: true,
 		Meaning: "bytes a second that slowed replicas copy from this broker (leader.replication.throttled.replicas)",
 	},
 	{
-		Name: "follower.replication.throttled.rate", Rule: atLeast(Long, 0), Default: forever, Dynamic: true,
+		Name: "follower.replication.throttled.rate", Rule: atLeast(Long, 0), Default: longMaxText, Dynamic: true,
 		Meaning: "bytes a second that slowed replicas of this broker copy (follower.replication.throttled.replicas)",
 	},
 	{
@@ -82,7 +82,7 @@ func (s *Settings) Voters() []Voter { return slices.Clone(s.voters) }
 // IsVoter says whether this node is meant to vote on the metadata.
 func (s *Settings) IsVoter() bool {
 	roles := s.List("process.roles")
-	return len(roles) == 0 || contains(roles, "controller")
+	return len(roles) == 0 || containsFold(roles, "controller")
 }
 
 // IsBroker says whether this node keeps records. One that has a listener for clients does, whatever its roles are called.
@@ -90,9 +90,9 @@ func (s *Settings) IsBroker() bool { return len(s.listeners) > 0 }
 
 // AmongVoters returns the settings of a node in a cluster with so many voters: new topics get as many replicas, up to three, unless that is set.
 func (s *Settings) AmongVoters(voters int) *Settings {
-	i := place("default.replication.factor")
-	factor := int64(max(1, min(replicasMost, voters)))
-	if s.values[i].given || s.values[i].number == factor {
+	i := rowIndex("default.replication.factor")
+	factor := int64(max(1, min(maxDefaultReplicas, voters)))
+	if s.values[i].isExplicit || s.values[i].number == factor {
 		return s
 	}
 	now := *s
@@ -104,7 +104,7 @@ func (s *Settings) AmongVoters(voters int) *Settings {
 }
 
 // Meeting returns the listeners to open for other voters.
-func (s *Settings) Meeting() []Listener { return slices.Clone(s.meeting) }
+func (s *Settings) Meeting() []Listener { return slices.Clone(s.controllerListeners) }
 
 // ControllerListener returns the listener where this node reaches controllers: the first one that is named for them, which it may not open
 // itself. Its address is the others'.
@@ -115,32 +115,32 @@ func (s *Settings) ControllerListener() Listener {
 		return l
 	}
 	l.Name = strings.ToUpper(names[0])
-	protocols, _ := s.protocols() // Parse has rejected a malformed map
+	protocols, _ := s.protocolMap() // Parse has rejected a malformed map
 	l.Protocol, _ = s.controllerProtocol(names[0], protocols)
 	return l
 }
 
 // IsOwnController says whether a HOST:PORT is certainly that of a listener for controllers here, opened or not. A machine may have more names.
 func (s *Settings) IsOwnController(address string) bool {
-	host, port := cutPort(address)
+	host, port := splitHostPort(address)
 	for _, text := range s.List("listeners") {
-		name, own, err := cutListener(text)
-		if err != nil || !contains(s.List("controller.listener.names"), name) {
+		name, own, err := splitListener(text)
+		if err != nil || !containsFold(s.List("controller.listener.names"), name) {
 			continue
 		}
-		ownHost, ownPort := cutPort(own)
+		ownHost, ownPort := splitHostPort(own)
 		isEverywhere := ownHost == "" || ownHost == "0.0.0.0" || ownHost == "::"
-		if port == ownPort && (host == ownHost || isLocal(host) && (isEverywhere || isLocal(ownHost))) {
+		if port == ownPort && (host == ownHost || isLoopback(host) && (isEverywhere || isLoopback(ownHost))) {
 			return true
 		}
 	}
 	return false
 }
 
-func isLocal(host string) bool { return host == "localhost" || host == "127.0.0.1" || host == "::1" }
+func isLoopback(host string) bool { return host == "localhost" || host == "127.0.0.1" || host == "::1" }
 
-// cutPort returns the host without brackets, and the port.
-func cutPort(address string) (host, port string) {
+// splitHostPort returns the host without brackets, and the port.
+func splitHostPort(address string) (host, port string) {
 	colon := strings.LastIndexByte(address, ':')
 	if colon < 0 {
 		return address, ""
@@ -148,8 +148,8 @@ func cutPort(address string) (host, port string) {
 	return strings.Trim(address[:colon], "[]"), address[colon+1:]
 }
 
-// replicasMost is how many replicas a new topic has unless a setting says otherwise, in a cluster that has as many nodes.
-const replicasMost = 3
+// maxDefaultReplicas is how many replicas a new topic has unless a setting says otherwise, in a cluster that has as many nodes.
+const maxDefaultReplicas = 3
 
 // readVoters finds the nodes that vote. Whether this one does is the folder's to say, once it has begun.
 func (s *Settings) readVoters() error {

@@ -273,18 +273,18 @@ func TestTable(t *testing.T) {
 		t.Error("a list of names is not sorted")
 	}
 	seen := map[string]bool{}
-	for _, name := range names() {
+	for _, name := range knownNames() {
 		if seen[name] {
 			t.Error(name, "stands there twice")
 		}
 		seen[name] = true
 	}
-	for _, row := range table {
+	for _, row := range brokerTable {
 		for _, v := range append(slices.Clone(row.Simulation), row.Default) {
 			if v == "" && row.isOptional() {
 				continue
 			}
-			if _, err := row.Rule.read(v); err != nil {
+			if _, err := row.Rule.parse(v); err != nil {
 				t.Errorf("%s=%s %v", row.Name, v, err)
 			}
 		}
@@ -297,11 +297,11 @@ func TestTable(t *testing.T) {
 			t.Error(err)
 		}
 		for _, synonym := range row.Broker {
-			i := find(synonym.Name)
+			i := findRow(synonym.Name)
 			if i < 0 {
 				t.Fatal(synonym.Name, "is no row")
 			}
-			if s := table[i].Rule; s.Type != row.Rule.Type && synonym.Factor == 1 || s.isNumber() != row.Rule.isNumber() {
+			if s := brokerTable[i].Rule; s.Type != row.Rule.Type && synonym.Factor == 1 || s.isNumber() != row.Rule.isNumber() {
 				t.Error(synonym.Name, "is of another type than", row.Name)
 			}
 		}
@@ -318,7 +318,7 @@ func TestDrawnSettingsAreValid(t *testing.T) {
 	var try func(left []string, chosen map[string]int)
 	try = func(left []string, chosen map[string]int) {
 		if len(left) > 0 {
-			for i := range table[find(left[0])].Simulation {
+			for i := range brokerTable[findRow(left[0])].Simulation {
 				chosen[left[0]] = i
 				try(left[1:], chosen)
 			}
@@ -391,7 +391,7 @@ func TestNearest(t *testing.T) {
 			t.Errorf("%q of %q: %q, want %q", c.name, c.names, got, c.want)
 		}
 	}
-	if got := distance("ca", "ac"); got != 1 {
+	if got := editDistance("ca", "ac"); got != 1 {
 		t.Error("two swapped letters are", got, "edits")
 	}
 }

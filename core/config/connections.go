@@ -28,7 +28,7 @@ func connectionsPerIP(words []string) (map[string]int, error) {
 		case colon < 1:
 			return nil, fmt.Errorf("%q is no pair; write ADDRESS:NUMBER", word)
 		}
-		v, err := atLeast(Int, 0).read(word[colon+1:])
+		v, err := atLeast(Int, 0).parse(word[colon+1:])
 		if err != nil {
 			return nil, fmt.Errorf("the number of %q %w", word, err)
 		}
@@ -37,13 +37,13 @@ func connectionsPerIP(words []string) (map[string]int, error) {
 	return most, nil
 }
 
-// requestMemoryLeast has room for some hundred small requests at once. A larger one is let in by itself.
-const requestMemoryLeast = 64 << 10
+// minRequestMemory has room for some hundred small requests at once. A larger one is let in by itself.
+const minRequestMemory = 64 << 10
 
 // checkRequestMemory sees to it that requests don't have to wait for each other. Kafka wants room for the largest request, and
 // takes 0 for no bound.
 func (s *Settings) checkRequestMemory() error {
-	most, least := s.Long("queued.max.request.bytes"), int64(min(requestMemoryLeast, s.Int("socket.request.max.bytes")))
+	most, least := s.Long("queued.max.request.bytes"), int64(min(minRequestMemory, s.Int("socket.request.max.bytes")))
 	if most <= 0 || most >= least {
 		return nil
 	}

@@ -16,9 +16,9 @@ func millionths(text string) int64 {
 	return n
 }
 
-// readAmount reads a number that may have a fraction and an exponent, as Kafka prints doubles, and returns its whole part, or the
+// parseAmount reads a number that may have a fraction and an exponent, as Kafka prints doubles, and returns its whole part, or the
 // greatest there is.
-func readAmount(text string, least int64) (int64, error) {
+func parseAmount(text string, least int64) (int64, error) {
 	mantissa, exponent, hasExponent := strings.Cut(strings.ToUpper(text), "E")
 	whole, fraction, _ := strings.Cut(mantissa, ".")
 	shift := 0

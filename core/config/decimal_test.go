@@ -4,7 +4,7 @@ import "testing"
 
 func TestDecimals(t *testing.T) {
 	for text, want := range map[string]int64{"0": 0, "0.5": 500000, "1": 1000000, "1.0": 1000000, ".25": 250000, "0.1234567": 123456, "000.1": 100000} {
-		v, err := Rule{Type: Ratio}.read(text)
+		v, err := Rule{Type: Ratio}.parse(text)
 		if err != nil || v.number != want {
 			t.Errorf("%s has %d millionths, %v; want %d", text, v.number, err, want)
 		}
@@ -14,12 +14,12 @@ func TestDecimals(t *testing.T) {
 		"1": 1, "1000000": 1000000, "1.5E6": 1500000, "12.9": 12, "2e3": 2000, "1500E-2": 15, doubleMax: longMax, "9223372036854775807": longMax,
 		"9223372036854775808": longMax, "0.0001E5": 10,
 	} {
-		if v, err := rule.read(text); err != nil || v.number != want {
+		if v, err := rule.parse(text); err != nil || v.number != want {
 			t.Errorf("%s is %d, %v; want %d", text, v.number, err, want)
 		}
 	}
 	for _, text := range []string{"", "-1", "1E", "E5", "x", "1,5", "0", "0.9", "1E-1", "1.2.3", "NaN"} {
-		if v, err := rule.read(text); err == nil {
+		if v, err := rule.parse(text); err == nil {
 			t.Errorf("%q is taken for %d", text, v.number)
 		}
 	}

@@ -38,14 +38,14 @@ const (
 
 // Describe describes the broker's settings, in the table's order.
 func (s *Settings) Describe() []Description {
-	all := make([]Description, len(table))
-	for i, row := range table {
+	all := make([]Description, len(brokerTable))
+	for i, row := range brokerTable {
 		e := &s.values[i]
 		all[i] = Description{
 			Name: row.Name, Value: e.text, HasValue: !e.unset, Type: row.Rule.Type, Meaning: row.Meaning,
 			Synonyms: s.synonyms(Synonym{row.Name, 1}), Source: SourceDefault, IsSensitive: e.isProvidedText(row),
 		}
-		if e.given {
+		if e.isExplicit {
 			all[i].Source = all[i].Synonyms[0].Source
 		}
 	}
@@ -57,13 +57,13 @@ func (s *Settings) Describe() []Description {
 func (t TopicSettings) Describe() []Description {
 	var all []Description
 	for _, row := range topicTable {
-		own, given := t.given(row)
+		own, given := t.explicitValue(row)
 		if row.isOptional() && !given {
 			continue
 		}
 		e := entry{value: own}
 		if !given {
-			e = t.inForce(row)
+			e = t.effective(row)
 		}
 		d := Description{
 			Name: row.Name, Value: e.text, HasValue: true, Type: row.Rule.Type, Meaning: row.Meaning(), Source: SourceDefault,
@@ -85,18 +85,18 @@ func (t TopicSettings) Describe() []Description {
 func (s *Settings) synonyms(of ...Synonym) []DescribedSynonym {
 	var own, all, given, defaults []DescribedSynonym
 	for _, synonym := range of {
-		i := place(synonym.Name)
-		if e, ok := s.own.at(i); ok {
+		i := rowIndex(synonym.Name)
+		if e, ok := s.brokerLayer.at(i); ok {
 			own = append(own, DescribedSynonym{synonym.Name, e.text, SourceDynamicBroker})
 		}
-		if e, ok := s.all.at(i); ok {
+		if e, ok := s.clusterLayer.at(i); ok {
 			all = append(all, DescribedSynonym{synonym.Name, e.text, SourceDynamicDefault})
 		}
-		if e := &s.started()[i]; e.given {
+		if e := &s.staticValues()[i]; e.isExplicit {
 			given = append(given, DescribedSynonym{synonym.Name, e.text, SourceBroker})
 		}
-		if !table[i].isOptional() {
-			defaults = append(defaults, DescribedSynonym{synonym.Name, table[i].Default, SourceDefault})
+		if !brokerTable[i].isOptional() {
+			defaults = append(defaults, DescribedSynonym{synonym.Name, brokerTable[i].Default, SourceDefault})
 		}
 	}
 	return slices.Concat(own, all, given, defaults)

@@ -13,7 +13,7 @@ import (
 type layer []entry
 
 func (l layer) at(i int) (entry, bool) {
-	if l == nil || !l[i].given {
+	if l == nil || !l[i].isExplicit {
 		return entry{}, false
 	}
 	return l[i], true
@@ -21,11 +21,11 @@ func (l layer) at(i int) (entry, bool) {
 
 // IsDynamic says whether the setting may change while a broker runs.
 func IsDynamic(name string) bool {
-	if i := find(name); i >= 0 && table[i].Name == name && table[i].Dynamic {
+	if i := findRow(name); i >= 0 && brokerTable[i].Name == name && brokerTable[i].Dynamic {
 		return true
 	}
-	if _, row, ok := cutOfListener(name); ok {
-		return table[row].Dynamic
+	if _, row, ok := splitListenerOverride(name); ok {
+		return brokerTable[row].Dynamic
 	}
 	_, ok := dynamicTopicRow(name)
 	return ok
@@ -38,9 +38,9 @@ func HasEffect(of int8, name string) bool {
 		row, ok := FindTopic(name)
 		return ok && row.Effect
 	case OfBroker:
-		_, _, isOfListener := cutOfListener(name)
-		_, _, isJAAS := cutJAAS(name)
-		return find(name) >= 0 || isOfListener || isJAAS
+		_, _, isOfListener := splitListenerOverride(name)
+		_, _, isJAAS := splitJAASName(name)
+		return findRow(name) >= 0 || isOfListener || isJAAS
 	case OfGroup:
 		_, ok := findGroup(name)
 		return ok
@@ -62,55 +62,55 @@ func dynamicTopicRow(name string) (TopicRow, bool) {
 // With returns the settings with what the metadata say on top: values for this broker alone, and below them values for all
 // brokers. What may not change, or can't be read, counts as not given, as a controller that allows more may have let it in.
 func (s *Settings) With(own, all func(name string) (string, bool)) *Settings {
-	start := s.started()
-	staticOfListeners := s.ofListeners
+	start := s.staticValues()
+	staticOfListeners := s.overrides
 	if s.static != nil {
-		staticOfListeners = s.staticOfListeners
+		staticOfListeners = s.staticOverrides
 	}
 	with := &Settings{
-		values: slices.Clone(start), static: start, listeners: s.listeners, interBroker: s.interBroker, meeting: s.meeting,
-		ofListeners: slices.Clone(staticOfListeners), staticOfListeners: staticOfListeners, jaas: s.jaas,
+		values: slices.Clone(start), static: start, listeners: s.listeners, interBroker: s.interBroker, controllerListeners: s.controllerListeners,
+		overrides: slices.Clone(staticOfListeners), staticOverrides: staticOfListeners, jaas: s.jaas,
 	}
-	with.all = with.lay(all)
-	with.layListeners(all)
-	with.own = with.lay(own)
-	with.layListeners(own)
+	with.clusterLayer = with.applyLayer(all)
+	with.applyListenerLayer(all)
+	with.brokerLayer = with.applyLayer(own)
+	with.applyListenerLayer(own)
 	return with
 }
 
-// layListeners applies the dynamic configs that have the prefix of one of this node's listeners.
-func (s *Settings) layListeners(given func(name string) (string, bool)) {
+// applyListenerLayer applies the dynamic configs that have the prefix of one of this node's listeners.
+func (s *Settings) applyListenerLayer(given func(name string) (string, bool)) {
 	for _, l := range s.AllListeners() {
-		for i := range table {
-			if !table[i].PerListener || !table[i].Dynamic {
+		for i := range brokerTable {
+			if !brokerTable[i].PerListener || !brokerTable[i].Dynamic {
 				continue
 			}
-			o := ofListener{scope: strings.ToLower(l.Name), row: i}
+			o := listenerOverride{scope: strings.ToLower(l.Name), row: i}
 			text, ok := given(o.name())
 			if !ok {
 				continue
 			}
-			if v, err := table[i].Rule.read(text); err == nil {
-				o.entry = entry{value: v, given: true}
-				s.override(o)
+			if v, err := brokerTable[i].Rule.parse(text); err == nil {
+				o.entry = entry{value: v, isExplicit: true}
+				s.setOverride(o)
 			}
 		}
 	}
 }
 
-// started returns the values that the process was started with.
-func (s *Settings) started() []entry {
+// staticValues returns the values that the process was started with.
+func (s *Settings) staticValues() []entry {
 	if s.static != nil {
 		return s.static
 	}
 	return s.values
 }
 
-// lay puts a layer on top of the values.
-func (s *Settings) lay(given func(name string) (string, bool)) layer {
-	l := make(layer, len(table))
-	for i := range table {
-		name := table[i].Name
+// applyLayer puts a layer on top of the values.
+func (s *Settings) applyLayer(given func(name string) (string, bool)) layer {
+	l := make(layer, len(brokerTable))
+	for i := range brokerTable {
+		name := brokerTable[i].Name
 		if !IsDynamic(name) {
 			continue
 		}
@@ -118,12 +118,12 @@ func (s *Settings) lay(given func(name string) (string, bool)) layer {
 		if !ok || s.ValidateBrokerConfig(name, text) != nil {
 			continue
 		}
-		v, err := table[i].Rule.read(text)
+		v, err := brokerTable[i].Rule.parse(text)
 		if err != nil {
 			continue
 		}
-		l[i] = entry{value: v, given: true}
-		s.values[i].value, s.values[i].given, s.values[i].unset = v, true, false
+		l[i] = entry{value: v, isExplicit: true}
+		s.values[i].value, s.values[i].isExplicit, s.values[i].unset = v, true, false
 	}
 	return l
 }
@@ -131,14 +131,14 @@ func (s *Settings) lay(given func(name string) (string, bool)) layer {
 // ValidateBrokerConfig says what is wrong with giving a running broker the setting. What may not change is another matter:
 // see IsDynamic.
 func (s *Settings) ValidateBrokerConfig(name, text string) error {
-	i := find(name)
-	if _, row, ok := cutOfListener(name); ok {
+	i := findRow(name)
+	if _, row, ok := splitListenerOverride(name); ok {
 		i = row
 	}
 	if i < 0 {
-		return fmt.Errorf("%s: there is no such setting; the nearest is %s", name, Nearest(name, names()))
+		return fmt.Errorf("%s: there is no such setting; the nearest is %s", name, Nearest(name, knownNames()))
 	}
-	if v, err := table[i].Rule.read(text); err != nil {
+	if v, err := brokerTable[i].Rule.parse(text); err != nil {
 		return fmt.Errorf("%s=%s %w", name, v.text, err)
 	}
 	if name == perIPOverrides {
@@ -161,18 +161,18 @@ func (s *Settings) ValidateBrokerConfig(name, text string) error {
 }
 
 // IsKnown says whether a broker may be given the setting.
-func IsKnown(name string) bool { return find(name) >= 0 || isWithoutEffect(name) }
+func IsKnown(name string) bool { return findRow(name) >= 0 || isIgnored(name) }
 
 // IsDescribed reports whether Describe and DescribeDefaults cover the broker config.
-func IsDescribed(name string) bool { return find(name) >= 0 }
+func IsDescribed(name string) bool { return findRow(name) >= 0 }
 
 // Words returns the words of a broker's list, or none.
 func (s *Settings) Words(name string) []string {
-	if i := find(name); i >= 0 {
+	if i := findRow(name); i >= 0 {
 		return slices.Clone(s.values[i].list)
 	}
-	if scope, row, ok := cutOfListener(name); ok {
-		return slices.Clone(s.valueOf(scope, table[row].Name).list)
+	if scope, row, ok := splitListenerOverride(name); ok {
+		return slices.Clone(s.listenerValue(scope, brokerTable[row].Name).list)
 	}
 	return nil
 }
@@ -180,8 +180,8 @@ func (s *Settings) Words(name string) []string {
 // DescribeDefaults describes what the metadata say for all brokers.
 func (s *Settings) DescribeDefaults() []Description {
 	var all []Description
-	for i, row := range table {
-		if e, ok := s.all.at(i); ok {
+	for i, row := range brokerTable {
+		if e, ok := s.clusterLayer.at(i); ok {
 			all = append(all, Description{
 				Name: row.Name, Value: e.text, HasValue: true, Type: row.Rule.Type, Meaning: row.Meaning, Source: SourceDynamicDefault,
 				Synonyms: []DescribedSynonym{{row.Name, e.text, SourceDynamicDefault}},

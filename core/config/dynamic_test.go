@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// saying is a layer of NAME=VALUE words.
-func saying(words string) func(string) (string, bool) {
+// layerOf is a layer of NAME=VALUE words.
+func layerOf(words string) func(string) (string, bool) {
 	given := map[string]string{}
 	for _, word := range strings.Fields(words) {
 		name, value, _ := strings.Cut(word, "=")
@@ -27,8 +27,8 @@ func TestWhatTheMetadataSayLiesOnTop(t *testing.T) {
 		{"message.max.bytes=7000", "message.max.bytes=6000", "7000 2: 7000(2) 6000(3) 5000(4) 1048588(5)"},
 		{"message.max.bytes=many", "message.max.bytes=-1", "5000 4: 5000(4) 1048588(5)"}, // a controller let it in
 	} {
-		s := start.With(saying(c.own), saying(c.all))
-		s = s.With(saying(c.own), saying(c.all)) // upon the start, whatever was on top before
+		s := start.With(layerOf(c.own), layerOf(c.all))
+		s = s.With(layerOf(c.own), layerOf(c.all)) // upon the start, whatever was on top before
 		got := ""
 		for _, d := range s.Describe() {
 			if d.Name != "message.max.bytes" {
@@ -47,8 +47,8 @@ func TestWhatTheMetadataSayLiesOnTop(t *testing.T) {
 		t.Error("the settings of the start changed")
 	}
 	// Milliseconds win over the hours of the start; hours do not change.
-	s := start.With(saying("log.retention.ms=7 node.id=9"), saying("log.retention.hours=2"))
-	topic := s.OfTopic(saying(""))
+	s := start.With(layerOf("log.retention.ms=7 node.id=9"), layerOf("log.retention.hours=2"))
+	topic := s.OfTopic(layerOf(""))
 	if topic.Milliseconds("retention.ms") != 7 || s.Int("log.retention.hours") != 1 || s.Int("node.id") != start.Int("node.id") {
 		t.Errorf("retention.ms %d, hours %d", topic.Milliseconds("retention.ms"), s.Int("log.retention.hours"))
 	}
@@ -62,7 +62,7 @@ func TestWhatIsNoDefaultOfTopicsChangesToo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := start.With(saying("max.connections.per.ip.overrides=127.0.0.1:4,[::1]:5 producer.id.expiration.ms=0"), saying("max.connections=7"))
+	s := start.With(layerOf("max.connections.per.ip.overrides=127.0.0.1:4,[::1]:5 producer.id.expiration.ms=0"), layerOf("max.connections=7"))
 	of, err := s.ConnectionsPerIP()
 	if s.Int("max.connections") != 7 || fmt.Sprint(of) != "map[127.0.0.1:4 ::1:5]" || err != nil || s.Int("max.connections.per.ip") != intMax {
 		t.Errorf("%d, %v, %v", s.Int("max.connections"), of, err)
@@ -94,8 +94,8 @@ func TestWhatMayChangeWhileABrokerRuns(t *testing.T) {
 
 // What Kafka changes on a running broker changes here, too, but for where it listens, and how clients log in there.
 func TestWhatKafkaChangesChangesHere(t *testing.T) {
-	kafkaSettings(t, func(of, name, _, when string) {
-		if of != "broker" || find(name) < 0 || name == "listeners" || name == "listener.security.protocol.map" || strings.HasPrefix(name, "sasl.") ||
+	forEachKafkaConfig(t, func(of, name, _, when string) {
+		if of != "broker" || findRow(name) < 0 || name == "listeners" || name == "listener.security.protocol.map" || strings.HasPrefix(name, "sasl.") ||
 			name == ProvidersConfig {
 			return
 		}
@@ -116,12 +116,12 @@ func TestAGroupsTimes(t *testing.T) {
 		{"consumer.session.timeout.ms=1000 consumer.heartbeat.interval.ms=100000", "20s 15s 1s"}, // the bounds were others
 		{"consumer.session.timeout.ms=soon", "30s 5s 1s"},
 	} {
-		times := broker.OfGroup(saying(c.own)).Times("consumer")
+		times := broker.OfGroup(layerOf(c.own)).Times("consumer")
 		if got := fmt.Sprint(times.Session, times.Heartbeat, times.AssignmentInterval); got != c.want {
 			t.Errorf("%s: %s, want %s", c.own, got, c.want)
 		}
 	}
-	if err := broker.OfGroup(saying("consumer.heartbeat.interval.ms=15000")).Check(); err != nil {
+	if err := broker.OfGroup(layerOf("consumer.heartbeat.interval.ms=15000")).Check(); err != nil {
 		t.Error(err)
 	}
 }

@@ -9,8 +9,8 @@ import (
 
 const environmentPrefix = "BARNABAS_"
 
-// forCommands are BARNABAS_BOOTSTRAP_SERVER and BARNABAS_COMMAND_CONFIG, which tell commands how to reach a broker, and the broker nothing.
-var forCommands = []string{"BOOTSTRAP_SERVER", "COMMAND_CONFIG"}
+// clientVariables are BARNABAS_BOOTSTRAP_SERVER and BARNABAS_COMMAND_CONFIG, which tell commands how to reach a broker, and the broker nothing.
+var clientVariables = []string{"BOOTSTRAP_SERVER", "COMMAND_CONFIG"}
 
 // Environment returns the settings among environment variables ("NAME=value"): BARNABAS_LOG_SEGMENT_BYTES is
 // log.segment.bytes. They come in ascending order of their names.
@@ -19,11 +19,11 @@ func Environment(variables []string) []Pair {
 	for _, variable := range variables {
 		name, value, _ := strings.Cut(variable, "=")
 		rest, ours := strings.CutPrefix(name, environmentPrefix)
-		if !ours || isServiceLink(rest, value) || slices.Contains(forCommands, rest) {
+		if !ours || isServiceLink(rest, value) || slices.Contains(clientVariables, rest) {
 			continue
 		}
 		pairs = append(pairs, Pair{
-			Name: settingOf(rest), Value: value,
+			Name: configNameOf(rest), Value: value,
 			Origin: Origin{Source: FromEnvironment, Name: name},
 		})
 	}
@@ -31,8 +31,8 @@ func Environment(variables []string) []Pair {
 	return pairs
 }
 
-// kafkasPrefix is what the variables begin with that Kafka's container images read.
-const kafkasPrefix = "KAFKA_"
+// kafkaPrefix is what the variables begin with that Kafka's container images read.
+const kafkaPrefix = "KAFKA_"
 
 // imagePrefixes follow KAFKA_ in the other variables with which container images configure a broker,
 // its stores and its users.
@@ -48,8 +48,8 @@ func WarnOfKafkas(variables []string) Warning {
 	var names []string
 	for _, variable := range variables {
 		name, _, _ := strings.Cut(variable, "=")
-		rest, kafkas := strings.CutPrefix(name, kafkasPrefix)
-		if kafkas && (HasEffect(OfBroker, settingOf(rest)) || beginsWith(rest, imagePrefixes)) {
+		rest, kafkas := strings.CutPrefix(name, kafkaPrefix)
+		if kafkas && (HasEffect(OfBroker, configNameOf(rest)) || hasAnyPrefix(rest, imagePrefixes)) {
 			names = append(names, name)
 		}
 	}
@@ -58,11 +58,11 @@ func WarnOfKafkas(variables []string) Warning {
 	}
 	slices.Sort(names)
 	return Warning("environment variables that are not read here: " + strings.Join(names, ", ") +
-		"; settings are called " + environmentPrefix + "... instead of " + kafkasPrefix + "...")
+		"; settings are called " + environmentPrefix + "... instead of " + kafkaPrefix + "...")
 }
 
-// settingOf returns the name of the setting that a variable stands for.
-func settingOf(rest string) string { return strings.ToLower(strings.ReplaceAll(rest, "_", ".")) }
+// configNameOf returns the name of the setting that a variable stands for.
+func configNameOf(rest string) string { return strings.ToLower(strings.ReplaceAll(rest, "_", ".")) }
 
 // isServiceLink tells the variables that Kubernetes sets in every container near a service called barnabas or barnabas-something.
 // Refusing them as unknown settings would keep a broker from starting beside its own services. No setting is called like them; a

@@ -13,59 +13,59 @@ type GroupRow struct {
 	// Broker is the setting that holds for groups that have none of their own. "": Default does.
 	Broker, Default string
 
-	least, most string // the broker's settings between which it has to lie; "": none
-	meaning     string // "": that of the broker's setting
+	minConfig, maxConfig string // the broker's settings between which it has to lie; "": none
+	doc                  string // "": that of the broker's setting
 }
 
 // Meaning says what the setting does.
 func (r GroupRow) Meaning() string {
-	if r.meaning != "" {
-		return r.meaning
+	if r.doc != "" {
+		return r.doc
 	}
-	return table[place(r.Broker)].Meaning
+	return brokerTable[rowIndex(r.Broker)].Meaning
 }
 
-// ofGroups returns the row of a setting that brokers have too, between bounds.
-func ofGroups(kind, rest string, rule Rule) GroupRow {
+// boundedGroupRow returns the row of a setting that brokers have too, between bounds.
+func boundedGroupRow(kind, rest string, rule Rule) GroupRow {
 	return GroupRow{
 		Name: kind + "." + rest, Rule: rule, Broker: "group." + kind + "." + rest,
-		least: "group." + kind + ".min." + rest, most: "group." + kind + ".max." + rest,
+		minConfig: "group." + kind + ".min." + rest, maxConfig: "group." + kind + ".max." + rest,
 	}
 }
 
-const offsetReset = "share.auto.offset.reset"
+const offsetResetConfig = "share.auto.offset.reset"
 
 // groupTable is in ascending order of names.
 var groupTable = []GroupRow{
-	ofGroups("consumer", "assignment.interval.ms", atLeast(Duration, 0)),
-	ofGroups("consumer", "heartbeat.interval.ms", atLeast(Duration, 1)),
-	ofGroups("consumer", "session.timeout.ms", atLeast(Duration, 1)),
-	ofGroups("share", "assignment.interval.ms", atLeast(Duration, 0)),
+	boundedGroupRow("consumer", "assignment.interval.ms", atLeast(Duration, 0)),
+	boundedGroupRow("consumer", "heartbeat.interval.ms", atLeast(Duration, 1)),
+	boundedGroupRow("consumer", "session.timeout.ms", atLeast(Duration, 1)),
+	boundedGroupRow("share", "assignment.interval.ms", atLeast(Duration, 0)),
 	{
-		Name: offsetReset, Rule: Rule{Type: String}, Default: "latest",
-		meaning: "where a share group begins with a partition: earliest, latest, or by_duration:PT1H for the last hour",
+		Name: offsetResetConfig, Rule: Rule{Type: String}, Default: "latest",
+		doc: "where a share group begins with a partition: earliest, latest, or by_duration:PT1H for the last hour",
 	},
-	ofGroups("share", "delivery.count.limit", atLeast(Int, 1)),
-	ofGroups("share", "heartbeat.interval.ms", atLeast(Duration, 1)),
+	boundedGroupRow("share", "delivery.count.limit", atLeast(Int, 1)),
+	boundedGroupRow("share", "heartbeat.interval.ms", atLeast(Duration, 1)),
 	{
 		Name: "share.isolation.level", Rule: oneOf("read_committed", "read_uncommitted"), Default: "read_uncommitted",
-		meaning: "whether a share group gets records of transactions only when they are committed",
+		doc: "whether a share group gets records of transactions only when they are committed",
 	},
-	ofGroups("share", "partition.max.record.locks", atLeast(Int, 1)),
-	ofGroups("share", "record.lock.duration.ms", atLeast(Duration, 1)),
+	boundedGroupRow("share", "partition.max.record.locks", atLeast(Int, 1)),
+	boundedGroupRow("share", "record.lock.duration.ms", atLeast(Duration, 1)),
 	{
 		Name: "share.renew.acknowledge.enable", Rule: Rule{Type: Bool}, Default: "true",
-		meaning: "whether consumers of a share group may take more time for a record",
+		doc: "whether consumers of a share group may take more time for a record",
 	},
-	ofGroups("share", "session.timeout.ms", atLeast(Duration, 1)),
-	ofGroups("streams", "assignment.interval.ms", atLeast(Duration, 0)),
-	ofGroups("streams", "heartbeat.interval.ms", atLeast(Duration, 1)),
+	boundedGroupRow("share", "session.timeout.ms", atLeast(Duration, 1)),
+	boundedGroupRow("streams", "assignment.interval.ms", atLeast(Duration, 0)),
+	boundedGroupRow("streams", "heartbeat.interval.ms", atLeast(Duration, 1)),
 	{Name: "streams.initial.rebalance.delay.ms", Rule: atLeast(Duration, 0), Broker: "group.streams.initial.rebalance.delay.ms"},
 	{
 		Name: "streams.num.standby.replicas", Rule: atLeast(Int, 0), Broker: "group.streams.num.standby.replicas",
-		most: "group.streams.max.standby.replicas",
+		maxConfig: "group.streams.max.standby.replicas",
 	},
-	ofGroups("streams", "session.timeout.ms", atLeast(Duration, 1)),
+	boundedGroupRow("streams", "session.timeout.ms", atLeast(Duration, 1)),
 }
 
 // GroupRows returns every setting of groups, in ascending order of names.
@@ -79,38 +79,38 @@ func findGroup(name string) (GroupRow, bool) {
 	return groupTable[i], true
 }
 
-// read turns text into a value, or says what would be right.
-func (r GroupRow) read(text string) (value, error) {
-	v, err := r.Rule.read(text)
-	if err == nil && r.Name == offsetReset {
-		_, err = readOffsetReset(v.text)
+// parse turns text into a value, or says what would be right.
+func (r GroupRow) parse(text string) (value, error) {
+	v, err := r.Rule.parse(text)
+	if err == nil && r.Name == offsetResetConfig {
+		_, err = parseOffsetReset(v.text)
 	}
 	return v, err
 }
 
-// bound returns the nearest value that the broker allows.
-func (r GroupRow) bound(s *Settings, n int64) int64 {
-	if r.least != "" {
-		n = max(n, s.values[place(r.least)].number)
+// clamp returns the nearest value that the broker allows.
+func (r GroupRow) clamp(s *Settings, n int64) int64 {
+	if r.minConfig != "" {
+		n = max(n, s.values[rowIndex(r.minConfig)].number)
 	}
-	if r.most != "" {
-		n = min(n, s.values[place(r.most)].number)
+	if r.maxConfig != "" {
+		n = min(n, s.values[rowIndex(r.maxConfig)].number)
 	}
 	return n
 }
 
-// bounds names the bounds with their values.
-func (r GroupRow) bounds(s *Settings) string {
-	if r.least == "" {
-		return "is more than " + s.describe(r.most)
+// describeBounds names the bounds with their values.
+func (r GroupRow) describeBounds(s *Settings) string {
+	if r.minConfig == "" {
+		return "is more than " + s.describe(r.maxConfig)
 	}
-	return fmt.Sprintf("does not lie between %s and %s", s.describe(r.least), s.describe(r.most))
+	return fmt.Sprintf("does not lie between %s and %s", s.describe(r.minConfig), s.describe(r.maxConfig))
 }
 
 // GroupSettings are the settings of one group: its own, else the broker's.
 type GroupSettings struct {
-	broker *Settings
-	own    func(name string) (string, bool)
+	broker    *Settings
+	overrides func(name string) (string, bool)
 }
 
 // OfGroup returns the settings of a group that was given those that own returns.
@@ -135,39 +135,39 @@ func (g GroupSettings) Times(kind string) GroupTimes {
 	return t
 }
 
-// inForce returns the value of a setting. The nearest bound counts for what lies outside.
-func (g GroupSettings) inForce(name string) value {
+// effective returns the value of a setting. The nearest bound counts for what lies outside.
+func (g GroupSettings) effective(name string) value {
 	row, _ := findGroup(name)
-	if text, given := g.own(name); given {
-		if v, err := row.read(text); err == nil {
-			v.number = row.bound(g.broker, v.number)
+	if text, given := g.overrides(name); given {
+		if v, err := row.parse(text); err == nil {
+			v.number = row.clamp(g.broker, v.number)
 			return v
 		}
 	}
 	if row.Broker != "" {
-		return g.broker.values[place(row.Broker)].value
+		return g.broker.values[rowIndex(row.Broker)].value
 	}
-	v, _ := row.read(row.Default)
+	v, _ := row.parse(row.Default)
 	return v
 }
 
 // Duration returns a setting of type Duration.
 func (g GroupSettings) Duration(name string) time.Duration {
-	return milliseconds(g.inForce(name).number)
+	return milliseconds(g.effective(name).number)
 }
 
 // Int returns a setting of type Int.
-func (g GroupSettings) Int(name string) int { return int(g.inForce(name).number) }
+func (g GroupSettings) Int(name string) int { return int(g.effective(name).number) }
 
 // Bool returns a setting of type Bool.
-func (g GroupSettings) Bool(name string) bool { return g.inForce(name).number == 1 }
+func (g GroupSettings) Bool(name string) bool { return g.effective(name).number == 1 }
 
 // String returns a setting of type String or Enum.
-func (g GroupSettings) String(name string) string { return g.inForce(name).text }
+func (g GroupSettings) String(name string) string { return g.effective(name).text }
 
 // OffsetReset returns where a share group begins with a partition that it has not read yet.
 func (g GroupSettings) OffsetReset() OffsetReset {
-	reset, _ := readOffsetReset(g.String(offsetReset))
+	reset, _ := parseOffsetReset(g.String(offsetResetConfig))
 	return reset
 }
 
@@ -181,12 +181,12 @@ func (s *Settings) ValidateGroupConfig(name, text string) error {
 		}
 		return fmt.Errorf("%s: there is no such setting of groups; the nearest is %s", name, Nearest(name, all))
 	}
-	v, err := row.read(text)
+	v, err := row.parse(text)
 	if err != nil {
 		return fmt.Errorf("%s=%s %w", name, v.text, err)
 	}
-	if row.bound(s, v.number) != v.number {
-		return fmt.Errorf("%s=%s %s", name, v.text, row.bounds(s))
+	if row.clamp(s, v.number) != v.number {
+		return fmt.Errorf("%s=%s %s", name, v.text, row.describeBounds(s))
 	}
 	return nil
 }
@@ -208,7 +208,7 @@ func (g GroupSettings) Describe() []Description {
 	var all []Description
 	for _, row := range groupTable {
 		d := Description{Name: row.Name, HasValue: true, Type: row.Rule.Type, Meaning: row.Meaning()}
-		if text, given := g.own(row.Name); given {
+		if text, given := g.overrides(row.Name); given {
 			d.Synonyms = []DescribedSynonym{{row.Name, text, SourceGroup}}
 		}
 		if row.Broker != "" {

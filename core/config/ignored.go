@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// formerly are settings that files of Kafka brokers may still have, though Kafka 4.3 does not define them: most went with version 4.0,
-// and those of the authorizer were never defined. What told an old broker where to listen is in formerAddresses.
-var formerly = []string{
+// legacyConfigs are settings that files of Kafka brokers may still have, though Kafka 4.3 does not define them: most went with version 4.0,
+// and those of the authorizer were never defined. What told an old broker where to listen is in legacyAddressConfigs.
+var legacyConfigs = []string{
 	"broker.id.generation.enable",
 	"control.plane.listener.name",
 	"controlled.shutdown.max.retries",
@@ -21,35 +21,35 @@ var formerly = []string{
 	"reserved.broker.max.id",
 }
 
-// formerlyBelow are the beginnings of more of them.
-var formerlyBelow = []string{"password.encoder.", "zookeeper."}
+// legacyPrefixes are the beginnings of more of them.
+var legacyPrefixes = []string{"password.encoder.", "zookeeper."}
 
-// wasKafkas says whether the name is one of those.
-func wasKafkas(name string) bool {
-	return slices.Contains(formerly, name) || beginsWith(name, formerlyBelow)
+// isLegacyConfig says whether the name is one of those.
+func isLegacyConfig(name string) bool {
+	return slices.Contains(legacyConfigs, name) || hasAnyPrefix(name, legacyPrefixes)
 }
 
-// withoutEffectBelow are the beginnings of names that Kafka lets its users make up: settings of one listener, and of
+// ignoredPrefixes are the beginnings of names that Kafka lets its users make up: settings of one listener, and of
 // plug-ins. Nothing here reads them either.
-var withoutEffectBelow = []string{"config.providers.", "listener.name.", "rlmm.config.", "rsm.config."}
+var ignoredPrefixes = []string{"config.providers.", "listener.name.", "rlmm.config.", "rsm.config."}
 
-// findKafka returns the row of a setting of Kafka's brokers that nothing here reads.
-func findKafka(name string) (kafkaRow, bool) {
-	i, found := slices.BinarySearchFunc(withoutEffect, name, func(r kafkaRow, name string) int { return strings.Compare(r.name, name) })
+// findIgnored returns the row of a setting of Kafka's brokers that nothing here reads.
+func findIgnored(name string) (ignoredRow, bool) {
+	i, found := slices.BinarySearchFunc(ignoredConfigs, name, func(r ignoredRow, name string) int { return strings.Compare(r.name, name) })
 	if !found {
-		return kafkaRow{}, false
+		return ignoredRow{}, false
 	}
-	return withoutEffect[i], true
+	return ignoredConfigs[i], true
 }
 
-// isWithoutEffect says whether Kafka knows the name and nothing here reads it.
-func isWithoutEffect(name string) bool {
-	_, found := findKafka(name)
-	return found || beginsWith(name, withoutEffectBelow)
+// isIgnored says whether Kafka knows the name and nothing here reads it.
+func isIgnored(name string) bool {
+	_, found := findIgnored(name)
+	return found || hasAnyPrefix(name, ignoredPrefixes)
 }
 
-// beginsWith says whether the name goes on behind one of the beginnings.
-func beginsWith(name string, beginnings []string) bool {
+// hasAnyPrefix says whether the name goes on behind one of the beginnings.
+func hasAnyPrefix(name string, beginnings []string) bool {
 	return slices.ContainsFunc(beginnings, func(start string) bool {
 		return strings.HasPrefix(name, start) && len(name) > len(start)
 	})

@@ -14,10 +14,10 @@ import (
 // No error of this file shows a part of the text: there are passwords in it.
 type loginModule struct {
 	class   string
-	options []option
+	options []jaasOption
 }
 
-type option struct{ name, value string }
+type jaasOption struct{ name, value string }
 
 // option returns the value of an option, or "".
 func (m *loginModule) option(name string) string {
@@ -31,7 +31,7 @@ func (m *loginModule) option(name string) string {
 
 // readJAAS reads a text with one login module, as Kafka does.
 func readJAAS(text string) (m loginModule, err error) {
-	words, err := jaasWords(text, "=;")
+	words, err := tokenizeJAAS(text, "=;")
 	if err != nil {
 		return m, err
 	}
@@ -39,7 +39,7 @@ func readJAAS(text string) (m loginModule, err error) {
 }
 
 // parseModule parses CLASS FLAG NAME=VALUE ... ; where the last value of a repeated option applies.
-func parseModule(words []jaasWord) (m loginModule, err error) {
+func parseModule(words []jaasToken) (m loginModule, err error) {
 	if len(words) < 3 || !words[len(words)-1].is(";") {
 		return m, errors.New(`does not end with a semicolon; write CLASS required username="NAME" password="PASSWORD";`)
 	}
@@ -54,26 +54,26 @@ func parseModule(words []jaasWord) (m loginModule, err error) {
 		switch {
 		case words[0].is(";"):
 			return m, errors.New("has more than one login module")
-		case len(words) < 3 || words[0].isMark || !words[1].is("=") || words[2].isMark:
+		case len(words) < 3 || words[0].isPunctuation || !words[1].is("=") || words[2].isPunctuation:
 			return m, errors.New(`has an option that is not written as name="value"`)
 		}
-		m.options = slices.DeleteFunc(m.options, func(o option) bool { return o.name == words[0].text })
-		m.options = append(m.options, option{words[0].text, words[2].text})
+		m.options = slices.DeleteFunc(m.options, func(o jaasOption) bool { return o.name == words[0].text })
+		m.options = append(m.options, jaasOption{words[0].text, words[2].text})
 	}
 	return m, nil
 }
 
-// jaasWord is a word, or a mark between words: an equals sign or a semicolon.
-type jaasWord struct {
-	text   string
-	isMark bool
+// jaasToken is a word, or a mark between words: an equals sign or a semicolon.
+type jaasToken struct {
+	text          string
+	isPunctuation bool
 }
 
-func (w jaasWord) is(mark string) bool { return w.isMark && w.text == mark }
+func (w jaasToken) is(mark string) bool { return w.isPunctuation && w.text == mark }
 
-// jaasWords splits the text at white space and at the given marks, and drops comments. A word may be
+// tokenizeJAAS splits the text at white space and at the given marks, and drops comments. A word may be
 // quoted, with backslash escapes.
-func jaasWords(text, marks string) (words []jaasWord, err error) {
+func tokenizeJAAS(text, marks string) (words []jaasToken, err error) {
 	const space = " \t\f\r\n"
 	for text != "" {
 		end := 1
@@ -90,13 +90,13 @@ func jaasWords(text, marks string) (words []jaasWord, err error) {
 			}
 			end = len(comment) + 4
 		case strings.Contains(marks, c):
-			words = append(words, jaasWord{c, true})
+			words = append(words, jaasToken{c, true})
 		case c == `"` || c == "'":
 			var word string
-			if word, end = quoted(text, 0); end < 0 {
+			if word, end = scanQuoted(text, 0); end < 0 {
 				return nil, errors.New("has a quote that does not end")
 			}
-			words = append(words, jaasWord{text: word})
+			words = append(words, jaasToken{text: word})
 		default:
 			if end = strings.IndexAny(text, space+marks+`"'`); end < 0 {
 				end = len(text)
@@ -109,15 +109,15 @@ func jaasWords(text, marks string) (words []jaasWord, err error) {
 				word, _, _ = strings.Cut(word, "/*")
 				word, _, _ = strings.Cut(word, "//")
 			}
-			words, end = append(words, jaasWord{text: word}), len(word)
+			words, end = append(words, jaasToken{text: word}), len(word)
 		}
 		text = text[end:]
 	}
 	return words, nil
 }
 
-// quoted returns the word that begins with a quote, and where it ends, or -1.
-func quoted(text string, begin int) (word string, end int) {
+// scanQuoted returns the word that begins with a quote, and where it ends, or -1.
+func scanQuoted(text string, begin int) (word string, end int) {
 	var b strings.Builder
 	for i := begin + 1; i < len(text); i++ {
 		switch {
@@ -125,7 +125,7 @@ func quoted(text string, begin int) (word string, end int) {
 			return b.String(), i + 1
 		case text[i] == '\\' && i+1 < len(text):
 			i++
-			b.WriteByte(escaped(text[i]))
+			b.WriteByte(unescapeByte(text[i]))
 		default:
 			b.WriteByte(text[i])
 		}
@@ -136,7 +136,7 @@ func quoted(text string, begin int) (word string, end int) {
 // loginModules are the classes whose meaning is built in, by the mechanisms that they are for.
 var loginModules = map[string]string{
 	"PLAIN":         "org.apache.kafka.common.security.plain.PlainLoginModule",
-	tokenMechanism:  "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule",
+	oauthMechanism:  "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule",
 	"SCRAM-SHA-256": "org.apache.kafka.common.security.scram.ScramLoginModule",
 	"SCRAM-SHA-512": "org.apache.kafka.common.security.scram.ScramLoginModule",
 }
@@ -147,13 +147,13 @@ func (m *loginModule) restrictTo(mechanism string) (ignored []string, err error)
 	if m.class != loginModules[mechanism] {
 		return nil, fmt.Errorf("names the class %s; for %s there is only %s", printable(m.class), mechanism, loginModules[mechanism])
 	}
-	isToken := mechanism == tokenMechanism
+	isToken := mechanism == oauthMechanism
 	hasCredentials := !isToken && m.option("username") != "" && m.option("password") != ""
-	var kept []option
+	var kept []jaasOption
 	for _, o := range m.options {
 		switch {
 		case hasCredentials && (o.name == "username" || o.name == "password"),
-			mechanism == "PLAIN" && beginsWith(o.name, []string{"user_"}),
+			mechanism == "PLAIN" && hasAnyPrefix(o.name, []string{"user_"}),
 			isToken && strings.HasPrefix(o.name, "ssl."): // for the connection to the JWKS endpoint
 			kept = append(kept, o)
 		case isToken && strings.HasPrefix(o.name, "unsecured"):
@@ -171,8 +171,8 @@ func (m *loginModule) restrictTo(mechanism string) (ignored []string, err error)
 // ClientLogin returns how a client logs in, by its settings.
 func ClientLogin(settings map[string]string) (*Login, error) {
 	mechanism := settings["sasl.mechanism"]
-	if mechanism == tokenMechanism {
-		return tokenLogin(settings["sasl.oauthbearer.token.endpoint.url"])
+	if mechanism == oauthMechanism {
+		return oauthLogin(settings["sasl.oauthbearer.token.endpoint.url"])
 	}
 	if loginModules[mechanism] == "" {
 		return nil, fmt.Errorf("sasl.mechanism=%s is none of SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER", mechanism)

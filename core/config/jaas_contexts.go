@@ -29,14 +29,14 @@ type jaasFile map[string][]loginModule
 
 // readJAASFile parses sections of the form NAME { MODULE; ... };
 func readJAASFile(text string) (jaasFile, error) {
-	words, err := jaasWords(text, "=;{}")
+	words, err := tokenizeJAAS(text, "=;{}")
 	if err != nil {
 		return nil, err
 	}
 	file := jaasFile{}
 	for len(words) > 0 {
-		end := slices.IndexFunc(words, func(w jaasWord) bool { return w.is("}") })
-		if end < 2 || words[0].isMark || !words[1].is("{") {
+		end := slices.IndexFunc(words, func(w jaasToken) bool { return w.is("}") })
+		if end < 2 || words[0].isPunctuation || !words[1].is("{") {
 			return nil, fmt.Errorf("has a malformed section after %d valid ones; each must have the form `NAME { CLASS required OPTIONS; };`", len(file))
 		}
 		name, body := words[0].text, words[2:end]
@@ -45,7 +45,7 @@ func readJAASFile(text string) (jaasFile, error) {
 		}
 		file[name] = nil
 		for len(body) > 0 {
-			n := slices.IndexFunc(body, func(w jaasWord) bool { return w.is(";") }) + 1
+			n := slices.IndexFunc(body, func(w jaasToken) bool { return w.is(";") }) + 1
 			m, err := parseModule(body[:n])
 			if err != nil {
 				return nil, fmt.Errorf("has a login module in section %s that %w", printable(name), err)
@@ -68,7 +68,7 @@ func (f jaasFile) module(section, mechanism string) (merged loginModule, err err
 			return merged, fmt.Errorf("names the class %s, which can't be loaded here; use %s",
 				printable(m.class), loginModules[mechanism])
 		case m.class != loginModules[mechanism]:
-		case slices.ContainsFunc(m.options, func(o option) bool { return hasPropertyReference(o.value) }):
+		case slices.ContainsFunc(m.options, func(o jaasOption) bool { return hasPropertyReference(o.value) }):
 			return merged, errors.New("has a ${...} reference, which is not expanded in a JAAS file; " +
 				"write the value itself, or use sasl.jaas.config with " + ProvidersConfig)
 		default:
@@ -140,8 +140,8 @@ func (s *Settings) readLoginModules(content Pair) (warnings []Warning, err error
 }
 
 // findLoginModule returns the parsed JAAS config of a mechanism, or nil, and its source for messages.
-func (s *Settings) findLoginModule(file jaasFile, listener, mechanism string) (j *jaas, source string, err error) {
-	if i := slices.IndexFunc(s.jaas, func(j jaas) bool { return j.listener == listener && j.mechanism == mechanism }); i >= 0 {
+func (s *Settings) findLoginModule(file jaasFile, listener, mechanism string) (j *jaasConfig, source string, err error) {
+	if i := slices.IndexFunc(s.jaas, func(j jaasConfig) bool { return j.listener == listener && j.mechanism == mechanism }); i >= 0 {
 		j = &s.jaas[i]
 		j.module, err = readJAAS(j.pair.Value)
 		return j, fmt.Sprintf("%s (%v)", j.pair.Name, j.pair.Origin), err
@@ -155,8 +155,8 @@ func (s *Settings) findLoginModule(file jaasFile, listener, mechanism string) (j
 	if err != nil || module.class == "" {
 		return nil, source, err
 	}
-	name := ofListenerPrefix + strings.ToLower(listener+"."+mechanism) + jaasEnd
-	s.jaas = append(s.jaas, jaas{
+	name := listenerNamePrefix + strings.ToLower(listener+"."+mechanism) + jaasSuffix
+	s.jaas = append(s.jaas, jaasConfig{
 		listener: listener, mechanism: mechanism, module: module, isFromFile: true,
 		pair: Pair{Name: name, Origin: s.Origin(JAASFileConfig)},
 	})

@@ -10,14 +10,14 @@ func TestJAASTextsAreRead(t *testing.T) {
 	const scram, plain = "org.apache.kafka.common.security.scram.ScramLoginModule", "org.apache.kafka.common.security.plain.PlainLoginModule"
 	for _, c := range []struct {
 		text string
-		want []option
+		want []jaasOption
 	}{
-		{scram + ` required username="admin" password="a=b;c \"d\" \\";`, []option{{"username", "admin"}, {"password", `a=b;c "d" \`}}},
-		{plain + " required\n  username=admin\n  password='x y'\n  user_admin='x y'\n  user_alice=\"2\" ;", []option{
+		{scram + ` required username="admin" password="a=b;c \"d\" \\";`, []jaasOption{{"username", "admin"}, {"password", `a=b;c "d" \`}}},
+		{plain + " required\n  username=admin\n  password='x y'\n  user_admin='x y'\n  user_alice=\"2\" ;", []jaasOption{
 			{"username", "admin"}, {"password", "x y"}, {"user_admin", "x y"}, {"user_alice", "2"},
 		}},
 		{scram + " required;", nil},
-		{scram + ` required username=";" password="=";`, []option{{"username", ";"}, {"password", "="}}},
+		{scram + ` required username=";" password="=";`, []jaasOption{{"username", ";"}, {"password", "="}}},
 	} {
 		m, err := readJAAS(c.text)
 		if err != nil || !reflect.DeepEqual(m.options, c.want) {

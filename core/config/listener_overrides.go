@@ -10,110 +10,114 @@ import (
 // ssl.client.auth on the listener OUTSIDE, and listener.name.outside.plain.connections.max.reauth.ms
 // applies to one SASL mechanism of that listener.
 
-const ofListenerPrefix = "listener.name."
+const listenerNamePrefix = "listener.name."
 
-// ofListener is a config with a listener prefix.
-type ofListener struct {
+// listenerOverride is a config with a listener prefix.
+type listenerOverride struct {
 	scope string // "listener" or "listener.mechanism", in lower case
 	entry
 	row int // index in the table
 }
 
-func (o *ofListener) name() string { return ofListenerPrefix + o.scope + "." + table[o.row].Name }
+func (o *listenerOverride) name() string {
+	return listenerNamePrefix + o.scope + "." + brokerTable[o.row].Name
+}
 
-// cutScope splits listener.name.SCOPE.BASE, where BASE is a known config. Any other name is returned
+// splitScope splits listener.name.SCOPE.BASE, where BASE is a known config. Any other name is returned
 // as base with an empty scope. The split is by suffix because a listener name may contain dots.
-func cutScope(name string) (scope, base string) {
-	rest, ok := strings.CutPrefix(name, ofListenerPrefix)
+func splitScope(name string) (scope, base string) {
+	rest, ok := strings.CutPrefix(name, listenerNamePrefix)
 	for i := 1; ok && i < len(rest); i++ {
 		if rest[i] != '.' {
 			continue
 		}
-		if _, isKafka := findKafka(rest[i+1:]); isKafka || find(rest[i+1:]) >= 0 {
+		if _, isKafka := findIgnored(rest[i+1:]); isKafka || findRow(rest[i+1:]) >= 0 {
 			return strings.ToLower(rest[:i]), rest[i+1:]
 		}
 	}
 	return "", name
 }
 
-// cutOfListener returns the scope and the row of a config that a listener can override.
-func cutOfListener(name string) (scope string, row int, ok bool) {
-	scope, base := cutScope(name)
+// splitListenerOverride returns the scope and the row of a config that a listener can override.
+func splitListenerOverride(name string) (scope string, row int, ok bool) {
+	scope, base := splitScope(name)
 	if scope == "" {
 		return "", 0, false
 	}
-	row = find(base)
-	return scope, row, row >= 0 && table[row].PerListener
+	row = findRow(base)
+	return scope, row, row >= 0 && brokerTable[row].PerListener
 }
 
 // ListenerOf returns the listener, in upper case, for which the name overrides a config, or "".
 func ListenerOf(name string) string {
-	if scope, _, ok := cutOfListener(name); ok {
+	if scope, _, ok := splitListenerOverride(name); ok {
 		return strings.ToUpper(scope)
 	}
 	return ""
 }
 
-// readOfListener parses a config with a listener prefix.
-func (s *Settings) readOfListener(p Pair) error {
-	scope, row, _ := cutOfListener(p.Name)
-	v, err := readPair(table[row].Rule, p)
+// parseListenerOverride parses a config with a listener prefix.
+func (s *Settings) parseListenerOverride(p Pair) error {
+	scope, row, _ := splitListenerOverride(p.Name)
+	v, err := readPair(brokerTable[row].Rule, p)
 	if err == nil {
-		s.override(ofListener{scope: scope, row: row, entry: entry{value: v, origin: p.Origin, given: true}})
+		s.setOverride(listenerOverride{scope: scope, row: row, entry: entry{value: v, origin: p.Origin, isExplicit: true}})
 	}
 	return err
 }
 
-// override adds a listener's config, or replaces its earlier value.
-func (s *Settings) override(next ofListener) {
-	if earlier := s.scoped(next.scope, next.row); earlier != nil {
+// setOverride adds a listener's config, or replaces its earlier value.
+func (s *Settings) setOverride(next listenerOverride) {
+	if earlier := s.findOverride(next.scope, next.row); earlier != nil {
 		*earlier = next
 		return
 	}
-	s.ofListeners = append(s.ofListeners, next)
+	s.overrides = append(s.overrides, next)
 }
 
-func (s *Settings) scoped(scope string, row int) *ofListener {
-	for i := range s.ofListeners {
-		if o := &s.ofListeners[i]; o.row == row && strings.EqualFold(o.scope, scope) {
+func (s *Settings) findOverride(scope string, row int) *listenerOverride {
+	for i := range s.overrides {
+		if o := &s.overrides[i]; o.row == row && strings.EqualFold(o.scope, scope) {
 			return o
 		}
 	}
 	return nil
 }
 
-// valueOf returns the listener's own value of a config, or else the broker's.
-func (s *Settings) valueOf(listener, name string) value {
-	i := place(name)
-	if o := s.scoped(listener, i); o != nil {
+// listenerValue returns the listener's own value of a config, or else the broker's.
+func (s *Settings) listenerValue(listener, name string) value {
+	i := rowIndex(name)
+	if o := s.findOverride(listener, i); o != nil {
 		return o.value
 	}
 	return s.values[i].value
 }
 
-// mechanismValue is valueOf for a config that one SASL mechanism of the listener can override.
+// mechanismValue is listenerValue for a config that one SASL mechanism of the listener can override.
 func (s *Settings) mechanismValue(listener, mechanism, name string) value {
-	if o := s.scoped(listener+"."+mechanism, place(name)); o != nil {
+	if o := s.findOverride(listener+"."+mechanism, rowIndex(name)); o != nil {
 		return o.value
 	}
-	return s.valueOf(listener, name)
+	return s.listenerValue(listener, name)
 }
 
 // Of returns the listener's own value of a config, or else the broker's. The config must exist.
-func (s *Settings) Of(listener, name string) string { return s.valueOf(listener, name).text }
+func (s *Settings) Of(listener, name string) string { return s.listenerValue(listener, name).text }
 
 // HasOwn reports whether the listener overrides the config.
-func (s *Settings) HasOwn(listener, name string) bool { return s.scoped(listener, place(name)) != nil }
+func (s *Settings) HasOwn(listener, name string) bool {
+	return s.findOverride(listener, rowIndex(name)) != nil
+}
 
 // OwnInt returns the listener's own value of a config of type Int, if it has one.
 func (s *Settings) OwnInt(listener, name string) (n int, ok bool) {
-	return int(s.valueOf(listener, name).number), s.HasOwn(listener, name)
+	return int(s.listenerValue(listener, name).number), s.HasOwn(listener, name)
 }
 
 // AllListeners returns one entry for each listener name that this node opens or dials. The
 // controller listener has no address if the node only dials it.
 func (s *Settings) AllListeners() (all []Listener) {
-	listeners := slices.Concat(s.listeners, s.meeting)
+	listeners := slices.Concat(s.listeners, s.controllerListeners)
 	if len(s.List("controller.listener.names")) > 0 {
 		listeners = append(listeners, s.ControllerListener())
 	}
@@ -135,22 +139,22 @@ func mechanismIn(scope string, l Listener) (mechanism string, ok bool) {
 }
 
 // isUsed reports whether any listener of this node reads the config.
-func (s *Settings) isUsed(o *ofListener) bool {
+func (s *Settings) isUsed(o *listenerOverride) bool {
 	return slices.ContainsFunc(s.AllListeners(), func(l Listener) bool {
 		mechanism, ok := mechanismIn(o.scope, l)
-		return ok && (mechanism == "" || slices.Contains(table[o.row].Mechanisms, mechanism))
+		return ok && (mechanism == "" || slices.Contains(brokerTable[o.row].Mechanisms, mechanism))
 	})
 }
 
-// warnOfUnusedScopes names the configs whose prefix matches no listener or no mechanism. Kafka ignores
+// warnUnusedScopes names the configs whose prefix matches no listener or no mechanism. Kafka ignores
 // them too, and one file often serves nodes with different listeners, so they are not errors.
-func (s *Settings) warnOfUnusedScopes() []Warning {
+func (s *Settings) warnUnusedScopes() []Warning {
 	var unused, listeners []string
 	for _, l := range s.AllListeners() {
 		listeners = append(listeners, l.Name)
 	}
-	for i := range s.ofListeners {
-		if o := &s.ofListeners[i]; !s.isUsed(o) {
+	for i := range s.overrides {
+		if o := &s.overrides[i]; !s.isUsed(o) {
 			unused = append(unused, printable(o.name()))
 		}
 	}

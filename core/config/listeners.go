@@ -55,23 +55,23 @@ func (s *Settings) InterBroker() int { return s.interBroker }
 
 // readListeners finds the addresses to listen on.
 func (s *Settings) readListeners() ([]Warning, error) {
-	protocols, err := s.protocols()
+	protocols, err := s.protocolMap()
 	if err != nil {
 		return nil, err
 	}
 	var warnings []Warning
 	var errs []error
 	for _, text := range s.List("listeners") {
-		name, address, err := cutListener(text)
+		name, address, err := splitListener(text)
 		switch {
 		case err != nil:
 			errs = append(errs, fmt.Errorf("%s: %w", s.describe("listeners"), err))
-		case contains(s.List("controller.listener.names"), name):
+		case containsFold(s.List("controller.listener.names"), name):
 			protocol, why := s.protocolForControllers(name, protocols)
 			if why != "" {
 				warnings = append(warnings, Warning("listener "+text+" is for controllers and is not opened: "+why))
 			} else {
-				s.meeting = append(s.meeting, Listener{Name: strings.ToUpper(name), Address: address, Protocol: protocol})
+				s.controllerListeners = append(s.controllerListeners, Listener{Name: strings.ToUpper(name), Address: address, Protocol: protocol})
 			}
 		default:
 			protocol, err := s.protocolOf(name, protocols)
@@ -82,7 +82,7 @@ func (s *Settings) readListeners() ([]Warning, error) {
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
-	if controllerAlone := len(s.meeting) > 0 && !contains(s.List("process.roles"), "broker"); len(s.listeners) == 0 && !controllerAlone {
+	if controllerAlone := len(s.controllerListeners) > 0 && !containsFold(s.List("process.roles"), "broker"); len(s.listeners) == 0 && !controllerAlone {
 		return nil, fmt.Errorf("%s leaves no address for clients: name one as PLAINTEXT://HOST:PORT", s.describe("listeners"))
 	}
 	return warnings, errors.Join(s.readAdvertised(), s.readInterBroker())
@@ -108,10 +108,10 @@ func (s *Settings) controllerProtocol(name string, protocols []string) (Protocol
 	if err == nil {
 		return protocol, nil
 	}
-	if protocol = Protocol(strings.ToUpper(name)); !slices.Contains(served, protocol) {
+	if protocol = Protocol(strings.ToUpper(name)); !slices.Contains(supportedProtocols, protocol) {
 		protocol = Plaintext
 	}
-	if !s.values[place("listener.security.protocol.map")].given {
+	if !s.values[rowIndex("listener.security.protocol.map")].isExplicit {
 		err = nil
 	}
 	return protocol, err
@@ -121,7 +121,7 @@ func (s *Settings) controllerProtocol(name string, protocols []string) (Protocol
 func (s *Settings) readAdvertised() error {
 	var errs []error
 	for _, text := range s.List("advertised.listeners") {
-		name, address, err := cutListener(text)
+		name, address, err := splitListener(text)
 		if err == nil {
 			err = checkAdvertised(address)
 		}
@@ -133,7 +133,7 @@ func (s *Settings) readAdvertised() error {
 		}
 		switch {
 		case err != nil:
-		case !found && !contains(s.List("controller.listener.names"), name):
+		case !found && !containsFold(s.List("controller.listener.names"), name):
 			err = fmt.Errorf("listener %s is not among %s", name, s.describe("listeners"))
 		}
 		if err != nil {
@@ -176,8 +176,8 @@ func checkAdvertised(address string) error {
 	return nil
 }
 
-// cutListener takes NAME://HOST:PORT apart.
-func cutListener(text string) (name, address string, err error) {
+// splitListener takes NAME://HOST:PORT apart.
+func splitListener(text string) (name, address string, err error) {
 	name, address, found := strings.Cut(text, "://")
 	if !found || name == "" {
 		return "", "", fmt.Errorf("%q is no listener; write PLAINTEXT://HOST:PORT", text)
@@ -192,7 +192,7 @@ func CheckAddress(address string) error {
 		return fmt.Errorf("%q has no port; write HOST:PORT, with port 0 for a free one", address)
 	}
 	host, port := address[:colon], address[colon+1:]
-	if _, err := between(Int, 0, 1<<16-1).read(port); err != nil {
+	if _, err := between(Int, 0, 1<<16-1).parse(port); err != nil {
 		return fmt.Errorf("port %q of %q is none; take 0 to 65535, 0 for a free one", port, address)
 	}
 	inBrackets := strings.HasPrefix(host, "[") && strings.HasSuffix(host, "]")
@@ -202,8 +202,8 @@ func CheckAddress(address string) error {
 	return nil
 }
 
-// protocols returns listener names and what each stands for, in turn.
-func (s *Settings) protocols() ([]string, error) {
+// protocolMap returns listener names and what each stands for, in turn.
+func (s *Settings) protocolMap() ([]string, error) {
 	var flat []string
 	for _, pair := range s.List("listener.security.protocol.map") {
 		name, protocol, found := strings.Cut(pair, ":")
@@ -215,10 +215,10 @@ func (s *Settings) protocols() ([]string, error) {
 	return flat, nil
 }
 
-// served are the protocols that a listener may speak.
-var served = []Protocol{Plaintext, TLS, SASLPlaintext, SASLTLS}
+// supportedProtocols are the protocols that a listener may speak.
+var supportedProtocols = []Protocol{Plaintext, TLS, SASLPlaintext, SASLTLS}
 
-func joined(protocols []Protocol) string {
+func joinProtocols(protocols []Protocol) string {
 	words := make([]string, len(protocols))
 	for i, p := range protocols {
 		words[i] = string(p)
@@ -231,11 +231,11 @@ func (s *Settings) protocolOf(name string, protocols []string) (Protocol, error)
 	for i := 0; i < len(protocols); i += 2 {
 		switch {
 		case !strings.EqualFold(protocols[i], name):
-		case slices.Contains(served, Protocol(protocols[i+1])):
+		case slices.Contains(supportedProtocols, Protocol(protocols[i+1])):
 			return Protocol(protocols[i+1]), nil
 		default:
 			return "", fmt.Errorf("%s: listener %s stands for %s, and only %s are served so far",
-				s.describe("listeners"), name, protocols[i+1], joined(served))
+				s.describe("listeners"), name, protocols[i+1], joinProtocols(supportedProtocols))
 		}
 	}
 	return "", fmt.Errorf("%s: listener %s stands for no protocol; add %s:PLAINTEXT to listener.security.protocol.map",

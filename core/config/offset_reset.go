@@ -15,11 +15,11 @@ type OffsetReset struct {
 
 const byDuration = "by_duration:"
 
-// readOffsetReset reads a value of share.auto.offset.reset.
-func readOffsetReset(text string) (OffsetReset, error) {
+// parseOffsetReset reads a value of share.auto.offset.reset.
+func parseOffsetReset(text string) (OffsetReset, error) {
 	switch back, timed := strings.CutPrefix(text, byDuration); {
 	case timed:
-		d, err := readPeriod(back)
+		d, err := parseISODuration(back)
 		return OffsetReset{Back: d}, err
 	case text == "earliest":
 		return OffsetReset{Earliest: true}, nil
@@ -29,8 +29,8 @@ func readOffsetReset(text string) (OffsetReset, error) {
 	return OffsetReset{}, errors.New("is none of earliest, latest, by_duration:PT1H")
 }
 
-// readPeriod reads a time as ISO 8601 writes it, in days and smaller units: P1DT2H, PT0.5S.
-func readPeriod(text string) (sum time.Duration, err error) {
+// parseISODuration reads a time as ISO 8601 writes it, in days and smaller units: P1DT2H, PT0.5S.
+func parseISODuration(text string) (sum time.Duration, err error) {
 	wrong := errors.New("has no time behind by_duration: that ISO 8601 knows; write PT1H for an hour, P1D for a day")
 	rest, begins := strings.CutPrefix(strings.ToUpper(text), "P")
 	date, clock, timed := strings.Cut(rest, "T")
@@ -57,7 +57,7 @@ func readPeriod(text string) (sum time.Duration, err error) {
 			thousandths, _ := strconv.ParseUint((fraction + "00")[:3], 10, 32)
 			sum += time.Duration(thousandths) * time.Millisecond
 		}
-		if sum < 0 || sum > periodMax {
+		if sum < 0 || sum > maxISODuration {
 			return 0, errors.New("goes back too far: take 100 years at most")
 		}
 	}
@@ -67,4 +67,4 @@ func readPeriod(text string) (sum time.Duration, err error) {
 	return sum, nil
 }
 
-const periodMax = 100 * 366 * 24 * time.Hour
+const maxISODuration = 100 * 366 * 24 * time.Hour

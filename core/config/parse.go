@@ -11,32 +11,32 @@ import (
 // hold settings of vendors and of plug-ins, too.
 func Parse(pairs []Pair) (*Settings, []Warning, error) {
 	given := make(map[string]Pair, len(pairs))
-	var unread []string // names without effect, as they come
-	var strange []Pair  // of files, with names that nobody here knows
+	var ignored []string    // names without effect, as they come
+	var unknownPairs []Pair // of files, with names that nobody here knows
 	var errs []error
-	s := &Settings{values: make([]entry, len(table))}
+	s := &Settings{values: make([]entry, len(brokerTable))}
 	for _, p := range pairs {
-		_, _, isOfListener := cutOfListener(p.Name)
-		_, _, isJAAS := cutJAAS(p.Name)
+		_, _, isOfListener := splitListenerOverride(p.Name)
+		_, _, isJAAS := splitJAASName(p.Name)
 		switch {
-		case find(p.Name) >= 0, p.Name == JAASFileContent:
+		case findRow(p.Name) >= 0, p.Name == JAASFileContent:
 			given[p.Name] = p
 		case isOfListener:
-			errs = append(errs, s.readOfListener(p))
+			errs = append(errs, s.parseListenerOverride(p))
 		case isJAAS:
-			s.readOfMechanism(p)
+			s.addJAASConfig(p)
 		case isBuiltInPlugin(p), isProviderConfig(p.Name):
-		case isWithoutEffect(p.Name), wasKafkas(p.Name):
-			if !slices.Contains(unread, p.Name) {
-				unread = append(unread, p.Name)
+		case isIgnored(p.Name), isLegacyConfig(p.Name):
+			if !slices.Contains(ignored, p.Name) {
+				ignored = append(ignored, p.Name)
 			}
-		case p.Origin.Source == FromFile && !saysWhereToListen(p.Name, pairs):
-			strange = append(strange, p)
+		case p.Origin.Source == FromFile && !isLegacyListenAddress(p.Name, pairs):
+			unknownPairs = append(unknownPairs, p)
 		default:
-			errs = append(errs, unknown(p))
+			errs = append(errs, unknownConfigError(p))
 		}
 	}
-	for i, row := range table {
+	for i, row := range brokerTable {
 		e, err := readRow(row, given)
 		s.values[i] = e
 		errs = append(errs, err)
@@ -47,11 +47,11 @@ func Parse(pairs []Pair) (*Settings, []Warning, error) {
 	if err := s.checkResolved(pairs); err != nil {
 		return nil, nil, err
 	}
-	more, err := s.agree(given[JAASFileContent])
+	more, err := s.validate(given[JAASFileContent])
 	if err = errors.Join(err, s.checkRestrictions(pairs)); err != nil {
 		return nil, nil, err
 	}
-	return s, slices.Concat(warnOfUnread(unread), s.warnOfOpen(pairs, unread), warnOfStrange(strange), s.warnOfUnusedScopes(), more), nil
+	return s, slices.Concat(warnIgnored(ignored), s.warnInsecure(pairs, ignored), warnUnknown(unknownPairs), s.warnUnusedScopes(), more), nil
 }
 
 // Defaults returns the settings of a broker that was given none.
@@ -75,10 +75,10 @@ func readRow(row Row, given map[string]Pair) (entry, error) {
 		p = Pair{Name: row.Name, Value: row.Default}
 	}
 	v, err := readPair(row.Rule, p)
-	return entry{value: v, origin: p.Origin, given: ok}, err
+	return entry{value: v, origin: p.Origin, isExplicit: ok}, err
 }
 
-func warnOfUnread(names []string) []Warning {
+func warnIgnored(names []string) []Warning {
 	if len(names) == 0 {
 		return nil
 	}

@@ -86,7 +86,7 @@ func isProviderConfig(name string) bool {
 
 // readPair parses the value of a pair. The error does not quote a value that a provider supplied.
 func readPair(rule Rule, p Pair) (value, error) {
-	v, err := rule.read(p.Value)
+	v, err := rule.parse(p.Value)
 	switch {
 	case err == nil:
 		return v, nil
@@ -99,9 +99,9 @@ func readPair(rule Rule, p Pair) (value, error) {
 // display returns the value for listings and messages: the placeholder if a provider supplied it.
 func (e *entry) display(row Row) string {
 	if e.origin.Reference != "" {
-		return row.shown(e.origin.Reference)
+		return row.redact(e.origin.Reference)
 	}
-	return row.shown(e.text)
+	return row.redact(e.text)
 }
 
 // isProvidedText reports whether a provider supplied free text, which may be a secret. Numbers and

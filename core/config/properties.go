@@ -21,7 +21,7 @@ func Properties(file, text string) ([]Pair, error) {
 			continue
 		}
 		at := Origin{Source: FromFile, Name: file, Line: i + 1}
-		for goesOn(line) {
+		for hasContinuation(line) {
 			line = line[:len(line)-1]
 			if i++; i == len(lines) {
 				break
@@ -44,8 +44,8 @@ const blanks = " \t\f"
 
 func trimLeft(line string) string { return strings.TrimLeft(line, blanks) }
 
-// goesOn says whether a line ends with a backslash that is not itself escaped.
-func goesOn(line string) bool {
+// hasContinuation says whether a line ends with a backslash that is not itself escaped.
+func hasContinuation(line string) bool {
 	slashes := len(line) - len(strings.TrimRight(line, `\`))
 	return slashes%2 == 1
 }
@@ -92,7 +92,7 @@ func unescape(s string) (string, error) {
 		}
 		i++
 		if s[i] != 'u' {
-			b.WriteByte(escaped(s[i]))
+			b.WriteByte(unescapeByte(s[i]))
 			continue
 		}
 		code, err := strconv.ParseUint(s[i+1:min(i+5, len(s))], 16, 16)
@@ -105,7 +105,7 @@ func unescape(s string) (string, error) {
 	return b.String(), nil
 }
 
-func escaped(c byte) byte {
+func unescapeByte(c byte) byte {
 	switch c {
 	case 't':
 		return '\t'

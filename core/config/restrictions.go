@@ -15,8 +15,8 @@ type plugin struct {
 	name    string
 	builtIn []string // values whose behavior this broker implements
 	// usedBy reports whether Kafka would load the plugin for a listener; nil means always.
-	usedBy  func(*Settings, Listener) bool
-	instead string
+	usedBy      func(*Settings, Listener) bool
+	alternative string
 }
 
 const securityPackage = "org.apache.kafka.common.security."
@@ -24,21 +24,21 @@ const securityPackage = "org.apache.kafka.common.security."
 func usesTLS(_ *Settings, l Listener) bool  { return l.Protocol.HasTLS() }
 func usesSASL(_ *Settings, l Listener) bool { return l.Protocol.HasSASL() }
 
-func usesTokens(s *Settings, l Listener) bool {
-	return l.Protocol.HasSASL() && slices.Contains(s.Mechanisms(l.Name), tokenMechanism)
+func usesOAuth(s *Settings, l Listener) bool {
+	return l.Protocol.HasSASL() && slices.Contains(s.Mechanisms(l.Name), oauthMechanism)
 }
 
 var plugins = []plugin{
-	{name: "alter.config.policy.class.name", instead: "restrict AlterConfigs with ACLs"},
-	{name: "create.topic.policy.class.name", instead: "restrict topic creation with ACLs"},
-	{name: "client.quota.callback.class", instead: "set quotas with barnabas quota set"},
+	{name: "alter.config.policy.class.name", alternative: "restrict AlterConfigs with ACLs"},
+	{name: "create.topic.policy.class.name", alternative: "restrict topic creation with ACLs"},
+	{name: "client.quota.callback.class", alternative: "set quotas with barnabas quota set"},
 	{
-		name: "principal.builder.class", instead: "map certificates to principals with ssl.principal.mapping.rules",
+		name: "principal.builder.class", alternative: "map certificates to principals with ssl.principal.mapping.rules",
 		builtIn: []string{securityPackage + "authenticator.DefaultKafkaPrincipalBuilder"},
 	},
 	{
 		name: "sasl.server.callback.handler.class", usedBy: usesSASL,
-		instead: "authenticate with SCRAM users, PLAIN users in JAAS, or tokens verified against a JWKS",
+		alternative: "authenticate with SCRAM users, PLAIN users in JAAS, or tokens verified against a JWKS",
 		builtIn: []string{
 			securityPackage + "oauthbearer.OAuthBearerValidatorCallbackHandler",
 			securityPackage + "oauthbearer.secured.OAuthBearerValidatorCallbackHandler",
@@ -47,39 +47,41 @@ var plugins = []plugin{
 		},
 	},
 	{
-		name: "sasl.oauthbearer.jwt.validator.class", usedBy: usesTokens,
-		instead: "restrict tokens with " + tokenAudience + " and " + tokenIssuer,
-		builtIn: []string{securityPackage + "oauthbearer.DefaultJwtValidator", securityPackage + "oauthbearer.BrokerJwtValidator"},
+		name: "sasl.oauthbearer.jwt.validator.class", usedBy: usesOAuth,
+		alternative: "restrict tokens with " + audienceConfig + " and " + issuerConfig,
+		builtIn:     []string{securityPackage + "oauthbearer.DefaultJwtValidator", securityPackage + "oauthbearer.BrokerJwtValidator"},
 	},
 	{
-		name: "ssl.engine.factory.class", usedBy: usesTLS, instead: "set ssl.keystore.location and ssl.truststore.location",
+		name: "ssl.engine.factory.class", usedBy: usesTLS, alternative: "set ssl.keystore.location and ssl.truststore.location",
 		builtIn: []string{securityPackage + "ssl.DefaultSslEngineFactory"},
 	},
 	{
-		name: "ssl.trustmanager.algorithm", usedBy: usesTLS, instead: "list the trusted CAs in ssl.truststore.location",
+		name: "ssl.trustmanager.algorithm", usedBy: usesTLS, alternative: "list the trusted CAs in ssl.truststore.location",
 		builtIn: []string{"PKIX", "SunPKIX", "SunX509", "X509", "X.509"},
 	},
-	{name: "security.providers", usedBy: usesTLS, instead: "restrict TLS with ssl.enabled.protocols and ssl.cipher.suites"},
-	{name: "ssl.provider", usedBy: usesTLS, instead: "restrict TLS with ssl.enabled.protocols and ssl.cipher.suites"},
+	{name: "security.providers", usedBy: usesTLS, alternative: "restrict TLS with ssl.enabled.protocols and ssl.cipher.suites"},
+	{name: "ssl.provider", usedBy: usesTLS, alternative: "restrict TLS with ssl.enabled.protocols and ssl.cipher.suites"},
 }
 
 // findPlugin returns the plugin that a config names, with or without a listener prefix, or nil.
 func findPlugin(name string) (p *plugin, scope string) {
-	scope, base := cutScope(name)
+	scope, base := splitScope(name)
 	if i := slices.IndexFunc(plugins, func(p plugin) bool { return p.name == base }); i >= 0 {
 		return new(plugins[i]), scope
 	}
 	return nil, ""
 }
 
-func (p *plugin) isBuiltIn(value string) bool { return contains(p.builtIn, strings.TrimSpace(value)) }
+func (p *plugin) isBuiltIn(value string) bool {
+	return containsFold(p.builtIn, strings.TrimSpace(value))
+}
 
 // check rejects a value that would load Java code. The error continues a sentence about the config.
 func (p *plugin) check(value string) error {
 	if strings.TrimSpace(value) == "" || p.isBuiltIn(value) {
 		return nil
 	}
-	return fmt.Errorf("can restrict access, but Java plugins can't be loaded here; remove it and %s", p.instead)
+	return fmt.Errorf("can restrict access, but Java plugins can't be loaded here; remove it and %s", p.alternative)
 }
 
 func isBuiltInPlugin(pair Pair) bool {
@@ -108,7 +110,7 @@ func (s *Settings) checkRestrictions(pairs []Pair) error {
 		if p, scope := findPlugin(pair.Name); p != nil && s.wouldLoad(p, scope) {
 			err = p.check(pair.Value)
 		} else if lacksListenerPrefix(pair.Name) && s.hasSASL() {
-			err = fmt.Errorf("has a mechanism prefix without a listener; rename it to %sLISTENER.%s", ofListenerPrefix, pair.Name)
+			err = fmt.Errorf("has a mechanism prefix without a listener; rename it to %sLISTENER.%s", listenerNamePrefix, pair.Name)
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s (%v) %w", printable(pair.Name), pair.Origin, err))
@@ -124,8 +126,8 @@ func lacksListenerPrefix(name string) bool {
 		return false
 	}
 	p, _ := findPlugin(base)
-	row := find(base)
-	return p != nil || base == jaasEnd[1:] || row >= 0 && table[row].Mechanisms != nil
+	row := findRow(base)
+	return p != nil || base == jaasSuffix[1:] || row >= 0 && brokerTable[row].Mechanisms != nil
 }
 
 // effectivePairs returns the last pair of each name, in the order of the input.
@@ -148,7 +150,7 @@ func IsIgnoredRestriction(name, value string) bool {
 	if p, _ := findPlugin(name); p != nil {
 		return p.check(value) != nil
 	}
-	return strings.HasPrefix(name, ofListenerPrefix) && HasEffect(OfBroker, name) && !IsDynamic(name)
+	return strings.HasPrefix(name, listenerNamePrefix) && HasEffect(OfBroker, name) && !IsDynamic(name)
 }
 
 // trustConfigs decide which TLS clients a listener accepts.
@@ -168,7 +170,7 @@ func (s *Settings) CheckDynamicRestriction(broker, name, value string) error {
 	if !HasEffect(OfBroker, name) {
 		return nil
 	}
-	scope, base := cutScope(name)
+	scope, base := splitScope(name)
 	isTLS, controller := strings.HasPrefix(base, "ssl."), s.ControllerListener()
 	const inPlace = "replace the store file in place, or change the static config and restart"
 	var problem string
@@ -184,11 +186,11 @@ func (s *Settings) CheckDynamicRestriction(broker, name, value string) error {
 	case scope != "" && isTLS && broker == "":
 		problem = "cannot be set for all brokers; set it for each broker, which then verifies its own files"
 	// A restarted controller accepts connections before it has read the metadata.
-	case isTLS && contains(s.List("controller.listener.names"), scope):
+	case isTLS && containsFold(s.List("controller.listener.names"), scope):
 		problem = "belongs to a controller listener, which opens before dynamic configs are known; " + inPlace
 	case scope == "" && controller.Protocol.HasTLS() && slices.Contains(trustConfigs, base) && !s.HasOwn(controller.Name, base):
 		problem = "also applies to the controller listener, which opens before dynamic configs are known; " +
-			"prefix it with " + ofListenerPrefix + "LISTENER., " + inPlace
+			"prefix it with " + listenerNamePrefix + "LISTENER., " + inPlace
 	default:
 		return nil
 	}

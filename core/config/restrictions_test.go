@@ -65,19 +65,19 @@ func restrictsInKafka(prefix, name string) bool {
 
 var securedListener = []string{
 	"listeners=OUT://localhost:9092", "listener.security.protocol.map=OUT:SASL_SSL", "sasl.enabled.mechanisms=OAUTHBEARER,PLAIN",
-	tokenKeys + "=file:/keys.json", tokenAudience + "=kafka", tokenIssuer + "=us", "super.users=User:a",
+	jwksURLConfig + "=file:/keys.json", audienceConfig + "=kafka", issuerConfig + "=us", "super.users=User:a",
 }
 
 // sampleOf returns a value that differs from the default, and is valid if the config takes effect.
 func sampleOf(name string) string {
 	samples := map[string]string{
-		"ssl.client.auth": "required", "sasl.enabled.mechanisms": "PLAIN", tokenKeys: "https://idp.example.com/keys",
-		authorizer: StandardAuthorizer, perIPOverrides: "localhost:3", "security.inter.broker.protocol": "OUT",
+		"ssl.client.auth": "required", "sasl.enabled.mechanisms": "PLAIN", jwksURLConfig: "https://idp.example.com/keys",
+		authorizerConfig: StandardAuthorizer, perIPOverrides: "localhost:3", "security.inter.broker.protocol": "OUT",
 	}
 	if sample, ok := samples[name]; ok {
 		return sample
 	}
-	if row := find(name); row >= 0 && table[row].Rule.isNumber() {
+	if row := findRow(name); row >= 0 && brokerTable[row].Rule.isNumber() {
 		return "2048"
 	}
 	return "com.example.Custom"
@@ -87,7 +87,7 @@ func sampleOf(name string) string {
 func forEachConfig(t *testing.T, check func(prefix, name, value string)) {
 	t.Helper()
 	restricting := 0
-	kafkaSettings(t, func(of, name, _, _ string) {
+	forEachKafkaConfig(t, func(of, name, _, _ string) {
 		for _, prefix := range []string{"", listenerPrefix, mechanismPrefix, "oauthbearer."} {
 			if of != "broker" || prefix == "oauthbearer." && !kafkaReadsPerMechanism.MatchString(name) {
 				continue
@@ -103,8 +103,8 @@ func forEachConfig(t *testing.T, check func(prefix, name, value string)) {
 	}
 }
 
-func isInForce(s *Settings, name, value string) bool {
-	return find(name) >= 0 && s.mechanismValue("OUT", tokenMechanism, name).text == value
+func isEffective(s *Settings, name, value string) bool {
+	return findRow(name) >= 0 && s.mechanismValue("OUT", oauthMechanism, name).text == value
 }
 
 func TestRestrictionsTakeEffectOrStopTheStart(t *testing.T) {
@@ -112,15 +112,15 @@ func TestRestrictionsTakeEffectOrStopTheStart(t *testing.T) {
 		given := append(pairs(securedListener...), Pair{Name: prefix + name, Value: value, Origin: Origin{Source: FromFile}})
 		s, warnings, err := Parse(given)
 		switch {
-		case restrictsInKafka(prefix, name) && find(name) >= 0:
-			if err != nil || !isInForce(s, name, value) || strings.Contains(fmt.Sprint(warnings), prefix+name) {
+		case restrictsInKafka(prefix, name) && findRow(name) >= 0:
+			if err != nil || !isEffective(s, name, value) || strings.Contains(fmt.Sprint(warnings), prefix+name) {
 				t.Errorf("%s%s is not in force: %v %q", prefix, name, err, warnings)
 			}
 		case restrictsInKafka(prefix, name):
 			if err == nil || !strings.Contains(err.Error(), prefix+name) {
 				t.Errorf("%s%s: got %v, want an error that names it", prefix, name, err)
 			}
-		case err == nil && (prefix != "" || find(name) < 0) && !strings.Contains(fmt.Sprint(warnings), prefix+name):
+		case err == nil && (prefix != "" || findRow(name) < 0) && !strings.Contains(fmt.Sprint(warnings), prefix+name):
 			t.Errorf("%s%s is ignored without a warning", prefix, name)
 		}
 	})
@@ -136,13 +136,13 @@ func TestRestrictionsTakeEffectOrFailAlterConfigs(t *testing.T) {
 			return
 		}
 		err := start.CheckDynamicRestriction("1", prefix+name, value)
-		altered := start.With(saying(prefix+name+"="+value), saying(""))
+		altered := start.With(layerOf(prefix+name+"="+value), layerOf(""))
 		switch {
 		case err != nil && !strings.Contains(err.Error(), prefix+name):
 			t.Errorf("%s%s: the error does not name it: %v", prefix, name, err)
-		case err == nil && !isInForce(altered, name, value):
+		case err == nil && !isEffective(altered, name, value):
 			t.Errorf("%s%s is accepted and not in force", prefix, name)
-		case err == nil && isInForce(altered.With(saying(""), saying("")), name, value):
+		case err == nil && isEffective(altered.With(layerOf(""), layerOf("")), name, value):
 			t.Errorf("%s%s is in force after its deletion", prefix, name)
 		case err != nil && prefix != "" && !IsIgnoredRestriction(prefix+name, value):
 			t.Errorf("%s%s would not be reported if the metadata had it", prefix, name)
@@ -237,7 +237,7 @@ func TestProvidedValuesAreNotShown(t *testing.T) {
 			t.Errorf("%s: sensitive is %t", d.Name, d.IsSensitive)
 		}
 	}
-	for _, name := range []string{"node.id", "listener.name.a.ssl.client.auth", authorizer} {
+	for _, name := range []string{"node.id", "listener.name.a.ssl.client.auth", authorizerConfig} {
 		if _, _, err := Parse([]Pair{provided(name, "hunter2")}); err == nil || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: got %v, want an error without the value", name, err)
 		}

@@ -21,7 +21,7 @@ type Row struct {
 }
 
 // Rows returns the table, ordered by theme.
-func Rows() []Row { return slices.Clone(table) }
+func Rows() []Row { return slices.Clone(brokerTable) }
 
 const (
 	blockBytes = 4096 // as env.BlockBytes: the journal writes directly
@@ -33,9 +33,9 @@ const (
 // DefaultFolder is the data folder when nothing else is given, in the folder the broker was started in.
 const DefaultFolder = "barnabas-data"
 
-// table is all rows, ordered by theme.
-var table = slices.Concat(
-	brokerRows, tlsRows, userRows, quotaRows, clusterRows, metadataRows, groupRows, shareGroupRows, shareStateRows, streamsGroupRows, transactionRows, journalRows, logRows,
+// brokerTable is all rows, ordered by theme.
+var brokerTable = slices.Concat(
+	brokerRows, tlsRows, saslRows, quotaRows, clusterRows, metadataRows, groupRows, shareGroupRows, shareStateRows, streamsGroupRows, transactionRows, journalRows, logRows,
 	compactionRows,
 )
 
@@ -217,7 +217,7 @@ var journalRows = []Row{
 		Meaning: "memory for parts of older segments that consumers have read and may ask for again; 0: none beside the system's",
 	},
 	{
-		Name: "journal.segment.bytes", Rule: blocks(Int, 64*kib, gib), Default: "16777216",
+		Name: "journal.segment.bytes", Rule: blockAligned(Int, 64*kib, gib), Default: "16777216",
 		Meaning:    "the size of a journal segment, a multiple of 4096; at least eight fit into journal.max.bytes; they become larger for larger batches",
 		Simulation: []string{"65536", "262144", "1048576", "4194304"},
 	},
@@ -232,17 +232,17 @@ var journalRows = []Row{
 		Simulation: []string{"65536", "262144", "4194304"},
 	},
 	{
-		Name: "journal.commit.max.bytes", Rule: blocks(Int, blockBytes, 64*mib), Default: "1048576",
+		Name: "journal.commit.max.bytes", Rule: blockAligned(Int, blockBytes, 64*mib), Default: "1048576",
 		Meaning:    "one write to the journal takes no more than this, unless a single batch is larger",
 		Simulation: []string{"8192", "65536", "1048576"},
 	},
 	{
-		Name: "arena.max.bytes", Rule: blocks(Long, 2*blockBytes, 1<<40), Default: "134217728",
+		Name: "arena.max.bytes", Rule: blockAligned(Long, 2*blockBytes, 1<<40), Default: "134217728",
 		Meaning:    "memory for the newest records; producers wait while partition logs lack half of that",
 		Simulation: []string{"1048576", "4194304", "67108864"},
 	},
 	{
-		Name: "arena.chunk.bytes", Rule: blocks(Int, blockBytes, 64*mib), Default: "8388608",
+		Name: "arena.chunk.bytes", Rule: blockAligned(Int, blockBytes, 64*mib), Default: "8388608",
 		Meaning:    "the unit in which that memory is taken; at most half of arena.max.bytes",
 		Simulation: []string{"65536", "1048576"},
 	},
@@ -256,20 +256,20 @@ var journalRows = []Row{
 // isOptional says whether the setting may be without a value.
 func (r Row) isOptional() bool { return r.Default == "" && r.Rule.isNumber() }
 
-// find returns the place of the row that name, or its alias, belongs to, or -1.
-func find(name string) int {
-	for i := range table { // no row is copied: brokers look here all the time
-		if name == table[i].Name || table[i].Alias != "" && name == table[i].Alias {
+// findRow returns the place of the row that name, or its alias, belongs to, or -1.
+func findRow(name string) int {
+	for i := range brokerTable { // no row is copied: brokers look here all the time
+		if name == brokerTable[i].Name || brokerTable[i].Alias != "" && name == brokerTable[i].Alias {
 			return i
 		}
 	}
 	return -1
 }
 
-// names returns every name that is no error: of the table, then those Kafka alone knows.
-func names() []string {
+// knownNames returns every name that is no error: of the table, then those Kafka alone knows.
+func knownNames() []string {
 	var all []string
-	for _, r := range table {
+	for _, r := range brokerTable {
 		all = append(all, r.Name)
 		if r.Alias != "" {
 			all = append(all, r.Alias)

@@ -1,9 +1,9 @@
 package config
 
-// rightsRows are the settings of who may do what.
-var rightsRows = []Row{
+// authorizerRows are the settings of who may do what.
+var authorizerRows = []Row{
 	{
-		Name: authorizer, Rule: Rule{Type: String}, Default: "",
+		Name: authorizerConfig, Rule: Rule{Type: String}, Default: "",
 		Meaning: "what decides who may do what: " + StandardAuthorizer + " goes by ACLs; not set: everybody may do everything",
 	},
 	{
@@ -11,7 +11,7 @@ var rightsRows = []Row{
 		Meaning: "ACLs refuse nothing yet: the log says what they would",
 	},
 	{
-		Name: superUsers, Rule: Rule{Type: String}, Default: "",
+		Name: superUsersConfig, Rule: Rule{Type: String}, Default: "",
 		Meaning: "who may do everything, whatever ACLs say: TYPE:NAME with semicolons between, as User:admin;User:broker",
 	},
 	{

@@ -39,8 +39,8 @@ var compactionRows = []Row{
 		Simulation: []string{"0", "300"},
 	},
 	{
-		Name: "log.cleaner.max.compaction.lag.ms", Rule: atLeast(Duration, 1), Default: forever,
+		Name: "log.cleaner.max.compaction.lag.ms", Rule: atLeast(Duration, 1), Default: longMaxText,
 		Meaning:    "a log with a new record that is older is compacted, whatever share of it is new",
-		Simulation: []string{"2000", forever},
+		Simulation: []string{"2000", longMaxText},
 	},
 }

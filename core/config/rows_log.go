@@ -78,7 +78,7 @@ var logRows = []Row{
 		Meaning: "the time that records carry: the producer's (CreateTime), or the broker's when it stores them (LogAppendTime)",
 	},
 	{
-		Name: "log.message.timestamp.before.max.ms", Rule: atLeast(Duration, 0), Default: forever,
+		Name: "log.message.timestamp.before.max.ms", Rule: atLeast(Duration, 0), Default: longMaxText,
 		Meaning: "a record with a CreateTime further in the past is refused",
 	},
 	{

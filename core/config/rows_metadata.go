@@ -1,7 +1,7 @@
 package config
 
 // metadataRows are the settings of the metadata log, and of the rights that it holds.
-var metadataRows = append(rightsRows, []Row{
+var metadataRows = append(authorizerRows, []Row{
 	{
 		Name: "metadata.log.max.record.bytes.between.snapshots", Rule: atLeast(Long, 1), Default: "20971520",
 		Meaning:    "a snapshot of the metadata is written when so much came since the last one; the log below the one before goes",

@@ -1,12 +1,12 @@
 package config
 
 var (
-	allMechanisms = []string{"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN", tokenMechanism}
-	tokensOnly    = []string{tokenMechanism}
+	allMechanisms = []string{"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN", oauthMechanism}
+	oauthOnly     = []string{oauthMechanism}
 )
 
-// userRows say how clients prove who they are.
-var userRows = []Row{
+// saslRows say how clients prove who they are.
+var saslRows = []Row{
 	{
 		Name: "sasl.enabled.mechanisms", Rule: Rule{Type: List}, Default: "SCRAM-SHA-256,SCRAM-SHA-512", PerListener: true,
 		Meaning: "how clients may log in on listeners with SASL: SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER",
@@ -48,27 +48,27 @@ var userRows = []Row{
 		Meaning: "the longest request of a client that has not logged in",
 	},
 	{
-		Name: tokenKeys, Rule: Rule{Type: String}, Default: "", PerListener: true, Mechanisms: tokensOnly,
+		Name: jwksURLConfig, Rule: Rule{Type: String}, Default: "", PerListener: true, Mechanisms: oauthOnly,
 		Meaning: "the JWKS with the public keys that verify OAUTHBEARER tokens: https://HOST/PATH, or file:/PATH",
 	},
 	{
-		Name: tokenRefresh, Rule: atLeast(Duration, 0), Default: "3600000", PerListener: true, Mechanisms: tokensOnly,
+		Name: jwksRefreshConfig, Rule: atLeast(Duration, 0), Default: "3600000", PerListener: true, Mechanisms: oauthOnly,
 		Meaning: "how often a JWKS URL is fetched again, at most once a second; a file is read every 10 seconds",
 	},
 	{
-		Name: tokenAudience, Rule: Rule{Type: List}, Default: "", PerListener: true, Mechanisms: tokensOnly,
+		Name: audienceConfig, Rule: Rule{Type: List}, Default: "", PerListener: true, Mechanisms: oauthOnly,
 		Meaning: "for whom tokens are: each names one of these words in its claim aud",
 	},
 	{
-		Name: tokenIssuer, Rule: Rule{Type: String}, Default: "", PerListener: true, Mechanisms: tokensOnly,
+		Name: issuerConfig, Rule: Rule{Type: String}, Default: "", PerListener: true, Mechanisms: oauthOnly,
 		Meaning: "who makes the tokens: each names it in its claim iss",
 	},
 	{
-		Name: "sasl.oauthbearer.sub.claim.name", Rule: Rule{Type: String}, Default: "sub", PerListener: true, Mechanisms: tokensOnly,
+		Name: "sasl.oauthbearer.sub.claim.name", Rule: Rule{Type: String}, Default: "sub", PerListener: true, Mechanisms: oauthOnly,
 		Meaning: "the claim of a token that names the user",
 	},
 	{
-		Name: "sasl.oauthbearer.clock.skew.seconds", Rule: between(Int, 0, 3600), Default: "30", PerListener: true, Mechanisms: tokensOnly,
+		Name: "sasl.oauthbearer.clock.skew.seconds", Rule: between(Int, 0, 3600), Default: "30", PerListener: true, Mechanisms: oauthOnly,
 		Meaning: "how far the clocks of this machine and of those who make tokens may differ",
 	},
 }

@@ -2,8 +2,8 @@ package config
 
 import "slices"
 
-// bounded returns a broker's setting that groups may have of their own, and the two between which all of them have to lie.
-func bounded(kind, rest string, rule Rule, value, least, most, meaning string, dynamic bool) []Row {
+// rowsWithBounds returns a broker's setting that groups may have of their own, and the two between which all of them have to lie.
+func rowsWithBounds(kind, rest string, rule Rule, value, least, most, meaning string, dynamic bool) []Row {
 	return []Row{
 		{Name: "group." + kind + "." + rest, Rule: rule, Default: value, Meaning: meaning, Dynamic: dynamic},
 		{Name: "group." + kind + ".min." + rest, Rule: rule, Default: least, Meaning: "the least it may be set to"},
@@ -13,17 +13,17 @@ func bounded(kind, rest string, rule Rule, value, least, most, meaning string, d
 
 // shareGroupRows are the settings of share groups (KIP-932).
 var shareGroupRows = slices.Concat(
-	bounded("share", "session.timeout.ms", atLeast(Duration, 1), "45000", "45000", "60000",
+	rowsWithBounds("share", "session.timeout.ms", atLeast(Duration, 1), "45000", "45000", "60000",
 		"how long a member of a share group may be silent before it is given up", false),
-	bounded("share", "heartbeat.interval.ms", atLeast(Duration, 1), "5000", "5000", "15000",
+	rowsWithBounds("share", "heartbeat.interval.ms", atLeast(Duration, 1), "5000", "5000", "15000",
 		"how often members of such a group show themselves, and learn of changes", false),
-	bounded("share", "assignment.interval.ms", atLeast(Duration, 0), "1000", "0", "15000",
+	rowsWithBounds("share", "assignment.interval.ms", atLeast(Duration, 0), "1000", "0", "15000",
 		"such a group with more than 1000 members and partitions together is assigned no more often", true),
-	bounded("share", "record.lock.duration.ms", atLeast(Duration, 1000), "30000", "15000", "60000",
+	rowsWithBounds("share", "record.lock.duration.ms", atLeast(Duration, 1000), "30000", "15000", "60000",
 		"how long a consumer may take for a record before others get it", false),
-	bounded("share", "delivery.count.limit", atLeast(Int, 2), "5", "2", "10",
+	rowsWithBounds("share", "delivery.count.limit", atLeast(Int, 2), "5", "2", "10",
 		"how often a record is tried before it is given up", false),
-	bounded("share", "partition.max.record.locks", atLeast(Int, 100), "2000", "100", "4000",
+	rowsWithBounds("share", "partition.max.record.locks", atLeast(Int, 100), "2000", "100", "4000",
 		"how many records of a partition a group may be working on at once", false),
 	[]Row{
 		{

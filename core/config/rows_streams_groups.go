@@ -4,11 +4,11 @@ import "slices"
 
 // streamsGroupRows are the settings of groups of Kafka Streams' own protocol (KIP-1071).
 var streamsGroupRows = slices.Concat(
-	bounded("streams", "session.timeout.ms", atLeast(Duration, 1), "45000", "45000", "60000",
+	rowsWithBounds("streams", "session.timeout.ms", atLeast(Duration, 1), "45000", "45000", "60000",
 		"how long a member of a streams group may be silent before its tasks go to others", false),
-	bounded("streams", "heartbeat.interval.ms", atLeast(Duration, 1), "5000", "5000", "15000",
+	rowsWithBounds("streams", "heartbeat.interval.ms", atLeast(Duration, 1), "5000", "5000", "15000",
 		"how often members of such a group show themselves, and learn of changes", false),
-	bounded("streams", "assignment.interval.ms", atLeast(Duration, 0), "1000", "0", "15000",
+	rowsWithBounds("streams", "assignment.interval.ms", atLeast(Duration, 0), "1000", "0", "15000",
 		"such a group with more than 1000 members and tasks together is assigned no more often", true),
 	[]Row{
 		{

@@ -1,42 +1,42 @@
 package config
 
-const forever = "9223372036854775807"
+const longMaxText = "9223372036854775807"
 
 var topicTable = []TopicRow{
 	{
-		Name: "cleanup.policy", Rule: listOf("compact", "delete"), Default: "delete", Broker: same("log.cleanup.policy"),
+		Name: "cleanup.policy", Rule: listOf("compact", "delete"), Default: "delete", Broker: synonymOf("log.cleanup.policy"),
 		Effect: true,
 	},
 	{
-		Name: "compression.gzip.level", Rule: between(Int, -1, 9), Default: "-1", Broker: same("compression.gzip.level"),
+		Name: "compression.gzip.level", Rule: between(Int, -1, 9), Default: "-1", Broker: synonymOf("compression.gzip.level"),
 		Effect: true,
 	},
 	{
-		Name: "compression.lz4.level", Rule: between(Int, 1, 17), Default: "9", Broker: same("compression.lz4.level"),
+		Name: "compression.lz4.level", Rule: between(Int, 1, 17), Default: "9", Broker: synonymOf("compression.lz4.level"),
 		Effect: true,
 	},
 	{
-		Name: "compression.type", Default: "producer", Rule: oneOf(compressionTypes...), Broker: same("compression.type"),
+		Name: "compression.type", Default: "producer", Rule: oneOf(compressionTypes...), Broker: synonymOf("compression.type"),
 		Effect: true,
 	},
 	{
-		Name: "compression.zstd.level", Rule: between(Int, -131072, 22), Default: "3", Broker: same("compression.zstd.level"),
+		Name: "compression.zstd.level", Rule: between(Int, -131072, 22), Default: "3", Broker: synonymOf("compression.zstd.level"),
 		Effect: true,
 	},
 	{
 		Name: "delete.retention.ms", Rule: atLeast(Duration, 0), Default: "86400000",
-		Broker: same("log.cleaner.delete.retention.ms"), Effect: true,
+		Broker: synonymOf("log.cleaner.delete.retention.ms"), Effect: true,
 	},
 	{
-		Name: "file.delete.delay.ms", Rule: atLeast(Duration, 0), Default: "60000", Broker: same("log.segment.delete.delay.ms"),
+		Name: "file.delete.delay.ms", Rule: atLeast(Duration, 0), Default: "60000", Broker: synonymOf("log.segment.delete.delay.ms"),
 		Effect: true,
 	},
 	{
-		Name: "flush.messages", Rule: atLeast(Long, 1), Default: forever,
+		Name: "flush.messages", Rule: atLeast(Long, 1), Default: longMaxText,
 		About: "a sync after so many records; durability decides when there is one",
 	},
 	{
-		Name: "flush.ms", Rule: atLeast(Duration, 0), Default: forever,
+		Name: "flush.ms", Rule: atLeast(Duration, 0), Default: longMaxText,
 		About: "a sync after so long; durability decides when there is one",
 	},
 	{
@@ -45,11 +45,11 @@ var topicTable = []TopicRow{
 		About:  "replicas that copy no faster than follower.replication.throttled.rate until they are in sync: PARTITION:BROKER, or * for all",
 	},
 	{
-		Name: "index.interval.bytes", Rule: atLeast(Int, 0), Default: "4096", Broker: same("log.index.interval.bytes"),
+		Name: "index.interval.bytes", Rule: atLeast(Int, 0), Default: "4096", Broker: synonymOf("log.index.interval.bytes"),
 		Effect: true,
 	},
 	{
-		Name: "internal.segment.bytes", Rule: atLeast(Int, 1), Default: "", Broker: same("internal.log.segment.bytes"),
+		Name: "internal.segment.bytes", Rule: atLeast(Int, 1), Default: "", Broker: synonymOf("internal.log.segment.bytes"),
 		Effect: true,
 		About:  "for tests: takes the place of segment.bytes, and may be smaller",
 	},
@@ -67,34 +67,34 @@ var topicTable = []TopicRow{
 		About: "as retention.ms, for what is also in remote storage; -2: the same",
 	},
 	{
-		Name: "max.compaction.lag.ms", Rule: atLeast(Duration, 1), Default: forever,
-		Broker: same("log.cleaner.max.compaction.lag.ms"), Effect: true,
+		Name: "max.compaction.lag.ms", Rule: atLeast(Duration, 1), Default: longMaxText,
+		Broker: synonymOf("log.cleaner.max.compaction.lag.ms"), Effect: true,
 	},
 	{
-		Name: "max.message.bytes", Rule: atLeast(Int, 0), Default: "1048588", Broker: same("message.max.bytes"), Effect: true,
+		Name: "max.message.bytes", Rule: atLeast(Int, 0), Default: "1048588", Broker: synonymOf("message.max.bytes"), Effect: true,
 	},
 	{
 		Name: "message.timestamp.after.max.ms", Rule: atLeast(Duration, 0), Default: "3600000",
-		Broker: same("log.message.timestamp.after.max.ms"), Effect: true,
+		Broker: synonymOf("log.message.timestamp.after.max.ms"), Effect: true,
 	},
 	{
-		Name: "message.timestamp.before.max.ms", Rule: atLeast(Duration, 0), Default: forever,
-		Broker: same("log.message.timestamp.before.max.ms"), Effect: true,
+		Name: "message.timestamp.before.max.ms", Rule: atLeast(Duration, 0), Default: longMaxText,
+		Broker: synonymOf("log.message.timestamp.before.max.ms"), Effect: true,
 	},
 	{
 		Name: "message.timestamp.type", Rule: oneOf("CreateTime", "LogAppendTime"), Default: "CreateTime",
-		Broker: same("log.message.timestamp.type"), Effect: true,
+		Broker: synonymOf("log.message.timestamp.type"), Effect: true,
 	},
 	{
 		Name: "min.cleanable.dirty.ratio", Rule: Rule{Type: Ratio}, Default: "0.5",
-		Broker: same("log.cleaner.min.cleanable.ratio"), Effect: true,
+		Broker: synonymOf("log.cleaner.min.cleanable.ratio"), Effect: true,
 	},
 	{
 		Name: "min.compaction.lag.ms", Rule: atLeast(Duration, 0), Default: "0",
-		Broker: same("log.cleaner.min.compaction.lag.ms"), Effect: true,
+		Broker: synonymOf("log.cleaner.min.compaction.lag.ms"), Effect: true,
 	},
 	{
-		Name: "min.insync.replicas", Rule: atLeast(Int, 1), Default: "1", Broker: same("min.insync.replicas"), Effect: true,
+		Name: "min.insync.replicas", Rule: atLeast(Int, 1), Default: "1", Broker: synonymOf("min.insync.replicas"), Effect: true,
 	},
 	{
 		Name: "preallocate", Rule: Rule{Type: Bool}, Default: "false",
@@ -113,7 +113,7 @@ var topicTable = []TopicRow{
 		About: "segments are copied to remote storage",
 	},
 	{
-		Name: "retention.bytes", Rule: between(Long, -1<<63, longMax), Default: "-1", Broker: same("log.retention.bytes"),
+		Name: "retention.bytes", Rule: between(Long, -1<<63, longMax), Default: "-1", Broker: synonymOf("log.retention.bytes"),
 		Effect: true,
 	},
 	{
@@ -123,11 +123,11 @@ var topicTable = []TopicRow{
 		About: "a segment whose newest record is older goes; -1: never",
 	},
 	{
-		Name: "segment.bytes", Rule: atLeast(Int, mib), Default: "1073741824", Broker: same("log.segment.bytes"),
+		Name: "segment.bytes", Rule: atLeast(Int, mib), Default: "1073741824", Broker: synonymOf("log.segment.bytes"),
 		Effect: true,
 	},
 	{
-		Name: "segment.index.bytes", Rule: atLeast(Int, 4), Default: "10485760", Broker: same("log.index.size.max.bytes"),
+		Name: "segment.index.bytes", Rule: atLeast(Int, 4), Default: "10485760", Broker: synonymOf("log.index.size.max.bytes"),
 		Effect: true,
 	},
 	{
@@ -141,7 +141,7 @@ var topicTable = []TopicRow{
 		About:  "a segment that is older, by the times of its records, is closed",
 	},
 	{
-		Name: "unclean.leader.election.enable", Rule: Rule{Type: Bool}, Default: "false", Broker: same("unclean.leader.election.enable"),
+		Name: "unclean.leader.election.enable", Rule: Rule{Type: Bool}, Default: "false", Broker: synonymOf("unclean.leader.election.enable"),
 		Effect: true,
 	},
 }

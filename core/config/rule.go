@@ -45,17 +45,17 @@ const (
 	longMax = 1<<63 - 1
 )
 
-func between(t Type, least, most int64) Rule { return Rule{Type: t, Min: least, Max: most} }
+func between(t Type, low, high int64) Rule { return Rule{Type: t, Min: low, Max: high} }
 
-func blocks(t Type, least, most int64) Rule {
-	return Rule{Type: t, Min: least, Max: most, Multiple: blockBytes}
+func blockAligned(t Type, low, high int64) Rule {
+	return Rule{Type: t, Min: low, Max: high, Multiple: blockBytes}
 }
 
-func atLeast(t Type, least int64) Rule {
+func atLeast(t Type, low int64) Rule {
 	if t == Int {
-		return between(t, least, intMax)
+		return between(t, low, intMax)
 	}
-	return between(t, least, longMax)
+	return between(t, low, longMax)
 }
 
 // isNumber says whether texts of the rule are whole numbers.
@@ -72,34 +72,34 @@ type value struct {
 	list   []string
 }
 
-// read turns text into a value, or says what would be right.
-func (r Rule) read(text string) (value, error) {
+// parse turns text into a value, or says what would be right.
+func (r Rule) parse(text string) (value, error) {
 	text = strings.TrimSpace(text)
 	v := value{text: text}
 	var err error
 	switch r.Type {
 	case Int, Long, Duration:
-		v.number, err = r.readNumber(text)
+		v.number, err = r.parseNumber(text)
 	case Bool:
-		v.number, err = readBool(text)
+		v.number, err = parseBool(text)
 	case Enum:
 		if !slices.Contains(r.Values, text) {
 			err = fmt.Errorf("is none of %s", strings.Join(r.Values, ", "))
 		}
 	case List:
-		v.list, err = r.readList(text)
+		v.list, err = r.parseList(text)
 	case Ratio:
 		if err = checkRatio(text); err == nil {
 			v.number = millionths(text)
 		}
 	case Amount:
-		v.number, err = readAmount(text, r.Min)
+		v.number, err = parseAmount(text, r.Min)
 	case String, Short, Double, Class, Password, Unknown:
 	}
 	return v, err
 }
 
-func (r Rule) readNumber(text string) (int64, error) {
+func (r Rule) parseNumber(text string) (int64, error) {
 	n, err := strconv.ParseInt(text, 10, 64)
 	switch {
 	case errors.Is(err, strconv.ErrRange):
@@ -118,7 +118,7 @@ func (r Rule) readNumber(text string) (int64, error) {
 	return n, nil
 }
 
-func readBool(text string) (int64, error) {
+func parseBool(text string) (int64, error) {
 	switch strings.ToLower(text) {
 	case "true":
 		return 1, nil
@@ -128,7 +128,7 @@ func readBool(text string) (int64, error) {
 	return 0, errors.New("is neither true nor false")
 }
 
-func (r Rule) readList(text string) ([]string, error) {
+func (r Rule) parseList(text string) ([]string, error) {
 	if text == "" {
 		return nil, nil
 	}

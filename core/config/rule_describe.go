@@ -15,7 +15,7 @@ func (t Type) Word() string {
 func (r Rule) Takes() string {
 	switch r.Type {
 	case Int, Long, Duration:
-		return r.takesNumbers()
+		return r.describeRange()
 	case Bool:
 		return "true, false"
 	case Enum:
@@ -34,7 +34,7 @@ func (r Rule) Takes() string {
 	return "any text"
 }
 
-func (r Rule) takesNumbers() string {
+func (r Rule) describeRange() string {
 	text := ""
 	switch {
 	case r.Min < -1 && r.Max >= intMax:
@@ -52,8 +52,8 @@ func (r Rule) takesNumbers() string {
 
 // WithoutEffect returns the names of Kafka's broker settings that nothing here reads, in ascending order.
 func WithoutEffect() []string {
-	all := make([]string, len(withoutEffect))
-	for i, row := range withoutEffect {
+	all := make([]string, len(ignoredConfigs))
+	for i, row := range ignoredConfigs {
 		all[i] = row.name
 	}
 	return all

@@ -29,20 +29,20 @@ type Login struct {
 // HasSASL says whether the protocol begins with who the client is.
 func (p Protocol) HasSASL() bool { return p == SASLPlaintext || p == SASLTLS }
 
-// jaas is a text for one mechanism of one listener: listener.name.LISTENER.MECHANISM.sasl.jaas.config.
-type jaas struct {
+// jaasConfig is a text for one mechanism of one listener: listener.name.LISTENER.MECHANISM.sasl.jaas.config.
+type jaasConfig struct {
 	listener, mechanism string // in capitals
 	pair                Pair
 	module              loginModule
 	isFromFile          bool
 }
 
-const jaasEnd = ".sasl.jaas.config"
+const jaasSuffix = ".sasl.jaas.config"
 
-// cutJAAS finds the listener and the mechanism that such a name is of.
-func cutJAAS(name string) (listener, mechanism string, ok bool) {
-	rest, isOfListener := strings.CutPrefix(name, ofListenerPrefix)
-	rest, isJAAS := strings.CutSuffix(rest, jaasEnd)
+// splitJAASName finds the listener and the mechanism that such a name is of.
+func splitJAASName(name string) (listener, mechanism string, ok bool) {
+	rest, isOfListener := strings.CutPrefix(name, listenerNamePrefix)
+	rest, isJAAS := strings.CutSuffix(rest, jaasSuffix)
 	dot := strings.LastIndexByte(rest, '.')
 	if !isOfListener || !isJAAS || dot < 0 {
 		return "", "", false
@@ -50,16 +50,16 @@ func cutJAAS(name string) (listener, mechanism string, ok bool) {
 	return strings.ToUpper(rest[:dot]), strings.ToUpper(rest[dot+1:]), true
 }
 
-// readOfMechanism keeps such a text. It is read only where the mechanism is enabled.
-func (s *Settings) readOfMechanism(p Pair) {
-	listener, mechanism, _ := cutJAAS(p.Name)
-	s.jaas = slices.DeleteFunc(s.jaas, func(j jaas) bool { return j.listener == listener && j.mechanism == mechanism })
-	s.jaas = append(s.jaas, jaas{listener: listener, mechanism: mechanism, pair: p})
+// addJAASConfig keeps such a text. It is read only where the mechanism is enabled.
+func (s *Settings) addJAASConfig(p Pair) {
+	listener, mechanism, _ := splitJAASName(p.Name)
+	s.jaas = slices.DeleteFunc(s.jaas, func(j jaasConfig) bool { return j.listener == listener && j.mechanism == mechanism })
+	s.jaas = append(s.jaas, jaasConfig{listener: listener, mechanism: mechanism, pair: p})
 }
 
 // Mechanisms returns how clients of a listener may log in.
 func (s *Settings) Mechanisms(listener string) []string {
-	return s.valueOf(listener, "sasl.enabled.mechanisms").list
+	return s.listenerValue(listener, "sasl.enabled.mechanisms").list
 }
 
 // Users returns the configured users who may log in on a listener. The username of a SCRAM JAAS
@@ -85,7 +85,7 @@ func (s *Settings) Users(listener string) (users []User) {
 }
 
 // AdminPassword returns the administrator's, or "" if there is none.
-func (s *Settings) AdminPassword() string { return s.values[place("admin.password")].text }
+func (s *Settings) AdminPassword() string { return s.values[rowIndex("admin.password")].text }
 
 // Login returns how this node logs in on a listener of other nodes, or nil where nobody asks. mechanism is the setting that says how.
 func (s *Settings) Login(l Listener, mechanism string) *Login {
@@ -107,19 +107,19 @@ const (
 	ToControllers  = "sasl.mechanism.controller.protocol"
 )
 
-// checkUsers refuses ways to log in that are not here, where they would count.
-func (s *Settings) checkUsers() error {
+// checkSASL refuses ways to log in that are not here, where they would count.
+func (s *Settings) checkSASL() error {
 	var errs []error
-	for _, l := range slices.Concat(s.listeners, s.meeting) {
+	for _, l := range slices.Concat(s.listeners, s.controllerListeners) {
 		if l.Protocol.HasSASL() {
-			errs = append(errs, s.checkListenerUsers(l))
+			errs = append(errs, s.checkListenerSASL(l))
 		}
 	}
 	if len(s.listeners) > 0 && s.isCluster() {
-		errs = append(errs, s.checkLogin(s.listeners[s.interBroker], BetweenBrokers))
+		errs = append(errs, s.checkNodeCredentials(s.listeners[s.interBroker], BetweenBrokers))
 	}
 	if s.isCluster() || len(s.voters) == 1 && !s.IsVoter() {
-		errs = append(errs, s.checkLogin(s.ControllerListener(), ToControllers))
+		errs = append(errs, s.checkNodeCredentials(s.ControllerListener(), ToControllers))
 	}
 	return errors.Join(errs...)
 }
@@ -129,7 +129,7 @@ func (s *Settings) isCluster() bool {
 	return len(s.voters) > 1 || len(s.List("controller.quorum.bootstrap.servers")) > 0
 }
 
-func (s *Settings) checkListenerUsers(l Listener) error {
+func (s *Settings) checkListenerSASL(l Listener) error {
 	mechanisms := s.Mechanisms(l.Name)
 	if len(mechanisms) == 0 {
 		return fmt.Errorf("listener %s asks who clients are, and sasl.enabled.mechanisms has no way to say it", l.Name)
@@ -140,26 +140,26 @@ func (s *Settings) checkListenerUsers(l Listener) error {
 			errs = append(errs, fmt.Errorf("listener %s: there is no %s here; sasl.enabled.mechanisms takes SCRAM-SHA-256, SCRAM-SHA-512, PLAIN and OAUTHBEARER",
 				l.Name, printable(m)))
 		}
-		if m == tokenMechanism {
-			errs = append(errs, s.checkTokens(l.Name))
+		if m == oauthMechanism {
+			errs = append(errs, s.checkOAuth(l.Name))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// checkLogin sees to it that this node can say who it is where other nodes ask.
-func (s *Settings) checkLogin(l Listener, mechanism string) error {
+// checkNodeCredentials sees to it that this node can say who it is where other nodes ask.
+func (s *Settings) checkNodeCredentials(l Listener, mechanism string) error {
 	login := s.Login(l, mechanism)
 	switch {
 	case login == nil:
 		return nil
-	case login.Mechanism == tokenMechanism:
+	case login.Mechanism == oauthMechanism:
 		return fmt.Errorf("%s: nodes know each other by a password, and tokens are for clients; take SCRAM-SHA-256, SCRAM-SHA-512 or PLAIN", s.describe(mechanism))
 	case loginModules[login.Mechanism] == "":
 		return fmt.Errorf("%s: there is no such mechanism here; take SCRAM-SHA-256, SCRAM-SHA-512 or PLAIN", s.describe(mechanism))
 	case login.Password == "":
 		return fmt.Errorf("listener %s asks other nodes who they are, and nothing says who this one is: set admin.password.file alike on all nodes, or %s%s.%s%s",
-			l.Name, ofListenerPrefix, strings.ToLower(l.Name), strings.ToLower(login.Mechanism), jaasEnd)
+			l.Name, listenerNamePrefix, strings.ToLower(l.Name), strings.ToLower(login.Mechanism), jaasSuffix)
 	}
 	return nil
 }
@@ -180,5 +180,5 @@ func (s *Settings) SessionMax(l Listener, mechanism, user string) time.Duration 
 
 // StrangersBytesMax returns how long a request on a listener may be before the client has logged in.
 func (s *Settings) StrangersBytesMax(listener string) int {
-	return int(s.valueOf(listener, "sasl.server.max.receive.size").number)
+	return int(s.listenerValue(listener, "sasl.server.max.receive.size").number)
 }

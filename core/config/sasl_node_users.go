@@ -18,11 +18,11 @@ func (s *Settings) NodeUsers() (users []User) {
 	return users
 }
 
-func (j *jaas) user() User {
+func (j *jaasConfig) user() User {
 	return User{j.module.option("username"), j.module.option("password"), j.mechanism}
 }
 
-func (s *Settings) definesNodeUser(j *jaas) bool {
+func (s *Settings) definesNodeUser(j *jaasConfig) bool {
 	if j.mechanism == "PLAIN" || j.module.option("username") == "" {
 		return false
 	}
@@ -31,5 +31,5 @@ func (s *Settings) definesNodeUser(j *jaas) bool {
 	}
 	isNamed := func(l Listener) bool { return strings.EqualFold(l.Name, j.listener) }
 	return len(s.listeners) > 0 && isNamed(s.listeners[s.interBroker]) || isNamed(s.ControllerListener()) ||
-		slices.ContainsFunc(s.meeting, isNamed)
+		slices.ContainsFunc(s.controllerListeners, isNamed)
 }

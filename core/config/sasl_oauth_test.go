@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// secured are the settings by which a broker of Apache Kafka's takes tokens.
-var secured = []string{
+// oauthConfigs are the settings by which a broker of Apache Kafka's takes tokens.
+var oauthConfigs = []string{
 	"listeners=CLIENTS://localhost:9092", "listener.security.protocol.map=CLIENTS:SASL_SSL",
 	"listener.name.clients.sasl.enabled.mechanisms=OAUTHBEARER",
 	"listener.name.clients.oauthbearer.sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;",
@@ -18,7 +18,7 @@ var secured = []string{
 }
 
 func TestKafkasSettingsOfTokensAreRead(t *testing.T) {
-	s, warnings, err := Parse(pairs(secured...))
+	s, warnings, err := Parse(pairs(oauthConfigs...))
 	if err != nil || len(warnings) > 0 {
 		t.Fatal(err, warnings)
 	}
@@ -47,7 +47,7 @@ func TestTokensOfEverybodyAreRefused(t *testing.T) {
 		"listener.name.clients.oauthbearer.sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required " +
 			`unsecuredLoginStringClaim_sub="admin";`: "unsecuredLoginStringClaim_sub",
 	} {
-		if _, _, err := Parse(pairs(append(slices.Clone(secured), change)...)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, err := Parse(pairs(append(slices.Clone(oauthConfigs), change)...)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v; want %q", change, err, want)
 		}
 	}
@@ -65,8 +65,8 @@ func TestNodesUseNoTokens(t *testing.T) {
 
 func TestTokenConfigsOfOneMechanism(t *testing.T) {
 	const prefix = "listener.name.clients."
-	s, warnings, err := Parse(pairs(append(slices.Clone(secured), prefix+"oauthbearer."+tokenAudience+"=partners",
-		prefix+tokenAudience+"=listener", prefix+tokenKeys+"=http://idp.example.com:8080/certs")...))
+	s, warnings, err := Parse(pairs(append(slices.Clone(oauthConfigs), prefix+"oauthbearer."+audienceConfig+"=partners",
+		prefix+audienceConfig+"=listener", prefix+jwksURLConfig+"=http://idp.example.com:8080/certs")...))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,16 +14,16 @@ const (
 	OfGroup         int8 = 32
 )
 
-// hidden stands where a secret would.
-const hidden = "[hidden]"
+// redacted stands where a secret would.
+const redacted = "[hidden]"
 
 // IsSecret says whether nobody may be told a value of this type.
 func (t Type) IsSecret() bool { return t == Password || t == Unknown }
 
-// shown returns a value of the row as anybody may see it. That there is none is no secret.
-func (r Row) shown(text string) string {
+// redact returns a value of the row as anybody may see it. That there is none is no secret.
+func (r Row) redact(text string) string {
 	if text != "" && r.Rule.Type.IsSecret() {
-		return hidden
+		return redacted
 	}
 	return text
 }
@@ -31,7 +31,7 @@ func (r Row) shown(text string) string {
 // Shown returns the value of a setting as anybody may see it. of is the type of what has the setting.
 func Shown(of int8, name, value string) string {
 	if TypeOf(of, name).IsSecret() {
-		return hidden
+		return redacted
 	}
 	return value
 }
@@ -44,7 +44,7 @@ func TypeOf(of int8, name string) Type {
 			return row.Rule.Type
 		}
 	case OfBroker:
-		return typeOfBrokers(name)
+		return brokerConfigType(name)
 	case OfClientMetrics:
 		if rule, ok := findClientMetrics(name); ok {
 			return rule.Type
@@ -57,13 +57,13 @@ func TypeOf(of int8, name string) Type {
 	return Unknown
 }
 
-// typeOfBrokers returns the type of a broker's setting. Kafka's brokers may have most for one listener alone, and some for one mechanism
+// brokerConfigType returns the type of a broker's setting. Kafka's brokers may have most for one listener alone, and some for one mechanism
 // of it: listener.name.LISTENER.ssl.key.password, listener.name.LISTENER.MECHANISM.sasl.jaas.config.
-func typeOfBrokers(name string) Type {
-	if i := find(name); i >= 0 {
-		return table[i].Rule.Type
+func brokerConfigType(name string) Type {
+	if i := findRow(name); i >= 0 {
+		return brokerTable[i].Rule.Type
 	}
-	if row, ok := findKafka(name); ok {
+	if row, ok := findIgnored(name); ok {
 		return row.kind
 	}
 	rest, ofListener := strings.CutPrefix(name, "listener.name.")
@@ -72,7 +72,7 @@ func typeOfBrokers(name string) Type {
 		if _, rest, found = strings.Cut(rest, "."); !ofListener || !found {
 			return Unknown
 		}
-		if t := typeOfBrokers(rest); t != Unknown {
+		if t := brokerConfigType(rest); t != Unknown {
 			return t
 		}
 	}

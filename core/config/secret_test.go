@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// kafkaSettings calls each for every setting that Kafka 4.3 has: whose it is, its name, its type, and for a broker's when it changes.
+// forEachKafkaConfig calls each for every setting that Kafka 4.3 has: whose it is, its name, its type, and for a broker's when it changes.
 // cmd/barnabas/compat/kafka/configs writes the file.
-func kafkaSettings(t *testing.T, each func(of, name, kind, changes string)) {
+func forEachKafkaConfig(t *testing.T, each func(of, name, kind, changes string)) {
 	t.Helper()
 	text, err := os.ReadFile("testdata/kafka-settings.txt")
 	if err != nil {
@@ -20,8 +20,8 @@ func kafkaSettings(t *testing.T, each func(of, name, kind, changes string)) {
 	}
 }
 
-// kafkasWords are Kafka's names of the types. What is a number or a text to Kafka may have narrower bounds here.
-var kafkasWords = map[Type]string{
+// kafkaTypeNames are Kafka's names of the types. What is a number or a text to Kafka may have narrower bounds here.
+var kafkaTypeNames = map[Type]string{
 	Int: "INT SHORT LONG", Long: "LONG", Duration: "LONG INT", Bool: "BOOLEAN", String: "STRING", List: "LIST STRING", Enum: "STRING",
 	Ratio: "DOUBLE", Amount: "DOUBLE", Short: "SHORT", Double: "DOUBLE", Class: "CLASS", Password: "PASSWORD",
 }
@@ -29,22 +29,22 @@ var kafkasWords = map[Type]string{
 // TestKafkasSettingsAreWhatKafkaSays holds the tables to Kafka's own definitions.
 func TestKafkasSettingsAreWhatKafkaSays(t *testing.T) {
 	numbers := map[string]int8{"broker": OfBroker, "topic": OfTopic, "group": OfGroup, "client-metrics": OfClientMetrics}
-	words := map[changes]string{atStart: "read-only", ofOne: "per-broker", ofAll: "cluster-wide"}
+	words := map[updateMode]string{readOnly: "read-only", perBroker: "per-broker", clusterWide: "cluster-wide"}
 	known := 0
-	kafkaSettings(t, func(of, name, kind, when string) {
+	forEachKafkaConfig(t, func(of, name, kind, when string) {
 		got := TypeOf(numbers[of], name)
-		if !strings.Contains(kafkasWords[got], kind) || got == Unknown {
+		if !strings.Contains(kafkaTypeNames[got], kind) || got == Unknown {
 			t.Errorf("%s %s is of type %s, and here %s", of, name, kind, got.Word())
 		}
-		if row, ok := findKafka(name); ok && of == "broker" {
+		if row, ok := findIgnored(name); ok && of == "broker" {
 			known++
-			if words[row.changes] != when {
-				t.Errorf("%s is %s, and here %s", name, when, words[row.changes])
+			if words[row.updateMode] != when {
+				t.Errorf("%s is %s, and here %s", name, when, words[row.updateMode])
 			}
 		}
 	})
-	if known != len(withoutEffect) {
-		t.Errorf("%d of %d settings are Kafka's", known, len(withoutEffect))
+	if known != len(ignoredConfigs) {
+		t.Errorf("%d of %d settings are Kafka's", known, len(ignoredConfigs))
 	}
 }
 

@@ -12,25 +12,25 @@ import (
 // A getter's name is the programmer's: asking for one that is not in the table, or as another type, is a broken
 // assertion. Every name that a getter is asked for stands in the table, so that it is documented and simulated.
 type Settings struct {
-	values      []entry // of the table's rows, in its order
-	listeners   []Listener
-	interBroker int        // the place among them of the one for brokers
-	voters      []Voter    // none: a broker of its own
-	meeting     []Listener // where it takes the requests of other voters
-	ofListeners []ofListener
-	jaas        []jaas
+	values              []entry // of the table's rows, in its order
+	listeners           []Listener
+	interBroker         int        // the place among them of the one for brokers
+	voters              []Voter    // none: a broker of its own
+	controllerListeners []Listener // where it takes the requests of other voters
+	overrides           []listenerOverride
+	jaas                []jaasConfig
 
 	// Of settings with what the metadata say on top, see With.
-	static            []entry // what the process was started with
-	staticOfListeners []ofListener
-	own, all          layer // what is said for this broker, and for all
+	static                    []entry // what the process was started with
+	staticOverrides           []listenerOverride
+	brokerLayer, clusterLayer layer // what is said for this broker, and for all
 }
 
 type entry struct {
 	value
-	origin Origin
-	given  bool // it is not the table's
-	unset  bool // it has no value: it was given none, and the table has none
+	origin     Origin
+	isExplicit bool // it is not the table's
+	unset      bool // it has no value: it was given none, and the table has none
 }
 
 // Setting is a value in force, for listings.
@@ -40,10 +40,10 @@ type Setting struct {
 }
 
 // Has says whether the setting has a value; most have one always.
-func (s *Settings) Has(name string) bool { return !s.values[place(name)].unset }
+func (s *Settings) Has(name string) bool { return !s.values[rowIndex(name)].unset }
 
 // IsExplicit reports whether the value was configured, rather than being the default.
-func (s *Settings) IsExplicit(name string) bool { return s.values[place(name)].given }
+func (s *Settings) IsExplicit(name string) bool { return s.values[rowIndex(name)].isExplicit }
 
 // Int returns a setting of type Int.
 func (s *Settings) Int(name string) int { return int(s.get(name, Int).number) }
@@ -72,34 +72,34 @@ func (s *Settings) List(name string) []string { return slices.Clone(s.get(name, 
 func (s *Settings) Folder() string { return s.get("log.dirs", List).list[0] }
 
 // Origin says where the setting's value comes from.
-func (s *Settings) Origin(name string) Origin { return s.values[place(name)].origin }
+func (s *Settings) Origin(name string) Origin { return s.values[rowIndex(name)].origin }
 
 // All returns every setting in the table's order, as anybody may see it, and then those of single listeners.
 func (s *Settings) All() []Setting {
-	all := make([]Setting, len(table))
+	all := make([]Setting, len(brokerTable))
 	for i, e := range s.values {
-		all[i] = Setting{Name: table[i].Name, Value: e.display(table[i]), Origin: e.origin}
+		all[i] = Setting{Name: brokerTable[i].Name, Value: e.display(brokerTable[i]), Origin: e.origin}
 	}
-	for _, o := range s.ofListeners {
+	for _, o := range s.overrides {
 		if s.isUsed(&o) {
-			all = append(all, Setting{Name: o.name(), Value: o.display(table[o.row]), Origin: o.origin})
+			all = append(all, Setting{Name: o.name(), Value: o.display(brokerTable[o.row]), Origin: o.origin})
 		}
 	}
 	for _, j := range s.jaas {
-		all = append(all, Setting{Name: j.pair.Name, Value: hidden, Origin: j.pair.Origin})
+		all = append(all, Setting{Name: j.pair.Name, Value: redacted, Origin: j.pair.Origin})
 	}
 	return all
 }
 
 func (s *Settings) get(name string, types ...Type) value {
-	i := place(name)
-	assert.That(slices.Contains(types, table[i].Rule.Type), "a setting is asked for as what it is")
+	i := rowIndex(name)
+	assert.That(slices.Contains(types, brokerTable[i].Rule.Type), "a setting is asked for as what it is")
 	assert.That(!s.values[i].unset, "a setting that is asked for has a value")
 	return s.values[i].value
 }
 
-func place(name string) int {
-	i := find(name)
+func rowIndex(name string) int {
+	i := findRow(name)
 	assert.That(i >= 0, "a setting that is asked for stands in the table")
 	return i
 }

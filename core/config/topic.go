@@ -24,7 +24,7 @@ type Synonym struct {
 	Factor int64 // of numbers: from the broker's unit to the topic's
 }
 
-func same(name string) []Synonym { return []Synonym{{name, 1}} }
+func synonymOf(name string) []Synonym { return []Synonym{{name, 1}} }
 
 // isOptional says whether the setting may be without a value.
 func (r TopicRow) isOptional() bool { return r.Default == "" && r.Rule.isNumber() }
@@ -33,7 +33,7 @@ func (r TopicRow) isOptional() bool { return r.Default == "" && r.Rule.isNumber(
 func (r TopicRow) Meaning() string {
 	about := r.About
 	if about == "" {
-		about = table[place(r.Broker[0].Name)].Meaning
+		about = brokerTable[rowIndex(r.Broker[0].Name)].Meaning
 	}
 	if !r.Effect {
 		about += " (no effect here)"
@@ -67,8 +67,8 @@ func findTopic(name string) int {
 	return -1
 }
 
-// placeOfTopic returns the place of a topic's setting, which the programmer knows to be there.
-func placeOfTopic(name string) int {
+// topicRowIndex returns the place of a topic's setting, which the programmer knows to be there.
+func topicRowIndex(name string) int {
 	i := findTopic(name)
 	assert.That(i >= 0, "a topic's setting that is asked for stands in the table")
 	return i
@@ -84,7 +84,7 @@ func ValidateTopicConfig(name, text string) error {
 		}
 		return fmt.Errorf("%s: there is no such topic setting; the nearest is %s", name, Nearest(name, all))
 	}
-	v, err := row.Rule.read(text)
+	v, err := row.Rule.parse(text)
 	if err == nil && strings.HasSuffix(name, ".throttled.replicas") {
 		err = checkReplicas(v.list)
 	}
@@ -109,8 +109,8 @@ func (s *Settings) ValidateTopicConfig(name, text string) error {
 		return nil
 	}
 	row, _ := FindTopic(name)
-	v, _ := row.Rule.read(text)
-	return s.checkMessage(name+"="+v.text, v.number)
+	v, _ := row.Rule.parse(text)
+	return s.checkMessageSize(name+"="+v.text, v.number)
 }
 
 // Replicas returns what a throttled.replicas setting says of a partition's replica on a broker, or nil if it names none.
@@ -132,7 +132,7 @@ func checkReplicas(words []string) error {
 	for _, word := range words {
 		partition, broker, _ := strings.Cut(word, ":")
 		for _, number := range []string{partition, broker} {
-			if _, err := atLeast(Int, 0).read(number); err != nil {
+			if _, err := atLeast(Int, 0).parse(number); err != nil {
 				return fmt.Errorf("holds %q; write PARTITION:BROKER, or * for all", word)
 			}
 		}

@@ -13,8 +13,8 @@ import (
 //
 // As with Settings, asking for a name that is not in the table, or as another type, is a broken assertion.
 type TopicSettings struct {
-	broker *Settings
-	own    func(name string) (string, bool)
+	broker    *Settings
+	overrides func(name string) (string, bool)
 }
 
 // OfTopic returns the settings of a topic that was given those that own returns. One that can't be read, which a
@@ -25,7 +25,7 @@ func (s *Settings) OfTopic(own func(name string) (string, bool)) TopicSettings {
 
 // Has says whether the setting has a value; most have one always.
 func (t TopicSettings) Has(name string) bool {
-	return !t.inForce(topicTable[placeOfTopic(name)]).unset
+	return !t.effective(topicTable[topicRowIndex(name)]).unset
 }
 
 // Int returns a setting of type Int.
@@ -55,52 +55,52 @@ func (t TopicSettings) String(name string) string { return t.get(name, String, E
 func (t TopicSettings) List(name string) []string { return slices.Clone(t.get(name, List).list) }
 
 func (t TopicSettings) get(name string, types ...Type) value {
-	row := topicTable[placeOfTopic(name)]
+	row := topicTable[topicRowIndex(name)]
 	assert.That(slices.Contains(types, row.Rule.Type), "a setting is asked for as what it is")
-	found := t.inForce(row)
+	found := t.effective(row)
 	assert.That(!found.unset, "a setting that is asked for has a value")
 	return found.value
 }
 
-// inForce returns the value that counts.
-func (t TopicSettings) inForce(row TopicRow) entry {
-	if v, ok := t.given(row); ok {
+// effective returns the value that counts.
+func (t TopicSettings) effective(row TopicRow) entry {
+	if v, ok := t.explicitValue(row); ok {
 		return entry{value: v}
 	}
 	for _, synonym := range row.Broker {
-		if e := t.broker.values[place(synonym.Name)]; !e.unset {
+		if e := t.broker.values[rowIndex(synonym.Name)]; !e.unset {
 			return synonym.convert(e)
 		}
 	}
 	if row.isOptional() {
 		return entry{unset: true}
 	}
-	v, err := row.Rule.read(row.Default)
+	v, err := row.Rule.parse(row.Default)
 	assert.That(err == nil, "a default obeys its own rule")
 	return entry{value: v}
 }
 
-// related are the settings that are checked together.
-var related = []string{"min.compaction.lag.ms", "max.compaction.lag.ms"}
+// compactionLagConfigs are the settings that are checked together.
+var compactionLagConfigs = []string{"min.compaction.lag.ms", "max.compaction.lag.ms"}
 
 // IsRelated says whether a topic's setting is checked together with others, see Check.
-func IsRelated(name string) bool { return slices.Contains(related, name) }
+func IsRelated(name string) bool { return slices.Contains(compactionLagConfigs, name) }
 
 // Check says which of the settings in force contradict each other.
 func (t TopicSettings) Check() error {
-	if least, most := t.Milliseconds(related[0]), t.Milliseconds(related[1]); least > most {
-		return fmt.Errorf("%s=%d is more than %s=%d: no record could be compacted in time", related[0], least, related[1], most)
+	if least, most := t.Milliseconds(compactionLagConfigs[0]), t.Milliseconds(compactionLagConfigs[1]); least > most {
+		return fmt.Errorf("%s=%d is more than %s=%d: no record could be compacted in time", compactionLagConfigs[0], least, compactionLagConfigs[1], most)
 	}
 	return nil
 }
 
-// given returns what the topic itself was given.
-func (t TopicSettings) given(row TopicRow) (value, bool) {
-	text, ok := t.own(row.Name)
+// explicitValue returns what the topic itself was given.
+func (t TopicSettings) explicitValue(row TopicRow) (value, bool) {
+	text, ok := t.overrides(row.Name)
 	if !ok {
 		return value{}, false
 	}
-	v, err := row.Rule.read(text)
+	v, err := row.Rule.parse(text)
 	return v, err == nil
 }
 

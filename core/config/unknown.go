@@ -6,26 +6,26 @@ import (
 	"strings"
 )
 
-// formerAddresses told an old Kafka broker where to listen, unless listeners did. Nothing reads them any more.
-var formerAddresses = []string{"advertised.host.name", "advertised.port", "host.name", "port"}
+// legacyAddressConfigs told an old Kafka broker where to listen, unless listeners did. Nothing reads them any more.
+var legacyAddressConfigs = []string{"advertised.host.name", "advertised.port", "host.name", "port"}
 
-// saysWhereToListen says whether the name is meant to decide where this broker listens. A warning is not enough then: the broker
+// isLegacyListenAddress says whether the name is meant to decide where this broker listens. A warning is not enough then: the broker
 // would listen somewhere else, and its clients would not find it.
-func saysWhereToListen(name string, given []Pair) bool {
-	return slices.Contains(formerAddresses, name) && number(given, "listeners") == nil
+func isLegacyListenAddress(name string, given []Pair) bool {
+	return slices.Contains(legacyAddressConfigs, name) && findPair(given, "listeners") == nil
 }
 
-// unknown is the error for a name that no setting has.
-func unknown(p Pair) error {
-	if slices.Contains(formerAddresses, p.Name) {
+// unknownConfigError is the error for a name that no setting has.
+func unknownConfigError(p Pair) error {
+	if slices.Contains(legacyAddressConfigs, p.Name) {
 		return fmt.Errorf("%s (%v): there is no such setting any more; write listeners=PLAINTEXT://HOST:PORT", p.Name, p.Origin)
 	}
-	return fmt.Errorf("%s (%v): there is no such setting%s", p.Name, p.Origin, Hint(p.Name, names()))
+	return fmt.Errorf("%s (%v): there is no such setting%s", p.Name, p.Origin, Hint(p.Name, knownNames()))
 }
 
-// warnOfStrange names settings in files that nobody here knows, all in one line. Most belong to a vendor or to a plug-in. A name that
+// warnUnknown names settings in files that nobody here knows, all in one line. Most belong to a vendor or to a plug-in. A name that
 // is nearly one of ours is more likely a slip, so the name that was probably meant stands beside it.
-func warnOfStrange(pairs []Pair) []Warning {
+func warnUnknown(pairs []Pair) []Warning {
 	var words []string
 	var seen []string
 	for _, p := range pairs {
@@ -34,7 +34,7 @@ func warnOfStrange(pairs []Pair) []Warning {
 		}
 		seen = append(seen, p.Name)
 		word := printable(p.Name)
-		if nearest, found := Near(p.Name, names()); found {
+		if nearest, found := Near(p.Name, knownNames()); found {
 			word += fmt.Sprintf(" (line %d: is it %s?)", p.Origin.Line, nearest)
 		}
 		words = append(words, word)

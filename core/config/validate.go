@@ -8,12 +8,12 @@ import (
 	"strings"
 )
 
-// agree checks what no row can check alone.
-func (s *Settings) agree(jaasFile Pair) ([]Warning, error) {
-	s.giveWay("journal.checkpoint.bytes", "journal.max.bytes", 4)
+// validate checks what no row can check alone.
+func (s *Settings) validate(jaasFile Pair) ([]Warning, error) {
+	s.capDefault("journal.checkpoint.bytes", "journal.max.bytes", 4)
 	var errs []error
-	for _, b := range bounds {
-		errs = append(errs, s.check(b))
+	for _, b := range sizeConstraints {
+		errs = append(errs, s.checkSizeConstraint(b))
 	}
 	errs = append(errs, s.checkRetention(), s.checkGroups())
 	_, err := s.ConnectionsPerIP()
@@ -27,23 +27,23 @@ func (s *Settings) agree(jaasFile Pair) ([]Warning, error) {
 		errs = append(errs, fmt.Errorf("%s names %d folders: name one, several are not served yet",
 			s.describe("log.dirs"), len(folders)))
 	}
-	errs = append(errs, s.readVoters(), s.checkRights())
+	errs = append(errs, s.readVoters(), s.checkAuthorizer())
 	warnings, err := s.readListeners()
 	if err == nil {
 		var more []Warning
 		if more, err = s.readLoginModules(jaasFile); err == nil {
-			err = s.checkUsers()
+			err = s.checkSASL()
 		}
-		warnings = slices.Concat(warnings, more, s.warnOfPlainJWKS())
+		warnings = slices.Concat(warnings, more, s.warnPlainJWKS())
 	}
-	return slices.Concat(warnings, s.warnOfNobody(), s.warnOfTrial()), errors.Join(append(errs, err)...)
+	return slices.Concat(warnings, s.warnNoSuperUsers(), s.warnDryRun()), errors.Join(append(errs, err)...)
 }
 
-// giveWay lowers a setting that nobody gave to what the larger one leaves room for.
-func (s *Settings) giveWay(small, large string, parts int64) {
-	e := &s.values[place(small)]
-	most := s.values[place(large)].number / parts
-	if e.given || e.number <= most {
+// capDefault lowers a setting that nobody gave to what the larger one leaves room for.
+func (s *Settings) capDefault(small, large string, parts int64) {
+	e := &s.values[rowIndex(small)]
+	most := s.values[rowIndex(large)].number / parts
+	if e.isExplicit || e.number <= most {
 		return
 	}
 	e.number, e.text = most, strconv.FormatInt(most, 10)
@@ -51,8 +51,8 @@ func (s *Settings) giveWay(small, large string, parts int64) {
 
 // checkRetention refuses a time of zero, as Kafka does. It is of whichever of the three settings counts.
 func (s *Settings) checkRetention() error {
-	for _, synonym := range topicTable[placeOfTopic("retention.ms")].Broker {
-		switch i := place(synonym.Name); {
+	for _, synonym := range topicTable[topicRowIndex("retention.ms")].Broker {
+		switch i := rowIndex(synonym.Name); {
 		case s.values[i].unset:
 		case s.values[i].number != 0:
 			return nil
@@ -65,14 +65,14 @@ func (s *Settings) checkRetention() error {
 
 // describe returns name=value and where it comes from.
 func (s *Settings) describe(name string) string {
-	e := s.values[place(name)]
+	e := s.values[rowIndex(name)]
 	if e.unset {
 		return name + " (not set)"
 	}
-	return fmt.Sprintf("%s=%s (%v)", name, e.display(table[place(name)]), e.origin)
+	return fmt.Sprintf("%s=%s (%v)", name, e.display(brokerTable[rowIndex(name)]), e.origin)
 }
 
-func contains(words []string, word string) bool {
+func containsFold(words []string, word string) bool {
 	for _, w := range words {
 		if strings.EqualFold(w, word) {
 			return true

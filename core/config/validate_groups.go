@@ -13,8 +13,8 @@ func (s *Settings) checkGroups() error {
 		if row.Broker == "" {
 			continue
 		}
-		if n := s.values[place(row.Broker)].number; row.bound(s, n) != n {
-			errs = append(errs, fmt.Errorf("%s %s", s.describe(row.Broker), row.bounds(s)))
+		if n := s.values[rowIndex(row.Broker)].number; row.clamp(s, n) != n {
+			errs = append(errs, fmt.Errorf("%s %s", s.describe(row.Broker), row.describeBounds(s)))
 		}
 	}
 	for _, kind := range []string{"consumer", "share", "streams"} {

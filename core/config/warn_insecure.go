@@ -10,12 +10,12 @@ import (
 // can't be closed as they say, the start is refused. It goes well where the settings of a closed broker have no effect, or give way to others,
 // as those of a file do to --listen.
 
-const openToAll = "whoever reaches this broker can read, write and delete everything"
+const insecureNotice = "whoever reaches this broker can read, write and delete everything"
 
-// warnOfOpen names the settings by which a broker of Kafka's would be closed, and this one is not.
-func (s *Settings) warnOfOpen(given []Pair, unread []string) []Warning {
+// warnInsecure names the settings by which a broker of Kafka's would be closed, and this one is not.
+func (s *Settings) warnInsecure(given []Pair, unread []string) []Warning {
 	var warnings []Warning
-	words, lacks := s.closedElsewhere(given), "there is neither TLS nor SASL, and "+openToAll
+	words, lacks := s.unusedSecureListeners(given), "there is neither TLS nor SASL, and "+insecureNotice
 	switch {
 	case s.hasTLS() && s.hasSASL():
 		lacks = "it is not among what TLS and SASL go by here"
@@ -26,7 +26,7 @@ func (s *Settings) warnOfOpen(given []Pair, unread []string) []Warning {
 	}
 	isIdle := func(p Pair) bool { // one is enough: the others stand in the warning of settings without effect, or mean nothing alone
 		isUsed := s.hasTLS() && strings.Contains(p.Name, "ssl.") || s.hasSASL() && strings.Contains(p.Name, "sasl.")
-		return isOfTransport(p.Name) && (slices.Contains(unread, p.Name) || !isUsed)
+		return isTransportSecurityConfig(p.Name) && (slices.Contains(unread, p.Name) || !isUsed)
 	}
 	if i := slices.IndexFunc(given, isIdle); i >= 0 {
 		words = append(words, printable(given[i].Name))
@@ -51,33 +51,33 @@ func (s *Settings) hasTLS() bool {
 	return slices.ContainsFunc(s.AllListeners(), func(l Listener) bool { return l.Protocol.HasTLS() })
 }
 
-// closedElsewhere returns the listeners with TLS or SASL that were named anywhere, and are not opened so.
-func (s *Settings) closedElsewhere(given []Pair) []string {
-	return slices.DeleteFunc(closedListeners(given), func(word string) bool {
-		return slices.ContainsFunc(slices.Concat(s.listeners, s.meeting), func(l Listener) bool {
-			return word == "listener "+printable(l.Name) && isClosed(string(l.Protocol))
+// unusedSecureListeners returns the listeners with TLS or SASL that were named anywhere, and are not opened so.
+func (s *Settings) unusedSecureListeners(given []Pair) []string {
+	return slices.DeleteFunc(secureListeners(given), func(word string) bool {
+		return slices.ContainsFunc(slices.Concat(s.listeners, s.controllerListeners), func(l Listener) bool {
+			return word == "listener "+printable(l.Name) && isSecureProtocol(string(l.Protocol))
 		})
 	})
 }
 
-// isOfTransport says whether the setting tells Kafka how to encrypt or authenticate: everywhere, on one listener, or for one mechanism of it.
-func isOfTransport(name string) bool {
+// isTransportSecurityConfig says whether the setting tells Kafka how to encrypt or authenticate: everywhere, on one listener, or for one mechanism of it.
+func isTransportSecurityConfig(name string) bool {
 	rest, ofListener := strings.CutPrefix(name, "listener.name.")
 	if ofListener {
 		_, rest, _ = strings.Cut(rest, ".")
 	}
 	_, ofMechanism, _ := strings.Cut(rest, ".")
-	return beginsWith(rest, []string{"ssl.", "sasl."}) || ofListener && strings.HasPrefix(ofMechanism, "sasl.")
+	return hasAnyPrefix(rest, []string{"ssl.", "sasl."}) || ofListener && strings.HasPrefix(ofMechanism, "sasl.")
 }
 
-// closedListeners returns the listeners with TLS or SASL that were named anywhere, also where another value counts.
-func closedListeners(given []Pair) []string {
+// secureListeners returns the listeners with TLS or SASL that were named anywhere, also where another value counts.
+func secureListeners(given []Pair) []string {
 	protocols := make(map[string]string) // by names of listeners; one that is not PLAINTEXT anywhere stays so
 	for _, p := range given {
 		if p.Name == "listener.security.protocol.map" {
 			for _, pair := range strings.Split(p.Value, ",") {
 				name, protocol, _ := strings.Cut(strings.ToUpper(strings.TrimSpace(pair)), ":")
-				if isClosed(protocol) || protocols[name] == "" {
+				if isSecureProtocol(protocol) || protocols[name] == "" {
 					protocols[name] = protocol
 				}
 			}
@@ -94,7 +94,7 @@ func closedListeners(given []Pair) []string {
 			if protocol == "" {
 				protocol = name
 			}
-			if word := "listener " + printable(name); isClosed(protocol) && !slices.Contains(words, word) {
+			if word := "listener " + printable(name); isSecureProtocol(protocol) && !slices.Contains(words, word) {
 				words = append(words, word)
 			}
 		}
@@ -102,7 +102,7 @@ func closedListeners(given []Pair) []string {
 	return words
 }
 
-// isClosed says whether Kafka encrypts or authenticates where the protocol is spoken.
-func isClosed(protocol string) bool {
+// isSecureProtocol says whether Kafka encrypts or authenticates where the protocol is spoken.
+func isSecureProtocol(protocol string) bool {
 	return slices.Contains([]string{"SSL", "SASL_PLAINTEXT", "SASL_SSL"}, protocol)
 }

@@ -12,7 +12,7 @@ func TestAStartWarnsWhereKafkaWouldBeClosed(t *testing.T) {
 		given []string
 		want  string // how the warning begins; "": there is none
 	}{
-		{[]string{authorizer + "=" + StandardAuthorizer, "super.users=User:admin", "num.io.threads=3"}, ""},
+		{[]string{authorizerConfig + "=" + StandardAuthorizer, "super.users=User:admin", "num.io.threads=3"}, ""},
 		{[]string{"sasl.enabled.mechanisms=PLAIN"}, "sasl.enabled.mechanisms closes nothing here"},
 		{[]string{"listener.name.outside.ssl.keystore.location=/a"}, "listener.name.outside.ssl.keystore.location closes"},
 		{[]string{"listener.name.outside.plain.sasl.jaas.config=a", "ssl.client.auth=required"}, "listener.name.outside.plain.sasl.jaas.config closes"},
@@ -33,7 +33,7 @@ func TestAStartWarnsWhereKafkaWouldBeClosed(t *testing.T) {
 		}
 		got := ""
 		for _, w := range warnings {
-			if strings.HasSuffix(string(w), openToAll) {
+			if strings.HasSuffix(string(w), insecureNotice) {
 				got += string(w)
 			}
 		}

@@ -19,10 +19,10 @@ type Splitter struct {
 	frameBytesMax int
 	memory        FrameMemory
 	length        [frameLengthBytes]byte
-	lengthGot     int
+	lengthFilled  int
 	frame         *Frame // the one being filled, or nil
 	size, filled  int    // how long it will be, and how much of it is there
-	trusted       int    // the longest so far
+	largestFrame  int    // the longest so far
 }
 
 const frameLengthBytes = 4
@@ -33,9 +33,9 @@ const frameLengthBytes = 4
 // The first frame of a connection may be as long as any other. Kafka allows that where nobody authenticates, and some producers begin
 // with a large Produce request. Where clients authenticate, frames before that are held to sasl.server.max.receive.size.
 const (
-	firstPieceBytes   = 4 << 10
-	trustedPieceBytes = 4 << 20
-	growFactor        = 16
+	initialBufferBytes    = 4 << 10
+	maxInitialBufferBytes = 4 << 20
+	growFactor            = 16
 )
 
 // NewSplitter returns a splitter at the start of a stream. A frame of more than frameBytesMax bytes is an error.
@@ -50,13 +50,13 @@ func (s *Splitter) Allow(frameBytesMax int) { s.frameBytesMax = frameBytesMax }
 // an error means that p is used up. Errors: ErrFrameLength.
 func (s *Splitter) Next(p []byte) (f *Frame, rest []byte, err error) {
 	if s.frame == nil {
-		n := copy(s.length[s.lengthGot:], p)
-		s.lengthGot += n
+		n := copy(s.length[s.lengthFilled:], p)
+		s.lengthFilled += n
 		p = p[n:]
-		if s.lengthGot < frameLengthBytes {
+		if s.lengthFilled < frameLengthBytes {
 			return nil, nil, nil
 		}
-		if err := s.begin(); err != nil {
+		if err := s.beginFrame(); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -65,17 +65,17 @@ func (s *Splitter) Next(p []byte) (f *Frame, rest []byte, err error) {
 		p = p[n:]
 		s.filled += n
 	}
-	return s.finish(), p, nil
+	return s.takeFrame(), p, nil
 }
 
-// begin starts the frame whose length is there.
-func (s *Splitter) begin() error {
+// beginFrame starts the frame whose length is there.
+func (s *Splitter) beginFrame() error {
 	size := int64(int32(binary.BigEndian.Uint32(s.length[:])))
 	if size < 0 || size > int64(s.frameBytesMax) {
-		return &LengthError{size, s.frameBytesMax, s.length, s.trusted == 0}
+		return &LengthError{size, s.frameBytesMax, s.length, s.largestFrame == 0}
 	}
-	s.lengthGot, s.filled, s.size = 0, 0, int(size)
-	s.frame = s.memory.Take(min(s.size, max(firstPieceBytes, min(s.trusted, trustedPieceBytes))))
+	s.lengthFilled, s.filled, s.size = 0, 0, int(size)
+	s.frame = s.memory.Take(min(s.size, max(initialBufferBytes, min(s.largestFrame, maxInitialBufferBytes))))
 	return nil
 }
 
@@ -140,20 +140,20 @@ func (s *Splitter) Gap() []byte {
 // Filled says that the next n bytes of the stream are in the memory of Gap. It returns the frame if it is whole.
 func (s *Splitter) Filled(n int) *Frame {
 	s.filled += n
-	return s.finish()
+	return s.takeFrame()
 }
 
-func (s *Splitter) finish() *Frame {
+func (s *Splitter) takeFrame() *Frame {
 	if s.frame == nil || s.filled < s.size {
 		return nil
 	}
 	f := s.frame
-	s.frame, s.trusted = nil, max(s.trusted, s.size)
+	s.frame, s.largestFrame = nil, max(s.largestFrame, s.size)
 	return f
 }
 
 // Partial says whether the stream stands inside a frame: an end here cuts it.
-func (s *Splitter) Partial() bool { return s.frame != nil || s.lengthGot > 0 }
+func (s *Splitter) Partial() bool { return s.frame != nil || s.lengthFilled > 0 }
 
 // Drop gives the memory of an unfinished frame back. The stream is over.
 func (s *Splitter) Drop() {
@@ -161,5 +161,5 @@ func (s *Splitter) Drop() {
 		s.memory.Give(s.frame)
 		s.frame = nil
 	}
-	s.lengthGot = 0
+	s.lengthFilled = 0
 }

@@ -10,16 +10,16 @@ import (
 	"barnabas/core/env"
 )
 
-// plainMemory counts what is out.
-type plainMemory struct{ out, largest int }
+// countingMemory counts what is out.
+type countingMemory struct{ out, largest int }
 
-func (m *plainMemory) Take(size int) *env.Frame {
+func (m *countingMemory) Take(size int) *env.Frame {
 	m.out++
 	m.largest = max(m.largest, size)
 	return &env.Frame{Bytes: make([]byte, size)}
 }
 
-func (m *plainMemory) Give(*env.Frame) { m.out-- }
+func (m *countingMemory) Give(*env.Frame) { m.out-- }
 
 func frameOf(payload []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(payload))), payload...)
@@ -34,7 +34,7 @@ func payloadOf(size int) []byte {
 	return p
 }
 
-func cut(t *testing.T, s *env.Splitter, chunk []byte) (frames [][]byte) {
+func splitFrames(t *testing.T, s *env.Splitter, chunk []byte) (frames [][]byte) {
 	t.Helper()
 	for len(chunk) > 0 {
 		f, rest, err := s.Next(chunk)
@@ -59,12 +59,12 @@ func TestSplitterCutsTheSameFramesWhateverTheChunks(t *testing.T) {
 		stream = append(stream, frameOf(payloadOf(size))...)
 	}
 	for _, chunk := range []int{1, 2, 3, 4, 5, 7, 64, 1000, 65_536, len(stream)} {
-		memory := &plainMemory{}
+		memory := &countingMemory{}
 		s := env.NewSplitter(100_000, memory)
 		var got [][]byte
 		for rest := stream; len(rest) > 0; {
 			n := min(chunk, len(rest))
-			got = append(got, cut(t, &s, rest[:n])...)
+			got = append(got, splitFrames(t, &s, rest[:n])...)
 			rest = rest[n:]
 		}
 		if len(got) != len(sizes) {
@@ -83,32 +83,32 @@ func TestSplitterCutsTheSameFramesWhateverTheChunks(t *testing.T) {
 
 func TestSplitterRefusesLengthsOutOfBounds(t *testing.T) {
 	for _, length := range []uint32{101, 1 << 31, 0xFFFFFFFF} {
-		s := env.NewSplitter(100, &plainMemory{})
+		s := env.NewSplitter(100, &countingMemory{})
 		_, _, err := s.Next(binary.BigEndian.AppendUint32(nil, length))
 		if !errors.Is(err, env.ErrFrameLength) {
 			t.Errorf("length %d: %v, want %v", int32(length), err, env.ErrFrameLength)
 		}
 	}
-	s := env.NewSplitter(100, &plainMemory{})
-	if got := cut(t, &s, frameOf(payloadOf(100))); len(got) != 1 {
+	s := env.NewSplitter(100, &countingMemory{})
+	if got := splitFrames(t, &s, frameOf(payloadOf(100))); len(got) != 1 {
 		t.Error("a frame of just the bound is refused")
 	}
 }
 
 // A peer that claims much and sends little must not make us take memory for the claim.
 func TestSplitterTakesMemoryAsBytesArrive(t *testing.T) {
-	memory := &plainMemory{}
+	memory := &countingMemory{}
 	s := env.NewSplitter(100<<20, memory)
 	want := payloadOf(20 << 20)
 	stream := frameOf(want)
-	cut(t, &s, stream[:100])
+	splitFrames(t, &s, stream[:100])
 	if memory.largest > 1<<20 {
 		t.Errorf("took %d bytes for 96 that were sent", memory.largest)
 	}
 	var got [][]byte
 	for rest := stream[100:]; len(rest) > 0; {
 		n := min(60_000, len(rest))
-		got = append(got, cut(t, &s, rest[:n])...)
+		got = append(got, splitFrames(t, &s, rest[:n])...)
 		rest = rest[n:]
 	}
 	if len(got) != 1 || !bytes.Equal(got[0], want) {
@@ -120,11 +120,11 @@ func TestSplitterTakesMemoryAsBytesArrive(t *testing.T) {
 }
 
 func TestSplitterFillsTheGapInPlace(t *testing.T) {
-	memory := &plainMemory{}
+	memory := &countingMemory{}
 	s := env.NewSplitter(100<<20, memory)
 	want := payloadOf(3 << 20)
 	stream := frameOf(want)
-	cut(t, &s, stream[:10])
+	splitFrames(t, &s, stream[:10])
 	rest := stream[10:]
 	var frame *env.Frame
 	for frame == nil {
@@ -141,9 +141,9 @@ func TestSplitterFillsTheGapInPlace(t *testing.T) {
 }
 
 func TestSplitterGivesUnfinishedMemoryBack(t *testing.T) {
-	memory := &plainMemory{}
+	memory := &countingMemory{}
 	s := env.NewSplitter(100, memory)
-	cut(t, &s, frameOf(payloadOf(50))[:20])
+	splitFrames(t, &s, frameOf(payloadOf(50))[:20])
 	s.Drop()
 	if memory.out != 0 || s.Partial() {
 		t.Errorf("%d pieces of memory are out after the end", memory.out)
@@ -168,12 +168,12 @@ func BenchmarkSplitter(b *testing.B) {
 
 // reusingMemory has room for one frame.
 type reusingMemory struct {
-	frame env.Frame
-	room  [1 << 16]byte
+	frame  env.Frame
+	buffer [1 << 16]byte
 }
 
 func (m *reusingMemory) Take(size int) *env.Frame {
-	m.frame.Bytes = m.room[:size]
+	m.frame.Bytes = m.buffer[:size]
 	return &m.frame
 }
 
@@ -184,14 +184,14 @@ func TestAStrangersProtocolIsNamed(t *testing.T) {
 		"GET / HTTP/1.1\r\n": "HTTP", "POST /": "HTTP", "\x16\x03\x01\x02\x00\x01": "a TLS handshake", "SSH-2.0-x": "SSH", "PRI * HTTP/2": "HTTP/2",
 		"\xff\xff\xff\xff": "", "hello": "",
 	} {
-		s := env.NewSplitter(100<<20, &plainMemory{})
+		s := env.NewSplitter(100<<20, &countingMemory{})
 		_, _, err := s.Next([]byte(first))
 		var length *env.LengthError
 		if !errors.As(err, &length) || !errors.Is(err, env.ErrFrameLength) || length.Speaks() != want || (want != "") != strings.Contains(err.Error(), "first bytes of "+want) {
 			t.Errorf("%q: %v", first, err)
 		}
 	}
-	s := env.NewSplitter(100, &plainMemory{})
+	s := env.NewSplitter(100, &countingMemory{})
 	if _, _, err := s.Next([]byte("\x00\x00\x00\x01a")); err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,7 @@ package env
 // Limit is a constant of core that small worlds would never reach. The simulator may draw a smaller one.
 type Limit uint8
 
-// The limits of core.
+// The numLimits of core.
 const (
 	LimitUnsent          Limit = iota // unread response bytes above which a connection starts no further request
 	LimitAhead                        // bytes queued behind a long poll above which it completes early
@@ -46,18 +46,18 @@ const (
 	LimitDescribePage     // partitions in a DescribeTopicPartitions response (Kafka's max.request.partition.size.limit)
 	LimitSharePartition   // bytes of one partition in a ShareFetch response
 
-	limits
+	numLimits
 )
 
 // limitRow is a limit's name in plans, and its value in the real world.
 type limitRow struct {
-	name  string
-	usual int
-	least int // with less a broker would take too long
+	name       string
+	production int
+	minimum    int // with less a broker would take too long
 }
 
-func limitRows() [limits]limitRow {
-	return [limits]limitRow{
+func limitRows() [numLimits]limitRow {
+	return [numLimits]limitRow{
 		LimitUnsent: {"unsent", 4 << 20, 1}, LimitAhead: {"ahead", 1 << 20, 1}, LimitTurn: {"turn", 256, 1}, LimitColdReads: {"cold-reads", 16, 1},
 		LimitVisit: {"visit", 64, 1}, LimitGroupLoad: {"group-load", 128 << 10, 1}, LimitCommitted: {"committed", 1 << 20, 1},
 		LimitKeyTable: {"key-table", 1 << 30, 400}, LimitSnapshotPart: {"snapshot-part", 1 << 20, 500}, LimitSnapshotBatch: {"snapshot-batch", 64 << 10, 1},
@@ -93,7 +93,7 @@ func limitRows() [limits]limitRow {
 
 // AllLimits returns all limits.
 func AllLimits() (all []Limit) {
-	for l := range limits {
+	for l := range numLimits {
 		all = append(all, l)
 	}
 	return all
@@ -103,10 +103,10 @@ func AllLimits() (all []Limit) {
 func (l Limit) String() string { return limitRows()[l].name }
 
 // Usual returns the limit's value in the real world.
-func (l Limit) Usual() int { return limitRows()[l].usual }
+func (l Limit) Usual() int { return limitRows()[l].production }
 
 // Least returns the least value with which brokers still get their work done in time.
-func (l Limit) Least() int { return limitRows()[l].least }
+func (l Limit) Least() int { return limitRows()[l].minimum }
 
 // Limits are the values in force, by limit; zero, or none, is the usual one.
 type Limits []int

@@ -3,7 +3,7 @@ package env
 // Site is a place in core where the simulator may ask for the rare path.
 type Site uint8
 
-// The sites of core.
+// The numSites of core.
 const (
 	SiteCommitEarly   Site = iota // seal a commit though the previous one is not stable yet
 	SiteCommitTiny                // let only one entry into a commit
@@ -16,22 +16,22 @@ const (
 	SiteBatchPlaced               // have a batch that is not large begin within a block of the journal as it will in its file
 	SiteFiledFirst                // have a large append go to its file first, though the disk is not busy
 	SiteReadSpoilt                // lend a reader of records a copy, and spoil that as soon as he has looked at it
-	sites
+	numSites
 )
 
 // Sites is the number of sites.
-const Sites = int(sites)
+const Sites = int(numSites)
 
 // String returns the site's name as it appears in plans.
 func (s Site) String() string {
-	names := [sites]string{"commit-early", "commit-tiny", "fetch-spurious", "arena-drop", "checkpoint", "cold-drop", "share-end", "turn", "batch-placed", "filed-first", "read-spoilt"}
+	names := [numSites]string{"commit-early", "commit-tiny", "fetch-spurious", "arena-drop", "checkpoint", "cold-drop", "share-end", "turn", "batch-placed", "filed-first", "read-spoilt"}
 	return names[s]
 }
 
 // Mark is a state worth reaching in a campaign.
 type Mark uint8
 
-// The marks of core and of the simulator's nodes.
+// The numMarks of core and of the simulator's nodes.
 const (
 	MarkCommitStable Mark = iota
 	MarkCommitGrouped
@@ -117,15 +117,15 @@ const (
 	MarkQueueWriting         // … has sent what became of records to who keeps that, and has no answer
 	MarkQueueWritten         // who keeps the states of share groups has one committed, and has not answered
 	MarkQueueBegun           // the coordinator of a share group was told that states have begun, and has not written that down
-	marks
+	numMarks
 )
 
 // Marks is the number of marks.
-const Marks = int(marks)
+const Marks = int(numMarks)
 
 // String returns the mark's name as it appears in a campaign's summary.
 func (m Mark) String() string {
-	names := [marks]string{
+	names := [numMarks]string{
 		"commit-stable", "commit-grouped", "journal-rolled", "recovered-torn-tail", "recovered-clean", "cold-read",
 		"produce-parked", "produce-answered-at-hw", "produce-timed-out", "produce-duplicate",
 		"produce-duplicate-parked", "fetch-parked", "fetch-woken", "fetch-timed-out", "follower-fetched",

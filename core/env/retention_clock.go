@@ -10,27 +10,27 @@ import (
 // everything seems old at once. What it was set forward is taken off all ages, until the clock has gone on evenly for as long as things are
 // kept: what is old by then is old by any clock.
 type Ages struct {
-	wall  Timestamp // as of the last look
-	at    task.Instant
-	set   task.Instant // when the clock was found to be set
-	ahead int64        // milliseconds that it was set forward since
+	lastWall  Timestamp // as of the last look
+	lastCheck task.Instant
+	lastJump  task.Instant // when the clock was found to be set
+	jumpMs    int64        // milliseconds that it was set forward since
 }
 
-// clockSlack is how far, in milliseconds, the time of day may go another way than the loop's time between two looks.
-const clockSlack = 60_000
+// maxClockDriftMs is how far, in milliseconds, the time of day may go another way than the loop's time between two looks.
+const maxClockDriftMs = 60_000
 
 // Begin notes the time. It comes before the first look.
-func (a *Ages) Begin(now task.Instant, wall Timestamp) { *a = Ages{wall: wall, at: now} }
+func (a *Ages) Begin(now task.Instant, wall Timestamp) { *a = Ages{lastWall: wall, lastCheck: now} }
 
 // Now returns the time of day by which the age of things counts that are kept for so long.
 func (a *Ages) Now(now task.Instant, wall Timestamp, kept time.Duration) Timestamp {
-	drift := int64(wall-a.wall) - now.Sub(a.at).Milliseconds()
-	a.wall, a.at = wall, now
+	drift := int64(wall-a.lastWall) - now.Sub(a.lastCheck).Milliseconds()
+	a.lastWall, a.lastCheck = wall, now
 	switch {
-	case drift > clockSlack || drift < -clockSlack:
-		a.ahead, a.set = max(0, a.ahead+drift), now
-	case now.Sub(a.set) >= kept:
-		a.ahead = 0
+	case drift > maxClockDriftMs || drift < -maxClockDriftMs:
+		a.jumpMs, a.lastJump = max(0, a.jumpMs+drift), now
+	case now.Sub(a.lastJump) >= kept:
+		a.jumpMs = 0
 	}
-	return wall - Timestamp(a.ahead)
+	return wall - Timestamp(a.jumpMs)
 }

@@ -23,10 +23,10 @@ func CopyView(loop *task.Loop, disk Disk, file File, offset int64, size int, ins
 	memory := disk.Buffer(skip + size)
 	viewed := task.NewPending[View](loop)
 	file.ReadAt(memory, offset-int64(skip)).Then(func(n int, err error) {
-		v := &copied{disk: disk, memory: memory}
+		v := &copiedView{disk: disk, memory: memory}
 		if err == nil {
 			v.bytes = memory[min(skip, n):min(skip+size, n)]
-			v.found, err = inspect(v.bytes)
+			v.inspected, err = inspect(v.bytes)
 		}
 		if err != nil {
 			v.Release()
@@ -38,16 +38,16 @@ func CopyView(loop *task.Loop, disk Disk, file File, offset int64, size int, ins
 	return viewed
 }
 
-// copied is a View in memory from Buffer.
-type copied struct {
-	disk   Disk
-	memory []byte
-	bytes  []byte
-	found  any
+// copiedView is a View in memory from Buffer.
+type copiedView struct {
+	disk      Disk
+	memory    []byte
+	bytes     []byte
+	inspected any
 }
 
-func (v *copied) Bytes() []byte { return v.bytes }
+func (v *copiedView) Bytes() []byte { return v.bytes }
 
-func (v *copied) Found() any { return v.found }
+func (v *copiedView) Found() any { return v.inspected }
 
-func (v *copied) Release() { v.disk.FreeBuffer(v.memory) }
+func (v *copiedView) Release() { v.disk.FreeBuffer(v.memory) }

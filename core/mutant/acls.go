@@ -8,8 +8,8 @@ const (
 	SessionOfAnother
 )
 
-// rightsMuseum describes them.
-func rightsMuseum() []Entry {
+// aclMutants describes them.
+func aclMutants() []Entry {
 	return []Entry{
 		{ID: DenyPassedOver, Name: "deny-passed-over", Origin: "an ACL that allows counts before one that denies", Claim: "C20", Oracle: "ForbiddenServed", Package: "core/security", Profile: "rights"},
 		{ID: AskedAtArrival, Name: "asked-at-arrival", Origin: "a fetch that waits keeps the rights that its client had when it came", Claim: "C20", Oracle: "ForbiddenServed", Package: "core/api", Profile: "rights"},

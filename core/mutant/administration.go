@@ -14,8 +14,8 @@ const (
 	OtherSnapshotSent
 )
 
-// administrationMuseum describes them.
-func administrationMuseum() []Entry {
+// administrationMutants describes them.
+func administrationMutants() []Entry {
 	return []Entry{
 		{ID: CopyTakenForOld, Name: "copy-taken-for-old", Origin: "a partition that is being moved is to move elsewhere, and what the first move was copying counts as an old replica", Claim: "C15", Oracle: "Liveness", Package: "core/controller"},
 		{ID: CopyNeededForWrites, Name: "copy-needed-for-writes", Origin: "min.insync.replicas asks for replicas that a move is still adding", Claim: "C6", Oracle: "RefusedWithoutReason", Package: "core/replica"},

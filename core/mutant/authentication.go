@@ -7,8 +7,8 @@ const (
 	OldPasswordTaken
 )
 
-// usersMuseum describes them.
-func usersMuseum() []Entry {
+// authenticationMutants describes them.
+func authenticationMutants() []Entry {
 	return []Entry{
 		{ID: ConnectionOutlivesUser, Name: "connection-outlives-user", Origin: "a user is removed, and whoever is connected as that user is served for as long as the connection lasts, as in Kafka", Claim: "C21", Oracle: "StrangerServed", Package: "core", Profile: "users"},
 		{ID: ProofNotChecked, Name: "proof-not-checked", Origin: "a login succeeds whose proof is well-formed, whatever it proves", Claim: "C21", Oracle: "StrangerServed", Package: "core/security", Profile: "users"},

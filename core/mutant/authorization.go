@@ -11,8 +11,8 @@ const (
 	PlainChecksOneCredential
 )
 
-// authorizationMuseum describes them.
-func authorizationMuseum() []Entry {
+// authorizationMutants describes them.
+func authorizationMutants() []Entry {
 	return []Entry{
 		{
 			ID: ForwardedAsBroker, Name: "forwarded-as-broker", Claim: "C20", Oracle: "ForwardedUnauthorized",

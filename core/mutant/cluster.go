@@ -24,8 +24,8 @@ const (
 	EligibleForEver
 )
 
-// clusterMuseum describes them.
-func clusterMuseum() []Entry {
+// clusterMutants describes them.
+func clusterMutants() []Entry {
 	return []Entry{
 		{ID: VotedTwice, Name: "voted-twice", Origin: "a voter gives its vote to two candidates of one epoch (what Raft's votedFor is for)", Claim: "C16", Oracle: "OneController", Package: "core/raft", Test: "core/raft TestAVoterVotesOnceInAnEpoch", Profile: "cluster"},
 		{ID: VotesInMemory, Name: "votes-in-memory", Origin: "a vote is told before it is on the disk, and forgotten with the process (Raft's persistent state)", Claim: "C16", Oracle: "OneController", Package: "core/quorum", Profile: "cluster"},

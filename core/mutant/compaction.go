@@ -16,8 +16,8 @@ const (
 	CleanAboveCut
 )
 
-// compactionMuseum describes those that are found.
-func compactionMuseum() []Entry {
+// compactionMutants describes those that are found.
+func compactionMutants() []Entry {
 	return []Entry{
 		{ID: TombstoneTooEarly, Name: "tombstone-too-early", Origin: "the record that deletes a key goes with the first pass, and who reads slowly keeps the key (KAFKA-4529)", Claim: "C12", Oracle: "DeletionGoneEarly", Package: "core/storage", Profile: "single"},
 		{ID: ReplacedOutOfOrder, Name: "replaced-out-of-order", Origin: "segments are replaced from the newest to the oldest, and a crash leaves an older value without what deleted it", Claim: "C12", Oracle: "DeletedKeyBack", Package: "core/storage", Profile: "compaction"},

@@ -20,8 +20,8 @@ const (
 	EndpointsCountedAnew
 )
 
-// groupsMuseum describes them.
-func groupsMuseum() []Entry {
+// groupMutants describes them.
+func groupMutants() []Entry {
 	return []Entry{
 		{ID: OffsetsAnsweredEarly, Name: "offsets-answered-early", Origin: "a commit of offsets is confirmed before its record is (KAFKA-17507 class)", Claim: "C14", Oracle: "register-lost", Package: "core/coordinator", Loss: true, Profile: "groups"},
 		{ID: GroupsKeptAcrossEpochs, Name: "groups-kept-across-epochs", Origin: "a coordinator that leads again goes on with what it knew, and with its timers (KAFKA-7447)", Claim: "C14", Oracle: "register-lost", Package: "core/coordinator", Loss: true, Profile: "reigns"},

@@ -17,8 +17,8 @@ const (
 	SequencesEndEarly
 )
 
-// promisesMuseum describes them.
-func promisesMuseum() []Entry {
+// guaranteeMutants describes them.
+func guaranteeMutants() []Entry {
 	return []Entry{
 		{ID: SequenceGapAccepted, Name: "sequence-gap-accepted", Origin: "a batch that comes before its predecessor is taken (KAFKA-5494 class; more than one request in flight)", Claim: "C5", Oracle: "Order", Package: "core/storage/internal/producers"},
 		{ID: EpochNotRaised, Name: "epoch-not-raised", Origin: "a broker that comes back leads on in the epoch of its last process (KAFKA-1211 class, rule S6)", Claim: "C7", Oracle: "LedInOldEpoch", Package: "core/controller"},

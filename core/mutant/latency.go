@@ -11,8 +11,8 @@ const (
 	OffsetsNeverExpire
 )
 
-// slownessMuseum describes them.
-func slownessMuseum() []Entry {
+// latencyMutants describes them.
+func latencyMutants() []Entry {
 	return []Entry{
 		{ID: AnswersWaitForCompany, Name: "answers-wait-for-company", Origin: "a coordinator collects answers for a while before it sends them (Nagle's algorithm, where nobody sends more)", Claim: "C6", Oracle: "TookTooLong", Package: "core/coordinator"},
 		{ID: AnswersWaitLonger, Name: "answers-wait-longer", Origin: "each answer of a coordinator waits a little longer than the one before (a pause between tries that is never reset)", Claim: "C6", Oracle: "TookTooLong", Package: "core/coordinator", Profile: "groups"},

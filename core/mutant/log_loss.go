@@ -7,8 +7,8 @@ const (
 	TransactionNotSynced
 )
 
-// logLossMuseum describes them.
-func logLossMuseum() []Entry {
+// logLossMutants describes them.
+func logLossMutants() []Entry {
 	return []Entry{
 		{
 			ID: ShareStateAheadOfLog, Name: "share-state-ahead-of-log", Claim: "C19", Oracle: "UnlikeModel", Package: "core/api",

@@ -17,8 +17,8 @@ const (
 	FollowersWokenLate
 )
 
-// causesMuseum describes them.
-func causesMuseum() []Entry {
+// maskedMutants describes them.
+func maskedMutants() []Entry {
 	return []Entry{
 		{ID: WatermarkWithRecords, Name: "watermark-with-records", Origin: "followers are told of the high watermark together with records, so that the last ones seem not to be committed (what KIP-1166 is for)", Claim: "C6", Oracle: "Liveness", Package: "core/api", Profile: "cluster"},
 		{ID: WokenReadsAll, Name: "woken-reads-all", Origin: "a fetch that has waited forgets that its consumer wants committed records alone", Claim: "C18", Oracle: "ReadAboveStableEnd", Package: "core/api", Loss: true, Profile: "transactions"},

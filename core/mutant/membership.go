@@ -11,8 +11,8 @@ const (
 	LastVoterFollows
 )
 
-// membersMuseum describes them.
-func membersMuseum() []Entry {
+// membershipMutants describes them.
+func membershipMutants() []Entry {
 	return []Entry{
 		{ID: OldAnswerUnfit, Name: "old-answer-unfit", Origin: "an answer says what its old version has no field for, and the process ends (found by tools of old clients)", Claim: "C15", Oracle: "ClosedWithoutReason", Package: "core/api", Test: "core TestEveryRequestIsAnsweredInEveryVersion"},
 		{ID: FormerProcessCounted, Name: "former-process-counted", Origin: "what a process fetches that was given up, and woke, counts for its successor (KIP-903)", Claim: "C4", Oracle: "InSyncHasCommitted", Package: "core/replica", Loss: true, Test: "core TestAFormerProcessDoesNotCount", Profile: "cluster"},

@@ -65,7 +65,7 @@ func Museum() []Entry {
 			ID: FollowerReportsWrittenEnd, Name: "follower-reports-written-end", Origin: "a follower fetches at its written end instead of its stable end",
 			Claim: "C4", Oracle: "InSyncHasCommitted", Package: "core/replica", Loss: true,
 		},
-	}, storageMuseum(), recoveryMuseum(), restoreMuseum(), promisesMuseum(), servingMuseum(), groupsMuseum(), compactionMuseum(), clusterMuseum(), requestsMuseum(), standingMuseum(), transactionsMuseum(), membersMuseum(), causesMuseum(), queuesMuseum(), rightsMuseum(), usersMuseum(), refusalsMuseum(), slownessMuseum(), quotasMuseum(), administrationMuseum(), scenariosMuseum(), replicationMuseum(), authorizationMuseum())
+	}, storageMutants(), recoveryMutants(), restoreMutants(), guaranteeMutants(), servingMutants(), groupMutants(), compactionMutants(), clusterMutants(), requestMutants(), stallMutants(), transactionMutants(), membershipMutants(), maskedMutants(), shareGroupMutants(), aclMutants(), authenticationMutants(), rejectionMutants(), latencyMutants(), quotaMutants(), administrationMutants(), scenarioMutants(), replicationMutants(), authorizationMutants())
 }
 
 // Find returns the mutant called name.

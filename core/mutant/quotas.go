@@ -3,8 +3,8 @@ package mutant
 // ThrottledServed is the mutant of quotas.
 const ThrottledServed ID = 850
 
-// quotasMuseum describes it.
-func quotasMuseum() []Entry {
+// quotaMutants describes it.
+func quotaMutants() []Entry {
 	return []Entry{
 		{ID: ThrottledServed, Name: "throttled-served", Origin: "a client is told to wait, and served at once if it does not, as old clients do not", Claim: "C22", Oracle: "QuotaExceeded", Package: "core/wire"},
 	}

@@ -6,8 +6,8 @@ const (
 	CheckpointTooLargeToRead
 )
 
-// recoveryMuseum describes them.
-func recoveryMuseum() []Entry {
+// recoveryMutants describes them.
+func recoveryMutants() []Entry {
 	return []Entry{
 		{
 			ID: PaddingOverwritesBatch, Name: "padding-overwrites-batch",

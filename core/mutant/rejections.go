@@ -9,8 +9,8 @@ const (
 	UnreadIsEmpty
 )
 
-// refusalsMuseum describes them.
-func refusalsMuseum() []Entry {
+// rejectionMutants describes them.
+func rejectionMutants() []Entry {
 	return []Entry{
 		{ID: BusyTakesNoChange, Name: "busy-takes-no-change", Origin: "a controller that waits until a change is committed refuses the changes that its own clients ask for meanwhile, as if it was none", Claim: "C15", Oracle: "RefusedWithoutReason", Package: "core", Profile: "cluster"},
 		{ID: ShrunkIsNotFound, Name: "shrunk-is-not-found", Origin: "while a replica of its partition is out of sync, clients are told that a group has no coordinator", Claim: "C15", Oracle: "RefusedWithoutReason", Package: "core/api", Profile: "cluster"},

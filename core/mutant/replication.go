@@ -9,8 +9,8 @@ const (
 	CatchUpUnpaced
 )
 
-// replicationMuseum describes them.
-func replicationMuseum() []Entry {
+// replicationMutants describes them.
+func replicationMutants() []Entry {
 	return []Entry{
 		{
 			ID: AlterPartitionUnsplit, Name: "alter-partition-unsplit", Claim: "C6", Oracle: "NotInTime", Package: "core/replica",

@@ -13,8 +13,8 @@ const (
 	StraysStay
 )
 
-// requestsMuseum describes them.
-func requestsMuseum() []Entry {
+// requestMutants describes them.
+func requestMutants() []Entry {
 	return []Entry{
 		{ID: CopyOfTableIgnored, Name: "copy-of-table-ignored", Origin: "a start refuses when a commit's table is damaged, though the next commit has a copy of it", Claim: "C2", Oracle: "RefusedRecoverable", Package: "core/storage/journal", Profile: "mendable"},
 		{ID: JudgedAsSent, Name: "judged-as-sent", Origin: "a batch that the broker has compressed or stamped itself is refused as if its producer had (found by this simulator)", Claim: "C15", Oracle: "WrongAnswer", Package: "core/api", Profile: "settings"},

@@ -6,7 +6,7 @@ const (
 	CloneEvictsBroker
 )
 
-func restoreMuseum() []Entry {
+func restoreMutants() []Entry {
 	return []Entry{
 		{
 			ID: CrashedReplicaTrusted, Name: "crashed-replica-trusted",

@@ -11,8 +11,8 @@ const (
 	SyncCoversLaterWrites
 )
 
-// scenariosMuseum describes them.
-func scenariosMuseum() []Entry {
+// scenarioMutants describes them.
+func scenarioMutants() []Entry {
 	return []Entry{
 		{ID: MadeWithoutRight, Name: "made-without-right", Origin: "a user who may only describe a topic has it made by asking for it", Claim: "C20", Oracle: "UnlikeModel", Package: "core/api", Profile: "scenarios"},
 		{ID: FencedOnlyOnce, Name: "fenced-only-once", Origin: "a controller that has fenced a broker once does not notice when it is silent again", Claim: "C6", Oracle: "NotInTime", Package: "core", Profile: "scenarios"},

@@ -16,8 +16,8 @@ const (
 	QueueReadsOpen
 )
 
-// queuesMuseum describes them, and those of log_loss.go.
-func queuesMuseum() []Entry {
+// shareGroupMutants describes them, and those of log_loss.go.
+func shareGroupMutants() []Entry {
 	return append([]Entry{
 		{ID: QueueStartUnwritten, Name: "queue-start-unwritten", Origin: "a share group begins with the newest records, its leader dies before the first acknowledgement, and the next one begins with newer ones", Claim: "C19", Oracle: "QueueLost", Package: "core/share", Profile: "queues", Test: "core/api TestTheStartOfAShareGroupOutlivesItsLeader"},
 		{ID: QueueResetForgotten, Name: "queue-reset-forgotten", Origin: "a share group is reset, and a leader that remembers the former state goes on with that (KAFKA-20910)", Claim: "C19", Oracle: "QueueStands", Package: "core/api", Profile: "queues"},
@@ -31,5 +31,5 @@ func queuesMuseum() []Entry {
 		{ID: QueueGapStands, Name: "queue-gap-stands", Origin: "a share group waits for somebody to do the end of a transaction, which holds no record", Claim: "C19", Oracle: "QueueStands", Package: "core/api", Profile: "queues"},
 		{ID: QueueNotWoken, Name: "queue-not-woken", Origin: "records come back to a queue, and nobody tells the members that wait (KAFKA-19227)", Claim: "C19", Oracle: "QueueStands", Package: "core/api", Profile: "queues"},
 		{ID: QueueReadsOpen, Name: "queue-reads-open", Origin: "a share group that reads committed records gets those of open transactions", Claim: "C19", Oracle: "GivenUncommitted", Package: "core/api", Profile: "queues"},
-	}, logLossMuseum()...)
+	}, logLossMutants()...)
 }

@@ -10,8 +10,8 @@ const (
 	ShrunkUnnoticed
 )
 
-// standingMuseum describes them.
-func standingMuseum() []Entry {
+// stallMutants describes them.
+func stallMutants() []Entry {
 	return []Entry{
 		{ID: IdleSinceAsked, Name: "idle-since-asked", Origin: "a connection counts as idle since its last request, and is closed when the answer to a long one has just left", Claim: "C6", Oracle: "ClosedWithoutReason", Package: "core/wire", Test: "core/wire TestAConnectionIsIdleSinceItsLastAnswer"},
 		{ID: AbsentWaitedFor, Name: "absent-waited-for", Origin: "a leader waits for replicas that are not in sync any more, until they are back", Claim: "C6", Oracle: "Standstill", Package: "core/replica", Profile: "replicas"},

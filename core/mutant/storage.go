@@ -36,8 +36,8 @@ const (
 	WrittenNotJudged // a start believes after a power loss that files have what was written to them
 )
 
-// storageMuseum describes them.
-func storageMuseum() []Entry {
+// storageMutants describes them.
+func storageMutants() []Entry {
 	return []Entry{
 		{ID: SyncErrorIgnored, Name: "sync-error-ignored", Origin: "a failed fsync passes for a good one, as in PostgreSQL before 2018", Claim: "C1", Oracle: "RecoveredCoversPromised", Package: "core/storage", Loss: true},
 		{ID: SyncRetried, Name: "sync-retried", Origin: "a failed fsync is tried again and the second success believed (fsyncgate)", Claim: "C1", Oracle: "RecoveredCoversPromised", Package: "core/storage", Loss: true},

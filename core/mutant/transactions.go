@@ -12,8 +12,8 @@ const (
 	DecisionForgotten
 )
 
-// transactionsMuseum describes them.
-func transactionsMuseum() []Entry {
+// transactionMutants describes them.
+func transactionMutants() []Entry {
 	return []Entry{
 		{ID: MarkerRepeatAnsweredEarly, Name: "marker-repeat-answered-early", Origin: "a marker that is repeated counts as written before its first copy is committed, and the next leader lacks it", Claim: "C18", Oracle: "G1a", Package: "core/api", Profile: "transactions", Test: "core/api TestARepeatedMarkerIsNotAnsweredEarly"},
 		{ID: FirstWriteNotVerified, Name: "first-write-not-verified", Origin: "a late batch opens a transaction that nobody ends (KIP-890)", Claim: "C18", Oracle: "RefusedWithoutReason", Package: "core/api", Profile: "transactions"},

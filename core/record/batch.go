@@ -37,8 +37,8 @@ type LeaderEpoch int32
 // HeaderBytes is the size of a batch header.
 const HeaderBytes = 61
 
-// lengthBefore is how many bytes stand before those that the batch length counts.
-const lengthBefore = 12
+// logOverhead is how many bytes stand before those that the batch length counts.
+const logOverhead = 12
 
 // NoProducer is the producer id of a batch that is not idempotent.
 const NoProducer int64 = -1
@@ -147,7 +147,7 @@ func ParseHeader(p []byte) (Header, error) {
 		BaseSequence:    int32(binary.BigEndian.Uint32(p[53:])),
 		Count:           int32(binary.BigEndian.Uint32(p[57:])),
 	}
-	length := int64(int32(binary.BigEndian.Uint32(p[8:]))) + lengthBefore
+	length := int64(int32(binary.BigEndian.Uint32(p[8:]))) + logOverhead
 	if length < HeaderBytes {
 		return Header{}, fmt.Errorf("%w: length %d is less than its header", ErrInvalid, length)
 	}

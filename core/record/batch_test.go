@@ -37,8 +37,8 @@ func TestPatchLeavesTheChecksumAlone(t *testing.T) {
 	}
 }
 
-// hostile changes the golden batch and puts the checksum right.
-func hostile(change func(p []byte) []byte) []byte {
+// mutatedBatch changes the golden batch and puts the checksum right.
+func mutatedBatch(change func(p []byte) []byte) []byte {
 	p := change(goldenBatch())
 	if len(p) >= HeaderBytes {
 		binary.BigEndian.PutUint32(p[17:], Checksum(p[21:]))
@@ -58,7 +58,7 @@ func TestHostileBatchesAreErrors(t *testing.T) {
 	records := func(count int32, records ...byte) func([]byte) []byte {
 		return func(p []byte) []byte {
 			p = append(p[:HeaderBytes], records...)
-			binary.BigEndian.PutUint32(p[8:], uint32(len(p)-lengthBefore))
+			binary.BigEndian.PutUint32(p[8:], uint32(len(p)-logOverhead))
 			return set32(57, count)(p)
 		}
 	}
@@ -105,7 +105,7 @@ func TestHostileBatchesAreErrors(t *testing.T) {
 		{"offset deltas that stand", records(2, 12, 0, 0, 2, 1, 1, 0, 12, 0, 0, 2, 1, 1, 0), ErrInvalid},
 	}
 	for _, c := range cases {
-		if f := Inspect(hostile(c.change)); !errors.Is(f.Err, c.want) {
+		if f := Inspect(mutatedBatch(c.change)); !errors.Is(f.Err, c.want) {
 			t.Errorf("%s: %v, want %v", c.name, f.Err, c.want)
 		}
 	}
@@ -126,7 +126,7 @@ func TestInspectLooksAtEveryBatch(t *testing.T) {
 	if f := Inspect(nil); f.Err != nil || f.Batches != 0 {
 		t.Errorf("no batch: %+v", f)
 	}
-	compressed := hostile(func(p []byte) []byte {
+	compressed := mutatedBatch(func(p []byte) []byte {
 		p[22] = 4
 		return append(p[:HeaderBytes], bytes.Repeat([]byte{0xff}, len(p)-HeaderBytes)...)
 	})

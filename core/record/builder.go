@@ -70,7 +70,7 @@ func (b *Builder) Count() int { return int(b.count) }
 func (b *Builder) Finish(base Offset) []byte {
 	h := b.buf[b.start:]
 	binary.BigEndian.PutUint64(h, uint64(base))
-	binary.BigEndian.PutUint32(h[8:], uint32(len(h)-lengthBefore))
+	binary.BigEndian.PutUint32(h[8:], uint32(len(h)-logOverhead))
 	binary.BigEndian.PutUint32(h[23:], uint32(b.count-1))
 	binary.BigEndian.PutUint64(h[27:], uint64(b.base))
 	binary.BigEndian.PutUint64(h[35:], uint64(b.max))

@@ -4,9 +4,9 @@ package record
 const polynomial = 0x82F63B78
 
 // powers holds x^(2^n) modulo the polynomial.
-var powers = makePowers()
+var powers = newPowers()
 
-func makePowers() (p [64]uint32) {
+func newPowers() (p [64]uint32) {
 	p[0] = 1 << 30 // x
 	for n := 1; n < len(p); n++ {
 		p[n] = multiply(p[n-1], p[n-1])

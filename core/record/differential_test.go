@@ -19,8 +19,8 @@ func maybeBytes(t *rapid.T, label string) []byte {
 
 func same(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
 
-// foreign draws a batch and encodes it with a client's code, not ours.
-func foreign(t *rapid.T) (kmsg.RecordBatch, []kmsg.Record, []byte) {
+// randomKmsgBatch draws a batch and encodes it with a client's code, not ours.
+func randomKmsgBatch(t *rapid.T) (kmsg.RecordBatch, []kmsg.Record, []byte) {
 	b := kmsg.RecordBatch{
 		FirstOffset: rapid.Int64Range(0, 1<<50).Draw(t, "offset"), PartitionLeaderEpoch: rapid.Int32().Draw(t, "epoch"),
 		Magic: 2, Attributes: rapid.SampledFrom([]int16{0, 8, 16, 48}).Draw(t, "attributes"),
@@ -43,14 +43,14 @@ func foreign(t *rapid.T) (kmsg.RecordBatch, []kmsg.Record, []byte) {
 		records = append(records, r)
 	}
 	b.NumRecords, b.LastOffsetDelta = int32(len(records)), int32(len(records)-1)
-	b.Length = int32(len(b.AppendTo(nil)) - lengthBefore)
+	b.Length = int32(len(b.AppendTo(nil)) - logOverhead)
 	b.CRC = int32(Checksum(b.AppendTo(nil)[21:]))
 	return b, records, b.AppendTo(nil)
 }
 
 func sameHeader(t *rapid.T, h Header, b kmsg.RecordBatch) {
 	want := Header{
-		BaseOffset: Offset(b.FirstOffset), Length: int(b.Length) + lengthBefore, LeaderEpoch: LeaderEpoch(b.PartitionLeaderEpoch),
+		BaseOffset: Offset(b.FirstOffset), Length: int(b.Length) + logOverhead, LeaderEpoch: LeaderEpoch(b.PartitionLeaderEpoch),
 		CRC: uint32(b.CRC), Attributes: Attributes(b.Attributes), LastOffsetDelta: b.LastOffsetDelta,
 		BaseTimestamp: b.FirstTimestamp, MaxTimestamp: b.MaxTimestamp, ProducerID: b.ProducerID, ProducerEpoch: b.ProducerEpoch,
 		BaseSequence: b.FirstSequence, Count: b.NumRecords,
@@ -62,7 +62,7 @@ func sameHeader(t *rapid.T, h Header, b kmsg.RecordBatch) {
 
 func TestWhatAClientWritesIsRead(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		b, records, p := foreign(t)
+		b, records, p := randomKmsgBatch(t)
 		h, err := Check(p)
 		if err != nil {
 			t.Fatal(err)
@@ -147,7 +147,7 @@ func TestWhatWeWriteAClientReads(t *testing.T) {
 
 func TestNoBytesMakeItPanic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		_, _, p := foreign(t)
+		_, _, p := randomKmsgBatch(t)
 		for range rapid.IntRange(0, 6).Draw(t, "changes") {
 			p[rapid.IntRange(0, len(p)-1).Draw(t, "at")] = rapid.Byte().Draw(t, "byte")
 		}

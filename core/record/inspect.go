@@ -42,8 +42,8 @@ type Inspector struct {
 	// OpenedMax is how many bytes may come out of one batch.
 	OpenedMax int64
 
-	scanner Scanner
-	opened  counted
+	scanner      Scanner
+	decompressed countingReader
 }
 
 // Inspect looks at what a leader sent a follower: whole batches, each with a good CRC, and uncompressed ones with as many
@@ -66,7 +66,7 @@ func (in *Inspector) Inspect(p []byte) Facts {
 			f.Header = h
 		}
 		f.Batches++
-		if err := f.look(in, p[HeaderBytes:h.Length], &h); err != nil {
+		if err := f.inspectRecords(in, p[HeaderBytes:h.Length], &h); err != nil {
 			f.Err = fmt.Errorf("batch %d: %w", f.Batches-1, err)
 			return f
 		}
@@ -75,8 +75,8 @@ func (in *Inspector) Inspect(p []byte) Facts {
 	return f
 }
 
-// look looks at the records of a batch. What it finds counts for the first.
-func (f *Facts) look(in *Inspector, records []byte, h *Header) error {
+// inspectRecords looks at the records of a batch. What it finds counts for the first.
+func (f *Facts) inspectRecords(in *Inspector, records []byte, h *Header) error {
 	first := f.Batches == 1
 	if first {
 		f.MinTimestamp, f.MaxSeen = math.MaxInt64, NoTimestamp
@@ -88,7 +88,7 @@ func (f *Facts) look(in *Inspector, records []byte, h *Header) error {
 		}
 		next = r.OffsetDelta + 1
 		if first {
-			f.note(r.Keyless, h.BaseTimestamp+r.TimestampDelta)
+			f.addRecord(r.Keyless, h.BaseTimestamp+r.TimestampDelta)
 		}
 		return nil
 	}
@@ -101,41 +101,41 @@ func (f *Facts) look(in *Inspector, records []byte, h *Header) error {
 	if in.Opener == nil {
 		return nil
 	}
-	err := in.open(records, h, visit)
+	err := in.scanCompressed(records, h, visit)
 	if first {
 		f.Opened, f.RecordsBytes = true, in.OpenedBytes()
 	}
 	return err
 }
 
-// open looks into a compressed batch, and throws away what comes out of it.
-func (in *Inspector) open(records []byte, h *Header, visit func(int32, Look) error) error {
-	in.opened = counted{}
+// scanCompressed looks into a compressed batch, and throws away what comes out of it.
+func (in *Inspector) scanCompressed(records []byte, h *Header, visit func(int32, Look) error) error {
+	in.decompressed = countingReader{}
 	stream, err := in.Opener.Open(h.Attributes.Codec(), records, in.OpenedMax)
 	if err != nil {
 		return err
 	}
 	defer in.Opener.Close()
-	in.opened = counted{from: stream}
-	return in.scanner.ScanStream(&in.opened, h.Count, visit)
+	in.decompressed = countingReader{source: stream}
+	return in.scanner.ScanStream(&in.decompressed, h.Count, visit)
 }
 
 // OpenedBytes returns how many bytes came out of the last compressed batch.
-func (in *Inspector) OpenedBytes() int64 { return in.opened.bytes }
+func (in *Inspector) OpenedBytes() int64 { return in.decompressed.bytes }
 
-// counted counts what is read.
-type counted struct {
-	from  io.Reader
-	bytes int64
+// countingReader counts what is read.
+type countingReader struct {
+	source io.Reader
+	bytes  int64
 }
 
-func (c *counted) Read(p []byte) (int, error) {
-	n, err := c.from.Read(p)
+func (c *countingReader) Read(p []byte) (int, error) {
+	n, err := c.source.Read(p)
 	c.bytes += int64(n)
 	return n, err
 }
 
-func (f *Facts) note(keyless bool, timestamp int64) {
+func (f *Facts) addRecord(keyless bool, timestamp int64) {
 	if keyless {
 		f.Keyless++
 	}

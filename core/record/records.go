@@ -27,7 +27,7 @@ const recordBytesMin = 7
 func Walk(records []byte, count int32, visit func(*Record) error) error {
 	var r Record
 	for i := range count {
-		rest, err := next(records, &r)
+		rest, err := parseRecord(records, &r)
 		if err != nil {
 			return fmt.Errorf("record %d of %d: %w", i, count, err)
 		}
@@ -44,7 +44,7 @@ func Walk(records []byte, count int32, visit func(*Record) error) error {
 	return nil
 }
 
-func next(p []byte, r *Record) (rest []byte, err error) {
+func parseRecord(p []byte, r *Record) (rest []byte, err error) {
 	length, n := binary.Varint(p)
 	if n <= 0 || length < recordBytesMin-1 || length > int64(len(p)-n) {
 		return nil, fmt.Errorf("%w: record length %d with %d bytes left", ErrInvalid, length, len(p))

@@ -23,7 +23,7 @@ func Retain(dst, records []byte, h *Header, keep func(*Record) bool) (Retained, 
 	r := Retained{Records: dst, MaxTimestamp: NoTimestamp}
 	var one Record
 	for range h.Count {
-		rest, err := next(records, &one)
+		rest, err := parseRecord(records, &one)
 		if err != nil {
 			return r, err
 		}
@@ -43,7 +43,7 @@ func Retain(dst, records []byte, h *Header, keep func(*Record) bool) (Retained, 
 func Rebase(dst, records []byte, count int32, greater int64) ([]byte, error) {
 	var one Record
 	for range count {
-		rest, err := next(records, &one)
+		rest, err := parseRecord(records, &one)
 		if err != nil {
 			return dst, err
 		}
@@ -68,7 +68,7 @@ func (h *Header) Append(dst, records []byte) []byte {
 	be := binary.BigEndian
 	at := len(dst)
 	dst = be.AppendUint64(dst, uint64(h.BaseOffset))
-	dst = be.AppendUint32(dst, uint32(HeaderBytes-lengthBefore+len(records)))
+	dst = be.AppendUint32(dst, uint32(HeaderBytes-logOverhead+len(records)))
 	dst = be.AppendUint32(dst, uint32(h.LeaderEpoch))
 	dst = append(dst, 2, 0, 0, 0, 0)
 	dst = be.AppendUint16(dst, uint16(h.Attributes))

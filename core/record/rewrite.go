@@ -18,7 +18,7 @@ func Stamp(batch []byte, h *Header, byBroker bool, maxTimestamp int64) {
 	h.Attributes, h.MaxTimestamp = attributes, maxTimestamp
 	binary.BigEndian.PutUint16(batch[21:], uint16(attributes))
 	binary.BigEndian.PutUint64(batch[35:], uint64(maxTimestamp))
-	seal(batch[:h.Length], h)
+	updateCRC(batch[:h.Length], h)
 }
 
 // Repack makes batch one that holds its records with another codec. batch begins with the header as h says; what follows
@@ -26,12 +26,12 @@ func Stamp(batch []byte, h *Header, byBroker bool, maxTimestamp int64) {
 func Repack(batch []byte, h *Header, codec int) {
 	h.Attributes = h.Attributes&^7 | Attributes(codec)
 	h.Length = len(batch)
-	binary.BigEndian.PutUint32(batch[8:], uint32(len(batch)-lengthBefore))
+	binary.BigEndian.PutUint32(batch[8:], uint32(len(batch)-logOverhead))
 	binary.BigEndian.PutUint16(batch[21:], uint16(h.Attributes))
-	seal(batch, h)
+	updateCRC(batch, h)
 }
 
-func seal(batch []byte, h *Header) {
+func updateCRC(batch []byte, h *Header) {
 	h.CRC = Checksum(batch[21:])
 	binary.BigEndian.PutUint32(batch[17:], h.CRC)
 }

@@ -21,18 +21,18 @@ const windowBytes = 32 << 10
 // Scanner looks at records one after another and keeps none of them: of a batch as it stands, or of a stream. It takes no
 // memory but one window, for streams. The zero value is ready.
 type Scanner struct {
-	p      []byte    // at hand
-	from   io.Reader // of more; nil: there is no more
-	window []byte    // where p of a stream lies
-	err    error     // why there is no more
-	left   int64     // bytes of the present record that are not read yet
-	bad    bool      // the present record contradicts itself
+	buf       []byte    // at hand
+	source    io.Reader // of more; nil: there is no more
+	window    []byte    // where p of a stream lies
+	err       error     // why there is no more
+	remaining int64     // bytes of the present record that are not read yet
+	malformed bool      // the present record contradicts itself
 }
 
 // Scan calls visit for each of count records, which must be all there are. visit may be nil. Errors: ErrInvalid; the
 // stream's; visit's. p is not changed.
 func (s *Scanner) Scan(p []byte, count int32, visit func(i int32, r Look) error) error {
-	s.p, s.from, s.err = p, nil, nil
+	s.buf, s.source, s.err = p, nil, nil
 	return s.scan(count, visit)
 }
 
@@ -41,17 +41,17 @@ func (s *Scanner) ScanStream(from io.Reader, count int32, visit func(i int32, r 
 	if s.window == nil {
 		s.window = make([]byte, windowBytes)
 	}
-	s.p, s.from, s.err = nil, from, nil
+	s.buf, s.source, s.err = nil, from, nil
 	err := s.scan(count, visit)
-	s.from = nil
+	s.source = nil
 	return err
 }
 
 func (s *Scanner) scan(count int32, visit func(i int32, r Look) error) error {
 	var r Look
 	for i := range count {
-		if n := s.glance(&r); n > 0 {
-			s.p = s.p[n:]
+		if n := s.nextFast(&r); n > 0 {
+			s.buf = s.buf[n:]
 		} else if err := s.next(&r); err != nil {
 			return fmt.Errorf("record %d of %d: %w", i, count, err)
 		}
@@ -64,20 +64,20 @@ func (s *Scanner) scan(count int32, visit func(i int32, r Look) error) error {
 	if s.fill(1); s.err != nil && !errors.Is(s.err, io.EOF) {
 		return s.err
 	}
-	if len(s.p) > 0 {
+	if len(s.buf) > 0 {
 		return fmt.Errorf("%w: bytes follow the last of %d records", ErrInvalid, count)
 	}
 	return nil
 }
 
-// glance is next for the usual record, with no headers and another one behind it, in a fraction of the time. It returns the
+// nextFast is next for the usual record, with no headers and another one behind it, in a fraction of the time. It returns the
 // record's length, or 0 for any that wants a closer look.
-func (s *Scanner) glance(r *Look) int {
-	p := s.p
-	if s.from != nil || len(p) < recordBytesMin {
+func (s *Scanner) nextFast(r *Look) int {
+	p := s.buf
+	if s.source != nil || len(p) < recordBytesMin {
 		return 0
 	}
-	length, at := number(p, 0)
+	length, at := varintAt(p, 0)
 	if length < recordBytesMin-1 || length > int64(len(p)-2-at) { // number may read two bytes
 		return 0
 	}
@@ -86,16 +86,16 @@ func (s *Scanner) glance(r *Look) int {
 		return 0
 	}
 	delta := int64(0)
-	r.TimestampDelta, at = number(p, at+1)
+	r.TimestampDelta, at = varintAt(p, at+1)
 	if at < end {
-		delta, at = number(p, at)
+		delta, at = varintAt(p, at)
 	}
 	r.OffsetDelta = int32(delta)
 	for field := range 2 {
 		if at >= end {
 			return 0
 		}
-		size, from := number(p, at)
+		size, from := varintAt(p, at)
 		if size < -1 || size > int64(end-from) {
 			return 0
 		}
@@ -110,9 +110,9 @@ func (s *Scanner) glance(r *Look) int {
 	return end
 }
 
-// number reads a varint at a place with at least another byte behind it, and returns the place after it. What is no varint ends
+// varintAt reads a varint at a place with at least another byte behind it, and returns the place after it. What is no varint ends
 // beyond p.
-func number(p []byte, at int) (value int64, end int) {
+func varintAt(p []byte, at int) (value int64, end int) {
 	if a, b := int64(p[at]), int64(p[at+1]); a < 0x80 {
 		return a>>1 ^ -(a & 1), at + 1
 	} else if b < 0x80 {
@@ -128,33 +128,33 @@ func number(p []byte, at int) (value int64, end int) {
 
 // next looks at one record.
 func (s *Scanner) next(r *Look) error {
-	s.bad, s.left = false, binary.MaxVarintLen64
+	s.malformed, s.remaining = false, binary.MaxVarintLen64
 	length := s.varint()
-	if s.bad || length < recordBytesMin-1 {
+	if s.malformed || length < recordBytesMin-1 {
 		return s.invalid("record length %d", length)
 	}
-	s.left = length
+	s.remaining = length
 	s.skip(1) // the attributes, which nothing uses
 	r.TimestampDelta = s.varint()
 	delta := s.varint()
 	r.OffsetDelta = int32(delta)
-	s.bad = s.bad || delta != int64(r.OffsetDelta) // 32 bits, as every client reads it
+	s.malformed = s.malformed || delta != int64(r.OffsetDelta) // 32 bits, as every client reads it
 	r.Keyless = s.bytes() < 0
 	s.bytes()
 	headers := s.varint()
-	if s.bad || headers < 0 || headers > s.left/2 {
-		return s.invalid("%d record headers in %d bytes", headers, s.left)
+	if s.malformed || headers < 0 || headers > s.remaining/2 {
+		return s.invalid("%d record headers in %d bytes", headers, s.remaining)
 	}
 	for range headers {
 		if s.bytes() < 0 { // only a value may be null
-			s.bad = true
+			s.malformed = true
 		}
 		s.bytes()
-		if s.bad {
+		if s.malformed {
 			break
 		}
 	}
-	if s.bad || s.left != 0 {
+	if s.malformed || s.remaining != 0 {
 		return s.invalid("record fields do not fill its %d bytes", length)
 	}
 	return nil
@@ -165,7 +165,7 @@ func (s *Scanner) invalid(format string, args ...any) error {
 	if s.err != nil && !errors.Is(s.err, io.EOF) {
 		return s.err
 	}
-	if len(s.p) == 0 {
+	if len(s.buf) == 0 {
 		return fmt.Errorf("%w: the records end early", ErrInvalid)
 	}
 	return fmt.Errorf("%w: %s", ErrInvalid, fmt.Sprintf(format, args...))
@@ -173,15 +173,15 @@ func (s *Scanner) invalid(format string, args ...any) error {
 
 // varint reads a number within the record.
 func (s *Scanner) varint() int64 {
-	if len(s.p) < binary.MaxVarintLen64 {
+	if len(s.buf) < binary.MaxVarintLen64 {
 		s.fill(binary.MaxVarintLen64)
 	}
-	v, n := binary.Varint(s.p)
-	if n <= 0 || int64(n) > s.left || s.bad {
-		s.bad = true
+	v, n := binary.Varint(s.buf)
+	if n <= 0 || int64(n) > s.remaining || s.malformed {
+		s.malformed = true
 		return 0
 	}
-	s.p, s.left = s.p[n:], s.left-int64(n)
+	s.buf, s.remaining = s.buf[n:], s.remaining-int64(n)
 	return v
 }
 
@@ -189,7 +189,7 @@ func (s *Scanner) varint() int64 {
 func (s *Scanner) bytes() int64 {
 	length := s.varint()
 	if length < -1 {
-		s.bad = true
+		s.malformed = true
 	}
 	s.skip(max(length, 0))
 	return length
@@ -197,42 +197,42 @@ func (s *Scanner) bytes() int64 {
 
 // skip passes over n bytes of the record.
 func (s *Scanner) skip(n int64) {
-	if n > s.left || s.bad {
-		s.bad = true
+	if n > s.remaining || s.malformed {
+		s.malformed = true
 		return
 	}
-	s.left -= n
-	for n > int64(len(s.p)) {
-		n -= int64(len(s.p))
-		s.p = nil
-		if s.fill(1); len(s.p) == 0 {
-			s.bad = true
+	s.remaining -= n
+	for n > int64(len(s.buf)) {
+		n -= int64(len(s.buf))
+		s.buf = nil
+		if s.fill(1); len(s.buf) == 0 {
+			s.malformed = true
 			return
 		}
 	}
-	s.p = s.p[n:]
+	s.buf = s.buf[n:]
 }
 
 // fill has at least n bytes at hand, if the stream has so many.
 func (s *Scanner) fill(n int) {
-	if s.from == nil || s.err != nil || len(s.p) >= n {
+	if s.source == nil || s.err != nil || len(s.buf) >= n {
 		return
 	}
-	held := copy(s.window, s.p)
+	held := copy(s.window, s.buf)
 	idle := 0
 	for held < n && s.err == nil {
 		var got int
-		got, s.err = s.from.Read(s.window[held:])
+		got, s.err = s.source.Read(s.window[held:])
 		held += got
 		if idle++; got > 0 {
 			idle = 0
 		}
-		if idle > readsIdleMax && s.err == nil {
+		if idle > maxEmptyReads && s.err == nil {
 			s.err = io.ErrNoProgress
 		}
 	}
-	s.p = s.window[:held]
+	s.buf = s.window[:held]
 }
 
-// readsIdleMax bounds how often a reader may give nothing.
-const readsIdleMax = 100
+// maxEmptyReads bounds how often a reader may give nothing.
+const maxEmptyReads = 100

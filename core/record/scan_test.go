@@ -55,8 +55,8 @@ func TestAGlanceSeesWhatALookSees(t *testing.T) {
 		if got != want {
 			t.Fatalf("as they lie there: %s\nin a stream:       %s", got, want)
 		}
-		s.p, s.from = p, nil
-		if s.glance(new(Look)) > 0 {
+		s.buf, s.source = p, nil
+		if s.nextFast(new(Look)) > 0 {
 			glanced++
 		}
 	})

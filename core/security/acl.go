@@ -85,10 +85,10 @@ type Client struct {
 	Host      string
 }
 
-// isAbout says whether the rule is about a client that does this. Who may read, write, delete or alter something may also describe it, and who
+// appliesTo says whether the rule is about a client that does this. Who may read, write, delete or alter something may also describe it, and who
 // may alter settings may see them. A rule that denies implies nothing more.
-func (a *ACL) isAbout(who *Client, o Operation) bool {
-	if !isHost(a.Host, who.Host) {
+func (a *ACL) appliesTo(who *Client, o Operation) bool {
+	if !hostMatches(a.Host, who.Host) {
 		return false
 	}
 	if a.Operation == o || a.Operation == OperationAll {
@@ -107,9 +107,9 @@ func implies(allowed, o Operation) bool {
 	return false
 }
 
-// isHost says whether a rule for one host is about an address. An address of version 6 can be written in several ways, and one of version 4
+// hostMatches says whether a rule for one host is about an address. An address of version 6 can be written in several ways, and one of version 4
 // also as one of version 6.
-func isHost(rule, host string) bool {
+func hostMatches(rule, host string) bool {
 	if rule == Wildcard || rule == host {
 		return true
 	}

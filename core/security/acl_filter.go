@@ -29,10 +29,10 @@ func (f *Filter) Finds(a *ACL) bool {
 		(f.Permission == PermissionAny || f.Permission == a.Permission) &&
 		(!f.Host.Valid || f.Host.Value == a.Host) &&
 		(!f.Principal.Valid || f.Principal.Value == a.Principal.String()) &&
-		f.findsName(a)
+		f.matchesName(a)
 }
 
-func (f *Filter) findsName(a *ACL) bool {
+func (f *Filter) matchesName(a *ACL) bool {
 	switch {
 	case f.Pattern != PatternMatch:
 		return (f.Pattern == PatternAny || f.Pattern == a.Pattern) && (!f.Name.Valid || f.Name.Value == a.Name)

@@ -9,46 +9,48 @@ import (
 
 // Rules are all ACLs of a cluster, found by what they are about. Nothing that was decided is remembered: what the rules say now counts.
 type Rules struct {
-	count   int
-	about   map[about]int                       // how many rules there are
-	of      map[ofPrincipal][]ACL               // the same rules, by whom they are about, too
-	all     map[Principal][]ACL                 // the same, for who asks of all things at once
-	lengths map[Resource]*ordered.Map[int, int] // of the prefixes that there are, and how many have each
+	count                  int
+	countByResource        map[resourceKey]int                 // how many rules there are
+	byResourceAndPrincipal map[principalKey][]ACL              // the same rules, by whom they are about, too
+	byPrincipal            map[Principal][]ACL                 // the same, for who asks of all things at once
+	prefixLengths          map[Resource]*ordered.Map[int, int] // of the prefixes that there are, and how many have each
 }
 
-// about is what rules name. With prefixed, the name is the beginning of names.
-type about struct {
+// resourceKey is what rules name. With prefixed, the name is the beginning of names.
+type resourceKey struct {
 	resource Resource
 	prefixed bool
 	name     string
 }
 
-type ofPrincipal struct {
-	about     about
+type principalKey struct {
+	resource  resourceKey
 	principal Principal
 }
 
-func (a *ACL) about() about { return about{a.Resource, a.Pattern == PatternPrefixed, a.Name} }
+func (a *ACL) resourceKey() resourceKey {
+	return resourceKey{a.Resource, a.Pattern == PatternPrefixed, a.Name}
+}
 
 // Len returns how many rules there are.
 func (r *Rules) Len() int { return r.count }
 
 // Add adds a rule.
 func (r *Rules) Add(a ACL) {
-	if r.about == nil {
-		r.about, r.of, r.all = make(map[about]int), make(map[ofPrincipal][]ACL), make(map[Principal][]ACL)
-		r.lengths = make(map[Resource]*ordered.Map[int, int])
+	if r.countByResource == nil {
+		r.countByResource, r.byResourceAndPrincipal, r.byPrincipal = make(map[resourceKey]int), make(map[principalKey][]ACL), make(map[Principal][]ACL)
+		r.prefixLengths = make(map[Resource]*ordered.Map[int, int])
 	}
 	r.count++
-	on := a.about()
-	r.about[on]++
-	r.of[ofPrincipal{on, a.Principal}] = append(r.of[ofPrincipal{on, a.Principal}], a)
-	r.all[a.Principal] = append(r.all[a.Principal], a)
+	on := a.resourceKey()
+	r.countByResource[on]++
+	r.byResourceAndPrincipal[principalKey{on, a.Principal}] = append(r.byResourceAndPrincipal[principalKey{on, a.Principal}], a)
+	r.byPrincipal[a.Principal] = append(r.byPrincipal[a.Principal], a)
 	if on.prefixed {
-		lengths := r.lengths[a.Resource]
+		lengths := r.prefixLengths[a.Resource]
 		if lengths == nil {
 			lengths = &ordered.Map[int, int]{}
-			r.lengths[a.Resource] = lengths
+			r.prefixLengths[a.Resource] = lengths
 		}
 		lengths.Set(len(a.Name), lengths.At(len(a.Name))+1)
 	}
@@ -57,14 +59,14 @@ func (r *Rules) Add(a ACL) {
 // Remove removes a rule. Requires: it is there.
 func (r *Rules) Remove(a ACL) {
 	r.count--
-	on := a.about()
-	if r.about[on]--; r.about[on] == 0 {
-		delete(r.about, on)
+	on := a.resourceKey()
+	if r.countByResource[on]--; r.countByResource[on] == 0 {
+		delete(r.countByResource, on)
 	}
-	takeOut(r.of, ofPrincipal{on, a.Principal}, a)
-	takeOut(r.all, a.Principal, a)
+	removeACL(r.byResourceAndPrincipal, principalKey{on, a.Principal}, a)
+	removeACL(r.byPrincipal, a.Principal, a)
 	if on.prefixed {
-		lengths := r.lengths[a.Resource]
+		lengths := r.prefixLengths[a.Resource]
 		left := lengths.At(len(a.Name)) - 1
 		if mutant.On(mutant.PrefixForgotten) && left == 1 {
 			left = 0
@@ -77,7 +79,7 @@ func (r *Rules) Remove(a ACL) {
 	}
 }
 
-func takeOut[K comparable](from map[K][]ACL, key K, a ACL) {
+func removeACL[K comparable](from map[K][]ACL, key K, a ACL) {
 	list := from[key]
 	if i := slices.Index(list, a); i >= 0 {
 		list = slices.Delete(list, i, i+1)
@@ -88,19 +90,23 @@ func takeOut[K comparable](from map[K][]ACL, key K, a ACL) {
 }
 
 // Has says whether there is this very rule.
-func (r *Rules) Has(a ACL) bool { return slices.Contains(r.of[ofPrincipal{a.about(), a.Principal}], a) }
+func (r *Rules) Has(a ACL) bool {
+	return slices.Contains(r.byResourceAndPrincipal[principalKey{a.resourceKey(), a.Principal}], a)
+}
 
 // Named returns how many rules name exactly this thing.
-func (r *Rules) Named(kind Resource, name string) int { return r.about[about{kind, false, name}] }
+func (r *Rules) Named(kind Resource, name string) int {
+	return r.countByResource[resourceKey{kind, false, name}]
+}
 
-// each calls f with all that rules may name a thing by, until f says no: its own name, *, and each beginning of its name.
-func (r *Rules) each(kind Resource, name string, f func(about) bool) {
-	if !f(about{kind, false, name}) || name != Wildcard && !f(about{kind, false, Wildcard}) {
+// forEachMatchingKey calls f with all that rules may name a thing by, until f says no: its own name, *, and each beginning of its name.
+func (r *Rules) forEachMatchingKey(kind Resource, name string, f func(resourceKey) bool) {
+	if !f(resourceKey{kind, false, name}) || name != Wildcard && !f(resourceKey{kind, false, Wildcard}) {
 		return
 	}
-	if lengths := r.lengths[kind]; lengths != nil {
+	if lengths := r.prefixLengths[kind]; lengths != nil {
 		for n := range lengths.All {
-			if n > len(name) || !f(about{kind, true, name[:n]}) {
+			if n > len(name) || !f(resourceKey{kind, true, name[:n]}) {
 				return
 			}
 		}

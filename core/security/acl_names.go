@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-var operationWords = []string{
+var operationNames = []string{
 	OperationAny: "Any", OperationAll: "All", OperationRead: "Read", OperationWrite: "Write", OperationCreate: "Create",
 	OperationDelete: "Delete", OperationAlter: "Alter", OperationDescribe: "Describe", OperationClusterAction: "ClusterAction",
 	OperationDescribeConfigs: "DescribeConfigs", OperationAlterConfigs: "AlterConfigs", OperationIdempotentWrite: "IdempotentWrite",
@@ -13,7 +13,7 @@ var operationWords = []string{
 }
 
 // String returns Kafka's word, as kafka-acls writes it.
-func (o Operation) String() string { return word(operationWords, int(o)) }
+func (o Operation) String() string { return enumName(operationNames, int(o)) }
 
 // IsKnown says whether there is such an operation.
 func (o Operation) IsKnown() bool { return o >= OperationAny && o <= OperationTwoPhaseCommit }
@@ -28,13 +28,13 @@ func OperationOf(text string) (Operation, bool) {
 	return 0, false
 }
 
-var resourceWords = []string{
+var resourceNames = []string{
 	ResourceAny: "any", ResourceTopic: "topic", ResourceGroup: "group", ResourceCluster: "cluster",
 	ResourceTransactionalID: "transactional id", ResourceDelegationToken: "delegation token", ResourceUser: "user",
 }
 
 // String returns a word for people.
-func (r Resource) String() string { return word(resourceWords, int(r)) }
+func (r Resource) String() string { return enumName(resourceNames, int(r)) }
 
 // IsKnown says whether there is such a kind.
 func (r Resource) IsKnown() bool { return r >= ResourceAny && r <= ResourceUser }
@@ -45,7 +45,7 @@ func (p Pattern) IsKnown() bool { return p >= PatternAny && p <= PatternPrefixed
 // IsKnown says whether there is such a permission.
 func (p Permission) IsKnown() bool { return p >= PermissionAny && p <= Allow }
 
-func word(words []string, n int) string {
+func enumName(words []string, n int) string {
 	if n > 0 && n < len(words) {
 		return words[n]
 	}

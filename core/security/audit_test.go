@@ -22,7 +22,7 @@ func TestAnAuditFindsRulesThatAreNotLookedFor(t *testing.T) {
 	if found() > 0 {
 		t.Error("it finds something wrong with rules that are right")
 	}
-	r.lengths[all[0].Resource].Delete(2)
+	r.prefixLengths[all[0].Resource].Delete(2)
 	if found() != 1 {
 		t.Error("a prefix that is not looked for is not found")
 	}

@@ -37,7 +37,7 @@ func (a *Authorizer) IsSuper(p Principal) bool {
 	return false
 }
 
-var everybody = Principal{UserType, Wildcard}
+var anyUser = Principal{UserType, Wildcard}
 
 // Decide says whether a client may do something to a thing. A rule that denies wins, however general it is.
 func (a *Authorizer) Decide(rules *Rules, who *Client, o Operation, kind Resource, name string) Verdict {
@@ -45,20 +45,20 @@ func (a *Authorizer) Decide(rules *Rules, who *Client, o Operation, kind Resourc
 		return Verdict{Allowed: true, Why: BySuper}
 	}
 	v := Verdict{Allowed: a.IsOpen, Why: ByNoRule}
-	rules.each(kind, name, func(on about) bool {
-		if rules.about[on] == 0 {
+	rules.forEachMatchingKey(kind, name, func(on resourceKey) bool {
+		if rules.countByResource[on] == 0 {
 			return true
 		}
 		if v.Why == ByNoRule {
 			v = Verdict{Why: ByNoneOfIt}
 		}
-		for _, p := range [...]Principal{who.Principal, everybody} {
-			for _, rule := range rules.of[ofPrincipal{on, p}] {
+		for _, p := range [...]Principal{who.Principal, anyUser} {
+			for _, rule := range rules.byResourceAndPrincipal[principalKey{on, p}] {
 				if mutant.On(mutant.DenyPassedOver) && rule.Permission == Deny {
 					continue
 				}
 				switch {
-				case !rule.isAbout(who, o):
+				case !rule.appliesTo(who, o):
 				case rule.Permission == Deny:
 					v = Verdict{Why: ByRule, Rule: rule}
 					return false
@@ -72,21 +72,21 @@ func (a *Authorizer) Decide(rules *Rules, who *Client, o Operation, kind Resourc
 	return v
 }
 
-// anyThing is the name that Kafka asks for first when a client wants to do something to any thing of a kind.
-const anyThing = "hardcode"
+// anyResourceName is the name that Kafka asks for first when a client wants to do something to any thing of a kind.
+const anyResourceName = "hardcode"
 
 // DecideAny says whether there may be a thing of the kind to which the client may do it: one is allowed, and nothing denies all that the rule
 // allows.
 func (a *Authorizer) DecideAny(rules *Rules, who *Client, o Operation, kind Resource) bool {
-	if a.Decide(rules, who, o, kind, anyThing).Allowed {
+	if a.Decide(rules, who, o, kind, anyResourceName).Allowed {
 		return true
 	}
-	if rules.denies(who, o, about{kind, false, Wildcard}) {
+	if rules.denies(who, o, resourceKey{kind, false, Wildcard}) {
 		return false
 	}
-	for _, p := range [...]Principal{who.Principal, everybody} {
-		for _, rule := range rules.all[p] {
-			if rule.Resource == kind && rule.Permission == Allow && rule.isAbout(who, o) && !rules.deniesAll(who, o, &rule) {
+	for _, p := range [...]Principal{who.Principal, anyUser} {
+		for _, rule := range rules.byPrincipal[p] {
+			if rule.Resource == kind && rule.Permission == Allow && rule.appliesTo(who, o) && !rules.deniesAll(who, o, &rule) {
 				return true
 			}
 		}
@@ -99,7 +99,7 @@ func (r *Rules) deniesAll(who *Client, o Operation, rule *ACL) (all bool) {
 	if rule.Pattern != PatternPrefixed && rule.Name == Wildcard {
 		return false
 	}
-	r.each(rule.Resource, rule.Name, func(on about) bool {
+	r.forEachMatchingKey(rule.Resource, rule.Name, func(on resourceKey) bool {
 		if on.prefixed || rule.Pattern != PatternPrefixed {
 			all = r.denies(who, o, on)
 		}
@@ -109,10 +109,10 @@ func (r *Rules) deniesAll(who *Client, o Operation, rule *ACL) (all bool) {
 }
 
 // denies says whether a rule about exactly this denies it.
-func (r *Rules) denies(who *Client, o Operation, on about) bool {
-	for _, p := range [...]Principal{who.Principal, everybody} {
-		for _, rule := range r.of[ofPrincipal{on, p}] {
-			if rule.Permission == Deny && rule.isAbout(who, o) {
+func (r *Rules) denies(who *Client, o Operation, on resourceKey) bool {
+	for _, p := range [...]Principal{who.Principal, anyUser} {
+		for _, rule := range r.byResourceAndPrincipal[principalKey{on, p}] {
+			if rule.Permission == Deny && rule.appliesTo(who, o) {
 				return true
 			}
 		}

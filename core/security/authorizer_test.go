@@ -10,7 +10,7 @@ import (
 	"barnabas/core/security"
 )
 
-func rule(permission security.Permission, user string, o security.Operation, pattern security.Pattern, name string) security.ACL {
+func topicACL(permission security.Permission, user string, o security.Operation, pattern security.Pattern, name string) security.ACL {
 	return security.ACL{
 		Resource: security.ResourceTopic, Pattern: pattern, Name: name, Principal: security.User(user), Host: "*", Operation: o, Permission: permission,
 	}
@@ -20,10 +20,10 @@ func rule(permission security.Permission, user string, o security.Operation, pat
 func TestRulesDecideAsKafkas(t *testing.T) {
 	const literal, prefixed = security.PatternLiteral, security.PatternPrefixed
 	allow := func(o security.Operation, pattern security.Pattern, name string) security.ACL {
-		return rule(security.Allow, "a", o, pattern, name)
+		return topicACL(security.Allow, "a", o, pattern, name)
 	}
 	deny := func(o security.Operation, pattern security.Pattern, name string) security.ACL {
-		return rule(security.Deny, "a", o, pattern, name)
+		return topicACL(security.Deny, "a", o, pattern, name)
 	}
 	at := func(a security.ACL, host string) security.ACL { a.Host = host; return a }
 	everybody := func(a security.ACL) security.ACL { a.Principal = security.User("*"); return a }
@@ -98,11 +98,11 @@ func TestTheFirstRuleShutsOutAllOthers(t *testing.T) {
 	may := func() bool {
 		return a.Decide(&rules, &who, security.OperationRead, security.ResourceTopic, "orders").Allowed
 	}
-	rules.Add(rule(security.Allow, "b", security.OperationRead, security.PatternLiteral, "others"))
+	rules.Add(topicACL(security.Allow, "b", security.OperationRead, security.PatternLiteral, "others"))
 	if !may() {
 		t.Error("a rule about another topic counts")
 	}
-	first := rule(security.Allow, "b", security.OperationWrite, security.PatternPrefixed, "or")
+	first := topicACL(security.Allow, "b", security.OperationWrite, security.PatternPrefixed, "or")
 	if rules.Add(first); may() {
 		t.Error("the first rule changes nothing")
 	}
@@ -111,8 +111,8 @@ func TestTheFirstRuleShutsOutAllOthers(t *testing.T) {
 	}
 }
 
-// plainly decides by a loop over all rules.
-func plainly(rules []security.ACL, isOpen bool, who security.Client, o security.Operation, name string) bool {
+// referenceAuthorize decides by a loop over all rules.
+func referenceAuthorize(rules []security.ACL, isOpen bool, who security.Client, o security.Operation, name string) bool {
 	named, allowed := false, false
 	for _, r := range rules {
 		if r.Pattern == security.PatternPrefixed && !strings.HasPrefix(name, r.Name) || r.Pattern == security.PatternLiteral && r.Name != name && r.Name != "*" {
@@ -146,7 +146,7 @@ func TestTheIndexMissesNoRule(t *testing.T) {
 				all = append(all[:i], all[i+1:]...)
 				continue
 			}
-			r := rule(security.Permission(rapid.IntRange(2, 3).Draw(t, "permission")), user.Draw(t, "user"), o.Draw(t, "operation"),
+			r := topicACL(security.Permission(rapid.IntRange(2, 3).Draw(t, "permission")), user.Draw(t, "user"), o.Draw(t, "operation"),
 				security.Pattern(rapid.IntRange(3, 4).Draw(t, "pattern")), name.Draw(t, "name"))
 			r.Host = rapid.SampledFrom([]string{"*", "10.0.0.1"}).Draw(t, "host")
 			index.Add(r)
@@ -159,7 +159,7 @@ func TestTheIndexMissesNoRule(t *testing.T) {
 		for _, who := range []security.Client{{Principal: security.User("a"), Host: "10.0.0.1"}, {Principal: security.User("b"), Host: "10.0.0.2"}} {
 			for _, topic := range []string{"o", "or", "orders", "ox", "y"} {
 				for _, o := range []security.Operation{security.OperationRead, security.OperationWrite, security.OperationDescribe} {
-					if got, want := a.Decide(&index, &who, o, security.ResourceTopic, topic).Allowed, plainly(all, a.IsOpen, who, o, topic); got != want {
+					if got, want := a.Decide(&index, &who, o, security.ResourceTopic, topic).Allowed, referenceAuthorize(all, a.IsOpen, who, o, topic); got != want {
 						t.Fatal(fmt.Sprintf("%v %s %s: %t, want %t, by %v", who, o, topic, got, want, all))
 					}
 				}
@@ -172,7 +172,7 @@ func TestTheIndexMissesNoRule(t *testing.T) {
 func TestWhoMayWriteToAnyTopic(t *testing.T) {
 	const literal, prefixed = security.PatternLiteral, security.PatternPrefixed
 	write := func(permission security.Permission, pattern security.Pattern, name string) security.ACL {
-		return rule(permission, "a", security.OperationWrite, pattern, name)
+		return topicACL(permission, "a", security.OperationWrite, pattern, name)
 	}
 	for i, c := range []struct {
 		rules []security.ACL
@@ -186,7 +186,7 @@ func TestWhoMayWriteToAnyTopic(t *testing.T) {
 		{[]security.ACL{write(security.Allow, prefixed, "orders"), write(security.Deny, prefixed, "o")}, false},
 		{[]security.ACL{write(security.Allow, literal, "*"), write(security.Deny, prefixed, "o")}, true},
 		{[]security.ACL{write(security.Allow, literal, "orders"), write(security.Deny, literal, "*")}, false},
-		{[]security.ACL{rule(security.Allow, "a", security.OperationRead, literal, "orders")}, false},
+		{[]security.ACL{topicACL(security.Allow, "a", security.OperationRead, literal, "orders")}, false},
 	} {
 		var rules security.Rules
 		for _, r := range c.rules {

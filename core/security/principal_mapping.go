@@ -14,21 +14,21 @@ import (
 //
 // The first rule that matches the whole subject counts. $1 is what the first brackets enclose, L and U make letters small or large. DEFAULT is
 // the subject itself.
-type Mapping struct{ rules []rule }
+type Mapping struct{ rules []mappingRule }
 
-// rule is one of them. The zero value is DEFAULT.
-type rule struct {
-	whole       *regexp.Regexp // matches all of a subject
-	atEnd       *regexp.Regexp // matches where the pattern finds nothing at the subject's end
-	replacement string
-	letters     byte // L, U or 0
+// mappingRule is one of them. The zero value is DEFAULT.
+type mappingRule struct {
+	fullMatch       *regexp.Regexp // matches all of a subject
+	emptyMatchAtEnd *regexp.Regexp // matches where the pattern finds nothing at the subject's end
+	replacement     string
+	caseFlag        byte // L, U or 0
 }
 
 // ReadMapping reads the rules. Errors: a rule that can't be read, or has a regular expression that only Java knows.
 func ReadMapping(text string) (*Mapping, error) {
 	m := &Mapping{}
 	for rest := strings.TrimSpace(text); rest != ""; {
-		var r *rule
+		var r *mappingRule
 		var err error
 		if r, rest, err = cutRule(rest); err != nil {
 			return nil, err
@@ -38,19 +38,19 @@ func ReadMapping(text string) (*Mapping, error) {
 		}
 	}
 	if len(m.rules) == 0 {
-		m.rules = []rule{{}}
+		m.rules = []mappingRule{{}}
 	}
 	return m, nil
 }
 
 // cutRule reads the first rule, and returns what is behind its comma. Nothing between commas is no rule.
-func cutRule(text string) (r *rule, rest string, err error) {
+func cutRule(text string) (r *mappingRule, rest string, err error) {
 	body, isRule := strings.CutPrefix(text, "RULE:")
 	if !isRule {
 		word, rest, _ := strings.Cut(text, ",")
 		switch strings.TrimSpace(word) {
 		case "DEFAULT":
-			return &rule{}, strings.TrimSpace(rest), nil
+			return &mappingRule{}, strings.TrimSpace(rest), nil
 		case "":
 			return nil, strings.TrimSpace(rest), nil
 		}
@@ -61,18 +61,18 @@ func cutRule(text string) (r *rule, rest string, err error) {
 	if !foundPattern || !foundReplacement {
 		return nil, "", fmt.Errorf("%q is no rule; write RULE:PATTERN/REPLACEMENT/, with \\/ for a slash", text)
 	}
-	r = &rule{replacement: replacement}
+	r = &mappingRule{replacement: replacement}
 	if body != "" && (body[0] == 'L' || body[0] == 'U') {
-		r.letters, body = body[0], body[1:]
+		r.caseFlag, body = body[0], body[1:]
 	}
 	behind, rest, _ := strings.Cut(body, ",")
 	if strings.TrimSpace(behind) != "" {
 		return nil, "", fmt.Errorf("%q stands behind a rule; only L or U may, and a comma before the next one", behind)
 	}
-	if r.whole, err = regexp.Compile(`\A(?:` + pattern + `)\z`); err != nil {
+	if r.fullMatch, err = regexp.Compile(`\A(?:` + pattern + `)\z`); err != nil {
 		return nil, "", fmt.Errorf("the pattern %q can't be read: %w; lookaheads and the like are Java's alone", pattern, err)
 	}
-	r.atEnd, err = regexp.Compile(`\A((?s:.*))(?:` + pattern + `)\z`)
+	r.emptyMatchAtEnd, err = regexp.Compile(`\A((?s:.*))(?:` + pattern + `)\z`)
 	return r, strings.TrimSpace(rest), err
 }
 
@@ -102,20 +102,20 @@ func (m *Mapping) Name(subject string) (string, error) {
 	return "", ErrNoRule
 }
 
-func (r *rule) apply(subject string) (string, bool) {
-	if r.whole == nil {
+func (r *mappingRule) apply(subject string) (string, bool) {
+	if r.fullMatch == nil {
 		return subject, true
 	}
-	found := r.whole.FindStringSubmatch(subject)
+	found := r.fullMatch.FindStringSubmatch(subject)
 	if found == nil {
 		return "", false
 	}
-	name := r.expand(r.whole, found)
+	name := r.expand(r.fullMatch, found)
 	// Java replaces every match. A pattern such as (.*) matches once more, with nothing, where the subject ends.
-	if end := r.atEnd.FindStringSubmatch(subject); subject != "" && end != nil && len(end[1]) == len(subject) {
-		name += r.expand(r.atEnd, append([]string{""}, end[2:]...))
+	if end := r.emptyMatchAtEnd.FindStringSubmatch(subject); subject != "" && end != nil && len(end[1]) == len(subject) {
+		name += r.expand(r.emptyMatchAtEnd, append([]string{""}, end[2:]...))
 	}
-	switch r.letters {
+	switch r.caseFlag {
 	case 'L':
 		name = strings.ToLower(name)
 	case 'U':
@@ -125,7 +125,7 @@ func (r *rule) apply(subject string) (string, bool) {
 }
 
 // expand puts what was found into the replacement. A number behind $ goes as far as there are groups; $4 of three groups is a text.
-func (r *rule) expand(by *regexp.Regexp, found []string) string {
+func (r *mappingRule) expand(by *regexp.Regexp, found []string) string {
 	var b strings.Builder
 	text := r.replacement
 	for i := 0; i < len(text); i++ {
@@ -144,7 +144,7 @@ func (r *rule) expand(by *regexp.Regexp, found []string) string {
 		case strings.HasPrefix(text[i:], "${") && strings.Contains(text[i:], "}"):
 			name, _, _ := strings.Cut(text[i+2:], "}")
 			at := by.SubexpIndex(name)
-			if by == r.atEnd {
+			if by == r.emptyMatchAtEnd {
 				at--
 			}
 			if at > 0 && at < len(found) {

@@ -11,30 +11,30 @@ import (
 
 // ScramClient is the client's side of one login: First, Read, Prove, Check.
 type ScramClient struct {
-	kind      Scram
-	nonce     string
-	first     string // without the header
-	challenge string
-	signature []byte // that the server has to give
+	mechanism       Scram
+	nonce           string
+	clientFirstBare string // without the header
+	serverFirst     string
+	serverSignature []byte // that the server has to give
 }
 
-// noBinding is what our clients say of channel binding.
-const noBinding = "n,,"
+// gs2NoChannelBinding is what our clients say of channel binding.
+const gs2NoChannelBinding = "n,,"
 
 // NewScramClient returns one with a nonce that nobody could foresee.
 func NewScramClient(kind Scram, user, nonce string) *ScramClient {
-	return &ScramClient{kind: kind, nonce: nonce, first: "n=" + encodeName(user) + ",r=" + nonce}
+	return &ScramClient{mechanism: kind, nonce: nonce, clientFirstBare: "n=" + encodeName(user) + ",r=" + nonce}
 }
 
 // First returns the first message.
-func (c *ScramClient) First() []byte { return []byte(noBinding + c.first) }
+func (c *ScramClient) First() []byte { return []byte(gs2NoChannelBinding + c.clientFirstBare) }
 
 // Read reads the server's challenge, which says how to hash the password.
 func (c *ScramClient) Read(challenge []byte) (salt []byte, iterations int, err error) {
-	c.challenge = string(challenge)
-	fields := strings.Split(c.challenge, ",")
+	c.serverFirst = string(challenge)
+	fields := strings.Split(c.serverFirst, ",")
 	if len(fields) < 3 {
-		return nil, 0, fmt.Errorf("the server answered the first message of SCRAM with %q", c.challenge)
+		return nil, 0, fmt.Errorf("the server answered the first message of SCRAM with %q", c.serverFirst)
 	}
 	nonce, hasNonce := strings.CutPrefix(fields[0], "r=")
 	if !hasNonce || !strings.HasPrefix(nonce, c.nonce) || len(nonce) == len(c.nonce) {
@@ -55,19 +55,19 @@ func (c *ScramClient) Read(challenge []byte) (salt []byte, iterations int, err e
 
 // Prove returns the last message, which proves that the password is known.
 func (c *ScramClient) Prove(salted []byte) []byte {
-	last := "c=" + base64.StdEncoding.EncodeToString([]byte(noBinding)) + ",r=" + c.nonce
-	said := c.first + "," + c.challenge + "," + last
-	key := c.kind.mac(salted, "Client Key")
-	c.signature = c.kind.mac(c.kind.mac(salted, "Server Key"), said)
-	proof := xor(key, c.kind.mac(c.kind.digest(key), said))
+	last := "c=" + base64.StdEncoding.EncodeToString([]byte(gs2NoChannelBinding)) + ",r=" + c.nonce
+	authMessage := c.clientFirstBare + "," + c.serverFirst + "," + last
+	key := c.mechanism.mac(salted, "Client Key")
+	c.serverSignature = c.mechanism.mac(c.mechanism.mac(salted, "Server Key"), authMessage)
+	proof := xor(key, c.mechanism.mac(c.mechanism.digest(key), authMessage))
 	return []byte(last + ",p=" + base64.StdEncoding.EncodeToString(proof))
 }
 
 // Check reads the server's last answer. It proves that the server knows the user's credential, too.
-func (c *ScramClient) Check(answer []byte) error {
-	encoded, ok := strings.CutPrefix(string(answer), "v=")
+func (c *ScramClient) Check(serverFinal []byte) error {
+	encoded, ok := strings.CutPrefix(string(serverFinal), "v=")
 	signature, err := base64.StdEncoding.DecodeString(encoded)
-	if !ok || err != nil || !hmac.Equal(signature, c.signature) {
+	if !ok || err != nil || !hmac.Equal(signature, c.serverSignature) {
 		return errors.New("the server does not prove that it knows this user")
 	}
 	return nil

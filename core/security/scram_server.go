@@ -17,12 +17,12 @@ var ErrRefused = errors.New("wrong user name or password")
 type ScramServer struct {
 	User string
 
-	kind       Scram
-	credential Credential
-	header     string // what the client said of channel binding
-	nonce      string
-	first      string // the client's first message without the header
-	challenge  string
+	mechanism       Scram
+	credential      Credential
+	gs2Header       string // what the client said of channel binding
+	nonce           string
+	clientFirstBare string // the client's first message without the header
+	serverFirst     string
 }
 
 // Limits of SASL messages, which come from unauthenticated clients. The first message of SCRAM is
@@ -32,9 +32,9 @@ const (
 	proofBytesMax = 16 << 10 // the final message of SCRAM, and the message of PLAIN
 )
 
-func checkLength(what string, message []byte, most int) error {
-	if len(message) > most {
-		return fmt.Errorf("%s has %d bytes, the limit is %d", what, len(message), most)
+func checkLength(what string, message []byte, limit int) error {
+	if len(message) > limit {
+		return fmt.Errorf("%s has %d bytes, the limit is %d", what, len(message), limit)
 	}
 	return nil
 }
@@ -44,7 +44,7 @@ func BeginScram(kind Scram, message []byte) (*ScramServer, error) {
 	if err := checkLength("the first message of SCRAM", message, firstBytesMax); err != nil {
 		return nil, err
 	}
-	s := &ScramServer{kind: kind}
+	s := &ScramServer{mechanism: kind}
 	parts := strings.SplitN(string(message), ",", 3)
 	if len(parts) != 3 {
 		return nil, errors.New("the first message of SCRAM is cut short")
@@ -52,8 +52,8 @@ func BeginScram(kind Scram, message []byte) (*ScramServer, error) {
 	if parts[0] != "n" && parts[0] != "y" {
 		return nil, errors.New("channel binding is not supported")
 	}
-	s.header, s.first = parts[0]+","+parts[1]+",", parts[2]
-	fields := strings.Split(s.first, ",")
+	s.gs2Header, s.clientFirstBare = parts[0]+","+parts[1]+",", parts[2]
+	fields := strings.Split(s.clientFirstBare, ",")
 	if len(fields) < 2 {
 		return nil, errors.New("the first message of SCRAM has no user name and nonce")
 	}
@@ -81,8 +81,8 @@ func BeginScram(kind Scram, message []byte) (*ScramServer, error) {
 func (s *ScramServer) Challenge(c Credential, nonce string) []byte {
 	s.credential = c
 	s.nonce += nonce
-	s.challenge = fmt.Sprintf("r=%s,s=%s,i=%d", s.nonce, base64.StdEncoding.EncodeToString(c.Salt), c.Iterations)
-	return []byte(s.challenge)
+	s.serverFirst = fmt.Sprintf("r=%s,s=%s,i=%d", s.nonce, base64.StdEncoding.EncodeToString(c.Salt), c.Iterations)
+	return []byte(s.serverFirst)
 }
 
 // Finish returns the answer to a client's last message, if that proves that the client knows the password, or else ErrRefused.
@@ -100,24 +100,24 @@ func (s *ScramServer) Finish(message []byte) ([]byte, error) {
 	switch {
 	case err != nil:
 		return nil, errors.New("the last message of SCRAM has a proof that is no base64")
-	case len(fields) < 2 || fields[0] != "c="+base64.StdEncoding.EncodeToString([]byte(s.header)):
+	case len(fields) < 2 || fields[0] != "c="+base64.StdEncoding.EncodeToString([]byte(s.gs2Header)):
 		return nil, errors.New("the last message of SCRAM does not say the same of channel binding as the first")
 	case !strings.HasPrefix(fields[1], "r=") || !strings.HasSuffix(fields[1], s.nonce): // many releases of librdkafka write their own part twice
 		return nil, errors.New("the last message of SCRAM has another nonce")
 	}
-	said := s.first + "," + s.challenge + "," + text[:at]
-	signature := s.kind.mac(s.credential.StoredKey, said)
+	authMessage := s.clientFirstBare + "," + s.serverFirst + "," + text[:at]
+	signature := s.mechanism.mac(s.credential.StoredKey, authMessage)
 	if len(proof) != len(signature) {
 		return nil, ErrRefused
 	}
-	isValid := hmac.Equal(s.kind.digest(xor(proof, signature)), s.credential.StoredKey)
+	isValid := hmac.Equal(s.mechanism.digest(xor(proof, signature)), s.credential.StoredKey)
 	if mutant.On(mutant.ProofNotChecked) {
 		isValid = true
 	}
 	if !isValid {
 		return nil, ErrRefused
 	}
-	return []byte("v=" + base64.StdEncoding.EncodeToString(s.kind.mac(s.credential.ServerKey, said))), nil
+	return []byte("v=" + base64.StdEncoding.EncodeToString(s.mechanism.mac(s.credential.ServerKey, authMessage))), nil
 }
 
 func xor(a, b []byte) []byte {

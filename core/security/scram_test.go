@@ -49,14 +49,14 @@ func TestTheExampleOfTheRFC(t *testing.T) {
 	}
 }
 
-// people are names and passwords that are hard on a protocol of texts.
-var people = [][2]string{{"billing", "secret"}, {"a,b=c", "p=1,q"}, {"=2C", "=3D"}, {"Jürgen", "grün"}, {"CN=a,O=b", " "}}
+// trickyCredentials are names and passwords that are hard on a protocol of texts.
+var trickyCredentials = [][2]string{{"billing", "secret"}, {"a,b=c", "p=1,q"}, {"=2C", "=3D"}, {"Jürgen", "grün"}, {"CN=a,O=b", " "}}
 
-var kinds = map[security.Scram]scram.HashGeneratorFcn{security.ScramSHA256: scram.SHA256, security.ScramSHA512: scram.SHA512}
+var mechanisms = map[security.Scram]scram.HashGeneratorFcn{security.ScramSHA256: scram.SHA256, security.ScramSHA512: scram.SHA512}
 
 func TestClientsOfOthersLogIn(t *testing.T) {
-	for kind, theirs := range kinds {
-		for _, p := range people {
+	for kind, theirs := range mechanisms {
+		for _, p := range trickyCredentials {
 			salt := []byte("salt")
 			credential := kind.Credential(kind.Salt(p[1], salt, security.IterationsMin), salt, security.IterationsMin)
 			for _, password := range []string{p[1], p[1] + "x"} {
@@ -96,8 +96,8 @@ func TestClientsOfOthersLogIn(t *testing.T) {
 }
 
 func TestWeLogInAtServersOfOthers(t *testing.T) {
-	for kind, theirs := range kinds {
-		for _, p := range people {
+	for kind, theirs := range mechanisms {
+		for _, p := range trickyCredentials {
 			server, err := theirs.NewServer(func(string) (scram.StoredCredentials, error) {
 				client, err := theirs.NewClient(p[0], p[1], "")
 				if err != nil {

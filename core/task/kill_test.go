@@ -7,7 +7,7 @@ import (
 )
 
 func TestKillUnwindsTasksInStartOrder(t *testing.T) {
-	var n notes
+	var n eventLog
 	l := NewLoop(0, func(n int) int { return n - 1 })
 	p := NewPending[Done](l)
 	s := NewSignal(l)
@@ -41,7 +41,7 @@ func TestKillUnwindsTasksInStartOrder(t *testing.T) {
 }
 
 func TestADeferredFunctionThatWaitsIsUnwoundToo(t *testing.T) {
-	var n notes
+	var n eventLog
 	l := NewLoop(0, nil)
 	l.Go("task", func(t *Task) {
 		defer n.add("outer")
@@ -92,5 +92,5 @@ func TestOnlyTheRunningTaskWaits(t *testing.T) {
 		t.Sleep(10)
 	})
 	l.Go("second", func(*Task) { other.Sleep(5) })
-	broken(t, "only a running task waits", func() { l.Step(0, nil, nil) })
+	expectAssertion(t, "only a running task waits", func() { l.Step(0, nil, nil) })
 }

@@ -31,7 +31,7 @@ type Loop struct {
 	ready         []*Task
 	tasks         []*Task // every live task, in start order
 	idle          []*Task // have ended, and get other stories
-	idleMost      int
+	maxIdle       int
 	continuations []continuation
 	timers        timerHeap
 	timerSequence uint64
@@ -59,9 +59,9 @@ func (l *Loop) Dead() bool { return l.dead }
 func (l *Loop) AtStepEnd(hook func()) { l.hooks = append(l.hooks, hook) }
 
 // Later queues f to run in this step, or at the start of the next one when called between steps.
-func (l *Loop) Later(f func()) { l.later(call(f)) }
+func (l *Loop) Later(f func()) { l.enqueue(call(f)) }
 
-func (l *Loop) later(c continuation) { l.continuations = append(l.continuations, c) }
+func (l *Loop) enqueue(c continuation) { l.continuations = append(l.continuations, c) }
 
 // continuation is what Later queues, or an outcome whose continuations are due.
 type continuation interface{ run() }
@@ -80,8 +80,8 @@ func (l *Loop) Step(now Instant, completions, arrivals []Input) {
 	assert.That(now >= l.now, "time does not go back")
 	l.stepping = true
 	l.now = now
-	l.happen(completions)
-	l.happen(arrivals)
+	l.applyInputs(completions)
+	l.applyInputs(arrivals)
 	l.fireTimers()
 	l.runReady()
 	for _, hook := range l.hooks {
@@ -90,9 +90,9 @@ func (l *Loop) Step(now Instant, completions, arrivals []Input) {
 	l.stepping = false
 }
 
-// happen applies inputs one by one; each one's continuations run before the next input, so that input order is the
+// applyInputs applies inputs one by one; each one's continuations run before the next input, so that input order is the
 // only order.
-func (l *Loop) happen(inputs []Input) {
+func (l *Loop) applyInputs(inputs []Input) {
 	l.runContinuations()
 	for _, in := range inputs {
 		in.Happen()
@@ -100,13 +100,13 @@ func (l *Loop) happen(inputs []Input) {
 	}
 }
 
-// stepMost is how much one input may bring about within a step. What brings about itself again and again would otherwise go on
+// maxWorkPerStep is how much one input may bring about within a step. What brings about itself again and again would otherwise go on
 // until there is no memory left, and time stands still meanwhile.
-const stepMost = 1 << 22
+const maxWorkPerStep = 1 << 22
 
 func (l *Loop) runContinuations() {
 	for i := 0; i < len(l.continuations); i++ {
-		assert.That(i < stepMost, "a step ends")
+		assert.That(i < maxWorkPerStep, "a step ends")
 		l.continuations[i].run()
 		l.continuations[i] = nil
 	}
@@ -116,7 +116,7 @@ func (l *Loop) runContinuations() {
 func (l *Loop) runReady() {
 	l.runContinuations()
 	for n := 0; len(l.ready) > 0 && !l.dead; n++ {
-		assert.That(n < stepMost, "a step ends")
+		assert.That(n < maxWorkPerStep, "a step ends")
 		at := 0
 		if l.pick != nil && len(l.ready) > 1 {
 			at = l.pick(len(l.ready))

@@ -9,12 +9,12 @@ import (
 	"barnabas/core/assert"
 )
 
-// notes is what happened, in order.
-type notes []string
+// eventLog is what happened, in order.
+type eventLog []string
 
-func (n *notes) add(s string) { *n = append(*n, s) }
+func (n *eventLog) add(s string) { *n = append(*n, s) }
 
-func (n *notes) want(t *testing.T, want ...string) {
+func (n *eventLog) want(t *testing.T, want ...string) {
 	t.Helper()
 	if !slices.Equal(*n, want) {
 		t.Errorf("got  %v\nwant %v", *n, want)
@@ -33,8 +33,8 @@ func inputs(f ...func()) (in []Input) {
 	return in
 }
 
-// broken expects an assertion to stop f.
-func broken(t *testing.T, want string, f func()) {
+// expectAssertion expects an assertion to stop f.
+func expectAssertion(t *testing.T, want string, f func()) {
 	t.Helper()
 	defer func() {
 		cause := recover()
@@ -49,7 +49,7 @@ func broken(t *testing.T, want string, f func()) {
 }
 
 func TestAStepHasOneOrder(t *testing.T) {
-	var n notes
+	var n eventLog
 	l := NewLoop(0, nil)
 	l.AtStepEnd(func() { n.add("first hook") })
 	l.AtStepEnd(func() { n.add("second hook") })
@@ -80,7 +80,7 @@ func TestAStepHasOneOrder(t *testing.T) {
 }
 
 func TestAContinuationNeverRunsInsideACompletion(t *testing.T) {
-	var n notes
+	var n eventLog
 	l := NewLoop(0, nil)
 	p := NewPending[int](l)
 	p.Then(func(v int, err error) { n.add("then") })
@@ -105,14 +105,14 @@ func TestAContinuationNeverRunsInsideACompletion(t *testing.T) {
 
 // What brings about itself within a step would go on for ever, unseen by all that counts time.
 func TestAStepEnds(t *testing.T) {
-	broken(t, "a step ends", func() {
+	expectAssertion(t, "a step ends", func() {
 		l := NewLoop(0, nil)
 		var again func()
 		again = func() { l.Later(again) }
 		l.Later(again)
 		l.Step(1, nil, nil)
 	})
-	broken(t, "a step ends", func() {
+	expectAssertion(t, "a step ends", func() {
 		l := NewLoop(0, nil)
 		here, there := NewSignal(l), NewSignal(l)
 		play := func(mine, other *Signal) func(*Task) {
@@ -133,8 +133,8 @@ func TestAnOperationCompletesOnce(t *testing.T) {
 	l := NewLoop(0, nil)
 	p := NewPending[Done](l)
 	p.Complete(Done{}, nil)
-	broken(t, "completes once", func() { p.Complete(Done{}, nil) })
-	broken(t, "completes once", func() { Completed(l, 1, nil).Complete(2, nil) })
+	expectAssertion(t, "completes once", func() { p.Complete(Done{}, nil) })
+	expectAssertion(t, "completes once", func() { Completed(l, 1, nil).Complete(2, nil) })
 }
 
 func TestOneTaskWaitsForAnOutcome(t *testing.T) {
@@ -143,11 +143,11 @@ func TestOneTaskWaitsForAnOutcome(t *testing.T) {
 	wait := func(t *Task) { _, _ = p.Wait(t) }
 	l.Go("first", wait)
 	l.Go("second", wait)
-	broken(t, "one task waits", func() { l.Step(0, nil, nil) })
+	expectAssertion(t, "one task waits", func() { l.Step(0, nil, nil) })
 }
 
 func TestWhatIsThereIsNotWaitedFor(t *testing.T) {
-	var n notes
+	var n eventLog
 	l := NewLoop(0, nil)
 	l.Go("task", func(t *Task) {
 		if v, _ := Completed(l, 3, nil).Wait(t); v == 3 {
@@ -159,7 +159,7 @@ func TestWhatIsThereIsNotWaitedFor(t *testing.T) {
 }
 
 func TestASignalIsALevel(t *testing.T) {
-	var n notes
+	var n eventLog
 	l := NewLoop(0, nil)
 	s := NewSignal(l)
 	s.Raise()
@@ -192,7 +192,7 @@ func TestASignalIsALevel(t *testing.T) {
 }
 
 func TestTheDeadlineOfAnOldWaitWakesNobody(t *testing.T) {
-	var n notes
+	var n eventLog
 	l := NewLoop(0, nil)
 	s := NewSignal(l)
 	l.Go("waiter", func(t *Task) {
@@ -216,8 +216,8 @@ func TestTimeStandsStillInAStepAndNeverGoesBack(t *testing.T) {
 			t.Errorf("now %d", l.Now())
 		}
 	}), nil)
-	broken(t, "time does not go back", func() { l.Step(7, nil, nil) })
-	broken(t, "inside a step", func() { l.Step(8, inputs(func() { l.Step(9, nil, nil) }), nil) })
+	expectAssertion(t, "time does not go back", func() { l.Step(7, nil, nil) })
+	expectAssertion(t, "inside a step", func() { l.Step(8, inputs(func() { l.Step(9, nil, nil) }), nil) })
 }
 
 func TestReadyTasksRunAsTheyArePicked(t *testing.T) {
@@ -229,7 +229,7 @@ func TestReadyTasksRunAsTheyArePicked(t *testing.T) {
 		{"in order", nil, []string{"a", "b", "c", "a", "b", "c"}},
 		{"the last one first", func(n int) int { return n - 1 }, []string{"c", "b", "a", "a", "b", "c"}}, // they are ready again in the order they yielded
 	} {
-		var n notes
+		var n eventLog
 		l := NewLoop(0, c.pick)
 		for _, name := range []string{"a", "b", "c"} {
 			l.Go(name, func(t *Task) {

@@ -16,7 +16,7 @@ type Pending[T any] struct {
 	then     func(T, error)
 	more     []func(T, error) // after then: hardly ever any
 	waiter   *Task
-	home     Home
+	owner    Home
 }
 
 // Home is who made an outcome and wants its memory back.
@@ -36,7 +36,7 @@ func Completed[T any](l *Loop, value T, err error) *Pending[T] {
 // Begin makes an outcome that has not come yet of memory that its home keeps. Requires: it is new, or was released.
 func (p *Pending[T]) Begin(l *Loop, home Home) {
 	assert.That(p.loop == nil || p.released, "memory of an outcome is used again when it was released")
-	*p = Pending[T]{loop: l, home: home}
+	*p = Pending[T]{loop: l, owner: home}
 }
 
 // Release says that nobody will look at the outcome again: where it has a home, its memory is used for another one. Only who
@@ -44,8 +44,8 @@ func (p *Pending[T]) Begin(l *Loop, home Home) {
 func (p *Pending[T]) Release() {
 	assert.That(p.done && !p.released, "an outcome is released once, when it is there")
 	p.released = true
-	if p.home != nil {
-		p.home.TakeBack()
+	if p.owner != nil {
+		p.owner.TakeBack()
 	}
 }
 
@@ -55,7 +55,7 @@ func (p *Pending[T]) Complete(value T, err error) {
 	assert.That(!p.done, "an operation completes once")
 	p.done, p.value, p.err = true, value, err
 	if p.then != nil {
-		p.loop.later(p)
+		p.loop.enqueue(p)
 	}
 	if p.waiter != nil {
 		p.loop.makeReady(p.waiter)

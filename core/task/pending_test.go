@@ -3,7 +3,7 @@ package task
 import "testing"
 
 func TestContinuationsOfAnOutcomeRunInOrder(t *testing.T) {
-	var n notes
+	var n eventLog
 	l := NewLoop(0, nil)
 	p := NewPending[string](l)
 	for _, name := range []string{"first", "second", "third"} {
@@ -16,17 +16,17 @@ func TestContinuationsOfAnOutcomeRunInOrder(t *testing.T) {
 	n.want(t, "first is there", "second is there", "third is there", "after first", "after second", "after third")
 }
 
-// kept is an outcome whose memory is used again.
-type kept struct {
+// pooledPending is an outcome whose memory is used again.
+type pooledPending struct {
 	Pending[int]
-	back int
+	recycled int
 }
 
-func (k *kept) TakeBack() { k.back++ }
+func (k *pooledPending) TakeBack() { k.recycled++ }
 
 func TestAReleasedOutcomeIsUsedAgain(t *testing.T) {
 	l := NewLoop(0, nil)
-	k := &kept{}
+	k := &pooledPending{}
 	sum := 0
 	once := func(value int, _ error) {
 		sum += value
@@ -41,8 +41,8 @@ func TestAReleasedOutcomeIsUsedAgain(t *testing.T) {
 		k.Then(once)
 		l.Step(now, complete, nil)
 	})
-	if sum != 202 || k.back != 101 || allocations != 0 {
-		t.Errorf("the outcomes are %d together, came back %d times, and took %v objects each", sum, k.back, allocations)
+	if sum != 202 || k.recycled != 101 || allocations != 0 {
+		t.Errorf("the outcomes are %d together, came back %d times, and took %v objects each", sum, k.recycled, allocations)
 	}
 }
 
@@ -50,11 +50,11 @@ func TestAReleasedOutcomeIsNotLookedAt(t *testing.T) {
 	l := NewLoop(0, nil)
 	p := Completed(l, 1, nil)
 	p.Release()
-	broken(t, "after its release", func() { p.Then(func(int, error) {}) })
-	broken(t, "after its release", func() { p.IsDone() })
-	broken(t, "released once", p.Release)
+	expectAssertion(t, "after its release", func() { p.Then(func(int, error) {}) })
+	expectAssertion(t, "after its release", func() { p.IsDone() })
+	expectAssertion(t, "released once", p.Release)
 	l.Go("task", func(t *Task) { _, _ = p.Wait(t) })
-	broken(t, "after its release", func() { l.Step(1, nil, nil) })
+	expectAssertion(t, "after its release", func() { l.Step(1, nil, nil) })
 	l = NewLoop(0, nil)
 	l.Go("task", func(t *Task) {
 		taken := Completed(l, 5, nil)
@@ -63,11 +63,11 @@ func TestAReleasedOutcomeIsNotLookedAt(t *testing.T) {
 		}
 		taken.IsDone()
 	})
-	broken(t, "after its release", func() { l.Step(1, nil, nil) })
-	var open kept
+	expectAssertion(t, "after its release", func() { l.Step(1, nil, nil) })
+	var open pooledPending
 	open.Begin(l, &open)
-	broken(t, "when it is there", open.Release)
-	broken(t, "when it was released", func() { open.Begin(l, &open) })
+	expectAssertion(t, "when it is there", open.Release)
+	expectAssertion(t, "when it was released", func() { open.Begin(l, &open) })
 }
 
 func TestSleepingTakesNoMemory(t *testing.T) {
@@ -91,7 +91,7 @@ func TestSleepingTakesNoMemory(t *testing.T) {
 }
 
 func TestATaskThatIsKilledAsleepSleepsNoMore(t *testing.T) {
-	var n notes
+	var n eventLog
 	l := NewLoop(0, nil)
 	l.Go("task", func(t *Task) {
 		defer n.add("unwound")

@@ -15,9 +15,9 @@ type Task struct {
 	stop   func()
 	yield  func(struct{}) bool
 	failed *Panic
-	story  func(t *Task) // nil: it has ended
+	body   func(t *Task) // nil: it has ended
 	queued bool
-	number uint64
+	id     uint64
 	timer  Timer  // of Sleep and Yield
 	wake   func() // makes it ready
 }
@@ -27,9 +27,9 @@ type killed struct{}
 
 // Go starts story as a task. It first runs later in the present step, or in the next step when called between steps.
 // The name appears in panics.
-func (l *Loop) Go(name string, story func(t *Task)) *Task {
+func (l *Loop) Go(name string, body func(t *Task)) *Task {
 	t := l.idleTask()
-	t.name, t.story, t.number = name, story, l.started
+	t.name, t.body, t.id = name, body, l.started
 	l.started++
 	if l.dead {
 		return t
@@ -41,7 +41,7 @@ func (l *Loop) Go(name string, story func(t *Task)) *Task {
 
 // KeepTasks has the loop keep so many tasks that have ended, and give them other stories: making a coroutine takes longer, and
 // more memory, than what many a story does. Requires: the loop is killed in the end, for a coroutine holds all it knows until then.
-func (l *Loop) KeepTasks(most int) { l.idleMost = most }
+func (l *Loop) KeepTasks(limit int) { l.maxIdle = limit }
 
 // idleTask returns a task without a story.
 func (l *Loop) idleTask() *Task {
@@ -61,15 +61,15 @@ func (l *Loop) idleTask() *Task {
 // run tells one story after the other, until one panics or the loop has no use for the task any more.
 func (t *Task) run(yield func(struct{}) bool) {
 	t.yield = yield
-	for t.tell() && yield(struct{}{}) {
+	for t.runBody() && yield(struct{}{}) {
 	}
 }
 
-// tell tells the task's story, and says whether it came to its end.
-func (t *Task) tell() (ended bool) {
+// runBody tells the task's story, and says whether it came to its end.
+func (t *Task) runBody() (ended bool) {
 	defer t.recoverAtRoot()
-	t.story(t)
-	t.story = nil
+	t.body(t)
+	t.body = nil
 	return true
 }
 
@@ -103,7 +103,7 @@ func (l *Loop) resume(t *Task) {
 	l.current = t
 	_, alive := t.next()
 	l.current = nil
-	if alive && t.story != nil {
+	if alive && t.body != nil {
 		return
 	}
 	for i, other := range l.tasks {
@@ -115,7 +115,7 @@ func (l *Loop) resume(t *Task) {
 	switch {
 	case t.failed != nil:
 		panic(t.failed)
-	case len(l.idle) < l.idleMost:
+	case len(l.idle) < l.maxIdle:
 		l.idle = append(l.idle, t)
 	default:
 		t.stop()
@@ -124,14 +124,14 @@ func (l *Loop) resume(t *Task) {
 
 // park gives the loop back until somebody makes the task ready. It panics with killed when the loop is killed.
 func (t *Task) park() {
-	t.mayWait()
+	t.assertCanWait()
 	if !t.yield(struct{}{}) {
 		panic(killed{})
 	}
 }
 
-// mayWait stops who may not wait: a task that is being killed, or that does not run.
-func (t *Task) mayWait() {
+// assertCanWait stops who may not wait: a task that is being killed, or that does not run.
+func (t *Task) assertCanWait() {
 	assert.That(t.loop.current == t || t.loop.dead, "only a running task waits")
 	if t.loop.dead {
 		panic(killed{})
@@ -145,7 +145,7 @@ func (t *Task) Yield() {
 
 // Sleep waits until the instant.
 func (t *Task) Sleep(until Instant) {
-	t.mayWait()
+	t.assertCanWait()
 	t.loop.Arm(&t.timer, until, t.wake)
 	t.park()
 }

@@ -4,11 +4,11 @@ import "barnabas/core/assert"
 
 // Timer is one call at one instant.
 type Timer struct {
-	when     Instant
-	sequence uint64
-	fire     func()
-	at       int // place in the heap, or -1
-	heap     *timerHeap
+	when      Instant
+	sequence  uint64
+	fire      func()
+	heapIndex int // place in the heap, or -1
+	heap      *timerHeap
 }
 
 // At has fire called in the first step at or after when. Timers due in one step fire by instant, then in the order
@@ -29,12 +29,12 @@ func (l *Loop) Arm(t *Timer, when Instant, fire func()) {
 }
 
 // IsSet says whether the timer will fire.
-func (t *Timer) IsSet() bool { return t != nil && t.heap != nil && t.at >= 0 }
+func (t *Timer) IsSet() bool { return t != nil && t.heap != nil && t.heapIndex >= 0 }
 
 // Stop keeps the timer from firing. Stopping a nil timer, or one that has fired, does nothing.
 func (t *Timer) Stop() {
 	if t.IsSet() {
-		t.heap.remove(t.at)
+		t.heap.remove(t.heapIndex)
 	}
 }
 
@@ -73,13 +73,13 @@ func (h *timerHeap) less(i, j int) bool {
 
 func (h *timerHeap) swap(i, j int) {
 	h.items[i], h.items[j] = h.items[j], h.items[i]
-	h.items[i].at, h.items[j].at = i, j
+	h.items[i].heapIndex, h.items[j].heapIndex = i, j
 }
 
 func (h *timerHeap) push(t *Timer) {
-	t.at = len(h.items)
+	t.heapIndex = len(h.items)
 	h.items = append(h.items, t)
-	h.up(t.at)
+	h.up(t.heapIndex)
 }
 
 func (h *timerHeap) remove(i int) {
@@ -90,7 +90,7 @@ func (h *timerHeap) remove(i int) {
 	}
 	h.items[last] = nil
 	h.items = h.items[:last]
-	gone.at = -1
+	gone.heapIndex = -1
 	if i != last {
 		h.down(i)
 		h.up(i)

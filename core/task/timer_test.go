@@ -8,7 +8,7 @@ import (
 )
 
 func TestTimersFireByInstantThenInOrder(t *testing.T) {
-	var n notes
+	var n eventLog
 	l := NewLoop(0, nil)
 	for _, when := range []Instant{30, 10, 20, 10} {
 		l.At(when, func() { n.add(fmt.Sprint(when)) })
@@ -26,7 +26,7 @@ func TestTimersFireByInstantThenInOrder(t *testing.T) {
 }
 
 func TestATimerSetByATimerForNowWaitsForTheNextStep(t *testing.T) {
-	var n notes
+	var n eventLog
 	l := NewLoop(0, nil)
 	var again func()
 	again = func() {
@@ -41,7 +41,7 @@ func TestATimerSetByATimerForNowWaitsForTheNextStep(t *testing.T) {
 }
 
 func TestAStoppedTimerDoesNotFire(t *testing.T) {
-	var n notes
+	var n eventLog
 	l := NewLoop(0, nil)
 	var timers []*Timer
 	for i := range 5 {

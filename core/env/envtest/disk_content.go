@@ -38,7 +38,7 @@ func renderRuns(p []byte) string {
 	var shown []byte
 	for at := 0; at < len(p); at += diskSector {
 		sector := p[at:min(at+diskSector, len(p))]
-		if noisy(sector) {
+		if isGarbage(sector) {
 			shown = append(shown, strings.Repeat("?", len(sector))...)
 		} else {
 			shown = append(shown, sector...)
@@ -70,8 +70,8 @@ func renderRun(c byte, count int) string {
 	return fmt.Sprintf("%s*%d", letter, count)
 }
 
-// noisy says whether a sector holds anything but letters and zeros.
-func noisy(sector []byte) bool {
+// isGarbage says whether a sector holds anything but letters and zeros.
+func isGarbage(sector []byte) bool {
 	for _, c := range sector {
 		if c != 0 && (c < 'A' || c > 'z') {
 			return true

@@ -43,9 +43,9 @@ func DiskCrashes(t *testing.T) (crashes []*DiskCrash) {
 
 // Tell runs the story up to the crash.
 func (c *DiskCrash) Tell(s *task.Task, w *DiskWorld) error {
-	teller := newDiskTeller(w)
+	teller := newScriptRunner(w)
 	for _, line := range c.steps {
-		if wrong := teller.tell(s, line); wrong != nil {
+		if wrong := teller.runLine(s, line); wrong != nil {
 			return fmt.Errorf("%s: %s", c.file, wrong[0])
 		}
 	}
@@ -68,13 +68,13 @@ func (c *DiskCrash) Text(kinds []string, outcomes map[string][]string) string {
 func ReadDisk(s *task.Task, w *DiskWorld) (string, error) {
 	var paths []string
 	var contents [][]byte
-	err := readFolder(s, w, "", func(path string, content []byte) {
+	err := readDir(s, w, "", func(path string, content []byte) {
 		paths, contents = append(paths, path), append(contents, content)
 	})
 	return RenderDisk(paths, contents), err
 }
 
-func readFolder(s *task.Task, w *DiskWorld, prefix string, visit func(string, []byte)) error {
+func readDir(s *task.Task, w *DiskWorld, prefix string, visit func(string, []byte)) error {
 	names, err := w.Disk.List(w.path(prefix + ".")).Wait(s)
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func readFolder(s *task.Task, w *DiskWorld, prefix string, visit func(string, []
 		content, err := readFile(s, w, prefix+name)
 		switch {
 		case errors.Is(err, env.ErrExist): // it is a folder
-			err = readFolder(s, w, prefix+name+"/", visit)
+			err = readDir(s, w, prefix+name+"/", visit)
 		case err == nil:
 			visit(prefix+name, content)
 		}

@@ -27,7 +27,7 @@ type DiskWorld struct {
 // Disk holds a disk to what env.Disk says. open gives a fresh world.
 func Disk(t *testing.T, open func(t *testing.T) *DiskWorld) {
 	for _, file := range diskFiles(t, "stories") {
-		t.Run(strings.TrimSuffix(path.Base(file), ".txt"), func(t *testing.T) { runDiskStory(t, open(t), file) })
+		t.Run(strings.TrimSuffix(path.Base(file), ".txt"), func(t *testing.T) { runDiskScript(t, open(t), file) })
 	}
 	checks := []struct {
 		name  string

@@ -11,7 +11,7 @@ import (
 )
 
 func sentExactlyOnce(t *testing.T, w *NetworkWorld) {
-	server, client, _ := w.pair(t, bound(), bound())
+	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	const sends = 50
 	var order []int
 	during := false
@@ -38,7 +38,7 @@ func sentExactlyOnce(t *testing.T, w *NetworkWorld) {
 	w.Until(t, "both ends closing", func() bool { return server.closed == 1 && client.closed == 1 })
 	w.Client.Do(func() { sendOne(sends+1, 10) })
 	w.Until(t, "the send on the dead connection being done", func() bool { return len(order) == sends+2 })
-	w.check(func() {
+	w.inspect(func() {
 		if !slices.IsSorted(order) || len(order) != sends+2 {
 			t.Errorf("sends were done in the order %v", order)
 		}
@@ -49,7 +49,7 @@ func sentExactlyOnce(t *testing.T, w *NetworkWorld) {
 }
 
 func sendsOfOneStepKeepOrder(t *testing.T, w *NetworkWorld) {
-	server, client, _ := w.pair(t, bound(), bound())
+	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	w.Server.Do(func() {
 		server.onFrame = func(f *env.Frame) {
 			server.send(slices.Concat(f.Bytes, []byte(" now")))
@@ -66,7 +66,7 @@ func sendsOfOneStepKeepOrder(t *testing.T, w *NetworkWorld) {
 		client.send([]byte("c"))
 	})
 	w.Until(t, "all answers", func() bool { return len(client.got) == 7 })
-	w.check(func() {
+	w.inspect(func() {
 		large := slices.IndexFunc(client.got, func(b []byte) bool { return len(b) == 1<<20 })
 		var words []string
 		for i, b := range client.got {
@@ -91,7 +91,7 @@ func sendsOfOneStepKeepOrder(t *testing.T, w *NetworkWorld) {
 
 func closeFlushesWhatIsQueued(t *testing.T, w *NetworkWorld) {
 	for _, size := range []int{10, 3 << 20} {
-		server, client, listener := w.pair(t, bound(), bound())
+		server, client, listener := w.connectPair(t, defaultOptions(), defaultOptions())
 		sent := 0
 		w.Client.Do(func() { client.send(pattern(9, 5000)) }) // the closing side has something unread, or just read
 		w.Server.Do(func() {
@@ -106,7 +106,7 @@ func closeFlushesWhatIsQueued(t *testing.T, w *NetworkWorld) {
 			server.conn.Close()
 		})
 		w.Until(t, "both ends closing", func() bool { return server.closed > 0 && client.closed > 0 })
-		w.check(func() {
+		w.inspect(func() {
 			if len(client.got) != 3 || sent != 3 {
 				t.Errorf("size %d: %d frames came, %d sends were done, want 3", size, len(client.got), sent)
 			}
@@ -120,8 +120,8 @@ func closeFlushesWhatIsQueued(t *testing.T, w *NetworkWorld) {
 	}
 }
 
-func closeIsHeardOnceAndLast(t *testing.T, w *NetworkWorld) {
-	server, client, listener := w.pair(t, bound(), bound())
+func onCloseIsCalledOnceAndLast(t *testing.T, w *NetworkWorld) {
+	server, client, listener := w.connectPair(t, defaultOptions(), defaultOptions())
 	w.Client.Do(func() {
 		for i := range 20 {
 			client.send(pattern(i, 1000))
@@ -137,9 +137,9 @@ func closeIsHeardOnceAndLast(t *testing.T, w *NetworkWorld) {
 		server.conn.Close()
 		server.send([]byte("to nobody"))
 	})
-	other := w.listen(t, "0", bound(), func(c env.Conn) env.ConnHandler { return echoes(&peer{conn: c}) })
-	w.settle(t, other)
-	w.check(func() {
+	other := w.listen(t, "0", defaultOptions(), func(c env.Conn) env.ConnHandler { return enableEcho(&peer{conn: c}) })
+	w.runSideTraffic(t, other)
+	w.inspect(func() {
 		if server.closed != 1 || client.closed != 1 {
 			t.Errorf("OnClose was called %d and %d times", server.closed, client.closed)
 		}
@@ -149,15 +149,15 @@ func closeIsHeardOnceAndLast(t *testing.T, w *NetworkWorld) {
 		if !errors.Is(server.err, env.ErrClosed) {
 			t.Errorf("the other side heard %v, want %v", server.err, env.ErrClosed)
 		}
-		if server.late > 0 || len(server.got) != 20 {
-			t.Errorf("%d frames came, %d after the end", len(server.got), server.late)
+		if server.framesAfterClose > 0 || len(server.got) != 20 {
+			t.Errorf("%d frames came, %d after the end", len(server.got), server.framesAfterClose)
 		}
 		listener.Close()
 	})
 }
 
 func noFrameAfterClose(t *testing.T, w *NetworkWorld) {
-	server, client, _ := w.pair(t, bound(), bound())
+	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	w.Server.Do(func() {
 		server.onFrame = func(*env.Frame) { server.conn.Close() }
 	})
@@ -167,7 +167,7 @@ func noFrameAfterClose(t *testing.T, w *NetworkWorld) {
 		}
 	})
 	w.Until(t, "both ends closing", func() bool { return server.closed > 0 && client.closed > 0 })
-	w.check(func() {
+	w.inspect(func() {
 		if len(server.got) != 1 {
 			t.Errorf("%d frames came, want none after Close", len(server.got))
 		}
@@ -177,15 +177,15 @@ func noFrameAfterClose(t *testing.T, w *NetworkWorld) {
 func manyConnectionsEndAtOnce(t *testing.T, w *NetworkWorld) {
 	const count = 20
 	var servers []*peer
-	listener := w.listen(t, "0", bound(), func(c env.Conn) env.ConnHandler {
-		p := echoes(&peer{conn: c})
+	listener := w.listen(t, "0", defaultOptions(), func(c env.Conn) env.ConnHandler {
+		p := enableEcho(&peer{conn: c})
 		servers = append(servers, p)
 		return p
 	})
 	clients := make([]*peer, count)
 	for i := range clients {
 		clients[i] = &peer{}
-		w.dial(t, listener.Address(), bound(), clients[i])
+		w.dial(t, listener.Address(), defaultOptions(), clients[i])
 	}
 	w.Until(t, "all connections", func() bool { return len(servers) == count })
 	w.Client.Do(func() {
@@ -205,7 +205,7 @@ func manyConnectionsEndAtOnce(t *testing.T, w *NetworkWorld) {
 	w.Until(t, "all ends closing", func() bool {
 		return !slices.ContainsFunc(all, func(p *peer) bool { return p.closed == 0 })
 	})
-	w.check(func() {
+	w.inspect(func() {
 		for _, p := range all {
 			if p.closed != 1 {
 				t.Errorf("OnClose was called %d times", p.closed)
@@ -215,14 +215,14 @@ func manyConnectionsEndAtOnce(t *testing.T, w *NetworkWorld) {
 }
 
 func partialFrameAtTheEndIsNoFrame(t *testing.T, w *NetworkWorld) {
-	server, client, _ := w.pair(t, bound(), bound())
+	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	w.Client.Do(func() {
 		client.send([]byte("whole"))
 		client.conn.Send([][]byte{frame(pattern(0, 100))[:50]}, nil)
 		client.conn.Close()
 	})
 	w.Until(t, "both ends closing", func() bool { return server.closed > 0 && client.closed > 0 })
-	w.check(func() {
+	w.inspect(func() {
 		if len(server.got) != 1 || !errors.Is(server.err, env.ErrClosed) {
 			t.Errorf("%d frames and %v, want one and %v", len(server.got), server.err, env.ErrClosed)
 		}
@@ -230,8 +230,8 @@ func partialFrameAtTheEndIsNoFrame(t *testing.T, w *NetworkWorld) {
 }
 
 // A peer that sends, then ends its half, still gets what the handler answers at once.
-func answersToTheLastFramesLeave(t *testing.T, w *NetworkWorld) {
-	server, client, _ := w.pair(t, bound(), bound())
+func responsesToLastFramesAreSent(t *testing.T, w *NetworkWorld) {
+	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	sent, steps := 0, 0
 	w.Server.Loop.AtStepEnd(func() { steps++ })
 	w.Server.Do(func() {
@@ -255,7 +255,7 @@ func answersToTheLastFramesLeave(t *testing.T, w *NetworkWorld) {
 		client.conn.Close()
 	})
 	w.Until(t, "both ends closing", func() bool { return server.closed > 0 && client.closed > 0 })
-	w.check(func() {
+	w.inspect(func() {
 		if len(server.got) != 30 || sent != 30 {
 			t.Errorf("%d frames came and %d answers were done, want 30", len(server.got), sent)
 		}
@@ -263,25 +263,25 @@ func answersToTheLastFramesLeave(t *testing.T, w *NetworkWorld) {
 }
 
 func dialRefused(t *testing.T, w *NetworkWorld) {
-	listener := w.listen(t, "0", bound(), func(env.Conn) env.ConnHandler { return &peer{} })
+	listener := w.listen(t, "0", defaultOptions(), func(env.Conn) env.ConnHandler { return &peer{} })
 	address := listener.Address()
 	w.Server.Do(listener.Close)
 	p := &peer{}
-	if err := w.tryDial(t, address, bound(), p); !errors.Is(err, env.ErrRefused) {
+	if err := w.tryDial(t, address, defaultOptions(), p); !errors.Is(err, env.ErrRefused) {
 		t.Errorf("dialling a closed port gave %v, want %v", err, env.ErrRefused)
 	}
-	w.check(func() {
+	w.inspect(func() {
 		if p.closed > 0 {
 			t.Error("a connection that never was has ended")
 		}
 	})
-	again := w.listen(t, address[strings.LastIndex(address, ":")+1:], bound(), func(env.Conn) env.ConnHandler { return &peer{} })
+	again := w.listen(t, address[strings.LastIndex(address, ":")+1:], defaultOptions(), func(env.Conn) env.ConnHandler { return &peer{} })
 	w.Server.Do(again.Close)
 }
 
 func addressInUse(t *testing.T, w *NetworkWorld) {
-	listener := w.listen(t, "0", bound(), func(env.Conn) env.ConnHandler { return &peer{} })
-	_, err := w.tryListen(t, listener.Address(), bound(), func(env.Conn) env.ConnHandler { return nil })
+	listener := w.listen(t, "0", defaultOptions(), func(env.Conn) env.ConnHandler { return &peer{} })
+	_, err := w.tryListen(t, listener.Address(), defaultOptions(), func(env.Conn) env.ConnHandler { return nil })
 	if !errors.Is(err, env.ErrAddressInUse) {
 		t.Fatalf("listening twice gave %v, want %v", err, env.ErrAddressInUse)
 	}
@@ -298,15 +298,15 @@ func twoListeners(t *testing.T, w *NetworkWorld) {
 			return p
 		}
 	}
-	one, two := w.listen(t, "0", bound(), say("one")), w.listen(t, "0", bound(), say("two"))
+	one, two := w.listen(t, "0", defaultOptions(), say("one")), w.listen(t, "0", defaultOptions(), say("two"))
 	if one.Address() == two.Address() {
 		t.Fatalf("both listen at %s", one.Address())
 	}
 	first, second := &peer{}, &peer{}
-	w.dial(t, one.Address(), bound(), first)
-	w.dial(t, two.Address(), bound(), second)
+	w.dial(t, one.Address(), defaultOptions(), first)
+	w.dial(t, two.Address(), defaultOptions(), second)
 	w.Until(t, "both greetings", func() bool { return len(first.got) == 1 && len(second.got) == 1 })
-	w.check(func() {
+	w.inspect(func() {
 		if string(first.got[0]) != "one" || string(second.got[0]) != "two" {
 			t.Errorf("got %q and %q", first.got, second.got)
 		}
@@ -314,9 +314,9 @@ func twoListeners(t *testing.T, w *NetworkWorld) {
 }
 
 func listenerCloseLeavesConnections(t *testing.T, w *NetworkWorld) {
-	server, client, listener := w.pair(t, bound(), bound())
+	server, client, listener := w.connectPair(t, defaultOptions(), defaultOptions())
 	w.Server.Do(func() {
-		echoes(server)
+		enableEcho(server)
 		listener.Close()
 		listener.Close()
 	})
@@ -324,12 +324,12 @@ func listenerCloseLeavesConnections(t *testing.T, w *NetworkWorld) {
 	w.Until(t, "an echo after the listener closed", func() bool { return len(client.got) == 1 })
 }
 
-func refusedByAccept(t *testing.T, w *NetworkWorld) {
-	listener := w.listen(t, "0", bound(), func(env.Conn) env.ConnHandler { return nil })
+func rejectedByAccept(t *testing.T, w *NetworkWorld) {
+	listener := w.listen(t, "0", defaultOptions(), func(env.Conn) env.ConnHandler { return nil })
 	p := &peer{}
-	w.dial(t, listener.Address(), bound(), p)
+	w.dial(t, listener.Address(), defaultOptions(), p)
 	w.Until(t, "the end", func() bool { return p.closed == 1 })
-	w.check(func() {
+	w.inspect(func() {
 		if !errors.Is(p.err, env.ErrClosed) {
 			t.Errorf("heard %v, want %v", p.err, env.ErrClosed)
 		}
@@ -337,10 +337,10 @@ func refusedByAccept(t *testing.T, w *NetworkWorld) {
 }
 
 func addressesAndIDs(t *testing.T, w *NetworkWorld) {
-	server, client, listener := w.pair(t, bound(), bound())
+	server, client, listener := w.connectPair(t, defaultOptions(), defaultOptions())
 	second := &peer{}
-	w.dial(t, listener.Address(), bound(), second)
-	w.check(func() {
+	w.dial(t, listener.Address(), defaultOptions(), second)
+	w.inspect(func() {
 		if client.conn.ID() == second.conn.ID() {
 			t.Error("two connections have one id")
 		}

@@ -23,40 +23,40 @@ func Network(t *testing.T, open func(t *testing.T) *NetworkWorld) {
 		{"FrameTooLongCloses", frameTooLongCloses},
 		{"NegativeLengthCloses", negativeLengthCloses},
 		{"FramesHeldStopReading", framesHeldStopReading},
-		{"InspectsFactsComeWithTheFrame", inspectsFactsComeWithTheFrame},
+		{"InspectsFactsComeWithTheFrame", inspectResultComesWithFrame},
 		{"LargeFramesBothWaysAtOnce", largeFramesBothWaysAtOnce},
 		{"SentExactlyOnce", sentExactlyOnce},
 		{"SendsOfOneStepKeepOrder", sendsOfOneStepKeepOrder},
 		{"CloseFlushesWhatIsQueued", closeFlushesWhatIsQueued},
-		{"CloseIsHeardOnceAndLast", closeIsHeardOnceAndLast},
+		{"CloseIsHeardOnceAndLast", onCloseIsCalledOnceAndLast},
 		{"NoFrameAfterClose", noFrameAfterClose},
 		{"ManyConnectionsEndAtOnce", manyConnectionsEndAtOnce},
 		{"PartialFrameAtTheEndIsNoFrame", partialFrameAtTheEndIsNoFrame},
-		{"AnswersToTheLastFramesLeave", answersToTheLastFramesLeave},
+		{"AnswersToTheLastFramesLeave", responsesToLastFramesAreSent},
 		{"DialRefused", dialRefused},
 		{"AddressInUse", addressInUse},
 		{"TwoListeners", twoListeners},
 		{"ListenerCloseLeavesConnections", listenerCloseLeavesConnections},
-		{"RefusedByAccept", refusedByAccept},
+		{"RefusedByAccept", rejectedByAccept},
 		{"AddressesAndIDs", addressesAndIDs},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.run(t, open(t)) })
 	}
 }
 
-// echoes sends every frame back.
-func echoes(p *peer) *peer {
+// enableEcho sends every frame back.
+func enableEcho(p *peer) *peer {
 	p.onFrame = func(f *env.Frame) { p.send(bytes.Clone(f.Bytes)) }
 	return p
 }
 
 func echo(t *testing.T, w *NetworkWorld) {
-	server, client, _ := w.pair(t, bound(), bound())
-	w.Server.Do(func() { echoes(server) })
+	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
+	w.Server.Do(func() { enableEcho(server) })
 	for i, size := range []int{1, 100, 10_000, 300_000} {
 		w.Client.Do(func() { client.send(pattern(i, size)) })
 		w.Until(t, "the echo", func() bool { return len(client.got) == i+1 })
-		w.check(func() {
+		w.inspect(func() {
 			if !bytes.Equal(client.got[i], pattern(i, size)) {
 				t.Errorf("the echo of %d bytes differs", size)
 			}
@@ -65,7 +65,7 @@ func echo(t *testing.T, w *NetworkWorld) {
 }
 
 func pipelinedFramesInOrder(t *testing.T, w *NetworkWorld) {
-	server, client, _ := w.pair(t, bound(), bound())
+	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	const frames = 500
 	for step := range 10 {
 		w.Client.Do(func() {
@@ -76,7 +76,7 @@ func pipelinedFramesInOrder(t *testing.T, w *NetworkWorld) {
 		})
 	}
 	w.Until(t, "all frames", func() bool { return len(server.got) == frames })
-	w.check(func() {
+	w.inspect(func() {
 		for i, got := range server.got {
 			if !bytes.Equal(got, pattern(i, i)) {
 				t.Fatalf("frame %d differs", i)
@@ -86,13 +86,13 @@ func pipelinedFramesInOrder(t *testing.T, w *NetworkWorld) {
 }
 
 func frameSplitOverManyChunks(t *testing.T, w *NetworkWorld) {
-	server, client, _ := w.pair(t, bound(), bound())
+	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	stream := slices.Concat(frame(pattern(1, 10)), frame(pattern(2, 5)), frame(pattern(3, 7)))
 	for i := range stream {
 		w.Client.Do(func() { client.conn.Send([][]byte{stream[i : i+1]}, nil) })
 	}
 	w.Until(t, "three frames", func() bool { return len(server.got) == 3 })
-	w.check(func() {
+	w.inspect(func() {
 		if !bytes.Equal(slices.Concat(server.got...), slices.Concat(pattern(1, 10), pattern(2, 5), pattern(3, 7))) {
 			t.Error("the frames differ")
 		}
@@ -100,14 +100,14 @@ func frameSplitOverManyChunks(t *testing.T, w *NetworkWorld) {
 }
 
 func emptyFrame(t *testing.T, w *NetworkWorld) {
-	server, client, _ := w.pair(t, bound(), bound())
+	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	w.Client.Do(func() {
 		client.send(nil)
 		client.send([]byte("after"))
 		client.send(nil)
 	})
 	w.Until(t, "three frames", func() bool { return len(server.got) == 3 })
-	w.check(func() {
+	w.inspect(func() {
 		if len(server.got[0]) != 0 || string(server.got[1]) != "after" || len(server.got[2]) != 0 {
 			t.Errorf("got %q", server.got)
 		}
@@ -115,30 +115,30 @@ func emptyFrame(t *testing.T, w *NetworkWorld) {
 }
 
 func frameTooLongCloses(t *testing.T, w *NetworkWorld) {
-	options := bound()
+	options := defaultOptions()
 	options.FrameBytesMax = 100
-	server, client, _ := w.pair(t, options, bound())
+	server, client, _ := w.connectPair(t, options, defaultOptions())
 	w.Client.Do(func() {
 		client.send(pattern(0, 100))
 		client.send(pattern(1, 101))
 		client.send(pattern(2, 1))
 	})
-	outOfBounds(t, w, server, client, 1)
+	expectFrameLengthError(t, w, server, client, 1)
 }
 
 func negativeLengthCloses(t *testing.T, w *NetworkWorld) {
-	server, client, _ := w.pair(t, bound(), bound())
+	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	w.Client.Do(func() {
 		client.conn.Send([][]byte{binary.BigEndian.AppendUint32(nil, 0xFFFFFFFF), frame([]byte("never"))}, nil)
 	})
-	outOfBounds(t, w, server, client, 0)
+	expectFrameLengthError(t, w, server, client, 0)
 }
 
-// outOfBounds waits for both ends of a connection whose server got some good frames, then a bad length.
-func outOfBounds(t *testing.T, w *NetworkWorld, server, client *peer, frames int) {
+// expectFrameLengthError waits for both ends of a connection whose server got some good frames, then a bad length.
+func expectFrameLengthError(t *testing.T, w *NetworkWorld, server, client *peer, frames int) {
 	t.Helper()
 	w.Until(t, "both ends closing", func() bool { return server.closed > 0 && client.closed > 0 })
-	w.check(func() {
+	w.inspect(func() {
 		if !errors.Is(server.err, env.ErrFrameLength) {
 			t.Errorf("the server heard %v, want %v", server.err, env.ErrFrameLength)
 		}
@@ -152,9 +152,9 @@ func outOfBounds(t *testing.T, w *NetworkWorld, server, client *peer, frames int
 }
 
 func framesHeldStopReading(t *testing.T, w *NetworkWorld) {
-	options := bound()
+	options := defaultOptions()
 	options.FramesHeldMax = 3
-	server, client, listener := w.pair(t, options, bound())
+	server, client, listener := w.connectPair(t, options, defaultOptions())
 	first := server
 	w.Server.Do(func() { server.hold = true })
 	const frames = 10
@@ -164,8 +164,8 @@ func framesHeldStopReading(t *testing.T, w *NetworkWorld) {
 		}
 	})
 	w.Until(t, "the frames that may be held", func() bool { return len(first.got) == 3 })
-	other := w.listen(t, "0", bound(), func(c env.Conn) env.ConnHandler { return echoes(&peer{conn: c}) })
-	w.settle(t, other)
+	other := w.listen(t, "0", defaultOptions(), func(c env.Conn) env.ConnHandler { return enableEcho(&peer{conn: c}) })
+	w.runSideTraffic(t, other)
 	for released := range frames {
 		w.Server.Do(func() {
 			if want := min(released+3, frames); len(first.got) != want {
@@ -176,7 +176,7 @@ func framesHeldStopReading(t *testing.T, w *NetworkWorld) {
 		want := min(released+4, frames)
 		w.Until(t, "one more frame after a release", func() bool { return len(first.got) >= want })
 	}
-	w.check(func() {
+	w.inspect(func() {
 		for i, got := range first.got {
 			if !bytes.Equal(got, pattern(i, 50+i)) {
 				t.Errorf("frame %d differs", i)
@@ -186,8 +186,8 @@ func framesHeldStopReading(t *testing.T, w *NetworkWorld) {
 	})
 }
 
-func inspectsFactsComeWithTheFrame(t *testing.T, w *NetworkWorld) {
-	options := bound()
+func inspectResultComesWithFrame(t *testing.T, w *NetworkWorld) {
+	options := defaultOptions()
 	options.Inspect = func(frame []byte, _ env.Facts) env.Facts {
 		sum := 0
 		for _, b := range frame {
@@ -195,13 +195,13 @@ func inspectsFactsComeWithTheFrame(t *testing.T, w *NetworkWorld) {
 		}
 		return sum
 	}
-	server, client, _ := w.pair(t, options, bound())
+	server, client, _ := w.connectPair(t, options, defaultOptions())
 	w.Client.Do(func() {
 		client.send([]byte{1, 2, 3})
 		client.send([]byte{200, 100})
 	})
 	w.Until(t, "two frames", func() bool { return len(server.got) == 2 })
-	w.check(func() {
+	w.inspect(func() {
 		if server.facts[0] != 6 || server.facts[1] != 300 {
 			t.Errorf("the facts are %v, want 6 and 300", server.facts)
 		}
@@ -209,7 +209,7 @@ func inspectsFactsComeWithTheFrame(t *testing.T, w *NetworkWorld) {
 }
 
 func largeFramesBothWaysAtOnce(t *testing.T, w *NetworkWorld) {
-	server, client, _ := w.pair(t, bound(), bound())
+	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	const frames, size = 4, 4 << 20
 	w.Server.Do(func() {
 		for i := range frames {
@@ -224,7 +224,7 @@ func largeFramesBothWaysAtOnce(t *testing.T, w *NetworkWorld) {
 	w.Until(t, "all frames on both sides", func() bool {
 		return len(server.got) == frames && len(client.got) == frames
 	})
-	w.check(func() {
+	w.inspect(func() {
 		for i := range frames {
 			if !bytes.Equal(client.got[i], pattern(i, size)) || !bytes.Equal(server.got[i], pattern(100+i, size)) {
 				t.Errorf("frame %d differs", i)

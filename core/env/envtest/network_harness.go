@@ -27,19 +27,21 @@ type NetworkSide struct {
 	Do func(f func())
 }
 
-// bound is what the suite's connections allow, unless a test says otherwise.
-func bound() env.ConnOptions { return env.ConnOptions{FrameBytesMax: 8 << 20, FramesHeldMax: 64} }
+// defaultOptions is what the suite's connections allow, unless a test says otherwise.
+func defaultOptions() env.ConnOptions {
+	return env.ConnOptions{FrameBytesMax: 8 << 20, FramesHeldMax: 64}
+}
 
 // peer is one end of a connection that keeps what happened to it. Everything of it belongs to the loops' thread.
 type peer struct {
-	conn   env.Conn
-	got    [][]byte // copies of the frames, in order
-	facts  []env.Facts
-	held   []*env.Frame
-	hold   bool // keep frames instead of releasing them
-	closed int
-	err    error
-	late   int // frames after OnClose
+	conn             env.Conn
+	got              [][]byte // copies of the frames, in order
+	facts            []env.Facts
+	held             []*env.Frame
+	hold             bool // keep frames instead of releasing them
+	closed           int
+	err              error
+	framesAfterClose int // frames after OnClose
 	// onFrame, if set, is called with each frame before it is released.
 	onFrame func(f *env.Frame)
 	// onClose, if set, is called at the end.
@@ -48,7 +50,7 @@ type peer struct {
 
 func (p *peer) OnFrame(f *env.Frame) {
 	if p.closed > 0 {
-		p.late++
+		p.framesAfterClose++
 	}
 	p.got = append(p.got, bytes.Clone(f.Bytes))
 	p.facts = append(p.facts, f.Facts)
@@ -96,8 +98,8 @@ func pattern(number, size int) []byte {
 	return p
 }
 
-// pair listens at a free port and dials it: the server's end, the client's end, and the listener.
-func (w *NetworkWorld) pair(t *testing.T, serverOptions, clientOptions env.ConnOptions) (
+// connectPair listens at a free port and dials it: the server's end, the client's end, and the listener.
+func (w *NetworkWorld) connectPair(t *testing.T, serverOptions, clientOptions env.ConnOptions) (
 	server, client *peer, listener env.Listener,
 ) {
 	t.Helper()
@@ -157,11 +159,11 @@ func (w *NetworkWorld) tryDial(t *testing.T, address string, options env.ConnOpt
 	return err
 }
 
-// settle lets some traffic pass on a connection of its own, so that what was going to happen has had its time.
-func (w *NetworkWorld) settle(t *testing.T, listener env.Listener) {
+// runSideTraffic lets some traffic pass on a connection of its own, so that what was going to happen has had its time.
+func (w *NetworkWorld) runSideTraffic(t *testing.T, listener env.Listener) {
 	t.Helper()
 	other := &peer{}
-	w.dial(t, listener.Address(), bound(), other)
+	w.dial(t, listener.Address(), defaultOptions(), other)
 	for i := range 5 {
 		w.Client.Do(func() { other.send([]byte{byte(i)}) })
 		w.Until(t, "an echo beside", func() bool { return len(other.got) == i+1 })
@@ -170,5 +172,5 @@ func (w *NetworkWorld) settle(t *testing.T, listener env.Listener) {
 	w.Until(t, "the end of the connection beside", func() bool { return other.closed == 1 })
 }
 
-// check runs f on the server's loop; both sides' state may be looked at, since nothing else runs meanwhile.
-func (w *NetworkWorld) check(f func()) { w.Server.Do(f) }
+// inspect runs f on the server's loop; both sides' state may be looked at, since nothing else runs meanwhile.
+func (w *NetworkWorld) inspect(f func()) { w.Server.Do(f) }
