@@ -74,7 +74,10 @@ func (b *backpressure) window() int {
 // Charge accounts for a batch that a producer has just appended with acks=all. It reports whether
 // the producer has to pause until AwaitFollowers resumes it.
 func (p *Partition) Charge(bytes int) (mustPause bool) {
-	if p.followers.Len() == 0 || mutant.On(mutant.NoBackpressure) {
+	if mutant.On(mutant.NoBackpressure) {
+		return false
+	}
+	if p.followers.Len() == 0 {
 		return false
 	}
 	b := &p.manager.backpressure

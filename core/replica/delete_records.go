@@ -23,7 +23,11 @@ func (p *Partition) DeleteRecords(to record.Offset) (record.Offset, error) {
 	if to == ToHighWatermark {
 		to = p.highWater
 	}
-	if to < 0 || to > p.highWater-record.Offset(mutant.One(mutant.DeletionShortOfEnd)) {
+	limit := p.highWater
+	if mutant.On(mutant.DeletionShortOfEnd) {
+		limit--
+	}
+	if to < 0 || to > limit {
 		return -1, fmt.Errorf("%w: %d, the high watermark is %d", protocol.ErrOffsetOutOfRange, to, p.highWater)
 	}
 	if err := p.manager.directory.Failure(); err != nil {
@@ -44,9 +48,12 @@ func (p *Partition) DeleteRecords(to record.Offset) (record.Offset, error) {
 // be the next leader. Requires: this broker leads.
 func (p *Partition) LowWatermark() record.Offset {
 	low := p.Log.StableStart()
+	if mutant.On(mutant.DeletionOfLeaderAlone) {
+		return low
+	}
 	for id, f := range p.followers.All {
 		counts := p.manager.options.IsAlive(id) || slices.Contains(p.isr, id)
-		if f.stableStart < low && counts && !mutant.On(mutant.DeletionOfLeaderAlone) {
+		if f.stableStart < low && counts {
 			low = f.stableStart
 		}
 	}

@@ -49,11 +49,11 @@ func (p *Partition) acceptFetched(row *protocol.FetchPartitionData) (backOff boo
 	case row.DivergingEpoch.EndOffset >= 0 && row.DivergingEpoch.Epoch >= 0:
 		// Our own end of the largest epoch that the leader knows too, or the leader's end of it, whichever is less (KIP-279).
 		epoch, end := p.Log.Epochs().EndOf(record.LeaderEpoch(row.DivergingEpoch.Epoch), p.Log.End())
-		switch {
-		case epoch < 0:
-			end = p.Log.Start()
-		case mutant.On(mutant.LeadersEndAlone):
+		if mutant.On(mutant.LeadersEndAlone) {
 			end = p.Log.End()
+		}
+		if epoch < 0 {
+			end = p.Log.Start()
 		}
 		p.truncate(min(end, record.Offset(row.DivergingEpoch.EndOffset)))
 		probe.Sometimes(env.MarkFollowerTruncated)

@@ -54,7 +54,12 @@ func (p *Partition) CheckFollower(id int32, brokerEpoch int64) error {
 	if f == nil {
 		return protocol.ErrUnknownTopicOrPartition
 	}
-	if known := p.manager.options.BrokerEpochOf; known != nil && brokerEpoch < max(f.brokerEpoch, known(id)) && !mutant.On(mutant.FormerProcessCounted) {
+	known := p.manager.options.BrokerEpochOf
+	isStale := known != nil && brokerEpoch < max(f.brokerEpoch, known(id))
+	if mutant.On(mutant.FormerProcessCounted) {
+		isStale = false
+	}
+	if isStale {
 		return protocol.ErrNotLeaderOrFollower
 	}
 	if brokerEpoch > f.brokerEpoch && !p.isVerifiedInSync(id) {
@@ -69,10 +74,18 @@ func (p *Partition) CheckFollower(id int32, brokerEpoch int64) error {
 // taken out again at once.
 func (p *Partition) mayJoin(id int32, f *follower) bool {
 	o := &p.manager.options
-	if mutant.On(mutant.JoinTogether) && slices.ContainsFunc(p.replicas, func(other int32) bool { f := p.followers.At(other); return f != nil && p.isLate(f) }) {
+	if mutant.On(mutant.JoinTogether) && slices.ContainsFunc(p.replicas, func(other int32) bool {
+		f := p.followers.At(other)
+		return f != nil && p.isLate(f)
+	}) {
 		return false
 	}
-	return (f.stableEnd >= p.epochStart || mutant.On(mutant.JoinsBehindEpochStart)) && f.stableEnd >= p.highWater && f.stableEnd >= 0 && !p.isLate(f) && o.IsAlive(id) && f.brokerEpoch == o.BrokerEpochOf(id)
+	reachedEpochStart := f.stableEnd >= p.epochStart
+	if mutant.On(mutant.JoinsBehindEpochStart) {
+		reachedEpochStart = true
+	}
+	hasCommitted := reachedEpochStart && f.stableEnd >= p.highWater && f.stableEnd >= 0
+	return hasCommitted && !p.isLate(f) && o.IsAlive(id) && f.brokerEpoch == o.BrokerEpochOf(id)
 }
 
 // isLate says whether a follower has not caught up for too long.
@@ -170,7 +183,11 @@ func (c *isrChanges) sendNext() bool {
 			continue
 		}
 		room -= 2 + len(p.replicas) // at most a topic, the partition and its ISR
-		if room < 0 && len(request.Topics) > 0 && !mutant.On(mutant.AlterPartitionUnsplit) {
+		isFull := room < 0 && len(request.Topics) > 0
+		if mutant.On(mutant.AlterPartitionUnsplit) {
+			isFull = false
+		}
+		if isFull {
 			break
 		}
 		row := protocol.AlterPartitionRequestPartitionData{
@@ -212,7 +229,10 @@ func (c *isrChanges) answered(request *protocol.AlterPartitionRequest, answer *p
 		for i := range topic.Partitions {
 			row := &topic.Partitions[i]
 			p := m.partitions[Key{topic.TopicId, row.PartitionIndex}]
-			isRefused := row.ErrorCode == protocol.ErrIneligibleReplica || row.ErrorCode != protocol.ErrNone && mutant.On(mutant.JoiningForgotten)
+			isRefused := row.ErrorCode == protocol.ErrIneligibleReplica
+			if mutant.On(mutant.JoiningForgotten) {
+				isRefused = row.ErrorCode != protocol.ErrNone
+			}
 			if p != nil && isRefused && p.role == roleLeader && asWhenAsked(request, p) {
 				p.watch.joining = nil
 				p.advance()

@@ -197,14 +197,14 @@ func (m *Manager) applyPartition(partition *metadata.Partition, minISR int, conf
 		}
 		return nil
 	}
-	stays := p != nil && mutant.On(mutant.RulesOfOpenLogsStay)
+	if mutant.On(mutant.RulesOfOpenLogsStay) && p != nil {
+		rules = p.Rules
+	}
 	if p == nil {
 		p = m.open(key, partition.Topic)
 	}
 	p.Log.Configure(config)
-	if !stays {
-		p.Rules = rules
-	}
+	p.Rules = rules
 	p.apply(partition, minISR)
 	return p
 }
@@ -272,10 +272,11 @@ func (m *Manager) DropStrays(image *metadata.Image) {
 			m.news.addLeft(&Partition{Log: l}, p.Replicas)
 		}
 	}
+	if mutant.On(mutant.StraysStay) {
+		return
+	}
 	for _, l := range strays {
-		if !mutant.On(mutant.StraysStay) {
-			m.directory.Drop(l)
-		}
+		m.directory.Drop(l)
 	}
 }
 

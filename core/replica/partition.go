@@ -136,7 +136,11 @@ func (p *Partition) Append(batch []byte, h record.Header, acks Acks) (Appended, 
 	if p.role != roleLeader {
 		return Appended{}, protocol.ErrNotLeaderOrFollower
 	}
-	if acks == AcksAll && (len(p.isr) < p.minimumISR() || mutant.On(mutant.UnheardNotCounted) && p.heard() < p.minimumISR()) {
+	isUnderMinISR := len(p.isr) < p.minimumISR()
+	if mutant.On(mutant.UnheardNotCounted) && p.heard() < p.minimumISR() {
+		isUnderMinISR = true
+	}
+	if acks == AcksAll && isUnderMinISR {
 		return Appended{}, fmt.Errorf("%w: %d of min.insync.replicas=%d are in sync",
 			protocol.ErrNotEnoughReplicas, len(p.isr), p.minimumISR())
 	}
@@ -191,7 +195,10 @@ func (p *Partition) Await(a Appended, acks Acks, w *Wait) {
 	if acks == AcksAll {
 		queue, reached = &p.byHW, p.highWater
 	}
-	if reached >= a.End || a.Duplicate && mutant.On(mutant.DuplicateAnsweredEarly) {
+	if mutant.On(mutant.DuplicateAnsweredEarly) && a.Duplicate {
+		reached = a.End
+	}
+	if reached >= a.End {
 		w.done(nil)
 		return
 	}
@@ -248,7 +255,10 @@ func (p *Partition) advance() {
 	if p.role != roleLeader || len(p.isr) < p.minimumISR() {
 		return
 	}
-	least, isr := p.Log.StableEnd(), p.maximalISR()[mutant.One(mutant.WatermarkOfTooFew):]
+	least, isr := p.Log.StableEnd(), p.maximalISR()
+	if mutant.On(mutant.WatermarkOfTooFew) {
+		isr = isr[1:]
+	}
 	if mutant.On(mutant.AbsentWaitedFor) {
 		isr = p.replicas
 	}
@@ -332,9 +342,10 @@ func (p *Partition) apply(m *metadata.Partition, minISR int) {
 		if mutant.On(mutant.ShrunkTimesOut) && len(p.isr) < len(before) {
 			p.byHW.fail(protocol.ErrRequestTimedOut)
 		}
-		if !mutant.On(mutant.ShrunkUnnoticed) {
-			p.advance()
+		if mutant.On(mutant.ShrunkUnnoticed) {
+			return
 		}
+		p.advance()
 		return
 	}
 	assert.That(epoch >= p.epoch, "leader epochs do not go back")

@@ -45,7 +45,10 @@ func (p *Partition) FollowerLeaves(s *Session) {
 
 // lastCaughtUp returns when the follower last had everything that was there.
 func (p *Partition) lastCaughtUp(f *follower) task.Instant {
-	if f.session != nil && f.stableEnd >= p.Log.End() && !mutant.On(mutant.UnnamedIsSilent) {
+	if mutant.On(mutant.UnnamedIsSilent) {
+		return f.caughtUp
+	}
+	if f.session != nil && f.stableEnd >= p.Log.End() {
 		return max(f.caughtUp, f.session.fetched)
 	}
 	return f.caughtUp
