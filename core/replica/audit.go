@@ -29,12 +29,12 @@ func (m *Manager) Audit(a *assert.Audit, image *metadata.Image) {
 			continue
 		}
 		p.auditMetadata(a, known)
-		p.auditWaits(a)
+		p.auditWaiters(a)
 		if p.pausedProducers != paused[p] {
 			a.Wrong("paused producers of %s: counted %d, want %d", p.Log.Name, p.pausedProducers, paused[p])
 		}
-		if p.following.isNamed {
-			named[p.following.by]++
+		if p.fetchState.inSession {
+			named[p.fetchState.fetcher]++
 		}
 	}
 	here := 0
@@ -44,14 +44,14 @@ func (m *Manager) Audit(a *assert.Audit, image *metadata.Image) {
 				here++
 			}
 		}
-		m.auditSettings(a, t)
+		m.auditConfigs(a, t)
 	}
 	if here != m.byNumber.Len() {
 		a.Wrong("the metadata give this broker %d replicas, and %d are here", here, m.byNumber.Len())
 	}
 	for leader, f := range m.fetchers.All {
-		if f.named != named[f] {
-			a.Wrong("broker %d is asked for %d partitions, and %d are counted", leader, named[f], f.named)
+		if f.sessionSize != named[f] {
+			a.Wrong("broker %d is asked for %d partitions, and %d are counted", leader, named[f], f.sessionSize)
 		}
 	}
 }
@@ -59,13 +59,13 @@ func (m *Manager) Audit(a *assert.Audit, image *metadata.Image) {
 // auditMetadata compares what the replica keeps of the metadata with them.
 func (p *Partition) auditMetadata(a *assert.Audit, known *metadata.Partition) {
 	name := p.Log.Name
-	if p.leader != known.Leader || int32(p.epoch) != known.LeaderEpoch || p.watch.partitionEpoch != known.PartitionEpoch ||
+	if p.leader != known.Leader || int32(p.epoch) != known.LeaderEpoch || p.isrState.partitionEpoch != known.PartitionEpoch ||
 		!slices.Equal(p.isr, known.ISR) || !slices.Equal(p.replicas, known.Replicas) {
 		a.Wrong("%s goes by leader %d in epoch %d.%d, with %d of %d in sync, and the metadata say %d, %d.%d, %d and %d",
-			name, p.leader, p.epoch, p.watch.partitionEpoch, p.isr, p.replicas, known.Leader, known.LeaderEpoch, known.PartitionEpoch, known.ISR, known.Replicas)
+			name, p.leader, p.epoch, p.isrState.partitionEpoch, p.isr, p.replicas, known.Leader, known.LeaderEpoch, known.PartitionEpoch, known.ISR, known.Replicas)
 	}
-	if before := len(known.Before()); p.settled != before {
-		a.Wrong("%s counts %d replicas for min.insync.replicas, and had %d before its move", name, p.settled, before)
+	if before := len(known.Before()); p.replicationFactor != before {
+		a.Wrong("%s counts %d replicas for min.insync.replicas, and had %d before its move", name, p.replicationFactor, before)
 	}
 	if p.role != roleLeader {
 		return
@@ -79,45 +79,45 @@ func (p *Partition) auditMetadata(a *assert.Audit, known *metadata.Partition) {
 		a.Wrong("%s has %d followers, and %d replicas in all", name, p.followers.Len(), len(p.replicas))
 	}
 	for id, f := range p.followers.All {
-		if f.stableEnd > p.Log.End() {
-			a.Wrong("%s ends at %d, and its follower %d counts as having it up to %d", name, p.Log.End(), id, f.stableEnd)
+		if f.durableEnd > p.Log.End() {
+			a.Wrong("%s ends at %d, and its follower %d counts as having it up to %d", name, p.Log.End(), id, f.durableEnd)
 		}
 	}
 }
 
-// auditWaits looks for requests that wait for what has happened, and for replicas that nobody fetches any more.
-func (p *Partition) auditWaits(a *assert.Audit) {
-	name, f := p.Log.Name, &p.following
+// auditWaiters looks for requests that wait for what has happened, and for replicas that nobody fetches any more.
+func (p *Partition) auditWaiters(a *assert.Audit) {
+	name, f := p.Log.Name, &p.fetchState
 	for _, q := range []struct {
 		of      string
-		waits   *parked
+		waits   *waitQueue
 		reached bool
 	}{
-		{"its stable end", &p.byStable, p.byStable.isDue(int64(p.Log.StableEnd()))},
-		{"its high watermark", &p.byHW, p.byHW.isDue(int64(p.highWater))},
+		{"its stable end", &p.durableWaits, p.durableWaits.hasDue(int64(p.Log.StableEnd()))},
+		{"its high watermark", &p.commitWaits, p.commitWaits.hasDue(int64(p.highWatermark))},
 	} {
 		if q.reached || q.waits.count() > 0 && p.role != roleLeader {
 			a.Wrong("%d requests wait for %s of %s, and the first need not (led here: %t)", q.waits.count(), q.of, name, p.role == roleLeader)
 		}
 	}
 	switch {
-	case p.byLow.count() > 0 && p.manager.deleting.At(p.Log.Number) != p:
+	case p.deleteWaits.count() > 0 && p.manager.deleting.At(p.Log.Number) != p:
 		a.Wrong("deletions of %s wait for replicas, and are not told when one is gone", name)
-	case (p.role == roleFollower) != (f.by != nil):
-		a.Wrong("%s follows: %t, and is fetched: %t", name, p.role == roleFollower, f.by != nil)
-	case f.by != nil && f.isTouched && !slices.Contains(f.by.touched, p):
+	case (p.role == roleFollower) != (f.fetcher != nil):
+		a.Wrong("%s follows: %t, and is fetched: %t", name, p.role == roleFollower, f.fetcher != nil)
+	case f.fetcher != nil && f.isDirty && !slices.Contains(f.fetcher.dirty, p):
 		a.Wrong("%s waits to be named to its leader, and is not on the list", name)
-	case f.by != nil && f.isResting && !slices.ContainsFunc(f.by.resting, func(r rest) bool { return r.partition == p }):
+	case f.fetcher != nil && f.isDelayed && !slices.ContainsFunc(f.fetcher.delayed, func(r delayedPartition) bool { return r.partition == p }):
 		a.Wrong("%s is left out by its fetcher for ever", name)
-	case f.by != nil && !f.isNamed && !f.isTouched && !f.isResting:
+	case f.fetcher != nil && !f.inSession && !f.isDirty && !f.isDelayed:
 		a.Wrong("%s is not fetched, and nothing changes that", name)
-	case p.watch.review && p.manager.changes.due.At(p.Log.Number) != p:
+	case p.isrState.changeQueued && p.manager.isrChanges.due.At(p.Log.Number) != p:
 		a.Wrong("the replicas in sync of %s should change, and the controller will not be asked", name)
 	}
 }
 
-// auditSettings compares what is kept of a topic's settings with them.
-func (m *Manager) auditSettings(a *assert.Audit, t *metadata.Topic) {
+// auditConfigs compares what is kept of a topic's settings with them.
+func (m *Manager) auditConfigs(a *assert.Audit, t *metadata.Topic) {
 	for id := range t.Partitions.All {
 		p := m.partitions[Key{t.ID, id}]
 		if p == nil {
@@ -131,16 +131,16 @@ func (m *Manager) auditSettings(a *assert.Audit, t *metadata.Topic) {
 }
 
 // count returns how many still wait.
-func (q *parked) count() (n int) {
-	for _, w := range q.rows[q.head:] {
-		if w.on {
+func (q *waitQueue) count() (n int) {
+	for _, w := range q.waits[q.head:] {
+		if w.active {
 			n++
 		}
 	}
 	return n
 }
 
-// isDue says whether somebody waits for an offset that is reached.
-func (q *parked) isDue(reached int64) bool {
-	return slices.ContainsFunc(q.rows[q.head:], func(w *Wait) bool { return w.on && int64(w.offset) <= reached })
+// hasDue says whether somebody waits for an offset that is reached.
+func (q *waitQueue) hasDue(reached int64) bool {
+	return slices.ContainsFunc(q.waits[q.head:], func(w *Wait) bool { return w.active && int64(w.offset) <= reached })
 }

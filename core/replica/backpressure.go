@@ -23,11 +23,11 @@ import (
 // has not stopped.
 
 const (
-	// catchUpPatience is how long producers wait for the next fetch of a follower outside the ISR. A
+	// catchUpFetchTimeout is how long producers wait for the next fetch of a follower outside the ISR. A
 	// follower that needs longer for one fetch is too slow to be waited for.
-	catchUpPatience = time.Second
-	// congestionPoll is how often paused producers are checked for deadlines and stalled followers.
-	congestionPoll = 50 * time.Millisecond
+	catchUpFetchTimeout = time.Second
+	// congestionPollInterval is how often paused producers are checked for deadlines and stalled followers.
+	congestionPollInterval = 50 * time.Millisecond
 )
 
 // backlog is a leader's account of the bytes that one follower has to fetch from one partition.
@@ -105,7 +105,7 @@ func (p *Partition) AwaitFollowers(deadline task.Instant, resume func()) {
 
 // countsForHighWatermark reports whether the follower is in the maximal ISR.
 func (p *Partition) countsForHighWatermark(id int32) bool {
-	return slices.Contains(p.isr, id) || slices.Contains(p.watch.joining, id)
+	return slices.Contains(p.isr, id) || slices.Contains(p.isrState.joining, id)
 }
 
 // isCatchingUp reports whether producers leave room for a follower outside the ISR. They do not for
@@ -115,9 +115,9 @@ func (p *Partition) isCatchingUp(id int32, f *follower) bool {
 		return false
 	}
 	c, now := p.manager.backpressure.catchUps[id], p.manager.env.Loop.Now()
-	isFetching := now < c.until && now.Sub(f.fetched) <= catchUpPatience
+	isFetching := now < c.until && now.Sub(f.lastFetchTime) <= catchUpFetchTimeout
 	awaitsLeader := c.reads > 0 && now < c.readsUntil
-	return p.lacksCommitted(f.stableEnd) && (isFetching || awaitsLeader) && !p.isThrottled(id)
+	return p.lacksCommitted(f.durableEnd) && (isFetching || awaitsLeader) && !p.isThrottled(id)
 }
 
 // FollowerAwaitsRead records that the follower's fetch needs a read from this leader's disk. Until
@@ -147,16 +147,16 @@ func (p *Partition) isCongested() bool {
 	if p.role != roleLeader || m.stopped {
 		return false
 	}
-	now, window, patience := m.env.Loop.Now(), m.backpressure.window(), m.options.LagMax/4
+	now, window, stallTimeout := m.env.Loop.Now(), m.backpressure.window(), m.options.LagMax/4
 	for id, f := range p.followers.All {
 		switch {
-		case f.stableEnd < 0 || f.stableEnd >= p.chargedEnd:
+		case f.durableEnd < 0 || f.durableEnd >= p.chargedEnd:
 		case !p.countsForHighWatermark(id):
 			if m.backpressure.catchUps[id].debt > window && p.isCatchingUp(id, f) {
 				return true
 			}
-		case now.Sub(f.fetched) > patience: // stalled
-		case f.backlog.bytes > window, now.Sub(f.caughtUp) > patience:
+		case now.Sub(f.lastFetchTime) > stallTimeout: // stalled
+		case f.backlog.bytes > window, now.Sub(f.lastCaughtUpTime) > stallTimeout:
 			return true
 		}
 	}
@@ -169,15 +169,15 @@ func (p *Partition) creditFetch(id int32, f *follower) {
 	b, now := &p.manager.backpressure, p.manager.env.Loop.Now()
 	sent := f.backlog.sent
 	f.backlog.bytes, f.backlog.sent = max(f.backlog.bytes-sent, 0), 0
-	if f.stableEnd >= p.chargedEnd {
+	if f.durableEnd >= p.chargedEnd {
 		f.backlog.bytes = 0
 	}
-	if sent > 0 && !p.countsForHighWatermark(id) && now.Sub(f.backlog.sentAt) <= catchUpPatience {
+	if sent > 0 && !p.countsForHighWatermark(id) && now.Sub(f.backlog.sentAt) <= catchUpFetchTimeout {
 		c := b.catchUps[id]
-		if now >= c.until || !p.lacksCommitted(f.stableEnd) {
+		if now >= c.until || !p.lacksCommitted(f.durableEnd) {
 			c.debt = 0
 		}
-		c.debt, c.until = max(c.debt-sent/2, 0), now.Add(catchUpPatience)
+		c.debt, c.until = max(c.debt-sent/2, 0), now.Add(catchUpFetchTimeout)
 		b.catchUps[id] = c
 	}
 	if len(b.paused) > 0 && !b.scheduled {
@@ -210,7 +210,7 @@ func (b *backpressure) armPoll() {
 	case len(b.paused) == 0:
 		b.poll.Stop()
 	case !b.poll.IsSet():
-		b.manager.env.Loop.Arm(&b.poll, b.manager.after(congestionPoll), b.release)
+		b.manager.env.Loop.Arm(&b.poll, b.manager.after(congestionPollInterval), b.release)
 	}
 }
 

@@ -60,7 +60,7 @@ func newWideLeader(t *testing.T, partitions int32, isr []int32, slowed replica.S
 			},
 		})
 	})
-	l.pass(time.Second)
+	l.advance(time.Second)
 	var image metadata.Image
 	records := []protocol.Message{&protocol.TopicRecord{Name: "t", TopicId: protocol.UUID{1}}}
 	for id := range partitions {
@@ -73,15 +73,15 @@ func newWideLeader(t *testing.T, partitions int32, isr []int32, slowed replica.S
 			t.Fatal(err)
 		}
 	}
-	l.in(func() { l.replicas.Apply(&image, []protocol.UUID{{1}}) })
+	l.inStep(func() { l.replicas.Apply(&image, []protocol.UUID{{1}}) })
 	return l
 }
 
-func (l *wideLeader) pass(d time.Duration) { l.machine.Kernel.Run(l.machine.Kernel.Now().Add(d)) }
+func (l *wideLeader) advance(d time.Duration) { l.machine.Kernel.Run(l.machine.Kernel.Now().Add(d)) }
 
-func (l *wideLeader) in(f func()) {
+func (l *wideLeader) inStep(f func()) {
 	l.machine.Do(f)
-	l.pass(10 * time.Millisecond)
+	l.advance(10 * time.Millisecond)
 }
 
 // produce appends batches to partition 0, each from its own acks=all producer.
@@ -90,7 +90,7 @@ func (l *wideLeader) produce(batches int, timeout time.Duration) {
 	b.Append(0, nil, []byte("value"))
 	batch := b.Finish(0)
 	h, _ := record.ParseHeader(batch)
-	l.in(func() {
+	l.inStep(func() {
 		p := l.replicas.Find(protocol.UUID{1}, 0)
 		for range batches {
 			if _, err := p.Append(batch, h, replica.AcksAll); err != nil {
@@ -107,7 +107,7 @@ func (l *wideLeader) produce(batches int, timeout time.Duration) {
 // fetch has the follower fetch one batch of partition 0 from each of the offsets.
 func (l *wideLeader) fetch(offsets ...record.Offset) {
 	for _, offset := range offsets {
-		l.in(func() {
+		l.inStep(func() {
 			p := l.replicas.Find(protocol.UUID{1}, 0)
 			p.FollowerFetched(2, offset, 0)
 			if offset < p.Log.End() {
@@ -136,11 +136,11 @@ func TestInSyncFollowerPausesProducers(t *testing.T) {
 
 	l.produce(1, time.Second)
 	l.wantPaused("before the request's timeout", 1)
-	l.pass(1100 * time.Millisecond)
+	l.advance(1100 * time.Millisecond)
 	l.wantPaused("after the request's timeout", 0)
 
 	l.produce(1, time.Hour)
-	l.pass(lagMax / 4)
+	l.advance(lagMax / 4)
 	l.produce(10, time.Hour)
 	l.wantPaused("by a stalled follower", 0)
 }
@@ -154,7 +154,7 @@ func TestLateFollowerPausesProducers(t *testing.T) {
 	next := record.Offset(0)
 	for ; next < 20 && l.paused == 0; next++ {
 		l.fetch(next)
-		l.pass(time.Second)
+		l.advance(time.Second)
 		if next > 0 {
 			l.produce(1, time.Hour)
 		}
@@ -180,10 +180,10 @@ func TestLaggingFollowerGainsOnProducers(t *testing.T) {
 	l.produce(1, time.Hour)
 	for range 11 {
 		l.fetch(3)
-		l.pass(100 * time.Millisecond)
+		l.advance(100 * time.Millisecond)
 	}
 	l.wantPaused("by a follower that stores nothing", 0)
-	l.pass(time.Second)
+	l.advance(time.Second)
 	l.fetch(4)
 	l.produce(10, time.Hour)
 	l.wantPaused("by a follower that takes over a second for a fetch", 0)
@@ -194,7 +194,7 @@ func TestProducersWaitWhileTheLeaderReadsForAFollower(t *testing.T) {
 	l := newWideLeader(t, 1, []int32{1}, replica.Slowed{})
 	l.produce(100, time.Hour)
 	startRead := func() (read *task.Pending[task.Done]) {
-		l.in(func() {
+		l.inStep(func() {
 			p := l.replicas.Find(protocol.UUID{1}, 0)
 			read = task.NewPending[task.Done](l.loop)
 			p.FollowerFetched(2, 0, 0)
@@ -205,17 +205,17 @@ func TestProducersWaitWhileTheLeaderReadsForAFollower(t *testing.T) {
 	}
 
 	read := startRead()
-	l.pass(3 * time.Second)
+	l.advance(3 * time.Second)
 	l.produce(3, time.Hour)
 	l.wantPaused("during the read", 1)
-	l.in(func() { read.Complete(task.Done{}, nil) })
-	l.pass(time.Second)
+	l.inStep(func() { read.Complete(task.Done{}, nil) })
+	l.advance(time.Second)
 	l.wantPaused("by a follower that does not fetch after the read", 0)
 
 	startRead()
 	l.produce(1, time.Hour)
 	l.wantPaused("during a second read", 1)
-	l.pass(lagMax/4 + time.Second)
+	l.advance(lagMax/4 + time.Second)
 	l.wantPaused("by a read that never ends", 0)
 }
 
@@ -234,7 +234,7 @@ func TestThrottledFollowerPausesNoProducer(t *testing.T) {
 func TestAlterPartitionFitsTheRealLimit(t *testing.T) {
 	const partitions = 3400
 	l := newWideLeader(t, partitions, []int32{1}, replica.Slowed{})
-	l.in(func() {
+	l.inStep(func() {
 		for p := range l.replicas.All {
 			if err := p.CheckFollower(2, 7); err != nil {
 				t.Error(err)

@@ -9,86 +9,86 @@ import (
 	"barnabas/core/task"
 )
 
-// news is which partitions changed here and were not spoken of yet. They are, a little later: in a line for what this broker
+// changeLog is which partitions changed here and were not spoken of yet. They are, a little later: in a line for what this broker
 // is to them then, and one for their replicas in sync, however many there are. A start, or the end of another broker,
 // changes thousands at once.
-type news struct {
-	manager *Manager
-	changed []*Partition
-	left    newsLine     // partitions that were moved to other brokers
-	told    task.Instant // when there were some last
-	spoke   bool
+type changeLog struct {
+	manager    *Manager
+	changed    []*Partition
+	removed    changeLine   // partitions that were moved to other brokers
+	lastFlush  task.Instant // when there were some last
+	hasFlushed bool
 }
 
-// unsaid is what is to be said of a partition.
-type unsaid struct {
-	listed bool
-	role   bool    // it has another leader, or epoch
-	isr    []int32 // the replicas in sync that were spoken of last; nil: they did not change
+// unloggedChange is what is to be said of a partition.
+type unloggedChange struct {
+	listed      bool
+	roleChanged bool    // it has another leader, or epoch
+	previousISR []int32 // the replicas in sync that were spoken of last; nil: they did not change
 }
 
-// newsRows are named in a line, and the others counted. After a change it takes newsDelay until it is said, so that what
-// happens together is said together, and from then on newsPause.
+// maxPartitionsPerLine are named in a line, and the others counted. After a change it takes changeLogDelay until it is said, so that what
+// happens together is said together, and from then on changeLogInterval.
 const (
-	newsRows  = 5
-	newsDelay = 200 * time.Millisecond
-	newsPause = 5 * time.Second
+	maxPartitionsPerLine = 5
+	changeLogDelay       = 200 * time.Millisecond
+	changeLogInterval    = 5 * time.Second
 )
 
 // add notes a change of the partition.
-func (n *news) add(p *Partition) *unsaid {
-	if p.unsaid.listed {
-		return &p.unsaid
+func (n *changeLog) add(p *Partition) *unloggedChange {
+	if p.unlogged.listed {
+		return &p.unlogged
 	}
-	p.unsaid.listed = true
-	n.begin()
+	p.unlogged.listed = true
+	n.scheduleFlush()
 	n.changed = append(n.changed, p)
-	return &p.unsaid
+	return &p.unlogged
 }
 
-// begin has it said soon what changes from now on.
-func (n *news) begin() {
-	if len(n.changed)+len(n.left.rows) > 0 {
+// scheduleFlush has it said soon what changes from now on.
+func (n *changeLog) scheduleFlush() {
+	if len(n.changed)+len(n.removed.partitions) > 0 {
 		return
 	}
-	at := n.manager.after(newsDelay)
-	if n.spoke {
-		at = max(at, n.told.Add(newsPause))
+	at := n.manager.after(changeLogDelay)
+	if n.hasFlushed {
+		at = max(at, n.lastFlush.Add(changeLogInterval))
 	}
-	n.manager.env.Loop.At(at, n.say)
+	n.manager.env.Loop.At(at, n.flush)
 }
 
-// addLeft notes that a partition is on other brokers now.
-func (n *news) addLeft(p *Partition, replicas []int32) {
-	n.begin()
-	n.left.add(p, "on %d", replicas)
+// addRemoved notes that a partition is on other brokers now.
+func (n *changeLog) addRemoved(p *Partition, replicas []int32) {
+	n.scheduleFlush()
+	n.removed.add(p, "on %d", replicas)
 }
 
-// tellRole has it said what this broker is to the partition now.
-func (p *Partition) tellRole() { p.manager.news.add(p).role = true }
+// logRoleChange has it said what this broker is to the partition now.
+func (p *Partition) logRoleChange() { p.manager.changeLog.add(p).roleChanged = true }
 
-// tellISR has it said which replicas are in sync now, if these are others.
-func (p *Partition) tellISR(before []int32) {
+// logISRChange has it said which replicas are in sync now, if these are others.
+func (p *Partition) logISRChange(before []int32) {
 	if before == nil || slices.Equal(before, p.isr) {
 		return
 	}
-	if u := p.manager.news.add(p); u.isr == nil {
-		u.isr = before
+	if u := p.manager.changeLog.add(p); u.previousISR == nil {
+		u.previousISR = before
 	}
 }
 
-// say says it.
-func (n *news) say() {
-	n.spoke, n.told = true, n.manager.env.Loop.Now()
-	var leads, follows, leaderless, inSync newsLine
+// flush says it.
+func (n *changeLog) flush() {
+	n.hasFlushed, n.lastFlush = true, n.manager.env.Loop.Now()
+	var leads, follows, leaderless, inSync changeLine
 	for i, p := range n.changed {
-		u := p.unsaid
-		n.changed[i], p.unsaid = nil, unsaid{}
+		u := p.unlogged
+		n.changed[i], p.unlogged = nil, unloggedChange{}
 		if n.manager.byNumber.At(p.Log.Number) != p {
 			continue // dropped meanwhile
 		}
 		switch {
-		case !u.role:
+		case !u.roleChanged:
 		case p.role == roleLeader:
 			leads.add(p, "epoch %d", p.epoch)
 		case p.role == roleFollower:
@@ -96,40 +96,40 @@ func (n *news) say() {
 		default:
 			leaderless.add(p, "epoch %d", p.epoch)
 		}
-		if p.role == roleLeader && u.isr != nil && !slices.Equal(u.isr, p.isr) {
-			inSync.add(p, "%d, was %d", p.isr, u.isr)
+		if p.role == roleLeader && u.previousISR != nil && !slices.Equal(u.previousISR, p.isr) {
+			inSync.add(p, "%d, was %d", p.isr, u.previousISR)
 		}
 	}
 	n.changed = n.changed[:0]
-	n.line("led here", &leads)
-	n.line("followed here", &follows)
-	n.line("without a leader", &leaderless)
-	n.line("with other replicas in sync", &inSync)
-	n.line("moved away, and deleted here", &n.left)
-	n.left = newsLine{}
+	n.writeLine("led here", &leads)
+	n.writeLine("followed here", &follows)
+	n.writeLine("without a leader", &leaderless)
+	n.writeLine("with other replicas in sync", &inSync)
+	n.writeLine("moved away, and deleted here", &n.removed)
+	n.removed = changeLine{}
 }
 
-// newsLine is what happened alike to some partitions.
-type newsLine struct {
-	rows []string
-	more int
+// changeLine is what happened alike to some partitions.
+type changeLine struct {
+	partitions []string
+	omitted    int
 }
 
-func (l *newsLine) add(p *Partition, format string, values ...any) {
-	if len(l.rows) == newsRows {
-		l.more++
+func (l *changeLine) add(p *Partition, format string, values ...any) {
+	if len(l.partitions) == maxPartitionsPerLine {
+		l.omitted++
 		return
 	}
-	l.rows = append(l.rows, p.Log.Name+" ("+fmt.Sprintf(format, values...)+")")
+	l.partitions = append(l.partitions, p.Log.Name+" ("+fmt.Sprintf(format, values...)+")")
 }
 
-func (n *news) line(what string, l *newsLine) {
-	if len(l.rows) == 0 {
+func (n *changeLog) writeLine(what string, l *changeLine) {
+	if len(l.partitions) == 0 {
 		return
 	}
-	line := "partitions " + what + ": " + strings.Join(l.rows, ", ")
-	if l.more > 0 {
-		line += fmt.Sprintf(" and %d more", l.more)
+	line := "partitions " + what + ": " + strings.Join(l.partitions, ", ")
+	if l.omitted > 0 {
+		line += fmt.Sprintf(" and %d more", l.omitted)
 	}
 	n.manager.env.Talk.Say(line)
 }

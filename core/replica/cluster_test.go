@@ -23,30 +23,30 @@ import (
 // cluster is brokers of a simulated world that hold one partition. Its metadata is written by the story.
 type cluster struct {
 	*simworld.World
-	aloud   bool // what brokers say of partitions is heard
-	brokers []*broker
-	client  *simworld.Machine
-	env     env.Env // of the client
-	log     [][]byte
-	image   metadata.Image
-	topic   protocol.UUID
-	sent    int      // produces so far, for their names
-	heard   []string // what happened since the last command
-	broken  string   // an invariant that did not hold
+	verbose   bool // what brokers say of partitions is heard
+	brokers   []*broker
+	client    *simworld.Machine
+	env       env.Env // of the client
+	log       [][]byte
+	image     metadata.Image
+	topic     protocol.UUID
+	sent      int      // produces so far, for their names
+	events    []string // what happened since the last command
+	violation string   // an invariant that did not hold
 }
 
 // broker is one machine and what runs on it.
 type broker struct {
-	cluster  *cluster
-	id       int32
-	machine  *simworld.Machine
-	settings *config.Settings
-	process  *node
-	lives    int // processes so far
-	ready    bool
-	learns   task.Instant  // when the newest metadata arrives
-	highest  record.Offset // the high watermark last seen, in one process and epoch
-	epoch    record.LeaderEpoch
+	cluster           *cluster
+	id                int32
+	machine           *simworld.Machine
+	settings          *config.Settings
+	process           *node
+	incarnations      int // processes so far
+	ready             bool
+	metadataArrival   task.Instant  // when the newest metadata arrives
+	lastHighWatermark record.Offset // the high watermark last seen, in one process and epoch
+	epoch             record.LeaderEpoch
 }
 
 const topicName = "t"
@@ -69,7 +69,7 @@ func newCluster(count int, minISR string, topic map[string]string) *cluster {
 	}
 	c.client = c.Add(simdisk.Plain(simdisk.Ordered))
 	c.env = c.client.Start()
-	c.Kernel.AfterStep = c.look
+	c.Kernel.AfterStep = c.checkInvariants
 	partition := protocol.NewPartitionRecord()
 	partition.TopicId, partition.PartitionId, partition.Leader, partition.LeaderEpoch = c.topic, 0, metadata.NoLeader, 0
 	partition.PartitionEpoch, partition.Replicas, partition.Isr = 0, all, all
@@ -104,10 +104,10 @@ func settings(values map[string]string) *config.Settings {
 	return s
 }
 
-func (c *cluster) pass(d time.Duration) { c.Kernel.Run(c.Kernel.Now().Add(d)) }
+func (c *cluster) advance(d time.Duration) { c.Kernel.Run(c.Kernel.Now().Add(d)) }
 
-func (c *cluster) hear(format string, args ...any) {
-	c.heard = append(c.heard, fmt.Sprintf(format, args...))
+func (c *cluster) logEvent(format string, args ...any) {
+	c.events = append(c.events, fmt.Sprintf(format, args...))
 }
 
 // append writes one batch of metadata, which every broker that is up learns at once.
@@ -144,13 +144,13 @@ func (c *cluster) change(leader int32, isr []int32) {
 // start starts a process on the machine and registers it, which ends the leadership of the one before.
 func (b *broker) start() {
 	e := b.machine.Start()
-	e.Clock, e.Probe, e.Talk = clock{e.Loop}, probe{b}, talk{b}
-	b.lives++
+	e.Clock, e.Probe, e.Talk = clock{e.Loop}, probe{b}, logger{b}
+	b.incarnations++
 	b.process = openNode(e, b.settings, b.address(), b.register)
 }
 
 // incarnation names the present process.
-func (b *broker) incarnation() protocol.UUID { return protocol.UUID{byte(b.id), byte(b.lives)} }
+func (b *broker) incarnation() protocol.UUID { return protocol.UUID{byte(b.id), byte(b.incarnations)} }
 
 func (b *broker) register() {
 	c := b.cluster
@@ -169,8 +169,8 @@ func (b *broker) register() {
 
 func (b *broker) publish(batch []byte) {
 	process, incarnation := b.process, b.incarnation()
-	b.learns = max(b.learns, b.cluster.Kernel.Now()) + 1 // in order
-	b.machine.Node.Deliver(b.learns, kernel.KindControl, false, 0, kernel.Call(func() {
+	b.metadataArrival = max(b.metadataArrival, b.cluster.Kernel.Now()) + 1 // in order
+	b.machine.Node.Deliver(b.metadataArrival, kernel.KindControl, false, 0, kernel.Call(func() {
 		process.publish(batch, incarnation)
 	}))
 }
@@ -190,31 +190,31 @@ func (b *broker) partition() *replica.Partition {
 	return b.process.replicas.Find(b.cluster.topic, 0)
 }
 
-// look holds the ends of a replica against each other after every step of its broker.
-func (c *cluster) look(n *kernel.Node) {
+// checkInvariants holds the ends of a replica against each other after every step of its broker.
+func (c *cluster) checkInvariants(n *kernel.Node) {
 	if n == c.client.Node {
 		return
 	}
 	b := c.brokers[n.ID]
 	p := b.partition()
 	if p == nil {
-		b.highest, b.epoch = 0, -1
+		b.lastHighWatermark, b.epoch = 0, -1
 		return
 	}
 	_, epoch := p.Leader()
 	high := p.HighWatermark()
 	switch l := p.Log; {
 	case l.Start() > l.StableEnd(), l.StableEnd() > l.End(), high > l.StableEnd():
-		c.broken = fmt.Sprintf("broker %d: start %d, high watermark %d, stable end %d, end %d",
+		c.violation = fmt.Sprintf("broker %d: start %d, high watermark %d, stable end %d, end %d",
 			b.id, l.Start(), high, l.StableEnd(), l.End())
-	case epoch == b.epoch && high < b.highest:
-		c.broken = fmt.Sprintf("broker %d: the high watermark fell from %d to %d in epoch %d", b.id, b.highest, high, epoch)
+	case epoch == b.epoch && high < b.lastHighWatermark:
+		c.violation = fmt.Sprintf("broker %d: the high watermark fell from %d to %d in epoch %d", b.id, b.lastHighWatermark, high, epoch)
 	}
-	b.highest, b.epoch = high, epoch
+	b.lastHighWatermark, b.epoch = high, epoch
 }
 
-// ask sends a request over a connection of its own, so that no request waits for another.
-func (c *cluster) ask(to int32, m protocol.Message, version int16, done func(protocol.Message, error)) {
+// send sends a request over a connection of its own, so that no request waits for another.
+func (c *cluster) send(to int32, m protocol.Message, version int16, done func(protocol.Message, error)) {
 	address := c.brokers[to-1].address()
 	c.client.Node.Deliver(c.Kernel.Now(), kernel.KindControl, false, 0, kernel.Call(func() {
 		peer := wire.NewPeer(c.env, address, "story", 1<<20)
@@ -237,20 +237,20 @@ func (p probe) Chance(env.Site) bool { return false }
 
 func (p probe) Sometimes(m env.Mark) {
 	if m == env.MarkFollowerTruncated {
-		p.b.cluster.hear("%d cuts its log", p.b.id)
+		p.b.cluster.logEvent("%d cuts its log", p.b.id)
 	}
 }
 
-type talk struct{ b *broker }
+type logger struct{ b *broker }
 
-func (t talk) Say(line string) {
-	if strings.HasPrefix(line, "partitions ") && !t.b.cluster.aloud {
+func (t logger) Say(line string) {
+	if strings.HasPrefix(line, "partitions ") && !t.b.cluster.verbose {
 		return
 	}
-	t.b.cluster.hear("%d says: %s", t.b.id, strings.ReplaceAll(line, t.b.address(), "here"))
+	t.b.cluster.logEvent("%d says: %s", t.b.id, strings.ReplaceAll(line, t.b.address(), "here"))
 }
 
-func (t talk) Fail(reason error) { t.b.cluster.hear("%d fails: %v", t.b.id, reason) }
+func (t logger) Fail(reason error) { t.b.cluster.logEvent("%d fails: %v", t.b.id, reason) }
 
 // clock begins at 0, as the timestamps of the stories do.
 type clock struct{ loop *task.Loop }

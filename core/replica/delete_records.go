@@ -21,14 +21,14 @@ func (p *Partition) DeleteRecords(to record.Offset) (record.Offset, error) {
 		return -1, protocol.ErrNotLeaderOrFollower
 	}
 	if to == ToHighWatermark {
-		to = p.highWater
+		to = p.highWatermark
 	}
-	limit := p.highWater
+	limit := p.highWatermark
 	if mutant.On(mutant.DeletionShortOfEnd) {
 		limit--
 	}
 	if to < 0 || to > limit {
-		return -1, fmt.Errorf("%w: %d, the high watermark is %d", protocol.ErrOffsetOutOfRange, to, p.highWater)
+		return -1, fmt.Errorf("%w: %d, the high watermark is %d", protocol.ErrOffsetOutOfRange, to, p.highWatermark)
 	}
 	if err := p.manager.directory.Failure(); err != nil {
 		return -1, fmt.Errorf("%w: %w", protocol.ErrKafkaStorageError, err)
@@ -38,7 +38,7 @@ func (p *Partition) DeleteRecords(to record.Offset) (record.Offset, error) {
 	}
 	if to > p.Log.Start() {
 		p.Log.MoveStart(to)
-		p.startMoved()
+		p.onLogStartAdvanced()
 	}
 	return to, nil
 }
@@ -53,8 +53,8 @@ func (p *Partition) LowWatermark() record.Offset {
 	}
 	for id, f := range p.followers.All {
 		counts := p.manager.options.IsAlive(id) || slices.Contains(p.isr, id)
-		if f.stableStart < low && counts {
-			low = f.stableStart
+		if f.durableStart < low && counts {
+			low = f.durableStart
 		}
 	}
 	return low
@@ -70,23 +70,23 @@ func (p *Partition) AwaitDeleted(to record.Offset, done func(error)) *Wait {
 	}
 	p.manager.deleting.Set(p.Log.Number, p)
 	w := NewWait(done)
-	p.byLow.park(w, to)
+	p.deleteWaits.add(w, to)
 	return w
 }
 
-// lowMayHaveMoved ends the waits that the low watermark has reached.
-func (p *Partition) lowMayHaveMoved() {
-	if p.role == roleLeader && p.byLow.isParked() {
-		p.byLow.reach(p.LowWatermark())
+// completeDeleteWaits ends the waits that the low watermark has reached.
+func (p *Partition) completeDeleteWaits() {
+	if p.role == roleLeader && p.deleteWaits.hasWaits() {
+		p.deleteWaits.completeUpTo(p.LowWatermark())
 	}
 }
 
-// brokersMayHaveChanged looks again at every wait for a low watermark: a replica that is down does not count.
-func (m *Manager) brokersMayHaveChanged() {
+// recheckDeleteWaits looks again at every wait for a low watermark: a replica that is down does not count.
+func (m *Manager) recheckDeleteWaits() {
 	for _, number := range slices.Clone(m.deleting.Keys()) {
 		p := m.deleting.At(number)
-		p.lowMayHaveMoved()
-		if !p.byLow.isParked() {
+		p.completeDeleteWaits()
+		if !p.deleteWaits.hasWaits() {
 			m.deleting.Delete(number)
 		}
 	}

@@ -19,14 +19,14 @@ type fetcher struct {
 	peer    *wire.Peer
 	address string // that the peer is at
 
-	session    int32        // that the leader has, or had; 0: none
-	epoch      int32        // of the next request; 0: it names everything, and begins a session
-	named      int          // how many partitions the session has
-	touched    []*Partition // of which the next request may ask something else
-	left       []Key        // that the session has, and that are not asked for any more
-	resting    []rest
-	awaitsRoom bool // a partition rests because the journal was busy, and roomMayExist will be called
-	leaving    bool // the last request has rows of replicas that ask to leave the in-sync ones
+	sessionID          int32        // that the leader has, or had; 0: none
+	sessionEpoch       int32        // of the next request; 0: it names everything, and begins a session
+	sessionSize        int          // how many partitions the session has
+	dirty              []*Partition // of which the next request may ask something else
+	forgotten          []Key        // that the session has, and that are not asked for any more
+	delayed            []delayedPartition
+	awaitsJournalSpace bool // a partition rests because the journal was busy, and onJournalSpace will be called
+	requestsISRLeave   bool // the last request has rows of replicas that ask to leave the in-sync ones
 }
 
 // fetcherOf returns the fetcher for the leading broker, started if there was none.
@@ -44,28 +44,28 @@ func (m *Manager) fetcherOf(leader int32) *fetcher {
 // nor cuts any more, since a log directory that is closing takes no entries.
 func (f *fetcher) run(t *task.Task) {
 	for !f.manager.stopped {
-		f.endRests()
-		request, stable := f.request()
-		if !stable || f.named == 0 {
-			until := f.nextRestEnds()
+		f.resumeDelayed()
+		request, durable := f.buildRequest()
+		if !durable || f.sessionSize == 0 {
+			until := f.nextResume()
 			if mutant.On(mutant.IdleFetcherSpins) {
 				until = f.manager.after(0)
 			}
-			if stable {
-				f.begin() // nothing is followed there now, and the leader was not told
+			if durable {
+				f.requestFullFetch() // nothing is followed there now, and the leader was not told
 			}
 			f.wake.Wait(t, until)
 			continue
 		}
-		peer := f.reach()
+		peer := f.leaderPeer()
 		if peer == nil {
-			f.begin()
+			f.requestFullFetch()
 			f.wake.Wait(t, f.manager.after(f.manager.options.FetchBackoff))
 			continue
 		}
 		reply, err := peer.Ask(request, fetchVersion, f.manager.options.RequestTimeout).Wait(t)
 		if err != nil {
-			f.begin() // nobody knows whether the leader has counted the request
+			f.requestFullFetch() // nobody knows whether the leader has counted the request
 			t.Sleep(f.manager.after(f.manager.options.FetchBackoff))
 			continue
 		}
@@ -74,20 +74,20 @@ func (f *fetcher) run(t *task.Task) {
 			return
 		}
 		response := reply.Message.(*protocol.FetchResponse)
-		isServed := f.goOn(response)
-		f.accept(response)
+		isServed := f.updateSession(response)
+		f.handleResponse(response)
 		reply.Release()
 		if !isServed {
 			t.Sleep(f.manager.after(f.manager.options.FetchBackoff))
 		}
-		if f.leaving {
-			t.Sleep(f.manager.after(mendPause))
+		if f.requestsISRLeave {
+			t.Sleep(f.manager.after(leaveISRBackoff))
 		}
 	}
 }
 
-// reach returns the way to the leader, or nil if nobody knows where it is.
-func (f *fetcher) reach() *wire.Peer {
+// leaderPeer returns the way to the leader, or nil if nobody knows where it is.
+func (f *fetcher) leaderPeer() *wire.Peer {
 	address, known := f.manager.options.AddressOf(f.leader)
 	if !known {
 		return nil

@@ -10,40 +10,40 @@ import (
 	"barnabas/core/storage"
 )
 
-// accept applies an answer, partition by partition.
-func (f *fetcher) accept(response *protocol.FetchResponse) {
+// handleResponse applies an answer, partition by partition.
+func (f *fetcher) handleResponse(response *protocol.FetchResponse) {
 	for i := range response.Responses {
 		topic := &response.Responses[i]
 		for k := range topic.Partitions {
 			row := &topic.Partitions[k]
 			p := f.manager.partitions[Key{topic.TopicId, row.PartitionIndex}]
-			if p == nil || !p.expects(f) {
+			if p == nil || !p.expectsResponseFrom(f) {
 				continue
 			}
-			if p.following.isBusy = false; p.acceptFetched(row) {
-				f.rest(p, f.manager.after(f.manager.options.FetchBackoff))
-				f.awaitRoomFor(p)
-			} else if until, waits := p.slowDown(len(row.Records.Bytes)); waits {
-				f.rest(p, until)
+			if p.fetchState.journalBusy = false; p.handleFetchedPartition(row) {
+				f.delay(p, f.manager.after(f.manager.options.FetchBackoff))
+				f.awaitJournalSpace(p)
+			} else if until, waits := p.throttleFetch(len(row.Records.Bytes)); waits {
+				f.delay(p, until)
 			}
-			p.touch()
+			p.markFetchDirty()
 		}
 	}
 }
 
-// expects says whether an answer for the partition counts: only if the replica is still as it was when it asked (KAFKA-18991, KAFKA-13207).
-func (p *Partition) expects(f *fetcher) bool {
-	a := &p.following
-	return a.by == f && a.isNamed && !a.leaves && p.role == roleFollower && int32(p.epoch) == a.row.CurrentLeaderEpoch &&
-		int64(p.Log.End()) == a.row.FetchOffset
+// expectsResponseFrom says whether an answer for the partition counts: only if the replica is still as it was when it asked (KAFKA-18991, KAFKA-13207).
+func (p *Partition) expectsResponseFrom(f *fetcher) bool {
+	a := &p.fetchState
+	return a.fetcher == f && a.inSession && !a.leavingISR && p.role == roleFollower && int32(p.epoch) == a.lastSent.CurrentLeaderEpoch &&
+		int64(p.Log.End()) == a.lastSent.FetchOffset
 }
 
-// acceptFetched applies what a leader answered for one partition, and says whether to wait before asking for it again.
-func (p *Partition) acceptFetched(row *protocol.FetchPartitionData) (backOff bool) {
+// handleFetchedPartition applies what a leader answered for one partition, and says whether to wait before asking for it again.
+func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (backOff bool) {
 	probe := p.manager.env.Probe
 	switch {
 	case row.ErrorCode == protocol.ErrOffsetOutOfRange:
-		return p.outOfRange(record.Offset(row.LogStartOffset))
+		return p.handleOutOfRange(record.Offset(row.LogStartOffset))
 	case row.ErrorCode != protocol.ErrNone:
 		return true
 	case row.DivergingEpoch.EndOffset >= 0 && row.DivergingEpoch.Epoch >= 0:
@@ -64,37 +64,37 @@ func (p *Partition) acceptFetched(row *protocol.FetchPartitionData) (backOff boo
 			p.manager.env.Talk.Say("refusing fetched batches of " + p.Log.Name + ": " + facts.Err.Error())
 			return true // rule S8
 		}
-		_, err := p.Log.AppendAsFollower(p.upToEpoch(row.Records.Bytes))
-		lacked := p.lacksRoom
-		p.lacksRoom = errors.Is(err, storage.ErrFull)
-		p.following.isBusy = errors.Is(err, storage.ErrBusy)
+		_, err := p.Log.AppendAsFollower(p.dropFutureEpochs(row.Records.Bytes))
+		lacked := p.diskFull
+		p.diskFull = errors.Is(err, storage.ErrFull)
+		p.fetchState.journalBusy = errors.Is(err, storage.ErrBusy)
 		if err != nil {
-			if !lacked && !p.following.isBusy { // the disk stays full for long
+			if !lacked && !p.fetchState.journalBusy { // the disk stays full for long
 				p.manager.env.Talk.Say("replica of " + p.Log.Name + ": " + err.Error())
 			}
-			return !p.asksToLeave()
+			return !p.wantsToLeaveISR()
 		}
-		p.noteGrown()
+		p.markAppended()
 	}
 	if leaders := record.Offset(row.HighWatermark); leaders >= 0 {
-		p.following.committed = leaders
-		p.learnCommitted()
+		p.fetchState.leaderHighWatermark = leaders
+		p.updateFollowerHighWatermark()
 	}
-	if start := min(record.Offset(row.LogStartOffset), p.highWater); start > p.Log.Start() {
+	if start := min(record.Offset(row.LogStartOffset), p.highWatermark); start > p.Log.Start() {
 		p.Log.MoveStart(start)
 	}
 	return false
 }
 
-// learnCommitted moves the high watermark as far as this replica has what the leader said is committed. The leader says so once.
-func (p *Partition) learnCommitted() {
-	if hw := min(p.following.committed, p.Log.StableEnd()); hw > p.highWater {
+// updateFollowerHighWatermark moves the high watermark as far as this replica has what the leader said is committed. The leader says so once.
+func (p *Partition) updateFollowerHighWatermark() {
+	if hw := min(p.fetchState.leaderHighWatermark, p.Log.StableEnd()); hw > p.highWatermark {
 		p.setHighWatermark(hw)
 	}
 }
 
-// upToEpoch leaves out batches of an epoch above the one we fetched in (rule S8).
-func (p *Partition) upToEpoch(batches []byte) []byte {
+// dropFutureEpochs leaves out batches of an epoch above the one we fetched in (rule S8).
+func (p *Partition) dropFutureEpochs(batches []byte) []byte {
 	for at := 0; at < len(batches); {
 		h, err := record.ParseHeader(batches[at:])
 		if err != nil || h.LeaderEpoch > p.epoch {
@@ -105,11 +105,11 @@ func (p *Partition) upToEpoch(batches []byte) []byte {
 	return batches
 }
 
-// outOfRange handles a leader whose log does not hold our end: ours is empty of it, or beyond it.
-func (p *Partition) outOfRange(leaderStart record.Offset) (backOff bool) {
+// handleOutOfRange handles a leader whose log does not hold our end: ours is empty of it, or beyond it.
+func (p *Partition) handleOutOfRange(leaderStart record.Offset) (backOff bool) {
 	if leaderStart > p.Log.End() {
 		p.Log.Reset(leaderStart)
-		p.highWater = leaderStart
+		p.highWatermark = leaderStart
 		return false
 	}
 	return true

@@ -12,144 +12,144 @@ import (
 	"barnabas/core/wire"
 )
 
-// following is how a replica stands in the fetches to its leader.
-type following struct {
-	by        *fetcher                // nil: it follows nobody
-	isTouched bool                    // the next request may ask something else of it
-	isNamed   bool                    // the leader knows its row
-	isResting bool                    // it is left out for a while
-	isBusy    bool                    // the journal had no room for the last response, so the rest ends when it has
-	leaves    bool                    // the row says that the replica lacks something; what comes is not for it
-	row       protocol.FetchPartition // as it was named last
-	committed record.Offset           // the leader's high watermark, as it was told last; this replica may have less
+// fetchState is how a replica stands in the fetches to its leader.
+type fetchState struct {
+	fetcher             *fetcher                // nil: it follows nobody
+	isDirty             bool                    // the next request may ask something else of it
+	inSession           bool                    // the leader knows its row
+	isDelayed           bool                    // it is left out for a while
+	journalBusy         bool                    // the journal had no room for the last response, so the rest ends when it has
+	leavingISR          bool                    // the row says that the replica lacks something; what comes is not for it
+	lastSent            protocol.FetchPartition // as it was named last
+	leaderHighWatermark record.Offset           // the leader's high watermark, as it was told last; this replica may have less
 }
 
-// rest is a partition that is left out until then, since it could not be fetched, or was copied too fast.
-type rest struct {
+// delayedPartition is a partition that is left out until then, since it could not be fetched, or was copied too fast.
+type delayedPartition struct {
 	partition *Partition
 	until     task.Instant
 }
 
-func (p *Partition) follow(f *fetcher) {
-	p.following = following{by: f}
-	p.touch()
+func (p *Partition) startFollowing(f *fetcher) {
+	p.fetchState = fetchState{fetcher: f}
+	p.markFetchDirty()
 	f.wake.Raise()
 }
 
 // stopFollowing has the fetcher from the partition's leader go on without it: it may be waiting until this log is stable, and nobody else
 // would tell it that it need not.
 func (p *Partition) stopFollowing() {
-	if f := p.following.by; f != nil {
-		f.leaveOut(p)
-		p.following = following{}
+	if f := p.fetchState.fetcher; f != nil {
+		f.removeFromSession(p)
+		p.fetchState = fetchState{}
 		f.wake.Raise()
 	}
 }
 
-// touch has the next request look at what it asks of the partition. Call it when anything changed that a row says.
-func (p *Partition) touch() {
-	if f := p.following.by; f != nil && !p.following.isTouched && !p.following.isResting {
-		p.following.isTouched = true
-		f.touched = append(f.touched, p)
+// markFetchDirty has the next request look at what it asks of the partition. Call it when anything changed that a row says.
+func (p *Partition) markFetchDirty() {
+	if f := p.fetchState.fetcher; f != nil && !p.fetchState.isDirty && !p.fetchState.isDelayed {
+		p.fetchState.isDirty = true
+		f.dirty = append(f.dirty, p)
 	}
 }
 
-// leaveOut has the session go on without the partition.
-func (f *fetcher) leaveOut(p *Partition) {
-	if p.following.isNamed {
-		p.following.isNamed = false
-		f.named--
-		f.left = append(f.left, Key{p.Log.TopicID, p.ID})
+// removeFromSession has the session go on without the partition.
+func (f *fetcher) removeFromSession(p *Partition) {
+	if p.fetchState.inSession {
+		p.fetchState.inSession = false
+		f.sessionSize--
+		f.forgotten = append(f.forgotten, Key{p.Log.TopicID, p.ID})
 	}
 }
 
-// rest leaves a partition out until then. The others are fetched meanwhile.
-func (f *fetcher) rest(p *Partition, until task.Instant) {
-	f.leaveOut(p)
-	p.following.isResting = true
-	at, _ := slices.BinarySearchFunc(f.resting, until+1, func(r rest, t task.Instant) int { return cmp.Compare(r.until, t) })
-	f.resting = slices.Insert(f.resting, at, rest{p, until})
+// delay leaves a partition out until then. The others are fetched meanwhile.
+func (f *fetcher) delay(p *Partition, until task.Instant) {
+	f.removeFromSession(p)
+	p.fetchState.isDelayed = true
+	at, _ := slices.BinarySearchFunc(f.delayed, until+1, func(r delayedPartition, t task.Instant) int { return cmp.Compare(r.until, t) })
+	f.delayed = slices.Insert(f.delayed, at, delayedPartition{p, until})
 }
 
-// endRests has those partitions asked for again that have rested.
-func (f *fetcher) endRests() {
-	for len(f.resting) > 0 && f.resting[0].until <= f.manager.env.Loop.Now() {
-		p := f.resting[0].partition
-		f.resting = f.resting[1:]
-		if p.following.by == f && p.following.isResting {
-			p.following.isResting = false
-			p.touch()
+// resumeDelayed has those partitions asked for again that have rested.
+func (f *fetcher) resumeDelayed() {
+	for len(f.delayed) > 0 && f.delayed[0].until <= f.manager.env.Loop.Now() {
+		p := f.delayed[0].partition
+		f.delayed = f.delayed[1:]
+		if p.fetchState.fetcher == f && p.fetchState.isDelayed {
+			p.fetchState.isDelayed = false
+			p.markFetchDirty()
 		}
 	}
 }
 
-// awaitRoomFor ends the partition's rest early if it only waits for room in the journal.
-func (f *fetcher) awaitRoomFor(p *Partition) {
-	if p.following.isBusy && !f.awaitsRoom {
-		f.awaitsRoom = true
-		p.AwaitRoom(f.roomMayExist)
+// awaitJournalSpace ends the partition's rest early if it only waits for room in the journal.
+func (f *fetcher) awaitJournalSpace(p *Partition) {
+	if p.fetchState.journalBusy && !f.awaitsJournalSpace {
+		f.awaitsJournalSpace = true
+		p.AwaitRoom(f.onJournalSpace)
 	}
 }
 
-func (f *fetcher) roomMayExist() {
-	f.awaitsRoom = false
-	f.resting = slices.DeleteFunc(f.resting, func(r rest) bool {
+func (f *fetcher) onJournalSpace() {
+	f.awaitsJournalSpace = false
+	f.delayed = slices.DeleteFunc(f.delayed, func(r delayedPartition) bool {
 		p := r.partition
-		if p.following.by != f || !p.following.isBusy {
+		if p.fetchState.fetcher != f || !p.fetchState.journalBusy {
 			return false
 		}
-		p.following.isResting = false
-		p.touch()
+		p.fetchState.isDelayed = false
+		p.markFetchDirty()
 		return true
 	})
 	f.wake.Raise()
 }
 
-func (f *fetcher) nextRestEnds() task.Instant {
-	if len(f.resting) == 0 {
+func (f *fetcher) nextResume() task.Instant {
+	if len(f.delayed) == 0 {
 		return task.Never
 	}
-	return f.resting[0].until
+	return f.delayed[0].until
 }
 
-// begin has the next request name everything, and begin a session.
-func (f *fetcher) begin() { f.epoch = 0 }
+// requestFullFetch has the next request name everything, and begin a session.
+func (f *fetcher) requestFullFetch() { f.sessionEpoch = 0 }
 
-// goOn takes over what an answer says of the session, and says whether the request was served.
-func (f *fetcher) goOn(response *protocol.FetchResponse) bool {
+// updateSession takes over what an answer says of the session, and says whether the request was served.
+func (f *fetcher) updateSession(response *protocol.FetchResponse) bool {
 	switch {
 	case response.ErrorCode != protocol.ErrNone:
-		began := f.epoch == 0
-		f.session, f.epoch = 0, 0
+		began := f.sessionEpoch == 0
+		f.sessionID, f.sessionEpoch = 0, 0
 		return !began // one that the leader does not know any more begins anew at once
 	case response.SessionId == 0: // there is no room for one
-		f.session, f.epoch = 0, 0
-	case f.epoch == 1<<31-1:
-		f.epoch = 1
+		f.sessionID, f.sessionEpoch = 0, 0
+	case f.sessionEpoch == 1<<31-1:
+		f.sessionEpoch = 1
 	default:
-		f.session = response.SessionId
-		f.epoch++
+		f.sessionID = response.SessionId
+		f.sessionEpoch++
 	}
 	return true
 }
 
-// request returns what to ask, unless something is not stable yet: a follower asks at its stable end (rule S2), and says where its log
+// buildRequest returns what to ask, unless something is not stable yet: a follower asks at its stable end (rule S2), and says where its log
 // starts, so it does not ask while a commit with either is still under way.
-func (f *fetcher) request() (request *protocol.FetchRequest, stable bool) {
-	if f.epoch == 0 {
-		f.forgetSession()
+func (f *fetcher) buildRequest() (request *protocol.FetchRequest, durable bool) {
+	if f.sessionEpoch == 0 {
+		f.resetSession()
 	}
-	for _, p := range f.touched {
-		if p.following.by != f || !p.following.isTouched {
+	for _, p := range f.dirty {
+		if p.fetchState.fetcher != f || !p.fetchState.isDirty {
 			continue
 		}
-		p.mend()
+		p.resetIfCorrupt()
 		if p.fetchOffset() < p.Log.End() || p.Log.StableStart() < p.Log.Start() {
 			return nil, false
 		}
 	}
-	request, f.leaving = f.newRequest(), false
-	if isComplete := f.fill(request); !isComplete || f.awaitsRoom {
+	request, f.requestsISRLeave = f.newRequest(), false
+	if isComplete := f.addSessionChanges(request); !isComplete || f.awaitsJournalSpace {
 		request.MaxWaitMs = min(request.MaxWaitMs, shortFetchWaitMs)
 	}
 	return request, true
@@ -158,43 +158,43 @@ func (f *fetcher) request() (request *protocol.FetchRequest, stable bool) {
 // shortFetchWaitMs bounds how long the leader parks a fetch while other partitions wait for the next one.
 const shortFetchWaitMs = 20
 
-// fill adds as many changes of the session as fit into one request (rule T7), and reports whether
+// addSessionChanges adds as many changes of the session as fit into one request (rule T7), and reports whether
 // all did. The others are first in the next request. Without a session the partitions take turns.
-func (f *fetcher) fill(request *protocol.FetchRequest) (isComplete bool) {
+func (f *fetcher) addSessionChanges(request *protocol.FetchRequest) (isComplete bool) {
 	const rowMax = 2 // elements: a topic and a partition
 	room := wire.ElementsMax(f.manager.env.Limits, protocol.KeyFetch, f.manager.options.FrameBytesMax)
 	if mutant.On(mutant.FetchUnsplit) {
 		room = math.MaxInt
 	}
-	reserved := min(rowMax*len(f.left), room/2) // for forgotten partitions
-	touched := f.touched
-	f.touched = nil
+	reserved := min(rowMax*len(f.forgotten), room/2) // for forgotten partitions
+	touched := f.dirty
+	f.dirty = nil
 	for ; len(touched) > 0 && room-reserved >= rowMax; touched = touched[1:] {
-		if p := touched[0]; p.following.by == f && p.following.isTouched {
-			p.following.isTouched = false
-			room -= f.name(request, p)
+		if p := touched[0]; p.fetchState.fetcher == f && p.fetchState.isDirty {
+			p.fetchState.isDirty = false
+			room -= f.addPartition(request, p)
 		}
 	}
-	f.touched = append(touched, f.touched...)
-	for ; len(f.left) > 0 && room >= rowMax; f.left = f.left[1:] {
-		key := f.left[0]
-		if p := f.manager.partitions[key]; p == nil || p.following.by != f || !p.following.isNamed {
+	f.dirty = append(touched, f.dirty...)
+	for ; len(f.forgotten) > 0 && room >= rowMax; f.forgotten = f.forgotten[1:] {
+		key := f.forgotten[0]
+		if p := f.manager.partitions[key]; p == nil || p.fetchState.fetcher != f || !p.fetchState.inSession {
 			request.ForgottenTopicsData = append(request.ForgottenTopicsData, protocol.FetchForgottenTopic{
 				TopicId: key.Topic, Partitions: []int32{key.Partition},
 			})
 			room -= rowMax
 		}
 	}
-	return len(touched)+len(f.left) == 0
+	return len(touched)+len(f.forgotten) == 0
 }
 
-// forgetSession has everything named again.
-func (f *fetcher) forgetSession() {
-	f.named, f.left = 0, nil
+// resetSession has everything named again.
+func (f *fetcher) resetSession() {
+	f.sessionSize, f.forgotten = 0, nil
 	for _, p := range f.manager.byNumber.All {
-		if p.following.by == f {
-			p.following.isNamed = false
-			p.touch()
+		if p.fetchState.fetcher == f {
+			p.fetchState.inSession = false
+			p.markFetchDirty()
 		}
 	}
 }
@@ -214,32 +214,32 @@ func (f *fetcher) newRequest() *protocol.FetchRequest {
 		request.ReplicaState.ReplicaEpoch = o.BrokerEpochOf(f.manager.self)
 	}
 	request.MaxWaitMs, request.MinBytes, request.MaxBytes = int32(o.FetchWaitMax.Milliseconds()), 1, int32(o.FetchBytesMax)
-	request.SessionId, request.SessionEpoch = f.session, f.epoch
+	request.SessionId, request.SessionEpoch = f.sessionID, f.sessionEpoch
 	return request
 }
 
-// name adds the partition's row to the request, unless the leader knows it, and returns how many elements it added.
-func (f *fetcher) name(request *protocol.FetchRequest, p *Partition) (elements int) {
+// addPartition adds the partition's row to the request, unless the leader knows it, and returns how many elements it added.
+func (f *fetcher) addPartition(request *protocol.FetchRequest, p *Partition) (elements int) {
 	row := protocol.NewFetchPartition()
 	row.Partition, row.CurrentLeaderEpoch, row.FetchOffset = p.ID, int32(p.epoch), int64(p.fetchOffset())
 	row.LastFetchedEpoch, row.LogStartOffset = int32(p.Log.Epochs().Latest()), int64(p.Log.StableStart())
-	row.PartitionMaxBytes, row.HighWatermark = p.copiedAtOnce(), int64(p.highWater)
-	if p.following.leaves = p.asksToLeave(); p.following.leaves {
-		row.FetchOffset = int64(p.highWater - 1)
-		f.leaving = true
-		p.touch() // it stays so until this replica is out of sync
+	row.PartitionMaxBytes, row.HighWatermark = p.maxFetchBytes(), int64(p.highWatermark)
+	if p.fetchState.leavingISR = p.wantsToLeaveISR(); p.fetchState.leavingISR {
+		row.FetchOffset = int64(p.highWatermark - 1)
+		f.requestsISRLeave = true
+		p.markFetchDirty() // it stays so until this replica is out of sync
 	}
-	if p.following.leaves || p.lacksRoom { // one batch is enough to see whether that is over
+	if p.fetchState.leavingISR || p.diskFull { // one batch is enough to see whether that is over
 		row.PartitionMaxBytes = 1
 	}
-	if p.following.isNamed && row == p.following.row {
+	if p.fetchState.inSession && row == p.fetchState.lastSent {
 		return 0
 	}
-	if !p.following.isNamed {
-		p.following.isNamed = true
-		f.named++
+	if !p.fetchState.inSession {
+		p.fetchState.inSession = true
+		f.sessionSize++
 	}
-	p.following.row = row
+	p.fetchState.lastSent = row
 	if n := len(request.Topics); n == 0 || request.Topics[n-1].TopicId != p.Log.TopicID {
 		request.Topics = append(request.Topics, protocol.FetchTopic{TopicId: p.Log.TopicID})
 		elements++

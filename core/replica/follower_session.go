@@ -9,10 +9,10 @@ import (
 // those that it does not name: they are fetched at the offset at which the follower named them last (rule S2). Partitions are not told of
 // such a fetch. They look when it matters.
 type Session struct {
-	manager     *Manager
-	follower    int32
-	brokerEpoch int64
-	fetched     task.Instant // when the last fetch came
+	manager       *Manager
+	follower      int32
+	brokerEpoch   int64
+	lastFetchTime task.Instant // when the last fetch came
 }
 
 // NewSession returns the session of a broker's process, which fetches now.
@@ -25,7 +25,7 @@ func (m *Manager) NewSession(follower int32, brokerEpoch int64) *Session {
 // Fetched notes a fetch. Those of a former process do not count (rule S18).
 func (s *Session) Fetched() {
 	if known := s.manager.options.BrokerEpochOf; known == nil || s.brokerEpoch >= known(s.follower) {
-		s.fetched = s.manager.env.Loop.Now()
+		s.lastFetchTime = s.manager.env.Loop.Now()
 	}
 }
 
@@ -39,30 +39,30 @@ func (p *Partition) FollowerStays(s *Session) {
 // FollowerLeaves is told that the session goes on without the partition.
 func (p *Partition) FollowerLeaves(s *Session) {
 	if f := p.followers.At(s.follower); f != nil && f.session == s {
-		f.caughtUp, f.session = p.lastCaughtUp(f), nil
+		f.lastCaughtUpTime, f.session = p.lastCaughtUp(f), nil
 	}
 }
 
 // lastCaughtUp returns when the follower last had everything that was there.
 func (p *Partition) lastCaughtUp(f *follower) task.Instant {
 	if mutant.On(mutant.UnnamedIsSilent) {
-		return f.caughtUp
+		return f.lastCaughtUpTime
 	}
-	if f.session != nil && f.stableEnd >= p.Log.End() {
-		return max(f.caughtUp, f.session.fetched)
+	if f.session != nil && f.durableEnd >= p.Log.End() {
+		return max(f.lastCaughtUpTime, f.session.lastFetchTime)
 	}
-	return f.caughtUp
+	return f.lastCaughtUpTime
 }
 
-// noteCaughtUp notes, before the log grows, until when the followers had everything.
-func (p *Partition) noteCaughtUp() {
-	if p.grown {
+// updateCaughtUpTimes notes, before the log grows, until when the followers had everything.
+func (p *Partition) updateCaughtUpTimes() {
+	if p.appendedInStep {
 		return
 	}
 	for _, f := range p.followers.All {
-		if f.session != nil && f.stableEnd >= p.Log.End() {
-			f.caughtUp = p.lastCaughtUp(f)
-			f.fetched, f.endThen = max(f.fetched, f.session.fetched), f.stableEnd
+		if f.session != nil && f.durableEnd >= p.Log.End() {
+			f.lastCaughtUpTime = p.lastCaughtUp(f)
+			f.lastFetchTime, f.leaderEndAtLastFetch = max(f.lastFetchTime, f.session.lastFetchTime), f.durableEnd
 		}
 	}
 }

@@ -18,32 +18,32 @@ import (
 // elect it, before this leader hears of it. So the high watermark is that of the maximal ISR: the one that is known to be committed,
 // and all that were asked for since (rule S3).
 
-// isrWatch is what a leader knows of the in-sync replicas beyond the committed ones.
-type isrWatch struct {
+// isrState is what a leader knows of the in-sync replicas beyond the committed ones.
+type isrState struct {
 	partitionEpoch int32
 	joining        []int32 // replicas that the controller was asked to add, and may have
-	review         bool    // the partition is among those to ask for
+	changeQueued   bool    // the partition is among those to ask for
 }
 
-// pace is how a follower keeps up.
-type pace struct {
-	brokerEpoch int64         // of the process that fetched last
-	caughtUp    task.Instant  // when it last had everything that the leader had then
-	fetched     task.Instant  // when it last fetched
-	endThen     record.Offset // where the leader's log ended at that time
-	session     *Session      // of its fetches; nil: each of them names the partition
+// fetchProgress is how a follower keeps up.
+type fetchProgress struct {
+	brokerEpoch          int64         // of the process that fetched last
+	lastCaughtUpTime     task.Instant  // when it last had everything that the leader had then
+	lastFetchTime        task.Instant  // when it last fetched
+	leaderEndAtLastFetch record.Offset // where the leader's log ended at that time
+	session              *Session      // of its fetches; nil: each of them names the partition
 }
 
-// note takes a fetch into account. A follower whose offset is where the log ended at its fetch before had caught up at that time: under
+// recordFetch takes a fetch into account. A follower whose offset is where the log ended at its fetch before had caught up at that time: under
 // load it never reaches the end of the moment.
-func (w *pace) note(now task.Instant, offset, end record.Offset) {
+func (w *fetchProgress) recordFetch(now task.Instant, offset, end record.Offset) {
 	switch {
 	case offset >= end:
-		w.caughtUp = now
-	case offset >= w.endThen:
-		w.caughtUp = max(w.caughtUp, w.fetched)
+		w.lastCaughtUpTime = now
+	case offset >= w.leaderEndAtLastFetch:
+		w.lastCaughtUpTime = max(w.lastCaughtUpTime, w.lastFetchTime)
 	}
-	w.fetched, w.endThen = now, end
+	w.lastFetchTime, w.leaderEndAtLastFetch = now, end
 }
 
 // CheckFollower says whether a fetch comes from the process that is registered for the broker. What a former process has is not what the
@@ -63,70 +63,70 @@ func (p *Partition) CheckFollower(id int32, brokerEpoch int64) error {
 		return protocol.ErrNotLeaderOrFollower
 	}
 	if brokerEpoch > f.brokerEpoch && !p.isVerifiedInSync(id) {
-		f.stableEnd = -1 // the follower has restarted and may have lost records; its end is unknown until a fetch of it is accepted
+		f.durableEnd = -1 // the follower has restarted and may have lost records; its end is unknown until a fetch of it is accepted
 	}
 	f.brokerEpoch = brokerEpoch
 	return nil
 }
 
-// mayJoin says whether a follower has all that is committed, and is the process that the controller knows (KIP-903). Before the log's end
+// canJoinISR says whether a follower has all that is committed, and is the process that the controller knows (KIP-903). Before the log's end
 // as of the election is reached, this leader does not know what is committed (KAFKA-7128). One that is silent still has what it had, and would be
 // taken out again at once.
-func (p *Partition) mayJoin(id int32, f *follower) bool {
+func (p *Partition) canJoinISR(id int32, f *follower) bool {
 	o := &p.manager.options
 	if mutant.On(mutant.JoinTogether) && slices.ContainsFunc(p.replicas, func(other int32) bool {
 		f := p.followers.At(other)
-		return f != nil && p.isLate(f)
+		return f != nil && p.isLagging(f)
 	}) {
 		return false
 	}
-	reachedEpochStart := f.stableEnd >= p.epochStart
+	reachedEpochStart := f.durableEnd >= p.epochStart
 	if mutant.On(mutant.JoinsBehindEpochStart) {
 		reachedEpochStart = true
 	}
-	hasCommitted := reachedEpochStart && f.stableEnd >= p.highWater && f.stableEnd >= 0
-	return hasCommitted && !p.isLate(f) && o.IsAlive(id) && f.brokerEpoch == o.BrokerEpochOf(id)
+	hasCommitted := reachedEpochStart && f.durableEnd >= p.highWatermark && f.durableEnd >= 0
+	return hasCommitted && !p.isLagging(f) && o.IsAlive(id) && f.brokerEpoch == o.BrokerEpochOf(id)
 }
 
-// isLate says whether a follower has not caught up for too long.
-func (p *Partition) isLate(f *follower) bool {
+// isLagging says whether a follower has not caught up for too long.
+func (p *Partition) isLagging(f *follower) bool {
 	return p.manager.env.Loop.Now().Sub(p.lastCaughtUp(f)) > p.manager.options.LagMax
 }
 
-// mayStay says whether a leader goes on counting on a replica that is in sync. A broker that came back with everything may be in sync while
+// canStayInISR says whether a leader goes on counting on a replica that is in sync. A broker that came back with everything may be in sync while
 // it is fenced: after a power cut it may have what others lack. But somebody leads now, and the controller takes no request that names a
 // fenced replica: then no other could leave either.
-func (p *Partition) mayStay(id int32, f *follower) bool {
-	return p.manager.options.IsAlive(id) && !p.isLate(f) && !p.lacksCommitted(f.stableEnd)
+func (p *Partition) canStayInISR(id int32, f *follower) bool {
+	return p.manager.options.IsAlive(id) && !p.isLagging(f) && !p.lacksCommitted(f.durableEnd)
 }
 
-// wantedISR returns the in-sync replicas that a leader wants: in the order of the replicas.
-func (p *Partition) wantedISR() (isr []int32) {
+// desiredISR returns the in-sync replicas that a leader wants: in the order of the replicas.
+func (p *Partition) desiredISR() (isr []int32) {
 	for _, id := range p.replicas {
 		f := p.followers.At(id)
-		if id == p.manager.self || f != nil && (p.isVerifiedInSync(id) && p.mayStay(id, f) || !p.isVerifiedInSync(id) && p.mayJoin(id, f)) {
+		if id == p.manager.self || f != nil && (p.isVerifiedInSync(id) && p.canStayInISR(id, f) || !p.isVerifiedInSync(id) && p.canJoinISR(id, f)) {
 			isr = append(isr, id)
 		}
 	}
 	return isr
 }
 
-// reviewISR has the controller asked if the in-sync replicas should be others.
-func (p *Partition) reviewISR() {
-	if p.role != roleLeader || p.watch.review || p.manager.options.AlterPartition == nil {
+// maybeAlterISR has the controller asked if the in-sync replicas should be others.
+func (p *Partition) maybeAlterISR() {
+	if p.role != roleLeader || p.isrState.changeQueued || p.manager.options.AlterPartition == nil {
 		return
 	}
-	if p.wantsISR() {
-		p.watch.review = true
-		p.manager.changes.add(p)
+	if p.needsISRChange() {
+		p.isrState.changeQueued = true
+		p.manager.isrChanges.add(p)
 	}
 }
 
-// wantsISR says whether the controller has to be asked: the in-sync replicas should be others, or nobody knows whether it has added one
+// needsISRChange says whether the controller has to be asked: the in-sync replicas should be others, or nobody knows whether it has added one
 // that was asked for and should not be in sync any more. Until that is known nothing is committed without that replica.
-func (p *Partition) wantsISR() bool {
-	wanted := p.wantedISR()
-	return len(wanted) != len(p.isr) || !containsAll(p.isr, wanted) || len(p.watch.joining) > 0 || p.hasUnverifiedISR()
+func (p *Partition) needsISRChange() bool {
+	wanted := p.desiredISR()
+	return len(wanted) != len(p.isr) || !containsAll(p.isr, wanted) || len(p.isrState.joining) > 0 || p.hasUnverifiedISR()
 }
 
 func containsAll(all, some []int32) bool {
@@ -136,35 +136,35 @@ func containsAll(all, some []int32) bool {
 // isrChanges are partitions whose in-sync replicas should change. A round sends all that are due, in as many
 // requests as it takes (rule T7), one request at a time.
 type isrChanges struct {
-	manager *Manager
-	due     ordered.Map[storage.LogNumber, *Partition]
-	round   []*Partition // of the current round
-	sent    int          // how many of them are in requests already
-	asking  bool
+	manager  *Manager
+	due      ordered.Map[storage.LogNumber, *Partition]
+	round    []*Partition // of the current round
+	sent     int          // how many of them are in requests already
+	inFlight bool
 }
 
 // AsksForISR says whether the controller was asked to change in-sync replicas that are led here, or is about to be.
-func (m *Manager) AsksForISR() bool { return m.changes.asking || m.changes.due.Len() > 0 }
+func (m *Manager) AsksForISR() bool { return m.isrChanges.inFlight || m.isrChanges.due.Len() > 0 }
 
-// isrPause is how long to wait after the controller could not be asked.
-const isrPause = 200 * time.Millisecond
+// isrRetryBackoff is how long to wait after the controller could not be asked.
+const isrRetryBackoff = 200 * time.Millisecond
 
 func (c *isrChanges) add(p *Partition) {
 	c.due.Set(p.Log.Number, p)
-	if c.due.Len() == 1 && !c.asking {
-		c.manager.env.Loop.Later(c.ask)
+	if c.due.Len() == 1 && !c.inFlight {
+		c.manager.env.Loop.Later(c.startRound)
 	}
 }
 
-// ask asks for all that is due.
-func (c *isrChanges) ask() {
+// startRound asks for all that is due.
+func (c *isrChanges) startRound() {
 	m := c.manager
-	if c.asking || c.due.Len() == 0 || m.stopped {
+	if c.inFlight || c.due.Len() == 0 || m.stopped {
 		return
 	}
 	c.round, c.sent = nil, 0
 	for _, p := range c.due.All {
-		p.watch.review = false
+		p.isrState.changeQueued = false
 		c.round = append(c.round, p)
 	}
 	c.due = ordered.Map[storage.LogNumber, *Partition]{}
@@ -179,7 +179,7 @@ func (c *isrChanges) sendNext() bool {
 	room := wire.ElementsMax(m.env.Limits, protocol.KeyAlterPartition, m.options.FrameBytesMax)
 	for ; c.sent < len(c.round) && !m.stopped; c.sent++ {
 		p := c.round[c.sent]
-		if p.role != roleLeader || m.byNumber.At(p.Log.Number) != p || !p.wantsISR() {
+		if p.role != roleLeader || m.byNumber.At(p.Log.Number) != p || !p.needsISRChange() {
 			continue
 		}
 		room -= 2 + len(p.replicas) // at most a topic, the partition and its ISR
@@ -191,17 +191,17 @@ func (c *isrChanges) sendNext() bool {
 			break
 		}
 		row := protocol.AlterPartitionRequestPartitionData{
-			PartitionIndex: p.ID, LeaderEpoch: int32(p.epoch), PartitionEpoch: p.watch.partitionEpoch,
+			PartitionIndex: p.ID, LeaderEpoch: int32(p.epoch), PartitionEpoch: p.isrState.partitionEpoch,
 		}
-		for _, id := range p.wantedISR() {
+		for _, id := range p.desiredISR() {
 			row.NewIsrWithEpochs = append(row.NewIsrWithEpochs, protocol.BrokerState{BrokerId: id, BrokerEpoch: m.options.BrokerEpochOf(id)})
-			if !slices.Contains(p.isr, id) && !slices.Contains(p.watch.joining, id) {
-				p.watch.joining = append(p.watch.joining, id)
+			if !slices.Contains(p.isr, id) && !slices.Contains(p.isrState.joining, id) {
+				p.isrState.joining = append(p.isrState.joining, id)
 			}
 		}
 		if mutant.On(mutant.ShrunkEarly) {
-			p.isr = p.wantedISR()
-			p.advance()
+			p.isr = p.desiredISR()
+			p.advanceHighWatermark()
 		}
 		if n := len(request.Topics); n == 0 || request.Topics[n-1].TopicId != p.Log.TopicID {
 			request.Topics = append(request.Topics, protocol.AlterPartitionRequestTopicData{TopicId: p.Log.TopicID})
@@ -212,69 +212,69 @@ func (c *isrChanges) sendNext() bool {
 	if len(request.Topics) == 0 {
 		return false
 	}
-	c.asking = true
-	m.options.AlterPartition(request, func(answer *protocol.AlterPartitionResponse) { c.answered(request, answer) })
+	c.inFlight = true
+	m.options.AlterPartition(request, func(answer *protocol.AlterPartitionResponse) { c.handleResponse(request, answer) })
 	return true
 }
 
-// answered takes the controller's answer over. What it agreed to comes with the metadata. A replica that was asked for goes on counting
+// handleResponse takes the controller's answer over. What it agreed to comes with the metadata. A replica that was asked for goes on counting
 // until then, but for one answer: INELIGIBLE_REPLICA alone says that the partition is as this leader knows it, and was not changed. Others
 // may come because the same was asked before, with success, and the answer got lost.
-func (c *isrChanges) answered(request *protocol.AlterPartitionRequest, answer *protocol.AlterPartitionResponse) {
+func (c *isrChanges) handleResponse(request *protocol.AlterPartitionRequest, response *protocol.AlterPartitionResponse) {
 	m := c.manager
-	if mutant.On(mutant.UnansweredISRIsFinal) && answer.ErrorCode == protocol.ErrRequestTimedOut {
+	if mutant.On(mutant.UnansweredISRIsFinal) && response.ErrorCode == protocol.ErrRequestTimedOut {
 		return
 	}
-	for _, topic := range answer.Topics {
+	for _, topic := range response.Topics {
 		for i := range topic.Partitions {
 			row := &topic.Partitions[i]
 			p := m.partitions[Key{topic.TopicId, row.PartitionIndex}]
-			isRefused := row.ErrorCode == protocol.ErrIneligibleReplica
+			isRejected := row.ErrorCode == protocol.ErrIneligibleReplica
 			if mutant.On(mutant.JoiningForgotten) {
-				isRefused = row.ErrorCode != protocol.ErrNone
+				isRejected = row.ErrorCode != protocol.ErrNone
 			}
-			if p != nil && isRefused && p.role == roleLeader && asWhenAsked(request, p) {
-				p.watch.joining = nil
-				p.advance()
+			if p != nil && isRejected && p.role == roleLeader && isUnchangedSince(request, p) {
+				p.isrState.joining = nil
+				p.advanceHighWatermark()
 			}
 		}
 	}
 	if c.sendNext() {
 		return
 	}
-	m.env.Loop.At(m.after(isrPause), func() {
-		c.asking = false
+	m.env.Loop.At(m.after(isrRetryBackoff), func() {
+		c.inFlight = false
 		for _, p := range c.round {
-			p.reviewISR()
+			p.maybeAlterISR()
 		}
-		c.ask()
+		c.startRound()
 	})
 }
 
-// asWhenAsked says whether the partition has not changed since the request.
-func asWhenAsked(request *protocol.AlterPartitionRequest, p *Partition) bool {
+// isUnchangedSince says whether the partition has not changed since the request.
+func isUnchangedSince(request *protocol.AlterPartitionRequest, p *Partition) bool {
 	for _, topic := range request.Topics {
 		for i := range topic.Partitions {
 			if row := &topic.Partitions[i]; topic.TopicId == p.Log.TopicID && row.PartitionIndex == p.ID {
-				return row.LeaderEpoch == int32(p.epoch) && row.PartitionEpoch == p.watch.partitionEpoch
+				return row.LeaderEpoch == int32(p.epoch) && row.PartitionEpoch == p.isrState.partitionEpoch
 			}
 		}
 	}
 	return false
 }
 
-// applyWatch takes over a change of the partition. Any change settles what was asked for before: the controller agreed with it, or
+// applyPartitionEpoch takes over a change of the partition. Any change settles what was asked for before: the controller agreed with it, or
 // will refuse it as being about an older state.
-func (p *Partition) applyWatch(partitionEpoch int32) {
-	if partitionEpoch != p.watch.partitionEpoch {
-		p.watch.partitionEpoch, p.watch.joining = partitionEpoch, nil
+func (p *Partition) applyPartitionEpoch(partitionEpoch int32) {
+	if partitionEpoch != p.isrState.partitionEpoch {
+		p.isrState.partitionEpoch, p.isrState.joining = partitionEpoch, nil
 	}
 }
 
 // maximalISR returns everybody who may be in sync for all that this leader knows.
 func (p *Partition) maximalISR() []int32 {
-	if len(p.watch.joining) == 0 {
+	if len(p.isrState.joining) == 0 {
 		return p.isr
 	}
-	return slices.Concat(p.isr, p.watch.joining)
+	return slices.Concat(p.isr, p.isrState.joining)
 }

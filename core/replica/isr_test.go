@@ -18,13 +18,13 @@ import (
 
 // leader is a broker that leads a partition alone, and has asked the controller to take broker 2 into the in-sync replicas.
 type leader struct {
-	machine   *simworld.Machine
-	replicas  *replica.Manager
-	partition *replica.Partition
-	answer    func(*protocol.AlterPartitionResponse)
-	wanted    int // how many in-sync replicas the controller was asked for last
-	fenced    bool
-	image     metadata.Image
+	machine          *simworld.Machine
+	replicas         *replica.Manager
+	partition        *replica.Partition
+	respond          func(*protocol.AlterPartitionResponse)
+	requestedISRSize int // how many in-sync replicas the controller was asked for last
+	fenced           bool
+	image            metadata.Image
 }
 
 func newLeader(t *testing.T) *leader {
@@ -44,11 +44,11 @@ func newLeader(t *testing.T) *leader {
 			LogConfigOf: func(string) storage.LogConfig { return storage.LogConfig{SegmentBytes: 1 << 20} },
 			RulesOf:     func(string) replica.Rules { return replica.Rules{} },
 			AlterPartition: func(m *protocol.AlterPartitionRequest, done func(*protocol.AlterPartitionResponse)) {
-				l.answer, l.wanted = done, len(m.Topics[0].Partitions[0].NewIsrWithEpochs)
+				l.respond, l.requestedISRSize = done, len(m.Topics[0].Partitions[0].NewIsrWithEpochs)
 			},
 		})
 	})
-	l.in(func() {})
+	l.inStep(func() {})
 	topic := protocol.UUID{1}
 	image := &l.image
 	partition := protocol.NewPartitionRecord()
@@ -58,7 +58,7 @@ func newLeader(t *testing.T) *leader {
 			t.Fatal(err)
 		}
 	}
-	l.in(func() {
+	l.inStep(func() {
 		l.replicas.Apply(image, []protocol.UUID{topic})
 		l.partition = l.replicas.Find(topic, 0)
 		if err := l.partition.CheckFollower(2, 7); err != nil {
@@ -66,14 +66,14 @@ func newLeader(t *testing.T) *leader {
 		}
 		l.partition.FollowerFetched(2, 0, 0)
 	})
-	if l.answer == nil {
+	if l.respond == nil {
 		t.Fatal("the controller was not asked")
 	}
 	return l
 }
 
-// in has f run within a step of the broker, and lets some time pass.
-func (l *leader) in(f func()) {
+// inStep has f run within a step of the broker, and lets some time pass.
+func (l *leader) inStep(f func()) {
 	l.machine.Do(f)
 	l.machine.Kernel.Run(l.machine.Kernel.Now().Add(100 * time.Millisecond))
 }
@@ -98,7 +98,7 @@ func TestARefusalThatMayBeAnAgreement(t *testing.T) {
 		answer.Topics = []protocol.AlterPartitionResponseTopicData{{
 			TopicId: protocol.UUID{1}, Partitions: []protocol.AlterPartitionResponsePartitionData{{ErrorCode: code}},
 		}}
-		l.in(func() { l.answer(answer) })
+		l.inStep(func() { l.respond(answer) })
 		b := record.NewBuilder(nil, 0, 0)
 		b.Append(0, nil, []byte("value"))
 		batch := b.Finish(0)
@@ -106,7 +106,7 @@ func TestARefusalThatMayBeAnAgreement(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		l.in(func() {
+		l.inStep(func() {
 			if _, err := l.partition.Append(batch, h, replica.AcksAll); err != nil {
 				t.Error(err)
 			}
@@ -121,10 +121,10 @@ func TestARefusalThatMayBeAnAgreement(t *testing.T) {
 func TestASilentFollowerDoesNotJoin(t *testing.T) {
 	for _, silent := range []bool{false, true} {
 		l := newLeader(t)
-		first := l.answer
+		first := l.respond
 		l.machine.Kernel.Run(l.machine.Kernel.Now().Add(2 * time.Hour))
-		l.wanted = 0
-		l.in(func() {
+		l.requestedISRSize = 0
+		l.inStep(func() {
 			if !silent {
 				l.partition.FollowerFetched(2, 0, 0)
 			}
@@ -135,7 +135,7 @@ func TestASilentFollowerDoesNotJoin(t *testing.T) {
 			first(answer)
 		})
 		l.machine.Kernel.Run(l.machine.Kernel.Now().Add(time.Second))
-		if asked := l.wanted == 2; asked == silent {
+		if asked := l.requestedISRSize == 2; asked == silent {
 			t.Errorf("a follower that is silent: %t; the controller is asked to add it: %t", silent, asked)
 		}
 	}
@@ -150,17 +150,17 @@ func TestAFencedReplicaDoesNotStayInSync(t *testing.T) {
 		if err := l.image.Apply(protocol.Record{Message: change, Version: 1}, 1); err != nil {
 			t.Fatal(err)
 		}
-		l.in(func() {
-			l.answer(protocol.NewAlterPartitionResponse())
+		l.inStep(func() {
+			l.respond(protocol.NewAlterPartitionResponse())
 			l.replicas.Apply(&l.image, []protocol.UUID{{1}})
 		})
-		l.fenced, l.wanted = fenced, 0
+		l.fenced, l.requestedISRSize = fenced, 0
 		for range 4 {
 			l.machine.Kernel.Run(l.machine.Kernel.Now().Add(10 * time.Minute))
-			l.in(func() { l.partition.FollowerFetched(2, 0, 0) })
+			l.inStep(func() { l.partition.FollowerFetched(2, 0, 0) })
 		}
-		if left := l.wanted == 1; left != fenced {
-			t.Errorf("fenced %t: the controller is asked for %d replicas", fenced, l.wanted)
+		if left := l.requestedISRSize == 1; left != fenced {
+			t.Errorf("fenced %t: the controller is asked for %d replicas", fenced, l.requestedISRSize)
 		}
 	}
 }
@@ -175,8 +175,8 @@ func TestDeletedRecordsAreNotGoneWhileAFencedReplicaInSyncHasThem(t *testing.T) 
 		t.Fatal(err)
 	}
 	l.fenced = true
-	l.in(func() { l.replicas.Apply(&l.image, []protocol.UUID{topic}) })
-	l.in(func() { l.partition.FollowerFetched(2, 0, -1) })
+	l.inStep(func() { l.replicas.Apply(&l.image, []protocol.UUID{topic}) })
+	l.inStep(func() { l.partition.FollowerFetched(2, 0, -1) })
 	if low := l.partition.LowWatermark(); low != -1 {
 		t.Errorf("the low watermark is %d, and broker 2 has not said where its log starts", low)
 	}
@@ -190,8 +190,8 @@ func TestANewProcessDoesNotJoinForWhatTheFormerOneHad(t *testing.T) {
 		TopicId: protocol.UUID{1}, Partitions: []protocol.AlterPartitionResponsePartitionData{{ErrorCode: protocol.ErrIneligibleReplica}},
 	}}
 	l.fenced = true
-	l.in(func() { l.answer(refusal) })
-	l.in(func() {
+	l.inStep(func() { l.respond(refusal) })
+	l.inStep(func() {
 		if err := l.partition.CheckFollower(2, 8); err != nil {
 			t.Error(err)
 		}

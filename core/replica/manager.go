@@ -47,11 +47,11 @@ type Options struct {
 
 // OnLeaderChange has f called for every replica here that has another leader or another leader epoch, or was dropped. For a replica
 // that leads on in a later epoch it is called too: what was built on the epoch before does not count any more.
-func (m *Manager) OnLeaderChange(f func(*Partition)) { m.leaderChanged = f }
+func (m *Manager) OnLeaderChange(f func(*Partition)) { m.onLeaderChange = f }
 
-func (m *Manager) tellLeader(p *Partition) {
-	if m.leaderChanged != nil {
-		m.leaderChanged(p)
+func (m *Manager) notifyLeaderChange(p *Partition) {
+	if m.onLeaderChange != nil {
+		m.onLeaderChange(p)
 	}
 }
 
@@ -63,30 +63,30 @@ type Key struct {
 
 // Manager holds the replicas of a broker and applies the image to them.
 type Manager struct {
-	env        env.Env
-	options    Options
-	self       int32
-	directory  *storage.Directory
-	partitions map[Key]*Partition
-	byNumber   ordered.Map[storage.LogNumber, *Partition]
-	fetchers   ordered.Map[int32, *fetcher]
-	grown      []*Partition
-	telling    bool                                       // who waits, of what has grown
-	told       []func()                                   // due after that
-	deleting   ordered.Map[storage.LogNumber, *Partition] // may have waits for their low watermark
-	stopped    bool
-	traffic    ordered.Map[string, *Traffic] // by topic and id
-	news       news
-	changes    isrChanges
+	env            env.Env
+	options        Options
+	self           int32
+	directory      *storage.Directory
+	partitions     map[Key]*Partition
+	byNumber       ordered.Map[storage.LogNumber, *Partition]
+	fetchers       ordered.Map[int32, *fetcher]
+	appendedInStep []*Partition
+	notifying      bool                                       // who waits, of what has grown
+	afterNotify    []func()                                   // due after that
+	deleting       ordered.Map[storage.LogNumber, *Partition] // may have waits for their low watermark
+	stopped        bool
+	traffic        ordered.Map[string, *Traffic] // by topic and id
+	changeLog      changeLog
+	isrChanges     isrChanges
 
 	backpressure backpressure
 
-	unverified []*Partition // have unverified replicas, as of the last Apply
-	dataLosses int64
-	asLeader   copyQuota // of slowed partitions that lead here, together
-	asFollower copyQuota // of those that follow
-	// leaderChanged, if not nil, is told of partitions whose leader or epoch changed.
-	leaderChanged func(*Partition)
+	unverified    []*Partition // have unverified replicas, as of the last Apply
+	dataLosses    int64
+	leaderQuota   replicationQuota // of slowed partitions that lead here, together
+	followerQuota replicationQuota // of those that follow
+	// onLeaderChange, if not nil, is told of partitions whose leader or epoch changed.
+	onLeaderChange func(*Partition)
 }
 
 // NewManager returns a manager for the directory's logs. It leads and follows nothing before Apply.
@@ -94,11 +94,11 @@ func NewManager(e env.Env, directory *storage.Directory, o Options) *Manager {
 	m := &Manager{
 		env: e, options: o, self: o.Self, directory: directory, partitions: make(map[Key]*Partition),
 	}
-	m.news.manager, m.changes.manager = m, m
+	m.changeLog.manager, m.isrChanges.manager = m, m
 	m.backpressure = backpressure{manager: m, catchUps: make(map[int32]catchUp)}
-	m.asLeader.rate, m.asFollower.rate = o.LeaderRate, o.FollowerRate
-	e.Loop.AtStepEnd(m.wakeGrown)
-	m.keepHouse()
+	m.leaderQuota.rate, m.followerQuota.rate = o.LeaderRate, o.FollowerRate
+	e.Loop.AtStepEnd(m.wakeAppendWatchers)
+	m.startBackgroundTasks()
 	return m
 }
 
@@ -123,6 +123,12 @@ func (m *Manager) Next(after storage.LogNumber) *Partition {
 	return m.byNumber.At(numbers[i])
 }
 
+// Numbers returns the numbers of the logs of the replicas here, ascending.
+func (m *Manager) Numbers() []storage.LogNumber { return slices.Clone(m.byNumber.Keys()) }
+
+// ByNumber returns the replica with this log, or nil.
+func (m *Manager) ByNumber(n storage.LogNumber) *Partition { return m.byNumber.At(n) }
+
 // All walks the replicas here by the number of their logs.
 func (m *Manager) All(yield func(*Partition) bool) {
 	for _, p := range m.byNumber.All {
@@ -135,28 +141,28 @@ func (m *Manager) All(yield func(*Partition) bool) {
 // WhenTold has f called when all who wait were told of what is happening now: a fetch that is told of one partition after another looks
 // once.
 func (m *Manager) WhenTold(f func()) {
-	if m.telling {
-		m.told = append(m.told, f)
+	if m.notifying {
+		m.afterNotify = append(m.afterNotify, f)
 	} else {
 		m.env.Loop.Later(f)
 	}
 }
 
-// wakeGrown wakes the fetches of followers, once a step for all that was appended.
-func (m *Manager) wakeGrown() {
-	m.telling = true
-	for i, p := range m.grown {
-		p.grown = false
-		m.grown[i] = nil
-		p.appended.wakeFor(m.env.Probe, env.MarkFetchWokenByAppend)
+// wakeAppendWatchers wakes the fetches of followers, once a step for all that was appended.
+func (m *Manager) wakeAppendWatchers() {
+	m.notifying = true
+	for i, p := range m.appendedInStep {
+		p.appendedInStep = false
+		m.appendedInStep[i] = nil
+		p.appendWatchers.wakeWithProbe(m.env.Probe, env.MarkFetchWokenByAppend)
 	}
-	m.grown = m.grown[:0]
-	m.telling = false
-	for i, f := range m.told {
-		m.told[i] = nil
+	m.appendedInStep = m.appendedInStep[:0]
+	m.notifying = false
+	for i, f := range m.afterNotify {
+		m.afterNotify[i] = nil
 		f()
 	}
-	m.told = m.told[:0]
+	m.afterNotify = m.afterNotify[:0]
 }
 
 // Apply makes the replicas of the topics what the image says: made, dropped, leading or following. After Stop it does nothing: a
@@ -179,20 +185,20 @@ func (m *Manager) Apply(image *metadata.Image, topics []protocol.UUID) {
 		}
 		for _, partition := range t.Partitions.All {
 			if p := m.applyPartition(partition, minISR, config, rules); p != nil {
-				p.slow(slowed)
+				p.setThrottle(slowed)
 			}
 		}
 	}
-	m.brokersMayHaveChanged()
-	m.reviewAllUnverified()
+	m.recheckDeleteWaits()
+	m.maybeVerifyAllISRs()
 }
 
 func (m *Manager) applyPartition(partition *metadata.Partition, minISR int, config storage.LogConfig, rules Rules) *Partition {
 	key := Key{partition.TopicID, partition.ID}
 	p := m.partitions[key]
-	if !contains(partition.Replicas, m.self) {
+	if !slices.Contains(partition.Replicas, m.self) {
 		if p != nil { // whoever is in sync has all that is committed, and this broker is not needed any more
-			m.news.addLeft(p, partition.Replicas)
+			m.changeLog.addRemoved(p, partition.Replicas)
 			m.drop(p)
 		}
 		return nil
@@ -205,7 +211,7 @@ func (m *Manager) applyPartition(partition *metadata.Partition, minISR int, conf
 	}
 	p.Log.Configure(config)
 	p.Rules = rules
-	p.apply(partition, minISR)
+	p.applyMetadata(partition, minISR)
 	return p
 }
 
@@ -216,10 +222,10 @@ func (m *Manager) open(key Key, topic string) *Partition {
 		log = m.directory.Create(key.Topic, key.Partition, topic+"-"+strconv.Itoa(int(key.Partition)))
 	}
 	p := &Partition{
-		Topic: topic, ID: key.Partition, Log: log, manager: m, traffic: m.trafficOf(topic, key.Topic), leader: metadata.NoLeader, epoch: -1, highWater: log.Start(),
+		Topic: topic, ID: key.Partition, Log: log, manager: m, traffic: m.trafficOf(topic, key.Topic), leader: metadata.NoLeader, epoch: -1, highWatermark: log.Start(),
 	}
-	log.OnStable(p.onStable)
-	log.KeepDeletes(p.leastEnd)
+	log.OnStable(p.onDurable)
+	log.KeepDeletes(p.minReplicaEnd)
 	m.partitions[key] = p
 	m.byNumber.Set(log.Number, p)
 	return p
@@ -243,17 +249,17 @@ func (m *Manager) drop(p *Partition) {
 	m.byNumber.Delete(p.Log.Number)
 	p.stopFollowing()
 	p.role = roleNone
-	if p.byStable.isParked() || p.byHW.isParked() {
+	if p.durableWaits.hasWaits() || p.commitWaits.hasWaits() {
 		m.env.Probe.Sometimes(env.MarkProduceLostTopic)
 	}
-	p.byStable.fail(protocol.ErrNotLeaderOrFollower)
-	p.byHW.fail(protocol.ErrNotLeaderOrFollower)
-	p.byLow.fail(protocol.ErrUnknownTopicOrPartition)
+	p.durableWaits.failAll(protocol.ErrNotLeaderOrFollower)
+	p.commitWaits.failAll(protocol.ErrNotLeaderOrFollower)
+	p.deleteWaits.failAll(protocol.ErrUnknownTopicOrPartition)
 	m.deleting.Delete(p.Log.Number)
 	m.directory.Drop(p.Log)
-	p.visible.wakeFor(m.env.Probe, env.MarkFetchWokenByDeletion)
-	p.appended.wake()
-	m.tellLeader(p)
+	p.visibilityWatchers.wakeWithProbe(m.env.Probe, env.MarkFetchWokenByDeletion)
+	p.appendWatchers.wake()
+	m.notifyLeaderChange(p)
 }
 
 // DropStrays drops logs of topics that the image does not know, and of partitions that were moved to other brokers. Requires: the image
@@ -265,11 +271,11 @@ func (m *Manager) DropStrays(image *metadata.Image) {
 			continue
 		}
 		p := image.Partition(l.TopicID, l.Partition)
-		if p != nil && contains(p.Replicas, m.self) {
+		if p != nil && slices.Contains(p.Replicas, m.self) {
 			continue
 		}
 		if strays = append(strays, l); p != nil {
-			m.news.addLeft(&Partition{Log: l}, p.Replicas)
+			m.changeLog.addRemoved(&Partition{Log: l}, p.Replicas)
 		}
 	}
 	if mutant.On(mutant.StraysStay) {
@@ -284,19 +290,10 @@ func (m *Manager) DropStrays(image *metadata.Image) {
 func (m *Manager) Fail() {
 	m.Stop()
 	for _, p := range m.byNumber.All {
-		p.byStable.fail(protocol.ErrKafkaStorageError)
-		p.byHW.fail(protocol.ErrKafkaStorageError)
-		p.byLow.fail(protocol.ErrKafkaStorageError)
+		p.durableWaits.failAll(protocol.ErrKafkaStorageError)
+		p.commitWaits.failAll(protocol.ErrKafkaStorageError)
+		p.deleteWaits.failAll(protocol.ErrKafkaStorageError)
 	}
-}
-
-func contains(list []int32, id int32) bool {
-	for _, x := range list {
-		if x == id {
-			return true
-		}
-	}
-	return false
 }
 
 // after returns the instant d from now.

@@ -24,18 +24,18 @@ func TestThePlainModelTellsTheStories(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var s story
-		var m plain
+		var s script
+		var m referenceModel
 		for line := range strings.SplitSeq(string(text), "\n") {
 			command, _, _ := strings.Cut(line, " ")
-			if !slices.Contains(plainCommands, command) {
+			if !slices.Contains(modelCommands, command) {
 				if slices.Contains(otherCommands, command) {
 					break // the model knows nothing of that
 				}
 				continue // a remark, or what came of a command
 			}
-			came := s.tell(line)
-			if !m.tell(&s, line) {
+			came := s.runCommand(line)
+			if !m.applyCommand(&s, line) {
 				break
 			}
 			for i, said := range came {
@@ -56,25 +56,25 @@ func TestThePlainModelTellsTheStories(t *testing.T) {
 }
 
 var (
-	plainCommands = []string{"cluster", "elect", "isr", "produce", "slow", "fast", "cut", "heal", "crash", "power", "start", "tick", "state"}
+	modelCommands = []string{"cluster", "elect", "isr", "produce", "slow", "fast", "cut", "heal", "crash", "power", "start", "tick", "state"}
 	otherCommands = []string{"replicas", "fence", "delete"}
 )
 
-// plain is a cluster of modelled replicas.
-type plain struct {
-	all    []*replicas.Replica
-	isDown map[int]bool
-	isSlow map[int]bool
-	cuts   map[[2]int]bool
-	minISR int32
+// referenceModel is a cluster of modelled replicas.
+type referenceModel struct {
+	all      []*replicas.Replica
+	isDown   map[int]bool
+	isSlow   map[int]bool
+	isolated map[[2]int]bool
+	minISR   int32
 }
 
-// tell does to the model what a command did to the brokers. It returns false if it does not know how.
-func (m *plain) tell(s *story, line string) bool {
+// applyCommand does to the model what a command did to the brokers. It returns false if it does not know how.
+func (m *referenceModel) applyCommand(s *script, line string) bool {
 	patient := false
 	switch s.words[0] {
 	case "cluster":
-		*m = plain{isDown: make(map[int]bool), isSlow: make(map[int]bool), cuts: make(map[[2]int]bool), minISR: 1}
+		*m = referenceModel{isDown: make(map[int]bool), isSlow: make(map[int]bool), isolated: make(map[[2]int]bool), minISR: 1}
 		if _, err := fmt.Sscanf(line[strings.Index(line, "min="):], "min=%d", &m.minISR); err != nil || strings.Count(line, "=") > 1 {
 			return false
 		}
@@ -93,7 +93,7 @@ func (m *plain) tell(s *story, line string) bool {
 	case "slow", "fast":
 		m.isSlow[s.number(1)] = s.words[0] == "slow"
 	case "cut", "heal":
-		m.cuts[[2]int{s.number(1), s.number(2)}] = s.words[0] == "cut"
+		m.isolated[[2]int{s.number(1), s.number(2)}] = s.words[0] == "cut"
 	case "crash", "power":
 		m.isDown[s.number(1)] = true
 	case "start": // what was not stable may be gone or not, and high watermarks are not kept
@@ -109,12 +109,12 @@ func (m *plain) tell(s *story, line string) bool {
 	case "state":
 		return true
 	}
-	m.settle(s, patient)
+	m.converge(s, patient)
 	return true
 }
 
-// settle has everybody learn, sync and fetch. A slow disk syncs only what is given time.
-func (m *plain) settle(s *story, patient bool) {
+// converge has everybody learn, sync and fetch. A slow disk syncs only what is given time.
+func (m *referenceModel) converge(s *script, patient bool) {
 	p := s.partition()
 	now := replicas.Partition{
 		Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch, Replicas: p.Replicas, ISR: p.ISR, MinISR: m.minISR,
@@ -125,7 +125,7 @@ func (m *plain) settle(s *story, patient bool) {
 				continue
 			}
 			r.Learn(now)
-			if leader := int(now.Leader); leader > 0 && !m.isDown[leader] && !m.cuts[[2]int{i + 1, leader}] && !m.cuts[[2]int{leader, i + 1}] {
+			if leader := int(now.Leader); leader > 0 && !m.isDown[leader] && !m.isolated[[2]int{i + 1, leader}] && !m.isolated[[2]int{leader, i + 1}] {
 				r.Fetch(m.all[leader-1], 100)
 			}
 			if !m.isSlow[i+1] || patient {
@@ -136,7 +136,7 @@ func (m *plain) settle(s *story, patient bool) {
 }
 
 // state describes a replica as the brokers do, without its records.
-func (m *plain) state(i int) string {
+func (m *referenceModel) state(i int) string {
 	r := m.all[i]
 	does := fmt.Sprintf("follows %d", r.Knows.Leader)
 	switch {

@@ -36,10 +36,10 @@ const (
 
 // follower is what a leader knows of one of its followers.
 type follower struct {
-	stableEnd   record.Offset // what it last fetched from; -1 before it did in this epoch
-	stableStart record.Offset // where its log starts, as it last said; -1 before it did
-	backlog     backlog
-	pace
+	durableEnd   record.Offset // what it last fetched from; -1 before it did in this epoch
+	durableStart record.Offset // where its log starts, as it last said; -1 before it did
+	backlog      backlog
+	fetchProgress
 }
 
 // Partition is one replica of a partition on this broker.
@@ -49,29 +49,29 @@ type Partition struct {
 	Log   *storage.Log
 	Rules Rules // for produced batches
 
-	manager    *Manager
-	traffic    *Traffic // of its topic
-	role       role
-	leader     int32
-	epoch      record.LeaderEpoch
-	epochStart record.Offset // the log's end when we became leader
-	lacksRoom  bool          // a follower's disk had none for what the leader sent last
-	isr        []int32
-	replicas   []int32
-	settled    int // how many replicas it has, or had before its move
-	minISR     int
-	followers  ordered.Map[int32, *follower]
-	highWater  record.Offset
-	byStable   parked   // acks=1
-	byHW       parked   // acks=all
-	byLow      parked   // deletions
-	visible    watchers // woken when what consumers may see changes, or leadership
-	appended   watchers // woken when the end grows
-	grown      bool     // appended to in this step
-	unsaid     unsaid
-	following  following
-	watch      isrWatch
-	slowed     slowed
+	manager            *Manager
+	traffic            *Traffic // of its topic
+	role               role
+	leader             int32
+	epoch              record.LeaderEpoch
+	epochStart         record.Offset // the log's end when we became leader
+	diskFull           bool          // a follower's disk had none for what the leader sent last
+	isr                []int32
+	replicas           []int32
+	replicationFactor  int // how many replicas it has, or had before its move
+	minISR             int
+	followers          ordered.Map[int32, *follower]
+	highWatermark      record.Offset
+	durableWaits       waitQueue   // acks=1
+	commitWaits        waitQueue   // acks=all
+	deleteWaits        waitQueue   // deletions
+	visibilityWatchers watcherList // woken when what consumers may see changes, or leadership
+	appendWatchers     watcherList // woken when the end grows
+	appendedInStep     bool        // appended to in this step
+	unlogged           unloggedChange
+	fetchState         fetchState
+	isrState           isrState
+	throttle           replicaThrottle
 	producerPacing
 
 	verification verification
@@ -84,10 +84,10 @@ func (p *Partition) Leader() (int32, record.LeaderEpoch) { return p.leader, p.ep
 func (p *Partition) IsLeader() bool { return p.role == roleLeader }
 
 // HighWatermark returns the high watermark: exclusive, never above the stable end here.
-func (p *Partition) HighWatermark() record.Offset { return p.highWater }
+func (p *Partition) HighWatermark() record.Offset { return p.highWatermark }
 
 // VisibleEnd returns the end of what a consumer may be sent (rule S4).
-func (p *Partition) VisibleEnd() record.Offset { return min(p.highWater, p.Log.StableEnd()) }
+func (p *Partition) VisibleEnd() record.Offset { return min(p.highWatermark, p.Log.StableEnd()) }
 
 // CommittedEnd returns the end of what a consumer of committed records may be sent: the last stable offset. Every transaction that began
 // below it has ended.
@@ -136,29 +136,29 @@ func (p *Partition) Append(batch []byte, h record.Header, acks Acks) (Appended, 
 	if p.role != roleLeader {
 		return Appended{}, protocol.ErrNotLeaderOrFollower
 	}
-	isUnderMinISR := len(p.isr) < p.minimumISR()
-	if mutant.On(mutant.UnheardNotCounted) && p.heard() < p.minimumISR() {
+	isUnderMinISR := len(p.isr) < p.effectiveMinISR()
+	if mutant.On(mutant.UnheardNotCounted) && p.fetchingISRCount() < p.effectiveMinISR() {
 		isUnderMinISR = true
 	}
 	if acks == AcksAll && isUnderMinISR {
 		return Appended{}, fmt.Errorf("%w: %d of min.insync.replicas=%d are in sync",
-			protocol.ErrNotEnoughReplicas, len(p.isr), p.minimumISR())
+			protocol.ErrNotEnoughReplicas, len(p.isr), p.effectiveMinISR())
 	}
-	again, err := p.Log.CheckProducer(&h)
+	duplicate, err := p.Log.CheckProducer(&h)
 	if err != nil {
 		return Appended{}, err
 	}
-	if again != nil {
+	if duplicate != nil {
 		p.manager.env.Probe.Sometimes(env.MarkProduceDuplicate)
-		return Appended{again.Base, again.End, true, again.Timestamp}, nil
+		return Appended{duplicate.Base, duplicate.End, true, duplicate.Timestamp}, nil
 	}
-	p.noteCaughtUp()
+	p.updateCaughtUpTimes()
 	base, err := p.Log.AppendAsLeader(batch, h, p.epoch)
 	if err != nil {
 		return Appended{}, appendError(err)
 	}
-	p.traffic.produced(&h, len(batch))
-	p.noteGrown()
+	p.traffic.recordProduce(&h, len(batch))
+	p.markAppended()
 	return Appended{Base: base, End: p.Log.End()}, nil
 }
 
@@ -178,7 +178,7 @@ func (p *Partition) MayAppend(bytes int) error {
 	if p.role != roleLeader {
 		return protocol.ErrNotLeaderOrFollower
 	}
-	if len(p.isr) < p.minimumISR() {
+	if len(p.isr) < p.effectiveMinISR() {
 		return protocol.ErrNotEnoughReplicas
 	}
 	return appendError(p.Log.MayAppend(bytes))
@@ -190,10 +190,10 @@ func (p *Partition) AwaitRoom(f func()) { p.manager.directory.AwaitRoom(f) }
 // Await ends the wait when the acknowledgement is due: at once, or when what it waits for has happened. Its error is
 // NOT_LEADER_OR_FOLLOWER when this broker stops leading before.
 func (p *Partition) Await(a Appended, acks Acks, w *Wait) {
-	queue := &p.byStable
+	queue := &p.durableWaits
 	reached := p.Log.StableEnd()
 	if acks == AcksAll {
-		queue, reached = &p.byHW, p.highWater
+		queue, reached = &p.commitWaits, p.highWatermark
 	}
 	if mutant.On(mutant.DuplicateAnsweredEarly) && a.Duplicate {
 		reached = a.End
@@ -206,53 +206,53 @@ func (p *Partition) Await(a Appended, acks Acks, w *Wait) {
 		p.manager.env.Probe.Sometimes(env.MarkProduceDuplicateParked)
 	}
 	p.manager.env.Probe.Sometimes(env.MarkProduceParked)
-	queue.park(w, a.End)
+	queue.add(w, a.End)
 }
 
-// heard returns how many replicas in sync this leader has heard of, with itself.
-func (p *Partition) heard() int {
+// fetchingISRCount returns how many replicas in sync this leader has heard of, with itself.
+func (p *Partition) fetchingISRCount() int {
 	n := 1
 	for _, id := range p.isr {
-		if f := p.followers.At(id); f != nil && f.stableEnd >= 0 {
+		if f := p.followers.At(id); f != nil && f.durableEnd >= 0 {
 			n++
 		}
 	}
 	return n
 }
 
-// minimumISR returns how many replicas must be in sync: min.insync.replicas, but no more than there are. Those that a move adds count
+// effectiveMinISR returns how many replicas must be in sync: min.insync.replicas, but no more than there are. Those that a move adds count
 // from its end on: a partition takes records while it is moved.
-func (p *Partition) minimumISR() int { return min(p.minISR, p.settled) }
+func (p *Partition) effectiveMinISR() int { return min(p.minISR, p.replicationFactor) }
 
-// noteGrown remembers that followers have something to fetch; they are woken at the end of the step, so that one answer
+// markAppended remembers that followers have something to fetch; they are woken at the end of the step, so that one answer
 // carries all of it.
-func (p *Partition) noteGrown() {
-	if !p.grown {
-		p.grown = true
-		p.manager.grown = append(p.manager.grown, p)
+func (p *Partition) markAppended() {
+	if !p.appendedInStep {
+		p.appendedInStep = true
+		p.manager.appendedInStep = append(p.manager.appendedInStep, p)
 	}
 }
 
-// onStable is told that the log's stable end moved, or its stable start.
-func (p *Partition) onStable() {
+// onDurable is told that the log's stable end moved, or its stable start.
+func (p *Partition) onDurable() {
 	switch p.role {
 	case roleLeader:
-		if p.byStable.reach(p.Log.StableEnd()) {
+		if p.durableWaits.completeUpTo(p.Log.StableEnd()) {
 			p.manager.env.Probe.Sometimes(env.MarkProduceAnsweredAtStableEnd)
 		}
-		p.advance()
-		p.lowMayHaveMoved()
+		p.advanceHighWatermark()
+		p.completeDeleteWaits()
 	case roleFollower:
-		p.learnCommitted()
-		p.touch()
-		p.following.by.wake.Raise()
+		p.updateFollowerHighWatermark()
+		p.markFetchDirty()
+		p.fetchState.fetcher.wake.Raise()
 	case roleNone:
 	}
 }
 
-// advance moves the high watermark as far as the ISR allows (rule S3).
-func (p *Partition) advance() {
-	if p.role != roleLeader || len(p.isr) < p.minimumISR() {
+// advanceHighWatermark moves the high watermark as far as the ISR allows (rule S3).
+func (p *Partition) advanceHighWatermark() {
+	if p.role != roleLeader || len(p.isr) < p.effectiveMinISR() {
 		return
 	}
 	least, isr := p.Log.StableEnd(), p.maximalISR()
@@ -270,49 +270,49 @@ func (p *Partition) advance() {
 		if f == nil {
 			return
 		}
-		least = min(least, f.stableEnd)
+		least = min(least, f.durableEnd)
 	}
-	if least > p.highWater {
+	if least > p.highWatermark {
 		p.setHighWatermark(least)
 	}
 }
 
 func (p *Partition) setHighWatermark(to record.Offset) {
 	assert.That(to <= p.Log.StableEnd(), "the high watermark does not pass the stable end")
-	p.highWater = to
+	p.highWatermark = to
 	p.Log.Settle(to)
 	if p.role == roleLeader {
-		p.byHW.reach(to)
+		p.commitWaits.completeUpTo(to)
 	}
-	p.visible.wakeFor(p.manager.env.Probe, env.MarkFetchWokenByHighWatermark)
+	p.visibilityWatchers.wakeWithProbe(p.manager.env.Probe, env.MarkFetchWokenByHighWatermark)
 }
 
 // FollowerFetched is told that a follower fetched from the offset: everything below it is stable there (rule S2), and so
 // is the start of its log, or -1 if it did not say.
-func (p *Partition) FollowerFetched(id int32, stableEnd, stableStart record.Offset) {
+func (p *Partition) FollowerFetched(id int32, durableEnd, durableStart record.Offset) {
 	f := p.followers.At(id)
-	if f == nil || stableEnd > p.Log.End() {
+	if f == nil || durableEnd > p.Log.End() {
 		return
 	}
 	p.manager.env.Probe.Sometimes(env.MarkFollowerFetched)
-	advanced := stableEnd > f.stableEnd
-	f.stableEnd, f.stableStart = stableEnd, stableStart
-	f.note(p.manager.env.Loop.Now(), stableEnd, p.Log.End())
+	advanced := durableEnd > f.durableEnd
+	f.durableEnd, f.durableStart = durableEnd, durableStart
+	f.recordFetch(p.manager.env.Loop.Now(), durableEnd, p.Log.End())
 	if advanced {
 		p.creditFetch(id, f)
 	}
-	p.advance()
-	p.lowMayHaveMoved()
-	if !slices.Contains(p.isr, id) || p.lacksCommitted(stableEnd) {
-		p.reviewISR()
+	p.advanceHighWatermark()
+	p.completeDeleteWaits()
+	if !slices.Contains(p.isr, id) || p.lacksCommitted(durableEnd) {
+		p.maybeAlterISR()
 	}
-	p.reviewUnverified()
+	p.maybeVerifyISR()
 }
 
 // FollowerHolds returns where the follower's log starts and ends, as it last reported to this leader; the end is -1 if it did not.
 func (p *Partition) FollowerHolds(id int32) (start, end record.Offset) {
 	if f := p.followers.At(id); f != nil {
-		return f.stableStart, f.stableEnd
+		return f.durableStart, f.durableEnd
 	}
 	return -1, -1
 }
@@ -320,37 +320,42 @@ func (p *Partition) FollowerHolds(id int32) (start, end record.Offset) {
 // ISR returns the in-sync replicas as this broker knows them.
 func (p *Partition) ISR() []int32 { return p.isr }
 
+// InSync returns, of a leader, how many replicas are in sync, how many there are, and how many acks=all needs.
+func (p *Partition) InSync() (inSync, replicas, least int) {
+	return len(p.isr), len(p.replicas), p.effectiveMinISR()
+}
+
 // IsInSync says whether the broker is one of them.
 func (p *Partition) IsInSync(id int32) bool { return slices.Contains(p.isr, id) }
 
-// apply takes over what the image says of the partition.
-func (p *Partition) apply(m *metadata.Partition, minISR int) {
+// applyMetadata takes over what the image says of the partition.
+func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 	before := p.isr
-	p.replicas, p.isr, p.minISR, p.settled = m.Replicas, m.ISR, minISR, len(m.Before())
+	p.replicas, p.isr, p.minISR, p.replicationFactor = m.Replicas, m.ISR, minISR, len(m.Before())
 	if mutant.On(mutant.CopyNeededForWrites) {
-		p.settled = len(m.Replicas)
+		p.replicationFactor = len(m.Replicas)
 	}
-	p.applyWatch(m.PartitionEpoch)
+	p.applyPartitionEpoch(m.PartitionEpoch)
 	p.applyUnverified(m)
 	epoch := record.LeaderEpoch(m.LeaderEpoch)
 	was := p.role
 	changed := epoch != p.epoch || m.Leader != p.leader
 	if !changed {
-		p.touch()
-		p.awaitFollowers()
-		p.tellISR(before)
+		p.markFetchDirty()
+		p.addMissingFollowers()
+		p.logISRChange(before)
 		if mutant.On(mutant.ShrunkTimesOut) && len(p.isr) < len(before) {
-			p.byHW.fail(protocol.ErrRequestTimedOut)
+			p.commitWaits.failAll(protocol.ErrRequestTimedOut)
 		}
 		if mutant.On(mutant.ShrunkUnnoticed) {
 			return
 		}
-		p.advance()
+		p.advanceHighWatermark()
 		return
 	}
 	assert.That(epoch >= p.epoch, "leader epochs do not go back")
 	p.stopFollowing()
-	p.epoch, p.leader, p.lacksRoom = epoch, m.Leader, false
+	p.epoch, p.leader, p.diskFull = epoch, m.Leader, false
 	p.manager.env.Probe.Sometimes(env.MarkLeaderChanged)
 	switch {
 	case m.Leader == p.manager.self:
@@ -360,27 +365,27 @@ func (p *Partition) apply(m *metadata.Partition, minISR int) {
 	default:
 		p.role = roleFollower
 		if mutant.On(mutant.CutToHighWatermark) {
-			p.truncate(p.highWater)
+			p.truncate(p.highWatermark)
 		}
-		p.mend()
-		p.follow(p.manager.fetcherOf(m.Leader))
+		p.resetIfCorrupt()
+		p.startFollowing(p.manager.fetcherOf(m.Leader))
 	}
 	if was == roleLeader && p.role != roleLeader {
-		if p.byStable.isParked() || p.byHW.isParked() {
+		if p.durableWaits.hasWaits() || p.commitWaits.hasWaits() {
 			p.manager.env.Probe.Sometimes(env.MarkProduceLostLeader)
 		}
-		if p.byLow.isParked() {
+		if p.deleteWaits.hasWaits() {
 			p.manager.env.Probe.Sometimes(env.MarkDeletionLostLeader)
 		}
-		p.byStable.fail(protocol.ErrNotLeaderOrFollower)
-		p.byHW.fail(protocol.ErrNotLeaderOrFollower)
-		p.byLow.fail(protocol.ErrNotLeaderOrFollower)
+		p.durableWaits.failAll(protocol.ErrNotLeaderOrFollower)
+		p.commitWaits.failAll(protocol.ErrNotLeaderOrFollower)
+		p.deleteWaits.failAll(protocol.ErrNotLeaderOrFollower)
 	}
-	p.tellRole()
-	p.tellISR(before)
-	p.visible.wakeFor(p.manager.env.Probe, env.MarkFetchWokenByLeader)
-	p.appended.wake()
-	p.manager.tellLeader(p)
+	p.logRoleChange()
+	p.logISRChange(before)
+	p.visibilityWatchers.wakeWithProbe(p.manager.env.Probe, env.MarkFetchWokenByLeader)
+	p.appendWatchers.wake()
+	p.manager.notifyLeaderChange(p)
 }
 
 // becomeLeader begins the epoch in the log at once, even if nothing will be written in it (KAFKA-7415).
@@ -391,15 +396,15 @@ func (p *Partition) becomeLeader() {
 		p.Log.BeginEpoch(p.epoch)
 	}
 	p.followers = ordered.Map[int32, *follower]{}
-	p.awaitFollowers()
-	p.advance()
+	p.addMissingFollowers()
+	p.advanceHighWatermark()
 }
 
-// awaitFollowers makes a leader know all of its followers: a move adds some within an epoch. When one goes, there is a new epoch.
-func (p *Partition) awaitFollowers() {
+// addMissingFollowers makes a leader know all of its followers: a move adds some within an epoch. When one goes, there is a new epoch.
+func (p *Partition) addMissingFollowers() {
 	for _, id := range p.replicas {
 		if _, known := p.followers.Get(id); p.role == roleLeader && id != p.manager.self && !known {
-			p.followers.Set(id, &follower{stableEnd: -1, stableStart: -1, pace: pace{caughtUp: p.manager.env.Loop.Now(), brokerEpoch: -1}})
+			p.followers.Set(id, &follower{durableEnd: -1, durableStart: -1, fetchProgress: fetchProgress{lastCaughtUpTime: p.manager.env.Loop.Now(), brokerEpoch: -1}})
 		}
 	}
 }

@@ -32,7 +32,7 @@ func TestStories(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			told := tellAll(string(text))
+			told := runScript(string(text))
 			if *rewrite {
 				if err := os.WriteFile(file, []byte(told), 0o644); err != nil {
 					t.Fatal(err)
@@ -55,9 +55,9 @@ func difference(want, got string) string {
 	return got
 }
 
-// tellAll tells a story and returns its text with what came of it.
-func tellAll(text string) string {
-	var s story
+// runScript tells a story and returns its text with what came of it.
+func runScript(text string) string {
+	var s script
 	var out []string
 	for block := range strings.SplitSeq(strings.TrimRight(text, "\n"), "\n\n") {
 		commands, _, isCommand := strings.Cut(block, "\n----")
@@ -68,7 +68,7 @@ func tellAll(text string) string {
 		var came []string
 		for line := range strings.SplitSeq(commands, "\n") {
 			if !strings.HasPrefix(line, "#") {
-				came = append(came, s.tell(line)...)
+				came = append(came, s.runCommand(line)...)
 			}
 		}
 		out = append(out, strings.TrimRight(commands+"\n----\n"+strings.Join(came, "\n"), "\n"))
@@ -76,14 +76,14 @@ func tellAll(text string) string {
 	return strings.Join(out, "\n\n") + "\n"
 }
 
-// story is a cluster and the words of the present command.
-type story struct {
+// script is a cluster and the words of the present command.
+type script struct {
 	*cluster
 	words   []string
 	options map[string]string
 }
 
-// tell runs one command and some time, and returns what came of it. The commands:
+// runCommand runs one command and some time, and returns what came of it. The commands:
 //
 //	cluster COUNT [aloud] min=N [SETTING=V]  start brokers 1 to COUNT; the partition needs N in sync, and its topic may have
 //	                                 settings. Aloud: what they say of partitions is heard, too
@@ -98,7 +98,7 @@ type story struct {
 //	crash N, power N, start N        end the process, or with the power; start one
 //	tick D                           let time pass; every other command takes 20ms
 //	state                            show every replica
-func (s *story) tell(line string) []string {
+func (s *script) runCommand(line string) []string {
 	s.words, s.options = nil, make(map[string]string)
 	for word := range strings.FieldsSeq(line) {
 		if name, value, ok := strings.Cut(word, "="); ok {
@@ -112,20 +112,20 @@ func (s *story) tell(line string) []string {
 		minISR := s.options["min"]
 		delete(s.options, "min")
 		s.cluster = newCluster(count, minISR, s.options)
-		s.aloud = slices.Contains(s.words, "aloud")
-		s.pass(100 * time.Millisecond)
+		s.verbose = slices.Contains(s.words, "aloud")
+		s.advance(100 * time.Millisecond)
 	} else {
-		s.act()
+		s.execute()
 	}
-	heard := s.heard
-	s.heard = nil
-	if s.broken != "" {
-		panic(line + ": " + s.broken)
+	heard := s.events
+	s.events = nil
+	if s.violation != "" {
+		panic(line + ": " + s.violation)
 	}
 	return heard
 }
 
-func (s *story) act() {
+func (s *script) execute() {
 	wait := 20 * time.Millisecond
 	switch s.words[0] {
 	case "elect":
@@ -145,9 +145,9 @@ func (s *story) act() {
 	case "fetch":
 		s.fetch()
 	case "latest":
-		s.ends(-1)
+		s.listOffsets(-1)
 	case "earliest":
-		s.ends(-2)
+		s.listOffsets(-2)
 	case "delete":
 		s.delete()
 	case "slow":
@@ -170,16 +170,16 @@ func (s *story) act() {
 		wait, _ = time.ParseDuration(s.words[1])
 	case "state":
 		for _, b := range s.brokers {
-			s.hear("%s", b.state())
+			s.logEvent("%s", b.state())
 		}
 		return
 	default:
 		panic("no such command: " + s.words[0])
 	}
-	s.pass(wait)
+	s.advance(wait)
 }
 
-func (s *story) number(word int) int {
+func (s *script) number(word int) int {
 	n, err := strconv.Atoi(s.words[word])
 	if err != nil {
 		panic(err)
@@ -187,10 +187,10 @@ func (s *story) number(word int) int {
 	return n
 }
 
-func (s *story) broker(word int) *broker { return s.brokers[s.number(word)-1] }
+func (s *script) broker(word int) *broker { return s.brokers[s.number(word)-1] }
 
 // option returns the number of an option.
-func (s *story) option(name string, otherwise int64) int64 {
+func (s *script) option(name string, otherwise int64) int64 {
 	n, err := strconv.ParseInt(s.options[name], 10, 64)
 	if err != nil {
 		return otherwise
@@ -199,7 +199,7 @@ func (s *story) option(name string, otherwise int64) int64 {
 }
 
 // replicas gives the partition other ones.
-func (s *story) replicas() {
+func (s *script) replicas() {
 	change := protocol.NewPartitionChangeRecord()
 	change.TopicId, change.PartitionId, change.Leader = s.topic, 0, int32(s.option("leader", -2))
 	for i := range s.words[1:] {
@@ -213,7 +213,7 @@ func (s *story) replicas() {
 }
 
 // list returns the numbers of an option, none if it is not given.
-func (s *story) list(name string) []int32 {
+func (s *script) list(name string) []int32 {
 	all := []int32{}
 	for word := range strings.SplitSeq(s.options[name], ",") {
 		if n, err := strconv.Atoi(word); err == nil {
@@ -223,7 +223,7 @@ func (s *story) list(name string) []int32 {
 	return all
 }
 
-func (s *story) produce() {
+func (s *script) produce() {
 	s.sent++
 	name := fmt.Sprintf("P%d", s.sent)
 	b := record.NewBuilder(nil, 0, 0)
@@ -244,68 +244,68 @@ func (s *story) produce() {
 		PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: b.Finish(0)}}},
 	}}
 	said := false
-	s.ask(int32(s.option("at", int64(s.partition().Leader))), m, 13, func(answer protocol.Message, err error) {
+	s.send(int32(s.option("at", int64(s.partition().Leader))), m, 13, func(answer protocol.Message, err error) {
 		said = true
 		if err != nil {
-			s.hear("%s: no answer", name)
+			s.logEvent("%s: no answer", name)
 			return
 		}
 		row := answer.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
 		if row.ErrorCode != protocol.ErrNone {
-			s.hear("%s: %s", name, row.ErrorMessage.Value)
+			s.logEvent("%s: %s", name, row.ErrorMessage.Value)
 			return
 		}
-		s.hear("%s is stored at %d", name, row.BaseOffset)
+		s.logEvent("%s is stored at %d", name, row.BaseOffset)
 	})
-	s.pass(20 * time.Millisecond)
+	s.advance(20 * time.Millisecond)
 	if !said {
-		s.hear("%s waits", name)
+		s.logEvent("%s waits", name)
 	}
 }
 
-func (s *story) fetch() {
+func (s *script) fetch() {
 	m := protocol.NewFetchRequest()
 	m.MaxWaitMs, m.MaxBytes, m.SessionEpoch = 0, 1<<20, -1
 	row := protocol.NewFetchPartition()
 	row.FetchOffset, row.PartitionMaxBytes = s.option("offset", 0), 1<<20
 	row.CurrentLeaderEpoch = int32(s.option("epoch", -1))
 	m.Topics = []protocol.FetchTopic{{TopicId: s.topic, Partitions: []protocol.FetchPartition{row}}}
-	s.ask(int32(s.option("at", 0)), m, 17, func(answer protocol.Message, err error) {
+	s.send(int32(s.option("at", 0)), m, 17, func(answer protocol.Message, err error) {
 		if err != nil {
-			s.hear("no answer")
+			s.logEvent("no answer")
 			return
 		}
 		row := answer.(*protocol.FetchResponse).Responses[0].Partitions[0]
 		if row.ErrorCode != protocol.ErrNone {
-			s.hear("%s", row.ErrorCode)
+			s.logEvent("%s", row.ErrorCode)
 			return
 		}
-		s.hear("up to %d: %s", row.HighWatermark, strings.Join(values(row.Records.Bytes), " "))
+		s.logEvent("up to %d: %s", row.HighWatermark, strings.Join(values(row.Records.Bytes), " "))
 	})
 }
 
-// ends asks for the latest offset (-1) or the earliest (-2).
-func (s *story) ends(timestamp int64) {
+// listOffsets asks for the latest offset (-1) or the earliest (-2).
+func (s *script) listOffsets(timestamp int64) {
 	m := protocol.NewListOffsetsRequest()
 	row := protocol.NewListOffsetsPartition()
 	row.Timestamp = timestamp
 	word := s.words[0]
 	m.Topics = []protocol.ListOffsetsTopic{{Name: topicName, Partitions: []protocol.ListOffsetsPartition{row}}}
-	s.ask(int32(s.option("at", 0)), m, 7, func(answer protocol.Message, err error) {
+	s.send(int32(s.option("at", 0)), m, 7, func(answer protocol.Message, err error) {
 		if err != nil {
-			s.hear("no answer")
+			s.logEvent("no answer")
 			return
 		}
 		row := answer.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 		if row.ErrorCode != protocol.ErrNone {
-			s.hear("%s", row.ErrorCode)
+			s.logEvent("%s", row.ErrorCode)
 			return
 		}
-		s.hear("%s is %d", word, row.Offset)
+		s.logEvent("%s is %d", word, row.Offset)
 	})
 }
 
-func (s *story) delete() {
+func (s *script) delete() {
 	m := protocol.NewDeleteRecordsRequest()
 	m.TimeoutMs = 30_000
 	if d, err := time.ParseDuration(s.options["timeout"]); err == nil {
@@ -315,22 +315,22 @@ func (s *story) delete() {
 		Name: topicName, Partitions: []protocol.DeleteRecordsPartition{{Offset: s.option("offset", -1)}},
 	}}
 	said := false
-	s.ask(int32(s.option("at", int64(s.partition().Leader))), m, 2, func(answer protocol.Message, err error) {
+	s.send(int32(s.option("at", int64(s.partition().Leader))), m, 2, func(answer protocol.Message, err error) {
 		said = true
 		if err != nil {
-			s.hear("deletion: no answer")
+			s.logEvent("deletion: no answer")
 			return
 		}
 		row := answer.(*protocol.DeleteRecordsResponse).Topics[0].Partitions[0]
 		if row.ErrorCode != protocol.ErrNone {
-			s.hear("deletion: %s", row.ErrorCode)
+			s.logEvent("deletion: %s", row.ErrorCode)
 			return
 		}
-		s.hear("deleted below %d", row.LowWatermark)
+		s.logEvent("deleted below %d", row.LowWatermark)
 	})
-	s.pass(20 * time.Millisecond)
+	s.advance(20 * time.Millisecond)
 	if !said {
-		s.hear("the deletion waits")
+		s.logEvent("the deletion waits")
 	}
 }
 
@@ -386,7 +386,7 @@ func (b *broker) contents(l *storage.Log) (all []string) {
 	})
 	b.machine.Node.Poke()
 	for !done {
-		b.cluster.pass(time.Microsecond)
+		b.cluster.advance(time.Microsecond)
 	}
 	return all
 }

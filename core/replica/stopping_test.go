@@ -11,9 +11,9 @@ import (
 // A data folder that is being closed takes no entries: a broker that stops neither follows a leader any more, nor becomes one.
 func TestAStoppingBrokerChangesNoLog(t *testing.T) {
 	c := newCluster(2, "1", nil)
-	c.pass(time.Second)
+	c.advance(time.Second)
 	c.change(1, nil)
-	c.pass(time.Second)
+	c.advance(time.Second)
 	second := c.brokers[1]
 	second.machine.Do(func() { second.process.replicas.Stop() })
 	batch := record.NewBuilder(nil, 0, 0)
@@ -21,13 +21,13 @@ func TestAStoppingBrokerChangesNoLog(t *testing.T) {
 	m := protocol.NewProduceRequest()
 	m.Acks, m.TimeoutMs = 1, 1000
 	m.TopicData = []protocol.TopicProduceData{{Name: topicName, PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: batch.Finish(0)}}}}}
-	c.ask(1, m, 9, func(protocol.Message, error) {})
-	c.pass(2 * time.Second)
+	c.send(1, m, 9, func(protocol.Message, error) {})
+	c.advance(2 * time.Second)
 	if first := c.brokers[0].partition().Log.End(); first != 1 || second.partition().Log.End() != 0 {
 		t.Errorf("the leader has %d records, and the broker that stops %d", first, second.partition().Log.End())
 	}
 	c.change(2, nil)
-	c.pass(time.Second)
+	c.advance(time.Second)
 	if second.partition().IsLeader() {
 		t.Error("a broker that stops began to lead")
 	}

@@ -1,12 +1,10 @@
 package replica
 
 import (
-	"slices"
 	"strings"
 
 	"barnabas/core/protocol"
 	"barnabas/core/record"
-	"barnabas/core/storage"
 )
 
 // Traffic counts what clients wrote to and read from a topic here, since the broker's start or the topic's making.
@@ -17,7 +15,7 @@ type Traffic struct {
 	ReplicatedBytes                                 int64 // by followers
 }
 
-func (t *Traffic) produced(h *record.Header, bytes int) {
+func (t *Traffic) recordProduce(h *record.Header, bytes int) {
 	t.ProducedRecords += int64(h.Count)
 	t.ProducedBytes += int64(bytes)
 	t.ProducedBatches++
@@ -67,15 +65,4 @@ func (t *Traffic) Add(more *Traffic) {
 	t.ProducedBatches += more.ProducedBatches
 	t.FetchedBytes += more.FetchedBytes
 	t.ReplicatedBytes += more.ReplicatedBytes
-}
-
-// Numbers returns the numbers of the logs of the replicas here, ascending.
-func (m *Manager) Numbers() []storage.LogNumber { return slices.Clone(m.byNumber.Keys()) }
-
-// ByNumber returns the replica with this log, or nil.
-func (m *Manager) ByNumber(n storage.LogNumber) *Partition { return m.byNumber.At(n) }
-
-// InSync returns, of a leader, how many replicas are in sync, how many there are, and how many acks=all needs.
-func (p *Partition) InSync() (inSync, replicas, least int) {
-	return len(p.isr), len(p.replicas), p.minimumISR()
 }

@@ -8,16 +8,16 @@ import (
 
 // truncate removes the suffix of a follower's log that differs from its leader's.
 func (p *Partition) truncate(end record.Offset) {
-	p.following.committed = 0 // it was about another history
-	if committed := max(p.highWater, p.Log.KnownCommitted()); end < committed {
+	p.fetchState.leaderHighWatermark = 0 // it was about another history
+	if committed := max(p.highWatermark, p.Log.KnownCommitted()); end < committed {
 		p.reportDataLoss(end, committed)
 	}
 	if end < p.Log.Start() {
-		p.highWater = min(p.highWater, end)
+		p.highWatermark = min(p.highWatermark, end)
 		p.Log.Reset(end) // the log is empty, and continues at the leader's offset
 		return
 	}
-	p.highWater = min(p.highWater, p.Log.Truncate(end))
+	p.highWatermark = min(p.highWatermark, p.Log.Truncate(end))
 }
 
 // reportDataLoss logs and counts a truncation of committed records (rule S13).

@@ -47,29 +47,29 @@ func (p *Partition) hasUnverifiedISR() bool {
 	return slices.ContainsFunc(p.verification.unverified, p.IsInSync)
 }
 
-// reviewUnverified has the ISR reviewed once an unverified member's new process has fetched and is unfenced.
-func (p *Partition) reviewUnverified() {
+// maybeVerifyISR has the ISR reviewed once an unverified member's new process has fetched and is unfenced.
+func (p *Partition) maybeVerifyISR() {
 	if p.role != roleLeader {
 		return
 	}
 	o := &p.manager.options
 	for _, id := range p.verification.unverified {
 		f := p.followers.At(id)
-		if f != nil && f.stableEnd >= 0 && p.IsInSync(id) && o.IsAlive(id) && f.brokerEpoch == o.BrokerEpochOf(id) {
-			p.reviewISR()
+		if f != nil && f.durableEnd >= 0 && p.IsInSync(id) && o.IsAlive(id) && f.brokerEpoch == o.BrokerEpochOf(id) {
+			p.maybeAlterISR()
 			return
 		}
 	}
 }
 
-// reviewAllUnverified is called when the metadata has changed, which may have unfenced a broker.
-func (m *Manager) reviewAllUnverified() {
+// maybeVerifyAllISRs is called when the metadata has changed, which may have unfenced a broker.
+func (m *Manager) maybeVerifyAllISRs() {
 	m.unverified = slices.DeleteFunc(m.unverified, func(p *Partition) bool {
 		p.verification.listed = len(p.verification.unverified) > 0 && m.byNumber.At(p.Log.Number) == p
 		return !p.verification.listed
 	})
 	for _, p := range m.unverified {
-		p.reviewUnverified()
+		p.maybeVerifyISR()
 	}
 }
 

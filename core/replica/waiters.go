@@ -13,7 +13,7 @@ import (
 type Wait struct {
 	offset record.Offset
 	done   func(error)
-	on     bool
+	active bool
 }
 
 // NewWait returns a wait that calls done when it ends, each time.
@@ -23,38 +23,38 @@ func NewWait(done func(error)) *Wait { return &Wait{done: done} }
 // given up must not wait again: it may still be in a queue.
 func (w *Wait) GiveUp() {
 	if w != nil {
-		w.on = false
+		w.active = false
 	}
 }
 
-// parked are waits in ascending order of their offsets, so that an advance pops a prefix.
-type parked struct {
-	rows []*Wait
-	head int // rows before are gone
+// waitQueue are waits in ascending order of their offsets, so that an advance pops a prefix.
+type waitQueue struct {
+	waits []*Wait
+	head  int // rows before are gone
 }
 
-// park adds a wait. Offsets mostly come in order; that of a duplicate may belong further ahead.
-func (q *parked) park(w *Wait, offset record.Offset) {
-	w.offset, w.on = offset, true
-	if q.head == len(q.rows) || q.head >= 64 && 2*q.head > len(q.rows) {
-		n := copy(q.rows, q.rows[q.head:])
-		clear(q.rows[n:])
-		q.rows, q.head = q.rows[:n], 0
+// add adds a wait. Offsets mostly come in order; that of a duplicate may belong further ahead.
+func (q *waitQueue) add(w *Wait, offset record.Offset) {
+	w.offset, w.active = offset, true
+	if q.head == len(q.waits) || q.head >= 64 && 2*q.head > len(q.waits) {
+		n := copy(q.waits, q.waits[q.head:])
+		clear(q.waits[n:])
+		q.waits, q.head = q.waits[:n], 0
 	}
-	q.rows = append(q.rows, w)
-	for i := len(q.rows) - 1; i > q.head && q.rows[i-1].offset > offset; i-- {
-		q.rows[i-1], q.rows[i] = q.rows[i], q.rows[i-1]
+	q.waits = append(q.waits, w)
+	for i := len(q.waits) - 1; i > q.head && q.waits[i-1].offset > offset; i-- {
+		q.waits[i-1], q.waits[i] = q.waits[i], q.waits[i-1]
 	}
 }
 
-// isParked says whether anything waits.
-func (q *parked) isParked() bool { return q.head < len(q.rows) }
+// hasWaits says whether anything waits.
+func (q *waitQueue) hasWaits() bool { return q.head < len(q.waits) }
 
-// reach ends the waits for what is up to the offset, and says whether there were any.
-func (q *parked) reach(offset record.Offset) (ended bool) {
-	for q.head < len(q.rows) && q.rows[q.head].offset <= offset {
-		w := q.rows[q.head]
-		q.rows[q.head] = nil
+// completeUpTo ends the waits for what is up to the offset, and says whether there were any.
+func (q *waitQueue) completeUpTo(offset record.Offset) (ended bool) {
+	for q.head < len(q.waits) && q.waits[q.head].offset <= offset {
+		w := q.waits[q.head]
+		q.waits[q.head] = nil
 		q.head++
 		w.finish(nil)
 		ended = true
@@ -62,18 +62,18 @@ func (q *parked) reach(offset record.Offset) (ended bool) {
 	return ended
 }
 
-// fail ends all waits with the error.
-func (q *parked) fail(err error) {
-	rows := q.rows[q.head:]
-	*q = parked{}
+// failAll ends all waits with the error.
+func (q *waitQueue) failAll(err error) {
+	rows := q.waits[q.head:]
+	*q = waitQueue{}
 	for _, w := range rows {
 		w.finish(err)
 	}
 }
 
 func (w *Wait) finish(err error) {
-	if w.on {
-		w.on = false
+	if w.active {
+		w.active = false
 		w.done(err)
 	}
 }
@@ -81,29 +81,29 @@ func (w *Wait) finish(err error) {
 // Watcher is a parked fetch, on the lists of all partitions it asked for. It is a level: once notified it looks again at
 // everything, and parks anew if it must.
 type Watcher struct {
-	Notify func()
-	Of     *Watchers // nil: it is alone
-	over   bool
+	Notify   func()
+	Of       *Watchers // nil: it is alone
+	canceled bool
 }
 
 // Watchers are given up together.
-type Watchers struct{ over bool }
+type Watchers struct{ canceled bool }
 
 // GiveUp has none of them notified again.
-func (w *Watchers) GiveUp() { w.over = true }
+func (w *Watchers) GiveUp() { w.canceled = true }
 
 // GiveUp has the watcher never notified again. Giving up a nil watcher does nothing.
 func (w *Watcher) GiveUp() {
 	if w != nil {
-		w.over = true
+		w.canceled = true
 	}
 }
 
-func (w *Watcher) isOver() bool { return w.over || w.Of != nil && w.Of.over }
+func (w *Watcher) isCanceled() bool { return w.canceled || w.Of != nil && w.Of.canceled }
 
-type watchers struct {
-	list  []*Watcher
-	limit int // at this length, those that are over are thrown out
+type watcherList struct {
+	list    []*Watcher
+	pruneAt int // at this length, those that are over are thrown out
 }
 
 // watchersMin is the length below which nobody cares.
@@ -111,16 +111,16 @@ const watchersMin = 16
 
 // add puts a watcher on the list. Fetches that ended otherwise stay on the lists of quiet partitions until there are as
 // many of them as of live ones, so that a list is never much longer than it must be, at amortised constant cost.
-func (w *watchers) add(x *Watcher) {
-	if len(w.list) >= max(w.limit, watchersMin) {
-		w.list = slices.DeleteFunc(w.list, (*Watcher).isOver)
-		w.limit = 2 * len(w.list)
+func (w *watcherList) add(x *Watcher) {
+	if len(w.list) >= max(w.pruneAt, watchersMin) {
+		w.list = slices.DeleteFunc(w.list, (*Watcher).isCanceled)
+		w.pruneAt = 2 * len(w.list)
 	}
 	w.list = append(w.list, x)
 }
 
-// wakeFor notifies everybody on the list for a reason that a campaign wants to see.
-func (w *watchers) wakeFor(probe env.Probe, reason env.Mark) {
+// wakeWithProbe notifies everybody on the list for a reason that a campaign wants to see.
+func (w *watcherList) wakeWithProbe(probe env.Probe, reason env.Mark) {
 	if len(w.list) > 0 {
 		probe.Sometimes(reason)
 		w.wake()
@@ -128,14 +128,14 @@ func (w *watchers) wakeFor(probe env.Probe, reason env.Mark) {
 }
 
 // wake notifies everybody on the list. Who parks again while being notified is on the new list, not on the one walked.
-func (w *watchers) wake() {
+func (w *watcherList) wake() {
 	if len(w.list) == 0 {
 		return
 	}
 	list := w.list
 	w.list = nil
 	for _, x := range list {
-		if !x.isOver() {
+		if !x.isCanceled() {
 			x.Notify()
 		}
 	}
@@ -145,10 +145,10 @@ func (w *watchers) wake() {
 }
 
 // Watch has the watcher notified once when consumers may see more, or leadership changed.
-func (p *Partition) Watch(x *Watcher) { p.visible.add(x) }
+func (p *Partition) Watch(x *Watcher) { p.visibilityWatchers.add(x) }
 
 // WatchAppends has the watcher notified once when the log grew (at the end of that step), or when Watch would.
 func (p *Partition) WatchAppends(x *Watcher) {
-	p.appended.add(x)
-	p.visible.add(x)
+	p.appendWatchers.add(x)
+	p.visibilityWatchers.add(x)
 }
