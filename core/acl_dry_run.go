@@ -33,14 +33,14 @@ const (
 )
 
 // dryRunLogger returns what is told of refusals instead, or nil where rules count.
-func (b *Broker) dryRunLogger() func(*wire.Request, api.Right) {
+func (b *Broker) dryRunLogger() func(*wire.Request, api.Action) {
 	if b.aclDryRun == nil {
 		return nil
 	}
 	return b.aclDryRun.log
 }
 
-func (t *aclDryRun) log(r *wire.Request, action api.Right) {
+func (t *aclDryRun) log(r *wire.Request, action api.Action) {
 	now := t.broker.env.Loop.Now()
 	if t.logged == nil || now >= t.resetAt {
 		t.logged, t.resetAt = make(map[deniedAction]bool), now.Add(dryRunLogInterval)
@@ -56,6 +56,6 @@ func (t *aclDryRun) log(r *wire.Request, action api.Right) {
 		t.broker.env.Talk.Say(fmt.Sprintf("ACLs would refuse more than %d things; the others are not told for an hour", maxDryRunLogLines))
 		return
 	}
-	of := security.ACL{Resource: action.Resource, Name: action.Name}.Of()
+	of := security.ACL{Resource: action.Resource, Name: action.Name}.DescribeResource()
 	t.broker.env.Talk.Say(fmt.Sprintf("ACLs would refuse: %q from %s: %s %s", client.Principal, client.Host, action.Operation, of))
 }

@@ -34,7 +34,7 @@ type auditWindow struct {
 }
 
 // denied logs a denied request. Its source is the principal.
-func (a *auditLog) denied(r *wire.Request, action api.Right) {
+func (a *auditLog) denied(r *wire.Request, action api.Action) {
 	client := r.Client()
 	a.log(&a.denials, client.Principal.Name, func() string {
 		request, _ := protocol.APIByKey(r.Header.RequestApiKey)

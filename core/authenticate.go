@@ -30,7 +30,7 @@ type staticUser struct {
 }
 
 // saslConfig returns what clients may do to a listener until they are known, and how they become so. Where nobody asks them, the options stay.
-func (b *Broker) saslConfig(l config.Listener, authenticated env.ConnOptions) (env.ConnOptions, *wire.Gate) {
+func (b *Broker) saslConfig(l config.Listener, authenticated env.ConnOptions) (env.ConnOptions, *wire.SASLConfig) {
 	if !l.Protocol.HasSASL() {
 		return authenticated, nil
 	}
@@ -40,21 +40,21 @@ func (b *Broker) saslConfig(l config.Listener, authenticated env.ConnOptions) (e
 		from.users = append(from.users, &staticUser{User: u, credentials: make(map[security.Scram]security.Credential)})
 	}
 	unauthenticated := authenticated
-	unauthenticated.FrameBytesMax = min(authenticated.FrameBytesMax, s.StrangersBytesMax(l.Name))
-	unauthenticated.FramesHeldMax, unauthenticated.Inspect = wire.StrangersHeldMax, wire.InspectStranger
-	return unauthenticated, &wire.Gate{
-		Mechanisms: s.Mechanisms(l.Name), Begin: from.newExchange, OnFailure: b.auditLog.loginFailed, Inside: authenticated,
-		Refuse: func(r *wire.Request, err error) {
+	unauthenticated.FrameBytesMax = min(authenticated.FrameBytesMax, s.MaxUnauthenticatedBytes(l.Name))
+	unauthenticated.FramesHeldMax, unauthenticated.Inspect = wire.MaxUnauthenticatedFrames, wire.InspectUnauthenticated
+	return unauthenticated, &wire.SASLConfig{
+		Mechanisms: s.Mechanisms(l.Name), NewExchange: from.newExchange, OnFailure: b.auditLog.loginFailed, AuthenticatedOptions: authenticated,
+		Reject: func(r *wire.Request, err error) {
 			if row := b.specs.Of(r.Message); row != nil {
-				row.Answer(r, row.Refuse(r.Message, err))
+				row.Respond(r, row.Reject(r.Message, err))
 			}
 		},
-		Session: func(mechanism, user string) time.Duration { return s.SessionMax(l, mechanism, user) },
-		Delay:   s.Duration("connection.failed.authentication.delay.ms"),
+		SessionLifetime: func(mechanism, user string) time.Duration { return s.SessionMax(l, mechanism, user) },
+		FailureDelay:    s.Duration("connection.failed.authentication.delay.ms"),
 	}
 }
 
-func (l *authenticator) newExchange(mechanism string) wire.Conversation {
+func (l *authenticator) newExchange(mechanism string) wire.SASLExchange {
 	if kind, ok := security.FindScram(mechanism); ok {
 		return &scramExchange{auth: l, kind: kind}
 	}
@@ -138,7 +138,7 @@ func (c *scramExchange) Next(message []byte, done func([]byte, *wire.Identity, e
 			done(nil, nil, err)
 			return
 		}
-		done(response, &wire.Identity{Principal: security.User(c.server.User), Holds: c.isValid}, nil)
+		done(response, &wire.Identity{Principal: security.User(c.server.User), IsValid: c.isValid}, nil)
 		return
 	}
 	server, err := security.BeginScram(c.kind, message)
@@ -175,7 +175,7 @@ func (c *plainExchange) Next(message []byte, done func([]byte, *wire.Identity, e
 		if security.SamePassword(u.Password, password) {
 			done(nil, &wire.Identity{Principal: security.User(name)}, nil)
 		} else {
-			done(nil, nil, security.ErrRefused)
+			done(nil, nil, security.ErrAuthenticationFailed)
 		}
 		return
 	}
@@ -199,15 +199,15 @@ func (c *plainExchange) Next(message []byte, done func([]byte, *wire.Identity, e
 	differs := true
 	c.auth.broker.env.Work.Do(func(int) {
 		differs = slices.ContainsFunc(all, func(s stored) bool {
-			return !s.kind.Fits(s.credential, s.kind.Salt(password, s.credential.Salt, s.credential.Iterations))
+			return !s.kind.Verify(s.credential, s.kind.Salt(password, s.credential.Salt, s.credential.Iterations))
 		})
 	}).Then(func(task.Done, error) {
 		if differs {
-			done(nil, nil, security.ErrRefused)
+			done(nil, nil, security.ErrAuthenticationFailed)
 			return
 		}
 		isValid := func() bool { return !slices.ContainsFunc(all, func(s stored) bool { return !s.isValid() }) }
-		done(nil, &wire.Identity{Principal: security.User(name), Holds: isValid}, nil)
+		done(nil, &wire.Identity{Principal: security.User(name), IsValid: isValid}, nil)
 	})
 }
 
@@ -225,7 +225,7 @@ func (c *bearerExchange) Next(message []byte, done func([]byte, *wire.Identity, 
 	token, actsAs, err := security.ReadBearer(message)
 	check := c.auth.broker.options.CheckToken
 	if err == nil && check == nil {
-		err = security.ErrRefused
+		err = security.ErrAuthenticationFailed
 	}
 	if err != nil {
 		done(nil, nil, err)
@@ -245,7 +245,7 @@ func (c *bearerExchange) Next(message []byte, done func([]byte, *wire.Identity, 
 			done(nil, nil, err)
 			return
 		}
-		done(nil, &wire.Identity{Principal: security.User(user), Lasts: lasts}, nil)
+		done(nil, &wire.Identity{Principal: security.User(user), Lifetime: lasts}, nil)
 	})
 }
 
@@ -259,14 +259,14 @@ func (l *authenticator) isReserved(name string) bool {
 		return slices.ContainsFunc(o.Settings.Users(l.listener), isNamed)
 	}
 	controllers := o.Settings.ControllerListener()
-	for _, listener := range slices.Concat(o.Listeners, o.Settings.Meeting(), []config.Listener{controllers}) {
+	for _, listener := range slices.Concat(o.Listeners, o.Settings.ControllerListeners(), []config.Listener{controllers}) {
 		if slices.ContainsFunc(o.Settings.Users(listener.Name), isNamed) {
 			return true
 		}
 	}
-	own := []*config.Login{o.Settings.Login(controllers, config.ToControllers)}
+	own := []*config.Login{o.Settings.Login(controllers, config.ControllerMechanism)}
 	if len(o.Listeners) > 0 {
-		own = append(own, o.Settings.Login(o.Listeners[o.Settings.InterBroker()], config.BetweenBrokers))
+		own = append(own, o.Settings.Login(o.Listeners[o.Settings.InterBroker()], config.InterBrokerMechanism))
 	}
 	return name == security.Anonymous.Name ||
 		slices.ContainsFunc(own, func(login *config.Login) bool { return login != nil && login.Password != "" && login.User == name })
@@ -287,8 +287,8 @@ func (b *Broker) closeRevokedConnections() {
 			b.heartbeatNow.Raise()
 			return
 		}
-		b.server.EndRevoked()
-		b.controllerServer.EndRevoked()
+		b.server.CloseRevoked()
+		b.controllerServer.CloseRevoked()
 		b.heartbeatNow.Raise()
 	}
 }

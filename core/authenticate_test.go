@@ -65,14 +65,14 @@ func TestNodesLogInToEachOther(t *testing.T) {
 // requestAs sends a request as a user, over a connection that it returns.
 func (c *cluster) requestAs(user *security.Login, to *node, over *wire.Peer, m protocol.Message) (*wire.Peer, protocol.Message, error) {
 	if over == nil {
-		over = wire.NewPeer(wire.LogIn(c.env, user), fmt.Sprint(c.Network.HostOf(to.machine.Node), ":", insidePort), "client", 1<<20)
+		over = wire.NewPeer(wire.WithSASL(c.env, user), fmt.Sprint(c.Network.HostOf(to.machine.Node), ":", insidePort), "client", 1<<20)
 	}
 	var response protocol.Message
 	var failed error
 	done := false
 	c.client.Do(func() {
 		api, _ := protocol.APIByKey(m.APIKey())
-		over.Ask(m, api.Max, 10*time.Second).Then(func(reply *wire.Reply, err error) {
+		over.Send(m, api.Max, 10*time.Second).Then(func(reply *wire.Reply, err error) {
 			if done, failed = true, err; err == nil {
 				response = reply.Message
 			}
@@ -123,7 +123,7 @@ func TestUsersComeAndGoAtAllBrokers(t *testing.T) {
 				t.Errorf("round %d: broker %d serves a user that was removed", round, n.id)
 			}
 			_, _, err := c.requestAs(&security.Login{Mechanism: "SCRAM-SHA-512", User: "alice", Password: "pass"}, n, nil, send)
-			if !errors.Is(err, wire.ErrNotTakenIn) {
+			if !errors.Is(err, wire.ErrAuthenticationFailed) {
 				t.Errorf("round %d: broker %d takes in a user that was removed: %v", round, n.id, err)
 			}
 		}

@@ -12,40 +12,40 @@ import (
 
 // newGuard returns a guard that authorizes against the given metadata.
 func (b *Broker) newGuard(image func() *metadata.Image) *api.Guard {
-	return &api.Guard{May: b.authorizer(image), OnDenied: b.auditLog.denied, OnTrial: b.dryRunLogger(), Image: image}
+	return &api.Guard{Authorizer: b.authorizer(image), OnDenied: b.auditLog.denied, OnDryRun: b.dryRunLogger(), Image: image}
 }
 
 // latestImage returns the metadata that a controller decides on, which includes uncommitted records:
 // a decision follows them in the log. On other nodes it is the committed metadata.
 func (b *Broker) latestImage() *metadata.Image {
-	if b.quorum != nil && b.quorum.Leads() {
+	if b.quorum != nil && b.quorum.IsLeader() {
 		return b.controller.Image()
 	}
 	return &b.image
 }
 
 // authorizer returns what says who may do what, or nil where everybody may do everything.
-func (b *Broker) authorizer(image func() *metadata.Image) api.May {
+func (b *Broker) authorizer(image func() *metadata.Image) api.Authorizer {
 	settings := b.options.Settings
-	if b.options.May != nil || !settings.HasAuthorizer() {
-		return b.options.May
+	if b.options.Authorizer != nil || !settings.HasAuthorizer() {
+		return b.options.Authorizer
 	}
-	a := security.Authorizer{IsOpen: settings.Bool("allow.everyone.if.no.acl.found")}
+	a := security.Authorizer{AllowIfNoACL: settings.Bool("allow.everyone.if.no.acl.found")}
 	for _, user := range settings.SuperUsers() {
 		a.SuperUsers = append(a.SuperUsers, security.PrincipalOf(user))
 	}
 	if settings.Bool("authorizer.trial") && b.aclDryRun == nil {
 		b.aclDryRun = &aclDryRun{broker: b}
 	}
-	authorize := func(r *wire.Request, action api.Right) bool {
+	authorize := func(r *wire.Request, action api.Action) bool {
 		client, rules := r.Client(), &image().Kept.Rules
 		if b.image.End == 0 { // nobody knows the ACLs yet
-			return a.IsSuper(client.Principal)
+			return a.IsSuperUser(client.Principal)
 		}
 		if action.Resource == api.ResourceAnyTopic {
-			return a.DecideAny(rules, &client, action.Operation, api.ResourceTopic)
+			return a.AuthorizeByResourceType(rules, &client, action.Operation, api.ResourceTopic)
 		}
-		return a.Decide(rules, &client, action.Operation, action.Resource, action.Name).Allowed
+		return a.Authorize(rules, &client, action.Operation, action.Resource, action.Name).Allowed
 	}
 	if mutant.On(mutant.DecisionOutlivesRules) {
 		return cacheDecisions(authorize)
@@ -54,13 +54,13 @@ func (b *Broker) authorizer(image func() *metadata.Image) api.May {
 }
 
 // cacheDecisions is a mutant: it decides once.
-func cacheDecisions(authorize api.May) api.May {
+func cacheDecisions(authorize api.Authorizer) api.Authorizer {
 	type request struct {
 		who    security.Client
-		action api.Right
+		action api.Action
 	}
 	decided := make(map[request]bool)
-	return func(r *wire.Request, action api.Right) bool {
+	return func(r *wire.Request, action api.Action) bool {
 		q := request{r.Client(), action}
 		q.action.Name = strings.Clone(action.Name)
 		allowed, known := decided[q]

@@ -74,7 +74,7 @@ func TestAChangeOfRulesWaitsForWhoIsCutOff(t *testing.T) {
 	responded := false
 	p := wire.NewPeer(c.env, c.Network.HostOf(decides.machine.Node)+":9092", "client", 1<<20)
 	c.client.Do(func() {
-		p.Ask(denyACL("orders"), 3, time.Minute).Then(func(_ *wire.Reply, err error) { responded = err == nil })
+		p.Send(denyACL("orders"), 3, time.Minute).Then(func(_ *wire.Reply, err error) { responded = err == nil })
 	})
 	isFenced := func() bool { return decides.broker.Image().Brokers.At(remote.id).Fenced }
 	c.wait("the rule is there", func() bool { return decides.aclCount() == 1 })

@@ -36,7 +36,7 @@ type discoveryPeer struct {
 func (b *Broker) discoverClusterID(t *task.Task) (string, error) {
 	s := b.options.Settings
 	o := b.quorumOptions()
-	if err := o.CheckFounding(); err != nil {
+	if err := o.CheckBootstrap(); err != nil {
 		return "", err // before the folder belongs to any cluster
 	}
 	voters := s.Voters()
@@ -131,7 +131,7 @@ func (b *Broker) pollClusterID(t *task.Task, others []*discoveryPeer, isFounder 
 				continue
 			}
 			b.reachedSelf = false
-			reply, err := g.peer.Ask(request, describeClusterVersion, discoveryTimeout).Wait(t)
+			reply, err := g.peer.Send(request, describeClusterVersion, discoveryTimeout).Wait(t)
 			if g.lastErr = err; err != nil {
 				continue
 			}

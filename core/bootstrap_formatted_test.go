@@ -68,12 +68,12 @@ func TestAFormattedFolderBeginsItsCluster(t *testing.T) {
 			m := newMachine(t)
 			m.format(standalone)
 			if partitioned > 0 {
-				core.Open(m.env(), m.options(core.Options{Folder: "data"}))
+				core.Open(m.env(), m.options(core.Options{Dir: "data"}))
 				m.Node.Poke()
 				m.Kernel.Run(m.Kernel.Now() + task.Instant(partitioned)*400_000)
 				m.restart(partitioned%2 == 0)
 			}
-			b, s, err := m.open(core.Options{Folder: "data"})
+			b, s, err := m.open(core.Options{Dir: "data"})
 			if err != nil {
 				t.Fatalf("standalone %t, cut off after %d: %v", standalone, partitioned, err)
 			}
@@ -97,5 +97,5 @@ func TestAFormattedFolderBeginsItsCluster(t *testing.T) {
 // acceptsPassword says whether the user may log in with the password.
 func acceptsPassword(image *metadata.Image, user, password string) bool {
 	c, ok := image.Kept.Credential(security.ScramSHA256, user)
-	return ok && security.ScramSHA256.Fits(c, security.ScramSHA256.Salt(password, c.Salt, c.Iterations))
+	return ok && security.ScramSHA256.Verify(c, security.ScramSHA256.Salt(password, c.Salt, c.Iterations))
 }

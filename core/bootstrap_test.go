@@ -333,7 +333,7 @@ func TestASingleBrokerWhoseSettingsNameThreeVoters(t *testing.T) {
 		first.crash(true)
 		for range 30 {
 			c.advance(time.Second)
-			if second.broker.Quorum().Leads() || c.nodes[2].broker.Quorum().Leads() {
+			if second.broker.Quorum().IsLeader() || c.nodes[2].broker.Quorum().IsLeader() {
 				t.Fatal("a node leads a second cluster")
 			}
 		}
@@ -367,7 +367,7 @@ func TestAFoundedVoterWithANewDiskTakesItsPlace(t *testing.T) {
 	for start := range 3 {
 		n.start()
 		c.awaitAllReady()
-		c.wait("it votes again", func() bool { return !n.broker.Quorum().Observes() })
+		c.wait("it votes again", func() bool { return !n.broker.Quorum().IsObserver() })
 		if voters, observers := c.describeQuorum(c.nodes[0]); voters != 3 || observers != 0 {
 			t.Errorf("start %d: %d voters and %d observers", start, voters, observers)
 		}

@@ -35,7 +35,7 @@ type Broker struct {
 	auditLog        *auditLog
 
 	listeners           []listener
-	specs               *api.Rows // of all requests
+	specs               *api.Specs // of all requests
 	server              *wire.Server
 	handlers            *api.Handlers
 	directory           *storage.Directory
@@ -85,10 +85,10 @@ func Open(e env.Env, o Options) *Broker {
 	}
 	controllers := o.Settings.ControllerListener()
 	b := &Broker{
-		env:           wire.LogIn(withDialListener(e, interBroker.Name), clientLogin(o.Settings.Login(interBroker, config.BetweenBrokers))),
-		controllerEnv: wire.LogIn(withDialListener(e, controllers.Name), clientLogin(o.Settings.Login(controllers, config.ToControllers))),
+		env:           wire.WithSASL(withDialListener(e, interBroker.Name), clientLogin(o.Settings.Login(interBroker, config.InterBrokerMechanism))),
+		controllerEnv: wire.WithSASL(withDialListener(e, controllers.Name), clientLogin(o.Settings.Login(controllers, config.ControllerMechanism))),
 		options:       o, config: o.Settings, self: int32(o.Settings.Int("node.id")), ready: task.NewPending[Started](e.Loop),
-		specs: api.NewRows(), incarnation: e.Random.UUID(env.StreamIncarnationID), epoch: -1, heartbeatNow: task.NewSignal(e.Loop),
+		specs: api.NewSpecs(), incarnation: e.Random.UUID(env.StreamIncarnationID), epoch: -1, heartbeatNow: task.NewSignal(e.Loop),
 		startedAt: e.Loop.Now(),
 	}
 	b.sessions.broker, b.auditLog = b, &auditLog{env: e}
@@ -143,7 +143,7 @@ func (b *Broker) start(t *task.Task) (Started, error) {
 	}
 	b.warnIgnoredRestrictions()
 	b.handlers = api.NewHandlers(b.env, b.apiOptions(), b.Image, b.replicas, controllerClient{b})
-	b.server.WhenAnswering(b.handlers.HasRequestQuotas, b.handlers.Answering)
+	b.server.OnRespond(b.handlers.HasRequestQuotas, b.handlers.OnRespond)
 	b.server.Serve()
 	b.isServing = true
 	return b.startupSummary(), nil
@@ -181,7 +181,7 @@ func (b *Broker) fail(err error) {
 	if b.quorum != nil {
 		b.quorum.Fail(err)
 	}
-	b.env.Talk.Fail(fmt.Errorf("the log directory %s is offline: %w", b.options.Folder, err))
+	b.env.Talk.Fail(fmt.Errorf("the log directory %s is offline: %w", b.options.Dir, err))
 }
 
 // Stop ends the broker cleanly: no more connections, and everything appended is durable.

@@ -65,7 +65,7 @@ func (m *machine) config(more ...config.Pair) *config.Settings {
 // env is of a broker in the present process. Each has a disk of its own, and so locks of its own.
 func (m *machine) env() env.Env {
 	e := m.process
-	e.Disk, e.Talk = m.Disk.Disk(m.Node.Life()), testLogger{m}
+	e.Disk, e.Talk = m.Disk.Disk(m.Node.Incarnation()), testLogger{m}
 	return e
 }
 
@@ -94,7 +94,7 @@ func TestAStartSaysWhatItFound(t *testing.T) {
 	m := newMachine(t)
 	f := func(when, recovery string) (*core.Broker, core.Started) {
 		t.Helper()
-		b, s, err := m.open(core.Options{Folder: "data", ClusterID: "c"})
+		b, s, err := m.open(core.Options{Dir: "data", ClusterID: "c"})
 		if err != nil {
 			t.Fatalf("%s: %v", when, err)
 		}
@@ -125,28 +125,28 @@ func TestAStartSaysWhatItFound(t *testing.T) {
 
 func TestADirectoryOfAnotherClusterIsRefused(t *testing.T) {
 	m := newMachine(t)
-	if _, _, err := m.open(core.Options{Folder: "data", ClusterID: "ours"}); err != nil {
+	if _, _, err := m.open(core.Options{Dir: "data", ClusterID: "ours"}); err != nil {
 		t.Fatal(err)
 	}
 	m.restart(false)
-	if _, _, err := m.open(core.Options{Folder: "data", ClusterID: "theirs"}); err == nil {
+	if _, _, err := m.open(core.Options{Dir: "data", ClusterID: "theirs"}); err == nil {
 		t.Error("a directory of another cluster was taken")
 	}
 	m.restart(false)
-	if _, s, err := m.open(core.Options{Folder: "data"}); err != nil || s.ClusterID != "ours" {
+	if _, s, err := m.open(core.Options{Dir: "data"}); err != nil || s.ClusterID != "ours" {
 		t.Errorf("without a cluster id: %+v, %v", s, err)
 	}
 }
 
 func TestASecondBrokerOnOneFolderOrAddressIsRefused(t *testing.T) {
 	m := newMachine(t)
-	if _, _, err := m.open(core.Options{Folder: "data"}); err != nil {
+	if _, _, err := m.open(core.Options{Dir: "data"}); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := m.open(core.Options{Folder: "other"}); !errors.Is(err, env.ErrAddressInUse) {
+	if _, _, err := m.open(core.Options{Dir: "other"}); !errors.Is(err, env.ErrAddressInUse) {
 		t.Errorf("the same address: %v", err)
 	}
-	if _, _, err := m.open(core.Options{Folder: "data", Listeners: config.PlainListener("n0:9093")}); !errors.Is(err, env.ErrLocked) {
+	if _, _, err := m.open(core.Options{Dir: "data", Listeners: config.PlainListener("n0:9093")}); !errors.Is(err, env.ErrLocked) {
 		t.Errorf("the same folder: %v", err)
 	}
 }
@@ -156,7 +156,7 @@ func TestEachProcessIsAnIncarnationAndABrokerEpochOfItsOwn(t *testing.T) {
 	last := int64(-1)
 	seen := make(map[[16]byte]bool)
 	for start := range 4 {
-		b, _, err := m.open(core.Options{Folder: "data"})
+		b, _, err := m.open(core.Options{Dir: "data"})
 		if err != nil {
 			t.Fatal(err)
 		}

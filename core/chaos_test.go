@@ -37,7 +37,7 @@ func (c *cluster) send(to *node, m protocol.Message, responded func(protocol.Mes
 	p := wire.NewPeer(c.env, c.Network.HostOf(to.machine.Node)+":9092", "client", 1<<20)
 	c.client.Do(func() {
 		api, _ := protocol.APIByKey(m.APIKey())
-		p.Ask(m, api.Max, 3*time.Second).Then(func(reply *wire.Reply, err error) {
+		p.Send(m, api.Max, 3*time.Second).Then(func(reply *wire.Reply, err error) {
 			if err == nil {
 				responded(reply.Message)
 			}
@@ -221,16 +221,16 @@ func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 	c.awaitAllReady()
 	c.wait("all replicas are in sync again", func() bool { return len(leader.partition("t").ISR) == 3 })
 	log := func() *storage.Log { return replica.broker.Replicas().Find(replica.partition("t").TopicID, 0).Log }
-	if corrupted != 1 || len(log().Doubts()) > 0 {
-		t.Fatalf("%d files were damaged, and in doubt are %v", corrupted, log().Doubts())
+	if corrupted != 1 || len(log().CorruptRanges()) > 0 {
+		t.Fatalf("%d files were damaged, and in doubt are %v", corrupted, log().CorruptRanges())
 	}
-	for limit := c.Kernel.Now().Add(5 * time.Minute); len(log().Doubts()) == 0; c.advance(10 * time.Millisecond) {
+	for limit := c.Kernel.Now().Add(5 * time.Minute); len(log().CorruptRanges()) == 0; c.advance(10 * time.Millisecond) {
 		if c.Kernel.Now() > limit {
 			t.Fatal("nobody finds the damage")
 		}
 	}
 	produce(20)
-	c.wait("the replica has everything again", func() bool { return len(log().Doubts()) == 0 && len(leader.partition("t").ISR) == 3 })
+	c.wait("the replica has everything again", func() bool { return len(log().CorruptRanges()) == 0 && len(leader.partition("t").ISR) == 3 })
 	produce(1)
 	leader.crash(false)
 	c.wait("the replica leads", func() bool { return c.leader("t") != leader })
@@ -273,8 +273,8 @@ func TestADamagedReplicaIsCopiedAnew(t *testing.T) {
 	c.awaitAllReady()
 	c.wait("the replica is in sync again", func() bool { return len(leader.partition("t").ISR) == 2 })
 	p := replica.broker.Replicas().Find(replica.partition("t").TopicID, 0)
-	if !slices.ContainsFunc(replica.logs, func(line string) bool { return strings.Contains(line, "copied anew") }) || len(p.Log.Doubts()) > 0 {
-		t.Errorf("%d places were damaged; in doubt are %v; it said %q", corrupted, p.Log.Doubts(), replica.logs)
+	if !slices.ContainsFunc(replica.logs, func(line string) bool { return strings.Contains(line, "copied anew") }) || len(p.Log.CorruptRanges()) > 0 {
+		t.Errorf("%d places were damaged; in doubt are %v; it said %q", corrupted, p.Log.CorruptRanges(), replica.logs)
 	}
 	leader.crash(false)
 	if got := c.consume("t"); !slices.Equal(got, onCommitted) {

@@ -46,7 +46,7 @@ type node struct {
 	logs       []string
 	failures   []string
 	configs    []config.Pair                 // settings of this broker alone
-	authorizer api.May                       // who may do what there; nil: its settings say that
+	authorizer api.Authorizer                // who may do what there; nil: its settings say that
 	network    func(env.Network) env.Network // wraps the network of its next process; may be nil
 }
 
@@ -100,7 +100,7 @@ func (n *node) start() {
 	if n.network != nil {
 		e.Network = n.network(e.Network)
 	}
-	n.broker = core.Open(e, core.Options{Settings: s, Listeners: s.Listeners(), Folder: "data", StopsWithAll: c.stopsWithAll, May: n.authorizer})
+	n.broker = core.Open(e, core.Options{Settings: s, Listeners: s.Listeners(), Dir: "data", SkipControlledShutdown: c.stopsWithAll, Authorizer: n.authorizer})
 	n.broker.Ready().Then(func(_ core.Started, err error) {
 		if n.ready = err == nil; err != nil {
 			n.failures = append(n.failures, err.Error())
@@ -149,7 +149,7 @@ func (c *cluster) requestVersion(to *node, port int, m protocol.Message, version
 	var response protocol.Message
 	done := false
 	c.client.Do(func() {
-		p.Ask(m, version, 10*time.Second).Then(func(reply *wire.Reply, err error) {
+		p.Send(m, version, 10*time.Second).Then(func(reply *wire.Reply, err error) {
 			if done = true; err == nil {
 				response = reply.Message // its memory is not given back, and so the connection is not used again
 			} else {

@@ -25,7 +25,7 @@ func (b *Broker) controllerAPIVersions(r *wire.Request, m *protocol.ApiVersionsR
 	if b.quorum != nil {
 		kraft = b.quorum.KRaftVersion()
 	}
-	api.AnswerVersions(r, m, b.specs.AtController(), &b.image, kraft)
+	api.RespondAPIVersions(r, m, b.specs.ControllerKeys(), &b.image, kraft)
 }
 
 // describeControllers tells which cluster this node belongs to, and where its controllers are. The id is "" while this node does not

@@ -59,7 +59,7 @@ func TestAdminClientsLearnTheControllersFromAnyOfThem(t *testing.T) {
 func TestControllersAreToldToAdministratorsAlone(t *testing.T) {
 	c := newNodes(t, 1, 1)
 	n := c.nodes[0]
-	n.authorizer = func(_ *wire.Request, r api.Right) bool { return r.Operation != api.OperationAlter }
+	n.authorizer = func(_ *wire.Request, r api.Action) bool { return r.Operation != api.OperationAlter }
 	n.start()
 	c.awaitAllReady()
 	response := c.describeControllers(n)

@@ -15,46 +15,46 @@ import (
 func (b *Broker) unwrapEnvelope(r *wire.Request) bool {
 	code := protocol.ErrNotController
 	switch {
-	case !b.quorum.Leads():
+	case !b.quorum.IsLeader():
 	case !b.guard.AllowsCluster(r, api.OperationClusterAction):
 		code = protocol.ErrClusterAuthorizationFailed
 	default:
 		code = r.Unwrap(b.specs.IsForwardable)
 	}
 	if code != protocol.ErrNone {
-		r.Answer(&protocol.EnvelopeResponse{ErrorCode: code}, nil)
+		r.Respond(&protocol.EnvelopeResponse{ErrorCode: code}, nil)
 	}
 	return code == protocol.ErrNone
 }
 
 // authorizeAtController checks the operation on the cluster that a request takes. If that is
 // denied, it responds and returns false. row may be nil.
-func (b *Broker) authorizeAtController(r *wire.Request, row *api.Row) bool {
+func (b *Broker) authorizeAtController(r *wire.Request, row *api.Spec) bool {
 	if operation := row.ClusterOperation(); operation == 0 || b.guardOf(row).AllowsCluster(r, operation) {
 		return true
 	}
 	const denied = protocol.ErrClusterAuthorizationFailed
 	switch r.Message.(type) {
 	case *protocol.VoteRequest:
-		r.Answer(&protocol.VoteResponse{ErrorCode: denied}, nil)
+		r.Respond(&protocol.VoteResponse{ErrorCode: denied}, nil)
 	case *protocol.BeginQuorumEpochRequest:
-		r.Answer(&protocol.BeginQuorumEpochResponse{ErrorCode: denied}, nil)
+		r.Respond(&protocol.BeginQuorumEpochResponse{ErrorCode: denied}, nil)
 	case *protocol.EndQuorumEpochRequest:
-		r.Answer(&protocol.EndQuorumEpochResponse{ErrorCode: denied}, nil)
+		r.Respond(&protocol.EndQuorumEpochResponse{ErrorCode: denied}, nil)
 	case *protocol.FetchSnapshotRequest:
-		r.Answer(&protocol.FetchSnapshotResponse{ErrorCode: denied}, nil)
+		r.Respond(&protocol.FetchSnapshotResponse{ErrorCode: denied}, nil)
 	case *protocol.UpdateRaftVoterRequest:
 		response := protocol.NewUpdateRaftVoterResponse()
 		response.ErrorCode = denied
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 	default:
 		switch {
-		case row == nil || row.By != api.ByController && row.Key != protocol.KeyFetch:
-			r.Refuse(errNotForControllers)
-		case row.By == api.ByController && !b.quorum.Leads(): // this node's ACLs may be stale
-			row.Answer(r, row.Refuse(r.Message, protocol.ErrNotController))
+		case row == nil || row.DecidedBy != api.ByController && row.Key != protocol.KeyFetch:
+			r.CloseConnection(errNotForControllers)
+		case row.DecidedBy == api.ByController && !b.quorum.IsLeader(): // this node's ACLs may be stale
+			row.Respond(r, row.Reject(r.Message, protocol.ErrNotController))
 		default:
-			row.Answer(r, row.Refuse(r.Message, denied))
+			row.Respond(r, row.Reject(r.Message, denied))
 		}
 	}
 	return false
@@ -62,14 +62,14 @@ func (b *Broker) authorizeAtController(r *wire.Request, row *api.Row) bool {
 
 // decideAuthorized has the controller in this process decide the part of m that the client of r is
 // authorized for.
-func (b *Broker) decideAuthorized(r *wire.Request, row *api.Row, m protocol.Message, done func(protocol.Message)) {
+func (b *Broker) decideAuthorized(r *wire.Request, row *api.Spec, m protocol.Message, done func(protocol.Message)) {
 	decide := func(m protocol.Message, done func(protocol.Message)) { row.Decide(localController{b}, m, done) }
 	row.Authorized(b.guardOf(row), r, m, decide, done)
 }
 
 // guardOf returns the guard for a request to the controller. The nodes' own requests go by committed
 // ACLs: an uncommitted one must not lock out the voters that would commit it.
-func (b *Broker) guardOf(row *api.Row) *api.Guard {
+func (b *Broker) guardOf(row *api.Spec) *api.Guard {
 	if row.ClusterOperation() == api.OperationClusterAction {
 		return b.guard
 	}

@@ -6,9 +6,9 @@ type brokerWaiter struct {
 	done   func(error)
 }
 
-// AllKnow calls done when all brokers in service know what was appended before, or with why that can't be said here. One that is silent is
+// AwaitBrokers calls done when all brokers in service know what was appended before, or with why that can't be said here. One that is silent is
 // fenced when its session is over, and is in service no more.
-func (l localController) AllKnow(done func(error)) {
+func (l localController) AwaitBrokers(done func(error)) {
 	s := &l.b.sessions
 	s.waiters = append(s.waiters, brokerWaiter{int64(l.b.quorum.End()) - 1, done})
 	s.notifyWaiters()

@@ -24,10 +24,10 @@ const (
 	idempotentRequestTimeout = 2 * time.Second
 )
 
-// Ask has the controller answer a request: here if this node leads, else with a request to the node that does. A request that has certainly
+// Send has the controller answer a request: here if this node leads, else with a request to the node that does. A request that has certainly
 // had no effect is sent again, and so is one without an answer if it may have its effect twice. What can't be answered is refused: as
 // NOT_CONTROLLER if no controller took it, and as timed out if nobody knows what came of it.
-func (r controllerClient) Ask(m protocol.Message, done func(protocol.Message)) {
+func (r controllerClient) Send(m protocol.Message, done func(protocol.Message)) {
 	r.Forward(nil, m, done)
 }
 
@@ -42,7 +42,7 @@ func (r controllerClient) Forward(from *wire.Request, m protocol.Message, done f
 		deadline: b.env.Loop.Now().Add(controllerDiscoveryTimeout), lastErr: protocol.ErrNotController,
 	}
 	q.done = func(response protocol.Message) {
-		b.whenImage(func() bool { return row.IsKnown(&b.image, m, response) }, func() { done(response) })
+		b.whenImage(func() bool { return row.IsApplied(&b.image, m, response) }, func() { done(response) })
 	}
 	q.attempt()
 }
@@ -50,7 +50,7 @@ func (r controllerClient) Forward(from *wire.Request, m protocol.Message, done f
 // controllerCall is a request on its way to the controller.
 type controllerCall struct {
 	broker   *Broker
-	spec     *api.Row
+	spec     *api.Spec
 	origin   *wire.Request // names the client; nil: this broker asks for itself
 	message  protocol.Message
 	deadline task.Instant // then it is tried no more
@@ -61,13 +61,13 @@ type controllerCall struct {
 func (q *controllerCall) attempt() {
 	b := q.broker
 	address, known := b.quorum.AddressOf(b.quorum.Leader())
-	isLocal := b.quorum.Leads()
-	if mutant.On(mutant.BusyTakesNoChange) && isLocal && !b.quorum.IsAlone() && !q.spec.MayRepeat() &&
+	isLocal := b.quorum.IsLeader()
+	if mutant.On(mutant.BusyTakesNoChange) && isLocal && !b.quorum.IsSoleVoter() && !q.spec.IsIdempotent() &&
 		b.image.End < b.quorum.End() {
-		q.done(q.spec.Refuse(q.message, protocol.ErrNotController))
+		q.done(q.spec.Reject(q.message, protocol.ErrNotController))
 		return
 	}
-	if mutant.On(mutant.DecidesBeforeLeading) && b.quorum.IsAlone() {
+	if mutant.On(mutant.DecidesBeforeLeading) && b.quorum.IsSoleVoter() {
 		isLocal = true
 	}
 	switch {
@@ -97,7 +97,7 @@ func (q *controllerCall) timeout() time.Duration {
 	if mutant.On(mutant.ReplacedWaitedFor) {
 		return controllerRequestTimeout
 	}
-	if q.spec.MayRepeat() {
+	if q.spec.IsIdempotent() {
 		return idempotentRequestTimeout
 	}
 	return controllerRequestTimeout
@@ -107,7 +107,7 @@ func (q *controllerCall) timeout() time.Duration {
 // again, done is not called.
 func (q *controllerCall) send(address string, m protocol.Message, done func(protocol.Message)) {
 	described, _ := protocol.APIByKey(m.APIKey())
-	q.broker.controllerPeer(address, q.spec).Ask(m, described.Max, q.timeout()).Then(func(reply *wire.Reply, err error) {
+	q.broker.controllerPeer(address, q.spec).Send(m, described.Max, q.timeout()).Then(func(reply *wire.Reply, err error) {
 		if err != nil {
 			q.onSendError(address, err)
 			return
@@ -115,7 +115,7 @@ func (q *controllerCall) send(address string, m protocol.Message, done func(prot
 		response := reply.Message
 		if envelope, ok := response.(*protocol.EnvelopeResponse); ok {
 			if response, err = wire.UnwrapResponse(envelope, q.spec.Key, q.version()); err != nil {
-				response = q.spec.Refuse(q.message, err)
+				response = q.spec.Reject(q.message, err)
 			}
 		}
 		if q.spec.IsNotController(response) {
@@ -131,16 +131,16 @@ func (q *controllerCall) send(address string, m protocol.Message, done func(prot
 func (q *controllerCall) onSendError(address string, err error) {
 	if !errors.Is(err, wire.ErrUnsent) {
 		q.lastErr = protocol.ErrRequestTimedOut
-		canRetry := q.spec.MayRepeat()
+		canRetry := q.spec.IsIdempotent()
 		if mutant.On(mutant.UnansweredISRIsFinal) {
 			canRetry = false
 		}
 		if !canRetry {
-			q.done(q.spec.Refuse(q.message, q.lastErr))
+			q.done(q.spec.Reject(q.message, q.lastErr))
 			return
 		}
 	}
-	if errors.Is(err, wire.ErrPeerSilent) {
+	if errors.Is(err, wire.ErrPeerTimeout) {
 		q.broker.retireControllerPeers(address)
 	}
 	q.retry()
@@ -150,7 +150,7 @@ func (q *controllerCall) onSendError(address string, err error) {
 func (q *controllerCall) retry() {
 	loop := q.broker.env.Loop
 	if loop.Now() >= q.deadline || q.broker.failure != nil {
-		q.done(q.spec.Refuse(q.message, q.lastErr))
+		q.done(q.spec.Reject(q.message, q.lastErr))
 		return
 	}
 	loop.At(loop.Now().Add(controllerRetryBackoff), q.attempt)
@@ -159,7 +159,7 @@ func (q *controllerCall) retry() {
 // controllerSender returns the same for one kind of request, for who looks into the answer.
 func controllerSender[Q, R protocol.Message](b *Broker) func(Q, func(R)) {
 	return func(m Q, done func(R)) {
-		controllerClient{b}.Ask(m, func(response protocol.Message) { done(response.(R)) })
+		controllerClient{b}.Send(m, func(response protocol.Message) { done(response.(R)) })
 	}
 }
 
@@ -172,12 +172,12 @@ const (
 )
 
 // controllerPeer returns the connection to another node's controller for such requests.
-func (b *Broker) controllerPeer(address string, row *api.Row) *wire.Peer {
+func (b *Broker) controllerPeer(address string, row *api.Spec) *wire.Peer {
 	peers := &b.controllerPeers[channelForwarding]
 	switch {
 	case row.Key == protocol.KeyBrokerHeartbeat:
 		peers = &b.controllerPeers[channelHeartbeat]
-	case row.MayRepeat():
+	case row.IsIdempotent():
 		peers = &b.controllerPeers[channelIdempotent]
 	}
 	if p, ok := peers.Get(address); ok {
@@ -185,7 +185,7 @@ func (b *Broker) controllerPeer(address string, row *api.Row) *wire.Peer {
 	}
 	p := wire.NewPeer(b.controllerEnv, address, wire.ClientBroker, b.options.Settings.Int("socket.request.max.bytes"))
 	if row.Key == protocol.KeyBrokerHeartbeat {
-		p.WhenLost(b.heartbeatNow.Raise)
+		p.OnLost(b.heartbeatNow.Raise)
 	}
 	peers.Set(address, p)
 	return p

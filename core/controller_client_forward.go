@@ -18,7 +18,7 @@ func (q *controllerCall) forward(address string) {
 	switch servesEnvelope, known := peer.Serves(protocol.KeyEnvelope); {
 	case !known:
 		peer.LearnAPIs(q.timeout(), func(err error) {
-			if errors.Is(err, wire.ErrPeerSilent) {
+			if errors.Is(err, wire.ErrPeerTimeout) {
 				b.retireControllerPeers(address)
 			}
 			if err != nil || b.env.Loop.Now() >= q.deadline {
@@ -29,15 +29,15 @@ func (q *controllerCall) forward(address string) {
 		})
 	case !servesRequest:
 		err := fmt.Errorf("%w: the controller runs a release that does not serve this request", protocol.ErrUnsupportedVersion)
-		q.done(q.spec.Refuse(q.message, err))
+		q.done(q.spec.Reject(q.message, err))
 	case servesEnvelope:
 		envelope, err := wire.WrapRequest(q.message, q.version(), q.origin.Header.ClientId, q.origin.Client())
 		if err != nil {
-			q.done(q.spec.Refuse(q.message, err))
+			q.done(q.spec.Reject(q.message, err))
 			return
 		}
 		q.send(address, envelope, q.done)
-	case b.guard.May == nil:
+	case b.guard.Authorizer == nil:
 		q.send(address, q.message, q.done)
 	default:
 		q.sendWithoutEnvelope(address)
@@ -49,7 +49,7 @@ func (q *controllerCall) forward(address string) {
 // authorizes the client again. If it cannot catch up, the request is not sent.
 func (q *controllerCall) sendWithoutEnvelope(address string) {
 	b := q.broker
-	controllerClient{b}.Ask(quorum.DescribeRequest(), func(response protocol.Message) {
+	controllerClient{b}.Send(quorum.DescribeRequest(), func(response protocol.Message) {
 		m := response.(*protocol.DescribeQuorumResponse)
 		if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 1 || m.Topics[0].Partitions[0].ErrorCode != protocol.ErrNone {
 			q.retry()

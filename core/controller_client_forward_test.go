@@ -123,7 +123,7 @@ func TestStaleBrokerDoesNotGrantRevokedAccess(t *testing.T) {
 				p := wire.NewPeer(c.env, c.Network.HostOf(stale.machine.Node)+":9092", "client", 1<<20)
 				api, _ := protocol.APIByKey(m.APIKey())
 				c.client.Do(func() {
-					p.Ask(m, api.Max, time.Minute).Then(func(reply *wire.Reply, err error) {
+					p.Send(m, api.Max, time.Minute).Then(func(reply *wire.Reply, err error) {
 						if err != nil {
 							t.Errorf("%T: %v", m, err)
 							return
@@ -199,7 +199,7 @@ func TestControllerListenerAuthorizesLikeABroker(t *testing.T) {
 		{"copier", noPrincipal, protocol.ErrPrincipalDeserializationFailure},
 	} {
 		address := c.Network.HostOf(c.activeController().machine.Node) + ":9093"
-		peer := wire.NewPeer(wire.LogIn(c.env, scramLogin(try.user, "x")), address, "client", 1<<20)
+		peer := wire.NewPeer(wire.WithSASL(c.env, scramLogin(try.user, "x")), address, "client", 1<<20)
 		_, response, err := c.requestAs(nil, nil, peer, try.request)
 		if m, ok := response.(*protocol.EnvelopeResponse); ok && m.ErrorCode == protocol.ErrNone {
 			response, err = wire.UnwrapResponse(m, protocol.KeyCreateAcls, 3)

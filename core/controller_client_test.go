@@ -52,7 +52,7 @@ func TestAReplicaThatDiesWhileNobodyDecides(t *testing.T) {
 	c.Network.Unblock(replica.machine.Node, leader.machine.Node)
 	p := leader.broker.Replicas().Find(leader.partition("t").TopicID, 0)
 	c.wait("the replica has caught up", func() bool {
-		_, end := p.FollowerHolds(replica.id)
+		_, end := p.FollowerOffsets(replica.id)
 		return end == p.Log.End()
 	})
 	c.advance(time.Second)

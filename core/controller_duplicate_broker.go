@@ -65,7 +65,7 @@ func (b *Broker) awaitDuplicate(waited time.Duration, announced *bool) error {
 	registered, ok := b.image.Brokers.Get(b.self)
 	if ok && waited >= duplicateTimeout && slices.Contains(registered.LogDirs, b.directory.Identity.Directory) {
 		return fmt.Errorf("another broker with node.id=%d is running, and %s is a copy of its data directory: %w",
-			b.self, b.options.Folder, protocol.ErrDuplicateBrokerRegistration)
+			b.self, b.options.Dir, protocol.ErrDuplicateBrokerRegistration)
 	}
 	if !*announced && waited > controllerDiscoveryGrace { // a restart waits about that long
 		*announced = true

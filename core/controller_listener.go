@@ -19,17 +19,17 @@ func (b *Broker) listenForNodes(t *task.Task) error {
 		FrameBytesMax: b.options.Settings.Int("socket.request.max.bytes"), FramesHeldMax: RequestsHeldMax,
 		Inspect: wire.NewInspectWithin(b.env.Work, 0, b.env.Limits),
 	}
-	for i, m := range b.options.Settings.Meeting() {
+	for i, m := range b.options.Settings.ControllerListeners() {
 		mapping, err := b.principalMapping(m.Name)
 		if err != nil {
 			return err
 		}
 		if m.Protocol == config.TLS {
-			b.controllerServer.NameClients(i, mapping)
+			b.controllerServer.SetPrincipalMapping(i, mapping)
 		}
 		options.Listener = m.Name
 		unauthenticated, gate := b.saslConfig(m, options)
-		b.controllerServer.SetGate(i, gate)
+		b.controllerServer.SetSASL(i, gate)
 		l, err := b.env.Network.Listen(m.Address, unauthenticated, b.controllerServer.AcceptAt(i)).Wait(t)
 		if err != nil {
 			b.controllerListenErr = fmt.Errorf("the controller's listener %s can't be opened: %w", m.Address, err)
@@ -46,9 +46,9 @@ var errNoControllerListener = errors.New("there is no listener for the other vot
 // checkControllerListener says whether other nodes can reach this one, if they have to.
 func (b *Broker) checkControllerListener() error {
 	switch {
-	case b.quorum.IsAlone() && b.controllerListenErr != nil:
+	case b.quorum.IsSoleVoter() && b.controllerListenErr != nil:
 		b.env.Talk.Say(b.controllerListenErr.Error() + "; this broker has a cluster of its own and goes on, but no others can join it")
-	case b.quorum.IsAlone() || b.quorum.Observes() || len(b.controllerListeners) > 0:
+	case b.quorum.IsSoleVoter() || b.quorum.IsObserver() || len(b.controllerListeners) > 0:
 	case b.controllerListenErr != nil:
 		return b.controllerListenErr
 	default:
@@ -77,7 +77,7 @@ func (b *Broker) handleControllerRequest(r *wire.Request) {
 	switch m := r.Message.(type) {
 	case *protocol.DescribeClusterRequest:
 		b.reachedSelf = b.reachedSelf || r.Header.ClientId.Value == b.discoveryClientID()
-		r.Answer(b.describeControllers(r, m), nil)
+		r.Respond(b.describeControllers(r, m), nil)
 		return
 	case *protocol.ApiVersionsRequest:
 		b.controllerAPIVersions(r, m)
@@ -99,14 +99,14 @@ func (b *Broker) handleControllerRequest(r *wire.Request) {
 		return
 	}
 	switch {
-	case row == nil || row.By != api.ByController:
-		r.Refuse(errNotForControllers)
-	case !b.quorum.Leads():
-		row.Answer(r, row.Refuse(r.Message, protocol.ErrNotController))
+	case row == nil || row.DecidedBy != api.ByController:
+		r.CloseConnection(errNotForControllers)
+	case !b.quorum.IsLeader():
+		row.Respond(r, row.Reject(r.Message, protocol.ErrNotController))
 	default:
 		if m, ok := r.Message.(*protocol.BrokerHeartbeatRequest); ok {
 			b.sessions.trackConnection(m.BrokerId, r.Connection())
 		}
-		b.decideAuthorized(r, row, r.Message, func(response protocol.Message) { row.Answer(r, response) })
+		b.decideAuthorized(r, row, r.Message, func(response protocol.Message) { row.Respond(r, response) })
 	}
 }

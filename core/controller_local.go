@@ -17,14 +17,14 @@ type localController struct{ b *Broker }
 func (l localController) Controller() *controller.Controller { return l.b.controller }
 func (l localController) Quorum() *quorum.Quorum             { return l.b.quorum }
 func (l localController) Settings() *config.Settings         { return l.b.options.Settings }
-func (l localController) Tell(lines []string)                { l.b.logChanges(lines) }
+func (l localController) LogChanges(lines []string)          { l.b.logChanges(lines) }
 func (l localController) ElectUnclean()                      { l.b.sessions.electUnclean() }
 
 func (l localController) Commit(records []protocol.Record, done func(error)) {
 	l.b.quorum.Append(records, done)
 }
 
-func (l localController) CommitInPieces(records []protocol.Record, done func(error)) {
+func (l localController) CommitInBatches(records []protocol.Record, done func(error)) {
 	l.b.appendRecords(records, done)
 }
 
@@ -42,10 +42,10 @@ func (l localController) BrokerRegistration(m *protocol.BrokerRegistrationReques
 	if response.ErrorCode == protocol.ErrNone {
 		l.b.sessions.onRegistered(m.BrokerId)
 	}
-	l.b.logChanges(l.b.controller.Losses(records))
+	l.b.logChanges(l.b.controller.DescribeDataLoss(records))
 	l.b.appendRecords(records, func(err error) {
 		if err != nil {
-			response = errorResponse[*protocol.BrokerRegistrationResponse](l.b, m, api.CodeOfCommit(err))
+			response = errorResponse[*protocol.BrokerRegistrationResponse](l.b, m, api.CommitErrorCode(err))
 		}
 		done(response)
 	})
@@ -67,18 +67,18 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 	if len(records) == 0 { // nothing changed, and a heartbeat must not wait for what others change
 		done(response)
 	} else {
-		l.b.logChanges(l.b.controller.Losses(records))
+		l.b.logChanges(l.b.controller.DescribeDataLoss(records))
 		l.b.appendRecords(records, func(err error) {
 			if err != nil {
-				response = errorResponse[*protocol.BrokerHeartbeatResponse](l.b, m, api.CodeOfCommit(err))
+				response = errorResponse[*protocol.BrokerHeartbeatResponse](l.b, m, api.CommitErrorCode(err))
 			}
 			done(response)
 		})
 	}
 	if response.ErrorCode == protocol.ErrNone {
 		l.b.sessions.onDiskStatus(m.BrokerId, len(m.OfflineLogDirs) > 0)
-		if l.b.controller.Heard(m.BrokerId) {
-			l.b.appendRecords(l.b.controller.CompleteMoves(), func(error) {})
+		if l.b.controller.OnHeartbeat(m.BrokerId) {
+			l.b.appendRecords(l.b.controller.CompleteReassignments(), func(error) {})
 		}
 		elections, lines := l.b.controller.ReportLogs(m.BrokerId, summaries, l.b.env.Loop.Now(), l.b.sessions.timeout())
 		if l.b.logChanges(lines); len(elections) > 0 {
@@ -89,7 +89,7 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 
 // errorResponse returns the answer to a request that was not carried out.
 func errorResponse[R protocol.Message](b *Broker, m protocol.Message, code protocol.Error) R {
-	return b.specs.Of(m).Refuse(m, code).(R)
+	return b.specs.Of(m).Reject(m, code).(R)
 }
 
 // maxBatchRecords is how many records of such a decision go into one batch: there is one for every partition, and a batch must fit

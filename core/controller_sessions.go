@@ -50,7 +50,7 @@ func (s *brokerSessions) touch(id int32) {
 
 // isMonitored says whether a broker may be found dead. The only voter is not: while it is, nobody could say so.
 func (s *brokerSessions) isMonitored(id int32) bool {
-	return id != s.broker.self || !s.broker.quorum.IsAlone()
+	return id != s.broker.self || !s.broker.quorum.IsSoleVoter()
 }
 
 // onRegistered notes that a broker has a new process.
@@ -73,7 +73,7 @@ func (s *brokerSessions) activate() {
 	s.metadataOffsets, s.shutdownOffsets = ordered.Map[int32, int64]{}, ordered.Map[int32, int64]{}
 	s.heartbeatConns, s.lastSuspected, s.fencing = ordered.Map[int32, *wire.Connection]{}, ordered.Map[int32, task.Instant]{}, ordered.Map[int32, bool]{}
 	s.term++
-	s.broker.controller.AwaitAll()
+	s.broker.controller.AwaitAllHeartbeats()
 	for id := range s.broker.controller.Image().Brokers.All {
 		s.touch(id)
 		s.expectReconnect(id, controllerDiscoveryGrace)
@@ -126,7 +126,7 @@ const partitionCheckInterval = 10 * time.Second
 func (s *brokerSessions) checkPartitions() {
 	if now := s.broker.env.Loop.Now(); now.Sub(s.lastPartitionCheck) >= partitionCheckInterval {
 		s.lastPartitionCheck = now
-		s.broker.appendRecords(s.broker.controller.CompleteMoves(), func(error) {})
+		s.broker.appendRecords(s.broker.controller.CompleteReassignments(), func(error) {})
 		s.electUnclean()
 	}
 }
@@ -137,11 +137,11 @@ func (s *brokerSessions) electUnclean() {
 	b := s.broker
 	limit := b.env.Limits.Of(env.LimitLeaderChanges)
 	records := b.controller.ElectUnclean(limit)
-	b.logChanges(b.controller.Losses(records))
+	b.logChanges(b.controller.DescribeDataLoss(records))
 	b.appendRecords(records, func(err error) {
 		if err == nil && len(records) >= limit {
 			b.env.Loop.Later(func() {
-				if b.quorum.Leads() && !b.isStopped() {
+				if b.quorum.IsLeader() && !b.isStopped() {
 					s.electUnclean()
 				}
 			})
@@ -195,9 +195,9 @@ func (s *brokerSessions) fence(id int32) {
 	b, term := s.broker, s.term
 	s.fencing.Set(id, true)
 	b.env.Loop.Go("give a broker's partitions to others", func(t *task.Task) {
-		for s.term == term && b.quorum.Leads() && !b.isStopped() {
-			records, all := b.controller.FencePiece(id, b.env.Limits.Of(env.LimitLeaderChanges))
-			b.logChanges(b.controller.Losses(records))
+		for s.term == term && b.quorum.IsLeader() && !b.isStopped() {
+			records, all := b.controller.FenceChunk(id, b.env.Limits.Of(env.LimitLeaderChanges))
+			b.logChanges(b.controller.DescribeDataLoss(records))
 			b.appendRecords(records, func(error) {})
 			if all {
 				if mutant.On(mutant.FencedOnlyOnce) {

@@ -38,10 +38,10 @@ func (b *Broker) offlineLogDirs() []protocol.UUID {
 // onDiskStatus has others lead a broker's partitions when its disk is full. Where all others were full, one that has room again leads.
 func (s *brokerSessions) onDiskStatus(id int32, full bool) {
 	b := s.broker
-	if !b.controller.SetFull(id, full) {
+	if !b.controller.SetDiskFull(id, full) {
 		return
 	}
-	led, records := b.controller.Leads(id), b.controller.GiveWay()
+	led, records := b.controller.LeaderCount(id), b.controller.MoveLeadersOffFullDisks()
 	switch left := led - len(records); {
 	case !full:
 		b.env.Talk.Say(fmt.Sprintf("broker %d has room on its disk again, and may lead", id))

@@ -33,7 +33,7 @@ func (s *brokerSessions) trackConnection(id int32, c *wire.Connection) {
 		return
 	}
 	s.heartbeatConns.Set(id, c)
-	c.WhenOver(func() {
+	c.OnDisconnect(func() {
 		if s.heartbeatConns.At(id) == c {
 			s.heartbeatConns.Delete(id)
 			s.expectReconnect(id, reconnectGrace)
@@ -57,7 +57,7 @@ func (s *brokerSessions) suspectAll() {
 func (s *brokerSessions) suspect(id int32) {
 	b := s.broker
 	last, was := s.lastSuspected.Get(id)
-	if now := b.env.Loop.Now(); id == b.self || !b.quorum.Leads() || was && now.Sub(last) < s.timeout() {
+	if now := b.env.Loop.Now(); id == b.self || !b.quorum.IsLeader() || was && now.Sub(last) < s.timeout() {
 		return
 	}
 	s.lastSuspected.Set(id, b.env.Loop.Now())

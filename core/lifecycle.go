@@ -23,17 +23,17 @@ func (b *Broker) joinCluster(t *task.Task) error {
 	if err := b.resumeDiscovery(t); err != nil {
 		return err
 	}
-	b.incarnation = controller.ProcessID(b.directory.Opened(), b.incarnation)
+	b.incarnation = controller.IncarnationID(b.directory.OpenCount(), b.incarnation)
 	if b.quorum, err = quorum.Open(t, b.controllerEnv, b.directory, b.quorumOptions(), metadataListener{b}); err != nil {
 		return err
 	}
-	b.options.Settings = b.options.Settings.AmongVoters(b.quorum.Voters())
+	b.options.Settings = b.options.Settings.WithVoterCount(b.quorum.VoterCount())
 	b.config = b.options.Settings
 	b.controller = controller.New(b.env.Random, controller.Options{
 		NumPartitions:     int32(b.options.Settings.Int("num.partitions")),
 		ReplicationFactor: int16(b.options.Settings.Int("default.replication.factor")),
 		ValidateConfig:    b.options.Settings.ValidateTopicConfig,
-		Settings:          b.options.Settings,
+		Config:            b.options.Settings,
 		IsController: func(node int32) bool {
 			return slices.ContainsFunc(b.quorum.Controllers(), func(v quorum.Voter) bool { return v.ID == node })
 		},
@@ -43,12 +43,12 @@ func (b *Broker) joinCluster(t *task.Task) error {
 	}
 	b.serveNodes()
 	switch {
-	case b.quorum.Observes():
+	case b.quorum.IsObserver():
 		b.env.Talk.Say("looking for the node that leads the metadata")
-	case !b.quorum.IsAlone():
+	case !b.quorum.IsSoleVoter():
 		b.env.Talk.Say("looking for a majority of the voters")
 	}
-	b.startupBlocker = b.quorum.Obstacles
+	b.startupBlocker = b.quorum.DescribeNoLeader
 	if err := b.quorum.Join(t); err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func (b *Broker) registrationRequest() *protocol.BrokerRegistrationRequest {
 		m.Rack = protocol.String(rack)
 	}
 	m.Features = supportedFeatures()
-	if b.directory.KeptPromises() {
+	if b.directory.NoLossDetected() {
 		m.PreviousBrokerEpoch = b.directory.BrokerEpoch()
 	}
 	if m.Shutdown = metadata.ShutdownUnclean; b.directory.ClosedCleanly() {
@@ -226,7 +226,7 @@ const controlledShutdownBackoff = 10 * time.Millisecond
 
 // controlledShutdown has the controller give this broker's partitions to others, and returns when these know it.
 func (b *Broker) controlledShutdown(t *task.Task) {
-	if b.options.StopsWithAll || !b.isRegistered || b.failure != nil || !b.hasOtherLiveBrokers() {
+	if b.options.SkipControlledShutdown || !b.isRegistered || b.failure != nil || !b.hasOtherLiveBrokers() {
 		return
 	}
 	left, limit := false, b.env.Loop.Now().Add(controlledShutdownTimeout)

@@ -36,11 +36,11 @@ func (b *Broker) listen(t *task.Task) error {
 			return err
 		}
 		if l.Protocol == config.TLS {
-			b.server.NameClients(i, mapping)
+			b.server.SetPrincipalMapping(i, mapping)
 		}
 		options.Listener = l.Name
 		unauthenticated, gate := b.saslConfig(l, options)
-		b.server.SetGate(i, gate)
+		b.server.SetSASL(i, gate)
 		open, err := b.env.Network.Listen(l.Address, unauthenticated, b.server.AcceptAt(i)).Wait(t)
 		if err != nil {
 			return err
@@ -51,9 +51,9 @@ func (b *Broker) listen(t *task.Task) error {
 }
 
 // principalMapping returns what clients are called that show certificates.
-func (b *Broker) principalMapping(listener string) (*security.Mapping, error) {
+func (b *Broker) principalMapping(listener string) (*security.PrincipalMapper, error) {
 	const name = "ssl.principal.mapping.rules"
-	m, err := security.ReadMapping(b.options.Settings.Of(listener, name))
+	m, err := security.ParsePrincipalMapper(b.options.Settings.ListenerValue(listener, name))
 	if err != nil {
 		return nil, fmt.Errorf("listener %s: %s: %w", listener, name, err)
 	}

@@ -32,8 +32,8 @@ func (m metadataListener) Records() ([]protocol.Record, bool) {
 	return m.b.image.Records(), true
 }
 
-// Leads has the controller here decide from now on, on what is committed.
-func (m metadataListener) Leads() {
+// BecameLeader has the controller here decide from now on, on what is committed.
+func (m metadataListener) BecameLeader() {
 	m.b.controller.ResetTo(&m.b.image)
 	m.b.quorum.Append(m.b.controller.Bootstrap(m.b.bootstrapRecords...), func(error) {})
 	m.b.sessions.activate()
@@ -142,10 +142,10 @@ func (b *Broker) updateDefaultReplication() {
 	if b.controller == nil { // the quorum is still opening, and join applies the first value
 		return
 	}
-	settings := b.options.Settings.AmongVoters(b.quorum.Voters())
+	settings := b.options.Settings.WithVoterCount(b.quorum.VoterCount())
 	if settings == b.options.Settings {
 		return
 	}
-	b.options.Settings, b.config = settings, b.config.AmongVoters(b.quorum.Voters())
+	b.options.Settings, b.config = settings, b.config.WithVoterCount(b.quorum.VoterCount())
 	b.controller.SetReplicationFactor(int16(settings.Int("default.replication.factor")))
 }

@@ -44,15 +44,15 @@ type Metrics struct {
 	// nothing is told.
 	ByPartition []PartitionMetrics
 	ByGroup     []GroupMetrics
-	ByQueue     []api.QueueLook // of partitions led here that share groups read; at most SeriesMax
+	ByQueue     []api.SharePartitionStats // of partitions led here that share groups read; at most SeriesMax
 	LeftOut     int
-	Refused     []Refused // of produce, in ascending order of errors
+	Refused     []ProduceErrorCount // of produce, in ascending order of errors
 	// Throttled says how clients were held back by their quotas, by kind of quota.
-	Throttled [quota.Kinds]api.Throttled
+	Throttled [quota.NumKinds]api.ThrottleStats
 }
 
-// Refused is how many partitions of produce requests were answered with an error.
-type Refused struct {
+// ProduceErrorCount is how many partitions of produce requests were answered with an error.
+type ProduceErrorCount struct {
 	Error      protocol.Error
 	Partitions int64
 }
@@ -81,8 +81,8 @@ type GroupMetrics struct {
 // SeriesMax bounds how many partitions, and how many offsets of groups, are told of one by one.
 const SeriesMax = 1000
 
-// Unwritten returns how many answers did not fit the version they were asked in, since the start: none, unless this program is wrong.
-func (b *Broker) Unwritten() (n int64) {
+// EncodeErrors returns how many answers did not fit the version they were asked in, since the start: none, unless this program is wrong.
+func (b *Broker) EncodeErrors() (n int64) {
 	for _, s := range []*wire.Server{b.server, b.controllerServer} {
 		if s != nil {
 			n += s.Traffic().Unwritten
@@ -107,11 +107,11 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 		m.JournalBytes, m.JournalBytesMax, m.Journal = b.directory.BytesUsed(), b.directory.BytesMax(), b.directory.JournalCounts()
 	}
 	if b.handlers != nil {
-		for kind := range quota.Kinds {
+		for kind := range quota.NumKinds {
 			m.Throttled[kind] = b.handlers.Throttled(kind)
 		}
-		for code, partitions := range b.handlers.RefusedProduces().All {
-			m.Refused = append(m.Refused, Refused{code, partitions})
+		for code, partitions := range b.handlers.ProduceErrors().All {
+			m.Refused = append(m.Refused, ProduceErrorCount{code, partitions})
 		}
 	}
 	m.Brokers, m.MetadataEnd = b.image.Brokers.Len(), int64(b.image.End)
@@ -125,7 +125,7 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 	m.DataLosses = b.replicas.DataLosses()
 	if b.handlers != nil {
 		m.addGroupLags(t, b)
-		for q := range b.handlers.Queues {
+		for q := range b.handlers.SharePartitions {
 			if len(m.ByQueue) == SeriesMax {
 				m.LeftOut++
 				break
@@ -156,7 +156,7 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 func (m *Metrics) addReplica(b *Broker, number storage.LogNumber, p *replica.Partition) {
 	m.Replicas++
 	m.LogBytes += p.Log.Bytes()
-	m.Offline += len(p.Log.Doubts())
+	m.Offline += len(p.Log.CorruptRanges())
 	if !p.IsLeader() {
 		return
 	}
@@ -164,13 +164,13 @@ func (m *Metrics) addReplica(b *Broker, number storage.LogNumber, p *replica.Par
 	if len(m.ByPartition) < SeriesMax {
 		row := PartitionMetrics{Topic: p.Topic, Partition: p.ID, Start: int64(p.Log.Start()), End: int64(p.VisibleEnd())}
 		if b.handlers != nil {
-			row.Late = b.handlers.LateTransaction(number)
+			row.Late = b.handlers.HangingTxnAge(number)
 		}
 		m.ByPartition = append(m.ByPartition, row)
 	} else {
 		m.LeftOut++
 	}
-	inSync, replicas, minISR := p.InSync()
+	inSync, replicas, minISR := p.ReplicaCounts()
 	if inSync < replicas {
 		m.UnderReplicated++
 	}

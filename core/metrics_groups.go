@@ -96,7 +96,7 @@ func (m *Metrics) fetchLags(t *task.Task, peer *wire.Peer, rows []GroupMetrics) 
 		for k := range request.Topics {
 			request.Topics[k].Partitions[0].Timestamp = which
 		}
-		reply, err := peer.Ask(request, listOffsetsVersion, listOffsetsTimeout).Wait(t)
+		reply, err := peer.Send(request, listOffsetsVersion, listOffsetsTimeout).Wait(t)
 		if err != nil {
 			return false
 		}

@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 
 // Each test of this package that the museum names fails when brokers carry its mutant.
 func TestStoriesFindMutants(t *testing.T) {
-	for _, e := range mutant.Museum() {
+	for _, e := range mutant.All() {
 		name, ok := strings.CutPrefix(e.Test, "core ")
 		if !ok {
 			continue

@@ -46,7 +46,7 @@ func (c *cluster) activeAmong(nodes []*node) *node {
 	c.t.Helper()
 	at := -1
 	c.wait("an active controller", func() bool {
-		at = slices.IndexFunc(nodes, func(n *node) bool { return n.ready && n.broker.Quorum().Leads() })
+		at = slices.IndexFunc(nodes, func(n *node) bool { return n.ready && n.broker.Quorum().IsLeader() })
 		return at >= 0
 	})
 	return nodes[at]
@@ -236,7 +236,7 @@ func TestManyUncleanElectionsFinishAtOnce(t *testing.T) {
 	}
 	c.awaitAllReady()
 	topic := protocol.CreatableTopic{Name: "t", NumPartitions: -1, ReplicationFactor: -1}
-	for i := range int32(2*env.LimitLeaderChanges.Usual() + 1) {
+	for i := range int32(2*env.LimitLeaderChanges.Default() + 1) {
 		assignment := protocol.CreatableReplicaAssignment{PartitionIndex: i, BrokerIds: []int32{2, 3}}
 		topic.Assignments = append(topic.Assignments, assignment)
 	}

@@ -23,15 +23,15 @@ type Options struct {
 	Settings  *config.Settings
 	Listeners []config.Listener // for clients and other brokers
 	Host      string            // by which others find this machine: for listeners on every interface that advertise nothing
-	Folder    string            // the log directory
+	Dir       string            // the log directory
 	ClusterID string            // "": the directory's own, or a new one
 	// OpenFilesMax, if not 0, bounds open.files.max: more files can't be open here.
 	OpenFilesMax int
-	// StopsWithAll says that all brokers of the cluster stop when this one does. Then it hands its partitions to nobody: the last broker
+	// SkipControlledShutdown says that all brokers of the cluster stop when this one does. Then it hands its partitions to nobody: the last broker
 	// would be the only one in sync, and no partition could be led without it after the next start.
-	StopsWithAll bool
-	// May says what clients and other nodes may do; nil: everything.
-	May api.May
+	SkipControlledShutdown bool
+	// Authorizer says what clients and other nodes may do; nil: everything.
+	Authorizer api.Authorizer
 	// CheckToken says who shows a token (OAUTHBEARER) on a listener, and how long the token is good. Workers call it, several at a time. Nil: no
 	// listener takes tokens.
 	CheckToken func(listener, token string) (user string, lasts time.Duration, err error)
@@ -63,18 +63,18 @@ func StorageOptions(o Options) storage.Options {
 		files = min(files, o.OpenFilesMax)
 	}
 	return storage.Options{
-		Folder: o.Folder, NodeID: int32(s.Int("node.id")), ClusterID: o.ClusterID, Durability: durability(s),
+		Dir: o.Dir, NodeID: int32(s.Int("node.id")), ClusterID: o.ClusterID, Durability: durability(s),
 		Journal: storage.JournalOptions{
 			SegmentBytes: s.Int("journal.segment.bytes"), BytesMax: int(s.Long("journal.max.bytes")), BatchBytesMax: s.MessageBytesMax(),
 			CommitBytesMax: s.Int("journal.commit.max.bytes"), ArenaBytesMax: int(s.Long("arena.max.bytes")),
 			ChunkBytes: s.Int("arena.chunk.bytes"),
 		},
 		CheckpointBytes: int(s.Long("journal.checkpoint.bytes")), OpenFilesMax: files,
-		Votes: storage.VoteForms{ToFile: quorum.VoteToFile, FromFile: quorum.VoteFromFile},
-		Examine: func(t *task.Task, d *storage.Directory) error {
-			return quorum.Examine(t, d, int32(s.Int("node.id")), s.Bool("takeover.ignore.acls") || s.HasAuthorizer())
+		QuorumStateCodec: storage.QuorumStateCodec{ToFile: quorum.QuorumStateOf, FromFile: quorum.EncodeQuorumState},
+		ValidateImport: func(t *task.Task, d *storage.Directory) error {
+			return quorum.CheckTakeover(t, d, int32(s.Int("node.id")), s.Bool("takeover.ignore.acls") || s.HasAuthorizer())
 		},
-		ScrubBytes: int(s.Long("scrub.bytes.per.second")), LargeBytes: s.Int("large.append.bytes"),
+		ScrubBytes: int(s.Long("scrub.bytes.per.second")), LargeAppendBytes: s.Int("large.append.bytes"),
 		Compaction: compactionOptions(s),
 	}
 }
@@ -132,15 +132,15 @@ func (b *Broker) checkMessageBytes(t *metadata.Topic) {
 }
 
 // throttledReplicas returns which replicas of a topic are copied slowly.
-func throttledReplicas(t config.TopicSettings) replica.Slowed {
-	return replica.Slowed{
+func throttledReplicas(t config.TopicSettings) replica.ThrottledReplicas {
+	return replica.ThrottledReplicas{
 		Leaders: t.Replicas("leader.replication.throttled.replicas"), Followers: t.Replicas("follower.replication.throttled.replicas"),
 	}
 }
 
 // batchRules returns what a topic asks of produced batches.
-func batchRules(t config.TopicSettings) replica.Rules {
-	r := replica.Rules{
+func batchRules(t config.TopicSettings) replica.ProduceConfig {
+	r := replica.ProduceConfig{
 		MessageBytesMax: t.Int("max.message.bytes"), SegmentBytesMax: t.Int("segment.bytes"),
 		KeyRequired:   slices.Contains(t.List("cleanup.policy"), "compact"),
 		LogAppendTime: t.String("message.timestamp.type") == "LogAppendTime",
@@ -165,7 +165,7 @@ const replicaFetchGrace = 5 * time.Second
 // quotaWindow returns over which time clients' rates are averages.
 func quotaWindow(s *config.Settings, prefix string) quota.Window {
 	return quota.Window{
-		Count: s.Int(prefix + "quota.window.num"), Each: time.Duration(s.Int(prefix+"quota.window.size.seconds")) * time.Second,
+		Count: s.Int(prefix + "quota.window.num"), Size: time.Duration(s.Int(prefix+"quota.window.size.seconds")) * time.Second,
 	}
 }
 
@@ -182,13 +182,13 @@ func (b *Broker) replicaOptions() replica.Options {
 			broker, ok := b.image.Brokers.Get(id)
 			return ok && !broker.Fenced && !broker.Stopping
 		},
-		MinISROf:          func(topic string) int { return b.topicConfig(topic).Int("min.insync.replicas") },
-		LogConfigOf:       func(topic string) storage.LogConfig { return logConfig(b.topicConfig(topic)) },
-		RulesOf:           func(topic string) replica.Rules { return batchRules(b.topicConfig(topic)) },
-		SlowedOf:          func(topic string) replica.Slowed { return throttledReplicas(b.topicConfig(topic)) },
-		LeaderRate:        func() int64 { return b.config.Long("leader.replication.throttled.rate") },
-		FollowerRate:      func() int64 { return b.config.Long("follower.replication.throttled.rate") },
-		RetentionInterval: s.Duration("log.retention.check.interval.ms"), RetentionDelay: s.Duration("log.initial.task.delay.ms"),
+		MinISROf:            func(topic string) int { return b.topicConfig(topic).Int("min.insync.replicas") },
+		LogConfigOf:         func(topic string) storage.LogConfig { return logConfig(b.topicConfig(topic)) },
+		ProduceConfigOf:     func(topic string) replica.ProduceConfig { return batchRules(b.topicConfig(topic)) },
+		ThrottledReplicasOf: func(topic string) replica.ThrottledReplicas { return throttledReplicas(b.topicConfig(topic)) },
+		LeaderRate:          func() int64 { return b.config.Long("leader.replication.throttled.rate") },
+		FollowerRate:        func() int64 { return b.config.Long("follower.replication.throttled.rate") },
+		RetentionInterval:   s.Duration("log.retention.check.interval.ms"), RetentionDelay: s.Duration("log.initial.task.delay.ms"),
 		ProducerExpiration: func() time.Duration { return b.config.Duration("producer.id.expiration.ms") },
 		ProducerInterval:   s.Duration("producer.id.expiration.check.interval.ms"),
 		BrokerEpochOf:      b.brokerEpoch, LagMax: s.Duration("replica.lag.time.max.ms"),
@@ -203,12 +203,12 @@ func (b *Broker) apiOptions() api.Options {
 		Self:         b.self, Guard: b.guard, HasACLs: b.options.Settings.HasAuthorizer(), Faults: b.options.Faults, Epoch: func() int64 { return b.epoch }, ClusterID: b.directory.Identity.ClusterID, AutoCreateTopics: s.Bool("auto.create.topics.enable"),
 		NumPartitions:    int32(s.Int("num.partitions")),
 		FetchSessionsMax: s.Int("max.incremental.fetch.session.cache.slots"),
-		FetchBytesMax:    s.Int("fetch.max.bytes"), EndpointOf: b.endpointForClient, IsOverheard: b.isRemotePlaintext,
-		QuotaWindow: quotaWindow(s, ""), ChangesWindow: quotaWindow(s, "controller."),
-		ReadNearest: s.String("replica.selector.class") == config.RackAwareSelector,
-		Groups:      b.groupOptions(), Transactions: b.transactionOptions(), Shares: b.shareOptions(),
+		FetchBytesMax:    s.Int("fetch.max.bytes"), EndpointOf: b.endpointForClient, IsRemotePlaintext: b.isRemotePlaintext,
+		QuotaWindow: quotaWindow(s, ""), MutationWindow: quotaWindow(s, "controller."),
+		FollowerFetching: s.String("replica.selector.class") == config.RackAwareSelector,
+		Groups:           b.groupOptions(), Transactions: b.transactionOptions(), Shares: b.shareOptions(),
 		AddressOf: b.interBrokerAddress, FrameBytesMax: s.Int("socket.request.max.bytes"),
 		VerifySettings: b.options.VerifySettings,
-		Settings:       func() *config.Settings { return b.config }, Promise: durabilityGuarantee(durability(s), b.env.Disk.Describe()),
+		Settings:       func() *config.Settings { return b.config }, DurabilityGuarantee: durabilityGuarantee(durability(s), b.env.Disk.Describe()),
 	}
 }

@@ -36,15 +36,15 @@ func (b *Broker) groupOptions() api.GroupOptions {
 	s := b.options.Settings
 	batchMax := b.maxCoordinatorBatchBytes()
 	o := api.GroupOptions{
-		Coordinator: coordinator.Options[*group.Groups]{CommitTimeout: s.Duration("offsets.commit.timeout.ms"), BatchBytesMax: batchMax},
-		Groups: group.Settings{
-			SessionMin: s.Duration("group.min.session.timeout.ms"), SessionMax: s.Duration("group.max.session.timeout.ms"),
-			InitialDelay: s.Duration("group.initial.rebalance.delay.ms"), SizeMax: s.Int("group.max.size"),
-			MetadataBytesMax:  s.Int("offset.metadata.max.bytes"),
+		Coordinator: coordinator.Options[*group.Groups]{CommitTimeout: s.Duration("offsets.commit.timeout.ms"), MaxBatchBytes: batchMax},
+		Groups: group.Config{
+			MinSessionTimeout: s.Duration("group.min.session.timeout.ms"), MaxSessionTimeout: s.Duration("group.max.session.timeout.ms"),
+			InitialRebalanceDelay: s.Duration("group.initial.rebalance.delay.ms"), MaxSize: s.Int("group.max.size"),
+			MaxMetadataBytes:  s.Int("offset.metadata.max.bytes"),
 			Retention:         time.Duration(s.Int("offsets.retention.minutes")) * time.Minute,
 			RetentionInterval: s.Duration("offsets.retention.check.interval.ms"),
-			GroupBytesMax:     func() int { return batchMax - batchMax/coordinatorBatchDivisor },
-			MemberBytesMax: func() int {
+			MaxGroupBytes:     func() int { return batchMax - batchMax/coordinatorBatchDivisor },
+			MaxMemberBytes: func() int {
 				own := b.topicConfig(protocol.ConsumerOffsets.String()).Int("max.message.bytes")
 				return min(max(own, minMemberBytes), batchMax/coordinatorBatchDivisor)
 			},
@@ -66,34 +66,34 @@ func (b *Broker) groupOptions() api.GroupOptions {
 const maxInlineAssignment = 1000
 
 // consumerGroupConfig returns those of groups of the new protocol.
-func (b *Broker) consumerGroupConfig() group.ConsumerSettings {
+func (b *Broker) consumerGroupConfig() group.ConsumerConfig {
 	s := b.options.Settings
 	policy := s.String("group.consumer.migration.policy")
-	return group.ConsumerSettings{
-		SizeMax: s.Int("group.consumer.max.size"), Assignors: s.List("group.consumer.assignors"),
-		AtOnceMax: maxInlineAssignment,
-		Upgrade:   policy == "bidirectional" || policy == "upgrade", Downgrade: policy == "bidirectional" || policy == "downgrade",
-		TimesOf: func(id string) group.Times { return b.groupTimes("consumer", id) },
+	return group.ConsumerConfig{
+		MaxSize: s.Int("group.consumer.max.size"), Assignors: s.List("group.consumer.assignors"),
+		MaxInlineAssignment: maxInlineAssignment,
+		Upgrade:             policy == "bidirectional" || policy == "upgrade", Downgrade: policy == "bidirectional" || policy == "downgrade",
+		TimeoutsOf: func(id string) group.Timeouts { return b.groupTimes("consumer", id) },
 	}
 }
 
 // shareGroupConfig returns those of share groups. What happens to their records has others.
-func (b *Broker) shareGroupConfig() group.ShareSettings {
-	return group.ShareSettings{
-		SizeMax: b.options.Settings.Int("group.share.max.size"), AtOnceMax: maxInlineAssignment,
-		TimesOf: func(id string) group.Times { return b.groupTimes("share", id) },
+func (b *Broker) shareGroupConfig() group.ShareConfig {
+	return group.ShareConfig{
+		MaxSize: b.options.Settings.Int("group.share.max.size"), MaxInlineAssignment: maxInlineAssignment,
+		TimeoutsOf: func(id string) group.Timeouts { return b.groupTimes("share", id) },
 	}
 }
 
 // streamsGroupConfig returns those of groups of Kafka Streams' own protocol.
-func (b *Broker) streamsGroupConfig() group.StreamsSettings {
-	return group.StreamsSettings{
-		SizeMax: b.options.Settings.Int("group.streams.max.size"), AtOnceMax: maxInlineAssignment,
-		TimesOf: func(id string) group.Times { return b.groupTimes("streams", id) },
-		DelayOf: func(id string) time.Duration {
+func (b *Broker) streamsGroupConfig() group.StreamsConfig {
+	return group.StreamsConfig{
+		MaxSize: b.options.Settings.Int("group.streams.max.size"), MaxInlineAssignment: maxInlineAssignment,
+		TimeoutsOf: func(id string) group.Timeouts { return b.groupTimes("streams", id) },
+		InitialDelayOf: func(id string) time.Duration {
 			return b.groupConfig(id).Duration("streams.initial.rebalance.delay.ms")
 		},
-		StandbysOf: func(id string) int { return b.groupConfig(id).Int("streams.num.standby.replicas") },
+		StandbyReplicasOf: func(id string) int { return b.groupConfig(id).Int("streams.num.standby.replicas") },
 	}
 }
 
@@ -103,6 +103,6 @@ func (b *Broker) groupConfig(id string) config.GroupSettings {
 }
 
 // groupTimes returns the times of a group of a kind: consumer, share or streams.
-func (b *Broker) groupTimes(kind, id string) group.Times {
-	return group.Times(b.groupConfig(id).Times(kind))
+func (b *Broker) groupTimes(kind, id string) group.Timeouts {
+	return group.Timeouts(b.groupConfig(id).Times(kind))
 }

@@ -13,7 +13,7 @@ func (b *Broker) quorumOptions() quorum.Options {
 		Self: b.self, FrameBytesMax: s.Int("socket.request.max.bytes"),
 		FetchTimeout:    s.Duration("controller.quorum.fetch.timeout.ms"),
 		ElectionTimeout: s.Duration("controller.quorum.election.timeout.ms"),
-		Bootstrap:       s.List("controller.quorum.bootstrap.servers"), Observes: !s.IsVoter(), Formatted: len(b.bootstrapRecords) > 0,
+		Bootstrap:       s.List("controller.quorum.bootstrap.servers"), IsObserver: !s.IsVoter(), Formatted: len(b.bootstrapRecords) > 0,
 		SnapshotBytes: s.Long("metadata.log.max.record.bytes.between.snapshots"), SnapshotInterval: s.Duration("metadata.log.max.snapshot.interval.ms"),
 		SegmentBytes: s.Int("metadata.log.segment.bytes"), SegmentAge: s.Duration("metadata.log.segment.ms"),
 	}

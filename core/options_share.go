@@ -14,13 +14,13 @@ const shareBatchBytes = 50
 func (b *Broker) shareOptions() api.ShareOptions {
 	s := b.options.Settings
 	o := api.ShareOptions{
-		Coordinator: coordinator.Options[*share.States]{
-			CommitTimeout: s.Duration("share.coordinator.write.timeout.ms"), BatchBytesMax: b.maxCoordinatorBatchBytes(),
+		Coordinator: coordinator.Options[*share.Coordinator]{
+			CommitTimeout: s.Duration("share.coordinator.write.timeout.ms"), MaxBatchBytes: b.maxCoordinatorBatchBytes(),
 		},
 		States: share.Options{
-			UpdatesMax: s.Int("share.coordinator.snapshot.update.records.per.snapshot"),
-			ColdAfter:  s.Duration("share.coordinator.cold.partition.snapshot.interval.ms"),
-			PruneEvery: s.Duration("share.coordinator.state.topic.prune.interval.ms"),
+			UpdatesPerSnapshot:   s.Int("share.coordinator.snapshot.update.records.per.snapshot"),
+			ColdSnapshotInterval: s.Duration("share.coordinator.cold.partition.snapshot.interval.ms"),
+			PruneInterval:        s.Duration("share.coordinator.state.topic.prune.interval.ms"),
 		},
 		Topic: api.InternalTopic{
 			Partitions: int32(s.Int("share.coordinator.state.topic.num.partitions")), MinISR: s.Int("share.coordinator.state.topic.min.isr"),
@@ -28,7 +28,7 @@ func (b *Broker) shareOptions() api.ShareOptions {
 		},
 		SessionsMax: s.Int("group.share.max.share.sessions"), SettingsOf: b.sharePartitionConfig,
 		DeadLetterPrefix: s.String("share.dead.letter.prefix"),
-		RulesOf:          func(topic string) replica.Rules { return batchRules(b.topicConfig(topic)) },
+		RulesOf:          func(topic string) replica.ProduceConfig { return batchRules(b.topicConfig(topic)) },
 	}
 	if s.Has("share.coordinator.state.topic.replication.factor") {
 		o.Topic.ReplicationFactor = int16(s.Int("share.coordinator.state.topic.replication.factor"))
@@ -41,13 +41,13 @@ func (b *Broker) sharePartitionConfig(group string) api.ShareSettings {
 	own := b.groupConfig(group)
 	reset := own.OffsetReset()
 	return api.ShareSettings{
-		Settings: share.Settings{
-			Lock: own.Duration("share.record.lock.duration.ms"), TriesMax: int16(own.Int("share.delivery.count.limit")),
-			LocksMax: min(own.Int("share.partition.max.record.locks"), b.maxCoordinatorBatchBytes()/coordinatorBatchDivisor/shareBatchBytes),
-			Renews:   own.Bool("share.renew.acknowledge.enable"),
-			Retry:    b.config.Duration("share.retry.backoff.ms"), RetryMax: b.config.Duration("share.retry.backoff.max.ms"),
-			Copies: b.config.String("share.dead.letter.prefix") != "",
+		Config: share.Config{
+			LockDuration: own.Duration("share.record.lock.duration.ms"), DeliveryLimit: int16(own.Int("share.delivery.count.limit")),
+			MaxRecordLocks: min(own.Int("share.partition.max.record.locks"), b.maxCoordinatorBatchBytes()/coordinatorBatchDivisor/shareBatchBytes),
+			RenewEnabled:   own.Bool("share.renew.acknowledge.enable"),
+			RetryBackoff:   b.config.Duration("share.retry.backoff.ms"), MaxRetryBackoff: b.config.Duration("share.retry.backoff.max.ms"),
+			DeadLetters: b.config.String("share.dead.letter.prefix") != "",
 		},
-		Committed: own.String("share.isolation.level") == "read_committed", Earliest: reset.Earliest, Back: reset.Back,
+		ReadCommitted: own.String("share.isolation.level") == "read_committed", Earliest: reset.Earliest, ResetDuration: reset.ByDuration,
 	}
 }

@@ -14,12 +14,12 @@ func (b *Broker) transactionOptions() api.TransactionOptions {
 	s := b.options.Settings
 	o := api.TransactionOptions{
 		Coordinator: coordinator.Options[*txn.Transactions]{
-			CommitTimeout: s.Duration("offsets.commit.timeout.ms"), BatchBytesMax: b.maxCoordinatorBatchBytes(),
+			CommitTimeout: s.Duration("offsets.commit.timeout.ms"), MaxBatchBytes: b.maxCoordinatorBatchBytes(),
 		},
 		Transactions: txn.Options{
-			TimeoutMax: s.Duration("transaction.max.timeout.ms"), Expiration: s.Duration("transactional.id.expiration.ms"),
+			MaxTimeout: s.Duration("transaction.max.timeout.ms"), Expiration: s.Duration("transactional.id.expiration.ms"),
 			ExpirationInterval: s.Duration("transaction.remove.expired.transaction.cleanup.interval.ms"),
-			PartitionsBytesMax: min(maxTxnPartitionsBytes, b.maxCoordinatorBatchBytes()/coordinatorBatchDivisor),
+			MaxPartitionsBytes: min(maxTxnPartitionsBytes, b.maxCoordinatorBatchBytes()/coordinatorBatchDivisor),
 		},
 		Topic: api.InternalTopic{
 			Partitions: int32(s.Int("transaction.state.log.num.partitions")), MinISR: s.Int("transaction.state.log.min.isr"),

@@ -65,7 +65,7 @@ func TestAConsumerReadsInItsRack(t *testing.T) {
 	var lastHeartbeat task.Instant
 	c.client.Do(func() {
 		api, _ := protocol.APIByKey(protocol.KeyFetch)
-		peer.Ask(fetchFor(follower, "t", "west", 1), api.Max, 10*time.Second).Then(func(*wire.Reply, error) { lastHeartbeat = c.Kernel.Now() })
+		peer.Send(fetchFor(follower, "t", "west", 1), api.Max, 10*time.Second).Then(func(*wire.Reply, error) { lastHeartbeat = c.Kernel.Now() })
 	})
 	c.advance(500 * time.Millisecond)
 	begun := c.Kernel.Now()

@@ -52,20 +52,20 @@ func TestTheFirstTakeoverOfAFolderWithACLsTakesAWord(t *testing.T) {
 		m := newMachine(t)
 		m.copyDir(securedDataDir)
 		if partitioned > 0 {
-			core.Open(m.env(), m.options(core.Options{Folder: "data"}))
+			core.Open(m.env(), m.options(core.Options{Dir: "data"}))
 			m.Node.Poke()
 			m.Kernel.Run(m.Kernel.Now() + task.Instant(partitioned)*400_000)
 			m.restart(partitioned%2 == 0)
 		}
 		for range 2 {
-			_, _, err := m.open(core.Options{Folder: "data"})
+			_, _, err := m.open(core.Options{Dir: "data"})
 			if err == nil || !strings.Contains(err.Error(), "it has ACLs (1)") || !strings.Contains(err.Error(), "--set takeover.ignore.acls=true") {
 				t.Fatalf("cut off after %d: %v", partitioned, err)
 			}
 			m.restart(false)
 		}
 		meant := m.config(config.Pair{Name: "takeover.ignore.acls", Value: "true"})
-		b, _, err := m.open(core.Options{Folder: "data", Settings: meant})
+		b, _, err := m.open(core.Options{Dir: "data", Settings: meant})
 		if err != nil || b.Image().Kept.ACLs.Len() != 1 {
 			t.Fatalf("cut off after %d: %v, kept: %s", partitioned, err, &b.Image().Kept)
 		}
@@ -74,7 +74,7 @@ func TestTheFirstTakeoverOfAFolderWithACLsTakesAWord(t *testing.T) {
 		// Here, and back from Kafka, it starts as any other.
 		for range 2 {
 			m.restart(true)
-			if b, _, err = m.open(core.Options{Folder: "data"}); err != nil {
+			if b, _, err = m.open(core.Options{Dir: "data"}); err != nil {
 				t.Fatalf("cut off after %d: %v", partitioned, err)
 			}
 			m.wait(b.Stop().IsDone)

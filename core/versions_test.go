@@ -85,7 +85,7 @@ func (c *cluster) sendEveryRequest(to *node, port int, isServed func(key int16) 
 				p := wire.NewPeer(c.env, fmt.Sprintf("%s:%d", c.Network.HostOf(to.machine.Node), port), "client", 1<<20)
 				left++
 				c.client.Do(func() {
-					p.Ask(m, version, 50*time.Second).Then(func(_ *wire.Reply, err error) {
+					p.Send(m, version, 50*time.Second).Then(func(_ *wire.Reply, err error) {
 						if left--; err != nil && isServed(described.Key) {
 							c.t.Errorf("%s version %d at port %d: %v", described.Name, version, port, err)
 						}
@@ -111,7 +111,7 @@ func TestEveryRequestIsAnsweredInEveryVersion(t *testing.T) {
 		if to.broker == nil || !to.machine.Node.Alive() || len(to.failures) > 0 {
 			t.Fatalf("%s: the node has ended: %q", what, to.failures)
 		}
-		if n := to.broker.Unwritten(); n > 0 {
+		if n := to.broker.EncodeErrors(); n > 0 {
 			t.Errorf("%s: %d answers could not be written:\n%s", what, n, strings.Join(to.logs, "\n"))
 		}
 	}

@@ -66,7 +66,7 @@ func TestOneVoterIsLeft(t *testing.T) {
 				t.Fatalf("seed %d: voter %d is not removed: %+v", seed, gone.id, response)
 			}
 			c.wait("another voter leads", func() bool {
-				return slices.ContainsFunc(c.nodes, func(n *node) bool { return n != gone && n.broker.Quorum().Leads() })
+				return slices.ContainsFunc(c.nodes, func(n *node) bool { return n != gone && n.broker.Quorum().IsLeader() })
 			})
 		}
 		c.createReplicatedTopic("t", c.nodes[0], 3)

@@ -31,7 +31,7 @@ func wantFile(t *testing.T, path string, want []byte) {
 // writeBlocks is called directly, because WriteParts would hide EINVAL by using the page cache.
 func TestWriteOfMorePartsThanOneSystemCallTakes(t *testing.T) {
 	w := openTestDisk(t, t.TempDir(), Options{})
-	f, err := os.Create(w.Folder + "/f")
+	f, err := os.Create(w.Dir + "/f")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func TestMoreWritesThanTheRingHolds(t *testing.T) {
 	w := openTestDisk(t, t.TempDir(), Options{Ring: true})
 	all, blocks := numberedBlocks(w.Disk, 4*ringSlots)
 	w.Run(func(s *task.Task) {
-		f := must(t, s, w.Disk.Open(w.Folder+"/f", env.OpenNew))
+		f := must(t, s, w.Disk.Open(w.Dir+"/f", env.OpenNew))
 		defer f.Close()
 		must(t, s, f.WriteSync(blocks[0], 0)) // later writes use the ring
 		var writes []*task.Pending[task.Done]
@@ -59,7 +59,7 @@ func TestMoreWritesThanTheRingHolds(t *testing.T) {
 			must(t, s, write)
 		}
 	})
-	wantFile(t, w.Folder+"/f", all)
+	wantFile(t, w.Dir+"/f", all)
 }
 
 // Views beyond the limit are read into buffers instead.

@@ -73,7 +73,7 @@ func runUntilKilled(t *testing.T, name string) {
 		}
 		w.Run(func(s *task.Task) {
 			must(t, s, w.Disk.Lock(dir+".lock"))
-			if err := c.Tell(s, w); err != nil {
+			if err := c.Run(s, w); err != nil {
 				t.Fatal(err)
 			}
 			for begun := time.Now(); time.Since(begun) < delay; {

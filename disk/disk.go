@@ -11,9 +11,9 @@ import (
 
 // Options are what a disk can be told.
 type Options struct {
-	// Folder is where the files will be; the disk describes and probes its file system. "" is the current folder. If it is not there,
+	// Dir is where the files will be; the disk describes and probes its file system. "" is the current folder. If it is not there,
 	// it and all in it are made for their owner alone.
-	Folder string
+	Dir string
 	// Workers bounds the operations that run at once; 0 means 16. WriteSyncs have as many of their own, and so have syncs
 	// of files and folders.
 	Workers int
@@ -53,8 +53,8 @@ type Disk struct {
 // New returns a disk whose operations complete on the loop: post is called from any goroutine and hands the input
 // to a later step of it.
 func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
-	if options.Folder == "" {
-		options.Folder = "."
+	if options.Dir == "" {
+		options.Dir = "."
 	}
 	if options.Workers == 0 {
 		options.Workers = 16
@@ -63,10 +63,10 @@ func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
 	for _, p := range []*workerPool{&d.work, &d.commits, &d.syncs} {
 		p.init(options.Workers)
 	}
-	d.permissions = permissionsFor(options.Folder)
+	d.permissions = permissionsFor(options.Dir)
 	d.mappings.init()
 	d.viewCache = newViewCache(options.CacheBytes)
-	d.description, d.direct = describe(options.Folder, options.Buffered)
+	d.description, d.direct = describe(options.Dir, options.Buffered)
 	if options.Ring {
 		if err := d.openRing(); err != nil && options.Say != nil {
 			options.Say(fmt.Sprintf("the disk does without io_uring: %v", err))

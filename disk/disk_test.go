@@ -46,15 +46,15 @@ func (p *testLoop) run(fn func(t *task.Task)) {
 	}
 }
 
-func openTestDisk(t *testing.T, dir string, options Options) *envtest.DiskWorld {
+func openTestDisk(t *testing.T, dir string, options Options) *envtest.DiskHarness {
 	p := newTestLoop()
-	options.Folder = dir
+	options.Dir = dir
 	make := func() env.Disk {
 		d := New(p.loop, p.post, options)
 		t.Cleanup(d.Stop)
 		return d
 	}
-	return &envtest.DiskWorld{Disk: make(), Folder: dir, Run: p.run, Other: make}
+	return &envtest.DiskHarness{Disk: make(), Dir: dir, Run: p.run, Other: make}
 }
 
 func must[T any](t *testing.T, s *task.Task, p *task.Pending[T]) T {
@@ -70,7 +70,7 @@ func must[T any](t *testing.T, s *task.Task, p *task.Pending[T]) T {
 func requireRing(t testing.TB) {
 	t.Helper()
 	var said string
-	d := New(nil, nil, Options{Folder: t.TempDir(), Ring: true, Say: func(line string) { said = line }})
+	d := New(nil, nil, Options{Dir: t.TempDir(), Ring: true, Say: func(line string) { said = line }})
 	defer d.Stop()
 	if d.Describe().Backend != "io_uring" {
 		t.Skip("io_uring is needed, and is not to be had here: " + said)
@@ -85,14 +85,14 @@ func TestConformance(t *testing.T) {
 			if options.Ring {
 				requireRing(t)
 			}
-			envtest.Disk(t, func(t *testing.T) *envtest.DiskWorld { return openTestDisk(t, t.TempDir(), options) })
+			envtest.Disk(t, func(t *testing.T) *envtest.DiskHarness { return openTestDisk(t, t.TempDir(), options) })
 		})
 	}
 	t.Run("tmpfs", func(t *testing.T) {
 		if fileSystem("/dev/shm") != "tmpfs" {
 			t.Skip("no tmpfs here")
 		}
-		envtest.Disk(t, func(t *testing.T) *envtest.DiskWorld {
+		envtest.Disk(t, func(t *testing.T) *envtest.DiskHarness {
 			dir, err := os.MkdirTemp("/dev/shm", "disk-*")
 			if err != nil {
 				t.Fatal(err)
@@ -106,10 +106,10 @@ func TestConformance(t *testing.T) {
 func TestLockSaysWhoHasIt(t *testing.T) {
 	w := openTestDisk(t, t.TempDir(), Options{})
 	w.Run(func(s *task.Task) {
-		if _, err := w.Disk.Lock(w.Folder).Wait(s); err != nil {
+		if _, err := w.Disk.Lock(w.Dir).Wait(s); err != nil {
 			t.Fatal(err)
 		}
-		_, err := w.Other().Lock(w.Folder).Wait(s)
+		_, err := w.Other().Lock(w.Dir).Wait(s)
 		if !errors.Is(err, env.ErrLocked) || !strings.Contains(err.Error(), "process ") {
 			t.Errorf("got %v", err)
 		}
@@ -223,7 +223,7 @@ func TestPoolsDoNotWaitForEachOther(t *testing.T) {
 	w := openTestDisk(t, t.TempDir(), Options{Workers: 1})
 	d := w.Disk.(*Disk)
 	w.Run(func(s *task.Task) {
-		f, err := d.Open(w.Folder+"/f", env.OpenNew).Wait(s)
+		f, err := d.Open(w.Dir+"/f", env.OpenNew).Wait(s)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -239,7 +239,7 @@ func TestPoolsDoNotWaitForEachOther(t *testing.T) {
 			}
 			if busy != &d.syncs {
 				f.Sync().Wait(s)
-				d.SyncDir(w.Folder).Wait(s)
+				d.SyncDir(w.Dir).Wait(s)
 			}
 			t.Log(name)
 			close(hold)
@@ -256,11 +256,11 @@ func BenchmarkWriteSync(b *testing.B) {
 	for name, options := range map[string]Options{"posix": {}, "ring": {Ring: true}} {
 		b.Run(name, func(b *testing.B) {
 			p := newTestLoop()
-			options.Folder = b.TempDir()
+			options.Dir = b.TempDir()
 			d := New(p.loop, p.post, options)
 			defer d.Stop()
 			p.run(func(s *task.Task) {
-				f, err := d.Open(options.Folder+"/f", env.OpenNew).Wait(s)
+				f, err := d.Open(options.Dir+"/f", env.OpenNew).Wait(s)
 				if err != nil {
 					b.Fatal(err)
 				}

@@ -21,7 +21,7 @@ func openDirect(t *testing.T, fn func(s *task.Task, d *Disk, f *file)) {
 		t.Skip("no direct writes here")
 	}
 	w.Run(func(s *task.Task) {
-		opened, err := w.Disk.Open(w.Folder+"/f", env.OpenNew).Wait(s)
+		opened, err := w.Disk.Open(w.Dir+"/f", env.OpenNew).Wait(s)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Seen is what Look found out about a folder.
-type Seen struct {
+// DirInfo is what Look found out about a folder.
+type DirInfo struct {
 	FileSystem string // its type's name
 	Durable    bool   // false where nothing survives a power loss
 	FreeBytes  int64  // that this user may still write; -1: not known
@@ -18,10 +18,10 @@ type Seen struct {
 // no lock.
 func FreeBytes(dir string) int64 { return freeBytes(dir) }
 
-// Look finds out what a folder is on and whether a process has it, without a trace: unlike New it tries no write, and
+// Inspect finds out what a folder is on and whether a process has it, without a trace: unlike New it tries no write, and
 // the lock is tested and not kept. Errors: the lock file is there and can't be read.
-func Look(dir string) (Seen, error) {
-	s := Seen{FileSystem: fileSystem(dir), FreeBytes: freeBytes(dir)}
+func Inspect(dir string) (DirInfo, error) {
+	s := DirInfo{FileSystem: fileSystem(dir), FreeBytes: freeBytes(dir)}
 	s.Durable = !isInMemoryFS(s.FileSystem)
 	name := dir + "/" + lockName
 	descriptor, err := openDescriptor(name, unix.O_RDONLY|unix.O_CLOEXEC)

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// Rights returns which rights a data folder has, and gives to the folders in it: for its owner alone if it is new, and its own if it is
+// DirMode returns which rights a data folder has, and gives to the folders in it: for its owner alone if it is new, and its own if it is
 // there, so that whoever opened it for others need not do so again for each file. Nobody but the owner gets the right to write.
-func Rights(dir string) fs.FileMode {
+func DirMode(dir string) fs.FileMode {
 	info, err := os.Stat(dir)
 	if err != nil {
 		return 0o700
@@ -28,7 +28,7 @@ func permissionsFor(dir string) permissions {
 	if err != nil {
 		return permissions{mode: 0o700}
 	}
-	return permissions{dir, Rights(dir)}
+	return permissions{dir, DirMode(dir)}
 }
 
 // fileMode is the mode of a new file.

@@ -12,7 +12,7 @@ func TestReleasedDeedsTakeNoMemory(t *testing.T) {
 	w := openTestDisk(t, t.TempDir(), Options{})
 	d := w.Disk.(*Disk)
 	w.Run(func(s *task.Task) {
-		f, err := d.Open(w.Folder+"/f", env.OpenNew).Wait(s)
+		f, err := d.Open(w.Dir+"/f", env.OpenNew).Wait(s)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -19,7 +19,7 @@ func TestTheRingWrites(t *testing.T) {
 	w := openTestDisk(t, t.TempDir(), Options{Ring: true})
 	d := w.Disk.(*Disk)
 	w.Run(func(s *task.Task) {
-		f := must(t, s, d.Open(w.Folder+"/f", env.OpenNew))
+		f := must(t, s, d.Open(w.Dir+"/f", env.OpenNew))
 		defer f.Close()
 		p := d.Buffer(2 * env.BlockBytes)
 		for _, c := range []struct {

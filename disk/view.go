@@ -38,20 +38,20 @@ type region struct {
 	inCache atomic.Bool // one of the holds is the cache's
 }
 
-// Views are how often parts of files were asked for, by where they came from.
-type Views struct{ Kept, Mapped, Read int64 }
+// ViewCounts are how often parts of files were asked for, by where they came from.
+type ViewCounts struct{ Cached, Mapped, Read int64 }
 
 // viewCounts counts them.
 type viewCounts struct{ cached, mapped, read atomic.Int64 }
 
 // Views counts what was shown so far. It may be called from any goroutine.
-func (d *Disk) Views() Views {
-	return Views{d.viewCounts.cached.Load(), d.viewCounts.mapped.Load(), d.viewCounts.read.Load()}
+func (d *Disk) Views() ViewCounts {
+	return ViewCounts{d.viewCounts.cached.Load(), d.viewCounts.mapped.Load(), d.viewCounts.read.Load()}
 }
 
 // View looks for the part in the cache. Else it reads what is asked for the first time as ReadCached does, into memory from Buffer.
 // What is asked for again is mapped: the page cache keeps it then, and whoever sends it copies nothing.
-func (f *file) View(offset int64, size int, inspect env.Look) *task.Pending[env.View] {
+func (f *file) View(offset int64, size int, inspect env.ViewInspector) *task.Pending[env.View] {
 	assert.That(!f.closed, "a closed file is not used")
 	f.refs.Add(1)
 	return start(f.disk, &f.disk.work, func() (env.View, error) {
@@ -64,7 +64,7 @@ func (f *file) View(offset int64, size int, inspect env.Look) *task.Pending[env.
 	})
 }
 
-func (f *file) view(offset int64, size int, inspect env.Look) (*region, error) {
+func (f *file) view(offset int64, size int, inspect env.ViewInspector) (*region, error) {
 	d := f.disk
 	p, err := f.identifyRange(offset, size)
 	if err != nil {

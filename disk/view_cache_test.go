@@ -13,7 +13,7 @@ func TestTheCacheKeepsWhatIsAskedForAgain(t *testing.T) {
 	w := openTestDisk(t, t.TempDir(), Options{CacheBytes: parts / 4 * size})
 	d := w.Disk.(*Disk)
 	w.Run(func(s *task.Task) {
-		f := must(t, s, d.Open(w.Folder+"/f", env.OpenNew))
+		f := must(t, s, d.Open(w.Dir+"/f", env.OpenNew))
 		defer f.Close()
 		content := d.Buffer(parts * size)
 		for i := range content {
@@ -37,11 +37,11 @@ func TestTheCacheKeepsWhatIsAskedForAgain(t *testing.T) {
 		for number := range parts { // a single pass through all of it
 			show(number)
 		}
-		before := d.Views().Kept
+		before := d.Views().Cached
 		for number := range hot {
 			show(number)
 		}
-		if kept := d.Views().Kept - before; before < 10*hot || kept < hot/4 { // the oldest first would keep none
+		if kept := d.Views().Cached - before; before < 10*hot || kept < hot/4 { // the oldest first would keep none
 			t.Errorf("of %d parts that are often asked for, %d are still kept after a single pass through all; before that %d times", hot, kept, before)
 		}
 		other := d.Buffer(size)

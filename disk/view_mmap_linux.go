@@ -59,7 +59,7 @@ func (m *mappings) seenRecently(p fileRange) bool {
 
 // mapIfRepeated maps a part that was asked for before. It returns nil where it must be read: it is new, it can't be mapped, or something
 // is wrong with it, and reading tells what.
-func (f *file) mapIfRepeated(p fileRange, inspect env.Look) *region {
+func (f *file) mapIfRepeated(p fileRange, inspect env.ViewInspector) *region {
 	m := &f.disk.mappings
 	if m.unsupported || f.gate.isDirty() || !m.seenRecently(p) || p.offset+int64(p.size) > p.fileSize {
 		return nil

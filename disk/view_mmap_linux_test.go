@@ -22,7 +22,7 @@ func withMappedView(t *testing.T, fn func(s *task.Task, d *Disk, f env.File, v e
 	}
 	const offset, size = env.BlockBytes + 100, 5*env.BlockBytes + 7
 	w.Run(func(s *task.Task) {
-		f := must(t, s, d.Open(w.Folder+"/f", env.OpenNew))
+		f := must(t, s, d.Open(w.Dir+"/f", env.OpenNew))
 		defer f.Close()
 		content := d.Buffer(8 * env.BlockBytes)
 		for i := range content {

@@ -45,7 +45,7 @@ type realProcess struct {
 // newRealProcess opens the real disk in one of its ways, chosen by the seed.
 func newRealProcess(dataDir string, seed uint64) *realProcess {
 	r := &realProcess{loop: task.NewLoop(0, nil), inbox: make(chan task.Input, 1024), start: time.Now()}
-	options := disk.Options{Folder: dataDir, Buffered: seed%4 == 0, Workers: []int{0, 0, 1, 2}[seed/4%4], Ring: seed/16%2 == 1}
+	options := disk.Options{Dir: dataDir, Buffered: seed%4 == 0, Workers: []int{0, 0, 1, 2}[seed/4%4], Ring: seed/16%2 == 1}
 	r.posix = disk.New(r.loop, func(in task.Input) { r.inbox <- in }, options)
 	r.disk, r.dir = r.posix, dataDir+"/"
 	return r

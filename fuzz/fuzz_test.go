@@ -28,7 +28,7 @@ func FuzzInspect(f *testing.F) {
 	}
 	f.Add(w.Bytes()[4:])
 	f.Add([]byte{0, 18, 0, 99, 0, 0, 0, 1})
-	inspect := wire.NewInspect(env.Inline{}, 1<<20)
+	inspect := wire.NewInspect(env.InlineWorkers{}, 1<<20)
 	f.Fuzz(func(t *testing.T, frame []byte) {
 		facts, ok := inspect(frame, inspect(frame, nil)).(*wire.Facts)
 		if !ok {
@@ -76,7 +76,7 @@ func startBroker(m *simworld.Machine) error {
 	if err != nil {
 		return err
 	}
-	b := core.Open(m.Start(), core.Options{Settings: settings, Listeners: []config.Listener{{Name: "PLAINTEXT", Address: "n0:9092"}}, Folder: "data"})
+	b := core.Open(m.Start(), core.Options{Settings: settings, Listeners: []config.Listener{{Name: "PLAINTEXT", Address: "n0:9092"}}, Dir: "data"})
 	var outcome error
 	done := false
 	b.Ready().Then(func(_ core.Started, err error) { outcome, done = err, true })

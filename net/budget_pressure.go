@@ -72,7 +72,7 @@ func (c *conn) isStalled() bool {
 type pressureEvent conn
 
 func (h *pressureEvent) Happen() {
-	if handler, ok := h.handler.(env.Hurried); ok && !h.closing && !h.dead {
-		handler.OnHurry()
+	if handler, ok := h.handler.(env.PressureHandler); ok && !h.closing && !h.dead {
+		handler.OnMemoryPressure()
 	}
 }

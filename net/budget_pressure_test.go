@@ -112,7 +112,7 @@ func TestWhoWasGivenUpHidesNobody(t *testing.T) {
 
 // Nor has a peer less time for its frame because we let it wait.
 func TestWaitingForMemoryIsNotThePeersTime(t *testing.T) {
-	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 19, HalfSentTimeout: 50 * time.Millisecond})
+	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 19, PartialFrameTimeout: 50 * time.Millisecond})
 	var held *env.Frame
 	address := w.listen(t, "127.0.0.1:0", func(c env.Conn) env.ConnHandler {
 		return holdingHandler{func(f *env.Frame) {
@@ -153,8 +153,8 @@ func TestAWholeFrameDoesNotWaitForTheNext(t *testing.T) {
 type holdUntilPressure struct{ held []*env.Frame }
 
 func (p *holdUntilPressure) OnFrame(f *env.Frame) { p.held = append(p.held, f) }
-func (p *holdUntilPressure) OnClose(error)        { p.OnHurry() }
-func (p *holdUntilPressure) OnHurry() {
+func (p *holdUntilPressure) OnClose(error)        { p.OnMemoryPressure() }
+func (p *holdUntilPressure) OnMemoryPressure() {
 	for _, f := range p.held {
 		f.Release()
 	}

@@ -23,7 +23,7 @@ func isClosedSoon(socket stdnet.Conn) bool {
 }
 
 func TestAHalfSentFrameIsNotWaitedForForEver(t *testing.T) {
-	w := newHarness(t, net.Options{HalfSentTimeout: 50 * time.Millisecond})
+	w := newHarness(t, net.Options{PartialFrameTimeout: 50 * time.Millisecond})
 	address := w.listenEcho(t, "127.0.0.1:0").Address()
 	for name, part := range map[string]int{"half a length": 2, "a length": 4, "some of it": 100} {
 		socket := connect(t, address)
@@ -36,7 +36,7 @@ func TestAHalfSentFrameIsNotWaitedForForEver(t *testing.T) {
 }
 
 func TestAnIdleConnectionIsNotHalfSent(t *testing.T) {
-	w := newHarness(t, net.Options{HalfSentTimeout: 50 * time.Millisecond})
+	w := newHarness(t, net.Options{PartialFrameTimeout: 50 * time.Millisecond})
 	socket := connect(t, w.listenEcho(t, "127.0.0.1:0").Address())
 	exchange(t, socket, []byte("one"))
 	p := frame(make([]byte, 2000))
@@ -70,7 +70,7 @@ func TestConnectionsOfOneAddressAreBounded(t *testing.T) {
 	said := make(chan string, 10)
 	w := newHarness(t, net.Options{
 		Limits: net.Limits{ConnectionsPerIPMax: 2, OverridesPerIP: map[string]int{"127.0.0.2": 1}},
-		Say:    func(line string) { said <- line },
+		Log:    func(line string) { said <- line },
 	})
 	address := w.listenEcho(t, "127.0.0.1:0").Address()
 	one, two := connect(t, address), connect(t, address)
@@ -100,7 +100,7 @@ func TestConnectionsOfOneAddressAreBounded(t *testing.T) {
 // Whatever the limits allow, there are no more connections than the process has descriptors for.
 func TestConnectionsAreNoMoreThanThereIsRoomFor(t *testing.T) {
 	said := make(chan string, 10)
-	w := newHarness(t, net.Options{Limits: net.Limits{ConnectionsMax: 5}, ConnectionsRoom: 2, Say: func(line string) { said <- line }})
+	w := newHarness(t, net.Options{Limits: net.Limits{ConnectionsMax: 5}, MaxConnectionDescriptors: 2, Log: func(line string) { said <- line }})
 	address := w.listenEcho(t, "127.0.0.1:0").Address()
 	for range 2 {
 		exchange(t, connect(t, address), []byte("x"))
@@ -117,7 +117,7 @@ func TestConnectionsAreNoMoreThanThereIsRoomFor(t *testing.T) {
 func TestConnectionsOfASecondAreBounded(t *testing.T) {
 	const perSecond, count = 40, 60
 	said := make(chan string, 10)
-	w := newHarness(t, net.Options{Limits: net.Limits{ConnectionsPerSecond: perSecond}, Say: func(line string) { said <- line }})
+	w := newHarness(t, net.Options{Limits: net.Limits{ConnectionsPerSecond: perSecond}, Log: func(line string) { said <- line }})
 	address := w.listenEcho(t, "127.0.0.1:0").Address()
 	begun := time.Now()
 	for range count {
@@ -129,7 +129,7 @@ func TestConnectionsOfASecondAreBounded(t *testing.T) {
 	if line := <-said; !strings.Contains(line, "max.connection.creation.rate=40") {
 		t.Errorf("it says %q", line)
 	}
-	if counts := w.network.Counts(); counts.Delayed == 0 || counts.Refused != 0 {
+	if counts := w.network.Counts(); counts.Delayed == 0 || counts.Rejected != 0 {
 		t.Errorf("%+v", counts)
 	}
 }
@@ -196,7 +196,7 @@ func (holdingHandler) OnClose(error)          {}
 // Unfinished frames that do not come on give way to those who wait for their memory.
 func TestAStalledFrameGivesWay(t *testing.T) {
 	said := make(chan string, 10)
-	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 20 * time.Millisecond, Say: func(line string) { said <- line }})
+	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 20 * time.Millisecond, Log: func(line string) { said <- line }})
 	address := w.listenEcho(t, "127.0.0.1:0").Address()
 	p := frame(make([]byte, 600<<10))
 	for range 3 {

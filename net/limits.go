@@ -18,8 +18,8 @@ type Limits struct {
 	OverridesPerIP      map[string]int
 	// ConnectionsPerSecond bounds how many are taken in a second; one more waits, and all behind it.
 	ConnectionsPerSecond int
-	// OfListener holds additional limits by listener name.
-	OfListener map[string]ListenerLimits
+	// PerListener holds additional limits by listener name.
+	PerListener map[string]ListenerLimits
 }
 
 // ListenerLimits apply to one listener, whatever its pool.
@@ -72,8 +72,8 @@ const nodeReserveMax = 512
 
 // Counts are what listeners did since the start.
 type Counts struct {
-	Refused int64 // connections closed at once, because of a limit
-	Delayed int64 // connections that had to wait
+	Rejected int64 // connections closed at once, because of a limit
+	Delayed  int64 // connections that had to wait
 }
 
 // SetLimits changes the limits from now on. Connections that stand are left alone.
@@ -107,12 +107,12 @@ func (n *Network) admit(listener string, socket *stdnet.TCPConn) *slot {
 	options := n.options.Listeners[listener]
 	s := &slot{ip: ipOf(socket.RemoteAddr()), pool: &n.poolUsage[options.Pool], listener: n.usageOf(listener), socket: socket}
 	if limit := n.limitForIP(s.ip); atLimit(s.pool.perIP[s.ip], limit) {
-		n.counts.Refused++
+		n.counts.Rejected++
 		n.rejectionLog.log(n, fmt.Sprintf("refusing a connection: max.connections.per.ip=%d of %s are open", max(0, limit), s.ip))
 		return nil
 	}
 	if reason := n.exceededLimit(listener, options.Pool); reason != "" {
-		n.counts.Refused++
+		n.counts.Rejected++
 		oldest := s.listener.unauthenticated.Front()
 		if oldest == nil {
 			n.rejectionLog.log(n, "refusing a connection: "+reason)
@@ -140,8 +140,8 @@ func (n *Network) exceededLimit(listener string, pool Pool) string {
 	clients, brokers, voters := n.poolUsage[ClientPool].open, n.poolUsage[InterBrokerPool].open, n.poolUsage[ControllerPool].open
 	all := clients + brokers + voters
 	counted := [numPools]int{ClientPool: clients + brokers, ControllerPool: voters}[pool]
-	switch own := n.limits.OfListener[listener].ConnectionsMax; {
-	case atLimit(all+n.reservedForOthers(pool), n.options.ConnectionsRoom):
+	switch own := n.limits.PerListener[listener].ConnectionsMax; {
+	case atLimit(all+n.reservedForOthers(pool), n.options.MaxConnectionDescriptors):
 		return fmt.Sprintf("%d are open, and what else the process may open is for files; raise its limit (ulimit -n) for more", all)
 	case atLimit(n.usageOf(listener).open, own):
 		return fmt.Sprintf("max.connections=%d of listener %s are open", max(0, own), listener)
@@ -159,7 +159,7 @@ func (n *Network) reservedForOthers(pool Pool) (reserved int) {
 	}
 	for _, other := range []Pool{InterBrokerPool, ControllerPool} {
 		if exists[other] && other != pool {
-			reserved += max(0, min(n.options.ConnectionsRoom/8, nodeReserveMax)-n.poolUsage[other].open)
+			reserved += max(0, min(n.options.MaxConnectionDescriptors/8, nodeReserveMax)-n.poolUsage[other].open)
 		}
 	}
 	return reserved
@@ -207,7 +207,7 @@ func (n *Network) logProtocolError(line string) {
 func (n *Network) acceptDelay(listener string, now time.Time) time.Duration {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	rate := n.limits.OfListener[listener].ConnectionsPerSecond
+	rate := n.limits.PerListener[listener].ConnectionsPerSecond
 	wait := n.usageOf(listener).rate.take(now, rate)
 	if pool := n.options.Listeners[listener].Pool; pool != InterBrokerPool {
 		if shared := n.poolUsage[pool].rate.take(now, n.limits.ConnectionsPerSecond); shared > max(wait, 0) {
@@ -268,7 +268,7 @@ const logInterval = 10 * time.Second
 // log tells the operator. Requires: n.mu is held.
 func (r *rateLimitedLog) log(n *Network, line string) {
 	now := time.Now()
-	if n.options.Say == nil || now.Before(r.quietUntil) {
+	if n.options.Log == nil || now.Before(r.quietUntil) {
 		r.suppressed++
 		return
 	}
@@ -276,7 +276,7 @@ func (r *rateLimitedLog) log(n *Network, line string) {
 		line += fmt.Sprintf(" (and %d more since the last such line)", r.suppressed)
 	}
 	r.suppressed, r.quietUntil = 0, now.Add(logInterval)
-	n.host.Post(host.Call(func() { n.options.Say(line) }), false)
+	n.host.Post(host.Call(func() { n.options.Log(line) }), false)
 }
 
 // ipOf returns the address without its port.

@@ -45,8 +45,8 @@ func TestClientsCannotLockOutNodes(t *testing.T) {
 	}{
 		"max.connections":        {net.Options{Limits: net.Limits{ConnectionsMax: 3}}, 3},
 		"max.connections.per.ip": {net.Options{Limits: net.Limits{ConnectionsPerIPMax: 3}}, 3},
-		"listener limit":         {net.Options{Limits: net.Limits{OfListener: map[string]net.ListenerLimits{"OUT": {ConnectionsMax: 3}}}}, 3},
-		"file descriptors":       {net.Options{ConnectionsRoom: 16}, 12},
+		"listener limit":         {net.Options{Limits: net.Limits{PerListener: map[string]net.ListenerLimits{"OUT": {ConnectionsMax: 3}}}}, 3},
+		"file descriptors":       {net.Options{MaxConnectionDescriptors: 16}, 12},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.options.Listeners = map[string]net.ListenerOptions{"IN": {Pool: net.InterBrokerPool}, "C": {Pool: net.ControllerPool}}
@@ -66,7 +66,7 @@ func TestClientsCannotLockOutNodes(t *testing.T) {
 
 func TestConnectionRateOfOneListener(t *testing.T) {
 	w := newHarness(t, net.Options{
-		Limits:    net.Limits{ConnectionsPerSecond: 1, OfListener: map[string]net.ListenerLimits{"LIMITED": {ConnectionsPerSecond: 1}}},
+		Limits:    net.Limits{ConnectionsPerSecond: 1, PerListener: map[string]net.ListenerLimits{"LIMITED": {ConnectionsPerSecond: 1}}},
 		Listeners: map[string]net.ListenerOptions{"IN": {Pool: net.InterBrokerPool}, "LIMITED": {Pool: net.InterBrokerPool}},
 	})
 	exempt, _ := w.listenNamedEcho(t, "IN")

@@ -256,7 +256,7 @@ func dialError(address string, err error) error {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return fmt.Errorf("%w: %s", env.ErrRefused, address)
 	case errors.As(err, &timeout) && timeout.Timeout():
-		return fmt.Errorf("%w: %s", env.ErrNoAnswer, address)
+		return fmt.Errorf("%w: %s", env.ErrNoResponse, address)
 	default:
 		return fmt.Errorf("dial %s: %w", address, err)
 	}

@@ -35,18 +35,18 @@ import (
 type Options struct {
 	// Limits bound the connections that listeners take. SetLimits changes them.
 	Limits Limits
-	// ConnectionsRoom is how many connections that listeners take the process has descriptors for, whatever the limits allow.
+	// MaxConnectionDescriptors is how many connections that listeners take the process has descriptors for, whatever the limits allow.
 	// Zero: no bound.
-	ConnectionsRoom int
+	MaxConnectionDescriptors int
 	// Listeners describes the listeners by name. A missing one serves only clients.
 	Listeners map[string]ListenerOptions
 	// HoldClients leaves connections in the kernel's backlog until AcceptAll, except those to controller listeners.
 	HoldClients bool
 	// FrameMemoryMax bounds the memory of received frames: beyond it nothing is read, and peers wait. Zero: no bound.
 	FrameMemoryMax int64
-	// HalfSentTimeout is how long an unfinished frame may take to come, and a second more for each 16 KiB that came. Zero: 30
+	// PartialFrameTimeout is how long an unfinished frame may take to come, and a second more for each 16 KiB that came. Zero: 30
 	// seconds.
-	HalfSentTimeout time.Duration
+	PartialFrameTimeout time.Duration
 	// StalledTimeout is how long an unfinished frame may stand still while others wait for memory. Zero: 2 seconds.
 	StalledTimeout time.Duration
 	// UnreadTimeout is how long a peer may take nothing of what it was sent. Zero: a minute.
@@ -55,8 +55,8 @@ type Options struct {
 	TLS map[string]TLS
 	// Reserved are addresses that are bound already. Listen takes them over.
 	Reserved []*Reserved
-	// Say is told what operators should know, at most a line in ten seconds of each kind. It is called on the loop.
-	Say func(line string)
+	// Log is told what operators should know, at most a line in ten seconds of each kind. It is called on the loop.
+	Log func(line string)
 	// DialTimeout is how long a dial waits for an answer. Zero: ten seconds.
 	DialTimeout time.Duration
 	// Congestion names the TCP congestion control, on Linux. Empty: the machine's own.
@@ -120,8 +120,8 @@ func New(h *host.Host, options Options) *Network {
 		conns: make(map[*conn]struct{}), listeners: make(map[*listener]struct{}),
 		listenerUsage: make(map[string]*usage), accepting: make(chan struct{}),
 	}
-	if options.HalfSentTimeout == 0 {
-		n.options.HalfSentTimeout = halfSentTimeout
+	if options.PartialFrameTimeout == 0 {
+		n.options.PartialFrameTimeout = halfSentTimeout
 	}
 	if options.UnreadTimeout == 0 {
 		n.options.UnreadTimeout = unreadTimeout

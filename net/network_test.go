@@ -15,7 +15,7 @@ import (
 const testTimeout = 20 * time.Second
 
 func TestNetwork(t *testing.T) {
-	envtest.Network(t, func(t *testing.T) *envtest.NetworkWorld {
+	envtest.Network(t, func(t *testing.T) *envtest.NetworkHarness {
 		return newHarness(t, net.Options{Poison: true}).suite()
 	})
 }
@@ -80,9 +80,9 @@ func (w *harness) until(t testing.TB, what string, cond func() bool) {
 	}
 }
 
-func (w *harness) suite() *envtest.NetworkWorld {
+func (w *harness) suite() *envtest.NetworkHarness {
 	side := envtest.NetworkSide{Loop: w.host.Loop(), Network: w.network, Do: w.do}
-	return &envtest.NetworkWorld{
+	return &envtest.NetworkHarness{
 		Host: "localhost", Server: side, Client: side,
 		Until: func(t *testing.T, what string, cond func() bool) { w.until(t, what, cond) },
 	}

@@ -123,7 +123,7 @@ var errReadStopped = errors.New("no frame is delivered any more")
 func (r *reader) readUntilError() error {
 	for {
 		var err error
-		gap := r.splitter.Gap() // may wait for memory, which is not the peer's time
+		gap := r.splitter.Unfilled() // may wait for memory, which is not the peer's time
 		r.updateDeadline()
 		if len(gap) >= readBufferBytes {
 			err = r.readDirect(gap)
@@ -161,11 +161,11 @@ func (r *reader) updateDeadline() {
 		r.inFrame, r.frameStart, r.received = true, time.Now(), 0
 	}
 	r.hasDeadline = true
-	patience := r.conn.network.options.HalfSentTimeout + time.Duration(r.received)*time.Second/minBytesPerSecond
+	patience := r.conn.network.options.PartialFrameTimeout + time.Duration(r.received)*time.Second/minBytesPerSecond
 	r.conn.setReadDeadline(r.frameStart.Add(patience))
 }
 
-// minBytesPerSecond is how many bytes of a frame must come a second, once HalfSentTimeout is over.
+// minBytesPerSecond is how many bytes of a frame must come a second, once PartialFrameTimeout is over.
 const minBytesPerSecond = 16 << 10
 
 // readDirect reads straight into an unfinished frame.
@@ -258,7 +258,7 @@ func (r *reader) respondToHTTP(err error) {
 		return // and no garbage for each read
 	}
 	var length *env.LengthError
-	if errors.As(err, &length) && length.Speaks() == env.HTTP {
+	if errors.As(err, &length) && length.GuessProtocol() == env.HTTP {
 		_ = r.conn.transport.writeAll(stdnet.Buffers{[]byte(httpResponse)})
 		r.conn.transport.closeWrite()
 	}
@@ -285,7 +285,7 @@ func (r *reader) awaitCapacity() error {
 	if allowed := r.conn.nextOptions.Load(); allowed != nil {
 		r.conn.nextOptions.Store(nil)
 		r.conn.options = *allowed
-		r.splitter.Allow(allowed.FrameBytesMax)
+		r.splitter.SetMaxFrameBytes(allowed.FrameBytesMax)
 		r.inFlight.max = int64(allowed.FramesHeldMax)
 	}
 	select {

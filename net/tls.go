@@ -262,7 +262,7 @@ func tlsDialError(address string, err error) error {
 	case errors.Is(err, io.EOF):
 		return fmt.Errorf("%w: %s ended the TLS handshake; does it speak TLS?", env.ErrClosed, address)
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return fmt.Errorf("%w: %s did not finish the TLS handshake", env.ErrNoAnswer, address)
+		return fmt.Errorf("%w: %s did not finish the TLS handshake", env.ErrNoResponse, address)
 	}
 	return fmt.Errorf("dial %s: %w", address, err)
 }

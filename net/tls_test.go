@@ -19,14 +19,14 @@ import (
 )
 
 // newCertificates makes certificates for localhost. Clients must show theirs, too, if auth says so.
-func newCertificates(t testing.TB, auth string) *secure.Keeper {
+func newCertificates(t testing.TB, auth string) *secure.Reloader {
 	t.Helper()
-	trial := secure.TrialIn(t.TempDir())
+	trial := secure.SelfSignedIn(t.TempDir())
 	if _, err := trial.Ensure([]string{"localhost", "127.0.0.1", "::1"}, time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	settings := map[string]string{
-		"ssl.keystore.location": trial.Keys, "ssl.truststore.location": trial.Authority, "ssl.client.auth": auth,
+		"ssl.keystore.location": trial.KeyStoreFile, "ssl.truststore.location": trial.CAFile, "ssl.client.auth": auth,
 		"ssl.endpoint.identification.algorithm": "https",
 	}
 	k, err := secure.New(func(name string) string { return settings[name] }, true)
@@ -49,7 +49,7 @@ func (n tlsNetwork) Dial(address string, options env.ConnOptions, handler env.Co
 	return n.Network.Dial(address, options, handler)
 }
 
-func newTLSHarness(t testing.TB, auth string, options net.Options) (*harness, *secure.Keeper) {
+func newTLSHarness(t testing.TB, auth string, options net.Options) (*harness, *secure.Reloader) {
 	k := newCertificates(t, auth)
 	options.TLS = map[string]net.TLS{"SAFE": k}
 	return newHarness(t, options), k
@@ -57,7 +57,7 @@ func newTLSHarness(t testing.TB, auth string, options net.Options) (*harness, *s
 
 // What holds for connections holds within TLS.
 func TestNetworkWithTLS(t *testing.T) {
-	envtest.Network(t, func(t *testing.T) *envtest.NetworkWorld {
+	envtest.Network(t, func(t *testing.T) *envtest.NetworkHarness {
 		w, _ := newTLSHarness(t, "required", net.Options{Poison: true})
 		suite := w.suite()
 		suite.Server.Network, suite.Client.Network = tlsNetwork{w.network}, tlsNetwork{w.network}
@@ -101,7 +101,7 @@ func TestPeerIsTheSubjectOfTheCertificate(t *testing.T) {
 	own.Certificates = nil
 	exchange(t, connectTLS(t, listener.Address(), own), []byte("unknown"))
 	w.do(func() {
-		if len(peers) != 2 || peers[0] != secure.TrialSubject || peers[1] != "" {
+		if len(peers) != 2 || peers[0] != secure.SelfSignedSubject || peers[1] != "" {
 			t.Errorf("the clients are %q", peers)
 		}
 	})
@@ -132,7 +132,7 @@ func TestPeerMayPauseWithinTLS(t *testing.T) {
 // Whoever speaks otherwise than the listener is sent away, and the operator hears what to do.
 func TestStrangersToTLS(t *testing.T) {
 	var said atomic.Value
-	w, k := newTLSHarness(t, "required", net.Options{Say: func(line string) { said.Store(line) }})
+	w, k := newTLSHarness(t, "required", net.Options{Log: func(line string) { said.Store(line) }})
 	listener := w.listenTLS(t, func(c env.Conn) env.ConnHandler { return &handler{conn: c} })
 	expect := func(what string) {
 		t.Helper()
@@ -202,7 +202,7 @@ func TestRecordsOfOneByte(t *testing.T) {
 // A certificate chain is buffered before it is verified, so its length is bounded.
 func TestLongHandshakeIsRejected(t *testing.T) {
 	var said atomic.Value
-	w, k := newTLSHarness(t, "required", net.Options{Say: func(line string) { said.Store(line) }})
+	w, k := newTLSHarness(t, "required", net.Options{Log: func(line string) { said.Store(line) }})
 	listener := w.listenTLS(t, func(c env.Conn) env.ConnHandler { return &handler{conn: c} })
 	config := k.Client("localhost")
 	long := config.Certificates[0]

@@ -41,29 +41,29 @@ type broker struct {
 	failure               error
 	starts                uint64
 	upSince               task.Instant // when the present process was ready, or the last one
-	buggifyCounts         [env.Sites]uint64
+	buggifyCounts         [env.NumBuggifyPoints]uint64
 	observed              observedState
-	diskAtStart           ledger.Holding // what the disk held when the present process started
-	lostPower             bool           // the last process ended with the power
-	lostAckedData         bool           // the power took what was acknowledged and not synced (durability=replicated)
-	clockShift            int64          // of its wall clock, in milliseconds
-	diskFaults            diskFaultState // that its disk made
-	pausedUntil           task.Instant   // until when it stood still last
-	isZombie              bool           // another machine has taken its place
-	stopping              bool           // the present process is being stopped cleanly
-	stoppedAt             task.Instant   // when the last process that was being stopped cleanly ended
-	targetedCrash         *plan.Fault    // the last crash that was aimed at it
-	crashAfterTruncation  *plan.Fault    // that its next cut below what files have belongs to
-	crashAfterCreateTopic *plan.Fault    // that happens when a topic is made
-	failGroupLoad         *plan.Fault    // that happens when it reads consumer groups back from its disk
-	liveReader            *ledger.Reader // of what a process reads
-	durableReader         *ledger.Reader // of what survives for sure
-	requestFaults         fault.Set      // faults of requests
-	lastInjectedErrorAt   task.Instant   // when it last refused one because of these
-	activity              brokerActivity // when a fault takes effect
-	injectedDisconnects   int            // connections that these are to end, and whose clients have not heard of it
+	diskAtStart           ledger.DiskContents // what the disk held when the present process started
+	lostPower             bool                // the last process ended with the power
+	lostAckedData         bool                // the power took what was acknowledged and not synced (durability=replicated)
+	clockShift            int64               // of its wall clock, in milliseconds
+	diskFaults            diskFaultState      // that its disk made
+	pausedUntil           task.Instant        // until when it stood still last
+	isZombie              bool                // another machine has taken its place
+	stopping              bool                // the present process is being stopped cleanly
+	stoppedAt             task.Instant        // when the last process that was being stopped cleanly ended
+	targetedCrash         *plan.Fault         // the last crash that was aimed at it
+	crashAfterTruncation  *plan.Fault         // that its next cut below what files have belongs to
+	crashAfterCreateTopic *plan.Fault         // that happens when a topic is made
+	failGroupLoad         *plan.Fault         // that happens when it reads consumer groups back from its disk
+	liveReader            *ledger.Reader      // of what a process reads
+	durableReader         *ledger.Reader      // of what survives for sure
+	requestFaults         fault.Set           // faults of requests
+	lastInjectedErrorAt   task.Instant        // when it last refused one because of these
+	activity              brokerActivity      // when a fault takes effect
+	injectedDisconnects   int                 // connections that these are to end, and whose clients have not heard of it
 	auditSchedule         auditSchedule
-	commitTracker         ledger.Commits // of the present process
+	commitTracker         ledger.CommitTracker // of the present process
 
 	journalWrites []journalWrite // oldest first
 }
@@ -104,10 +104,10 @@ func (b *broker) start() {
 	e.Loop.KeepTasks(4) // as a host does: the world's end kills them all
 	e.Clock, e.Probe, e.Talk, e.Limits = brokerClock{b, e.Loop}, brokerProbe{b}, brokerLogger{b}, s.plan.EnvLimits()
 	b.observed.resetForNewProcess()
-	b.commitTracker = ledger.Commits{}
+	b.commitTracker = ledger.CommitTracker{}
 	b.diskFaults.resetForNewProcess()
 	o := core.Options{
-		Settings: b.config, Folder: dataDir,
+		Settings: b.config, Dir: dataDir,
 		Listeners: b.standaloneListeners(),
 		// A simulated token is the name of its user, and is always valid.
 		CheckToken: func(_, token string) (string, time.Duration, error) { return token, time.Hour, nil },

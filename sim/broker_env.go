@@ -42,7 +42,7 @@ func (t brokerLogger) Fail(reason error) {
 // brokerProbe takes rare paths: the plan turns some of the sites on, each of which then says yes once in a while.
 type brokerProbe struct{ b *broker }
 
-func (p brokerProbe) Chance(site env.Site) bool {
+func (p brokerProbe) Chance(site env.BuggifyPoint) bool {
 	s := p.b.sim
 	if !s.buggifyEnabled[site] || s.healed {
 		return false
@@ -51,7 +51,7 @@ func (p brokerProbe) Chance(site env.Site) bool {
 	return s.kernel.Random.OneIn(8, rng.StreamBuggify, uint64(p.b.id), uint64(site), p.b.buggifyCounts[site])
 }
 
-func (p brokerProbe) Sometimes(probe env.Mark) {
+func (p brokerProbe) Sometimes(probe env.CoverageProbe) {
 	p.b.sim.result.Seen[probe] = true
 	p.b.onProbe(probe)
 }

@@ -70,7 +70,7 @@ func (c *cluster) auditFollowers(b *broker) {
 			continue
 		}
 		for _, f := range c.sim.brokers {
-			_, end := p.FollowerHolds(f.id)
+			_, end := p.FollowerOffsets(f.id)
 			if f == b || end < 0 || f.process == nil || f.process.Replicas() == nil {
 				continue
 			}

@@ -126,7 +126,7 @@ func (c *cluster) reassignAndRestart(o *outage, choose func(n int, which uint64)
 			}
 			replicas := slices.Clone(p.Replicas)
 			replicas[at] = others[free].id
-			c.admin().Move(ledger.Partition{Topic: p.Topic, Index: p.ID}, replicas)
+			c.admin().Reassign(ledger.Partition{Topic: p.Topic, Index: p.ID}, replicas)
 		}
 	}
 	s.crash(others[choose(len(others), 3)], false, planinfo.MaxDowntime/4)

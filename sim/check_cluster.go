@@ -34,7 +34,7 @@ func (b *broker) checkQuorum() {
 		b.observed.durableEnds[metadataKey] = min(b.observed.durableEnds[metadataKey], log.End())
 	}
 	b.observed.metadataEnd = log.End()
-	b.observed.durableEnds[metadataKey] = max(b.observed.durableEnds[metadataKey], log.StableEnd())
+	b.observed.durableEnds[metadataKey] = max(b.observed.durableEnds[metadataKey], log.DurableEnd())
 	q := b.process.Quorum()
 	if q == nil || q.Leader() != b.id {
 		return
@@ -84,7 +84,7 @@ func (c *cluster) checkMajority(by *broker, end record.Offset) {
 		}
 	}
 	required := len(voters)/2 + 1
-	if q := by.process.Quorum(); q == nil || q.Voters() != len(voters) {
+	if q := by.process.Quorum(); q == nil || q.VoterCount() != len(voters) {
 		required = (len(voters) + 1) / 2 // a majority of those who vote next
 	}
 	if have < required {
@@ -96,7 +96,7 @@ func (c *cluster) checkMajority(by *broker, end record.Offset) {
 func (b *broker) durableMetadataEnd() record.Offset {
 	if b.process != nil && b.process.Directory() != nil {
 		if log := b.process.Directory().Find(protocol.MetadataTopicID(), 0); log != nil {
-			return log.StableEnd()
+			return log.DurableEnd()
 		}
 	}
 	return b.observed.durableEnds[metadataKey]
@@ -145,7 +145,7 @@ func (c *cluster) checkISRHasCommitted(key logKey) {
 func (b *broker) durableEndOf(key logKey, committed commitPoint) (end record.Offset, same bool) {
 	if b.process != nil && b.process.Directory() != nil {
 		if log := b.process.Directory().Find(key.topic, key.partition); log != nil {
-			return log.StableEnd(), log.StableEnd() < committed.end || committed.end == 0 || committed.matches(log)
+			return log.DurableEnd(), log.DurableEnd() < committed.end || committed.end == 0 || committed.matches(log)
 		}
 	}
 	return b.observed.durableEnds[key], true
@@ -182,8 +182,8 @@ func (c *cluster) checkLeader(b *broker, p *replica.Partition, began bool) {
 }
 
 // checkDisk compares the broker's disk with what was acknowledged, of the partitions with which it is in sync.
-func (c *cluster) checkDisk(b *broker, held ledger.Holding) {
-	c.sim.ledger.JudgeDiskOf(fmt.Sprintf("broker %d's disk", b.id), held, func(name ledger.Partition) bool {
+func (c *cluster) checkDisk(b *broker, held ledger.DiskContents) {
+	c.sim.ledger.CheckDiskPartitions(fmt.Sprintf("broker %d's disk", b.id), held, func(name ledger.Partition) bool {
 		p := c.partitionByName(name)
 		return p != nil && p.IsInISR(b.id) && !c.hasUndetectedDiskLoss(b)
 	})

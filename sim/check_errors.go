@@ -120,11 +120,11 @@ func (s *simulation) unjustifiedError(address string, request protocol.Message, 
 	}
 	switch code {
 	case protocol.ErrNotController, protocol.ErrRequestTimedOut:
-		if row != nil && row.By == api.ByController {
+		if row != nil && row.DecidedBy == api.ByController {
 			return s.unjustifiedControllerError(address, sentAt)
 		}
 	case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress:
-		if group := groupIDOf(request); group != "" && row != nil && row.By == api.ByCoordinator {
+		if group := groupIDOf(request); group != "" && row != nil && row.DecidedBy == api.ByCoordinator {
 			return s.unjustifiedCoordinatorError(groupCoordinator, group, address, code, sentAt, current)
 		}
 	}

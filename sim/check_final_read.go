@@ -14,16 +14,16 @@ const finalReadTimeout = 5 * time.Minute
 
 // startFinalRead starts the client that reads every partition once more from its start.
 func (s *simulation) startFinalRead() {
-	s.ledger.ReadAgain()
+	s.ledger.BeginFinalRead()
 	o := s.clientOptions(finalReaderID, 18)
-	o.Lives = make(map[ledger.Partition]protocol.UUID)
+	o.ChurnTopicIDs = make(map[ledger.Partition]protocol.UUID)
 	for i, partition := range s.ledger.Partitions() {
-		if id, ok := s.ledger.Topic(partition); ok {
-			o.Lives[partition] = id
+		if id, ok := s.ledger.TopicID(partition); ok {
+			o.ChurnTopicIDs[partition] = id
 		}
 		o.Consumers = append(o.Consumers, client.ConsumerPlan{
 			Consumer:  plan.Consumer{ID: uint64(i), Topic: partition.Topic, WaitMax: 200 * time.Millisecond, BytesMin: 1, BytesMax: 1 << 20},
-			Partition: partition, LookUps: 8, Spots: 8,
+			Partition: partition, TimestampLookups: 8, FinalFetches: 8,
 		})
 	}
 	s.finalReader = s.startClient(o)
@@ -41,7 +41,7 @@ func (s *simulation) pendingFinalRead() string {
 		return reason
 	}
 	for _, consumer := range s.finalReader.Consumers {
-		if !consumer.LookedUp() {
+		if !consumer.FinalChecksDone() {
 			return "auditor of " + consumer.Partition().String() + " has not looked up all offsets by time, or not fetched from all spots"
 		}
 		if s.options.LedgerOff && consumer.AtEnd() {
@@ -59,12 +59,12 @@ func (s *simulation) checkFinalState() {
 	type row struct{ from, to int64 }
 	rows := make(map[ledger.Partition]row)
 	for _, c := range s.finalReader.Consumers {
-		rows[c.Partition()] = row{c.From(), c.Position()}
+		rows[c.Partition()] = row{c.FirstOffset(), c.Position()}
 		if c.AtEnd() {
-			s.witness.Ends(c.Reader())
+			s.witness.MarkFinalPoll(c.Reader())
 		}
 	}
-	s.ledger.Finish(func(p ledger.Partition) (from, to int64) { return rows[p].from, rows[p].to })
+	s.ledger.CheckFinalRead(func(p ledger.Partition) (from, to int64) { return rows[p].from, rows[p].to })
 	if s.cluster != nil {
 		s.cluster.checkMetadataConverged()
 	}

@@ -22,7 +22,7 @@ func (b *broker) trackJournalLatency(p simdisk.Progress) {
 	if b.sim.cluster == nil || !strings.HasSuffix(p.Path, ".segment") {
 		return
 	}
-	if p.Stage == simdisk.Begun {
+	if p.Stage == simdisk.Submitted {
 		b.journalWrites = append(b.journalWrites, journalWrite{p.Number, b.sim.kernel.Now()})
 		return
 	}

@@ -77,7 +77,7 @@ func (c *cluster) reassignRandomPartition() string {
 		to = append(to, dataBrokers[(int(id-dataBrokers[0])+1)%len(dataBrokers)])
 	}
 	c.adminClient = nil // the one before is gone
-	c.admin().Move(ledger.Partition{Topic: p.Topic, Index: p.ID}, to)
+	c.admin().Reassign(ledger.Partition{Topic: p.Topic, Index: p.ID}, to)
 	return fmt.Sprintf("%s-%d was moved from %d to %d", p.Topic, p.ID, p.Replicas, to)
 }
 

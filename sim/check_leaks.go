@@ -49,10 +49,10 @@ func (s *simulation) findLeak() string {
 		if reason := b.findMemoryLeak(); reason != "" {
 			return fmt.Sprintf("broker %d, %s", b.id, reason)
 		}
-		if _, frames := s.network.Held(b.node); frames > 0 {
+		if _, frames := s.network.HeldResources(b.node); frames > 0 {
 			return fmt.Sprintf("broker %d has not given back the memory of %d messages whose connections are closed", b.id, frames)
 		}
-		if removed := b.disk.Held().Removed; len(removed) > 0 {
+		if removed := b.disk.HeldResources().Removed; len(removed) > 0 {
 			return fmt.Sprintf("broker %d has %s open, which is removed, so the disk does not get its room back", b.id, removed[0])
 		}
 		if name := b.findOrphanDir(); name != "" {

@@ -45,7 +45,7 @@ func (s *simulation) isMakingProgress() bool {
 				total += consumer.Position()
 			}
 			for _, m := range c.Members {
-				total += m.Read()
+				total += m.RecordsRead()
 			}
 		}
 	}
@@ -85,7 +85,7 @@ func (s *simulation) pendingWork() string {
 			}
 		}
 		for _, consumer := range c.Consumers {
-			if consumer.Over() {
+			if consumer.Stopped() {
 				continue
 			}
 			if reason := s.describeLag(consumer, "consumer"); reason != "" && !consumer.MayWait(s.ledger.End(consumer.Partition())) {

@@ -186,7 +186,7 @@ func (s *simulation) checkProgress() {
 			}
 		}
 		for _, consumer := range c.Consumers {
-			if end := s.ledger.End(consumer.Partition()); consumer.Over() || consumer.Position() >= end || consumer.MayWait(end) {
+			if end := s.ledger.End(consumer.Partition()); consumer.Stopped() || consumer.Position() >= end || consumer.MayWait(end) {
 				delete(progress.consumers, consumer)
 			} else {
 				checkStalled(s, progress.consumers, consumer, consumer.Partition(), consumer.Position(), func() string { return s.describeLag(consumer, "consumer") })

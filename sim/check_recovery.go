@@ -48,7 +48,7 @@ func (m *imageBuffer) alloc(size int) []byte {
 }
 
 // readDisk reads what a process of the machine would find, with the ledger's own parser.
-func (b *broker) readDisk() ledger.Holding {
+func (b *broker) readDisk() ledger.DiskContents {
 	held, err := b.liveReader.Read(b.diskImage(false))
 	b.checkLogStructure(err)
 	return held
@@ -77,7 +77,7 @@ func (b *broker) checkDisk() {
 		s.cluster.checkDisk(b, held)
 		return
 	}
-	s.ledger.JudgeDisk(fmt.Sprintf("broker %d's disk", b.id), held)
+	s.ledger.CheckDisk(fmt.Sprintf("broker %d's disk", b.id), held)
 }
 
 // onDiskProgress judges that no commit of the journal calls an earlier one durable before that is synced. A power loss at the right moment would show
@@ -85,13 +85,13 @@ func (b *broker) checkDisk() {
 func (b *broker) onDiskProgress(p simdisk.Progress) {
 	b.trackJournalLatency(p)
 	switch isWrite := p.Kind == simdisk.OpWriteAt || p.Kind == simdisk.OpWriteSync; {
-	case isWrite && p.Stage == simdisk.Begun:
+	case isWrite && p.Stage == simdisk.Submitted:
 		if early := b.commitTracker.BeginWrite(p.Number, p.Path, p.Memory); early != "" {
 			b.sim.reportInternalViolation("DurableWhenSaid", fmt.Sprintf("broker %d: %s", b.id, early))
 		}
 	case isWrite && p.Err == nil:
 		b.commitTracker.EndWrite(p.Number, p.Kind == simdisk.OpWriteSync)
-	case p.Kind == simdisk.OpSync && p.Stage == simdisk.Begun:
+	case p.Kind == simdisk.OpSync && p.Stage == simdisk.Submitted:
 		b.commitTracker.BeginSync(p.Number, p.Path)
 	case p.Kind == simdisk.OpSync && p.Err == nil:
 		b.commitTracker.EndSync(p.Number)
@@ -103,7 +103,7 @@ func (b *broker) checkRecovery() {
 	if b.diskFaults.corrupted {
 		return // what is served is judged, record by record
 	}
-	if b.diskAtStart.Closed && !b.process.Directory().Recovered.Clean {
+	if b.diskAtStart.CleanShutdown && !b.process.Directory().Recovered.Clean {
 		b.sim.reportInternalViolation("CleanStop", fmt.Sprintf("broker %d's journal ends with a clean stop, and its start did not find that", b.id))
 	}
 	found := make(map[logKey]bool)
@@ -111,7 +111,7 @@ func (b *broker) checkRecovery() {
 		key := logKey{log.TopicID, log.Partition}
 		found[key] = true
 		// The stable end is what was recovered: requests that waited may have been appended in this very step.
-		recovered := log.StableEnd()
+		recovered := log.DurableEnd()
 		b.observed.trackLog(log)
 		if b.lostAckedData {
 			b.observed.durableEnds[key] = min(b.observed.durableEnds[key], recovered)
@@ -162,8 +162,8 @@ func (s *simulation) checkRecordsDeleted(p ledger.Partition, before int64) {
 			continue
 		}
 		for r := range b.process.Replicas().All {
-			if r.Log.Name == p.String() && int64(r.Log.StableStart()) < before && b.isInSync(logKey{r.Log.TopicID, r.Log.Partition}) {
-				s.reportInternalViolation("DeletedRecordsStay", fmt.Sprintf("%s: records below %d are said to be gone, and broker %d has those from %d on", p, before, b.id, r.Log.StableStart()))
+			if r.Log.Name == p.String() && int64(r.Log.DurableStart()) < before && b.isInSync(logKey{r.Log.TopicID, r.Log.Partition}) {
+				s.reportInternalViolation("DeletedRecordsStay", fmt.Sprintf("%s: records below %d are said to be gone, and broker %d has those from %d on", p, before, b.id, r.Log.DurableStart()))
 			}
 		}
 	}
@@ -176,7 +176,7 @@ func (b *broker) checkMissingLogs(found map[logKey]bool) {
 		if b.sim.cluster != nil && key != metadataKey && !b.sim.cluster.isInSync(b.id, key) {
 			continue // the partition may have been moved away
 		}
-		if promised > 0 && !found[key] && !b.sim.ledger.IsGone(key.topic) {
+		if promised > 0 && !found[key] && !b.sim.ledger.IsTopicDeleted(key.topic) {
 			missing = append(missing, fmt.Sprintf("topic %x partition %d up to %d", key.topic, key.partition, promised))
 		}
 	}

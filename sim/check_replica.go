@@ -116,7 +116,7 @@ func (b *broker) checkReplica(prev *replicaState, p *replica.Partition) {
 	log := p.Log
 	_, epoch := p.Leader()
 	high := p.HighWatermark()
-	if prev.highWatermark == high && prev.end == log.End() && prev.durableEnd == log.StableEnd() && prev.epoch == epoch && isSameSlice(prev.isr, p.ISR()) && prev.resetPending == isResetPending(log) {
+	if prev.highWatermark == high && prev.end == log.End() && prev.durableEnd == log.DurableEnd() && prev.epoch == epoch && isSameSlice(prev.isr, p.ISR()) && prev.resetPending == isResetPending(log) {
 		return
 	}
 	s := b.sim
@@ -126,10 +126,10 @@ func (b *broker) checkReplica(prev *replicaState, p *replica.Partition) {
 	switch {
 	case epoch < prev.epoch:
 		s.reportInternalViolation("EpochMonotone", fmt.Sprintf("broker %d knew of epoch %d of %s, and goes back to epoch %d", b.id, prev.epoch, log.Name, epoch))
-	case log.Start() > log.StableEnd() || log.StableEnd() > log.End():
-		s.reportInternalViolation("EndsInOrder", fmt.Sprintf("broker %d, %s: start %d, stable end %d, end %d", b.id, log.Name, log.Start(), log.StableEnd(), log.End()))
-	case high > log.StableEnd():
-		s.reportInternalViolation("HighWatermarkStable", fmt.Sprintf("broker %d counts %s as committed up to offset %d, and has nothing on its disk from offset %d on", b.id, log.Name, high-1, log.StableEnd()))
+	case log.Start() > log.DurableEnd() || log.DurableEnd() > log.End():
+		s.reportInternalViolation("EndsInOrder", fmt.Sprintf("broker %d, %s: start %d, stable end %d, end %d", b.id, log.Name, log.Start(), log.DurableEnd(), log.End()))
+	case high > log.DurableEnd():
+		s.reportInternalViolation("HighWatermarkStable", fmt.Sprintf("broker %d counts %s as committed up to offset %d, and has nothing on its disk from offset %d on", b.id, log.Name, high-1, log.DurableEnd()))
 	case high < prev.highWatermark && epoch == prev.epoch && !(s.cluster != nil && !p.IsLeader() && log.End() == log.Start()): // but for a damaged one that is copied anew
 		s.reportInternalViolation("HighWatermarkMonotone", fmt.Sprintf("broker %d counted %s as committed up to offset %d, and in the same epoch, %d, no longer counts offset %d", b.id, log.Name, prev.highWatermark-1, epoch, high))
 	case log.End() < prev.end && p.IsLeader():
@@ -168,15 +168,15 @@ func (b *broker) checkReplica(prev *replicaState, p *replica.Partition) {
 		}
 	}
 	if !isResetPending(log) {
-		b.observed.durableEnds[key] = max(b.observed.durableEnds[key], high, log.StableEnd())
+		b.observed.durableEnds[key] = max(b.observed.durableEnds[key], high, log.DurableEnd())
 	}
-	*prev = replicaState{log, epoch, high, log.End(), log.StableEnd(), p.ISR(), isResetPending(log), b.checkLastStableOffset(prev, p, epoch)}
+	*prev = replicaState{log, epoch, high, log.End(), log.DurableEnd(), p.ISR(), isResetPending(log), b.checkLastStableOffset(prev, p, epoch)}
 }
 
 // isResetPending says whether the log was emptied, to start where its leader's does, and that is not stable yet: until then a
 // follower tells nobody (rule S2), and its next process may find the old log.
 func isResetPending(log *storage.Log) bool {
-	return log.StableStart() < log.Start() && log.StableEnd() == log.Start()
+	return log.DurableStart() < log.Start() && log.DurableEnd() == log.Start()
 }
 
 // isSameSlice says whether two ISRs are the same one, and not only alike.
@@ -207,7 +207,7 @@ func (b *broker) checkLastStableOffset(prev *replicaState, p *replica.Partition,
 	if b.sim.transactions == nil || !p.IsLeader() {
 		return -1
 	}
-	stable := p.Log.CommittedEnd(p.HighWatermark())
+	stable := p.Log.LastStableOffset(p.HighWatermark())
 	if stable < prev.lastStableOffset && epoch == prev.epoch {
 		b.sim.reportInternalViolation("StableEndMonotone", fmt.Sprintf("broker %d, %s: last stable offset %d after %d in epoch %d", b.id, p.Log.Name, stable, prev.lastStableOffset, epoch))
 	}

@@ -168,7 +168,7 @@ func (c *cluster) totalDurableEnd() (total int64) {
 			continue
 		}
 		for p := range b.process.Replicas().All {
-			total += int64(p.Log.StableEnd())
+			total += int64(p.Log.DurableEnd())
 		}
 	}
 	return total
@@ -180,7 +180,7 @@ func (s *simulation) activeController() *broker {
 		return nil
 	}
 	for _, b := range s.brokers {
-		if b.process != nil && b.process.Quorum() != nil && b.process.Quorum().Leads() {
+		if b.process != nil && b.process.Quorum() != nil && b.process.Quorum().IsLeader() {
 			return b
 		}
 	}

@@ -146,7 +146,7 @@ func (c *cluster) raiseReplicationFactor() (pending string) {
 			}
 			pending = fmt.Sprintf("%s-%d is on the brokers %d", p.Topic, p.ID, p.Replicas)
 			if !p.IsMoving() {
-				c.admin().Move(ledger.Partition{Topic: p.Topic, Index: p.ID}, extendReplicas(p, dataBrokers))
+				c.admin().Reassign(ledger.Partition{Topic: p.Topic, Index: p.ID}, extendReplicas(p, dataBrokers))
 			}
 		}
 	}

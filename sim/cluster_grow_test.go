@@ -16,7 +16,7 @@ func TestABrokerThatBeginsAloneHasAListenerForUsers(t *testing.T) {
 		{Name: planinfo.AdminPasswordConfig, Value: "a password"},
 		{Name: "sasl.enabled.mechanisms", Value: "SCRAM-SHA-512"},
 		{Name: "inter.broker.listener.name", Value: planinfo.SASLListener},
-		{Name: config.BetweenBrokers, Value: "SCRAM-SHA-512"},
+		{Name: config.InterBrokerMechanism, Value: "SCRAM-SHA-512"},
 	}}
 	s, err := standaloneConfig(p)
 	if err != nil {

@@ -75,6 +75,6 @@ func (c *cluster) applyVoterRecords(batch []byte, h *record.Header) error {
 // isVoterChangePending says whether other voters may count soon than those that are committed.
 func (c *cluster) isVoterChangePending() bool {
 	return c.sim.kernel.Now() < c.voterChangeDeadline || slices.ContainsFunc(c.sim.brokers, func(b *broker) bool {
-		return b.process != nil && b.process.Quorum() != nil && b.process.Image().End == c.image.End && b.process.Quorum().Voters() != len(c.voterSet)
+		return b.process != nil && b.process.Quorum() != nil && b.process.Image().End == c.image.End && b.process.Quorum().VoterCount() != len(c.voterSet)
 	})
 }

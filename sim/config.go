@@ -80,7 +80,7 @@ func clusterConfigsOf(p *plan.Plan, id int) []config.Pair {
 			voters = append(voters, i+1)
 		}
 	}
-	return withSASLListener(p, id, simworld.Place(id, voters, p.Keeps(id)))
+	return withSASLListener(p, id, simworld.ClusterConfigs(id, voters, p.Keeps(id)))
 }
 
 // saslPort is the port of the listener that authenticates clients.
@@ -101,7 +101,7 @@ func withSASLListener(p *plan.Plan, id int, place []config.Pair) []config.Pair {
 				place[i].Value += fmt.Sprintf(",%s://%s:%d", planinfo.SASLListener, simworld.HostName(id), saslPort)
 			}
 		case "listener.security.protocol.map":
-			if p.Value(config.ToControllers) != "" {
+			if p.Value(config.ControllerMechanism) != "" {
 				place[i].Value = strings.Replace(place[i].Value, "CONTROLLER:PLAINTEXT", "CONTROLLER:SASL_PLAINTEXT", 1)
 			}
 			place[i].Value += "," + planinfo.SASLListener + ":SASL_PLAINTEXT"

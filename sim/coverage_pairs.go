@@ -24,7 +24,7 @@ type Named struct{ Name, Doc string }
 type feature struct {
 	Named
 	duration time.Duration
-	probes   []env.Mark
+	probes   []env.CoverageProbe
 }
 
 // The features that have no mark of core, by their places.
@@ -39,18 +39,18 @@ func allFeatures() []feature {
 	return []feature{
 		featureReassignment: {Named: Named{"move", "a partition moves to other brokers"}, duration: time.Second},
 		featureSoleISR:      {Named: Named{"lone-leader", "a leader is the only replica in sync"}, duration: time.Second},
-		{Named{"full-journal", "producers wait for room in the journal"}, 100 * time.Millisecond, []env.Mark{env.MarkProduceHeld, env.MarkLogsLag, env.MarkJournalFull}},
-		{Named{"large-batch", "batches of many blocks are written"}, 5 * time.Millisecond, []env.Mark{env.MarkBatchSummed, env.MarkFilledInPlace, env.MarkAppendsFiled}},
-		{Named{"checkpoint", "the journal begins anew after a checkpoint"}, 20 * time.Millisecond, []env.Mark{env.MarkCheckpointWritten, env.MarkJournalRecycled}},
-		{Named{"compaction", "a log is compacted"}, 50 * time.Millisecond, []env.Mark{env.MarkCompacted, env.MarkCompactionGivenUp}},
-		{Named{"deletion", "old records are deleted"}, 20 * time.Millisecond, []env.Mark{env.MarkLogStartMoved, env.MarkSegmentDeleted}},
-		{Named{"truncation", "a follower cuts records that its leader does not have"}, 100 * time.Millisecond, []env.Mark{env.MarkFollowerTruncated}},
-		{Named{"old-records", "a consumer reads records that are no longer in memory"}, 5 * time.Millisecond, []env.Mark{env.MarkColdRead, env.MarkFileRead}},
-		{Named{"waiting-producer", "a batch waits for the other replicas"}, 5 * time.Millisecond, []env.Mark{env.MarkProduceParked}},
-		{Named{"repeated-batch", "a batch comes again before the first one is answered"}, 20 * time.Millisecond, []env.Mark{env.MarkProduceDuplicateParked}},
-		{Named{"new-coordinator", "a new coordinator reads its groups"}, 20 * time.Millisecond, []env.Mark{env.MarkGroupsRead}},
-		{Named{"transaction-end", "a transaction ends, and not all partitions know"}, 20 * time.Millisecond, []env.Mark{env.MarkTransactionEnding, env.MarkMarkersSent, env.MarkMarkersHalf}},
-		{Named{"transaction-offsets", "offsets wait for the end of their transaction"}, 20 * time.Millisecond, []env.Mark{env.MarkOffsetsStaged}},
+		{Named{"full-journal", "producers wait for room in the journal"}, 100 * time.Millisecond, []env.CoverageProbe{env.ProbeProduceHeld, env.ProbeLogsLag, env.ProbeJournalFull}},
+		{Named{"large-batch", "batches of many blocks are written"}, 5 * time.Millisecond, []env.CoverageProbe{env.ProbeBatchChecksumReused, env.ProbeWrittenBackInPlace, env.ProbeLargeAppendsWritten}},
+		{Named{"checkpoint", "the journal begins anew after a checkpoint"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeCheckpointWritten, env.ProbeJournalRecycled}},
+		{Named{"compaction", "a log is compacted"}, 50 * time.Millisecond, []env.CoverageProbe{env.ProbeCompacted, env.ProbeCompactionAborted}},
+		{Named{"deletion", "old records are deleted"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeLogStartMoved, env.ProbeSegmentDeleted}},
+		{Named{"truncation", "a follower cuts records that its leader does not have"}, 100 * time.Millisecond, []env.CoverageProbe{env.ProbeFollowerTruncated}},
+		{Named{"old-records", "a consumer reads records that are no longer in memory"}, 5 * time.Millisecond, []env.CoverageProbe{env.ProbeColdRead, env.ProbeFileRead}},
+		{Named{"waiting-producer", "a batch waits for the other replicas"}, 5 * time.Millisecond, []env.CoverageProbe{env.ProbeProduceParked}},
+		{Named{"repeated-batch", "a batch comes again before the first one is answered"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeProduceDuplicateParked}},
+		{Named{"new-coordinator", "a new coordinator reads its groups"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeGroupsLoaded}},
+		{Named{"transaction-end", "a transaction ends, and not all partitions know"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeTransactionEnding, env.ProbeMarkersSent, env.ProbeMarkersPartlyWritten}},
+		{Named{"transaction-offsets", "offsets wait for the end of their transaction"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeOffsetsStaged}},
 	}
 }
 
@@ -89,7 +89,7 @@ func MeetingFaults() []Named {
 }
 
 // featuresByProbe returns the feature that each mark tells of; -1: none.
-func featuresByProbe() (all [env.Marks]int8) {
+func featuresByProbe() (all [env.NumCoverageProbes]int8) {
 	for probe := range all {
 		all[probe] = -1
 	}
@@ -104,7 +104,7 @@ func featuresByProbe() (all [env.Marks]int8) {
 // pairCoverage are those of a world.
 type pairCoverage struct {
 	features       []feature
-	featureOfProbe [env.Marks]int8
+	featureOfProbe [env.NumCoverageProbes]int8
 	covered        [maxFeatures][numPairFaults]bool
 }
 

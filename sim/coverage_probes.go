@@ -51,8 +51,8 @@ const MarksMax = 320
 // Marks returns the names of all marks, by their places in Result.Seen.
 func Marks() []string {
 	var names []string
-	for probe := range env.Marks {
-		names = append(names, env.Mark(probe).String())
+	for probe := range env.NumCoverageProbes {
+		names = append(names, env.CoverageProbe(probe).String())
 	}
 	return append(names, simulatorProbes...)
 }
@@ -60,7 +60,7 @@ func Marks() []string {
 // probe notes that a mark of the simulator's own was reached. A name that is no mark is not worth reaching.
 func (s *simulation) probe(name string) {
 	if at := slices.Index(simulatorProbes, name); at >= 0 {
-		s.result.Seen[env.Marks+at] = true
+		s.result.Seen[env.NumCoverageProbes+at] = true
 	}
 }
 

@@ -58,7 +58,7 @@ func (s *simulation) injectFault(f *plan.Fault) {
 		s.pause(b, f.For)
 	case plan.Limp:
 		b.markFaultActive(pairSlowDisk, until)
-		b.disk.Limp(until, int64(f.Number))
+		b.disk.SlowDown(until, int64(f.Number))
 	case plan.Lead:
 		if s.cluster != nil {
 			s.cluster.transferLeadership(f)
@@ -77,12 +77,12 @@ func (s *simulation) injectFault(f *plan.Fault) {
 	case plan.ReadOnly:
 		b.diskFaults.errors = append(b.diskFaults.errors, diskError{Injection: b.disk.MakeReadOnly(until)})
 	case plan.NoDescriptors:
-		b.diskFaults.errors = append(b.diskFaults.errors, diskError{Injection: b.disk.TakeDescriptors(until)})
+		b.diskFaults.errors = append(b.diskFaults.errors, diskError{Injection: b.disk.ExhaustDescriptors(until)})
 	case plan.Damage:
 		s.corruptBlock(b, f)
 	case plan.Lie:
 		if s.cluster != nil && s.cluster.mayLoseDurableData(b) {
-			b.diskFaults.falseSyncs = append(b.diskFaults.falseSyncs, b.disk.LieAboutSyncs("journal-*.segment", until, f.Number))
+			b.diskFaults.falseSyncs = append(b.diskFaults.falseSyncs, b.disk.FakeSyncs("journal-*.segment", until, f.Number))
 		}
 	case plan.Rollback:
 		if s.cluster != nil {

@@ -21,7 +21,7 @@ func (c *cluster) mayLosePower(b *broker) bool {
 	if b.survivesPowerLoss() {
 		return true
 	}
-	if b.up && b.process.Replicas() != nil && b.process.Replicas().AsksForISR() {
+	if b.up && b.process.Replicas() != nil && b.process.Replicas().HasPendingISRChanges() {
 		return false // the controller may yet agree that others are out of sync, and then counts on this broker alone
 	}
 	backed := func(p *metadata.Partition) bool {

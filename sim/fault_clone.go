@@ -52,7 +52,7 @@ func (c *cluster) startClone(b *broker, duration time.Duration) {
 	}
 	e := machine.Start()
 	e.Clock, e.Limits = brokerClock{b, e.Loop}, s.plan.EnvLimits()
-	core.Open(e, core.Options{Settings: b.runningConfig, Folder: dataDir, Listeners: listeners})
+	core.Open(e, core.Options{Settings: b.runningConfig, Dir: dataDir, Listeners: listeners})
 
 	started := &clone{original: b, epoch: c.image.Brokers.At(b.id).Epoch, machine: machine}
 	c.clone = started

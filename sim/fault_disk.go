@@ -172,9 +172,9 @@ func (b *broker) handleFatalError(reason error) bool {
 	}
 	s.probe("broker-gave-up")
 	s.trace(func() string { return fmt.Sprintf("broker %d gave up: %v", b.id, reason) })
-	incarnation := b.node.Life()
+	incarnation := b.node.Incarnation()
 	s.kernel.At(s.kernel.Now(), func() {
-		if b.node.Life() != incarnation {
+		if b.node.Incarnation() != incarnation {
 			return
 		}
 		b.diskFaults.failedStarts++
@@ -203,9 +203,9 @@ func (b *broker) handleFatalError(reason error) bool {
 
 // restartAfterFailure starts a broker's process again that gave up with no right to, as an operator would.
 func (b *broker) restartAfterFailure() {
-	s, incarnation := b.sim, b.node.Life()
+	s, incarnation := b.sim, b.node.Incarnation()
 	s.kernel.At(s.kernel.Now(), func() {
-		if b.node.Life() == incarnation {
+		if b.node.Incarnation() == incarnation {
 			b.crash(false)
 			s.restartAfter(b, planinfo.MaxDowntime/2)
 		}
@@ -229,7 +229,7 @@ func (b *broker) checkErrorNamesLocation(reason error) {
 // healDisk ends what the disk still does to the broker. Damage stays.
 func (b *broker) healDisk() {
 	b.disk.EndFaults()
-	b.disk.Limp(0, 1)
+	b.disk.SlowDown(0, 1)
 }
 
 // hasCorruption says whether stored records may be refused for good.

@@ -42,7 +42,7 @@ func (c *cluster) loseDisk(b *broker, f *plan.Fault) {
 type diskLoss struct {
 	fault       *plan.Fault
 	metadataEnd record.Offset // the end of its metadata log
-	writes      []simdisk.Written
+	writes      []simdisk.DirectWrite
 	deadline    task.Instant
 }
 
@@ -125,7 +125,7 @@ func (b *broker) isRepaired() bool {
 		return false
 	}
 	for _, log := range b.process.Directory().Logs().All {
-		if len(log.Doubts()) > 0 {
+		if len(log.CorruptRanges()) > 0 {
 			return false
 		}
 	}

@@ -38,7 +38,7 @@ func (s *simulation) corruptRecoverable(b *broker, f *plan.Fault, harm func()) {
 		return
 	}
 	s.crash(b, false, f.Down)
-	if written := ledger.WholeCheckpoints(b.diskImage(false)); len(written) == 2 && slices.EqualFunc(written, ledger.WholeCheckpoints(b.diskImage(true)), bytes.Equal) {
+	if written := ledger.IntactCheckpoints(b.diskImage(false)); len(written) == 2 && slices.EqualFunc(written, ledger.IntactCheckpoints(b.diskImage(true)), bytes.Equal) {
 		harm()
 		b.diskFaults.recoverablyCorrupted = true
 	}
@@ -51,7 +51,7 @@ func (s *simulation) corruptRedundantRange(b *broker, f *plan.Fault) {
 		return
 	}
 	s.crash(b, f.Flag && s.isPowerLossSafe(), f.Down)
-	all := ledger.Twice(b.diskImage(true))
+	all := ledger.RedundantRanges(b.diskImage(true))
 	if len(all) == 0 {
 		return
 	}

@@ -22,7 +22,7 @@ func (c *cluster) transferLeadership(f *plan.Fault) {
 		return
 	}
 	p := all[c.sim.faultRandom(uint64(len(all)), f, 0)]
-	c.admin().Lead(ledger.Partition{Topic: p.Topic, Index: p.ID}, p.Replicas)
+	c.admin().TransferLeadership(ledger.Partition{Topic: p.Topic, Index: p.ID}, p.Replicas)
 }
 
 // deposeLeader cuts the leader of a partition off from the other brokers, with whatever it appends meanwhile, so that another one is elected.
@@ -48,13 +48,13 @@ func (c *cluster) deposeLeader(f *plan.Fault) {
 
 // onBecameLeader is told that a broker begins to lead a partition.
 func (c *cluster) onBecameLeader(b *broker) {
-	s, f, incarnation := c.sim, c.crashNextLeader, b.node.Life()
+	s, f, incarnation := c.sim, c.crashNextLeader, b.node.Incarnation()
 	if f == nil {
 		return
 	}
 	c.crashNextLeader = nil
 	s.kernel.At(s.kernel.Now().Add(time.Duration(f.Number)*time.Microsecond), func() {
-		if b.node.Life() == incarnation && b.node.Alive() && !s.healed {
+		if b.node.Incarnation() == incarnation && b.node.Alive() && !s.healed {
 			s.crash(b, f.Flag, f.Down)
 		}
 	})

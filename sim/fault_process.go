@@ -79,13 +79,13 @@ func (s *simulation) pause(b *broker, duration time.Duration) {
 	if !b.node.Alive() {
 		return
 	}
-	incarnation := b.node.Life()
+	incarnation := b.node.Incarnation()
 	s.countFault("P3")
 	b.node.Pause()
 	b.markFaultActive(pairPause, s.kernel.Now())
 	b.pausedUntil = max(b.pausedUntil, s.kernel.Now().Add(duration))
 	s.kernel.At(s.kernel.Now().Add(duration), func() {
-		if b.node.Life() == incarnation {
+		if b.node.Incarnation() == incarnation {
 			b.node.Resume()
 		}
 	})
@@ -101,9 +101,9 @@ func (s *simulation) stop(b *broker, f *plan.Fault) {
 		return
 	}
 	s.cluster.killClone()
-	incarnation, process := b.node.Life(), b.process
+	incarnation, process := b.node.Incarnation(), b.process
 	gone := func(cleanly bool) {
-		if b.node.Life() != incarnation || s.healed && !cleanly {
+		if b.node.Incarnation() != incarnation || s.healed && !cleanly {
 			return
 		}
 		s.countFault("P5")
@@ -143,7 +143,7 @@ func (s *simulation) shiftClock(b *broker, by time.Duration) {
 	s.countFault("T1")
 	b.clockShift = by.Milliseconds()
 	s.minClockShift, s.maxClockShift = min(s.minClockShift, b.clockShift), max(s.maxClockShift, b.clockShift)
-	if s.ledger.ByBroker {
-		s.ledger.Behind = max(s.ledger.Behind, -b.clockShift)
+	if s.ledger.LogAppendTime {
+		s.ledger.MaxClockLag = max(s.ledger.MaxClockLag, -b.clockShift)
 	}
 }

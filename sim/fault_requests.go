@@ -28,7 +28,7 @@ type requestFaultInjector struct {
 }
 
 // Draw says what happens to a request.
-func (c requestFaultInjector) Draw(r *wire.Request, things func(func(api.Thing))) *api.Fault {
+func (c requestFaultInjector) Draw(r *wire.Request, things func(func(api.NamedResource))) *api.Fault {
 	chosen := c.Faults.Draw(r, things)
 	if chosen == nil {
 		return nil

@@ -137,7 +137,7 @@ func (c *cluster) isQuorumReplicated() bool {
 	}
 	return !slices.ContainsFunc(voters, func(b *broker) bool {
 		log, q := b.process.Directory().Find(protocol.MetadataTopicID(), 0), b.process.Quorum()
-		return log.End() != c.image.End || log.StableEnd() != c.image.End || q.Leader() < 0 ||
+		return log.End() != c.image.End || log.DurableEnd() != c.image.End || q.Leader() < 0 ||
 			q.Epoch() != voters[0].process.Quorum().Epoch()
 	})
 }

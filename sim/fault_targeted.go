@@ -50,24 +50,24 @@ func (s *simulation) isPowerLossSafe() bool {
 }
 
 // onProbe is told of the marks that the broker's process reaches.
-func (b *broker) onProbe(probe env.Mark) {
+func (b *broker) onProbe(probe env.CoverageProbe) {
 	if feature := b.sim.pairCoverage.featureOfProbe[probe]; feature >= 0 {
 		b.markFeatureActive(int(feature))
 	}
 	b.maybeCrashAtProbe(probe)
-	if probe == env.MarkGroupsRead && b.failGroupLoad != nil {
+	if probe == env.ProbeGroupsLoaded && b.failGroupLoad != nil {
 		f := b.failGroupLoad
 		b.failGroupLoad = nil
 		b.failReads(f, "")
 	}
 	f := b.crashAfterTruncation
-	if probe != env.MarkCutBelowFilled || f == nil {
+	if probe != env.ProbeTruncatedBelowFileEnd || f == nil {
 		return
 	}
 	b.crashAfterTruncation = nil
-	s, incarnation := b.sim, b.node.Life()
+	s, incarnation := b.sim, b.node.Incarnation()
 	s.kernel.At(s.kernel.Now().Add(time.Duration(f.Number)*time.Microsecond), func() {
-		if b.node.Life() == incarnation && b.node.Alive() && !s.healed {
+		if b.node.Incarnation() == incarnation && b.node.Alive() && !s.healed {
 			s.probe("crashed-after-cut")
 			s.crash(b, f.Flag && s.isPowerLossSafe(), f.Down)
 		}
@@ -123,14 +123,14 @@ func (s *simulation) onTopicCreated() {
 }
 
 // maybeCrashAtProbe has the broker crash if a crash waits for this moment.
-func (b *broker) maybeCrashAtProbe(probe env.Mark) {
-	s, f, incarnation := b.sim, b.sim.crashAtProbe, b.node.Life()
+func (b *broker) maybeCrashAtProbe(probe env.CoverageProbe) {
+	s, f, incarnation := b.sim, b.sim.crashAtProbe, b.node.Incarnation()
 	if f == nil || probe.String() != f.How || s.healed {
 		return
 	}
 	s.crashAtProbe = nil
 	s.kernel.At(s.kernel.Now().Add(f.For), func() {
-		if b.node.Life() == incarnation && b.node.Alive() && !s.healed {
+		if b.node.Incarnation() == incarnation && b.node.Alive() && !s.healed {
 			if slices.Contains(plan.QueueMoments(), f.How) {
 				s.probe("crashed-within-queue")
 			} else {

@@ -35,7 +35,7 @@ func (c *cluster) changeVoter(b *broker, add bool) {
 		probe, timeout = "voter-added", 2*addVoterTimeout
 		m := protocol.NewAddRaftVoterRequest()
 		m.VoterId, m.VoterDirectoryId, m.TimeoutMs = b.id, b.directoryID, int32(addVoterTimeout.Milliseconds())
-		m.Listeners = []protocol.AddRaftVoterListener{{Name: "CONTROLLER", Host: simworld.HostName(int(b.id)), Port: simworld.MeetingPort}}
+		m.Listeners = []protocol.AddRaftVoterListener{{Name: "CONTROLLER", Host: simworld.HostName(int(b.id)), Port: simworld.ControllerPort}}
 		request = m
 	} else {
 		m := protocol.NewRemoveRaftVoterRequest()

@@ -50,7 +50,7 @@ func (c *cluster) replaceZombie(b *broker, f *plan.Fault) {
 	next := newBroker(s, b.id, b.config)
 	next.node.Key = uint64(firstReplacementKey + len(s.zombies))
 	next.starts, next.hasNewDisk, next.clockShift = b.starts, true, b.clockShift
-	s.network.Succeed(b.node, next.node)
+	s.network.TransferNames(b.node, next.node)
 	b.isZombie = true
 	s.zombies, s.brokers[b.id-1] = append(s.zombies, b), next
 	s.trace(func() string { return fmt.Sprintf("broker %d has a successor, and stands still", b.id) })
@@ -94,10 +94,10 @@ func (s *simulation) healZombies() {
 
 // terminateZombie has the process of a former broker end, as it said that it has to.
 func (b *broker) terminateZombie(reason error) {
-	s, incarnation := b.sim, b.node.Life()
+	s, incarnation := b.sim, b.node.Incarnation()
 	s.trace(func() string { return fmt.Sprintf("the former process of broker %d ends: %v", b.id, reason) })
 	s.kernel.At(s.kernel.Now(), func() {
-		if b.node.Life() == incarnation {
+		if b.node.Incarnation() == incarnation {
 			s.probe("former-process-ended")
 			b.crash(false)
 		}

@@ -68,9 +68,9 @@ func TestOutside(t *testing.T) {
 
 // An oracle that is expected to find a mutant exists, and stands outside what the mutant changes.
 func TestMutantsAreExpectedByOraclesOutsideThem(t *testing.T) {
-	for _, m := range mutant.Museum() {
-		if !Outside(m.Oracle, m.Package) {
-			t.Errorf("%s of %s: oracle %q in %q", m.Name, m.Package, m.Oracle, OracleIn(m.Oracle))
+	for _, m := range mutant.All() {
+		if !Outside(m.Invariant, m.Package) {
+			t.Errorf("%s of %s: oracle %q in %q", m.Name, m.Package, m.Invariant, OracleIn(m.Invariant))
 		}
 	}
 }

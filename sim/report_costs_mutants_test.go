@@ -13,7 +13,7 @@ func TestCostsFindMutants(t *testing.T) {
 	defer mutant.Switch(mutant.None)
 	_, kept := readBaselineCosts(t)
 	names, plans := costPlans(t)
-	for _, m := range mutant.Museum() {
+	for _, m := range mutant.All() {
 		if m.Test != "sim TestCostsFindMutants" {
 			continue
 		}

@@ -99,7 +99,7 @@ func formatReplica(p *replica.Partition) string {
 		role = fmt.Sprintf("of %d", leader)
 	}
 	_, epoch := p.Leader()
-	return fmt.Sprintf("%-11s %-4s %5d %6d %6d %6d %7d", p.Log.Name, role, epoch, p.Log.Start(), p.Log.StableEnd(), p.Log.End(), p.HighWatermark())
+	return fmt.Sprintf("%-11s %-4s %5d %6d %6d %6d %7d", p.Log.Name, role, epoch, p.Log.Start(), p.Log.DurableEnd(), p.Log.End(), p.HighWatermark())
 }
 
 func (l *eventLog) writeLine(node, state, what string) {
@@ -112,7 +112,7 @@ func (s *simulation) trace(line func() string) {
 		return
 	}
 	text := line()
-	s.recorder.Note("", page.Other, text)
+	s.recorder.Record("", page.Other, text)
 	if s.options.Trace != nil {
 		s.options.Trace(fmt.Sprintf("%12.6f %s", float64(s.kernel.Now())/1e9, text))
 	}

@@ -18,7 +18,7 @@ func (s *simulation) startRecorder() {
 	}
 	s.recorder = story.New(s.kernel)
 	for _, b := range s.brokers {
-		s.recorder.Broker(b.id, b.host, func() *replica.Manager {
+		s.recorder.AddBroker(b.id, b.host, func() *replica.Manager {
 			if b.process == nil {
 				return nil
 			}
@@ -29,7 +29,7 @@ func (s *simulation) startRecorder() {
 
 // buildPage makes the page.
 func (s *simulation) buildPage() {
-	if p := s.recorder.Page(page.OfClients(s.witness.History(), nil)); p != nil {
+	if p := s.recorder.Page(page.ClientEvents(s.witness.History(), nil)); p != nil {
 		p.Facts = append(p.Facts, page.Fact{Name: "Seed", Value: fmt.Sprint(s.plan.Seed)})
 		s.result.Page = p
 	}
@@ -44,10 +44,10 @@ func (s *simulation) recordViolation(invariant, detail string) {
 	sentence, operations, _ := strings.Cut(sentence, "\n")
 	for _, more := range []string{"broker " + rest, operations} {
 		if len(more) > len("broker ") {
-			s.recorder.Note("", page.Other, more)
+			s.recorder.Record("", page.Other, more)
 		}
 	}
-	s.recorder.Broke(invariant, sentence)
+	s.recorder.RecordViolation(invariant, sentence)
 }
 
 // recordCrash tells that a broker's process ends.
@@ -61,7 +61,7 @@ func (b *broker) recordCrash(power bool) {
 	case b.failure != nil:
 		text = "gives up, and its process ends"
 	}
-	b.sim.recorder.Note(fmt.Sprintf("broker %d", b.id), page.Fault, text)
+	b.sim.recorder.Record(fmt.Sprintf("broker %d", b.id), page.Fault, text)
 }
 
 // recordFault tells of a fault that lasts, or waits for its moment. Crashes are told of when they happen.
@@ -113,7 +113,7 @@ func (s *simulation) recordFault(f *plan.Fault) {
 	default:
 		return
 	}
-	s.recorder.Note(who, page.Fault, text)
+	s.recorder.Record(who, page.Fault, text)
 }
 
 // recordLeaders tells who leads the partitions of topics that changed.
@@ -124,7 +124,7 @@ func (c *cluster) recordLeaders(topics []protocol.UUID) {
 	for _, id := range topics {
 		if t := c.image.Topic(id); t != nil {
 			for _, p := range t.Partitions.All {
-				c.sim.recorder.Elected(p)
+				c.sim.recorder.RecordLeader(p)
 			}
 		}
 	}

@@ -75,7 +75,7 @@ func TestThePageTellsWhatHappened(t *testing.T) {
 // Every invariant has a sentence that says what was promised.
 func TestEveryInvariantHasAPromise(t *testing.T) {
 	for name := range invariantPackages() {
-		if page.Promise(name) == "" {
+		if page.Guarantee(name) == "" {
 			t.Errorf("nothing says what %s stands for", name)
 		}
 	}

@@ -61,14 +61,14 @@ func (s *simulation) describeReplicas() string {
 			continue
 		}
 		if q := b.process.Quorum(); s.cluster != nil && q != nil {
-			fmt.Fprintf(&text, "; broker %d has metadata up to %d, led by %d in epoch %d, of %d voters", b.id, b.process.Image().End, q.Leader(), q.Epoch(), q.Voters())
+			fmt.Fprintf(&text, "; broker %d has metadata up to %d, led by %d in epoch %d, of %d voters", b.id, b.process.Image().End, q.Leader(), q.Epoch(), q.VoterCount())
 		}
 		for p := range b.process.Replicas().All {
 			leader, epoch := p.Leader()
 			fmt.Fprintf(&text, "; broker %d %s: leader %d in epoch %d, stable %d of %d, high watermark %d, followers",
-				b.id, p.Log.Name, leader, epoch, p.Log.StableEnd(), p.Log.End(), p.HighWatermark())
+				b.id, p.Log.Name, leader, epoch, p.Log.DurableEnd(), p.Log.End(), p.HighWatermark())
 			for _, id := range p.ISR() {
-				_, end := p.FollowerHolds(id)
+				_, end := p.FollowerOffsets(id)
 				fmt.Fprintf(&text, " %d:%d", id, end)
 			}
 		}

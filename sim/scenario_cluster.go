@@ -72,7 +72,7 @@ func (c *scenarioCluster) Image() *metadata.Image {
 
 func (c *scenarioCluster) Controller() int32 {
 	for _, b := range c.sim.brokers {
-		if c.IsServing(b.id) && b.process.Quorum() != nil && b.process.Quorum().Leads() {
+		if c.IsServing(b.id) && b.process.Quorum() != nil && b.process.Quorum().IsLeader() {
 			return b.id
 		}
 	}
@@ -83,7 +83,7 @@ func (c *scenarioCluster) Traffic(id int32) (events, bytes uint64, connections i
 	for _, b := range c.sim.brokers {
 		events += b.node.Delivered
 	}
-	connections, _ = c.sim.network.Held(c.sim.broker(id).node)
+	connections, _ = c.sim.network.HeldResources(c.sim.broker(id).node)
 	return events, c.sim.network.Sent, connections
 }
 

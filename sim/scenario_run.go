@@ -36,7 +36,7 @@ func runScenario(one plan.Scenario, o Options) Result {
 	c.host.Node.Key = firstClientKey
 	c.host.Node.Crashed = func(cause any, stack string) { s.reportPanic("the client", cause, stack) }
 	s.clientNodes, s.clientHosts = append(s.clientNodes, c.host.Node), append(s.clientHosts, c.host)
-	s.recorder.Name(c.host.Node, "client")
+	s.recorder.NameNode(c.host.Node, "client")
 	done := false
 	scenario.Start(chosen, c.host.Start(), c, draws, func() { done = true })
 	c.host.Node.Poke()

@@ -30,7 +30,7 @@ type simulation struct {
 	options            Options
 	weakness           Weakness // of the judge, or none
 	plan               *plan.Plan
-	buggifyEnabled     [env.Sites]bool
+	buggifyEnabled     [env.NumBuggifyPoints]bool
 	retention          ledger.Retention // of the plan's topics
 	world              *simworld.World
 	kernel             *kernel.Kernel  // of the simulated world
@@ -43,7 +43,7 @@ type simulation struct {
 	clients            []*client.Client
 	clientNodes        []*kernel.Node
 	clientHosts        []*simworld.Machine // on which they run
-	topicConfigs       client.Settings     // of topics
+	topicConfigs       client.TopicConfigs // of topics
 	finalReader        *client.Client
 	compactedTopic     *admin.CompactedTopic // of the compacted topic, or nil
 	topicModels        []*admin.TopicModel
@@ -58,8 +58,8 @@ type simulation struct {
 	faultCounts        map[string]uint64
 	partitions         []*networkPartition
 	result             Result
-	eventLog           *eventLog     // or nil
-	recorder           *story.Teller // or nil
+	eventLog           *eventLog       // or nil
+	recorder           *story.Recorder // or nil
 	healed             bool
 	healedAt           task.Instant // when faults last ended, all or all but one
 	aborted            bool         // beyond use
@@ -75,7 +75,7 @@ type simulation struct {
 	racingAdminHistory []linearizability.TopicRequest // of rivals
 	pairCoverage       pairCoverage
 	commitLatency      commitLatency
-	apiTable           *api.Rows // of the requests that brokers serve
+	apiTable           *api.Specs // of the requests that brokers serve
 	errorWalkers       map[reflect.Type]errorWalker
 }
 
@@ -87,11 +87,11 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	s := &simulation{
 		options: o, weakness: weak, plan: p, world: simulated, kernel: simulated.Kernel, network: simulated.Network, retention: defaultRetention(p),
 		committed: make(map[logKey]commitPoint), faultCounts: make(map[string]uint64), result: Result{Seed: p.Seed}, pairCoverage: newPairCoverage(),
-		apiTable: api.NewRows(), errorWalkers: make(map[reflect.Type]errorWalker),
+		apiTable: api.NewSpecs(), errorWalkers: make(map[reflect.Type]errorWalker),
 	}
 	s.ledger = ledger.New(s.reportInternalViolation, s.maxWallMillis)
-	s.ledger.Memory = planinfo.ProducerIDExpiration(p)
-	s.ledger.ByBroker, s.ledger.Packs = p.Value("log.message.timestamp.type") == "LogAppendTime", p.Value("compression.type") != ""
+	s.ledger.ProducerIDExpiration = planinfo.ProducerIDExpiration(p)
+	s.ledger.LogAppendTime, s.ledger.Recompresses = p.Value("log.message.timestamp.type") == "LogAppendTime", p.Value("compression.type") != ""
 	s.witness = witness.New(s.kernel.Now)
 	if o.Costs {
 		s.commitLatency.last = make(map[logKey]lastAppend)
@@ -104,10 +104,10 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 func (s *simulation) build() {
 	o := s.options
 	s.network.SetFaults(s.plan.Network)
-	s.network.Counted = s.countFault
+	s.network.OnFault = s.countFault
 	configs := s.brokerConfigs()
-	for site := range env.Sites {
-		s.buggifyEnabled[site] = slices.Contains(s.plan.Chances, env.Site(site).String())
+	for site := range env.NumBuggifyPoints {
+		s.buggifyEnabled[site] = slices.Contains(s.plan.Chances, env.BuggifyPoint(site).String())
 	}
 	if s.plan.Brokers() > 1 {
 		s.cluster = newCluster(s)
@@ -127,15 +127,15 @@ func (s *simulation) build() {
 	for _, topic := range s.plan.Topics {
 		for index := range partitionsPerTopic(s.plan) {
 			p := ledger.Partition{Topic: topic, Index: index}
-			s.ledger.Retains(p, s.retention)
+			s.ledger.SetRetention(p, s.retention)
 			if s.retention != ledger.Forever {
-				s.witness.Expires(p)
+				s.witness.MarkExpiring(p)
 			}
 		}
 	}
 	s.kernel.OnList = func(n *kernel.Node) {
 		if s.brokerOfNode(n.ID) != nil {
-			s.result.Seen[env.MarkStepOfMany] = true
+			s.result.Seen[env.ProbeStepOfMany] = true
 		}
 	}
 	s.kernel.Perturb = nondeterminismSources()[o.Plant]

@@ -23,30 +23,30 @@ func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options
 	o := client.Options{
 		ID: id, Random: s.kernel.Random, FetchVersion: fetchVersion,
 		Hooks: client.Hooks{
-			Ledger: s.ledger, Witness: s.witness, Violate: s.reportViolation, Wall: s.wallMillis, Forgetful: forgetful,
-			MayForget: forgetful || s.plan.Value("durability") == "replicated" || troubled || resets, Resets: resets, Trouble: troubled, Full: s.plan.Has(plan.Full, 0), Damaged: s.hasCorruption,
-			Operation: func() { s.result.Operations++ }, Acked: func() { s.result.Acked++ }, Changed: s.countFault,
-			Segments: s.segmentBaseOffsets, Setting: s.staticConfig, Settings: &s.topicConfigs, Asked: s.countRequest,
-			Made: s.onTopicCreated, Deleted: s.checkRecordsDeleted, Once: s.weakness.neverRetry, Sometimes: s.probe, Answered: s.countResponse,
-			Coordinates: s.coordinatorEpochAt, Stopping: s.wasStoppingSince, Commanded: s.injectedErrorSince, Current: s.metadataCurrentAt, Leads: s.isLeaderAt, Silent: s.checkRequestTimeout,
-			Reigns: s.leaderEpochAt, TooFew: s.wasUnderMinISR, Late: s.mayBeDelayedAt,
+			Ledger: s.ledger, Witness: s.witness, Violate: s.reportViolation, WallClock: s.wallMillis, ProducerIDsExpire: forgetful,
+			MayLoseProducerState: forgetful || s.plan.Value("durability") == "replicated" || troubled || resets, MayResetProducerState: resets, DiskMayFail: troubled, DiskMayFill: s.plan.Has(plan.Full, 0), Corrupted: s.hasCorruption,
+			CountOperation: func() { s.result.Operations++ }, Acked: func() { s.result.Acked++ }, CountChange: s.countFault,
+			SegmentBaseOffsets: s.segmentBaseOffsets, BrokerConfig: s.staticConfig, TopicConfigs: &s.topicConfigs, CountRequest: s.countRequest,
+			TopicCreated: s.onTopicCreated, RecordsDeleted: s.checkRecordsDeleted, NeverRetry: s.weakness.neverRetry, Probe: s.probe, CountResponse: s.countResponse,
+			CoordinatorEpoch: s.coordinatorEpochAt, Stopping: s.wasStoppingSince, FaultInjected: s.injectedErrorSince, MetadataCurrentAt: s.metadataCurrentAt, IsLeader: s.isLeaderAt, RequestTimedOut: s.checkRequestTimeout,
+			LeaderEpoch: s.leaderEpochAt, UnderMinISR: s.wasUnderMinISR, MayBeDelayed: s.mayBeDelayedAt,
 
-			ShareStateUnconfirmedUntil: s.shareStateUnconfirmedUntil,
-			Causeless:                  s.unjustifiedCoordinatorError, Seated: s.wasCoordinatorSince, Session: s.consumerSessionTimeout, Heard: s.unjustifiedErrors, Calm: s.isFaultFreeSince, Commands: s.plan.Has(plan.Command, 0),
-			Process:   func(address string) uint64 { return s.brokerAt(address).starts },
-			Writes:    func() time.Duration { return s.maxLatency("write") },
-			ClockSkew: func() time.Duration { return time.Duration(s.maxClockShift-s.minClockShift) * time.Millisecond },
-			Transacts: usesTransactions(s.plan),
+			ShareStateUnconfirmedUntil:  s.shareStateUnconfirmedUntil,
+			UnjustifiedCoordinatorError: s.unjustifiedCoordinatorError, CoordinatorSince: s.wasCoordinatorSince, ConsumerSessionTimeout: s.consumerSessionTimeout, UnjustifiedErrors: s.unjustifiedErrors, FaultFreeSince: s.isFaultFreeSince, InjectsFaults: s.plan.Has(plan.Command, 0),
+			Incarnation:     func(address string) uint64 { return s.brokerAt(address).starts },
+			MaxWriteLatency: func() time.Duration { return s.maxLatency("write") },
+			ClockSkew:       func() time.Duration { return time.Duration(s.maxClockShift-s.minClockShift) * time.Millisecond },
+			HasTransactions: usesTransactions(s.plan),
 		},
 	}
 	for _, b := range s.brokers {
 		if s.plan.Keeps(int(b.id)) {
 			o.Brokers = append(o.Brokers, s.addressOf(b))
 		} else {
-			o.Apart++
+			o.ControllerOnlyNodes++
 		}
 	}
-	o.Movable = s.cluster != nil
+	o.CanReassign = s.cluster != nil
 	return o
 }
 
@@ -67,7 +67,7 @@ func (s *simulation) plannedClientOptions(p *plan.Client) client.Options {
 	stopAt := task.Instant(0).Add(s.plan.Virtual)
 	for _, producer := range p.Producers {
 		o.Producers = append(o.Producers, client.ProducerPlan{
-			Producer: producer, Partition: ledger.Partition{Topic: producer.Topic, Index: producer.Partition}, Lasting: s.isDurableAck(producer.Acks), StopAt: stopAt,
+			Producer: producer, Partition: ledger.Partition{Topic: producer.Topic, Index: producer.Partition}, DurableAcks: s.isDurableAck(producer.Acks), StopAt: stopAt,
 		})
 	}
 	for _, consumer := range p.Consumers {
@@ -77,7 +77,7 @@ func (s *simulation) plannedClientOptions(p *plan.Client) client.Options {
 	}
 	for _, churn := range p.Churns {
 		o.Churns = append(o.Churns, client.ChurnPlan{
-			Churn: churn, Retention: func(own []plan.Setting) ledger.Retention { return topicRetention(s.plan, own) }, Lasting: s.isDurableAck(churn.Producer.Acks), StopAt: stopAt,
+			Churn: churn, Retention: func(own []plan.Setting) ledger.Retention { return topicRetention(s.plan, own) }, DurableAcks: s.isDurableAck(churn.Producer.Acks), StopAt: stopAt,
 		})
 	}
 	for _, deletion := range p.Deletions {
@@ -133,7 +133,7 @@ func (s *simulation) startClient(o client.Options) *client.Client {
 	host.Node.Key = firstClientKey + o.ID
 	host.Node.Crashed = func(cause any, stack string) { s.reportPanic(fmt.Sprintf("client %d", o.ID), cause, stack) }
 	s.clientNodes, s.clientHosts = append(s.clientNodes, host.Node), append(s.clientHosts, host)
-	s.recorder.Name(host.Node, fmt.Sprintf("client %d", o.ID))
+	s.recorder.NameNode(host.Node, fmt.Sprintf("client %d", o.ID))
 	e := host.Start()
 	e.Network = checkedNetwork{e.Network, s}
 	return client.Start(e, o)

@@ -44,13 +44,13 @@ func (s *simulation) startGroupAdmin() {
 	if len(s.plan.Groups()) == 0 || s.kernel.Random.OneIn(2, rng.StreamGroupOperator) {
 		return
 	}
-	operated := client.OperatorPlan{Topic: s.plan.Topics[0], StopAt: task.Instant(0).Add(s.plan.Virtual)}
+	operated := client.GroupAdminPlan{Topic: s.plan.Topics[0], StopAt: task.Instant(0).Add(s.plan.Virtual)}
 	for _, name := range s.plan.Groups() {
 		if parts := s.partitionsWithRetainedOffsets(name); parts != nil {
-			operated.Watched = append(operated.Watched, client.Watched{Group: name, Parts: parts})
+			operated.Watched = append(operated.Watched, client.WatchedGroup{Group: name, Partitions: parts})
 		}
 	}
-	s.startClient(s.clientOptions(groupAdminID, 13)).StartOperator(operated)
+	s.startClient(s.clientOptions(groupAdminID, 13)).StartGroupAdmin(operated)
 }
 
 // partitionsWithRetainedOffsets returns the partitions that a group reads, unless its offsets may go.
@@ -60,7 +60,7 @@ func (s *simulation) partitionsWithRetainedOffsets(group string) (parts []ledger
 			if !m.KeepsOffsets() {
 				return nil
 			}
-			parts = m.Reads()
+			parts = m.SubscribedPartitions()
 		}
 	}
 	return parts
@@ -88,9 +88,9 @@ func (s *simulation) pendingGroups() string {
 			if reason := m.Pending(); reason != "" {
 				return reason
 			}
-			reads = m.Reads()
+			reads = m.SubscribedPartitions()
 			generations[m.Generation()] = true
-			for _, p := range m.Owns() {
+			for _, p := range m.OwnedPartitions() {
 				owned[p] = true
 			}
 		}

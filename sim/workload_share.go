@@ -12,9 +12,9 @@ import (
 
 // shareWorkload is what a world has where there are workers.
 type shareWorkload struct {
-	model     *client.Queue
-	admin     *client.Foreman
-	consumers []*client.Worker
+	model     *client.ShareGroupModel
+	admin     *client.ShareAdmin
+	consumers []*client.ShareConsumer
 }
 
 // startShareGroup starts them.
@@ -23,23 +23,23 @@ func (s *simulation) startShareGroup() {
 	for i := range s.plan.Clients {
 		for _, p := range s.plan.Clients[i].Workers {
 			if s.shareGroup == nil {
-				s.shareGroup = &shareWorkload{model: client.NewQueue(s.shareGroupPlan())}
+				s.shareGroup = &shareWorkload{model: client.NewShareGroupModel(s.shareGroupPlan())}
 			}
-			s.shareGroup.consumers = append(s.shareGroup.consumers, s.clients[i].StartWorker(s.shareGroup.model, p, stopAt))
+			s.shareGroup.consumers = append(s.shareGroup.consumers, s.clients[i].StartShareConsumer(s.shareGroup.model, p, stopAt))
 		}
 	}
 	if s.shareGroup != nil {
-		s.shareGroup.admin = s.startClient(s.clientOptions(shareAdminID, 12)).StartForeman(s.shareGroup.model, stopAt)
+		s.shareGroup.admin = s.startClient(s.clientOptions(shareAdminID, 12)).StartShareAdmin(s.shareGroup.model, stopAt)
 	}
 }
 
 // shareGroupPlan draws what the queue is like.
-func (s *simulation) shareGroupPlan() client.QueuePlan {
+func (s *simulation) shareGroupPlan() client.ShareGroupPlan {
 	choose := func(n, key uint64) uint64 { return s.kernel.Random.Below(n, rng.StreamShareGroups, 1<<32+key) }
-	return client.QueuePlan{
-		Lock: planinfo.ShareLockDuration, Session: planinfo.ShareSessionTimeout, TriesMax: int16(s.brokers[0].config.Int("group.share.delivery.count.limit")), Reign: s.localLeaderEpochAt,
-		Partitions: 1 + int32(choose(3, 1)), Grows: choose(2, 2) == 0, Latest: choose(2, 3) == 0,
-		Committed: choose(2, 4) == 0, Resets: choose(2, 5) == 0,
+	return client.ShareGroupPlan{
+		LockDuration: planinfo.ShareLockDuration, SessionTimeout: planinfo.ShareSessionTimeout, MaxDeliveries: int16(s.brokers[0].config.Int("group.share.delivery.count.limit")), LeaderEpoch: s.localLeaderEpochAt,
+		Partitions: 1 + int32(choose(3, 1)), AddsPartition: choose(2, 2) == 0, StartsAtLatest: choose(2, 3) == 0,
+		ReadCommitted: choose(2, 4) == 0, ResetsOffsets: choose(2, 5) == 0,
 	}
 }
 

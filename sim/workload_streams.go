@@ -35,13 +35,13 @@ func (s *simulation) unassignedStreamsTask() string {
 
 // staleStreamsEndpoint says which thread does not know where others work, or nothing. They ask each other for what their tasks know.
 func (s *simulation) staleStreamsEndpoint() string {
-	var all []*client.Thread
+	var all []*client.StreamsThread
 	for _, c := range s.clients {
 		all = append(all, c.Threads...)
 	}
 	for _, one := range all {
 		for _, other := range all {
-			if reason := one.Misled(other); reason != "" {
+			if reason := one.StaleEndpoint(other); reason != "" {
 				return reason
 			}
 		}

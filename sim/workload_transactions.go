@@ -16,8 +16,8 @@ import (
 
 // transactionWorkload is what a world has where clients write in transactions.
 type transactionWorkload struct {
-	state            *client.Transacting
-	producers        []*client.Transactor
+	state            *client.TxnState
+	producers        []*client.TxnProducer
 	finalReadStarted bool // the last look at everything has begun
 	finalReadDone    bool // … and is over
 }
@@ -27,21 +27,21 @@ func (s *simulation) startTxnProducers() {
 	for i := range s.plan.Clients {
 		for _, a := range s.plan.Clients[i].Transactors {
 			if s.transactions == nil {
-				s.transactions = &transactionWorkload{state: client.NewTransacting(planinfo.TransactionPartitions)}
+				s.transactions = &transactionWorkload{state: client.NewTxnState(planinfo.TransactionPartitions)}
 			}
 			segments := ""
 			if len(s.transactions.producers) == 0 {
 				segments = []string{"4096", "1048576"}[s.kernel.Random.Below(2, rng.StreamTransactions, 0)]
 			}
-			p := client.TransactorPlan{Transactor: a, StopAt: task.Instant(0).Add(s.plan.Virtual)}
-			s.transactions.producers = append(s.transactions.producers, s.clients[i].StartTransactor(s.transactions.state, p, segments))
+			p := client.TxnProducerPlan{Transactor: a, StopAt: task.Instant(0).Add(s.plan.Virtual)}
+			s.transactions.producers = append(s.transactions.producers, s.clients[i].StartTxnProducer(s.transactions.state, p, segments))
 		}
 	}
 	if s.transactions == nil {
 		return
 	}
 	watcher := s.startClient(s.clientOptions(transactionReaderID, 12))
-	for i, part := range s.transactions.state.Parts() {
+	for i, part := range s.transactions.state.AllPartitions() {
 		stopAt := task.Instant(0).Add(s.plan.Virtual)
 		if watcher.WatchTransactions(s.transactions.state, part, false, stopAt); i == 0 {
 			watcher.WatchTransactions(s.transactions.state, part, true, stopAt)
@@ -61,7 +61,7 @@ func (s *simulation) pendingTransactions() string {
 	}
 	for _, b := range s.brokers {
 		for p := range b.process.Replicas().All {
-			if stable := p.Log.CommittedEnd(p.HighWatermark()); p.IsLeader() && stable < p.HighWatermark() {
+			if stable := p.Log.LastStableOffset(p.HighWatermark()); p.IsLeader() && stable < p.HighWatermark() {
 				return fmt.Sprintf("%s has a transaction open since %d, and its high watermark is %d", p.Log.Name, stable, p.HighWatermark())
 			}
 		}
@@ -77,7 +77,7 @@ func (s *simulation) pendingTransactionRead() string {
 	}
 	if !x.finalReadStarted {
 		x.finalReadStarted = true
-		s.startClient(s.clientOptions(transactionFinalReaderID, 12)).ReadLeft(x.state, func() { x.finalReadDone = true })
+		s.startClient(s.clientOptions(transactionFinalReaderID, 12)).ReadFinalState(x.state, func() { x.finalReadDone = true })
 	}
 	return "what transactions have left was not read to its end"
 }

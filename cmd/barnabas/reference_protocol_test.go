@@ -22,7 +22,7 @@ var differencesSection string
 
 // protocolReference is docs/PROTOCOL.md.
 func protocolReference() string {
-	served := make(map[int16]api.Row)
+	served := make(map[int16]api.Spec)
 	for _, row := range api.Table() {
 		served[row.Key] = row
 	}

@@ -46,7 +46,7 @@ Passwords are never shown: not by DescribeConfigs, in the log, or by a command. 
 		if config.IsDynamic(r.Name) {
 			changes = "yes"
 		}
-		markdownRow(&b, name, r.Rule.Type.Word(), inlineCode(r.Default), r.Rule.Takes(), changes, r.Meaning)
+		markdownRow(&b, name, r.Rule.Type.Name(), inlineCode(r.Default), r.Rule.ValidValues(), changes, r.Meaning)
 	}
 	b.WriteString(`
 ## Of topics
@@ -63,7 +63,7 @@ some have no effect here.
 		for _, s := range r.Broker {
 			broker = append(broker, inlineCode(s.Name))
 		}
-		markdownRow(&b, inlineCode(r.Name), r.Rule.Type.Word(), inlineCode(r.Default), r.Rule.Takes(), strings.Join(broker, ", "), r.Meaning())
+		markdownRow(&b, inlineCode(r.Name), r.Rule.Type.Name(), inlineCode(r.Default), r.Rule.ValidValues(), strings.Join(broker, ", "), r.Meaning())
 	}
 	b.WriteString(`
 ## Of groups
@@ -79,10 +79,10 @@ does. The group need not exist yet. Its members follow them from their next hear
 		if otherwise == "" {
 			otherwise = r.Default
 		}
-		markdownRow(&b, inlineCode(r.Name), r.Rule.Type.Word(), r.Rule.Takes(), inlineCode(otherwise), r.Meaning())
+		markdownRow(&b, inlineCode(r.Name), r.Rule.Type.Name(), r.Rule.ValidValues(), inlineCode(otherwise), r.Meaning())
 	}
 	b.WriteString("\n## Of Kafka's brokers, without effect here\n\n")
-	for _, name := range config.WithoutEffect() {
+	for _, name := range config.IgnoredConfigs() {
 		b.WriteString("- " + inlineCode(name) + "\n")
 	}
 	return b.String()

@@ -11,7 +11,7 @@ import (
 // Key 25, versions 0–4 (flexible from 3).
 func (h *Handlers) addOffsetsToTxn(r *wire.Request, m *protocol.AddOffsetsToTxnRequest) {
 	done := func(err error) {
-		r.Answer(&protocol.AddOffsetsToTxnResponse{ErrorCode: txnErrorCode(err, r.Header.RequestApiVersion, producerFencedSince)}, nil)
+		r.Respond(&protocol.AddOffsetsToTxnResponse{ErrorCode: txnErrorCode(err, r.Header.RequestApiVersion, producerFencedSince)}, nil)
 	}
 	_, err := h.transactions.shardOf(r, OperationWrite, m.TransactionalId)
 	if err == nil {
@@ -29,7 +29,7 @@ func (h *Handlers) addOffsetsToTxn(r *wire.Request, m *protocol.AddOffsetsToTxnR
 		}
 		added := []protocol.AddPartitionsToTxnTopic{{Name: offsetsTopic, Partitions: []int32{PartitionOf(m.GroupId, topic.Partitions.Len())}}}
 		h.transactions.decide(r, OperationWrite, m.TransactionalId, partitionRecordBytes+len(offsetsTopic), func(t *txn.Transactions) {
-			t.Add(m.TransactionalId, m.ProducerId, m.ProducerEpoch, added, done)
+			t.AddPartitions(m.TransactionalId, m.ProducerId, m.ProducerEpoch, added, done)
 		}, done)
 	})
 }

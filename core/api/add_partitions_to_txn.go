@@ -27,7 +27,7 @@ func (h *Handlers) addPartitionsToTxn(r *wire.Request, m *protocol.AddPartitions
 		Topics: m.V3AndBelowTopics,
 	}
 	h.addPartitions(r, &requested, version, func(rows []protocol.AddPartitionsToTxnTopicResult) {
-		r.Answer(&protocol.AddPartitionsToTxnResponse{ResultsByTopicV3AndBelow: rows}, nil)
+		r.Respond(&protocol.AddPartitionsToTxnResponse{ResultsByTopicV3AndBelow: rows}, nil)
 	})
 }
 
@@ -39,7 +39,7 @@ func (h *Handlers) addPartitionsForBrokers(r *wire.Request, m *protocol.AddParti
 	response := &protocol.AddPartitionsToTxnResponse{ResultsByTransaction: make([]protocol.AddPartitionsToTxnResult, len(m.Transactions))}
 	left := len(m.Transactions)
 	if left == 0 {
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 	}
 	for i := range m.Transactions {
 		row := &response.ResultsByTransaction[i]
@@ -47,7 +47,7 @@ func (h *Handlers) addPartitionsForBrokers(r *wire.Request, m *protocol.AddParti
 		h.addPartitions(nil, &m.Transactions[i], r.Header.RequestApiVersion, func(rows []protocol.AddPartitionsToTxnTopicResult) {
 			row.TopicResults = rows
 			if left--; left == 0 {
-				r.Answer(response, nil)
+				r.Respond(response, nil)
 			}
 		})
 	}
@@ -111,11 +111,11 @@ func (h *Handlers) addPartitions(
 				return
 			}
 			done(rows(func(topic string, p int32) protocol.Error {
-				return txnErrorCode(t.Verify(m.TransactionalId, m.ProducerId, m.ProducerEpoch, topic, p), version, producerFencedSince)
+				return txnErrorCode(t.VerifyPartition(m.TransactionalId, m.ProducerId, m.ProducerEpoch, topic, p), version, producerFencedSince)
 			}))
 			return
 		}
-		t.Add(m.TransactionalId, m.ProducerId, m.ProducerEpoch, m.Topics, fail)
+		t.AddPartitions(m.TransactionalId, m.ProducerId, m.ProducerEpoch, m.Topics, fail)
 	}, fail)
 }
 

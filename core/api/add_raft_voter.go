@@ -4,7 +4,7 @@ import "barnabas/core/protocol"
 
 // Key 80, versions 0–1 (flexible). The leader of the voters has a node vote on the metadata, see quorum.AddVoter.
 
-func decideAddRaftVoter(s Seat, m *protocol.AddRaftVoterRequest, done func(*protocol.AddRaftVoterResponse)) {
+func decideAddRaftVoter(s ActiveController, m *protocol.AddRaftVoterRequest, done func(*protocol.AddRaftVoterResponse)) {
 	s.Quorum().AddVoter(m, done)
 }
 

@@ -3,12 +3,12 @@ package api
 import "barnabas/core/protocol"
 
 // decideAllocateProducerIDs answers when the block is committed, so that no crash gives an id twice.
-func decideAllocateProducerIDs(s Seat, m *protocol.AllocateProducerIdsRequest, done func(*protocol.AllocateProducerIdsResponse)) {
+func decideAllocateProducerIDs(s ActiveController, m *protocol.AllocateProducerIdsRequest, done func(*protocol.AllocateProducerIdsResponse)) {
 	response := protocol.NewAllocateProducerIdsResponse()
 	records, first, end := s.Controller().AllocateProducerIDs(m.BrokerId)
 	response.ProducerIdStart, response.ProducerIdLen = first, int32(end-first)
 	s.Commit(records, func(err error) {
-		response.ErrorCode = CodeOfCommit(err)
+		response.ErrorCode = CommitErrorCode(err)
 		done(response)
 	})
 }

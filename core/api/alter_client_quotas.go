@@ -13,19 +13,19 @@ import (
 // Key 49, versions 0–1 (flexible from 1).
 //
 //   - Each entity gets all that is asked for it, or nothing. One that is named twice gets nothing.
-func decideAlterClientQuotas(s Seat, m *protocol.AlterClientQuotasRequest, done func(*protocol.AlterClientQuotasResponse)) {
+func decideAlterClientQuotas(s ActiveController, m *protocol.AlterClientQuotasRequest, done func(*protocol.AlterClientQuotasResponse)) {
 	records, response := s.Controller().AlterClientQuotas(m)
 	if m.ValidateOnly {
 		done(response)
 		return
 	}
-	s.CommitInPieces(records, func(err error) {
+	s.CommitInBatches(records, func(err error) {
 		if err != nil {
-			done(rejectAlterClientQuotas(m, CodeOfCommit(err)))
+			done(rejectAlterClientQuotas(m, CommitErrorCode(err)))
 			return
 		}
-		s.Tell(quotaLogLines(records))
-		s.AllKnow(respondOnCommit(m, response, rejectAlterClientQuotas, done))
+		s.LogChanges(quotaLogLines(records))
+		s.AwaitBrokers(respondOnCommit(m, response, rejectAlterClientQuotas, done))
 	})
 }
 

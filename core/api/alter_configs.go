@@ -28,12 +28,12 @@ func alterConfigsItems() *itemAccessor {
 // decideAlterConfigs replaces all settings that topics and brokers have of their own: what is not named is deleted.
 //
 // Key 33, versions 0–2 (flexible from 2). Clients should use IncrementalAlterConfigs, which loses nothing.
-func decideAlterConfigs(s Seat, m *protocol.AlterConfigsRequest, done func(*protocol.AlterConfigsResponse)) {
+func decideAlterConfigs(s ActiveController, m *protocol.AlterConfigsRequest, done func(*protocol.AlterConfigsResponse)) {
 	records, response := s.Controller().AlterConfigs(m)
 	commitResults(s, records, response.Responses, func(row *protocol.AlterConfigsResourceResponse) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(err error) {
-		s.Tell(configLogLines(records, err))
+		s.LogChanges(configLogLines(records, err))
 		done(response)
 	})
 	s.ElectUnclean()
@@ -69,7 +69,7 @@ func configLogLines(records []protocol.Record, err error) (lines []string) {
 			of = fmt.Sprintf("subscription %q to client metrics", m.ResourceName)
 		}
 		if m.Value.Valid {
-			line := fmt.Sprintf("%s: %s=%s", of, m.Name, config.Shown(m.ResourceType, m.Name, m.Value.Value))
+			line := fmt.Sprintf("%s: %s=%s", of, m.Name, config.Redact(m.ResourceType, m.Name, m.Value.Value))
 			if !config.HasEffect(m.ResourceType, m.Name) {
 				line += ", which has no effect here"
 			}

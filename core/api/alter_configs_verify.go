@@ -65,7 +65,7 @@ func (r rejectedChanges) errorFor(kind int8, name string) error {
 // verifyBrokerChanges calls then with the changes that would not take effect on this broker. It reads
 // no file for a client that lacks the AlterConfigs permission.
 func (h *Handlers) verifyBrokerChanges(r *wire.Request, changes []brokerChange, then func(rejectedChanges)) {
-	if h.options.VerifySettings == nil || len(changes) == 0 || !h.isClusterAuthorized(r, OperationAlterConfigs) && h.OnTrial == nil {
+	if h.options.VerifySettings == nil || len(changes) == 0 || !h.isClusterAuthorized(r, OperationAlterConfigs) && h.OnDryRun == nil {
 		then(nil)
 		return
 	}
@@ -136,10 +136,10 @@ func (h *Handlers) configAfter(c *brokerChange) *config.Settings {
 			case configDelete:
 				return "", false
 			case configAppend:
-				value = strings.Join(append(current.Words(name), value), ",")
+				value = strings.Join(append(current.ListValues(name), value), ",")
 			case configSubtract:
 				removed := strings.Split(strings.ReplaceAll(value, " ", ""), ",")
-				value = strings.Join(slices.DeleteFunc(current.Words(name), func(w string) bool { return slices.Contains(removed, w) }), ",")
+				value = strings.Join(slices.DeleteFunc(current.ListValues(name), func(w string) bool { return slices.Contains(removed, w) }), ",")
 			}
 			return value, true
 		}

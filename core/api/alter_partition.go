@@ -3,9 +3,9 @@ package api
 import "barnabas/core/protocol"
 
 // decideAlterPartition answers when the in-sync replicas are committed.
-func decideAlterPartition(s Seat, m *protocol.AlterPartitionRequest, done func(*protocol.AlterPartitionResponse)) {
+func decideAlterPartition(s ActiveController, m *protocol.AlterPartitionRequest, done func(*protocol.AlterPartitionResponse)) {
 	records, response := s.Controller().AlterPartition(m)
-	s.CommitInPieces(records, respondOnCommit(m, response, rejectAlterPartition, done))
+	s.CommitInBatches(records, respondOnCommit(m, response, rejectAlterPartition, done))
 }
 
 func rejectAlterPartition(_ *protocol.AlterPartitionRequest, err error) *protocol.AlterPartitionResponse {

@@ -17,11 +17,11 @@ import (
 //   - Null replicas end a move: NO_REASSIGNMENT_IN_PROGRESS if there is none.
 //   - From version 1 on a client may want the number of replicas to stay: INVALID_REPLICATION_FACTOR.
 func decideAlterPartitionReassignments(
-	s Seat, m *protocol.AlterPartitionReassignmentsRequest, done func(*protocol.AlterPartitionReassignmentsResponse),
+	s ActiveController, m *protocol.AlterPartitionReassignmentsRequest, done func(*protocol.AlterPartitionReassignmentsResponse),
 ) {
-	s.Controller().AwaitAll()
+	s.Controller().AwaitAllHeartbeats()
 	records, response := s.Controller().AlterPartitionReassignments(m)
-	s.CommitInPieces(records, respondOnCommit(m, response, rejectAlterPartitionReassignments, func(response *protocol.AlterPartitionReassignmentsResponse) {
+	s.CommitInBatches(records, respondOnCommit(m, response, rejectAlterPartitionReassignments, func(response *protocol.AlterPartitionReassignmentsResponse) {
 		var lines []string
 		forEachReassignment(m, response, func(topic string, requested *protocol.ReassignablePartition) bool {
 			line := fmt.Sprintf("%s-%d is moved to brokers %d", topic, requested.PartitionIndex, requested.Replicas)
@@ -31,7 +31,7 @@ func decideAlterPartitionReassignments(
 			lines = append(lines, line)
 			return true
 		})
-		s.Tell(lines)
+		s.LogChanges(lines)
 		done(response)
 	}))
 }

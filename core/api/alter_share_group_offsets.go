@@ -52,7 +52,7 @@ func (h *Handlers) alterShareGroupOffsets(r *wire.Request, m *protocol.AlterShar
 				row := &response.Responses[i]
 				row.Partitions = append(row.Partitions, rejected[row.TopicName]...)
 			}
-			r.Answer(response, nil)
+			r.Respond(response, nil)
 		})
 	}, fail)
 }

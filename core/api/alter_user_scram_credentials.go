@@ -16,7 +16,7 @@ import (
 // takes them, and its tools send them.
 func (h *Handlers) alterUserScramCredentials(t *task.Task, r *wire.Request) {
 	m := r.Message.(*protocol.AlterUserScramCredentialsRequest)
-	if len(m.Upsertions) > 0 && h.options.IsOverheard != nil && h.options.IsOverheard(r.Connection()) {
+	if len(m.Upsertions) > 0 && h.options.IsRemotePlaintext != nil && h.options.IsRemotePlaintext(r.Connection()) {
 		h.env.Talk.Say(fmt.Sprintf("warning: %s sends what is as good as the password of user %q, and nothing encrypts it: change users over TLS, or on this machine",
 			r.RemoteAddress(), m.Upsertions[0].Name))
 	}
@@ -65,20 +65,20 @@ func isCredentialOf(u *protocol.ScramCredentialUpsertion, password string) bool 
 //   - The answer comes when all brokers in service know it: from then on nobody logs in with what was removed, and the connections of a user
 //     that was removed have ended.
 func decideAlterUserScramCredentials(
-	s Seat, m *protocol.AlterUserScramCredentialsRequest, done func(*protocol.AlterUserScramCredentialsResponse),
+	s ActiveController, m *protocol.AlterUserScramCredentialsRequest, done func(*protocol.AlterUserScramCredentialsResponse),
 ) {
 	if err := checkNodeUsers(s.Settings(), m); err != nil {
 		done(rejectAlterUserScramCredentials(m, err))
 		return
 	}
 	records, response := s.Controller().AlterUserScramCredentials(m)
-	s.CommitInPieces(records, func(err error) {
+	s.CommitInBatches(records, func(err error) {
 		if err != nil {
-			done(rejectAlterUserScramCredentials(m, CodeOfCommit(err)))
+			done(rejectAlterUserScramCredentials(m, CommitErrorCode(err)))
 			return
 		}
-		s.Tell(credentialLogLines(records))
-		s.AllKnow(respondOnCommit(m, response, rejectAlterUserScramCredentials, done))
+		s.LogChanges(credentialLogLines(records))
+		s.AwaitBrokers(respondOnCommit(m, response, rejectAlterUserScramCredentials, done))
 	})
 }
 

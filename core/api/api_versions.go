@@ -47,16 +47,16 @@ func finalizedFeature(name string, level int16) protocol.FinalizedFeatureKey {
 //   - A client that names its software does so with letters, digits, and hyphens and dots between them (KIP-511).
 //   - Produce is advertised from version 0, though 0–2 are refused: librdkafka silently stops compressing otherwise.
 func (h *Handlers) apiVersions(r *wire.Request, m *protocol.ApiVersionsRequest) {
-	AnswerVersions(r, m, h.specs.AtBroker(), h.image(), h.options.KRaftVersion())
+	RespondAPIVersions(r, m, h.specs.BrokerKeys(), h.image(), h.options.KRaftVersion())
 }
 
-// AnswerVersions answers ApiVersions at a listener that serves the requests with these keys.
-func AnswerVersions(r *wire.Request, m *protocol.ApiVersionsRequest, keys []int16, image *metadata.Image, kraft int16) {
+// RespondAPIVersions answers ApiVersions at a listener that serves the requests with these keys.
+func RespondAPIVersions(r *wire.Request, m *protocol.ApiVersionsRequest, keys []int16, image *metadata.Image, kraft int16) {
 	response := &protocol.ApiVersionsResponse{}
 	response.Default()
 	if r.Header.RequestApiVersion >= clientSoftwareSince && !(isValidSoftwareName(m.ClientSoftwareName) && isValidSoftwareName(m.ClientSoftwareVersion)) {
 		response.ErrorCode = protocol.ErrInvalidRequest
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 		return
 	}
 	for _, key := range keys {
@@ -67,7 +67,7 @@ func AnswerVersions(r *wire.Request, m *protocol.ApiVersionsRequest, keys []int1
 	}
 	response.FinalizedFeaturesEpoch = int64(image.End)
 	response.SupportedFeatures, response.FinalizedFeatures = featureLevels(&image.Features, kraft, r.Header.RequestApiVersion >= 4)
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 }
 
 // clientSoftwareSince is the version of ApiVersions from which on clients say which software they are.

@@ -14,10 +14,10 @@ func (h *Handlers) Audit(a *assert.Audit) {
 	h.sharePartitions.audit(a)
 	h.quotas.usage.Audit(a)
 	if n := h.backpressure.requests.Len(); n > 0 && (a.Quiet || !h.backpressure.isWaiting && !h.backpressure.requests.First().isSuspended) {
-		a.Wrong("%d produce requests wait for room, and nobody tells them when there is some", n)
+		a.Failf("%d produce requests wait for room, and nobody tells them when there is some", n)
 	}
 	if a.Quiet && h.slicer.waiting.Len() > 0 {
-		a.Wrong("%d requests still wait for their turn", h.slicer.waiting.Len())
+		a.Failf("%d requests still wait for their turn", h.slicer.waiting.Len())
 	}
 	h.groups.Audit(a, h.auditLedPartitions(a, &h.groups.topic, h.groups.Has))
 	h.transactions.Audit(a, h.auditLedPartitions(a, &h.transactions.topic, h.transactions.Has))
@@ -32,7 +32,7 @@ func (h *Handlers) auditLedPartitions(a *assert.Audit, topic *internalTopic, has
 			continue
 		}
 		if led = append(led, p.ID); !has(p.ID) {
-			a.Wrong("%s is led here, and nobody coordinates it", p.Log.Name)
+			a.Failf("%s is led here, and nobody coordinates it", p.Log.Name)
 		}
 	}
 	return func(partition int32) bool { return slices.Contains(led, partition) }
@@ -45,15 +45,15 @@ func (all *fetchSessionCache) audit(a *assert.Audit) {
 			partitions += len(s.partitions)
 		}
 		if all.byID[s.id] != s || s.isRemoved || s.replicaID >= 0 && all.byFollower[s.replicaID] != s {
-			a.Wrong("fetch session %d is not found, or over", s.id)
+			a.Failf("fetch session %d is not found, or over", s.id)
 		}
 		if a.Quiet && s.replicaID < 0 && s.inFlight != nil {
-			a.Wrong("a fetch of session %d still waits", s.id)
+			a.Failf("a fetch of session %d still waits", s.id)
 		}
 		s.audit(a)
 	}
 	if partitions != all.partitionCount || len(all.byID) != len(all.lru) {
-		a.Wrong("%d fetch sessions have %d partitions of clients; found are %d, and %d partitions are counted", len(all.lru), partitions, len(all.byID), all.partitionCount)
+		a.Failf("%d fetch sessions have %d partitions of clients; found are %d, and %d partitions are counted", len(all.lru), partitions, len(all.byID), all.partitionCount)
 	}
 }
 
@@ -69,7 +69,7 @@ func (s *fetchSession) audit(a *assert.Audit) {
 		}
 	}
 	if forgotten > 0 {
-		a.Wrong("%d partitions of fetch session %d are forgotten: they are not due, and nobody tells when something changes", forgotten, s.id)
+		a.Failf("%d partitions of fetch session %d are forgotten: they are not due, and nobody tells when something changes", forgotten, s.id)
 	}
 }
 
@@ -84,15 +84,15 @@ func (s *shareSessionCache) audit(a *assert.Audit) {
 		}
 		partitions += count
 		if one.isClosed || one.key != key || len(one.byID) != count || !s.connections.At(one.connection) {
-			a.Wrong("the session of share group %s with member %s is over, or its connection is, or %d of its %d partitions are found",
+			a.Failf("the session of share group %s with member %s is over, or its connection is, or %d of its %d partitions are found",
 				one.group, one.holder.Member, len(one.byID), count)
 		}
 	}
 	if partitions != s.partitionCount {
-		a.Wrong("members of share groups have %d partitions, and %d are counted", partitions, s.partitionCount)
+		a.Failf("members of share groups have %d partitions, and %d are counted", partitions, s.partitionCount)
 	}
 	if a.Quiet && s.byMember.Len()+s.connections.Len() > 0 {
-		a.Wrong("%d members of share groups, on %d connections, still have sessions", s.byMember.Len(), s.connections.Len())
+		a.Failf("%d members of share groups, on %d connections, still have sessions", s.byMember.Len(), s.connections.Len())
 	}
 }
 
@@ -120,29 +120,29 @@ func (q *sharePartition) audit(a *assert.Audit, members int) {
 	_, epoch := q.partition.Leader()
 	switch {
 	case !q.partition.IsLeader() || int32(epoch) != q.leaderEpoch || q.isClosed && !q.isFenced:
-		a.Wrong("share group %s reads %s here as of an epoch that is over", group, name)
+		a.Failf("share group %s reads %s here as of an epoch that is over", group, name)
 	case q.members != members:
-		a.Wrong("%d members of share group %s read %s, and %d are counted", members, group, name, q.members)
+		a.Failf("%d members of share group %s read %s, and %d are counted", members, group, name, q.members)
 	case a.Quiet:
-		a.Wrong("%s is still kept for share group %s, which has %d members here", name, group, members)
+		a.Failf("%s is still kept for share group %s, which has %d members here", name, group, members)
 	}
 	if q.isClosed {
 		return
 	}
 	for _, f := range q.waiting {
-		if f.request.Answered() || !slices.Contains(f.parkedOn, q) {
-			a.Wrong("a member of share group %s that waits for records of %s does not wait any more", group, name)
+		if f.request.Responded() || !slices.Contains(f.parkedOn, q) {
+			a.Failf("a member of share group %s that waits for records of %s does not wait any more", group, name)
 		}
 	}
 	if q.state == nil {
 		return
 	}
-	if q.state.Due(q.now()) != task.Never && !q.lockTimer.IsSet() {
-		a.Wrong("members of share group %s have records of %s, and nobody takes them back in time", group, name)
+	if q.state.NextDeadline(q.now()) != task.Never && !q.lockTimer.IsSet() {
+		a.Failf("members of share group %s have records of %s, and nobody takes them back in time", group, name)
 	}
 	for _, u := range q.pendingAcks {
-		if q.state.IsWritten(u.changes) {
-			a.Wrong("a member of share group %s is not told that what it said of %s counts", group, name)
+		if q.state.IsPersisted(u.changes) {
+			a.Failf("a member of share group %s is not told that what it said of %s counts", group, name)
 		}
 	}
 	q.state.Audit(a)

@@ -7,8 +7,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// Right is a question: may this be done to that thing? Whoever has no right to a thing is told so before anybody looks whether it exists.
-type Right struct {
+// Action is a question: may this be done to that thing? Whoever has no right to a thing is told so before anybody looks whether it exists.
+type Action struct {
 	Operation Operation
 	Resource  Resource
 	Name      string
@@ -49,23 +49,23 @@ const (
 // ClusterName is the name of the one cluster there is.
 const ClusterName = security.ClusterName
 
-// May answers the question for the client of a request. It is asked each time a request looks at a thing: one that waits is asked again.
-type May func(r *wire.Request, action Right) bool
+// Authorizer answers the question for the client of a request. It is asked each time a request looks at a thing: one that waits is asked again.
+type Authorizer func(r *wire.Request, action Action) bool
 
 // Guard authorizes requests against one view of the metadata.
 type Guard struct {
-	May May // nil: everything is allowed
+	Authorizer Authorizer // nil: everything is allowed
 	// OnDenied is called for each denial that fails a request or a part of it.
-	OnDenied func(r *wire.Request, action Right)
-	// OnTrial, if not nil, is called for what May denies, and the request is allowed.
-	OnTrial func(r *wire.Request, action Right)
+	OnDenied func(r *wire.Request, action Action)
+	// OnDryRun, if not nil, is called for what May denies, and the request is allowed.
+	OnDryRun func(r *wire.Request, action Action)
 	// Image resolves topic ids.
 	Image func() *metadata.Image
 }
 
 // isAuthorized asks May. This broker itself (no request) may do everything.
 func (g *Guard) isAuthorized(r *wire.Request, o Operation, kind Resource, name string) bool {
-	return g.May == nil || r == nil || g.May(r, Right{o, kind, name})
+	return g.Authorizer == nil || r == nil || g.Authorizer(r, Action{o, kind, name})
 }
 
 // isAllowed is may, except that nothing is denied while the ACLs are on trial. It filters listings, so
@@ -74,10 +74,10 @@ func (g *Guard) isAllowed(r *wire.Request, o Operation, kind Resource, name stri
 	if g.isAuthorized(r, o, kind, name) {
 		return true
 	}
-	if g.OnTrial == nil {
+	if g.OnDryRun == nil {
 		return false
 	}
-	g.OnTrial(r, Right{o, kind, name})
+	g.OnDryRun(r, Action{o, kind, name})
 	return true
 }
 
@@ -86,7 +86,7 @@ func (g *Guard) authorize(r *wire.Request, o Operation, kind Resource, name stri
 	if g.isAllowed(r, o, kind, name) {
 		return true
 	}
-	g.OnDenied(r, Right{o, kind, name})
+	g.OnDenied(r, Action{o, kind, name})
 	return false
 }
 
@@ -101,7 +101,7 @@ func (g *Guard) isClusterAuthorized(r *wire.Request, o Operation) bool {
 
 // check returns the error of a thing that may not be touched, or that a fault refuses, or nil.
 func (g *Guard) check(r *wire.Request, o Operation, kind Resource, name string) error {
-	if err := injectedError(r, Thing{kind, name, -1}); err != nil {
+	if err := injectedError(r, NamedResource{kind, name, -1}); err != nil {
 		return err
 	}
 	if g.authorize(r, o, kind, name) {
@@ -120,7 +120,7 @@ func (g *Guard) check(r *wire.Request, o Operation, kind Resource, name string) 
 
 // checkTopic is check of a topic that is made or deleted: who may do that to the cluster may do it to all topics.
 func (g *Guard) checkTopic(r *wire.Request, o Operation, name string) error {
-	if err := injectedError(r, Thing{ResourceTopic, name, -1}); err != nil || g.isClusterAuthorized(r, o) {
+	if err := injectedError(r, NamedResource{ResourceTopic, name, -1}); err != nil || g.isClusterAuthorized(r, o) {
 		return err
 	}
 	return g.check(r, o, ResourceTopic, name)
@@ -129,7 +129,7 @@ func (g *Guard) checkTopic(r *wire.Request, o Operation, name string) error {
 // checkPartition is check of one partition: a fault may be of that alone. What brokers do as such needs a right to the cluster, and is refused
 // for each partition all the same.
 func (g *Guard) checkPartition(r *wire.Request, o Operation, topic string, partition int32) error {
-	if err := injectedError(r, Thing{ResourceTopic, topic, partition}); err != nil {
+	if err := injectedError(r, NamedResource{ResourceTopic, topic, partition}); err != nil {
 		return err
 	}
 	if o == OperationClusterAction {
@@ -163,7 +163,7 @@ const (
 
 // authorizedOperations returns those of all that the client may do to a thing.
 func (h *Handlers) authorizedOperations(r *wire.Request, kind Resource, name string, all int32) (allowed int32) {
-	if h.May == nil {
+	if h.Authorizer == nil {
 		return all
 	}
 	for o := OperationRead; o <= OperationIdempotentWrite; o++ {

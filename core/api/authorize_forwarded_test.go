@@ -12,7 +12,7 @@ import (
 // A row that says neither needs nor items would take ClusterAction from clients.
 func TestForwardedRowsDeclareTheirAuthorization(t *testing.T) {
 	for _, row := range api.Table() {
-		if row.By == api.ByController && row.ClusterOperation() == api.OperationClusterAction {
+		if row.DecidedBy == api.ByController && row.ClusterOperation() == api.OperationClusterAction {
 			t.Errorf("API key %d is forwarded, and has neither needs nor items", row.Key)
 		}
 	}
@@ -60,7 +60,7 @@ func TestAutoCreationCountsTowardTheMutationQuota(t *testing.T) {
 
 func TestAutoCreationNeedsCreate(t *testing.T) {
 	r := newHarness(t)
-	r.authorizer = func(_ *wire.Request, action api.Right) bool { return action.Operation != api.OperationCreate }
+	r.authorizer = func(_ *wire.Request, action api.Action) bool { return action.Operation != api.OperationCreate }
 	if got := autoCreate(r, "auto"); got != protocol.ErrTopicAuthorizationFailed {
 		t.Errorf("got %v", got)
 	}

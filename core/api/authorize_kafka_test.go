@@ -55,7 +55,7 @@ type aclCase struct {
 // aclCases returns clients for each request: one has what the table says, one has nothing, and to each thing that the request names there is one
 // who lacks only that.
 func aclCases() (all []aclCase) {
-	add := func(key int16, version int16, what string, actions []api.Right, without *api.Thing) {
+	add := func(key int16, version int16, what string, actions []api.Action, without *api.NamedResource) {
 		n := len(all) + 2
 		c := aclCase{key: key, what: what, host: fmt.Sprintf("127.0.%d.%d", 1+n/250, 1+n%250)}
 		c.isInterBroker = key == protocol.KeyAddPartitionsToTxn && version >= 4
@@ -89,7 +89,7 @@ func aclCases() (all []aclCase) {
 			add(row.Key, version, "allowed", actions, nil)
 			add(row.Key, version, "without any right", nil, nil)
 			for _, resource := range resourcesIn(&row, requestWithTwoResources(row.Key, version, protocol.UUID{}, protocol.UUID{})) {
-				if slices.ContainsFunc(actions, func(r api.Right) bool { return r.Resource == resource.Resource }) {
+				if slices.ContainsFunc(actions, func(r api.Action) bool { return r.Resource == resource.Resource }) {
 					add(row.Key, version, fmt.Sprintf("denied %s %s", resource.Resource, resource.Name), actions, &resource)
 				}
 			}

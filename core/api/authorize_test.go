@@ -11,7 +11,7 @@ import (
 )
 
 // What Apache Kafka wants a client to have a right to, for each request. Things of other kinds that a request names need none.
-var requiredActions = map[int16][]api.Right{
+var requiredActions = map[int16][]api.Action{
 	protocol.KeyProduce:                      {{api.OperationWrite, api.ResourceTopic, ""}},
 	protocol.KeyFetch:                        {{api.OperationRead, api.ResourceTopic, ""}},
 	protocol.KeyListOffsets:                  {{api.OperationDescribe, api.ResourceTopic, ""}},
@@ -85,9 +85,9 @@ var requiredActions = map[int16][]api.Right{
 }
 
 // requiredActionsIn returns that for a version.
-func requiredActionsIn(key, version int16) []api.Right {
+func requiredActionsIn(key, version int16) []api.Action {
 	if key == protocol.KeyAddPartitionsToTxn && version >= 4 { // brokers ask
-		return []api.Right{{api.OperationClusterAction, api.ResourceCluster, ""}}
+		return []api.Action{{api.OperationClusterAction, api.ResourceCluster, ""}}
 	}
 	return requiredActions[key]
 }
@@ -100,7 +100,7 @@ var authorizationErrors = map[api.Resource]protocol.Error{
 // authorizationTarget is a broker that is asked by a client whose rights are known.
 type authorizationTarget interface {
 	// requestWith asks with these rights, of things of any name; without, if not nil, names one of which the client has none.
-	requestWith(actions []api.Right, without *api.Thing, m protocol.Message, version int16) protocol.Message
+	requestWith(actions []api.Action, without *api.NamedResource, m protocol.Message, version int16) protocol.Message
 	// prepare makes what such a request needs, as somebody who may do everything.
 	prepare(key int16)
 }
@@ -116,7 +116,7 @@ func checkAuthorization(t *testing.T, a authorizationTarget, led, other protocol
 		}
 		for version := described.Min; version <= described.Max; version++ {
 			actions := requiredActionsIn(row.Key, version)
-			send := func(actions []api.Right, without *api.Thing) protocol.Message {
+			send := func(actions []api.Action, without *api.NamedResource) protocol.Message {
 				a.prepare(row.Key)
 				return a.requestWith(actions, without, requestWithTwoResources(row.Key, version, led, other), version)
 			}
@@ -138,7 +138,7 @@ func checkAuthorization(t *testing.T, a authorizationTarget, led, other protocol
 			}
 			resources := resourcesIn(&row, requestWithTwoResources(row.Key, version, led, other))
 			for i := range resources {
-				if !slices.ContainsFunc(actions, func(action api.Right) bool { return action.Resource == resources[i].Resource }) {
+				if !slices.ContainsFunc(actions, func(action api.Action) bool { return action.Resource == resources[i].Resource }) {
 					continue
 				}
 				checkRejected(t, &row, version, send(actions, &resources[i]), resources, resources[i], authorizationErrors[resources[i].Resource])
@@ -148,9 +148,9 @@ func checkAuthorization(t *testing.T, a authorizationTarget, led, other protocol
 }
 
 // resourcesIn returns what a request of two names. Topics that it names by their ids come in the same order.
-func resourcesIn(row *api.Row, m protocol.Message) (resources []api.Thing) {
+func resourcesIn(row *api.Spec, m protocol.Message) (resources []api.NamedResource) {
 	names := []string{"led", "other"}
-	row.Names(m, func(resource api.Thing) {
+	row.Resources(m, func(resource api.NamedResource) {
 		if resource.Resource == api.ResourceTopic && resource.Name == "" {
 			resource.Name, names = names[0], names[1:]
 		}
@@ -165,8 +165,8 @@ type simulatedTarget struct {
 	led, other protocol.UUID
 }
 
-func (r simulatedTarget) requestWith(actions []api.Right, without *api.Thing, m protocol.Message, version int16) protocol.Message {
-	r.authorizer = func(_ *wire.Request, action api.Right) bool {
+func (r simulatedTarget) requestWith(actions []api.Action, without *api.NamedResource, m protocol.Message, version int16) protocol.Message {
+	r.authorizer = func(_ *wire.Request, action api.Action) bool {
 		if without != nil && action.Resource == without.Resource && action.Name == without.Name {
 			return false
 		}
@@ -189,10 +189,10 @@ func TestEveryRequestAsksForKafkasRights(t *testing.T) {
 // An idempotent producer needs a right to the cluster, or to write to any topic.
 func TestAProducerIDNeedsARight(t *testing.T) {
 	r := newHarness(t)
-	for _, has := range []api.Right{
+	for _, has := range []api.Action{
 		{}, {api.OperationIdempotentWrite, api.ResourceCluster, api.ClusterName}, {api.OperationWrite, api.ResourceAnyTopic, ""},
 	} {
-		r.authorizer = func(_ *wire.Request, action api.Right) bool { return action == has }
+		r.authorizer = func(_ *wire.Request, action api.Action) bool { return action == has }
 		want := protocol.ErrNone
 		if has.Operation == 0 {
 			want = protocol.ErrClusterAuthorizationFailed
@@ -204,8 +204,8 @@ func TestAProducerIDNeedsARight(t *testing.T) {
 }
 
 // denyTopic lets a client do everything but with topics of this name.
-func denyTopic(name string) api.May {
-	return func(_ *wire.Request, action api.Right) bool {
+func denyTopic(name string) api.Authorizer {
+	return func(_ *wire.Request, action api.Action) bool {
 		return action.Resource != api.ResourceCluster && (action.Resource != api.ResourceTopic || action.Name != name)
 	}
 }
@@ -262,7 +262,7 @@ func TestAFetchThatWaitsAsksAgain(t *testing.T) {
 	if q.done {
 		t.Fatal("it does not wait")
 	}
-	r.authorizer = func(_ *wire.Request, action api.Right) bool { return action.Operation != api.OperationRead }
+	r.authorizer = func(_ *wire.Request, action api.Action) bool { return action.Operation != api.OperationRead }
 	r.mustProduce("led", batch("x"))
 	r.waitUntil("the answer", func() bool { return q.done })
 	row := q.response.(*protocol.FetchResponse).Responses[0].Partitions[0]

@@ -27,13 +27,13 @@ func (h *Handlers) consumerGroupDescribe(r *wire.Request, m *protocol.ConsumerGr
 		}
 	}
 	describeEachGroup(h, r, &d, func(rows []protocol.ConsumerGroupDescribeDescribedGroup) {
-		r.Answer(&protocol.ConsumerGroupDescribeResponse{Groups: rows}, nil)
+		r.Respond(&protocol.ConsumerGroupDescribeResponse{Groups: rows}, nil)
 	})
 }
 
 // authorizeAssignedTopics says whether the client may know all topics of the group: else it is told of none, nor of the members.
 func (h *Handlers) authorizeAssignedTopics(r *wire.Request, row *protocol.ConsumerGroupDescribeDescribedGroup) error {
-	if h.May == nil {
+	if h.Authorizer == nil {
 		return nil
 	}
 	for i := range row.Members {

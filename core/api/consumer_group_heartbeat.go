@@ -43,21 +43,21 @@ func (h *Handlers) consumerGroupHeartbeat(r *wire.Request, m *protocol.ConsumerG
 		return
 	}
 	from, responded := clientOf(r), false
-	if h.May != nil {
-		from.MaySee, from.Rules = func(topic string) bool { return h.isAllowed(r, OperationDescribe, ResourceTopic, topic) }, h.image().Kept.RulesVersion
+	if h.Authorizer != nil {
+		from.CanDescribe, from.ACLVersion = func(topic string) bool { return h.isAllowed(r, OperationDescribe, ResourceTopic, topic) }, h.image().Kept.RulesVersion
 	}
-	shard.Look(func() { responded = groups.KeepAlive(from, m, reply) })
+	shard.Read(func() { responded = groups.TryFastConsumerHeartbeat(from, m, reply) })
 	if responded {
 		return
 	}
-	groups.Match(m, func() {
+	groups.ResolveRegexes(m, func() {
 		// Another leader epoch may have begun meanwhile, so the group is looked up again.
 		shard, err := h.groups.shardOf(r, OperationRead, m.GroupId)
 		if err != nil {
 			fail(err)
 			return
 		}
-		h.groups.decide(r, OperationRead, m.GroupId, shard.Machine().HeartbeatBytes(from, m), func(g *group.Groups) {
+		h.groups.decide(r, OperationRead, m.GroupId, shard.Machine().ConsumerHeartbeatBytes(from, m), func(g *group.Groups) {
 			g.ConsumerHeartbeat(from, m, reply)
 		}, fail)
 	})

@@ -194,7 +194,7 @@ func TestAnExpressionStandsForWhatEachMemberMayKnow(t *testing.T) {
 	create.Topics = []protocol.CreatableTopic{{Name: "orders-secret", NumPartitions: 1, ReplicationFactor: 1}}
 	secret := r.request(create, 7).(*protocol.CreateTopicsResponse).Topics[0].TopicId
 	hidden := map[string]bool{"orders-secret": true}
-	r.authorizer = func(request *wire.Request, action api.Right) bool {
+	r.authorizer = func(request *wire.Request, action api.Action) bool {
 		m, isHeartbeat := request.Message.(*protocol.ConsumerGroupHeartbeatRequest)
 		return action.Resource != api.ResourceTopic || isHeartbeat && m.MemberId == "trusted" || !hidden[action.Name]
 	}

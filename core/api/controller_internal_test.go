@@ -7,7 +7,7 @@ import (
 )
 
 // resignedController is a controller that can't commit any more.
-type resignedController struct{ Seat }
+type resignedController struct{ ActiveController }
 
 func (resignedController) Commit(_ []protocol.Record, done func(error)) {
 	done(protocol.ErrNotController)

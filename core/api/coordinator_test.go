@@ -13,7 +13,7 @@ type countingMachine struct{ batches, loaded int }
 
 func (m *countingMachine) Replay([]byte) error { m.batches++; return nil }
 func (m *countingMachine) Loaded()             { m.loaded++ }
-func (*countingMachine) BytesMax() int         { return 0 }
+func (*countingMachine) MaxDecisionBytes() int { return 0 }
 func (*countingMachine) Resigned(error)        {}
 
 // A new leader epoch may begin while the log is read for the one before. Both loads then wait for the same read.
@@ -30,14 +30,14 @@ func TestALogIsLoadedForTwoEpochsAtOnce(t *testing.T) {
 	r.start() // and nothing of the log is in memory
 	var all []*countingMachine
 	c := coordinator.New(r.env, coordinator.Options[*countingMachine]{
-		Topic: "kept", CommitTimeout: time.Second, BatchBytesMax: 1 << 20, Say: func(_ int32, text string) { t.Error(text) },
+		Topic: "kept", CommitTimeout: time.Second, MaxBatchBytes: 1 << 20, Log: func(_ int32, text string) { t.Error(text) },
 		New: func(*coordinator.Shard[*countingMachine]) *countingMachine {
 			all = append(all, &countingMachine{})
 			return all[len(all)-1]
 		},
 	})
 	p := r.broker.Replicas().Find(r.broker.Image().Topics.At("kept").ID, 0)
-	r.machine.Disk.Limp(r.machine.Kernel.Now().Add(time.Second), 1000)
+	r.machine.Disk.SlowDown(r.machine.Kernel.Now().Add(time.Second), 1000)
 	r.machine.Do(func() { c.LeaderChanged(p) })
 	r.machine.Do(func() { c.LeaderChanged(p) })
 	r.advance(10 * time.Second)

@@ -23,15 +23,15 @@ func (h *Handlers) serveACLChange(t *task.Task, r *wire.Request) {
 // Key 30, versions 1–3 (flexible from 2).
 //
 //   - A rule that is there already is no error, and its answer waits as well: who asks again may not have got the first one.
-func decideCreateACLs(s Seat, m *protocol.CreateAclsRequest, done func(*protocol.CreateAclsResponse)) {
+func decideCreateACLs(s ActiveController, m *protocol.CreateAclsRequest, done func(*protocol.CreateAclsResponse)) {
 	records, response := s.Controller().CreateACLs(m)
-	s.CommitInPieces(records, func(err error) {
+	s.CommitInBatches(records, func(err error) {
 		if err != nil {
-			done(rejectCreateACLs(m, CodeOfCommit(err)))
+			done(rejectCreateACLs(m, CommitErrorCode(err)))
 			return
 		}
-		s.Tell(aclLogLines("ACL added: ", records))
-		s.AllKnow(respondOnCommit(m, response, rejectCreateACLs, done))
+		s.LogChanges(aclLogLines("ACL added: ", records))
+		s.AwaitBrokers(respondOnCommit(m, response, rejectCreateACLs, done))
 	})
 }
 

@@ -34,7 +34,7 @@ func createPartitionsItems() *itemAccessor {
 //
 //   - Count is how many partitions the topic is to have, more than it has. Without assignments they go round the brokers.
 //   - The answer comes when the partitions are there, and led here if this broker is to lead them.
-func decideCreatePartitions(s Seat, m *protocol.CreatePartitionsRequest, done func(*protocol.CreatePartitionsResponse)) {
+func decideCreatePartitions(s ActiveController, m *protocol.CreatePartitionsRequest, done func(*protocol.CreatePartitionsResponse)) {
 	records, response := s.Controller().CreatePartitions(m)
 	commitResults(s, records, response.Results, func(row *protocol.CreatePartitionsTopicResult) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
@@ -45,7 +45,7 @@ func decideCreatePartitions(s Seat, m *protocol.CreatePartitionsRequest, done fu
 				lines = append(lines, fmt.Sprintf("topic %s has %d partitions now", row.Name, m.Topics[i].Count))
 			}
 		}
-		s.Tell(lines)
+		s.LogChanges(lines)
 		done(response)
 	})
 }

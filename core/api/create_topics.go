@@ -34,7 +34,7 @@ func (h *Handlers) autoCreate(r *wire.Request, topics []protocol.CreatableTopic,
 	m := &protocol.CreateTopicsRequest{Topics: topics, TimeoutMs: 30_000}
 	finish := func(response protocol.Message) { done(response.(*protocol.CreateTopicsResponse).Topics) }
 	if mutant.On(mutant.MadeWithoutRight) && r.Header.RequestApiKey == protocol.KeyMetadata {
-		h.controller.Ask(m, finish)
+		h.controller.Send(m, finish)
 		return
 	}
 	h.forward(r, m, func(i int) error {
@@ -58,12 +58,12 @@ func createTopicsItems() *itemAccessor {
 // Key 19, versions 2–7 (flexible from 5).
 //
 //   - The quota controller_mutation_rate counts at the broker that is asked, in Kafka at the controller.
-func decideCreateTopics(s Seat, m *protocol.CreateTopicsRequest, done func(*protocol.CreateTopicsResponse)) {
+func decideCreateTopics(s ActiveController, m *protocol.CreateTopicsRequest, done func(*protocol.CreateTopicsResponse)) {
 	records, response := s.Controller().CreateTopics(m)
 	commitResults(s, records, response.Topics, func(row *protocol.CreatableTopicResult) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(error) {
-		s.Tell(createdTopicLogLines(m, response))
+		s.LogChanges(createdTopicLogLines(m, response))
 		done(response)
 	})
 }

@@ -8,15 +8,15 @@ import (
 // decideDeleteACLs removes rules, and answers when no broker in service goes by them any more.
 //
 // Key 31, versions 1–3 (flexible from 2).
-func decideDeleteACLs(s Seat, m *protocol.DeleteAclsRequest, done func(*protocol.DeleteAclsResponse)) {
+func decideDeleteACLs(s ActiveController, m *protocol.DeleteAclsRequest, done func(*protocol.DeleteAclsResponse)) {
 	records, response := s.Controller().DeleteACLs(m)
-	s.CommitInPieces(records, func(err error) {
+	s.CommitInBatches(records, func(err error) {
 		if err != nil {
-			done(rejectDeleteACLs(m, CodeOfCommit(err)))
+			done(rejectDeleteACLs(m, CommitErrorCode(err)))
 			return
 		}
-		s.Tell(deletedACLLogLines(response))
-		s.AllKnow(func(err error) {
+		s.LogChanges(deletedACLLogLines(response))
+		s.AwaitBrokers(func(err error) {
 			if err != nil { // they are gone; another controller would find none, and the client would not learn which there were
 				response = rejectDeleteACLs(m, protocol.ErrRequestTimedOut)
 			}

@@ -11,7 +11,7 @@ import (
 // Key 42, versions 0–2 (flexible from 2).
 func (h *Handlers) deleteGroups(r *wire.Request, m *protocol.DeleteGroupsRequest) {
 	response := &protocol.DeleteGroupsResponse{Results: make([]protocol.DeletableGroupResult, len(m.GroupsNames))}
-	fanOut(len(m.GroupsNames), func() { r.Answer(response, nil) }, func(i int, done func()) {
+	fanOut(len(m.GroupsNames), func() { r.Respond(response, nil) }, func(i int, done func()) {
 		id := m.GroupsNames[i]
 		fail := func(err error) {
 			response.Results[i].GroupId = id

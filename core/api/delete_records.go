@@ -84,7 +84,7 @@ func (d *deleteRecordsOp) deletePartition(topic string, to record.Offset, row *p
 	}
 	row.LowWatermark = int64(p.LowWatermark())
 	probe := d.handlers.env.Probe
-	probe.Sometimes(env.MarkDeletionParked)
+	probe.Sometimes(env.ProbeDeletionParked)
 	slot := len(d.waits)
 	d.waits = append(d.waits, pendingDeletion{result: row})
 	d.pending++
@@ -95,7 +95,7 @@ func (d *deleteRecordsOp) deletePartition(topic string, to record.Offset, row *p
 			row.ErrorCode, _ = errorCode(err)
 			row.LowWatermark = -1
 		} else {
-			probe.Sometimes(env.MarkDeletionAnswered)
+			probe.Sometimes(env.ProbeDeletionCompleted)
 			row.LowWatermark = int64(p.LowWatermark())
 		}
 		if d.pending == 0 && d.allStarted {
@@ -110,8 +110,8 @@ func (d *deleteRecordsOp) deletePartition(topic string, to record.Offset, row *p
 func (d *deleteRecordsOp) expire() {
 	for _, w := range d.waits {
 		if w.result != nil {
-			d.handlers.env.Probe.Sometimes(env.MarkDeletionTimedOut)
-			w.wait.GiveUp()
+			d.handlers.env.Probe.Sometimes(env.ProbeDeletionTimedOut)
+			w.wait.Cancel()
 			w.result.ErrorCode = protocol.ErrRequestTimedOut
 		}
 	}
@@ -120,7 +120,7 @@ func (d *deleteRecordsOp) expire() {
 
 func (d *deleteRecordsOp) finish() {
 	d.timer.Stop()
-	d.request.Answer(&d.response, nil)
+	d.request.Respond(&d.response, nil)
 }
 
 func rejectDeleteRecords(m *protocol.DeleteRecordsRequest, err error) *protocol.DeleteRecordsResponse {

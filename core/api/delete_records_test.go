@@ -103,7 +103,7 @@ func TestDeletedRecordsAreGone(t *testing.T) {
 func TestADeletionIsDurableBeforeItIsAnswered(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.mustProduce("led", batch("a", "b"))
-	r.machine.Disk.Limp(r.machine.Kernel.Now().Add(time.Minute), 100_000)
+	r.machine.Disk.SlowDown(r.machine.Kernel.Now().Add(time.Minute), 100_000)
 	m := deleteRecords("led", 1)
 	m.TimeoutMs = 60_000
 	q := r.send(m, 2)
@@ -114,7 +114,7 @@ func TestADeletionIsDurableBeforeItIsAnswered(t *testing.T) {
 	if got := r.earliest("led"); got != 1 {
 		t.Errorf("the record is still there: earliest is %d", got)
 	}
-	r.machine.Disk.Limp(0, 1)
+	r.machine.Disk.SlowDown(0, 1)
 	r.waitUntil("the answer", func() bool { return q.done })
 	if row := firstDeleteResult(q.response); row.ErrorCode != protocol.ErrNone || row.LowWatermark != 1 {
 		t.Errorf("%+v", row)

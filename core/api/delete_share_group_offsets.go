@@ -40,7 +40,7 @@ func (h *Handlers) deleteShareGroupOffsets(r *wire.Request, m *protocol.DeleteSh
 				return
 			}
 			response.Responses = append(response.Responses, rejected.Responses...)
-			r.Answer(response, nil)
+			r.Respond(response, nil)
 		})
 	}, fail)
 }

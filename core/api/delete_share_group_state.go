@@ -27,7 +27,7 @@ func (deleteStateAPI) newRequest(c *stateCall) (protocol.Message, int16) {
 	}}}, 0
 }
 
-func (deleteStateAPI) execute(s *share.States, c *stateCall, reply func(stateReply)) {
+func (deleteStateAPI) execute(s *share.Coordinator, c *stateCall, reply func(stateReply)) {
 	s.Delete(c.key, func(err error) { reply(stateReply{err: err}) })
 }
 

@@ -54,7 +54,7 @@ func authorizeDeletion(g *Guard, r *wire.Request, t *protocol.DeleteTopicState) 
 }
 
 // decideDeleteTopics answers when the removal is committed.
-func decideDeleteTopics(s Seat, m *protocol.DeleteTopicsRequest, done func(*protocol.DeleteTopicsResponse)) {
+func decideDeleteTopics(s ActiveController, m *protocol.DeleteTopicsRequest, done func(*protocol.DeleteTopicsResponse)) {
 	if !s.Settings().Bool("delete.topic.enable") {
 		response := &protocol.DeleteTopicsResponse{}
 		for i := range m.Topics {
@@ -74,13 +74,13 @@ func decideDeleteTopics(s Seat, m *protocol.DeleteTopicsRequest, done func(*prot
 		for i := range response.Responses {
 			if row := &response.Responses[i]; row.ErrorCode == protocol.ErrNone {
 				line := fmt.Sprintf("topic %s deleted", row.Name.Value)
-				if orphanedACLs := s.Controller().Image().Kept.Rules.Named(ResourceTopic, row.Name.Value); orphanedACLs > 0 {
+				if orphanedACLs := s.Controller().Image().Kept.Rules.CountLiteral(ResourceTopic, row.Name.Value); orphanedACLs > 0 {
 					line += fmt.Sprintf("; its ACLs stay (%d), and count for the next topic of that name: see barnabas acl list", orphanedACLs)
 				}
 				lines = append(lines, line)
 			}
 		}
-		s.Tell(lines)
+		s.LogChanges(lines)
 		done(response)
 	})
 }

@@ -31,7 +31,7 @@ func (h *Handlers) describeACLs(r *wire.Request, m *protocol.DescribeAclsRequest
 	}
 	var found []*protocol.AccessControlEntryRecord
 	for _, record := range h.image().Kept.ACLs.All {
-		if rule := security.ACLOf(record); filter.Finds(&rule) {
+		if rule := security.ACLOf(record); filter.Matches(&rule) {
 			found = append(found, record)
 		}
 	}
@@ -50,7 +50,7 @@ func (h *Handlers) describeACLs(r *wire.Request, m *protocol.DescribeAclsRequest
 			Principal: record.Principal, Host: record.Host, Operation: record.Operation, PermissionType: record.PermissionType,
 		})
 	}
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 }
 
 // compareACLResources compares what rules are about.

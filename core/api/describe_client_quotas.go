@@ -35,7 +35,7 @@ func (h *Handlers) describeClientQuotas(r *wire.Request, m *protocol.DescribeCli
 		row := &response.Entries[len(response.Entries)-1]
 		row.Values = append(row.Values, protocol.ValueData{Key: record.Key, Value: record.Value})
 	}
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 }
 
 // What a part of a filter wants of an entity: this name, the default, or any name and the default.

@@ -35,7 +35,7 @@ func (h *Handlers) describeCluster(r *wire.Request, m *protocol.DescribeClusterR
 		response.ErrorCode, response.ErrorMessage = errorCode(fmt.Errorf("%w: there is no type %d, only 1 (brokers) and 2 (controllers)",
 			protocol.ErrUnsupportedEndpointType, m.EndpointType))
 	}
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 }
 
 func (h *Handlers) fillClusterResponse(r *wire.Request, m *protocol.DescribeClusterRequest, response *protocol.DescribeClusterResponse) {

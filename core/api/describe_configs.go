@@ -50,7 +50,7 @@ func (h *Handlers) describeConfigs(t *task.Task, r *wire.Request, m *protocol.De
 		}
 		h.slicer.charge(t, configResourceCost)
 	}
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 }
 
 // resourceConfigs returns the settings of one resource.
@@ -173,7 +173,7 @@ func (h *Handlers) describeConfig(m *protocol.DescribeConfigsRequest, d *config.
 	if m.IncludeDocumentation && d.Meaning != "" {
 		row.Documentation = protocol.String(d.Meaning)
 		if d.Name == "durability" {
-			row.Documentation = protocol.String(h.options.Promise)
+			row.Documentation = protocol.String(h.options.DurabilityGuarantee)
 		}
 	}
 	return row

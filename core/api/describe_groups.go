@@ -11,7 +11,7 @@ import (
 // Key 15, versions 0–6 (flexible from 5).
 func (h *Handlers) describeGroups(r *wire.Request, m *protocol.DescribeGroupsRequest) {
 	response := &protocol.DescribeGroupsResponse{Groups: make([]protocol.DescribeGroupsDescribedGroup, len(m.Groups))}
-	fanOut(len(m.Groups), func() { r.Answer(response, nil) }, func(i int, done func()) {
+	fanOut(len(m.Groups), func() { r.Respond(response, nil) }, func(i int, done func()) {
 		fail := func(err error) {
 			row := &response.Groups[i]
 			row.Default()

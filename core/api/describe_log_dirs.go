@@ -19,7 +19,7 @@ func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.De
 	response := protocol.NewDescribeLogDirsResponse()
 	directory := h.replicas.Directory()
 	row := protocol.NewDescribeLogDirsResult()
-	row.LogDir = directory.Folder()
+	row.LogDir = directory.Path()
 	if directory.Failure() != nil {
 		row.ErrorCode = protocol.ErrKafkaStorageError
 	} else {
@@ -40,7 +40,7 @@ func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.De
 		}
 	}
 	response.Results = []protocol.DescribeLogDirsResult{row}
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 }
 
 // addLogDirPartition adds a replica's log, under its topic.

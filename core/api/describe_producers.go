@@ -21,7 +21,7 @@ func (h *Handlers) describeProducers(r *wire.Request, m *protocol.DescribeProduc
 		}
 		response.Topics = append(response.Topics, topic)
 	}
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 }
 
 func (h *Handlers) describePartitionProducers(r *wire.Request, topic string, index int32, seen partitionSet) protocol.DescribeProducersPartition {

@@ -20,12 +20,12 @@ func (h *Handlers) describeQuorum(r *wire.Request, m *protocol.DescribeQuorumReq
 		} else {
 			quorum.WithoutDirectories(response)
 		}
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 	})
 }
 
 // decideDescribeQuorum tells how the log of the metadata stands. Where its voters listen is filled in by the broker that was asked.
-func decideDescribeQuorum(s Seat, m *protocol.DescribeQuorumRequest, done func(*protocol.DescribeQuorumResponse)) {
+func decideDescribeQuorum(s ActiveController, m *protocol.DescribeQuorumRequest, done func(*protocol.DescribeQuorumResponse)) {
 	done(s.Quorum().Describe(m))
 }
 

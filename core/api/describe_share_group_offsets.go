@@ -16,7 +16,7 @@ import (
 //   - A group that does not exist has no offsets, which is no error either.
 func (h *Handlers) describeShareGroupOffsets(r *wire.Request, m *protocol.DescribeShareGroupOffsetsRequest) {
 	response := &protocol.DescribeShareGroupOffsetsResponse{Groups: make([]protocol.DescribeShareGroupOffsetsResponseGroup, len(m.Groups))}
-	fanOut(len(m.Groups), func() { r.Answer(response, nil) }, func(i int, done func()) {
+	fanOut(len(m.Groups), func() { r.Respond(response, nil) }, func(i int, done func()) {
 		requested, row := &m.Groups[i], &response.Groups[i]
 		row.GroupId = requested.GroupId
 		fail := func(err error) {
@@ -29,7 +29,7 @@ func (h *Handlers) describeShareGroupOffsets(r *wire.Request, m *protocol.Descri
 			return
 		}
 		h.groups.read(r, OperationDescribe, requested.GroupId, func(g *group.Groups) {
-			summary := h.prepareShareOffsets(r, requested, row, g.ShareStates(requested.GroupId))
+			summary := h.prepareShareOffsets(r, requested, row, g.InitializedSharePartitions(requested.GroupId))
 			h.shareCoordinator.Send(summary, func(reported protocol.Message) {
 				fillShareOffsets(row, reported.(*protocol.ReadShareGroupStateSummaryResponse))
 				h.fetchEndOffsets(partitionsNeedingLag(row), func(ends map[topicIDPartition]int64) {

@@ -45,7 +45,7 @@ func (h *Handlers) describeTopicPartitions(r *wire.Request, m *protocol.Describe
 			break
 		}
 	}
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 }
 
 // partitionPage is an answer that is being filled.

@@ -27,7 +27,7 @@ func (h *Handlers) describeTransactions(r *wire.Request, m *protocol.DescribeTra
 			})
 		}, func(err error) { row.ErrorCode, _ = errorCode(err) })
 	}
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 }
 
 func rejectDescribeTransactions(m *protocol.DescribeTransactionsRequest, err error) *protocol.DescribeTransactionsResponse {

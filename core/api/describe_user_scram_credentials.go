@@ -46,5 +46,5 @@ func (h *Handlers) describeUserScramCredentials(r *wire.Request, m *protocol.Des
 		}
 		response.Results = append(response.Results, row)
 	}
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 }

@@ -14,9 +14,9 @@ import (
 //     what it lacks is lost.
 //   - Null partitions ask for all. Those that need no election are then left out, and else are ELECTION_NOT_NEEDED.
 //   - The answer comes when the metadata have the new leaders.
-func decideElectLeaders(s Seat, m *protocol.ElectLeadersRequest, done func(*protocol.ElectLeadersResponse)) {
+func decideElectLeaders(s ActiveController, m *protocol.ElectLeadersRequest, done func(*protocol.ElectLeadersResponse)) {
 	records, response := s.Controller().ElectLeaders(m)
-	s.Tell(s.Controller().Losses(records))
+	s.LogChanges(s.Controller().DescribeDataLoss(records))
 	var rows []*protocol.ElectLeadersPartitionResult
 	for i := range response.ReplicaElectionResults {
 		for k := range response.ReplicaElectionResults[i].PartitionResult {

@@ -49,7 +49,7 @@ func (h *Handlers) fetchEndOffsets(wanted []topicIDPartition, done func(map[topi
 		request := protocol.NewListOffsetsRequest()
 		request.ReplicaId, request.Topics = -1, topics
 		left++
-		peer.Ask(request, listOffsetsVersion, endOffsetsTimeout).Then(func(reply *wire.Reply, err error) {
+		peer.Send(request, listOffsetsVersion, endOffsetsTimeout).Then(func(reply *wire.Reply, err error) {
 			if err == nil {
 				for _, t := range reply.Message.(*protocol.ListOffsetsResponse).Topics {
 					for _, p := range t.Partitions {

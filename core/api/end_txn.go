@@ -17,14 +17,14 @@ func (h *Handlers) endTxn(r *wire.Request, m *protocol.EndTxnRequest) {
 	bumpsEpoch := version >= 5
 	h.withProducerID(func(unused int64, reply func(int64, int16, error)) {
 		h.transactions.decide(r, OperationWrite, m.TransactionalId, 0, func(t *txn.Transactions) {
-			t.End(m, bumpsEpoch, unused, reply)
-			h.env.Probe.Sometimes(env.MarkTransactionEnding)
+			t.EndTxn(m, bumpsEpoch, unused, reply)
+			h.env.Probe.Sometimes(env.ProbeTransactionEnding)
 		}, func(err error) { reply(-1, -1, err) })
 	}, func(producer int64, epoch int16, err error) {
 		response := protocol.NewEndTxnResponse()
 		if response.ErrorCode = txnErrorCode(err, version, producerFencedSince); err == nil && bumpsEpoch {
 			response.ProducerId, response.ProducerEpoch = producer, epoch
 		}
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 	})
 }

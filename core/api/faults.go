@@ -12,7 +12,7 @@ import (
 type Faults interface {
 	// Draw says what happens to a request. It is asked once for each, before anything is done, by the broker that the client has asked.
 	// things calls its argument with each thing that the request names. Nil: the request is served as ever.
-	Draw(r *wire.Request, resources func(func(Thing))) *Fault
+	Draw(r *wire.Request, resources func(func(NamedResource))) *Fault
 	// Any says whether a request may fail. Consumers have no fetch sessions meanwhile: the fault may be of a partition that they would name no
 	// more.
 	Any() bool
@@ -23,8 +23,8 @@ type Fault struct {
 	Delay time.Duration // before anything is done
 	Lost  bool          // the request: nothing is done, and its connection ends
 
-	Error protocol.Error   // the request is refused with it, unless it is ErrNone
-	Of    func(Thing) bool // says what is refused; nil: everything
+	Error protocol.Error           // the request is refused with it, unless it is ErrNone
+	Of    func(NamedResource) bool // says what is refused; nil: everything
 
 	AnswerDelay time.Duration // when everything is done
 	AnswerLost  bool          // and the connection ends
@@ -43,24 +43,24 @@ func (h *Handlers) injectFault(r *wire.Request) (isHandled bool) {
 	if isInterBroker(r) {
 		return false
 	}
-	fault := h.options.Faults.Draw(r, func(f func(Thing)) { h.forEachResource(r, f) })
+	fault := h.options.Faults.Draw(r, func(f func(NamedResource)) { h.forEachResource(r, f) })
 	if fault == nil {
 		return false
 	}
 	if fault.AnswerLost || fault.AnswerDelay > 0 || fault.Throttle > 0 {
-		r.WhenAnswered(func() {
+		r.InterceptResponse(func() {
 			if fault.Throttle > 0 {
 				injectThrottle(fault, r)
 			}
-			h.delayOrDrop(fault.AnswerDelay, fault.AnswerLost, r, r.Leave)
+			h.delayOrDrop(fault.AnswerDelay, fault.AnswerLost, r, r.ReleaseResponse)
 		})
 	}
 	if fault.Delay == 0 && !fault.Lost {
 		return h.rejectByFault(fault, r)
 	}
-	r.Hold() // batches of one connection must not pass each other
+	r.PauseConnection() // batches of one connection must not pass each other
 	h.delayOrDrop(fault.Delay, fault.Lost, r, func() {
-		r.ProceedWith(func() {
+		r.ResumeConnectionAfter(func() {
 			if !h.rejectByFault(fault, r) {
 				h.dispatch(r)
 			}
@@ -71,7 +71,7 @@ func (h *Handlers) injectFault(r *wire.Request) (isHandled bool) {
 
 // injectThrottle does with an answer, and with its connection, what a quota does.
 func injectThrottle(fault *Fault, r *wire.Request) {
-	if response := r.Given(); response != nil {
+	if response := r.InterceptedResponse(); response != nil {
 		fault.Throttled(response)
 	}
 	r.Connection().Mute(fault.Throttle)
@@ -80,7 +80,7 @@ func injectThrottle(fault *Fault, r *wire.Request) {
 // delayOrDrop goes on when the time is over, unless what belongs there is lost.
 func (h *Handlers) delayOrDrop(delay time.Duration, lost bool, r *wire.Request, resume func()) {
 	if lost {
-		resume = func() { r.Refuse(errInjectedDrop) }
+		resume = func() { r.CloseConnection(errInjectedDrop) }
 	}
 	if delay == 0 {
 		resume()
@@ -95,7 +95,7 @@ func (h *Handlers) rejectByFault(fault *Fault, r *wire.Request) bool {
 	if fault.Error == protocol.ErrNone {
 		return false
 	}
-	if fault.Of != nil && h.specs.Of(r.Message).Rest != LeftOut {
+	if fault.Of != nil && h.specs.Of(r.Message).OnPartialFailure != RestSkipped {
 		r.Note = fault
 		return false
 	}
@@ -104,7 +104,7 @@ func (h *Handlers) rejectByFault(fault *Fault, r *wire.Request) bool {
 }
 
 // injectedError returns the error of a thing that a fault refuses, or nil.
-func injectedError(r *wire.Request, resource Thing) error {
+func injectedError(r *wire.Request, resource NamedResource) error {
 	if r == nil || r.Note == nil {
 		return nil
 	}

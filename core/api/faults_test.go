@@ -53,7 +53,7 @@ type delayFirst struct {
 	keys  []int16
 }
 
-func (f *delayFirst) Draw(r *wire.Request, _ func(func(api.Thing))) *api.Fault {
+func (f *delayFirst) Draw(r *wire.Request, _ func(func(api.NamedResource))) *api.Fault {
 	f.keys = append(f.keys, r.Header.RequestApiKey)
 	fault := f.fault
 	f.fault = nil

@@ -53,10 +53,10 @@ func (h *Handlers) fetch(t *task.Task, r *wire.Request, m *protocol.FetchRequest
 
 // rejectFetchSession has the client begin a new session.
 func (h *Handlers) rejectFetchSession(r *wire.Request, err error) {
-	h.env.Probe.Sometimes(env.MarkFetchFailed)
+	h.env.Probe.Sometimes(env.ProbeFetchFailed)
 	response := &protocol.FetchResponse{}
 	response.ErrorCode, _ = errorCode(err)
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 }
 
 // fetchOp is one request until it is answered.
@@ -100,7 +100,7 @@ type coldRead struct {
 // tryComplete reads what there is and answers if that is enough; else it parks until something moves, or loads what is cold.
 func (f *fetchOp) tryComplete() {
 	switch {
-	case f.pendingLoads > 0 || f.request.Answered():
+	case f.pendingLoads > 0 || f.request.Responded():
 	case f.isReading:
 		f.missedWakeup = true
 	case f.isSliced || f.context.incremental && f.context.session.dirtyCount() > f.handlers.slicer.budget:
@@ -115,11 +115,11 @@ func (f *fetchOp) tryComplete() {
 func (f *fetchOp) tryCompleteIn(t *task.Task) {
 	f.isReading, f.missedWakeup = t != nil, false
 	if f.request.Closed() {
-		f.handlers.env.Probe.Sometimes(env.MarkFetchAbandoned)
+		f.handlers.env.Probe.Sometimes(env.ProbeFetchAbandoned)
 		f.complete(nil)
 		return
 	}
-	if f.awaitsBacklog || f.request.Crowded(f.onBacklogDrained) {
+	if f.awaitsBacklog || f.request.AwaitBacklog(f.onBacklogDrained) {
 		f.awaitsBacklog, f.isReading = true, false
 		return
 	}
@@ -146,7 +146,7 @@ func (f *fetchOp) tryCompleteIn(t *task.Task) {
 	case f.mustRespond || len(f.cold) == 0 && (late || minBytes <= 0 || len(f.message.Topics) == 0 && !f.context.incremental),
 		f.bytes > 0 && f.bytes >= minBytes:
 		if late && f.bytes == 0 {
-			f.handlers.env.Probe.Sometimes(env.MarkFetchTimedOut)
+			f.handlers.env.Probe.Sometimes(env.ProbeFetchTimedOut)
 		}
 		f.respond(t)
 	case len(f.cold) > 0 && f.bytes == 0:
@@ -182,7 +182,7 @@ func (f *fetchOp) read(t *task.Task) {
 				n++
 			}
 			if err := f.readPartition(topic, requested, row, left-f.bytes); err != nil {
-				f.handlers.env.Probe.Sometimes(env.MarkFetchFailed)
+				f.handlers.env.Probe.Sometimes(env.ProbeFetchFailed)
 				row.ErrorCode, _ = errorCode(err)
 				f.mustRespond = true
 			}
@@ -217,10 +217,10 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, requested *protocol.
 			return err
 		}
 	} else if f.isReadCommitted() {
-		limit = p.CommittedEnd()
+		limit = p.LastStableOffset()
 	}
 	if mutant.On(mutant.ReadPastHighWatermark) && !f.isFollower() {
-		limit = p.Log.StableEnd()
+		limit = p.Log.DurableEnd()
 	}
 	if mutant.On(mutant.WokenReadsAll) && f.isReadCommitted() && f.timer != nil {
 		limit = p.VisibleEnd()
@@ -244,7 +244,7 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, requested *protocol.
 	if f.isFollower() {
 		p.FollowerFetched(f.replicaID, offset, record.Offset(requested.LogStartOffset))
 		if f.sessionPartition != nil {
-			p.FollowerStays(f.context.session.follower)
+			p.AddToSession(f.context.session.follower)
 		}
 		// Records that are gone are news, so that the follower drops them too and says so. A high watermark is news only if the follower
 		// can use it: its own does not pass what it has.
@@ -311,7 +311,7 @@ func (f *fetchOp) isReadCommitted() bool {
 const isolationReadCommitted = 1
 
 func (f *fetchOp) setOffsets(p *replica.Partition, row *protocol.FetchPartitionData) {
-	row.HighWatermark, row.LastStableOffset, row.LogStartOffset = int64(p.VisibleEnd()), int64(p.CommittedEnd()), int64(p.Log.Start())
+	row.HighWatermark, row.LastStableOffset, row.LogStartOffset = int64(p.VisibleEnd()), int64(p.LastStableOffset()), int64(p.Log.Start())
 	if f.message.IsolationLevel == isolationReadCommitted {
 		row.AbortedTransactions = []protocol.FetchAbortedTransaction{}
 	}
@@ -343,7 +343,7 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 		return nil
 	}
 	if f.isFollower() {
-		limit := p.MayCopy(f.replicaID)
+		limit := p.ReplicationAllowance(f.replicaID)
 		if limit == 0 {
 			return nil
 		}
@@ -388,7 +388,7 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 				})
 			}
 		}
-	} else if end := min(p.Log.MissingTo(offset), limit); end > offset && !f.isFollower() {
+	} else if end := min(p.Log.GapEnd(offset), limit); end > offset && !f.isFollower() {
 		// Nothing is left up to the end. Without a batch that says so the client would never come there.
 		row.Records.Bytes = record.Empty(offset, end, p.Log.Epochs().At(offset))
 		f.bytes += len(row.Records.Bytes)
@@ -446,7 +446,7 @@ func (f *fetchOp) recordMetrics(t *task.Task) {
 				if p, err := f.handlers.findReplica(f.request, f.operation(), topic.Topic, topic.TopicId, row.PartitionIndex); err == nil {
 					p.CountFetched(n, f.isFollower())
 					if f.isFollower() {
-						p.CountCopied(f.replicaID, n)
+						p.CountReplicated(f.replicaID, n)
 					}
 				}
 				f.handlers.slicer.charge(t, 1)
@@ -457,11 +457,11 @@ func (f *fetchOp) recordMetrics(t *task.Task) {
 
 func (f *fetchOp) complete(release func()) {
 	f.timer.Stop()
-	f.watcher.GiveUp()
+	f.watcher.Cancel()
 	if s := f.context.session; s != nil && s.inFlight == f {
 		s.inFlight = nil
 	}
-	f.request.Answer(&f.response, release)
+	f.request.Respond(&f.response, release)
 }
 
 // releaseReads gives up what was read: it was not enough.
@@ -478,7 +478,7 @@ func (f *fetchOp) park() {
 		return
 	}
 	probe := f.handlers.env.Probe
-	probe.Sometimes(env.MarkFetchParked)
+	probe.Sometimes(env.ProbeFetchParked)
 	if !f.isSliced && !f.context.incremental { // else it watches since it looked
 		f.watcher = f.newWatcher()
 		for i := range f.message.Topics {
@@ -495,16 +495,16 @@ func (f *fetchOp) park() {
 	}
 	if f.timer == nil {
 		f.timer = f.handlers.env.Loop.At(f.deadline, f.retry)
-		f.request.WhenPressed(f.expireNow)
+		f.request.OnPressure(f.expireNow)
 	}
-	if probe.Chance(env.SiteFetchSpurious) {
+	if probe.Chance(env.BuggifyFetchSpurious) {
 		f.handlers.env.Loop.Later(f.retry)
 	}
 }
 
 func (f *fetchOp) newWatcher() *replica.Watcher {
 	return &replica.Watcher{Notify: func() {
-		f.handlers.env.Probe.Sometimes(env.MarkFetchWoken)
+		f.handlers.env.Probe.Sometimes(env.ProbeFetchWoken)
 		f.retry()
 	}}
 }
@@ -519,13 +519,13 @@ func (f *fetchOp) watch(p *replica.Partition) {
 }
 
 func (f *fetchOp) retry() {
-	f.watcher.GiveUp()
+	f.watcher.Cancel()
 	f.tryComplete()
 }
 
 // wake is again for a fetch of a session, when partitions have become due.
 func (f *fetchOp) wake() {
-	f.handlers.env.Probe.Sometimes(env.MarkFetchWoken)
+	f.handlers.env.Probe.Sometimes(env.ProbeFetchWoken)
 	f.tryComplete()
 }
 

@@ -10,7 +10,7 @@ const followerFetchSince = 11
 
 // canReadFromFollower says whether the fetch is of a consumer that may read from followers.
 func (f *fetchOp) canReadFromFollower() bool {
-	return f.handlers.options.ReadNearest && !f.isFollower() && f.request.Header.RequestApiVersion >= followerFetchSince
+	return f.handlers.options.FollowerFetching && !f.isFollower() && f.request.Header.RequestApiVersion >= followerFetchSince
 }
 
 // checkReplica says whether this broker serves the fetch: the leader does, and a follower if the consumer may read from it.
@@ -41,7 +41,7 @@ func (f *fetchOp) preferredReadReplica(p *replica.Partition, offset record.Offse
 		if _, isReached := h.endpoint(f.request, b); !isReached {
 			continue
 		}
-		if start, end := p.FollowerHolds(other); start <= offset && offset <= end && end > highestEnd {
+		if start, end := p.FollowerOffsets(other); start <= offset && offset <= end && end > highestEnd {
 			id, has, highestEnd = other, true, end
 		}
 	}

@@ -23,13 +23,13 @@ type fetchSession struct {
 	createdAt   task.Instant
 	lastUsed    task.Instant
 	partitions  map[fetchSessionKey]*cachedPartition
-	dirty       []*cachedPartition // in the order in which they are looked at
-	dirtyLast   []*cachedPartition // the same, after those: what the last answer had records of
-	isUpdating  bool               // a request is changing it, in turns
-	inFlight    *fetchOp           // that is being answered
-	wakePending bool               // that will look again
-	watchers    replica.Watchers   // of its partitions
-	isRemoved   bool               // it is not among the sessions any more
+	dirty       []*cachedPartition   // in the order in which they are looked at
+	dirtyLast   []*cachedPartition   // the same, after those: what the last answer had records of
+	isUpdating  bool                 // a request is changing it, in turns
+	inFlight    *fetchOp             // that is being answered
+	wakePending bool                 // that will look again
+	watchers    replica.WatcherGroup // of its partitions
+	isRemoved   bool                 // it is not among the sessions any more
 }
 
 type fetchSessionKey struct {
@@ -122,7 +122,7 @@ func (s *fetchSession) wake(replicas *replica.Manager) {
 		return
 	}
 	s.wakePending = true
-	replicas.WhenTold(func() {
+	replicas.AfterNotifications(func() {
 		if s.wakePending = false; s.inFlight != nil {
 			if mutant.On(mutant.FollowersWokenLate) && s.replicaID >= 0 {
 				s.wakeLate()
@@ -159,9 +159,9 @@ func (p *cachedPartition) watch(at *replica.Partition) {
 // remove takes the partition out of its session.
 func (p *cachedPartition) remove(replicas *replica.Manager) {
 	p.isRemoved = true
-	p.watcher.GiveUp()
+	p.watcher.Cancel()
 	if at := replicas.Find(p.key.topicID, p.key.partition); at != nil && p.session.follower != nil {
-		at.FollowerLeaves(p.session.follower)
+		at.RemoveFromSession(p.session.follower)
 	}
 }
 

@@ -243,7 +243,7 @@ func (all *fetchSessionCache) remove(s *fetchSession) {
 		delete(all.byFollower, s.replicaID)
 	}
 	all.unlink(s)
-	s.watchers.GiveUp()
+	s.watchers.Cancel()
 	if s.inFlight != nil { // nothing wakes it any more, and its client may have asked it to wait for long
 		all.env.Loop.Later(s.inFlight.expireNow)
 	}

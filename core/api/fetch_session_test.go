@@ -166,7 +166,7 @@ func TestAFetchIsAnsweredWhenItsSessionGivesWay(t *testing.T) {
 	m.MinBytes, m.MaxWaitMs = 1, 600_000
 	responded := false
 	r.clientMachine.Do(func() {
-		r.peer().Ask(m, 12, time.Hour).Then(func(_ *wire.Reply, err error) { responded = err == nil })
+		r.peer().Send(m, 12, time.Hour).Then(func(_ *wire.Reply, err error) { responded = err == nil })
 	})
 	r.advance(121 * time.Second)
 	if responded {

@@ -136,14 +136,14 @@ func (h *Handlers) respondFindCoordinator(r *wire.Request, rows []protocol.Coord
 	response.Default()
 	if r.Header.RequestApiVersion >= 4 {
 		response.Coordinators = rows
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 		return
 	}
 	response.ErrorCode, response.NodeId, response.Host, response.Port = rows[0].ErrorCode, rows[0].NodeId, rows[0].Host, rows[0].Port
 	if r.Header.RequestApiVersion >= 1 {
 		response.ErrorMessage = rows[0].ErrorMessage
 	}
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 }
 
 func rejectFindCoordinator(m *protocol.FindCoordinatorRequest, err error) *protocol.FindCoordinatorResponse {

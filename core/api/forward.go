@@ -46,15 +46,15 @@ type Step func(m protocol.Message, done func(protocol.Message))
 
 // IsForwardable reports whether m may arrive in an Envelope: clients send it to brokers, and the
 // controller decides it.
-func (all *Rows) IsForwardable(m protocol.Message) bool {
+func (all *Specs) IsForwardable(m protocol.Message) bool {
 	row := all.Of(m)
-	return row != nil && row.By == ByController && row.serve != nil
+	return row != nil && row.DecidedBy == ByController && row.serve != nil
 }
 
 // ClusterOperation returns the operation on the cluster that the request takes at a controller's
 // listener, or 0 if its resources are authorized one by one. Requests without a row are those of
 // the quorum.
-func (row *Row) ClusterOperation() Operation {
+func (row *Spec) ClusterOperation() Operation {
 	if row == nil || row.clusterOperation == 0 && row.items == nil {
 		return OperationClusterAction
 	}
@@ -63,7 +63,7 @@ func (row *Row) ClusterOperation() Operation {
 
 // Authorized passes the part of m that the client of r is authorized for to next. done gets the
 // response of next, with the errors of the denied parts added.
-func (row *Row) Authorized(g *Guard, r *wire.Request, m protocol.Message, next Step, done func(protocol.Message)) {
+func (row *Spec) Authorized(g *Guard, r *wire.Request, m protocol.Message, next Step, done func(protocol.Message)) {
 	if o := row.ClusterOperation(); o != 0 && !g.AllowsCluster(r, o) {
 		done(row.reject(m, protocol.ErrClusterAuthorizationFailed))
 		return
@@ -72,7 +72,7 @@ func (row *Row) Authorized(g *Guard, r *wire.Request, m protocol.Message, next S
 }
 
 // split passes the items of m that check accepts to next. It does not change m.
-func (row *Row) split(m protocol.Message, check func(item int) error, next Step, done func(protocol.Message)) {
+func (row *Spec) split(m protocol.Message, check func(item int) error, next Step, done func(protocol.Message)) {
 	var accepted []int
 	var rejections []protocol.Message
 	for i := 0; row.items != nil && i < row.items.count(m); i++ {

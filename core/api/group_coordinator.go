@@ -17,7 +17,7 @@ var offsetsTopic = protocol.ConsumerOffsets.String()
 // GroupOptions are the settings of consumer groups.
 type GroupOptions struct {
 	Coordinator    coordinator.Options[*group.Groups] // New and Say are filled in here
-	Groups         group.Settings
+	Groups         group.Config
 	Topic          InternalTopic
 	CommitBytesMax int // of the records of one OffsetCommit
 }
@@ -35,9 +35,9 @@ func newGroupCoordinator(h *Handlers) *groupCoordinator {
 	g := &groupCoordinator{handlers: h, streamsTopics: streamsTopicCreator{handlers: h}}
 	g.topic = internalTopic{handlers: h, options: &h.options.Groups.Topic, name: offsetsTopic, usedBy: "consumer groups"}
 	settings := h.options.Groups.Groups
-	settings.Share.AskStates = func(m protocol.Message, done func(protocol.Message)) {
+	settings.Share.SendStateRequest = func(m protocol.Message, done func(protocol.Message)) {
 		h.shareCoordinator.Send(m, func(response protocol.Message) {
-			h.env.Probe.Sometimes(env.MarkQueueBegun)
+			h.env.Probe.Sometimes(env.ProbeShareStateInitialized)
 			done(response)
 		})
 	}
@@ -45,11 +45,11 @@ func newGroupCoordinator(h *Handlers) *groupCoordinator {
 	o.Topic = offsetsTopic
 	o.New = func(s *coordinator.Shard[*group.Groups]) *group.Groups {
 		return group.New(s, group.Options{
-			Settings: settings, Topics: g, Work: h.env.Work, NewID: g.newID,
-			Say: func(text string) { o.Say(s.Partition(), text) },
+			Config: settings, Topics: g, Work: h.env.Work, NewID: g.newID,
+			Log: func(text string) { o.Log(s.Partition(), text) },
 		})
 	}
-	o.Say = func(partition int32, text string) {
+	o.Log = func(partition int32, text string) {
 		h.env.Talk.Say(fmt.Sprintf("groups in %s-%d: %s", offsetsTopic, partition, text))
 	}
 	g.Coordinator = coordinator.New(h.env, o)
@@ -140,7 +140,7 @@ func (g *groupCoordinator) read(r *wire.Request, o Operation, id string, decide 
 		reject(err)
 		return
 	}
-	shard.Look(func() { decide(shard.Machine()) })
+	shard.Read(func() { decide(shard.Machine()) })
 }
 
 // coordinatorError returns what a client of a group is told when records could not be written, or not in time: to look for the coordinator
@@ -166,7 +166,7 @@ func responder[A any, M interface {
 			fail(coordinatorError(err))
 			return
 		}
-		r.Answer(M(response), nil)
+		r.Respond(M(response), nil)
 	}
 }
 

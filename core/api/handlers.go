@@ -25,11 +25,11 @@ type Options struct {
 	NumPartitions    int32
 	FetchBytesMax    int
 	FetchSessionsMax int
-	ReadNearest      bool // consumers may read from followers, and are sent to those in their rack (replica.selector.class)
+	FollowerFetching bool // consumers may read from followers, and are sent to those in their rack (replica.selector.class)
 	// EndpointOf returns where a client reaches a broker, if that has the listener on which the client came in.
 	EndpointOf func(*metadata.Broker, *wire.Connection) (at protocol.BrokerEndpoint, has bool)
-	// IsOverheard says whether what the client sends comes from another machine, and not encrypted. Nil: no client's does.
-	IsOverheard func(*wire.Connection) bool
+	// IsRemotePlaintext says whether what the client sends comes from another machine, and not encrypted. Nil: no client's does.
+	IsRemotePlaintext func(*wire.Connection) bool
 	// Settings returns those of the broker that are in force; topics may have their own.
 	Settings func() *config.Settings
 	// VerifySettings, if not nil, reports why altered settings cannot take effect. Workers call it.
@@ -48,10 +48,10 @@ type Options struct {
 	HasACLs bool
 	// Faults has requests of clients fail on command; nil: none does.
 	Faults Faults
-	// QuotaWindow is over which time a client's rate is an average, and ChangesWindow the same for partitions that it makes and deletes.
-	QuotaWindow, ChangesWindow quota.Window
-	// Promise says what is durable when produce is answered, with this durability on this disk.
-	Promise string
+	// QuotaWindow is over which time a client's rate is an average, and MutationWindow the same for partitions that it makes and deletes.
+	QuotaWindow, MutationWindow quota.Window
+	// DurabilityGuarantee says what is durable when produce is answered, with this durability on this disk.
+	DurabilityGuarantee string
 }
 
 // Handlers answer the requests of one broker.
@@ -59,7 +59,7 @@ type Handlers struct {
 	*Guard
 	env           env.Env
 	options       Options
-	specs         *Rows
+	specs         *Specs
 	image         func() *metadata.Image
 	replicas      *replica.Manager
 	controller    Controller
@@ -84,7 +84,7 @@ type Handlers struct {
 func NewHandlers(e env.Env, o Options, image func() *metadata.Image, replicas *replica.Manager, c Controller) *Handlers {
 	h := &Handlers{
 		Guard: o.Guard, env: e, options: o, image: image, replicas: replicas, controller: c,
-		slicer: timeSlicer{env: e, budget: e.Limits.Of(env.LimitTurn)}, maxColdReads: e.Limits.Of(env.LimitColdReads),
+		slicer: timeSlicer{env: e, budget: e.Limits.Of(env.LimitPartitionsPerStep)}, maxColdReads: e.Limits.Of(env.LimitColdReads),
 		backpressure: backpressureQueue{directory: replicas.Directory(), probe: e.Probe},
 		scratch:      make([]workerScratch, e.Work.Places()),
 	}
@@ -114,8 +114,8 @@ func (h *Handlers) Stop() {
 	h.transactions.hanging.stopped = true
 }
 
-// RefusedProduces returns how many partitions of produce requests were answered with which error. It must not be changed.
-func (h *Handlers) RefusedProduces() *ordered.Map[protocol.Error, int64] { return &h.produceErrors }
+// ProduceErrors returns how many partitions of produce requests were answered with which error. It must not be changed.
+func (h *Handlers) ProduceErrors() *ordered.Map[protocol.Error, int64] { return &h.produceErrors }
 
 // Handle answers one request, now or later.
 func (h *Handlers) Handle(r *wire.Request) {
@@ -130,7 +130,7 @@ func (h *Handlers) dispatch(r *wire.Request) {
 		h.handle(nil, r)
 		return
 	}
-	r.AnswerIsLong()
+	r.EncodeOffLoop()
 	h.slicer.start(func(t *task.Task) { h.handle(t, r) })
 }
 
@@ -138,7 +138,7 @@ func (h *Handlers) dispatch(r *wire.Request) {
 func (h *Handlers) handle(t *task.Task, r *wire.Request) {
 	row := h.specs[r.Header.RequestApiKey]
 	if row == nil || row.serve == nil {
-		r.Refuse(fmt.Errorf("no handler for API key %d", r.Header.RequestApiKey))
+		r.CloseConnection(fmt.Errorf("no handler for API key %d", r.Header.RequestApiKey))
 		return
 	}
 	if row.clusterOperation != 0 && !h.AllowsCluster(r, row.clusterOperation) {
@@ -151,11 +151,11 @@ func (h *Handlers) handle(t *task.Task, r *wire.Request) {
 // reject answers a request of which nothing was done.
 func (h *Handlers) reject(r *wire.Request, err error) {
 	if m, ok := r.Message.(*protocol.ProduceRequest); ok && replica.Acks(m.Acks) == replica.AcksNone {
-		r.Refuse(fmt.Errorf("produce with acks=0: %w", err))
+		r.CloseConnection(fmt.Errorf("produce with acks=0: %w", err))
 		return
 	}
 	row := h.specs.Of(r.Message)
-	row.Answer(r, row.reject(r.Message, err))
+	row.Respond(r, row.reject(r.Message, err))
 }
 
 // errorCode returns the protocol's code in err, or UNKNOWN_SERVER_ERROR, and the text that says more.

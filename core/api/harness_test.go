@@ -33,7 +33,7 @@ type harness struct {
 	wrap          func(*harness, env.Disk) env.Disk
 	logs          []string
 	offline       bool // the log directory may go offline
-	authorizer    api.May
+	authorizer    api.Authorizer
 	faults        api.Faults
 	elapsed       func() time.Duration // of a step; nil: none
 }
@@ -78,8 +78,8 @@ func (r *harness) start() {
 	e.Disk, e.Secrets, e.Talk, e.Elapsed = r.wrap(r, e.Disk), countingSecrets{&r.secretCounter}, testLogger{r}, r.elapsed
 	r.env = e
 	r.broker = core.Open(e, core.Options{
-		Settings: r.config, Listeners: config.PlainListener("n0:9092"), Folder: "data", ClusterID: "cluster",
-		Faults: r.faults, May: func(q *wire.Request, action api.Right) bool { return r.authorizer == nil || r.authorizer(q, action) },
+		Settings: r.config, Listeners: config.PlainListener("n0:9092"), Dir: "data", ClusterID: "cluster",
+		Faults: r.faults, Authorizer: func(q *wire.Request, action api.Action) bool { return r.authorizer == nil || r.authorizer(q, action) },
 	})
 	var failed error
 	r.broker.Ready().Then(func(_ core.Started, err error) { failed = err })
@@ -129,7 +129,7 @@ func (r *harness) sendOver(peer *wire.Peer, version int16, messages ...protocol.
 	r.clientMachine.Do(func() {
 		for i, m := range messages {
 			q := all[i]
-			peer.Ask(m, version, time.Minute).Then(func(reply *wire.Reply, err error) { // not released: tests look at it
+			peer.Send(m, version, time.Minute).Then(func(reply *wire.Reply, err error) { // not released: tests look at it
 				q.done, q.err, q.at = true, err, r.machine.Kernel.Now()
 				if err == nil {
 					q.response = reply.Message

@@ -17,7 +17,7 @@ func (h *Handlers) heartbeat(r *wire.Request, m *protocol.HeartbeatRequest) {
 		if response.ErrorCode, _ = errorCode(err); response.ErrorCode == protocol.ErrCoordinatorLoadInProgress {
 			response.ErrorCode = protocol.ErrNone
 		}
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 	}
 	if err := checkGroupID(m.GroupId); err != nil {
 		fail(err)

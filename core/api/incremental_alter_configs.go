@@ -40,14 +40,14 @@ func incrementalAlterConfigsItems() *itemAccessor {
 //   - Appending begins with the list that is in force, whoever gave it.
 //   - The answer comes when the settings are in force here, in logs that are open too.
 func decideIncrementalAlterConfigs(
-	s Seat, m *protocol.IncrementalAlterConfigsRequest, done func(*protocol.IncrementalAlterConfigsResponse),
+	s ActiveController, m *protocol.IncrementalAlterConfigsRequest, done func(*protocol.IncrementalAlterConfigsResponse),
 ) {
 	records, response := s.Controller().IncrementalAlterConfigs(m)
 	commitResults(s, records, response.Responses,
 		func(row *protocol.IncrementalAlterConfigsResourceResponse) (*protocol.Error, *protocol.NullString) {
 			return &row.ErrorCode, &row.ErrorMessage
 		}, func(err error) {
-			s.Tell(configLogLines(records, err))
+			s.LogChanges(configLogLines(records, err))
 			done(response)
 		})
 	s.ElectUnclean()

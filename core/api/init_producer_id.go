@@ -51,16 +51,16 @@ func (h *Handlers) initProducerID(r *wire.Request, m *protocol.InitProducerIdReq
 			}
 			response.ProducerId, response.ProducerEpoch = -1, -1
 		}
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 	})
 }
 
 func (h *Handlers) initTxnProducer(r *wire.Request, m *protocol.InitProducerIdRequest) {
 	h.withProducerID(func(unused int64, reply func(int64, int16, error)) {
-		h.transactions.decide(r, OperationWrite, m.TransactionalId.Value, len(m.TransactionalId.Value), func(t *txn.Transactions) { t.Init(m, unused, reply) },
+		h.transactions.decide(r, OperationWrite, m.TransactionalId.Value, len(m.TransactionalId.Value), func(t *txn.Transactions) { t.InitProducerID(m, unused, reply) },
 			func(err error) { reply(-1, -1, err) })
 	}, func(producer int64, epoch int16, err error) {
-		r.Answer(&protocol.InitProducerIdResponse{
+		r.Respond(&protocol.InitProducerIdResponse{
 			ErrorCode: txnErrorCode(err, r.Header.RequestApiVersion, initProducerFencedSince), ProducerId: producer, ProducerEpoch: epoch,
 		}, nil)
 	})
@@ -88,7 +88,7 @@ func (h *Handlers) nextProducerID(done func(int64, error)) {
 	}
 	m := protocol.NewAllocateProducerIdsRequest()
 	m.BrokerId, m.BrokerEpoch = h.options.Self, h.options.Epoch()
-	h.controller.Ask(m, func(a protocol.Message) {
+	h.controller.Send(m, func(a protocol.Message) {
 		var err error
 		response := a.(*protocol.AllocateProducerIdsResponse)
 		if response.ErrorCode == protocol.ErrNone { // else nobody knows that they are taken, and they will be given again

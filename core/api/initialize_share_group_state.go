@@ -31,7 +31,7 @@ func (initializeStateAPI) newRequest(c *stateCall) (protocol.Message, int16) {
 	}}}, 0
 }
 
-func (initializeStateAPI) execute(s *share.States, c *stateCall, reply func(stateReply)) {
+func (initializeStateAPI) execute(s *share.Coordinator, c *stateCall, reply func(stateReply)) {
 	s.Initialize(c.key, c.Epoch, c.Start, func(err error) { reply(stateReply{err: err}) })
 }
 

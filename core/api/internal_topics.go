@@ -59,7 +59,7 @@ func (t *internalTopic) ensure(done func()) {
 		topic.Configs = append(topic.Configs, topicConfig("min.insync.replicas", strconv.Itoa(min(t.options.MinISR, replicas))))
 	}
 	request := &protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{topic}, TimeoutMs: 30_000}
-	h.controller.Ask(request, func(response protocol.Message) {
+	h.controller.Send(request, func(response protocol.Message) {
 		if row := &response.(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrNone && row.ErrorCode != protocol.ErrTopicAlreadyExists {
 			h.env.Talk.Say(fmt.Sprintf("%s have to wait, since %s can't be made: %s: %s", t.usedBy, t.name, row.ErrorCode, row.ErrorMessage.Value))
 		}

@@ -34,7 +34,7 @@ func (h *Handlers) joinGroup(r *wire.Request, m *protocol.JoinGroupRequest) {
 			if r.Header.RequestApiVersion < 7 && !response.ProtocolName.Valid {
 				response.ProtocolName = protocol.String("") // it may not be null yet
 			}
-			r.Answer(response, nil)
+			r.Respond(response, nil)
 		})
 	}, fail)
 }

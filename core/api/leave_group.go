@@ -25,7 +25,7 @@ func (h *Handlers) leaveGroup(r *wire.Request, m *protocol.LeaveGroupRequest) {
 			if alone && len(response.Members) > 0 {
 				response.ErrorCode, response.Members = response.Members[0].ErrorCode, nil
 			}
-			r.Answer(response, nil)
+			r.Respond(response, nil)
 		})
 	}, fail)
 }

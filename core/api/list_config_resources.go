@@ -32,14 +32,14 @@ func (h *Handlers) listConfigResources(r *wire.Request, m *protocol.ListConfigRe
 		listed[kind] = true
 		names, known := h.configResourceNames(kind)
 		if !known {
-			r.Answer(&protocol.ListConfigResourcesResponse{ErrorCode: protocol.ErrUnsupportedVersion}, nil)
+			r.Respond(&protocol.ListConfigResourcesResponse{ErrorCode: protocol.ErrUnsupportedVersion}, nil)
 			return
 		}
 		for _, name := range names {
 			response.ConfigResources = append(response.ConfigResources, protocol.ConfigResource{ResourceName: name, ResourceType: kind})
 		}
 	}
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 }
 
 // configResourceNames returns the names of all there are of one type, if it is known.

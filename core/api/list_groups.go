@@ -14,7 +14,7 @@ func (h *Handlers) listGroups(r *wire.Request, m *protocol.ListGroupsRequest) {
 	response := protocol.NewListGroupsResponse()
 	if h.groups.IsLoading() {
 		response.ErrorCode = protocol.ErrCoordinatorLoadInProgress
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 		return
 	}
 	for s := range h.groups.All {
@@ -25,5 +25,5 @@ func (h *Handlers) listGroups(r *wire.Request, m *protocol.ListGroupsRequest) {
 			return !h.isAllowed(r, OperationDescribe, ResourceGroup, row.GroupId)
 		})
 	}
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 }

@@ -74,7 +74,7 @@ func (l *listOffsetsOp) finish() {
 			}
 		}
 	}
-	l.request.Answer(&l.response, nil)
+	l.request.Respond(&l.response, nil)
 }
 
 func (l *listOffsetsOp) listPartition(topic string, requested *protocol.ListOffsetsPartition, row *protocol.ListOffsetsPartitionResponse) {
@@ -119,7 +119,7 @@ func (l *listOffsetsOp) listPartition(topic string, requested *protocol.ListOffs
 // readableEnd returns the end of what the client may read there.
 func (l *listOffsetsOp) readableEnd(p *replica.Partition) record.Offset {
 	if l.isReadCommitted {
-		return p.CommittedEnd()
+		return p.LastStableOffset()
 	}
 	return p.VisibleEnd()
 }

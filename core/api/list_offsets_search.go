@@ -32,7 +32,7 @@ func (l *listOffsetsOp) findByTimestamp(p *replica.Partition, timestamp int64, f
 	row *protocol.ListOffsetsPartitionResponse,
 ) {
 	l.pending++
-	p.Log.FindTimestamp(timestamp, from, limit).Then(func(at storage.Located, err error) {
+	p.Log.FindTimestamp(timestamp, from, limit).Then(func(at storage.TimestampMatch, err error) {
 		switch {
 		case err != nil:
 			row.ErrorCode = protocol.ErrKafkaStorageError
@@ -53,7 +53,7 @@ func (l *listOffsetsOp) findByTimestamp(p *replica.Partition, timestamp int64, f
 // compared with what is found behind it.
 func (l *listOffsetsOp) findMaxTimestamp(p *replica.Partition, from, limit record.Offset, before *timestampSearch, row *protocol.ListOffsetsPartitionResponse) {
 	l.pending++
-	p.Log.FindMaxTimestamp(from, limit).Then(func(at storage.Located, err error) {
+	p.Log.FindMaxTimestamp(from, limit).Then(func(at storage.TimestampMatch, err error) {
 		found := at.Found && (before == nil || at.MaxTimestamp > before.maxTimestamp)
 		switch {
 		case err != nil:
@@ -76,7 +76,7 @@ func (l *listOffsetsOp) findMaxTimestamp(p *replica.Partition, from, limit recor
 }
 
 // loadAndSearch searches a batch, which may have to be loaded first, and opened.
-func (l *listOffsetsOp) loadAndSearch(p *replica.Partition, at storage.Located, row *protocol.ListOffsetsPartitionResponse, s *timestampSearch) {
+func (l *listOffsetsOp) loadAndSearch(p *replica.Partition, at storage.TimestampMatch, row *protocol.ListOffsetsPartitionResponse, s *timestampSearch) {
 	slice := &storage.Slice{}
 	s.logStart = p.Log.Start()
 	err := p.Log.Read(slice, max(at.Base, s.logStart), at.End, 0, true)
@@ -156,7 +156,7 @@ func (s *timestampSearch) scanBatch(w *workerScratch, batch []byte, h *record.He
 		s.found, s.offset, s.foundTimestamp = true, max(h.BaseOffset, s.logStart), h.MaxTimestamp
 		return
 	}
-	visit := func(_ int32, r record.Look) error {
+	visit := func(_ int32, r record.Summary) error {
 		offset, at := h.BaseOffset+record.Offset(r.OffsetDelta), h.BaseTimestamp+r.TimestampDelta
 		if h.Attributes.IsLogAppendTime() {
 			at = h.MaxTimestamp

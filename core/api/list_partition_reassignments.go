@@ -34,7 +34,7 @@ func (h *Handlers) listPartitionReassignments(r *wire.Request, m *protocol.ListP
 			}
 		}
 	}
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 }
 
 // addReassignment adds the partition to the answer if it is being moved.

@@ -10,7 +10,7 @@ import (
 //
 // Key 66, versions 0–2 (flexible).
 func (h *Handlers) listTransactions(r *wire.Request, m *protocol.ListTransactionsRequest) {
-	r.Answer(h.listLocalTransactions(r, m), nil)
+	r.Respond(h.listLocalTransactions(r, m), nil)
 }
 
 // listLocalTransactions is that for a request, or with nil for this broker itself.
@@ -21,7 +21,7 @@ func (h *Handlers) listLocalTransactions(r *wire.Request, m *protocol.ListTransa
 			response.UnknownStateFilters = append(response.UnknownStateFilters, state)
 		}
 	}
-	matches, err := txn.Pattern(m.TransactionalIdPattern.Value)
+	matches, err := txn.CompileIDPattern(m.TransactionalIdPattern.Value)
 	if err != nil {
 		response.ErrorCode, _ = errorCode(err)
 		return response

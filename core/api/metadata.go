@@ -25,7 +25,7 @@ import (
 func (h *Handlers) metadata(t *task.Task, r *wire.Request, m *protocol.MetadataRequest) {
 	missing := h.topicsToAutoCreate(r, m)
 	if len(missing) == 0 {
-		r.Answer(h.metadataResponse(t, r, m, nil), nil)
+		r.Respond(h.metadataResponse(t, r, m, nil), nil)
 		return
 	}
 	partitions, factor := int32(-1), int16(-1)
@@ -52,7 +52,7 @@ func (h *Handlers) metadata(t *task.Task, r *wire.Request, m *protocol.MetadataR
 				rejected[row.Name] = row.ErrorCode
 			}
 		}
-		respond := func(t *task.Task) { r.Answer(h.metadataResponse(t, r, m, rejected), nil) }
+		respond := func(t *task.Task) { r.Respond(h.metadataResponse(t, r, m, rejected), nil) }
 		if isSliced {
 			h.slicer.start(respond)
 		} else {

@@ -20,7 +20,7 @@ func (h *Handlers) offsetCommit(r *wire.Request, m *protocol.OffsetCommitRequest
 		return
 	}
 	rejected := h.removeInvalidCommits(r, m)
-	response := func(response *protocol.OffsetCommitResponse) { r.Answer(rejected.merge(response), nil) }
+	response := func(response *protocol.OffsetCommitResponse) { r.Respond(rejected.merge(response), nil) }
 	fail := func(err error) { response(rejectOffsetCommit(m, err)) }
 	if len(m.Topics) == 0 {
 		response(&protocol.OffsetCommitResponse{})
@@ -41,7 +41,7 @@ func (h *Handlers) offsetCommit(r *wire.Request, m *protocol.OffsetCommitRequest
 		fail(err)
 		return
 	}
-	shard.DecideExactly(bytes, func() {
+	shard.DecideBounded(bytes, func() {
 		shard.Machine().CommitOffsets(r.Header.RequestApiVersion, m, func(all *protocol.OffsetCommitResponse, err error) {
 			if err != nil {
 				fail(coordinatorError(err))

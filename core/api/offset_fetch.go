@@ -30,7 +30,7 @@ func (h *Handlers) offsetFetch(r *wire.Request, m *protocol.OffsetFetchRequest) 
 		if version < 8 {
 			flattenOffsetFetch(response, m, version)
 		}
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 	}, func(i int, done func()) {
 		h.fetchOffsets(r, &requested[i], version, m.RequireStable, func(row *protocol.OffsetFetchResponseGroup) {
 			response.Groups[i] = *row
@@ -83,7 +83,7 @@ func (h *Handlers) fetchOffsets(r *wire.Request, m *protocol.OffsetFetchRequestG
 				fail(coordinatorError(err))
 				return
 			}
-			if all && h.May != nil {
+			if all && h.Authorizer != nil {
 				response.Topics = slices.DeleteFunc(response.Topics, func(t protocol.OffsetFetchResponseTopics) bool {
 					name := t.Name
 					if topic := h.image().Topic(t.TopicId); version >= 10 && topic != nil {

@@ -19,7 +19,7 @@ func (g *groupCoordinator) readFenced(r *wire.Request, o Operation, id string, d
 		g.read(r, o, id, decide, reject)
 		return
 	}
-	shard.DecideExactly(offsetRecordBytes, func() {
+	shard.DecideBounded(offsetRecordBytes, func() {
 		key, err := protocol.AppendKey(nil, &protocol.OffsetCommitKey{Partition: -1})
 		assert.That(err == nil, "a key can be encoded")
 		shard.Append(key, nil)

@@ -26,7 +26,7 @@ func (h *Handlers) offsetForLeaderEpoch(t *task.Task, r *wire.Request, m *protoc
 			h.slicer.charge(t, 1)
 		}
 	}
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 }
 
 func (h *Handlers) epochEndOffset(r *wire.Request, topic string, requested *protocol.OffsetForLeaderPartition, row *protocol.OffsetForLeaderEpochEpochEndOffset) {

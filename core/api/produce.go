@@ -43,7 +43,7 @@ func (h *Handlers) produce(r *wire.Request, m *protocol.ProduceRequest) {
 	p := h.producePool.get(h)
 	p.request, p.message, p.acks = r, m, replica.Acks(m.Acks)
 	if r.Facts.Named > h.slicer.budget {
-		r.AnswerIsLong()
+		r.EncodeOffLoop()
 		p.suspend()
 		h.env.Work.Do(func(int) { p.prepareResponse() }).Then(func(task.Done, error) { h.slicer.enqueue(p.resume) })
 	} else {
@@ -110,7 +110,7 @@ func (p *produceOp) appendRemaining() {
 				p.suspendAt(i, k, p.handlers.slicer.enqueue)
 				return
 			}
-			if p.nextBatch > 0 && !p.isSuspended && p.handlers.env.Probe.Chance(env.SiteTurn) {
+			if p.nextBatch > 0 && !p.isSuspended && p.handlers.env.Probe.Chance(env.BuggifyYieldInRequest) {
 				p.suspendAt(i, k, p.handlers.slicer.enqueueDelayed)
 				return
 			}
@@ -287,14 +287,14 @@ func (p *produceOp) expire() {
 		p.expiredWhileSuspended = true
 		return
 	}
-	p.handlers.env.Probe.Sometimes(env.MarkProduceTimedOut)
+	p.handlers.env.Probe.Sometimes(env.ProbeProduceTimedOut)
 	p.retained = true // a wait that was given up may still be in its queue
 	if !p.appended {
 		p.failRemaining()
 	}
 	for _, w := range p.waits[:p.waitsUsed] {
 		if w.result != nil {
-			w.wait.GiveUp()
+			w.wait.Cancel()
 			p.fail(w.result, protocol.ErrRequestTimedOut)
 		}
 	}
@@ -332,15 +332,15 @@ func (p *produceOp) finish() {
 		defer p.recycle() // before its answer is encoded, if it comes before an earlier one's
 	}
 	if isReusable {
-		p.request.WhenEncoded(p.onEncoded)
+		p.request.OnEncoded(p.onEncoded)
 	}
 	switch {
 	case p.acks != replica.AcksNone:
-		p.request.Answer(&p.response, nil)
+		p.request.Respond(&p.response, nil)
 	case p.firstErr != nil:
-		p.request.Refuse(fmt.Errorf("produce with acks=0: %w", p.firstErr))
+		p.request.CloseConnection(fmt.Errorf("produce with acks=0: %w", p.firstErr))
 	default:
-		p.request.AnswerNothing()
+		p.request.SkipResponse()
 	}
 }
 
@@ -369,7 +369,7 @@ func produceResources(m *protocol.ProduceRequest, name resourceVisitor) {
 // suspend has the request go on by itself later, with resume. Until then the connection's later requests wait, so that what a
 // producer sent in order is appended in order.
 func (p *produceOp) suspend() {
-	p.request.Hold()
+	p.request.PauseConnection()
 	p.retained, p.isSuspended = true, true
 }
 
@@ -386,6 +386,6 @@ func (p *produceOp) resume() {
 		p.start()
 	}
 	if !p.isSuspended {
-		p.request.Proceed()
+		p.request.ResumeConnection()
 	}
 }

@@ -29,7 +29,7 @@ func (h *backpressureQueue) isFirst(p *produceOp) bool {
 func (h *backpressureQueue) isEmpty() bool { return h.requests.Len() == 0 }
 
 func (h *backpressureQueue) add(p *produceOp) {
-	h.probe.Sometimes(env.MarkProduceHeld)
+	h.probe.Sometimes(env.ProbeProduceHeld)
 	h.requests.Push(p)
 	h.awaitSpace()
 }
@@ -43,7 +43,7 @@ func (h *backpressureQueue) awaitSpace() {
 		if h.onSpace == nil {
 			h.onSpace = h.resume
 		}
-		h.directory.AwaitRoom(h.onSpace)
+		h.directory.AwaitCapacity(h.onSpace)
 	}
 }
 

@@ -29,7 +29,7 @@ func (r *harness) flood(n int, timeout time.Duration) []*floodResult {
 		for i, q := range all {
 			m := produce("led", -1, batch(fmt.Sprintf("%d %s", i, strings.Repeat("x", 12_000))), 12)
 			m.TimeoutMs = int32(timeout.Milliseconds())
-			peer.Ask(m, 12, time.Hour).Then(func(reply *wire.Reply, err error) {
+			peer.Send(m, 12, time.Hour).Then(func(reply *wire.Reply, err error) {
 				q.done, q.err = true, err
 				if err == nil {
 					q.row = reply.Message.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
@@ -51,7 +51,7 @@ func TestAFullJournalHoldsProducersBack(t *testing.T) {
 
 func testHeldBack(t *testing.T, times string) {
 	r := newScriptedHarness(t, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536", "log.message.timestamp.type", times)
-	r.machine.Disk.Limp(r.machine.Kernel.Now().Add(time.Hour), 20)
+	r.machine.Disk.SlowDown(r.machine.Kernel.Now().Add(time.Hour), 20)
 	all := r.flood(300, time.Minute)
 	busy := false
 	r.waitUntil("the last answer", func() bool {
@@ -66,7 +66,7 @@ func testHeldBack(t *testing.T, times string) {
 			t.Fatalf("batch %d: offset %d, %q %s", i, row.BaseOffset, row.ErrorCode, row.ErrorMessage.Value)
 		}
 	}
-	r.machine.Disk.Limp(0, 1)
+	r.machine.Disk.SlowDown(0, 1)
 	for i, value := range r.values("led", 0) {
 		if !strings.HasPrefix(value, fmt.Sprintf("%d ", i)) {
 			t.Fatalf("offset %d holds %.10q", i, value)
@@ -79,7 +79,7 @@ func testHeldBack(t *testing.T, times string) {
 func TestHeldRequestsThatTakeTurnsKeepTheirOrder(t *testing.T) {
 	const partitions, clients, requests = 600, 3, 12
 	r := newManyPartitionHarness(t, partitions, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536")
-	r.machine.Disk.Limp(r.machine.Kernel.Now().Add(time.Hour), 6)
+	r.machine.Disk.SlowDown(r.machine.Kernel.Now().Add(time.Hour), 6)
 	r.machine.Node.CostBase = 100 * time.Microsecond // of a step: something may happen between two turns
 	var all []*call
 	for principal := range clients {
@@ -109,7 +109,7 @@ func TestHeldRequestsThatTakeTurnsKeepTheirOrder(t *testing.T) {
 			t.Fatal(q.err)
 		}
 	}
-	r.machine.Disk.Limp(0, 1)
+	r.machine.Disk.SlowDown(0, 1)
 	for _, partition := range []int32{0, 4, 255, 256, 599} {
 		var last [clients]string
 		got := r.valuesIn(topicOfPartition(0), partition)
@@ -130,7 +130,7 @@ func TestHeldRequestsThatTakeTurnsKeepTheirOrder(t *testing.T) {
 // wait.
 func TestWhatIsHeldForTooLongIsRefusedWhole(t *testing.T) {
 	r := newScriptedHarness(t, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536")
-	r.machine.Disk.Limp(r.machine.Kernel.Now().Add(time.Hour), 400)
+	r.machine.Disk.SlowDown(r.machine.Kernel.Now().Add(time.Hour), 400)
 	all := r.flood(200, 2*time.Second)
 	r.waitUntil("the last answer", func() bool { return all[len(all)-1].done })
 	taken, rejected := map[string]bool{}, 0
@@ -150,7 +150,7 @@ func TestWhatIsHeldForTooLongIsRefusedWhole(t *testing.T) {
 	if rejected == 0 || len(taken) == 0 {
 		t.Fatalf("%d taken, %d refused", len(taken), rejected)
 	}
-	r.machine.Disk.Limp(0, 1)
+	r.machine.Disk.SlowDown(0, 1)
 	r.advance(10 * time.Second)
 	for _, value := range r.values("led", 0) {
 		if n, _, _ := strings.Cut(value, " "); !taken[n] {

@@ -73,7 +73,7 @@ func (w *partitionWait) complete(err error) {
 		p.fail(row, err)
 		p.setLeaderHint("", w.partition.Log.TopicID, row)
 	} else if p.appended && p.acks == replica.AcksAll {
-		p.handlers.env.Probe.Sometimes(env.MarkProduceAnsweredAtHW)
+		p.handlers.env.Probe.Sometimes(env.ProbeProduceCompletedAtHW)
 	}
 	if p.pending == 0 && p.appended {
 		p.finish()

@@ -25,7 +25,7 @@ type recompression struct {
 }
 
 // needsRecompression says whether the topic wants the batch compressed otherwise.
-func needsRecompression(rules *replica.Rules, f *record.Facts) bool {
+func needsRecompression(rules *replica.ProduceConfig, f *record.Facts) bool {
 	return !rules.AsProduced && int(rules.Codec) != f.Attributes.Codec()
 }
 

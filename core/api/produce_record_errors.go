@@ -13,14 +13,14 @@ import (
 // invalidRecordsError says that a batch has records that may not enter its topic. Which ones they are takes another look at the
 // records, apart from the loop. A client is told of each of them, since it takes the others for good ones.
 type invalidRecordsError struct {
-	rules replica.Rules
+	rules replica.ProduceConfig
 	now   int64 // the broker's time of day
 }
 
 func (b *invalidRecordsError) Error() string { return "some records may not enter this topic" }
 
 // checkRecords decides about keys and timestamps. Its error is a *invalidRecordsError if it is about single records.
-func checkRecords(rules *replica.Rules, f *record.Facts, now int64) error {
+func checkRecords(rules *replica.ProduceConfig, f *record.Facts, now int64) error {
 	switch {
 	case rules.KeyRequired && f.Keyless > 0:
 	case rules.LogAppendTime && f.Attributes.IsLogAppendTime() && !f.Changed:
@@ -42,7 +42,7 @@ const (
 )
 
 // skewOf returns the side on which a record's timestamp is too far away.
-func skewOf(rules *replica.Rules, timestamp, now int64) timestampSkew {
+func skewOf(rules *replica.ProduceConfig, timestamp, now int64) timestampSkew {
 	switch {
 	case rules.LogAppendTime || timestamp == record.NoTimestamp: // there is no CreateTime to judge
 	case timestamp < now && uint64(now-timestamp) > uint64(rules.BeforeMax):
@@ -75,7 +75,7 @@ func (b *invalidRecordsError) collect(w *workerScratch, batch []byte, h *record.
 	}
 	code, all, first := protocol.ErrInvalidRecord, 0, ""
 	var named []protocol.ProduceBatchIndexAndErrorMessage
-	err := w.scan(batch, h, func(i int32, rec record.Look) error {
+	err := w.scan(batch, h, func(i int32, rec record.Summary) error {
 		var reason protocol.NullString
 		timestamp := h.BaseTimestamp + rec.TimestampDelta
 		if b.rules.KeyRequired && rec.Keyless {

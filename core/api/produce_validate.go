@@ -20,7 +20,7 @@ func (r *recordErrors) Unwrap() error { return r.error }
 
 // validateBatch decides from the facts, in Kafka's order, whether a client's records may enter a topic with these rules. now is
 // the broker's time of day. It changes nothing.
-func validateBatch(version int16, m *protocol.ProduceRequest, rules *replica.Rules, f *record.Facts, now int64) error {
+func validateBatch(version int16, m *protocol.ProduceRequest, rules *replica.ProduceConfig, f *record.Facts, now int64) error {
 	switch {
 	case m.Acks != int16(replica.AcksAll) && m.Acks != int16(replica.AcksLeader) && m.Acks != int16(replica.AcksNone):
 		return fmt.Errorf("%w: acks=%d, want -1, 0 or 1", protocol.ErrInvalidRequiredAcks, m.Acks)
@@ -45,7 +45,7 @@ func validateBatch(version int16, m *protocol.ProduceRequest, rules *replica.Rul
 	return checkRecords(rules, f, now)
 }
 
-func tooLargeError(size int, rules *replica.Rules) error {
+func tooLargeError(size int, rules *replica.ProduceConfig) error {
 	return fmt.Errorf("%w: a batch of %d bytes, max.message.bytes is %d", protocol.ErrMessageTooLarge, size, rules.MessageBytesMax)
 }
 

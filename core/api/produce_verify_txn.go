@@ -41,17 +41,17 @@ type txnVerification struct {
 // coordinator: then the request is away, and this is called again.
 func (p *produceOp) verifyTxn(part *replica.Partition, facts *record.Facts, at int) error {
 	id, version := facts.ProducerID, p.request.Header.RequestApiVersion
-	if !facts.Attributes.IsTransactional() || part.Log.IsWithin(id, facts.ProducerEpoch) {
+	if !facts.Attributes.IsTransactional() || part.Log.InTransaction(id, facts.ProducerEpoch) {
 		return nil
 	}
 	if mutant.On(mutant.FirstWriteNotVerified) {
 		return nil
 	}
-	if err := part.Log.CheckWriter(id, facts.ProducerEpoch); err != nil {
+	if err := part.Log.CheckProducerEpoch(id, facts.ProducerEpoch); err != nil {
 		return err
 	}
 	if e := p.findVerification(part, id); e != nil {
-		if e.err == nil && version < produceAddsPartitionsSince && part.Log.EndedOf(id) != e.endedTxns {
+		if e.err == nil && version < produceAddsPartitionsSince && part.Log.CompletedTransactions(id) != e.endedTxns {
 			return protocol.ErrInvalidTxnState // it ended meanwhile; newer clients have another epoch then
 		}
 		return e.err
@@ -70,7 +70,7 @@ func (p *produceOp) verifyTxn(part *replica.Partition, facts *record.Facts, at i
 			p.verifications[first+i].err = produceVerificationError(code, version)
 		}
 		p.verifications = slices.DeleteFunc(p.verifications, func(e txnVerification) bool { return errors.Is(e.err, protocol.ErrOperationNotAttempted) })
-		p.handlers.env.Probe.Sometimes(env.MarkBatchEnlisted)
+		p.handlers.env.Probe.Sometimes(env.ProbeTransactionVerified)
 		p.resume()
 	})
 	return nil
@@ -93,10 +93,10 @@ func (p *produceOp) partitionsToVerify(of *record.Facts, from int) (topics []pro
 				continue
 			}
 			part, err := p.handlers.findReplica(p.request, OperationWrite, topic.Name, topic.TopicId, topic.PartitionData[k].Index)
-			if err != nil || !part.IsLeader() || part.Log.IsWithin(of.ProducerID, of.ProducerEpoch) || p.findVerification(part, of.ProducerID) != nil {
+			if err != nil || !part.IsLeader() || part.Log.InTransaction(of.ProducerID, of.ProducerEpoch) || p.findVerification(part, of.ProducerID) != nil {
 				continue
 			}
-			if part.Log.CheckWriter(of.ProducerID, of.ProducerEpoch) != nil {
+			if part.Log.CheckProducerEpoch(of.ProducerID, of.ProducerEpoch) != nil {
 				continue
 			}
 			first := facts.BaseSequence
@@ -104,7 +104,7 @@ func (p *produceOp) partitionsToVerify(of *record.Facts, from int) (topics []pro
 				first = 0 // each transaction has its own epoch
 			}
 			part.Log.ExpectSequence(of.ProducerID, of.ProducerEpoch, first)
-			p.verifications = append(p.verifications, txnVerification{partition: part, producer: of.ProducerID, endedTxns: part.Log.EndedOf(of.ProducerID)})
+			p.verifications = append(p.verifications, txnVerification{partition: part, producer: of.ProducerID, endedTxns: part.Log.CompletedTransactions(of.ProducerID)})
 			if n := len(topics); n == 0 || topics[n-1].Name != part.Topic {
 				topics = append(topics, protocol.AddPartitionsToTxnTopic{Name: part.Topic})
 			}
@@ -141,8 +141,8 @@ func (p *produceOp) verifyRemaining() {
 			if err != nil || !part.IsLeader() {
 				continue
 			}
-			if part.Log.IsWithin(facts.ProducerID, facts.ProducerEpoch) && p.findVerification(part, facts.ProducerID) == nil {
-				p.verifications = append(p.verifications, txnVerification{partition: part, producer: facts.ProducerID, endedTxns: part.Log.EndedOf(facts.ProducerID)})
+			if part.Log.InTransaction(facts.ProducerID, facts.ProducerEpoch) && p.findVerification(part, facts.ProducerID) == nil {
+				p.verifications = append(p.verifications, txnVerification{partition: part, producer: facts.ProducerID, endedTxns: part.Log.CompletedTransactions(facts.ProducerID)})
 				continue
 			}
 			if _ = p.verifyTxn(part, facts, at-1); p.isSuspended { // an error is told when it is its turn
@@ -246,7 +246,7 @@ func (h *Handlers) sendAddPartitionsToTxn(m *protocol.AddPartitionsToTxnTransact
 		return
 	}
 	request := &protocol.AddPartitionsToTxnRequest{Transactions: []protocol.AddPartitionsToTxnTransaction{*m}}
-	peer.Ask(request, verifyTxnVersion, verifyTxnTimeout).Then(func(reply *wire.Reply, err error) {
+	peer.Send(request, verifyTxnVersion, verifyTxnTimeout).Then(func(reply *wire.Reply, err error) {
 		if err != nil {
 			done(same(protocol.ErrCoordinatorNotAvailable))
 			return

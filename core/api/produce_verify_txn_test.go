@@ -33,7 +33,7 @@ func TestManyPartitionsEnterATransactionWhileOthersWait(t *testing.T) {
 			m.TopicData[i].PartitionData[k].Records.Bytes = value
 		}
 	}
-	r.machine.Disk.Limp(r.machine.Kernel.Now().Add(time.Minute), 20)
+	r.machine.Disk.SlowDown(r.machine.Kernel.Now().Add(time.Minute), 20)
 	r.flood(300, time.Minute)
 	r.advance(5 * time.Millisecond)
 	requested := r.send(m, 12)

@@ -14,25 +14,25 @@ import (
 // more is read from the connection (KIP-219). Brokers are never held back, or they would fall out of sync.
 type quotaManager struct {
 	handlers  *Handlers
-	usage     quota.Book
-	mutations quota.Book // of partitions, whose windows are others
-	throttled [quota.Kinds]Throttled
+	usage     quota.Tracker
+	mutations quota.Tracker // of partitions, whose windows are others
+	throttled [quota.NumKinds]ThrottleStats
 }
 
-// Throttled is how often clients were held back, and for how long in all.
-type Throttled struct {
+// ThrottleStats is how often clients were held back, and for how long in all.
+type ThrottleStats struct {
 	Answers int64
 	Time    time.Duration
 }
 
 func newQuotaManager(h *Handlers) *quotaManager {
-	q := &quotaManager{handlers: h, usage: quota.Book{Window: h.options.QuotaWindow}, mutations: quota.Book{Window: h.options.ChangesWindow}}
+	q := &quotaManager{handlers: h, usage: quota.Tracker{Window: h.options.QuotaWindow}, mutations: quota.Tracker{Window: h.options.MutationWindow}}
 	q.mutations.Window.Count++ // these may be saved up for all windows, the others for all but one
 	return q
 }
 
 // Throttled returns that for one kind of quota.
-func (h *Handlers) Throttled(kind quota.Kind) Throttled { return h.quotas.throttled[kind] }
+func (h *Handlers) Throttled(kind quota.Kind) ThrottleStats { return h.quotas.throttled[kind] }
 
 // isEnabled says whether anybody has such a quota.
 func (q *quotaManager) isEnabled(kind quota.Kind) bool {
@@ -40,8 +40,8 @@ func (q *quotaManager) isEnabled(kind quota.Kind) bool {
 }
 
 // record notes in a book what the client of a request has done, and returns how long it should wait.
-func (q *quotaManager) record(b *quota.Book, r *wire.Request, kind quota.Kind, n quota.Amount) time.Duration {
-	return b.Use(&q.handlers.image().Kept.Limits, q.handlers.env.Loop.Now(), kind, userOf(r), r.Header.ClientId.Value, n)
+func (q *quotaManager) record(b *quota.Tracker, r *wire.Request, kind quota.Kind, n quota.Amount) time.Duration {
+	return b.Record(&q.handlers.image().Kept.Limits, q.handlers.env.Loop.Now(), kind, userOf(r), r.Header.ClientId.Value, n)
 }
 
 func userOf(r *wire.Request) string { return r.Connection().Principal().Name }
@@ -68,7 +68,7 @@ func (q *quotaManager) fetchAllowance(r *wire.Request) (bytes int, wait time.Dur
 	if !q.isEnabled(quota.Consume) {
 		return math.MaxInt, 0
 	}
-	left, wait := q.usage.Left(&q.handlers.image().Kept.Limits, q.handlers.env.Loop.Now(), quota.Consume, userOf(r), r.Header.ClientId.Value)
+	left, wait := q.usage.Remaining(&q.handlers.image().Kept.Limits, q.handlers.env.Loop.Now(), quota.Consume, userOf(r), r.Header.ClientId.Value)
 	if wait > 0 {
 		return 0, wait
 	}
@@ -100,40 +100,40 @@ const maxMutatedPartitions = 10_000
 // ones are taken, and their clients wait.
 func (h *Handlers) applyMutationQuota(r *wire.Request, strictFrom int16, partitions int) error {
 	q := h.quotas
-	if !q.isEnabled(quota.Changes) || partitions > maxMutatedPartitions {
+	if !q.isEnabled(quota.Mutations) || partitions > maxMutatedPartitions {
 		return nil
 	}
 	if r.Header.RequestApiVersion >= strictFrom {
 		wait, err := q.admitMutation(r, partitions)
-		q.throttle(r, quota.Changes, wait)
+		q.throttle(r, quota.Mutations, wait)
 		return err
 	}
-	q.throttle(r, quota.Changes, q.record(&q.mutations, r, quota.Changes, quota.Of(partitions)))
+	q.throttle(r, quota.Mutations, q.record(&q.mutations, r, quota.Mutations, quota.Of(partitions)))
 	return nil
 }
 
 // admitMutation counts partitions that are created or deleted, unless the client is over its quota.
 // Then it returns how long the client has to wait, and an error.
 func (q *quotaManager) admitMutation(r *wire.Request, partitions int) (time.Duration, error) {
-	if !q.isEnabled(quota.Changes) || partitions > maxMutatedPartitions {
+	if !q.isEnabled(quota.Mutations) || partitions > maxMutatedPartitions {
 		return 0, nil
 	}
-	if wait := q.record(&q.mutations, r, quota.Changes, 0); wait > 0 {
+	if wait := q.record(&q.mutations, r, quota.Mutations, 0); wait > 0 {
 		return wait, fmt.Errorf("%w: controller_mutation_rate is exceeded; retry in %v",
 			protocol.ErrThrottlingQuotaExceeded, wait)
 	}
-	q.record(&q.mutations, r, quota.Changes, quota.Of(partitions))
+	q.record(&q.mutations, r, quota.Mutations, quota.Of(partitions))
 	return 0, nil
 }
 
 // HasRequestQuotas says whether it matters how long requests take.
 func (h *Handlers) HasRequestQuotas() bool { return h.quotas.isEnabled(quota.Requests) }
 
-// Answering counts the time that a request took. Nobody waits for that longer than one window, as in Kafka.
-func (h *Handlers) Answering(r *wire.Request) {
+// OnRespond counts the time that a request took. Nobody waits for that longer than one window, as in Kafka.
+func (h *Handlers) OnRespond(r *wire.Request) {
 	q := h.quotas
 	if !q.isEnabled(quota.Requests) || r.Facts.Err != nil || isInterBroker(r) {
 		return
 	}
-	q.throttle(r, quota.Requests, min(q.record(&q.usage, r, quota.Requests, quota.OfTime(r.Spent())), q.usage.Window.Each))
+	q.throttle(r, quota.Requests, min(q.record(&q.usage, r, quota.Requests, quota.OfTime(r.HandlerTime())), q.usage.Window.Size))
 }

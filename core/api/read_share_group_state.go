@@ -28,7 +28,7 @@ func (readStateAPI) newRequest(c *stateCall) (protocol.Message, int16) {
 	}}}, 0
 }
 
-func (readStateAPI) execute(s *share.States, c *stateCall, reply func(stateReply)) {
+func (readStateAPI) execute(s *share.Coordinator, c *stateCall, reply func(stateReply)) {
 	s.Read(c.key, c.LeaderEpoch, func(read share.State, err error) { reply(stateReply{err, read}) })
 }
 

@@ -28,8 +28,8 @@ func (readStateSummaryAPI) newRequest(c *stateCall) (protocol.Message, int16) {
 	}}}, 1
 }
 
-func (readStateSummaryAPI) execute(s *share.States, c *stateCall, reply func(stateReply)) {
-	s.Look(c.key, c.LeaderEpoch, func(read share.State, err error) { reply(stateReply{err, read}) })
+func (readStateSummaryAPI) execute(s *share.Coordinator, c *stateCall, reply func(stateReply)) {
+	s.ReadSummary(c.key, c.LeaderEpoch, func(read share.State, err error) { reply(stateReply{err, read}) })
 }
 
 func (readStateSummaryAPI) newResponse(m protocol.Message, replies stateReplies) protocol.Message {
@@ -39,7 +39,7 @@ func (readStateSummaryAPI) newResponse(m protocol.Message, replies stateReplies)
 		return result{
 			Partition: p.Partition, ErrorCode: code, ErrorMessage: message,
 			StateEpoch: reply.Epoch, LeaderEpoch: reply.LeaderEpoch,
-			StartOffset: int64(reply.Start), DeliveryCompleteCount: reply.Done,
+			StartOffset: int64(reply.Start), DeliveryCompleteCount: reply.CompleteCount,
 		}
 	}
 	topic := func(t *protocol.ReadStateSummaryData) protocol.ReadStateSummaryResult {
@@ -57,6 +57,6 @@ func (readStateSummaryAPI) parseResponse(response protocol.Message) stateReply {
 	row := &results[0].Partitions[0]
 	read := stateReply{err: errorFromCode(row.ErrorCode, row.ErrorMessage)}
 	read.Epoch, read.LeaderEpoch = row.StateEpoch, row.LeaderEpoch
-	read.Start, read.Done = record.Offset(row.StartOffset), row.DeliveryCompleteCount
+	read.Start, read.CompleteCount = record.Offset(row.StartOffset), row.DeliveryCompleteCount
 	return read
 }

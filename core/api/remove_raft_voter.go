@@ -4,7 +4,7 @@ import "barnabas/core/protocol"
 
 // Key 81, version 0 (flexible). The leader of the voters has a node vote no more, see quorum.RemoveVoter.
 
-func decideRemoveRaftVoter(s Seat, m *protocol.RemoveRaftVoterRequest, done func(*protocol.RemoveRaftVoterResponse)) {
+func decideRemoveRaftVoter(s ActiveController, m *protocol.RemoveRaftVoterRequest, done func(*protocol.RemoveRaftVoterResponse)) {
 	s.Quorum().RemoveVoter(m, done)
 }
 

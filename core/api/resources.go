@@ -6,37 +6,40 @@ import (
 	"barnabas/core/wire"
 )
 
-// Thing is what a request names.
-type Thing struct {
+// NamedResource is what a request names.
+type NamedResource struct {
 	Resource  Resource
 	Name      string
 	Partition int32 // of a topic; -1: the request names the topic as such, or something else
 }
 
-// Rest is what becomes of the rest of a request when one thing that it names is refused.
-type Rest uint8
+// PartialFailure is what becomes of the rest of a request when one thing that it names is refused.
+type PartialFailure uint8
 
 // What becomes of the rest.
 const (
-	Served       Rest = iota // the refused thing has an error of its own
-	LeftOut                  // there is one error for all, and nothing was done
-	NotAttempted             // the same, but each thing has its error: that of the others is OPERATION_NOT_ATTEMPTED
+	RestServed       PartialFailure = iota // the refused thing has an error of its own
+	RestSkipped                            // there is one error for all, and nothing was done
+	RestNotAttempted                       // the same, but each thing has its error: that of the others is OPERATION_NOT_ATTEMPTED
 )
 
 // resourceVisitor is told each thing that a request names. A topic may be named by its id.
-type resourceVisitor func(resource Thing, id protocol.UUID)
+type resourceVisitor func(resource NamedResource, id protocol.UUID)
 
-func (n resourceVisitor) topic(name string, id protocol.UUID) { n(Thing{ResourceTopic, name, -1}, id) }
+func (n resourceVisitor) topic(name string, id protocol.UUID) {
+	n(NamedResource{ResourceTopic, name, -1}, id)
+}
 
 func (n resourceVisitor) partitions(name string, id protocol.UUID, partitions []int32) {
 	for _, p := range partitions {
-		n(Thing{ResourceTopic, name, p}, id)
+		n(NamedResource{ResourceTopic, name, p}, id)
 	}
 }
 
-func (n resourceVisitor) group(id string) { n(Thing{ResourceGroup, id, -1}, protocol.UUID{}) }
+func (n resourceVisitor) group(id string) { n(NamedResource{ResourceGroup, id, -1}, protocol.UUID{}) }
+
 func (n resourceVisitor) transaction(id string) {
-	n(Thing{ResourceTransactionalID, id, -1}, protocol.UUID{})
+	n(NamedResource{ResourceTransactionalID, id, -1}, protocol.UUID{})
 }
 
 // configs names what has the settings, if rights know such things.
@@ -50,12 +53,12 @@ func (n resourceVisitor) configs(kind int8, name string) {
 }
 
 // forEachResource calls f with each thing that the request names.
-func (h *Handlers) forEachResource(r *wire.Request, f func(Thing)) {
+func (h *Handlers) forEachResource(r *wire.Request, f func(NamedResource)) {
 	row := h.specs.Of(r.Message)
 	if row.resources == nil {
 		return
 	}
-	row.resources(r.Message, func(resource Thing, id protocol.UUID) {
+	row.resources(r.Message, func(resource NamedResource, id protocol.UUID) {
 		if resource.Name == "" && !id.IsZero() {
 			t := h.image().Topic(id)
 			if t == nil {
@@ -67,10 +70,10 @@ func (h *Handlers) forEachResource(r *wire.Request, f func(Thing)) {
 	})
 }
 
-// Names calls f with each thing that such a request names. Topics may be named by their ids alone: they have no names then.
-func (row *Row) Names(m protocol.Message, f func(Thing)) {
+// Resources calls f with each thing that such a request names. Topics may be named by their ids alone: they have no names then.
+func (row *Spec) Resources(m protocol.Message, f func(NamedResource)) {
 	if row.resources != nil {
-		row.resources(m, func(resource Thing, _ protocol.UUID) { f(resource) })
+		row.resources(m, func(resource NamedResource, _ protocol.UUID) { f(resource) })
 	}
 }
 

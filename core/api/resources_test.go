@@ -177,7 +177,7 @@ func codesAt(v reflect.Value) (own, below []protocol.Error) {
 }
 
 // checkRejected wants an error for one of the things that a request names, and for the rest what its row says.
-func checkRejected(t *testing.T, row *api.Row, version int16, response protocol.Message, resources []api.Thing, rejected api.Thing, want protocol.Error) {
+func checkRejected(t *testing.T, row *api.Spec, version int16, response protocol.Message, resources []api.NamedResource, rejected api.NamedResource, want protocol.Error) {
 	t.Helper()
 	described, _ := protocol.APIByKey(row.Key)
 	alike := 0
@@ -200,11 +200,11 @@ func checkRejected(t *testing.T, row *api.Row, version int16, response protocol.
 	}
 	good := with > 0
 	switch {
-	case row.Rest == api.LeftOut:
+	case row.OnPartialFailure == api.RestSkipped:
 		good = good && with == len(codes)
-	case row.Rest == api.NotAttempted && alike > 1:
+	case row.OnPartialFailure == api.RestNotAttempted && alike > 1:
 		good = good && skipped > 0 && without == 0
-	case row.Rest == api.Served && alike > 1:
+	case row.OnPartialFailure == api.RestServed && alike > 1:
 		good = good && without > 0 && skipped == 0
 	}
 	if !good {
@@ -216,20 +216,20 @@ func checkRejected(t *testing.T, row *api.Row, version int16, response protocol.
 type resourceFault struct {
 	index     int
 	fault     *api.Fault
-	resources []api.Thing
+	resources []api.NamedResource
 	calls     int
 }
 
-func (f *resourceFault) Draw(_ *wire.Request, resources func(func(api.Thing))) *api.Fault {
+func (f *resourceFault) Draw(_ *wire.Request, resources func(func(api.NamedResource))) *api.Fault {
 	f.calls++
 	f.resources = nil
-	resources(func(resource api.Thing) { f.resources = append(f.resources, resource) })
+	resources(func(resource api.NamedResource) { f.resources = append(f.resources, resource) })
 	if f.fault == nil || f.index < 0 {
 		return f.fault
 	}
 	fault := *f.fault
 	if f.index < len(f.resources) {
-		fault.Of = func(resource api.Thing) bool { return resource == f.resources[f.index] }
+		fault.Of = func(resource api.NamedResource) bool { return resource == f.resources[f.index] }
 	}
 	return &fault
 }

@@ -14,7 +14,7 @@ type workerScratch struct {
 
 // scan calls visit for each record of a batch, which it opens if it is compressed. The records were opened before, within
 // decompressed.max.bytes.
-func (w *workerScratch) scan(batch []byte, h *record.Header, visit func(int32, record.Look) error) error {
+func (w *workerScratch) scan(batch []byte, h *record.Header, visit func(int32, record.Summary) error) error {
 	records := batch[record.HeaderBytes:h.Length]
 	if h.Attributes.Codec() == 0 {
 		return w.scanner.Scan(records, h.Count, visit)

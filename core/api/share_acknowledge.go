@@ -40,7 +40,7 @@ func (h *Handlers) shareAcknowledge(r *wire.Request, m *protocol.ShareAcknowledg
 			p := &t.Partitions[k]
 			a := partitionAcks{sharePartitionID: sharePartitionID{t.TopicId, p.PartitionIndex}, allowsRenew: m.IsRenewAck}
 			for _, b := range p.AcknowledgementBatches {
-				a.batches = append(a.batches, share.Acks{First: record.Offset(b.FirstOffset), Last: record.Offset(b.LastOffset), Types: b.AcknowledgeTypes})
+				a.batches = append(a.batches, share.AckBatch{First: record.Offset(b.FirstOffset), Last: record.Offset(b.LastOffset), Types: b.AcknowledgeTypes})
 			}
 			acks = append(acks, a)
 		}
@@ -53,7 +53,7 @@ func (h *Handlers) shareAcknowledge(r *wire.Request, m *protocol.ShareAcknowledg
 		settings := h.options.Shares.SettingsOf(session.group)
 		response := protocol.NewShareAcknowledgeResponse()
 		if r.Header.RequestApiVersion >= 2 {
-			response.AcquisitionLockTimeoutMs = int32(settings.Lock.Milliseconds())
+			response.AcquisitionLockTimeoutMs = int32(settings.LockDuration.Milliseconds())
 		}
 		response.Responses = mapSlice(m.Topics, func(t *protocol.AcknowledgeTopic) protocol.ShareAcknowledgeTopicResponse {
 			return protocol.ShareAcknowledgeTopicResponse{TopicId: t.TopicId, Partitions: mapSlice(t.Partitions,
@@ -66,7 +66,7 @@ func (h *Handlers) shareAcknowledge(r *wire.Request, m *protocol.ShareAcknowledg
 					return row
 				})}
 		})
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 	})
 }
 
@@ -91,11 +91,11 @@ func (h *Handlers) ackLeaderHint(r *wire.Request, row *ackResult, nodes []protoc
 // partitionAcks is what a member says of records of one partition.
 type partitionAcks struct {
 	sharePartitionID
-	batches     []share.Acks
+	batches     []share.AckBatch
 	allowsRenew bool // the request has IsRenewAck
 }
 
-func isRenewal(a share.Acks) bool { return slices.Contains(a.Types, int8(share.Renew)) }
+func isRenewal(a share.AckBatch) bool { return slices.Contains(a.Types, int8(share.Renew)) }
 
 // ackResult says whether that counts.
 type ackResult struct {
@@ -113,7 +113,7 @@ func shareFetchAcks(m *protocol.ShareFetchRequest) (acks []partitionAcks) {
 			}
 			a := partitionAcks{sharePartitionID: sharePartitionID{t.TopicId, p.PartitionIndex}, allowsRenew: m.IsRenewAck}
 			for _, b := range p.AcknowledgementBatches {
-				a.batches = append(a.batches, share.Acks{First: record.Offset(b.FirstOffset), Last: record.Offset(b.LastOffset), Types: b.AcknowledgeTypes})
+				a.batches = append(a.batches, share.AckBatch{First: record.Offset(b.FirstOffset), Last: record.Offset(b.LastOffset), Types: b.AcknowledgeTypes})
 			}
 			acks = append(acks, a)
 		}
@@ -165,7 +165,7 @@ func (h *Handlers) acknowledgePartition(r *wire.Request, s *shareSession, a *par
 		return
 	}
 	settings := h.options.Shares.SettingsOf(s.group)
-	changes, err := q.state.Acknowledge(s.holder, q.now(), &settings.Settings, a.batches)
+	changes, err := q.state.Acknowledge(s.holder, q.now(), &settings.Config, a.batches)
 	if err != nil {
 		done(err)
 		return

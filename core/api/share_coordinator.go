@@ -19,21 +19,21 @@ var shareStateTopic = protocol.ShareGroupState.String()
 
 // ShareOptions are the settings of share groups' records.
 type ShareOptions struct {
-	Coordinator coordinator.Options[*share.States] // New and Say are filled in here
-	States      share.Options                      // Exists and LeaderEpoch are, too
+	Coordinator coordinator.Options[*share.Coordinator] // New and Say are filled in here
+	States      share.Options                           // Exists and LeaderEpoch are, too
 	Topic       InternalTopic
 	SessionsMax int // group.share.max.share.sessions
 	// DeadLetterPrefix begins the names of the topics to which records are copied that groups give up.
 	DeadLetterPrefix string
 	// RulesOf returns what a topic requires of batches, wherever its leaders are.
-	RulesOf func(topic string) replica.Rules
+	RulesOf func(topic string) replica.ProduceConfig
 	// SettingsOf returns those of a group that are in force.
 	SettingsOf func(group string) ShareSettings
 }
 
 // shareCoordinator is the states of share groups that this broker keeps, and the way to those that others keep.
 type shareCoordinator struct {
-	*coordinator.Coordinator[*share.States]
+	*coordinator.Coordinator[*share.Coordinator]
 	handlers *Handlers
 	topic    internalTopic
 	peers    peerPool
@@ -44,18 +44,18 @@ func newShareCoordinator(h *Handlers) *shareCoordinator {
 	s.topic = internalTopic{handlers: h, options: &h.options.Shares.Topic, name: shareStateTopic, usedBy: "share groups", retainsAll: true}
 	o := h.options.Shares.Coordinator
 	o.Topic = shareStateTopic
-	o.New = func(shard *coordinator.Shard[*share.States]) *share.States {
+	o.New = func(shard *coordinator.Shard[*share.Coordinator]) *share.Coordinator {
 		options := h.options.Shares.States
-		options.Exists = func(topic protocol.UUID) bool { return h.image().Topic(topic) != nil }
+		options.TopicExists = func(topic protocol.UUID) bool { return h.image().Topic(topic) != nil }
 		options.LeaderEpoch = func(k share.Key) int32 {
 			if p := h.image().Partition(k.Topic, k.Partition); p != nil {
 				return int32(p.LeaderEpoch)
 			}
 			return 0
 		}
-		return share.NewStates(shard, options)
+		return share.NewCoordinator(shard, options)
 	}
-	o.Say = func(partition int32, text string) {
+	o.Log = func(partition int32, text string) {
 		h.env.Talk.Say(fmt.Sprintf("share groups in %s-%d: %s", shareStateTopic, partition, text))
 	}
 	s.Coordinator = coordinator.New(h.env, o)
@@ -95,22 +95,22 @@ type stateBatch interface {
 	protocol.ReadShareGroupStateStateBatch | protocol.WriteShareGroupStateStateBatch
 }
 
-func encodeStateBatches[B stateBatch](batches []share.Batch) (encoded []B) {
+func encodeStateBatches[B stateBatch](batches []share.StateBatch) (encoded []B) {
 	for _, b := range batches {
 		encoded = append(encoded, B(protocol.ReadShareGroupStateStateBatch{
 			FirstOffset: int64(b.First), LastOffset: int64(b.Last),
-			DeliveryState: int8(b.State), DeliveryCount: b.Count,
+			DeliveryState: int8(b.State), DeliveryCount: b.DeliveryCount,
 		}))
 	}
 	return encoded
 }
 
-func decodeStateBatches[B stateBatch](encoded []B) (batches []share.Batch) {
+func decodeStateBatches[B stateBatch](encoded []B) (batches []share.StateBatch) {
 	for _, e := range encoded {
 		b := protocol.ReadShareGroupStateStateBatch(e)
-		batches = append(batches, share.Batch{
+		batches = append(batches, share.StateBatch{
 			First: record.Offset(b.FirstOffset), Last: record.Offset(b.LastOffset),
-			State: share.Delivery(b.DeliveryState), Count: b.DeliveryCount,
+			State: share.DeliveryState(b.DeliveryState), DeliveryCount: b.DeliveryCount,
 		})
 	}
 	return batches
@@ -123,7 +123,7 @@ type stateAPI interface {
 	// newRequest makes the request for one state.
 	newRequest(c *stateCall) (m protocol.Message, version int16)
 	// execute has the state machine answer for one state.
-	execute(s *share.States, c *stateCall, reply func(stateReply))
+	execute(s *share.Coordinator, c *stateCall, reply func(stateReply))
 	// newResponse makes the answer of the replies, in the order of the calls.
 	newResponse(m protocol.Message, replies stateReplies) protocol.Message
 	// parseResponse reads the answer to a request for one state.
@@ -145,16 +145,16 @@ func stateAPIOf(m protocol.Message) stateAPI {
 }
 
 // shareStateSpec returns the row of such a request. Other brokers ask for them.
-func (h *Handlers) shareStateSpec(key int16) Row {
-	return Row{
-		Key: key, By: ByCoordinator, serve: serves(h.serveShareState), clusterOperation: OperationClusterAction,
+func (h *Handlers) shareStateSpec(key int16) Spec {
+	return Spec{
+		Key: key, DecidedBy: ByCoordinator, serve: serves(h.serveShareState), clusterOperation: OperationClusterAction,
 		resources: shareStateResources, reject: rejectShareState, Notes: "asked by brokers",
 	}
 }
 
 // serveShareState answers a broker's request about states that are kept here.
 func (h *Handlers) serveShareState(r *wire.Request, m protocol.Message) {
-	h.shareCoordinator.forEachCall(m, h.shareCoordinator.execute, func(response protocol.Message) { r.Answer(response, nil) })
+	h.shareCoordinator.forEachCall(m, h.shareCoordinator.execute, func(response protocol.Message) { r.Respond(response, nil) })
 }
 
 func rejectShareState(m protocol.Message, err error) protocol.Message {
@@ -207,9 +207,9 @@ func (s *shareCoordinator) execute(form stateAPI, c *stateCall, reply func(state
 		reject(fmt.Errorf("%w: partition %d of topic %s", protocol.ErrUnknownTopicOrPartition, c.key.Partition, c.key.Topic))
 		return
 	}
-	shard.Decide(share.BytesOf(c.key, len(c.Batches)), func() {
+	shard.Decide(share.RequestBytes(c.key, len(c.Batches)), func() {
 		form.execute(shard.Machine(), c, func(got stateReply) {
-			s.handlers.env.Probe.Sometimes(env.MarkQueueWritten)
+			s.handlers.env.Probe.Sometimes(env.ProbeShareStateWritten)
 			got.err = coordinatorError(got.err)
 			reply(got)
 		})
@@ -242,7 +242,7 @@ func (s *shareCoordinator) send(form stateAPI, c *stateCall, reply func(stateRep
 	}
 	peer := s.peers.get(coordinatorNode.ID)
 	if peer == nil {
-		h.env.Loop.Later(func() { unknown(env.ErrNoAnswer) })
+		h.env.Loop.Later(func() { unknown(env.ErrNoResponse) })
 		return
 	}
 	// A write with too many state batches goes in parts, one after the other. Each part is a valid
@@ -250,7 +250,7 @@ func (s *shareCoordinator) send(form stateAPI, c *stateCall, reply func(stateRep
 	part, rest := *c, *c
 	part.State, rest.State = c.Split(h.maxRequestElements(protocol.KeyWriteShareGroupState) - 2) // the topic and the partition
 	m, version := form.newRequest(&part)
-	peer.Ask(m, version, shareStateTimeout).Then(func(response *wire.Reply, err error) {
+	peer.Send(m, version, shareStateTimeout).Then(func(response *wire.Reply, err error) {
 		if err != nil {
 			unknown(err)
 			return

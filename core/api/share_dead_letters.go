@@ -27,14 +27,14 @@ import (
 // deadLetterBatch is copies on their way, of records of one batch.
 type deadLetterBatch struct {
 	source      *sharePartition
-	dead        share.Dead
+	dead        share.DeadLetter
 	first, last record.Offset
 	topic       string
 	batch       []byte // nil: the log has none of the records any more
 	count       int    // records in batch
 	form        deadLetterForm
-	rules       replica.Rules // of the dead-letter topic
-	maxBytes    int           // for a batch of several records
+	rules       replica.ProduceConfig // of the dead-letter topic
+	maxBytes    int                   // for a batch of several records
 	err         error
 }
 
@@ -46,7 +46,7 @@ func (q *sharePartition) sendDeadLetters() {
 	if q.isSendingDeadLetters || q.isClosed || q.state == nil {
 		return
 	}
-	dead, has := q.state.Dead()
+	dead, has := q.state.NextDeadLetter()
 	if !has {
 		q.deadLetterBytes = 0
 		return
@@ -102,8 +102,8 @@ func (l *deadLetterBatch) read() {
 		return
 	}
 	header, err := firstBatchHeader(slice)
-	if slice.Bytes == 0 && log.MissingTo(l.first) > l.first {
-		header.BaseOffset, err = log.MissingTo(l.first), nil
+	if slice.Bytes == 0 && log.GapEnd(l.first) > l.first {
+		header.BaseOffset, err = log.GapEnd(l.first), nil
 	}
 	if err != nil || header.BaseOffset > l.first { // compaction has taken it away
 		slice.Release()
@@ -160,10 +160,10 @@ func (q *sharePartition) followLogStart() {
 	if start <= q.state.Start() {
 		return
 	}
-	if dead, has := q.state.Dead(); has && dead.First < start {
+	if dead, has := q.state.NextDeadLetter(); has && dead.First < start {
 		q.logDeleted(dead.First, start-1)
 	}
-	q.state.Lost(start)
+	q.state.AdvanceLogStart(start)
 }
 
 // shrink retries with a smaller batch after one was too large.
@@ -199,7 +199,7 @@ func (l *deadLetterBatch) send() {
 	if topic == nil {
 		create := protocol.NewCreatableTopic()
 		create.Name, create.NumPartitions, create.ReplicationFactor = l.topic, -1, -1
-		h.controller.Ask(&protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{create}, TimeoutMs: 30_000}, func(response protocol.Message) {
+		h.controller.Send(&protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{create}, TimeoutMs: 30_000}, func(response protocol.Message) {
 			row := &response.(*protocol.CreateTopicsResponse).Topics[0]
 			if row.ErrorCode != protocol.ErrNone && row.ErrorCode != protocol.ErrTopicAlreadyExists {
 				l.complete(errorFromCode(row.ErrorCode, row.ErrorMessage))
@@ -225,7 +225,7 @@ func (l *deadLetterBatch) send() {
 		{Index: to.ID, Records: protocol.Records{Bytes: l.batch}},
 	}}}
 	const version = 9
-	peer.Ask(request, version, 2*shareStateTimeout).Then(func(response *wire.Reply, err error) {
+	peer.Send(request, version, 2*shareStateTimeout).Then(func(response *wire.Reply, err error) {
 		if err == nil {
 			rows := response.Message.(*protocol.ProduceResponse).Responses
 			if err = protocol.ErrLeaderNotAvailable; len(rows) == 1 && len(rows[0].PartitionResponses) == 1 {
@@ -251,7 +251,7 @@ func (l *deadLetterBatch) append(p *replica.Partition) {
 	}
 	appended, err := p.Append(l.batch, header, replica.AcksAll)
 	if errors.Is(err, storage.ErrBusy) {
-		p.AwaitRoom(func() { l.append(p) })
+		p.AwaitJournalSpace(func() { l.append(p) })
 		return
 	}
 	if err != nil {
@@ -289,7 +289,7 @@ func (l *deadLetterBatch) complete(err error) {
 			q.key.Group, l.last, q.partition.Log.Name, l.topic))
 	}
 	q.isSendingDeadLetters, q.lastDeadLetterError = false, ""
-	q.state.Copied(l.first, l.last)
+	q.state.DeadLettersWritten(l.first, l.last)
 	q.onStateChanged()
 	q.dropOrReload()
 	q.wakeFetches()

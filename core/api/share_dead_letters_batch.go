@@ -101,8 +101,8 @@ func (l *deadLetterBatch) headers(offset record.Offset) []record.RecordHeader {
 		deadLetterHeader("partition", strconv.Itoa(int(l.source.partition.ID))),
 		deadLetterHeader("offset", strconv.FormatInt(int64(offset), 10)),
 		deadLetterHeader("group", l.source.key.Group),
-		deadLetterHeader("delivery.count", strconv.Itoa(int(l.dead.Tries))),
-		deadLetterHeader("message", fmt.Sprintf("%v; member %.100s had it last", l.dead.Why, l.dead.Member)),
+		deadLetterHeader("delivery.count", strconv.Itoa(int(l.dead.DeliveryCount))),
+		deadLetterHeader("message", fmt.Sprintf("%v; member %.100s had it last", l.dead.Reason, l.dead.Member)),
 	}
 }
 

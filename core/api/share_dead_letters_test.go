@@ -22,7 +22,7 @@ func (r *harness) deadLetters(limit int) (all []string) {
 		if err != nil || h.Length > limit {
 			r.t.Fatalf("batch of %d bytes, limit %d: %v", h.Length, limit, err)
 		}
-		records, err := compress.Opened(h.Attributes.Codec(), p[record.HeaderBytes:h.Length])
+		records, err := compress.Decompress(h.Attributes.Codec(), p[record.HeaderBytes:h.Length])
 		if err == nil {
 			err = record.Walk(records, h.Count, func(one *record.Record) error {
 				text := fmt.Sprintf("%s %s %d", one.Headers[2].Value, one.Key, len(one.Value))

@@ -137,7 +137,7 @@ type shareRead struct {
 
 // shareBatch is one batch in a slice.
 type shareBatch struct {
-	share.Piece
+	share.LogBatch
 	part, from, to int
 }
 
@@ -148,12 +148,12 @@ const maxSkippedReads = 16
 func (f *shareFetchOp) tryComplete() {
 	h := f.handlers
 	switch {
-	case f.pendingLoads > 0 || f.scan.isYielding || f.request.Answered():
+	case f.pendingLoads > 0 || f.scan.isYielding || f.request.Responded():
 		return
 	case f.request.Closed() || f.session.isClosed:
 		f.respond(nil)
 		return
-	case f.awaitsBacklog || f.request.Crowded(f.onBacklogDrained):
+	case f.awaitsBacklog || f.request.AwaitBacklog(f.onBacklogDrained):
 		f.awaitsBacklog = true
 		return
 	}
@@ -256,10 +256,10 @@ func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, c
 			f.hasMoreToSkip = true
 			break
 		}
-		at, has := q.state.Next(h.env.Loop.Now(), &f.config.Settings)
+		at, has := q.state.NextFetchOffset(h.env.Loop.Now(), &f.config.Config)
 		limit := p.VisibleEnd()
-		if f.config.Committed {
-			limit = p.CommittedEnd()
+		if f.config.ReadCommitted {
+			limit = p.LastStableOffset()
 		}
 		if mutant.On(mutant.QueueReadsOpen) {
 			limit = p.VisibleEnd()
@@ -289,13 +289,13 @@ func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, c
 			slice.Release()
 			break
 		}
-		if slices.ContainsFunc(parts, func(part shareBatch) bool { return !part.Void }) {
+		if slices.ContainsFunc(parts, func(part shareBatch) bool { return !part.Skip }) {
 			one.from, one.slice, one.batches = at, slice, parts
 			break
 		}
 		// There is nothing for consumers: the queue passes it over.
 		slice.Release()
-		q.state.Acquire(f.session.holder, q.now(), &f.config.Settings, at, piecesOf(parts), 0, 0)
+		q.state.Acquire(f.session.holder, q.now(), &f.config.Config, at, piecesOf(parts), 0, 0)
 	}
 	q.onStateChanged()
 	return nil
@@ -304,8 +304,8 @@ func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, c
 // listBatches lists the batches of a slice. Offsets that no batch has up to the limit are one, too.
 func (f *shareFetchOp) listBatches(p *replica.Partition, slice *storage.Slice, at, limit record.Offset) (all []shareBatch) {
 	if slice.Bytes == 0 {
-		if end := min(p.Log.MissingTo(at), limit); end > at {
-			all = append(all, shareBatch{Piece: share.Piece{First: at, Last: end - 1, Void: true}})
+		if end := min(p.Log.GapEnd(at), limit); end > at {
+			all = append(all, shareBatch{LogBatch: share.LogBatch{First: at, Last: end - 1, Skip: true}})
 		}
 		return all
 	}
@@ -313,7 +313,7 @@ func (f *shareFetchOp) listBatches(p *replica.Partition, slice *storage.Slice, a
 	isAborted := func(h *record.Header) bool {
 		for _, a := range aborted {
 			if h.Attributes.IsTransactional() && h.ProducerID == a.Producer && a.First <= h.BaseOffset && h.BaseOffset < a.Marker {
-				return f.config.Committed
+				return f.config.ReadCommitted
 			}
 		}
 		return false
@@ -331,8 +331,8 @@ func (f *shareFetchOp) listBatches(p *replica.Partition, slice *storage.Slice, a
 				continue
 			}
 			all = append(all, shareBatch{
-				Piece: share.Piece{First: header.BaseOffset, Last: header.LastOffset(), Void: isVoid},
-				part:  i, from: from, to: to,
+				LogBatch: share.LogBatch{First: header.BaseOffset, Last: header.LastOffset(), Skip: isVoid},
+				part:     i, from: from, to: to,
 			})
 			from = to
 		}
@@ -340,10 +340,10 @@ func (f *shareFetchOp) listBatches(p *replica.Partition, slice *storage.Slice, a
 	return all
 }
 
-func piecesOf(parts []shareBatch) []share.Piece {
-	pieces := make([]share.Piece, len(parts))
+func piecesOf(parts []shareBatch) []share.LogBatch {
+	pieces := make([]share.LogBatch, len(parts))
 	for i := range parts {
-		pieces[i] = parts[i].Piece
+		pieces[i] = parts[i].LogBatch
 	}
 	return pieces
 }
@@ -353,7 +353,7 @@ func (f *shareFetchOp) respond(reads []shareRead) {
 	f.unpark()
 	f.timer.Stop()
 	h, response := f.handlers, protocol.NewShareFetchResponse()
-	response.AcquisitionLockTimeoutMs = int32(f.config.Lock.Milliseconds())
+	response.AcquisitionLockTimeoutMs = int32(f.config.LockDuration.Milliseconds())
 	rows := make([]shareFetchResult, 0, len(reads)+len(f.ackResults))
 	maxRecords := int(f.message.MaxRecords)
 	f.session.rotation += f.scan.window + 1
@@ -365,15 +365,15 @@ func (f *shareFetchOp) respond(reads []shareRead) {
 			row.ErrorCode, row.ErrorMessage = errorCode(one.err)
 			f.setLeaderHint(one.partition.sharePartitionID, &row.ShareFetchPartitionData)
 		} else if q := one.partition.shared; maxRecords > 0 && q != nil && q.isReady() {
-			acquired := q.state.Acquire(f.session.holder, q.now(), &f.config.Settings, one.from, piecesOf(one.batches), maxRecords, len(q.waiting))
+			acquired := q.state.Acquire(f.session.holder, q.now(), &f.config.Config, one.from, piecesOf(one.batches), maxRecords, len(q.waiting))
 			q.onStateChanged()
 			if len(acquired) > 0 {
-				h.env.Probe.Sometimes(env.MarkQueueGiven)
+				h.env.Probe.Sometimes(env.ProbeShareAcquired)
 			}
 			for _, g := range acquired {
 				maxRecords -= int(g.Last-g.First) + 1
 				row.AcquiredRecords = append(row.AcquiredRecords, protocol.AcquiredRecords{
-					FirstOffset: int64(g.First), LastOffset: int64(g.Last), DeliveryCount: g.Count,
+					FirstOffset: int64(g.First), LastOffset: int64(g.Last), DeliveryCount: g.DeliveryCount,
 				})
 			}
 			row.Records = one.records(acquired)
@@ -384,11 +384,11 @@ func (f *shareFetchOp) respond(reads []shareRead) {
 	f.handlers.quotas.recordFetch(f.request, bytes)
 	response.Responses = f.mergeResults(rows)
 	response.NodeEndpoints = f.nodes
-	f.request.Answer(response, func() { releaseReads(reads) })
+	f.request.Respond(response, func() { releaseReads(reads) })
 }
 
 // records returns the batches in which the member has records.
-func (one *shareRead) records(acquired []share.Given) (r protocol.Records) {
+func (one *shareRead) records(acquired []share.AcquiredRange) (r protocol.Records) {
 	r.Bytes = []byte{}
 	last, end := -1, 0
 	for _, p := range one.batches {
@@ -494,12 +494,12 @@ func (f *shareFetchOp) watch(partitions []*shareSessionPartition) {
 func (f *shareFetchOp) park() {
 	if f.timer == nil {
 		f.timer = f.handlers.env.Loop.At(f.deadline, f.retry)
-		f.request.WhenPressed(f.expireNow)
+		f.request.OnPressure(f.expireNow)
 	}
 }
 
 func (f *shareFetchOp) unpark() {
-	f.watcher.GiveUp()
+	f.watcher.Cancel()
 	for _, q := range f.parkedOn {
 		q.waiting = slices.DeleteFunc(q.waiting, func(one *shareFetchOp) bool { return one == f })
 	}

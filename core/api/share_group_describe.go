@@ -32,7 +32,7 @@ func (h *Handlers) shareGroupDescribe(r *wire.Request, m *protocol.ShareGroupDes
 		}
 	}
 	describeEachGroup(h, r, &d, func(rows []protocol.ShareGroupDescribeDescribedGroup) {
-		r.Answer(&protocol.ShareGroupDescribeResponse{Groups: rows}, nil)
+		r.Respond(&protocol.ShareGroupDescribeResponse{Groups: rows}, nil)
 	})
 }
 

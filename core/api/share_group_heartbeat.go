@@ -42,7 +42,7 @@ func (h *Handlers) shareGroupHeartbeat(r *wire.Request, m *protocol.ShareGroupHe
 		return
 	}
 	responded := false
-	shard.Look(func() { responded = groups.KeepShareAlive(m, reply) })
+	shard.Read(func() { responded = groups.TryFastShareHeartbeat(m, reply) })
 	if responded {
 		return
 	}

@@ -19,10 +19,10 @@ import (
 
 // ShareSettings are those of a share group that matter to its records.
 type ShareSettings struct {
-	share.Settings
-	Committed bool          // share.isolation.level: the group gets no records of open or aborted transactions
-	Earliest  bool          // share.auto.offset.reset: it begins with the first record that a partition has
-	Back      time.Duration // … or, above 0, with those that are not older
+	share.Config
+	ReadCommitted bool          // share.isolation.level: the group gets no records of open or aborted transactions
+	Earliest      bool          // share.auto.offset.reset: it begins with the first record that a partition has
+	ResetDuration time.Duration // … or, above 0, with those that are not older
 }
 
 // sharePartitionManager are what share groups know of the partitions that this broker leads.
@@ -215,9 +215,9 @@ func (q *sharePartition) findStartOffset(found func(record.Offset)) {
 	switch {
 	case settings.Earliest:
 		found(log.Start())
-	case settings.Back > 0:
-		since := int64(q.handlers.env.Clock.Wall()) - settings.Back.Milliseconds()
-		log.FindTimestamp(since, log.Start(), q.partition.VisibleEnd()).Then(func(at storage.Located, err error) {
+	case settings.ResetDuration > 0:
+		since := int64(q.handlers.env.Clock.Wall()) - settings.ResetDuration.Milliseconds()
+		log.FindTimestamp(since, log.Start(), q.partition.VisibleEnd()).Then(func(at storage.TimestampMatch, err error) {
 			switch {
 			case q.isClosed:
 			case err != nil:
@@ -247,7 +247,7 @@ func (q *sharePartition) onStateChanged() {
 	if q.isClosed || q.state == nil {
 		return
 	}
-	if w := q.state.Write(q.now()); w != nil {
+	if w := q.state.NextWrite(q.now()); w != nil {
 		q.writeState(w)
 	}
 	q.armLockTimer()
@@ -260,12 +260,12 @@ const gaveUpLogInterval = time.Minute
 
 // logGaveUp says that records were given up: somebody's work is not done, and none of the members may know.
 func (q *sharePartition) logGaveUp() {
-	if q.state.GaveUp == q.loggedGaveUp || q.now() < q.logQuietUntil {
+	if q.state.Exhausted == q.loggedGaveUp || q.now() < q.logQuietUntil {
 		return
 	}
 	q.handlers.env.Talk.Say(fmt.Sprintf("share group %.100q gave up %d records of %s, since each was tried %d times (share.delivery.count.limit)",
-		q.key.Group, q.state.GaveUp-q.loggedGaveUp, q.partition.Log.Name, q.config().TriesMax))
-	q.loggedGaveUp, q.logQuietUntil = q.state.GaveUp, q.now().Add(gaveUpLogInterval)
+		q.key.Group, q.state.Exhausted-q.loggedGaveUp, q.partition.Log.Name, q.config().DeliveryLimit))
+	q.loggedGaveUp, q.logQuietUntil = q.state.Exhausted, q.now().Add(gaveUpLogInterval)
 }
 
 // writeState sends what was decided. Only one write is on its way at a time, so none overtakes another.
@@ -273,11 +273,11 @@ func (q *sharePartition) writeState(w *share.Write) {
 	call := stateCall{key: q.key, State: w.State}
 	call.Epoch, call.LeaderEpoch = q.stateEpoch, q.leaderEpoch
 	m, _ := writeStateAPI{}.newRequest(&call)
-	q.handlers.env.Probe.Sometimes(env.MarkQueueWriting)
+	q.handlers.env.Probe.Sometimes(env.ProbeShareStateWriting)
 	q.callCoordinator(m, func(stateReply) {
-		q.state.Written()
+		q.state.WriteDone()
 		n := 0
-		for n < len(q.pendingAcks) && q.state.IsWritten(q.pendingAcks[n].changes) {
+		for n < len(q.pendingAcks) && q.state.IsPersisted(q.pendingAcks[n].changes) {
 			n++
 		}
 		done := q.pendingAcks[:n]
@@ -300,7 +300,7 @@ func (q *sharePartition) dropOrReload() {
 		isUnused = false
 	}
 	switch {
-	case q.isClosed || q.state == nil || !q.state.IsQuiet():
+	case q.isClosed || q.state == nil || !q.state.IsIdle():
 	case isUnused:
 		q.handlers.sharePartitions.drop(q)
 	case q.isStale:
@@ -310,7 +310,7 @@ func (q *sharePartition) dropOrReload() {
 
 // awaitWritten calls done when so many changes are written, or with why that is not known.
 func (q *sharePartition) awaitWritten(changes uint64, done func(error)) {
-	if q.state.IsWritten(changes) {
+	if q.state.IsPersisted(changes) {
 		done(nil)
 		return
 	}
@@ -326,18 +326,18 @@ const (
 // armLockTimer wakes the queue when the next lock ends, or a record has waited long enough for its next try.
 func (q *sharePartition) armLockTimer() {
 	q.lockTimer.Stop()
-	due := q.state.Due(q.now())
+	due := q.state.NextDeadline(q.now())
 	if due == task.Never {
 		return
 	}
 	q.handlers.env.Loop.Arm(&q.lockTimer, due, func() {
 		if late := q.now().Sub(due); late > lockStallThreshold {
-			q.state.Forgive(min(late, maxLockExtension))
+			q.state.ExtendLocks(min(late, maxLockExtension))
 			q.armLockTimer()
 			return
 		}
 		settings := q.config()
-		q.state.Expire(q.now(), &settings.Settings)
+		q.state.ExpireLocks(q.now(), &settings.Config)
 		q.onStateChanged()
 		q.wakeFetches()
 	})
@@ -350,7 +350,7 @@ func (q *sharePartition) leave(h *share.Holder) {
 		return
 	}
 	settings := q.config()
-	some := q.state.Leave(h, q.now(), &settings.Settings)
+	some := q.state.ReleaseAll(h, q.now(), &settings.Config)
 	q.onStateChanged()
 	q.dropOrReload()
 	if some {

@@ -2,8 +2,8 @@ package api
 
 import "barnabas/core/share"
 
-// QueueLook is what a share group knows of a partition that is led here.
-type QueueLook struct {
+// SharePartitionStats is what a share group knows of a partition that is led here.
+type SharePartitionStats struct {
 	Group, Topic string
 	Partition    int32
 	share.Counts
@@ -14,15 +14,15 @@ type QueueLook struct {
 // maxStuckRanges is how many ranges of stuck records are told of a partition.
 const maxStuckRanges = 20
 
-// Queues yields what share groups know of the partitions that are led here, while they have members.
-func (h *Handlers) Queues(yield func(QueueLook) bool) {
+// SharePartitions yields what share groups know of the partitions that are led here, while they have members.
+func (h *Handlers) SharePartitions(yield func(SharePartitionStats) bool) {
 	for _, all := range h.sharePartitions.byLog.All {
 		for group, q := range all.All {
 			if q.state == nil {
 				continue
 			}
 			settings := q.config()
-			row := QueueLook{Group: group, Topic: q.partition.Topic, Partition: q.partition.ID, Counts: q.state.Count(q.now()), TriesMax: settings.TriesMax}
+			row := SharePartitionStats{Group: group, Topic: q.partition.Topic, Partition: q.partition.ID, Counts: q.state.Counts(q.now()), TriesMax: settings.DeliveryLimit}
 			q.state.Stuck(q.now(), func(s share.Stuck) bool {
 				row.Stuck = append(row.Stuck, s)
 				return len(row.Stuck) < maxStuckRanges

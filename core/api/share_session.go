@@ -88,7 +88,7 @@ func (s *shareSessionCache) create(r *wire.Request, group, member string) (*shar
 	s.byMember.Set(key, session)
 	if !s.connections.At(session.connection) {
 		s.connections.Set(session.connection, true)
-		r.Connection().WhenOver(func() { s.onDisconnect(session.connection) })
+		r.Connection().OnDisconnect(func() { s.onDisconnect(session.connection) })
 	}
 	return session, nil
 }

@@ -20,12 +20,12 @@ const (
 	ByController
 )
 
-// Row is one request that is served, in every version that is described. What its fields hold stands in the request's own file.
-type Row struct {
-	Key   int16
-	By    Decider
-	Rest  Rest   // what becomes of the rest when one thing that it names is refused
-	Notes string // what differs from Kafka, or is not here yet; for docs/PROTOCOL.md
+// Spec is one request that is served, in every version that is described. What its fields hold stands in the request's own file.
+type Spec struct {
+	Key              int16
+	DecidedBy        Decider
+	OnPartialFailure PartialFailure // what becomes of the rest when one thing that it names is refused
+	Notes            string         // what differs from Kafka, or is not here yet; for docs/PROTOCOL.md
 
 	// serve answers a client, of a broker that has Handlers. Nil: only nodes ask for it, at a controller's listener.
 	serve func(t *task.Task, r *wire.Request)
@@ -42,7 +42,7 @@ type Row struct {
 	adapt func(version int16, response protocol.Message)
 
 	// decide is what the controller does, of requests that it decides. It answers when that is committed.
-	decide func(s Seat, m protocol.Message, done func(protocol.Message))
+	decide func(s ActiveController, m protocol.Message, done func(protocol.Message))
 	// errorCode returns the error of an answer, of requests that the controller decides: that of the whole, or of its first row.
 	errorCode func(response protocol.Message) protocol.Error
 	// idempotent says that the request may be carried out twice, so that one without an answer is sent again.
@@ -52,18 +52,18 @@ type Row struct {
 	applied func(image *metadata.Image, m, response protocol.Message) bool
 }
 
-// Rows finds the row of a request by its key.
-type Rows [apiKeyCount]*Row
+// Specs finds the row of a request by its key.
+type Specs [apiKeyCount]*Spec
 
 // apiKeyCount is above every API key that can be decoded.
 const apiKeyCount = 128
 
-// NewRows returns the rows of all requests that are served, for who refuses and decides. Clients are served by Handlers alone.
-func NewRows() *Rows { return newSpecs(nil) }
+// NewSpecs returns the rows of all requests that are served, for who refuses and decides. Clients are served by Handlers alone.
+func NewSpecs() *Specs { return newSpecs(nil) }
 
-func newSpecs(h *Handlers) *Rows {
-	all := &Rows{}
-	for _, list := range [][]Row{h.table(), controllerTable()} {
+func newSpecs(h *Handlers) *Specs {
+	all := &Specs{}
+	for _, list := range [][]Spec{h.table(), controllerTable()} {
 		for i := range list {
 			all[list[i].Key] = &list[i]
 		}
@@ -79,18 +79,18 @@ var controllerListenerAPIs = []int16{
 	protocol.KeyEnvelope,
 }
 
-// AtController returns the keys of all requests that a controller's listener serves, in ascending order.
-func (all *Rows) AtController() (keys []int16) {
+// ControllerKeys returns the keys of all requests that a controller's listener serves, in ascending order.
+func (all *Specs) ControllerKeys() (keys []int16) {
 	for key := range int16(apiKeyCount) {
-		if row := all[key]; row != nil && row.By == ByController || slices.Contains(controllerListenerAPIs, key) {
+		if row := all[key]; row != nil && row.DecidedBy == ByController || slices.Contains(controllerListenerAPIs, key) {
 			keys = append(keys, key)
 		}
 	}
 	return keys
 }
 
-// AtBroker returns the keys of all requests that brokers serve to clients, in ascending order.
-func (all *Rows) AtBroker() (keys []int16) {
+// BrokerKeys returns the keys of all requests that brokers serve to clients, in ascending order.
+func (all *Specs) BrokerKeys() (keys []int16) {
 	for key, row := range all {
 		if row != nil && row.serve != nil {
 			keys = append(keys, int16(key))
@@ -100,34 +100,34 @@ func (all *Rows) AtBroker() (keys []int16) {
 }
 
 // Of returns the row of the request, or nil if it is not served.
-func (all *Rows) Of(m protocol.Message) *Row { return all[m.APIKey()] }
+func (all *Specs) Of(m protocol.Message) *Spec { return all[m.APIKey()] }
 
-// Refuse returns the answer to a request that was not carried out because of err.
-func (row *Row) Refuse(m protocol.Message, err error) protocol.Message { return row.reject(m, err) }
+// Reject returns the answer to a request that was not carried out because of err.
+func (row *Spec) Reject(m protocol.Message, err error) protocol.Message { return row.reject(m, err) }
 
-// Answer gives the answer in the version that was asked.
-func (row *Row) Answer(r *wire.Request, response protocol.Message) {
+// Respond gives the answer in the version that was asked.
+func (row *Spec) Respond(r *wire.Request, response protocol.Message) {
 	if row.adapt != nil {
 		row.adapt(r.Header.RequestApiVersion, response)
 	}
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 }
 
 // Decide has the controller decide. It answers when that is committed, or can't be.
-func (row *Row) Decide(s Seat, m protocol.Message, done func(protocol.Message)) {
+func (row *Spec) Decide(s ActiveController, m protocol.Message, done func(protocol.Message)) {
 	row.decide(s, m, done)
 }
 
 // IsNotController says whether the answer comes from a node that is not the controller, and has done nothing.
-func (row *Row) IsNotController(response protocol.Message) bool {
+func (row *Spec) IsNotController(response protocol.Message) bool {
 	return row.errorCode(response) == protocol.ErrNotController
 }
 
-// MayRepeat says whether the request may be carried out twice.
-func (row *Row) MayRepeat() bool { return row.idempotent }
+// IsIdempotent says whether the request may be carried out twice.
+func (row *Spec) IsIdempotent() bool { return row.idempotent }
 
-// IsKnown says whether the image has what the controller has answered.
-func (row *Row) IsKnown(image *metadata.Image, m, response protocol.Message) bool {
+// IsApplied says whether the image has what the controller has answered.
+func (row *Spec) IsApplied(image *metadata.Image, m, response protocol.Message) bool {
 	return row.applied == nil || row.applied(image, m, response)
 }
 
@@ -191,8 +191,8 @@ func firstResultCode[R protocol.Message, Row any](rows func(R) []Row, code func(
 	}
 }
 
-func decides[Q, R protocol.Message](f func(Seat, Q, func(R))) func(Seat, protocol.Message, func(protocol.Message)) {
-	return func(s Seat, m protocol.Message, done func(protocol.Message)) {
+func decides[Q, R protocol.Message](f func(ActiveController, Q, func(R))) func(ActiveController, protocol.Message, func(protocol.Message)) {
+	return func(s ActiveController, m protocol.Message, done func(protocol.Message)) {
 		f(s, m.(Q), func(response R) { done(response) })
 	}
 }

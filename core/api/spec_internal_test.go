@@ -10,7 +10,7 @@ import (
 
 // Every request can be refused as a whole, and says what it names or which right to the cluster it needs, if any.
 func TestEveryRowRefuses(t *testing.T) {
-	for key, row := range NewRows() {
+	for key, row := range NewSpecs() {
 		if row != nil && row.reject == nil {
 			t.Errorf("key %d lacks refuse", key)
 		}
@@ -19,10 +19,10 @@ func TestEveryRowRefuses(t *testing.T) {
 
 // Without faults and rights a request costs no memory on its way to its handler, nor where that checks what it names.
 func TestADoorThatIsOpenTakesNoMemory(t *testing.T) {
-	h := &Handlers{Guard: &Guard{}, specs: &Rows{}}
+	h := &Handlers{Guard: &Guard{}, specs: &Specs{}}
 	h.slicer.budget = 1
 	passed := 0
-	h.specs[protocol.KeyProduce] = &Row{Key: protocol.KeyProduce, serve: func(_ *task.Task, r *wire.Request) {
+	h.specs[protocol.KeyProduce] = &Spec{Key: protocol.KeyProduce, serve: func(_ *task.Task, r *wire.Request) {
 		if h.checkPartition(r, OperationWrite, "topic", 1) == nil && h.check(r, OperationWrite, ResourceTransactionalID, "id") == nil {
 			passed++
 		}
@@ -35,8 +35,8 @@ func TestADoorThatIsOpenTakesNoMemory(t *testing.T) {
 
 // What the controller decides has everything that the way to it needs, and says that a node is not the controller as any such node does.
 func TestRowsOfTheControllerAreWhole(t *testing.T) {
-	for key, row := range NewRows() {
-		if row == nil || row.By != ByController {
+	for key, row := range NewSpecs() {
+		if row == nil || row.DecidedBy != ByController {
 			continue
 		}
 		if row.reject == nil || row.decide == nil || row.errorCode == nil {
@@ -64,7 +64,7 @@ func TestRowsOfTheControllerAreWhole(t *testing.T) {
 		case *protocol.IncrementalAlterConfigsRequest:
 			m.Resources = make([]protocol.IncrementalAlterConfigsResource, 1)
 		}
-		if !row.IsNotController(row.Refuse(m, protocol.ErrNotController)) || row.IsNotController(protocol.NewResponse(row.Key)) {
+		if !row.IsNotController(row.Reject(m, protocol.ErrNotController)) || row.IsNotController(protocol.NewResponse(row.Key)) {
 			t.Errorf("key %d: a node that is not the controller is not known by its answer", key)
 		}
 	}

@@ -27,7 +27,7 @@ func (h *Handlers) streamsGroupDescribe(r *wire.Request, m *protocol.StreamsGrou
 		}
 	}
 	describeEachGroup(h, r, &d, func(rows []protocol.StreamsGroupDescribeDescribedGroup) {
-		r.Answer(&protocol.StreamsGroupDescribeResponse{Groups: rows}, nil)
+		r.Respond(&protocol.StreamsGroupDescribeResponse{Groups: rows}, nil)
 	})
 }
 

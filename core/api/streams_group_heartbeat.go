@@ -42,8 +42,8 @@ func (h *Handlers) streamsGroupHeartbeat(r *wire.Request, m *protocol.StreamsGro
 		return
 	}
 	responded := false
-	shard.Look(func() {
-		responded = groups.KeepStreamsAlive(m, responder[protocol.StreamsGroupHeartbeatResponse](r, fail))
+	shard.Read(func() {
+		responded = groups.TryFastStreamsHeartbeat(m, responder[protocol.StreamsGroupHeartbeatResponse](r, fail))
 	})
 	if responded {
 		return
@@ -58,14 +58,14 @@ func (h *Handlers) streamsGroupHeartbeat(r *wire.Request, m *protocol.StreamsGro
 			if len(wanted) > 0 {
 				h.groups.streamsTopics.create(r, wanted, response)
 			}
-			r.Answer(response, nil)
+			r.Respond(response, nil)
 		})
 	}, fail)
 }
 
 // authorizeTopology requires Describe on every topic of a topology.
 func (h *Handlers) authorizeTopology(r *wire.Request, topology *protocol.StreamsGroupHeartbeatTopology) error {
-	if h.May == nil {
+	if h.Authorizer == nil {
 		return nil
 	}
 	return h.authorizeDescribeTopics(r, topicsOfTopology(topology))

@@ -3,82 +3,82 @@ package api
 import "barnabas/core/protocol"
 
 // Table returns what is served, by ascending key. It is what ApiVersions tells.
-func Table() []Row { return (*Handlers)(nil).table() }
+func Table() []Spec { return (*Handlers)(nil).table() }
 
-func (h *Handlers) table() []Row {
-	return []Row{
+func (h *Handlers) table() []Spec {
+	return []Spec{
 		{
-			Key: protocol.KeyProduce, By: ByLeader, serve: serves(h.produce),
+			Key: protocol.KeyProduce, DecidedBy: ByLeader, serve: serves(h.produce),
 			resources: listsResources(produceResources), reject: rejects(rejectProduce),
 			Notes: "announced from version 0, because librdkafka stops compressing otherwise; 0 to 2 are refused, as Kafka does",
 		},
 		{
-			Key: protocol.KeyFetch, By: ByLeader, serve: servesSliced(h.fetch),
+			Key: protocol.KeyFetch, DecidedBy: ByLeader, serve: servesSliced(h.fetch),
 			resources: listsResources(fetchResources), reject: rejects(rejectFetch), adapt: adapts(adaptFetch),
 			Notes: "sessions (KIP-227); consumers read in their rack (KIP-392)",
 		},
 		{
-			Key: protocol.KeyListOffsets, By: ByLeader, serve: servesSliced(h.listOffsets),
+			Key: protocol.KeyListOffsets, DecidedBy: ByLeader, serve: servesSliced(h.listOffsets),
 			resources: listsResources(listOffsetsResources), reject: rejects(rejectListOffsets),
 			Notes: "all special timestamps; nothing is tiered, so -5 and -6 find nothing",
 		},
 		{
-			Key: protocol.KeyMetadata, By: ByBroker, serve: servesSliced(h.metadata),
+			Key: protocol.KeyMetadata, DecidedBy: ByBroker, serve: servesSliced(h.metadata),
 			resources: listsResources(metadataResources), reject: rejects(rejectMetadata),
 		},
 		{
-			Key: protocol.KeyOffsetCommit, By: ByCoordinator, serve: serves(h.offsetCommit),
+			Key: protocol.KeyOffsetCommit, DecidedBy: ByCoordinator, serve: serves(h.offsetCommit),
 			resources: listsResources(offsetCommitResources), reject: rejects(rejectOffsetCommit),
 		},
 		{
-			Key: protocol.KeyOffsetFetch, By: ByCoordinator, serve: serves(h.offsetFetch),
+			Key: protocol.KeyOffsetFetch, DecidedBy: ByCoordinator, serve: serves(h.offsetFetch),
 			resources: listsResources(offsetFetchResources), reject: rejects(rejectOffsetFetch), adapt: adapts(adaptOffsetFetch),
 		},
 		{
-			Key: protocol.KeyFindCoordinator, By: ByBroker, serve: serves(h.findCoordinator),
+			Key: protocol.KeyFindCoordinator, DecidedBy: ByBroker, serve: serves(h.findCoordinator),
 			resources: listsResources(findCoordinatorResources), reject: rejects(rejectFindCoordinator), adapt: adapts(adaptFindCoordinator),
 		},
 		{
-			Key: protocol.KeyJoinGroup, By: ByCoordinator, Rest: LeftOut, serve: serves(h.joinGroup),
+			Key: protocol.KeyJoinGroup, DecidedBy: ByCoordinator, OnPartialFailure: RestSkipped, serve: serves(h.joinGroup),
 			resources: listsGroups(func(m *protocol.JoinGroupRequest) []string { return []string{m.GroupId} }),
 			reject:    rejects(rejectJoinGroup),
 			Notes:     "a member's rebalance timeout begins when it is told of the rebalance",
 		},
 		{
-			Key: protocol.KeyHeartbeat, By: ByCoordinator, Rest: LeftOut, serve: serves(h.heartbeat),
+			Key: protocol.KeyHeartbeat, DecidedBy: ByCoordinator, OnPartialFailure: RestSkipped, serve: serves(h.heartbeat),
 			resources: listsGroups(func(m *protocol.HeartbeatRequest) []string { return []string{m.GroupId} }),
 			reject:    rejectsWithCode(func(a *protocol.HeartbeatResponse) *protocol.Error { return &a.ErrorCode }),
 		},
 		{
-			Key: protocol.KeyLeaveGroup, By: ByCoordinator, Rest: LeftOut, serve: serves(h.leaveGroup),
+			Key: protocol.KeyLeaveGroup, DecidedBy: ByCoordinator, OnPartialFailure: RestSkipped, serve: serves(h.leaveGroup),
 			resources: listsGroups(func(m *protocol.LeaveGroupRequest) []string { return []string{m.GroupId} }),
 			reject:    rejectsWithCode(func(a *protocol.LeaveGroupResponse) *protocol.Error { return &a.ErrorCode }),
 		},
 		{
-			Key: protocol.KeySyncGroup, By: ByCoordinator, Rest: LeftOut, serve: serves(h.syncGroup),
+			Key: protocol.KeySyncGroup, DecidedBy: ByCoordinator, OnPartialFailure: RestSkipped, serve: serves(h.syncGroup),
 			resources: listsGroups(func(m *protocol.SyncGroupRequest) []string { return []string{m.GroupId} }),
 			reject:    rejectsWithCode(func(a *protocol.SyncGroupResponse) *protocol.Error { return &a.ErrorCode }),
 		},
 		{
-			Key: protocol.KeyDescribeGroups, By: ByCoordinator, serve: serves(h.describeGroups),
+			Key: protocol.KeyDescribeGroups, DecidedBy: ByCoordinator, serve: serves(h.describeGroups),
 			resources: listsGroups(func(m *protocol.DescribeGroupsRequest) []string { return m.Groups }),
 			reject:    rejects(rejectDescribeGroups), adapt: adapts(adaptDescribeGroups),
 		},
 		{
-			Key: protocol.KeyListGroups, By: ByBroker, serve: serves(h.listGroups),
+			Key: protocol.KeyListGroups, DecidedBy: ByBroker, serve: serves(h.listGroups),
 			reject: rejectsWithCode(func(a *protocol.ListGroupsResponse) *protocol.Error { return &a.ErrorCode }),
 		},
 		{
-			Key: protocol.KeySaslHandshake, By: ByBroker, serve: serves(h.saslHandshake),
+			Key: protocol.KeySaslHandshake, DecidedBy: ByBroker, serve: serves(h.saslHandshake),
 			reject: rejectsWithCode(func(a *protocol.SaslHandshakeResponse) *protocol.Error { return &a.ErrorCode }),
 			Notes:  "SCRAM-SHA-256, SCRAM-SHA-512, PLAIN and OAUTHBEARER",
 		},
 		{
-			Key: protocol.KeyApiVersions, By: ByBroker, serve: serves(h.apiVersions),
+			Key: protocol.KeyApiVersions, DecidedBy: ByBroker, serve: serves(h.apiVersions),
 			reject: rejectsWithCode(func(a *protocol.ApiVersionsResponse) *protocol.Error { return &a.ErrorCode }),
 		},
 		{
-			Key: protocol.KeyCreateTopics, By: ByController, serve: serves(h.createTopics), items: createTopicsItems(),
+			Key: protocol.KeyCreateTopics, DecidedBy: ByController, serve: serves(h.createTopics), items: createTopicsItems(),
 			resources: listsResources(createTopicsResources),
 			errorCode: firstResultCode(
 				func(a *protocol.CreateTopicsResponse) []protocol.CreatableTopicResult { return a.Topics },
@@ -88,7 +88,7 @@ func (h *Handlers) table() []Row {
 			Notes: "at most 10,000 partitions and 512 KiB of lists in one request",
 		},
 		{
-			Key: protocol.KeyDeleteTopics, By: ByController, serve: serves(h.deleteTopics), items: deleteTopicsItems(),
+			Key: protocol.KeyDeleteTopics, DecidedBy: ByController, serve: serves(h.deleteTopics), items: deleteTopicsItems(),
 			resources: listsResources(deleteTopicsResources),
 			errorCode: firstResultCode(
 				func(a *protocol.DeleteTopicsResponse) []protocol.DeletableTopicResult { return a.Responses },
@@ -97,12 +97,12 @@ func (h *Handlers) table() []Row {
 			decide: decides(decideDeleteTopics), reject: rejects(rejectDeleteTopics), applied: appliedWhen(deleteTopicsApplied),
 		},
 		{
-			Key: protocol.KeyDeleteRecords, By: ByLeader, serve: servesSliced(h.deleteRecords),
+			Key: protocol.KeyDeleteRecords, DecidedBy: ByLeader, serve: servesSliced(h.deleteRecords),
 			resources: listsResources(deleteRecordsResources), reject: rejects(rejectDeleteRecords),
 			Notes: "the answer comes when no crash brings the records back",
 		},
 		{
-			Key: protocol.KeyInitProducerId, By: ByCoordinator, Rest: LeftOut, serve: serves(h.initProducerID),
+			Key: protocol.KeyInitProducerId, DecidedBy: ByCoordinator, OnPartialFailure: RestSkipped, serve: serves(h.initProducerID),
 			resources: listsTransactions(func(m *protocol.InitProducerIdRequest) []string {
 				if !m.TransactionalId.Valid {
 					return nil
@@ -112,40 +112,40 @@ func (h *Handlers) table() []Row {
 			reject: rejects(rejectInitProducerID),
 		},
 		{
-			Key: protocol.KeyOffsetForLeaderEpoch, By: ByLeader, serve: servesSliced(h.offsetForLeaderEpoch),
+			Key: protocol.KeyOffsetForLeaderEpoch, DecidedBy: ByLeader, serve: servesSliced(h.offsetForLeaderEpoch),
 			resources: listsResources(offsetForLeaderEpochResources), reject: rejects(rejectOffsetForLeaderEpoch),
 		},
 		{
-			Key: protocol.KeyAddPartitionsToTxn, By: ByCoordinator, Rest: NotAttempted, serve: serves(h.addPartitionsToTxn),
+			Key: protocol.KeyAddPartitionsToTxn, DecidedBy: ByCoordinator, OnPartialFailure: RestNotAttempted, serve: serves(h.addPartitionsToTxn),
 			resources: listsResources(addPartitionsToTxnResources), reject: rejects(rejectAddPartitionsToTxn),
 		},
 		{
-			Key: protocol.KeyAddOffsetsToTxn, By: ByCoordinator, Rest: LeftOut, serve: serves(h.addOffsetsToTxn),
+			Key: protocol.KeyAddOffsetsToTxn, DecidedBy: ByCoordinator, OnPartialFailure: RestSkipped, serve: serves(h.addOffsetsToTxn),
 			resources: listsResources(addOffsetsToTxnResources),
 			reject:    rejectsWithCode(func(a *protocol.AddOffsetsToTxnResponse) *protocol.Error { return &a.ErrorCode }),
 		},
 		{
-			Key: protocol.KeyEndTxn, By: ByCoordinator, Rest: LeftOut, serve: serves(h.endTxn),
+			Key: protocol.KeyEndTxn, DecidedBy: ByCoordinator, OnPartialFailure: RestSkipped, serve: serves(h.endTxn),
 			resources: listsTransactions(func(m *protocol.EndTxnRequest) []string { return []string{m.TransactionalId} }),
 			reject:    rejectsWithCode(func(a *protocol.EndTxnResponse) *protocol.Error { return &a.ErrorCode }),
 		},
 		{
-			Key: protocol.KeyWriteTxnMarkers, By: ByLeader, Rest: LeftOut, serve: serves(h.writeTxnMarkers),
+			Key: protocol.KeyWriteTxnMarkers, DecidedBy: ByLeader, OnPartialFailure: RestSkipped, serve: serves(h.writeTxnMarkers),
 			resources: listsResources(writeTxnMarkersResources), reject: rejects(rejectWriteTxnMarkers),
 		},
 		{
-			Key: protocol.KeyTxnOffsetCommit, By: ByCoordinator, serve: serves(h.txnOffsetCommit),
+			Key: protocol.KeyTxnOffsetCommit, DecidedBy: ByCoordinator, serve: serves(h.txnOffsetCommit),
 			resources: listsResources(txnOffsetCommitResources), reject: rejects(rejectTxnOffsetCommit),
 		},
 		{
-			Key: protocol.KeyDescribeAcls, By: ByBroker, serve: serves(h.describeACLs), clusterOperation: OperationDescribe,
+			Key: protocol.KeyDescribeAcls, DecidedBy: ByBroker, serve: serves(h.describeACLs), clusterOperation: OperationDescribe,
 			reject: rejectsWithMessage(func(a *protocol.DescribeAclsResponse) (*protocol.Error, *protocol.NullString) {
 				return &a.ErrorCode, &a.ErrorMessage
 			}),
 			Notes: "SECURITY_DISABLED without an authorizer, as in Kafka",
 		},
 		{
-			Key: protocol.KeyCreateAcls, By: ByController, serve: h.serveACLChange, clusterOperation: OperationAlter,
+			Key: protocol.KeyCreateAcls, DecidedBy: ByController, serve: h.serveACLChange, clusterOperation: OperationAlter,
 			errorCode: firstResultCode(
 				func(a *protocol.CreateAclsResponse) []protocol.AclCreationResult { return a.Results },
 				func(row *protocol.AclCreationResult) protocol.Error { return row.ErrorCode },
@@ -154,7 +154,7 @@ func (h *Handlers) table() []Row {
 			Notes: "answered when all brokers in service go by them",
 		},
 		{
-			Key: protocol.KeyDeleteAcls, By: ByController, serve: h.serveACLChange, clusterOperation: OperationAlter,
+			Key: protocol.KeyDeleteAcls, DecidedBy: ByController, serve: h.serveACLChange, clusterOperation: OperationAlter,
 			errorCode: firstResultCode(
 				func(a *protocol.DeleteAclsResponse) []protocol.DeleteAclsFilterResult { return a.FilterResults },
 				func(row *protocol.DeleteAclsFilterResult) protocol.Error { return row.ErrorCode },
@@ -163,12 +163,12 @@ func (h *Handlers) table() []Row {
 			Notes: "answered when no broker in service goes by them",
 		},
 		{
-			Key: protocol.KeyDescribeConfigs, By: ByBroker, serve: servesSliced(h.describeConfigs),
+			Key: protocol.KeyDescribeConfigs, DecidedBy: ByBroker, serve: servesSliced(h.describeConfigs),
 			resources: listsResources(describeConfigsResources), reject: rejects(rejectDescribeConfigs),
 			Notes: "there are no loggers, and no defaults of client metrics, which are kept and have no effect",
 		},
 		{
-			Key: protocol.KeyAlterConfigs, By: ByController, serve: serves(h.alterConfigs), items: alterConfigsItems(),
+			Key: protocol.KeyAlterConfigs, DecidedBy: ByController, serve: serves(h.alterConfigs), items: alterConfigsItems(),
 			resources: listsResources(alterConfigsResources),
 			errorCode: firstResultCode(
 				func(a *protocol.AlterConfigsResponse) []protocol.AlterConfigsResourceResponse { return a.Responses },
@@ -178,19 +178,19 @@ func (h *Handlers) table() []Row {
 			Notes: "topics, brokers and groups, see IncrementalAlterConfigs",
 		},
 		{
-			Key: protocol.KeyDescribeLogDirs, By: ByBroker, Rest: LeftOut, serve: servesSliced(h.describeLogDirs), clusterOperation: OperationDescribe,
+			Key: protocol.KeyDescribeLogDirs, DecidedBy: ByBroker, OnPartialFailure: RestSkipped, serve: servesSliced(h.describeLogDirs), clusterOperation: OperationDescribe,
 			resources: listsResources(describeLogDirsResources),
 			reject:    rejectsWithCode(func(a *protocol.DescribeLogDirsResponse) *protocol.Error { return &a.ErrorCode }),
 			Notes:     "one log directory; the size of the disk is -1",
 		},
 		{
-			Key: protocol.KeySaslAuthenticate, By: ByBroker, serve: serves(h.saslAuthenticate),
+			Key: protocol.KeySaslAuthenticate, DecidedBy: ByBroker, serve: serves(h.saslAuthenticate),
 			reject: rejectsWithMessage(func(a *protocol.SaslAuthenticateResponse) (*protocol.Error, *protocol.NullString) {
 				return &a.ErrorCode, &a.ErrorMessage
 			}),
 		},
 		{
-			Key: protocol.KeyCreatePartitions, By: ByController, serve: serves(h.createPartitions), items: createPartitionsItems(),
+			Key: protocol.KeyCreatePartitions, DecidedBy: ByController, serve: serves(h.createPartitions), items: createPartitionsItems(),
 			resources: listsResources(createPartitionsResources),
 			errorCode: firstResultCode(
 				func(a *protocol.CreatePartitionsResponse) []protocol.CreatePartitionsTopicResult { return a.Results },
@@ -200,18 +200,18 @@ func (h *Handlers) table() []Row {
 			Notes: "at most 10,000 partitions in one request",
 		},
 		{
-			Key: protocol.KeyDeleteGroups, By: ByCoordinator, serve: serves(h.deleteGroups),
+			Key: protocol.KeyDeleteGroups, DecidedBy: ByCoordinator, serve: serves(h.deleteGroups),
 			resources: listsGroups(func(m *protocol.DeleteGroupsRequest) []string { return m.GroupsNames }),
 			reject:    rejects(rejectDeleteGroups),
 		},
 		{
-			Key: protocol.KeyElectLeaders, By: ByController, Rest: LeftOut, serve: h.serveForwarded, clusterOperation: OperationAlter,
+			Key: protocol.KeyElectLeaders, DecidedBy: ByController, OnPartialFailure: RestSkipped, serve: h.serveForwarded, clusterOperation: OperationAlter,
 			resources: listsResources(electLeadersResources),
 			errorCode: topLevelCode(func(a *protocol.ElectLeadersResponse) protocol.Error { return a.ErrorCode }),
 			decide:    decides(decideElectLeaders), reject: rejects(rejectElectLeaders), adapt: adapts(adaptElectLeaders),
 		},
 		{
-			Key: protocol.KeyIncrementalAlterConfigs, By: ByController, serve: serves(h.incrementalAlterConfigs), items: incrementalAlterConfigsItems(),
+			Key: protocol.KeyIncrementalAlterConfigs, DecidedBy: ByController, serve: serves(h.incrementalAlterConfigs), items: incrementalAlterConfigsItems(),
 			resources: listsResources(incrementalAlterConfigsResources),
 			errorCode: firstResultCode(
 				func(a *protocol.IncrementalAlterConfigsResponse) []protocol.IncrementalAlterConfigsResourceResponse {
@@ -223,32 +223,32 @@ func (h *Handlers) table() []Row {
 			Notes: "of brokers, what changes while one runs; Kafka's settings that have no effect here are kept and shown; at most 512 KiB of lists in one request",
 		},
 		{
-			Key: protocol.KeyAlterPartitionReassignments, By: ByController, Rest: LeftOut, serve: h.serveForwarded, clusterOperation: OperationAlter,
+			Key: protocol.KeyAlterPartitionReassignments, DecidedBy: ByController, OnPartialFailure: RestSkipped, serve: h.serveForwarded, clusterOperation: OperationAlter,
 			resources: listsResources(alterPartitionReassignmentsResources),
 			errorCode: topLevelCode(func(a *protocol.AlterPartitionReassignmentsResponse) protocol.Error { return a.ErrorCode }),
 			decide:    decides(decideAlterPartitionReassignments), reject: rejects(rejectAlterPartitionReassignments), applied: appliedWhen(reassignmentsApplied),
 			Notes: "unlike in Kafka a move waits while fewer than `min.insync.replicas` would be in sync afterwards, and fewer than now",
 		},
 		{
-			Key: protocol.KeyListPartitionReassignments, By: ByBroker, Rest: LeftOut, serve: serves(h.listPartitionReassignments), clusterOperation: OperationDescribe,
+			Key: protocol.KeyListPartitionReassignments, DecidedBy: ByBroker, OnPartialFailure: RestSkipped, serve: serves(h.listPartitionReassignments), clusterOperation: OperationDescribe,
 			resources: listsResources(listPartitionReassignmentsResources),
 			reject: rejectsWithMessage(func(a *protocol.ListPartitionReassignmentsResponse) (*protocol.Error, *protocol.NullString) {
 				return &a.ErrorCode, &a.ErrorMessage
 			}),
 		},
 		{
-			Key: protocol.KeyOffsetDelete, By: ByCoordinator, serve: serves(h.offsetDelete),
+			Key: protocol.KeyOffsetDelete, DecidedBy: ByCoordinator, serve: serves(h.offsetDelete),
 			resources: listsResources(offsetDeleteResources),
 			reject:    rejectsWithCode(func(a *protocol.OffsetDeleteResponse) *protocol.Error { return &a.ErrorCode }),
 		},
 		{
-			Key: protocol.KeyDescribeClientQuotas, By: ByBroker, serve: serves(h.describeClientQuotas), clusterOperation: OperationDescribeConfigs,
+			Key: protocol.KeyDescribeClientQuotas, DecidedBy: ByBroker, serve: serves(h.describeClientQuotas), clusterOperation: OperationDescribeConfigs,
 			reject: rejectsWithMessage(func(a *protocol.DescribeClientQuotasResponse) (*protocol.Error, *protocol.NullString) {
 				return &a.ErrorCode, &a.ErrorMessage
 			}),
 		},
 		{
-			Key: protocol.KeyAlterClientQuotas, By: ByController, serve: h.serveForwarded, clusterOperation: OperationAlterConfigs,
+			Key: protocol.KeyAlterClientQuotas, DecidedBy: ByController, serve: h.serveForwarded, clusterOperation: OperationAlterConfigs,
 			errorCode: firstResultCode(
 				func(a *protocol.AlterClientQuotasResponse) []protocol.AlterClientQuotasResponseEntryData {
 					return a.Entries
@@ -259,13 +259,13 @@ func (h *Handlers) table() []Row {
 			Notes: "the answer comes when all brokers in service go by it",
 		},
 		{
-			Key: protocol.KeyDescribeUserScramCredentials, By: ByBroker, serve: serves(h.describeUserScramCredentials), clusterOperation: OperationDescribe,
+			Key: protocol.KeyDescribeUserScramCredentials, DecidedBy: ByBroker, serve: serves(h.describeUserScramCredentials), clusterOperation: OperationDescribe,
 			reject: rejectsWithMessage(func(a *protocol.DescribeUserScramCredentialsResponse) (*protocol.Error, *protocol.NullString) {
 				return &a.ErrorCode, &a.ErrorMessage
 			}),
 		},
 		{
-			Key: protocol.KeyAlterUserScramCredentials, By: ByController, serve: h.alterUserScramCredentials, clusterOperation: OperationAlter,
+			Key: protocol.KeyAlterUserScramCredentials, DecidedBy: ByController, serve: h.alterUserScramCredentials, clusterOperation: OperationAlter,
 			errorCode: firstResultCode(
 				func(a *protocol.AlterUserScramCredentialsResponse) []protocol.AlterUserScramCredentialsResult {
 					return a.Results
@@ -276,92 +276,92 @@ func (h *Handlers) table() []Row {
 			Notes: "the answer comes when all brokers in service know it; connections of removed users end",
 		},
 		{
-			Key: protocol.KeyDescribeQuorum, By: ByController, serve: serves(h.describeQuorum), clusterOperation: OperationDescribe,
+			Key: protocol.KeyDescribeQuorum, DecidedBy: ByController, serve: serves(h.describeQuorum), clusterOperation: OperationDescribe,
 			errorCode: topLevelCode(func(a *protocol.DescribeQuorumResponse) protocol.Error { return a.ErrorCode }),
 			decide:    decides(decideDescribeQuorum), reject: rejects(rejectDescribeQuorum), idempotent: true,
 			Notes: "voters are told with the addresses of their brokers",
 		},
 		{
-			Key: protocol.KeyUpdateFeatures, By: ByController, serve: serves(h.updateFeatures), clusterOperation: OperationAlter,
+			Key: protocol.KeyUpdateFeatures, DecidedBy: ByController, serve: serves(h.updateFeatures), clusterOperation: OperationAlter,
 			errorCode: topLevelCode(func(a *protocol.UpdateFeaturesResponse) protocol.Error { return a.ErrorCode }),
 			decide:    decides(decideUpdateFeatures), reject: rejects(rejectUpdateFeatures), adapt: adapts(adaptUpdateFeatures), applied: appliedWhen(updateFeaturesApplied),
 			Notes: "an error names all features that can't change",
 		},
 		{
-			Key: protocol.KeyDescribeCluster, By: ByBroker, serve: serves(h.describeCluster),
+			Key: protocol.KeyDescribeCluster, DecidedBy: ByBroker, serve: serves(h.describeCluster),
 			reject: rejectsWithMessage(func(a *protocol.DescribeClusterResponse) (*protocol.Error, *protocol.NullString) {
 				return &a.ErrorCode, &a.ErrorMessage
 			}),
 			Notes: "of brokers; listeners of controllers do not serve it",
 		},
 		{
-			Key: protocol.KeyDescribeProducers, By: ByLeader, serve: serves(h.describeProducers),
+			Key: protocol.KeyDescribeProducers, DecidedBy: ByLeader, serve: serves(h.describeProducers),
 			resources: listsResources(describeProducersResources), reject: rejects(rejectDescribeProducers),
 		},
 		{
-			Key: protocol.KeyUnregisterBroker, By: ByController, serve: h.serveForwarded, clusterOperation: OperationAlter,
+			Key: protocol.KeyUnregisterBroker, DecidedBy: ByController, serve: h.serveForwarded, clusterOperation: OperationAlter,
 			errorCode: topLevelCode(func(a *protocol.UnregisterBrokerResponse) protocol.Error { return a.ErrorCode }),
 			decide:    decides(decideUnregisterBroker), reject: rejects(rejectUnregisterBroker), applied: appliedWhen(unregisterBrokerApplied),
 			Notes: "a broker that is still running exits",
 		},
 		{
-			Key: protocol.KeyDescribeTransactions, By: ByCoordinator, serve: serves(h.describeTransactions),
+			Key: protocol.KeyDescribeTransactions, DecidedBy: ByCoordinator, serve: serves(h.describeTransactions),
 			resources: listsTransactions(func(m *protocol.DescribeTransactionsRequest) []string { return m.TransactionalIds }),
 			reject:    rejects(rejectDescribeTransactions),
 		},
 		{
-			Key: protocol.KeyListTransactions, By: ByBroker, serve: serves(h.listTransactions),
+			Key: protocol.KeyListTransactions, DecidedBy: ByBroker, serve: serves(h.listTransactions),
 			reject: rejectsWithCode(func(a *protocol.ListTransactionsResponse) *protocol.Error { return &a.ErrorCode }),
 		},
 		{
-			Key: protocol.KeyConsumerGroupHeartbeat, By: ByCoordinator, Rest: LeftOut, serve: serves(h.consumerGroupHeartbeat),
+			Key: protocol.KeyConsumerGroupHeartbeat, DecidedBy: ByCoordinator, OnPartialFailure: RestSkipped, serve: serves(h.consumerGroupHeartbeat),
 			resources: listsResources(consumerGroupHeartbeatResources),
 			reject: rejectsWithMessage(func(a *protocol.ConsumerGroupHeartbeatResponse) (*protocol.Error, *protocol.NullString) {
 				return &a.ErrorCode, &a.ErrorMessage
 			}),
 		},
 		{
-			Key: protocol.KeyConsumerGroupDescribe, By: ByCoordinator, serve: serves(h.consumerGroupDescribe),
+			Key: protocol.KeyConsumerGroupDescribe, DecidedBy: ByCoordinator, serve: serves(h.consumerGroupDescribe),
 			resources: listsGroups(func(m *protocol.ConsumerGroupDescribeRequest) []string { return m.GroupIds }),
 			reject:    rejects(rejectConsumerGroupDescribe),
 		},
 		{
-			Key: protocol.KeyListConfigResources, By: ByBroker, serve: serves(h.listConfigResources), clusterOperation: OperationDescribeConfigs,
+			Key: protocol.KeyListConfigResources, DecidedBy: ByBroker, serve: serves(h.listConfigResources), clusterOperation: OperationDescribeConfigs,
 			reject: rejectsWithCode(func(a *protocol.ListConfigResourcesResponse) *protocol.Error { return &a.ErrorCode }),
 		},
 		{
-			Key: protocol.KeyDescribeTopicPartitions, By: ByBroker, serve: serves(h.describeTopicPartitions),
+			Key: protocol.KeyDescribeTopicPartitions, DecidedBy: ByBroker, serve: serves(h.describeTopicPartitions),
 			resources: listsResources(describeTopicPartitionsResources), reject: rejects(rejectDescribeTopicPartitions),
 		},
 		{
-			Key: protocol.KeyShareGroupHeartbeat, By: ByCoordinator, Rest: LeftOut, serve: serves(h.shareGroupHeartbeat),
+			Key: protocol.KeyShareGroupHeartbeat, DecidedBy: ByCoordinator, OnPartialFailure: RestSkipped, serve: serves(h.shareGroupHeartbeat),
 			resources: listsResources(shareGroupHeartbeatResources),
 			reject: rejectsWithMessage(func(a *protocol.ShareGroupHeartbeatResponse) (*protocol.Error, *protocol.NullString) {
 				return &a.ErrorCode, &a.ErrorMessage
 			}),
 		},
 		{
-			Key: protocol.KeyShareGroupDescribe, By: ByCoordinator, serve: serves(h.shareGroupDescribe),
+			Key: protocol.KeyShareGroupDescribe, DecidedBy: ByCoordinator, serve: serves(h.shareGroupDescribe),
 			resources: listsGroups(func(m *protocol.ShareGroupDescribeRequest) []string { return m.GroupIds }),
 			reject:    rejects(rejectShareGroupDescribe),
 		},
 		{
-			Key: protocol.KeyShareFetch, By: ByLeader, serve: serves(h.shareFetch),
+			Key: protocol.KeyShareFetch, DecidedBy: ByLeader, serve: serves(h.shareFetch),
 			resources: listsResources(shareFetchResources), reject: rejects(rejectShareFetch),
 			Notes: "a member gets no more records than it asks for; while others wait, it leaves them their part",
 		},
 		{
-			Key: protocol.KeyShareAcknowledge, By: ByLeader, serve: serves(h.shareAcknowledge),
+			Key: protocol.KeyShareAcknowledge, DecidedBy: ByLeader, serve: serves(h.shareAcknowledge),
 			resources: listsResources(shareAcknowledgeResources), reject: rejects(rejectShareAcknowledge),
 		},
 		{
-			Key: protocol.KeyAddRaftVoter, By: ByController, serve: h.serveForwarded, clusterOperation: OperationAlter,
+			Key: protocol.KeyAddRaftVoter, DecidedBy: ByController, serve: h.serveForwarded, clusterOperation: OperationAlter,
 			errorCode: topLevelCode(func(a *protocol.AddRaftVoterResponse) protocol.Error { return a.ErrorCode }),
 			decide:    decides(decideAddRaftVoter), reject: rejects(rejectAddRaftVoter),
 			Notes: "waits up to 20 seconds until the new voter has the metadata",
 		},
 		{
-			Key: protocol.KeyRemoveRaftVoter, By: ByController, serve: h.serveForwarded, clusterOperation: OperationAlter,
+			Key: protocol.KeyRemoveRaftVoter, DecidedBy: ByController, serve: h.serveForwarded, clusterOperation: OperationAlter,
 			errorCode: topLevelCode(func(a *protocol.RemoveRaftVoterResponse) protocol.Error { return a.ErrorCode }),
 			decide:    decides(decideRemoveRaftVoter), reject: rejects(rejectRemoveRaftVoter),
 			Notes: "unlike in Kafka, rejected unless a majority of the remaining voters is live",
@@ -372,7 +372,7 @@ func (h *Handlers) table() []Row {
 		h.shareStateSpec(protocol.KeyDeleteShareGroupState),
 		h.shareStateSpec(protocol.KeyReadShareGroupStateSummary),
 		{
-			Key: protocol.KeyStreamsGroupHeartbeat, By: ByCoordinator, Rest: LeftOut, serve: serves(h.streamsGroupHeartbeat),
+			Key: protocol.KeyStreamsGroupHeartbeat, DecidedBy: ByCoordinator, OnPartialFailure: RestSkipped, serve: serves(h.streamsGroupHeartbeat),
 			resources: listsResources(streamsGroupHeartbeatResources),
 			reject: rejectsWithMessage(func(a *protocol.StreamsGroupHeartbeatResponse) (*protocol.Error, *protocol.NullString) {
 				return &a.ErrorCode, &a.ErrorMessage
@@ -380,23 +380,23 @@ func (h *Handlers) table() []Row {
 			Notes: "no static members, regular expressions, or warm-up tasks, as in Kafka 4.3",
 		},
 		{
-			Key: protocol.KeyStreamsGroupDescribe, By: ByCoordinator, serve: serves(h.streamsGroupDescribe),
+			Key: protocol.KeyStreamsGroupDescribe, DecidedBy: ByCoordinator, serve: serves(h.streamsGroupDescribe),
 			resources: listsGroups(func(m *protocol.StreamsGroupDescribeRequest) []string { return m.GroupIds }),
 			reject:    rejects(rejectStreamsGroupDescribe),
 		},
 		{
-			Key: protocol.KeyDescribeShareGroupOffsets, By: ByCoordinator, serve: serves(h.describeShareGroupOffsets),
+			Key: protocol.KeyDescribeShareGroupOffsets, DecidedBy: ByCoordinator, serve: serves(h.describeShareGroupOffsets),
 			resources: listsResources(describeShareGroupOffsetsResources), reject: rejects(rejectDescribeShareGroupOffsets),
 		},
 		{
-			Key: protocol.KeyAlterShareGroupOffsets, By: ByCoordinator, serve: serves(h.alterShareGroupOffsets),
+			Key: protocol.KeyAlterShareGroupOffsets, DecidedBy: ByCoordinator, serve: serves(h.alterShareGroupOffsets),
 			resources: listsResources(alterShareGroupOffsetsResources),
 			reject: rejectsWithMessage(func(a *protocol.AlterShareGroupOffsetsResponse) (*protocol.Error, *protocol.NullString) {
 				return &a.ErrorCode, &a.ErrorMessage
 			}),
 		},
 		{
-			Key: protocol.KeyDeleteShareGroupOffsets, By: ByCoordinator, serve: serves(h.deleteShareGroupOffsets),
+			Key: protocol.KeyDeleteShareGroupOffsets, DecidedBy: ByCoordinator, serve: serves(h.deleteShareGroupOffsets),
 			resources: listsResources(deleteShareGroupOffsetsResources),
 			reject: rejectsWithMessage(func(a *protocol.DeleteShareGroupOffsetsResponse) (*protocol.Error, *protocol.NullString) {
 				return &a.ErrorCode, &a.ErrorMessage

@@ -5,25 +5,25 @@ import "barnabas/core/protocol"
 // What brokers ask of the controller. Clients can't: only a controller's listener serves it.
 
 // controllerTable returns the requests that nodes alone ask for.
-func controllerTable() []Row {
-	return []Row{
+func controllerTable() []Spec {
+	return []Spec{
 		{
-			Key: protocol.KeyAlterPartition, By: ByController, idempotent: true,
+			Key: protocol.KeyAlterPartition, DecidedBy: ByController, idempotent: true,
 			errorCode: topLevelCode(func(a *protocol.AlterPartitionResponse) protocol.Error { return a.ErrorCode }),
 			reject:    rejects(rejectAlterPartition), decide: decides(decideAlterPartition),
 		},
 		{
-			Key: protocol.KeyBrokerRegistration, By: ByController, idempotent: true,
+			Key: protocol.KeyBrokerRegistration, DecidedBy: ByController, idempotent: true,
 			errorCode: topLevelCode(func(a *protocol.BrokerRegistrationResponse) protocol.Error { return a.ErrorCode }),
-			reject:    rejects(rejectBrokerRegistration), decide: decides(Seat.BrokerRegistration),
+			reject:    rejects(rejectBrokerRegistration), decide: decides(ActiveController.BrokerRegistration),
 		},
 		{
-			Key: protocol.KeyBrokerHeartbeat, By: ByController, idempotent: true,
+			Key: protocol.KeyBrokerHeartbeat, DecidedBy: ByController, idempotent: true,
 			errorCode: topLevelCode(func(a *protocol.BrokerHeartbeatResponse) protocol.Error { return a.ErrorCode }),
-			reject:    rejects(rejectBrokerHeartbeat), decide: decides(Seat.BrokerHeartbeat),
+			reject:    rejects(rejectBrokerHeartbeat), decide: decides(ActiveController.BrokerHeartbeat),
 		},
 		{
-			Key: protocol.KeyAllocateProducerIds, By: ByController, idempotent: true,
+			Key: protocol.KeyAllocateProducerIds, DecidedBy: ByController, idempotent: true,
 			errorCode: topLevelCode(func(a *protocol.AllocateProducerIdsResponse) protocol.Error { return a.ErrorCode }),
 			reject:    rejects(rejectAllocateProducerIDs), decide: decides(decideAllocateProducerIDs),
 		},

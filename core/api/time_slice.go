@@ -59,7 +59,7 @@ func (q *timeSlicer) charge(t *task.Task, rows int) {
 	if t == nil {
 		return
 	}
-	if q.env.Probe.Chance(env.SiteTurn) {
+	if q.env.Probe.Chance(env.BuggifyYieldInRequest) {
 		t.Sleep(q.env.Loop.Now().Add(injectedSliceDelay))
 	}
 	if q.used += rows; q.used >= q.budget {
@@ -86,5 +86,5 @@ func (h *Handlers) needsSlicing(r *wire.Request) bool {
 	case *protocol.DescribeConfigsRequest:
 		rows *= configResourceCost
 	}
-	return rows > h.slicer.budget || h.env.Probe.Chance(env.SiteTurn)
+	return rows > h.slicer.budget || h.env.Probe.Chance(env.BuggifyYieldInRequest)
 }

@@ -41,10 +41,10 @@ func newTxnCoordinator(h *Handlers) *txnCoordinator {
 	o.New = func(s *coordinator.Shard[*txn.Transactions]) *txn.Transactions {
 		options := h.options.Transactions.Transactions
 		options.Version = func() int16 { return h.image().Features.At(metadata.FeatureTransaction) }
-		options.Mark = func(end txn.End, done func()) { t.markers.write(s, end, done) }
+		options.WriteMarkers = func(end txn.Marker, done func()) { t.markers.write(s, end, done) }
 		return txn.New(s, options)
 	}
-	o.Say = func(partition int32, text string) {
+	o.Log = func(partition int32, text string) {
 		h.env.Talk.Say(fmt.Sprintf("transactions in %s-%d: %s", transactionsTopic, partition, text))
 	}
 	t.Coordinator = coordinator.New(h.env, o)
@@ -106,7 +106,7 @@ func (t *txnCoordinator) read(r *wire.Request, o Operation, id string, decide fu
 		reject(err)
 		return
 	}
-	shard.Look(func() { decide(shard.Machine()) })
+	shard.Read(func() { decide(shard.Machine()) })
 }
 
 // txnErrorCode returns the code of an error in a version of a request. Older ones know a replaced producer by another one.

@@ -45,7 +45,7 @@ type openTransaction struct {
 
 // maxOpenTime is how long a transaction may be open.
 func (l *hangingTxnDetector) maxOpenTime() time.Duration {
-	return l.handlers.options.Transactions.Transactions.TimeoutMax + hangingTxnMargin
+	return l.handlers.options.Transactions.Transactions.MaxTimeout + hangingTxnMargin
 }
 
 // run looks again and again, until the broker stops.
@@ -91,7 +91,7 @@ func (l *hangingTxnDetector) abortHanging(t *task.Task) {
 			}
 			known, err := l.handlers.findProducerTxn(t, x.producer)
 			p := l.handlers.replicas.ByNumber(number)
-			if err != nil || l.stopped || p == nil || !p.IsLeader() || p.Log.OpenSince(x.producer) != x.firstOffset {
+			if err != nil || l.stopped || p == nil || !p.IsLeader() || p.Log.TransactionStart(x.producer) != x.firstOffset {
 				continue // it is asked again at the next look
 			}
 			what := fmt.Sprintf("%s-%d: a transaction of producer %d has been open from offset %d on for longer than any may be", p.Topic, p.ID, x.producer, x.firstOffset)
@@ -123,8 +123,8 @@ func (l *hangingTxnDetector) abort(p *replica.Partition, producer int64) {
 	}
 }
 
-// LateTransaction returns for how long the oldest transaction in a partition has been open, if that is longer than any may be, or 0.
-func (h *Handlers) LateTransaction(number storage.LogNumber) (late time.Duration) {
+// HangingTxnAge returns for how long the oldest transaction in a partition has been open, if that is longer than any may be, or 0.
+func (h *Handlers) HangingTxnAge(number storage.LogNumber) (late time.Duration) {
 	for _, x := range h.transactions.hanging.open.At(number) {
 		if age := h.env.Loop.Now().Sub(x.firstSeen); age > h.transactions.hanging.maxOpenTime() {
 			late = max(late, age)
@@ -223,5 +223,5 @@ func (h *Handlers) sendToTxnCoordinator(t *task.Task, broker int32, m protocol.M
 	if peer == nil {
 		return nil, protocol.ErrCoordinatorNotAvailable
 	}
-	return peer.Ask(m, version, hangingTxnQueryTimeout).Wait(t)
+	return peer.Send(m, version, hangingTxnQueryTimeout).Wait(t)
 }

@@ -27,7 +27,7 @@ const (
 type pendingMarkers struct {
 	sender    *markerSender
 	shard     *coordinator.Shard[*txn.Transactions]
-	end       txn.End
+	end       txn.Marker
 	done      func()
 	remaining ordered.Map[string, []int32] // partitions that need one
 	inFlight  int                          // requests without a response yet
@@ -36,8 +36,8 @@ type pendingMarkers struct {
 
 // write calls done when every partition of the transaction has its marker. It goes on for as long as that takes, or until this broker
 // coordinates the transaction no more.
-func (m *markerSender) write(s *coordinator.Shard[*txn.Transactions], end txn.End, done func()) {
-	m.handlers.env.Probe.Sometimes(env.MarkMarkersSent)
+func (m *markerSender) write(s *coordinator.Shard[*txn.Transactions], end txn.Marker, done func()) {
+	m.handlers.env.Probe.Sometimes(env.ProbeMarkersSent)
 	e := &pendingMarkers{sender: m, shard: s, end: end, done: done}
 	for _, topic := range end.Topics {
 		e.remaining.Set(topic.Name, topic.Partitions)
@@ -48,7 +48,7 @@ func (m *markerSender) write(s *coordinator.Shard[*txn.Transactions], end txn.En
 // sendRound asks the leaders of all partitions that are left.
 func (e *pendingMarkers) sendRound() {
 	h := e.sender.handlers
-	if e.isFenced || e.shard.IsOver() {
+	if e.isFenced || e.shard.HasResigned() {
 		return
 	}
 	e.inFlight = 1 // the round itself, until all requests are sent
@@ -128,7 +128,7 @@ func (e *pendingMarkers) sendTo(leader int32, request *protocol.WriteTxnMarkersR
 		h.env.Loop.Later(func() { e.onResponse(nil) })
 		return
 	}
-	peer.Ask(request, writeTxnMarkersVersion, markerTimeout).Then(func(reply *wire.Reply, err error) {
+	peer.Send(request, writeTxnMarkersVersion, markerTimeout).Then(func(reply *wire.Reply, err error) {
 		if err != nil {
 			e.onResponse(nil)
 			return
@@ -149,7 +149,7 @@ func (e *pendingMarkers) onResponse(response *protocol.WriteTxnMarkersResponse) 
 	}
 	if e.inFlight--; e.inFlight > 0 || e.isFenced {
 		if response != nil {
-			e.sender.handlers.env.Probe.Sometimes(env.MarkMarkersHalf)
+			e.sender.handlers.env.Probe.Sometimes(env.ProbeMarkersPartlyWritten)
 		}
 		return
 	}
@@ -162,7 +162,7 @@ func (e *pendingMarkers) onResponse(response *protocol.WriteTxnMarkersResponse) 
 }
 
 func (e *pendingMarkers) finish() {
-	e.sender.handlers.env.Probe.Sometimes(env.MarkMarkersWritten)
+	e.sender.handlers.env.Probe.Sometimes(env.ProbeMarkersWritten)
 	if mutant.On(mutant.EndedNotedLate) {
 		loop := e.sender.handlers.env.Loop
 		loop.At(loop.Now().Add(2*time.Second), e.done)

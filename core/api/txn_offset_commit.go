@@ -23,7 +23,7 @@ func (h *Handlers) txnOffsetCommit(r *wire.Request, m *protocol.TxnOffsetCommitR
 			}
 			response.Topics = append(response.Topics, row)
 		}
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 	}
 	err := h.check(r, OperationWrite, ResourceTransactionalID, m.TransactionalId)
 	if err == nil {
@@ -38,7 +38,7 @@ func (h *Handlers) txnOffsetCommit(r *wire.Request, m *protocol.TxnOffsetCommitR
 	}
 	bytes := h.removeInvalidTxnCommits(r, m, missing)
 	if len(m.Topics) == 0 {
-		r.Answer(missing, nil)
+		r.Respond(missing, nil)
 		return
 	}
 	if bytes > h.options.Groups.CommitBytesMax {
@@ -55,7 +55,7 @@ func (h *Handlers) txnOffsetCommit(r *wire.Request, m *protocol.TxnOffsetCommitR
 		VerifyOnly: r.Header.RequestApiVersion < commitAddsPartitionsSince,
 		Topics:     []protocol.AddPartitionsToTxnTopic{{Name: offsetsTopic, Partitions: []int32{shard.Partition()}}},
 	}
-	ended := shard.EndedOf(m.ProducerId)
+	ended := shard.CompletedTransactions(m.ProducerId)
 	h.verifyTxnPartitions(&within, func(codes []protocol.Error) {
 		if codes[0] != protocol.ErrNone {
 			fail(commitVerificationError(codes[0], r.Header.RequestApiVersion))
@@ -66,31 +66,31 @@ func (h *Handlers) txnOffsetCommit(r *wire.Request, m *protocol.TxnOffsetCommitR
 }
 
 // stageOffsets has the group's state machine keep the offsets until the transaction ends.
-// ended is the shard's EndedOf from before the transaction was verified.
+// ended is the shard's CompletedTransactions from before the transaction was verified.
 func (h *Handlers) stageOffsets(
 	r *wire.Request, m *protocol.TxnOffsetCommitRequest, shard *coordinator.Shard[*group.Groups], bytes, ended int,
 	missing *protocol.TxnOffsetCommitResponse, fail func(error),
 ) {
-	shard.DecideWithin(bytes, func() {
+	shard.DecideTransactional(bytes, func() {
 		if err := shard.CheckProducer(m.ProducerId, m.ProducerEpoch); err != nil {
 			fail(err)
 			return
 		}
 		// A marker that overtook the verification would leave the offsets to the next transaction. From
 		// version 5 on, such a marker has a newer epoch.
-		if r.Header.RequestApiVersion < commitAddsPartitionsSince && shard.EndedOf(m.ProducerId) != ended {
+		if r.Header.RequestApiVersion < commitAddsPartitionsSince && shard.CompletedTransactions(m.ProducerId) != ended {
 			fail(protocol.ErrInvalidTxnState)
 			return
 		}
-		shard.Machine().CommitWithin(m, func(response *protocol.TxnOffsetCommitResponse, err error) {
+		shard.Machine().CommitTxnOffsets(m, func(response *protocol.TxnOffsetCommitResponse, err error) {
 			if err != nil {
 				fail(coordinatorError(err))
 				return
 			}
 			response.Topics = append(response.Topics, missing.Topics...)
-			r.Answer(response, nil)
+			r.Respond(response, nil)
 		})
-		h.env.Probe.Sometimes(env.MarkOffsetsStaged)
+		h.env.Probe.Sometimes(env.ProbeOffsetsStaged)
 	}, func(err error) { fail(coordinatorError(err)) })
 }
 

@@ -94,7 +94,7 @@ func TestMarkerOvertakesOffsetVerification(t *testing.T) {
 	add := &protocol.AddOffsetsToTxnRequest{TransactionalId: "shop", ProducerId: r.producer, GroupId: "billing"}
 	r.expect("AddOffsetsToTxn", add, 3, protocol.ErrNone)
 	r.expect("first offset", r.offsetCommitRequest(0), 3, protocol.ErrNone)
-	r.machine.Disk.Limp(r.machine.Kernel.Now().Add(2*time.Millisecond), 20) // delays the abort marker
+	r.machine.Disk.SlowDown(r.machine.Kernel.Now().Add(2*time.Millisecond), 20) // delays the abort marker
 	r.send(&protocol.EndTxnRequest{TransactionalId: "shop", ProducerId: r.producer}, 3)
 	r.advance(time.Millisecond)
 	late := r.send(r.offsetCommitRequest(0), 3)

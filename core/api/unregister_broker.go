@@ -14,13 +14,13 @@ import (
 //   - BROKER_ID_NOT_REGISTERED: there is no such broker.
 //   - As in Kafka, the broker may still be running or have replicas. A running broker exits.
 func decideUnregisterBroker(
-	s Seat, m *protocol.UnregisterBrokerRequest, done func(*protocol.UnregisterBrokerResponse),
+	s ActiveController, m *protocol.UnregisterBrokerRequest, done func(*protocol.UnregisterBrokerResponse),
 ) {
 	records, response := s.Controller().UnregisterBroker(m)
 	respond := respondOnCommit(m, response, rejectUnregisterBroker, done)
-	s.CommitInPieces(records, func(err error) {
+	s.CommitInBatches(records, func(err error) {
 		if err == nil && response.ErrorCode == protocol.ErrNone {
-			s.Tell([]string{fmt.Sprintf("broker %d was unregistered", m.BrokerId)})
+			s.LogChanges([]string{fmt.Sprintf("broker %d was unregistered", m.BrokerId)})
 		}
 		respond(err)
 	})

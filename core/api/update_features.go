@@ -23,7 +23,7 @@ func (h *Handlers) updateFeatures(r *wire.Request, m *protocol.UpdateFeaturesReq
 				return protocol.UpdatableFeatureResult{Feature: u.Feature}
 			})
 		}
-		h.specs.Of(m).Answer(r, a)
+		h.specs.Of(m).Respond(r, a)
 	})
 }
 
@@ -35,7 +35,7 @@ func (h *Handlers) updateFeatures(r *wire.Request, m *protocol.UpdateFeaturesReq
 //   - A level is refused while a registered broker does not know it.
 //   - Only with a downgrade does a level fall. That of metadata.version falls only as far as its records are the same.
 //   - kraft.version is carried out by the quorum, before all others.
-func decideUpdateFeatures(s Seat, m *protocol.UpdateFeaturesRequest, done func(*protocol.UpdateFeaturesResponse)) {
+func decideUpdateFeatures(s ActiveController, m *protocol.UpdateFeaturesRequest, done func(*protocol.UpdateFeaturesResponse)) {
 	records, raise, response := s.Controller().UpdateFeatures(m, controller.KRaft{Level: s.Quorum().KRaftVersion(), Check: s.Quorum().CheckKRaftVersion})
 	finish := respondOnCommit(m, response, rejectUpdateFeatures, done)
 	logAndFinish := func(err error) {
@@ -44,7 +44,7 @@ func decideUpdateFeatures(s Seat, m *protocol.UpdateFeaturesRequest, done func(*
 			for _, u := range m.FeatureUpdates {
 				lines = append(lines, fmt.Sprintf("the cluster has %s=%d now", u.Feature, u.MaxVersionLevel))
 			}
-			s.Tell(lines)
+			s.LogChanges(lines)
 		}
 		finish(err)
 	}

@@ -21,7 +21,7 @@ func (writeStateAPI) listCalls(m protocol.Message) (all []stateCall) {
 		for _, p := range t.Partitions {
 			all = append(all, newStateCall(request.GroupId, t.TopicId, p.Partition, share.State{
 				Epoch: p.StateEpoch, LeaderEpoch: p.LeaderEpoch, Start: record.Offset(p.StartOffset),
-				Done: p.DeliveryCompleteCount, Batches: decodeStateBatches(p.StateBatches),
+				CompleteCount: p.DeliveryCompleteCount, Batches: decodeStateBatches(p.StateBatches),
 			}))
 		}
 	}
@@ -30,7 +30,7 @@ func (writeStateAPI) listCalls(m protocol.Message) (all []stateCall) {
 
 func (writeStateAPI) newRequest(c *stateCall) (protocol.Message, int16) {
 	p := protocol.WriteShareGroupStatePartitionData{
-		Partition: c.key.Partition, StateEpoch: c.Epoch, LeaderEpoch: c.LeaderEpoch, StartOffset: int64(c.Start), DeliveryCompleteCount: c.Done,
+		Partition: c.key.Partition, StateEpoch: c.Epoch, LeaderEpoch: c.LeaderEpoch, StartOffset: int64(c.Start), DeliveryCompleteCount: c.CompleteCount,
 		StateBatches: encodeStateBatches[protocol.WriteShareGroupStateStateBatch](c.Batches),
 	}
 	return &protocol.WriteShareGroupStateRequest{GroupId: c.key.Group, Topics: []protocol.WriteStateData{{
@@ -38,7 +38,7 @@ func (writeStateAPI) newRequest(c *stateCall) (protocol.Message, int16) {
 	}}}, 1
 }
 
-func (writeStateAPI) execute(s *share.States, c *stateCall, reply func(stateReply)) {
+func (writeStateAPI) execute(s *share.Coordinator, c *stateCall, reply func(stateReply)) {
 	s.Write(c.key, &c.State, func(err error) { reply(stateReply{err: err}) })
 }
 

@@ -25,7 +25,7 @@ func (h *Handlers) writeTxnMarkers(r *wire.Request, m *protocol.WriteTxnMarkersR
 		h.reject(r, protocol.ErrClusterAuthorizationFailed)
 		return
 	}
-	h.writeMarkers(m, func(response *protocol.WriteTxnMarkersResponse) { r.Answer(response, nil) })
+	h.writeMarkers(m, func(response *protocol.WriteTxnMarkersResponse) { r.Respond(response, nil) })
 }
 
 func rejectWriteTxnMarkers(m *protocol.WriteTxnMarkersRequest, err error) *protocol.WriteTxnMarkersResponse {
@@ -92,7 +92,7 @@ func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, inde
 		done(err)
 		return
 	}
-	if mutant.On(mutant.MarkerRepeatAnsweredEarly) && p.Log.OpenSince(m.ProducerId) < 0 {
+	if mutant.On(mutant.MarkerRepeatAnsweredEarly) && p.Log.TransactionStart(m.ProducerId) < 0 {
 		done(nil)
 		return
 	}
@@ -101,11 +101,11 @@ func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, inde
 	at, err := p.Append(batch, header, replica.AcksAll)
 	switch {
 	case errors.Is(err, storage.ErrBusy):
-		p.AwaitRoom(func() { h.writeMarker(m, topic, index, done) })
+		p.AwaitJournalSpace(func() { h.writeMarker(m, topic, index, done) })
 	case err != nil:
 		done(err)
 	default:
-		h.env.Probe.Sometimes(env.MarkMarkerAppended)
+		h.env.Probe.Sometimes(env.ProbeMarkerAppended)
 		p.Await(at, replica.AcksAll, replica.NewWait(done))
 	}
 }
@@ -117,17 +117,17 @@ func (h *Handlers) completeGroupTxn(m *protocol.WritableTxnMarker, partition int
 		done(protocol.ErrNotLeaderOrFollower) // as in Kafka, also while the groups are being loaded
 		return
 	}
-	shard.DecideWithin(offsetRecordBytes, func() {
-		if err := shard.CheckEnd(m.ProducerId, m.ProducerEpoch, m.CoordinatorEpoch, int16(m.TransactionVersion)); err != nil {
+	shard.DecideTransactional(offsetRecordBytes, func() {
+		if err := shard.CheckMarker(m.ProducerId, m.ProducerEpoch, m.CoordinatorEpoch, int16(m.TransactionVersion)); err != nil {
 			done(err)
 			return
 		}
 		if err := shard.Machine().EndTransaction(m.ProducerId, marker.Committed); err != nil {
 			h.env.Talk.Say(fmt.Sprintf("an offset of a transaction is passed over: %v", err))
 		}
-		shard.End(m.ProducerId, m.ProducerEpoch, marker)
-		h.env.Probe.Sometimes(env.MarkMarkerAppended)
-		shard.Answer(done)
+		shard.AppendMarker(m.ProducerId, m.ProducerEpoch, marker)
+		h.env.Probe.Sometimes(env.ProbeMarkerAppended)
+		shard.Respond(done)
 	}, done)
 }
 

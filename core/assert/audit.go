@@ -14,13 +14,13 @@ type Audit struct {
 	component string
 }
 
-// Of has what is found from now on be said of a part of the broker.
-func (a *Audit) Of(part string) *Audit {
+// For has what is found from now on be said of a part of the broker.
+func (a *Audit) For(part string) *Audit {
 	a.component = part
 	return a
 }
 
-// Wrong notes that something does not fit.
-func (a *Audit) Wrong(format string, args ...any) {
+// Failf notes that something does not fit.
+func (a *Audit) Failf(format string, args ...any) {
 	a.Found = append(a.Found, a.component+": "+fmt.Sprintf(format, args...))
 }

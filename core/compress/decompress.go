@@ -5,8 +5,8 @@ import "io"
 // maxDecompressedBytes bounds what Opened returns.
 const maxDecompressedBytes = 64 << 20
 
-// Opened returns records uncompressed: those given, if they are.
-func Opened(codec int, records []byte) ([]byte, error) {
+// Decompress returns records uncompressed: those given, if they are.
+func Decompress(codec int, records []byte) ([]byte, error) {
 	if codec == 0 {
 		return records, nil
 	}

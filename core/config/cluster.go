@@ -88,8 +88,8 @@ func (s *Settings) IsVoter() bool {
 // IsBroker says whether this node keeps records. One that has a listener for clients does, whatever its roles are called.
 func (s *Settings) IsBroker() bool { return len(s.listeners) > 0 }
 
-// AmongVoters returns the settings of a node in a cluster with so many voters: new topics get as many replicas, up to three, unless that is set.
-func (s *Settings) AmongVoters(voters int) *Settings {
+// WithVoterCount returns the settings of a node in a cluster with so many voters: new topics get as many replicas, up to three, unless that is set.
+func (s *Settings) WithVoterCount(voters int) *Settings {
 	i := rowIndex("default.replication.factor")
 	factor := int64(max(1, min(maxDefaultReplicas, voters)))
 	if s.values[i].isExplicit || s.values[i].number == factor {
@@ -103,8 +103,8 @@ func (s *Settings) AmongVoters(voters int) *Settings {
 	return &now
 }
 
-// Meeting returns the listeners to open for other voters.
-func (s *Settings) Meeting() []Listener { return slices.Clone(s.controllerListeners) }
+// ControllerListeners returns the listeners to open for other voters.
+func (s *Settings) ControllerListeners() []Listener { return slices.Clone(s.controllerListeners) }
 
 // ControllerListener returns the listener where this node reaches controllers: the first one that is named for them, which it may not open
 // itself. Its address is the others'.

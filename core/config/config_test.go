@@ -237,7 +237,7 @@ func TestGetters(t *testing.T) {
 	s := Defaults()
 	if got := fmt.Sprintln(
 		s.Int("node.id"), s.Long("journal.max.bytes"), s.Duration("replica.fetch.wait.max.ms"), s.Bool("delete.topic.enable"),
-		s.String("durability"), s.List("log.dirs"), s.Folder(), s.ListenAddresses(), s.Origin("node.id"),
+		s.String("durability"), s.List("log.dirs"), s.DataDir(), s.ListenAddresses(), s.Origin("node.id"),
 	); got != "1 1073741824 500ms true fsync [barnabas-data] barnabas-data [localhost:9092] default\n" {
 		t.Error(got)
 	}
@@ -269,7 +269,7 @@ func TestTable(t *testing.T) {
 	if blockBytes != env.BlockBytes {
 		t.Error("blockBytes differs from env.BlockBytes")
 	}
-	if !slices.IsSorted(WithoutEffect()) || !slices.IsSortedFunc(topicTable, func(a, b TopicRow) int { return strings.Compare(a.Name, b.Name) }) {
+	if !slices.IsSorted(IgnoredConfigs()) || !slices.IsSortedFunc(topicTable, func(a, b TopicRow) int { return strings.Compare(a.Name, b.Name) }) {
 		t.Error("a list of names is not sorted")
 	}
 	seen := map[string]bool{}
@@ -325,7 +325,7 @@ func TestDrawnSettingsAreValid(t *testing.T) {
 			return
 		}
 		ran++
-		drawn := Draw(func(name string, n int) int { return min(chosen[name], n-1) })
+		drawn := RandomPairs(func(name string, n int) int { return min(chosen[name], n-1) })
 		if _, warnings, err := Parse(drawn); err != nil || warnings != nil {
 			t.Fatalf("%v %q of %v", err, warnings, drawn)
 		}

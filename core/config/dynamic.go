@@ -34,14 +34,14 @@ func IsDynamic(name string) bool {
 // HasEffect says whether a setting has an effect here; the others are Kafka's. of is the type of what has the setting.
 func HasEffect(of int8, name string) bool {
 	switch of {
-	case OfTopic:
+	case ResourceTopic:
 		row, ok := FindTopic(name)
 		return ok && row.Effect
-	case OfBroker:
+	case ResourceBroker:
 		_, _, isOfListener := splitListenerOverride(name)
 		_, _, isJAAS := splitJAASName(name)
 		return findRow(name) >= 0 || isOfListener || isJAAS
-	case OfGroup:
+	case ResourceGroup:
 		_, ok := findGroup(name)
 		return ok
 	}
@@ -166,8 +166,8 @@ func IsKnown(name string) bool { return findRow(name) >= 0 || isIgnored(name) }
 // IsDescribed reports whether Describe and DescribeDefaults cover the broker config.
 func IsDescribed(name string) bool { return findRow(name) >= 0 }
 
-// Words returns the words of a broker's list, or none.
-func (s *Settings) Words(name string) []string {
+// ListValues returns the words of a broker's list, or none.
+func (s *Settings) ListValues(name string) []string {
 	if i := findRow(name); i >= 0 {
 		return slices.Clone(s.values[i].list)
 	}

@@ -41,15 +41,15 @@ var imagePrefixes = []string{
 	"CONTROLLER_", "PRINCIPAL_", "CREATE_TOPIC_POLICY_", "ALTER_CONFIG_POLICY_",
 }
 
-// WarnOfKafkas names the variables that would give a setting in Kafka's container images: who moves from one finds a broker that
+// WarnKafkaVariables names the variables that would give a setting in Kafka's container images: who moves from one finds a broker that
 // listens elsewhere, and nothing that says why. Others beginning alike, as KAFKA_HOME, are no settings. The text is empty if there
 // is none.
-func WarnOfKafkas(variables []string) Warning {
+func WarnKafkaVariables(variables []string) Warning {
 	var names []string
 	for _, variable := range variables {
 		name, _, _ := strings.Cut(variable, "=")
 		rest, kafkas := strings.CutPrefix(name, kafkaPrefix)
-		if kafkas && (HasEffect(OfBroker, configNameOf(rest)) || hasAnyPrefix(rest, imagePrefixes)) {
+		if kafkas && (HasEffect(ResourceBroker, configNameOf(rest)) || hasAnyPrefix(rest, imagePrefixes)) {
 			names = append(names, name)
 		}
 	}

@@ -89,10 +89,10 @@ func (s *Settings) mechanismsInUse(l Listener) (mechanisms []string) {
 		mechanisms = slices.Clone(s.Mechanisms(l.Name))
 	}
 	if l.Name == s.ControllerListener().Name {
-		mechanisms = append(mechanisms, s.String(ToControllers))
+		mechanisms = append(mechanisms, s.String(ControllerMechanism))
 	}
 	if len(s.listeners) > 0 && l.Name == s.listeners[s.interBroker].Name {
-		mechanisms = append(mechanisms, s.String(BetweenBrokers))
+		mechanisms = append(mechanisms, s.String(InterBrokerMechanism))
 	}
 	return slices.DeleteFunc(slices.Clone(allMechanisms), func(m string) bool { return !slices.Contains(mechanisms, m) })
 }

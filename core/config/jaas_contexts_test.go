@@ -74,7 +74,7 @@ func TestIgnoredJAASOptionsAreWarnings(t *testing.T) {
 func TestBrokerOnlyNodeAuthenticatesToTheController(t *testing.T) {
 	node := []string{
 		"process.roles=broker", "node.id=2", "controller.quorum.voters=1@c:9093", "controller.listener.names=CONTROLLER",
-		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT", ToControllers + "=PLAIN",
+		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT", ControllerMechanism + "=PLAIN",
 	}
 	const name = "listener.name.controller.plain.sasl.jaas.config"
 	module := plainModule + ` required username="node" password="secret";`
@@ -83,7 +83,7 @@ func TestBrokerOnlyNodeAuthenticatesToTheController(t *testing.T) {
 		if err != nil || warnings != nil {
 			t.Fatal(err, warnings)
 		}
-		if got := *s.Login(s.ControllerListener(), ToControllers); got != (Login{Mechanism: "PLAIN", User: "node", Password: "secret"}) {
+		if got := *s.Login(s.ControllerListener(), ControllerMechanism); got != (Login{Mechanism: "PLAIN", User: "node", Password: "secret"}) {
 			t.Errorf("got %+v", got)
 		}
 	}

@@ -101,17 +101,19 @@ func (s *Settings) mechanismValue(listener, mechanism, name string) value {
 	return s.listenerValue(listener, name)
 }
 
-// Of returns the listener's own value of a config, or else the broker's. The config must exist.
-func (s *Settings) Of(listener, name string) string { return s.listenerValue(listener, name).text }
+// ListenerValue returns the listener's own value of a config, or else the broker's. The config must exist.
+func (s *Settings) ListenerValue(listener, name string) string {
+	return s.listenerValue(listener, name).text
+}
 
-// HasOwn reports whether the listener overrides the config.
-func (s *Settings) HasOwn(listener, name string) bool {
+// HasOverride reports whether the listener overrides the config.
+func (s *Settings) HasOverride(listener, name string) bool {
 	return s.findOverride(listener, rowIndex(name)) != nil
 }
 
-// OwnInt returns the listener's own value of a config of type Int, if it has one.
-func (s *Settings) OwnInt(listener, name string) (n int, ok bool) {
-	return int(s.listenerValue(listener, name).number), s.HasOwn(listener, name)
+// OverrideInt returns the listener's own value of a config of type Int, if it has one.
+func (s *Settings) OverrideInt(listener, name string) (n int, ok bool) {
+	return int(s.listenerValue(listener, name).number), s.HasOverride(listener, name)
 }
 
 // AllListeners returns one entry for each listener name that this node opens or dials. The

@@ -9,8 +9,8 @@ import (
 
 // OffsetReset is where a share group begins to read a partition.
 type OffsetReset struct {
-	Earliest bool
-	Back     time.Duration // 0, unless it begins with what is not older than that
+	Earliest   bool
+	ByDuration time.Duration // 0, unless it begins with what is not older than that
 }
 
 const byDuration = "by_duration:"
@@ -20,7 +20,7 @@ func parseOffsetReset(text string) (OffsetReset, error) {
 	switch back, timed := strings.CutPrefix(text, byDuration); {
 	case timed:
 		d, err := parseISODuration(back)
-		return OffsetReset{Back: d}, err
+		return OffsetReset{ByDuration: d}, err
 	case text == "earliest":
 		return OffsetReset{Earliest: true}, nil
 	case text == "latest":

@@ -70,7 +70,7 @@ func HasPlaceholder(value string, declared []string) bool {
 func (s *Settings) checkResolved(pairs []Pair) error {
 	var errs []error
 	for _, p := range effectivePairs(pairs) {
-		if p.Origin.Reference == "" && HasPlaceholder(p.Value, s.List(ProvidersConfig)) && HasEffect(OfBroker, p.Name) {
+		if p.Origin.Reference == "" && HasPlaceholder(p.Value, s.List(ProvidersConfig)) && HasEffect(ResourceBroker, p.Name) {
 			errs = append(errs, fmt.Errorf("%s (%v) %w", p.Name, p.Origin, errUnresolved))
 		}
 	}
@@ -91,7 +91,7 @@ func readPair(rule Rule, p Pair) (value, error) {
 	case err == nil:
 		return v, nil
 	case p.Origin.Reference != "":
-		return v, fmt.Errorf("%s=%s (%v) resolves to an invalid value; want %s", p.Name, p.Origin.Reference, p.Origin, rule.Takes())
+		return v, fmt.Errorf("%s=%s (%v) resolves to an invalid value; want %s", p.Name, p.Origin.Reference, p.Origin, rule.ValidValues())
 	}
 	return v, fmt.Errorf("%s=%s (%v) %w", p.Name, v.text, p.Origin, err)
 }

@@ -1,9 +1,9 @@
 package config
 
-// Draw returns settings for a simulated broker. choose picks one of n values for the setting called name.
+// RandomPairs returns settings for a simulated broker. choose picks one of n values for the setting called name.
 //
 // Sizes are drawn one by one, so that every row has its own key, and then lowered to what the others allow.
-func Draw(choose func(name string, n int) int) []Pair {
+func RandomPairs(choose func(name string, n int) int) []Pair {
 	var pairs []Pair
 	for _, row := range brokerTable {
 		if n := len(row.Simulation); n > 0 {
@@ -12,6 +12,6 @@ func Draw(choose func(name string, n int) int) []Pair {
 			})
 		}
 	}
-	Settle(pairs)
+	ClampSizes(pairs)
 	return pairs
 }

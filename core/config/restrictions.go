@@ -150,7 +150,7 @@ func IsIgnoredRestriction(name, value string) bool {
 	if p, _ := findPlugin(name); p != nil {
 		return p.check(value) != nil
 	}
-	return strings.HasPrefix(name, listenerNamePrefix) && HasEffect(OfBroker, name) && !IsDynamic(name)
+	return strings.HasPrefix(name, listenerNamePrefix) && HasEffect(ResourceBroker, name) && !IsDynamic(name)
 }
 
 // trustConfigs decide which TLS clients a listener accepts.
@@ -167,7 +167,7 @@ func (s *Settings) CheckDynamicRestriction(broker, name, value string) error {
 		}
 		return nil
 	}
-	if !HasEffect(OfBroker, name) {
+	if !HasEffect(ResourceBroker, name) {
 		return nil
 	}
 	scope, base := splitScope(name)
@@ -188,7 +188,7 @@ func (s *Settings) CheckDynamicRestriction(broker, name, value string) error {
 	// A restarted controller accepts connections before it has read the metadata.
 	case isTLS && containsFold(s.List("controller.listener.names"), scope):
 		problem = "belongs to a controller listener, which opens before dynamic configs are known; " + inPlace
-	case scope == "" && controller.Protocol.HasTLS() && slices.Contains(trustConfigs, base) && !s.HasOwn(controller.Name, base):
+	case scope == "" && controller.Protocol.HasTLS() && slices.Contains(trustConfigs, base) && !s.HasOverride(controller.Name, base):
 		problem = "also applies to the controller listener, which opens before dynamic configs are known; " +
 			"prefix it with " + listenerNamePrefix + "LISTENER., " + inPlace
 	default:

@@ -178,7 +178,7 @@ func TestControllerListenerNamedAfterAProtocol(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if opened, dialed := s.Meeting()[0].Protocol, s.ControllerListener().Protocol; opened != want || dialed != want {
+		if opened, dialed := s.ControllerListeners()[0].Protocol, s.ControllerListener().Protocol; opened != want || dialed != want {
 			t.Errorf("%s: opens %s and dials %s, want %s", name, opened, dialed, want)
 		}
 	}
@@ -204,7 +204,7 @@ func TestConfigOfMissingListenerIsNotShownAsInForce(t *testing.T) {
 
 func TestSessionLifetimes(t *testing.T) {
 	s, _, err := Parse(pairs("listeners=IN://:1,OUT://:2", "listener.security.protocol.map=IN:SASL_SSL,OUT:SASL_SSL",
-		"sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256", BetweenBrokers+"=PLAIN", "admin.password=x",
+		"sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256", InterBrokerMechanism+"=PLAIN", "admin.password=x",
 		"listener.name.in.plain.sasl.jaas.config="+loginModules["PLAIN"]+` required username=node password=x user_node=x user_ann=y;`,
 		"connections.max.reauth.ms=3000", "listener.name.out.connections.max.reauth.ms=2000",
 		"listener.name.out.plain.connections.max.reauth.ms=1000"))

@@ -30,8 +30,8 @@ const (
 	gib        = 1 << 30
 )
 
-// DefaultFolder is the data folder when nothing else is given, in the folder the broker was started in.
-const DefaultFolder = "barnabas-data"
+// DefaultDataDir is the data folder when nothing else is given, in the folder the broker was started in.
+const DefaultDataDir = "barnabas-data"
 
 // brokerTable is all rows, ordered by theme.
 var brokerTable = slices.Concat(
@@ -48,7 +48,7 @@ var brokerRows = []Row{
 		Meaning: "this broker's number in its cluster",
 	},
 	{
-		Name: "log.dirs", Alias: "log.dir", Rule: Rule{Type: List}, Default: DefaultFolder,
+		Name: "log.dirs", Alias: "log.dir", Rule: Rule{Type: List}, Default: DefaultDataDir,
 		Meaning: "the data folder (one, for now)",
 	},
 	{
@@ -275,5 +275,5 @@ func knownNames() []string {
 			all = append(all, r.Alias)
 		}
 	}
-	return append(all, WithoutEffect()...)
+	return append(all, IgnoredConfigs()...)
 }

@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// Word names the type, as Kafka's documentation does where it has it.
-func (t Type) Word() string {
+// Name names the type, as Kafka's documentation does where it has it.
+func (t Type) Name() string {
 	return [...]string{"int", "long", "ms", "boolean", "string", "list", "one of", "decimal", "double", "short", "double", "class", "password", "unknown"}[t]
 }
 
-// Takes says in words which texts the rule takes.
-func (r Rule) Takes() string {
+// ValidValues says in words which texts the rule takes.
+func (r Rule) ValidValues() string {
 	switch r.Type {
 	case Int, Long, Duration:
 		return r.describeRange()
@@ -50,8 +50,8 @@ func (r Rule) describeRange() string {
 	return text
 }
 
-// WithoutEffect returns the names of Kafka's broker settings that nothing here reads, in ascending order.
-func WithoutEffect() []string {
+// IgnoredConfigs returns the names of Kafka's broker settings that nothing here reads, in ascending order.
+func IgnoredConfigs() []string {
 	all := make([]string, len(ignoredConfigs))
 	for i, row := range ignoredConfigs {
 		all[i] = row.name

@@ -103,8 +103,8 @@ func (s *Settings) Login(l Listener, mechanism string) *Login {
 
 // The settings that say how nodes log in to each other.
 const (
-	BetweenBrokers = "sasl.mechanism.inter.broker.protocol"
-	ToControllers  = "sasl.mechanism.controller.protocol"
+	InterBrokerMechanism = "sasl.mechanism.inter.broker.protocol"
+	ControllerMechanism  = "sasl.mechanism.controller.protocol"
 )
 
 // checkSASL refuses ways to log in that are not here, where they would count.
@@ -116,10 +116,10 @@ func (s *Settings) checkSASL() error {
 		}
 	}
 	if len(s.listeners) > 0 && s.isCluster() {
-		errs = append(errs, s.checkNodeCredentials(s.listeners[s.interBroker], BetweenBrokers))
+		errs = append(errs, s.checkNodeCredentials(s.listeners[s.interBroker], InterBrokerMechanism))
 	}
 	if s.isCluster() || len(s.voters) == 1 && !s.IsVoter() {
-		errs = append(errs, s.checkNodeCredentials(s.ControllerListener(), ToControllers))
+		errs = append(errs, s.checkNodeCredentials(s.ControllerListener(), ControllerMechanism))
 	}
 	return errors.Join(errs...)
 }
@@ -171,14 +171,14 @@ func (s *Settings) SessionMax(l Listener, mechanism, user string) time.Duration 
 		login := s.Login(on, mechanismConfig)
 		return on.Name == l.Name && login != nil && login.User == user && login.Password != ""
 	}
-	if user == Administrator && s.AdminPassword() != "" || isNode(s.ControllerListener(), ToControllers) ||
-		len(s.listeners) > 0 && isNode(s.listeners[s.interBroker], BetweenBrokers) {
+	if user == Administrator && s.AdminPassword() != "" || isNode(s.ControllerListener(), ControllerMechanism) ||
+		len(s.listeners) > 0 && isNode(s.listeners[s.interBroker], InterBrokerMechanism) {
 		return 0
 	}
 	return milliseconds(s.mechanismValue(l.Name, mechanism, "connections.max.reauth.ms").number)
 }
 
-// StrangersBytesMax returns how long a request on a listener may be before the client has logged in.
-func (s *Settings) StrangersBytesMax(listener string) int {
+// MaxUnauthenticatedBytes returns how long a request on a listener may be before the client has logged in.
+func (s *Settings) MaxUnauthenticatedBytes(listener string) int {
 	return int(s.listenerValue(listener, "sasl.server.max.receive.size").number)
 }

@@ -20,9 +20,9 @@ const (
 	fileScheme = "file:"
 )
 
-// Tokens say which tokens a listener takes.
-type Tokens struct {
-	Keys      string                   // the URL of the JWKS: https://, http:// or file:
+// OAuth say which tokens a listener takes.
+type OAuth struct {
+	JWKSURL   string                   // the URL of the JWKS: https://, http:// or file:
 	Refresh   time.Duration            // how often the JWKS is fetched over HTTP
 	TLS       func(name string) string // the ssl.* options of the JAAS config, for the connection to the JWKS endpoint
 	Audiences []string                 // each is for one of these
@@ -31,8 +31,8 @@ type Tokens struct {
 	Skew      time.Duration // between clocks
 }
 
-// Tokens returns which tokens the listener takes. ok is false if it takes none.
-func (s *Settings) Tokens(l Listener) (t Tokens, ok bool) {
+// OAuth returns which tokens the listener takes. ok is false if it takes none.
+func (s *Settings) OAuth(l Listener) (t OAuth, ok bool) {
 	if l.Address == "" || !usesOAuth(s, l) {
 		return t, false
 	}
@@ -43,8 +43,8 @@ func (s *Settings) Tokens(l Listener) (t Tokens, ok bool) {
 			module = j.module
 		}
 	}
-	return Tokens{
-		Keys: of(jwksURLConfig).text, Refresh: milliseconds(of(jwksRefreshConfig).number), TLS: module.option,
+	return OAuth{
+		JWKSURL: of(jwksURLConfig).text, Refresh: milliseconds(of(jwksRefreshConfig).number), TLS: module.option,
 		Audiences: of(audienceConfig).list, Issuer: of(issuerConfig).text, Subject: of("sasl.oauthbearer.sub.claim.name").text,
 		Skew: time.Duration(of("sasl.oauthbearer.clock.skew.seconds").number) * time.Second,
 	}, true
@@ -53,8 +53,8 @@ func (s *Settings) Tokens(l Listener) (t Tokens, ok bool) {
 // warnPlainJWKS warns of keys that are fetched from another machine without TLS.
 func (s *Settings) warnPlainJWKS() (warnings []Warning) {
 	for _, l := range s.AllListeners() {
-		t, _ := s.Tokens(l)
-		rest, isPlain := strings.CutPrefix(t.Keys, "http://")
+		t, _ := s.OAuth(l)
+		rest, isPlain := strings.CutPrefix(t.JWKSURL, "http://")
 		authority, _, _ := strings.Cut(rest, "/")
 		if host, _ := splitHostPort(authority); isPlain && !isLoopback(host) {
 			warnings = append(warnings, Warning("listener "+l.Name+" fetches "+jwksURLConfig+

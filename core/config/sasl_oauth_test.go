@@ -22,12 +22,12 @@ func TestKafkasSettingsOfTokensAreRead(t *testing.T) {
 	if err != nil || len(warnings) > 0 {
 		t.Fatal(err, warnings)
 	}
-	got, takes := s.Tokens(s.Listeners()[0])
-	if !takes || got.Keys != "file:/etc/keys.json" || !slices.Equal(got.Audiences, []string{"kafka", "web"}) || got.Issuer != "https://login.example.com" ||
+	got, takes := s.OAuth(s.Listeners()[0])
+	if !takes || got.JWKSURL != "file:/etc/keys.json" || !slices.Equal(got.Audiences, []string{"kafka", "web"}) || got.Issuer != "https://login.example.com" ||
 		got.Subject != "sub" || got.Skew != 5*time.Second {
 		t.Errorf("%+v, %v", got, takes)
 	}
-	if _, takes := Defaults().Tokens(Defaults().Listeners()[0]); takes {
+	if _, takes := Defaults().OAuth(Defaults().Listeners()[0]); takes {
 		t.Error("tokens are taken by default")
 	}
 }
@@ -70,7 +70,7 @@ func TestTokenConfigsOfOneMechanism(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, _ := s.Tokens(s.Listeners()[0]); !slices.Equal(got.Audiences, []string{"partners"}) {
+	if got, _ := s.OAuth(s.Listeners()[0]); !slices.Equal(got.Audiences, []string{"partners"}) {
 		t.Errorf("audiences: got %q, want partners", got.Audiences)
 	}
 	if len(warnings) != 1 || !strings.Contains(string(warnings[0]), "without TLS") {

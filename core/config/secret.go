@@ -7,11 +7,11 @@ import "strings"
 
 // What has settings, by Kafka's numbers.
 const (
-	OfTopic         int8 = 2
-	OfBroker        int8 = 4
-	OfBrokerLogger  int8 = 8
-	OfClientMetrics int8 = 16
-	OfGroup         int8 = 32
+	ResourceTopic         int8 = 2
+	ResourceBroker        int8 = 4
+	ResourceBrokerLogger  int8 = 8
+	ResourceClientMetrics int8 = 16
+	ResourceGroup         int8 = 32
 )
 
 // redacted stands where a secret would.
@@ -28,8 +28,8 @@ func (r Row) redact(text string) string {
 	return text
 }
 
-// Shown returns the value of a setting as anybody may see it. of is the type of what has the setting.
-func Shown(of int8, name, value string) string {
+// Redact returns the value of a setting as anybody may see it. of is the type of what has the setting.
+func Redact(of int8, name, value string) string {
 	if TypeOf(of, name).IsSecret() {
 		return redacted
 	}
@@ -39,17 +39,17 @@ func Shown(of int8, name, value string) string {
 // TypeOf returns the type of a setting, or Unknown.
 func TypeOf(of int8, name string) Type {
 	switch of {
-	case OfTopic:
+	case ResourceTopic:
 		if row, ok := FindTopic(name); ok {
 			return row.Rule.Type
 		}
-	case OfBroker:
+	case ResourceBroker:
 		return brokerConfigType(name)
-	case OfClientMetrics:
+	case ResourceClientMetrics:
 		if rule, ok := findClientMetrics(name); ok {
 			return rule.Type
 		}
-	case OfGroup:
+	case ResourceGroup:
 		if row, ok := findGroup(name); ok {
 			return row.Rule.Type
 		}

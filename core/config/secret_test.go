@@ -28,13 +28,13 @@ var kafkaTypeNames = map[Type]string{
 
 // TestKafkasSettingsAreWhatKafkaSays holds the tables to Kafka's own definitions.
 func TestKafkasSettingsAreWhatKafkaSays(t *testing.T) {
-	numbers := map[string]int8{"broker": OfBroker, "topic": OfTopic, "group": OfGroup, "client-metrics": OfClientMetrics}
+	numbers := map[string]int8{"broker": ResourceBroker, "topic": ResourceTopic, "group": ResourceGroup, "client-metrics": ResourceClientMetrics}
 	words := map[updateMode]string{readOnly: "read-only", perBroker: "per-broker", clusterWide: "cluster-wide"}
 	known := 0
 	forEachKafkaConfig(t, func(of, name, kind, when string) {
 		got := TypeOf(numbers[of], name)
 		if !strings.Contains(kafkaTypeNames[got], kind) || got == Unknown {
-			t.Errorf("%s %s is of type %s, and here %s", of, name, kind, got.Word())
+			t.Errorf("%s %s is of type %s, and here %s", of, name, kind, got.Name())
 		}
 		if row, ok := findIgnored(name); ok && of == "broker" {
 			known++
@@ -54,33 +54,33 @@ func TestWhatIsSecret(t *testing.T) {
 		name  string
 		shown bool
 	}{
-		{OfBroker, "ssl.key.password", false},
-		{OfBroker, "sasl.jaas.config", false},
-		{OfBroker, "num.partitions", true},
-		{OfBroker, "broker.id", true},
-		{OfBroker, "num.io.threads", true},
-		{OfBroker, "listener.name.outside.ssl.key.password", false},
-		{OfBroker, "listener.name.outside.scram-sha-256.sasl.jaas.config", false},
-		{OfBroker, "listener.name.outside.ssl.keystore.type", true},
-		{OfBroker, "listener.name.outside.plain.sasl.login.class", true},
-		{OfBroker, "listener.name.outside.some.other.ssl.keystore.type", false},
-		{OfBroker, "listener.name.outside", false},
-		{OfBroker, "config.providers.vault.param.token", false},
-		{OfBroker, "zookeeper.ssl.keystore.password", false},
-		{OfBroker, "retention.ms", false},
-		{OfTopic, "retention.ms", true},
-		{OfTopic, "num.partitions", false},
-		{OfGroup, "consumer.session.timeout.ms", true},
-		{OfGroup, "retention.ms", false},
-		{OfClientMetrics, "match", true},
-		{OfClientMetrics, "token", false},
-		{OfBrokerLogger, "kafka", false},
+		{ResourceBroker, "ssl.key.password", false},
+		{ResourceBroker, "sasl.jaas.config", false},
+		{ResourceBroker, "num.partitions", true},
+		{ResourceBroker, "broker.id", true},
+		{ResourceBroker, "num.io.threads", true},
+		{ResourceBroker, "listener.name.outside.ssl.key.password", false},
+		{ResourceBroker, "listener.name.outside.scram-sha-256.sasl.jaas.config", false},
+		{ResourceBroker, "listener.name.outside.ssl.keystore.type", true},
+		{ResourceBroker, "listener.name.outside.plain.sasl.login.class", true},
+		{ResourceBroker, "listener.name.outside.some.other.ssl.keystore.type", false},
+		{ResourceBroker, "listener.name.outside", false},
+		{ResourceBroker, "config.providers.vault.param.token", false},
+		{ResourceBroker, "zookeeper.ssl.keystore.password", false},
+		{ResourceBroker, "retention.ms", false},
+		{ResourceTopic, "retention.ms", true},
+		{ResourceTopic, "num.partitions", false},
+		{ResourceGroup, "consumer.session.timeout.ms", true},
+		{ResourceGroup, "retention.ms", false},
+		{ResourceClientMetrics, "match", true},
+		{ResourceClientMetrics, "token", false},
+		{ResourceBrokerLogger, "kafka", false},
 	} {
 		want := "v"
 		if !c.shown {
 			want = "[hidden]"
 		}
-		if got := Shown(c.of, c.name, "v"); got != want {
+		if got := Redact(c.of, c.name, "v"); got != want {
 			t.Errorf("%d %s: %s", c.of, c.name, got)
 		}
 	}

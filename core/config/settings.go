@@ -68,8 +68,8 @@ func (s *Settings) String(name string) string { return s.get(name, String, Enum)
 // List returns the words of a setting of type List.
 func (s *Settings) List(name string) []string { return slices.Clone(s.get(name, List).list) }
 
-// Folder returns the data folder.
-func (s *Settings) Folder() string { return s.get("log.dirs", List).list[0] }
+// DataDir returns the data folder.
+func (s *Settings) DataDir() string { return s.get("log.dirs", List).list[0] }
 
 // Origin says where the setting's value comes from.
 func (s *Settings) Origin(name string) Origin { return s.values[rowIndex(name)].origin }

@@ -76,7 +76,7 @@ func TestVariablesOfKafkasImagesAreWarnedOf(t *testing.T) {
 				"KAFKA_BROKER_ID, KAFKA_NUM_PARTITIONS; settings are called BARNABAS_... instead of KAFKA_...",
 		},
 	} {
-		if got := string(WarnOfKafkas(strings.Fields(c.variables))); got != c.want {
+		if got := string(WarnKafkaVariables(strings.Fields(c.variables))); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", c.variables, got, c.want)
 		}
 	}
@@ -105,7 +105,7 @@ log.retention.hours=168
 	if err != nil || len(warnings) != 1 {
 		t.Fatalf("%q %v", warnings, err)
 	}
-	if got := fmt.Sprintln(s.ListenAddresses(), s.Folder(), s.Origin("log.dirs")); got != "[:9092] /tmp/kraft-combined-logs server.properties line 11\n" {
+	if got := fmt.Sprintln(s.ListenAddresses(), s.DataDir(), s.Origin("log.dirs")); got != "[:9092] /tmp/kraft-combined-logs server.properties line 11\n" {
 		t.Error(got)
 	}
 }

@@ -83,8 +83,8 @@ func (t TopicSettings) effective(row TopicRow) entry {
 // compactionLagConfigs are the settings that are checked together.
 var compactionLagConfigs = []string{"min.compaction.lag.ms", "max.compaction.lag.ms"}
 
-// IsRelated says whether a topic's setting is checked together with others, see Check.
-func IsRelated(name string) bool { return slices.Contains(compactionLagConfigs, name) }
+// HasCrossConstraint says whether a topic's setting is checked together with others, see Check.
+func HasCrossConstraint(name string) bool { return slices.Contains(compactionLagConfigs, name) }
 
 // Check says which of the settings in force contradict each other.
 func (t TopicSettings) Check() error {

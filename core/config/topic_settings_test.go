@@ -119,13 +119,13 @@ func TestDescribe(t *testing.T) {
 
 // TestSettle shows that sizes set after drawing are made to agree again.
 func TestSettle(t *testing.T) {
-	drawn := Draw(func(_ string, n int) int { return n - 1 }) // the largest of everything
+	drawn := RandomPairs(func(_ string, n int) int { return n - 1 }) // the largest of everything
 	for i := range drawn {
 		if drawn[i].Name == "journal.max.bytes" {
 			drawn[i].Value = "1100000" // no multiple of anything
 		}
 	}
-	Settle(drawn)
+	ClampSizes(drawn)
 	s, _, err := Parse(drawn)
 	if err != nil {
 		t.Fatal(err)

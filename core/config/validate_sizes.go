@@ -84,8 +84,8 @@ func (s *Settings) checkSizeConstraint(b sizeConstraint) error {
 		s.describe(b.small), b.fractionName(), s.describe(b.large), b.reason, b.maxSmall(most), b.ratio*least)
 }
 
-// Settle lowers sizes among the pairs to what others among them allow, so that Parse takes them. A name comes once.
-func Settle(pairs []Pair) {
+// ClampSizes lowers sizes among the pairs to what others among them allow, so that Parse takes them. A name comes once.
+func ClampSizes(pairs []Pair) {
 	for _, b := range sizeConstraints {
 		small, large := findPair(pairs, b.small), findPair(pairs, b.large)
 		if small == nil || large == nil {

@@ -100,7 +100,7 @@ func (c *Controller) DeleteACLs(m *protocol.DeleteAclsRequest) (records []protoc
 		}
 		for _, record := range c.image.Kept.ACLs.All {
 			rule := security.ACLOf(record)
-			if !filter.Finds(&rule) {
+			if !filter.Matches(&rule) {
 				continue
 			}
 			row.MatchingAcls = append(row.MatchingAcls, matchingACL(record))

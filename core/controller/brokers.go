@@ -18,8 +18,8 @@ type Registration struct {
 	LogDirs     []protocol.UUID
 	Rack        protocol.NullString
 	Features    []protocol.BrokerFeature // that it knows; none: it does not say
-	// Whole says that the broker knows of no loss since its previous incarnation registered (rule S10).
-	Whole bool
+	// NoKnownLoss says that the broker knows of no loss since its previous incarnation registered (rule S10).
+	NoKnownLoss bool
 	// Unverified says that no clean shutdown proves that, and that the broker can report its logs.
 	Unverified bool
 }
@@ -32,7 +32,7 @@ type Registration struct {
 func (c *Controller) Register(r Registration, end record.Offset) (records []protocol.Record, epoch int64) {
 	records = c.retireBroker(r.ID, func(t *partitionChange) {
 		newDisk := c.hasNewDirectory(&r, t.current)
-		mayHaveLostData := newDisk || !r.Whole
+		mayHaveLostData := newDisk || !r.NoKnownLoss
 		if mutant.On(mutant.NewDiskInSync) {
 			mayHaveLostData = false
 		}
@@ -81,9 +81,9 @@ func (c *Controller) BrokerRegistration(
 	}
 	r := Registration{
 		ID: m.BrokerId, Incarnation: m.IncarnationId, LogDirs: m.LogDirs, Rack: m.Rack,
-		Whole: known && m.PreviousBrokerEpoch == old.Epoch,
+		NoKnownLoss: known && m.PreviousBrokerEpoch == old.Epoch,
 	}
-	r.Unverified = m.Shutdown == metadata.ShutdownUnclean || m.Shutdown == metadata.ShutdownClean && !r.Whole
+	r.Unverified = m.Shutdown == metadata.ShutdownUnclean || m.Shutdown == metadata.ShutdownClean && !r.NoKnownLoss
 	for _, f := range m.Features {
 		r.Features = append(r.Features, protocol.BrokerFeature(f))
 	}
@@ -118,7 +118,7 @@ func (c *Controller) BrokerHeartbeat(
 	}
 	response.IsCaughtUp = m.CurrentMetadataOffset >= b.Epoch
 	switch {
-	case m.WantShutDown && !m.WantFence && !b.Fenced && !b.Stopping && c.Leads(m.BrokerId) > 0:
+	case m.WantShutDown && !m.WantFence && !b.Fenced && !b.Stopping && c.LeaderCount(m.BrokerId) > 0:
 		records, response.IsFenced = append(c.retireBroker(m.BrokerId, leaveISR(m.BrokerId)), controlledShutdownRecord(b)), false
 	case m.WantShutDown && !m.WantFence && !b.Fenced && b.Stopping && !handedOver():
 		response.IsFenced = false
@@ -143,9 +143,9 @@ func (c *Controller) Fence(id int32) []protocol.Record {
 	return append(c.retireBroker(id, leaveISR(id)), fenceChangeRecord(b, 1))
 }
 
-// FencePiece returns the next changes of so many partitions at most with which a broker is taken out of service. The last piece fences it, and
+// FenceChunk returns the next changes of so many partitions at most with which a broker is taken out of service. The last piece fences it, and
 // then that is all.
-func (c *Controller) FencePiece(id int32, limit int) (records []protocol.Record, all bool) {
+func (c *Controller) FenceChunk(id int32, limit int) (records []protocol.Record, all bool) {
 	b, ok := c.image.Brokers.Get(id)
 	if !ok || b.Fenced {
 		return nil, true
@@ -178,8 +178,8 @@ func (c *Controller) Unfence(id int32) []protocol.Record {
 	return records
 }
 
-// Leads returns how many partitions the broker leads.
-func (c *Controller) Leads(id int32) (led int) {
+// LeaderCount returns how many partitions the broker leads.
+func (c *Controller) LeaderCount(id int32) (led int) {
 	for _, topic := range c.image.Topics.All {
 		for _, p := range topic.Partitions.All {
 			if p.Leader == id {

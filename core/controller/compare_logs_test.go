@@ -19,7 +19,7 @@ const comparisonTimeout = 9 * time.Second
 func (r *harness) crashAndRestart(id int32) {
 	records, _ := r.c.Register(controller.Registration{
 		ID: id, Incarnation: protocol.UUID{byte(id), byte(len(r.log))}, LogDirs: []protocol.UUID{{1, 15: byte(id)}},
-		Whole: true, Unverified: true,
+		NoKnownLoss: true, Unverified: true,
 	}, r.end())
 	r.append(records)
 	r.append(r.c.Unfence(id))

@@ -201,7 +201,7 @@ func (c *Controller) alterResource(res configResource, alterations []configOp, i
 			records = append(records, versioned(0, &protocol.ConfigRecord{
 				ResourceType: res.kind, ResourceName: res.name, Name: a.name, Value: value,
 			}))
-			newValues[a.name], related = value, related || config.IsRelated(a.name)
+			newValues[a.name], related = value, related || config.HasCrossConstraint(a.name)
 		}
 	}
 	if _, changes := newValues[minISRConfig]; changes {
@@ -249,7 +249,7 @@ func (c *Controller) checkTopicConfig(topic string, own func(name string) (strin
 
 // brokerConfig returns the settings of a broker, or "" for what all have, with what the metadata say.
 func (c *Controller) brokerConfig(broker string) *config.Settings {
-	return c.options.Settings.With(
+	return c.options.Config.With(
 		func(name string) (string, bool) { return c.image.BrokerSetting(broker, name) },
 		func(name string) (string, bool) { return c.image.BrokerSetting("", name) },
 	)
@@ -344,7 +344,7 @@ func (c *Controller) alteredValue(res configResource, a configOp) (protocol.Null
 			res, a.operation)
 	}
 	if res.kind == metadata.ResourceBroker {
-		if err := c.options.Settings.CheckDynamicRestriction(res.name, a.name, value); err != nil {
+		if err := c.options.Config.CheckDynamicRestriction(res.name, a.name, value); err != nil {
 			return a.value, apiErrorf(protocol.ErrInvalidConfig, "%s: %v", res, err)
 		}
 	}
@@ -363,11 +363,11 @@ func (c *Controller) validateConfig(resourceType int8, name, value string) error
 	case metadata.ResourceTopic:
 		return c.options.ValidateConfig(name, value)
 	case metadata.ResourceGroup:
-		return c.options.Settings.ValidateGroupConfig(name, value)
+		return c.options.Config.ValidateGroupConfig(name, value)
 	case metadata.ResourceClientMetrics:
 		return config.ValidateClientMetrics(name, value)
 	}
-	return c.options.Settings.ValidateBrokerConfig(name, value)
+	return c.options.Config.ValidateBrokerConfig(name, value)
 }
 
 // checkConfigName refuses settings that can't be altered. What the resource has, though nobody knows it, can still be deleted.
@@ -388,7 +388,7 @@ func (c *Controller) checkConfigName(res configResource, name string) *apiError 
 		return nil
 	}
 	if !config.IsKnown(name) {
-		return apiErrorf(protocol.ErrInvalidConfig, "%s: %v", res, c.options.Settings.ValidateBrokerConfig(name, ""))
+		return apiErrorf(protocol.ErrInvalidConfig, "%s: %v", res, c.options.Config.ValidateBrokerConfig(name, ""))
 	}
 	if config.IsDynamic(name) || !config.HasEffect(res.kind, name) {
 		return nil
@@ -412,7 +412,7 @@ func (c *Controller) listValue(res configResource, name string) []string {
 	if res.kind == metadata.ResourceClientMetrics {
 		return nil
 	}
-	return c.brokerConfig(res.name).Words(name)
+	return c.brokerConfig(res.name).ListValues(name)
 }
 
 // editList adds the words to a list, those that it does not have, or takes them away.

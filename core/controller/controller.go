@@ -27,8 +27,8 @@ type Options struct {
 	ReplicationFactor int16
 	// ValidateConfig says whether a topic may have the setting.
 	ValidateConfig func(name, value string) error
-	// Settings are what the brokers were started with, which what is altered stands upon.
-	Settings *config.Settings
+	// Config are what the brokers were started with, which what is altered stands upon.
+	Config *config.Settings
 	// IsController says whether the node is a controller, which has settings too. Nil: brokers alone have.
 	IsController func(node int32) bool
 }
@@ -106,7 +106,7 @@ func (c *Controller) Bootstrap(formatted ...protocol.Record) (records []protocol
 	if len(formatted) > 0 {
 		if slices.ContainsFunc(formatted, func(r protocol.Record) bool {
 			m, ok := r.Message.(*protocol.FeatureLevelRecord)
-			return ok && m.Name == metadata.FeatureEligible && m.FeatureLevel > 0
+			return ok && m.Name == metadata.FeatureELR && m.FeatureLevel > 0
 		}) {
 			formatted = append(slices.Clone(formatted), c.clusterMinISRRecords()...)
 		}
@@ -114,7 +114,7 @@ func (c *Controller) Bootstrap(formatted ...protocol.Record) (records []protocol
 	}
 	return append(append(records,
 		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureMetadata, FeatureLevel: metadata.MetadataVersionMax}),
-		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureEligible, FeatureLevel: 1}),
+		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureELR, FeatureLevel: 1}),
 		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureGroup, FeatureLevel: 1}),
 		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureShare, FeatureLevel: 1}),
 		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureStreams, FeatureLevel: 1}),

@@ -28,7 +28,7 @@ func (c *Controller) CreatePartitions(m *protocol.CreatePartitionsRequest) (reco
 	return records, response
 }
 
-func (c *Controller) addPartitions(request *protocol.CreatePartitionsTopic, isDuplicate bool, limit int, brokers []Place) ([]protocol.Record, *apiError) {
+func (c *Controller) addPartitions(request *protocol.CreatePartitionsTopic, isDuplicate bool, limit int, brokers []BrokerLoad) ([]protocol.Record, *apiError) {
 	if isDuplicate {
 		return nil, apiErrorf(protocol.ErrInvalidRequest, "topic %q is named twice in this request", request.Name)
 	}
@@ -62,7 +62,7 @@ func (c *Controller) addPartitions(request *protocol.CreatePartitionsTopic, isDu
 }
 
 // assignNewPartitions returns the replicas of the partitions to add: as many each as the topic's first has.
-func (c *Controller) assignNewPartitions(request *protocol.CreatePartitionsTopic, t *metadata.Topic, added int, brokers []Place) ([][]int32, *apiError) {
+func (c *Controller) assignNewPartitions(request *protocol.CreatePartitionsTopic, t *metadata.Topic, added int, brokers []BrokerLoad) ([][]int32, *apiError) {
 	var others [][]int32
 	for _, p := range t.Partitions.All {
 		others = append(others, p.Target())

@@ -78,7 +78,7 @@ func checkTopicName(name string) *apiError {
 type creationContext struct {
 	defaults  *config.Settings
 	colliding map[string]string // see collidingTopics
-	brokers   []Place           // for the replicas of all
+	brokers   []BrokerLoad      // for the replicas of all
 }
 
 func (c *Controller) createTopic(request *protocol.CreatableTopic, isDuplicate bool, row *protocol.CreatableTopicResult, index int,
@@ -113,7 +113,7 @@ func (c *Controller) createTopic(request *protocol.CreatableTopic, isDuplicate b
 		if err := c.options.ValidateConfig(cfg.Name, cfg.Value.Value); err != nil {
 			return nil, apiErrorf(protocol.ErrInvalidConfig, "topic %q: %v", request.Name, err)
 		}
-		given[cfg.Name], related = cfg.Value.Value, related || config.IsRelated(cfg.Name)
+		given[cfg.Name], related = cfg.Value.Value, related || config.HasCrossConstraint(cfg.Name)
 		records = append(records, versioned(0, &protocol.ConfigRecord{
 			ResourceType: metadata.ResourceTopic, ResourceName: request.Name, Name: cfg.Name, Value: cfg.Value,
 		}))
@@ -206,7 +206,7 @@ func (c *Controller) newTopicID(index int) protocol.UUID {
 }
 
 // assignReplicas returns the replicas of every partition.
-func (c *Controller) assignReplicas(request *protocol.CreatableTopic, brokers []Place) ([][]int32, *apiError) {
+func (c *Controller) assignReplicas(request *protocol.CreatableTopic, brokers []BrokerLoad) ([][]int32, *apiError) {
 	if len(request.Assignments) > 0 {
 		return c.manualAssignment(request)
 	}

@@ -7,9 +7,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Losses says in lines what records that are not appended yet cost: partitions that wait for a disk that is gone, and those that go on with
+// DescribeDataLoss says in lines what records that are not appended yet cost: partitions that wait for a disk that is gone, and those that go on with
 // less than they had.
-func (c *Controller) Losses(records []protocol.Record) (lines []string) {
+func (c *Controller) DescribeDataLoss(records []protocol.Record) (lines []string) {
 	for _, r := range records {
 		m, ok := r.Message.(*protocol.PartitionChangeRecord)
 		if !ok {

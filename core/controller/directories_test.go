@@ -11,7 +11,7 @@ import (
 // restart registers a broker again, with the log directory that has this number, and takes it into service.
 func (r *harness) restart(id int32, disk byte, whole bool) {
 	records, _ := r.c.Register(controller.Registration{
-		ID: id, Incarnation: protocol.UUID{byte(id), byte(len(r.log))}, LogDirs: []protocol.UUID{{1, 15: disk}}, Whole: whole,
+		ID: id, Incarnation: protocol.UUID{byte(id), byte(len(r.log))}, LogDirs: []protocol.UUID{{1, 15: disk}}, NoKnownLoss: whole,
 	}, r.end())
 	r.append(records)
 	r.append(r.c.Unfence(id))

@@ -14,8 +14,8 @@ import (
 //
 // Who is full is not in the metadata. A new controller learns it with the next heartbeats.
 
-// SetFull notes whether a broker has no room for records, and says whether that is new.
-func (c *Controller) SetFull(broker int32, full bool) bool {
+// SetDiskFull notes whether a broker has no room for records, and says whether that is new.
+func (c *Controller) SetDiskFull(broker int32, full bool) bool {
 	if c.fullBrokers.At(broker) == full {
 		return false
 	}
@@ -27,11 +27,11 @@ func (c *Controller) SetFull(broker int32, full bool) bool {
 	return true
 }
 
-// IsFull says whether a broker has no room for records.
-func (c *Controller) IsFull(broker int32) bool { return c.fullBrokers.At(broker) }
+// IsDiskFull says whether a broker has no room for records.
+func (c *Controller) IsDiskFull(broker int32) bool { return c.fullBrokers.At(broker) }
 
-// GiveWay has partitions that brokers without room lead be led by others, as far as these may lead them.
-func (c *Controller) GiveWay() (records []protocol.Record) {
+// MoveLeadersOffFullDisks has partitions that brokers without room lead be led by others, as far as these may lead them.
+func (c *Controller) MoveLeadersOffFullDisks() (records []protocol.Record) {
 	if mutant.On(mutant.FullLeadsOn) {
 		return nil
 	}
@@ -52,7 +52,7 @@ func (c *Controller) fullDisksLast(brokers []int32) []int32 {
 		return brokers
 	}
 	return slices.Concat(
-		slices.DeleteFunc(slices.Clone(brokers), c.IsFull),
-		slices.DeleteFunc(slices.Clone(brokers), func(id int32) bool { return !c.IsFull(id) }),
+		slices.DeleteFunc(slices.Clone(brokers), c.IsDiskFull),
+		slices.DeleteFunc(slices.Clone(brokers), func(id int32) bool { return !c.IsDiskFull(id) }),
 	)
 }

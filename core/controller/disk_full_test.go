@@ -19,10 +19,10 @@ func TestWhoHasNoRoomLeadsWhatNobodyElseCan(t *testing.T) {
 	}
 	full := func(id int32, is bool) {
 		t.Helper()
-		if !r.c.SetFull(id, is) || r.c.SetFull(id, is) {
+		if !r.c.SetDiskFull(id, is) || r.c.SetDiskFull(id, is) {
 			t.Errorf("broker %d, full %t: that is new once", id, is)
 		}
-		r.append(r.c.GiveWay())
+		r.append(r.c.MoveLeadersOffFullDisks())
 	}
 	full(1, true)
 	leaders("1 is full", 2, 1)

@@ -75,7 +75,7 @@ func (c *Controller) electLeader(topic string, partition int32, election int8, a
 	}
 	alive := c.fullDisksLast(c.activeBrokers(p.Replicas))
 	for _, id := range alive {
-		if p.IsEligible(id) && (id == p.Replicas[0] && (!c.IsFull(id) || c.IsFull(p.Leader)) || p.Leader == metadata.NoLeader) {
+		if p.IsEligible(id) && (id == p.Replicas[0] && (!c.IsDiskFull(id) || c.IsDiskFull(p.Leader)) || p.Leader == metadata.NoLeader) {
 			return p, id, nil
 		}
 	}

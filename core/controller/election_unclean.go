@@ -42,7 +42,7 @@ func (c *Controller) ElectUnclean(limit int) (records []protocol.Record) {
 
 // allowsUncleanElection says whether a topic's partitions may go on without records that only other replicas have.
 func (c *Controller) allowsUncleanElection(topic string) bool {
-	return c.options.Settings.OfTopic(func(name string) (string, bool) {
+	return c.options.Config.OfTopic(func(name string) (string, bool) {
 		if text, ok := c.image.Setting(topic, name); ok {
 			return text, true
 		}

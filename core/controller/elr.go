@@ -16,7 +16,7 @@ import (
 const minISRConfig = "min.insync.replicas"
 
 // isELREnabled says whether the cluster lists eligible replicas.
-func (c *Controller) isELREnabled() bool { return c.image.Features.At(metadata.FeatureEligible) > 0 }
+func (c *Controller) isELREnabled() bool { return c.image.Features.At(metadata.FeatureELR) > 0 }
 
 // populateELR adds those that are not in sync any more to the eligible replicas. They stay there while too few are in sync to commit
 // anything.
@@ -58,7 +58,7 @@ func (c *Controller) minISR(topic string) int {
 	if n := c.dynamicMinISR(topic); n > 0 {
 		return n
 	}
-	return c.options.Settings.Int(minISRConfig)
+	return c.options.Config.Int(minISRConfig)
 }
 
 // guaranteedMinISR returns the min.insync.replicas that no leader goes below: what the metadata say. Leaders may have been started with any
@@ -85,8 +85,8 @@ func (c *Controller) clusterMinISRRecords() (records []protocol.Record) {
 			ResourceType: metadata.ResourceBroker, ResourceName: broker, Name: minISRConfig, Value: value,
 		}))
 	}
-	if _, given := c.image.BrokerSetting("", minISRConfig); !given && c.options.Settings.Int(minISRConfig) > 1 {
-		set("", protocol.String(strconv.Itoa(c.options.Settings.Int(minISRConfig))))
+	if _, given := c.image.BrokerSetting("", minISRConfig); !given && c.options.Config.Int(minISRConfig) > 1 {
+		set("", protocol.String(strconv.Itoa(c.options.Config.Int(minISRConfig))))
 	}
 	for id := range c.image.Brokers.All {
 		if _, given := c.image.BrokerSetting(strconv.Itoa(int(id)), minISRConfig); given {

@@ -37,21 +37,21 @@ func (w *model) Key() uint64 {
 			f := &own.Replica.Followers[k]
 			f.Process = w.age(f.ID, f.Process)
 		}
-		for k := range own.Replica.Knows.Processes {
-			k := &own.Replica.Knows.Processes[k]
+		for k := range own.Replica.Metadata.Processes {
+			k := &own.Replica.Metadata.Processes[k]
 			k.Epoch = w.age(k.ID, k.Epoch)
 		}
-		own.Replica.Knows.LeaderEpoch, own.Replica.Knows.PartitionEpoch = epochs.rank(own.Replica.Knows.LeaderEpoch), epochs.since(p, own.Replica.Knows.PartitionEpoch)
+		own.Replica.Metadata.LeaderEpoch, own.Replica.Metadata.PartitionEpoch = epochs.rank(own.Replica.Metadata.LeaderEpoch), epochs.since(p, own.Replica.Metadata.PartitionEpoch)
 		own.Replica.Log = epochs.ranked(own.Replica.Log)
-		if !own.Replica.Leads() { // what only a leader goes by
-			own.Replica.Knows.ISR, own.Replica.Knows.Replicas, own.Replica.Knows.PartitionEpoch, own.Replica.Knows.Processes = nil, nil, 0, nil
+		if !own.Replica.IsLeader() { // what only a leader goes by
+			own.Replica.Metadata.ISR, own.Replica.Metadata.Replicas, own.Replica.Metadata.PartitionEpoch, own.Replica.Metadata.Processes = nil, nil, 0, nil
 		}
 		now.Brokers[i] = own
 	}
 	now.Committed = epochs.ranked(w.committed)
 	for _, q := range w.inFlight {
 		from := &w.brokers[q.From-explore.A].Replica
-		isOld := q.PartitionEpoch != from.Knows.PartitionEpoch
+		isOld := q.PartitionEpoch != from.Metadata.PartitionEpoch
 		q.LeaderEpoch, q.PartitionEpoch = epochs.rank(q.LeaderEpoch), epochs.since(p, q.PartitionEpoch)
 		if isOld {
 			q.PartitionEpoch -= 2
@@ -63,7 +63,7 @@ func (w *model) Key() uint64 {
 		}
 		now.Asked = append(now.Asked, q)
 	}
-	return explore.PrintOf(&now)[0] // the order of the replicas tells them apart, so no other names are tried
+	return explore.FingerprintOf(&now)[0] // the order of the replicas tells them apart, so no other names are tried
 }
 
 // age returns 0 for the process that is registered, and -1 for all before.
@@ -75,7 +75,7 @@ type epochRanks []int32
 func (w *model) ranks() (all epochRanks) {
 	all = append(all, w.partition().LeaderEpoch)
 	for _, b := range w.brokers {
-		all = append(all, b.Replica.Knows.LeaderEpoch)
+		all = append(all, b.Replica.Metadata.LeaderEpoch)
 		for _, r := range b.Replica.Log {
 			all = append(all, r.Epoch)
 		}

@@ -74,7 +74,7 @@ func newModel(t *testing.T, r *modelRules, l eventBudget, on ...int32) *model {
 	w := &model{rules: r, c: newController(), budget: l}
 	w.write(w.c.Bootstrap())
 	for i := range w.brokers {
-		w.brokers[i] = &modelBroker{Replica: replicas.Replica{ID: explore.A + int32(i), Knows: replicas.Partition{Leader: replicas.Nobody}}}
+		w.brokers[i] = &modelBroker{Replica: replicas.Replica{ID: explore.A + int32(i), Metadata: replicas.Partition{Leader: replicas.NoLeader}}}
 		w.register(i, true)
 		w.write(w.c.Unfence(explore.A + int32(i)))
 	}
@@ -100,7 +100,7 @@ func (w *model) write(records []protocol.Record) {
 	if len(records) == 0 {
 		return
 	}
-	c := controller.New(env.NewRandom(1, 2), controller.Options{Settings: modelConfig})
+	c := controller.New(env.NewRandom(1, 2), controller.Options{Config: modelConfig})
 	c.ResetTo(w.c.Image())
 	b := record.NewBuilder(nil, 0, 1)
 	for _, r := range records {
@@ -122,7 +122,7 @@ func (w *model) register(i int, isWhole bool) {
 	id := b.Replica.ID
 	records, epoch := w.c.Register(controller.Registration{
 		ID: id, Incarnation: protocol.UUID{byte(id), b.Process}, LogDirs: []protocol.UUID{{0: byte(id), 8: b.Disk + 1}},
-		EndPoints: []protocol.BrokerEndpoint{{Name: "PLAINTEXT", Host: "h", Port: 1}}, Whole: isWhole,
+		EndPoints: []protocol.BrokerEndpoint{{Name: "PLAINTEXT", Host: "h", Port: 1}}, NoKnownLoss: isWhole,
 	}, w.c.Image().End)
 	w.write(records)
 	b.Replica.Process = epoch
@@ -131,7 +131,7 @@ func (w *model) register(i int, isWhole bool) {
 // deliverMetadata tells a broker the newest metadata.
 func (w *model) deliverMetadata(i int) {
 	p := w.partition()
-	w.cloneBroker(i).Replica.Learn(replicas.Partition{
+	w.cloneBroker(i).Replica.ApplyMetadata(replicas.Partition{
 		Processes: w.processes(),
 		Leader:    p.Leader, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch, Replicas: p.Replicas, ISR: p.ISR, MinISR: w.rules.minISR,
 	})
@@ -176,19 +176,19 @@ func (w *model) Moves(into []explore.Move) []explore.Move {
 	}
 	for i, b := range w.brokers {
 		v, r := explore.Move(i), &b.Replica
-		if r.Leads() && w.budget.Records > 0 {
+		if r.IsLeader() && w.budget.Records > 0 {
 			into = append(into, appends+v)
 		}
-		if l := r.Knows.Leader; l != replicas.Nobody && l != r.ID && r.Knows.LeaderEpoch == w.brokers[l-explore.A].Replica.Knows.LeaderEpoch {
+		if l := r.Metadata.Leader; l != replicas.NoLeader && l != r.ID && r.Metadata.LeaderEpoch == w.brokers[l-explore.A].Replica.Metadata.LeaderEpoch {
 			into = append(into, fetches+v, reports+v)
 		}
-		isOld := r.Knows.PartitionEpoch != p.PartitionEpoch || !slices.Equal(r.Knows.Processes, w.processes())
-		if r.Leads() && isOld || r.Knows.LeaderEpoch != p.LeaderEpoch {
+		isOld := r.Metadata.PartitionEpoch != p.PartitionEpoch || !slices.Equal(r.Metadata.Processes, w.processes())
+		if r.IsLeader() && isOld || r.Metadata.LeaderEpoch != p.LeaderEpoch {
 			into = append(into, learns+v)
 		}
-		if r.Leads() && !slices.ContainsFunc(w.inFlight, func(q alterPartitionRequest) bool { return q.From == r.ID }) {
+		if r.IsLeader() && !slices.ContainsFunc(w.inFlight, func(q alterPartitionRequest) bool { return q.From == r.ID }) {
 			for _, f := range r.Followers {
-				in := slices.Contains(r.Knows.ISR, f.ID)
+				in := slices.Contains(r.Metadata.ISR, f.ID)
 				if other := explore.Move(f.ID - explore.A); in {
 					into = append(into, requestsISRShrink+v<<4+other)
 				} else if w.canJoinISR(r, f) {
@@ -216,8 +216,8 @@ func (w *model) Moves(into []explore.Move) []explore.Move {
 
 // canJoinISR says whether a leader may ask for a follower to be in sync.
 func (w *model) canJoinISR(r *replicas.Replica, f replicas.Follower) bool {
-	return r.MayJoin(f.ID) || w.rules.bug == joinsEarly && f.End >= r.HighWater ||
-		w.rules.bug == formerProcessCounts && f.End >= max(r.Start, r.HighWater)
+	return r.MayJoin(f.ID) || w.rules.bug == joinsEarly && f.End >= r.HighWatermark ||
+		w.rules.bug == formerProcessCounts && f.End >= max(r.EpochStart, r.HighWatermark)
 }
 
 func (w *model) After(m explore.Move) (*model, error) {
@@ -235,9 +235,9 @@ func (w *model) After(m explore.Move) (*model, error) {
 		if kind == reports {
 			limit = 0
 		}
-		r, leader := &w.cloneBroker(i).Replica, int(w.brokers[i].Replica.Knows.Leader-explore.A)
+		r, leader := &w.cloneBroker(i).Replica, int(w.brokers[i].Replica.Metadata.Leader-explore.A)
 		r.Fetch(&w.cloneBroker(leader).Replica, limit)
-		r.Stable, r.HighWater = int32(len(r.Log)), 0 // what it knows of the high watermark may be old when it comes to lead
+		r.DurableEnd, r.HighWatermark = int32(len(r.Log)), 0 // what it knows of the high watermark may be old when it comes to lead
 	case learns:
 		w.deliverMetadata(i)
 	case requestsISRExpansion, requestsISRShrink:
@@ -265,14 +265,14 @@ func (w *model) After(m explore.Move) (*model, error) {
 // sendAlterPartition has a leader ask for one replica more or less to be in sync.
 func (w *model) sendAlterPartition(i int, other int32) {
 	r := &w.cloneBroker(i).Replica
-	isr := metadata.Except(r.Knows.ISR, []int32{other})
-	if len(isr) == len(r.Knows.ISR) {
+	isr := metadata.Except(r.Metadata.ISR, []int32{other})
+	if len(isr) == len(r.Metadata.ISR) {
 		isr = append(slices.Clone(isr), other)
 		if w.rules.bug != joiningUncounted && !slices.Contains(r.Joining, other) {
 			r.Joining = append(r.Joining, other)
 		}
 	}
-	q := alterPartitionRequest{From: r.ID, BrokerEpoch: w.epochOf(r.ID), LeaderEpoch: r.Knows.LeaderEpoch, PartitionEpoch: r.Knows.PartitionEpoch}
+	q := alterPartitionRequest{From: r.ID, BrokerEpoch: w.epochOf(r.ID), LeaderEpoch: r.Metadata.LeaderEpoch, PartitionEpoch: r.Metadata.PartitionEpoch}
 	for _, id := range isr {
 		q.ISR = append(q.ISR, protocol.BrokerState{BrokerId: id, BrokerEpoch: r.ProcessOf(id)})
 	}
@@ -297,7 +297,7 @@ func (w *model) handleAlterPartition(q alterPartitionRequest) {
 		return
 	}
 	r := &w.cloneBroker(int(q.From - explore.A)).Replica
-	if r.Knows.LeaderEpoch == q.LeaderEpoch && r.Knows.PartitionEpoch == q.PartitionEpoch {
+	if r.Metadata.LeaderEpoch == q.LeaderEpoch && r.Metadata.PartitionEpoch == q.PartitionEpoch {
 		r.Joining = nil
 		r.Advance()
 	}
@@ -309,11 +309,11 @@ func (w *model) restart(i int, kind explore.Move) {
 	b := w.cloneBroker(i)
 	b.Process++
 	b.Replica = replicas.Replica{
-		ID: b.Replica.ID, Log: b.Replica.Log, Stable: b.Replica.Stable, Knows: replicas.Partition{Leader: replicas.Nobody, LeaderEpoch: -1, PartitionEpoch: -1},
+		ID: b.Replica.ID, Log: b.Replica.Log, DurableEnd: b.Replica.DurableEnd, Metadata: replicas.Partition{Leader: replicas.NoLeader, LeaderEpoch: -1, PartitionEpoch: -1},
 	}
 	if kind == losesDisk {
 		w.budget.Disks--
-		b.Replica.Log, b.Replica.Stable = nil, 0
+		b.Replica.Log, b.Replica.DurableEnd = nil, 0
 		if w.rules.bug != lastStaysWithNewDisk {
 			b.Disk++
 		}

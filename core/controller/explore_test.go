@@ -43,7 +43,7 @@ func TestSmallPartitions(t *testing.T) {
 			}
 			r := explore.Walk(newModel(t, &modelRules{minISR: c.minISR}, c.left, c.on...), limit)
 			t.Log(r)
-			if r.Err != nil || !r.Whole && *exploreMaxStates == 0 {
+			if r.Err != nil || !r.Complete && *exploreMaxStates == 0 {
 				t.Fail()
 			}
 		})
@@ -77,8 +77,8 @@ func TestSmallPartitionsFindBugs(t *testing.T) {
 // check checks that whoever may lead has everything that was committed, and that somebody leads if somebody may.
 func (w *model) check() error {
 	for _, b := range w.brokers {
-		if r := &b.Replica; r.Leads() && int(r.HighWater) > len(w.committed) {
-			w.committed = r.Log[:r.HighWater:r.HighWater]
+		if r := &b.Replica; r.IsLeader() && int(r.HighWatermark) > len(w.committed) {
+			w.committed = r.Log[:r.HighWatermark:r.HighWatermark]
 		}
 	}
 	p := w.partition()

@@ -50,7 +50,7 @@ func (c *Controller) UpdateFeatures(m *protocol.UpdateFeaturesRequest, kraft KRa
 		}
 		response.Results = append(response.Results, protocol.UpdatableFeatureResult{Feature: u.Feature})
 		switch {
-		case u.Feature == metadata.FeatureEligible && u.MaxVersionLevel > 0:
+		case u.Feature == metadata.FeatureELR && u.MaxVersionLevel > 0:
 			records = append(append(records, versioned(0, &protocol.FeatureLevelRecord{Name: u.Feature, FeatureLevel: u.MaxVersionLevel})), c.clusterMinISRRecords()...)
 		case u.Feature != metadata.FeatureKRaft:
 			records = append(records, versioned(0, &protocol.FeatureLevelRecord{Name: u.Feature, FeatureLevel: u.MaxVersionLevel}))
@@ -94,8 +94,8 @@ func (c *Controller) checkFeature(u *protocol.FeatureUpdateKey, kraft KRaft, ver
 		return nil
 	case u.Feature == metadata.FeatureMetadata && level < was:
 		return checkDowngrade(was, level)
-	case level > was && level == f.Max && version < f.Needs:
-		return fmt.Errorf("it needs metadata.version %d", f.Needs)
+	case level > was && level == f.Max && version < f.MinMetadataVersion:
+		return fmt.Errorf("it needs metadata.version %d", f.MinMetadataVersion)
 	}
 	if u.Feature == metadata.FeatureKRaft {
 		if err := kraft.Check(u.MaxVersionLevel); err != nil {

@@ -25,7 +25,7 @@ type harness struct {
 
 func newController() *controller.Controller {
 	return controller.New(env.NewRandom(1, 2), controller.Options{
-		NumPartitions: 2, ReplicationFactor: 1, Settings: config.Defaults(),
+		NumPartitions: 2, ReplicationFactor: 1, Config: config.Defaults(),
 		ValidateConfig: func(name, value string) error {
 			if name != "retention.ms" || value == "x" {
 				return errors.New("no such setting or value")
@@ -71,7 +71,7 @@ func (r *harness) append(records []protocol.Record) {
 func (r *harness) register(id int32) (epoch int64) {
 	records, epoch := r.c.Register(controller.Registration{
 		ID: id, Incarnation: protocol.UUID{byte(id), byte(len(r.log))}, LogDirs: []protocol.UUID{{1, 15: byte(id)}}, Features: features(),
-		EndPoints: []protocol.BrokerEndpoint{{Name: "PLAINTEXT", Host: "h", Port: 1}}, Whole: true,
+		EndPoints: []protocol.BrokerEndpoint{{Name: "PLAINTEXT", Host: "h", Port: 1}}, NoKnownLoss: true,
 	}, r.end())
 	r.append(records)
 	return epoch

@@ -13,8 +13,8 @@ import (
 // incarnationPrefix begins every incarnation id with a number. The number and random bytes follow.
 var incarnationPrefix = []byte("Nth\x00")
 
-// ProcessID returns the incarnation id of the process that has opened its data folder for that time.
-func ProcessID(opened uint64, random protocol.UUID) (id protocol.UUID) {
+// IncarnationID returns the incarnation id of the process that has opened its data folder for that time.
+func IncarnationID(opened uint64, random protocol.UUID) (id protocol.UUID) {
 	copy(id[:], incarnationPrefix)
 	binary.BigEndian.PutUint32(id[len(incarnationPrefix):], uint32(opened))
 	copy(id[8:], random[8:])

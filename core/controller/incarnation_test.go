@@ -18,7 +18,7 @@ func TestAFormerProcessDoesNotReplaceItsSuccessor(t *testing.T) {
 		r.append(records)
 		return response.ErrorCode
 	}
-	former, successor, next := controller.ProcessID(255, protocol.UUID{15: 9}), controller.ProcessID(256, protocol.UUID{15: 3}), controller.ProcessID(257, protocol.UUID{15: 1})
+	former, successor, next := controller.IncarnationID(255, protocol.UUID{15: 9}), controller.IncarnationID(256, protocol.UUID{15: 3}), controller.IncarnationID(257, protocol.UUID{15: 1})
 	for _, c := range []struct {
 		when    string
 		process protocol.UUID

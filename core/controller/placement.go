@@ -6,8 +6,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Place is a broker, as whoever gives partitions their replicas sees it.
-type Place struct {
+// BrokerLoad is a broker, as whoever gives partitions their replicas sees it.
+type BrokerLoad struct {
 	Broker int32
 	Rack   string // "" is one, too
 	Away   bool   // it is not in service, or has no room: it gets what no other can take, and leads nothing
@@ -18,7 +18,7 @@ type Place struct {
 // Placement gives the partitions of one topic their replicas. What counts is, in this order: the replicas of a partition are in as many
 // racks as possible; the topic is spread evenly over the brokers; all topics together are.
 type Placement struct {
-	brokers       []Place
+	brokers       []BrokerLoad
 	load          []topicLoad    // what each place has of this topic
 	failoverPairs map[[2]int]int // how often the second place comes after the first one: it leads when that dies
 	lastLeader    int            // the place that is to lead what was placed last
@@ -29,7 +29,7 @@ type Placement struct {
 type topicLoad struct{ replicas, leaders int }
 
 // NewPlacement returns one over these brokers, for a topic whose other partitions have these replicas. Places are counted on.
-func NewPlacement(brokers []Place, others [][]int32) *Placement {
+func NewPlacement(brokers []BrokerLoad, others [][]int32) *Placement {
 	p := &Placement{brokers: brokers, load: make([]topicLoad, len(brokers)), failoverPairs: make(map[[2]int]int), lastLeader: -1, indexOf: make(map[int32]int)}
 	for i := range brokers {
 		p.indexOf[brokers[i].Broker] = i
@@ -61,8 +61,8 @@ func (p *Placement) addLoad(replicas []int32, by int, everywhere bool) {
 	}
 }
 
-// New returns the replicas of a new partition, or nil if there are too few brokers, or none that may lead.
-func (p *Placement) New(factor int) []int32 {
+// Assign returns the replicas of a new partition, or nil if there are too few brokers, or none that may lead.
+func (p *Placement) Assign(factor int) []int32 {
 	if factor < 1 || factor > len(p.brokers) {
 		return nil
 	}
@@ -118,13 +118,13 @@ func (p *Placement) distance(from, to int) int {
 }
 
 // placementBrokers returns the brokers, and what they have: one look at all partitions, however many are to be made.
-func (c *Controller) placementBrokers() []Place {
-	brokers, at := make([]Place, 0, c.image.Brokers.Len()), make(map[int32]int)
-	hasRoom := func(id int32) bool { return c.isActive(id) && !c.IsFull(id) }
+func (c *Controller) placementBrokers() []BrokerLoad {
+	brokers, at := make([]BrokerLoad, 0, c.image.Brokers.Len()), make(map[int32]int)
+	hasRoom := func(id int32) bool { return c.isActive(id) && !c.IsDiskFull(id) }
 	isAnyWithRoom := slices.ContainsFunc(c.image.Brokers.Keys(), hasRoom)
 	for id, b := range c.image.Brokers.All {
 		at[id] = len(brokers)
-		brokers = append(brokers, Place{Broker: id, Rack: b.Rack.Value, Away: !c.isActive(id) || isAnyWithRoom && c.IsFull(id)})
+		brokers = append(brokers, BrokerLoad{Broker: id, Rack: b.Rack.Value, Away: !c.isActive(id) || isAnyWithRoom && c.IsDiskFull(id)})
 	}
 	if len(brokers) < 2 {
 		return brokers
@@ -145,13 +145,13 @@ func (c *Controller) placementBrokers() []Place {
 }
 
 // placePartitions gives so many new partitions of a topic their replicas. The others are those that it has.
-func placePartitions(brokers []Place, others [][]int32, partitions, factor int) ([][]int32, *apiError) {
+func placePartitions(brokers []BrokerLoad, others [][]int32, partitions, factor int) ([][]int32, *apiError) {
 	if factor < 1 || factor > len(brokers) {
 		return nil, apiErrorf(protocol.ErrInvalidReplicationFactor, "replication factor %d: %d brokers are available", factor, len(brokers))
 	}
 	placement, all := NewPlacement(brokers, others), make([][]int32, partitions)
 	for i := range all {
-		if all[i] = placement.New(factor); all[i] == nil {
+		if all[i] = placement.Assign(factor); all[i] == nil {
 			return nil, apiErrorf(protocol.ErrInvalidReplicationFactor, "no broker can lead a partition: all are fenced")
 		}
 	}

@@ -2,13 +2,13 @@ package controller
 
 import "slices"
 
-// Spread says which replicas partitions of a topic should have, given those that they have: as many as factor says for each, or as many as
+// Rebalance says which replicas partitions of a topic should have, given those that they have: as many as factor says for each, or as many as
 // before if that is 0. They go away from brokers that are no places, and else only where the topic, or all topics, are spread more evenly by
 // it, or a partition over more racks. What is on a broker that is away stays there, and nothing new comes to it. It returns nil for a
 // partition that would need more brokers than there are.
 //
 // The placement has to know these partitions already.
-func (p *Placement) Spread(now [][]int32, factor int) [][]int32 {
+func (p *Placement) Rebalance(now [][]int32, factor int) [][]int32 {
 	all := make([][]int32, len(now))
 	for i := range now {
 		count := factor

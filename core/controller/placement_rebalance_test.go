@@ -24,7 +24,7 @@ func rebalance(racks []string, factor int, now [][]int32) [][]int32 {
 			}
 		}
 	}
-	return controller.NewPlacement(all, now).Spread(now, factor)
+	return controller.NewPlacement(all, now).Rebalance(now, factor)
 }
 
 func TestSpread(t *testing.T) {

@@ -8,13 +8,13 @@ import (
 )
 
 // brokersInRacks are brokers 1, 2, … in these racks. Those in a rack with a star are away.
-func brokersInRacks(racks ...string) (all []controller.Place) {
+func brokersInRacks(racks ...string) (all []controller.BrokerLoad) {
 	for i, rack := range racks {
 		away := rack[len(rack)-1] == '*'
 		if away {
 			rack = rack[:len(rack)-1]
 		}
-		all = append(all, controller.Place{Broker: int32(i + 1), Rack: rack, Away: away})
+		all = append(all, controller.BrokerLoad{Broker: int32(i + 1), Rack: rack, Away: away})
 	}
 	return all
 }
@@ -36,7 +36,7 @@ func TestPlacement(t *testing.T) {
 	} {
 		placement, got := controller.NewPlacement(brokersInRacks(c.racks...), nil), [][]int32{}
 		for range c.partitions {
-			got = append(got, placement.New(c.count))
+			got = append(got, placement.Assign(c.count))
 		}
 		if fmt.Sprint(got) != c.want {
 			t.Errorf("%s: %v, want %s", c.what, got, c.want)

@@ -113,7 +113,7 @@ func (c *Controller) cancelReassignment(p *metadata.Partition) (*partitionChange
 //   - The partition gets fewer replicas than it had. Then those that stay are in sync before others leave, as in Kafka.
 //   - Fewer would stay in sync than there are now, and fewer than min.insync.replicas. Records were acknowledged because so many
 //     brokers have them. Kafka would end the move.
-//   - One that stays in sync may have died, with its disk, before the controller missed it (AwaitAll). Kafka would end the move here, too.
+//   - One that stays in sync may have died, with its disk, before the controller missed it (AwaitAllHeartbeats). Kafka would end the move here, too.
 func (t *partitionChange) maybeCompleteReassignment() {
 	if len(t.adding)+len(t.removing) == 0 {
 		return
@@ -137,24 +137,24 @@ func (t *partitionChange) maybeCompleteReassignment() {
 	t.replicas, t.isr, t.adding, t.removing = stay, isr, nil, nil
 }
 
-// AwaitAll has moves wait for a sign of life of the brokers that keep the partition, before others delete what they have of it. A broker counts
+// AwaitAllHeartbeats has moves wait for a sign of life of the brokers that keep the partition, before others delete what they have of it. A broker counts
 // as in sync for a while after it died. The caller calls this when moves are asked for, and when it begins to decide.
-func (c *Controller) AwaitAll() {
+func (c *Controller) AwaitAllHeartbeats() {
 	for id := range c.image.Brokers.All {
 		c.awaitedBrokers.Set(id, true)
 	}
 }
 
-// Heard is told of a heartbeat. It says whether moves may have waited for that.
-func (c *Controller) Heard(broker int32) bool {
+// OnHeartbeat is told of a heartbeat. It says whether moves may have waited for that.
+func (c *Controller) OnHeartbeat(broker int32) bool {
 	waited := c.awaitedBrokers.At(broker)
 	c.awaitedBrokers.Delete(broker)
 	return waited
 }
 
-// CompleteMoves ends moves that nothing holds up any more, though no replica has come to be in sync since: a broker may have been heard of, or
+// CompleteReassignments ends moves that nothing holds up any more, though no replica has come to be in sync since: a broker may have been heard of, or
 // a topic's min.insync.replicas be lower now.
-func (c *Controller) CompleteMoves() (records []protocol.Record) {
+func (c *Controller) CompleteReassignments() (records []protocol.Record) {
 	for _, topic := range c.image.Topics.All {
 		for _, p := range topic.Partitions.All {
 			if p.IsMoving() {

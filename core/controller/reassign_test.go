@@ -84,8 +84,8 @@ func TestMovingAPartition(t *testing.T) {
 	}
 	heard := func(id int32) func(*harness) string {
 		return func(r *harness) string {
-			if r.c.Heard(id) {
-				r.append(r.c.CompleteMoves())
+			if r.c.OnHeartbeat(id) {
+				r.append(r.c.CompleteReassignments())
 			}
 			return ""
 		}
@@ -125,7 +125,7 @@ func TestMovingAPartition(t *testing.T) {
 		}},
 		"fewer replicas, and one that stays may be dead": {[]int32{1, 2, 3}, []step{
 			{"nobody was heard of since", "NONE", "[2 3 1] in sync [1 2 3] led by 1(0) removing [1]", func(r *harness) string {
-				r.c.AwaitAll()
+				r.c.AwaitAllHeartbeats()
 				return r.reassign(2, 3)
 			}},
 			{"one is heard of", "", "[2 3 1] in sync [1 2 3] led by 1(0) removing [1]", heard(2)},
@@ -183,7 +183,7 @@ func TestMovingAPartition(t *testing.T) {
 			{"it begins", "NONE", "[4 2 3 1] in sync [1] led by 1(0) adding [4] removing [1]", move(4, 2, 3)},
 			{"the new one would be alone", "NONE", "[4 2 3 1] in sync [1 4] led by 1(0) adding [4] removing [1]", inSync(1, 4)},
 			{"one is enough", "", "[4 2 3 1] in sync [1 4] led by 1(0) adding [4] removing [1]", cfg("1")},
-			{"somebody looks again", "", "[4 2 3] in sync [4] led by 4(1)", func(r *harness) string { r.append(r.c.CompleteMoves()); return "" }},
+			{"somebody looks again", "", "[4 2 3] in sync [4] led by 4(1)", func(r *harness) string { r.append(r.c.CompleteReassignments()); return "" }},
 		}},
 		"what can't be": {[]int32{1, 2}, []step{
 			{"to nobody", "INVALID_REPLICA_ASSIGNMENT", "[1 2] in sync [1 2] led by 1(0)", func(r *harness) string {

@@ -8,17 +8,17 @@ func (c *Coordinator[M]) Audit(a *assert.Audit, isLed func(partition int32) bool
 		name := s.partition.Log.Name
 		switch {
 		case s.resigned || !s.partition.IsLeader() || !isLed(id):
-			a.Wrong("%s has a coordinator, and this broker does not lead it", name)
+			a.Failf("%s has a coordinator, and this broker does not lead it", name)
 		case s.blocked.Len() > 0 && !s.awaitsSpace:
-			a.Wrong("%d decisions of %s wait for room, and nobody tells them when there is some", s.blocked.Len(), name)
+			a.Failf("%d decisions of %s wait for room, and nobody tells them when there is some", s.blocked.Len(), name)
 		case a.Quiet && s.blocked.Len()+s.pendingCommits.Len() > 0:
-			a.Wrong("%d decisions and %d answers of %s still wait", s.blocked.Len(), s.pendingCommits.Len(), name)
+			a.Failf("%d decisions and %d answers of %s still wait", s.blocked.Len(), s.pendingCommits.Len(), name)
 		case !s.loaded && a.Quiet:
-			a.Wrong("%s is still being read", name)
+			a.Failf("%s is still being read", name)
 		}
 		for _, waits := range s.pendingCommits.All {
 			if !waits.timer.IsSet() {
-				a.Wrong("an answer of %s waits, and its time does not run", name)
+				a.Failf("an answer of %s waits, and its time does not run", name)
 			}
 		}
 		// A timer that has fired may wait for room like a request: then the machine is ahead of its timers.

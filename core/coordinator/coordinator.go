@@ -27,8 +27,8 @@ type Machine interface {
 	Replay(batch []byte) error
 	// Loaded is called once, when the whole log was replayed. From then on the machine decides, and may set timers.
 	Loaded()
-	// BytesMax bounds what one decision appends, apart from what its request brings along.
-	BytesMax() int
+	// MaxDecisionBytes bounds what one decision appends, apart from what its request brings along.
+	MaxDecisionBytes() int
 	// Resigned is called at most once, and last: another leader epoch begins, or the broker stops. Requests that wait for a later decision
 	// are answered with the error.
 	Resigned(err error)
@@ -38,9 +38,9 @@ type Machine interface {
 type Options[M Machine] struct {
 	Topic         string                             // the internal topic
 	CommitTimeout time.Duration                      // how long an answer waits for its records to be committed
-	BatchBytesMax int                                // the largest batch that the log and its followers accept
+	MaxBatchBytes int                                // the largest batch that the log and its followers accept
 	New           func(host *Shard[M]) M             // makes the machine of a new leader epoch
-	Say           func(partition int32, text string) // tells the operator what went wrong with a partition
+	Log           func(partition int32, text string) // tells the operator what went wrong with a partition
 }
 
 // Coordinator holds the machines of one internal topic on one broker.

@@ -70,9 +70,9 @@ func (s *Shard[M]) Decide(bytes int, decide func(), reject func(error)) {
 	s.submit(&decision{bytes: bytes, decide: decide, reject: reject})
 }
 
-// DecideExactly is Decide for a decision that appends at most these bytes, whatever the machine's
+// DecideBounded is Decide for a decision that appends at most these bytes, whatever the machine's
 // state is. It does not wait for the room that the machine's largest decision needs.
-func (s *Shard[M]) DecideExactly(bytes int, decide func(), reject func(error)) {
+func (s *Shard[M]) DecideBounded(bytes int, decide func(), reject func(error)) {
 	s.submit(&decision{bytes: bytes, exact: true, decide: decide, reject: reject})
 }
 
@@ -83,8 +83,8 @@ func (s *Shard[M]) submit(d *decision) {
 	}
 }
 
-// Look has the machine answer from its state, or decide something that appends nothing. It never waits for room.
-func (s *Shard[M]) Look(decide func()) {
+// Read has the machine answer from its state, or decide something that appends nothing. It never waits for room.
+func (s *Shard[M]) Read(decide func()) {
 	decide()
 	s.flush()
 }
@@ -94,11 +94,11 @@ func (s *Shard[M]) tryDecide(d *decision) bool {
 	bytes := d.bytes + record.HeaderBytes
 	if !d.exact {
 		// A decision is rejected for its own size only, never for that of the machine's other state.
-		bytes = max(bytes, min(bytes+s.machine.BytesMax(), s.coordinator.options.BatchBytesMax))
+		bytes = max(bytes, min(bytes+s.machine.MaxDecisionBytes(), s.coordinator.options.MaxBatchBytes))
 	}
 	err := s.checkAppend(bytes)
 	if err == nil && d.transactional {
-		err = s.partition.Log.MayTransact()
+		err = s.partition.Log.CheckTransactionFormat()
 	}
 	if errors.Is(err, storage.ErrBusy) {
 		return false
@@ -116,10 +116,10 @@ func (s *Shard[M]) checkAppend(bytes int) error {
 	if s.resigned {
 		return protocol.ErrNotCoordinator
 	}
-	if limit := s.coordinator.options.BatchBytesMax; bytes > limit {
+	if limit := s.coordinator.options.MaxBatchBytes; bytes > limit {
 		return fmt.Errorf("%w: a batch of %d bytes, and the limit is %d", protocol.ErrMessageTooLarge, bytes, limit)
 	}
-	return s.partition.MayAppend(bytes)
+	return s.partition.CheckAppend(bytes)
 }
 
 func (s *Shard[M]) awaitSpace() {
@@ -127,7 +127,7 @@ func (s *Shard[M]) awaitSpace() {
 		return
 	}
 	s.awaitsSpace = true
-	s.partition.AwaitRoom(func() {
+	s.partition.AwaitJournalSpace(func() {
 		s.awaitsSpace = false
 		for s.blocked.Len() > 0 {
 			if !s.tryDecide(s.blocked.First()) {
@@ -150,9 +150,9 @@ func (s *Shard[M]) Append(key, value []byte) {
 	s.batch.Append(int64(s.coordinator.env.Clock.Wall()), key, value)
 }
 
-// Answer has f called when everything that the log holds after this decision is committed. Its error says that this is not known:
+// Respond has f called when everything that the log holds after this decision is committed. Its error says that this is not known:
 // the partition is led elsewhere now, or it took too long.
-func (s *Shard[M]) Answer(f func(error)) { s.responses = append(s.responses, f) }
+func (s *Shard[M]) Respond(f func(error)) { s.responses = append(s.responses, f) }
 
 // flush appends the decision's records and lets its answers wait for them. An answer may begin the next decision at once.
 func (s *Shard[M]) flush() {
@@ -164,7 +164,7 @@ func (s *Shard[M]) flush() {
 	if batch != nil {
 		if err := s.append(batch); err != nil {
 			// The machine has decided what the log does not hold, so it is built anew.
-			s.coordinator.options.Say(s.partition.ID, fmt.Sprintf("its state is read again, since a record could not be appended: %v", err))
+			s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("its state is read again, since a record could not be appended: %v", err))
 			for _, f := range responses {
 				f(err)
 			}
@@ -198,7 +198,7 @@ func (s *Shard[M]) flush() {
 
 func (s *Shard[M]) append(batch []byte) error {
 	h, err := record.ParseHeader(batch)
-	if err == nil && len(batch) > s.coordinator.options.BatchBytesMax {
+	if err == nil && len(batch) > s.coordinator.options.MaxBatchBytes {
 		err = s.checkAppend(len(batch))
 	}
 	if err != nil {
@@ -218,7 +218,7 @@ func (s *Shard[M]) respondWhenCommitted(logEnd record.Offset, responses []func(e
 			return
 		}
 		s.pendingCommits.Delete(number)
-		c.wait.GiveUp()
+		c.wait.Cancel()
 		c.timer.Stop()
 		for _, f := range c.responses {
 			f(err)
@@ -243,14 +243,14 @@ func (s *Shard[M]) resign(err error) {
 		return
 	}
 	s.resigned = true
-	for _, d := range s.blocked.Rest() {
+	for _, d := range s.blocked.Drain() {
 		d.reject(err)
 	}
 	s.machine.Resigned(err)
 	unsent := s.pendingCommits
 	s.pendingCommits = ordered.Map[uint64, *pendingCommit]{}
 	for _, c := range unsent.All {
-		c.wait.GiveUp()
+		c.wait.Cancel()
 		c.timer.Stop()
 		for _, f := range c.responses {
 			f(err)

@@ -20,7 +20,7 @@ const loadRetryBackoff = 100 * time.Millisecond
 // over when the task goes on.
 func (s *Shard[M]) load(t *task.Task) {
 	log := s.partition.Log
-	release := log.HoldCompaction() // a record that deletes a key must not go before the key's older one was replayed
+	release := log.PauseCompaction() // a record that deletes a key must not go before the key's older one was replayed
 	defer release()
 	logged := false
 	for at, end := log.Start(), log.End(); at < end && !s.resigned; t.Yield() {
@@ -30,10 +30,10 @@ func (s *Shard[M]) load(t *task.Task) {
 		}
 		if err != nil {
 			if !logged {
-				s.coordinator.options.Say(s.partition.ID, fmt.Sprintf("offset %d can't be replayed: %v", at, err))
+				s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("offset %d can't be replayed: %v", at, err))
 			}
 			// What is damaged is passed over. Any other error may go away: going on without those records would lose what clients were told.
-			logged, next = true, log.PastDamage(at)
+			logged, next = true, log.SkipCorruption(at)
 			if next == at {
 				t.Sleep(s.Now().Add(loadRetryBackoff))
 				continue
@@ -59,7 +59,7 @@ func (s *Shard[M]) replayChunk(t *task.Task, at, end record.Offset) (record.Offs
 	slice, loadBytes := &storage.Slice{}, s.coordinator.env.Limits.Of(env.LimitGroupLoad)
 	err := s.partition.Log.Read(slice, at, end, loadBytes, true)
 	if errors.Is(err, storage.ErrNotInMemory) {
-		s.coordinator.env.Probe.Sometimes(env.MarkGroupsRead)
+		s.coordinator.env.Probe.Sometimes(env.ProbeGroupsLoaded)
 		// The load of an earlier leader epoch may wait for the same read.
 		read := task.NewPending[task.Done](s.coordinator.env.Loop)
 		s.partition.Log.Load(at).Then(read.Complete)
@@ -83,7 +83,7 @@ func (s *Shard[M]) replayChunk(t *task.Task, at, end record.Offset) (record.Offs
 	defer slice.Release()
 	for batch := range slice.Batches {
 		if err := s.machine.Replay(batch); err != nil {
-			s.coordinator.options.Say(s.partition.ID, fmt.Sprintf("a record is passed over: %v", err))
+			s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("a record is passed over: %v", err))
 		}
 	}
 	return slice.End, nil

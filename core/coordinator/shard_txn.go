@@ -5,19 +5,19 @@ import (
 	"barnabas/core/replica"
 )
 
-// DecideWithin is DecideExactly for what a producer's transaction writes, or for its end.
-func (s *Shard[M]) DecideWithin(bytes int, decide func(), reject func(error)) {
+// DecideTransactional is DecideBounded for what a producer's transaction writes, or for its end.
+func (s *Shard[M]) DecideTransactional(bytes int, decide func(), reject func(error)) {
 	s.submit(&decision{bytes: bytes, exact: true, transactional: true, decide: decide, reject: reject})
 }
 
-// Within has what the present decision appends belong to a producer's transaction. It comes before the first record.
-func (s *Shard[M]) Within(producer int64, epoch int16) {
+// SetProducer has what the present decision appends belong to a producer's transaction. It comes before the first record.
+func (s *Shard[M]) SetProducer(producer int64, epoch int16) {
 	s.batch = record.NewBuilder(nil, record.TransactionalBatch, 0)
 	s.batch.SetProducer(producer, epoch, -1)
 }
 
-// Next returns the offset that the next record gets that the present decision appends.
-func (s *Shard[M]) Next() record.Offset {
+// NextOffset returns the offset that the next record gets that the present decision appends.
+func (s *Shard[M]) NextOffset() record.Offset {
 	next := s.partition.Log.End()
 	if s.batch != nil {
 		next += record.Offset(s.batch.Count())
@@ -25,14 +25,14 @@ func (s *Shard[M]) Next() record.Offset {
 	return next
 }
 
-// End has the present decision append the end of a producer's transaction, and nothing else.
-func (s *Shard[M]) End(producer int64, epoch int16, m record.Marker) {
+// AppendMarker has the present decision append the end of a producer's transaction, and nothing else.
+func (s *Shard[M]) AppendMarker(producer int64, epoch int16, m record.Marker) {
 	s.marker = record.AppendMarker(nil, m, producer, epoch, int64(s.coordinator.env.Clock.Wall()))
 }
 
-// Committed has f called when everything that the log holds after this decision is committed, however long that takes. If another leader
+// OnCommit has f called when everything that the log holds after this decision is committed, however long that takes. If another leader
 // epoch begins before, it is not called: whoever coordinates then finds in the log what follows.
-func (s *Shard[M]) Committed(f func()) { s.onCommit = append(s.onCommit, f) }
+func (s *Shard[M]) OnCommit(f func()) { s.onCommit = append(s.onCommit, f) }
 
 func (s *Shard[M]) runWhenCommitted(end record.Offset, callbacks []func()) {
 	wait := replica.NewWait(func(err error) {
@@ -52,18 +52,20 @@ func (s *Shard[M]) Epoch() int32 {
 	return int32(epoch)
 }
 
-// IsOver says whether this broker has stopped coordinating the partition, or begun another epoch.
-func (s *Shard[M]) IsOver() bool { return s.resigned }
+// HasResigned says whether this broker has stopped coordinating the partition, or begun another epoch.
+func (s *Shard[M]) HasResigned() bool { return s.resigned }
 
-// CheckEnd says whether the end of a producer's transaction may be appended. Errors: as of Log.CheckMarker.
-func (s *Shard[M]) CheckEnd(producer int64, epoch int16, coordinator int32, version int16) error {
+// CheckMarker says whether the end of a producer's transaction may be appended. Errors: as of Log.CheckMarker.
+func (s *Shard[M]) CheckMarker(producer int64, epoch int16, coordinator int32, version int16) error {
 	return s.partition.Log.CheckMarker(producer, epoch, coordinator, version)
 }
 
 // CheckProducer says whether records may be appended for a producer. Errors: INVALID_PRODUCER_EPOCH.
 func (s *Shard[M]) CheckProducer(producer int64, epoch int16) error {
-	return s.partition.Log.CheckWriter(producer, epoch)
+	return s.partition.Log.CheckProducerEpoch(producer, epoch)
 }
 
-// EndedOf returns a number that changes with each transaction marker of the producer in the log.
-func (s *Shard[M]) EndedOf(producer int64) int { return s.partition.Log.EndedOf(producer) }
+// CompletedTransactions returns a number that changes with each transaction marker of the producer in the log.
+func (s *Shard[M]) CompletedTransactions(producer int64) int {
+	return s.partition.Log.CompletedTransactions(producer)
+}

@@ -64,7 +64,7 @@ type File interface {
 	// View brings size bytes at offset into memory for who sends them. inspect looks at them before, apart from the loop: it is pure,
 	// and keeps none of them. Fewer bytes come only at the file's end. Errors: the disk's, and that of inspect.
 	// Nobody writes there before it completes, or what it shows may be of no use.
-	View(offset int64, size int, inspect Look) *task.Pending[View]
+	View(offset int64, size int, inspect ViewInspector) *task.Pending[View]
 	// WriteAt writes p at offset, growing the file as needed. Completed, it survives the process, not a power loss. Whole
 	// blocks from Buffer may go past the operating system's cache: it is meant for what is written in bulk and seldom read
 	// soon.

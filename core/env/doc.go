@@ -22,11 +22,11 @@ type Env struct {
 	Clock   Clock
 	Disk    Disk
 	Network Network
-	Work    Work
+	Work    Workers
 	Random  Random
 	Secrets Secrets
 	Probe   Probe
-	Talk    Talk
+	Talk    Logger
 	Limits  Limits // none in the real world
 	// Elapsed returns how long the present step has taken until now. Only metrics ask: nothing may be decided by it. Nil: no time passes
 	// within a step, as in the simulator.
@@ -52,13 +52,13 @@ type Secrets interface {
 // nothing.
 type Probe interface {
 	// Chance says whether the rare path at site should be taken now.
-	Chance(site Site) bool
+	Chance(site BuggifyPoint) bool
 	// Sometimes notes that a state worth reaching was reached; a campaign lists the marks it never saw.
-	Sometimes(mark Mark)
+	Sometimes(mark CoverageProbe)
 }
 
-// Talk is how a broker speaks to its operator: one line a change of state.
-type Talk interface {
+// Logger is how a broker speaks to its operator: one line a change of state.
+type Logger interface {
 	// Say writes one line without a line end.
 	Say(line string)
 	// Fail says why the broker can't go on and asks the host to end the process. It returns.

@@ -43,8 +43,8 @@ func NewSplitter(frameBytesMax int, memory FrameMemory) Splitter {
 	return Splitter{frameBytesMax: frameBytesMax, memory: memory}
 }
 
-// Allow has the next frames be at most so long.
-func (s *Splitter) Allow(frameBytesMax int) { s.frameBytesMax = frameBytesMax }
+// SetMaxFrameBytes has the next frames be at most so long.
+func (s *Splitter) SetMaxFrameBytes(frameBytesMax int) { s.frameBytesMax = frameBytesMax }
 
 // Next takes bytes of the stream until one frame is whole, and returns it with the bytes not taken. A nil frame without
 // an error means that p is used up. Errors: ErrFrameLength.
@@ -61,7 +61,7 @@ func (s *Splitter) Next(p []byte) (f *Frame, rest []byte, err error) {
 		}
 	}
 	for s.filled < s.size && len(p) > 0 {
-		n := copy(s.Gap(), p)
+		n := copy(s.Unfilled(), p)
 		p = p[n:]
 		s.filled += n
 	}
@@ -82,7 +82,7 @@ func (s *Splitter) beginFrame() error {
 // LengthError is an ErrFrameLength: the length, which is what a peer that speaks another protocol begins with.
 type LengthError struct {
 	Length  int64
-	Most    int
+	Max     int
 	bytes   [frameLengthBytes]byte
 	isFirst bool // no frame came before
 }
@@ -91,15 +91,15 @@ type LengthError struct {
 func (e *LengthError) Is(target error) bool { return target == ErrFrameLength }
 
 func (e *LengthError) Error() string {
-	if speaks := e.Speaks(); speaks != "" {
+	if speaks := e.GuessProtocol(); speaks != "" {
 		return fmt.Sprintf("%v: these are the first bytes of %s (%q); this listener speaks Kafka's protocol without TLS",
 			ErrFrameLength, speaks, e.bytes[:])
 	}
-	return fmt.Sprintf("%v: %d, at most %d are allowed (socket.request.max.bytes)", ErrFrameLength, e.Length, e.Most)
+	return fmt.Sprintf("%v: %d, at most %d are allowed (socket.request.max.bytes)", ErrFrameLength, e.Length, e.Max)
 }
 
-// Speaks guesses the protocol of a peer whose first bytes are no frame, or returns "".
-func (e *LengthError) Speaks() string {
+// GuessProtocol guesses the protocol of a peer whose first bytes are no frame, or returns "".
+func (e *LengthError) GuessProtocol() string {
 	b := e.bytes
 	switch {
 	case !e.isFirst:
@@ -122,9 +122,9 @@ func (e *LengthError) Speaks() string {
 // HTTP is what a LengthError says of a peer that speaks it.
 const HTTP = "HTTP"
 
-// Gap returns memory for the next bytes of the present frame, or nothing between frames. A host may read the stream
+// Unfilled returns memory for the next bytes of the present frame, or nothing between frames. A host may read the stream
 // straight into it and then call Filled, which saves large frames a copy.
-func (s *Splitter) Gap() []byte {
+func (s *Splitter) Unfilled() []byte {
 	if s.frame == nil {
 		return nil
 	}

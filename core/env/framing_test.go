@@ -128,14 +128,14 @@ func TestSplitterFillsTheGapInPlace(t *testing.T) {
 	rest := stream[10:]
 	var frame *env.Frame
 	for frame == nil {
-		n := copy(s.Gap(), rest)
+		n := copy(s.Unfilled(), rest)
 		rest = rest[n:]
 		frame = s.Filled(n)
 	}
 	if !bytes.Equal(frame.Bytes, want) || len(rest) != 0 {
 		t.Error("the frame differs")
 	}
-	if s.Gap() != nil {
+	if s.Unfilled() != nil {
 		t.Error("there is a gap between frames")
 	}
 }
@@ -187,7 +187,7 @@ func TestAStrangersProtocolIsNamed(t *testing.T) {
 		s := env.NewSplitter(100<<20, &countingMemory{})
 		_, _, err := s.Next([]byte(first))
 		var length *env.LengthError
-		if !errors.As(err, &length) || !errors.Is(err, env.ErrFrameLength) || length.Speaks() != want || (want != "") != strings.Contains(err.Error(), "first bytes of "+want) {
+		if !errors.As(err, &length) || !errors.Is(err, env.ErrFrameLength) || length.GuessProtocol() != want || (want != "") != strings.Contains(err.Error(), "first bytes of "+want) {
 			t.Errorf("%q: %v", first, err)
 		}
 	}

@@ -5,25 +5,25 @@ type Limit uint8
 
 // The numLimits of core.
 const (
-	LimitUnsent          Limit = iota // unread response bytes above which a connection starts no further request
-	LimitAhead                        // bytes queued behind a long poll above which it completes early
-	LimitTurn                         // partitions of one request that a step handles
-	LimitColdReads                    // partitions that are loaded at once for one fetch
-	LimitVisit                        // partitions that background work visits in one step
-	LimitGroupLoad                    // bytes of a group coordinator's log that a step replays
-	LimitCommitted                    // bytes of the metadata log that its state machine is given at once
-	LimitKeyTable                     // upper bound on the bytes of compaction's key table
-	LimitSnapshotPart                 // bytes of a metadata snapshot that a node fetches at once
-	LimitSnapshotBatch                // bytes of a batch of such a snapshot
-	LimitSessions                     // partitions in all fetch sessions of clients together
-	LimitSessionIdle                  // milliseconds for which a fetch session keeps its place when others want it
-	LimitFillBytes                    // bytes of one write-back to a partition log, unless a single batch is larger (rule A2)
-	LimitCheckpointChunk              // bytes of a checkpoint file that are checksummed, preallocated or read at once (rule T2)
-	LimitCarryWindow                  // bytes of journaled batches that recovery copies before it waits for a sync
-	LimitNodeElements                 // array elements in one request between nodes, if its API allows that many
-	LimitReplicaFetch                 // bytes of records in one response to a follower's fetch
+	LimitUnsent               Limit = iota // unread response bytes above which a connection starts no further request
+	LimitQueuedBehindPoll                  // bytes queued behind a long poll above which it completes early
+	LimitPartitionsPerStep                 // partitions of one request that a step handles
+	LimitColdReads                         // partitions that are loaded at once for one fetch
+	LimitBackgroundPartitions              // partitions that background work visits in one step
+	LimitGroupLoad                         // bytes of a group coordinator's log that a step replays
+	LimitCommitted                         // bytes of the metadata log that its state machine is given at once
+	LimitKeyTable                          // upper bound on the bytes of compaction's key table
+	LimitSnapshotPart                      // bytes of a metadata snapshot that a node fetches at once
+	LimitSnapshotBatch                     // bytes of a batch of such a snapshot
+	LimitSessions                          // partitions in all fetch sessions of clients together
+	LimitSessionIdle                       // milliseconds for which a fetch session keeps its place when others want it
+	LimitWritebackBytes                    // bytes of one write-back to a partition log, unless a single batch is larger (rule A2)
+	LimitCheckpointChunk                   // bytes of a checkpoint file that are checksummed, preallocated or read at once (rule T2)
+	LimitCarryWindow                       // bytes of journaled batches that recovery copies before it waits for a sync
+	LimitNodeElements                      // array elements in one request between nodes, if its API allows that many
+	LimitReplicaFetch                      // bytes of records in one response to a follower's fetch
 
-	LimitColdKept         // bytes in the cold read cache above which fully read runs are evicted
+	LimitColdRetained     // bytes in the cold read cache above which fully read runs are evicted
 	LimitColdCache        // capacity of the cold read cache in bytes
 	LimitRead             // bytes of the first read from a partition file
 	LimitSequentialRead   // bytes up to which sequential reads double
@@ -31,7 +31,7 @@ const (
 	LimitDirectRows       // batches in such a write; two journal entries of them must fit into a small segment
 	LimitDirectPending    // bytes of unwritten large appends above which producers wait
 	LimitManyLogs         // logs awaiting write-back from which more fillers run and producers wait for the oldest
-	LimitAgeingScan       // stale entries that one search for the oldest such log reorders (rule T2)
+	LimitAgingScan        // stale entries that one search for the oldest such log reorders (rule T2)
 	LimitWalkLogs         // logs that a checkpoint or another pass over all logs visits in one step
 	LimitWalkRows         // rows that it encodes in one step; the segments and producers of a log are not split
 	LimitRemoveStep       // bytes by which a deleted file is truncated at once, rounded up to blocks
@@ -58,15 +58,15 @@ type limitRow struct {
 
 func limitRows() [numLimits]limitRow {
 	return [numLimits]limitRow{
-		LimitUnsent: {"unsent", 4 << 20, 1}, LimitAhead: {"ahead", 1 << 20, 1}, LimitTurn: {"turn", 256, 1}, LimitColdReads: {"cold-reads", 16, 1},
-		LimitVisit: {"visit", 64, 1}, LimitGroupLoad: {"group-load", 128 << 10, 1}, LimitCommitted: {"committed", 1 << 20, 1},
+		LimitUnsent: {"unsent", 4 << 20, 1}, LimitQueuedBehindPoll: {"ahead", 1 << 20, 1}, LimitPartitionsPerStep: {"turn", 256, 1}, LimitColdReads: {"cold-reads", 16, 1},
+		LimitBackgroundPartitions: {"visit", 64, 1}, LimitGroupLoad: {"group-load", 128 << 10, 1}, LimitCommitted: {"committed", 1 << 20, 1},
 		LimitKeyTable: {"key-table", 1 << 30, 400}, LimitSnapshotPart: {"snapshot-part", 1 << 20, 500}, LimitSnapshotBatch: {"snapshot-batch", 64 << 10, 1},
 		LimitSessions: {"sessions", 200_000, 1}, LimitSessionIdle: {"session-idle", 120_000, 1},
-		LimitFillBytes: {"fill-bytes", 1 << 20, 512}, LimitCheckpointChunk: {"checkpoint-chunk", 1 << 20, 4096},
+		LimitWritebackBytes: {"fill-bytes", 1 << 20, 512}, LimitCheckpointChunk: {"checkpoint-chunk", 1 << 20, 4096},
 		LimitCarryWindow:  {"carry-window", 1 << 20, 2048},
 		LimitNodeElements: {"node-elements", 100_000, 16}, LimitReplicaFetch: {"replica-fetch", 10 << 20, 4096},
 
-		LimitColdKept:         {"cold-kept", 8 << 20, 1},
+		LimitColdRetained:     {"cold-kept", 8 << 20, 1},
 		LimitColdCache:        {"cold-cache", 32 << 20, 16384},
 		LimitRead:             {"read", 256 << 10, 512},
 		LimitSequentialRead:   {"sequential-read", 1 << 20, 512},
@@ -74,7 +74,7 @@ func limitRows() [numLimits]limitRow {
 		LimitDirectRows:       {"direct-rows", 128, 1},
 		LimitDirectPending:    {"direct-pending", 16 << 20, 4096},
 		LimitManyLogs:         {"many-logs", 64, 1},
-		LimitAgeingScan:       {"ageing-scan", 256, 1},
+		LimitAgingScan:        {"ageing-scan", 256, 1},
 		LimitWalkLogs:         {"walk-logs", 128, 1},
 		LimitWalkRows:         {"walk-rows", 4096, 4},
 		LimitRemoveStep:       {"remove-step", 8 << 20, 4096},
@@ -102,11 +102,11 @@ func AllLimits() (all []Limit) {
 // String returns the limit's name as it appears in plans.
 func (l Limit) String() string { return limitRows()[l].name }
 
-// Usual returns the limit's value in the real world.
-func (l Limit) Usual() int { return limitRows()[l].production }
+// Default returns the limit's value in the real world.
+func (l Limit) Default() int { return limitRows()[l].production }
 
-// Least returns the least value with which brokers still get their work done in time.
-func (l Limit) Least() int { return limitRows()[l].minimum }
+// Min returns the least value with which brokers still get their work done in time.
+func (l Limit) Min() int { return limitRows()[l].minimum }
 
 // Limits are the values in force, by limit; zero, or none, is the usual one.
 type Limits []int
@@ -116,5 +116,5 @@ func (all Limits) Of(l Limit) int {
 	if int(l) < len(all) && all[l] > 0 {
 		return all[l]
 	}
-	return l.Usual()
+	return l.Default()
 }

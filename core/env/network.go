@@ -85,10 +85,10 @@ type ConnHandler interface {
 	OnClose(err error)
 }
 
-// Hurried is a ConnHandler that may have requests wait for news.
-type Hurried interface {
-	// OnHurry is called now and then while frames of others wait for memory that this connection's hold.
-	OnHurry()
+// PressureHandler is a ConnHandler that may have requests wait for news.
+type PressureHandler interface {
+	// OnMemoryPressure is called now and then while frames of others wait for memory that this connection's hold.
+	OnMemoryPressure()
 }
 
 // Frame is one received frame in pooled memory.
@@ -116,5 +116,5 @@ var (
 	ErrFrameLength  = errors.New("frame length out of bounds")
 	ErrAddressInUse = errors.New("address already in use")
 	ErrRefused      = errors.New("connection refused")
-	ErrNoAnswer     = errors.New("no answer")
+	ErrNoResponse   = errors.New("no answer")
 )

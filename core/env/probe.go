@@ -1,130 +1,130 @@
 package env
 
-// Site is a place in core where the simulator may ask for the rare path.
-type Site uint8
+// BuggifyPoint is a place in core where the simulator may ask for the rare path.
+type BuggifyPoint uint8
 
 // The numSites of core.
 const (
-	SiteCommitEarly   Site = iota // seal a commit though the previous one is not stable yet
-	SiteCommitTiny                // let only one entry into a commit
-	SiteFetchSpurious             // wake a parked fetch without reason
-	SiteArenaDrop                 // drop every droppable chunk, so that reads go to the journal
-	SiteCheckpoint                // fill everything and write a checkpoint, though there is room
-	SiteColdDrop                  // forget what was read from partition files
-	SiteShareEnd                  // let other things happen in the middle of a walk through all logs
-	SiteTurn                      // let other things happen in the middle of a request
-	SiteBatchPlaced               // have a batch that is not large begin within a block of the journal as it will in its file
-	SiteFiledFirst                // have a large append go to its file first, though the disk is not busy
-	SiteReadSpoilt                // lend a reader of records a copy, and spoil that as soon as he has looked at it
+	BuggifyCommitEarly    BuggifyPoint = iota // seal a commit though the previous one is not stable yet
+	BuggifyCommitTiny                         // let only one entry into a commit
+	BuggifyFetchSpurious                      // wake a parked fetch without reason
+	BuggifyArenaDrop                          // drop every droppable chunk, so that reads go to the journal
+	BuggifyCheckpoint                         // fill everything and write a checkpoint, though there is room
+	BuggifyColdDrop                           // forget what was read from partition files
+	BuggifyYieldInLogScan                     // let other things happen in the middle of a walk through all logs
+	BuggifyYieldInRequest                     // let other things happen in the middle of a request
+	BuggifyAlignBatch                         // have a batch that is not large begin within a block of the journal as it will in its file
+	BuggifyDirectWrite                        // have a large append go to its file first, though the disk is not busy
+	BuggifyPoisonRead                         // lend a reader of records a copy, and spoil that as soon as he has looked at it
 	numSites
 )
 
-// Sites is the number of sites.
-const Sites = int(numSites)
+// NumBuggifyPoints is the number of sites.
+const NumBuggifyPoints = int(numSites)
 
 // String returns the site's name as it appears in plans.
-func (s Site) String() string {
+func (s BuggifyPoint) String() string {
 	names := [numSites]string{"commit-early", "commit-tiny", "fetch-spurious", "arena-drop", "checkpoint", "cold-drop", "share-end", "turn", "batch-placed", "filed-first", "read-spoilt"}
 	return names[s]
 }
 
-// Mark is a state worth reaching in a campaign.
-type Mark uint8
+// CoverageProbe is a state worth reaching in a campaign.
+type CoverageProbe uint8
 
 // The numMarks of core and of the simulator's nodes.
 const (
-	MarkCommitStable Mark = iota
-	MarkCommitGrouped
-	MarkJournalRolled
-	MarkRecoveredTornTail
-	MarkRecoveredClean
-	MarkColdRead
-	MarkProduceParked
-	MarkProduceAnsweredAtHW
-	MarkProduceTimedOut
-	MarkProduceDuplicate
-	MarkProduceDuplicateParked
-	MarkFetchParked
-	MarkFetchWoken
-	MarkFetchTimedOut
-	MarkFollowerFetched
-	MarkFollowerTruncated
-	MarkLeaderChanged
-	MarkEpochFenced
-	MarkJournalFull
-	MarkStepOfMany
-	MarkJournalRecycled
-	MarkCheckpointWritten
-	MarkCheckpointFallback
-	MarkCommitDamaged
-	MarkLogFilled
-	MarkSegmentRolled
-	MarkSegmentRolledByTime
-	MarkSegmentSealed
-	MarkSegmentDeleted
-	MarkSegmentExpired
-	MarkFileRead
-	MarkIndexLoaded
-	MarkIndexRebuilt
-	MarkDoubtFound
-	MarkDoubtRefused
-	MarkLogStartMoved
-	MarkLogDropped
-	MarkProducerExpired
-	MarkDiskFull
-	MarkScrubbed
-	MarkCutBelowFilled
-	MarkProduceHeld
-	MarkCommitCarried
-	MarkReadAhead
-	MarkLogsLag                    // so far that producers wait
-	MarkProduceAnsweredAtStableEnd // acks=1
-	MarkProduceLostLeader          // parked, and another broker leads now
-	MarkProduceLostTopic           // parked, and the topic is deleted
-	MarkFetchWokenByHighWatermark
-	MarkFetchWokenByAppend // a follower's
-	MarkFetchWokenByLeader // another epoch began
-	MarkFetchWokenByStart  // records were deleted
-	MarkFetchWokenByDeletion
-	MarkFetchAbandoned // its connection is gone
-	MarkFetchFailed    // answered with an error of a partition
-	MarkDeletionParked
-	MarkDeletionAnswered
-	MarkDeletionTimedOut
-	MarkDeletionLostLeader
-	MarkAnswersCrowded // what clients do not read has others wait
-	MarkBatchSummed    // a commit takes over the checksum that a large batch has brought
-	MarkFilledInPlace  // whole blocks of a batch went to its file from where they lay in the journal's memory
-	MarkSegmentsGrown  // the journal has larger segments from here on, for a large batch
-	MarkCompacted
-	MarkCompactionGivenUp
-	MarkCompactionPassedOver // a segment that is damaged, or can't be opened
-	MarkKeysFull             // a log has more keys than one pass has room for
-	MarkBlockMended          // that a crash may have torn
-	MarkAppendsFiled         // a file had large appends before the journal knew of them
-	MarkAppendsProved        // files were synced, and the journal says so
-	MarkAppendsCut           // a power loss had taken some that were not
-	MarkAppendsEntered       // the journal got them after all, because something else of their log was to be journalled
-	MarkGroupsRead           // a new coordinator reads its groups from the disk
-	MarkTransactionEnding    // a coordinator has written down how a transaction ends
-	MarkMarkersSent          // … and that is committed
-	MarkMarkersHalf          // … and some partitions have their markers
-	MarkMarkersWritten       // … and all of them
-	MarkMarkerAppended       // a leader has the marker of a transaction, and others may not have it yet
-	MarkBatchEnlisted        // a leader was told that a partition is in a transaction, and has no record of it yet
-	MarkOffsetsStaged        // a coordinator of groups has offsets that a transaction may commit
-	MarkQueueGiven           // the leader of a partition has given records to a member of a share group, and written nothing of that
-	MarkQueueWriting         // … has sent what became of records to who keeps that, and has no answer
-	MarkQueueWritten         // who keeps the states of share groups has one committed, and has not answered
-	MarkQueueBegun           // the coordinator of a share group was told that states have begun, and has not written that down
+	ProbeCommitDurable CoverageProbe = iota
+	ProbeCommitGrouped
+	ProbeJournalRolled
+	ProbeRecoveredTornTail
+	ProbeRecoveredClean
+	ProbeColdRead
+	ProbeProduceParked
+	ProbeProduceCompletedAtHW
+	ProbeProduceTimedOut
+	ProbeProduceDuplicate
+	ProbeProduceDuplicateParked
+	ProbeFetchParked
+	ProbeFetchWoken
+	ProbeFetchTimedOut
+	ProbeFollowerFetched
+	ProbeFollowerTruncated
+	ProbeLeaderChanged
+	ProbeEpochFenced
+	ProbeJournalFull
+	ProbeStepOfMany
+	ProbeJournalRecycled
+	ProbeCheckpointWritten
+	ProbeCheckpointFallback
+	ProbeCommitCorrupt
+	ProbeLogWrittenBack
+	ProbeSegmentRolled
+	ProbeSegmentRolledByTime
+	ProbeSegmentSealed
+	ProbeSegmentDeleted
+	ProbeSegmentExpired
+	ProbeFileRead
+	ProbeIndexLoaded
+	ProbeIndexRebuilt
+	ProbeCorruptRangeFound
+	ProbeCorruptRangeRejected
+	ProbeLogStartMoved
+	ProbeLogDropped
+	ProbeProducerExpired
+	ProbeDiskFull
+	ProbeScrubbed
+	ProbeTruncatedBelowFileEnd
+	ProbeProduceHeld
+	ProbeCommitCarried
+	ProbeReadAhead
+	ProbeLogsLag                      // so far that producers wait
+	ProbeProduceCompletedAtDurableEnd // acks=1
+	ProbeProduceLostLeader            // parked, and another broker leads now
+	ProbeProduceLostTopic             // parked, and the topic is deleted
+	ProbeFetchWokenByHighWatermark
+	ProbeFetchWokenByAppend // a follower's
+	ProbeFetchWokenByLeader // another epoch began
+	ProbeFetchWokenByStart  // records were deleted
+	ProbeFetchWokenByDeletion
+	ProbeFetchAbandoned // its connection is gone
+	ProbeFetchFailed    // answered with an error of a partition
+	ProbeDeletionParked
+	ProbeDeletionCompleted
+	ProbeDeletionTimedOut
+	ProbeDeletionLostLeader
+	ProbeResponseMemoryFull  // what clients do not read has others wait
+	ProbeBatchChecksumReused // a commit takes over the checksum that a large batch has brought
+	ProbeWrittenBackInPlace  // whole blocks of a batch went to its file from where they lay in the journal's memory
+	ProbeSegmentsGrown       // the journal has larger segments from here on, for a large batch
+	ProbeCompacted
+	ProbeCompactionAborted
+	ProbeCompactionSkipped     // a segment that is damaged, or can't be opened
+	ProbeOffsetMapFull         // a log has more keys than one pass has room for
+	ProbeBlockRepaired         // that a crash may have torn
+	ProbeLargeAppendsWritten   // a file had large appends before the journal knew of them
+	ProbeLargeAppendsSynced    // files were synced, and the journal says so
+	ProbeLargeAppendsTruncated // a power loss had taken some that were not
+	ProbeLargeAppendsJournaled // the journal got them after all, because something else of their log was to be journalled
+	ProbeGroupsLoaded          // a new coordinator reads its groups from the disk
+	ProbeTransactionEnding     // a coordinator has written down how a transaction ends
+	ProbeMarkersSent           // … and that is committed
+	ProbeMarkersPartlyWritten  // … and some partitions have their markers
+	ProbeMarkersWritten        // … and all of them
+	ProbeMarkerAppended        // a leader has the marker of a transaction, and others may not have it yet
+	ProbeTransactionVerified   // a leader was told that a partition is in a transaction, and has no record of it yet
+	ProbeOffsetsStaged         // a coordinator of groups has offsets that a transaction may commit
+	ProbeShareAcquired         // the leader of a partition has given records to a member of a share group, and written nothing of that
+	ProbeShareStateWriting     // … has sent what became of records to who keeps that, and has no answer
+	ProbeShareStateWritten     // who keeps the states of share groups has one committed, and has not answered
+	ProbeShareStateInitialized // the coordinator of a share group was told that states have begun, and has not written that down
 	numMarks
 )
 
-// Marks is the number of marks.
-const Marks = int(numMarks)
+// NumCoverageProbes is the number of marks.
+const NumCoverageProbes = int(numMarks)
 
 // String returns the mark's name as it appears in a campaign's summary.
-func (m Mark) String() string {
+func (m CoverageProbe) String() string {
 	names := [numMarks]string{
 		"commit-stable", "commit-grouped", "journal-rolled", "recovered-torn-tail", "recovered-clean", "cold-read",
 		"produce-parked", "produce-answered-at-hw", "produce-timed-out", "produce-duplicate",
@@ -150,7 +150,7 @@ func (m Mark) String() string {
 type NoProbe struct{}
 
 // Chance is always false: the common path.
-func (NoProbe) Chance(Site) bool { return false }
+func (NoProbe) Chance(BuggifyPoint) bool { return false }
 
 // Sometimes does nothing.
-func (NoProbe) Sometimes(Mark) {}
+func (NoProbe) Sometimes(CoverageProbe) {}

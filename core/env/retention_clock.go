@@ -6,10 +6,10 @@ import (
 	"barnabas/core/task"
 )
 
-// Ages guards what is removed when it is old by the time of day. That clock may be set while a process runs, by ten years forward, and then
+// RetentionClock guards what is removed when it is old by the time of day. That clock may be set while a process runs, by ten years forward, and then
 // everything seems old at once. What it was set forward is taken off all ages, until the clock has gone on evenly for as long as things are
 // kept: what is old by then is old by any clock.
-type Ages struct {
+type RetentionClock struct {
 	lastWall  Timestamp // as of the last look
 	lastCheck task.Instant
 	lastJump  task.Instant // when the clock was found to be set
@@ -20,10 +20,12 @@ type Ages struct {
 const maxClockDriftMs = 60_000
 
 // Begin notes the time. It comes before the first look.
-func (a *Ages) Begin(now task.Instant, wall Timestamp) { *a = Ages{lastWall: wall, lastCheck: now} }
+func (a *RetentionClock) Begin(now task.Instant, wall Timestamp) {
+	*a = RetentionClock{lastWall: wall, lastCheck: now}
+}
 
 // Now returns the time of day by which the age of things counts that are kept for so long.
-func (a *Ages) Now(now task.Instant, wall Timestamp, kept time.Duration) Timestamp {
+func (a *RetentionClock) Now(now task.Instant, wall Timestamp, kept time.Duration) Timestamp {
 	drift := int64(wall-a.lastWall) - now.Sub(a.lastCheck).Milliseconds()
 	a.lastWall, a.lastCheck = wall, now
 	switch {

@@ -11,7 +11,7 @@ import (
 // What the clock is set forward makes nothing older, in the next look or in any later one, until it has gone on evenly for long enough.
 func TestASetClockMakesNothingOld(t *testing.T) {
 	const year, kept = 365 * 24 * time.Hour, 10 * time.Hour
-	var a env.Ages
+	var a env.RetentionClock
 	at, wall := task.Instant(0), env.Timestamp(1_700_000_000_000)
 	a.Begin(at, wall)
 	pass := func(set time.Duration) env.Timestamp {

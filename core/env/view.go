@@ -14,11 +14,11 @@ type View interface {
 	Release()
 }
 
-// Look is what a View's bytes are inspected with.
-type Look func(p []byte) (found any, err error)
+// ViewInspector is what a View's bytes are inspected with.
+type ViewInspector func(p []byte) (found any, err error)
 
 // CopyView is View for a disk that has nothing better than to read into memory of its own.
-func CopyView(loop *task.Loop, disk Disk, file File, offset int64, size int, inspect Look) *task.Pending[View] {
+func CopyView(loop *task.Loop, disk Disk, file File, offset int64, size int, inspect ViewInspector) *task.Pending[View] {
 	skip := int(offset % BlockBytes)
 	memory := disk.Buffer(skip + size)
 	viewed := task.NewPending[View](loop)

@@ -12,7 +12,7 @@ type assignmentJob[T assignable[T]] struct {
 
 // assignableGroup is a consumer, share or streams group, as an assignmentScheduler sees it.
 type assignableGroup[T assignable[T]] interface {
-	timeouts() Times
+	timeouts() Timeouts
 	isCurrent() bool
 	updateGroupEpoch(changed bool)
 	newAssignmentJob() assignmentJob[T]

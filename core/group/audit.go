@@ -10,7 +10,7 @@ import (
 func (s *Groups) Audit(a *assert.Audit) {
 	for id, g := range s.groups.All {
 		if g.id != id {
-			a.Wrong("group %s is found as %s", g.id, id)
+			a.Failf("group %s is found as %s", g.id, id)
 		}
 		switch k := g.typed().(type) {
 		case *classicGroup:
@@ -24,7 +24,7 @@ func (s *Groups) Audit(a *assert.Audit) {
 		}
 	}
 	if a.Quiet && s.remoteRequests.Len() > 0 {
-		a.Wrong("%d requests still wait for other brokers", s.remoteRequests.Len())
+		a.Failf("%d requests still wait for other brokers", s.remoteRequests.Len())
 	}
 }
 
@@ -32,26 +32,26 @@ func (c *classicGroup) audit(a *assert.Audit) {
 	id := c.group.id
 	for instanceID, at := range c.staticMembers.All {
 		if m := c.members.At(at); m == nil || m.instanceID.Value != instanceID {
-			a.Wrong("group %s: the instance id %s stands for member %s, which is not there or has another one", id, instanceID, at)
+			a.Failf("group %s: the instance id %s stands for member %s, which is not there or has another one", id, instanceID, at)
 		}
 	}
 	for _, at := range c.pendingSync.Keys() {
 		if c.members.At(at) == nil {
-			a.Wrong("group %s waits for member %s, which is gone", id, at)
+			a.Failf("group %s waits for member %s, which is gone", id, at)
 		}
 	}
 	for _, m := range c.members.All {
 		if !m.sessionTimer.isSet() && m.awaitingJoin == nil && m.awaitingSync == nil {
-			a.Wrong("group %s, %s: nobody gives member %s up if it is silent", id, c.state, m.id)
+			a.Failf("group %s, %s: nobody gives member %s up if it is silent", id, c.state, m.id)
 		}
 	}
 	switch {
 	case c.members.Len() > 0 && c.members.At(c.leader) == nil:
-		a.Wrong("group %s has members, and its leader %q is none of them", id, c.leader)
+		a.Failf("group %s has members, and its leader %q is none of them", id, c.leader)
 	case c.state == statePreparingRebalance && !c.joinTimer.isSet():
-		a.Wrong("group %s prepares a generation, and nothing begins it when the time is up", id)
+		a.Failf("group %s prepares a generation, and nothing begins it when the time is up", id)
 	case c.state == stateCompletingRebalance && c.pendingSync.Len() > 0 && !c.syncTimer.isSet():
-		a.Wrong("group %s waits without end for %d members to ask for their part", id, c.pendingSync.Len())
+		a.Failf("group %s waits without end for %d members to ask for their part", id, c.pendingSync.Len())
 	}
 }
 
@@ -62,12 +62,12 @@ func (c *consumerGroup) audit(a *assert.Audit) {
 			owned += len(has)
 			for _, p := range has {
 				if owner := c.owners[p.key()]; owner != m.id {
-					a.Wrong("group %s: member %s has partition %d of topic %s, and %q counts as its owner", id, m.id, p.partition, p.topic, owner)
+					a.Failf("group %s: member %s has partition %d of topic %s, and %q counts as its owner", id, m.id, p.partition, p.topic, owner)
 				}
 			}
 		}
 		if instanceID := m.instanceID(); instanceID.Valid && c.staticMembers.At(instanceID.Value) != m.id {
-			a.Wrong("group %s: member %s is not found by its instance id %s", id, m.id, instanceID.Value)
+			a.Failf("group %s: member %s is not found by its instance id %s", id, m.id, instanceID.Value)
 		}
 		if m.subscription != nil {
 			subscribers[m.subscription]++
@@ -75,11 +75,11 @@ func (c *consumerGroup) audit(a *assert.Audit) {
 		m.audit(a, id)
 	}
 	if owned != len(c.owners) {
-		a.Wrong("group %s: members have %d partitions, and %d have owners", id, owned, len(c.owners))
+		a.Failf("group %s: members have %d partitions, and %d have owners", id, owned, len(c.owners))
 	}
 	for _, s := range c.subscriptions.All {
 		if s.members != subscribers[s] {
-			a.Wrong("group %s: %d members read %q, and %d are counted", id, subscribers[s], s.names, s.members)
+			a.Failf("group %s: %d members read %q, and %d are counted", id, subscribers[s], s.names, s.members)
 		}
 	}
 }
@@ -89,20 +89,20 @@ func (m *consumerMember) audit(a *assert.Audit, group string) {
 	revokes := m.state == memberUnrevoked
 	switch {
 	case !m.sessionTimer.isSet():
-		a.Wrong("group %s: nobody gives member %s up if it is silent", group, m.id)
+		a.Failf("group %s: nobody gives member %s up if it is silent", group, m.id)
 	case !m.isClassic() && m.rebalanceTimer.isSet() != revokes:
-		a.Wrong("group %s: member %s has partitions to give up: %t, and a time limit for that: %t", group, m.id, revokes, m.rebalanceTimer.isSet())
+		a.Failf("group %s: member %s has partitions to give up: %t, and a time limit for that: %t", group, m.id, revokes, m.rebalanceTimer.isSet())
 	}
 }
 
 func (c *shareGroup) audit(a *assert.Audit) {
 	for _, m := range c.members.All {
 		if !m.sessionTimer.isSet() {
-			a.Wrong("share group %s: nobody gives member %s up if it is silent", c.group.id, m.id)
+			a.Failf("share group %s: nobody gives member %s up if it is silent", c.group.id, m.id)
 		}
 	}
 	if len(c.stateMetadata.initializing)+len(c.stateMetadata.deleting) > 0 && !c.hasRequestInFlight && !c.retryTimer.isSet() {
-		a.Wrong("share group %s: %d states are to begin, and %d topics' to end, and nobody asks for it", c.group.id, len(c.stateMetadata.initializing), len(c.stateMetadata.deleting))
+		a.Failf("share group %s: %d states are to begin, and %d topics' to end, and nobody asks for it", c.group.id, len(c.stateMetadata.initializing), len(c.stateMetadata.deleting))
 	}
 }
 
@@ -113,19 +113,19 @@ func (c *streamsGroup) audit(a *assert.Audit) {
 			for _, t := range tasks {
 				taken[t.taskID] = true
 				if !slices.Contains(c.owners[t.taskID], taskOwner{m.id, t.role}) {
-					a.Wrong("streams group %s: member %s has task %s_%d, and does not count as its holder", id, m.id, t.subtopology, t.partition)
+					a.Failf("streams group %s: member %s has task %s_%d, and does not count as its holder", id, m.id, t.subtopology, t.partition)
 				}
 			}
 		}
 		revokes := m.state == memberUnrevoked
 		switch {
 		case !m.sessionTimer.isSet():
-			a.Wrong("streams group %s: nobody gives member %s up if it is silent", id, m.id)
+			a.Failf("streams group %s: nobody gives member %s up if it is silent", id, m.id)
 		case m.rebalanceTimer.isSet() != revokes:
-			a.Wrong("streams group %s: member %s has tasks to give up: %t, and a time limit for that: %t", id, m.id, revokes, m.rebalanceTimer.isSet())
+			a.Failf("streams group %s: member %s has tasks to give up: %t, and a time limit for that: %t", id, m.id, revokes, m.rebalanceTimer.isSet())
 		}
 	}
 	if len(taken) != len(c.owners) {
-		a.Wrong("streams group %s: members have %d tasks, and %d have holders", id, len(taken), len(c.owners))
+		a.Failf("streams group %s: members have %d tasks, and %d have holders", id, len(taken), len(c.owners))
 	}
 }

@@ -30,7 +30,7 @@ func (s *Groups) JoinGroup(from Client, version int16, m *protocol.JoinGroupRequ
 		respondOnCommit(s, reply, &protocol.JoinGroupResponse{ErrorCode: err, GenerationId: -1, MemberId: id})
 	}
 	session := time.Duration(m.SessionTimeoutMs) * time.Millisecond
-	if session < s.options.Settings.SessionMin || session > s.options.Settings.SessionMax {
+	if session < s.options.Config.MinSessionTimeout || session > s.options.Config.MaxSessionTimeout {
 		reject(protocol.ErrInvalidSessionTimeout, m.MemberId)
 		return
 	}
@@ -57,7 +57,7 @@ func (s *Groups) JoinGroup(from Client, version int16, m *protocol.JoinGroupRequ
 	defer s.removeIfUnused(c.group)
 	j := joinRequest{classic: c, from: from, version: version, request: m, reply: reply, reject: reject}
 	switch {
-	case !c.hasCapacityFor(m.MemberId), j.estimateBytes() > s.options.Settings.MemberBytesMax(),
+	case !c.hasCapacityFor(m.MemberId), j.estimateBytes() > s.options.Config.MaxMemberBytes(),
 		c.estimateBytes()-j.replacedBytes()+j.estimateBytes() > s.maxGroupBytes():
 		reject(protocol.ErrGroupMaxSizeReached, "")
 	case !c.supportsProtocols(m.ProtocolType, m.Protocols):
@@ -71,7 +71,7 @@ func (s *Groups) JoinGroup(from Client, version int16, m *protocol.JoinGroupRequ
 
 // hasCapacityFor says whether the group has room for the member.
 func (c *classicGroup) hasCapacityFor(id string) bool {
-	limit := c.groups.options.Settings.SizeMax
+	limit := c.groups.options.Config.MaxSize
 	switch c.state {
 	case stateEmpty:
 		return true

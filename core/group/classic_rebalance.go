@@ -35,7 +35,7 @@ func (c *classicGroup) prepareRebalance() {
 	c.transitionTo(statePreparingRebalance)
 	switch {
 	case c.isInitialRebalance:
-		delay := c.groups.options.Settings.InitialDelay
+		delay := c.groups.options.Config.InitialRebalanceDelay
 		c.hasNewMember = false
 		c.delayInitialRebalance(delay, c.rebalanceTimeout()-delay)
 	case c.haveAllJoined():

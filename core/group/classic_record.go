@@ -67,7 +67,7 @@ func (c *classicGroup) onLoaded() {
 		m.heartbeats.startGeneration(c.groups.host.Now())
 		c.resetSessionTimer(m, m.sessionTimeout)
 	}
-	if c.members.Len() > c.groups.options.Settings.SizeMax {
+	if c.members.Len() > c.groups.options.Config.MaxSize {
 		c.prepareRebalance()
 	}
 }

@@ -87,7 +87,7 @@ func (c *classicGroup) applyAssignment(parts []protocol.SyncGroupRequestAssignme
 			m.assignment = bytes.Clone(part.Assignment)
 		}
 	}
-	if largest > c.groups.options.Settings.MemberBytesMax() || c.estimateBytes() > c.groups.maxGroupBytes() {
+	if largest > c.groups.options.Config.MaxMemberBytes() || c.estimateBytes() > c.groups.maxGroupBytes() {
 		for _, m := range c.members.All {
 			m.assignment = nil
 			c.respondToSync(m, protocol.ErrUnknownServerError)

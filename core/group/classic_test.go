@@ -50,12 +50,12 @@ func newFakeHost(t *testing.T) *fakeHost {
 
 func (d *fakeHost) options() Options {
 	return Options{
-		Settings: Settings{
-			SessionMin: time.Second, SessionMax: time.Hour, InitialDelay: time.Second, SizeMax: 10, MetadataBytesMax: 100,
-			Retention: time.Hour, RetentionInterval: 10 * time.Minute, GroupBytesMax: func() int { return 1 << 20 },
-			MemberBytesMax: func() int { return 1 << 20 },
+		Config: Config{
+			MinSessionTimeout: time.Second, MaxSessionTimeout: time.Hour, InitialRebalanceDelay: time.Second, MaxSize: 10, MaxMetadataBytes: 100,
+			Retention: time.Hour, RetentionInterval: 10 * time.Minute, MaxGroupBytes: func() int { return 1 << 20 },
+			MaxMemberBytes: func() int { return 1 << 20 },
 		},
-		Topics: d.topics, Work: env.Inline{Loop: d.loop},
+		Topics: d.topics, Work: env.InlineWorkers{Loop: d.loop},
 		NewID: func() (id [16]byte) { d.ids++; id[0] = d.ids; return id },
 	}
 }
@@ -72,11 +72,11 @@ func (d *fakeHost) Append(key, value []byte) {
 	d.records = append(d.records, pendingWrite{recordOffset: record.Offset(len(d.records)), key: key, value: value})
 }
 
-func (d *fakeHost) Next() record.Offset { return record.Offset(len(d.records)) }
+func (d *fakeHost) NextOffset() record.Offset { return record.Offset(len(d.records)) }
 
-func (d *fakeHost) Within(int64, int16) {}
+func (d *fakeHost) SetProducer(int64, int16) {}
 
-func (d *fakeHost) Answer(f func(error)) { d.responses = append(d.responses, f) }
+func (d *fakeHost) Respond(f func(error)) { d.responses = append(d.responses, f) }
 
 func (d *fakeHost) commit() {
 	responses := d.responses

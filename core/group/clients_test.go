@@ -98,11 +98,11 @@ func (m *consumerClient) send(r *protocol.ConsumerGroupHeartbeatRequest, then fu
 		if err := w.groups.CheckConsumerHeartbeat(1, r); err != nil {
 			w.t.Fatalf("%v", err)
 		}
-		if w.groups.KeepAlive(Client{}, r, reply) {
+		if w.groups.TryFastConsumerHeartbeat(Client{}, r, reply) {
 			return
 		}
-		w.groups.Match(r, func() {
-			w.decide(w.groups.HeartbeatBytes(Client{}, r), func() { w.groups.ConsumerHeartbeat(Client{}, r, reply) })
+		w.groups.ResolveRegexes(r, func() {
+			w.decide(w.groups.ConsumerHeartbeatBytes(Client{}, r), func() { w.groups.ConsumerHeartbeat(Client{}, r, reply) })
 		})
 	})
 	for len(w.work) > 0 { // the connection waits until expressions are matched

@@ -65,19 +65,19 @@ type consumerMember struct {
 	rebalanceTimer timer // when it should have given up its partitions, or have joined or synced in the classic protocol
 }
 
-// ConsumerSettings are those of groups of the new protocol; names are Kafka's.
-type ConsumerSettings struct {
-	SizeMax            int      // group.consumer.max.size
-	Assignors          []string // group.consumer.assignors; the first is that of members that name none
-	AtOnceMax          int      // a group with no more members and partitions together is assigned at once
-	Upgrade, Downgrade bool     // group.consumer.migration.policy
+// ConsumerConfig are those of groups of the new protocol; names are Kafka's.
+type ConsumerConfig struct {
+	MaxSize             int      // group.consumer.max.size
+	Assignors           []string // group.consumer.assignors; the first is that of members that name none
+	MaxInlineAssignment int      // a group with no more members and partitions together is assigned at once
+	Upgrade, Downgrade  bool     // group.consumer.migration.policy
 
-	TimesOf func(group string) Times // they may change at any time
+	TimeoutsOf func(group string) Timeouts // they may change at any time
 }
 
-func (s *Groups) consumerConfig() *ConsumerSettings { return &s.options.Settings.Consumer }
+func (s *Groups) consumerConfig() *ConsumerConfig { return &s.options.Config.Consumer }
 
-func (c *consumerGroup) timeouts() Times { return c.groups.consumerConfig().TimesOf(c.group.id) }
+func (c *consumerGroup) timeouts() Timeouts { return c.groups.consumerConfig().TimeoutsOf(c.group.id) }
 
 func newConsumerGroup(s *Groups, g *group) *consumerGroup {
 	return &consumerGroup{groups: s, group: g, owners: make(map[topicPartition]string)}

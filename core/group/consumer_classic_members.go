@@ -23,8 +23,8 @@ func (s *Groups) joinConsumerGroup(c *consumerGroup, from Client, version int16,
 	case !settings.Upgrade && !settings.Downgrade, !readable:
 		reject(protocol.ErrInconsistentGroupProtocol, id)
 		return
-	case (&joinRequest{request: r}).estimateBytes() > s.options.Settings.MemberBytesMax(), s.JoinBytes(r) > s.maxGroupBytes(),
-		c.members.At(id) == nil && !held && (c.members.Len() >= settings.SizeMax || c.estimatedBytes+s.JoinBytes(r) > s.maxGroupBytes()):
+	case (&joinRequest{request: r}).estimateBytes() > s.options.Config.MaxMemberBytes(), s.JoinBytes(r) > s.maxGroupBytes(),
+		c.members.At(id) == nil && !held && (c.members.Len() >= settings.MaxSize || c.estimatedBytes+s.JoinBytes(r) > s.maxGroupBytes()):
 		reject(protocol.ErrGroupMaxSizeReached, "")
 		return
 	case id == "" && !r.GroupInstanceId.Valid && version >= joinMemberIDRequiredVersion:

@@ -51,9 +51,9 @@ func (s *Groups) CheckConsumerHeartbeat(version int16, m *protocol.ConsumerGroup
 // isBlank reports whether Kafka treats an id as empty: it has only spaces and control characters.
 func isBlank(id string) bool { return !strings.ContainsFunc(id, func(r rune) bool { return r > ' ' }) }
 
-// KeepAlive answers a heartbeat that neither brings nor gets anything new, which most are. It appends nothing, and the client knows
+// TryFastConsumerHeartbeat answers a heartbeat that neither brings nor gets anything new, which most are. It appends nothing, and the client knows
 // already what it is told, so the answer need not wait. False: the request has to be decided on.
-func (s *Groups) KeepAlive(from Client, m *protocol.ConsumerGroupHeartbeatRequest, reply func(*protocol.ConsumerGroupHeartbeatResponse, error)) bool {
+func (s *Groups) TryFastConsumerHeartbeat(from Client, m *protocol.ConsumerGroupHeartbeatRequest, reply func(*protocol.ConsumerGroupHeartbeatResponse, error)) bool {
 	c := s.groups.At(m.GroupId).asConsumer()
 	if c == nil || m.MemberEpoch <= 0 || m.SubscribedTopicNames != nil || m.SubscribedTopicRegex.Valid ||
 		m.ServerAssignor.Valid || m.RackId.Valid || m.RebalanceTimeoutMs >= 0 || m.TopicPartitions != nil {
@@ -155,7 +155,7 @@ func (s *Groups) resolveConsumerMember(from Client, m *protocol.ConsumerGroupHea
 		return nil, nil, fmt.Errorf("%w: member %s is not in the group", protocol.ErrUnknownMemberId, m.MemberId)
 	case !isJoin:
 		return c, member, member.checkEpoch(m)
-	case member == nil && c.members.Len() >= s.consumerConfig().SizeMax:
+	case member == nil && c.members.Len() >= s.consumerConfig().MaxSize:
 		return nil, nil, fmt.Errorf("%w: it has %d members", protocol.ErrGroupMaxSizeReached, c.members.Len())
 	case member == nil && c.estimatedBytes+s.consumerJoinBytes(from, m) > s.maxGroupBytes():
 		return nil, nil, errGroupTooLarge

@@ -26,7 +26,7 @@ func (s *Groups) checkUpgrade(g *group, joinBytes int) error {
 		return reject("group.consumer.migration.policy forbids it")
 	case c.protocolType.Value != consumerProtocolType:
 		return reject("they are no consumers")
-	case c.members.Len() >= settings.SizeMax:
+	case c.members.Len() >= settings.MaxSize:
 		return reject("it would be larger than group.consumer.max.size")
 	case joinBytes+c.upgradeBytes() > s.maxGroupBytes():
 		return reject("its members' subscriptions do not fit into one batch; stop all members first")
@@ -144,7 +144,7 @@ func (c *consumerGroup) shouldDowngrade(removed ...*consumerMember) bool {
 		remaining++
 	}
 	losesConsumerMember := slices.ContainsFunc(removed, func(m *consumerMember) bool { return !m.isClassic() })
-	return losesConsumerMember && remaining > 0 && remaining <= c.groups.options.Settings.SizeMax && c.groups.consumerConfig().Downgrade &&
+	return losesConsumerMember && remaining > 0 && remaining <= c.groups.options.Config.MaxSize && c.groups.consumerConfig().Downgrade &&
 		c.downgradeFits()
 }
 

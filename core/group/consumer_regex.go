@@ -30,9 +30,9 @@ func (m *regexCache) lookup(regex string, topics Topics) ([]string, bool) {
 	return found.topics, known && found.topicsVersion == topics.Version()
 }
 
-// Match finds out, apart from the loop, which topics the expressions stand for that a heartbeat's group has or is about to get. Then it
+// ResolveRegexes finds out, apart from the loop, which topics the expressions stand for that a heartbeat's group has or is about to get. Then it
 // calls next.
-func (s *Groups) Match(m *protocol.ConsumerGroupHeartbeatRequest, next func()) {
+func (s *Groups) ResolveRegexes(m *protocol.ConsumerGroupHeartbeatRequest, next func()) {
 	var wanted []string
 	if c := s.groups.At(m.GroupId).asConsumer(); c != nil {
 		wanted = c.subscribedRegexes()

@@ -9,22 +9,22 @@ import "slices"
 type visibilityVersion struct{ topics, acls int64 }
 
 func (s *Groups) currentVisibility(from Client) visibilityVersion {
-	return visibilityVersion{s.options.Topics.Version(), from.Rules}
+	return visibilityVersion{s.options.Topics.Version(), from.ACLVersion}
 }
 
 // hasStaleVisibility says whether topics or rules have changed since somebody looked for what is hidden from the member.
 func (m *consumerMember) hasStaleVisibility(s *Groups, from Client) bool {
-	return from.MaySee != nil && m.subscription != nil && m.subscription.regex != "" && m.visibility != s.currentVisibility(from)
+	return from.CanDescribe != nil && m.subscription != nil && m.subscription.regex != "" && m.visibility != s.currentVisibility(from)
 }
 
 // updateDeniedTopics finds out which topics are hidden from the client that speaks for the member, and says whether these are others than before. The expression
 // was matched by Groups.Match.
 func (c *consumerGroup) updateDeniedTopics(m *consumerMember, from Client) (changed bool) {
 	var hidden []string
-	if from.MaySee != nil && m.subscription != nil && m.subscription.regex != "" {
+	if from.CanDescribe != nil && m.subscription != nil && m.subscription.regex != "" {
 		matched, _ := c.groups.regexCache.lookup(m.subscription.regex, c.groups.options.Topics)
 		for _, name := range matched {
-			if !from.MaySee(name) {
+			if !from.CanDescribe(name) {
 				hidden = append(hidden, name)
 			}
 		}

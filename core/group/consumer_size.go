@@ -61,9 +61,9 @@ func (m *consumerMember) classicBytes() (n int) {
 	return n + len(m.metadata.ClientId) + len(m.metadata.ClientHost) + len(m.metadata.InstanceId.Value)
 }
 
-// HeartbeatBytes bounds what a heartbeat adds to its decision: the member, the partitions of its
+// ConsumerHeartbeatBytes bounds what a heartbeat adds to its decision: the member, the partitions of its
 // topics, and all members of a classic group that it converts. A larger heartbeat is rejected.
-func (s *Groups) HeartbeatBytes(from Client, m *protocol.ConsumerGroupHeartbeatRequest) int {
+func (s *Groups) ConsumerHeartbeatBytes(from Client, m *protocol.ConsumerGroupHeartbeatRequest) int {
 	n := s.consumerJoinBytes(from, m)
 	switch g := s.groups.At(m.GroupId); {
 	case g == nil:

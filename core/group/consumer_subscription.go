@@ -131,7 +131,7 @@ func (c *consumerGroup) subscribedRegexes() (all []string) {
 	return all
 }
 
-// regexBudgetDivisor is the part of GroupBytesMax that the regular expressions of one decision may take.
+// regexBudgetDivisor is the part of MaxGroupBytes that the regular expressions of one decision may take.
 const regexBudgetDivisor = 4
 
 // refreshRegexes records the topics that the members' regular expressions match, and reports whether they
@@ -149,7 +149,7 @@ func (c *consumerGroup) refreshRegexes() (changed, complete bool) {
 		} else if !known || !slices.Equal(before, now) {
 			bytes := c.regexBytes(regex, now)
 			if bytes > limit {
-				s.options.Say(fmt.Sprintf("group %.100q keeps the topics of expression %.100q: its matches take %d bytes, and the limit is %d",
+				s.options.Log(fmt.Sprintf("group %.100q keeps the topics of expression %.100q: its matches take %d bytes, and the limit is %d",
 					c.group.id, regex, bytes, limit))
 				continue
 			}

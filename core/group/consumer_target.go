@@ -17,7 +17,7 @@ func (c *consumerGroup) computeTarget() {
 		_, partitions := c.groups.options.Topics.Topic(name)
 		size += int(partitions)
 	})
-	if c.assignmentEpoch == 0 || size <= c.groups.consumerConfig().AtOnceMax {
+	if c.assignmentEpoch == 0 || size <= c.groups.consumerConfig().MaxInlineAssignment {
 		c.scheduler.assignNow(c.groups, c, c.newAssignmentJob())
 		return
 	}

@@ -15,7 +15,7 @@ import (
 func TestAPartitionNeverHasTwoReaders(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		atOnce := rapid.SampledFrom([]int{0, 1000}).Draw(t, "assigned at once")
-		w := newHarness(t, func(s *Settings) { s.Consumer.AtOnceMax = atOnce })
+		w := newHarness(t, func(s *Config) { s.Consumer.MaxInlineAssignment = atOnce })
 		w.setPartitions("a", 3)
 		p := &mixedGroup{harness: w, isCooperative: rapid.Bool().Draw(t, "classic clients cooperate")}
 		for range rapid.IntRange(5, 60).Draw(t, "steps") {

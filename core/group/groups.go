@@ -22,29 +22,29 @@ type Host interface {
 	At(when task.Instant, decide func()) *task.Timer
 	// Append adds a record. A nil value removes the key.
 	Append(key, value []byte)
-	// Next returns the offset of the next record that is added.
-	Next() record.Offset
-	// Within has what the decision appends belong to a producer's transaction. It comes before the first record.
-	Within(producer int64, epoch int16)
-	// Answer has f called when the decision is committed, or with an error when that is not known.
-	Answer(f func(error))
+	// NextOffset returns the offset of the next record that is added.
+	NextOffset() record.Offset
+	// SetProducer has what the decision appends belong to a producer's transaction. It comes before the first record.
+	SetProducer(producer int64, epoch int16)
+	// Respond has f called when the decision is committed, or with an error when that is not known.
+	Respond(f func(error))
 }
 
-// Settings are those of the broker; names are Kafka's.
-type Settings struct {
-	SessionMin, SessionMax time.Duration // group.min.session.timeout.ms, group.max.session.timeout.ms
-	InitialDelay           time.Duration // group.initial.rebalance.delay.ms
-	SizeMax                int           // group.max.size
-	MetadataBytesMax       int           // offset.metadata.max.bytes
-	Retention              time.Duration // offsets.retention.minutes
-	RetentionInterval      time.Duration // offsets.retention.check.interval.ms
-	// GroupBytesMax bounds what one decision about a group appends: it has to fit into one batch.
-	GroupBytesMax func() int
-	// MemberBytesMax bounds one member's subscription or assignment. It may change at any time.
-	MemberBytesMax func() int
-	Consumer       ConsumerSettings
-	Share          ShareSettings
-	Streams        StreamsSettings
+// Config are those of the broker; names are Kafka's.
+type Config struct {
+	MinSessionTimeout, MaxSessionTimeout time.Duration // group.min.session.timeout.ms, group.max.session.timeout.ms
+	InitialRebalanceDelay                time.Duration // group.initial.rebalance.delay.ms
+	MaxSize                              int           // group.max.size
+	MaxMetadataBytes                     int           // offset.metadata.max.bytes
+	Retention                            time.Duration // offsets.retention.minutes
+	RetentionInterval                    time.Duration // offsets.retention.check.interval.ms
+	// MaxGroupBytes bounds what one decision about a group appends: it has to fit into one batch.
+	MaxGroupBytes func() int
+	// MaxMemberBytes bounds one member's subscription or assignment. It may change at any time.
+	MaxMemberBytes func() int
+	Consumer       ConsumerConfig
+	Share          ShareConfig
+	Streams        StreamsConfig
 }
 
 // Topics is what groups know of the cluster's topics.
@@ -61,11 +61,11 @@ type Topics interface {
 
 // Options are what groups need besides their host.
 type Options struct {
-	Settings Settings
-	Topics   Topics
-	Work     env.Work        // for what takes long
-	NewID    func() [16]byte // for members; never the same twice
-	Say      func(string)    // tells the operator
+	Config Config
+	Topics Topics
+	Work   env.Workers     // for what takes long
+	NewID  func() [16]byte // for members; never the same twice
+	Log    func(string)    // tells the operator
 }
 
 // Groups is the groups of one partition of __consumer_offsets.
@@ -94,9 +94,9 @@ type group struct {
 // Client is who sends a request.
 type Client struct {
 	ID, Host string
-	// MaySee says whether the client may know that there is a topic; nil: it may know all. Rules is another number when that may have changed.
-	MaySee func(topic string) bool
-	Rules  int64
+	// CanDescribe says whether the client may know that there is a topic; nil: it may know all. Rules is another number when that may have changed.
+	CanDescribe func(topic string) bool
+	ACLVersion  int64
 }
 
 // New returns the groups of an empty log.
@@ -129,8 +129,8 @@ func (s *Groups) Resigned(err error) {
 	}
 }
 
-// BytesMax bounds what one decision appends besides what its request brings along: a group's record.
-func (s *Groups) BytesMax() int { return s.maxDecisionBytes + recordOverheadBytes }
+// MaxDecisionBytes bounds what one decision appends besides what its request brings along: a group's record.
+func (s *Groups) MaxDecisionBytes() int { return s.maxDecisionBytes + recordOverheadBytes }
 
 // recordOverheadBytes is more than what a record takes besides the bytes that members bring along, and enough for maxExpiryBatchBytes.
 const recordOverheadBytes = 6 << 10
@@ -163,7 +163,7 @@ func (s *Groups) appendRecord(key, value protocol.Message, version int16) (k, v 
 
 // respondOnCommit sends an answer when the decision is committed. err replaces it when that is not known.
 func respondOnCommit[A any](s *Groups, reply func(*A, error), response *A) {
-	s.host.Answer(func(err error) { reply(response, err) })
+	s.host.Respond(func(err error) { reply(response, err) })
 }
 
 // Replay applies a batch of the log.

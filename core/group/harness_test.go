@@ -33,42 +33,42 @@ type harness struct {
 	work      []func() // begun, and not done yet
 	ids       byte
 	logLines  []string
-	timeouts  map[string]Times // of groups with their own
-	epoch     int32            // of the coordinator
+	timeouts  map[string]Timeouts // of groups with their own
+	epoch     int32               // of the coordinator
 }
 
-func newHarness(t testingT, change ...func(*Settings)) *harness {
+func newHarness(t testingT, change ...func(*Config)) *harness {
 	w := &harness{t: t, loop: task.NewLoop(task.Instant(time.Hour), nil), version: 1, epoch: 1}
 	w.groups = w.load(w.log, change...)
 	return w
 }
 
 // load makes the groups that a log adds up to.
-func (w *harness) load(log [][]byte, change ...func(*Settings)) *Groups {
-	s := Settings{
-		SessionMin: time.Second, SessionMax: time.Hour, InitialDelay: time.Second, SizeMax: 1000, MetadataBytesMax: 100,
-		Retention: time.Hour, RetentionInterval: time.Hour, GroupBytesMax: func() int { return 1 << 20 },
-		MemberBytesMax: func() int { return 1 << 20 },
-		Consumer: ConsumerSettings{
-			SizeMax: 1000, Assignors: []string{AssignorUniform, AssignorRange},
-			AtOnceMax: 1000, Upgrade: true, Downgrade: true,
-			TimesOf: func(group string) Times {
+func (w *harness) load(log [][]byte, change ...func(*Config)) *Groups {
+	s := Config{
+		MinSessionTimeout: time.Second, MaxSessionTimeout: time.Hour, InitialRebalanceDelay: time.Second, MaxSize: 1000, MaxMetadataBytes: 100,
+		Retention: time.Hour, RetentionInterval: time.Hour, MaxGroupBytes: func() int { return 1 << 20 },
+		MaxMemberBytes: func() int { return 1 << 20 },
+		Consumer: ConsumerConfig{
+			MaxSize: 1000, Assignors: []string{AssignorUniform, AssignorRange},
+			MaxInlineAssignment: 1000, Upgrade: true, Downgrade: true,
+			TimeoutsOf: func(group string) Timeouts {
 				if own, ok := w.timeouts[group]; ok {
 					return own
 				}
-				return Times{Session: 10 * time.Second, Heartbeat: time.Second, AssignmentInterval: time.Second}
+				return Timeouts{Session: 10 * time.Second, Heartbeat: time.Second, AssignmentInterval: time.Second}
 			},
 		},
 	}
-	s.Share = ShareSettings{SizeMax: 1000, AtOnceMax: 1000, TimesOf: s.Consumer.TimesOf}
-	s.Streams = StreamsSettings{
-		SizeMax: 1000, AtOnceMax: 1000, TimesOf: s.Consumer.TimesOf,
-		DelayOf: func(string) time.Duration { return 0 }, StandbysOf: func(string) int { return 0 },
+	s.Share = ShareConfig{MaxSize: 1000, MaxInlineAssignment: 1000, TimeoutsOf: s.Consumer.TimeoutsOf}
+	s.Streams = StreamsConfig{
+		MaxSize: 1000, MaxInlineAssignment: 1000, TimeoutsOf: s.Consumer.TimeoutsOf,
+		InitialDelayOf: func(string) time.Duration { return 0 }, StandbyReplicasOf: func(string) int { return 0 },
 	}
 	for _, f := range change {
 		f(&s)
 	}
-	g := New(w, Options{Settings: s, Topics: w, Work: w, Say: func(text string) { w.logLines = append(w.logLines, text) }, NewID: func() [16]byte {
+	g := New(w, Options{Config: s, Topics: w, Work: w, Log: func(text string) { w.logLines = append(w.logLines, text) }, NewID: func() [16]byte {
 		w.ids++
 		return [16]byte{15: w.ids}
 	}})
@@ -87,8 +87,8 @@ func (w *harness) Now() task.Instant { return w.loop.Now() }
 func (w *harness) Wall() env.Timestamp {
 	return env.Timestamp(w.loop.Now() / task.Instant(time.Millisecond))
 }
-func (w *harness) Epoch() int32         { return w.epoch }
-func (w *harness) Answer(f func(error)) { w.responses = append(w.responses, f) }
+func (w *harness) Epoch() int32          { return w.epoch }
+func (w *harness) Respond(f func(error)) { w.responses = append(w.responses, f) }
 
 func (w *harness) At(when task.Instant, decide func()) *task.Timer {
 	timer := &task.Timer{}
@@ -96,7 +96,7 @@ func (w *harness) At(when task.Instant, decide func()) *task.Timer {
 	return timer
 }
 
-func (w *harness) Next() record.Offset {
+func (w *harness) NextOffset() record.Offset {
 	next := record.Offset(1000 * len(w.log))
 	if w.batch != nil {
 		next += record.Offset(w.batch.Count())
@@ -104,7 +104,7 @@ func (w *harness) Next() record.Offset {
 	return next
 }
 
-func (w *harness) Within(producer int64, epoch int16) {
+func (w *harness) SetProducer(producer int64, epoch int16) {
 	w.batch, w.bytes = record.NewBuilder(nil, record.TransactionalBatch, 0), 0
 	w.batch.SetProducer(producer, epoch, -1)
 }
@@ -119,7 +119,7 @@ func (w *harness) Append(key, value []byte) {
 
 // decide has the groups decide. What they append has to fit into the room that was there before.
 func (w *harness) decide(requestBytes int, f func()) {
-	room := w.groups.BytesMax() + requestBytes
+	room := w.groups.MaxDecisionBytes() + requestBytes
 	f()
 	if w.batch != nil {
 		if w.bytes > room {

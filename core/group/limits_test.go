@@ -38,7 +38,7 @@ func TestALargeMemberJoinsAgain(t *testing.T) {
 	if code := d.joinWithMetadata("", 600_000).response.ErrorCode; code != protocol.ErrGroupMaxSizeReached {
 		t.Errorf("another one as large got %s", code)
 	}
-	d.groups.options.Settings.GroupBytesMax = func() int { return 2 << 20 }
+	d.groups.options.Config.MaxGroupBytes = func() int { return 2 << 20 }
 	if code := d.joinWithMetadata("", 600_000).response.ErrorCode; code != protocol.ErrMemberIdRequired {
 		t.Errorf("where there is room another one got %s", code)
 	}

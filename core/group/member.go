@@ -19,11 +19,11 @@ const (
 	staticLeaveEpoch int32 = -2 // a static member that wants its partitions kept for its return
 )
 
-// Times are settings that a group may have of its own: consumer.session.timeout.ms and so on, share.… or streams.….
-type Times struct {
+// Timeouts are settings that a group may have of its own: consumer.session.timeout.ms and so on, share.… or streams.….
+type Timeouts struct {
 	Session            time.Duration // ….session.timeout.ms
 	Heartbeat          time.Duration // ….heartbeat.interval.ms
-	AssignmentInterval time.Duration // ….assignment.interval.ms; of groups with more than AtOnceMax members and partitions
+	AssignmentInterval time.Duration // ….assignment.interval.ms; of groups with more than MaxInlineAssignment members and partitions
 }
 
 // offsetCommitMemberEpochVersion is the version of OffsetCommit from which on a member of the new protocol may commit: earlier ones can't tell it that

@@ -144,7 +144,7 @@ func validatePartitionCommit(member commitValidator, epoch int32, topic protocol
 
 // isMetadataTooLarge reports whether an offset's metadata exceeds offset.metadata.max.bytes.
 func (s *Groups) isMetadataTooLarge(metadata protocol.NullString) bool {
-	return utf16Length(metadata.Value) > s.options.Settings.MetadataBytesMax
+	return utf16Length(metadata.Value) > s.options.Config.MaxMetadataBytes
 }
 
 // utf16Length returns how long a text is to Kafka, which counts as Java does: what takes more than 16 bits counts twice.
@@ -169,7 +169,7 @@ func unknownTopicError(version int16) protocol.Error {
 const offsetCommitTopicIDVersion = 10
 
 func (s *Groups) commitOffset(g *group, topic string, partition int32, c offsetAndMetadata) {
-	c.recordOffset = s.host.Next()
+	c.recordOffset = s.host.NextOffset()
 	s.appendOffset(g.id, topic, partition, &c)
 	s.setOffset(g.id, topic, partition, c)
 }
@@ -300,7 +300,7 @@ func (s *Groups) deleteOffset(g *group, topic string, partition int32) {
 		_, known = t.partitions.Get(partition)
 	}
 	if known || s.hasPendingOffset(g.id, topic, partition) {
-		s.removePendingOffset(g.id, topic, partition, s.host.Next())
+		s.removePendingOffset(g.id, topic, partition, s.host.NextOffset())
 		s.appendRecord(&protocol.OffsetCommitKey{Group: g.id, Topic: topic, Partition: partition}, nil, 0)
 	}
 	if !known {

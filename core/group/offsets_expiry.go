@@ -12,19 +12,19 @@ import (
 type offsetExpiry struct {
 	checkTimer         timer
 	topicDeletionTimer timer // after topics were deleted
-	ages               env.Ages
+	ages               env.RetentionClock
 }
 
 // maxExpiryBatchBytes bounds the records of one decision that removes offsets.
 const maxExpiryBatchBytes = 4 << 10
 
 func (s *Groups) scheduleExpiry() {
-	s.expiry.checkTimer.set(s.host, s.options.Settings.RetentionInterval, s.checkExpiry)
+	s.expiry.checkTimer.set(s.host, s.options.Config.RetentionInterval, s.checkExpiry)
 }
 
 // checkExpiry begins to look at all groups.
 func (s *Groups) checkExpiry() {
-	retention := s.options.Settings.Retention
+	retention := s.options.Config.Retention
 	if mutant.On(mutant.OffsetsExpireEarly) {
 		retention /= 2
 	}

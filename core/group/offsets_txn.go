@@ -76,9 +76,9 @@ func (s *Groups) pendingOffsets(id string) (keys []*protocol.OffsetCommitKey) {
 	return keys
 }
 
-// CommitWithin notes how far a group has read, within a producer's transaction: the offsets count when that is committed. Rows of the
+// CommitTxnOffsets notes how far a group has read, within a producer's transaction: the offsets count when that is committed. Rows of the
 // request are partitions that exist.
-func (s *Groups) CommitWithin(m *protocol.TxnOffsetCommitRequest, reply func(*protocol.TxnOffsetCommitResponse, error)) {
+func (s *Groups) CommitTxnOffsets(m *protocol.TxnOffsetCommitRequest, reply func(*protocol.TxnOffsetCommitResponse, error)) {
 	member, err := s.validateTxnOffsetCommit(m)
 	for _, topic := range m.Topics {
 		for _, p := range topic.Partitions {
@@ -107,14 +107,14 @@ func (s *Groups) CommitWithin(m *protocol.TxnOffsetCommitRequest, reply func(*pr
 				continue
 			}
 			if !begun {
-				s.host.Within(m.ProducerId, m.ProducerEpoch)
+				s.host.SetProducer(m.ProducerId, m.ProducerEpoch)
 				begun = true
 			}
 			c := offsetAndMetadata{
 				offset: p.CommittedOffset, leaderEpoch: p.CommittedLeaderEpoch, metadata: p.CommittedMetadata.Value, commitTimestamp: now, expireTimestamp: -1,
 				topicID: s.options.Topics.ID(topic.Name),
 			}
-			at := s.host.Next()
+			at := s.host.NextOffset()
 			key, value := s.appendOffset(m.GroupId, topic.Name, p.PartitionIndex, &c)
 			s.addPendingWrite(m.ProducerId, at, key, value)
 		}

@@ -9,7 +9,7 @@ import (
 // commitTxnOffset has producer 5 commit an offset of the group in its transaction.
 func (d *fakeHost) commitTxnOffset(topic string) {
 	d.decide(func() {
-		d.groups.CommitWithin(&protocol.TxnOffsetCommitRequest{
+		d.groups.CommitTxnOffsets(&protocol.TxnOffsetCommitRequest{
 			GroupId: "billing", ProducerId: 5, GenerationId: -1,
 			Topics: []protocol.TxnOffsetCommitRequestTopic{{Name: topic, Partitions: []protocol.TxnOffsetCommitRequestPartition{{CommittedOffset: 9}}}},
 		}, func(*protocol.TxnOffsetCommitResponse, error) {})
@@ -77,7 +77,7 @@ func TestCommitWithEarlierMemberEpoch(t *testing.T) {
 		m := protocol.NewConsumerGroupHeartbeatRequest()
 		m.GroupId, m.MemberId, m.MemberEpoch, m.SubscribedTopicNames = groupID, member, epoch, []string{topic}
 		w.runStep(func() {
-			w.decide(w.groups.HeartbeatBytes(Client{}, m), func() {
+			w.decide(w.groups.ConsumerHeartbeatBytes(Client{}, m), func() {
 				w.groups.ConsumerHeartbeat(Client{}, m, func(a *protocol.ConsumerGroupHeartbeatResponse, _ error) { epoch = a.MemberEpoch })
 			})
 		})
@@ -115,7 +115,7 @@ func TestCommitWithEarlierMemberEpoch(t *testing.T) {
 			}
 		}
 		w.decide(0, func() {
-			w.groups.CommitWithin(txn, func(a *protocol.TxnOffsetCommitResponse, _ error) {
+			w.groups.CommitTxnOffsets(txn, func(a *protocol.TxnOffsetCommitResponse, _ error) {
 				check("TxnOffsetCommit", a.Topics[0].Partitions[0].ErrorCode, c.txn)
 			})
 		})

@@ -50,12 +50,12 @@ type shareMember struct {
 	sessionTimer timer // when the member is given up
 }
 
-// ShareSettings are those of share groups.
-type ShareSettings struct {
-	SizeMax   int                                            // group.share.max.size
-	AtOnceMax int                                            // a group with no more members and partitions together is assigned at once
-	TimesOf   func(group string) Times                       // they may change at any time
-	AskStates func(protocol.Message, func(protocol.Message)) // see share_state_metadata.go
+// ShareConfig are those of share groups.
+type ShareConfig struct {
+	MaxSize             int                                            // group.share.max.size
+	MaxInlineAssignment int                                            // a group with no more members and partitions together is assigned at once
+	TimeoutsOf          func(group string) Timeouts                    // they may change at any time
+	SendStateRequest    func(protocol.Message, func(protocol.Message)) // see share_state_metadata.go
 }
 
 func newShareGroup(s *Groups, g *group) *shareGroup { return &shareGroup{groups: s, group: g} }
@@ -69,9 +69,9 @@ func (s *Groups) createShareGroup(id string) *shareGroup {
 	return c
 }
 
-func (c *shareGroup) config() *ShareSettings { return &c.groups.options.Settings.Share }
+func (c *shareGroup) config() *ShareConfig { return &c.groups.options.Config.Share }
 
-func (c *shareGroup) timeouts() Times { return c.config().TimesOf(c.group.id) }
+func (c *shareGroup) timeouts() Timeouts { return c.config().TimeoutsOf(c.group.id) }
 
 // isCurrent says whether this is still the state of the group: what was begun earlier may end after the group was deleted.
 func (c *shareGroup) isCurrent() bool {

@@ -26,8 +26,8 @@ func (s *Groups) findEmptyShareGroup(id string) (*shareGroup, error) {
 	return c, err
 }
 
-// ShareStates returns the partitions for which a share group has a state: none if there is no such group.
-func (s *Groups) ShareStates(id string) (rows []protocol.TopicPartitionsInfo) {
+// InitializedSharePartitions returns the partitions for which a share group has a state: none if there is no such group.
+func (s *Groups) InitializedSharePartitions(id string) (rows []protocol.TopicPartitionsInfo) {
 	c, exists := groupAs[*shareGroup](s.groups.At(id))
 	if !exists {
 		return nil

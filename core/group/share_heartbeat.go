@@ -25,9 +25,9 @@ func (s *Groups) CheckShareHeartbeat(m *protocol.ShareGroupHeartbeatRequest) err
 	return s.checkSubscriptionSize(m.SubscribedTopicNames)
 }
 
-// KeepShareAlive answers a heartbeat that neither brings nor gets anything new, which most are. It appends nothing, so the answer need not
+// TryFastShareHeartbeat answers a heartbeat that neither brings nor gets anything new, which most are. It appends nothing, so the answer need not
 // wait. False: the request has to be decided on.
-func (s *Groups) KeepShareAlive(m *protocol.ShareGroupHeartbeatRequest, reply func(*protocol.ShareGroupHeartbeatResponse, error)) bool {
+func (s *Groups) TryFastShareHeartbeat(m *protocol.ShareGroupHeartbeatRequest, reply func(*protocol.ShareGroupHeartbeatResponse, error)) bool {
 	c, is := groupAs[*shareGroup](s.groups.At(m.GroupId))
 	if !is || m.MemberEpoch <= 0 || m.SubscribedTopicNames != nil || m.RackId.Valid {
 		return false
@@ -119,7 +119,7 @@ func (s *Groups) resolveShareMember(from Client, m *protocol.ShareGroupHeartbeat
 	}
 	member := c.members.At(m.MemberId)
 	switch {
-	case isJoin && member == nil && c.members.Len() >= c.config().SizeMax:
+	case isJoin && member == nil && c.members.Len() >= c.config().MaxSize:
 		return nil, nil, fmt.Errorf("%w: it has %d members", protocol.ErrGroupMaxSizeReached, c.members.Len())
 	case isJoin && member == nil && c.estimatedBytes+s.shareJoinBytes(from, m) > s.maxGroupBytes():
 		return nil, nil, errGroupTooLarge

@@ -183,12 +183,12 @@ func (s *Groups) sendStateRequest(m protocol.Message, done func(response protoco
 		done(nil)
 		return
 	}
-	s.host.Answer(func(err error) {
+	s.host.Respond(func(err error) {
 		if err != nil {
 			s.host.At(s.host.Now(), func() { done(nil) })
 			return
 		}
-		s.options.Settings.Share.AskStates(m, func(response protocol.Message) {
+		s.options.Config.Share.SendStateRequest(m, func(response protocol.Message) {
 			s.host.At(s.host.Now(), func() { done(response) })
 		})
 	})

@@ -11,7 +11,7 @@ func (c *shareGroup) computeTarget() {
 	c.forEachSubscribedTopic(func(name string) {
 		size += len(filterByTopic(c.stateMetadata.initialized, c.groups.options.Topics.ID(name)))
 	})
-	if c.assignmentEpoch == 0 || size <= c.config().AtOnceMax {
+	if c.assignmentEpoch == 0 || size <= c.config().MaxInlineAssignment {
 		c.scheduler.assignNow(c.groups, c, c.newAssignmentJob())
 		return
 	}

@@ -72,7 +72,7 @@ func (k *fakeShareCoordinator) deliverResponses() {
 
 func newShareHarness(t testingT) (*harness, *fakeShareCoordinator) {
 	k := &fakeShareCoordinator{epochs: make(map[topicPartition]int32), starts: make(map[topicPartition]int64)}
-	k.h = newHarness(t, func(s *Settings) { s.Share.AskStates = k.send })
+	k.h = newHarness(t, func(s *Config) { s.Share.SendStateRequest = k.send })
 	return k.h, k
 }
 
@@ -121,7 +121,7 @@ func (c *shareConsumer) send(r *protocol.ShareGroupHeartbeatRequest, then func(*
 		if err := w.groups.CheckShareHeartbeat(r); err != nil {
 			w.t.Fatalf("%v", err)
 		}
-		if !w.groups.KeepShareAlive(r, reply) {
+		if !w.groups.TryFastShareHeartbeat(r, reply) {
 			w.decide(w.groups.ShareHeartbeatBytes(Client{}, r), func() { w.groups.ShareHeartbeat(Client{}, r, reply) })
 		}
 	})

@@ -24,7 +24,7 @@ const (
 var errGroupTooLarge = fmt.Errorf("%w: the group's members and partitions would not fit into one batch of %s",
 	protocol.ErrGroupMaxSizeReached, protocol.ConsumerOffsets)
 
-func (s *Groups) maxGroupBytes() int { return s.options.Settings.GroupBytesMax() }
+func (s *Groups) maxGroupBytes() int { return s.options.Config.MaxGroupBytes() }
 
 // reserveBytes raises the room that every decision of the shard asks for. A group that has outgrown its
 // limit writes no assignment, so it needs no more than the limit.
@@ -36,7 +36,7 @@ func (s *Groups) reserveBytes(bytes int) {
 // are checked, but topics can gain partitions at any time.
 func (s *Groups) assignmentFits(id string, bytes int) bool {
 	if bytes > s.maxGroupBytes() {
-		s.options.Say(fmt.Sprintf("group %.100q keeps its assignment: a new one takes up to %d bytes, and the limit is %d",
+		s.options.Log(fmt.Sprintf("group %.100q keeps its assignment: a new one takes up to %d bytes, and the limit is %d",
 			id, bytes, s.maxGroupBytes()))
 	}
 	return bytes <= s.maxGroupBytes()
@@ -44,7 +44,7 @@ func (s *Groups) assignmentFits(id string, bytes int) bool {
 
 // checkSubscriptionSize rejects a list of topics that is too large for a member's record.
 func (s *Groups) checkSubscriptionSize(names []string) error {
-	if n, limit := namesBytes(names), s.options.Settings.MemberBytesMax(); n > limit {
+	if n, limit := namesBytes(names), s.options.Config.MaxMemberBytes(); n > limit {
 		return fmt.Errorf("%w: the subscription takes %d bytes, and the limit is %d: raise max.message.bytes of %s",
 			protocol.ErrGroupMaxSizeReached, n, limit, protocol.ConsumerOffsets)
 	}

@@ -58,22 +58,22 @@ type streamsMember struct {
 	rebalanceTimer timer // when it should have given up its tasks
 }
 
-// StreamsSettings are those of streams groups.
-type StreamsSettings struct {
-	SizeMax    int                              // group.streams.max.size
-	AtOnceMax  int                              // a group with no more members and tasks together is assigned at once
-	TimesOf    func(group string) Times         // these may change at any time
-	DelayOf    func(group string) time.Duration // streams.initial.rebalance.delay.ms
-	StandbysOf func(group string) int           // streams.num.standby.replicas
+// StreamsConfig are those of streams groups.
+type StreamsConfig struct {
+	MaxSize             int                              // group.streams.max.size
+	MaxInlineAssignment int                              // a group with no more members and tasks together is assigned at once
+	TimeoutsOf          func(group string) Timeouts      // these may change at any time
+	InitialDelayOf      func(group string) time.Duration // streams.initial.rebalance.delay.ms
+	StandbyReplicasOf   func(group string) int           // streams.num.standby.replicas
 }
 
 func newStreamsGroup(s *Groups, g *group) *streamsGroup {
 	return &streamsGroup{groups: s, group: g, validatedTopologyEpoch: -1, owners: make(map[taskID][]taskOwner)}
 }
 
-func (c *streamsGroup) config() *StreamsSettings { return &c.groups.options.Settings.Streams }
+func (c *streamsGroup) config() *StreamsConfig { return &c.groups.options.Config.Streams }
 
-func (c *streamsGroup) timeouts() Times { return c.config().TimesOf(c.group.id) }
+func (c *streamsGroup) timeouts() Timeouts { return c.config().TimeoutsOf(c.group.id) }
 
 // isCurrent says whether this is still the state of the group: what was begun earlier may end after the group was deleted.
 func (c *streamsGroup) isCurrent() bool {
@@ -140,7 +140,7 @@ func (c *streamsGroup) updateGroupEpoch(changed bool) {
 	if c.topology == nil {
 		return
 	}
-	l, validated, standbys := c.configureTopology(), int32(-1), c.config().StandbysOf(c.group.id)
+	l, validated, standbys := c.configureTopology(), int32(-1), c.config().StandbyReplicasOf(c.group.id)
 	if l.isReady() {
 		validated = c.topology.Epoch
 	}
@@ -170,7 +170,7 @@ func (c *streamsGroup) estimateBytes() {
 	if c.topology != nil {
 		n += len(encodeVersioned(c.topology, 0))
 		if l := c.configureTopology(); l.isReady() { // otherwise no task is assigned
-			n += l.taskBytes() * (1 + c.config().StandbysOf(c.group.id))
+			n += l.taskBytes() * (1 + c.config().StandbyReplicasOf(c.group.id))
 		}
 	}
 	for _, m := range c.members.All {

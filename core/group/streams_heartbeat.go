@@ -38,7 +38,7 @@ func (s *Groups) CheckStreamsHeartbeat(m *protocol.StreamsGroupHeartbeatRequest)
 	case !isJoin && m.Topology != nil:
 		return invalid("only a member that joins brings the topology")
 	}
-	if n, limit := streamsMemberBytes(m), s.options.Settings.MemberBytesMax(); n > limit {
+	if n, limit := streamsMemberBytes(m), s.options.Config.MaxMemberBytes(); n > limit {
 		return fmt.Errorf("%w: the member's metadata and topology take %d bytes, and the limit is %d: raise max.message.bytes of %s",
 			protocol.ErrGroupMaxSizeReached, n, limit, protocol.ConsumerOffsets)
 	}
@@ -48,9 +48,9 @@ func (s *Groups) CheckStreamsHeartbeat(m *protocol.StreamsGroupHeartbeatRequest)
 	return nil
 }
 
-// KeepStreamsAlive answers a heartbeat that neither brings nor gets anything new, which most are. It appends nothing, so the answer need not
+// TryFastStreamsHeartbeat answers a heartbeat that neither brings nor gets anything new, which most are. It appends nothing, so the answer need not
 // wait. False: the request has to be decided on.
-func (s *Groups) KeepStreamsAlive(m *protocol.StreamsGroupHeartbeatRequest, reply func(*protocol.StreamsGroupHeartbeatResponse, error)) bool {
+func (s *Groups) TryFastStreamsHeartbeat(m *protocol.StreamsGroupHeartbeatRequest, reply func(*protocol.StreamsGroupHeartbeatResponse, error)) bool {
 	c, is := groupAs[*streamsGroup](s.groups.At(m.GroupId))
 	if !is || m.MemberEpoch <= 0 || m.RackId.Valid || m.RebalanceTimeoutMs >= 0 || m.Topology != nil || m.ActiveTasks != nil || m.StandbyTasks != nil ||
 		m.WarmupTasks != nil || m.ProcessId.Valid || m.UserEndpoint != nil || m.ClientTags != nil || m.ShutdownApplication {
@@ -58,7 +58,7 @@ func (s *Groups) KeepStreamsAlive(m *protocol.StreamsGroupHeartbeatRequest, repl
 	}
 	member := c.members.At(m.MemberId)
 	if member == nil || member.epoch != m.MemberEpoch || !c.isReconciled(member) || c.epoch != c.assignmentEpoch || !c.configureTopology().isReady() ||
-		c.configured.metadataHash != c.metadataHash || c.standbyReplicas != c.config().StandbysOf(m.GroupId) {
+		c.configured.metadataHash != c.metadataHash || c.standbyReplicas != c.config().StandbyReplicasOf(m.GroupId) {
 		return false
 	}
 	c.resetSessionTimer(member)
@@ -76,7 +76,7 @@ func (s *Groups) StreamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeat
 		response = &protocol.StreamsGroupHeartbeatResponse{}
 		response.ErrorCode, response.ErrorMessage = errorCodeAndMessage(err)
 	}
-	s.host.Answer(func(err error) { reply(response, topicsToCreate, err) })
+	s.host.Respond(func(err error) { reply(response, topicsToCreate, err) })
 }
 
 func (s *Groups) streamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeatRequest) (*protocol.StreamsGroupHeartbeatResponse, []protocol.CreatableTopic, error) {
@@ -104,7 +104,7 @@ func (s *Groups) streamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeat
 	if member != nil {
 		had, report.isRetry = member.assigned, m.MemberEpoch > 0 && m.MemberEpoch != member.epoch
 	}
-	if delay := c.config().DelayOf(m.GroupId); c.members.Len() == 0 && delay > 0 {
+	if delay := c.config().InitialDelayOf(m.GroupId); c.members.Len() == 0 && delay > 0 {
 		c.initialDelayTimer.set(s.host, delay, func() { c.updateGroupEpoch(false) })
 	}
 	changed := c.updateTopology(m.Topology)
@@ -217,7 +217,7 @@ func (c *streamsGroup) validateJoin(member *streamsMember, m *protocol.StreamsGr
 		others--
 	}
 	switch {
-	case member == nil && others >= c.config().SizeMax:
+	case member == nil && others >= c.config().MaxSize:
 		return fmt.Errorf("%w: it has %d members", protocol.ErrGroupMaxSizeReached, others)
 	case others == 0 && c.groups.streamsJoinBytes(m) > c.groups.maxGroupBytes(),
 		others > 0 && member == nil && c.estimatedBytes+c.groups.streamsJoinBytes(m) > c.groups.maxGroupBytes():

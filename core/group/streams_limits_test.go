@@ -77,8 +77,8 @@ func TestStoredInvalidTopologyIsReplaced(t *testing.T) {
 			w.groups.appendAndApply(&protocol.StreamsGroupMetadataKey{GroupId: groupID}, &protocol.StreamsGroupMetadataValue{Epoch: 2})
 		})
 		w.groups = w.load(w.log)
-		if w.runStep(w.groups.Loaded); w.groups.BytesMax() > 2*recordOverheadBytes {
-			t.Errorf("%s: decisions reserve %d bytes", name, w.groups.BytesMax())
+		if w.runStep(w.groups.Loaded); w.groups.MaxDecisionBytes() > 2*recordOverheadBytes {
+			t.Errorf("%s: decisions reserve %d bytes", name, w.groups.MaxDecisionBytes())
 		}
 		if code := w.streamsHeartbeat(streamsJoin(wordCount(0))).ErrorCode; code != protocol.ErrNone {
 			t.Errorf("%s: join with a valid topology: %s", name, code)

@@ -5,7 +5,7 @@ import "testing"
 // sharesStateDir has a task move to a process whose other thread keeps a copy of the task's state, and takes its time to close it. It says whether
 // both threads have the task at once: the process has one folder for it.
 func sharesStateDir(t *testing.T) bool {
-	w := newHarness(t, func(s *Settings) { s.Streams.StandbysOf = func(string) int { return 1 } })
+	w := newHarness(t, func(s *Config) { s.Streams.StandbyReplicasOf = func(string) int { return 1 } })
 	w.setPartitions("lines", 1)
 	one, two, three := &streamThread{h: w, id: "one", process: "p"}, &streamThread{h: w, id: "two", process: "q"}, &streamThread{h: w, id: "three", process: "q"}
 	one.isTable, two.isTable, three.isTable = true, true, true

@@ -3,7 +3,7 @@ package group
 // computeTarget makes a target for the present group epoch. A large group computes it in the background. An application whose topics are not all there has
 // no tasks.
 func (c *streamsGroup) computeTarget() {
-	if d := c.newTaskInput(); c.assignmentEpoch == 0 || len(d.members)+len(d.tasks) <= c.config().AtOnceMax {
+	if d := c.newTaskInput(); c.assignmentEpoch == 0 || len(d.members)+len(d.tasks) <= c.config().MaxInlineAssignment {
 		c.scheduler.assignNow(c.groups, c, d.job())
 		return
 	}

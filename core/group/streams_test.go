@@ -98,7 +98,7 @@ func (c *streamThread) send(r *protocol.StreamsGroupHeartbeatRequest, then func(
 		if err := w.groups.CheckStreamsHeartbeat(r); err != nil {
 			w.t.Fatalf("%v", err)
 		}
-		if w.groups.KeepStreamsAlive(r, func(response *protocol.StreamsGroupHeartbeatResponse, _ error) { then(response) }) {
+		if w.groups.TryFastStreamsHeartbeat(r, func(response *protocol.StreamsGroupHeartbeatResponse, _ error) { then(response) }) {
 			return
 		}
 		w.decide(w.groups.StreamsHeartbeatBytes(r), func() {
@@ -122,8 +122,8 @@ func (c *streamThread) leave() {
 func TestATaskNeverHasTwoOwners(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		atOnce, standbys := rapid.SampledFrom([]int{0, 1000}).Draw(t, "assigned at once"), rapid.IntRange(0, 2).Draw(t, "standbys")
-		w := newHarness(t, func(s *Settings) {
-			s.Streams.AtOnceMax, s.Streams.StandbysOf = atOnce, func(string) int { return standbys }
+		w := newHarness(t, func(s *Config) {
+			s.Streams.MaxInlineAssignment, s.Streams.StandbyReplicasOf = atOnce, func(string) int { return standbys }
 		})
 		w.setPartitions("lines", 3)
 		var all []*streamThread
@@ -213,7 +213,7 @@ func checkConvergedTasks(w *harness, all []*streamThread, standbys int) {
 
 // The first members wait for more, and learn why. Topics between subtopologies are made with the partitions that they need.
 func TestAnApplicationStarts(t *testing.T) {
-	w := newHarness(t, func(s *Settings) { s.Streams.DelayOf = func(string) time.Duration { return 3 * time.Second } })
+	w := newHarness(t, func(s *Config) { s.Streams.InitialDelayOf = func(string) time.Duration { return 3 * time.Second } })
 	one, two := &streamThread{h: w, id: "one", process: "p"}, &streamThread{h: w, id: "two", process: "q"}
 	one.poll(false)
 	if !slices.Equal(one.status, []int8{statusMissingSourceTopics, statusAssignmentDelayed}) {

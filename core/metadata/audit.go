@@ -11,11 +11,11 @@ import (
 // Audit looks whether topics, ACLs and quotas are found as the records have them, and whether partitions can be as they are.
 func (i *Image) Audit(a *assert.Audit) {
 	if len(i.byID) != i.Topics.Len() {
-		a.Wrong("there are %d topics, and %d are found by their ids", i.Topics.Len(), len(i.byID))
+		a.Failf("there are %d topics, and %d are found by their ids", i.Topics.Len(), len(i.byID))
 	}
 	for name, t := range i.Topics.All {
 		if t.Name != name || i.byID[t.ID] != t {
-			a.Wrong("topic %s is not found by its id", name)
+			a.Failf("topic %s is not found by its id", name)
 		}
 		for id, p := range t.Partitions.All {
 			p.audit(a, t, id)
@@ -31,12 +31,12 @@ func (p *Partition) audit(a *assert.Audit, t *Topic, id int32) {
 	}
 	switch {
 	case p.ID != id || p.TopicID != t.ID || p.Topic != t.Name:
-		a.Wrong("partition %d of %s says that it is %d of %s", id, t.Name, p.ID, p.Topic)
+		a.Failf("partition %d of %s says that it is %d of %s", id, t.Name, p.ID, p.Topic)
 	case !areReplicas(p.ISR) || !areReplicas(p.ELR) || !areReplicas(p.Adding) || !areReplicas(p.Removing) || p.Leader != NoLeader && !isReplica(p.Leader):
-		a.Wrong("%s-%d has replicas %d, and others lead, are in sync or move: leader %d, in sync %d, eligible %d, adding %d, removing %d",
+		a.Failf("%s-%d has replicas %d, and others lead, are in sync or move: leader %d, in sync %d, eligible %d, adding %d, removing %d",
 			t.Name, id, p.Replicas, p.Leader, p.ISR, p.ELR, p.Adding, p.Removing)
 	case slices.ContainsFunc(p.ELR, p.IsInISR):
-		a.Wrong("%s-%d: in sync are %d, and eligible besides %d", t.Name, id, p.ISR, p.ELR)
+		a.Failf("%s-%d: in sync are %d, and eligible besides %d", t.Name, id, p.ISR, p.ELR)
 	}
 }
 
@@ -51,12 +51,12 @@ func (k *Kept) audit(a *assert.Audit) {
 	fresh := quota.Limits{}
 	for _, m := range k.Quotas.All {
 		kind, isKnown := quota.KindOf(m.Key)
-		entity, isClient := LimitedBy(m.Entity)
+		entity, isClient := ClientEntity(m.Entity)
 		if !isKnown || !isClient || !quota.IsAboveZero(m.Value) {
 			continue
 		}
 		if rate := quota.RateOf(m.Value); !k.Limits.Is(kind, entity, rate) {
-			a.Wrong("the quota %s of %s does not hold", m.Key, QuotaName(m.Entity))
+			a.Failf("the quota %s of %s does not hold", m.Key, QuotaName(m.Entity))
 		} else {
 			fresh.Set(kind, entity, rate)
 		}

@@ -3,9 +3,9 @@ package metadata
 // Feature is something that all nodes of a cluster do or none does (KIP-584). Its level stands in the metadata, and an operator raises it
 // when all nodes know it. Until then a cluster can be served by the version that made it.
 type Feature struct {
-	Name     string
-	Min, Max int16 // the levels that are known here; 0: the cluster does without
-	Needs    int16 // the metadata.version without which its highest level is refused
+	Name               string
+	Min, Max           int16 // the levels that are known here; 0: the cluster does without
+	MinMetadataVersion int16 // the metadata.version without which its highest level is refused
 }
 
 // The features.
@@ -15,7 +15,7 @@ const (
 	FeatureGroup    = "group.version"
 	// From 2 on each end of a transaction gives its producer a new epoch, and brokers put partitions into transactions (KIP-890).
 	FeatureTransaction = "transaction.version"
-	FeatureEligible    = "eligible.leader.replicas.version"
+	FeatureELR         = "eligible.leader.replicas.version"
 	FeatureShare       = "share.version"   // share groups (KIP-932)
 	FeatureStreams     = "streams.version" // groups of Kafka Streams' own protocol (KIP-1071)
 )
@@ -26,7 +26,7 @@ const MetadataVersionMax = 30
 // Features returns those that are known here, by name.
 func Features() []Feature {
 	return []Feature{
-		{Name: FeatureEligible, Max: 1, Needs: 23},
+		{Name: FeatureELR, Max: 1, MinMetadataVersion: 23},
 		{Name: FeatureGroup, Max: 1},
 		{Name: FeatureKRaft, Max: 1}, // as far as core/quorum can raise it
 		{Name: FeatureMetadata, Min: 7, Max: MetadataVersionMax},

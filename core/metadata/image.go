@@ -95,11 +95,11 @@ type Broker struct {
 
 // Resource types of configs, as on the wire.
 const (
-	ResourceTopic         = config.OfTopic
-	ResourceBroker        = config.OfBroker
-	ResourceBrokerLogger  = config.OfBrokerLogger
-	ResourceClientMetrics = config.OfClientMetrics
-	ResourceGroup         = config.OfGroup
+	ResourceTopic         = config.ResourceTopic
+	ResourceBroker        = config.ResourceBroker
+	ResourceBrokerLogger  = config.ResourceBrokerLogger
+	ResourceClientMetrics = config.ResourceClientMetrics
+	ResourceGroup         = config.ResourceGroup
 )
 
 // Resource names what has settings: its type's number, a colon, its name.

@@ -28,7 +28,7 @@ func (k *Kept) TakeQuotasChanged() bool {
 func (k *Kept) setQuota(m *protocol.ClientQuotaRecord) {
 	k.quotasChanged = true
 	kind, isKnown := quota.KindOf(m.Key)
-	entity, isClient := LimitedBy(m.Entity)
+	entity, isClient := ClientEntity(m.Entity)
 	if isKnown && isClient {
 		k.Limits.Remove(kind, entity)
 	}
@@ -64,8 +64,8 @@ func QuotaName(entity []protocol.QuotaEntity) string {
 	return name.String()
 }
 
-// LimitedBy returns which clients a quota entity stands for. It may stand for none: for an address, or for what nobody knows here.
-func LimitedBy(entity []protocol.QuotaEntity) (of quota.Entity, isClient bool) {
+// ClientEntity returns which clients a quota entity stands for. It may stand for none: for an address, or for what nobody knows here.
+func ClientEntity(entity []protocol.QuotaEntity) (of quota.Entity, isClient bool) {
 	for _, e := range entity {
 		part := quota.Part{Which: quota.Each}
 		if e.EntityName.Valid {
@@ -89,7 +89,7 @@ func (k *Kept) ClientQuotas() int { return k.Quotas.Len() - k.unenforcedQuotas()
 // unenforcedQuotas returns how many quotas are kept that have no effect.
 func (k *Kept) unenforcedQuotas() (n int) {
 	for _, m := range k.Quotas.All {
-		if _, isClient := LimitedBy(m.Entity); !isClient {
+		if _, isClient := ClientEntity(m.Entity); !isClient {
 			n++
 		}
 	}

@@ -11,15 +11,15 @@ const (
 func logLossMutants() []Entry {
 	return []Entry{
 		{
-			ID: ShareStateAheadOfLog, Name: "share-state-ahead-of-log", Claim: "C19", Oracle: "UnlikeModel", Package: "core/api",
+			ID: ShareStateAheadOfLog, Name: "share-state-ahead-of-log", Claim: "C19", Invariant: "UnlikeModel", Package: "core/api",
 			Origin: "a power loss truncates a log below a share group's start offset, and the group skips the next records",
 		},
 		{
-			ID: TransactionInPageCache, Name: "transaction-in-page-cache", Claim: "C18", Oracle: "UnlikeModel", Package: "core/storage",
+			ID: TransactionInPageCache, Name: "transaction-in-page-cache", Claim: "C18", Invariant: "UnlikeModel", Package: "core/storage",
 			Origin: "a power loss takes a large append and the transaction behind it, and the coordinator keeps the commit",
 		},
 		{
-			ID: TransactionNotSynced, Name: "transaction-not-synced", Claim: "C18", Oracle: "UnlikeModel", Package: "core/storage",
+			ID: TransactionNotSynced, Name: "transaction-not-synced", Claim: "C18", Invariant: "UnlikeModel", Package: "core/storage",
 			Origin: "a commit is acknowledged before the journal is synced, and all brokers lose power",
 		},
 	}

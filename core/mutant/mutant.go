@@ -27,11 +27,11 @@ const (
 
 // Entry describes one mutant.
 type Entry struct {
-	ID     ID
-	Name   string // what --mutant takes
-	Origin string // the historic bug, or the hazard that names it
-	Claim  string // the claim of docs/CLAIMS.md that it breaks
-	Oracle string // the invariant expected to notice
+	ID        ID
+	Name      string // what --mutant takes
+	Origin    string // the historic bug, or the hazard that names it
+	Claim     string // the claim of docs/CLAIMS.md that it breaks
+	Invariant string // the invariant expected to notice
 	// Package is the path of the package it changes, below the module: an oracle that finds it must stand elsewhere.
 	Package string
 	// Loss: what was acknowledged, or already read, may get lost or change, so clients alone must be able to notice.
@@ -42,35 +42,35 @@ type Entry struct {
 	Profile string
 }
 
-// Museum returns every mutant in the order they entered.
-func Museum() []Entry {
+// All returns every mutant in the order they entered.
+func All() []Entry {
 	return slices.Concat([]Entry{
 		{
 			ID: AckBeforeSync, Name: "ack-before-sync", Origin: "acknowledging at the append, as brokers with a write-back cache do",
-			Claim: "C1", Oracle: "RecoveredCoversPromised", Package: "core/storage/journal", Loss: true,
+			Claim: "C1", Invariant: "RecoveredCoversPromised", Package: "core/storage/journal", Loss: true,
 		},
 		{
 			ID: TornCommitAccepted, Name: "torn-commit-accepted", Origin: "recovery that trusts a header and skips the payload checksum",
-			Claim: "C2", Oracle: "LogStructure", Package: "core/storage/journal",
+			Claim: "C2", Invariant: "LogStructure", Package: "core/storage/journal",
 		},
 		{
 			ID: LostLongPollWakeup, Name: "lost-long-poll-wakeup", Origin: "a fetch parked in the moment the high watermark moves is never woken",
-			Claim: "C6", Oracle: "Liveness", Package: "core/replica",
+			Claim: "C6", Invariant: "Liveness", Package: "core/replica",
 		},
 		{
 			ID: DuplicateAnsweredEarly, Name: "duplicate-answered-early", Origin: "a retry is answered from the five-batch window before its first is stable",
-			Claim: "C3", Oracle: "AckedOnDisk", Package: "core/replica", Loss: true,
+			Claim: "C3", Invariant: "AckedOnDisk", Package: "core/replica", Loss: true,
 		},
 		{
 			ID: FollowerReportsWrittenEnd, Name: "follower-reports-written-end", Origin: "a follower fetches at its written end instead of its stable end",
-			Claim: "C4", Oracle: "InSyncHasCommitted", Package: "core/replica", Loss: true,
+			Claim: "C4", Invariant: "InSyncHasCommitted", Package: "core/replica", Loss: true,
 		},
 	}, storageMutants(), recoveryMutants(), restoreMutants(), guaranteeMutants(), servingMutants(), groupMutants(), compactionMutants(), clusterMutants(), requestMutants(), stallMutants(), transactionMutants(), membershipMutants(), maskedMutants(), shareGroupMutants(), aclMutants(), authenticationMutants(), rejectionMutants(), latencyMutants(), quotaMutants(), administrationMutants(), scenarioMutants(), replicationMutants(), authorizationMutants())
 }
 
 // Find returns the mutant called name.
 func Find(name string) (Entry, bool) {
-	for _, e := range Museum() {
+	for _, e := range All() {
 		if e.Name == name {
 			return e, true
 		}

@@ -9,8 +9,8 @@ import (
 func TestTheMuseumIsComplete(t *testing.T) {
 	name := regexp.MustCompile(`^[a-z]+(-[a-z]+)*$`)
 	names, ids := map[string]bool{}, map[ID]bool{None: true}
-	for _, e := range Museum() {
-		if !name.MatchString(e.Name) || names[e.Name] || ids[e.ID] || e.Origin == "" || e.Claim == "" || e.Oracle == "" || !strings.HasPrefix(e.Package+"/", "core/") {
+	for _, e := range All() {
+		if !name.MatchString(e.Name) || names[e.Name] || ids[e.ID] || e.Origin == "" || e.Claim == "" || e.Invariant == "" || !strings.HasPrefix(e.Package+"/", "core/") {
 			t.Errorf("bad entry %+v", e)
 		}
 		names[e.Name], ids[e.ID] = true, true
@@ -30,14 +30,14 @@ func TestTheMuseumIsComplete(t *testing.T) {
 
 func TestMutantsAreOffUnlessSwitchedOn(t *testing.T) {
 	defer Switch(None)
-	for id := range ID(len(Museum()) + 1) {
+	for id := range ID(len(All()) + 1) {
 		if On(id) {
 			t.Errorf("mutant %d is on from the start", id)
 		}
 	}
-	for _, e := range Museum() {
+	for _, e := range All() {
 		Switch(e.ID)
-		for _, other := range Museum() {
+		for _, other := range All() {
 			if want := Available && other.ID == e.ID; On(other.ID) != want {
 				t.Errorf("%s is switched on, and %s is on: %v", e.Name, other.Name, !want)
 			}

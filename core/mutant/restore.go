@@ -11,12 +11,12 @@ func restoreMutants() []Entry {
 		{
 			ID: CrashedReplicaTrusted, Name: "crashed-replica-trusted",
 			Origin: "a replica that was restored from a snapshot, or lost its page cache, is elected as if it had only crashed",
-			Claim:  "C4", Oracle: "InSyncHasCommitted", Package: "core/controller", Loss: true,
+			Claim:  "C4", Invariant: "InSyncHasCommitted", Package: "core/controller", Loss: true,
 		},
 		{
 			ID: CloneEvictsBroker, Name: "clone-evicts-broker",
 			Origin: "a copy of a data directory is registered while the original broker is running",
-			Claim:  "C7", Oracle: "CloneRegistered", Package: "core",
+			Claim:  "C7", Invariant: "CloneRegistered", Package: "core",
 		},
 	}
 }

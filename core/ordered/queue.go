@@ -47,8 +47,8 @@ func (q *Queue[T]) All(yield func(T) bool) {
 	}
 }
 
-// Rest returns all there are, in order, and leaves the queue empty and without memory.
-func (q *Queue[T]) Rest() []T {
+// Drain returns all there are, in order, and leaves the queue empty and without memory.
+func (q *Queue[T]) Drain() []T {
 	rest := q.items[q.head:]
 	*q = Queue[T]{}
 	return rest

@@ -28,7 +28,7 @@ func TestQueueGivesInTheOrderItTook(t *testing.T) {
 				}
 			case 9:
 				if rapid.IntRange(0, 9).Draw(t, "rest") == 0 {
-					if got := q.Rest(); !slices.Equal(got, want) {
+					if got := q.Drain(); !slices.Equal(got, want) {
 						t.Fatalf("the rest is %v, want %v", got, want)
 					}
 					want = nil

@@ -57,7 +57,7 @@ func (q *Quorum) applyCommitted() {
 	}
 	q.applying = true
 	committed := q.node.Committed()
-	q.log.Settle(committed)
+	q.log.AdvanceHighWatermark(committed)
 	for q.applied < committed {
 		err := q.applyNextBatches(committed)
 		if errors.Is(err, storage.ErrNotInMemory) {
@@ -90,7 +90,7 @@ func (q *Quorum) resumeApply(err error) {
 func (q *Quorum) completePendingCommits() {
 	if !q.isActiveLeader && q.node.IsEstablished() && q.applied > q.node.EpochStart() {
 		q.isActiveLeader = true
-		q.machine.Leads()
+		q.machine.BecameLeader()
 		q.joined.Raise()
 	}
 	for len(q.pendingCommits) > 0 && q.pendingCommits[0].end <= q.applied {

@@ -86,7 +86,7 @@ func (w *cluster) waitUntil(what string, holds func() bool) {
 }
 
 func (v *voter) Appended([]byte) error { return nil }
-func (v *voter) Leads()                { v.leads = true }
+func (v *voter) BecameLeader()         { v.leads = true }
 func (v *voter) Resigned()             { v.leads = false }
 
 func (v *voter) Restored(s quorum.Snapshot) error {
@@ -116,12 +116,12 @@ func (v *voter) start() {
 	for _, id := range v.configuredVoters {
 		o.Voters = append(o.Voters, quorum.Voter{ID: id, Address: fmt.Sprintf("n%d:9093", id-1)})
 	}
-	if o.Observes = v.observes; v.observes {
+	if o.IsObserver = v.observes; v.observes {
 		o.Bootstrap = []string{v.cluster.Network.HostOf(v.cluster.voters[0].machine.Node) + ":9093"}
 	}
 	e.Loop.Go("start", func(t *task.Task) {
 		d, err := storage.Open(t, e, storage.Options{
-			Folder: "data", NodeID: v.id, ClusterID: "cluster",
+			Dir: "data", NodeID: v.id, ClusterID: "cluster",
 			Journal: storage.JournalOptions{
 				SegmentBytes: 64 << 10, BytesMax: 8 << 20, CommitBytesMax: 16 << 10, ArenaBytesMax: 256 << 10, ChunkBytes: 16 << 10,
 			},
@@ -133,7 +133,7 @@ func (v *voter) start() {
 		v.dir = d
 		server := wire.NewServer(e, wire.Limits{IdleMax: -1}, func(r *wire.Request) {
 			if !v.quorum.Handle(r) {
-				r.Refuse(errors.New("no request of a voter"))
+				r.CloseConnection(errors.New("no request of a voter"))
 			}
 		})
 		options := env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: 16, Inspect: wire.NewInspect(e.Work, 1<<20)}
@@ -288,8 +288,8 @@ func TestAVoterOfSeveralDoesNotStandAlone(t *testing.T) {
 	v.crash(false)
 	v.configuredVoters = nil
 	v.start()
-	if got := w.awaitLeader(); got.quorum.Voters() != 3 || v.quorum.Voters() != 3 || v.quorum.Observes() {
-		t.Errorf("there are %d voters, and it knows %d", got.quorum.Voters(), v.quorum.Voters())
+	if got := w.awaitLeader(); got.quorum.VoterCount() != 3 || v.quorum.VoterCount() != 3 || v.quorum.IsObserver() {
+		t.Errorf("there are %d voters, and it knows %d", got.quorum.VoterCount(), v.quorum.VoterCount())
 	}
 }
 

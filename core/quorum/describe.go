@@ -15,14 +15,14 @@ func (q *Quorum) handleDescribeQuorum(r *wire.Request, m *protocol.DescribeQuoru
 	if !q.isActiveLeader {
 		answer := protocol.NewDescribeQuorumResponse()
 		answer.ErrorCode = protocol.ErrNotController
-		r.Answer(answer, nil)
+		r.Respond(answer, nil)
 		return
 	}
 	answer := q.Describe(m)
 	if r.Header.RequestApiVersion < describeVersion {
 		WithoutDirectories(answer)
 	}
-	r.Answer(answer, nil)
+	r.Respond(answer, nil)
 }
 
 // WithoutDirectories takes out what versions 0 and 1 have no place for.
@@ -81,7 +81,7 @@ func (q *Quorum) describePartition(row *protocol.DescribeQuorumResponsePartition
 			if known, ok := q.voterProgress.Get(v.ID); ok {
 				seen = *known
 			}
-			state.LogEndOffset, state.LastFetchTimestamp, state.LastCaughtUpTimestamp = int64(q.node.EndOf(v.ID)), int64(seen.lastFetchTime), int64(seen.lastCaughtUpTime)
+			state.LogEndOffset, state.LastFetchTimestamp, state.LastCaughtUpTimestamp = int64(q.node.VoterEnd(v.ID)), int64(seen.lastFetchTime), int64(seen.lastCaughtUpTime)
 		}
 		row.CurrentVoters = append(row.CurrentVoters, state)
 	}

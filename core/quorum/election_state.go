@@ -33,7 +33,7 @@ func (q *Quorum) persistElectionState() {
 	}
 	q.election.written = state
 	if mutant.On(mutant.VotesInMemory) {
-		q.node.Persisted(state)
+		q.node.OnPersisted(state)
 		return
 	}
 	q.election.writtenSequence++
@@ -45,7 +45,7 @@ func (q *Quorum) persistElectionState() {
 			q.election.deferred = q.election.deferred[1:]
 			h.send()
 		}
-		q.node.Persisted(state)
+		q.node.OnPersisted(state)
 		q.processNodeOutput()
 	})
 }
@@ -109,17 +109,17 @@ func (q *Quorum) whenDurable(send func()) {
 	q.election.deferred = append(q.election.deferred, deferredSend{q.election.writtenSequence, send})
 }
 
-// VoteToFile returns what Kafka's quorum-state says of a vote in the form that the journal keeps.
+// QuorumStateOf returns what Kafka's quorum-state says of a vote in the form that the journal keeps.
 // Errors: it is none.
-func VoteToFile(vote []byte) (storage.QuorumState, error) {
+func QuorumStateOf(vote []byte) (storage.QuorumState, error) {
 	s, _, err := decodeElectionState(vote)
 	return storage.QuorumState{
 		LeaderID: s.LeaderID, LeaderEpoch: record.LeaderEpoch(s.Epoch), VotedID: s.VotedID, VotedDirectory: s.VotedDirectory,
 	}, err
 }
 
-// VoteFromFile is the reverse of VoteToFile.
-func VoteFromFile(s storage.QuorumState) []byte {
+// EncodeQuorumState is the reverse of QuorumStateOf.
+func EncodeQuorumState(s storage.QuorumState) []byte {
 	return raft.State{
 		Epoch: int32(s.LeaderEpoch), LeaderID: s.LeaderID, VotedID: s.VotedID, VotedDirectory: s.VotedDirectory,
 	}.Encode()

@@ -34,7 +34,7 @@ func (q *Quorum) runFetchLoop(t *task.Task) {
 			q.stateChanged.Wait(t, task.Never)
 			continue
 		}
-		reply, err := q.peerOf(leader).fetchClient.Ask(q.fetchRequest(f), fetchVersion, q.fetchWait()+q.options.FetchTimeout).Wait(t)
+		reply, err := q.peerOf(leader).fetchClient.Send(q.fetchRequest(f), fetchVersion, q.fetchWait()+q.options.FetchTimeout).Wait(t)
 		if err != nil {
 			t.Sleep(q.env.Loop.Now().Add(fetchBackoff))
 			continue
@@ -85,26 +85,26 @@ func (q *Quorum) handleFetchResponse(f raft.Fetch, m *protocol.FetchResponse) (s
 		return snapshot, protocol.ErrUnknownServerError
 	}
 	row := &m.Responses[0].Partitions[0]
-	a := raft.FetchAnswer{
+	a := raft.FetchResponse{
 		Error: row.ErrorCode, Epoch: row.CurrentLeader.LeaderEpoch, Leader: row.CurrentLeader.LeaderId,
-		Committed: record.Offset(row.HighWatermark), NeedsSnapshot: row.SnapshotId.EndOffset >= 0,
+		HighWatermark: record.Offset(row.HighWatermark), NeedsSnapshot: row.SnapshotId.EndOffset >= 0,
 		Diverges:       row.DivergingEpoch.EndOffset >= 0 && row.DivergingEpoch.Epoch >= 0,
 		DivergingEpoch: record.LeaderEpoch(row.DivergingEpoch.Epoch), DivergingEnd: record.Offset(row.DivergingEpoch.EndOffset),
 	}
-	accepted, end := q.node.Fetched(f, a)
+	accepted, end := q.node.HandleFetchResponse(f, a)
 	switch accepted {
 	case raft.Append:
 		if err = q.appendFetched(row.Records.Bytes); err == nil {
-			q.node.Caught(a.Epoch, a.Committed)
+			q.node.UpdateCommitted(a.Epoch, a.HighWatermark)
 		}
 	case raft.Truncate:
 		q.log.Truncate(end)
 		if q.voterHistory.truncate(end) {
 			q.votersChanged()
 		}
-	case raft.TakeSnapshot:
+	case raft.InstallSnapshot:
 		snapshot = storage.MetadataSnapshot{End: record.Offset(row.SnapshotId.EndOffset), Epoch: record.LeaderEpoch(row.SnapshotId.Epoch)}
-	case raft.Contradict:
+	case raft.CommittedDiverged:
 		return snapshot, q.failOnLostCommits(a.Leader, end)
 	case raft.Ignore:
 		err = a.Error
@@ -113,7 +113,7 @@ func (q *Quorum) handleFetchResponse(f raft.Fetch, m *protocol.FetchResponse) (s
 		}
 	}
 	q.processNodeOutput()
-	if accepted == raft.Append && a.Committed >= 0 && q.applied >= a.Committed && !q.caughtUp {
+	if accepted == raft.Append && a.HighWatermark >= 0 && q.applied >= a.HighWatermark && !q.caughtUp {
 		q.caughtUp = true
 		q.joined.Raise()
 	}

@@ -29,11 +29,11 @@ func (q *Quorum) Handle(r *wire.Request) bool {
 	case *protocol.DescribeQuorumRequest:
 		q.handleDescribeQuorum(r, m)
 	case *protocol.AddRaftVoterRequest:
-		q.AddVoter(m, func(a *protocol.AddRaftVoterResponse) { r.Answer(a, nil) })
+		q.AddVoter(m, func(a *protocol.AddRaftVoterResponse) { r.Respond(a, nil) })
 	case *protocol.RemoveRaftVoterRequest:
-		q.RemoveVoter(m, func(a *protocol.RemoveRaftVoterResponse) { r.Answer(a, nil) })
+		q.RemoveVoter(m, func(a *protocol.RemoveRaftVoterResponse) { r.Respond(a, nil) })
 	case *protocol.UpdateRaftVoterRequest:
-		r.Answer(q.UpdateVoter(m), nil)
+		r.Respond(q.UpdateVoter(m), nil)
 	default:
 		return false
 	}
@@ -56,7 +56,7 @@ func (q *Quorum) validateRequest(cluster protocol.NullString, voter int32) proto
 // respondWhenDurable answers when what the node has decided on is durable.
 func (q *Quorum) respondWhenDurable(r *wire.Request, m protocol.Message) {
 	q.processNodeOutput()
-	q.whenDurable(func() { r.Answer(m, nil) })
+	q.whenDurable(func() { r.Respond(m, nil) })
 }
 
 // handleVote answers a candidate.
@@ -69,12 +69,12 @@ func (q *Quorum) handleVote(r *wire.Request, m *protocol.VoteRequest) {
 		response.ErrorCode = protocol.ErrInvalidRequest
 	}
 	if response.ErrorCode != protocol.ErrNone {
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 		return
 	}
 	partition := &m.Topics[0].Partitions[0]
-	a := q.node.Vote(raft.Vote{
-		Epoch: partition.ReplicaEpoch, Candidate: partition.ReplicaId, Directory: partition.ReplicaDirectoryId, Asked: partition.VoterDirectoryId,
+	a := q.node.HandleVote(raft.Vote{
+		Epoch: partition.ReplicaEpoch, Candidate: partition.ReplicaId, Directory: partition.ReplicaDirectoryId, VoterDirectory: partition.VoterDirectoryId,
 		LastEpoch: record.LeaderEpoch(partition.LastOffsetEpoch), End: record.Offset(partition.LastOffset), PreVote: partition.PreVote,
 	})
 	row := protocol.VoteResponsePartitionData{LeaderId: a.Leader, LeaderEpoch: a.Epoch, VoteGranted: a.Granted}
@@ -95,11 +95,11 @@ func (q *Quorum) handleBeginEpoch(r *wire.Request, m *protocol.BeginQuorumEpochR
 		response.ErrorCode = protocol.ErrInvalidRequest
 	}
 	if response.ErrorCode != protocol.ErrNone {
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 		return
 	}
 	partition := &m.Topics[0].Partitions[0]
-	a, err := q.node.Begin(raft.BeginEpoch{Epoch: partition.LeaderEpoch, Leader: partition.LeaderId})
+	a, err := q.node.HandleBeginEpoch(raft.BeginEpoch{Epoch: partition.LeaderEpoch, Leader: partition.LeaderId})
 	row := protocol.BeginQuorumEpochResponsePartitionData{ErrorCode: errorCode(err), LeaderId: a.Leader, LeaderEpoch: a.Epoch}
 	response.Topics = []protocol.BeginQuorumEpochResponseTopicData{
 		{TopicName: topicName, Partitions: []protocol.BeginQuorumEpochResponsePartitionData{row}},
@@ -117,7 +117,7 @@ func (q *Quorum) handleEndEpoch(r *wire.Request, m *protocol.EndQuorumEpochReque
 		response.ErrorCode = protocol.ErrInvalidRequest
 	}
 	if response.ErrorCode != protocol.ErrNone {
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 		return
 	}
 	partition := &m.Topics[0].Partitions[0]
@@ -125,7 +125,7 @@ func (q *Quorum) handleEndEpoch(r *wire.Request, m *protocol.EndQuorumEpochReque
 	for _, c := range partition.PreferredCandidates {
 		end.Successors = append(end.Successors, c.CandidateId)
 	}
-	a, err := q.node.End(end)
+	a, err := q.node.HandleEndEpoch(end)
 	row := protocol.EndQuorumEpochResponsePartitionData{ErrorCode: errorCode(err), LeaderId: a.Leader, LeaderEpoch: a.Epoch}
 	response.Topics = []protocol.EndQuorumEpochResponseTopicData{
 		{TopicName: topicName, Partitions: []protocol.EndQuorumEpochResponsePartitionData{row}},
@@ -161,7 +161,7 @@ func (q *Quorum) handleFetch(r *wire.Request, m *protocol.FetchRequest) {
 	if code != protocol.ErrNone {
 		response := protocol.NewFetchResponse()
 		response.ErrorCode = code
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 		return
 	}
 	partition := &m.Topics[0].Partitions[0]
@@ -173,7 +173,7 @@ func (q *Quorum) handleFetch(r *wire.Request, m *protocol.FetchRequest) {
 		},
 		deadline: r.Arrived.Add(time.Duration(m.MaxWaitMs) * time.Millisecond),
 	}
-	a := q.node.Fetch(p.fetch)
+	a := q.node.HandleFetch(p.fetch)
 	if a.Error == protocol.ErrNone {
 		q.recordFetch(p.fetch, r.Connection())
 		q.upgradeNewCluster()
@@ -197,21 +197,21 @@ func (q *Quorum) completeDelayedFetches() {
 	waiting := q.delayedFetches
 	q.fetchCheckScheduled, q.delayedFetches = false, nil
 	for _, p := range waiting { // an answer may let the next request of its connection in
-		if !q.tryCompleteFetch(p, q.node.Look(p.fetch)) {
+		if !q.tryCompleteFetch(p, q.node.PeekFetch(p.fetch)) {
 			q.delayedFetches = append(q.delayedFetches, p)
 		}
 	}
 }
 
 // tryCompleteFetch answers a fetch if there is news for the replica, or its time is over. It says whether it did.
-func (q *Quorum) tryCompleteFetch(p *delayedFetch, a raft.FetchAnswer) bool {
+func (q *Quorum) tryCompleteFetch(p *delayedFetch, a raft.FetchResponse) bool {
 	if p.request.Closed() {
 		p.timer.Stop()
-		p.request.Answer(protocol.NewFetchResponse(), nil)
+		p.request.Respond(protocol.NewFetchResponse(), nil)
 		return true
 	}
 	slice := &storage.Slice{}
-	isNews := q.isShutDown() || a.Error != protocol.ErrNone || a.Diverges || a.NeedsSnapshot || a.Committed > p.committed
+	isNews := q.isShutDown() || a.Error != protocol.ErrNone || a.Diverges || a.NeedsSnapshot || a.HighWatermark > p.committed
 	if !isNews && p.fetch.Offset >= q.log.End() && q.env.Loop.Now() < p.deadline {
 		return false
 	}
@@ -233,7 +233,7 @@ func (q *Quorum) tryCompleteFetch(p *delayedFetch, a raft.FetchAnswer) bool {
 	if a.NeedsSnapshot {
 		q.setSnapshotID(&response.Responses[0].Partitions[0])
 	}
-	p.request.Answer(response, slice.Release)
+	p.request.Respond(response, slice.Release)
 	return true
 }
 
@@ -259,10 +259,10 @@ func (q *Quorum) setSnapshotID(row *protocol.FetchPartitionData) {
 	}
 }
 
-func fetchResponse(a raft.FetchAnswer, slice *storage.Slice) *protocol.FetchResponse {
+func fetchResponse(a raft.FetchResponse, slice *storage.Slice) *protocol.FetchResponse {
 	var row protocol.FetchPartitionData
 	row.Default()
-	row.ErrorCode, row.HighWatermark = a.Error, int64(a.Committed)
+	row.ErrorCode, row.HighWatermark = a.Error, int64(a.HighWatermark)
 	row.CurrentLeader = protocol.FetchLeaderIdAndEpoch{LeaderId: a.Leader, LeaderEpoch: a.Epoch}
 	if a.Diverges {
 		row.DivergingEpoch = protocol.FetchEpochEndOffset{Epoch: int32(a.DivergingEpoch), EndOffset: int64(a.DivergingEnd)}

@@ -12,10 +12,10 @@ import (
 	"barnabas/core/task"
 )
 
-// Examine reads a metadata log that Apache Kafka left, and says why this node can't go on with it: it must have been the
+// CheckTakeover reads a metadata log that Apache Kafka left, and says why this node can't go on with it: it must have been the
 // only voter and the only broker, with one log directory, and every record must have a meaning here. A log that has not begun may name
 // several voters. Nothing is changed. ACLs that would count no more take a word of consent the first time.
-func Examine(t *task.Task, d *storage.Directory, self int32, ignoreACLs bool) error {
+func CheckTakeover(t *task.Task, d *storage.Directory, self int32, ignoreACLs bool) error {
 	x := &takeoverChecker{self: self, directory: d.Identity.Directory}
 	log := d.Find(protocol.MetadataTopicID(), 0)
 	if log == nil && d.Logs().Len() > 0 {
@@ -43,7 +43,7 @@ func Examine(t *task.Task, d *storage.Directory, self int32, ignoreACLs bool) er
 	if err := x.checkBrokers(); err != nil {
 		return err
 	}
-	if n := x.image.Kept.ACLs.Len(); n > 0 && !x.isEmptyLog && !ignoreACLs && !d.Returns() {
+	if n := x.image.Kept.ACLs.Len(); n > 0 && !x.isEmptyLog && !ignoreACLs && !d.ReturnedFromKafka() {
 		return fmt.Errorf("it has ACLs (%d), and none counts without authorizer.class.name: whoever reaches this broker could read, write and delete everything. "+
 			"Start with the settings that Apache Kafka had; or, to take it over without them, once with --set takeover.ignore.acls=true", n)
 	}
@@ -87,7 +87,7 @@ func (x *takeoverChecker) Committed(batch []byte) error {
 
 func (x *takeoverChecker) Records() ([]protocol.Record, bool) { return nil, false }
 
-func (x *takeoverChecker) Leads()                {}
+func (x *takeoverChecker) BecameLeader()         {}
 func (x *takeoverChecker) Appended([]byte) error { return nil }
 func (x *takeoverChecker) Resigned()             {}
 

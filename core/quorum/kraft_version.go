@@ -79,7 +79,7 @@ func (q *Quorum) endpoints(address string) []protocol.VotersRecordEndpoint {
 
 // upgradeNewCluster has a new cluster of several voters begin with the greatest level, once the leader that founds it has heard of all of them.
 func (q *Quorum) upgradeNewCluster() {
-	if !q.isFirstLeader || !q.isActiveLeader || q.IsAlone() {
+	if !q.isFirstLeader || !q.isActiveLeader || q.IsSoleVoter() {
 		return
 	}
 	if _, err := q.votersWithDirectories(); err == nil {

@@ -12,7 +12,7 @@ import (
 // needsLeaderDiscovery says whether this node has to ask who leads, or where the leader is.
 func (q *Quorum) needsLeaderDiscovery() bool {
 	leader := q.Leader()
-	return len(q.peers) > 0 && leader != q.options.Self && q.peerOf(leader) == nil && (leader != raft.NoVoter || !q.node.Votes())
+	return len(q.peers) > 0 && leader != q.options.Self && q.peerOf(leader) == nil && (leader != raft.NoVoter || !q.node.IsVoter())
 }
 
 // DescribeRequest returns the DescribeQuorum request for the metadata log.
@@ -28,7 +28,7 @@ func (q *Quorum) queryVoters(t *task.Task, leader int32) error {
 	if p == nil {
 		return protocol.ErrNotLeaderOrFollower
 	}
-	reply, err := p.fetchClient.Ask(DescribeRequest(), describeVersion, q.options.FetchTimeout).Wait(t)
+	reply, err := p.fetchClient.Send(DescribeRequest(), describeVersion, q.options.FetchTimeout).Wait(t)
 	if err != nil {
 		return err
 	}
@@ -44,9 +44,9 @@ func (q *Quorum) queryVoters(t *task.Task, leader int32) error {
 func (q *Quorum) probeForLeader(t *task.Task) {
 	p := q.peers[q.probeCount%len(q.peers)]
 	q.probeCount++
-	m := q.fetchRequest(q.node.Probe())
+	m := q.fetchRequest(q.node.DiscoveryFetch())
 	m.MaxWaitMs = 0
-	reply, err := p.fetchClient.Ask(m, fetchVersion, q.options.FetchTimeout).Wait(t)
+	reply, err := p.fetchClient.Send(m, fetchVersion, q.options.FetchTimeout).Wait(t)
 	if p.lastErr = err; err == nil && !q.isShutDown() {
 		p.lastErr = q.handleProbeResponse(p, reply.Message.(*protocol.FetchResponse))
 		q.processNodeOutput()
@@ -79,6 +79,6 @@ func (q *Quorum) handleProbeResponse(p *peer, m *protocol.FetchResponse) error {
 	if row.ErrorCode == protocol.ErrNone && leader >= 0 && q.peerOf(leader) == nil {
 		p.voter.ID = leader
 	}
-	q.node.Told(raft.Answer{Epoch: row.CurrentLeader.LeaderEpoch, Leader: leader})
+	q.node.HandleEpochResponse(raft.Response{Epoch: row.CurrentLeader.LeaderEpoch, Leader: leader})
 	return nil
 }

@@ -33,8 +33,8 @@ type StateMachine interface {
 	// Records returns what all that was committed adds up to; ok is false in the middle of a metadata transaction. Nobody changes what
 	// the records hold.
 	Records() (records []protocol.Record, ok bool)
-	// Leads is called when this node may append: everything before is committed, and the state machine was given it.
-	Leads()
+	// BecameLeader is called when this node may append: everything before is committed, and the state machine was given it.
+	BecameLeader()
 	// Appended is called for each batch that Append takes, before Append returns.
 	Appended(batch []byte) error
 	// Resigned is called when this node leads no more. What was appended and not committed may be gone.
@@ -57,12 +57,12 @@ type Options struct {
 	// then the settings only say where they are.
 	Voters []Voter
 	// Bootstrap are HOST:PORT of nodes that know who leads. A node whose log is new joins these, unless the settings have it vote.
-	Bootstrap []string
-	Observes  bool   // this node is not meant to vote
-	Formatted bool   // Kafka's tool has made the folder: if it names no voters, the node joins those that are there
-	Address   string // HOST:PORT that other nodes reach this one's controller at; "": not known
-	Listener  string // the name of that listener
-	Joins     bool   // this node becomes a voter as soon as it has the log
+	Bootstrap  []string
+	IsObserver bool   // this node is not meant to vote
+	Formatted  bool   // Kafka's tool has made the folder: if it names no voters, the node joins those that are there
+	Address    string // HOST:PORT that other nodes reach this one's controller at; "": not known
+	Listener   string // the name of that listener
+	AutoJoin   bool   // this node becomes a voter as soon as it has the log
 	// FetchTimeout is how long a follower goes on without its leader, and ElectionTimeout how long an election may take.
 	FetchTimeout, ElectionTimeout time.Duration
 	FrameBytesMax                 int
@@ -157,15 +157,15 @@ func Open(t *task.Task, e env.Env, d *storage.Directory, o Options, machine Stat
 	if err := q.initVoters(); err != nil {
 		return nil, err
 	}
-	if q.IsAlone() {
+	if q.IsSoleVoter() {
 		if err := q.replay(t); err != nil {
 			return nil, err
 		}
 	}
 	q.node = raft.New(q.raftOptions(), state, raftLog{q})
 	q.election.written = state
-	q.log.OnStable(q.onDurable)
-	if q.IsAlone() {
+	q.log.OnDurable(q.onDurable)
+	if q.IsSoleVoter() {
 		q.node.Tick()
 	}
 	q.startNetworking()
@@ -175,7 +175,7 @@ func Open(t *task.Task, e env.Env, d *storage.Directory, o Options, machine Stat
 
 // startNetworking begins to talk to other nodes when there are some that matter.
 func (q *Quorum) startNetworking() {
-	if q.networkStarted || q.IsAlone() {
+	if q.networkStarted || q.IsSoleVoter() {
 		return
 	}
 	q.networkStarted = true
@@ -186,7 +186,7 @@ func (q *Quorum) startNetworking() {
 
 // isLogBehindSnapshot says whether the log lacks what a snapshot has.
 func (q *Quorum) isLogBehindSnapshot(s storage.MetadataSnapshot) bool {
-	latest := raftLog{q}.Latest()
+	latest := raftLog{q}.LastEpoch()
 	return s.End > 0 && (s.Epoch > latest || s.Epoch == latest && s.End > q.log.End())
 }
 
@@ -194,24 +194,24 @@ func (q *Quorum) isLogBehindSnapshot(s storage.MetadataSnapshot) bool {
 func (q *Quorum) Join(t *task.Task) error {
 	for pause := noLeaderFirstWarning; q.failed == nil && !q.isActiveLeader && !q.caughtUp; {
 		if !q.joined.Wait(t, q.env.Loop.Now().Add(pause)) && !q.stopped {
-			q.env.Talk.Say(q.Obstacles())
+			q.env.Talk.Say(q.DescribeNoLeader())
 			pause = noLeaderWarningInterval
 		}
 	}
 	return q.failed
 }
 
-// IsAlone says whether this node is the only voter.
-func (q *Quorum) IsAlone() bool {
+// IsSoleVoter says whether this node is the only voter.
+func (q *Quorum) IsSoleVoter() bool {
 	voters := q.voterHistory.current().voters()
 	return len(voters) == 1 && voters[0].Is(q.options.Self, q.directory.Identity.Directory)
 }
 
-// Observes says whether this node only follows.
-func (q *Quorum) Observes() bool { return !q.node.Votes() }
+// IsObserver says whether this node only follows.
+func (q *Quorum) IsObserver() bool { return !q.node.IsVoter() }
 
-// Voters returns how many nodes vote, as far as this node knows.
-func (q *Quorum) Voters() int {
+// VoterCount returns how many nodes vote, as far as this node knows.
+func (q *Quorum) VoterCount() int {
 	if n := len(q.voterHistory.current().voterIDs()); n > 0 {
 		return n
 	}
@@ -248,8 +248,8 @@ func (q *Quorum) Leader() int32 {
 	return leader
 }
 
-// Leads says whether this node may append.
-func (q *Quorum) Leads() bool { return q.isActiveLeader }
+// IsLeader says whether this node may append.
+func (q *Quorum) IsLeader() bool { return q.isActiveLeader }
 
 // End returns the offset the next record will have.
 func (q *Quorum) End() record.Offset { return q.log.End() }
@@ -360,7 +360,7 @@ func (q *Quorum) appendLeaderChange() error {
 	for _, id := range e.voterIDs() {
 		message.Voters = append(message.Voters, protocol.LeaderChangeVoter{VoterId: id})
 	}
-	for _, id := range q.node.Electors() {
+	for _, id := range q.node.GrantingVoters() {
 		message.GrantingVoters = append(message.GrantingVoters, protocol.LeaderChangeVoter{VoterId: id})
 	}
 	messages := []protocol.Message{message}
@@ -389,7 +389,7 @@ func (q *Quorum) votersWithOwnEndpoint(e voterSet) *protocol.VotersRecord {
 }
 
 func (q *Quorum) onDurable() {
-	q.node.Stable()
+	q.node.OnDurable()
 	q.processNodeOutput()
 }
 
@@ -413,7 +413,7 @@ func (q *Quorum) Stop() {
 	if q.stopped {
 		return
 	}
-	if !q.IsAlone() {
+	if !q.IsSoleVoter() {
 		q.node.Resign()
 		q.processNodeOutput()
 	}

@@ -29,7 +29,7 @@ type singleVoter struct {
 	options    quorum.Options
 
 	checkpointBytes     int // of the journal; 0: as often as can be
-	logger              env.Talk
+	logger              env.Logger
 	allowOpenError      bool
 	openErr             error
 	restored            quorum.Snapshot
@@ -76,8 +76,8 @@ func (r *singleVoter) Appended(batch []byte) error {
 	return nil
 }
 
-func (r *singleVoter) Leads()    { r.committedAtElection = len(r.committed) }
-func (r *singleVoter) Resigned() { r.t.Error("a single voter resigned") }
+func (r *singleVoter) BecameLeader() { r.committedAtElection = len(r.committed) }
+func (r *singleVoter) Resigned()     { r.t.Error("a single voter resigned") }
 
 func (r *singleVoter) Committed(batch []byte) error {
 	r.committed = append(r.committed, bytes.Clone(batch))
@@ -94,7 +94,7 @@ func (r *singleVoter) start() {
 	}
 	e.Loop.Go("start", func(t *task.Task) {
 		d, err := storage.Open(t, e, storage.Options{
-			Folder: "data", NodeID: 4, ClusterID: "cluster", Durability: r.durability, CheckpointBytes: r.checkpointBytes,
+			Dir: "data", NodeID: 4, ClusterID: "cluster", Durability: r.durability, CheckpointBytes: r.checkpointBytes,
 			Journal: storage.JournalOptions{
 				SegmentBytes: 64 << 10, BytesMax: 8 << 20, CommitBytesMax: 16 << 10, ArenaBytesMax: 256 << 10, ChunkBytes: 16 << 10,
 			},

@@ -15,18 +15,18 @@ import (
 // raftLog is the log as a raft node sees it.
 type raftLog struct{ q *Quorum }
 
-func (l raftLog) Start() record.Offset     { return l.q.log.Start() }
-func (l raftLog) End() record.Offset       { return l.q.log.End() }
-func (l raftLog) StableEnd() record.Offset { return l.q.log.StableEnd() }
+func (l raftLog) Start() record.Offset      { return l.q.log.Start() }
+func (l raftLog) End() record.Offset        { return l.q.log.End() }
+func (l raftLog) DurableEnd() record.Offset { return l.q.log.DurableEnd() }
 
-func (l raftLog) Latest() record.LeaderEpoch {
+func (l raftLog) LastEpoch() record.LeaderEpoch {
 	if latest := l.q.log.Epochs().Latest(); latest >= 0 {
 		return latest
 	}
-	return l.Before()
+	return l.EpochBeforeStart()
 }
 
-func (l raftLog) Before() record.LeaderEpoch {
+func (l raftLog) EpochBeforeStart() record.LeaderEpoch {
 	if epoch := l.q.log.Epochs().Before(); epoch >= 0 {
 		return epoch
 	}
@@ -38,7 +38,7 @@ func (l raftLog) Before() record.LeaderEpoch {
 	return -1
 }
 
-func (l raftLog) EndOf(epoch record.LeaderEpoch) (record.LeaderEpoch, record.Offset) {
+func (l raftLog) EpochEnd(epoch record.LeaderEpoch) (record.LeaderEpoch, record.Offset) {
 	return l.q.log.Epochs().EndOf(epoch, l.End())
 }
 
@@ -54,7 +54,7 @@ func (q *Quorum) raftOptions() raft.Options {
 	e := q.voterHistory.current()
 	o.Voters, o.VotersEnd = e.voters(), e.end
 	if c := q.voterHistory; len(c) > 1 {
-		o.Leaves = slices.ContainsFunc(c[len(c)-2].voters(), func(v raft.Voter) bool { return v.Is(o.ID, o.Directory) })
+		o.WasVoter = slices.ContainsFunc(c[len(c)-2].voters(), func(v raft.Voter) bool { return v.Is(o.ID, o.Directory) })
 	}
 	return o
 }
@@ -100,7 +100,7 @@ func (q *Quorum) send(r raft.Request) {
 	if p == nil {
 		return // nobody has said yet where the voter is
 	}
-	p.rpcClient.Ask(message, version, q.options.ElectionTimeout).Then(func(reply *wire.Reply, err error) {
+	p.rpcClient.Send(message, version, q.options.ElectionTimeout).Then(func(reply *wire.Reply, err error) {
 		p.lastErr = err
 		if err != nil || q.isShutDown() {
 			return
@@ -114,9 +114,9 @@ func (q *Quorum) send(r raft.Request) {
 		case err != nil:
 			return
 		case r.Vote != nil:
-			q.node.Voted(r.Vote, r.To, a)
+			q.node.HandleVoteResponse(r.Vote, r.To, a)
 		default:
-			q.node.Told(a)
+			q.node.HandleEpochResponse(a)
 		}
 		q.processNodeOutput()
 	})
@@ -130,7 +130,7 @@ func (q *Quorum) encodeRequest(r raft.Request) (protocol.Message, int16) {
 		m := protocol.NewVoteRequest()
 		m.ClusterId, m.VoterId = cluster, r.To
 		m.Topics = []protocol.VoteRequestTopicData{{TopicName: topicName, Partitions: []protocol.VoteRequestPartitionData{{
-			ReplicaEpoch: r.Vote.Epoch, ReplicaId: r.Vote.Candidate, ReplicaDirectoryId: r.Vote.Directory, VoterDirectoryId: r.Vote.Asked,
+			ReplicaEpoch: r.Vote.Epoch, ReplicaId: r.Vote.Candidate, ReplicaDirectoryId: r.Vote.Directory, VoterDirectoryId: r.Vote.VoterDirectory,
 			LastOffsetEpoch: int32(r.Vote.LastEpoch), LastOffset: int64(r.Vote.End), PreVote: r.Vote.PreVote,
 		}}}}
 		return m, voteVersion
@@ -158,23 +158,23 @@ func (q *Quorum) encodeRequest(r raft.Request) (protocol.Message, int16) {
 }
 
 // decodeResponse takes a voter's answer apart. An epoch that is fenced is an answer: it comes with the newer one.
-func decodeResponse(m protocol.Message) (a raft.Answer, err error) {
+func decodeResponse(m protocol.Message) (a raft.Response, err error) {
 	code := protocol.ErrUnknownServerError
 	switch m := m.(type) {
 	case *protocol.VoteResponse:
 		if code = m.ErrorCode; len(m.Topics) == 1 && len(m.Topics[0].Partitions) == 1 {
 			row := m.Topics[0].Partitions[0]
-			code, a = row.ErrorCode, raft.Answer{Epoch: row.LeaderEpoch, Leader: row.LeaderId, Granted: row.VoteGranted}
+			code, a = row.ErrorCode, raft.Response{Epoch: row.LeaderEpoch, Leader: row.LeaderId, Granted: row.VoteGranted}
 		}
 	case *protocol.BeginQuorumEpochResponse:
 		if code = m.ErrorCode; len(m.Topics) == 1 && len(m.Topics[0].Partitions) == 1 {
 			row := m.Topics[0].Partitions[0]
-			code, a = row.ErrorCode, raft.Answer{Epoch: row.LeaderEpoch, Leader: row.LeaderId}
+			code, a = row.ErrorCode, raft.Response{Epoch: row.LeaderEpoch, Leader: row.LeaderId}
 		}
 	case *protocol.EndQuorumEpochResponse:
 		if code = m.ErrorCode; len(m.Topics) == 1 && len(m.Topics[0].Partitions) == 1 {
 			row := m.Topics[0].Partitions[0]
-			code, a = row.ErrorCode, raft.Answer{Epoch: row.LeaderEpoch, Leader: row.LeaderId}
+			code, a = row.ErrorCode, raft.Response{Epoch: row.LeaderEpoch, Leader: row.LeaderId}
 		}
 	}
 	if code != protocol.ErrNone && code != protocol.ErrFencedLeaderEpoch {
@@ -192,11 +192,11 @@ const (
 	noLeaderWarningInterval = time.Minute
 )
 
-// Obstacles says what keeps this node from finding a leader.
-func (q *Quorum) Obstacles() string {
+// DescribeNoLeader says what keeps this node from finding a leader.
+func (q *Quorum) DescribeNoLeader() string {
 	text := "no leader of the metadata is found yet"
 	for _, p := range q.peers {
-		if p.voter.ID == raft.NoVoter && q.node.Votes() {
+		if p.voter.ID == raft.NoVoter && q.node.IsVoter() {
 			continue
 		} else if p.voter.ID == raft.NoVoter {
 			text += "; " + p.voter.Address + ": "
@@ -209,7 +209,7 @@ func (q *Quorum) Obstacles() string {
 			text += "reached"
 		}
 	}
-	if q.node.State().New {
+	if q.node.State().IsNewVoter {
 		text += "; this node's folder is new: it votes when all nodes of a new cluster are there, or when it has copied the metadata from a leader"
 	}
 	return text

@@ -20,7 +20,7 @@ import (
 //   - The snapshot is not durable. After a failed sync no later one proves anything (rule S15), so only a snapshot that the present
 //     process has made without an error allows a cut.
 //   - The log's folder is not vouched for. A start whose checkpoint does not call the folder durable makes it anew, and removes what is
-//     in it. So both checkpoints must say so first (storage.Log.SecureFolder).
+//     in it. So both checkpoints must say so first (storage.Log.AwaitDirCheckpointed).
 //   - The snapshot rots. The one before it is kept, and the log from there on.
 //   - The cut is inside a metadata transaction, or above what is committed.
 

@@ -29,10 +29,10 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 		q.logLine(fmt.Sprintf("refusing %s of node %d: %v", name, leader, err))
 		return err
 	}
-	if err := q.log.KeepSnapshot(t, name, p); err != nil {
+	if err := q.log.WriteSnapshot(t, name, p); err != nil {
 		return err
 	}
-	if err := q.log.SecureFolder(t); err != nil {
+	if err := q.log.AwaitDirCheckpointed(t); err != nil {
 		return err
 	}
 	if q.isShutDown() || q.node.Role() == raft.Leader || name.End < q.node.Committed() {
@@ -46,9 +46,9 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 	q.log.Reset(name.End)
 	q.applied = name.End
 	q.snapshots.retained, q.snapshots.bytesSinceLast, q.snapshots.lastWritten = []storage.MetadataSnapshot{name}, 0, q.env.Loop.Now()
-	q.node.Restored(name.End)
+	q.node.OnSnapshotInstalled(name.End)
 	q.processNodeOutput()
-	return q.log.ForgetSnapshots(t, name.End)
+	return q.log.DeleteSnapshots(t, name.End)
 }
 
 // downloadSnapshot fetches a snapshot, part by part.
@@ -62,7 +62,7 @@ func (q *Quorum) downloadSnapshot(t *task.Task, f raft.Fetch, leader int32, name
 				SnapshotId: protocol.FetchSnapshotRequestSnapshotId{EndOffset: int64(name.End), Epoch: int32(name.Epoch)},
 			}},
 		}}
-		reply, err := q.peerOf(leader).fetchClient.Ask(m, fetchSnapshotVersion, q.options.FetchTimeout).Wait(t)
+		reply, err := q.peerOf(leader).fetchClient.Send(m, fetchSnapshotVersion, q.options.FetchTimeout).Wait(t)
 		if err != nil {
 			return nil, err
 		}
@@ -79,7 +79,7 @@ func (q *Quorum) downloadSnapshot(t *task.Task, f raft.Fetch, leader int32, name
 		if err != nil || q.isShutDown() {
 			return nil, err
 		}
-		q.node.Downloads(f.Epoch)
+		q.node.OnSnapshotChunk(f.Epoch)
 	}
 	return p, nil
 }

@@ -32,7 +32,7 @@ func (q *Quorum) handleFetchSnapshot(r *wire.Request, m *protocol.FetchSnapshotR
 		response.ErrorCode = protocol.ErrInvalidRequest
 	}
 	if response.ErrorCode != protocol.ErrNone {
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 		return
 	}
 	partition := m.Topics[0].Partitions[0]
@@ -47,10 +47,10 @@ func (q *Quorum) handleFetchSnapshot(r *wire.Request, m *protocol.FetchSnapshotR
 	if m.Topics[0].Name != topicName || partition.Partition != 0 {
 		result.ErrorCode = protocol.ErrUnknownTopicOrPartition
 	} else {
-		result.ErrorCode = q.node.FetchSnapshot(partition.CurrentLeaderEpoch, m.ReplicaId, partition.ReplicaDirectoryId)
+		result.ErrorCode = q.node.HandleFetchSnapshot(partition.CurrentLeaderEpoch, m.ReplicaId, partition.ReplicaDirectoryId)
 	}
 	if result.ErrorCode != protocol.ErrNone {
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 		return
 	}
 	name := storage.MetadataSnapshot{End: offsetOf(partition.SnapshotId.EndOffset), Epoch: epochOf(partition.SnapshotId.Epoch)}
@@ -69,7 +69,7 @@ func (q *Quorum) handleFetchSnapshot(r *wire.Request, m *protocol.FetchSnapshotR
 			}
 			result.UnalignedRecords = protocol.Records{Bytes: p[partition.Position:end]}
 		}
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 	})
 }
 

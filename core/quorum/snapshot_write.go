@@ -62,7 +62,7 @@ func (q *Quorum) writeSnapshot(t *task.Task) error {
 	s.bytesSinceLast, s.lastWritten = 0, q.env.Loop.Now()
 	p, err := q.encodeSnapshot(t, name, records)
 	if err == nil {
-		err = q.log.KeepSnapshot(t, name, p)
+		err = q.log.WriteSnapshot(t, name, p)
 	}
 	if err != nil {
 		s.bytesSinceLast += bytes
@@ -80,7 +80,7 @@ func (q *Quorum) trimLog(t *task.Task) error {
 	if len(q.snapshots.retained) < 2 {
 		return nil
 	}
-	if err := q.log.SecureFolder(t); err != nil {
+	if err := q.log.AwaitDirCheckpointed(t); err != nil {
 		return err
 	}
 	kept := q.snapshots.retained
@@ -91,15 +91,15 @@ func (q *Quorum) trimLog(t *task.Task) error {
 	q.snapshots.retained = kept
 	if kept[0].End > q.log.Start() {
 		q.persistVoters()
-		q.log.MoveStart(kept[0].End)
+		q.log.AdvanceStart(kept[0].End)
 	}
-	return q.log.ForgetSnapshots(t, kept[0].End)
+	return q.log.DeleteSnapshots(t, kept[0].End)
 }
 
 // epochBefore returns the epoch of the record before an offset. Requires: the log has it, or begins there.
 func (q *Quorum) epochBefore(offset record.Offset) record.LeaderEpoch {
 	if offset == q.log.Start() {
-		return raftLog{q}.Before()
+		return raftLog{q}.EpochBeforeStart()
 	}
 	return q.log.Epochs().At(offset - 1)
 }

@@ -99,15 +99,15 @@ func TestASingleVoterBecomesThree(t *testing.T) {
 		w.awaitLeader().append(&told, "without the leader")
 		w.advance(time.Second)
 		w.checkAgreement(told)
-		if !leader.quorum.Observes() || leader.quorum.Voters() != 2 || len(told) != 32 {
-			t.Errorf("the removed leader observes: %t, of %d voters; %d records are committed", leader.quorum.Observes(), leader.quorum.Voters(), len(told))
+		if !leader.quorum.IsObserver() || leader.quorum.VoterCount() != 2 || len(told) != 32 {
+			t.Errorf("the removed leader observes: %t, of %d voters; %d records are committed", leader.quorum.IsObserver(), leader.quorum.VoterCount(), len(told))
 		}
 		for _, v := range w.voters { // all know it also after a start
 			v.crash(true)
 			v.start()
 		}
-		if got := w.awaitLeader(); got == leader || got.quorum.Voters() != 2 {
-			t.Errorf("after a start node %d leads %d voters", got.id, got.quorum.Voters())
+		if got := w.awaitLeader(); got == leader || got.quorum.VoterCount() != 2 {
+			t.Errorf("after a start node %d leads %d voters", got.id, got.quorum.VoterCount())
 		}
 	}
 }
@@ -126,10 +126,10 @@ func TestANewDiskTakesItsPlace(t *testing.T) {
 		w.advance(time.Second)
 		lost.start()
 		w.waitUntil("it follows", func() bool { return lost.joined })
-		if lost.quorum.Observes() != true || lost.directoryID() == former {
+		if lost.quorum.IsObserver() != true || lost.directoryID() == former {
 			t.Errorf("round %d: a new disk votes at once", round)
 		}
-		w.waitUntil("it votes again", func() bool { return !lost.quorum.Observes() && w.awaitLeader().quorum.Voters() == 3 })
+		w.waitUntil("it votes again", func() bool { return !lost.quorum.IsObserver() && w.awaitLeader().quorum.VoterCount() == 3 })
 	}
 	w.advance(time.Second)
 	w.checkAgreement(told)
@@ -159,9 +159,9 @@ func TestVotersChangeUnderFaults(t *testing.T) {
 			}
 			switch n := draw.IntN(10); {
 			case leader == nil || v.quorum == nil:
-			case n < 3 && leader.quorum.Voters() < 5:
+			case n < 3 && leader.quorum.VoterCount() < 5:
 				leader.requestChange(addVoterRequest(v), &changes)
-			case n < 6 && leader.quorum.Voters() > 3:
+			case n < 6 && leader.quorum.VoterCount() > 3:
 				leader.requestChange(removeVoterRequest(v), &changes)
 			case n < 8:
 				v.crash(n == 6)
@@ -233,14 +233,14 @@ func TestTheLastVoterLeads(t *testing.T) {
 		var told []string
 		w.awaitLeader().append(&told, "of three")
 		for range 2 {
-			w.waitUntil("a voter leads", func() bool { return !w.awaitLeader().quorum.Observes() })
+			w.waitUntil("a voter leads", func() bool { return !w.awaitLeader().quorum.IsObserver() })
 			leader := w.awaitLeader()
 			if code := w.removeVoter(leader.id, leader.directoryID()); code != protocol.ErrNone {
 				t.Fatalf("the leader can't be removed: %v", code)
 			}
 		}
 		for _, v := range w.voters {
-			if !v.quorum.Observes() {
+			if !v.quorum.IsObserver() {
 				v.crash(seed%2 == 0)
 				v.start()
 			}
@@ -261,7 +261,7 @@ func TestALeaderThatRemovedItselfIsNeeded(t *testing.T) {
 		if code := w.removeVoter(leader.id, leader.directoryID()); code != protocol.ErrNone {
 			t.Fatalf("the leader can't be removed: %v", code)
 		}
-		w.waitUntil("a voter leads", func() bool { return !w.awaitLeader().quorum.Observes() })
+		w.waitUntil("a voter leads", func() bool { return !w.awaitLeader().quorum.IsObserver() })
 		leader = w.awaitLeader()
 		for _, v := range w.voters {
 			w.Network.Block(leader.machine.Node, v.machine.Node)
@@ -292,16 +292,16 @@ func TestAFormerVoterGivesWay(t *testing.T) {
 	former.machine.Node.Pause()
 	next := w.addObserver()
 	next.id, next.configuredVoters, next.observes = former.id, former.configuredVoters, false
-	w.Network.Succeed(former.machine.Node, next.machine.Node)
+	w.Network.TransferNames(former.machine.Node, next.machine.Node)
 	next.start()
-	w.waitUntil("the next one votes", func() bool { return next.joined && !next.quorum.Observes() })
+	w.waitUntil("the next one votes", func() bool { return next.joined && !next.quorum.IsObserver() })
 	w.advance(time.Second)
 	next.crash(true)
 	w.advance(3 * pastReplaceTimeout)
 	former.machine.Node.Resume()
 	w.advance(3 * pastReplaceTimeout)
 	next.start()
-	w.waitUntil("the next one votes again", func() bool { return next.joined && !next.quorum.Observes() })
+	w.waitUntil("the next one votes again", func() bool { return next.joined && !next.quorum.IsObserver() })
 	if !strings.Contains(strings.Join(former.logLines, "\n"), "has taken the place of this one") {
 		t.Errorf("the former voter goes on, and says %q", former.logLines)
 	}

@@ -30,14 +30,14 @@ type voterRegistration struct {
 // maintainRegistration asks the leader for what is due. It does not wait for the answer: the leader may need this node's fetches for it.
 func (q *Quorum) maintainRegistration(leader int32) {
 	e, now := q.voterHistory.current(), q.env.Loop.Now()
-	if e.record == nil || !q.caughtUp || q.options.Observes || q.registration.inFlight || now < q.registration.nextAttempt || q.peerOf(leader) == nil {
+	if e.record == nil || !q.caughtUp || q.options.IsObserver || q.registration.inFlight || now < q.registration.nextAttempt || q.peerOf(leader) == nil {
 		return
 	}
 	q.registration.nextAttempt = now.Add(registrationInterval)
 	i := slices.IndexFunc(e.record.Voters, func(v protocol.VotersRecordVoter) bool { return v.VoterId == q.options.Self })
 	endpoints := q.endpoints(q.options.Address)
 	switch {
-	case i < 0 && !q.registration.mustRejoin && !q.options.Joins, len(endpoints) == 0:
+	case i < 0 && !q.registration.mustRejoin && !q.options.AutoJoin, len(endpoints) == 0:
 	case i < 0:
 		m := protocol.NewAddRaftVoterRequest()
 		m.ClusterId, m.VoterId, m.VoterDirectoryId = protocol.String(q.directory.Identity.ClusterID), q.options.Self, q.directory.Identity.Directory
@@ -71,7 +71,7 @@ func (q *Quorum) maintainRegistration(leader int32) {
 // sendRegistrationRequest asks the leader, and gives its answer to then.
 func (q *Quorum) sendRegistrationRequest(leader int32, m protocol.Message, version int16, then func(protocol.Message)) {
 	q.registration.inFlight = true
-	q.peerOf(leader).rpcClient.Ask(m, version, voterChangeTimeout+voterReplaceTimeout).Then(func(reply *wire.Reply, err error) {
+	q.peerOf(leader).rpcClient.Send(m, version, voterChangeTimeout+voterReplaceTimeout).Then(func(reply *wire.Reply, err error) {
 		q.registration.inFlight = false
 		if err != nil {
 			return

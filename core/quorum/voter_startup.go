@@ -12,14 +12,14 @@ import (
 // Who votes stands in the log. The settings only say it of a log that has not begun, and where the voters are. A node that followed its
 // settings against its log could lead a second cluster beside the others.
 
-// CheckFounding says why a node with a new folder must not begin: it would found a cluster that its settings give to others.
-func (o *Options) CheckFounding() error {
+// CheckBootstrap says why a node with a new folder must not begin: it would found a cluster that its settings give to others.
+func (o *Options) CheckBootstrap() error {
 	isNamed := slices.ContainsFunc(o.Voters, func(v Voter) bool { return v.ID == o.Self })
 	switch {
-	case isNamed && o.Observes && len(o.Voters) > 1:
+	case isNamed && o.IsObserver && len(o.Voters) > 1:
 		return errors.New("controller.quorum.voters names this node, and process.roles does not have it vote: " +
 			"add controller to the roles, or take the node out")
-	case o.Observes || isNamed || o.Formatted:
+	case o.IsObserver || isNamed || o.Formatted:
 	case len(o.Voters) > 0:
 		return errors.New("controller.quorum.voters does not name this node, and process.roles has it vote: " +
 			"for a broker beside those voters set process.roles=broker, and for one more voter name it there, too")
@@ -56,13 +56,13 @@ func (q *Quorum) initVoters() error {
 // initVotersFromConfig goes by the settings: the log is new, or one of Apache Kafka's that does not say it.
 func (q *Quorum) initVotersFromConfig() error {
 	o := &q.options
-	if err := o.CheckFounding(); err != nil {
+	if err := o.CheckBootstrap(); err != nil {
 		return err
 	}
 	ids := voterIDs(o.Voters)
 	switch {
 	case slices.Contains(ids, o.Self):
-	case len(o.Bootstrap) > 0, (o.Observes || o.Formatted) && len(o.Voters) > 0:
+	case len(o.Bootstrap) > 0, (o.IsObserver || o.Formatted) && len(o.Voters) > 0:
 		ids = nil // they are learned from who leads
 	default:
 		ids = []int32{o.Self}

@@ -5,7 +5,7 @@ import "barnabas/core/assert"
 // Audit compares the limits with those that there should be, and says whether each that there is will be looked for.
 func (l *Limits) Audit(a *assert.Audit, fresh *Limits) {
 	if len(l.rates) != len(fresh.rates) || l.count != fresh.count || l.total != fresh.total {
-		a.Wrong("there are %d quotas of clients, counted as %v; found are %d, counted as %v", len(fresh.rates), fresh.count, len(l.rates), l.count)
+		a.Failf("there are %d quotas of clients, counted as %v; found are %d, counted as %v", len(fresh.rates), fresh.count, len(l.rates), l.count)
 	}
 }
 
@@ -16,13 +16,13 @@ func (l *Limits) Is(kind Kind, entity Entity, rate Rate) bool {
 }
 
 // Audit looks whether the accounts are found.
-func (b *Book) Audit(a *assert.Audit) {
+func (b *Tracker) Audit(a *assert.Audit) {
 	if len(b.buckets) != len(b.all) {
-		a.Wrong("%d clients have accounts, and %d are found", len(b.all), len(b.buckets))
+		a.Failf("%d clients have accounts, and %d are found", len(b.all), len(b.buckets))
 	}
 	for _, one := range b.all {
 		if b.buckets[one.key] != one {
-			a.Wrong("the account of %+v is not found", one.key)
+			a.Failf("the account of %+v is not found", one.key)
 		}
 	}
 }

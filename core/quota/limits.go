@@ -7,22 +7,22 @@ type Kind uint8
 
 // What clients may do only so much of.
 const (
-	Produce  Kind = iota // bytes of requests
-	Consume              // bytes of records
-	Requests             // percent of the time in which one processor works on requests
-	Changes              // partitions that are made and deleted
-	Kinds                // how many there are
+	Produce   Kind = iota // bytes of requests
+	Consume               // bytes of records
+	Requests              // percent of the time in which one processor works on requests
+	Mutations             // partitions that are made and deleted
+	NumKinds              // how many there are
 )
 
 // configNames are those of Kafka, in its requests and records.
-var configNames = [Kinds]string{"producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate"}
+var configNames = [NumKinds]string{"producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate"}
 
 // String returns Kafka's name of the limit.
 func (k Kind) String() string { return configNames[k] }
 
 // KindOf returns what the limit with Kafka's name is about.
 func KindOf(name string) (Kind, bool) {
-	for k := range Kinds {
+	for k := range NumKinds {
 		if configNames[k] == name {
 			return k, true
 		}
@@ -60,8 +60,8 @@ var precedence = [...]struct{ user, client Which }{
 // Limits are all that there are. The zero value has none.
 type Limits struct {
 	rates map[limitKey]Rate
-	count [Kinds][len(precedence)]int // so many of each are there
-	total [Kinds]int                  // and so many in all
+	count [NumKinds][len(precedence)]int // so many of each are there
+	total [NumKinds]int                  // and so many in all
 }
 
 // Has says whether anybody has such a limit.

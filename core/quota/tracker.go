@@ -9,16 +9,16 @@ import (
 // Window is over which time a rate is an average, as the settings quota.window.num and quota.window.size.seconds say.
 type Window struct {
 	Count int
-	Each  time.Duration
+	Size  time.Duration
 }
 
 // maxBurst is how long somebody may save up what it does not use. The last window is the one that goes on.
-func (w Window) maxBurst() time.Duration { return time.Duration(max(w.Count-1, 1)) * w.Each }
+func (w Window) maxBurst() time.Duration { return time.Duration(max(w.Count-1, 1)) * w.Size }
 
-// Book has an account for each client that has a limit and has done something lately.
+// Tracker has an account for each client that has a limit and has done something lately.
 //
 // In an account stands until when the rate needs for what was done. Before now there is something saved up, and after now it was too much.
-type Book struct {
+type Tracker struct {
 	Window  Window
 	buckets map[bucketKey]*bucket
 	all     []*bucket // in the order in which they began
@@ -35,7 +35,7 @@ type bucket struct {
 const minEvictionSize = 100
 
 // bucketFor returns the account of a client at this moment, or nil if it has no limit.
-func (b *Book) bucketFor(l *Limits, now task.Instant, kind Kind, user, client string) *bucket {
+func (b *Tracker) bucketFor(l *Limits, now task.Instant, kind Kind, user, client string) *bucket {
 	shared, rate, found := l.find(kind, user, client)
 	if !found {
 		return nil
@@ -68,7 +68,7 @@ func (a *bucket) setRate(now task.Instant, rate Rate) {
 }
 
 // evictIdle drops accounts that say no more than a new one would: clients choose their ids, and may have a new one each time.
-func (b *Book) evictIdle(now task.Instant) {
+func (b *Tracker) evictIdle(now task.Instant) {
 	if len(b.all) < max(b.evictAt, minEvictionSize) {
 		return
 	}
@@ -84,8 +84,8 @@ func (b *Book) evictIdle(now task.Instant) {
 	b.all, b.evictAt = kept, 2*len(kept)
 }
 
-// Use notes what a client has done, and returns how long it should do nothing now.
-func (b *Book) Use(l *Limits, now task.Instant, kind Kind, user, client string, n Amount) time.Duration {
+// Record notes what a client has done, and returns how long it should do nothing now.
+func (b *Tracker) Record(l *Limits, now task.Instant, kind Kind, user, client string, n Amount) time.Duration {
 	a := b.bucketFor(l, now, kind, user, client)
 	if a == nil {
 		return 0
@@ -94,9 +94,9 @@ func (b *Book) Use(l *Limits, now task.Instant, kind Kind, user, client string, 
 	return max(a.paidUntil.Sub(now), 0)
 }
 
-// Left returns how much a client may do now. If it is nothing, wait says how long it should do nothing, so that it may do something worth
+// Remaining returns how much a client may do now. If it is nothing, wait says how long it should do nothing, so that it may do something worth
 // while then: as much as in one window.
-func (b *Book) Left(l *Limits, now task.Instant, kind Kind, user, client string) (left Amount, wait time.Duration) {
+func (b *Tracker) Remaining(l *Limits, now task.Instant, kind Kind, user, client string) (left Amount, wait time.Duration) {
 	a := b.bucketFor(l, now, kind, user, client)
 	if a == nil {
 		return Amount(Unlimited), 0
@@ -104,5 +104,5 @@ func (b *Book) Left(l *Limits, now task.Instant, kind Kind, user, client string)
 	if a.paidUntil < now {
 		return a.rate.amountIn(now.Sub(a.paidUntil)), 0
 	}
-	return 0, a.paidUntil.Sub(now) + b.Window.Each
+	return 0, a.paidUntil.Sub(now) + b.Window.Size
 }

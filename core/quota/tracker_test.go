@@ -59,7 +59,7 @@ func TestTheMostExactLimitCounts(t *testing.T) {
 func TestNobodyGetsMoreThanTheRate(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rate := Rate(rapid.Int64Range(1, 1<<40).Draw(t, "rate"))
-		b := Book{Window: Window{rapid.IntRange(1, 11).Draw(t, "windows"), time.Second}}
+		b := Tracker{Window: Window{rapid.IntRange(1, 11).Draw(t, "windows"), time.Second}}
 		var l Limits
 		l.Set(Produce, Entity{User: defaultPart}, rate)
 		now, used, largest := task.Instant(time.Hour), Amount(0), Amount(0)
@@ -68,7 +68,7 @@ func TestNobodyGetsMoreThanTheRate(t *testing.T) {
 			now = now.Add(time.Duration(rapid.Int64Range(0, int64(3*time.Second)).Draw(t, "pause")))
 			n := Amount(rapid.Int64Range(0, int64(min(rate.amountIn(time.Minute), 1<<50))).Draw(t, "amount"))
 			used, largest = used+n, max(largest, n)
-			now = now.Add(b.Use(&l, now, Produce, "a", "", n))
+			now = now.Add(b.Record(&l, now, Produce, "a", "", n))
 			if limit := rate.amountIn(now.Sub(started)+b.Window.maxBurst()) + 50; used > limit {
 				t.Fatalf("%d were used in %v, and %d are allowed", used, now.Sub(started), limit)
 			}
@@ -79,17 +79,17 @@ func TestNobodyGetsMoreThanTheRate(t *testing.T) {
 // A consumer whose answers have no more than it may get comes as far as the rate allows, also where a single batch is more than that.
 func TestWhoWaitsGoesOn(t *testing.T) {
 	for _, batch := range []int{10, 1000, 100_000} {
-		b, now := Book{Window: Window{11, time.Second}}, task.Instant(time.Hour)
+		b, now := Tracker{Window: Window{11, time.Second}}, task.Instant(time.Hour)
 		var l Limits
 		l.Set(Consume, Entity{Client: named("c")}, Rate(Of(1000)))
 		got, started := 0, now
 		for now.Sub(started) < 1000*time.Second {
-			left, wait := b.Left(&l, now, Consume, "a", "c")
+			left, wait := b.Remaining(&l, now, Consume, "a", "c")
 			if now = now.Add(wait + time.Millisecond); wait > 0 {
 				continue
 			}
 			n := max(left.Whole()/batch, 1) * batch
-			b.Use(&l, now, Consume, "a", "c", Of(n))
+			b.Record(&l, now, Consume, "a", "c", Of(n))
 			got += n
 		}
 		if lowest, highest := 980*1000, 1010*1000+batch; got < lowest || got > highest {
@@ -100,31 +100,31 @@ func TestWhoWaitsGoesOn(t *testing.T) {
 
 // What was too much stays so, and is waited for at the new rate.
 func TestAnotherRateHoldsAtOnce(t *testing.T) {
-	b, now := Book{Window: Window{2, time.Second}}, task.Instant(time.Hour)
+	b, now := Tracker{Window: Window{2, time.Second}}, task.Instant(time.Hour)
 	var l Limits
 	entity := Entity{User: named("a")}
 	l.Set(Produce, entity, Rate(Of(100)))
-	if wait := b.Use(&l, now, Produce, "a", "", Of(1100)); wait != 10*time.Second {
+	if wait := b.Record(&l, now, Produce, "a", "", Of(1100)); wait != 10*time.Second {
 		t.Errorf("waits %v", wait)
 	}
 	l.Set(Produce, entity, Rate(Of(1000)))
-	if wait := b.Use(&l, now, Produce, "a", "", 0); wait != time.Second {
+	if wait := b.Record(&l, now, Produce, "a", "", 0); wait != time.Second {
 		t.Errorf("waits %v at ten times the rate", wait)
 	}
 	l.Remove(Produce, entity)
-	if wait := b.Use(&l, now, Produce, "a", "", Of(1100)); wait != 0 || l.Has(Produce) {
+	if wait := b.Record(&l, now, Produce, "a", "", Of(1100)); wait != 0 || l.Has(Produce) {
 		t.Errorf("waits %v without a limit", wait)
 	}
 }
 
 // Clients choose their ids. Those that are not heard of any more leave nothing behind.
 func TestAccountsAreDropped(t *testing.T) {
-	b, now := Book{Window: Window{11, time.Second}}, task.Instant(time.Hour)
+	b, now := Tracker{Window: Window{11, time.Second}}, task.Instant(time.Hour)
 	var l Limits
 	l.Set(Produce, Entity{Client: defaultPart}, Rate(Of(1000)))
 	for i := range 100_000 {
 		now = now.Add(time.Second / 10)
-		b.Use(&l, now, Produce, "a", fmt.Sprint(i), Of(1))
+		b.Record(&l, now, Produce, "a", fmt.Sprint(i), Of(1))
 		if len(b.all) > 300 || len(b.all) != len(b.buckets) {
 			t.Fatalf("%d accounts, and %d of them are found", len(b.all), len(b.buckets))
 		}

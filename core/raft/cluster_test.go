@@ -51,25 +51,25 @@ type deferredMessage struct {
 	send  func()
 }
 
-func (m *member) Start() record.Offset     { return record.Offset(m.start) }
-func (m *member) End() record.Offset       { return record.Offset(len(m.log)) }
-func (m *member) StableEnd() record.Offset { return record.Offset(m.durableEnd) }
+func (m *member) Start() record.Offset      { return record.Offset(m.start) }
+func (m *member) End() record.Offset        { return record.Offset(len(m.log)) }
+func (m *member) DurableEnd() record.Offset { return record.Offset(m.durableEnd) }
 
-func (m *member) Before() record.LeaderEpoch {
+func (m *member) EpochBeforeStart() record.LeaderEpoch {
 	if m.start == 0 {
 		return -1
 	}
 	return m.log[m.start-1].epoch
 }
 
-func (m *member) Latest() record.LeaderEpoch {
+func (m *member) LastEpoch() record.LeaderEpoch {
 	if len(m.log) == 0 {
 		return -1
 	}
 	return m.log[len(m.log)-1].epoch
 }
 
-func (m *member) EndOf(epoch record.LeaderEpoch) (record.LeaderEpoch, record.Offset) {
+func (m *member) EpochEnd(epoch record.LeaderEpoch) (record.LeaderEpoch, record.Offset) {
 	for i, e := range slices.Backward(m.log[m.start:]) {
 		if e.epoch <= epoch {
 			return e.epoch, record.Offset(m.start + i + 1)
@@ -153,7 +153,7 @@ func (c *cluster) afterCall(m *member) {
 				c.inFlight = append(c.inFlight, m.deferred[0].send)
 				m.deferred = m.deferred[1:]
 			}
-			m.node.Persisted(s)
+			m.node.OnPersisted(s)
 		}})
 	}
 	if epoch, _ := m.node.Epoch(); m.node.Role() == Leader && m.lastLeaderEpoch != epoch {
@@ -182,7 +182,7 @@ func (c *cluster) append(m *member, all ...entry) {
 	m.writes = append(m.writes, write{true, func(d *disk) { d.log = append(d.log, all...) }, func() {
 		if m.truncations == cuts {
 			m.durableEnd = end
-			m.node.Stable()
+			m.node.OnDurable()
 		}
 	}})
 }
@@ -204,14 +204,14 @@ func (c *cluster) deliver(from *member, r Request) {
 	if to.node == nil {
 		return
 	}
-	var answer Answer
+	var answer Response
 	switch {
 	case r.Vote != nil:
-		answer = to.node.Vote(*r.Vote)
+		answer = to.node.HandleVote(*r.Vote)
 	case r.Begin != nil:
-		answer, _ = to.node.Begin(*r.Begin)
+		answer, _ = to.node.HandleBeginEpoch(*r.Begin)
 	case r.End != nil:
-		answer, _ = to.node.End(*r.End)
+		answer, _ = to.node.HandleEndEpoch(*r.End)
 	}
 	c.afterCall(to)
 	asker := from.node
@@ -220,9 +220,9 @@ func (c *cluster) deliver(from *member, r Request) {
 			return // the process that asked is gone
 		}
 		if r.Vote != nil {
-			from.node.Voted(r.Vote, r.To, answer)
+			from.node.HandleVoteResponse(r.Vote, r.To, answer)
 		} else {
-			from.node.Told(answer)
+			from.node.HandleEpochResponse(answer)
 		}
 		c.afterCall(from)
 	})
@@ -243,7 +243,7 @@ func (c *cluster) fetch(m *member) {
 		if to.node == nil {
 			return
 		}
-		a := to.node.Fetch(f)
+		a := to.node.HandleFetch(f)
 		var records, snapshot []entry
 		switch {
 		case a.NeedsSnapshot:
@@ -262,18 +262,18 @@ func (c *cluster) fetch(m *member) {
 	})
 }
 
-func (c *cluster) handleFetchResponse(m *member, f Fetch, a FetchAnswer, records, snapshot []entry) {
-	switch accepted, offset := m.node.Fetched(f, a); accepted {
+func (c *cluster) handleFetchResponse(m *member, f Fetch, a FetchResponse, records, snapshot []entry) {
+	switch accepted, offset := m.node.HandleFetchResponse(f, a); accepted {
 	case Append:
 		if len(records) > 0 {
 			c.append(m, records...)
 		}
-		m.node.Caught(a.Epoch, a.Committed)
+		m.node.UpdateCommitted(a.Epoch, a.HighWatermark)
 	case Truncate:
 		c.truncate(m, int(offset))
-	case TakeSnapshot:
+	case InstallSnapshot:
 		c.restore(m, snapshot)
-	case Contradict:
+	case CommittedDiverged:
 		c.t.Fatalf("%s: voter %d: unexpected answer %+v to %+v", c.name, m.id, a, f)
 	case Ignore:
 	}
@@ -299,7 +299,7 @@ func (c *cluster) restore(m *member, snapshot []entry) {
 	m.truncations++
 	m.disk.log, m.disk.start = slices.Clone(snapshot), end // it is taken when it is durable, and what was on its way to the log is void
 	m.writes = slices.DeleteFunc(m.writes, func(w write) bool { return w.log })
-	m.node.Restored(record.Offset(end))
+	m.node.OnSnapshotInstalled(record.Offset(end))
 }
 
 // checkLeader checks that an epoch has one leader, and that it has everything that was committed.
@@ -477,12 +477,12 @@ func TestVotersAgree(t *testing.T) {
 func (c *cluster) stopMinority() (down int) {
 	useful := 0
 	for _, m := range c.members {
-		if !m.disk.state.New && len(m.disk.log) > 0 {
+		if !m.disk.state.IsNewVoter && len(m.disk.log) > 0 {
 			useful++
 		}
 	}
 	for _, m := range c.members {
-		isUseful := !m.disk.state.New && len(m.disk.log) > 0
+		isUseful := !m.disk.state.IsNewVoter && len(m.disk.log) > 0
 		if down < (len(c.members)-1)/2 && isUseful && useful > len(c.members)/2+1 && c.random.IntN(2) == 0 {
 			if m.node != nil {
 				c.crash(m)

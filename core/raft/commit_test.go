@@ -16,18 +16,18 @@ func TestRecordsOfEarlierEpochsAreCommittedWithOneOfThisEpoch(t *testing.T) {
 		leader.node.Tick()
 	}
 	for _, asked := range []Vote{{Epoch: 2, PreVote: true}, {Epoch: 3}} {
-		leader.node.Voted(&asked, 2, Answer{Epoch: asked.Epoch, Leader: NoVoter, Granted: true})
-		leader.node.Persisted(leader.node.State())
+		leader.node.HandleVoteResponse(&asked, 2, Response{Epoch: asked.Epoch, Leader: NoVoter, Granted: true})
+		leader.node.OnPersisted(leader.node.State())
 	}
 	if leader.node.Role() != Leader {
 		t.Fatalf("it is %v", leader.node.Role())
 	}
-	if a := leader.node.Fetch(Fetch{Epoch: 3, Replica: 2, Offset: 2, LastEpoch: 2}); a.Committed != -1 || leader.node.Committed() != 0 {
-		t.Errorf("two of three have records of epochs 1 and 2: the leader of epoch 3 says %d, and commits %d", a.Committed, leader.node.Committed())
+	if a := leader.node.HandleFetch(Fetch{Epoch: 3, Replica: 2, Offset: 2, LastEpoch: 2}); a.HighWatermark != -1 || leader.node.Committed() != 0 {
+		t.Errorf("two of three have records of epochs 1 and 2: the leader of epoch 3 says %d, and commits %d", a.HighWatermark, leader.node.Committed())
 	}
 	leader.log, leader.durableEnd = append(leader.log, entry{3, 0}), 3
-	if a := leader.node.Fetch(Fetch{Epoch: 3, Replica: 2, Offset: 3, LastEpoch: 3}); a.Committed != 3 || leader.node.Committed() != 3 {
-		t.Errorf("two of three have a record of epoch 3: the leader says %d, and commits %d", a.Committed, leader.node.Committed())
+	if a := leader.node.HandleFetch(Fetch{Epoch: 3, Replica: 2, Offset: 3, LastEpoch: 3}); a.HighWatermark != 3 || leader.node.Committed() != 3 {
+		t.Errorf("two of three have a record of epoch 3: the leader says %d, and commits %d", a.HighWatermark, leader.node.Committed())
 	}
 }
 

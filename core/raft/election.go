@@ -11,7 +11,7 @@ import (
 // have a leader, and disturbs nobody (KIP-996).
 func (n *Node) startPreVote() {
 	n.transitionTo(Prospective)
-	if n.Votes() {
+	if n.IsVoter() {
 		n.votes = []voteResult{{n.options.ID, true}}
 	}
 	n.requestVotes(true)
@@ -30,22 +30,22 @@ func (n *Node) requestVotes(pre bool) {
 	for _, v := range n.voters {
 		if v.ID != n.options.ID {
 			n.outbox = append(n.outbox, Request{To: v.ID, Vote: &Vote{
-				Epoch: n.state.Epoch, Candidate: n.options.ID, Directory: n.options.Directory, Asked: v.Directory,
-				LastEpoch: n.log.Latest(), End: n.log.End(), PreVote: pre,
+				Epoch: n.state.Epoch, Candidate: n.options.ID, Directory: n.options.Directory, VoterDirectory: v.Directory,
+				LastEpoch: n.log.LastEpoch(), End: n.log.End(), PreVote: pre,
 			}})
 		}
 	}
 }
 
-// Persisted says that this state is durable. A candidate's own vote counts from then on.
-func (n *Node) Persisted(s State) {
-	if n.role == Candidate && s == n.state && n.Votes() {
+// OnPersisted says that this state is durable. A candidate's own vote counts from then on.
+func (n *Node) OnPersisted(s State) {
+	if n.role == Candidate && s == n.state && n.IsVoter() {
 		n.recordVote(n.options.ID, true)
 	}
 }
 
-// Voted takes over what a voter answered to a Vote.
-func (n *Node) Voted(request *Vote, from int32, a Answer) {
+// HandleVoteResponse takes over what a voter answered to a Vote.
+func (n *Node) HandleVoteResponse(request *Vote, from int32, a Response) {
 	n.observeEpoch(a.Epoch, a.Leader)
 	role := Candidate
 	if request.PreVote {
@@ -72,7 +72,7 @@ func (n *Node) tallyVotes() {
 			granted++
 		}
 	}
-	if n.state.New || n.log.End() == 0 {
+	if n.state.IsNewVoter || n.log.End() == 0 {
 		// Only if all voters have nothing is there nothing to lose: then they found a cluster. This voter may have voted before, and the
 		// others may have committed records since. One of them that has lost its disk would vote for it now.
 		needed = len(n.voters)
@@ -96,8 +96,8 @@ func (n *Node) abandonPreVote() {
 	}
 }
 
-// Vote answers a candidate.
-func (n *Node) Vote(v Vote) Answer {
+// HandleVote answers a candidate.
+func (n *Node) HandleVote(v Vote) Response {
 	if !n.isEligibleVoter(v) {
 		return n.response(false)
 	}
@@ -127,36 +127,36 @@ func (n *Node) Vote(v Vote) Answer {
 // isEligibleVoter says whether this node may give the vote. A candidate that names its folder has a log that names the voters with theirs. That log
 // counts, since it may be newer than this node's. Else both must be voters by what this node knows.
 func (n *Node) isEligibleVoter(v Vote) bool {
-	if v.Asked != (protocol.UUID{}) {
-		return Voter{n.options.ID, v.Asked}.Is(n.options.ID, n.options.Directory)
+	if v.VoterDirectory != (protocol.UUID{}) {
+		return Voter{n.options.ID, v.VoterDirectory}.Is(n.options.ID, n.options.Directory)
 	}
-	return n.Votes() && slices.ContainsFunc(n.voters, func(voter Voter) bool { return voter.Is(v.Candidate, v.Directory) })
+	return n.IsVoter() && slices.ContainsFunc(n.voters, func(voter Voter) bool { return voter.Is(v.Candidate, v.Directory) })
 }
 
 // isCandidateUpToDate says whether the candidate's log has everything that this voter's has. For a new voter that says nothing if the
 // candidate has a log: the new voter may have had more before it lost its disk. It has not if the candidate led in the epoch in
 // which this voter gave it its vote, and has crashed since.
 func (n *Node) isCandidateUpToDate(v Vote) bool {
-	if n.state.New && v.Epoch == n.state.Epoch && v.Candidate == n.state.VotedID && int32(v.LastEpoch) == v.Epoch {
-		n.state.New = false
+	if n.state.IsNewVoter && v.Epoch == n.state.Epoch && v.Candidate == n.state.VotedID && int32(v.LastEpoch) == v.Epoch {
+		n.state.IsNewVoter = false
 	}
-	if n.state.New {
+	if n.state.IsNewVoter {
 		return v.End == 0 && n.log.End() == 0
 	}
 	if mutant.On(mutant.ShorterLogElected) {
 		return true
 	}
-	last := n.log.Latest()
+	last := n.log.LastEpoch()
 	return v.LastEpoch > last || v.LastEpoch == last && v.End >= n.log.End()
 }
 
-func (n *Node) response(granted bool) Answer {
-	return Answer{Epoch: n.state.Epoch, Leader: n.state.LeaderID, Granted: granted}
+func (n *Node) response(granted bool) Response {
+	return Response{Epoch: n.state.Epoch, Leader: n.state.LeaderID, Granted: granted}
 }
 
-// Begin answers a voter that says that it leads.
+// HandleBeginEpoch answers a voter that says that it leads.
 // Errors: FENCED_LEADER_EPOCH.
-func (n *Node) Begin(b BeginEpoch) (Answer, error) {
+func (n *Node) HandleBeginEpoch(b BeginEpoch) (Response, error) {
 	if b.Epoch < n.state.Epoch {
 		return n.response(false), protocol.ErrFencedLeaderEpoch
 	}
@@ -164,9 +164,9 @@ func (n *Node) Begin(b BeginEpoch) (Answer, error) {
 	return n.response(false), nil
 }
 
-// End answers a leader that leads no more. The successors stand one after the other.
+// HandleEndEpoch answers a leader that leads no more. The successors stand one after the other.
 // Errors: FENCED_LEADER_EPOCH.
-func (n *Node) End(e EndEpoch) (Answer, error) {
+func (n *Node) HandleEndEpoch(e EndEpoch) (Response, error) {
 	if e.Epoch < n.state.Epoch {
 		return n.response(false), protocol.ErrFencedLeaderEpoch
 	}
@@ -180,5 +180,5 @@ func (n *Node) End(e EndEpoch) (Answer, error) {
 	return n.response(false), nil
 }
 
-// Told takes over what a voter answered to a BeginEpoch or an EndEpoch.
-func (n *Node) Told(a Answer) { n.observeEpoch(a.Epoch, a.Leader) }
+// HandleEpochResponse takes over what a voter answered to a BeginEpoch or an EndEpoch.
+func (n *Node) HandleEpochResponse(a Response) { n.observeEpoch(a.Epoch, a.Leader) }

@@ -10,7 +10,7 @@ import (
 func voteTwice() (first, second bool) {
 	voter := &newModel(&modelConfig{maxEpoch: 3}, eventBudget{}, bootstrappedDisks()).voters[2].Node
 	ask := func(candidate int32) bool {
-		return voter.Vote(Vote{Epoch: 2, Candidate: candidate, LastEpoch: 1, End: 1}).Granted
+		return voter.HandleVote(Vote{Epoch: 2, Candidate: candidate, LastEpoch: 1, End: 1}).Granted
 	}
 	return ask(explore.A), ask(explore.B)
 }

@@ -66,11 +66,11 @@ func (w *model) checkVoter(k *modelVoter) error {
 }
 
 // vote has a voter answer a candidate.
-func (w *model) vote(k *modelVoter, v Vote) Answer {
+func (w *model) vote(k *modelVoter, v Vote) Response {
 	if w.config.bug == preVoteUnchecked && v.PreVote && v.Epoch == k.Node.state.Epoch {
 		v.LastEpoch, v.End = 99, 99
 	}
-	return k.Node.Vote(v)
+	return k.Node.HandleVote(v)
 }
 
 // checkPreVote checks that a voter which would vote for a candidate does so when it is asked next.
@@ -78,7 +78,7 @@ func (w *model) checkPreVote(k *modelVoter, v Vote) error {
 	voter := explore.Copy(k)
 	voter.Node.log = voter
 	v.PreVote, v.Epoch = false, v.Epoch+1
-	if !voter.Node.Vote(v).Granted {
+	if !voter.Node.HandleVote(v).Granted {
 		return fmt.Errorf("%s says that it would vote for %s, and would not", voterName(k.ID), voterName(v.Candidate))
 	}
 	return nil

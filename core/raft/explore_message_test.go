@@ -15,17 +15,17 @@ type message struct {
 	Fetch         *Fetch
 	HasResponse   bool
 	Abandoned     bool // who asked does not wait for the answer any more
-	Response      Answer
-	FetchResponse FetchAnswer
+	Response      Response
+	FetchResponse FetchResponse
 	Records       []modelRecord
 }
 
 type hashedMessage struct {
 	*message
-	Print *explore.Print
+	Print *explore.Fingerprint
 }
 
-func hashMessage(l message) hashedMessage { return hashedMessage{&l, explore.PrintOf(&l)} }
+func hashMessage(l message) hashedMessage { return hashedMessage{&l, explore.FingerprintOf(&l)} }
 
 // abandonFetch has a follower wait for an answer no more.
 func (w *model) abandonFetch(l hashedMessage) {
@@ -63,9 +63,9 @@ func (w *model) deliver(l hashedMessage) error {
 				return err
 			}
 		case l.Request.Vote != nil:
-			k.Node.Voted(l.Request.Vote, l.To, l.Response)
+			k.Node.HandleVoteResponse(l.Request.Vote, l.To, l.Response)
 		default:
-			k.Node.Told(l.Response)
+			k.Node.HandleEpochResponse(l.Response)
 		}
 		return w.afterCall(i)
 	}
@@ -74,7 +74,7 @@ func (w *model) deliver(l hashedMessage) error {
 	answer.HasResponse = true
 	switch r := l.Request; {
 	case l.Fetch != nil:
-		answer.FetchResponse = k.Node.Fetch(*l.Fetch)
+		answer.FetchResponse = k.Node.HandleFetch(*l.Fetch)
 		if a := answer.FetchResponse; a.Error == protocol.ErrNone && !a.Diverges {
 			answer.Records = slices.Clone(k.Log[l.Fetch.Offset:min(len(k.Log), int(l.Fetch.Offset)+1)]) // the next one alone
 		}
@@ -87,9 +87,9 @@ func (w *model) deliver(l hashedMessage) error {
 			}
 		}
 	case r.Begin != nil:
-		answer.Response, _ = k.Node.Begin(*r.Begin)
+		answer.Response, _ = k.Node.HandleBeginEpoch(*r.Begin)
 	case r.End != nil:
-		answer.Response, _ = k.Node.End(*r.End)
+		answer.Response, _ = k.Node.HandleEndEpoch(*r.End)
 	}
 	if err := w.afterCall(i); err != nil {
 		return err
@@ -101,17 +101,17 @@ func (w *model) deliver(l hashedMessage) error {
 }
 
 func (w *model) handleFetchResponse(k *modelVoter, l hashedMessage) error {
-	switch accepted, offset := k.Node.Fetched(*l.Fetch, l.FetchResponse); accepted {
+	switch accepted, offset := k.Node.HandleFetchResponse(*l.Fetch, l.FetchResponse); accepted {
 	case Append:
 		k.Log = append(k.Log, l.Records...)
-		k.Node.Caught(l.FetchResponse.Epoch, l.FetchResponse.Committed)
+		k.Node.UpdateCommitted(l.FetchResponse.Epoch, l.FetchResponse.HighWatermark)
 	case Truncate:
 		if truth := w.history.Committed; int(offset) < len(truth) && len(k.Log) > int(offset) && k.Log[offset] == truth[offset] {
 			return fmt.Errorf("%s cuts %v at %d, and %v is committed", voterName(k.ID), k.Log, offset, truth)
 		}
 		k.Log = k.Log[:offset]
 		k.durableEnd = min(k.durableEnd, int(offset))
-	case TakeSnapshot, Contradict:
+	case InstallSnapshot, CommittedDiverged:
 		return fmt.Errorf("voter %s has %v, and gets %+v", voterName(k.ID), k.Log, l.FetchResponse)
 	case Ignore:
 	}
@@ -138,7 +138,7 @@ func (w *model) pruneMessages() {
 	})
 	now := sharedState{*w.history, *w.budget}
 	clear(now.History.Leaders[:oldest])
-	w.history, w.sharedFingerprint = &now.History, explore.PrintOf(&now)
+	w.history, w.sharedFingerprint = &now.History, explore.FingerprintOf(&now)
 }
 
 // mayGrant says whether a request may still get what it asks for from the voter that it goes to. If not, its answer can at most say

@@ -13,11 +13,11 @@ import (
 type model struct {
 	config            *modelConfig
 	voters            [3]*modelVoter
-	fingerprints      [3]*explore.Print
+	fingerprints      [3]*explore.Fingerprint
 	messages          []hashedMessage
 	history           *history
 	budget            *eventBudget
-	sharedFingerprint *explore.Print // of past and left
+	sharedFingerprint *explore.Fingerprint // of past and left
 }
 
 // modelConfig are what all states of a world have in common.
@@ -172,7 +172,7 @@ func (w *model) apply(m explore.Move) error {
 		return w.deliver(l)
 	case moveBeginEpoch:
 		epoch := int32(i & 15)
-		if _, err := w.mutableVoter(i >> 4).Node.Begin(BeginEpoch{Epoch: epoch, Leader: w.history.Leaders[epoch]}); err != nil {
+		if _, err := w.mutableVoter(i >> 4).Node.HandleBeginEpoch(BeginEpoch{Epoch: epoch, Leader: w.history.Leaders[epoch]}); err != nil {
 			return err
 		}
 		return w.afterCall(i >> 4)
@@ -223,7 +223,7 @@ func (w *model) mutableBudget() *eventBudget {
 
 // Key tells worlds apart.
 func (w *model) Key() uint64 {
-	parts := make([]*explore.Print, 0, 24)
+	parts := make([]*explore.Fingerprint, 0, 24)
 	parts = append(parts, w.fingerprints[:]...)
 	for _, l := range w.messages {
 		parts = append(parts, l.Print)

@@ -71,7 +71,7 @@ func TestSmallWorlds(t *testing.T) {
 			}
 			r := explore.Walk(newModel(&c.rules, c.left, c.disks), most)
 			t.Log(r)
-			if r.Err != nil || !r.Whole && *exploreMaxStates == 0 {
+			if r.Err != nil || !r.Complete && *exploreMaxStates == 0 {
 				t.Fail()
 			}
 		})

@@ -51,19 +51,19 @@ type modelVoter struct {
 	LastLeaderEpoch int32           // the last epoch in which it was seen to lead
 }
 
-func (k *modelVoter) Start() record.Offset       { return 0 }
-func (k *modelVoter) Before() record.LeaderEpoch { return -1 }
-func (k *modelVoter) End() record.Offset         { return record.Offset(len(k.Log)) }
-func (k *modelVoter) StableEnd() record.Offset   { return record.Offset(k.durableEnd) }
+func (k *modelVoter) Start() record.Offset                 { return 0 }
+func (k *modelVoter) EpochBeforeStart() record.LeaderEpoch { return -1 }
+func (k *modelVoter) End() record.Offset                   { return record.Offset(len(k.Log)) }
+func (k *modelVoter) DurableEnd() record.Offset            { return record.Offset(k.durableEnd) }
 
-func (k *modelVoter) Latest() record.LeaderEpoch {
+func (k *modelVoter) LastEpoch() record.LeaderEpoch {
 	if len(k.Log) == 0 {
 		return -1
 	}
 	return k.Log[len(k.Log)-1].epoch
 }
 
-func (k *modelVoter) EndOf(epoch record.LeaderEpoch) (record.LeaderEpoch, record.Offset) {
+func (k *modelVoter) EpochEnd(epoch record.LeaderEpoch) (record.LeaderEpoch, record.Offset) {
 	for i, e := range slices.Backward(k.Log) {
 		if e.epoch <= epoch {
 			return e.epoch, record.Offset(i + 1)
@@ -161,8 +161,8 @@ func (w *model) sync(k *modelVoter) {
 	for _, l := range held {
 		w.transmit(k, l)
 	}
-	k.Node.Persisted(s)
-	k.Node.Stable()
+	k.Node.OnPersisted(s)
+	k.Node.OnDurable()
 }
 
 // afterCall does what the caller of a node owes it after every call, judges, and forgets what makes no difference any more.
@@ -197,7 +197,7 @@ func (w *model) afterCall(i int) error {
 		return err
 	}
 	k.normalize(w.config, w.budget)
-	w.fingerprints[i] = explore.PrintOf(k)
+	w.fingerprints[i] = explore.FingerprintOf(k)
 	return nil
 }
 

@@ -15,13 +15,13 @@ type Request struct {
 
 // Vote asks for a vote, or whether it would be given (PreVote).
 type Vote struct {
-	Epoch     int32 // of the candidate: its own for a vote, the present one for a pre-vote
-	Candidate int32
-	Directory protocol.UUID
-	Asked     protocol.UUID      // the folder that the voter who is asked votes with; zero: any
-	LastEpoch record.LeaderEpoch // of the candidate's last record
-	End       record.Offset      // of the candidate's log
-	PreVote   bool
+	Epoch          int32 // of the candidate: its own for a vote, the present one for a pre-vote
+	Candidate      int32
+	Directory      protocol.UUID
+	VoterDirectory protocol.UUID      // the folder that the voter who is asked votes with; zero: any
+	LastEpoch      record.LeaderEpoch // of the candidate's last record
+	End            record.Offset      // of the candidate's log
+	PreVote        bool
 }
 
 // BeginEpoch tells a voter who leads.
@@ -35,8 +35,8 @@ type EndEpoch struct {
 	Successors    []int32 // the voter that has most of the log comes first
 }
 
-// Answer is what a voter answers: its epoch, that epoch's leader or NoVoter, and to a Vote whether it is granted.
-type Answer struct {
+// Response is what a voter answers: its epoch, that epoch's leader or NoVoter, and to a Vote whether it is granted.
+type Response struct {
 	Epoch, Leader int32
 	Granted       bool
 }
@@ -50,13 +50,13 @@ type Fetch struct {
 	LastEpoch record.LeaderEpoch // of the record before the offset; -1: there is none
 }
 
-// FetchAnswer says what a leader has to say to a Fetch. Records are none of a node's business: if there is no error, no
+// FetchResponse says what a leader has to say to a Fetch. Records are none of a node's business: if there is no error, no
 // divergence and no snapshot to take, its caller adds those from the offset on.
-type FetchAnswer struct {
+type FetchResponse struct {
 	Error         protocol.Error
 	Epoch, Leader int32
-	// Committed is the end of what is committed; -1 where the leader does not know it yet.
-	Committed record.Offset
+	// HighWatermark is the end of what is committed; -1 where the leader does not know it yet.
+	HighWatermark record.Offset
 	// If Diverges is set, the replica's log has records that the leader's does not have. The leader's has no more of
 	// DivergingEpoch than what is below DivergingEnd.
 	Diverges       bool

@@ -12,14 +12,14 @@ import (
 // Log is what a node asks about its log.
 type Log interface {
 	Start() record.Offset
-	End() record.Offset       // of what was appended
-	StableEnd() record.Offset // of what survives a crash
-	// Latest returns the epoch of the last record, also where a snapshot has taken its place, or -1.
-	Latest() record.LeaderEpoch
-	// Before returns the epoch of the last record before the start, which a snapshot has; -1: there is none, or it is not known.
-	Before() record.LeaderEpoch
-	// EndOf returns the largest epoch in the log that is not above this one, and the offset where it ends.
-	EndOf(epoch record.LeaderEpoch) (record.LeaderEpoch, record.Offset)
+	End() record.Offset        // of what was appended
+	DurableEnd() record.Offset // of what survives a crash
+	// LastEpoch returns the epoch of the last record, also where a snapshot has taken its place, or -1.
+	LastEpoch() record.LeaderEpoch
+	// EpochBeforeStart returns the epoch of the last record before the start, which a snapshot has; -1: there is none, or it is not known.
+	EpochBeforeStart() record.LeaderEpoch
+	// EpochEnd returns the largest epoch in the log that is not above this one, and the offset where it ends.
+	EpochEnd(epoch record.LeaderEpoch) (record.LeaderEpoch, record.Offset)
 }
 
 // Options say who a node is, and how many ticks it is patient for.
@@ -28,7 +28,7 @@ type Options struct {
 	Directory protocol.UUID
 	Voters    []Voter // as the log names them when the node starts; see SetVoters
 	VotersEnd record.Offset
-	Leaves    bool // the record before named this node, too
+	WasVoter  bool // the record before named this node, too
 	Random    env.Random
 	// FetchTicks is how long a follower goes on without an answer of its leader before it asks for votes.
 	// A leader that hears nothing of a majority for one and a half times as long resigns.
@@ -98,11 +98,11 @@ type replicaState struct {
 // records of that epoch that it gave offsets to (KAFKA-10527).
 func New(o Options, state State, log Log) *Node {
 	n := &Node{options: o, log: log, state: state, committed: o.Committed, voters: o.Voters, votersEnd: o.VotersEnd}
-	n.isBeingRemoved = o.Leaves && !n.Votes()
+	n.isBeingRemoved = o.WasVoter && !n.IsVoter()
 	if state == Initial() && log.End() == 0 && len(o.Voters) > 1 && slices.Contains(o.Voters, Voter{ID: o.ID}) {
-		n.state.New = true
+		n.state.IsNewVoter = true
 	}
-	isAlone := len(o.Voters) == 1 && n.Votes()
+	isAlone := len(o.Voters) == 1 && n.IsVoter()
 	hadOtherLeader := n.state.LeaderID != NoVoter && n.state.LeaderID != o.ID
 	follows := hadOtherLeader && !isAlone // a sole voter's last leader has removed itself from the voters
 	if mutant.On(mutant.LastVoterFollows) {
@@ -121,7 +121,7 @@ func New(o Options, state State, log Log) *Node {
 	n.timeoutTicks -= o.ElectionTicks // to ask early disturbs nobody, and a cluster that starts has no leader yet
 	if isAlone {
 		// Nobody else could have another log, and there is nobody to wait for.
-		n.committed, n.timeoutTicks = log.StableEnd(), 0
+		n.committed, n.timeoutTicks = log.DurableEnd(), 0
 	}
 	return n
 }
@@ -145,11 +145,11 @@ func (n *Node) EpochStart() record.Offset { return n.epochStart }
 // which records of earlier epochs are committed.
 func (n *Node) IsEstablished() bool { return n.role == Leader && n.committed > n.epochStart }
 
-// Electors returns the voters that elected this node. Requires: it leads.
-func (n *Node) Electors() []int32 { return n.grantingVoters }
+// GrantingVoters returns the voters that elected this node. Requires: it leads.
+func (n *Node) GrantingVoters() []int32 { return n.grantingVoters }
 
-// EndOf returns how far another voter has the log durably, or -1 where this node does not know or does not lead.
-func (n *Node) EndOf(voter int32) record.Offset {
+// VoterEnd returns how far another voter has the log durably, or -1 where this node does not know or does not lead.
+func (n *Node) VoterEnd(voter int32) record.Offset {
 	for _, r := range n.replicas {
 		if r.voter.ID == voter {
 			return r.endOffset
@@ -200,7 +200,7 @@ func (n *Node) observeEpoch(epoch, leader int32) {
 	n.replicas = nil
 	n.state.Epoch, n.state.LeaderID = epoch, leader
 	if leader != NoVoter && leader == n.state.VotedID {
-		n.state.New = false // a new voter votes for who has nothing, and that one was elected by all: nobody had more
+		n.state.IsNewVoter = false // a new voter votes for who has nothing, and that one was elected by all: nobody had more
 	}
 	if leader == NoVoter {
 		n.transitionTo(Unattached)
@@ -240,7 +240,7 @@ func (n *Node) tickLeader() {
 		return
 	}
 	heard := 0
-	if n.Votes() {
+	if n.IsVoter() {
 		heard = 1
 	}
 	for i := range n.replicas {
@@ -260,7 +260,7 @@ func (n *Node) tickLeader() {
 
 // isDiskStalled says whether this leader's disk hangs: it can't commit anything, and another voter may.
 func (n *Node) isDiskStalled() bool {
-	if stable := n.log.StableEnd(); stable == n.log.End() || stable != n.lastDurableEnd {
+	if stable := n.log.DurableEnd(); stable == n.log.End() || stable != n.lastDurableEnd {
 		n.lastDurableEnd, n.stalledTicks = stable, 0
 	} else {
 		n.stalledTicks++
@@ -296,7 +296,7 @@ func (n *Node) Resign() {
 // becomeLeader begins to lead in the present epoch. The caller appends a record of the epoch at once: nothing before it counts as
 // committed until that one does (KAFKA-12619).
 func (n *Node) becomeLeader() {
-	n.state.LeaderID, n.state.New = n.options.ID, false
+	n.state.LeaderID, n.state.IsNewVoter = n.options.ID, false
 	n.grantingVoters = nil
 	for _, v := range n.votes {
 		if v.granted {
@@ -313,8 +313,8 @@ func (n *Node) sendBeginEpoch(v Voter) {
 	n.outbox = append(n.outbox, Request{To: v.ID, Begin: &BeginEpoch{Epoch: n.state.Epoch, Leader: n.options.ID}})
 }
 
-// Stable says that the log's stable end has moved.
-func (n *Node) Stable() {
+// OnDurable says that the log's stable end has moved.
+func (n *Node) OnDurable() {
 	if n.role == Leader {
 		n.advanceCommitted()
 	}
@@ -323,8 +323,8 @@ func (n *Node) Stable() {
 // advanceCommitted commits what a majority has durably, once that reaches into this epoch.
 func (n *Node) advanceCommitted() {
 	var ends []record.Offset
-	if n.Votes() {
-		ends = append(ends, n.log.StableEnd())
+	if n.IsVoter() {
+		ends = append(ends, n.log.DurableEnd())
 	}
 	for _, r := range n.replicas {
 		ends = append(ends, r.endOffset)
@@ -335,7 +335,7 @@ func (n *Node) advanceCommitted() {
 		needed--
 	}
 	// No node shows what it might lose itself, also if a majority of the others has it.
-	if end := min(n.log.StableEnd(), ends[len(ends)-needed]); end > n.epochStart {
+	if end := min(n.log.DurableEnd(), ends[len(ends)-needed]); end > n.epochStart {
 		n.committed = max(n.committed, end)
 	}
 }

@@ -16,10 +16,10 @@ type State struct {
 	LeaderID       int32
 	VotedID        int32
 	VotedDirectory protocol.UUID
-	// New says that this voter has never had the log. It may be a voter that lost its disk, and with it committed records and the
+	// IsNewVoter says that this voter has never had the log. It may be a voter that lost its disk, and with it committed records and the
 	// votes it gave. So it does not help anybody to lead who has records, until it has copied the log from a leader, or knows that
 	// all voters had nothing when it voted.
-	New bool
+	IsNewVoter bool
 }
 
 // Initial returns the state of a voter that has never voted.
@@ -36,7 +36,7 @@ const StateBytes = 2 + 4 + 4 + 4 + 16
 // Encode returns the state as the journal keeps it: version, epoch, leader, voted id, voted directory.
 func (s State) Encode() []byte {
 	version := uint16(stateVersion)
-	if s.New {
+	if s.IsNewVoter {
 		version = stateVersionNewVoter
 	}
 	p := binary.BigEndian.AppendUint16(make([]byte, 0, StateBytes), version)
@@ -57,7 +57,7 @@ func Decode(p []byte) (State, error) {
 	s := State{
 		Epoch: int32(binary.BigEndian.Uint32(p[2:])), LeaderID: int32(binary.BigEndian.Uint32(p[6:])),
 		VotedID: int32(binary.BigEndian.Uint32(p[10:])), VotedDirectory: protocol.UUID(p[14:]),
-		New: binary.BigEndian.Uint16(p) == stateVersionNewVoter,
+		IsNewVoter: binary.BigEndian.Uint16(p) == stateVersionNewVoter,
 	}
 	if s.Epoch < 0 {
 		return State{}, fmt.Errorf("quorum state has epoch %d", s.Epoch)

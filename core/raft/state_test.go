@@ -15,7 +15,7 @@ func TestAStateIsReadAsItWasWritten(t *testing.T) {
 		s := State{
 			Epoch: rapid.Int32Range(0, 1<<31-1).Draw(t, "epoch"), LeaderID: rapid.Int32().Draw(t, "leader"),
 			VotedID: rapid.Int32().Draw(t, "voted"), VotedDirectory: protocol.UUID{rapid.Byte().Draw(t, "directory")},
-			New: rapid.Bool().Draw(t, "new"),
+			IsNewVoter: rapid.Bool().Draw(t, "new"),
 		}
 		if got, err := Decode(s.Encode()); err != nil || got != s {
 			t.Fatalf("got %+v, %v, want %+v", got, err, s)

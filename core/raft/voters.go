@@ -33,7 +33,7 @@ func (v Voter) Is(id int32, directory protocol.UUID) bool {
 func (n *Node) SetVoters(voters []Voter, end record.Offset) {
 	voted := n.canCampaign()
 	n.voters, n.votersEnd = voters, end
-	n.isBeingRemoved = voted && !n.Votes()
+	n.isBeingRemoved = voted && !n.IsVoter()
 	switch n.role {
 	case Leader:
 		n.replicas = n.rebuildReplicaStates()
@@ -65,14 +65,16 @@ func (n *Node) rebuildReplicaStates() (all []replicaState) {
 // Voters returns who votes, as far as this node knows.
 func (n *Node) Voters() []Voter { return n.voters }
 
-// Votes says whether this node is a voter. One that is none follows whoever leads.
-func (n *Node) Votes() bool {
+// IsVoter says whether this node is a voter. One that is none follows whoever leads.
+func (n *Node) IsVoter() bool {
 	return slices.ContainsFunc(n.voters, func(v Voter) bool { return v.Is(n.options.ID, n.options.Directory) })
 }
 
 // canCampaign says whether this node may ask for votes. One that is being removed may, until that is committed, and does not count its own. It may
 // be the only one that has the record which removes it, and then it would elect no voter whose log is shorter.
-func (n *Node) canCampaign() bool { return n.Votes() || n.isBeingRemoved && n.committed < n.votersEnd }
+func (n *Node) canCampaign() bool {
+	return n.IsVoter() || n.isBeingRemoved && n.committed < n.votersEnd
+}
 
 // MayChangeVoters says whether this node may append a record that adds or removes one voter. It leads, and has committed a record of its
 // epoch, so no change of an earlier leader can turn up any more; and the last change is committed.
@@ -85,7 +87,7 @@ func (n *Node) MayChangeVoters() bool {
 
 // resignIfRemoved has a leader that is no voter any more resign, when that is committed. Until then it leads, and does not count itself.
 func (n *Node) resignIfRemoved() bool {
-	if n.Votes() || n.committed < n.votersEnd {
+	if n.IsVoter() || n.committed < n.votersEnd {
 		return false
 	}
 	n.Resign()

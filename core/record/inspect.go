@@ -27,8 +27,8 @@ type Facts struct {
 // NoTimestamp is the timestamp of a record whose producer knows none.
 const NoTimestamp int64 = -1
 
-// Opener opens the records of compressed batches.
-type Opener interface {
+// Decompressor opens the records of compressed batches.
+type Decompressor interface {
 	// Open returns what p holds compressed, as a stream that fails after most bytes.
 	Open(codec int, p []byte, most int64) (io.Reader, error)
 	Close()
@@ -37,10 +37,10 @@ type Opener interface {
 // Inspector looks at batches. It keeps what it needs from one to the next, and belongs to one user at a time. The zero
 // value opens no compressed batch.
 type Inspector struct {
-	// Opener opens compressed batches, each once; nil: they stay closed.
-	Opener Opener
-	// OpenedMax is how many bytes may come out of one batch.
-	OpenedMax int64
+	// Decompressor opens compressed batches, each once; nil: they stay closed.
+	Decompressor Decompressor
+	// MaxDecompressedBytes is how many bytes may come out of one batch.
+	MaxDecompressedBytes int64
 
 	scanner      Scanner
 	decompressed countingReader
@@ -82,7 +82,7 @@ func (f *Facts) inspectRecords(in *Inspector, records []byte, h *Header) error {
 		f.MinTimestamp, f.MaxSeen = math.MaxInt64, NoTimestamp
 	}
 	next := int32(0)
-	visit := func(_ int32, r Look) error {
+	visit := func(_ int32, r Summary) error {
 		if r.OffsetDelta < next || r.OffsetDelta > h.LastOffsetDelta {
 			return fmt.Errorf("%w: record offset delta %d after %d", ErrInvalid, r.OffsetDelta, next-1)
 		}
@@ -98,30 +98,30 @@ func (f *Facts) inspectRecords(in *Inspector, records []byte, h *Header) error {
 		}
 		return in.scanner.Scan(records, h.Count, visit)
 	}
-	if in.Opener == nil {
+	if in.Decompressor == nil {
 		return nil
 	}
 	err := in.scanCompressed(records, h, visit)
 	if first {
-		f.Opened, f.RecordsBytes = true, in.OpenedBytes()
+		f.Opened, f.RecordsBytes = true, in.DecompressedBytes()
 	}
 	return err
 }
 
 // scanCompressed looks into a compressed batch, and throws away what comes out of it.
-func (in *Inspector) scanCompressed(records []byte, h *Header, visit func(int32, Look) error) error {
+func (in *Inspector) scanCompressed(records []byte, h *Header, visit func(int32, Summary) error) error {
 	in.decompressed = countingReader{}
-	stream, err := in.Opener.Open(h.Attributes.Codec(), records, in.OpenedMax)
+	stream, err := in.Decompressor.Open(h.Attributes.Codec(), records, in.MaxDecompressedBytes)
 	if err != nil {
 		return err
 	}
-	defer in.Opener.Close()
+	defer in.Decompressor.Close()
 	in.decompressed = countingReader{source: stream}
 	return in.scanner.ScanStream(&in.decompressed, h.Count, visit)
 }
 
-// OpenedBytes returns how many bytes came out of the last compressed batch.
-func (in *Inspector) OpenedBytes() int64 { return in.decompressed.bytes }
+// DecompressedBytes returns how many bytes came out of the last compressed batch.
+func (in *Inspector) DecompressedBytes() int64 { return in.decompressed.bytes }
 
 // countingReader counts what is read.
 type countingReader struct {

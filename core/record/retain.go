@@ -11,10 +11,10 @@ const DeleteHorizon Attributes = 64
 
 // Retained is what compaction leaves of a batch's records.
 type Retained struct {
-	Records      []byte // with the deltas they had
-	Count        int32
-	MaxTimestamp int64 // NoTimestamp when no record is left
-	Deletes      bool  // one of them has no value: it marks its key as deleted
+	Records       []byte // with the deltas they had
+	Count         int32
+	MaxTimestamp  int64 // NoTimestamp when no record is left
+	HasTombstones bool  // one of them has no value: it marks its key as deleted
 }
 
 // Retain copies the records that keep says yes to behind dst. records is what follows the header of an uncompressed batch. The
@@ -31,7 +31,7 @@ func Retain(dst, records []byte, h *Header, keep func(*Record) bool) (Retained, 
 			r.Records = append(r.Records, records[:len(records)-len(rest)]...)
 			r.Count++
 			r.MaxTimestamp = max(r.MaxTimestamp, h.BaseTimestamp+one.TimestampDelta)
-			r.Deletes = r.Deletes || one.Value == nil
+			r.HasTombstones = r.HasTombstones || one.Value == nil
 		}
 		records = rest
 	}

@@ -7,8 +7,8 @@ import (
 	"io"
 )
 
-// Look is what is looked at of a record whose key, value and headers are passed over.
-type Look struct {
+// Summary is what is looked at of a record whose key, value and headers are passed over.
+type Summary struct {
 	OffsetDelta    int32
 	TimestampDelta int64
 	Keyless        bool
@@ -31,13 +31,13 @@ type Scanner struct {
 
 // Scan calls visit for each of count records, which must be all there are. visit may be nil. Errors: ErrInvalid; the
 // stream's; visit's. p is not changed.
-func (s *Scanner) Scan(p []byte, count int32, visit func(i int32, r Look) error) error {
+func (s *Scanner) Scan(p []byte, count int32, visit func(i int32, r Summary) error) error {
 	s.buf, s.source, s.err = p, nil, nil
 	return s.scan(count, visit)
 }
 
 // ScanStream does the same with what a stream gives.
-func (s *Scanner) ScanStream(from io.Reader, count int32, visit func(i int32, r Look) error) error {
+func (s *Scanner) ScanStream(from io.Reader, count int32, visit func(i int32, r Summary) error) error {
 	if s.window == nil {
 		s.window = make([]byte, windowBytes)
 	}
@@ -47,8 +47,8 @@ func (s *Scanner) ScanStream(from io.Reader, count int32, visit func(i int32, r 
 	return err
 }
 
-func (s *Scanner) scan(count int32, visit func(i int32, r Look) error) error {
-	var r Look
+func (s *Scanner) scan(count int32, visit func(i int32, r Summary) error) error {
+	var r Summary
 	for i := range count {
 		if n := s.nextFast(&r); n > 0 {
 			s.buf = s.buf[n:]
@@ -72,7 +72,7 @@ func (s *Scanner) scan(count int32, visit func(i int32, r Look) error) error {
 
 // nextFast is next for the usual record, with no headers and another one behind it, in a fraction of the time. It returns the
 // record's length, or 0 for any that wants a closer look.
-func (s *Scanner) nextFast(r *Look) int {
+func (s *Scanner) nextFast(r *Summary) int {
 	p := s.buf
 	if s.source != nil || len(p) < recordBytesMin {
 		return 0
@@ -127,7 +127,7 @@ func varintAt(p []byte, at int) (value int64, end int) {
 }
 
 // next looks at one record.
-func (s *Scanner) next(r *Look) error {
+func (s *Scanner) next(r *Summary) error {
 	s.malformed, s.remaining = false, binary.MaxVarintLen64
 	length := s.varint()
 	if s.malformed || length < recordBytesMin-1 {

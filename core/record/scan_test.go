@@ -40,23 +40,23 @@ func TestAGlanceSeesWhatALookSees(t *testing.T) {
 		}
 		p = p[:len(p)-rapid.SampledFrom([]int{0, 0, 0, 1, 2, min(len(p), 60)}).Draw(t, "cut")]
 		var s Scanner
-		look := func(scan func(visit func(i int32, r Look) error) error) string {
-			var seen []Look
-			err := scan(func(_ int32, r Look) error {
+		look := func(scan func(visit func(i int32, r Summary) error) error) string {
+			var seen []Summary
+			err := scan(func(_ int32, r Summary) error {
 				seen = append(seen, r)
 				return nil
 			})
 			return fmt.Sprint(seen, err)
 		}
-		got := look(func(visit func(int32, Look) error) error { return s.Scan(p, int32(count), visit) })
-		want := look(func(visit func(int32, Look) error) error {
+		got := look(func(visit func(int32, Summary) error) error { return s.Scan(p, int32(count), visit) })
+		want := look(func(visit func(int32, Summary) error) error {
 			return s.ScanStream(bytes.NewReader(p), int32(count), visit)
 		})
 		if got != want {
 			t.Fatalf("as they lie there: %s\nin a stream:       %s", got, want)
 		}
 		s.buf, s.source = p, nil
-		if s.nextFast(new(Look)) > 0 {
+		if s.nextFast(new(Summary)) > 0 {
 			glanced++
 		}
 	})

@@ -33,7 +33,7 @@ func (m *Manager) runPeriodically(t *task.Task, delay, interval time.Duration, d
 
 // forEachPartition goes by log numbers, since partitions come and go while it lets others work: a step looks at a few of them (rule T2).
 func (m *Manager) forEachPartition(t *task.Task, do func(*Partition)) {
-	atOnce := m.env.Limits.Of(env.LimitVisit)
+	atOnce := m.env.Limits.Of(env.LimitBackgroundPartitions)
 	for next := storage.LogNumber(0); ; t.Yield() {
 		numbers := m.byNumber.Keys()
 		from, _ := slices.BinarySearch(numbers, next)
@@ -50,7 +50,7 @@ func (m *Manager) forEachPartition(t *task.Task, do func(*Partition)) {
 
 // enforceRetention lets segments go, but no record that is not committed. Who waits below the new start is told.
 func (p *Partition) enforceRetention() {
-	if p.Log.Expire(p.manager.env.Clock.Wall(), p.highWatermark) > 0 {
+	if p.Log.ApplyRetention(p.manager.env.Clock.Wall(), p.highWatermark) > 0 {
 		p.onLogStartAdvanced()
 	}
 }
@@ -62,7 +62,7 @@ func (p *Partition) expireProducers() {
 
 // onLogStartAdvanced wakes fetches: one below the start must say so, and followers move their own.
 func (p *Partition) onLogStartAdvanced() {
-	p.visibilityWatchers.wakeWithProbe(p.manager.env.Probe, env.MarkFetchWokenByStart)
+	p.visibilityWatchers.wakeWithProbe(p.manager.env.Probe, env.ProbeFetchWokenByStart)
 }
 
 // Stop ends what the manager does of its own accord: a log directory that is closing takes no more entries.

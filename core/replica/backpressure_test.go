@@ -34,14 +34,14 @@ const (
 	lagMax     = 40 * time.Second
 )
 
-func newWideLeader(t *testing.T, partitions int32, isr []int32, slowed replica.Slowed) *wideLeader {
+func newWideLeader(t *testing.T, partitions int32, isr []int32, slowed replica.ThrottledReplicas) *wideLeader {
 	t.Helper()
 	l := &wideLeader{t: t, batchBytes: fetchBytes, machine: simworld.New(env.NewRandom(3, 4)).Add(simdisk.Plain(simdisk.Ordered))}
 	e := l.machine.Start()
 	l.loop = e.Loop
 	s := settings(map[string]string{"journal.segment.bytes": "2097152", "message.max.bytes": "16384"})
 	e.Loop.Go("open", func(task *task.Task) {
-		directory, err := storage.Open(task, e, core.StorageOptions(core.Options{Settings: s, Folder: "data"}))
+		directory, err := storage.Open(task, e, core.StorageOptions(core.Options{Settings: s, Dir: "data"}))
 		if err != nil {
 			t.Error(err)
 			return
@@ -50,10 +50,10 @@ func newWideLeader(t *testing.T, partitions int32, isr []int32, slowed replica.S
 			Self: 1, LagMax: lagMax, RetentionInterval: time.Hour, RetentionDelay: time.Hour, ProducerInterval: time.Hour,
 			PartitionBytesMax: fetchBytes, FetchBytesMax: 10 << 20, FrameBytesMax: 100 << 20,
 			BrokerEpochOf: func(int32) int64 { return 7 }, IsAlive: func(int32) bool { return true },
-			MinISROf:    func(string) int { return 1 },
-			LogConfigOf: func(string) storage.LogConfig { return storage.LogConfig{SegmentBytes: 1 << 20} },
-			RulesOf:     func(string) replica.Rules { return replica.Rules{} },
-			SlowedOf:    func(string) replica.Slowed { return slowed },
+			MinISROf:            func(string) int { return 1 },
+			LogConfigOf:         func(string) storage.LogConfig { return storage.LogConfig{SegmentBytes: 1 << 20} },
+			ProduceConfigOf:     func(string) replica.ProduceConfig { return replica.ProduceConfig{} },
+			ThrottledReplicasOf: func(string) replica.ThrottledReplicas { return slowed },
 			AlterPartition: func(m *protocol.AlterPartitionRequest, done func(*protocol.AlterPartitionResponse)) {
 				l.altered = append(l.altered, m)
 				e.Loop.Later(func() { done(protocol.NewAlterPartitionResponse()) })
@@ -111,7 +111,7 @@ func (l *wideLeader) fetch(offsets ...record.Offset) {
 			p := l.replicas.Find(protocol.UUID{1}, 0)
 			p.FollowerFetched(2, offset, 0)
 			if offset < p.Log.End() {
-				p.CountCopied(2, l.batchBytes)
+				p.CountReplicated(2, l.batchBytes)
 			}
 		})
 	}
@@ -125,7 +125,7 @@ func (l *wideLeader) wantPaused(when string, want int) {
 }
 
 func TestInSyncFollowerPausesProducers(t *testing.T) {
-	l := newWideLeader(t, 1, []int32{1, 2}, replica.Slowed{})
+	l := newWideLeader(t, 1, []int32{1, 2}, replica.ThrottledReplicas{})
 	l.fetch(0)
 	l.produce(2, time.Hour)
 	l.wantPaused("within the window", 0)
@@ -147,7 +147,7 @@ func TestInSyncFollowerPausesProducers(t *testing.T) {
 
 // A backlog within the window is drained too if the follower never reaches the log end.
 func TestLateFollowerPausesProducers(t *testing.T) {
-	l := newWideLeader(t, 1, []int32{1, 2}, replica.Slowed{})
+	l := newWideLeader(t, 1, []int32{1, 2}, replica.ThrottledReplicas{})
 	l.batchBytes = fetchBytes / 10
 	l.fetch(0)
 	l.produce(3, time.Hour)
@@ -167,7 +167,7 @@ func TestLateFollowerPausesProducers(t *testing.T) {
 }
 
 func TestLaggingFollowerGainsOnProducers(t *testing.T) {
-	l := newWideLeader(t, 1, []int32{1}, replica.Slowed{})
+	l := newWideLeader(t, 1, []int32{1}, replica.ThrottledReplicas{})
 	l.produce(100, time.Hour)
 	l.wantPaused("by a dead follower", 0)
 	l.fetch(0, 1)
@@ -191,7 +191,7 @@ func TestLaggingFollowerGainsOnProducers(t *testing.T) {
 
 // A follower that waits for a slow read of the leader has not stalled.
 func TestProducersWaitWhileTheLeaderReadsForAFollower(t *testing.T) {
-	l := newWideLeader(t, 1, []int32{1}, replica.Slowed{})
+	l := newWideLeader(t, 1, []int32{1}, replica.ThrottledReplicas{})
 	l.produce(100, time.Hour)
 	startRead := func() (read *task.Pending[task.Done]) {
 		l.inStep(func() {
@@ -221,7 +221,7 @@ func TestProducersWaitWhileTheLeaderReadsForAFollower(t *testing.T) {
 
 func TestThrottledFollowerPausesNoProducer(t *testing.T) {
 	of := func(broker int32) func(_, _ int32) bool { return func(_, id int32) bool { return id == broker } }
-	for _, slowed := range []replica.Slowed{{Leaders: of(1)}, {Followers: of(2)}} {
+	for _, slowed := range []replica.ThrottledReplicas{{Leaders: of(1)}, {Followers: of(2)}} {
 		l := newWideLeader(t, 1, []int32{1}, slowed)
 		l.produce(100, time.Hour)
 		l.fetch(0, 1)
@@ -233,7 +233,7 @@ func TestThrottledFollowerPausesNoProducer(t *testing.T) {
 // The controller accepts 10,000 elements in one request, and each of these partitions takes three.
 func TestAlterPartitionFitsTheRealLimit(t *testing.T) {
 	const partitions = 3400
-	l := newWideLeader(t, partitions, []int32{1}, replica.Slowed{})
+	l := newWideLeader(t, partitions, []int32{1}, replica.ThrottledReplicas{})
 	l.inStep(func() {
 		for p := range l.replicas.All {
 			if err := p.CheckFollower(2, 7); err != nil {
@@ -248,7 +248,7 @@ func TestAlterPartitionFitsTheRealLimit(t *testing.T) {
 		if err := protocol.EncodeRequest(w, protocol.RequestHeader{RequestApiVersion: 3}, m); err != nil {
 			t.Fatal(err)
 		}
-		if err := wire.NewInspect(env.Inline{}, 0)(w.Bytes()[4:], nil).(*wire.Facts).Err; err != nil {
+		if err := wire.NewInspect(env.InlineWorkers{}, 0)(w.Bytes()[4:], nil).(*wire.Facts).Err; err != nil {
 			t.Error(err)
 		}
 		asked += len(m.Topics[0].Partitions)

@@ -204,9 +204,9 @@ func (c *cluster) checkInvariants(n *kernel.Node) {
 	_, epoch := p.Leader()
 	high := p.HighWatermark()
 	switch l := p.Log; {
-	case l.Start() > l.StableEnd(), l.StableEnd() > l.End(), high > l.StableEnd():
+	case l.Start() > l.DurableEnd(), l.DurableEnd() > l.End(), high > l.DurableEnd():
 		c.violation = fmt.Sprintf("broker %d: start %d, high watermark %d, stable end %d, end %d",
-			b.id, l.Start(), high, l.StableEnd(), l.End())
+			b.id, l.Start(), high, l.DurableEnd(), l.End())
 	case epoch == b.epoch && high < b.lastHighWatermark:
 		c.violation = fmt.Sprintf("broker %d: the high watermark fell from %d to %d in epoch %d", b.id, b.lastHighWatermark, high, epoch)
 	}
@@ -218,7 +218,7 @@ func (c *cluster) send(to int32, m protocol.Message, version int16, done func(pr
 	address := c.brokers[to-1].address()
 	c.client.Node.Deliver(c.Kernel.Now(), kernel.KindControl, false, 0, kernel.Call(func() {
 		peer := wire.NewPeer(c.env, address, "story", 1<<20)
-		peer.Ask(m, version, time.Minute).Then(func(r *wire.Reply, err error) {
+		peer.Send(m, version, time.Minute).Then(func(r *wire.Reply, err error) {
 			if err != nil {
 				done(nil, err)
 				return
@@ -233,10 +233,10 @@ func (c *cluster) send(to int32, m protocol.Message, version int16, done func(pr
 // probe hears of cuts: how many there were is part of some stories.
 type probe struct{ b *broker }
 
-func (p probe) Chance(env.Site) bool { return false }
+func (p probe) Chance(env.BuggifyPoint) bool { return false }
 
-func (p probe) Sometimes(m env.Mark) {
-	if m == env.MarkFollowerTruncated {
+func (p probe) Sometimes(m env.CoverageProbe) {
+	if m == env.ProbeFollowerTruncated {
 		p.b.cluster.logEvent("%d cuts its log", p.b.id)
 	}
 }

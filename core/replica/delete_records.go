@@ -37,7 +37,7 @@ func (p *Partition) DeleteRecords(to record.Offset) (record.Offset, error) {
 		return -1, fmt.Errorf("%w: %w", protocol.ErrNotLeaderOrFollower, storage.ErrStopping)
 	}
 	if to > p.Log.Start() {
-		p.Log.MoveStart(to)
+		p.Log.AdvanceStart(to)
 		p.onLogStartAdvanced()
 	}
 	return to, nil
@@ -47,7 +47,7 @@ func (p *Partition) DeleteRecords(to record.Offset) (record.Offset, error) {
 // -1 while one has not said where its log starts. An in-sync replica counts even while its broker is fenced, as it is right after a restart: it may
 // be the next leader. Requires: this broker leads.
 func (p *Partition) LowWatermark() record.Offset {
-	low := p.Log.StableStart()
+	low := p.Log.DurableStart()
 	if mutant.On(mutant.DeletionOfLeaderAlone) {
 		return low
 	}

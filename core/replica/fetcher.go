@@ -63,7 +63,7 @@ func (f *fetcher) run(t *task.Task) {
 			f.wake.Wait(t, f.manager.after(f.manager.options.FetchBackoff))
 			continue
 		}
-		reply, err := peer.Ask(request, fetchVersion, f.manager.options.RequestTimeout).Wait(t)
+		reply, err := peer.Send(request, fetchVersion, f.manager.options.RequestTimeout).Wait(t)
 		if err != nil {
 			f.requestFullFetch() // nobody knows whether the leader has counted the request
 			t.Sleep(f.manager.after(f.manager.options.FetchBackoff))

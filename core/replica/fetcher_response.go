@@ -56,7 +56,7 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 			end = p.Log.Start()
 		}
 		p.truncate(min(end, record.Offset(row.DivergingEpoch.EndOffset)))
-		probe.Sometimes(env.MarkFollowerTruncated)
+		probe.Sometimes(env.ProbeFollowerTruncated)
 		return false
 	}
 	if len(row.Records.Bytes) > 0 {
@@ -81,14 +81,14 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 		p.updateFollowerHighWatermark()
 	}
 	if start := min(record.Offset(row.LogStartOffset), p.highWatermark); start > p.Log.Start() {
-		p.Log.MoveStart(start)
+		p.Log.AdvanceStart(start)
 	}
 	return false
 }
 
 // updateFollowerHighWatermark moves the high watermark as far as this replica has what the leader said is committed. The leader says so once.
 func (p *Partition) updateFollowerHighWatermark() {
-	if hw := min(p.fetchState.leaderHighWatermark, p.Log.StableEnd()); hw > p.highWatermark {
+	if hw := min(p.fetchState.leaderHighWatermark, p.Log.DurableEnd()); hw > p.highWatermark {
 		p.setHighWatermark(hw)
 	}
 }

@@ -87,7 +87,7 @@ func (f *fetcher) resumeDelayed() {
 func (f *fetcher) awaitJournalSpace(p *Partition) {
 	if p.fetchState.journalBusy && !f.awaitsJournalSpace {
 		f.awaitsJournalSpace = true
-		p.AwaitRoom(f.onJournalSpace)
+		p.AwaitJournalSpace(f.onJournalSpace)
 	}
 }
 
@@ -144,7 +144,7 @@ func (f *fetcher) buildRequest() (request *protocol.FetchRequest, durable bool) 
 			continue
 		}
 		p.resetIfCorrupt()
-		if p.fetchOffset() < p.Log.End() || p.Log.StableStart() < p.Log.Start() {
+		if p.fetchOffset() < p.Log.End() || p.Log.DurableStart() < p.Log.Start() {
 			return nil, false
 		}
 	}
@@ -203,7 +203,7 @@ func (p *Partition) fetchOffset() record.Offset {
 	if mutant.On(mutant.FollowerReportsWrittenEnd) {
 		return p.Log.End()
 	}
-	return p.Log.StableEnd()
+	return p.Log.DurableEnd()
 }
 
 func (f *fetcher) newRequest() *protocol.FetchRequest {
@@ -222,7 +222,7 @@ func (f *fetcher) newRequest() *protocol.FetchRequest {
 func (f *fetcher) addPartition(request *protocol.FetchRequest, p *Partition) (elements int) {
 	row := protocol.NewFetchPartition()
 	row.Partition, row.CurrentLeaderEpoch, row.FetchOffset = p.ID, int32(p.epoch), int64(p.fetchOffset())
-	row.LastFetchedEpoch, row.LogStartOffset = int32(p.Log.Epochs().Latest()), int64(p.Log.StableStart())
+	row.LastFetchedEpoch, row.LogStartOffset = int32(p.Log.Epochs().Latest()), int64(p.Log.DurableStart())
 	row.PartitionMaxBytes, row.HighWatermark = p.maxFetchBytes(), int64(p.highWatermark)
 	if p.fetchState.leavingISR = p.wantsToLeaveISR(); p.fetchState.leavingISR {
 		row.FetchOffset = int64(p.highWatermark - 1)

@@ -26,16 +26,16 @@ func TestAPartitionThatLeavesDoesNotStopTheOthers(t *testing.T) {
 	asked := 0 // how often the fetcher wanted to reach the leader
 	var replicas *replica.Manager
 	e.Loop.Go("open", func(task *task.Task) {
-		directory, err := storage.Open(task, e, core.StorageOptions(core.Options{Settings: s, Folder: "data"}))
+		directory, err := storage.Open(task, e, core.StorageOptions(core.Options{Settings: s, Dir: "data"}))
 		if err != nil {
 			t.Error(err)
 			return
 		}
 		replicas = replica.NewManager(e, directory, replica.Options{
 			Self: 1, LagMax: time.Hour, RetentionInterval: time.Hour, RetentionDelay: time.Hour, ProducerInterval: time.Hour, FetchBackoff: time.Second,
-			MinISROf:    func(string) int { return 1 },
-			LogConfigOf: func(string) storage.LogConfig { return storage.LogConfig{SegmentBytes: 1 << 20} },
-			RulesOf:     func(string) replica.Rules { return replica.Rules{} },
+			MinISROf:        func(string) int { return 1 },
+			LogConfigOf:     func(string) storage.LogConfig { return storage.LogConfig{SegmentBytes: 1 << 20} },
+			ProduceConfigOf: func(string) replica.ProduceConfig { return replica.ProduceConfig{} },
 			AddressOf: func(int32) (string, bool) {
 				asked++
 				return "", false
@@ -70,7 +70,7 @@ func TestAPartitionThatLeavesDoesNotStopTheOthers(t *testing.T) {
 		place(1, 1, 2)
 		replicas.Apply(&image, []protocol.UUID{topic})
 	}, time.Microsecond)
-	if l := replicas.Find(topic, 0).Log; l.StableEnd() == l.End() {
+	if l := replicas.Find(topic, 0).Log; l.DurableEnd() == l.End() {
 		t.Fatal("the log is stable already: the test tests nothing")
 	}
 	place(0, 2, 3)

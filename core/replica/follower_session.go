@@ -29,15 +29,15 @@ func (s *Session) Fetched() {
 	}
 }
 
-// FollowerStays has each fetch of the session count for this partition, until the follower leaves it out. It follows FollowerFetched.
-func (p *Partition) FollowerStays(s *Session) {
+// AddToSession has each fetch of the session count for this partition, until the follower leaves it out. It follows FollowerFetched.
+func (p *Partition) AddToSession(s *Session) {
 	if f := p.followers.At(s.follower); f != nil {
 		f.session = s
 	}
 }
 
-// FollowerLeaves is told that the session goes on without the partition.
-func (p *Partition) FollowerLeaves(s *Session) {
+// RemoveFromSession is told that the session goes on without the partition.
+func (p *Partition) RemoveFromSession(s *Session) {
 	if f := p.followers.At(s.follower); f != nil && f.session == s {
 		f.lastCaughtUpTime, f.session = p.lastCaughtUp(f), nil
 	}

@@ -143,8 +143,10 @@ type isrChanges struct {
 	inFlight bool
 }
 
-// AsksForISR says whether the controller was asked to change in-sync replicas that are led here, or is about to be.
-func (m *Manager) AsksForISR() bool { return m.isrChanges.inFlight || m.isrChanges.due.Len() > 0 }
+// HasPendingISRChanges says whether the controller was asked to change in-sync replicas that are led here, or is about to be.
+func (m *Manager) HasPendingISRChanges() bool {
+	return m.isrChanges.inFlight || m.isrChanges.due.Len() > 0
+}
 
 // isrRetryBackoff is how long to wait after the controller could not be asked.
 const isrRetryBackoff = 200 * time.Millisecond

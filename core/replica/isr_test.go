@@ -33,7 +33,7 @@ func newLeader(t *testing.T) *leader {
 	e := l.machine.Start()
 	s := settings(map[string]string{"journal.segment.bytes": "65536", "message.max.bytes": "16384", "journal.commit.max.bytes": "16384"})
 	e.Loop.Go("open", func(task *task.Task) {
-		directory, err := storage.Open(task, e, core.StorageOptions(core.Options{Settings: s, Folder: "data"}))
+		directory, err := storage.Open(task, e, core.StorageOptions(core.Options{Settings: s, Dir: "data"}))
 		if err != nil {
 			t.Error(err)
 			return
@@ -41,8 +41,8 @@ func newLeader(t *testing.T) *leader {
 		l.replicas = replica.NewManager(e, directory, replica.Options{
 			Self: 1, LagMax: time.Hour, RetentionInterval: 24 * time.Hour, RetentionDelay: 24 * time.Hour, ProducerInterval: 24 * time.Hour,
 			BrokerEpochOf: func(int32) int64 { return 7 }, IsAlive: func(int32) bool { return !l.fenced }, MinISROf: func(string) int { return 1 },
-			LogConfigOf: func(string) storage.LogConfig { return storage.LogConfig{SegmentBytes: 1 << 20} },
-			RulesOf:     func(string) replica.Rules { return replica.Rules{} },
+			LogConfigOf:     func(string) storage.LogConfig { return storage.LogConfig{SegmentBytes: 1 << 20} },
+			ProduceConfigOf: func(string) replica.ProduceConfig { return replica.ProduceConfig{} },
 			AlterPartition: func(m *protocol.AlterPartitionRequest, done func(*protocol.AlterPartitionResponse)) {
 				l.respond, l.requestedISRSize = done, len(m.Topics[0].Partitions[0].NewIsrWithEpochs)
 			},
@@ -111,8 +111,8 @@ func TestARefusalThatMayBeAnAgreement(t *testing.T) {
 				t.Error(err)
 			}
 		})
-		if committed := l.partition.HighWatermark() == 1; committed != alone || l.partition.Log.StableEnd() != 1 {
-			t.Errorf("%s: committed without the replica: %t, want %t; the log is stable up to %d", code, committed, alone, l.partition.Log.StableEnd())
+		if committed := l.partition.HighWatermark() == 1; committed != alone || l.partition.Log.DurableEnd() != 1 {
+			t.Errorf("%s: committed without the replica: %t, want %t; the log is stable up to %d", code, committed, alone, l.partition.Log.DurableEnd())
 		}
 	}
 }
@@ -196,7 +196,7 @@ func TestANewProcessDoesNotJoinForWhatTheFormerOneHad(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if _, end := l.partition.FollowerHolds(2); end != -1 {
+	if _, end := l.partition.FollowerOffsets(2); end != -1 {
 		t.Errorf("the leader takes the new process of broker 2 for one that has the log up to %d", end)
 	}
 }

@@ -34,15 +34,15 @@ type Options struct {
 	// MinISROf returns a topic's min.insync.replicas.
 	MinISROf func(topic string) int
 	// LogConfigOf returns the settings of a topic's logs.
-	LogConfigOf        func(topic string) storage.LogConfig
-	RulesOf            func(topic string) Rules // for produced batches
-	SlowedOf           func(topic string) Slowed
-	LeaderRate         func() int64         // leader.replication.throttled.rate
-	FollowerRate       func() int64         // follower.replication.throttled.rate
-	RetentionInterval  time.Duration        // log.retention.check.interval.ms
-	RetentionDelay     time.Duration        // log.initial.task.delay.ms
-	ProducerExpiration func() time.Duration // producer.id.expiration.ms
-	ProducerInterval   time.Duration        // producer.id.expiration.check.interval.ms
+	LogConfigOf         func(topic string) storage.LogConfig
+	ProduceConfigOf     func(topic string) ProduceConfig // for produced batches
+	ThrottledReplicasOf func(topic string) ThrottledReplicas
+	LeaderRate          func() int64         // leader.replication.throttled.rate
+	FollowerRate        func() int64         // follower.replication.throttled.rate
+	RetentionInterval   time.Duration        // log.retention.check.interval.ms
+	RetentionDelay      time.Duration        // log.initial.task.delay.ms
+	ProducerExpiration  func() time.Duration // producer.id.expiration.ms
+	ProducerInterval    time.Duration        // producer.id.expiration.check.interval.ms
 }
 
 // OnLeaderChange has f called for every replica here that has another leader or another leader epoch, or was dropped. For a replica
@@ -138,9 +138,9 @@ func (m *Manager) All(yield func(*Partition) bool) {
 	}
 }
 
-// WhenTold has f called when all who wait were told of what is happening now: a fetch that is told of one partition after another looks
+// AfterNotifications has f called when all who wait were told of what is happening now: a fetch that is told of one partition after another looks
 // once.
-func (m *Manager) WhenTold(f func()) {
+func (m *Manager) AfterNotifications(f func()) {
 	if m.notifying {
 		m.afterNotify = append(m.afterNotify, f)
 	} else {
@@ -154,7 +154,7 @@ func (m *Manager) wakeAppendWatchers() {
 	for i, p := range m.appendedInStep {
 		p.appendedInStep = false
 		m.appendedInStep[i] = nil
-		p.appendWatchers.wakeWithProbe(m.env.Probe, env.MarkFetchWokenByAppend)
+		p.appendWatchers.wakeWithProbe(m.env.Probe, env.ProbeFetchWokenByAppend)
 	}
 	m.appendedInStep = m.appendedInStep[:0]
 	m.notifying = false
@@ -178,10 +178,10 @@ func (m *Manager) Apply(image *metadata.Image, topics []protocol.UUID) {
 			m.dropTopic(id)
 			continue
 		}
-		minISR, config, rules := m.options.MinISROf(t.Name), m.options.LogConfigOf(t.Name), m.options.RulesOf(t.Name)
-		slowed := Slowed{}
-		if m.options.SlowedOf != nil {
-			slowed = m.options.SlowedOf(t.Name)
+		minISR, config, rules := m.options.MinISROf(t.Name), m.options.LogConfigOf(t.Name), m.options.ProduceConfigOf(t.Name)
+		slowed := ThrottledReplicas{}
+		if m.options.ThrottledReplicasOf != nil {
+			slowed = m.options.ThrottledReplicasOf(t.Name)
 		}
 		for _, partition := range t.Partitions.All {
 			if p := m.applyPartition(partition, minISR, config, rules); p != nil {
@@ -193,7 +193,7 @@ func (m *Manager) Apply(image *metadata.Image, topics []protocol.UUID) {
 	m.maybeVerifyAllISRs()
 }
 
-func (m *Manager) applyPartition(partition *metadata.Partition, minISR int, config storage.LogConfig, rules Rules) *Partition {
+func (m *Manager) applyPartition(partition *metadata.Partition, minISR int, config storage.LogConfig, rules ProduceConfig) *Partition {
 	key := Key{partition.TopicID, partition.ID}
 	p := m.partitions[key]
 	if !slices.Contains(partition.Replicas, m.self) {
@@ -224,8 +224,8 @@ func (m *Manager) open(key Key, topic string) *Partition {
 	p := &Partition{
 		Topic: topic, ID: key.Partition, Log: log, manager: m, traffic: m.trafficOf(topic, key.Topic), leader: metadata.NoLeader, epoch: -1, highWatermark: log.Start(),
 	}
-	log.OnStable(p.onDurable)
-	log.KeepDeletes(p.minReplicaEnd)
+	log.OnDurable(p.onDurable)
+	log.RetainTombstonesFrom(p.minReplicaEnd)
 	m.partitions[key] = p
 	m.byNumber.Set(log.Number, p)
 	return p
@@ -250,14 +250,14 @@ func (m *Manager) drop(p *Partition) {
 	p.stopFollowing()
 	p.role = roleNone
 	if p.durableWaits.hasWaits() || p.commitWaits.hasWaits() {
-		m.env.Probe.Sometimes(env.MarkProduceLostTopic)
+		m.env.Probe.Sometimes(env.ProbeProduceLostTopic)
 	}
 	p.durableWaits.failAll(protocol.ErrNotLeaderOrFollower)
 	p.commitWaits.failAll(protocol.ErrNotLeaderOrFollower)
 	p.deleteWaits.failAll(protocol.ErrUnknownTopicOrPartition)
 	m.deleting.Delete(p.Log.Number)
 	m.directory.Drop(p.Log)
-	p.visibilityWatchers.wakeWithProbe(m.env.Probe, env.MarkFetchWokenByDeletion)
+	p.visibilityWatchers.wakeWithProbe(m.env.Probe, env.ProbeFetchWokenByDeletion)
 	p.appendWatchers.wake()
 	m.notifyLeaderChange(p)
 }

@@ -79,13 +79,13 @@ func (m *referenceModel) applyCommand(s *script, line string) bool {
 			return false
 		}
 		for i := range s.number(1) {
-			m.all = append(m.all, &replicas.Replica{ID: int32(i + 1), Knows: replicas.Partition{Leader: replicas.Nobody}})
+			m.all = append(m.all, &replicas.Replica{ID: int32(i + 1), Metadata: replicas.Partition{Leader: replicas.NoLeader}})
 		}
 	case "produce":
 		if len(s.options) > 0 {
 			return false
 		}
-		if leader := m.all[s.partition().Leader-1]; len(leader.Knows.ISR) >= int(m.minISR) {
+		if leader := m.all[s.partition().Leader-1]; len(leader.Metadata.ISR) >= int(m.minISR) {
 			for range s.words[1:] {
 				leader.Append(0)
 			}
@@ -98,11 +98,11 @@ func (m *referenceModel) applyCommand(s *script, line string) bool {
 		m.isDown[s.number(1)] = true
 	case "start": // what was not stable may be gone or not, and high watermarks are not kept
 		r := m.all[s.number(1)-1]
-		if int(r.Stable) < len(r.Log) {
+		if int(r.DurableEnd) < len(r.Log) {
 			return false
 		}
 		m.isDown[s.number(1)] = false
-		*r = replicas.Replica{ID: r.ID, Log: r.Log, Stable: r.Stable, Knows: replicas.Partition{Leader: replicas.Nobody}}
+		*r = replicas.Replica{ID: r.ID, Log: r.Log, DurableEnd: r.DurableEnd, Metadata: replicas.Partition{Leader: replicas.NoLeader}}
 	case "tick":
 		d, _ := time.ParseDuration(s.words[1])
 		patient = d > 3*time.Second
@@ -124,7 +124,7 @@ func (m *referenceModel) converge(s *script, patient bool) {
 			if m.isDown[i+1] {
 				continue
 			}
-			r.Learn(now)
+			r.ApplyMetadata(now)
 			if leader := int(now.Leader); leader > 0 && !m.isDown[leader] && !m.isolated[[2]int{i + 1, leader}] && !m.isolated[[2]int{leader, i + 1}] {
 				r.Fetch(m.all[leader-1], 100)
 			}
@@ -138,14 +138,14 @@ func (m *referenceModel) converge(s *script, patient bool) {
 // state describes a replica as the brokers do, without its records.
 func (m *referenceModel) state(i int) string {
 	r := m.all[i]
-	does := fmt.Sprintf("follows %d", r.Knows.Leader)
+	does := fmt.Sprintf("follows %d", r.Metadata.Leader)
 	switch {
 	case m.isDown[i+1]:
 		return fmt.Sprintf("%d is down", i+1)
-	case r.Leads():
+	case r.IsLeader():
 		does = "leads"
-	case r.Knows.Leader == replicas.Nobody:
+	case r.Metadata.Leader == replicas.NoLeader:
 		does = "knows no leader"
 	}
-	return fmt.Sprintf("%d %s in epoch %d; stable %d of %d, high watermark %d;", i+1, does, r.Knows.LeaderEpoch, r.Stable, len(r.Log), r.HighWater)
+	return fmt.Sprintf("%d %s in epoch %d; stable %d of %d, high watermark %d;", i+1, does, r.Metadata.LeaderEpoch, r.DurableEnd, len(r.Log), r.HighWatermark)
 }

@@ -45,7 +45,7 @@ func (n *node) start(t *task.Task, address string) error {
 	if _, err := n.env.Network.Listen(address, connections, server.AcceptAt(0)).Wait(t); err != nil {
 		return err
 	}
-	directory, err := storage.Open(t, n.env, core.StorageOptions(core.Options{Settings: n.settings, Folder: "data", ClusterID: "story"}))
+	directory, err := storage.Open(t, n.env, core.StorageOptions(core.Options{Settings: n.settings, Dir: "data", ClusterID: "story"}))
 	if err != nil {
 		return err
 	}
@@ -83,14 +83,14 @@ func (n *node) replicaOptions(self int32) replica.Options {
 			}
 			return c
 		},
-		RulesOf: func(topic string) replica.Rules {
+		ProduceConfigOf: func(topic string) replica.ProduceConfig {
 			t := n.settingsOf(topic)
-			return replica.Rules{
+			return replica.ProduceConfig{
 				MessageBytesMax: t.Int("max.message.bytes"), SegmentBytesMax: t.Int("segment.bytes"), BeforeMax: 1 << 60, AfterMax: 1 << 60, AsProduced: true,
 			}
 		},
-		SlowedOf:   func(string) replica.Slowed { return replica.Slowed{} },
-		LeaderRate: func() int64 { return 1 << 60 }, FollowerRate: func() int64 { return 1 << 60 },
+		ThrottledReplicasOf: func(string) replica.ThrottledReplicas { return replica.ThrottledReplicas{} },
+		LeaderRate:          func() int64 { return 1 << 60 }, FollowerRate: func() int64 { return 1 << 60 },
 		RetentionInterval: s.Duration("log.retention.check.interval.ms"), RetentionDelay: s.Duration("log.initial.task.delay.ms"),
 		ProducerExpiration: func() time.Duration { return s.Duration("producer.id.expiration.ms") },
 		ProducerInterval:   s.Duration("producer.id.expiration.check.interval.ms"),

@@ -47,7 +47,7 @@ type Partition struct {
 	Topic string
 	ID    int32
 	Log   *storage.Log
-	Rules Rules // for produced batches
+	Rules ProduceConfig // for produced batches
 
 	manager            *Manager
 	traffic            *Traffic // of its topic
@@ -87,11 +87,11 @@ func (p *Partition) IsLeader() bool { return p.role == roleLeader }
 func (p *Partition) HighWatermark() record.Offset { return p.highWatermark }
 
 // VisibleEnd returns the end of what a consumer may be sent (rule S4).
-func (p *Partition) VisibleEnd() record.Offset { return min(p.highWatermark, p.Log.StableEnd()) }
+func (p *Partition) VisibleEnd() record.Offset { return min(p.highWatermark, p.Log.DurableEnd()) }
 
-// CommittedEnd returns the end of what a consumer of committed records may be sent: the last stable offset. Every transaction that began
+// LastStableOffset returns the end of what a consumer of committed records may be sent: the last stable offset. Every transaction that began
 // below it has ended.
-func (p *Partition) CommittedEnd() record.Offset { return p.Log.CommittedEnd(p.VisibleEnd()) }
+func (p *Partition) LastStableOffset() record.Offset { return p.Log.LastStableOffset(p.VisibleEnd()) }
 
 // EpochStart returns where the present leader epoch began. Below it the true high watermark may not be known yet.
 func (p *Partition) EpochStart() record.Offset { return p.epochStart }
@@ -100,7 +100,7 @@ func (p *Partition) EpochStart() record.Offset { return p.epochStart }
 // Errors: NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH.
 func (p *Partition) CheckLeader(epoch int32) error {
 	if epoch >= 0 && record.LeaderEpoch(epoch) < p.epoch {
-		p.manager.env.Probe.Sometimes(env.MarkEpochFenced)
+		p.manager.env.Probe.Sometimes(env.ProbeEpochFenced)
 		return protocol.ErrFencedLeaderEpoch
 	}
 	if epoch >= 0 && record.LeaderEpoch(epoch) > p.epoch {
@@ -149,7 +149,7 @@ func (p *Partition) Append(batch []byte, h record.Header, acks Acks) (Appended, 
 		return Appended{}, err
 	}
 	if duplicate != nil {
-		p.manager.env.Probe.Sometimes(env.MarkProduceDuplicate)
+		p.manager.env.Probe.Sometimes(env.ProbeProduceDuplicate)
 		return Appended{duplicate.Base, duplicate.End, true, duplicate.Timestamp}, nil
 	}
 	p.updateCaughtUpTimes()
@@ -173,25 +173,25 @@ func appendError(err error) error {
 	return fmt.Errorf("%w: %w", protocol.ErrKafkaStorageError, err)
 }
 
-// MayAppend says whether a batch of this size can be appended now with acks=all: in the same step it then is. Errors: as Append.
-func (p *Partition) MayAppend(bytes int) error {
+// CheckAppend says whether a batch of this size can be appended now with acks=all: in the same step it then is. Errors: as Append.
+func (p *Partition) CheckAppend(bytes int) error {
 	if p.role != roleLeader {
 		return protocol.ErrNotLeaderOrFollower
 	}
 	if len(p.isr) < p.effectiveMinISR() {
 		return protocol.ErrNotEnoughReplicas
 	}
-	return appendError(p.Log.MayAppend(bytes))
+	return appendError(p.Log.CheckCapacity(bytes))
 }
 
-// AwaitRoom has f called once, in a later step, when an append that was refused for want of room should be tried again.
-func (p *Partition) AwaitRoom(f func()) { p.manager.directory.AwaitRoom(f) }
+// AwaitJournalSpace has f called once, in a later step, when an append that was refused for want of room should be tried again.
+func (p *Partition) AwaitJournalSpace(f func()) { p.manager.directory.AwaitCapacity(f) }
 
 // Await ends the wait when the acknowledgement is due: at once, or when what it waits for has happened. Its error is
 // NOT_LEADER_OR_FOLLOWER when this broker stops leading before.
 func (p *Partition) Await(a Appended, acks Acks, w *Wait) {
 	queue := &p.durableWaits
-	reached := p.Log.StableEnd()
+	reached := p.Log.DurableEnd()
 	if acks == AcksAll {
 		queue, reached = &p.commitWaits, p.highWatermark
 	}
@@ -203,9 +203,9 @@ func (p *Partition) Await(a Appended, acks Acks, w *Wait) {
 		return
 	}
 	if a.Duplicate {
-		p.manager.env.Probe.Sometimes(env.MarkProduceDuplicateParked)
+		p.manager.env.Probe.Sometimes(env.ProbeProduceDuplicateParked)
 	}
-	p.manager.env.Probe.Sometimes(env.MarkProduceParked)
+	p.manager.env.Probe.Sometimes(env.ProbeProduceParked)
 	queue.add(w, a.End)
 }
 
@@ -237,8 +237,8 @@ func (p *Partition) markAppended() {
 func (p *Partition) onDurable() {
 	switch p.role {
 	case roleLeader:
-		if p.durableWaits.completeUpTo(p.Log.StableEnd()) {
-			p.manager.env.Probe.Sometimes(env.MarkProduceAnsweredAtStableEnd)
+		if p.durableWaits.completeUpTo(p.Log.DurableEnd()) {
+			p.manager.env.Probe.Sometimes(env.ProbeProduceCompletedAtDurableEnd)
 		}
 		p.advanceHighWatermark()
 		p.completeDeleteWaits()
@@ -255,7 +255,7 @@ func (p *Partition) advanceHighWatermark() {
 	if p.role != roleLeader || len(p.isr) < p.effectiveMinISR() {
 		return
 	}
-	least, isr := p.Log.StableEnd(), p.maximalISR()
+	least, isr := p.Log.DurableEnd(), p.maximalISR()
 	if mutant.On(mutant.WatermarkOfTooFew) {
 		isr = isr[1:]
 	}
@@ -278,13 +278,13 @@ func (p *Partition) advanceHighWatermark() {
 }
 
 func (p *Partition) setHighWatermark(to record.Offset) {
-	assert.That(to <= p.Log.StableEnd(), "the high watermark does not pass the stable end")
+	assert.That(to <= p.Log.DurableEnd(), "the high watermark does not pass the stable end")
 	p.highWatermark = to
-	p.Log.Settle(to)
+	p.Log.AdvanceHighWatermark(to)
 	if p.role == roleLeader {
 		p.commitWaits.completeUpTo(to)
 	}
-	p.visibilityWatchers.wakeWithProbe(p.manager.env.Probe, env.MarkFetchWokenByHighWatermark)
+	p.visibilityWatchers.wakeWithProbe(p.manager.env.Probe, env.ProbeFetchWokenByHighWatermark)
 }
 
 // FollowerFetched is told that a follower fetched from the offset: everything below it is stable there (rule S2), and so
@@ -294,7 +294,7 @@ func (p *Partition) FollowerFetched(id int32, durableEnd, durableStart record.Of
 	if f == nil || durableEnd > p.Log.End() {
 		return
 	}
-	p.manager.env.Probe.Sometimes(env.MarkFollowerFetched)
+	p.manager.env.Probe.Sometimes(env.ProbeFollowerFetched)
 	advanced := durableEnd > f.durableEnd
 	f.durableEnd, f.durableStart = durableEnd, durableStart
 	f.recordFetch(p.manager.env.Loop.Now(), durableEnd, p.Log.End())
@@ -309,8 +309,8 @@ func (p *Partition) FollowerFetched(id int32, durableEnd, durableStart record.Of
 	p.maybeVerifyISR()
 }
 
-// FollowerHolds returns where the follower's log starts and ends, as it last reported to this leader; the end is -1 if it did not.
-func (p *Partition) FollowerHolds(id int32) (start, end record.Offset) {
+// FollowerOffsets returns where the follower's log starts and ends, as it last reported to this leader; the end is -1 if it did not.
+func (p *Partition) FollowerOffsets(id int32) (start, end record.Offset) {
 	if f := p.followers.At(id); f != nil {
 		return f.durableStart, f.durableEnd
 	}
@@ -320,8 +320,8 @@ func (p *Partition) FollowerHolds(id int32) (start, end record.Offset) {
 // ISR returns the in-sync replicas as this broker knows them.
 func (p *Partition) ISR() []int32 { return p.isr }
 
-// InSync returns, of a leader, how many replicas are in sync, how many there are, and how many acks=all needs.
-func (p *Partition) InSync() (inSync, replicas, least int) {
+// ReplicaCounts returns, of a leader, how many replicas are in sync, how many there are, and how many acks=all needs.
+func (p *Partition) ReplicaCounts() (inSync, replicas, least int) {
 	return len(p.isr), len(p.replicas), p.effectiveMinISR()
 }
 
@@ -356,7 +356,7 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 	assert.That(epoch >= p.epoch, "leader epochs do not go back")
 	p.stopFollowing()
 	p.epoch, p.leader, p.diskFull = epoch, m.Leader, false
-	p.manager.env.Probe.Sometimes(env.MarkLeaderChanged)
+	p.manager.env.Probe.Sometimes(env.ProbeLeaderChanged)
 	switch {
 	case m.Leader == p.manager.self:
 		p.becomeLeader()
@@ -372,10 +372,10 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 	}
 	if was == roleLeader && p.role != roleLeader {
 		if p.durableWaits.hasWaits() || p.commitWaits.hasWaits() {
-			p.manager.env.Probe.Sometimes(env.MarkProduceLostLeader)
+			p.manager.env.Probe.Sometimes(env.ProbeProduceLostLeader)
 		}
 		if p.deleteWaits.hasWaits() {
-			p.manager.env.Probe.Sometimes(env.MarkDeletionLostLeader)
+			p.manager.env.Probe.Sometimes(env.ProbeDeletionLostLeader)
 		}
 		p.durableWaits.failAll(protocol.ErrNotLeaderOrFollower)
 		p.commitWaits.failAll(protocol.ErrNotLeaderOrFollower)
@@ -383,7 +383,7 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 	}
 	p.logRoleChange()
 	p.logISRChange(before)
-	p.visibilityWatchers.wakeWithProbe(p.manager.env.Probe, env.MarkFetchWokenByLeader)
+	p.visibilityWatchers.wakeWithProbe(p.manager.env.Probe, env.ProbeFetchWokenByLeader)
 	p.appendWatchers.wake()
 	p.manager.notifyLeaderChange(p)
 }

@@ -2,9 +2,9 @@ package replica
 
 import "barnabas/core/compress"
 
-// Rules are what a topic asks of the batches that clients produce to it, ready for the hot path: they are read from the
+// ProduceConfig are what a topic asks of the batches that clients produce to it, ready for the hot path: they are read from the
 // settings once, when the metadata changes.
-type Rules struct {
+type ProduceConfig struct {
 	MessageBytesMax int // max.message.bytes
 	SegmentBytesMax int // segment.bytes: a batch fits into a segment
 	KeyRequired     bool

@@ -13,7 +13,7 @@ import (
 
 // resetIfCorrupt empties the log if it is damaged, and this replica is not in sync.
 func (p *Partition) resetIfCorrupt() {
-	if p.manager.options.AlterPartition == nil || len(p.Log.Doubts()) == 0 || slices.Contains(p.isr, p.manager.self) {
+	if p.manager.options.AlterPartition == nil || len(p.Log.CorruptRanges()) == 0 || slices.Contains(p.isr, p.manager.self) {
 		return
 	}
 	p.manager.env.Talk.Say("replica of " + p.Log.Name + " is damaged, and is copied anew from its leader")
@@ -24,7 +24,7 @@ func (p *Partition) resetIfCorrupt() {
 // wantsToLeaveISR says whether the replica wants to be out of sync: to be copied anew, or because its disk has no room, and everybody would wait
 // for it. It stays while too few others are in sync: it may be needed, and most of what it has is good.
 func (p *Partition) wantsToLeaveISR() bool {
-	return (len(p.Log.Doubts()) > 0 || p.diskFull) && p.manager.options.AlterPartition != nil && slices.Contains(p.isr, p.manager.self) &&
+	return (len(p.Log.CorruptRanges()) > 0 || p.diskFull) && p.manager.options.AlterPartition != nil && slices.Contains(p.isr, p.manager.self) &&
 		len(p.isr) > p.effectiveMinISR() && p.highWatermark > p.Log.Start()
 }
 

@@ -151,9 +151,9 @@ func (s *script) execute() {
 	case "delete":
 		s.delete()
 	case "slow":
-		s.broker(1).machine.Disk.Limp(s.after(time.Hour), 1_000_000)
+		s.broker(1).machine.Disk.SlowDown(s.after(time.Hour), 1_000_000)
 	case "fast":
-		s.broker(1).machine.Disk.Limp(0, 1)
+		s.broker(1).machine.Disk.SlowDown(0, 1)
 	case "cut":
 		s.Network.Block(s.broker(1).machine.Node, s.broker(2).machine.Node)
 		s.Network.Block(s.broker(2).machine.Node, s.broker(1).machine.Node)
@@ -360,7 +360,7 @@ func (b *broker) state() string {
 	}
 	all := strings.Join(b.contents(p.Log), " ")
 	return strings.TrimSpace(fmt.Sprintf("%d %s in epoch %d; stable %d of %d, high watermark %d; epochs [%s]: %s",
-		b.id, does, epoch, p.Log.StableEnd(), p.Log.End(), p.HighWatermark(), strings.Join(epochs, " "), all))
+		b.id, does, epoch, p.Log.DurableEnd(), p.Log.End(), p.HighWatermark(), strings.Join(epochs, " "), all))
 }
 
 // contents reads the log, from disk what is not in memory.

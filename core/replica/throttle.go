@@ -7,9 +7,9 @@ import (
 	"barnabas/core/task"
 )
 
-// Slowed says which replicas of a topic are copied slowly while they are not in sync (KIP-73): those that are being moved, for instance, so
+// ThrottledReplicas says which replicas of a topic are copied slowly while they are not in sync (KIP-73): those that are being moved, for instance, so
 // that clients keep most of the network and the disks.
-type Slowed struct {
+type ThrottledReplicas struct {
 	Leaders   func(partition, broker int32) bool // leader.replication.throttled.replicas; nil: none
 	Followers func(partition, broker int32) bool // follower.replication.throttled.replicas; nil: none
 }
@@ -20,7 +20,7 @@ type replicaThrottle struct {
 	followers            func(partition, broker int32) bool // Slowed.Followers
 }
 
-func (p *Partition) setThrottle(s Slowed) {
+func (p *Partition) setThrottle(s ThrottledReplicas) {
 	self := p.manager.self
 	p.throttle = replicaThrottle{s.Leaders != nil && s.Leaders(p.ID, self), s.Followers != nil && s.Followers(p.ID, self), s.Followers}
 }
@@ -91,8 +91,8 @@ func (p *Partition) maxFetchBytes() int32 {
 	return int32(most)
 }
 
-// MayCopy returns how many bytes a follower may be sent now. It is 0 when too much was copied just before.
-func (p *Partition) MayCopy(follower int32) int {
+// ReplicationAllowance returns how many bytes a follower may be sent now. It is 0 when too much was copied just before.
+func (p *Partition) ReplicationAllowance(follower int32) int {
 	q := &p.manager.leaderQuota
 	switch {
 	case !p.throttle.asLeader || p.IsInSync(follower):
@@ -103,8 +103,8 @@ func (p *Partition) MayCopy(follower int32) int {
 	return q.maxBytes()
 }
 
-// CountCopied notes what a follower is sent.
-func (p *Partition) CountCopied(follower int32, bytes int) {
+// CountReplicated notes what a follower is sent.
+func (p *Partition) CountReplicated(follower int32, bytes int) {
 	if f := p.followers.At(follower); f != nil {
 		f.backlog.sent, f.backlog.sentAt = bytes, p.manager.env.Loop.Now()
 	}

@@ -9,7 +9,7 @@ import (
 // truncate removes the suffix of a follower's log that differs from its leader's.
 func (p *Partition) truncate(end record.Offset) {
 	p.fetchState.leaderHighWatermark = 0 // it was about another history
-	if committed := max(p.highWatermark, p.Log.KnownCommitted()); end < committed {
+	if committed := max(p.highWatermark, p.Log.KnownHighWatermark()); end < committed {
 		p.reportDataLoss(end, committed)
 	}
 	if end < p.Log.Start() {

@@ -91,7 +91,7 @@ func (m *Manager) TakeSummaries() (summaries []metadata.LogSummary) {
 			continue
 		}
 		p.verification.summaryDue = false
-		if p.Log.StableEnd() == p.Log.End() { // only durable records are reported (rule S1)
+		if p.Log.DurableEnd() == p.Log.End() { // only durable records are reported (rule S1)
 			summaries = append(summaries, p.summary())
 		}
 	}
@@ -101,7 +101,7 @@ func (m *Manager) TakeSummaries() (summaries []metadata.LogSummary) {
 func (p *Partition) summary() metadata.LogSummary {
 	s := metadata.LogSummary{
 		TopicID: p.Log.TopicID, Partition: p.ID, LeaderEpoch: int32(p.epoch),
-		Start: p.Log.Start(), End: p.Log.End(), Corrupt: len(p.Log.Doubts()) > 0,
+		Start: p.Log.Start(), End: p.Log.End(), Corrupt: len(p.Log.CorruptRanges()) > 0,
 	}
 	epochs := p.Log.Epochs().All()
 	for _, e := range epochs[max(len(epochs)-summaryEpochs, 0):] {

@@ -19,9 +19,9 @@ type Wait struct {
 // NewWait returns a wait that calls done when it ends, each time.
 func NewWait(done func(error)) *Wait { return &Wait{done: done} }
 
-// GiveUp forgets the wait: done is not called any more. Giving up a nil wait, or one that is over, does nothing. What was
+// Cancel forgets the wait: done is not called any more. Giving up a nil wait, or one that is over, does nothing. What was
 // given up must not wait again: it may still be in a queue.
-func (w *Wait) GiveUp() {
+func (w *Wait) Cancel() {
 	if w != nil {
 		w.active = false
 	}
@@ -82,18 +82,18 @@ func (w *Wait) finish(err error) {
 // everything, and parks anew if it must.
 type Watcher struct {
 	Notify   func()
-	Of       *Watchers // nil: it is alone
+	Of       *WatcherGroup // nil: it is alone
 	canceled bool
 }
 
-// Watchers are given up together.
-type Watchers struct{ canceled bool }
+// WatcherGroup are given up together.
+type WatcherGroup struct{ canceled bool }
 
-// GiveUp has none of them notified again.
-func (w *Watchers) GiveUp() { w.canceled = true }
+// Cancel has none of them notified again.
+func (w *WatcherGroup) Cancel() { w.canceled = true }
 
-// GiveUp has the watcher never notified again. Giving up a nil watcher does nothing.
-func (w *Watcher) GiveUp() {
+// Cancel has the watcher never notified again. Giving up a nil watcher does nothing.
+func (w *Watcher) Cancel() {
 	if w != nil {
 		w.canceled = true
 	}
@@ -120,7 +120,7 @@ func (w *watcherList) add(x *Watcher) {
 }
 
 // wakeWithProbe notifies everybody on the list for a reason that a campaign wants to see.
-func (w *watcherList) wakeWithProbe(probe env.Probe, reason env.Mark) {
+func (w *watcherList) wakeWithProbe(probe env.Probe, reason env.CoverageProbe) {
 	if len(w.list) > 0 {
 		probe.Sometimes(reason)
 		w.wake()

@@ -127,15 +127,15 @@ func (a ACL) String() string {
 	if a.Permission == Deny {
 		may = "may not"
 	}
-	text := fmt.Sprintf("%q %s %s %s", a.Principal.String(), may, a.Operation, a.Of())
+	text := fmt.Sprintf("%q %s %s %s", a.Principal.String(), may, a.Operation, a.DescribeResource())
 	if a.Host != Wildcard {
 		text += fmt.Sprintf(" from %q", a.Host)
 	}
 	return text
 }
 
-// Of says what the rule is about.
-func (a ACL) Of() string {
+// DescribeResource says what the rule is about.
+func (a ACL) DescribeResource() string {
 	switch {
 	case a.Resource == ResourceCluster:
 		return "the cluster"

@@ -22,8 +22,8 @@ func (f *Filter) IsKnown() bool {
 	return f.Resource.IsKnown() && f.Pattern.IsKnown() && f.Operation.IsKnown() && f.Permission.IsKnown()
 }
 
-// Finds says whether the filter finds the rule.
-func (f *Filter) Finds(a *ACL) bool {
+// Matches says whether the filter finds the rule.
+func (f *Filter) Matches(a *ACL) bool {
 	return (f.Resource == ResourceAny || f.Resource == a.Resource) &&
 		(f.Operation == OperationAny || f.Operation == a.Operation) &&
 		(f.Permission == PermissionAny || f.Permission == a.Permission) &&

@@ -94,8 +94,8 @@ func (r *Rules) Has(a ACL) bool {
 	return slices.Contains(r.byResourceAndPrincipal[principalKey{a.resourceKey(), a.Principal}], a)
 }
 
-// Named returns how many rules name exactly this thing.
-func (r *Rules) Named(kind Resource, name string) int {
+// CountLiteral returns how many rules name exactly this thing.
+func (r *Rules) CountLiteral(kind Resource, name string) int {
 	return r.countByResource[resourceKey{kind, false, name}]
 }
 

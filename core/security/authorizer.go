@@ -2,33 +2,33 @@ package security
 
 import "barnabas/core/mutant"
 
-// Verdict is whether something is allowed, and why.
-type Verdict struct {
+// Decision is whether something is allowed, and why.
+type Decision struct {
 	Allowed bool
-	Why     Why
+	Reason  Reason
 	Rule    ACL // that decides, if one does
 }
 
-// Why says what decided.
-type Why uint8
+// Reason says what decided.
+type Reason uint8
 
 // What decides.
 const (
-	ByRule     Why = iota
-	BySuper        // super users may do everything
-	ByNoRule       // there is no rule about the thing, for anybody: a setting says what holds then
-	ByNoneOfIt     // there are rules about the thing, and none allows this
+	ByRule           Reason = iota
+	BySuperUser             // super users may do everything
+	ByNoRule                // there is no rule about the thing, for anybody: a setting says what holds then
+	ByNoMatchingRule        // there are rules about the thing, and none allows this
 )
 
 // Authorizer decides what clients may do, as Kafka's StandardAuthorizer does.
 type Authorizer struct {
 	SuperUsers []Principal
-	// IsOpen allows everything to everybody where no rule is about a thing.
-	IsOpen bool
+	// AllowIfNoACL allows everything to everybody where no rule is about a thing.
+	AllowIfNoACL bool
 }
 
-// IsSuper says whether the principal may do everything.
-func (a *Authorizer) IsSuper(p Principal) bool {
+// IsSuperUser says whether the principal may do everything.
+func (a *Authorizer) IsSuperUser(p Principal) bool {
 	for _, super := range a.SuperUsers {
 		if super == p {
 			return true
@@ -39,18 +39,18 @@ func (a *Authorizer) IsSuper(p Principal) bool {
 
 var anyUser = Principal{UserType, Wildcard}
 
-// Decide says whether a client may do something to a thing. A rule that denies wins, however general it is.
-func (a *Authorizer) Decide(rules *Rules, who *Client, o Operation, kind Resource, name string) Verdict {
-	if a.IsSuper(who.Principal) {
-		return Verdict{Allowed: true, Why: BySuper}
+// Authorize says whether a client may do something to a thing. A rule that denies wins, however general it is.
+func (a *Authorizer) Authorize(rules *Rules, who *Client, o Operation, kind Resource, name string) Decision {
+	if a.IsSuperUser(who.Principal) {
+		return Decision{Allowed: true, Reason: BySuperUser}
 	}
-	v := Verdict{Allowed: a.IsOpen, Why: ByNoRule}
+	v := Decision{Allowed: a.AllowIfNoACL, Reason: ByNoRule}
 	rules.forEachMatchingKey(kind, name, func(on resourceKey) bool {
 		if rules.countByResource[on] == 0 {
 			return true
 		}
-		if v.Why == ByNoRule {
-			v = Verdict{Why: ByNoneOfIt}
+		if v.Reason == ByNoRule {
+			v = Decision{Reason: ByNoMatchingRule}
 		}
 		for _, p := range [...]Principal{who.Principal, anyUser} {
 			for _, rule := range rules.byResourceAndPrincipal[principalKey{on, p}] {
@@ -60,10 +60,10 @@ func (a *Authorizer) Decide(rules *Rules, who *Client, o Operation, kind Resourc
 				switch {
 				case !rule.appliesTo(who, o):
 				case rule.Permission == Deny:
-					v = Verdict{Why: ByRule, Rule: rule}
+					v = Decision{Reason: ByRule, Rule: rule}
 					return false
 				case rule.Permission == Allow && !v.Allowed:
-					v = Verdict{Allowed: true, Why: ByRule, Rule: rule}
+					v = Decision{Allowed: true, Reason: ByRule, Rule: rule}
 				}
 			}
 		}
@@ -75,10 +75,10 @@ func (a *Authorizer) Decide(rules *Rules, who *Client, o Operation, kind Resourc
 // anyResourceName is the name that Kafka asks for first when a client wants to do something to any thing of a kind.
 const anyResourceName = "hardcode"
 
-// DecideAny says whether there may be a thing of the kind to which the client may do it: one is allowed, and nothing denies all that the rule
+// AuthorizeByResourceType says whether there may be a thing of the kind to which the client may do it: one is allowed, and nothing denies all that the rule
 // allows.
-func (a *Authorizer) DecideAny(rules *Rules, who *Client, o Operation, kind Resource) bool {
-	if a.Decide(rules, who, o, kind, anyResourceName).Allowed {
+func (a *Authorizer) AuthorizeByResourceType(rules *Rules, who *Client, o Operation, kind Resource) bool {
+	if a.Authorize(rules, who, o, kind, anyResourceName).Allowed {
 		return true
 	}
 	if rules.denies(who, o, resourceKey{kind, false, Wildcard}) {

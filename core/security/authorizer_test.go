@@ -81,11 +81,11 @@ func TestRulesDecideAsKafkas(t *testing.T) {
 			rules.Add(r)
 		}
 		a, who := security.Authorizer{SuperUsers: []security.Principal{security.User("root")}}, security.Client{Principal: security.User("a"), Host: c.host}
-		if got := a.Decide(&rules, &who, c.o, security.ResourceTopic, c.name); got.Allowed != c.want {
+		if got := a.Authorize(&rules, &who, c.o, security.ResourceTopic, c.name); got.Allowed != c.want {
 			t.Errorf("%s: %+v, want %t", c.about, got, c.want)
 		}
 		who.Principal = security.User("root")
-		if !a.Decide(&rules, &who, c.o, security.ResourceTopic, c.name).Allowed {
+		if !a.Authorize(&rules, &who, c.o, security.ResourceTopic, c.name).Allowed {
 			t.Errorf("%s: a super user is refused", c.about)
 		}
 	}
@@ -93,10 +93,10 @@ func TestRulesDecideAsKafkas(t *testing.T) {
 
 // A thing that no rule names is open if a setting says so, until the first rule names it, for whomever that is.
 func TestTheFirstRuleShutsOutAllOthers(t *testing.T) {
-	a, who := security.Authorizer{IsOpen: true}, security.Client{Principal: security.User("a")}
+	a, who := security.Authorizer{AllowIfNoACL: true}, security.Client{Principal: security.User("a")}
 	var rules security.Rules
 	may := func() bool {
-		return a.Decide(&rules, &who, security.OperationRead, security.ResourceTopic, "orders").Allowed
+		return a.Authorize(&rules, &who, security.OperationRead, security.ResourceTopic, "orders").Allowed
 	}
 	rules.Add(topicACL(security.Allow, "b", security.OperationRead, security.PatternLiteral, "others"))
 	if !may() {
@@ -155,11 +155,11 @@ func TestTheIndexMissesNoRule(t *testing.T) {
 		if index.Len() != len(all) {
 			t.Fatalf("%d rules, want %d", index.Len(), len(all))
 		}
-		a := security.Authorizer{IsOpen: rapid.Bool().Draw(t, "open")}
+		a := security.Authorizer{AllowIfNoACL: rapid.Bool().Draw(t, "open")}
 		for _, who := range []security.Client{{Principal: security.User("a"), Host: "10.0.0.1"}, {Principal: security.User("b"), Host: "10.0.0.2"}} {
 			for _, topic := range []string{"o", "or", "orders", "ox", "y"} {
 				for _, o := range []security.Operation{security.OperationRead, security.OperationWrite, security.OperationDescribe} {
-					if got, want := a.Decide(&index, &who, o, security.ResourceTopic, topic).Allowed, referenceAuthorize(all, a.IsOpen, who, o, topic); got != want {
+					if got, want := a.Authorize(&index, &who, o, security.ResourceTopic, topic).Allowed, referenceAuthorize(all, a.AllowIfNoACL, who, o, topic); got != want {
 						t.Fatal(fmt.Sprintf("%v %s %s: %t, want %t, by %v", who, o, topic, got, want, all))
 					}
 				}
@@ -193,7 +193,7 @@ func TestWhoMayWriteToAnyTopic(t *testing.T) {
 			rules.Add(r)
 		}
 		a, who := security.Authorizer{}, security.Client{Principal: security.User("a")}
-		if got := a.DecideAny(&rules, &who, security.OperationWrite, security.ResourceTopic); got != c.want {
+		if got := a.AuthorizeByResourceType(&rules, &who, security.OperationWrite, security.ResourceTopic); got != c.want {
 			t.Errorf("case %d: %t, want %t", i, got, c.want)
 		}
 	}

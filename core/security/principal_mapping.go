@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// Mapping says what a client is called that shows a certificate, by the subject of that: the rules of ssl.principal.mapping.rules. They are
+// PrincipalMapper says what a client is called that shows a certificate, by the subject of that: the rules of ssl.principal.mapping.rules. They are
 // Kafka's, as Java applies them.
 //
 //	RULE:^CN=(.*?),OU=Sales.*$/$1/L,DEFAULT
 //
 // The first rule that matches the whole subject counts. $1 is what the first brackets enclose, L and U make letters small or large. DEFAULT is
 // the subject itself.
-type Mapping struct{ rules []mappingRule }
+type PrincipalMapper struct{ rules []mappingRule }
 
 // mappingRule is one of them. The zero value is DEFAULT.
 type mappingRule struct {
@@ -24,9 +24,9 @@ type mappingRule struct {
 	caseFlag        byte // L, U or 0
 }
 
-// ReadMapping reads the rules. Errors: a rule that can't be read, or has a regular expression that only Java knows.
-func ReadMapping(text string) (*Mapping, error) {
-	m := &Mapping{}
+// ParsePrincipalMapper reads the rules. Errors: a rule that can't be read, or has a regular expression that only Java knows.
+func ParsePrincipalMapper(text string) (*PrincipalMapper, error) {
+	m := &PrincipalMapper{}
 	for rest := strings.TrimSpace(text); rest != ""; {
 		var r *mappingRule
 		var err error
@@ -93,7 +93,7 @@ func cutSlash(text string) (before, after string, found bool) {
 var ErrNoRule = errors.New("none of ssl.principal.mapping.rules is for the certificate's subject")
 
 // Name returns what a client with the subject is called.
-func (m *Mapping) Name(subject string) (string, error) {
+func (m *PrincipalMapper) Name(subject string) (string, error) {
 	for i := range m.rules {
 		if name, ok := m.rules[i].apply(subject); ok {
 			return name, nil

@@ -22,7 +22,7 @@ func TestMappingNamesClientsAsKafkaDoes(t *testing.T) {
 		{"RULE:^CN=(.*?),OU=Nobody.*$/$1/", duke, ErrNoRule.Error()},
 		{"RULE:CN=Du/$1/", duke, ErrNoRule.Error()}, // of the whole subject only
 	} {
-		m, err := ReadMapping(c.rules)
+		m, err := ParsePrincipalMapper(c.rules)
 		if err != nil {
 			t.Fatalf("%s: %v", c.rules, err)
 		}
@@ -35,7 +35,7 @@ func TestMappingNamesClientsAsKafkaDoes(t *testing.T) {
 		}
 	}
 	for _, rules := range []string{"default", "RULE:a", "RULE:a/b", "RULE:(?=a)/b/", "RULE:a/b/X", "RULE:a/b/L DEFAULT"} {
-		if _, err := ReadMapping(rules); err == nil || strings.Contains(err.Error(), "\n") {
+		if _, err := ParsePrincipalMapper(rules); err == nil || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%s is taken, or has no clear error: %v", rules, err)
 		}
 	}

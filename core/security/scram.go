@@ -100,7 +100,7 @@ func (s Scram) Decoy(secret []byte, name string) Credential {
 // SaltBytes is how long the salts are that we make.
 const SaltBytes = 24
 
-// Fits says whether a salted password is the one that the credential was made of.
-func (s Scram) Fits(c Credential, salted []byte) bool {
+// Verify says whether a salted password is the one that the credential was made of.
+func (s Scram) Verify(c Credential, salted []byte) bool {
 	return hmac.Equal(s.Credential(salted, nil, 0).StoredKey, c.StoredKey)
 }

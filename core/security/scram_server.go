@@ -10,8 +10,8 @@ import (
 	"barnabas/core/mutant"
 )
 
-// ErrRefused is the only answer to who does not prove who he is: nobody learns from it which users there are.
-var ErrRefused = errors.New("wrong user name or password")
+// ErrAuthenticationFailed is the only answer to who does not prove who he is: nobody learns from it which users there are.
+var ErrAuthenticationFailed = errors.New("wrong user name or password")
 
 // ScramServer is the broker's side of one login: Begin, Challenge, Finish.
 type ScramServer struct {
@@ -108,14 +108,14 @@ func (s *ScramServer) Finish(message []byte) ([]byte, error) {
 	authMessage := s.clientFirstBare + "," + s.serverFirst + "," + text[:at]
 	signature := s.mechanism.mac(s.credential.StoredKey, authMessage)
 	if len(proof) != len(signature) {
-		return nil, ErrRefused
+		return nil, ErrAuthenticationFailed
 	}
 	isValid := hmac.Equal(s.mechanism.digest(xor(proof, signature)), s.credential.StoredKey)
 	if mutant.On(mutant.ProofNotChecked) {
 		isValid = true
 	}
 	if !isValid {
-		return nil, ErrRefused
+		return nil, ErrAuthenticationFailed
 	}
 	return []byte("v=" + base64.StdEncoding.EncodeToString(s.mechanism.mac(s.credential.ServerKey, authMessage))), nil
 }

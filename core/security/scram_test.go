@@ -79,7 +79,7 @@ func TestClientsOfOthersLogIn(t *testing.T) {
 				}
 				answer, err := server.Finish([]byte(last))
 				if password != p[1] {
-					if !errors.Is(err, security.ErrRefused) {
+					if !errors.Is(err, security.ErrAuthenticationFailed) {
 						t.Errorf("%v, %q: a wrong password gives %v", kind, p[0], err)
 					}
 					continue
@@ -195,7 +195,7 @@ func TestADecoyLooksLikeAUser(t *testing.T) {
 		if fmt.Sprint(d) != fmt.Sprint(again) || string(d.Salt) == string(other.Salt) || len(d.Salt) != security.SaltBytes {
 			t.Errorf("%v: %v, %v, %v", kind, d, again, other)
 		}
-		if kind.Fits(d, kind.Salt("", d.Salt, d.Iterations)) {
+		if kind.Verify(d, kind.Salt("", d.Salt, d.Iterations)) {
 			t.Errorf("%v: a password fits a decoy", kind)
 		}
 	}

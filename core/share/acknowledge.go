@@ -9,20 +9,20 @@ import (
 	"barnabas/core/task"
 )
 
-// Ack is what a member says of records. The numbers are Kafka's.
-type Ack int8
+// AckType is what a member says of records. The numbers are Kafka's.
+type AckType int8
 
 // What a member may say.
 const (
-	Gap     Ack = iota // there is no record at this offset
-	Accept             // it is done
-	Release            // somebody should try again
-	Reject             // nobody should
-	Renew              // it takes longer
+	Gap     AckType = iota // there is no record at this offset
+	Accept                 // it is done
+	Release                // somebody should try again
+	Reject                 // nobody should
+	Renew                  // it takes longer
 )
 
-// Acks is what a member says of a range of records: the same of all, or of each what stands at its place.
-type Acks struct {
+// AckBatch is what a member says of a range of records: the same of all, or of each what stands at its place.
+type AckBatch struct {
 	First, Last record.Offset
 	Types       []int8
 }
@@ -30,18 +30,18 @@ type Acks struct {
 // ackRange is records of which a member says the same.
 type ackRange struct {
 	first, last record.Offset
-	ack         Ack
+	ack         AckType
 }
 
 // Acknowledge does what a member says, or nothing. It counts when so many changes are written as it returns. What lies below the start is done,
 // and may be said again. Errors: INVALID_REQUEST; INVALID_RECORD_STATE if a record is not locked for the member.
-func (p *Partition) Acknowledge(h *Holder, now task.Instant, o *Settings, all []Acks) (changes uint64, err error) {
+func (p *Partition) Acknowledge(h *Holder, now task.Instant, o *Config, all []AckBatch) (changes uint64, err error) {
 	runs, err := p.ackRanges(all)
 	if err != nil {
 		return 0, err
 	}
 	for _, r := range runs {
-		if r.ack == Renew && !o.Renews {
+		if r.ack == Renew && !o.RenewEnabled {
 			return 0, fmt.Errorf("%w: the group does not let members renew locks", protocol.ErrInvalidRecordState)
 		}
 		for i := p.findSpan(r.first); i < len(p.spans) && p.spans[i].First <= r.last; i++ {
@@ -65,25 +65,25 @@ func (p *Partition) Acknowledge(h *Holder, now task.Instant, o *Settings, all []
 	return p.version, nil
 }
 
-func (p *Partition) acknowledge(s *span, a Ack, now task.Instant, o *Settings) {
+func (p *Partition) acknowledge(s *span, a AckType, now task.Instant, o *Config) {
 	switch a {
 	case Accept:
 		p.setState(s, Acknowledged)
 	case Gap:
 		p.setState(s, Archived)
 	case Reject:
-		p.Refused += int64(s.Last-s.First) + 1
+		p.Rejected += int64(s.Last-s.First) + 1
 		s.releaseReason, s.lastHolder = Rejected, s.holder
 		p.archive(s, o)
 	case Release:
 		p.release(s, Released, now, o)
 	case Renew:
-		s.deadline, s.renewals = now.Add(o.Lock), s.renewals+1
+		s.deadline, s.renewals = now.Add(o.LockDuration), s.renewals+1
 	}
 }
 
 // CheckAcks validates acknowledgement batches without regard to any state. Errors: INVALID_REQUEST.
-func CheckAcks(all []Acks) error {
+func CheckAcks(all []AckBatch) error {
 	before := record.Offset(-1)
 	for _, a := range all {
 		switch {
@@ -103,7 +103,7 @@ func CheckAcks(all []Acks) error {
 }
 
 // ackRanges checks what a member says, and leaves out what lies below the start.
-func (p *Partition) ackRanges(all []Acks) (runs []ackRange, err error) {
+func (p *Partition) ackRanges(all []AckBatch) (runs []ackRange, err error) {
 	if err := CheckAcks(all); err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func (p *Partition) ackRanges(all []Acks) (runs []ackRange, err error) {
 			return nil, fmt.Errorf("%w: offset %d was not given out", protocol.ErrInvalidRequest, a.Last)
 		}
 		for i, t := range a.Types {
-			r := ackRange{a.First + record.Offset(i), a.First + record.Offset(i), Ack(t)}
+			r := ackRange{a.First + record.Offset(i), a.First + record.Offset(i), AckType(t)}
 			if len(a.Types) == 1 {
 				r.last = a.Last
 			}

@@ -6,22 +6,22 @@ import (
 	"barnabas/core/task"
 )
 
-// Piece is a batch of the log.
-type Piece struct {
+// LogBatch is a batch of the log.
+type LogBatch struct {
 	First, Last record.Offset
-	Void        bool // there is nothing in it for consumers
+	Skip        bool // there is nothing in it for consumers
 }
 
-// Given is records that a member has got.
-type Given struct {
-	First, Last record.Offset
-	Count       int16 // how often they were given out, with this time
+// AcquiredRange is records that a member has got.
+type AcquiredRange struct {
+	First, Last   record.Offset
+	DeliveryCount int16 // how often they were given out, with this time
 }
 
-// Next returns the offset from which on records should be read: of the first that came back, or else of the first that was never given out.
+// NextFetchOffset returns the offset from which on records should be read: of the first that came back, or else of the first that was never given out.
 // There is none while members have as many records as the group allows, or while nobody knows whether the last write counts: the work would
 // be done again by others.
-func (p *Partition) Next(now task.Instant, o *Settings) (at record.Offset, has bool) {
+func (p *Partition) NextFetchOffset(now task.Instant, o *Config) (at record.Offset, has bool) {
 	if p.persistedVersion < p.startVersion || p.pendingWrite != nil && now.Sub(p.pendingWrite.Since) > writeOverdueAfter {
 		return 0, false
 	}
@@ -39,7 +39,7 @@ func (p *Partition) Next(now task.Instant, o *Settings) (at record.Offset, has b
 			waiting = i
 		}
 	}
-	if p.inFlight < int64(o.LocksMax) {
+	if p.inFlight < int64(o.MaxRecordLocks) {
 		return p.end, true
 	}
 	if waiting < 0 {
@@ -50,22 +50,22 @@ func (p *Partition) Next(now task.Instant, o *Settings) (at record.Offset, has b
 }
 
 // archiveExhausted gives up the available records that have no try left: the last leader had given them up, or the group has allowed more tries.
-func (p *Partition) archiveExhausted(o *Settings) {
-	before := p.GaveUp
+func (p *Partition) archiveExhausted(o *Config) {
+	before := p.Exhausted
 	for i := range p.spans {
-		if s := &p.spans[i]; s.State == Available && s.Count >= o.TriesMax {
-			p.GaveUp += int64(s.Last-s.First) + 1
+		if s := &p.spans[i]; s.State == Available && s.DeliveryCount >= o.DeliveryLimit {
+			p.Exhausted += int64(s.Last-s.First) + 1
 			p.archive(s, o)
 		}
 	}
-	if p.GaveUp > before {
+	if p.Exhausted > before {
 		p.compact()
 	}
 }
 
 // Acquire locks records for a member that are available and were read, which begin at an offset that Next returned in this step. The member gets
 // most of them at most, and leaves their part to others that wait. Offsets that the log does not have any more are done.
-func (p *Partition) Acquire(h *Holder, now task.Instant, o *Settings, from record.Offset, batches []Piece, maxRecords, waiting int) []Given {
+func (p *Partition) Acquire(h *Holder, now task.Instant, o *Config, from record.Offset, batches []LogBatch, maxRecords, waiting int) []AcquiredRange {
 	t := acquisition{Partition: p, holder: h, now: now, config: o, maxRecords: maxRecords}
 	if waiting > 0 {
 		n := p.countAvailable(now, o, from, batches)
@@ -78,7 +78,7 @@ func (p *Partition) Acquire(h *Holder, now task.Instant, o *Settings, from recor
 			p.archiveGap(at, r.First-1)
 		}
 		first := max(r.First, at)
-		if at = r.Last + 1; r.Void {
+		if at = r.Last + 1; r.Skip {
 			p.archiveGap(first, r.Last)
 		} else if !t.acquireRange(first, r.Last) {
 			break
@@ -89,10 +89,10 @@ func (p *Partition) Acquire(h *Holder, now task.Instant, o *Settings, from recor
 }
 
 // countAvailable counts what could be acquired of the batches.
-func (p *Partition) countAvailable(now task.Instant, o *Settings, from record.Offset, batches []Piece) (n int) {
+func (p *Partition) countAvailable(now task.Instant, o *Config, from record.Offset, batches []LogBatch) (n int) {
 	fresh := record.Offset(0)
 	for _, r := range batches {
-		if r.Void {
+		if r.Skip {
 			continue
 		}
 		first := max(r.First, from)
@@ -103,7 +103,7 @@ func (p *Partition) countAvailable(now task.Instant, o *Settings, from record.Of
 		}
 		fresh += max(0, r.Last-max(first, p.end)+1)
 	}
-	return n + int(min(int64(fresh), int64(o.LocksMax)-p.inFlight))
+	return n + int(min(int64(fresh), int64(o.MaxRecordLocks)-p.inFlight))
 }
 
 // archiveGap has offsets be done that the log does not have, or that hold nothing for consumers.
@@ -115,7 +115,7 @@ func (p *Partition) archiveGap(first, last record.Offset) {
 		}
 	}
 	if last >= p.end {
-		p.appendSpan(Batch{First: p.end, Last: last, State: Archived}).isDirty = true
+		p.appendSpan(StateBatch{First: p.end, Last: last, State: Archived}).isDirty = true
 		p.version++
 	}
 }
@@ -125,11 +125,11 @@ type acquisition struct {
 	*Partition
 	holder     *Holder
 	now        task.Instant
-	config     *Settings
+	config     *Config
 	maxRecords int
 	limit      int // as of the records so far: with one that has failed fewer go together
 	count      int
-	acquired   []Given
+	acquired   []AcquiredRange
 }
 
 // acquireRange locks what is available of a batch, and says whether there may be more.
@@ -140,10 +140,10 @@ func (t *acquisition) acquireRange(first, last record.Offset) bool {
 		if mutant.On(mutant.QueueTakenTwice) && s.State == Acquired {
 			isFree = true
 		}
-		if !isFree || s.Count >= t.config.TriesMax {
+		if !isFree || s.DeliveryCount >= t.config.DeliveryLimit {
 			continue
 		}
-		t.limit = min(t.limit, t.config.batchLimit(s.Count, t.maxRecords))
+		t.limit = min(t.limit, t.config.batchLimit(s.DeliveryCount, t.maxRecords))
 		if t.count >= t.limit {
 			return false
 		}
@@ -153,20 +153,20 @@ func (t *acquisition) acquireRange(first, last record.Offset) bool {
 	if last < t.end {
 		return true
 	}
-	room := min(int64(t.limit-t.count), int64(t.config.LocksMax)-t.inFlight, int64(last-t.end)+1)
+	room := min(int64(t.limit-t.count), int64(t.config.MaxRecordLocks)-t.inFlight, int64(last-t.end)+1)
 	if room > 0 {
-		t.lock(t.appendSpan(Batch{First: t.end, Last: t.end + record.Offset(room) - 1}))
+		t.lock(t.appendSpan(StateBatch{First: t.end, Last: t.end + record.Offset(room) - 1}))
 	}
 	return last < t.end
 }
 
 func (t *acquisition) lock(s *span) {
-	s.State, s.Count, s.holder = Acquired, s.Count+1, t.holder
-	s.acquiredAt, s.deadline, s.renewals = t.now, t.now.Add(t.config.Lock), 0
+	s.State, s.DeliveryCount, s.holder = Acquired, s.DeliveryCount+1, t.holder
+	s.acquiredAt, s.deadline, s.renewals = t.now, t.now.Add(t.config.LockDuration), 0
 	t.count += int(s.Last-s.First) + 1
-	if n := len(t.acquired); n > 0 && t.acquired[n-1].Last+1 == s.First && t.acquired[n-1].Count == s.Count {
+	if n := len(t.acquired); n > 0 && t.acquired[n-1].Last+1 == s.First && t.acquired[n-1].DeliveryCount == s.DeliveryCount {
 		t.acquired[n-1].Last = s.Last
 		return
 	}
-	t.acquired = append(t.acquired, Given{s.First, s.Last, s.Count})
+	t.acquired = append(t.acquired, AcquiredRange{s.First, s.Last, s.DeliveryCount})
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // Replay applies a batch of the log. Kafka compresses them if share.coordinator.state.topic.compression.codec says so.
-func (s *States) Replay(batch []byte) error {
+func (s *Coordinator) Replay(batch []byte) error {
 	h, err := record.Check(batch)
 	if err != nil {
 		return err
@@ -19,7 +19,7 @@ func (s *States) Replay(batch []byte) error {
 	if h.Attributes.IsControl() || h.Count == 0 {
 		return nil
 	}
-	records, err := compress.Opened(h.Attributes.Codec(), batch[record.HeaderBytes:h.Length])
+	records, err := compress.Decompress(h.Attributes.Codec(), batch[record.HeaderBytes:h.Length])
 	if err != nil {
 		return err
 	}
@@ -38,7 +38,7 @@ func (s *States) Replay(batch []byte) error {
 }
 
 // apply makes the state what a record says.
-func (s *States) apply(at record.Offset, key, value []byte) error {
+func (s *Coordinator) apply(at record.Offset, key, value []byte) error {
 	decoded, err := protocol.ShareGroupState.DecodeKey(key)
 	if err != nil {
 		return err
@@ -71,18 +71,18 @@ func (s *States) apply(at record.Offset, key, value []byte) error {
 // storedArchiving is what newer versions of Kafka call a record that is on its way to a dead-letter topic. It goes there again, or nowhere.
 const storedArchiving = 3
 
-func batchFromRecord(first, last int64, state int8, count int16) Batch {
+func batchFromRecord(first, last int64, state int8, count int16) StateBatch {
 	if state == storedArchiving {
 		state = int8(Available)
 	}
-	return Batch{record.Offset(first), record.Offset(last), Delivery(state), count}
+	return StateBatch{record.Offset(first), record.Offset(last), DeliveryState(state), count}
 }
 
-func (s *States) applySnapshot(at record.Offset, key Key, v *protocol.ShareSnapshotValue) error {
+func (s *Coordinator) applySnapshot(at record.Offset, key Key, v *protocol.ShareSnapshotValue) error {
 	k := &stateEntry{
 		key: key, snapshotEpoch: v.SnapshotEpoch, createTimestamp: v.CreateTimestamp, writeTimestamp: v.WriteTimestamp, snapshotOffset: at,
 		changesAtSnapshot: s.changes,
-		State:             State{Epoch: v.StateEpoch, LeaderEpoch: v.LeaderEpoch, Start: record.Offset(v.StartOffset), Done: v.DeliveryCompleteCount},
+		State:             State{Epoch: v.StateEpoch, LeaderEpoch: v.LeaderEpoch, Start: record.Offset(v.StartOffset), CompleteCount: v.DeliveryCompleteCount},
 	}
 	for _, b := range v.StateBatches {
 		k.Batches = append(k.Batches, batchFromRecord(b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount))
@@ -96,12 +96,12 @@ func (s *States) applySnapshot(at record.Offset, key Key, v *protocol.ShareSnaps
 }
 
 // applyUpdate applies a change. Those before the state's first snapshot, which may have been pruned, are part of that.
-func (s *States) applyUpdate(key Key, v *protocol.ShareUpdateValue) error {
+func (s *Coordinator) applyUpdate(key Key, v *protocol.ShareUpdateValue) error {
 	k := s.byKey.At(key.String())
 	if k == nil {
 		return nil
 	}
-	update := State{LeaderEpoch: v.LeaderEpoch, Start: record.Offset(v.StartOffset), Done: v.DeliveryCompleteCount}
+	update := State{LeaderEpoch: v.LeaderEpoch, Start: record.Offset(v.StartOffset), CompleteCount: v.DeliveryCompleteCount}
 	for _, b := range v.StateBatches {
 		update.Batches = append(update.Batches, batchFromRecord(b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount))
 	}
@@ -115,13 +115,13 @@ func (s *States) applyUpdate(key Key, v *protocol.ShareUpdateValue) error {
 }
 
 // DropDeleted has the states go whose topics are gone: they would keep the log from being pruned for ever.
-func (s *States) DropDeleted() { s.host.At(s.host.Now(), s.removeDeletedTopics) }
+func (s *Coordinator) DropDeleted() { s.host.At(s.host.Now(), s.removeDeletedTopics) }
 
-func (s *States) removeDeletedTopics() {
+func (s *Coordinator) removeDeletedTopics() {
 	left := maxCleanupBytes
 	for _, name := range slices.Clone(s.byKey.Keys()) {
 		k := s.byKey.At(name)
-		if s.options.Exists(k.key.Topic) {
+		if s.options.TopicExists(k.key.Topic) {
 			continue
 		}
 		if left <= 0 {
@@ -133,17 +133,19 @@ func (s *States) removeDeletedTopics() {
 	}
 }
 
-func (s *States) scheduleCleanup(after time.Duration) { s.host.At(s.host.Now().Add(after), s.cleanUp) }
+func (s *Coordinator) scheduleCleanup(after time.Duration) {
+	s.host.At(s.host.Now().Add(after), s.cleanUp)
+}
 
 // cleanUp prunes the records before the oldest snapshot that is still needed.
-func (s *States) cleanUp() {
-	s.snapshotColdStates(int64(s.host.Wall()) - s.options.ColdAfter.Milliseconds())
+func (s *Coordinator) cleanUp() {
+	s.snapshotColdStates(int64(s.host.Wall()) - s.options.ColdSnapshotInterval.Milliseconds())
 }
 
 // snapshotColdStates writes a new snapshot of each state whose last one is from the cutoff time or before,
 // and then prunes. An idle state would otherwise retain the records of all busy ones. While all
 // states are idle, nothing is written.
-func (s *States) snapshotColdStates(cutoff int64) {
+func (s *Coordinator) snapshotColdStates(cutoff int64) {
 	left := maxCleanupBytes
 	for _, k := range s.byKey.All {
 		if k.changesAtSnapshot == s.changes || k.writeTimestamp > cutoff {
@@ -157,10 +159,10 @@ func (s *States) snapshotColdStates(cutoff int64) {
 		s.rewriteSnapshot(k)
 	}
 	s.prune()
-	s.scheduleCleanup(s.options.PruneEvery)
+	s.scheduleCleanup(s.options.PruneInterval)
 }
 
-func (s *States) prune() {
+func (s *Coordinator) prune() {
 	oldest := record.Offset(-1)
 	for _, k := range s.byKey.All {
 		if k.snapshotOffset >= 0 && (oldest < 0 || k.snapshotOffset < oldest) {

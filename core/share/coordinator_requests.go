@@ -13,7 +13,7 @@ import (
 // epoch than the one before. A request that comes once more, or late, changes nothing: records may have been confirmed since.
 // A start offset refers to the log of the partition's present leader epoch, which is stored with it.
 // Errors: FENCED_STATE_EPOCH, INVALID_REQUEST.
-func (s *States) Initialize(key Key, epoch int32, start record.Offset, reply func(error)) {
+func (s *Coordinator) Initialize(key Key, epoch int32, start record.Offset, reply func(error)) {
 	k := s.byKey.At(key.String())
 	isDuplicate := k != nil && epoch == k.Epoch
 	if mutant.On(mutant.QueueBegunTwice) {
@@ -27,40 +27,40 @@ func (s *States) Initialize(key Key, epoch int32, start record.Offset, reply fun
 		reply(fmt.Errorf("%w: the state is in epoch %d", protocol.ErrFencedStateEpoch, k.Epoch))
 		return
 	case isDuplicate:
-		s.host.Answer(reply)
+		s.host.Respond(reply)
 		return
 	case k == nil:
 		k = &stateEntry{key: key, snapshotEpoch: -1, createTimestamp: int64(s.host.Wall()), snapshotOffset: -1}
 		s.byKey.Set(key.String(), k)
 	}
-	k.Epoch, k.Start, k.Done, k.Batches = epoch, start, 0, nil
+	k.Epoch, k.Start, k.CompleteCount, k.Batches = epoch, start, 0, nil
 	if start < 0 {
-		k.Done = -1
+		k.CompleteCount = -1
 	}
 	if start > 0 {
 		k.LeaderEpoch = max(k.LeaderEpoch, s.options.LeaderEpoch(key))
 	}
 	s.writeSnapshot(k)
-	s.host.Answer(reply)
+	s.host.Respond(reply)
 }
 
 // Read returns the state to a new leader of the partition. From then on no leader before it can write. Errors: FENCED_LEADER_EPOCH;
 // INVALID_REQUEST for a state that nobody has initialized.
-func (s *States) Read(key Key, leaderEpoch int32, reply func(State, error)) {
+func (s *Coordinator) Read(key Key, leaderEpoch int32, reply func(State, error)) {
 	k, err := s.find(key, leaderEpoch)
 	if err != nil {
 		reply(State{}, err)
 		return
 	}
 	if leaderEpoch > k.LeaderEpoch {
-		s.writeUpdate(k, &State{LeaderEpoch: leaderEpoch, Start: -1, Done: k.Done})
+		s.writeUpdate(k, &State{LeaderEpoch: leaderEpoch, Start: -1, CompleteCount: k.CompleteCount})
 	}
 	read := k.State
-	s.host.Answer(func(err error) { reply(read, err) })
+	s.host.Respond(func(err error) { reply(read, err) })
 }
 
 // find returns the state for a leader of the partition. An epoch of -1 is of nobody in particular.
-func (s *States) find(key Key, leaderEpoch int32) (*stateEntry, error) {
+func (s *Coordinator) find(key Key, leaderEpoch int32) (*stateEntry, error) {
 	k := s.byKey.At(key.String())
 	if mutant.On(mutant.FormerQueueWrites) {
 		leaderEpoch = -1
@@ -76,7 +76,7 @@ func (s *States) find(key Key, leaderEpoch int32) (*stateEntry, error) {
 
 // Write adds what a leader has decided since its last write. The same may come twice. Errors: FENCED_LEADER_EPOCH, FENCED_STATE_EPOCH,
 // INVALID_REQUEST.
-func (s *States) Write(key Key, update *State, reply func(error)) {
+func (s *Coordinator) Write(key Key, update *State, reply func(error)) {
 	k, err := s.find(key, update.LeaderEpoch)
 	isFenced := err == nil && update.Epoch >= 0 && update.Epoch < k.Epoch
 	if mutant.On(mutant.QueueResetForgotten) {
@@ -92,29 +92,29 @@ func (s *States) Write(key Key, update *State, reply func(error)) {
 	case !areValidBatches(update.Batches) || update.Start < -1:
 		reply(fmt.Errorf("%w: the batches are not in order, or make no sense", protocol.ErrInvalidRequest))
 		return
-	case update.Done == Replaces:
+	case update.CompleteCount == ReplaceState:
 		s.replace(k, update, reply)
 		return
 	}
 	s.writeUpdate(k, update)
-	s.host.Answer(reply)
+	s.host.Respond(reply)
 }
 
 // writeUpdate changes the state, and writes the change, or the whole state when it was changed often.
-func (s *States) writeUpdate(k *stateEntry, update *State) {
+func (s *Coordinator) writeUpdate(k *stateEntry, update *State) {
 	k.mergeUpdate(update)
-	if k.updatesSinceSnapshot+1 > s.options.UpdatesMax {
+	if k.updatesSinceSnapshot+1 > s.options.UpdatesPerSnapshot {
 		s.writeSnapshot(k)
 		return
 	}
 	k.updatesSinceSnapshot++
 	s.changes++
 	v := &protocol.ShareUpdateValue{
-		SnapshotEpoch: k.snapshotEpoch, LeaderEpoch: update.LeaderEpoch, StartOffset: int64(update.Start), DeliveryCompleteCount: update.Done,
+		SnapshotEpoch: k.snapshotEpoch, LeaderEpoch: update.LeaderEpoch, StartOffset: int64(update.Start), DeliveryCompleteCount: update.CompleteCount,
 	}
 	for _, b := range update.Batches {
 		v.StateBatches = append(v.StateBatches, protocol.ShareUpdateStateBatch{
-			FirstOffset: int64(b.First), LastOffset: int64(b.Last), DeliveryState: int8(b.State), DeliveryCount: b.Count,
+			FirstOffset: int64(b.First), LastOffset: int64(b.Last), DeliveryState: int8(b.State), DeliveryCount: b.DeliveryCount,
 		})
 	}
 	s.appendRecord(&protocol.ShareUpdateKey{GroupId: k.key.Group, TopicId: k.key.Topic, Partition: k.key.Partition}, v)
@@ -127,28 +127,28 @@ func (k *stateEntry) mergeUpdate(update *State) {
 	if mutant.On(mutant.QueueWritesOvertake) && update.Start >= 0 {
 		k.Start = update.Start
 	}
-	if update.Done >= 0 {
-		k.Done = update.Done
+	if update.CompleteCount >= 0 {
+		k.CompleteCount = update.CompleteCount
 	}
 	k.Batches = mergeBatches(k.Batches, update.Batches, k.Start)
 }
 
 // Delete removes the state. It is no error when there is none.
-func (s *States) Delete(key Key, reply func(error)) {
+func (s *Coordinator) Delete(key Key, reply func(error)) {
 	if k := s.byKey.At(key.String()); k != nil {
 		s.remove(k)
 	}
-	s.host.Answer(reply)
+	s.host.Respond(reply)
 }
 
-func (s *States) remove(k *stateEntry) {
+func (s *Coordinator) remove(k *stateEntry) {
 	s.changes++
 	s.appendRecord(k.snapshotKey(), nil)
 	s.byKey.Delete(k.key.String())
 }
 
-// Look returns the state to whoever asks where a group is. Errors: INVALID_REQUEST for one that nobody has initialized.
-func (s *States) Look(key Key, leaderEpoch int32, reply func(State, error)) {
+// ReadSummary returns the state to whoever asks where a group is. Errors: INVALID_REQUEST for one that nobody has initialized.
+func (s *Coordinator) ReadSummary(key Key, leaderEpoch int32, reply func(State, error)) {
 	k, err := s.find(key, leaderEpoch)
 	if err != nil {
 		reply(State{}, err)
@@ -156,5 +156,5 @@ func (s *States) Look(key Key, leaderEpoch int32, reply func(State, error)) {
 	}
 	read := k.State
 	read.Batches = slices.Clone(read.Batches)
-	s.host.Answer(func(err error) { reply(read, err) })
+	s.host.Respond(func(err error) { reply(read, err) })
 }

@@ -27,7 +27,7 @@ type fakeHost struct {
 	start     record.Offset
 	responses []func(error)
 	onCommit  []func()
-	states    *States
+	states    *Coordinator
 	topics    map[protocol.UUID]bool
 	options   Options
 }
@@ -37,8 +37,8 @@ var orders = Key{Group: "workers", Topic: protocol.UUID{1}, Partition: 3}
 func newFakeHost(t testing.TB) *fakeHost {
 	s := &fakeHost{t: t, loop: task.NewLoop(0, nil), topics: map[protocol.UUID]bool{{1}: true, {2}: true}}
 	s.options = Options{
-		UpdatesMax: 3, ColdAfter: time.Minute, PruneEvery: time.Minute,
-		Exists:      func(topic protocol.UUID) bool { return s.topics[topic] },
+		UpdatesPerSnapshot: 3, ColdSnapshotInterval: time.Minute, PruneInterval: time.Minute,
+		TopicExists: func(topic protocol.UUID) bool { return s.topics[topic] },
 		LeaderEpoch: func(Key) int32 { return 0 },
 	}
 	s.reload()
@@ -47,7 +47,7 @@ func newFakeHost(t testing.TB) *fakeHost {
 
 // reload has another broker read the log.
 func (s *fakeHost) reload() {
-	s.states = NewStates(s, s.options)
+	s.states = NewCoordinator(s, s.options)
 	for _, p := range s.log {
 		if err := s.states.Replay(p); err != nil {
 			s.t.Error(err)
@@ -75,15 +75,15 @@ func (s *fakeHost) Append(key, value []byte) {
 	s.batch.Append(1, key, value)
 }
 
-func (s *fakeHost) Next() record.Offset {
+func (s *fakeHost) NextOffset() record.Offset {
 	if s.batch == nil {
 		return s.next
 	}
 	return s.next + record.Offset(s.batch.Count())
 }
 
-func (s *fakeHost) Answer(f func(error)) { s.responses = append(s.responses, f) }
-func (s *fakeHost) Committed(f func())   { s.onCommit = append(s.onCommit, f) }
+func (s *fakeHost) Respond(f func(error)) { s.responses = append(s.responses, f) }
+func (s *fakeHost) OnCommit(f func())     { s.onCommit = append(s.onCommit, f) }
 
 func (s *fakeHost) Prune(before record.Offset) {
 	s.start = before
@@ -153,11 +153,11 @@ func TestAStateOutlivesItsLeaders(t *testing.T) {
 	s.expectState(orders, 1, "epoch 4 from 10 []")
 	for i := range 10 { // more than fit between two snapshots
 		at := record.Offset(11 + 2*i)
-		if err := s.write(orders, State{Epoch: 4, LeaderEpoch: 1, Start: 10, Batches: []Batch{{at, at, Acknowledged, 1}}}); err != nil {
+		if err := s.write(orders, State{Epoch: 4, LeaderEpoch: 1, Start: 10, Batches: []StateBatch{{at, at, Acknowledged, 1}}}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := s.write(orders, State{Epoch: 4, LeaderEpoch: 1, Start: 28, Batches: []Batch{{30, 33, Available, 2}}}); err != nil {
+	if err := s.write(orders, State{Epoch: 4, LeaderEpoch: 1, Start: 28, Batches: []StateBatch{{30, 33, Available, 2}}}); err != nil {
 		t.Fatal(err)
 	}
 	want := "epoch 4 from 28 [{29 29 2 1} {30 33 0 2}]"
@@ -235,13 +235,13 @@ func TestTheLogIsPruned(t *testing.T) {
 
 // The order in which states arrive does not matter, nor whether one comes twice.
 func TestMergedBatchesAreWhatIsLatest(t *testing.T) {
-	batches := rapid.Custom(func(t *rapid.T) (all []Batch) {
+	batches := rapid.Custom(func(t *rapid.T) (all []StateBatch) {
 		at := record.Offset(0)
 		for range rapid.IntRange(0, 6).Draw(t, "batches") {
 			first := at + record.Offset(rapid.IntRange(0, 3).Draw(t, "gap"))
 			last := first + record.Offset(rapid.IntRange(0, 4).Draw(t, "more"))
-			state := rapid.SampledFrom([]Delivery{Available, Acknowledged, Archived}).Draw(t, "state")
-			all = append(all, Batch{first, last, state, int16(rapid.IntRange(0, 3).Draw(t, "count"))})
+			state := rapid.SampledFrom([]DeliveryState{Available, Acknowledged, Archived}).Draw(t, "state")
+			all = append(all, StateBatch{first, last, state, int16(rapid.IntRange(0, 3).Draw(t, "count"))})
 			at = last + 1
 		}
 		return all
@@ -252,19 +252,19 @@ func TestMergedBatchesAreWhatIsLatest(t *testing.T) {
 		if !areValidBatches(merged) || fmt.Sprint(merged) != fmt.Sprint(mergeBatches(b, a, start)) || fmt.Sprint(merged) != fmt.Sprint(mergeBatches(merged, b, start)) {
 			t.Fatalf("%v and %v make %v", a, b, merged)
 		}
-		at := func(all []Batch, offset record.Offset) Batch {
+		at := func(all []StateBatch, offset record.Offset) StateBatch {
 			for _, c := range all {
 				if c.First <= offset && offset <= c.Last {
-					return Batch{State: c.State, Count: c.Count}
+					return StateBatch{State: c.State, DeliveryCount: c.DeliveryCount}
 				}
 			}
-			return Batch{State: -1, Count: -1}
+			return StateBatch{State: -1, DeliveryCount: -1}
 		}
 		for offset := range record.Offset(50) {
 			x, y, got := at(a, offset), at(b, offset), at(merged, offset)
 			want := *x.newer(&y)
 			if offset < start {
-				want = Batch{State: -1, Count: -1}
+				want = StateBatch{State: -1, DeliveryCount: -1}
 			}
 			if got != want {
 				t.Fatalf("offset %d of %v and %v is %+v, want %+v", offset, a, b, got, want)
@@ -290,7 +290,7 @@ func TestRecordsAreKafkas(t *testing.T) {
 	if err := s.initialize(orders, 4, 10); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.write(orders, State{Epoch: 4, LeaderEpoch: 2, Start: 11, Done: 1, Batches: []Batch{{12, 13, Archived, 5}}}); err != nil {
+	if err := s.write(orders, State{Epoch: 4, LeaderEpoch: 2, Start: 11, CompleteCount: 1, Batches: []StateBatch{{12, 13, Archived, 5}}}); err != nil {
 		t.Fatal(err)
 	}
 	var all []string

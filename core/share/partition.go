@@ -15,30 +15,30 @@ type Holder struct{ Member, Host string }
 
 // span is a range of offsets of which the same is known.
 type span struct {
-	Batch
-	isDirty            bool         // since it was written last
-	holder             *Holder      // of acquired records
-	acquiredAt         task.Instant // when they were acquired
-	deadline           task.Instant // when their lock ends; of available records, when they may be given out
-	renewals           int          // how often the lock was
-	releaseReason      Why          // they came back last
-	lastHolder         *Holder      // … and who had them
-	finalDeliveryCount int16        // of records that are given up: how often they were given out
+	StateBatch
+	isDirty            bool          // since it was written last
+	holder             *Holder       // of acquired records
+	acquiredAt         task.Instant  // when they were acquired
+	deadline           task.Instant  // when their lock ends; of available records, when they may be given out
+	renewals           int           // how often the lock was
+	releaseReason      ReleaseReason // they came back last
+	lastHolder         *Holder       // … and who had them
+	finalDeliveryCount int16         // of records that are given up: how often they were given out
 }
 
-// Why is a reason for which a record came back.
-type Why uint8
+// ReleaseReason is a reason for which a record came back.
+type ReleaseReason uint8
 
 // The reasons.
 const (
-	NeverGiven Why = iota
-	Released       // the member did not want it now
-	Rejected       // … nor ever
-	LockEnded      // the member took too long
-	MemberGone     // the member's session ended
+	NeverDelivered ReleaseReason = iota
+	Released                     // the member did not want it now
+	Rejected                     // … nor ever
+	LockExpired                  // the member took too long
+	MemberGone                   // the member's session ended
 )
 
-func (w Why) String() string {
+func (w ReleaseReason) String() string {
 	return [...]string{"never given out", "released", "rejected", "lock ended", "member gone"}[w]
 }
 
@@ -53,8 +53,8 @@ type Partition struct {
 	startVersion     uint64 // nothing is given out before so many are
 	pendingWrite     *Write
 
-	// GaveUp counts the records that were tried as often as the group allows, and Refused those that a member rejected.
-	GaveUp, Refused int64
+	// Exhausted counts the records that were tried as often as the group allows, and Refused those that a member rejected.
+	Exhausted, Rejected int64
 }
 
 // NewPartition returns the partition as the state has it. The log ends at logEnd: what a state says of offsets beyond is about records that
@@ -75,7 +75,7 @@ func NewPartition(s *State, start, logEnd record.Offset) *Partition {
 			continue
 		}
 		if b.First > p.end { // a member had these when the last leader wrote
-			p.appendSpan(Batch{First: p.end, Last: b.First - 1})
+			p.appendSpan(StateBatch{First: p.end, Last: b.First - 1})
 		}
 		p.appendSpan(b)
 	}
@@ -84,9 +84,9 @@ func NewPartition(s *State, start, logEnd record.Offset) *Partition {
 }
 
 // appendSpan extends the range at its end.
-func (p *Partition) appendSpan(b Batch) *span {
+func (p *Partition) appendSpan(b StateBatch) *span {
 	assert.That(b.First == p.end, "there are no gaps")
-	p.spans = append(p.spans, span{Batch: b})
+	p.spans = append(p.spans, span{StateBatch: b})
 	s := &p.spans[len(p.spans)-1]
 	p.countInFlight(s, 1)
 	p.end = b.Last + 1
@@ -99,8 +99,8 @@ func (p *Partition) Start() record.Offset { return p.start }
 // End returns the first offset that was never given out.
 func (p *Partition) End() record.Offset { return p.end }
 
-// Open returns how many offsets between them are not done.
-func (p *Partition) Open() int64 { return p.inFlight }
+// InFlight returns how many offsets between them are not done.
+func (p *Partition) InFlight() int64 { return p.inFlight }
 
 // countInFlight adds the offsets of a span to what is open, or takes them off.
 func (p *Partition) countInFlight(s *span, sign int64) {
@@ -133,7 +133,7 @@ func (p *Partition) spansBetween(first, last record.Offset) []span {
 }
 
 // setState changes what is known of a span, and notes that it has to be written.
-func (p *Partition) setState(s *span, state Delivery) {
+func (p *Partition) setState(s *span, state DeliveryState) {
 	p.countInFlight(s, -1)
 	s.State, s.isDirty = state, true
 	s.holder, s.acquiredAt, s.deadline, s.renewals = nil, 0, 0, 0
@@ -164,7 +164,7 @@ func (p *Partition) compact() {
 // tryMerge takes in the next span if the same is known of it. How a record was done matters to nobody.
 func (s *span) tryMerge(next *span) bool {
 	if s.State.isTerminal() && next.State.isTerminal() {
-		s.State, s.Count = max(s.State, next.State), max(s.Count, next.Count)
+		s.State, s.DeliveryCount = max(s.State, next.State), max(s.DeliveryCount, next.DeliveryCount)
 		s.isDirty = s.isDirty || next.isDirty
 		s.Last = next.Last
 		return true
@@ -178,8 +178,8 @@ func (s *span) tryMerge(next *span) bool {
 	return true
 }
 
-// Lost is told where the log starts. The records below are gone, whoever has them.
-func (p *Partition) Lost(before record.Offset) {
+// AdvanceLogStart is told where the log starts. The records below are gone, whoever has them.
+func (p *Partition) AdvanceLogStart(before record.Offset) {
 	if before <= p.start {
 		return
 	}

@@ -18,17 +18,17 @@ import (
 type partitionFixture struct {
 	t         testing.TB
 	now       task.Instant
-	config    Settings
+	config    Config
 	state     State
 	partition *Partition
 	members   map[string]*Holder
-	log       []Piece
+	log       []LogBatch
 }
 
 func newPartitionFixture(t testing.TB) *partitionFixture {
 	return &partitionFixture{
-		t: t, config: Settings{Lock: 30 * time.Second, TriesMax: 5, LocksMax: 20, Renews: true}, members: map[string]*Holder{},
-		log:       []Piece{{0, 9, false}, {10, 39, false}, {43, 49, false}, {50, 50, true}, {51, 99, false}},
+		t: t, config: Config{LockDuration: 30 * time.Second, DeliveryLimit: 5, MaxRecordLocks: 20, RenewEnabled: true}, members: map[string]*Holder{},
+		log:       []LogBatch{{0, 9, false}, {10, 39, false}, {43, 49, false}, {50, 50, true}, {51, 99, false}},
 		partition: NewPartition(&State{}, 0, 100),
 	}
 }
@@ -42,11 +42,11 @@ func (d *partitionFixture) member(name string) *Holder {
 
 // acquire gives a member up to so many records.
 func (d *partitionFixture) acquire(name string, limit, waiting int) string {
-	at, has := d.partition.Next(d.now, &d.config)
+	at, has := d.partition.NextFetchOffset(d.now, &d.config)
 	if !has || at > 99 {
 		return "nothing"
 	}
-	var read []Piece
+	var read []LogBatch
 	for _, p := range d.log {
 		if p.Last >= at {
 			read = append(read, p)
@@ -54,7 +54,7 @@ func (d *partitionFixture) acquire(name string, limit, waiting int) string {
 	}
 	var all []string
 	for _, g := range d.partition.Acquire(d.member(name), d.now, &d.config, at, read, limit, waiting) {
-		all = append(all, fmt.Sprintf("%s×%d", offsets(g.First, g.Last), g.Count))
+		all = append(all, fmt.Sprintf("%s×%d", offsets(g.First, g.Last), g.DeliveryCount))
 	}
 	if len(all) == 0 {
 		return "nothing"
@@ -70,8 +70,8 @@ func offsets(first, last record.Offset) string {
 }
 
 // acknowledge has a member say something of offsets.
-func (d *partitionFixture) acknowledge(name string, ack Ack, first, last record.Offset) string {
-	_, err := d.partition.Acknowledge(d.member(name), d.now, &d.config, []Acks{{first, last, []int8{int8(ack)}}})
+func (d *partitionFixture) acknowledge(name string, ack AckType, first, last record.Offset) string {
+	_, err := d.partition.Acknowledge(d.member(name), d.now, &d.config, []AckBatch{{first, last, []int8{int8(ack)}}})
 	var code protocol.Error
 	if errors.As(err, &code) {
 		return code.Name()
@@ -81,11 +81,11 @@ func (d *partitionFixture) acknowledge(name string, ack Ack, first, last record.
 
 // write has the state take over what was decided.
 func (d *partitionFixture) write() string {
-	w := d.partition.Write(d.now)
+	w := d.partition.NextWrite(d.now)
 	if w == nil {
 		return "nothing"
 	}
-	d.partition.Written()
+	d.partition.WriteDone()
 	d.state.Start, d.state.Batches = max(d.state.Start, w.Start), mergeBatches(d.state.Batches, w.Batches, w.Start)
 	return d.describe()
 }
@@ -93,7 +93,7 @@ func (d *partitionFixture) write() string {
 func (d *partitionFixture) describe() string {
 	text := fmt.Sprintf("from %d", d.state.Start)
 	for _, b := range d.state.Batches {
-		text += fmt.Sprintf(" %s:%s×%d", offsets(b.First, b.Last), map[Delivery]string{Available: "again", Acknowledged: "done", Archived: "over"}[b.State], b.Count)
+		text += fmt.Sprintf(" %s:%s×%d", offsets(b.First, b.Last), map[DeliveryState]string{Available: "again", Acknowledged: "done", Archived: "over"}[b.State], b.DeliveryCount)
 	}
 	return text
 }
@@ -102,7 +102,7 @@ func (d *partitionFixture) describe() string {
 func (d *partitionFixture) runLine(line string) string {
 	var name string
 	var a, b record.Offset
-	acks := map[string]Ack{"accepts": Accept, "releases": Release, "rejects": Reject, "renews": Renew, "misses": Gap}
+	acks := map[string]AckType{"accepts": Accept, "releases": Release, "rejects": Reject, "renews": Renew, "misses": Gap}
 	words := strings.Fields(line)
 	switch {
 	case words[0] == "write":
@@ -112,7 +112,7 @@ func (d *partitionFixture) runLine(line string) string {
 		return fmt.Sprintf("from %d", d.partition.Start())
 	case words[0] == "lost":
 		_, _ = fmt.Sscan(words[1], &a)
-		d.partition.Lost(a)
+		d.partition.AdvanceLogStart(a)
 		return fmt.Sprintf("from %d", d.partition.Start())
 	case words[0] == "after":
 		wait, err := time.ParseDuration(words[1])
@@ -120,13 +120,13 @@ func (d *partitionFixture) runLine(line string) string {
 			d.t.Fatal(err)
 		}
 		d.now = d.now.Add(wait)
-		if d.partition.Expire(d.now, &d.config) {
+		if d.partition.ExpireLocks(d.now, &d.config) {
 			return "some come back"
 		}
 		return "nothing"
 	case words[1] == "leaves":
-		d.partition.Leave(d.member(words[0]), d.now, &d.config)
-		return fmt.Sprintf("%d open", d.partition.Open())
+		d.partition.ReleaseAll(d.member(words[0]), d.now, &d.config)
+		return fmt.Sprintf("%d open", d.partition.InFlight())
 	case words[1] == "takes":
 		_, _ = fmt.Sscan(words[2], &a)
 		if len(words) > 3 {

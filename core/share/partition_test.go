@@ -16,7 +16,7 @@ import (
 func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		d := newPartitionFixture(t)
-		d.config.Retry = time.Duration(rapid.IntRange(0, 1).Draw(r, "retry")) * time.Second
+		d.config.RetryBackoff = time.Duration(rapid.IntRange(0, 1).Draw(r, "retry")) * time.Second
 		type known struct {
 			count        int16
 			done, stored bool
@@ -26,11 +26,11 @@ func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 			name := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(r, "member")
 			switch rapid.IntRange(0, 9).Draw(r, "step") {
 			case 0, 1, 2:
-				at, has := d.partition.Next(d.now, &d.config)
+				at, has := d.partition.NextFetchOffset(d.now, &d.config)
 				if !has || at > 99 {
 					continue
 				}
-				var read []Piece
+				var read []LogBatch
 				for _, p := range d.log {
 					if p.Last >= at {
 						read = append(read, p)
@@ -43,14 +43,14 @@ func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 							k = &known{}
 							all[at] = k
 						}
-						if k.done || g.Count <= k.count || g.Count > d.config.TriesMax {
-							r.Fatalf("offset %d is given out for the time %d: %+v", at, g.Count, *k)
+						if k.done || g.DeliveryCount <= k.count || g.DeliveryCount > d.config.DeliveryLimit {
+							r.Fatalf("offset %d is given out for the time %d: %+v", at, g.DeliveryCount, *k)
 						}
-						k.count = g.Count
+						k.count = g.DeliveryCount
 					}
 				}
 			case 3, 4, 5:
-				ack := Ack(rapid.IntRange(0, 4).Draw(r, "ack"))
+				ack := AckType(rapid.IntRange(0, 4).Draw(r, "ack"))
 				first := record.Offset(rapid.IntRange(0, 99).Draw(r, "first"))
 				last := first + record.Offset(rapid.IntRange(0, 5).Draw(r, "more"))
 				start := d.partition.Start()
@@ -62,9 +62,9 @@ func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 				}
 			case 6:
 				d.now = d.now.Add(time.Duration(rapid.IntRange(0, 40).Draw(r, "seconds")) * time.Second)
-				d.partition.Expire(d.now, &d.config)
+				d.partition.ExpireLocks(d.now, &d.config)
 			case 7:
-				d.partition.Leave(d.member(name), d.now, &d.config)
+				d.partition.ReleaseAll(d.member(name), d.now, &d.config)
 			case 8:
 				d.write()
 				for _, k := range all {
@@ -80,7 +80,7 @@ func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 		}
 		// Nobody is there any more, and one member does everything.
 		d.now = d.now.Add(time.Hour)
-		d.partition.Expire(d.now, &d.config)
+		d.partition.ExpireLocks(d.now, &d.config)
 		for range 1000 {
 			d.now = d.now.Add(time.Minute)
 			if d.acquire("z", 100, 0) == "nothing" {
@@ -92,10 +92,10 @@ func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 					break
 				}
 			}
-			d.partition.Leave(d.member("z"), d.now, &d.config)
+			d.partition.ReleaseAll(d.member("z"), d.now, &d.config)
 		}
-		if d.partition.Start() != 100 || d.partition.Open() != 0 {
-			r.Fatalf("it stands at %d with %d open: %+v", d.partition.Start(), d.partition.Open(), d.partition.spans)
+		if d.partition.Start() != 100 || d.partition.InFlight() != 0 {
+			r.Fatalf("it stands at %d with %d open: %+v", d.partition.Start(), d.partition.InFlight(), d.partition.spans)
 		}
 	})
 }
@@ -103,7 +103,7 @@ func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 // check looks whether the spans are what they should be.
 func (d *partitionFixture) check(r *rapid.T) {
 	p, a := d.partition, assert.Audit{}
-	if p.Audit(&a); len(a.Found) > 0 || p.inFlight > int64(d.config.LocksMax) || len(p.spans) > 2*d.config.LocksMax+1 {
+	if p.Audit(&a); len(a.Found) > 0 || p.inFlight > int64(d.config.MaxRecordLocks) || len(p.spans) > 2*d.config.MaxRecordLocks+1 {
 		r.Fatalf("from %d to %d, %d open: %+v: %s", p.start, p.end, p.inFlight, p.spans, a.Found)
 	}
 }
@@ -128,8 +128,8 @@ func TestNothingGoesOutWhileAWriteIsOverdue(t *testing.T) {
 	d := newPartitionFixture(t)
 	d.runLine("a takes 2")
 	d.runLine("a accepts 0")
-	w := d.partition.Write(d.now)
-	if w == nil || w.Start != 1 || d.partition.Write(d.now) != nil {
+	w := d.partition.NextWrite(d.now)
+	if w == nil || w.Start != 1 || d.partition.NextWrite(d.now) != nil {
 		t.Fatalf("it writes %+v, and then more", w)
 	}
 	if got := d.runLine("b takes 1"); got != "2×1" {
@@ -139,24 +139,24 @@ func TestNothingGoesOutWhileAWriteIsOverdue(t *testing.T) {
 	if got := d.runLine("b takes 1"); got != "nothing" {
 		t.Errorf("after %v: %s", writeOverdueAfter, got)
 	}
-	d.partition.Written()
+	d.partition.WriteDone()
 	if got := d.runLine("b takes 1"); got != "3×1" {
 		t.Errorf("when it is written: %s", got)
 	}
 }
 
 func TestRetriesWaitLongerEachTime(t *testing.T) {
-	s := Settings{Retry: time.Second, RetryMax: 5 * time.Second}
+	s := Config{RetryBackoff: time.Second, MaxRetryBackoff: 5 * time.Second}
 	for tries, want := range []time.Duration{0, 1, 2, 4, 5, 5} {
 		if got := s.retryBackoff(int16(tries)); tries > 0 && got != want*time.Second {
 			t.Errorf("after %d tries: %v", tries, got)
 		}
 	}
 	d := newPartitionFixture(t)
-	d.config.Retry, d.config.RetryMax = time.Second, time.Minute
+	d.config.RetryBackoff, d.config.MaxRetryBackoff = time.Second, time.Minute
 	d.runLine("a takes 1")
 	d.runLine("a releases 0")
-	if due := d.partition.Due(d.now); due != task.Instant(0).Add(time.Second) {
+	if due := d.partition.NextDeadline(d.now); due != task.Instant(0).Add(time.Second) {
 		t.Errorf("it is due at %v", due)
 	}
 	if got := d.runLine("a takes 1"); got != "1×1" {
@@ -180,19 +180,19 @@ func lockExpiresInPause(t *testing.T) bool {
 	d := newPartitionFixture(t)
 	d.runLine("a takes 1")
 	d.now = d.now.Add(40 * time.Second)
-	d.partition.Forgive(11 * time.Second)
-	if d.partition.Expire(d.now, &d.config) {
+	d.partition.ExtendLocks(11 * time.Second)
+	if d.partition.ExpireLocks(d.now, &d.config) {
 		return true
 	}
-	if d.now = d.now.Add(time.Second); !d.partition.Expire(d.now, &d.config) {
+	if d.now = d.now.Add(time.Second); !d.partition.ExpireLocks(d.now, &d.config) {
 		t.Error("the lock does not end")
 	}
 	return false
 }
 
 func TestTheStartPassesRecordsWithoutTries(t *testing.T) {
-	p := NewPartition(&State{Batches: []Batch{{First: 0, Last: 1, State: Available, Count: 3}}}, 0, 2)
-	if at, _ := p.Next(0, &Settings{TriesMax: 3, LocksMax: 10}); at != 2 || p.Start() != 2 {
+	p := NewPartition(&State{Batches: []StateBatch{{First: 0, Last: 1, State: Available, DeliveryCount: 3}}}, 0, 2)
+	if at, _ := p.NextFetchOffset(0, &Config{DeliveryLimit: 3, MaxRecordLocks: 10}); at != 2 || p.Start() != 2 {
 		t.Errorf("the next record is %d and the start %d, though no record before 2 has a try left", at, p.Start())
 	}
 }

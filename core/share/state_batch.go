@@ -7,51 +7,51 @@ import (
 	"barnabas/core/record"
 )
 
-// Delivery is what became of a record. The numbers are Kafka's.
-type Delivery int8
+// DeliveryState is what became of a record. The numbers are Kafka's.
+type DeliveryState int8
 
 // What may have become of a record.
 const (
-	Available    Delivery = 0
-	Acquired     Delivery = 1 // and locked for a member; this is never written
-	Acknowledged Delivery = 2
-	Archived     Delivery = 4
+	Available    DeliveryState = 0
+	Acquired     DeliveryState = 1 // and locked for a member; this is never written
+	Acknowledged DeliveryState = 2
+	Archived     DeliveryState = 4
 )
 
 // isTerminal says whether nobody gets the record any more.
-func (d Delivery) isTerminal() bool { return d == Acknowledged || d == Archived }
+func (d DeliveryState) isTerminal() bool { return d == Acknowledged || d == Archived }
 
-// Batch is a range of offsets of which the same is known.
-type Batch struct {
-	First, Last record.Offset
-	State       Delivery
-	Count       int16 // how often they were given out
+// StateBatch is a range of offsets of which the same is known.
+type StateBatch struct {
+	First, Last   record.Offset
+	State         DeliveryState
+	DeliveryCount int16 // how often they were given out
 }
 
 // isValid says whether a batch that came from outside makes sense.
-func (b *Batch) isValid() bool {
-	return b.First >= 0 && b.First <= b.Last && b.Last < math.MaxInt64 && b.Count >= 0 &&
+func (b *StateBatch) isValid() bool {
+	return b.First >= 0 && b.First <= b.Last && b.Last < math.MaxInt64 && b.DeliveryCount >= 0 &&
 		(b.State == Available || b.State == Acknowledged || b.State == Archived)
 }
 
 // newer returns which of two states of the same record is the later one. A record's count never falls, and with the same count it becomes
 // done and not available again. So the order in which states arrive does not matter, nor whether one arrives twice.
-func (b *Batch) newer(c *Batch) *Batch {
-	if c.Count > b.Count || c.Count == b.Count && c.State > b.State {
+func (b *StateBatch) newer(c *StateBatch) *StateBatch {
+	if c.DeliveryCount > b.DeliveryCount || c.DeliveryCount == b.DeliveryCount && c.State > b.State {
 		return c
 	}
 	return b
 }
 
 // mergeBatches returns what both lists know of the offsets from start on. Each list is in order, and its batches do not overlap.
-func mergeBatches(a, b []Batch, start record.Offset) []Batch {
+func mergeBatches(a, b []StateBatch, start record.Offset) []StateBatch {
 	a, b = slices.Clone(a), slices.Clone(b) // the first batch of each is cut
-	all := make([]Batch, 0, len(a)+len(b))
-	add := func(c Batch) {
+	all := make([]StateBatch, 0, len(a)+len(b))
+	add := func(c StateBatch) {
 		if c.First = max(c.First, start); c.First > c.Last {
 			return
 		}
-		if n := len(all); n > 0 && all[n-1].Last+1 == c.First && all[n-1].State == c.State && all[n-1].Count == c.Count {
+		if n := len(all); n > 0 && all[n-1].Last+1 == c.First && all[n-1].State == c.State && all[n-1].DeliveryCount == c.DeliveryCount {
 			all[n-1].Last = c.Last
 			return
 		}
@@ -89,7 +89,7 @@ func mergeBatches(a, b []Batch, start record.Offset) []Batch {
 }
 
 // areValidBatches says whether the batches make sense, ascend, and do not overlap.
-func areValidBatches(all []Batch) bool {
+func areValidBatches(all []StateBatch) bool {
 	for i := range all {
 		if !all[i].isValid() || i > 0 && all[i].First <= all[i-1].Last {
 			return false

@@ -17,9 +17,9 @@ type Counts struct {
 	Oldest     time.Duration
 }
 
-// Count returns the figures.
-func (p *Partition) Count(now task.Instant) Counts {
-	c := Counts{Start: int64(p.start), End: int64(p.end), Open: p.inFlight, GaveUp: p.GaveUp, Refused: p.Refused}
+// Counts returns the figures.
+func (p *Partition) Counts(now task.Instant) Counts {
+	c := Counts{Start: int64(p.start), End: int64(p.end), Open: p.inFlight, GaveUp: p.Exhausted, Refused: p.Rejected}
 	for i := range p.spans {
 		if s := &p.spans[i]; s.State == Acquired {
 			c.Locked += int64(s.Last-s.First) + 1
@@ -38,17 +38,17 @@ type Stuck struct {
 	Held        time.Duration // for so long now; 0: nobody has them
 	Renewed     int           // their lock, so often
 	Next        time.Duration // until their next try
-	Why         Why           // they came back last
+	Why         ReleaseReason // they came back last
 }
 
 // Stuck yields records that were given out more than once, or whose lock was renewed.
 func (p *Partition) Stuck(now task.Instant, yield func(Stuck) bool) {
 	for i := range p.spans {
 		s := &p.spans[i]
-		if s.State.isTerminal() || s.Count == 0 || s.State == Acquired && s.Count == 1 && s.renewals == 0 {
+		if s.State.isTerminal() || s.DeliveryCount == 0 || s.State == Acquired && s.DeliveryCount == 1 && s.renewals == 0 {
 			continue
 		}
-		row := Stuck{First: s.First, Last: s.Last, Tries: s.Count, Why: s.releaseReason, Renewed: s.renewals}
+		row := Stuck{First: s.First, Last: s.Last, Tries: s.DeliveryCount, Why: s.releaseReason, Renewed: s.renewals}
 		holder := s.lastHolder
 		if s.State == Acquired {
 			holder, row.Held = s.holder, now.Sub(s.acquiredAt)

@@ -8,10 +8,10 @@ import (
 	"barnabas/core/record"
 )
 
-// Replaces is the value of State.Done in a write that replaces the stored state instead of being
+// ReplaceState is the value of State.Done in a write that replaces the stored state instead of being
 // merged into it. The start offset can fall only this way. A coordinator that does not know the
 // value takes it for "unknown" and merges the write, which changes nothing.
-const Replaces = -2
+const ReplaceState = -2
 
 // End returns the first offset that the state says nothing about.
 func (s *State) End() record.Offset {
@@ -23,7 +23,7 @@ func (s *State) End() record.Offset {
 
 // Truncated returns the write that makes the state forget all offsets from end on.
 func (s *State) Truncated(end record.Offset) State {
-	t := State{Epoch: s.Epoch, Start: min(s.Start, end), Done: Replaces}
+	t := State{Epoch: s.Epoch, Start: min(s.Start, end), CompleteCount: ReplaceState}
 	for _, b := range s.Batches {
 		if b.First < end {
 			b.Last = min(b.Last, end-1)
@@ -39,8 +39,8 @@ func (s *State) Split(n int) (first, rest State) {
 	n = min(n, len(s.Batches))
 	first, rest = *s, *s
 	first.Batches, rest.Batches = s.Batches[:n], s.Batches[n:]
-	if s.Done == Replaces {
-		rest.Done = s.countComplete()
+	if s.CompleteCount == ReplaceState {
+		rest.CompleteCount = s.countComplete()
 	}
 	return first, rest
 }
@@ -58,15 +58,15 @@ func (s *State) countComplete() int32 {
 
 // replace stores a truncated state together with its leader epoch, in one record. It applies once
 // per leader epoch, so a retry that arrives late undoes no acknowledgement.
-func (s *States) replace(k *stateEntry, with *State, reply func(error)) {
+func (s *Coordinator) replace(k *stateEntry, with *State, reply func(error)) {
 	if with.Epoch != k.Epoch {
 		reply(fmt.Errorf("%w: the state is in epoch %d", protocol.ErrFencedStateEpoch, k.Epoch))
 		return
 	}
 	if with.LeaderEpoch > k.LeaderEpoch {
 		k.LeaderEpoch, k.Start, k.Batches = with.LeaderEpoch, with.Start, mergeBatches(nil, with.Batches, with.Start)
-		k.Done = k.countComplete()
+		k.CompleteCount = k.countComplete()
 		s.writeSnapshot(k)
 	}
-	s.host.Answer(reply)
+	s.host.Respond(reply)
 }

@@ -20,7 +20,7 @@ func TestTruncatedStateReplacesTheStoredOneOnce(t *testing.T) {
 		w.LeaderEpoch = leaderEpoch
 		return s.write(orders, w)
 	}
-	stored := State{Epoch: 1, Start: 20, Batches: []Batch{{25, 39, Acknowledged, 1}, {50, 79, Acknowledged, 1}}}
+	stored := State{Epoch: 1, Start: 20, Batches: []StateBatch{{25, 39, Acknowledged, 1}, {50, 79, Acknowledged, 1}}}
 	err := errors.Join(s.initialize(orders, 1, 0), write(stored, 0), write(stored.Truncated(30), 1))
 	s.reload()
 	want("{1 1 20 5 [{25 29 2 1}]}")
@@ -42,7 +42,7 @@ func TestTruncatedStateReplacesTheStoredOneOnce(t *testing.T) {
 // A truncated state that takes several requests keeps the acknowledgements in all of them.
 func TestTruncatedStateIsWrittenInParts(t *testing.T) {
 	s := newFakeHost(t)
-	stored := State{Epoch: 1, Start: 20, Batches: []Batch{
+	stored := State{Epoch: 1, Start: 20, Batches: []StateBatch{
 		{21, 22, Acknowledged, 1}, {24, 25, Acknowledged, 1}, {27, 39, Acknowledged, 1},
 	}}
 	err := errors.Join(s.initialize(orders, 1, 0), s.write(orders, stored))

@@ -19,23 +19,23 @@ type Write struct {
 	version uint64
 }
 
-// Write returns what was decided since the last write; nil if that is nothing, or while another write is on its way.
-func (p *Partition) Write(now task.Instant) *Write {
+// NextWrite returns what was decided since the last write; nil if that is nothing, or while another write is on its way.
+func (p *Partition) NextWrite(now task.Instant) *Write {
 	if p.pendingWrite != nil || p.version == p.persistedVersion {
 		return nil
 	}
 	w := &Write{Since: now, version: p.version}
-	w.Start, w.Done = p.start, int32(min(int64(p.end-p.start)-p.inFlight, math.MaxInt32))
+	w.Start, w.CompleteCount = p.start, int32(min(int64(p.end-p.start)-p.inFlight, math.MaxInt32))
 	for i := range p.spans {
 		s := &p.spans[i]
 		if !s.isDirty {
 			continue
 		}
 		s.isDirty = false
-		b := s.Batch
+		b := s.StateBatch
 		switch b.State {
 		case Acquired: // again, since it came back
-			b.State, b.Count = Available, b.Count-1
+			b.State, b.DeliveryCount = Available, b.DeliveryCount-1
 		case pendingDeadLetter:
 			b.State = Available
 		}
@@ -45,17 +45,17 @@ func (p *Partition) Write(now task.Instant) *Write {
 	return w
 }
 
-// Written is told that the state has the last write.
-func (p *Partition) Written() {
+// WriteDone is told that the state has the last write.
+func (p *Partition) WriteDone() {
 	assert.That(p.pendingWrite != nil, "a write was on its way")
 	p.persistedVersion, p.pendingWrite = p.pendingWrite.version, nil
 }
 
-// IsWritten says whether so many changes are confirmed.
-func (p *Partition) IsWritten(changes uint64) bool { return p.persistedVersion >= changes }
+// IsPersisted says whether so many changes are confirmed.
+func (p *Partition) IsPersisted(changes uint64) bool { return p.persistedVersion >= changes }
 
-// IsQuiet says whether everything is written, and there is nothing to copy.
-func (p *Partition) IsQuiet() bool {
-	_, dead := p.Dead()
+// IsIdle says whether everything is written, and there is nothing to copy.
+func (p *Partition) IsIdle() bool {
+	_, dead := p.NextDeadLetter()
 	return p.pendingWrite == nil && p.version == p.persistedVersion && !dead
 }

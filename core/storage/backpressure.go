@@ -42,12 +42,12 @@ func (l *Log) checkCapacity(size int) error {
 	if d.stopping {
 		return ErrStopping
 	}
-	enter := d.journal.Room
+	enter := d.journal.CheckCapacity
 	switch {
 	case l.alwaysSync:
-		enter = d.journal.RoomForMetadata
+		enter = d.journal.CheckMetadataCapacity
 	case isCoordinatorLog(l.Name):
-		enter = d.journal.RoomForOffsets
+		enter = d.journal.CheckOffsetsCapacity
 	}
 	err := enter(size)
 	if err == nil {
@@ -61,8 +61,8 @@ func (l *Log) checkCapacity(size int) error {
 	return err
 }
 
-// MayAppend says whether a leader may append a batch of this size now. In the same step it then can. Errors: as AppendAsLeader.
-func (l *Log) MayAppend(size int) error { return l.checkLeaderCapacity(size) }
+// CheckCapacity says whether a leader may append a batch of this size now. In the same step it then can. Errors: as AppendAsLeader.
+func (l *Log) CheckCapacity(size int) error { return l.checkLeaderCapacity(size) }
 
 // BatchBytesMax returns the size of the largest batch that can be appended.
 func (d *Directory) BatchBytesMax() int {
@@ -76,7 +76,7 @@ func (l *Log) checkLeaderCapacity(size int) error {
 		return err
 	}
 	if d := l.directory; d.isLagging() {
-		d.env.Probe.Sometimes(env.MarkLogsLag)
+		d.env.Probe.Sometimes(env.ProbeLogsLag)
 		d.backpressure.lagError = lagError{
 			bytes: d.writeback.lagBytes + d.large.pendingBytes,
 			logs:  d.writeback.ageQueue.Len(),
@@ -99,9 +99,9 @@ func (e *lagError) Error() string {
 	return fmt.Sprintf("%v: %d bytes are not in them yet", ErrBusy, e.bytes)
 }
 
-// AwaitRoom has f called once, in a later step, when an append that got ErrBusy should be tried again: there may be room, or
+// AwaitCapacity has f called once, in a later step, when an append that got ErrBusy should be tried again: there may be room, or
 // another answer.
-func (d *Directory) AwaitRoom(f func()) {
+func (d *Directory) AwaitCapacity(f func()) {
 	d.backpressure.waiters = append(d.backpressure.waiters, f)
 }
 

@@ -32,7 +32,7 @@ func TestProducersWaitForLogsThatLag(t *testing.T) {
 	if !errors.Is(err, ErrBusy) || !strings.Contains(err.Error(), "not in them yet") || taken < 20 || d.BytesUsed() > 8<<20 {
 		t.Fatalf("after %d batches and %d bytes of journal: %v", taken, d.BytesUsed(), err)
 	}
-	r.step(func() { d.AwaitRoom(func() { told++; err = put() }) })
+	r.step(func() { d.AwaitCapacity(func() { told++; err = put() }) })
 	r.advance(time.Second)
 	if told != 1 || err != nil {
 		t.Errorf("told %d times that there is room, and then: %v", told, err)
@@ -48,7 +48,7 @@ func TestManyLogsThatGetLittleAreFilledInTime(t *testing.T) {
 	d := r.mustOpen()
 	var logs []*Log
 	r.step(func() {
-		for i := range 2 * env.LimitManyLogs.Usual() {
+		for i := range 2 * env.LimitManyLogs.Default() {
 			logs = append(logs, d.Create(topic, int32(i), fmt.Sprintf("orders-%d", i)))
 		}
 	})

@@ -19,7 +19,7 @@ func (d *Directory) handleShortage(err error) bool {
 	case errors.Is(err, errSync):
 		return false
 	case errors.Is(err, env.ErrNoSpace):
-		d.env.Probe.Sometimes(env.MarkDiskFull)
+		d.env.Probe.Sometimes(env.ProbeDiskFull)
 		d.beginShortage(env.ErrNoSpace, err)
 		return true
 	case errors.Is(err, env.ErrTooManyFiles):

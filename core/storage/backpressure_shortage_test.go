@@ -53,7 +53,7 @@ func TestAWantOfDescriptorsIsToldOnce(t *testing.T) {
 	d := r.mustOpen()
 	var lines []string
 	d.env.Talk = sliceLogger{&lines}
-	r.machine.TakeDescriptors(r.kernel.Now().Add(5 * time.Second))
+	r.machine.ExhaustDescriptors(r.kernel.Now().Add(5 * time.Second))
 	r.step(func() {
 		mustAppendAsLeader(d.Create(topic, 0, "orders-0"), newBatch(0, 1, 0, "v"), 0)
 		d.checkpointer.forced = true
@@ -76,7 +76,7 @@ func TestWhoIsRefusedIsToldWhatIsWanted(t *testing.T) {
 	var l *Log
 	r.step(func() { l = d.Create(topic, 0, "orders-0") })
 	r.advance(time.Second)
-	r.machine.TakeDescriptors(r.kernel.Now().Add(time.Minute))
+	r.machine.ExhaustDescriptors(r.kernel.Now().Add(time.Minute))
 	r.fillJournal(l)
 	r.step(func() {
 		if err := appendBytes(l, 3000); err == nil || !strings.Contains(err.Error(), "ulimit -n") || strings.Contains(err.Error(), "disk is full") {
@@ -132,8 +132,8 @@ func TestACommitWaitsForADescriptor(t *testing.T) {
 	})
 	r.step(func() { _ = appendBytes(l, 1) })
 	r.advance(time.Second)
-	if d.Failure() != nil || l.StableEnd() != 1 || d.files.open["data/kept"] != nil {
-		t.Errorf("the log is stable up to %d, the directory: %v; files are kept open: %d", l.StableEnd(), d.Failure(), len(d.files.open))
+	if d.Failure() != nil || l.DurableEnd() != 1 || d.files.open["data/kept"] != nil {
+		t.Errorf("the log is stable up to %d, the directory: %v; files are kept open: %d", l.DurableEnd(), d.Failure(), len(d.files.open))
 	}
 }
 

@@ -181,7 +181,7 @@ func TestLargeBatchesOutliveASmallerSegmentSize(t *testing.T) {
 	r.advance(2 * time.Second)
 	for i := range 5 {
 		r.step(func() { _ = appendBytes(d.Find(topic, 0), 400<<10) })
-		for d.Find(topic, 0).StableEnd() <= record.Offset(i) {
+		for d.Find(topic, 0).DurableEnd() <= record.Offset(i) {
 			r.advance(100 * time.Microsecond)
 		}
 	}

@@ -55,7 +55,7 @@ func (d *Directory) runCheckpointer(t *task.Task) {
 		err := d.checkpointIfDue(t)
 		deadline := task.Never
 		switch {
-		case err == nil && d.isJournalCrowded() && d.journal.First() < d.checkpointer.oldestSegment:
+		case err == nil && d.isJournalCrowded() && d.journal.FirstSegment() < d.checkpointer.oldestSegment:
 			continue // segments that only the checkpoint before needs: the next one frees them
 		case err == nil && d.backpressure.shortage != nil:
 			deadline = d.backpressure.retryAt
@@ -75,7 +75,7 @@ func (d *Directory) runCheckpointer(t *task.Task) {
 
 // wakeWorkers wakes fillers when logs have a whole piece to write, and the keeper when a checkpoint is due.
 func (d *Directory) wakeWorkers() {
-	if d.env.Probe.Chance(env.SiteCheckpoint) {
+	if d.env.Probe.Chance(env.BuggifyCheckpoint) {
 		d.checkpointer.forced = true
 	}
 	if d.checkpointDue() || d.checkpointer.forced {
@@ -103,7 +103,7 @@ func (d *Directory) checkpointDue() bool {
 	if written >= d.options.CheckpointBytes || retryDue || c.isRequested() {
 		return true
 	}
-	mayFreeSpace := at != c.position || d.journal.Marks() != c.marks || d.journal.First() < c.oldestSegment || c.unblocked
+	mayFreeSpace := at != c.position || d.journal.Marks() != c.marks || d.journal.FirstSegment() < c.oldestSegment || c.unblocked
 	return d.isJournalCrowded() && mayFreeSpace
 }
 
@@ -239,7 +239,7 @@ func (d *Directory) writeCheckpoint(t *task.Task) error {
 	}
 	d.checkpointer.position, d.checkpointer.oldestSegment = position, s.oldestSegment
 	d.releaseReplaced(boundary.Sequence())
-	d.env.Probe.Sometimes(env.MarkCheckpointWritten)
+	d.env.Probe.Sometimes(env.ProbeCheckpointWritten)
 	d.forEachLog(t, (*Log).trimTail)
 	return nil
 }

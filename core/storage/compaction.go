@@ -59,8 +59,8 @@ type compactorState struct {
 	scratch          []filterScratch // one for each worker thread
 }
 
-// HoldCompaction has the log left alone until release is called: who replays it needs everything in its place.
-func (l *Log) HoldCompaction() (release func()) {
+// PauseCompaction has the log left alone until release is called: who replays it needs everything in its place.
+func (l *Log) PauseCompaction() (release func()) {
 	l.compaction.pauses++
 	released := false
 	return func() {
@@ -71,9 +71,9 @@ func (l *Log) HoldCompaction() (release func()) {
 	}
 }
 
-// KeepDeletes has records that delete a key stay from the offset on that f returns, however old: a replica that has not got them yet
+// RetainTombstonesFrom has records that delete a key stay from the offset on that f returns, however old: a replica that has not got them yet
 // would keep the key.
-func (l *Log) KeepDeletes(f func() record.Offset) { l.compaction.retainTombstonesFrom = f }
+func (l *Log) RetainTombstonesFrom(f func() record.Offset) { l.compaction.retainTombstonesFrom = f }
 
 // ConfigureCompaction changes how logs are compacted from now on. Whether they are is decided when the directory is opened.
 func (d *Directory) ConfigureCompaction(o CompactionOptions) {
@@ -120,7 +120,7 @@ func (d *Directory) dirtiestLog(t *task.Task) (dirtiest *Log, unsynced bool) {
 	wall := int64(d.env.Clock.Wall())
 	d.forEachLog(t, func(l *Log) {
 		if l.config.Compact && l.config.Delete {
-			l.Expire(d.env.Clock.Wall(), l.highWatermark) // old segments go before anybody compacts them
+			l.ApplyRetention(d.env.Clock.Wall(), l.highWatermark) // old segments go before anybody compacts them
 		}
 		if share, due := l.dirtyRatio(wall, true); due && share > limit {
 			dirtiest, limit = l, share
@@ -166,7 +166,7 @@ func (l *Log) dirtyRatio(wall int64, durable bool) (share int64, due bool) {
 // cleanableEnd returns the offset up to which the log may be compacted now: closed segments that files have durably, that nobody may
 // want to cut any more, whose transactions have ended, and that are old enough.
 func (l *Log) cleanableEnd(wall int64, durable bool) record.Offset {
-	end, stableEnd := l.start, min(l.CommittedEnd(l.highWatermark), l.durableEnd)
+	end, stableEnd := l.start, min(l.LastStableOffset(l.highWatermark), l.durableEnd)
 	for i, s := range l.segments {
 		young := l.config.CompactionLag > 0 && !isOlderThan(wall, s.retentionTimestamp(wall), l.config.CompactionLag)
 		unsynced := durable && (!s.sealed || s.end > l.writeback.syncedEnd)
@@ -194,7 +194,7 @@ func (d *Directory) compactLog(t *task.Task, l *Log) bool {
 	}
 	switch {
 	case err == nil:
-		d.env.Probe.Sometimes(env.MarkCompacted)
+		d.env.Probe.Sometimes(env.ProbeCompacted)
 		return true
 	case errors.Is(err, errSync):
 		d.journal.Fail(err) // of the folder, which concerns others' files
@@ -202,16 +202,16 @@ func (d *Directory) compactLog(t *task.Task, l *Log) bool {
 		l.compaction.lastError = err.Error()
 		d.env.Talk.Say(fmt.Sprintf("compaction of %s was given up, and will be tried again: %v", l.Name, err))
 	}
-	d.env.Probe.Sometimes(env.MarkCompactionGivenUp)
+	d.env.Probe.Sometimes(env.ProbeCompactionAborted)
 	return false
 }
 
 // enableCompactionFormat has the journal and the state take the formats that compaction needs, and says whether a durable checkpoint has them: a
 // version that does not know them refuses the folder from then on.
 func (d *Directory) enableCompactionFormat(t *task.Task) bool {
-	if !d.compactor.formatInUse || !d.journal.MayHold(journal.Replaced) {
+	if !d.compactor.formatInUse || !d.journal.Allows(journal.Replaced) {
 		d.compactor.formatRequested, d.checkpointer.dueForCompaction = true, true
 		d.awaitCheckpoint(t)
 	}
-	return d.compactor.formatInUse && d.journal.MayHold(journal.Replaced) && !d.stopping && d.journal.Failure() == nil
+	return d.compactor.formatInUse && d.journal.Allows(journal.Replaced) && !d.stopping && d.journal.Failure() == nil
 }

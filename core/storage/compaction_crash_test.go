@@ -48,7 +48,7 @@ func (w *compactionScenario) write(t *task.Task, keys ...int) error {
 	if err := w.awaitDurable(t); err != nil {
 		return err
 	}
-	l.Settle(l.StableEnd())
+	l.AdvanceHighWatermark(l.DurableEnd())
 	return nil
 }
 
@@ -82,7 +82,7 @@ func (w *compactionScenario) checkCrashState(left *simdisk.Machine, kind simdisk
 	// It goes on, is compacted once more and stopped, and is whole again.
 	err := p.run(func(t *task.Task) error {
 		p.log().Configure(keyedConfig())
-		p.log().Settle(p.log().StableEnd())
+		p.log().AdvanceHighWatermark(p.log().DurableEnd())
 		p.written = append([]keyedRecord(nil), p.written[:p.log().End()]...)
 		if err := errors.Join(p.write(t, 1, 2), p.checkpoint(t), p.compact(t), p.check(t)); err != nil {
 			return err
@@ -111,8 +111,8 @@ func (w *compactionScenario) checkRecovery() error {
 func (w *compactionScenario) check(t *task.Task) error {
 	l := w.log()
 	all, err := readKeyed(t, l)
-	if err != nil || len(l.Doubts()) > 0 {
-		return fmt.Errorf("in doubt: %v, %w", l.Doubts(), err)
+	if err != nil || len(l.CorruptRanges()) > 0 {
+		return fmt.Errorf("in doubt: %v, %w", l.CorruptRanges(), err)
 	}
 	state, want := map[string]record.Offset{}, map[string]keyedRecord{}
 	for _, x := range all {
@@ -134,8 +134,8 @@ func (w *compactionScenario) check(t *task.Task) error {
 
 // exploreCompaction tells the world and crashes it everywhere. Appends of largeBytes or more go to their file first; 0: none do.
 func exploreCompaction(s simdisk.Strictness, durability Durability, largeBytes, limit int) (*compactionScenario, error) {
-	w := &compactionScenario{modelHarness: &modelHarness{harness: newHarness(3, s), probesHit: map[env.Mark]bool{}}}
-	w.options.Durability, w.options.LargeBytes, w.options.Compaction.Backoff = durability, largeBytes, 2*time.Millisecond
+	w := &compactionScenario{modelHarness: &modelHarness{harness: newHarness(3, s), probesHit: map[env.CoverageProbe]bool{}}}
+	w.options.Durability, w.options.LargeAppendBytes, w.options.Compaction.Backoff = durability, largeBytes, 2*time.Millisecond
 	defer w.kernel.End()
 	err := w.startAndRun(func(t *task.Task) error {
 		w.directory.Create(topic, 0, "orders-0").Configure(keyedConfig())
@@ -154,7 +154,7 @@ func exploreCompaction(s simdisk.Strictness, durability Durability, largeBytes, 
 	done := w.machine.Explore(simdisk.Exploration{CombinationsMax: limit, Promised: func() uint64 { return uint64(w.passes) }, Judge: w.checkCrashState}, func() {
 		told = w.startAndRun(func(t *task.Task) error {
 			w.log().Configure(keyedConfig())
-			w.log().Settle(w.log().StableEnd())
+			w.log().AdvanceHighWatermark(w.log().DurableEnd())
 			if err := errors.Join(w.compact(t), w.check(t), w.write(t, 0, 1), w.checkpoint(t), w.compact(t), w.checkpoint(t), w.sleep(t, 5*time.Millisecond)); err != nil {
 				return err
 			}
@@ -176,7 +176,7 @@ func TestEveryCrashOfACompactionRecovers(t *testing.T) {
 				if err != nil {
 					t.Errorf("%.3000v", err)
 				}
-				if t.Logf("%d crash states, %d passes", w.crashStates, w.passes); w.crashStates < 250 || w.passes < 2 || w.probesHit[env.MarkAppendsFiled] != (largeBytes > 0) {
+				if t.Logf("%d crash states, %d passes", w.crashStates, w.passes); w.crashStates < 250 || w.passes < 2 || w.probesHit[env.ProbeLargeAppendsWritten] != (largeBytes > 0) {
 					t.Error("too little happened")
 				}
 			})

@@ -164,7 +164,7 @@ func (s *batchFilter) filterBatch(w *filterScratch, p []byte, h *record.Header) 
 	if err != nil {
 		return errors.Join(errUnreadable, err)
 	}
-	setHorizon := left.Deletes && !h.Attributes.HasDeleteHorizon() // from now on the time runs for records that delete
+	setHorizon := left.HasTombstones && !h.Attributes.HasDeleteHorizon() // from now on the time runs for records that delete
 	if mutant.On(mutant.DeletionsStay) {
 		setHorizon = false
 	}

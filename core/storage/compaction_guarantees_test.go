@@ -39,7 +39,7 @@ func halfCompacted(t *testing.T, r *harness) *Log {
 	l := d.Find(topic, 0)
 	for range 100 {
 		r.step(func() {
-			l.Settle(l.StableEnd())
+			l.AdvanceHighWatermark(l.DurableEnd())
 			d.checkpointer.forced = true
 			d.checkpointer.wake.Raise()
 		})
@@ -101,7 +101,7 @@ func TestCompactionIsHeld(t *testing.T) {
 	r := newHarness(6, simdisk.PosixMin)
 	defer r.kernel.End()
 	l := halfCompacted(t, r)
-	release := l.HoldCompaction()
+	release := l.PauseCompaction()
 	before, swaps := readLogBytes(r, l), l.compaction.swaps
 	r.advance(time.Second)
 	if l.compaction.swaps != swaps || len(readLogBytes(r, l)) != len(before) {

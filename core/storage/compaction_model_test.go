@@ -87,7 +87,7 @@ func (m *compactionModel) append(t *rapid.T) {
 func (m *compactionModel) tryAppend(p []byte) (taken bool) {
 	m.step(func() {
 		l := m.log()
-		if l.directory.journal.Room(len(p)) != nil {
+		if l.directory.journal.CheckCapacity(len(p)) != nil {
 			return
 		}
 		h := mustParseHeader(p)
@@ -112,8 +112,8 @@ func (m *compactionModel) check(when string) {
 		m.checkReadCommitted(when, s)
 	})
 	fates := m.outcomes()
-	if len(l.Doubts()) > 0 {
-		m.t.Fatalf("%s: %v are in doubt", when, l.Doubts())
+	if len(l.CorruptRanges()) > 0 {
+		m.t.Fatalf("%s: %v are in doubt", when, l.CorruptRanges())
 	}
 	state, last := map[string]keyedRecord{}, record.Offset(-1)
 	for _, x := range all {
@@ -212,7 +212,7 @@ func (m *compactionModel) act(t *rapid.T) {
 	case 4, 5, 6:
 		m.endTransaction(t)
 	case 7:
-		m.step(func() { m.log().Settle(m.log().StableEnd()) })
+		m.step(func() { m.log().AdvanceHighWatermark(m.log().DurableEnd()) })
 	case 8, 9:
 		m.advance(time.Duration(rapid.IntRange(1, 40).Draw(t, "ms")) * time.Millisecond)
 	case 10:
@@ -230,7 +230,7 @@ func (m *compactionModel) act(t *rapid.T) {
 // restart ends the process in some way, and starts another one.
 func (m *compactionModel) restart(t *rapid.T) {
 	how := rapid.IntRange(0, 2).Draw(t, "end")
-	promised := m.log().StableEnd()
+	promised := m.log().DurableEnd()
 	switch how {
 	case 0:
 		m.crash(simdisk.ProcessDeath)
@@ -278,7 +278,7 @@ func TestCompactionKeepsTheLastOfEveryKey(t *testing.T) {
 		m.mustOpen()
 		r.step(func() {
 			r.directory.Create(topic, 0, "orders-0").Configure(c)
-			_ = m.log().MayTransact() // not yet, but soon
+			_ = m.log().CheckTransactionFormat() // not yet, but soon
 		})
 		r.advance(1200 * time.Millisecond) // the log is there for good
 		for range rapid.IntRange(5, 90).Draw(rt, "actions") {

@@ -89,7 +89,7 @@ func (p *compactionPass) buildOffsetMap(t *task.Task) error {
 		case errRead != nil || err != nil:
 			return errors.Join(errRead, err)
 		case !room:
-			l.directory.env.Probe.Sometimes(env.MarkKeysFull)
+			l.directory.env.Probe.Sometimes(env.ProbeOffsetMapFull)
 			if mutant.On(mutant.FullTableIsClean) {
 				p.offsets.end = max(p.offsets.end, p.end)
 			}
@@ -232,7 +232,7 @@ func (p *compactionPass) rewrite(t *task.Task, group []*logSegment) error {
 	w.removeFiles(t)
 	if errors.Is(err, errCorruptSegment) || errors.Is(err, errUnreadable) {
 		p.cleanEnd = min(p.cleanEnd, group[0].base)
-		d.env.Probe.Sometimes(env.MarkCompactionPassedOver)
+		d.env.Probe.Sometimes(env.ProbeCompactionSkipped)
 		return p.checkStale()
 	}
 	if err != nil && !errors.Is(err, errStale) {

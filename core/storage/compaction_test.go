@@ -84,7 +84,7 @@ func TestALogIsCompacted(t *testing.T) {
 			x := keyValue{fmt.Sprint("k", i%7), fmt.Sprint(i, strings.Repeat("v", 100))}
 			at := mustAppendAsLeader(l, keyedBatch(int64(i), x), 0)
 			want[x.key] = keyedRecord{x, at, int64(i)}
-			l.Settle(l.StableEnd())
+			l.AdvanceHighWatermark(l.DurableEnd())
 		})
 		r.advance(time.Millisecond)
 	}
@@ -109,8 +109,8 @@ func TestALogIsCompacted(t *testing.T) {
 				t.Errorf("%s: %d records are left", when, len(all))
 			}
 		})
-		if len(l.Doubts()) > 0 {
-			t.Errorf("%s: %v are in doubt", when, l.Doubts())
+		if len(l.CorruptRanges()) > 0 {
+			t.Errorf("%s: %v are in doubt", when, l.CorruptRanges())
 		}
 	}
 	r.step(func() { r.directory.checkpointer.forced = true; r.directory.checkpointer.wake.Raise() })
@@ -144,7 +144,7 @@ func TestAQuietLogIsCompacted(t *testing.T) {
 		}
 	})
 	r.advance(time.Second)
-	r.step(func() { d.Find(topic, 0).Settle(100) })
+	r.step(func() { d.Find(topic, 0).AdvanceHighWatermark(100) })
 	r.advance(2 * time.Second)
 	r.runTask(func(story *task.Task) {
 		left, err := readKeyed(story, d.Find(topic, 0))
@@ -168,7 +168,7 @@ func TestCompactionStartsWithinOneBackoff(t *testing.T) {
 		}
 	})
 	r.advance(time.Second)
-	r.step(func() { d.Find(topic, 0).Settle(100) })
+	r.step(func() { d.Find(topic, 0).AdvanceHighWatermark(100) })
 	r.advance(15 * time.Second)
 	r.runTask(func(story *task.Task) {
 		if left, err := readKeyed(story, d.Find(topic, 0)); err != nil || len(left) > 20 {
@@ -202,7 +202,7 @@ func TestCompactionIsConfiguredWhileItWaits(t *testing.T) {
 		return count
 	}
 	r.step(func() {
-		d.Find(topic, 0).Settle(100)
+		d.Find(topic, 0).AdvanceHighWatermark(100)
 		d.checkpointer.forced = true
 		d.checkpointer.wake.Raise()
 	})

@@ -38,7 +38,7 @@ func TestTransactionsAreCompacted(t *testing.T) {
 					if taken = err == nil; !taken && !errors.Is(err, ErrBusy) {
 						t.Fatal(err)
 					}
-					if l.Settle(l.StableEnd()); taken && !mustParseHeader(p).Attributes.IsControl() {
+					if l.AdvanceHighWatermark(l.DurableEnd()); taken && !mustParseHeader(p).Attributes.IsControl() {
 						if fates[at] = outcomeAborted; commits {
 							want[key], fates[at] = at, outcomeCommitted
 						}
@@ -52,7 +52,7 @@ func TestTransactionsAreCompacted(t *testing.T) {
 	check := func(when string) {
 		t.Helper()
 		l := r.directory.Find(topic, 0)
-		r.step(func() { l.Settle(l.End()) })
+		r.step(func() { l.AdvanceHighWatermark(l.End()) })
 		r.runTask(func(s *task.Task) {
 			markers, last := 0, map[string]record.Offset{}
 			for p := readAllBatches(s, l); len(p) > 0; {
@@ -156,7 +156,7 @@ func (m *compactionModel) endTransaction(t *rapid.T) {
 // these begin until it meets the marker.
 func readCommitted(t *task.Task, l *Log) (all []record.Offset, err error) {
 	var w filterScratch
-	end := l.CommittedEnd(l.highWatermark)
+	end := l.LastStableOffset(l.highWatermark)
 	aborted, gone := l.AbortedIn(l.Start(), end), map[int64]bool{}
 	for p := readAllBatches(t, l); len(p) > 0; {
 		h, err := record.Check(p)
@@ -250,7 +250,7 @@ func (m *compactionModel) checkReadCommitted(when string, t *task.Task) {
 		}
 	}
 	last := map[string]record.Offset{}
-	for at := record.Offset(0); at < m.log().CommittedEnd(m.log().highWatermark); at++ {
+	for at := record.Offset(0); at < m.log().LastStableOffset(m.log().highWatermark); at++ {
 		if fates[at] == outcomeCommitted {
 			last[m.written[at].key] = at
 		}

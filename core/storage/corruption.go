@@ -20,8 +20,8 @@ type corruptRange struct {
 // corruptRanges holds the corrupt ranges of a log. They ascend, and neither overlap nor touch.
 type corruptRanges []corruptRange
 
-// Doubts returns the ranges in doubt, ascending, as pairs of a first offset and the offset after the last.
-func (l *Log) Doubts() [][2]record.Offset {
+// CorruptRanges returns the ranges in doubt, ascending, as pairs of a first offset and the offset after the last.
+func (l *Log) CorruptRanges() [][2]record.Offset {
 	all := make([][2]record.Offset, 0, len(l.corrupt))
 	for _, d := range l.corrupt {
 		all = append(all, [2]record.Offset{d.base, d.end})
@@ -49,8 +49,8 @@ func (c corruptRanges) overlaps(s *logSegment) bool {
 	return false
 }
 
-// PastDamage returns the offset, or where the damage ends that it lies in.
-func (l *Log) PastDamage(offset record.Offset) record.Offset {
+// SkipCorruption returns the offset, or where the damage ends that it lies in.
+func (l *Log) SkipCorruption(offset record.Offset) record.Offset {
 	for d := l.corrupt.at(offset); d != nil; d = l.corrupt.at(offset) {
 		offset = d.end
 	}
@@ -59,7 +59,7 @@ func (l *Log) PastDamage(offset record.Offset) record.Offset {
 
 // corruptionError is the error of a read within a doubt.
 func (l *Log) corruptionError(d *corruptRange) error {
-	l.directory.env.Probe.Sometimes(env.MarkDoubtRefused)
+	l.directory.env.Probe.Sometimes(env.ProbeCorruptRangeRejected)
 	reason := d.reason
 	if reason == "" {
 		reason = "found damaged before the last start"
@@ -74,13 +74,13 @@ func (l *Log) markCorrupt(base, end record.Offset, reason string) {
 		return
 	}
 	l.addCorruptRange(corruptRange{base, end, reason})
-	l.appendEntry(journal.Entry{Kind: journal.Doubt, Base: int64(base), End: int64(end)})
+	l.appendEntry(journal.Entry{Kind: journal.CorruptRange, Base: int64(base), End: int64(end)})
 	l.directory.env.Loop.Later(func() {
 		if l.onDurable != nil {
 			l.onDurable()
 		}
 	})
-	l.directory.env.Probe.Sometimes(env.MarkDoubtFound)
+	l.directory.env.Probe.Sometimes(env.ProbeCorruptRangeFound)
 	l.directory.env.Talk.Say(fmt.Sprintf(
 		"DAMAGED: offsets %d to %d of %s are offline: %s. Nothing was cut; restore the whole data folder from a backup, or let the partition be copied from another replica",
 		base, end-1, l.Name, reason))

@@ -59,12 +59,12 @@ func (l *Log) quarantine(t *task.Task, b *batchInfo) error {
 	}
 	// With the checksum in the name, a recovery that finds the batch partly zeroed after another
 	// crash does not replace the first copy.
-	path := fmt.Sprintf("%s/%s%d-%020d-%08x", d.options.Folder, QuarantinedBatchPrefix, l.Number,
+	path := fmt.Sprintf("%s/%s%d-%020d-%08x", d.options.Dir, QuarantinedBatchPrefix, l.Number,
 		b.base, record.Checksum(p))
 	err := d.writeWholeFile(t, path, p)
 	d.files.invalidate(path)
 	if err == nil {
-		err = d.syncDir(t, d.options.Folder)
+		err = d.syncDir(t, d.options.Dir)
 	}
 	what := fmt.Sprintf("the %d corrupt bytes at position %d of %s", b.bytes, b.position, l.path(s))
 	switch {

@@ -52,7 +52,7 @@ func (d *Directory) nextSegmentToScrub(t *task.Task, at LogNumber, base record.O
 
 // scrubSegment reads what files have of a segment.
 func (d *Directory) scrubSegment(t *task.Task, l *Log, s *logSegment) error {
-	d.env.Probe.Sometimes(env.MarkScrubbed)
+	d.env.Probe.Sometimes(env.ProbeScrubbed)
 	sc := &scanner{log: l, segment: s, version: l.version, readSize: scanBytes, bypassCache: true, nextOffset: s.base}
 	read, since := 0, d.env.Loop.Now()
 	var err error

@@ -85,14 +85,14 @@ func TestAFileWhoseEndCannotBeReadIsReplacedAndRemoved(t *testing.T) {
 			mustWait(s, d.env.Disk.SyncDir("data"))
 			spoil("data/small", 1)
 		}
-		step := int64(env.LimitRemoveStep.Usual())
+		step := int64(env.LimitRemoveStep.Default())
 		file := mustWait(s, d.env.Disk.Open("data/large", env.OpenNew))
 		mustWait(s, file.WriteAt(make([]byte, 100), 2*step+env.BlockBytes))
 		mustWait(s, file.WriteAt(make([]byte, env.BlockBytes), step))
 		mustWait(s, file.Sync())
 		mustWait(s, d.env.Disk.SyncDir("data"))
 		file.Close()
-		spoil("data/large", env.LimitRemoveStep.Usual()/env.BlockBytes+1)
+		spoil("data/large", env.LimitRemoveStep.Default()/env.BlockBytes+1)
 		if err := d.removeFile(s, "data/large", neverAbort); err != nil {
 			t.Errorf("it can't be removed: %v", err)
 		}
@@ -106,7 +106,7 @@ func TestAnEndThatCannotBeReadIsWrittenAnew(t *testing.T) {
 	l := r.directory.Find(topic, 0)
 	for range 7 { // until the journal has let go of the first ones
 		r.step(func() {
-			l.Settle(l.StableEnd())
+			l.AdvanceHighWatermark(l.DurableEnd())
 			_ = appendBytes(l, 20000)
 		})
 		r.checkpoint()

@@ -170,7 +170,7 @@ func setUpSegments(p *modelHarness, t *task.Task) error {
 	if err := p.checkpoint(t); err != nil {
 		return err
 	}
-	p.log(1).Settle(record.Offset(6))
+	p.log(1).AdvanceHighWatermark(record.Offset(6))
 	if err := p.append(t, p.log(1), 2, 300, 7); err != nil {
 		return err
 	}

@@ -33,7 +33,7 @@ type exploration struct {
 	after              func(p *modelHarness, t *task.Task) error // goes on with each recovered directory, or nil
 	states             int
 	repeatedRecoveries int
-	done               simdisk.Explored
+	done               simdisk.ExplorationResult
 }
 
 // explore tells a world and crashes it everywhere, trying at most so many combinations of choices at one moment.

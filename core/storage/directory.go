@@ -27,7 +27,7 @@ type JournalOptions = journal.Options
 
 // Options are what a directory needs to know.
 type Options struct {
-	Folder    string
+	Dir       string
 	NodeID    int32
 	ClusterID string // "": the directory's own, or a new one
 	// FindCluster, if not nil, finds the id that a new directory gets if ClusterID is not given; "": a drawn one. It may wait for long.
@@ -35,14 +35,14 @@ type Options struct {
 	Durability  Durability
 	Journal     JournalOptions // its Folder and Synced are set here
 	// CheckpointBytes is how much journal is written between two checkpoints (journal.checkpoint.bytes).
-	CheckpointBytes int
-	OpenFilesMax    int // partition files open at once (open.files.max)
-	Votes           VoteForms
-	// Examine looks at the logs that Apache Kafka left, before anything is changed, and says why they can't be taken over.
-	Examine    func(t *task.Task, d *Directory) error
-	ScrubBytes int // read a second in search of damage at rest (scrub.bytes.per.second); 0: none
-	Compaction CompactionOptions
-	LargeBytes int // what comes at once to a log and has so many bytes may go to its file first, see large_append.go; 0: nothing
+	CheckpointBytes  int
+	OpenFilesMax     int // partition files open at once (open.files.max)
+	QuorumStateCodec QuorumStateCodec
+	// ValidateImport looks at the logs that Apache Kafka left, before anything is changed, and says why they can't be taken over.
+	ValidateImport   func(t *task.Task, d *Directory) error
+	ScrubBytes       int // read a second in search of damage at rest (scrub.bytes.per.second); 0: none
+	Compaction       CompactionOptions
+	LargeAppendBytes int // what comes at once to a log and has so many bytes may go to its file first, see large_append.go; 0: nothing
 }
 
 // Directory is one open log directory: a journal, the logs that share it, and their background tasks.
@@ -98,11 +98,11 @@ type taskGroup struct {
 // the journal's.
 func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d := &Directory{env: e, options: o, node: nodeState{brokerEpoch: -1}}
-	d.writeback.writeBytes = e.Limits.Of(env.LimitFillBytes)
-	if err := createDataDir(t, e.Disk, o.Folder); err != nil {
+	d.writeback.writeBytes = e.Limits.Of(env.LimitWritebackBytes)
+	if err := createDataDir(t, e.Disk, o.Dir); err != nil {
 		return nil, err
 	}
-	if _, err := e.Disk.Lock(o.Folder + "/.lock").Wait(t); err != nil {
+	if _, err := e.Disk.Lock(o.Dir + "/.lock").Wait(t); err != nil {
 		return nil, err
 	}
 	id, version, fresh, err := openIdentity(t, e, o)
@@ -114,7 +114,7 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.Journal.Folder, o.Journal.Synced = o.Folder, o.Durability == Fsync
+	o.Journal.Dir, o.Journal.Synced = o.Dir, o.Durability == Fsync
 	d.files = fileCache{disk: e.Disk, maxOpen: max(o.OpenFilesMax, minOpenFiles)}
 	d.readCache = newReadCache(e)
 	d.knobs = newKnobs(e.Limits)
@@ -135,8 +135,8 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	}
 	d.files.onFailure = d.journal.Fail
 	d.journal.OnMarks(d.onJournalProgress)
-	d.journal.OnRoom(d.wakeCapacityWaiters)
-	d.journal.OnWant(func(err error) {
+	d.journal.OnCapacity(d.wakeCapacityWaiters)
+	d.journal.OnShortage(func(err error) {
 		if errors.Is(err, env.ErrTooManyFiles) {
 			d.freeDescriptors() // those that are only kept open are in its way
 		} else {
@@ -158,14 +158,14 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		l.lastBlock.blocksLargeAppends, l.lastBlock.maybeTorn = !l.hasSyncedBlock(), len(l.lastBlock.synced) > 0
 	}
 	if d.Recovered.Fallback != "" {
-		e.Talk.Say(o.Folder + ": " + d.Recovered.Fallback)
+		e.Talk.Say(o.Dir + ": " + d.Recovered.Fallback)
 	}
 	for _, damage := range d.Recovered.Damaged {
 		e.Talk.Say("DAMAGED: " + damage)
 	}
 	if version == exclusiveVersion {
 		// Last, for a new directory; and anew, for an old one: a sync of the folder may have failed after it was written.
-		if err := writeIdentity(t, e, o.Folder, d.Identity, exclusiveVersion); err != nil {
+		if err := writeIdentity(t, e, o.Dir, d.Identity, exclusiveVersion); err != nil {
 			return nil, err
 		}
 	}
@@ -180,7 +180,7 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	if err := d.verifyLargeAppends(t); err != nil {
 		return nil, err
 	}
-	d.appendControl(journal.Entry{Kind: journal.Setting, Base: int64(o.Durability)}, nil)
+	d.appendControl(journal.Entry{Kind: journal.DurabilityMode, Base: int64(o.Durability)}, nil)
 	d.startTask("keep partition logs", d.runCheckpointer)
 	if d.acksFromPageCache() {
 		d.startTask("sync large appends", d.runLargeAppendSyncer)
@@ -222,8 +222,8 @@ func (d *Directory) OnFailure(f func(error)) {
 // Failure returns why the directory is offline, or nil.
 func (d *Directory) Failure() error { return d.journal.Failure() }
 
-// Folder returns the path of the directory, as it was given.
-func (d *Directory) Folder() string { return d.options.Folder }
+// Path returns the path of the directory, as it was given.
+func (d *Directory) Path() string { return d.options.Dir }
 
 // Logs returns the logs by number.
 func (d *Directory) Logs() *ordered.Map[LogNumber, *Log] { return &d.logs }
@@ -294,8 +294,8 @@ func isMetadataTopic(id [16]byte) bool {
 	return id == metadata
 }
 
-// Opened returns how often the directory was opened, also by this process.
-func (d *Directory) Opened() uint64 { return d.journal.Generation() }
+// OpenCount returns how often the directory was opened, also by this process.
+func (d *Directory) OpenCount() uint64 { return d.journal.Generation() }
 
 // isDone says whether nothing is begun any more.
 func (d *Directory) isDone() bool { return d.stopping || d.journal.Failure() != nil }

@@ -14,7 +14,7 @@ import (
 func TestTheNameOfTheFolderSurvivesAFailedSync(t *testing.T) {
 	for seed := range uint64(120) {
 		r := newHarness(seed, simdisk.PosixMin)
-		r.options.Folder = "above/between/data"
+		r.options.Dir = "above/between/data"
 		failed := r.machine.Inject(simdisk.Rule{
 			Kinds: simdisk.Of(simdisk.OpSyncDir), First: 1 + seed%3, Effect: simdisk.FailPartly, Error: env.ErrIO, Times: 1,
 		})
@@ -33,9 +33,9 @@ func TestTheNameOfTheFolderSurvivesAFailedSync(t *testing.T) {
 // A folder that was made for the broker may stand in one that it may not read.
 func TestAFolderAboveMayBeSomebodyElses(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered)
-	r.options.Folder = "theirs/data"
+	r.options.Dir = "theirs/data"
 	e := r.startProcess()
-	r.runTask(func(t *task.Task) { mustWait(t, e.Disk.MakeFolder(r.options.Folder)) })
+	r.runTask(func(t *task.Task) { mustWait(t, e.Disk.MakeFolder(r.options.Dir)) })
 	r.crash(simdisk.ProcessDeath)
 	refuse := func(kinds simdisk.Kinds, dir string) *simdisk.Injection {
 		return r.machine.Inject(simdisk.Rule{Kinds: kinds, Files: dir, Effect: simdisk.FailBefore, Error: env.ErrPermission})

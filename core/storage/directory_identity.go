@@ -35,7 +35,7 @@ var uuidEncoding = base64.RawURLEncoding
 // openIdentity reads the directory's identity and its version, or finds one for a directory that is none yet. That one is
 // written when all else is there (see Open), so a directory with an identity has a journal.
 func openIdentity(t *task.Task, e env.Env, o Options) (id Identity, version int, fresh bool, err error) {
-	name := o.Folder + "/" + identityFile
+	name := o.Dir + "/" + identityFile
 	p, err := readFile(t, e.Disk, name, maxSmallFileBytes)
 	if errors.Is(err, env.ErrNotExist) {
 		id, err := newIdentity(t, e, o)
@@ -75,27 +75,27 @@ func parseIdentity(p []byte) (Identity, int, error) {
 // newIdentity makes an identity up. What a first start left that was cut off before it had written one is removed. Errors: there
 // is a journal with something in it, or a topic's records.
 func newIdentity(t *task.Task, e env.Env, o Options) (Identity, error) {
-	names, err := e.Disk.List(o.Folder).Wait(t)
+	names, err := e.Disk.List(o.Dir).Wait(t)
 	if err != nil {
 		return Identity{}, err
 	}
-	if orphan := findDirWithRecords(t, e.Disk, o.Folder, names); orphan != "" {
+	if orphan := findDirWithRecords(t, e.Disk, o.Dir, names); orphan != "" {
 		return Identity{}, fmt.Errorf("%s holds records in %s and no %s: files were removed from the folder; put them back, or give this broker an empty one",
-			o.Folder, orphan, identityFile)
+			o.Dir, orphan, identityFile)
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, "journal-") })
 	if len(names) > 0 {
-		blank, err := journal.Blank(t, e.Disk, o.Folder, names)
+		blank, err := journal.IsBlank(t, e.Disk, o.Dir, names)
 		if err != nil {
 			return Identity{}, err
 		}
 		if !blank {
 			return Identity{}, fmt.Errorf("%s holds a journal and no %s: files were removed from the folder; put them back, or give this broker an empty one",
-				o.Folder, identityFile)
+				o.Dir, identityFile)
 		}
 	}
 	for _, name := range names {
-		if _, err := e.Disk.Remove(o.Folder + "/" + name).Wait(t); err != nil {
+		if _, err := e.Disk.Remove(o.Dir + "/" + name).Wait(t); err != nil {
 			return Identity{}, err
 		}
 	}
@@ -116,7 +116,7 @@ func newIdentity(t *task.Task, e env.Env, o Options) (Identity, error) {
 // the next one of that name would be written over them.
 func findDirWithRecords(t *task.Task, disk env.Disk, dir string, names []string) string {
 	for _, name := range names {
-		f, err := segment.ParseFolder(name)
+		f, err := segment.ParsePartitionDir(name)
 		if err != nil || f.State != segment.Live || name == metadataDir {
 			continue // the metadata log may be left of a first start that was cut off
 		}

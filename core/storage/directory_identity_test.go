@@ -113,7 +113,7 @@ func TestADirectoryIsOpenOnce(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	r.mustOpen()
 	e := r.directory.env
-	e.Disk = r.machine.Disk(r.node.Life()) // another process
+	e.Disk = r.machine.Disk(r.node.Incarnation()) // another process
 	r.runTask(func(s *task.Task) {
 		if _, err := Open(s, e, r.options); !errors.Is(err, env.ErrLocked) {
 			t.Errorf("got %v", err)

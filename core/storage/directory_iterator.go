@@ -32,7 +32,7 @@ func (w *logIterator) next() *Log {
 	if w.logs == w.d.knobs.logsPerStep || w.batches > w.d.knobs.batchesPerStep {
 		w.yield()
 	}
-	if w.t != nil && w.d.env.Probe.Chance(env.SiteShareEnd) {
+	if w.t != nil && w.d.env.Probe.Chance(env.BuggifyYieldInLogScan) {
 		w.yield()
 		w.t.Sleep(w.d.env.Loop.Now().Add(buggifyYieldDelay))
 	}

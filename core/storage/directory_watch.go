@@ -18,14 +18,14 @@ const dirCheckInterval = 5 * time.Second
 func (d *Directory) watchDir(t *task.Task) {
 	missed := false
 	for !d.stopping && d.journal.Failure() == nil {
-		file, err := d.env.Disk.Open(d.options.Folder+"/"+identityFile, env.OpenExisting).Wait(t)
+		file, err := d.env.Disk.Open(d.options.Dir+"/"+identityFile, env.OpenExisting).Wait(t)
 		if err == nil {
 			file.Close()
 		}
 		away := errors.Is(err, env.ErrNotExist)
 		if away && missed {
 			d.journal.Fail(fmt.Errorf("%s was removed, or moved away, while the broker runs: nothing that it takes would be found again: %w",
-				d.options.Folder, err))
+				d.options.Dir, err))
 			break
 		}
 		if missed = away; !d.stopping {
@@ -38,7 +38,7 @@ func (d *Directory) watchDir(t *task.Task) {
 // checkDirExists returns the error that says that a file is missing if the whole directory is, and nil if not: it may come back, with all it
 // had. Errors: also env.ErrTooManyFiles, when nobody can tell.
 func (d *Directory) checkDirExists(t *task.Task, missing error) error {
-	names, err := d.env.Disk.List(d.options.Folder).Wait(t)
+	names, err := d.env.Disk.List(d.options.Dir).Wait(t)
 	if errors.Is(err, env.ErrTooManyFiles) {
 		return err
 	}

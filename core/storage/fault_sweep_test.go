@@ -137,7 +137,7 @@ func (p *faultRun) check(err error) error {
 	if err != nil {
 		return err
 	}
-	if p.expect == expectOffline && p.failure == nil && !p.openRejected && len(p.logLines) == 0 && p.machine.Took("D5")+p.machine.Took("D7") > 0 {
+	if p.expect == expectOffline && p.failure == nil && !p.openRejected && len(p.logLines) == 0 && p.machine.FaultCount("D5")+p.machine.FaultCount("D7") > 0 {
 		return errors.New("a sync failed and the directory goes on")
 	}
 	if p.expect == expectRecovery && p.failure != nil {
@@ -235,7 +235,7 @@ func (p *faultRun) change(t *task.Task, a, b *Log) error {
 			}
 		}
 	}
-	p.moveStart(a, a.StableEnd()-1)
+	p.moveStart(a, a.DurableEnd()-1)
 	return p.checkpoints(t)
 }
 

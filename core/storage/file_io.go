@@ -113,9 +113,9 @@ func (d *Directory) readWithRetry(t *task.Task, file env.File, p []byte, at int6
 // errSync is a failed sync: whatever else it says, it is never tried again.
 var errSync = journal.ErrSync
 
-// syncDir makes the names in a folder durable. Errors: as of journal.SyncFolder.
+// syncDir makes the names in a folder durable. Errors: as of journal.SyncDir.
 func (d *Directory) syncDir(t *task.Task, dir string) error {
-	return d.files.retryWithEviction(t, func(t *task.Task) error { return journal.SyncFolder(t, d.env.Disk, dir) })
+	return d.files.retryWithEviction(t, func(t *task.Task) error { return journal.SyncDir(t, d.env.Disk, dir) })
 }
 
 func roundUp(n int) int { return (n + env.BlockBytes - 1) &^ (env.BlockBytes - 1) }

@@ -95,8 +95,8 @@ func TestFoldersOfEveryFormatOpen(t *testing.T) {
 			}
 			r.runTask(func(s *task.Task) {
 				all, err := readKeyed(s, l)
-				if err != nil || l.End() != 65 || len(all) < least || len(l.Doubts()) > 0 {
-					t.Fatalf("format %d, %s: %d records up to %d, in doubt %v: %v", format, when, len(all), l.End(), l.Doubts(), err)
+				if err != nil || l.End() != 65 || len(all) < least || len(l.CorruptRanges()) > 0 {
+					t.Fatalf("format %d, %s: %d records up to %d, in doubt %v: %v", format, when, len(all), l.End(), l.CorruptRanges(), err)
 				}
 				last := map[string]keyedRecord{}
 				for _, x := range all {
@@ -141,7 +141,7 @@ func TestDirectoriesKilledWithLargeBatchesOpen(t *testing.T) {
 						l = x
 					}
 				}
-				if l == nil || l.End() != records || len(l.Doubts()) > 0 {
+				if l == nil || l.End() != records || len(l.CorruptRanges()) > 0 {
 					t.Fatalf("%s: the log is missing, truncated or corrupt", when)
 				}
 				if unsynced := l.End() - l.writeback.syncedEnd; i == 0 && unsynced < 2000 {

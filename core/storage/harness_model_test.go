@@ -25,7 +25,7 @@ type modelHarness struct {
 	number    uint32
 	logLines  []string // to the operator
 	floor     int      // the first moment that the last crash may have left
-	probesHit map[env.Mark]bool
+	probesHit map[env.CoverageProbe]bool
 }
 
 // expectedLog is what one log should hold.
@@ -66,7 +66,7 @@ func (s directoryState) String() string {
 
 // newModelHarness returns a machine whose directories do everything they do soon.
 func newModelHarness(seed uint64, s simdisk.Strictness) *modelHarness {
-	p := &modelHarness{harness: newHarness(seed, s), probesHit: map[env.Mark]bool{}}
+	p := &modelHarness{harness: newHarness(seed, s), probesHit: map[env.CoverageProbe]bool{}}
 	p.options.CheckpointBytes = 24 << 10
 	p.options.Journal.BytesMax = 512 << 10
 	p.recordState()
@@ -77,7 +77,7 @@ func newModelHarness(seed uint64, s simdisk.Strictness) *modelHarness {
 func newModelHarnessOn(left *simdisk.Machine, seed uint64, o Options) *modelHarness {
 	r := newHarnessOn(simworld.New(env.NewRandom(seed, 21)).AddWith(left), seed)
 	r.options = o
-	return &modelHarness{harness: r, probesHit: map[env.Mark]bool{}}
+	return &modelHarness{harness: r, probesHit: map[env.CoverageProbe]bool{}}
 }
 
 // Say takes a line for the operator.
@@ -87,7 +87,7 @@ func (p *modelHarness) Say(line string) { p.logLines = append(p.logLines, line) 
 func (p *modelHarness) Fail(reason error) { p.Say(reason.Error()) }
 
 // Sometimes notes what was reached.
-func (p *modelHarness) Sometimes(m env.Mark) { p.probesHit[m] = true }
+func (p *modelHarness) Sometimes(m env.CoverageProbe) { p.probesHit[m] = true }
 
 // errKilled says that the process died before its story was over; errHangs that it waits for ever.
 var (
@@ -206,14 +206,14 @@ func (p *modelHarness) observe(t *task.Task) (directoryState, error) {
 	s := directoryState{votes: string(d.QuorumState()), epoch: d.BrokerEpoch()}
 	for number, l := range d.Logs().All {
 		o := logState{number: number, name: l.Name, start: l.Start(), end: l.End(), metadata: describeMetadata(l)}
-		if l.StableEnd() > l.End() {
-			return s, fmt.Errorf("%s is stable up to %d of %d", l.Name, l.StableEnd(), l.End())
+		if l.DurableEnd() > l.End() {
+			return s, fmt.Errorf("%s is stable up to %d of %d", l.Name, l.DurableEnd(), l.End())
 		}
 		var err error
 		if o.batches, err = p.batches(t, l); err != nil {
 			return s, err
 		}
-		o.corrupt = l.Doubts()
+		o.corrupt = l.CorruptRanges()
 		s.logs = append(s.logs, o)
 	}
 	return s, nil

@@ -108,7 +108,7 @@ func (p *modelHarness) truncate(l *Log, end record.Offset) {
 
 // expire lets retention take what is too much of a log.
 func (p *modelHarness) expire(l *Log) int {
-	n := l.Expire(0, l.StableEnd())
+	n := l.ApplyRetention(0, l.DurableEnd())
 	p.updateStart(l)
 	return n
 }
@@ -125,7 +125,7 @@ func (p *modelHarness) updateStart(l *Log) {
 
 // moveStart deletes records below the offset.
 func (p *modelHarness) moveStart(l *Log, start record.Offset) {
-	l.MoveStart(min(start, l.StableEnd()))
+	l.AdvanceStart(min(start, l.DurableEnd()))
 	p.updateStart(l)
 }
 

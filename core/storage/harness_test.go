@@ -34,12 +34,12 @@ type harness struct {
 func newHarness(seed uint64, s simdisk.Strictness) *harness {
 	r := newHarnessOn(simworld.New(env.NewRandom(seed, 21)).Add(simdisk.Plain(s)), seed)
 	r.options = Options{
-		Folder: "data", NodeID: 1, ClusterID: "cluster",
+		Dir: "data", NodeID: 1, ClusterID: "cluster",
 		Journal: JournalOptions{
 			SegmentBytes: 64 << 10, BytesMax: 1 << 20, CommitBytesMax: 16 << 10, ArenaBytesMax: 160 << 10, ChunkBytes: 16 << 10,
 		},
 		CheckpointBytes: 64 << 10, OpenFilesMax: 16,
-		Votes: VoteForms{ToFile: func([]byte) (QuorumState, error) { return QuorumState{}, nil }},
+		QuorumStateCodec: QuorumStateCodec{ToFile: func([]byte) (QuorumState, error) { return QuorumState{}, nil }},
 	}
 	return r
 }
@@ -52,7 +52,7 @@ func (r *harness) startProcess() env.Env {
 	r.starts++
 	e := r.host.Start()
 	r.loop, r.clock, e.Limits = e.Loop, e.Clock, r.limits
-	e.Random, e.Probe, e.Work = env.NewRandom(r.seed, r.starts), r.probe, env.Inline{Loop: e.Loop}
+	e.Random, e.Probe, e.Work = env.NewRandom(r.seed, r.starts), r.probe, env.InlineWorkers{Loop: e.Loop}
 	return e
 }
 

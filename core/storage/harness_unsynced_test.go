@@ -30,7 +30,7 @@ func firstUnsyncedLargeAppend(l *Log) record.Offset {
 
 // unsyncedStates returns that of the logs of a directory, where there may be any.
 func unsyncedStates(d *Directory) (all []unsyncedState) {
-	if d == nil || !d.acksFromPageCache() || d.options.LargeBytes == 0 {
+	if d == nil || !d.acksFromPageCache() || d.options.LargeAppendBytes == 0 {
 		return nil
 	}
 	for _, l := range d.Logs().All {

@@ -14,12 +14,12 @@ import (
 
 // InspectedFile is a file to be looked at. Nothing is ever written to it.
 type InspectedFile struct {
-	Name   string // without its folder
-	Folder string // the name of the folder, without those above it; "" if it is not known
-	Bytes  io.ReaderAt
-	Size   int64
-	// Beside opens another file of the same folder. Errors: it is not there.
-	Beside func(name string) (io.ReaderAt, int64, error)
+	Name  string // without its folder
+	Dir   string // the name of the folder, without those above it; "" if it is not known
+	Bytes io.ReaderAt
+	Size  int64
+	// OpenSibling opens another file of the same folder. Errors: it is not there.
+	OpenSibling func(name string) (io.ReaderAt, int64, error)
 }
 
 // InspectOptions say how much to tell.
@@ -30,10 +30,10 @@ type InspectOptions struct {
 
 // Item is one thing found in a file, as a kind and what there is to say of it.
 type Item struct {
-	Kind   string
-	Within bool   // it belongs to the item before it that is not within another
-	Wrong  string // what is damaged; "": nothing
-	Fields []Field
+	Kind    string
+	Nested  bool   // it belongs to the item before it that is not within another
+	Problem string // what is damaged; "": nothing
+	Fields  []Field
 }
 
 // Field is a name and a value: a number, a text, a truth value, or a protocol.Message.
@@ -42,10 +42,10 @@ type Field struct {
 	Value any
 }
 
-// Inspected is the outcome of looking at a file.
-type Inspected struct {
-	What    string // the kind of file
-	Damaged int    // how many of the items are damaged
+// InspectResult is the outcome of looking at a file.
+type InspectResult struct {
+	Kind    string // the kind of file
+	Corrupt int    // how many of the items are damaged
 }
 
 // ErrUnknownFile says that neither name nor first bytes tell what a file is.
@@ -56,13 +56,13 @@ const quarantinedCommitPrefix = "quarantine-commit-"
 
 // Inspect looks at any file of a log directory, alone, and tells visit what it holds, in order. Batches and commits are
 // streamed: memory holds one of them at a time. Errors: ErrUnknownFile, the reader's, visit's; damage is no error.
-func Inspect(file InspectedFile, o InspectOptions, visit func(Item) error) (Inspected, error) {
+func Inspect(file InspectedFile, o InspectOptions, visit func(Item) error) (InspectResult, error) {
 	in := &inspector{file: file, options: o, visit: visit}
 	what, inspect, err := in.recognize()
 	if err == nil {
 		err = inspect()
 	}
-	return Inspected{what, in.corrupt}, err
+	return InspectResult{what, in.corrupt}, err
 }
 
 // inspector is one file on its way through Inspect.
@@ -137,16 +137,16 @@ func (in *inspector) batchAt(position int64) (record.Header, error) {
 
 // report hands an item on. wrong is "" or what is damaged.
 func (in *inspector) report(kind, problem string, fields ...Field) error {
-	return in.emit(Item{Kind: kind, Wrong: problem, Fields: fields})
+	return in.emit(Item{Kind: kind, Problem: problem, Fields: fields})
 }
 
 // reportNested hands on an item that belongs to the one before it.
 func (in *inspector) reportNested(kind, problem string, fields ...Field) error {
-	return in.emit(Item{Kind: kind, Within: true, Wrong: problem, Fields: fields})
+	return in.emit(Item{Kind: kind, Nested: true, Problem: problem, Fields: fields})
 }
 
 func (in *inspector) emit(i Item) error {
-	if i.Wrong != "" {
+	if i.Problem != "" {
 		in.corrupt++
 	}
 	return in.visit(i)
@@ -187,9 +187,9 @@ func (f *InspectedFile) readCheckpoint() ([]byte, error) {
 
 // openSibling opens another file of the folder.
 func (f *InspectedFile) openSibling(name string) (InspectedFile, error) {
-	if f.Beside == nil {
+	if f.OpenSibling == nil {
 		return InspectedFile{}, errors.New("no folder is known")
 	}
-	r, size, err := f.Beside(name)
-	return InspectedFile{Name: name, Folder: f.Folder, Bytes: r, Size: size, Beside: f.Beside}, err
+	r, size, err := f.OpenSibling(name)
+	return InspectedFile{Name: name, Dir: f.Dir, Bytes: r, Size: size, OpenSibling: f.OpenSibling}, err
 }

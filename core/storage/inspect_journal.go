@@ -38,7 +38,7 @@ func (in *inspector) journalSegment() error {
 }
 
 // journalContext is what the checkpoints and the next segment beside this one say of its journal.
-func (in *inspector) journalContext(facts journal.SegmentFacts) (k journal.Known) {
+func (in *inspector) journalContext(facts journal.SegmentInfo) (k journal.InspectContext) {
 	for which := range uint64(2) {
 		file, err := in.file.openSibling(journal.CheckpointName(which))
 		if err != nil {
@@ -57,7 +57,7 @@ func (in *inspector) journalContext(facts journal.SegmentFacts) (k journal.Known
 	number := uint32(facts.Number) + 1
 	if next, err := in.file.openSibling(journal.SegmentName(number)); err == nil &&
 		k.InspectNext(next.Bytes, facts, number) != nil {
-		k.Doubtful = true
+		k.NextUnrecognized = true
 	}
 	return k
 }
@@ -80,21 +80,21 @@ func (in *inspector) finding(f journal.Finding) error {
 			Field{"bytes", in.file.Size - int64(f.Position)}, Field{"is", is})
 	case f.Kind == journal.Torn:
 		is := "unfinished: nothing says that it was ever durable, so recovery drops it and all behind it"
-		if f.Why != "" {
-			is += " (" + f.Why + ")"
+		if f.Problem != "" {
+			is += " (" + f.Problem + ")"
 		}
 		return in.report("torn", "", append(place, Field{"is", is})...)
 	case c.Total == 0:
-		return in.report("commit", f.Why, place...)
+		return in.report("commit", f.Problem, place...)
 	}
 	fields := append(place, Field{"generation", c.Generation}, Field{"bytes", c.Total}, Field{"payload", c.Payload},
 		Field{"table", c.Table}, Field{"copied", c.PreviousTable}, Field{"durable", c.KnownDurable},
 		Field{"hash", fmt.Sprintf("%016x", c.Hash)}, Field{"previous", fmt.Sprintf("%016x", c.PreviousHash)},
 		Field{"flags", closingText(c.Closing)})
-	if f.Kind == journal.Whole {
+	if f.Kind == journal.Intact {
 		fields = append(fields, Field{"checksums", "good"})
 	}
-	if err := in.report("commit", f.Why, fields...); err != nil || !in.options.Entries || f.Kind != journal.Whole {
+	if err := in.report("commit", f.Problem, fields...); err != nil || !in.options.Entries || f.Kind != journal.Intact {
 		return err
 	}
 	return journal.EachEntry(c.Entries, in.entry)
@@ -118,9 +118,9 @@ func closingText(closing bool) string {
 
 var entryNames = [...]string{
 	journal.Create: "create", journal.Append: "append", journal.Truncate: "truncate", journal.Reset: "reset",
-	journal.StartMoved: "start-moved", journal.EpochStart: "epoch-start", journal.Drop: "drop", journal.Doubt: "doubt",
-	journal.Vote: "vote", journal.BrokerEpoch: "broker-epoch", journal.Setting: "setting",
-	journal.Carried: "carried", journal.Replaced: "replaced", journal.Filed: "filed",
+	journal.StartMoved: "start-moved", journal.EpochStart: "epoch-start", journal.Drop: "drop", journal.CorruptRange: "doubt",
+	journal.Vote: "vote", journal.BrokerEpoch: "broker-epoch", journal.DurabilityMode: "setting",
+	journal.Relocated: "carried", journal.Replaced: "replaced", journal.Filed: "filed",
 	journal.Written: "written", journal.Synced: "synced",
 }
 
@@ -137,7 +137,7 @@ func (in *inspector) entry(e journal.Entry) error {
 		}
 		fields = append(fields, Field{"name", string(e.Body[20:])},
 			Field{"topic", uuidEncoding.EncodeToString(e.Body[:16])})
-	case journal.Append, journal.Carried:
+	case journal.Append, journal.Relocated:
 		fields = append(fields, Field{"base", e.Base}, Field{"last", e.End - 1}, Field{"epoch", e.Epoch},
 			Field{"at", e.Position}, Field{"bytes", e.Bytes})
 		if e.Kind == journal.Append {
@@ -153,13 +153,13 @@ func (in *inspector) entry(e journal.Entry) error {
 		fields = append(fields, Field{"to", e.End})
 	case journal.EpochStart:
 		fields = append(fields, Field{"epoch", e.Epoch}, Field{"start", e.End})
-	case journal.Doubt:
+	case journal.CorruptRange:
 		fields = append(fields, Field{"base", e.Base}, Field{"last", e.End - 1})
 	case journal.Vote:
 		fields = append(fields, Field{"bytes", len(e.Body)})
 	case journal.BrokerEpoch:
 		fields = append(fields, Field{"epoch", e.Base})
-	case journal.Setting:
+	case journal.DurabilityMode:
 		fields = append(fields, Field{"durability", durabilityText(e.Base)})
 	case journal.Replaced:
 		r, err := decodeReplacement(&e)

@@ -15,7 +15,7 @@ const metadataDir = "__cluster_metadata-0"
 // records tells the records of an uncompressed batch, decoded where it is known what they are. Those of the metadata log are
 // decoded in any case: one that can't be is damage.
 func (in *inspector) records(h *record.Header, p []byte) error {
-	control, metadata := h.Attributes.IsControl(), in.file.Folder == metadataDir
+	control, metadata := h.Attributes.IsControl(), in.file.Dir == metadataDir
 	if !in.options.Records && !metadata {
 		return nil
 	}

@@ -11,7 +11,7 @@ type Report struct {
 	Durability  string // that the journal was last written under; "": it says none
 	BrokerEpoch int64
 	Logs        []LogReport // by number
-	Wastes      []WasteReport
+	Wastes      []TrashReport
 }
 
 // LogReport is what one log is.
@@ -22,12 +22,12 @@ type LogReport struct {
 	Bytes      int64 // of all its batches
 	Unfilled   int64 // of these, not in its files: the journal has them
 	Folder     bool  // its folder is there, durably
-	Doubts     []DoubtReport
+	Doubts     []CorruptRangeReport
 	Segments   []SegmentReport
 }
 
-// DoubtReport is a range of offsets that is offline.
-type DoubtReport struct {
+// CorruptRangeReport is a range of offsets that is offline.
+type CorruptRangeReport struct {
 	Base, Last record.Offset
 	Why        string // "": it was found before
 }
@@ -42,8 +42,8 @@ type SegmentReport struct {
 	Derived   []string // names of the files that can be made anew from it, if they are there
 }
 
-// WasteReport is a file or folder that waits for its removal, by the names it has before and after it left its log.
-type WasteReport struct {
+// TrashReport is a file or folder that waits for its removal, by the names it has before and after it left its log.
+type TrashReport struct {
 	From, To string // below the directory
 	Folder   bool
 }
@@ -58,7 +58,7 @@ func (d *Directory) Report() Report {
 		r.Logs = append(r.Logs, l.report())
 	}
 	for _, w := range d.trash.items {
-		r.Wastes = append(r.Wastes, WasteReport{w.from, w.to, w.isDir})
+		r.Wastes = append(r.Wastes, TrashReport{w.from, w.to, w.isDir})
 	}
 	return r
 }
@@ -69,7 +69,7 @@ func (l *Log) report() LogReport {
 		Bytes: l.bytes, Folder: l.dir.durable,
 	}
 	for _, x := range l.corrupt {
-		r.Doubts = append(r.Doubts, DoubtReport{x.base, x.end - 1, x.reason})
+		r.Doubts = append(r.Doubts, CorruptRangeReport{x.base, x.end - 1, x.reason})
 	}
 	for _, s := range l.segments {
 		fileEnd := l.fileBytes(s)
@@ -86,10 +86,10 @@ func (l *Log) report() LogReport {
 	return r
 }
 
-// Examine checks every batch in the files of all logs, and puts in doubt what is damaged. It returns how many batches are good,
+// VerifyBatches checks every batch in the files of all logs, and puts in doubt what is damaged. It returns how many batches are good,
 // and their bytes. The directory takes nothing more and keeps nothing after it. Requires: called before the directory's tasks
 // had a turn, so in the step that opened it. Errors: the disk's.
-func (d *Directory) Examine(t *task.Task) (batches, bytes int64, err error) {
+func (d *Directory) VerifyBatches(t *task.Task) (batches, bytes int64, err error) {
 	d.stopping = true
 	for _, l := range d.logs.All {
 		for _, s := range l.segments {

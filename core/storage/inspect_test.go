@@ -18,7 +18,7 @@ import (
 
 // inspectOutput is an outcome of Inspect, its items as text.
 type inspectOutput struct {
-	Inspected
+	InspectResult
 	items []string
 	err   error
 }
@@ -33,7 +33,7 @@ func inspect(dir, name string, files map[string][]byte, o InspectOptions) (got i
 		return bytes.NewReader(p), int64(len(p)), nil
 	}
 	r, size, _ := open(name)
-	got.Inspected, got.err = Inspect(InspectedFile{name, dir, r, size, open}, o, func(i Item) error {
+	got.InspectResult, got.err = Inspect(InspectedFile{name, dir, r, size, open}, o, func(i Item) error {
 		text := i.Kind
 		for _, f := range i.Fields {
 			if p, is := f.Value.([]byte); is {
@@ -41,8 +41,8 @@ func inspect(dir, name string, files map[string][]byte, o InspectOptions) (got i
 			}
 			text += fmt.Sprintf(" %s=%v", f.Name, f.Value)
 		}
-		if i.Wrong != "" {
-			text += " WRONG " + i.Wrong
+		if i.Problem != "" {
+			text += " WRONG " + i.Problem
 		}
 		got.items = append(got.items, text)
 		return nil
@@ -89,7 +89,7 @@ func TestInspectASegment(t *testing.T) {
 	files := indexedFiles(6)
 	size := len(files[logName]) / 6
 	got := inspect("t-0", logName, files, InspectOptions{Records: true})
-	if got.err != nil || got.Damaged != 0 || got.What != "log segment" || len(got.items) != 18 {
+	if got.err != nil || got.Corrupt != 0 || got.Kind != "log segment" || len(got.items) != 18 {
 		t.Fatalf("%v\n%v", got.err, got)
 	}
 	if want := fmt.Sprintf("batch base=102 last=103 position=%d bytes=%d epoch=7 records=2 codec=none", size, size); !strings.HasPrefix(got.items[3], want) {
@@ -100,7 +100,7 @@ func TestInspectASegment(t *testing.T) {
 	}
 	files[logName] = append(files[logName], make([]byte, 1000)...) // filled up to whole blocks
 	got = inspect("t-0", logName, files, InspectOptions{})
-	if want := fmt.Sprintf("zeros position=%d bytes=1000", 6*size); got.Damaged != 0 || got.items[6] != want {
+	if want := fmt.Sprintf("zeros position=%d bytes=1000", 6*size); got.Corrupt != 0 || got.items[6] != want {
 		t.Errorf("%v", got)
 	}
 }
@@ -117,8 +117,8 @@ func TestInspectFindsEveryFlip(t *testing.T) {
 		files[logName] = p
 		got := inspect("t-0", logName, files, InspectOptions{})
 		outside := at < 8 || at >= 12 && at < 16
-		if got.err != nil || got.Damaged == 0 || !outside && (got.Damaged != 1 || len(got.items) != 4) {
-			t.Errorf("byte %d: %d damaged\n%v", at, got.Damaged, got)
+		if got.err != nil || got.Corrupt == 0 || !outside && (got.Corrupt != 1 || len(got.items) != 4) {
+			t.Errorf("byte %d: %d damaged\n%v", at, got.Corrupt, got)
 		}
 		if !outside && !strings.HasPrefix(got.items[1], fmt.Sprintf("damage position=%d bytes=%d expected=102 WRONG ", size, size)) {
 			t.Errorf("byte %d: %v", at, got)
@@ -126,12 +126,12 @@ func TestInspectFindsEveryFlip(t *testing.T) {
 	}
 	for cut := 1; cut < size; cut++ {
 		files[logName] = good[:len(good)-cut]
-		if got := inspect("t-0", logName, files, InspectOptions{}); got.Damaged != 1 || len(got.items) != 4 {
+		if got := inspect("t-0", logName, files, InspectOptions{}); got.Corrupt != 1 || len(got.items) != 4 {
 			t.Errorf("cut by %d: %v", cut, got)
 		}
 	}
 	files[logName] = append(bytes.Clone(good[size:]), good[:size]...)
-	if got := inspect("t-0", logName, files, InspectOptions{}); got.Damaged != 1 || !strings.Contains(got.String(), "a batch says offset 100 where 108 belongs") {
+	if got := inspect("t-0", logName, files, InspectOptions{}); got.Corrupt != 1 || !strings.Contains(got.String(), "a batch says offset 100 where 108 belongs") {
 		t.Errorf("a batch out of place: %v", got)
 	}
 }
@@ -147,8 +147,8 @@ func TestInspectLargeBatches(t *testing.T) {
 			q[at] ^= 0x10
 		}
 		got := inspect("t-0", logName, map[string][]byte{logName: q}, InspectOptions{})
-		if got.Damaged != damaged || len(got.items) != 2 || !strings.HasPrefix(got.items[1], fmt.Sprintf("batch base=101 last=101 position=%d", len(one))) {
-			t.Errorf("byte %d: %d damaged of %d", at, got.Damaged, len(got.items))
+		if got.Corrupt != damaged || len(got.items) != 2 || !strings.HasPrefix(got.items[1], fmt.Sprintf("batch base=101 last=101 position=%d", len(one))) {
+			t.Errorf("byte %d: %d damaged of %d", at, got.Corrupt, len(got.items))
 		}
 	}
 }
@@ -157,21 +157,21 @@ func TestInspectIndexes(t *testing.T) {
 	files := indexedFiles(6)
 	for _, name := range []string{indexName, timesName} {
 		got := inspect("t-0", name, files, InspectOptions{})
-		if got.err != nil || got.Damaged != 0 || len(got.items) < 2 {
+		if got.err != nil || got.Corrupt != 0 || len(got.items) < 2 {
 			t.Fatalf("%s: %v\n%v", name, got.err, got)
 		}
 		for at := range files[name] {
 			bad := map[string][]byte{logName: files[logName], name: bytes.Clone(files[name])}
 			bad[name][at] ^= 1
-			if got := inspect("t-0", name, bad, InspectOptions{}); got.Damaged == 0 {
+			if got := inspect("t-0", name, bad, InspectOptions{}); got.Corrupt == 0 {
 				t.Errorf("%s: byte %d may be anything\n%v", name, at, got)
 			}
 		}
 		alone := inspect("t-0", name, map[string][]byte{name: files[name]}, InspectOptions{})
-		if alone.Damaged != 0 || !strings.HasPrefix(alone.items[len(alone.items)-1], "verified entries=") {
+		if alone.Corrupt != 0 || !strings.HasPrefix(alone.items[len(alone.items)-1], "verified entries=") {
 			t.Errorf("%s: %v", name, alone)
 		}
-		if cut := inspect("t-0", name, map[string][]byte{name: files[name][1:]}, InspectOptions{}); cut.Damaged != 1 {
+		if cut := inspect("t-0", name, map[string][]byte{name: files[name][1:]}, InspectOptions{}); cut.Corrupt != 1 {
 			t.Errorf("%s: %v", name, cut)
 		}
 	}
@@ -198,7 +198,7 @@ func TestInspectMetadata(t *testing.T) {
 	const name = "00000000000000000000.log"
 	got := inspect(metadataDir, name, map[string][]byte{name: p}, InspectOptions{Records: true})
 	for i, want := range []string{1: "metadata=TopicRecord version=0 value=&{orders", 3: "control=LeaderChangeMessage value=&{0"} {
-		if got.Damaged != 0 || len(got.items) != 4 || !strings.Contains(got.items[i], want) {
+		if got.Corrupt != 0 || len(got.items) != 4 || !strings.Contains(got.items[i], want) {
 			t.Errorf("nothing is like %s in\n%v", want, got)
 		}
 	}
@@ -206,7 +206,7 @@ func TestInspectMetadata(t *testing.T) {
 	b.Append(1, nil, append(value, 0))
 	p = b.Finish(0)
 	for dir, damaged := range map[string]int{metadataDir: 1, "t-0": 0} {
-		if got := inspect(dir, name, map[string][]byte{name: p}, InspectOptions{}); got.Damaged != damaged {
+		if got := inspect(dir, name, map[string][]byte{name: p}, InspectOptions{}); got.Corrupt != damaged {
 			t.Errorf("%s: %v", dir, got)
 		}
 	}
@@ -255,18 +255,18 @@ func TestInspectSmallFiles(t *testing.T) {
 		{".kafka_cleanshutdown", `{"version":0,"brokerEpoch":12}`, "shutdown broker epoch=12"},
 	} {
 		got := inspect("t-0", c.name, map[string][]byte{c.name: []byte(c.text)}, InspectOptions{})
-		if got.err != nil || got.Damaged != 0 || !strings.HasPrefix(got.String(), c.want) {
+		if got.err != nil || got.Corrupt != 0 || !strings.HasPrefix(got.String(), c.want) {
 			t.Errorf("%s: %v\n%v", c.name, got.err, got)
 		}
 		got = inspect("t-0", c.name, map[string][]byte{c.name: []byte("x" + c.text[1:])}, InspectOptions{})
-		if got.err != nil || got.Damaged != 1 {
+		if got.err != nil || got.Corrupt != 1 {
 			t.Errorf("%s, damaged: %v\n%v", c.name, got.err, got)
 		}
 	}
 	if got := inspect("t-0", "note", map[string][]byte{"note": []byte("hello")}, InspectOptions{}); !errors.Is(got.err, ErrUnknownFile) {
 		t.Errorf("%v", got.err)
 	}
-	if got := inspect("t-0", "saved", map[string][]byte{"saved": newBatch(3, 1, 0, "v")}, InspectOptions{}); got.err != nil || got.Damaged != 0 {
+	if got := inspect("t-0", "saved", map[string][]byte{"saved": newBatch(3, 1, 0, "v")}, InspectOptions{}); got.err != nil || got.Corrupt != 0 {
 		t.Errorf("batches under another name: %v\n%v", got.err, got)
 	}
 }
@@ -282,7 +282,7 @@ func TestInspectADirectory(t *testing.T) {
 	}
 	r.step(func() {
 		l.markCorrupt(4, 6, "for the test")
-		l.Settle(70)
+		l.AdvanceHighWatermark(70)
 	})
 	r.runTask(func(t *task.Task) {
 		if err := d.Close(t); err != nil {
@@ -301,7 +301,7 @@ func TestInspectADirectory(t *testing.T) {
 			"log number=1 name=t-3 topic=cAAAAAAAAAAAAAAAAAAAAQ start=0 end=80", "epoch epoch=1 start=0", "doubt base=4 last=5",
 			"segment base=0 end=80", "producer id=9 epoch=0 first sequence=68 last sequence=69", "row base=70 last=71 epoch=1 bytes=77",
 		} {
-			if got.err != nil || got.Damaged > 0 || !strings.Contains(got.String(), want) {
+			if got.err != nil || got.Corrupt > 0 || !strings.Contains(got.String(), want) {
 				t.Errorf("%s: %v; nothing is like %s in\n%v", name, got.err, want, got)
 			}
 		}
@@ -309,7 +309,7 @@ func TestInspectADirectory(t *testing.T) {
 	all := ""
 	for number := range 4 {
 		got := inspect("data", fmt.Sprintf("journal-%010d.segment", number+1), files, InspectOptions{Entries: true})
-		if got.err != nil || got.Damaged > 0 {
+		if got.err != nil || got.Corrupt > 0 {
 			t.Errorf("segment %d: %v\n%v", number+1, got.err, got)
 		}
 		all += got.String()
@@ -326,7 +326,7 @@ func TestInspectADirectory(t *testing.T) {
 	first := files["journal-0000000001.segment"]
 	last := bytes.LastIndex(first[:len(first)-1], []byte("JCMT"))
 	first[last+1] ^= 1
-	if got := inspect("data", "journal-0000000001.segment", files, InspectOptions{}); got.Damaged != 1 {
+	if got := inspect("data", "journal-0000000001.segment", files, InspectOptions{}); got.Corrupt != 1 {
 		t.Errorf("the last commit of a segment may be anything\n%v", got)
 	}
 }
@@ -352,7 +352,7 @@ func TestReportAndExamine(t *testing.T) {
 	examined := func() (report Report, batches, size int64) {
 		r.openAndRun(func(t *task.Task, d *Directory) {
 			var err error
-			if batches, size, err = d.Examine(t); err != nil {
+			if batches, size, err = d.VerifyBatches(t); err != nil {
 				panic(err)
 			}
 			report = d.Report()
@@ -379,7 +379,7 @@ func TestReportAndExamine(t *testing.T) {
 	path := "data/t-3/" + got.Segments[1].Name
 	r.startProcess()
 	r.runTask(func(t *task.Task) {
-		file, _ := r.machine.Disk(r.node.Life()).Open(path, 0).Wait(t)
+		file, _ := r.machine.Disk(r.node.Incarnation()).Open(path, 0).Wait(t)
 		p, _ := r.machine.Bytes(path)
 		_, _ = file.WriteAt([]byte{p[70] ^ 1}, 70).Wait(t)
 	})

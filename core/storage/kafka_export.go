@@ -22,8 +22,8 @@ import (
 // QuorumState is what quorum-state says: what a voter must not forget.
 type QuorumState = segment.QuorumState
 
-// VoteForms are the two forms a vote is kept in: as the journal has it, and as quorum-state has it.
-type VoteForms struct {
+// QuorumStateCodec are the two forms a vote is kept in: as the journal has it, and as quorum-state has it.
+type QuorumStateCodec struct {
 	ToFile   func(vote []byte) (QuorumState, error)
 	FromFile func(QuorumState) []byte
 }
@@ -36,7 +36,7 @@ func (d *Directory) export(t *task.Task) error {
 	if len(d.trash.items) > 0 {
 		return fmt.Errorf("%w: %s is not removed yet", errNotExportable, d.trash.items[0].from)
 	}
-	if d.node.quorumState != nil && d.options.Votes.ToFile == nil {
+	if d.node.quorumState != nil && d.options.QuorumStateCodec.ToFile == nil {
 		return fmt.Errorf("%w: there is a vote that nobody reads", errNotExportable)
 	}
 	var logs []*Log
@@ -58,12 +58,12 @@ func (d *Directory) export(t *task.Task) error {
 	if err := d.exportOffsets(t, logs); err != nil {
 		return err
 	}
-	return d.syncDir(t, d.options.Folder)
+	return d.syncDir(t, d.options.Dir)
 }
 
 // checkExportable says why the log can't be handed over, or nil.
 func (l *Log) checkExportable() error {
-	_, err := segment.ParseFolder(l.Name)
+	_, err := segment.ParsePartitionDir(l.Name)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %w", errNotExportable, err)
@@ -81,7 +81,7 @@ func (l *Log) checkExportable() error {
 func (d *Directory) exportOffsets(t *task.Task, logs []*Log) error {
 	var ends, starts, marks, clean []segment.PartitionOffset
 	for _, l := range logs {
-		f, err := segment.ParseFolder(l.Name)
+		f, err := segment.ParsePartitionDir(l.Name)
 		if err != nil {
 			return err
 		}
@@ -111,7 +111,7 @@ func (d *Directory) exportOffsets(t *task.Task, logs []*Log) error {
 		if f.name == segment.CleanerFile && len(f.offsets) == 0 {
 			continue // Kafka makes it when it needs it
 		}
-		if err := d.recreateFile(t, d.options.Folder+"/"+f.name, segment.EncodeOffsets(f.offsets)); err != nil {
+		if err := d.recreateFile(t, d.options.Dir+"/"+f.name, segment.EncodeOffsets(f.offsets)); err != nil {
 			return err
 		}
 	}
@@ -125,14 +125,14 @@ func (d *Directory) signature() string {
 
 // releaseOwnership makes the directory Kafka's as much as ours. Requires: it was exported, and the journal is closed.
 func (d *Directory) releaseOwnership(t *task.Task) error {
-	root := d.options.Folder + "/"
+	root := d.options.Dir + "/"
 	if err := d.recreateFile(t, root+segment.CleanShutdownFile,
 		segment.EncodeSignedShutdown(d.node.brokerEpoch, d.signature())); err != nil {
 		return err
 	}
 	d.files.closeIdle(true)
-	if _, err := d.env.Disk.SyncDir(d.options.Folder).Wait(t); err != nil {
+	if _, err := d.env.Disk.SyncDir(d.options.Dir).Wait(t); err != nil {
 		return err
 	}
-	return writeIdentity(t, d.env, d.options.Folder, d.Identity, sharedVersion)
+	return writeIdentity(t, d.env, d.options.Dir, d.Identity, sharedVersion)
 }

@@ -65,7 +65,7 @@ func (l *Log) exportQuorumState(t *task.Task) error {
 	if !l.alwaysSync || d.node.quorumState == nil {
 		return nil
 	}
-	state, err := d.options.Votes.ToFile(d.node.quorumState)
+	state, err := d.options.QuorumStateCodec.ToFile(d.node.quorumState)
 	if err != nil {
 		return err
 	}

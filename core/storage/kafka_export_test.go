@@ -34,8 +34,8 @@ func populateDirectory(r *harness) {
 	r.advance(time.Second)
 	r.step(func() {
 		l := d.Find(topic, 0)
-		l.Settle(l.StableEnd())
-		l.MoveStart(7)
+		l.AdvanceHighWatermark(l.DurableEnd())
+		l.AdvanceStart(7)
 		d.Drop(d.Find(topic, 2))
 	})
 	r.advance(time.Second)
@@ -71,7 +71,7 @@ func TestACleanStopLeavesKafkasFiles(t *testing.T) {
 		// Its timestamp is in no index until the segment is closed.
 		r.step(func() { mustAppendAsLeader(l, newBatch(27, 1, 1, "x"), 1) })
 		r.advance(time.Second)
-		r.step(func() { l.Settle(l.StableEnd()) })
+		r.step(func() { l.AdvanceHighWatermark(l.DurableEnd()) })
 		r.runTask(func(t *task.Task) {
 			mustWait(t, d.env.Disk.MakeFolder("data/orders-0"))
 			for _, name := range []string{"00000000000000000777.log", "00000000000000000005.snapshot"} {
@@ -146,7 +146,7 @@ func checkNames(t *testing.T, r *harness, l *Log) {
 	e := r.startProcess()
 	r.runTask(func(s *task.Task) {
 		for _, name := range mustWait(s, e.Disk.List("data")) {
-			if f, err := segment.ParseFolder(name); err == nil && (f.State != segment.Live || f.Topic != "orders") {
+			if f, err := segment.ParsePartitionDir(name); err == nil && (f.State != segment.Live || f.Topic != "orders") {
 				t.Errorf("folder %s is left", name)
 			}
 		}

@@ -20,18 +20,18 @@ import (
 type importer struct {
 	d              *Directory
 	cleanShutdown  bool
-	recoveryPoints map[segment.Folder]record.Offset // recovery points: Kafka had synced what is below
-	logStarts      map[segment.Folder]record.Offset // log starts, where they are not the first segment's base
-	highWatermarks map[segment.Folder]record.Offset // high watermarks
+	recoveryPoints map[segment.PartitionDir]record.Offset // recovery points: Kafka had synced what is below
+	logStarts      map[segment.PartitionDir]record.Offset // log starts, where they are not the first segment's base
+	highWatermarks map[segment.PartitionDir]record.Offset // high watermarks
 	// cleanerOffsets has the logs that Kafka's cleaner has been at, with how far it was.
-	cleanerOffsets map[segment.Folder]record.Offset
+	cleanerOffsets map[segment.PartitionDir]record.Offset
 	records        int64
 }
 
 // importFromKafka makes logs of what Kafka left. Errors: what can't be taken over, by name; the disk's.
 func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
-	if d.options.Votes.FromFile == nil || d.options.Examine == nil {
-		return fmt.Errorf("%s was left by Apache Kafka, and nobody here reads its metadata", d.options.Folder)
+	if d.options.QuorumStateCodec.FromFile == nil || d.options.ValidateImport == nil {
+		return fmt.Errorf("%s was left by Apache Kafka, and nobody here reads its metadata", d.options.Dir)
 	}
 	if err := d.beginTakeover(t); err != nil {
 		return err
@@ -44,7 +44,7 @@ func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 	if err := im.readOffsets(t); err != nil {
 		return err
 	}
-	names, err := d.env.Disk.List(d.options.Folder).Wait(t)
+	names, err := d.env.Disk.List(d.options.Dir).Wait(t)
 	if err != nil {
 		return err
 	}
@@ -56,21 +56,21 @@ func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 	}
 	if !left.cleanShutdown {
 		d.env.Talk.Say(fmt.Sprintf("Apache Kafka did not stop in order on %s: its logs are being recovered",
-			d.options.Folder))
+			d.options.Dir))
 	}
 	for _, name := range names {
-		dir, err := segment.ParseFolder(name)
+		dir, err := segment.ParsePartitionDir(name)
 		if err != nil {
 			continue
 		}
 		if err := im.importDir(t, name, dir); err != nil {
-			return fmt.Errorf("%s can't be taken over from Apache Kafka: %s: %w", d.options.Folder, name, err)
+			return fmt.Errorf("%s can't be taken over from Apache Kafka: %s: %w", d.options.Dir, name, err)
 		}
 	}
 	if err := d.importQuorumState(t); err != nil {
 		return err
 	}
-	d.env.Talk.Say(fmt.Sprintf("taking %s over from Apache Kafka: %d logs with %d records", d.options.Folder,
+	d.env.Talk.Say(fmt.Sprintf("taking %s over from Apache Kafka: %d logs with %d records", d.options.Dir,
 		d.logs.Len(), im.records))
 	return nil
 }
@@ -82,11 +82,11 @@ func (d *Directory) removeOldJournal(t *task.Task) error {
 		return err
 	}
 	for _, name := range journals {
-		if _, err := d.env.Disk.Remove(d.options.Folder + "/" + name).Wait(t); err != nil {
+		if _, err := d.env.Disk.Remove(d.options.Dir + "/" + name).Wait(t); err != nil {
 			return err
 		}
 	}
-	_, err = d.env.Disk.SyncDir(d.options.Folder).Wait(t)
+	_, err = d.env.Disk.SyncDir(d.options.Dir).Wait(t)
 	return err
 }
 
@@ -94,14 +94,14 @@ func (d *Directory) removeOldJournal(t *task.Task) error {
 func (im *importer) readOffsets(t *task.Task) error {
 	for _, f := range []struct {
 		name string
-		into *map[segment.Folder]record.Offset
+		into *map[segment.PartitionDir]record.Offset
 	}{
 		{segment.RecoveryPointFile, &im.recoveryPoints},
 		{segment.LogStartFile, &im.logStarts},
 		{segment.HighWatermarkFile, &im.highWatermarks},
 		{segment.CleanerFile, &im.cleanerOffsets},
 	} {
-		p, err := readFile(t, im.d.env.Disk, im.d.options.Folder+"/"+f.name, maxWholeFileBytes)
+		p, err := readFile(t, im.d.env.Disk, im.d.options.Dir+"/"+f.name, maxWholeFileBytes)
 		if err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
@@ -109,16 +109,16 @@ func (im *importer) readOffsets(t *task.Task) error {
 		if err != nil {
 			return err
 		}
-		*f.into = make(map[segment.Folder]record.Offset, len(offsets))
+		*f.into = make(map[segment.PartitionDir]record.Offset, len(offsets))
 		for _, o := range offsets {
-			(*f.into)[segment.Folder{Topic: o.Topic, Partition: o.Partition}] = o.Offset
+			(*f.into)[segment.PartitionDir{Topic: o.Topic, Partition: o.Partition}] = o.Offset
 		}
 	}
 	return nil
 }
 
 // importDir takes one folder over.
-func (im *importer) importDir(t *task.Task, name string, f segment.Folder) error {
+func (im *importer) importDir(t *task.Task, name string, f segment.PartitionDir) error {
 	d := im.d
 	switch f.State {
 	case segment.Live:
@@ -151,9 +151,9 @@ func (d *Directory) importQuorumState(t *task.Task) error {
 			return err
 		}
 		state.LeaderEpoch = max(state.LeaderEpoch, l.epochs.Latest())
-		d.node.quorumState = d.options.Votes.FromFile(state)
+		d.node.quorumState = d.options.QuorumStateCodec.FromFile(state)
 		return nil
 	}
 	return fmt.Errorf("%s has no metadata log: it belongs to a broker whose controllers are elsewhere, and can't be taken over alone",
-		d.options.Folder)
+		d.options.Dir)
 }

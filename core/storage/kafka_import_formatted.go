@@ -19,10 +19,10 @@ const bootstrapFile = "bootstrap.checkpoint"
 // isFormatted says whether the directory was formatted and never used: none of its folders holds a record.
 func isFormatted(t *task.Task, d *Directory, names []string) (bool, error) {
 	for _, name := range names {
-		if f, err := segment.ParseFolder(name); err != nil || f.State != segment.Live {
+		if f, err := segment.ParsePartitionDir(name); err != nil || f.State != segment.Live {
 			continue
 		}
-		files, err := d.env.Disk.List(d.options.Folder + "/" + name).Wait(t)
+		files, err := d.env.Disk.List(d.options.Dir + "/" + name).Wait(t)
 		if err != nil {
 			return false, err
 		}
@@ -40,15 +40,15 @@ func isFormatted(t *task.Task, d *Directory, names []string) (bool, error) {
 func (im *importer) importFormatted(t *task.Task, names []string) error {
 	d := im.d
 	for _, name := range names {
-		f, err := segment.ParseFolder(name)
+		f, err := segment.ParsePartitionDir(name)
 		if err != nil || f.State != segment.Live {
 			continue
 		}
 		if name != metadataDir {
 			return fmt.Errorf("%s has an empty folder %s, of a topic that its metadata do not know: remove it",
-				d.options.Folder, name)
+				d.options.Dir, name)
 		}
-		path := d.options.Folder + "/" + name
+		path := d.options.Dir + "/" + name
 		id := [16]byte{15: 1}
 		if err := d.writeWholeFile(t, path+"/"+segment.PartitionMetadataFile,
 			segment.EncodePartitionMetadata(id)); err != nil {
@@ -63,14 +63,14 @@ func (im *importer) importFormatted(t *task.Task, names []string) error {
 		d.addLog(l)
 	}
 	d.env.Talk.Say(fmt.Sprintf("%s was formatted for Apache Kafka and not used yet: its cluster begins here",
-		d.options.Folder))
+		d.options.Dir))
 	return nil
 }
 
 // BootstrapRecords returns the file with the records that `kafka-storage format` wants a new cluster to begin with, or nothing.
 // Errors: the disk's.
 func (d *Directory) BootstrapRecords(t *task.Task) ([]byte, error) {
-	p, err := readFile(t, d.env.Disk, d.options.Folder+"/"+bootstrapFile, maxWholeFileBytes)
+	p, err := readFile(t, d.env.Disk, d.options.Dir+"/"+bootstrapFile, maxWholeFileBytes)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil, nil
 	}

@@ -14,9 +14,9 @@ import (
 )
 
 // importLog makes a log of a partition's folder.
-func (im *importer) importLog(t *task.Task, name string, f segment.Folder) error {
+func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir) error {
 	d := im.d
-	path := d.options.Folder + "/" + name
+	path := d.options.Dir + "/" + name
 	names, err := d.env.Disk.List(path).Wait(t)
 	if err != nil {
 		return err
@@ -172,7 +172,7 @@ func (l *Log) importIndex(t *task.Task, s *logSegment) error {
 		return nil //nolint:nilerr // it is derived
 	}
 	if s.index = &x; s.sealed {
-		if err := x.Within(s.end, s.size); err != nil {
+		if err := x.CheckBounds(s.end, s.size); err != nil {
 			s.index = nil
 			return nil //nolint:nilerr // it is derived
 		}

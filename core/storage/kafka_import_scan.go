@@ -85,7 +85,7 @@ func (im *importer) importProducers(t *task.Task, l *Log, snapshots []record.Off
 // none though the first batch has one. Damage is left for whoever reads the records.
 func (im *importer) importMaxTimestamp(t *task.Task, l *Log, s *logSegment) error {
 	if s.indexHasTimes() {
-		s.maxTimestamp, s.maxTimestampOffset = s.index.Greatest().Timestamp, s.index.Greatest().Last
+		s.maxTimestamp, s.maxTimestampOffset = s.index.MaxTimestamp().Timestamp, s.index.MaxTimestamp().Last
 		return nil
 	}
 	end := s.end
@@ -96,7 +96,7 @@ func (im *importer) importMaxTimestamp(t *task.Task, l *Log, s *logSegment) erro
 
 // indexHasTimes says whether the index at hand tells the greatest timestamp up to its last entry.
 func (s *logSegment) indexHasTimes() bool {
-	return s.index != nil && (s.index.Greatest().Timestamp >= 0 || s.firstTimestamp < 0)
+	return s.index != nil && (s.index.MaxTimestamp().Timestamp >= 0 || s.firstTimestamp < 0)
 }
 
 // importFirstBatch reads the first batch's header of the segment: what it says of the format, and of the age of the segment.
@@ -132,7 +132,7 @@ func (im *importer) scanSegment(t *task.Task, l *Log, i int, covered record.Offs
 	if x := s.index; im.cleanShutdown && last && s.indexHasTimes() && x.Resume() < s.size {
 		if entries, _ := x.Len(); entries > 0 && x.Entry(entries-1).Last < covered {
 			at = x.Resume()
-			s.maxTimestamp, s.maxTimestampOffset = x.Greatest().Timestamp, x.Greatest().Last
+			s.maxTimestamp, s.maxTimestampOffset = x.MaxTimestamp().Timestamp, x.MaxTimestamp().Last
 			next = -1 // the entry tells the batch's last offset, the batch its first
 		}
 	}

@@ -38,8 +38,8 @@ func (r *harness) markLeftByKafka(clean bool) {
 		file = segment.EncodeCleanShutdown(77)
 	}
 	r.replaceFile("data/"+segment.CleanShutdownFile, file)
-	r.options.Votes.FromFile = func(QuorumState) []byte { return []byte("from a file") }
-	r.options.Examine = func(*task.Task, *Directory) error { return nil }
+	r.options.QuorumStateCodec.FromFile = func(QuorumState) []byte { return []byte("from a file") }
+	r.options.ValidateImport = func(*task.Task, *Directory) error { return nil }
 }
 
 func TestAFolderOfKafkasIsTakenOver(t *testing.T) {
@@ -58,7 +58,7 @@ func TestAFolderOfKafkasIsTakenOver(t *testing.T) {
 		}
 		d := r.directory
 		l := d.Find(topic, 0)
-		if l == nil || l.Start() != 7 || l.End() != 27 || l.StableEnd() != 27 || d.Find(topic, 1) == nil {
+		if l == nil || l.Start() != 7 || l.End() != 27 || l.DurableEnd() != 27 || d.Find(topic, 1) == nil {
 			t.Fatalf("clean %t: the log is %+v", clean, l)
 		}
 		if want := int64(-1); clean && d.BrokerEpoch() != 77 || !clean && d.BrokerEpoch() != want {
@@ -169,9 +169,9 @@ func TestWhatIsNotTakenOverStaysAsItIs(t *testing.T) {
 		want   string
 	}{
 		{"metadata that makes no sense", func(r *harness) {
-			r.options.Examine = func(*task.Task, *Directory) error { return errors.New("no sense") }
+			r.options.ValidateImport = func(*task.Task, *Directory) error { return errors.New("no sense") }
 		}, "no sense"},
-		{"nobody reads the metadata", func(r *harness) { r.options.Examine = nil }, "nobody here"},
+		{"nobody reads the metadata", func(r *harness) { r.options.ValidateImport = nil }, "nobody here"},
 		{"compaction cut off", func(r *harness) {
 			r.replaceFile("data/orders-0/00000000000000000000.log.swap", []byte("x"))
 		}, "compaction was cut off"},

@@ -27,7 +27,7 @@ func (d *Directory) readOwnership(t *task.Task, version int) (ownership, error) 
 	if !n.shared {
 		return n, nil
 	}
-	p, err := readFile(t, d.env.Disk, d.options.Folder+"/"+segment.CleanShutdownFile, maxSmallFileBytes)
+	p, err := readFile(t, d.env.Disk, d.options.Dir+"/"+segment.CleanShutdownFile, maxSmallFileBytes)
 	if errors.Is(err, env.ErrNotExist) {
 		return n, nil
 	}
@@ -51,7 +51,7 @@ func (d *Directory) readOwnership(t *task.Task, version int) (ownership, error) 
 
 // journalFiles returns the names of the journal's files.
 func (d *Directory) journalFiles(t *task.Task) (journals []string, err error) {
-	names, err := d.env.Disk.List(d.options.Folder).Wait(t)
+	names, err := d.env.Disk.List(d.options.Dir).Wait(t)
 	for _, name := range names {
 		if strings.HasPrefix(name, "journal-") {
 			journals = append(journals, name)
@@ -68,7 +68,7 @@ func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 	}
 	if !n.leftByKafka() && n.signature != d.signature() {
 		return fmt.Errorf("%s was left by a journal that ended with %s, and the one that is here ends with %s: files of the folder were mixed up",
-			d.options.Folder, n.signature, d.signature())
+			d.options.Dir, n.signature, d.signature())
 	}
 	if !n.leftByKafka() {
 		for _, l := range d.logs.All {
@@ -78,20 +78,20 @@ func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 		}
 	}
 	if n.leftByKafka() {
-		if err := d.options.Examine(t, d); err != nil {
-			return fmt.Errorf("%s can't be taken over from Apache Kafka: %w", d.options.Folder, err)
+		if err := d.options.ValidateImport(t, d); err != nil {
+			return fmt.Errorf("%s can't be taken over from Apache Kafka: %w", d.options.Dir, err)
 		}
 		if err := d.endTakeover(t); err != nil { // if the rest is cut off, the next start need not ask again
 			return err
 		}
 	}
-	if err := writeIdentity(t, d.env, d.options.Folder, d.Identity, exclusiveVersion); err != nil {
+	if err := writeIdentity(t, d.env, d.options.Dir, d.Identity, exclusiveVersion); err != nil {
 		return err
 	}
-	_, err := d.env.Disk.Remove(d.options.Folder + "/" + segment.CleanShutdownFile).Wait(t)
+	_, err := d.env.Disk.Remove(d.options.Dir + "/" + segment.CleanShutdownFile).Wait(t)
 	if err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
-	_, err = d.env.Disk.SyncDir(d.options.Folder).Wait(t)
+	_, err = d.env.Disk.SyncDir(d.options.Dir).Wait(t)
 	return err
 }

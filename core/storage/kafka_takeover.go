@@ -14,8 +14,8 @@ import (
 // firstTakeoverFile is its name.
 const firstTakeoverFile = "takeover-begun"
 
-// Returns says whether Apache Kafka got the directory from us, and we have it back.
-func (d *Directory) Returns() bool { return d.returnedFromKafka }
+// ReturnedFromKafka says whether Apache Kafka got the directory from us, and we have it back.
+func (d *Directory) ReturnedFromKafka() bool { return d.returnedFromKafka }
 
 // beginTakeover finds out whether the directory was ours before, and notes durably if it was not.
 func (d *Directory) beginTakeover(t *task.Task) error {
@@ -23,7 +23,7 @@ func (d *Directory) beginTakeover(t *task.Task) error {
 	if err != nil {
 		return err
 	}
-	name := d.options.Folder + "/" + firstTakeoverFile
+	name := d.options.Dir + "/" + firstTakeoverFile
 	file, err := d.env.Disk.Open(name, env.OpenExisting).Wait(t)
 	switch {
 	case err == nil:
@@ -39,13 +39,13 @@ func (d *Directory) beginTakeover(t *task.Task) error {
 		return err
 	}
 	file.Close()
-	_, err = d.env.Disk.SyncDir(d.options.Folder).Wait(t)
+	_, err = d.env.Disk.SyncDir(d.options.Dir).Wait(t)
 	return err
 }
 
 // endTakeover says that the directory may be ours. The caller makes that durable.
 func (d *Directory) endTakeover(t *task.Task) error {
-	_, err := d.env.Disk.Remove(d.options.Folder + "/" + firstTakeoverFile).Wait(t)
+	_, err := d.env.Disk.Remove(d.options.Dir + "/" + firstTakeoverFile).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil
 	}

@@ -15,7 +15,7 @@ func newKnobs(l env.Limits) knobs {
 		readBytes: l.Of(env.LimitRead), sequentialReadBytes: l.Of(env.LimitSequentialRead),
 		largeWriteBytes: l.Of(env.LimitDirectWrite), largeWriteBatches: l.Of(env.LimitDirectRows),
 		largePendingBytes: l.Of(env.LimitDirectPending),
-		manyLogs:          l.Of(env.LimitManyLogs), ageQueueScan: l.Of(env.LimitAgeingScan),
+		manyLogs:          l.Of(env.LimitManyLogs), ageQueueScan: l.Of(env.LimitAgingScan),
 		logsPerStep: l.Of(env.LimitWalkLogs), batchesPerStep: l.Of(env.LimitWalkRows),
 	}
 }

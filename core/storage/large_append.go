@@ -79,12 +79,12 @@ func (l *Log) shouldBypassJournal(h *record.Header, arrivingBytes int) bool {
 		return false
 	case len(l.large.pending) > 0: // it can't come before them
 		return true
-	case d.options.LargeBytes == 0 || arrivingBytes < d.options.LargeBytes || l.alwaysSync || l.txnSync.bypassesCache ||
+	case d.options.LargeAppendBytes == 0 || arrivingBytes < d.options.LargeAppendBytes || l.alwaysSync || l.txnSync.bypassesCache ||
 		isCoordinatorLog(l.Name):
 		return false
 	}
 	// Where acknowledgements wait for the system's memory alone, that takes the file's part at once.
-	return (d.acksFromPageCache() || d.isDiskBusy() || d.env.Probe.Chance(env.SiteFiledFirst)) &&
+	return (d.acksFromPageCache() || d.isDiskBusy() || d.env.Probe.Chance(env.BuggifyDirectWrite)) &&
 		l.canBypassJournal() && d.enableLargeAppendFormat()
 }
 
@@ -96,7 +96,7 @@ func (l *Log) canBypassJournal() bool {
 
 // isDiskBusy says whether the disk has more to write than it can.
 func (d *Directory) isDiskBusy() bool {
-	waits := (d.journal.Waiting() + d.large.pendingBytes) / d.options.LargeBytes
+	waits := (d.journal.UnwrittenBytes() + d.large.pendingBytes) / d.options.LargeAppendBytes
 	now := d.env.Loop.Now()
 	if waits >= busyFactor || busyLagDivisor*d.writeback.lagBytes >= d.options.Journal.ArenaBytesMax ||
 		now < d.large.busyUntil && waits >= stillBusyFactor {
@@ -112,7 +112,7 @@ func (d *Directory) maxPendingBytes() int {
 
 // enableLargeAppendFormat says whether the journal may hold entries of large appends, and has the next checkpoint allow it.
 func (d *Directory) enableLargeAppendFormat() bool {
-	if d.journal.MayHold(d.largeAppendKind()) {
+	if d.journal.Allows(d.largeAppendKind()) {
 		return true
 	}
 	if !d.large.formatRequested {
@@ -155,14 +155,14 @@ func (l *Log) groupFor(base record.Offset, startsSegment bool, bytes, arrivingBy
 	if n := len(l.large.pending); n > 0 {
 		last := l.large.pending[n-1]
 		if !startsSegment && !last.writing && last.batches < l.directory.knobs.largeWriteBatches &&
-			last.memory.Rest() >= bytes {
+			last.memory.Available() >= bytes {
 			return last
 		}
 		size = max(size, min(2*last.bytes, l.directory.knobs.largeWriteBytes)) // there is more than the disk takes one by one
 	}
 	g := &appendGroup{
 		base: base, startsSegment: startsSegment,
-		memory: l.directory.journal.Beside(l.segments[len(l.segments)-1].size, size),
+		memory: l.directory.journal.AllocateExternal(l.segments[len(l.segments)-1].size, size),
 	}
 	l.large.pending = append(l.large.pending, g)
 	return g
@@ -191,7 +191,7 @@ func (l *Log) journalPending() {
 		}
 		l.releaseGroup(g)
 	}
-	l.directory.env.Probe.Sometimes(env.MarkAppendsEntered)
+	l.directory.env.Probe.Sometimes(env.ProbeLargeAppendsJournaled)
 }
 
 func (l *Log) journalPendingBatch(b *batchInfo, g *appendGroup, startsSegment bool) {

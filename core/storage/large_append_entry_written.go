@@ -31,7 +31,7 @@ func (d *Directory) largeAppendKind() journal.Kind {
 }
 
 // bypassesJournal says whether the batch stands in its file and not in the journal.
-func (b *batchInfo) bypassesJournal() bool { return b.location.Segment == 0 || b.location.IsBeside() }
+func (b *batchInfo) bypassesJournal() bool { return b.location.Segment == 0 || b.location.IsExternal() }
 
 // isOnlyInFile says whether the segment file holds the only copy of a batch that is not known to be
 // corrupt.
@@ -55,7 +55,7 @@ const syncedEntryBytes = 8
 func (l *Log) journalSynced() {
 	d := l.directory
 	s, at := l.positionOf(l.writeback.syncedEnd)
-	if s == nil || !d.journal.MayHold(journal.Synced) { // a start had no room for a checkpoint of its own; the next one says the same
+	if s == nil || !d.journal.Allows(journal.Synced) { // a start had no room for a checkpoint of its own; the next one says the same
 		return
 	}
 	body := binary.BigEndian.AppendUint32(make([]byte, 0, syncedEntryBytes), at)

@@ -106,7 +106,7 @@ func (l *Log) truncateLost(b *batchInfo, reason error) {
 	d, end := l.directory, l.end
 	left := l.Truncate(b.base)
 	d.node.sameBoot = false // the page cache did not survive, whatever the boot id says
-	d.env.Probe.Sometimes(env.MarkAppendsCut)
+	d.env.Probe.Sometimes(env.ProbeLargeAppendsTruncated)
 	d.env.Talk.Say(fmt.Sprintf("LOST: %s ends at offset %d, and ended at %d before a power loss or a file system failure; under durability=replicated the device need not have the last records (%v)",
 		l.Name, left, end, reason))
 }

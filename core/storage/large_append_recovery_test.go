@@ -14,7 +14,7 @@ import (
 
 // openPageCacheLog returns a directory with a log whose large appends go to the system's memory.
 func (r *harness) openPageCacheLog() *Log {
-	r.options.Durability, r.options.LargeBytes, r.probe = Replicated, 1000, largeAppendOnlyProbe{}
+	r.options.Durability, r.options.LargeAppendBytes, r.probe = Replicated, 1000, largeAppendOnlyProbe{}
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() {
@@ -48,24 +48,24 @@ func TestLargeAppendsInTheSystemsMemorySurviveTheProcessAlone(t *testing.T) {
 			}
 		}
 		end, saved := l.End(), l.writeback.syncedEnd
-		if l.StableEnd() != end || saved != 5 || l.writeback.fileEnd != end {
-			t.Fatalf("seed %d: stable up to %d, in files up to %d, durably up to %d of %d", seed, l.StableEnd(), l.writeback.fileEnd, saved, end)
+		if l.DurableEnd() != end || saved != 5 || l.writeback.fileEnd != end {
+			t.Fatalf("seed %d: stable up to %d, in files up to %d, durably up to %d of %d", seed, l.DurableEnd(), l.writeback.fileEnd, saved, end)
 		}
 		r.runTask(func(t *task.Task) { mustWait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
 		for _, kind := range []simdisk.Crash{simdisk.ProcessDeath, simdisk.PowerLoss, simdisk.PowerLoss} {
 			r.crash(kind)
 			d := r.mustOpen()
 			l = d.Find(topic, 0)
-			if kind == simdisk.ProcessDeath && l.End() != end || l.End() < saved || l.StableEnd() != l.End() {
-				t.Fatalf("seed %d, %v: the log ends at %d, stable up to %d; it was %d, durable up to %d", seed, kind, l.End(), l.StableEnd(), end, saved)
+			if kind == simdisk.ProcessDeath && l.End() != end || l.End() < saved || l.DurableEnd() != l.End() {
+				t.Fatalf("seed %d, %v: the log ends at %d, stable up to %d; it was %d, durable up to %d", seed, kind, l.End(), l.DurableEnd(), end, saved)
 			}
-			if kept := d.KeptPromises(); kept != (kind == simdisk.ProcessDeath) {
+			if kept := d.NoLossDetected(); kept != (kind == simdisk.ProcessDeath) {
 				t.Errorf("seed %d, %v: it kept its promises: %t", seed, kind, kept)
 			}
 			var got []byte
 			r.runTask(func(t *task.Task) { got = readAllBatches(t, l) })
-			if want := slices.Concat(batches...); !bytes.HasPrefix(want, got) || l.End() == 11 && len(got) < len(want) || len(l.Doubts()) > 0 {
-				t.Fatalf("seed %d, %v: %d bytes of %d are there, in doubt %v", seed, kind, len(got), len(want), l.Doubts())
+			if want := slices.Concat(batches...); !bytes.HasPrefix(want, got) || l.End() == 11 && len(got) < len(want) || len(l.CorruptRanges()) > 0 {
+				t.Fatalf("seed %d, %v: %d bytes of %d are there, in doubt %v", seed, kind, len(got), len(want), l.CorruptRanges())
 			}
 			if kind == simdisk.PowerLoss { // what was found is durable now
 				end, saved = l.End(), l.End()
@@ -89,8 +89,8 @@ func TestLargeAppendsInTheSystemsMemoryAreSyncedSoon(t *testing.T) {
 	l := r.openPageCacheLog()
 	r.step(func() { mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 5000)), 0) })
 	r.advance(10 * time.Millisecond)
-	if l.StableEnd() != 2 || l.writeback.syncedEnd == 2 || !r.directory.journal.MayHold(journal.Written) {
-		t.Fatalf("stable up to %d, durable up to %d", l.StableEnd(), l.writeback.syncedEnd)
+	if l.DurableEnd() != 2 || l.writeback.syncedEnd == 2 || !r.directory.journal.Allows(journal.Written) {
+		t.Fatalf("stable up to %d, durable up to %d", l.DurableEnd(), l.writeback.syncedEnd)
 	}
 	r.advance(3 * time.Second)
 	if l.writeback.syncedEnd != 2 {
@@ -130,8 +130,8 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 		for _, when := range []string{"after the kill", "after a power loss"} {
 			d := r.mustOpen()
 			l = d.Find(topic, 0)
-			if l.End() != end && when != "after the kill" || len(l.Doubts()) > 0 {
-				t.Fatalf("seed %d, %s: log end: got %d, want %d; corrupt ranges: %v", seed, when, l.End(), end, l.Doubts())
+			if l.End() != end && when != "after the kill" || len(l.CorruptRanges()) > 0 {
+				t.Fatalf("seed %d, %s: log end: got %d, want %d; corrupt ranges: %v", seed, when, l.End(), end, l.CorruptRanges())
 			}
 			end = l.End()
 			in := 0 // truncated batches
@@ -161,7 +161,7 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 					}
 				}
 			})
-			if in > 0 && d.KeptPromises() {
+			if in > 0 && d.NoLossDetected() {
 				t.Errorf("seed %d, %s: %d batches were truncated, and it says that it kept its promises", seed, when, in)
 			}
 			if in == 0 {
@@ -190,14 +190,14 @@ func TestACleanStopHidesNoLoss(t *testing.T) {
 	r.step(func() { mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 5000)), 0) })
 	r.advance(10 * time.Millisecond)
 	r.crash(simdisk.PowerLoss)
-	if d := r.mustOpen(); d.KeptPromises() || d.BrokerEpoch() != 7 {
-		t.Fatalf("after the power loss, it kept its promises: %t, of epoch %d", d.KeptPromises(), d.BrokerEpoch())
+	if d := r.mustOpen(); d.NoLossDetected() || d.BrokerEpoch() != 7 {
+		t.Fatalf("after the power loss, it kept its promises: %t, of epoch %d", d.NoLossDetected(), d.BrokerEpoch())
 	}
 	if err := r.stop(); err != nil {
 		t.Fatal(err)
 	}
 	r.crash(simdisk.ProcessDeath)
-	if d := r.mustOpen(); d.KeptPromises() && d.BrokerEpoch() >= 0 {
+	if d := r.mustOpen(); d.NoLossDetected() && d.BrokerEpoch() >= 0 {
 		t.Errorf("after a clean stop, it names epoch %d", d.BrokerEpoch())
 	}
 }
@@ -245,6 +245,6 @@ func TestFilesThatWereSyncedAfterACheckpointAreKept(t *testing.T) {
 	var got []byte
 	r.runTask(func(t *task.Task) { got = readAllBatches(t, l) })
 	if !bytes.Contains(got, p) || l.End() != 3 {
-		t.Errorf("the log ends at %d, with %d bytes, in doubt are %v", l.End(), len(got), l.Doubts())
+		t.Errorf("the log ends at %d, with %d bytes, in doubt are %v", l.End(), len(got), l.CorruptRanges())
 	}
 }

@@ -13,8 +13,8 @@ import (
 const largeAppendThreshold = 1000
 
 // Chance takes no rare path, but the one of large appends where they are on.
-func (p *modelHarness) Chance(site env.Site) bool {
-	return site == env.SiteFiledFirst && p.options.LargeBytes > 0
+func (p *modelHarness) Chance(site env.BuggifyPoint) bool {
+	return site == env.BuggifyDirectWrite && p.options.LargeAppendBytes > 0
 }
 
 // withLargeAppends has the next life's large appends go to their file first.
@@ -23,7 +23,7 @@ func withLargeAppends(before func(p *modelHarness, t *task.Task) error) func(p *
 		if err := before(p, t); err != nil {
 			return err
 		}
-		p.options.LargeBytes, p.options.CheckpointBytes = largeAppendThreshold, 256<<10 // those checkpoints that the world asks for are enough
+		p.options.LargeAppendBytes, p.options.CheckpointBytes = largeAppendThreshold, 256<<10 // those checkpoints that the world asks for are enough
 		p.directory.large.formatRequested = true
 		return p.checkpoint(t)
 	}
@@ -175,7 +175,7 @@ var largeAppendScenarios = []crashScenario{
 		if err := p.append(t, l, 1, 3000, 7); err != nil {
 			return err
 		}
-		p.moveStart(l, l.StableEnd()-1)
+		p.moveStart(l, l.DurableEnd()-1)
 		if err := p.append(t, l, 1, 3000, 7); err != nil {
 			return err
 		}
@@ -286,7 +286,7 @@ func setUpSharedBlock(p *modelHarness, t *task.Task) error {
 func (p *modelHarness) resolvePending() {
 	for i := range p.history {
 		m := &p.history[i]
-		if a := m.awaits; a != nil && a.isPending() && a.log.StableEnd() >= a.end {
+		if a := m.awaits; a != nil && a.isPending() && a.log.DurableEnd() >= a.end {
 			m.sequence = 0 // it is promised, and no entry has it
 		} else if a != nil && !a.isPending() {
 			m.sequence, m.awaits = p.directory.journal.LastSequence(), nil

@@ -67,7 +67,7 @@ func (l *Log) syncLargeAppends(t *task.Task) error {
 	}
 	if l.writeback.syncedEnd > syncedEnd {
 		l.journalSynced()
-		d.env.Probe.Sometimes(env.MarkAppendsProved)
+		d.env.Probe.Sometimes(env.ProbeLargeAppendsSynced)
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 // What was pending enters the journal before anybody could write it, and the disk falls quiet. The next large append is written all the same.
 func TestALargeAppendIsWrittenAfterOneThatEnteredTheJournal(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
-	r.options.LargeBytes, r.probe = 2000, largeAppendProbe{env.NoProbe{}}
+	r.options.LargeAppendBytes, r.probe = 2000, largeAppendProbe{env.NoProbe{}}
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() { l = d.Create(topic, 0, "orders-0") })
@@ -53,7 +53,7 @@ func TestALargeAppendIsWrittenAfterOneThatEnteredTheJournal(t *testing.T) {
 // the next ones go to their file first.
 func TestALoneLargeAppendGoesToTheJournal(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered)
-	r.options.LargeBytes = 1000
+	r.options.LargeAppendBytes = 1000
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() {
@@ -63,7 +63,7 @@ func TestALoneLargeAppendGoesToTheJournal(t *testing.T) {
 		d.checkpointer.wake.Raise()
 	})
 	r.advance(100 * time.Millisecond)
-	if !d.journal.MayHold(journal.Filed) {
+	if !d.journal.Allows(journal.Filed) {
 		t.Fatal("the journal may not hold the entry")
 	}
 	large := newBatch(0, 1, 0, strings.Repeat("v", 8000))
@@ -72,7 +72,7 @@ func TestALoneLargeAppendGoesToTheJournal(t *testing.T) {
 		if len(l.large.pending) > 0 {
 			t.Fatalf("append %d goes to its file first", i)
 		}
-		for l.StableEnd() < l.End() {
+		for l.DurableEnd() < l.End() {
 			r.advance(100 * time.Microsecond)
 		}
 	}

@@ -118,7 +118,7 @@ func (l *Log) writePending(t *task.Task) error {
 	for _, g := range l.large.pending {
 		bytes += g.bytes
 	}
-	if bytes < l.directory.options.LargeBytes { // only small ones follow: the journal is faster
+	if bytes < l.directory.options.LargeAppendBytes { // only small ones follow: the journal is faster
 		l.journalPending()
 		return nil
 	}
@@ -257,5 +257,5 @@ func (l *Log) journalGroup(s *logSegment, g *appendGroup) {
 	if g.startsSegment {
 		d.large.bytesSinceCheckpoint += largeAppendCheckpointDivisor * d.options.CheckpointBytes / maxUnsealedSegments
 	}
-	d.env.Probe.Sometimes(env.MarkAppendsFiled)
+	d.env.Probe.Sometimes(env.ProbeLargeAppendsWritten)
 }

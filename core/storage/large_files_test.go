@@ -40,8 +40,8 @@ func checkInspects(t *testing.T, name string, file io.ReaderAt, size int64) {
 		items++
 		return nil
 	})
-	if err != nil || got.Damaged > 0 || items == 0 {
-		t.Errorf("inspect %s: %d items, %d corrupt, error %v", name, items, got.Damaged, err)
+	if err != nil || got.Corrupt > 0 || items == 0 {
+		t.Errorf("inspect %s: %d items, %d corrupt, error %v", name, items, got.Corrupt, err)
 	}
 }
 

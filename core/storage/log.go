@@ -90,14 +90,14 @@ func newLog(d *Directory, number LogNumber, topicID [16]byte, partition int32, n
 // Start returns the log start offset.
 func (l *Log) Start() record.Offset { return l.start }
 
-// StableStart returns the log start offset that a crash leaves in force.
-func (l *Log) StableStart() record.Offset { return l.durableStart }
+// DurableStart returns the log start offset that a crash leaves in force.
+func (l *Log) DurableStart() record.Offset { return l.durableStart }
 
 // End returns the log end offset: what was appended.
 func (l *Log) End() record.Offset { return l.end }
 
-// StableEnd returns the end of what this replica may promise (rule S1).
-func (l *Log) StableEnd() record.Offset { return l.durableEnd }
+// DurableEnd returns the end of what this replica may promise (rule S1).
+func (l *Log) DurableEnd() record.Offset { return l.durableEnd }
 
 // Epochs returns the log's leader epochs.
 func (l *Log) Epochs() *Epochs { return &l.epochs.History }
@@ -105,17 +105,17 @@ func (l *Log) Epochs() *Epochs { return &l.epochs.History }
 // Bytes returns the size of the log's batches.
 func (l *Log) Bytes() int64 { return l.bytes }
 
-// OnStable has f called whenever the stable end, or the stable start, moved forward, and when something turned out to be damaged.
-func (l *Log) OnStable(f func()) { l.onDurable = f }
+// OnDurable has f called whenever the stable end, or the stable start, moved forward, and when something turned out to be damaged.
+func (l *Log) OnDurable(f func()) { l.onDurable = f }
 
-// Settle says that no truncation below the offset is expected any more: the high watermark. Batches above it are kept at hand.
-func (l *Log) Settle(offset record.Offset) {
+// AdvanceHighWatermark says that no truncation below the offset is expected any more: the high watermark. Batches above it are kept at hand.
+func (l *Log) AdvanceHighWatermark(offset record.Offset) {
 	l.highWatermark = max(l.highWatermark, offset)
 	l.producers.Txns.AdvanceHighWatermark(l.highWatermark)
 }
 
-// KnownCommitted returns an offset that the high watermark had reached: in this process, or by the last checkpoint.
-func (l *Log) KnownCommitted() record.Offset { return max(l.highWatermark, l.anchor.offset) }
+// KnownHighWatermark returns an offset that the high watermark had reached: in this process, or by the last checkpoint.
+func (l *Log) KnownHighWatermark() record.Offset { return max(l.highWatermark, l.anchor.offset) }
 
 // AppendAsLeader gives the batch the next offsets and the epoch, appends it, and returns its base offset. p is copied.
 // Errors: ErrBusy, ErrStopping, journal.ErrFull, journal.ErrOffline. Requires: the batch was checked, and its producer too.
@@ -222,10 +222,10 @@ func (l *Log) journalBatch(
 		e.Flags |= journal.FlagStartsSegment
 	}
 	needsSync := l.needsSync(h)
-	if len(p) < minAlignedBatchBytes && (len(p) < minZeroCopyBytes || !d.env.Probe.Chance(env.SiteBatchPlaced)) {
+	if len(p) < minAlignedBatchBytes && (len(p) < minZeroCopyBytes || !d.env.Probe.Chance(env.BuggifyAlignBatch)) {
 		at, memory = d.journal.Append(e, p, needsSync)
 	} else {
-		at, memory = d.journal.AppendWithin(e, p, needsSync, int(position%env.BlockBytes))
+		at, memory = d.journal.AppendAligned(e, p, needsSync, int(position%env.BlockBytes))
 	}
 	if needsSync {
 		l.txnSync.sequence = d.journal.LastSequence()
@@ -304,8 +304,8 @@ func (l *Log) reset(start record.Offset) {
 	l.producers, l.anchor.producers = producers.State{}, producers.State{}
 }
 
-// MoveStart has the log start at the offset; what lies wholly below it is gone. Requires: start ≤ stable end.
-func (l *Log) MoveStart(start record.Offset) {
+// AdvanceStart has the log start at the offset; what lies wholly below it is gone. Requires: start ≤ stable end.
+func (l *Log) AdvanceStart(start record.Offset) {
 	if start <= l.start {
 		return
 	}
@@ -313,7 +313,7 @@ func (l *Log) MoveStart(start record.Offset) {
 	l.advanceStart(start)
 	l.journalStart(start)
 	l.directory.assignTrashSequence(l)
-	l.directory.env.Probe.Sometimes(env.MarkLogStartMoved)
+	l.directory.env.Probe.Sometimes(env.ProbeLogStartMoved)
 }
 
 // journalStart records a new log start offset in the journal.

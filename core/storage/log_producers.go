@@ -35,16 +35,16 @@ func (l *Log) CheckMarker(producer int64, epoch int16, coordinator int32, versio
 	return l.producers.CheckMarker(producer, epoch, coordinator, version)
 }
 
-// CheckWriter says whether what a coordinator writes for a producer may be appended. Errors: INVALID_PRODUCER_EPOCH.
-func (l *Log) CheckWriter(producer int64, epoch int16) error {
+// CheckProducerEpoch says whether what a coordinator writes for a producer may be appended. Errors: INVALID_PRODUCER_EPOCH.
+func (l *Log) CheckProducerEpoch(producer int64, epoch int16) error {
 	_, err := l.producers.Check(&record.Header{
 		ProducerID: producer, ProducerEpoch: epoch, BaseSequence: -1, Attributes: record.TransactionalBatch,
 	})
 	return err
 }
 
-// EndedOf returns a number that is another one after a transaction of the producer has ended in the log.
-func (l *Log) EndedOf(producer int64) int {
+// CompletedTransactions returns a number that is another one after a transaction of the producer has ended in the log.
+func (l *Log) CompletedTransactions(producer int64) int {
 	return l.producers.CompletedTransactions(producer)
 }
 
@@ -53,9 +53,9 @@ func (l *Log) ActiveProducers(yield func(ActiveProducer) bool) {
 	l.producers.Active(yield)
 }
 
-// CommittedEnd returns the last stable offset: consumers of committed records read up to there. highWatermark is the end of what other
+// LastStableOffset returns the last stable offset: consumers of committed records read up to there. highWatermark is the end of what other
 // consumers may read.
-func (l *Log) CommittedEnd(highWatermark record.Offset) record.Offset {
+func (l *Log) LastStableOffset(highWatermark record.Offset) record.Offset {
 	return max(l.producers.Txns.LastStableOffset(highWatermark), min(l.start, highWatermark))
 }
 
@@ -64,8 +64,8 @@ func (l *Log) AbortedIn(from, end record.Offset) []segment.Aborted {
 	return l.producers.Txns.AbortedIn(from, end)
 }
 
-// IsWithin reports whether the producer has an open transaction in that producer epoch.
-func (l *Log) IsWithin(producer int64, epoch int16) bool {
+// InTransaction reports whether the producer has an open transaction in that producer epoch.
+func (l *Log) InTransaction(producer int64, epoch int16) bool {
 	return l.producers.InTransaction(producer, epoch)
 }
 
@@ -74,7 +74,7 @@ func (l *Log) OpenTransactions(yield func(producer int64, first record.Offset) b
 	l.producers.Txns.Open(yield)
 }
 
-// OpenSince returns where the producer's open transaction begins, or -1.
-func (l *Log) OpenSince(producer int64) record.Offset {
+// TransactionStart returns where the producer's open transaction begins, or -1.
+func (l *Log) TransactionStart(producer int64) record.Offset {
 	return l.producers.Txns.FirstOffset(producer)
 }

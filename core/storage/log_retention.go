@@ -8,10 +8,10 @@ import (
 	"barnabas/core/record"
 )
 
-// Expire moves the log start past the segments that retention gives up, oldest first, and returns how many those are. A
+// ApplyRetention moves the log start past the segments that retention gives up, oldest first, and returns how many those are. A
 // segment that reaches beyond limit stays (Kafka: the high watermark), and the wall clock is compared with record
 // timestamps, or with the time of writing where records have none. The files go later, in small steps. It never waits.
-func (l *Log) Expire(wall env.Timestamp, limit record.Offset) int {
+func (l *Log) ApplyRetention(wall env.Timestamp, limit record.Offset) int {
 	c := &l.config
 	if !c.Delete || l.directory.journal.Failure() != nil {
 		return 0
@@ -31,8 +31,8 @@ func (l *Log) Expire(wall env.Timestamp, limit record.Offset) int {
 		gone++
 	}
 	if gone > 0 {
-		l.directory.env.Probe.Sometimes(env.MarkSegmentExpired)
-		l.MoveStart(start)
+		l.directory.env.Probe.Sometimes(env.ProbeSegmentExpired)
+		l.AdvanceStart(start)
 	}
 	return gone
 }
@@ -43,7 +43,7 @@ func (l *Log) ExpireProducers(wall env.Timestamp, age time.Duration) int {
 	l.anchor.producers.Expire(int64(wall), age.Milliseconds())
 	n := l.producers.Expire(int64(wall), age.Milliseconds())
 	if n > 0 {
-		l.directory.env.Probe.Sometimes(env.MarkProducerExpired)
+		l.directory.env.Probe.Sometimes(env.ProbeProducerExpired)
 	}
 	return n
 }

@@ -141,13 +141,13 @@ func TestTheStartMovesAndStays(t *testing.T) {
 		mustAppendAsFollower(l, slices.Concat(newBatch(0, 3, 2, "a"), newBatch(3, 3, 4, "b"), newBatch(6, 3, 6, "c")))
 	})
 	r.advance(time.Millisecond)
-	r.step(func() { l.MoveStart(4) })
-	r.step(func() { l.MoveStart(2) }) // never back
+	r.step(func() { l.AdvanceStart(4) })
+	r.step(func() { l.AdvanceStart(2) }) // never back
 	r.advance(20 * time.Millisecond)
 	before := stateHash(d)
 	for range 2 {
-		if l.Start() != 4 || l.End() != 9 || l.StableEnd() != 9 || l.Segments() != 1 || l.Epochs().At(4) != 4 || l.Epochs().At(3) != -1 {
-			t.Fatalf("start %d, end %d, stable %d, %d segments, epochs %v", l.Start(), l.End(), l.StableEnd(), l.Segments(), l.Epochs().All())
+		if l.Start() != 4 || l.End() != 9 || l.DurableEnd() != 9 || l.Segments() != 1 || l.Epochs().At(4) != 4 || l.Epochs().At(3) != -1 {
+			t.Fatalf("start %d, end %d, stable %d, %d segments, epochs %v", l.Start(), l.End(), l.DurableEnd(), l.Segments(), l.Epochs().All())
 		}
 		r.crash(simdisk.PowerLoss)
 		d = r.mustOpen()
@@ -169,25 +169,25 @@ func TestTheStableEndMovesWithTheSetting(t *testing.T) {
 		r.step(func() { data, control = d.Create(topic, 0, "orders-0"), d.Create(metadata, 0, "__cluster_metadata-0") })
 		r.advance(7 * time.Millisecond)
 		woken := 0
-		data.OnStable(func() { woken++ })
+		data.OnDurable(func() { woken++ })
 		r.step(func() { mustAppendAsLeader(data, newBatch(0, 3, 0, "a"), 1) })
-		if data.End() != 3 || data.StableEnd() != 0 {
-			t.Fatalf("%v: end %d, stable end %d in the step of the append", durability, data.End(), data.StableEnd())
+		if data.End() != 3 || data.DurableEnd() != 0 {
+			t.Fatalf("%v: end %d, stable end %d in the step of the append", durability, data.End(), data.DurableEnd())
 		}
 		r.advance(7 * time.Millisecond)
 		m := d.journal.Marks()
-		if data.StableEnd() != 3 || woken == 0 || (durability == Replicated) == (m.Durable == m.Written) {
-			t.Errorf("%v: stable end %d at %+v, woken %d times", durability, data.StableEnd(), m, woken)
+		if data.DurableEnd() != 3 || woken == 0 || (durability == Replicated) == (m.Durable == m.Written) {
+			t.Errorf("%v: stable end %d at %+v, woken %d times", durability, data.DurableEnd(), m, woken)
 		}
 		r.step(func() { mustAppendAsLeader(control, newBatch(0, 2, 0, "m"), 1) })
 		for range 1500 {
 			r.advance(5 * time.Microsecond)
-			if m := d.journal.Marks(); control.StableEnd() == 2 && m.Durable < m.Written {
+			if m := d.journal.Marks(); control.DurableEnd() == 2 && m.Durable < m.Written {
 				t.Fatalf("%v: metadata counts before it is durable: %+v", durability, m)
 			}
 		}
-		if control.StableEnd() != 2 {
-			t.Errorf("%v: metadata waits at %d of %d: %+v", durability, control.StableEnd(), control.End(), d.journal.Marks())
+		if control.DurableEnd() != 2 {
+			t.Errorf("%v: metadata waits at %d of %d: %+v", durability, control.DurableEnd(), control.End(), d.journal.Marks())
 		}
 	}
 }
@@ -213,11 +213,11 @@ func TestACommitInFlightMakesNothingStableThatWasCut(t *testing.T) {
 		if m := d.journal.Marks(); m.Durable >= first {
 			t.Fatalf("commit %d is not in flight: %+v", first, m)
 		}
-		for l.StableEnd() < 12 {
+		for l.DurableEnd() < 12 {
 			r.advance(5 * time.Microsecond)
 			m := d.journal.Marks()
-			if l.StableEnd() > 3 && m.Durable == first {
-				t.Fatalf("%s: stable up to %d with commit %d", how, l.StableEnd(), first)
+			if l.DurableEnd() > 3 && m.Durable == first {
+				t.Fatalf("%s: stable up to %d with commit %d", how, l.DurableEnd(), first)
 			}
 		}
 	}
@@ -230,7 +230,7 @@ func TestAFollowerThatWasCutToItsStartTakesABatchAroundIt(t *testing.T) {
 	r.step(func() { mustAppendAsFollower(l, newBatch(0, 4, 1, "deleted")) })
 	r.advance(time.Second)
 	r.step(func() {
-		l.MoveStart(4)
+		l.AdvanceStart(4)
 		mustAppendAsFollower(l, newBatch(4, 2, 1, "lost"))
 	})
 	r.advance(time.Second)
@@ -336,14 +336,14 @@ func TestTimestampsAreFound(t *testing.T) {
 		want      record.Offset
 	}{{0, 5, 0}, {20, 5, 0}, {21, 5, 2}, {50, 5, 2}, {51, 5, -1}, {21, 2, -1}}
 	for _, c := range cases {
-		var got Located
+		var got TimestampMatch
 		r.runTask(func(s *task.Task) { got, _ = l.FindTimestamp(c.timestamp, 0, c.limit).Wait(s) })
 		if got.Found != (c.want >= 0) || got.Found && got.Base != c.want {
 			t.Errorf("timestamp %d below %d: %+v, want %d", c.timestamp, c.limit, got, c.want)
 		}
 	}
 	for _, c := range [][4]int64{{0, 5, 2, 50}, {3, 5, 4, 50}, {3, 4, 3, 30}} { // from, limit, where, what
-		var got Located
+		var got TimestampMatch
 		r.runTask(func(s *task.Task) { got, _ = l.FindMaxTimestamp(record.Offset(c[0]), record.Offset(c[1])).Wait(s) })
 		if int64(got.Base) != c[2] || got.MaxTimestamp != c[3] {
 			t.Errorf("greatest timestamp of [%d, %d): %+v", c[0], c[1], got)
@@ -368,7 +368,7 @@ func TestGreatestTimestampAfterACut(t *testing.T) {
 	}
 	r.step(func() { l.Truncate(3) })
 	r.step(func() { mustAppendAsFollower(l, at(3, 5)) })
-	var got Located
+	var got TimestampMatch
 	r.runTask(func(s *task.Task) { got, _ = l.FindMaxTimestamp(0, 4).Wait(s) })
 	if got.Base != 1 || got.MaxTimestamp != 30 {
 		t.Errorf("%+v, want offset 1 with 30", got)
@@ -382,14 +382,14 @@ func TestGreatestTimestampBelowWhatIsInFiles(t *testing.T) {
 	r.step(func() {
 		mustAppendAsFollower(l, slices.Concat(newBatch(0, 1, 0, "a"), newBatch(1, 1, 0, "b"), newBatch(2, 1, 0, "c")))
 	})
-	r.step(func() { l.Settle(3) })
+	r.step(func() { l.AdvanceHighWatermark(3) })
 	other := r.directory.Create(topic, 1, "orders-1")
 	for len(l.tail) > 0 { // until the journal's segment is used again
 		r.step(func() { _ = appendBytes(other, 3000) })
 		r.checkpoint()
 	}
 	for limit := range record.Offset(4) {
-		var got Located
+		var got TimestampMatch
 		r.runTask(func(s *task.Task) { got, _ = l.FindMaxTimestamp(0, limit).Wait(s) })
 		if got.Found != (limit > 0) || got.Found && got.End != limit {
 			t.Errorf("below %d: %+v", limit, got)

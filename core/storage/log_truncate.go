@@ -68,7 +68,7 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 	l.epochs.TruncateEnd(cutoff)
 	l.corrupt.truncate(cutoff)
 	if cutoff < l.writeback.fileEnd {
-		l.directory.env.Probe.Sometimes(env.MarkCutBelowFilled)
+		l.directory.env.Probe.Sometimes(env.ProbeTruncatedBelowFileEnd)
 		l.writeback.fileEnd, l.lastBlock.written = cutoff, block
 	}
 	truncatesSynced := cutoff < l.writeback.syncedEnd

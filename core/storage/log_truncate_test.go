@@ -22,7 +22,7 @@ func TestACutAtAStartInsideABatchEmptiesTheLog(t *testing.T) {
 	r.advance(time.Second)
 	r.step(func() {
 		l := d.Find(topic, 0)
-		l.MoveStart(5)
+		l.AdvanceStart(5)
 		if end := l.Truncate(5); end != 5 || l.Start() != 5 || len(l.tail) != 0 {
 			t.Fatalf("the log is [%d,%d) with %d rows", l.Start(), end, len(l.tail))
 		}

@@ -36,15 +36,15 @@ func (l *Log) Snapshots(t *task.Task) (snapshots []MetadataSnapshot, err error) 
 	return snapshots, err
 }
 
-// ReadSnapshot returns the bytes of a snapshot's file: record batches. As in KeepSnapshot, its
+// ReadSnapshot returns the bytes of a snapshot's file: record batches. As in WriteSnapshot, its
 // size is not limited. Errors: the disk's.
 func (l *Log) ReadSnapshot(t *task.Task, s MetadataSnapshot) ([]byte, error) {
 	return readFile(t, l.directory.env.Disk, l.dirPath()+"/"+s.String(), math.MaxInt64)
 }
 
-// KeepSnapshot writes a snapshot's file: it has its name when it is whole and durable. A stop waits for it.
+// WriteSnapshot writes a snapshot's file: it has its name when it is whole and durable. A stop waits for it.
 // Errors: ErrStopping; the disk's. After a failed sync the directory is offline, as after any other (rule S15).
-func (l *Log) KeepSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
+func (l *Log) WriteSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 	d := l.directory
 	if d.isDone() {
 		return ErrStopping
@@ -106,10 +106,10 @@ func (d *Directory) writeThrottled(t *task.Task, path string, p []byte) error {
 // checkpointFiles is how many there are: a start may have to go on from the older one.
 const checkpointFiles = 2
 
-// SecureFolder returns when both checkpoints say that the log's folder is there. A start whose checkpoint does not say so makes the
+// AwaitDirCheckpointed returns when both checkpoints say that the log's folder is there. A start whose checkpoint does not say so makes the
 // folder anew, and without the snapshots in it (see makeFolder): until then the log must not begin behind its first record.
 // Errors: ErrStopping.
-func (l *Log) SecureFolder(t *task.Task) error {
+func (l *Log) AwaitDirCheckpointed(t *task.Task) error {
 	d := l.directory
 	assert.That(l.dir.durable, "a folder that is secured was made")
 	if d.isDone() {
@@ -131,9 +131,9 @@ func (l *Log) SecureFolder(t *task.Task) error {
 // checkpointPollInterval is how often it is looked whether a checkpoint was written.
 const checkpointPollInterval = 20 * time.Millisecond
 
-// ForgetSnapshots removes the snapshots that end below the offset, and what is left of those that were never whole.
+// DeleteSnapshots removes the snapshots that end below the offset, and what is left of those that were never whole.
 // Errors: ErrStopping; the disk's.
-func (l *Log) ForgetSnapshots(t *task.Task, before record.Offset) error {
+func (l *Log) DeleteSnapshots(t *task.Task, before record.Offset) error {
 	d := l.directory
 	if d.isDone() {
 		return ErrStopping

@@ -130,8 +130,8 @@ func (m *model) change(t *rapid.T) {
 		}
 		shadow.truncate(l.End())
 	case 8:
-		at = min(at, l.StableEnd())
-		l.MoveStart(at)
+		at = min(at, l.DurableEnd())
+		l.AdvanceStart(at)
 		if at > shadow.start {
 			shadow.start = at
 			for len(shadow.batches) > 0 && shadow.batches[0].end <= at {
@@ -145,8 +145,8 @@ func (m *model) change(t *rapid.T) {
 		m.append(t, l, shadow)
 	}
 	m.recordState()
-	if l.End() != shadow.end || l.Start() != shadow.start || l.StableEnd() > l.End() {
-		m.t.Fatalf("the log is [%d,%d), stable %d, and the model %v", l.Start(), l.End(), l.StableEnd(), shadow)
+	if l.End() != shadow.end || l.Start() != shadow.start || l.DurableEnd() > l.End() {
+		m.t.Fatalf("the log is [%d,%d), stable %d, and the model %v", l.Start(), l.End(), l.DurableEnd(), shadow)
 	}
 }
 
@@ -155,7 +155,7 @@ func (m *model) append(t *rapid.T, l *Log, shadow *modelLog) {
 	value := make([]byte, 4+rapid.SampledFrom([]int{0, 10, 3000, 6000}).Draw(t, "size"))
 	binary.BigEndian.PutUint32(value, m.number)
 	count := rapid.IntRange(1, 3).Draw(t, "count")
-	if l.MayAppend(count*len(value)+500) != nil {
+	if l.CheckCapacity(count*len(value)+500) != nil {
 		return
 	}
 	p := newBatch(shadow.end, count, record.LeaderEpoch(m.number/4), string(value))
@@ -181,7 +181,7 @@ func (m *model) crashAndReopen(t *rapid.T) {
 	for i, at := range m.history {
 		promised := at.sequence <= survives
 		if at.awaits != nil { // an entry of no other change has taken it
-			promised = at.awaits.log.StableEnd() >= at.awaits.end && (m.options.Durability == Fsync || kind == simdisk.ProcessDeath)
+			promised = at.awaits.log.DurableEnd() >= at.awaits.end && (m.options.Durability == Fsync || kind == simdisk.ProcessDeath)
 		}
 		if promised {
 			first = i
@@ -244,8 +244,8 @@ func (m *model) adopt() {
 	m.runTask(func(s *task.Task) {
 		for i := range m.logs {
 			l := m.directory.Logs().At(LogNumber(i + 1))
-			if l.StableEnd() != l.End() {
-				m.t.Fatalf("after recovery log %d is stable up to %d of %d", i+1, l.StableEnd(), l.End())
+			if l.DurableEnd() != l.End() {
+				m.t.Fatalf("after recovery log %d is stable up to %d of %d", i+1, l.DurableEnd(), l.End())
 			}
 			m.logs[i] = readLog(s, l)
 		}
@@ -269,16 +269,16 @@ type yieldProbe struct {
 	calls  uint64
 }
 
-func (p *yieldProbe) Chance(s env.Site) bool {
+func (p *yieldProbe) Chance(s env.BuggifyPoint) bool {
 	p.calls++
-	return s == env.SiteShareEnd && p.random.OneIn(p.oneIn, env.StreamJournalID, p.calls)
+	return s == env.BuggifyYieldInLogScan && p.random.OneIn(p.oneIn, env.StreamJournalID, p.calls)
 }
 
 // largeAppendProbe has large appends go to their file first.
 type largeAppendProbe struct{ env.Probe }
 
-func (p largeAppendProbe) Chance(s env.Site) bool {
-	return s == env.SiteFiledFirst || p.Probe.Chance(s)
+func (p largeAppendProbe) Chance(s env.BuggifyPoint) bool {
+	return s == env.BuggifyDirectWrite || p.Probe.Chance(s)
 }
 
 func TestRecoveryLeadsToAMomentThatWas(t *testing.T) {
@@ -291,7 +291,7 @@ func TestRecoveryLeadsToAMomentThatWas(t *testing.T) {
 		m := &model{harness: r, t: rt}
 		logs := 2
 		if rapid.Bool().Draw(rt, "large") { // of one log: nothing orders what is pending of one and journalled of another
-			r.options.LargeBytes, logs = 1000, 1
+			r.options.LargeAppendBytes, logs = 1000, 1
 			r.probe = largeAppendProbe{r.probe}
 		}
 		d := m.mustOpen()
@@ -302,11 +302,11 @@ func TestRecoveryLeadsToAMomentThatWas(t *testing.T) {
 		m.segmentBytes = rapid.SampledFrom([]int{2000, 9000, 1 << 20}).Draw(rt, "segment bytes")
 		m.configure()
 		r.step(func() { // a checkpoint allows the entry of large appends: few runs live long enough to get there by themselves
-			d.large.formatRequested, d.checkpointer.forced = r.options.LargeBytes > 0, true
+			d.large.formatRequested, d.checkpointer.forced = r.options.LargeAppendBytes > 0, true
 			d.checkpointer.wake.Raise()
 		})
 		r.advance(1200 * time.Millisecond)
-		if r.options.LargeBytes > 0 && !d.journal.MayHold(d.largeAppendKind()) {
+		if r.options.LargeAppendBytes > 0 && !d.journal.Allows(d.largeAppendKind()) {
 			t.Fatal("the journal may not hold large appends")
 		}
 		m.recordState()

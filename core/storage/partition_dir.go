@@ -49,7 +49,7 @@ func (l *Log) createDir(t *task.Task) error {
 		segment.EncodePartitionMetadata(l.TopicID)); err != nil {
 		return err
 	}
-	for _, dir := range []string{l.dirPath(), d.options.Folder} {
+	for _, dir := range []string{l.dirPath(), d.options.Dir} {
 		if _, err := d.env.Disk.SyncDir(dir).Wait(t); err != nil {
 			return err
 		}
@@ -66,14 +66,14 @@ func (l *Log) renameStrayDir(t *task.Task) error {
 	if !stray || err != nil {
 		return err
 	}
-	f, err := segment.ParseFolder(l.Name)
+	f, err := segment.ParsePartitionDir(l.Name)
 	if err != nil {
 		return nil // it is named like no topic's
 	}
 	f.State = segment.StrayPartition
 	for n := 0; ; n++ {
 		f.ID = fmt.Sprintf("%016x%016x", uint64(l.Number), n)
-		_, err := d.env.Disk.Rename(l.dirPath(), d.options.Folder+"/"+f.String()).Wait(t)
+		_, err := d.env.Disk.Rename(l.dirPath(), d.options.Dir+"/"+f.String()).Wait(t)
 		if err == nil {
 			d.env.Talk.Say(fmt.Sprintf("STRAY: %s held records that this broker knows nothing of; they are in %s now, and not served",
 				l.dirPath(), f))
@@ -109,7 +109,7 @@ func isSegmentFile(name string) bool {
 	return ok && f.Kind == segment.Log && f.Stage == segment.InUse
 }
 
-func (l *Log) dirPath() string { return l.directory.options.Folder + "/" + l.Name }
+func (l *Log) dirPath() string { return l.directory.options.Dir + "/" + l.Name }
 
 // filePath returns the path of one of the segment's files.
 func (l *Log) filePath(s *logSegment, kind segment.Kind) string {

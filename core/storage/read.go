@@ -106,7 +106,7 @@ func (s *Slice) add(v batchView) {
 // for a damaged batch.
 func (l *Log) Read(s *Slice, from, limit record.Offset, bytesMax int, whole bool) error {
 	err := l.read(s, from, limit, bytesMax, whole)
-	s.poison = !s.ToSend && l.directory.env.Probe.Chance(env.SiteReadSpoilt)
+	s.poison = !s.ToSend && l.directory.env.Probe.Chance(env.BuggifyPoisonRead)
 	if s.pendingEmpty.pin != nil {
 		s.add(s.pendingEmpty)
 		s.pendingEmpty = batchView{}
@@ -204,7 +204,7 @@ func (l *Log) viewBatch(at record.Offset, toSend bool) (batchView, bool, error) 
 		return batchView{}, false, nil
 	}
 	b := &l.tail[i]
-	if b.location.Segment < l.directory.journal.First() {
+	if b.location.Segment < l.directory.journal.FirstSegment() {
 		v, ok := l.directory.readCache.find(l, at, toSend)
 		return v, ok, nil
 	}

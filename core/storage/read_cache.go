@@ -73,7 +73,7 @@ type readCache struct {
 
 func newReadCache(e env.Env) readCache {
 	return readCache{
-		softLimit: e.Limits.Of(env.LimitColdKept), hardLimit: e.Limits.Of(env.LimitColdCache),
+		softLimit: e.Limits.Of(env.LimitColdRetained), hardLimit: e.Limits.Of(env.LimitColdCache),
 		disk: e.Disk, byLog: make(map[LogNumber][]*cachedRange),
 	}
 }

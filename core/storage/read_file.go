@@ -54,7 +54,7 @@ func (l *Log) load(offset record.Offset, toSend bool) *task.Pending[task.Done] {
 				protocol.ErrKafkaStorageError, offset, l.Name))
 			return done
 		}
-		assert.That(l.tail[i].lost || l.tail[i].location.Segment >= l.directory.journal.First(),
+		assert.That(l.tail[i].lost || l.tail[i].location.Segment >= l.directory.journal.FirstSegment(),
 			"what no file has is in the journal")
 		l.directory.journal.Load(l.tail[i].location, l.tail[i].bytes).Then(func(_ task.Done, err error) {
 			done.Complete(task.Done{}, loadError(err))
@@ -111,7 +111,7 @@ func (l *Log) readAhead(r *cachedRange) {
 	next := last.end()
 	if r.sequential && unread < readAheadRanges && next < l.writeback.fileEnd && !l.isInArena(next) &&
 		l.directory.readCache.canReadAhead() {
-		l.directory.env.Probe.Sometimes(env.MarkReadAhead)
+		l.directory.env.Probe.Sometimes(env.ProbeReadAhead)
 		l.loadRange(next, r.toSend)
 	}
 }
@@ -119,14 +119,14 @@ func (l *Log) readAhead(r *cachedRange) {
 // isInArena says whether the journal's memory has the batch with the offset.
 func (l *Log) isInArena(offset record.Offset) bool {
 	i := l.tail.search(offset)
-	return i < len(l.tail) && l.tail[i].base <= offset && l.directory.journal.IsAtHand(l.tail[i].location, l.tail[i].bytes)
+	return i < len(l.tail) && l.tail[i].base <= offset && l.directory.journal.IsInMemory(l.tail[i].location, l.tail[i].bytes)
 }
 
 // loadFile brings the batch that holds the offset, and what follows it, from its segment's file into memory. Batches are
 // checked first (rule A4). Errors: the disk's; KAFKA_STORAGE_ERROR for damage; errStale.
 func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 	d := l.directory
-	d.env.Probe.Sometimes(env.MarkFileRead)
+	d.env.Probe.Sometimes(env.ProbeFileRead)
 	s := l.segments.containing(offset)
 	if s == nil {
 		return fmt.Errorf("no segment of %s has offset %d", l.Name, offset)

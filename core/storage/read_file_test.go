@@ -57,7 +57,7 @@ func TestALargeBatchIsRecovered(t *testing.T) {
 	r.advance(time.Second)
 	r.crash(simdisk.PowerLoss)
 	d = r.mustOpen()
-	if l = d.Find(topic, 0); l.End() != 4 || len(d.Recovered.Damaged) > 0 || len(l.Doubts()) > 0 {
+	if l = d.Find(topic, 0); l.End() != 4 || len(d.Recovered.Damaged) > 0 || len(l.CorruptRanges()) > 0 {
 		t.Errorf("the log ends at %d, want 4; damaged %v", l.End(), d.Recovered.Damaged)
 	}
 }

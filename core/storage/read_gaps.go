@@ -27,9 +27,9 @@ func (gaps offsetGaps) skip(at record.Offset) record.Offset {
 	return at
 }
 
-// MissingTo returns where the offsets end that no batch holds, from this one on, as far as reads have found: the offset itself if
+// GapEnd returns where the offsets end that no batch holds, from this one on, as far as reads have found: the offset itself if
 // there may be one for it.
-func (l *Log) MissingTo(from record.Offset) record.Offset { return min(l.gaps.skip(from), l.end) }
+func (l *Log) GapEnd(from record.Offset) record.Offset { return min(l.gaps.skip(from), l.end) }
 
 // addGap remembers that no batch holds the offsets. A hole that continues another is merged with
 // it, so that a reader never needs more than one entry, however many empty segments it crosses.

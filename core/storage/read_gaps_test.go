@@ -125,7 +125,7 @@ func checkReadsAcrossGaps(t *testing.T, r *harness, when string, left [][]byte) 
 			}
 		})
 	}
-	if n := len(l.Doubts()); n > 0 {
+	if n := len(l.CorruptRanges()); n > 0 {
 		t.Errorf("%s: %d ranges are in doubt", when, n)
 	}
 	if all := readLogBytes(r, l); !bytes.Equal(all, slices.Concat(left...)) {
@@ -137,7 +137,7 @@ func checkReadsAcrossGaps(t *testing.T, r *harness, when string, left [][]byte) 
 // reader would start over forever.
 func TestAdjacentGapsDoNotEvictEachOther(t *testing.T) {
 	l := &Log{directory: &Directory{}}
-	gaps := 2 * record.Offset(env.LimitHoles.Usual())
+	gaps := 2 * record.Offset(env.LimitHoles.Default())
 	for range gaps {
 		at := l.gaps.skip(0)
 		l.addGap(at, at+10)

@@ -141,7 +141,7 @@ func (g *rangeBoundaries) add(x *segment.Index, size uint32) {
 // was written.
 func (l *Log) withMappedIndex(t *task.Task, s *logSegment, inspect func(x *segment.Index)) bool {
 	if s.indexSums.offsetEntries == 0 {
-		x := segment.LookInto(s.base, nil)
+		x := segment.WrapOffsetIndex(s.base, nil)
 		inspect(&x)
 		return s.indexSums.offsetSum == 0
 	}
@@ -152,7 +152,7 @@ func (l *Log) withMappedIndex(t *task.Task, s *logSegment, inspect func(x *segme
 	}
 	defer d.files.release(file)
 	v, err := file.View(0, int(s.indexSums.offsetEntries)*segment.EntryBytes, func(p []byte) (any, error) {
-		x := segment.LookInto(base, p)
+		x := segment.WrapOffsetIndex(base, p)
 		if sum, _ := x.Sums(); sum != want {
 			return nil, errCorruptIndex
 		}
@@ -163,7 +163,7 @@ func (l *Log) withMappedIndex(t *task.Task, s *logSegment, inspect func(x *segme
 		return false
 	}
 	v.Release()
-	d.env.Probe.Sometimes(env.MarkIndexLoaded)
+	d.env.Probe.Sometimes(env.ProbeIndexLoaded)
 	return true
 }
 

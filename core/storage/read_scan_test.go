@@ -29,7 +29,7 @@ func TestASegmentRemovedUnderItsReaderIsNotDamaged(t *testing.T) {
 	r.checkpoint()
 	l := r.directory.Find(topic, 0)
 	first := l.segments[0]
-	r.step(func() { l.MoveStart(9) })
+	r.step(func() { l.AdvanceStart(9) })
 	r.checkpoint()
 	r.advance(2 * time.Minute)
 	r.runTask(func(s *task.Task) {
@@ -38,8 +38,8 @@ func TestASegmentRemovedUnderItsReaderIsNotDamaged(t *testing.T) {
 		}
 		reader := &scanner{log: l, segment: first, version: l.version, readSize: l.directory.knobs.readBytes}
 		err := reader.scan(s, func(*record.Header, []byte) bool { return true }, nil)
-		if !errors.Is(err, errStale) || len(l.Doubts()) > 0 {
-			t.Errorf("the reader is told %v, and in doubt are %d", err, l.Doubts())
+		if !errors.Is(err, errStale) || len(l.CorruptRanges()) > 0 {
+			t.Errorf("the reader is told %v, and in doubt are %d", err, l.CorruptRanges())
 		}
 	})
 }

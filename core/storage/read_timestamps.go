@@ -9,21 +9,21 @@ import (
 	"barnabas/core/task"
 )
 
-// Located is a batch found by timestamp.
-type Located struct {
+// TimestampMatch is a batch found by timestamp.
+type TimestampMatch struct {
 	Base, End    record.Offset
 	MaxTimestamp int64
 	Epoch        record.LeaderEpoch
 	Found        bool
 }
 
-func timestampMatch(b *batchInfo) Located {
-	return Located{b.base, b.end, b.maxTimestamp, b.epoch, true}
+func timestampMatch(b *batchInfo) TimestampMatch {
+	return TimestampMatch{b.base, b.end, b.maxTimestamp, b.epoch, true}
 }
 
 // FindTimestamp finds the first batch that has offsets in [from, limit), ends within them, and has a record at or after the
 // timestamp, which may lie below from. Errors: the disk's; the log was dropped meanwhile.
-func (l *Log) FindTimestamp(timestamp int64, from, limit record.Offset) *task.Pending[Located] {
+func (l *Log) FindTimestamp(timestamp int64, from, limit record.Offset) *task.Pending[TimestampMatch] {
 	loop := l.directory.env.Loop
 	from = max(from, l.start)
 	for _, s := range l.segments {
@@ -31,7 +31,7 @@ func (l *Log) FindTimestamp(timestamp int64, from, limit record.Offset) *task.Pe
 			continue
 		}
 		if s.base < l.tailStart() {
-			done := task.NewPending[Located](loop)
+			done := task.NewPending[TimestampMatch](loop)
 			loop.Go("find a timestamp", func(t *task.Task) {
 				done.Complete(l.findInFilesWithRetry(t, timestamp, from, limit))
 			})
@@ -42,7 +42,7 @@ func (l *Log) FindTimestamp(timestamp int64, from, limit record.Offset) *task.Pe
 	return task.Completed(loop, l.findInTail(timestamp, from, limit), nil)
 }
 
-func (l *Log) findInTail(timestamp int64, from, limit record.Offset) Located {
+func (l *Log) findInTail(timestamp int64, from, limit record.Offset) TimestampMatch {
 	for i := range l.tail {
 		b := &l.tail[i]
 		if b.end > limit {
@@ -52,12 +52,12 @@ func (l *Log) findInTail(timestamp int64, from, limit record.Offset) Located {
 			return timestampMatch(b)
 		}
 	}
-	return Located{}
+	return TimestampMatch{}
 }
 
 // findInFiles looks through the segments that may have the timestamp, as far as files have them, and then the tail.
-func (l *Log) findInFiles(t *task.Task, timestamp int64, from, limit record.Offset) (Located, error) {
-	var found Located
+func (l *Log) findInFiles(t *task.Task, timestamp int64, from, limit record.Offset) (TimestampMatch, error) {
+	var found TimestampMatch
 	for i := 0; i < len(l.segments); i++ {
 		s := l.segments[i]
 		if s.end <= from || s.maxTimestamp < timestamp {
@@ -78,7 +78,7 @@ func (l *Log) findInFiles(t *task.Task, timestamp int64, from, limit record.Offs
 }
 
 // findInFile looks through one segment's file, from where its time index says, and says whether the limit was reached.
-func (l *Log) findInFile(t *task.Task, s *logSegment, timestamp int64, from, limit record.Offset, found *Located,
+func (l *Log) findInFile(t *task.Task, s *logSegment, timestamp int64, from, limit record.Offset, found *TimestampMatch,
 ) (over bool, err error) {
 	version := l.version
 	if err := l.ensureIndex(t, s); err != nil {
@@ -98,7 +98,7 @@ func (l *Log) findInFile(t *task.Task, s *logSegment, timestamp int64, from, lim
 			return false
 		}
 		if h.MaxTimestamp >= timestamp && h.EndOffset() > from {
-			*found = Located{h.BaseOffset, h.EndOffset(), h.MaxTimestamp, h.LeaderEpoch, true}
+			*found = TimestampMatch{h.BaseOffset, h.EndOffset(), h.MaxTimestamp, h.LeaderEpoch, true}
 			return false
 		}
 		return true
@@ -108,15 +108,15 @@ func (l *Log) findInFile(t *task.Task, s *logSegment, timestamp int64, from, lim
 
 // FindMaxTimestamp finds the batch with the greatest timestamp, the earliest of several, of those that end in (from, limit]. Base is an
 // offset in the batch. Errors: as of FindTimestamp.
-func (l *Log) FindMaxTimestamp(from, limit record.Offset) *task.Pending[Located] {
+func (l *Log) FindMaxTimestamp(from, limit record.Offset) *task.Pending[TimestampMatch] {
 	loop := l.directory.env.Loop
 	from = max(from, l.start)
 	if l.knowsMaxTimestamp(from, limit) {
 		return task.Completed(loop, l.cachedMaxTimestamp(from, limit), nil)
 	}
-	done := task.NewPending[Located](loop)
+	done := task.NewPending[TimestampMatch](loop)
 	loop.Go("find the greatest timestamp", func(t *task.Task) {
-		done.Complete(retryIfStale(t, l, func(t *task.Task) (Located, error) {
+		done.Complete(retryIfStale(t, l, func(t *task.Task) (TimestampMatch, error) {
 			return l.scanMaxTimestamp(t, max(from, l.start), limit)
 		}))
 	})
@@ -141,8 +141,8 @@ func (s *logSegment) knowsMaxTimestamp(from, limit record.Offset) bool {
 }
 
 // scanMaxTimestamp does the same, and looks through the files of segments that do not know it.
-func (l *Log) scanMaxTimestamp(t *task.Task, from, limit record.Offset) (found Located, err error) {
-	note := func(at Located) {
+func (l *Log) scanMaxTimestamp(t *task.Task, from, limit record.Offset) (found TimestampMatch, err error) {
+	note := func(at TimestampMatch) {
 		if at.End > from && at.End <= limit && at.MaxTimestamp >= 0 &&
 			(!found.Found || at.MaxTimestamp > found.MaxTimestamp) {
 			found = at
@@ -168,14 +168,14 @@ func (l *Log) scanMaxTimestamp(t *task.Task, from, limit record.Offset) (found L
 }
 
 // visitBatches visits the batches of a segment that end behind from, and ends with the first that reaches the limit.
-func (l *Log) visitBatches(t *task.Task, s *logSegment, from, limit record.Offset, visit func(Located)) error {
+func (l *Log) visitBatches(t *task.Task, s *logSegment, from, limit record.Offset, visit func(TimestampMatch)) error {
 	sc := &scanner{log: l, segment: s, version: l.version, readSize: l.directory.knobs.readBytes, nextOffset: s.base}
 	if err := l.ensureIndex(t, s); err != nil {
 		return err
 	}
 	sc.seek(from)
 	err := sc.scan(t, func(h *record.Header, _ []byte) bool {
-		visit(Located{h.BaseOffset, h.EndOffset(), h.MaxTimestamp, h.LeaderEpoch, true})
+		visit(TimestampMatch{h.BaseOffset, h.EndOffset(), h.MaxTimestamp, h.LeaderEpoch, true})
 		return h.EndOffset() < limit
 	}, nil)
 	for i := range l.tail {
@@ -187,7 +187,7 @@ func (l *Log) visitBatches(t *task.Task, s *logSegment, from, limit record.Offse
 }
 
 // cachedMaxTimestamp returns what FindMaxTimestamp finds where each segment knows its greatest timestamp.
-func (l *Log) cachedMaxTimestamp(from, limit record.Offset) (found Located) {
+func (l *Log) cachedMaxTimestamp(from, limit record.Offset) (found TimestampMatch) {
 	for _, s := range l.segments {
 		if s.end <= from {
 			continue
@@ -207,10 +207,10 @@ func (l *Log) cachedMaxTimestamp(from, limit record.Offset) (found Located) {
 }
 
 // segmentMaxTimestamp is cachedMaxTimestamp for one segment.
-func (l *Log) segmentMaxTimestamp(s *logSegment, from, limit record.Offset) (found Located) {
+func (l *Log) segmentMaxTimestamp(s *logSegment, from, limit record.Offset) (found TimestampMatch) {
 	note := func(timestamp int64, last record.Offset) {
 		if timestamp >= 0 && last >= from && last < limit && (!found.Found || timestamp > found.MaxTimestamp) {
-			found = Located{last, last + 1, timestamp, l.epochs.At(last), true}
+			found = TimestampMatch{last, last + 1, timestamp, l.epochs.At(last), true}
 		}
 	}
 	if s.end <= limit {
@@ -228,14 +228,14 @@ func (l *Log) segmentMaxTimestamp(s *logSegment, from, limit record.Offset) (fou
 
 // findInFilesWithRetry is findInFiles, and begins anew when a segment was replaced meanwhile, or the start of the log moved. Errors: as of
 // FindTimestamp.
-func (l *Log) findInFilesWithRetry(t *task.Task, timestamp int64, from, limit record.Offset) (Located, error) {
-	return retryIfStale(t, l, func(t *task.Task) (Located, error) {
+func (l *Log) findInFilesWithRetry(t *task.Task, timestamp int64, from, limit record.Offset) (TimestampMatch, error) {
+	return retryIfStale(t, l, func(t *task.Task) (TimestampMatch, error) {
 		return l.findInFiles(t, timestamp, max(from, l.start), limit)
 	})
 }
 
 // retryIfStale looks for something in files of the log until none of them is replaced meanwhile.
-func retryIfStale(t *task.Task, l *Log, find func(t *task.Task) (Located, error)) (Located, error) {
+func retryIfStale(t *task.Task, l *Log, find func(t *task.Task) (TimestampMatch, error)) (TimestampMatch, error) {
 	for {
 		swaps, version := l.compaction.swaps, l.version
 		found, err := find(t)

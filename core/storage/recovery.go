@@ -37,21 +37,21 @@ func (r replayer) Snapshot(now journal.Moment, position journal.Location) ([][]b
 	return s.chunks, s.oldestSegment
 }
 
-// Unproven returns the batches that stand in the journal from a place on and durably in no file.
-func (r replayer) Unproven(from journal.Location) (pieces []journal.Piece) {
+// Unsynced returns the batches that stand in the journal from a place on and durably in no file.
+func (r replayer) Unsynced(from journal.Location) (pieces []journal.BatchRef) {
 	for _, l := range r.d.logs.All {
 		for i := l.firstUnsynced(); i < len(l.tail); i++ {
 			b := &l.tail[i]
 			if b.lost || b.location.Before(from) {
 				continue
 			}
-			pieces = append(pieces, journal.Piece{
+			pieces = append(pieces, journal.BatchRef{
 				Log: uint64(l.Number), Base: int64(b.base), End: int64(b.end), Epoch: int32(b.epoch),
 				At: b.location, Bytes: b.bytes,
 			})
 		}
 	}
-	slices.SortFunc(pieces, func(a, b journal.Piece) int {
+	slices.SortFunc(pieces, func(a, b journal.BatchRef) int {
 		if a.At.Before(b.At) {
 			return -1
 		}
@@ -60,8 +60,8 @@ func (r replayer) Unproven(from journal.Location) (pieces []journal.Piece) {
 	return pieces
 }
 
-// Carried has the batch read from its new place.
-func (r replayer) Carried(p journal.Piece, at journal.Location) {
+// Relocated has the batch read from its new place.
+func (r replayer) Relocated(p journal.BatchRef, at journal.Location) {
 	l, ok := r.d.logs.Get(LogNumber(p.Log))
 	if !ok {
 		return
@@ -86,16 +86,16 @@ func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Locati
 	case journal.BrokerEpoch:
 		d.node.brokerEpoch = e.Base
 		return nil
-	case journal.Setting:
+	case journal.DurabilityMode:
 		d.node.pastDurability = append(d.node.pastDurability, Durability(e.Base))
 		return nil
 	case journal.Create:
 		return r.create(e)
-	case journal.Carried:
-		r.Carried(journal.Piece{Log: e.Log, Base: e.Base, End: e.End, Epoch: e.Epoch}, at)
+	case journal.Relocated:
+		r.Relocated(journal.BatchRef{Log: e.Log, Base: e.Base, End: e.End, Epoch: e.Epoch}, at)
 		return nil
 	case journal.Append, journal.Truncate, journal.Reset, journal.StartMoved, journal.EpochStart, journal.Drop,
-		journal.Doubt, journal.Replaced, journal.Filed, journal.Written, journal.Synced:
+		journal.CorruptRange, journal.Replaced, journal.Filed, journal.Written, journal.Synced:
 	}
 	l, ok := d.logs.Get(LogNumber(e.Log))
 	if !ok && d.recovery.droppedLogs.At(LogNumber(e.Log)) && !d.recovery.droppedUntil.Before(after) {
@@ -124,7 +124,7 @@ func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Locati
 		l.advanceStart(record.Offset(e.End))
 	case journal.EpochStart:
 		l.epochs.Begin(record.LeaderEpoch(e.Epoch), record.Offset(e.End))
-	case journal.Doubt:
+	case journal.CorruptRange:
 		l.addCorruptRange(corruptRange{base: record.Offset(e.Base), end: record.Offset(e.End)})
 	case journal.Replaced:
 		return l.replayReplaced(&e)
@@ -137,10 +137,10 @@ func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Locati
 	return nil
 }
 
-// Damaged redoes what has a payload and stands in a damaged commit. A batch that is whole by its own checksum is good; another one leaves a gap
+// CorruptEntry redoes what has a payload and stands in a damaged commit. A batch that is whole by its own checksum is good; another one leaves a gap
 // in doubt.
-func (r replayer) Damaged(e journal.Entry, after journal.Moment, at journal.Location, payload []byte, reason string) error {
-	if e.Kind == journal.Carried {
+func (r replayer) CorruptEntry(e journal.Entry, after journal.Moment, at journal.Location, payload []byte, reason string) error {
+	if e.Kind == journal.Relocated {
 		return nil // the batch is known from its first place, and read there
 	}
 	if e.Kind == journal.Filed || e.Kind == journal.Synced {

@@ -34,7 +34,7 @@ func (d *Directory) writeBootFile(t *task.Task) {
 	if boot == "" || d.options.Durability == Fsync {
 		return
 	}
-	file, err := d.env.Disk.Open(d.options.Folder+"/"+bootFile, env.OpenCreate).Wait(t)
+	file, err := d.env.Disk.Open(d.options.Dir+"/"+bootFile, env.OpenCreate).Wait(t)
 	if err != nil {
 		return
 	}
@@ -52,6 +52,6 @@ func (n *nodeState) clearBootFile() {
 // readBootFile looks whether the machine still runs that the newest epoch began on. Requires: the journal is recovered.
 func (d *Directory) readBootFile(t *task.Task) {
 	boot := d.env.Disk.Describe().Boot
-	p, err := readFile(t, d.env.Disk, d.options.Folder+"/"+bootFile, maxBootFileBytes)
+	p, err := readFile(t, d.env.Disk, d.options.Dir+"/"+bootFile, maxBootFileBytes)
 	d.node.sameBoot = err == nil && boot != "" && strings.HasPrefix(string(p), d.node.bootLine(boot))
 }

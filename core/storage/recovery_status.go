@@ -2,12 +2,12 @@ package storage
 
 // ClosedCleanly reports whether the previous process shut down cleanly, and nothing was lost since.
 // Only that proves that the logs are complete (rule S10).
-func (d *Directory) ClosedCleanly() bool { return d.Recovered.Clean && d.KeptPromises() }
+func (d *Directory) ClosedCleanly() bool { return d.Recovered.Clean && d.NoLossDetected() }
 
-// KeptPromises reports whether recovery found no sign of loss: the directory was closed cleanly, or
+// NoLossDetected reports whether recovery found no sign of loss: the directory was closed cleanly, or
 // every acknowledgement waited for a sync, or the machine was not rebooted; and no log is corrupt.
 // That is no proof, because a restored snapshot or a lost page cache may leave no sign.
-func (d *Directory) KeptPromises() bool {
+func (d *Directory) NoLossDetected() bool {
 	for _, l := range d.logs.All {
 		if len(l.corrupt) > 0 {
 			return false

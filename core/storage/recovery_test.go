@@ -31,8 +31,8 @@ func (r *harness) appendUnsynced(t *testing.T, sizes ...int) (batches [][]byte) 
 		r.advance(20 * time.Millisecond)
 		batches = append(batches, p)
 	}
-	if l.StableEnd() != l.End() || l.writeback.syncedEnd != 0 || l.lastUnsyncedLargeAppend() == nil {
-		t.Fatalf("durable end offset %d, synced up to %d, end %d", l.StableEnd(), l.writeback.syncedEnd, l.End())
+	if l.DurableEnd() != l.End() || l.writeback.syncedEnd != 0 || l.lastUnsyncedLargeAppend() == nil {
+		t.Fatalf("durable end offset %d, synced up to %d, end %d", l.DurableEnd(), l.writeback.syncedEnd, l.End())
 	}
 	return batches
 }
@@ -54,8 +54,8 @@ func (r *harness) crashDuringOpen(delay time.Duration, kind simdisk.Crash) (fini
 func (r *harness) checkLog(t *testing.T, batches [][]byte) {
 	t.Helper()
 	l := r.directory.Find(topic, 0)
-	if len(l.Doubts()) > 0 {
-		t.Fatalf("corrupt ranges: %v", l.Doubts())
+	if len(l.CorruptRanges()) > 0 {
+		t.Fatalf("corrupt ranges: %v", l.CorruptRanges())
 	}
 	if got, want := readLogBytes(r, l), slices.Concat(batches...); !bytes.Equal(got, want) {
 		t.Fatalf("log contents differ: got %d bytes, want %d", len(got), len(want))
@@ -87,8 +87,8 @@ func TestRecoveryKeepsLargeUnsyncedBatches(t *testing.T) {
 func TestKillsDuringRecoveryLoseNothing(t *testing.T) {
 	for seed := range uint64(6) {
 		r := newHarness(seed, simdisk.Strictness(seed%3))
-		r.limits = make(env.Limits, env.LimitFillBytes+1)
-		r.limits[env.LimitFillBytes] = 1 << (9 + seed)
+		r.limits = make(env.Limits, env.LimitWritebackBytes+1)
+		r.limits[env.LimitWritebackBytes] = 1 << (9 + seed)
 		batches := r.appendUnsynced(t, 5000, 10, 1200, 1200, 9000, 300, 300, 4096, 7000, 1500)
 		want := slices.Concat(batches...)
 		r.crash(simdisk.ProcessDeath)
@@ -124,9 +124,9 @@ func TestRecoveryTellsCorruptionFromALostPageCache(t *testing.T) {
 		c.harm(file[len(batches[0])+len(batches[1]):])
 		r.replaceFile(firstSegment, file)
 		d := r.mustOpen()
-		if l := d.Find(topic, 0); int(l.End()) != c.end || len(l.Doubts()) != c.corrupt || d.KeptPromises() {
+		if l := d.Find(topic, 0); int(l.End()) != c.end || len(l.CorruptRanges()) != c.corrupt || d.NoLossDetected() {
 			t.Errorf("%s: got log end %d and corrupt ranges %v, want %d and %d; the loss is reported: %t",
-				name, l.End(), l.Doubts(), c.end, c.corrupt, !d.KeptPromises())
+				name, l.End(), l.CorruptRanges(), c.end, c.corrupt, !d.NoLossDetected())
 		}
 	}
 }
@@ -147,7 +147,7 @@ func TestRecoveryQuarantinesACorruptBatch(t *testing.T) {
 		delay += 20 * time.Microsecond
 	}
 	l := r.mustOpen().Find(topic, 0)
-	if got := fmt.Sprint(l.Doubts()); got != "[[2 3]]" || l.End() != 4 {
+	if got := fmt.Sprint(l.CorruptRanges()); got != "[[2 3]]" || l.End() != 4 {
 		t.Errorf("corrupt ranges %s, end %d; want [[2 3]], 4", got, l.End())
 	}
 	r.crash(simdisk.PowerLoss)

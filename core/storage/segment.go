@@ -145,7 +145,7 @@ func (l *Log) shouldRoll(h *record.Header) bool {
 	case int64(s.size)+int64(h.Length) > int64(min(c.SegmentBytes, math.MaxInt32)):
 		return s.size > 0
 	case s.size > 0 && l.exceedsRollAge(s, h):
-		l.directory.env.Probe.Sometimes(env.MarkSegmentRolledByTime)
+		l.directory.env.Probe.Sometimes(env.ProbeSegmentRolledByTime)
 		return true
 	case s.index != nil && s.index.Full(c.IndexBytesMax):
 		return true
@@ -161,7 +161,7 @@ func isOlderThan(now, then int64, age time.Duration) bool {
 // roll begins a segment at the offset: the log's end, or a little below it when the log is empty (see follows).
 func (l *Log) roll(base record.Offset) {
 	if len(l.segments) > 0 {
-		l.directory.env.Probe.Sometimes(env.MarkSegmentRolled)
+		l.directory.env.Probe.Sometimes(env.ProbeSegmentRolled)
 	}
 	if base < l.end {
 		l.writeback.fileEnd, l.writeback.syncedEnd = base, base

@@ -21,7 +21,7 @@ func newBatchWithoutTimestamp(value string) []byte {
 // applyRetention has retention look at the log and returns where it starts then.
 func (r *harness) applyRetention(l *Log) (start record.Offset) {
 	r.step(func() {
-		l.Expire(r.clock.Wall(), l.End())
+		l.ApplyRetention(r.clock.Wall(), l.End())
 		start = l.Start()
 	})
 	return start

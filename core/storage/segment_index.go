@@ -40,7 +40,7 @@ func (l *Log) loadIndex(t *task.Task, s *logSegment, version uint64) error {
 		return err
 	}
 	if ok {
-		l.directory.env.Probe.Sometimes(env.MarkIndexLoaded)
+		l.directory.env.Probe.Sometimes(env.ProbeIndexLoaded)
 	} else if x, err = l.buildIndex(t, s, version); err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func indexSumsOf(x *segment.Index) indexSums {
 
 // buildIndex builds the index of what the segment's file has, and of the rows beyond it.
 func (l *Log) buildIndex(t *task.Task, s *logSegment, version uint64) (*segment.Index, error) {
-	l.directory.env.Probe.Sometimes(env.MarkIndexRebuilt)
+	l.directory.env.Probe.Sometimes(env.ProbeIndexRebuilt)
 	x := newIndex(s.base, &l.config)
 	sc := &scanner{log: l, segment: s, version: version, readSize: scanBytes}
 	sc.nextOffset = s.base

@@ -19,7 +19,7 @@ func crashedWithLargeSegment(t *testing.T) (r *harness, l *Log, bytesRead *int) 
 	l = r.openPageCacheLog()
 	for range 80 {
 		r.step(func() {
-			l.Settle(l.End())
+			l.AdvanceHighWatermark(l.End())
 			mustAppendAsLeader(l, newBatch(l.End(), 1, 0, strings.Repeat("v", 100_000)), 0)
 		})
 		r.advance(100 * time.Millisecond)
@@ -34,7 +34,7 @@ func crashedWithLargeSegment(t *testing.T) (r *harness, l *Log, bytesRead *int) 
 	l = r.mustOpen().Find(topic, 0)
 	bytesRead = new(int)
 	r.machine.Told = func(p simdisk.Progress) {
-		if p.Stage == simdisk.Begun && p.Kind == simdisk.OpReadAt && p.Path == firstSegment {
+		if p.Stage == simdisk.Submitted && p.Kind == simdisk.OpReadAt && p.Path == firstSegment {
 			*bytesRead += len(p.Memory)
 		}
 	}

@@ -32,7 +32,7 @@ func (r *harness) longestWait(t *testing.T, l *Log, batches, bytes int) (syncs i
 				t.Fatal(err)
 			}
 		}
-		for l.StableEnd() < l.End() {
+		for l.DurableEnd() < l.End() {
 			r.advance(time.Millisecond)
 		}
 		syncs = max(syncs, int(r.kernel.Now().Sub(begun)/slowSync))

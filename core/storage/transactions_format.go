@@ -40,8 +40,8 @@ func (d *Directory) onTransactionFormatDurable() {
 	}
 }
 
-// MayTransact says whether a transactional batch may be appended. Errors: ErrBusy, until a checkpoint allows it.
-func (l *Log) MayTransact() error {
+// CheckTransactionFormat says whether a transactional batch may be appended. Errors: ErrBusy, until a checkpoint allows it.
+func (l *Log) CheckTransactionFormat() error {
 	if !l.directory.admitsTransactions(record.TransactionalBatch) {
 		return ErrBusy
 	}

@@ -45,7 +45,7 @@ func newMarker(producer int64, committed bool) []byte {
 
 // describeTransactions says what the log knows of its transactions.
 func describeTransactions(l *Log) string {
-	text := fmt.Sprint("stable ", l.CommittedEnd(l.End()), " of ", l.End(), ", aborted ", l.AbortedIn(0, l.End()))
+	text := fmt.Sprint("stable ", l.LastStableOffset(l.End()), " of ", l.End(), ", aborted ", l.AbortedIn(0, l.End()))
 	for p := range l.ActiveProducers {
 		text += fmt.Sprint(", ", p.ID, " open since ", p.OpenSince, " coordinator ", p.Coordinator)
 	}

@@ -109,7 +109,7 @@ const deletedSuffix = ".deleted"
 // discardDir takes the whole folder of a dropped log to the trash.
 func (l *Log) discardDir(sequence uint64) {
 	to := l.Name + fmt.Sprintf(".%032x-delete", uint64(l.Number))
-	if f, err := segment.ParseFolder(l.Name); err == nil {
+	if f, err := segment.ParsePartitionDir(l.Name); err == nil {
 		f.State, f.ID = segment.Deleting, fmt.Sprintf("%032x", uint64(l.Number))
 		to = f.String()
 	}
@@ -184,7 +184,7 @@ func (d *Directory) renameTrash(t *task.Task) error {
 			return err
 		}
 		moved = append(moved, w)
-		parents.Set(w.parentDir(d.options.Folder), true)
+		parents.Set(w.parentDir(d.options.Dir), true)
 	}
 	for parent := range parents.All {
 		if err := d.syncDir(t, parent); err != nil && !errors.Is(err, env.ErrNotExist) {
@@ -227,7 +227,7 @@ func (tr *trash) remove(w *trashItem) {
 
 // renameTrashItem gives the waste its new name. What is not there any more was renamed in an earlier life.
 func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
-	root := d.options.Folder + "/"
+	root := d.options.Dir + "/"
 	if d.isNameReused(w) {
 		return nil
 	}
@@ -274,12 +274,12 @@ func (l *Log) isFileOf(s *logSegment, w *trashItem) bool {
 
 // deleteTrashItem removes the waste for good.
 func (d *Directory) deleteTrashItem(t *task.Task, w *trashItem) error {
-	path := d.options.Folder + "/" + w.to
+	path := d.options.Dir + "/" + w.to
 	if !w.isDir {
-		d.env.Probe.Sometimes(env.MarkSegmentDeleted)
+		d.env.Probe.Sometimes(env.ProbeSegmentDeleted)
 		return d.removeFile(t, path, d.mustYieldToClose)
 	}
-	d.env.Probe.Sometimes(env.MarkLogDropped)
+	d.env.Probe.Sometimes(env.ProbeLogDropped)
 	return d.removeDir(t, path, d.mustYieldToClose)
 }
 

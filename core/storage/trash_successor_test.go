@@ -15,14 +15,14 @@ import (
 // largeAppendOnlyProbe has large appends go to their file first.
 type largeAppendOnlyProbe struct{ env.NoProbe }
 
-func (largeAppendOnlyProbe) Chance(site env.Site) bool { return site == env.SiteFiledFirst }
+func (largeAppendOnlyProbe) Chance(site env.BuggifyPoint) bool { return site == env.BuggifyDirectWrite }
 
 // A log is dropped before it has files, or long after that, and another one of its name has some. The next start finds the drop in the
 // journal, and must not take the files for those of the former log: large appends are nowhere else.
 func TestTheFilesOfASuccessorStay(t *testing.T) {
 	for _, files := range []bool{false, true} {
 		r := newHarness(9, simdisk.PosixMin)
-		r.probe, r.options.LargeBytes = largeAppendOnlyProbe{}, 1000
+		r.probe, r.options.LargeAppendBytes = largeAppendOnlyProbe{}, 1000
 		d := r.mustOpen()
 		var l *Log
 		large := newBatch(0, 1, 0, strings.Repeat("v", 4000))
@@ -42,8 +42,8 @@ func TestTheFilesOfASuccessorStay(t *testing.T) {
 			mustAppendAsLeader(l, large, 0)
 		})
 		r.advance(time.Second)
-		if l.StableEnd() != 1 || l.writeback.syncedEnd != 1 {
-			t.Fatalf("with files %t: stable up to %d, in files up to %d", files, l.StableEnd(), l.writeback.syncedEnd)
+		if l.DurableEnd() != 1 || l.writeback.syncedEnd != 1 {
+			t.Fatalf("with files %t: stable up to %d, in files up to %d", files, l.DurableEnd(), l.writeback.syncedEnd)
 		}
 		r.crash(simdisk.ProcessDeath)
 		d = r.mustOpen()

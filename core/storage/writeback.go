@@ -91,7 +91,7 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 	l.writeback.fileEnd = last.end
 	l.writeback.setBacklog(l.writeback.backlogBytes - bytes)
 	l.lastBlock.setWritten(w.lastBlock())
-	d.env.Probe.Sometimes(env.MarkLogFilled)
+	d.env.Probe.Sometimes(env.ProbeLogWrittenBack)
 	return true, nil
 }
 
@@ -162,7 +162,7 @@ func (l *Log) gatherBatches(t *task.Task, w *writeBuffer, version uint64) error 
 		}
 		if b.bytes >= minZeroCopyBytes && b.location.Position%env.BlockBytes == b.position%env.BlockBytes {
 			w.addInPlace(p, pinned)
-			l.directory.env.Probe.Sometimes(env.MarkFilledInPlace)
+			l.directory.env.Probe.Sometimes(env.ProbeWrittenBackInPlace)
 			continue
 		}
 		w.add(p)
@@ -231,7 +231,7 @@ func (l *Log) readFromJournal(t *task.Task, b *batchInfo, version uint64) (pinne
 	d := l.directory
 	for try := 0; ; try++ {
 		if b.bytes >= minUncachedReadBytes {
-			pinned, err = d.journal.LoadAside(b.location, b.bytes).Wait(t)
+			pinned, err = d.journal.LoadDetached(b.location, b.bytes).Wait(t)
 		} else {
 			_, err = d.journal.Load(b.location, b.bytes).Wait(t)
 		}

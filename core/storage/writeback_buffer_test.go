@@ -54,7 +54,7 @@ func TestLargeBatchesAreFilledInPlace(t *testing.T) {
 		r.crash(simdisk.PowerLoss)
 		l = r.mustOpen().Find(topic, 0)
 		r.runTask(func(tk *task.Task) {
-			if got := readAllBatches(tk, l); !bytes.HasPrefix(want, got) || len(got) < len(want)/2 || len(l.Doubts()) > 0 {
+			if got := readAllBatches(tk, l); !bytes.HasPrefix(want, got) || len(got) < len(want)/2 || len(l.CorruptRanges()) > 0 {
 				t.Errorf("moment %d: after the power loss %d bytes of %d are there, or others", moment, len(got), len(want))
 			}
 		})

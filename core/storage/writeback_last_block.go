@@ -99,6 +99,6 @@ func (l *Log) repairTornBlock(t *task.Task) error {
 		return errStale
 	}
 	l.lastBlock.maybeTorn = false
-	d.env.Probe.Sometimes(env.MarkBlockMended)
+	d.env.Probe.Sometimes(env.ProbeBlockRepaired)
 	return nil
 }

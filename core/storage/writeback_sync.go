@@ -143,7 +143,7 @@ func (l *Log) sealIfClosed(t *task.Task, s *logSegment, closed bool, version uin
 	}
 	if l.version == version {
 		s.indexSums, s.sealed, s.index = sums, true, nil
-		l.directory.env.Probe.Sometimes(env.MarkSegmentSealed)
+		l.directory.env.Probe.Sometimes(env.ProbeSegmentSealed)
 	}
 	return nil
 }

@@ -23,7 +23,7 @@ const writebackPause = 500 * time.Microsecond
 //
 // Invariant: a log is in each queue at most once, as its writebackState records.
 type writebackScheduler struct {
-	writeBytes  int                    // the size of a full write, env.LimitFillBytes
+	writeBytes  int                    // the size of a full write, env.LimitWritebackBytes
 	fullQueue   []*Log                 // logs with a backlog of at least writeBytes that no task is writing
 	ageQueue    ordered.Heap[ageEntry] // logs with any backlog, oldest first
 	locked      []*Log                 // logs whose files lock is held

@@ -16,11 +16,11 @@ type Pending[T any] struct {
 	then     func(T, error)
 	more     []func(T, error) // after then: hardly ever any
 	waiter   *Task
-	owner    Home
+	owner    Owner
 }
 
-// Home is who made an outcome and wants its memory back.
-type Home interface {
+// Owner is who made an outcome and wants its memory back.
+type Owner interface {
 	// TakeBack is told that nobody looks at the outcome any more.
 	TakeBack()
 }
@@ -34,7 +34,7 @@ func Completed[T any](l *Loop, value T, err error) *Pending[T] {
 }
 
 // Begin makes an outcome that has not come yet of memory that its home keeps. Requires: it is new, or was released.
-func (p *Pending[T]) Begin(l *Loop, home Home) {
+func (p *Pending[T]) Begin(l *Loop, home Owner) {
 	assert.That(p.loop == nil || p.released, "memory of an outcome is used again when it was released")
 	*p = Pending[T]{loop: l, owner: home}
 }

@@ -36,9 +36,9 @@ func IsState(name string) bool {
 	return false
 }
 
-// Pattern returns what says whether an id matches a regular expression as a whole. An empty one matches all. Errors:
+// CompileIDPattern returns what says whether an id matches a regular expression as a whole. An empty one matches all. Errors:
 // INVALID_REGULAR_EXPRESSION.
-func Pattern(text string) (func(id string) bool, error) {
+func CompileIDPattern(text string) (func(id string) bool, error) {
 	if text == "" {
 		return func(string) bool { return true }, nil
 	}

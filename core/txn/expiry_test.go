@@ -22,7 +22,7 @@ func TestIDsExpireInSeveralBatches(t *testing.T) {
 		}
 		m := protocol.NewInitProducerIdRequest()
 		m.TransactionalId, m.TransactionTimeoutMs = protocol.String(id), 30_000
-		d.decide(func() { d.machine.Init(m, i, func(int64, int16, error) {}) })
+		d.decide(func() { d.machine.InitProducerID(m, i, func(int64, int16, error) {}) })
 	}
 	d.advance(24 * time.Hour)
 	if got := d.machine.byID.Len(); got != ids {
@@ -34,7 +34,7 @@ func TestIDsExpireInSeveralBatches(t *testing.T) {
 		t.Errorf("ids after the check: got %d, want 0", got)
 	}
 	for _, batch := range d.log[written:] {
-		if h, err := record.Check(batch); err != nil || h.Count > maxExpiredPerBatch || len(batch) > d.machine.BytesMax() {
+		if h, err := record.Check(batch); err != nil || h.Count > maxExpiredPerBatch || len(batch) > d.machine.MaxDecisionBytes() {
 			t.Errorf("a batch has %d tombstones and %d bytes: %v", h.Count, len(batch), err)
 		}
 	}

@@ -122,7 +122,7 @@ func (s *Transactions) expire(wall int64) {
 		if t.state == ongoing || t.state.isPrepared() || wall-t.updateTimestamp <= s.options.Expiration.Milliseconds() {
 			continue
 		}
-		if bytes += len(id); len(expired) == maxExpiredPerBatch || len(expired) > 0 && bytes > s.options.PartitionsBytesMax {
+		if bytes += len(id); len(expired) == maxExpiredPerBatch || len(expired) > 0 && bytes > s.options.MaxPartitionsBytes {
 			s.host.At(s.host.Now().Add(expiryBatchDelay), func() { s.expire(wall) })
 			break
 		}

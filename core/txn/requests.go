@@ -13,15 +13,15 @@ import (
 // ErrNeedsID is an answer to try again with an unused producer id: there is none yet, or the epochs of the present one have run out.
 var ErrNeedsID = errors.New("an unused producer id is needed")
 
-// Init makes a producer the only one that has the transactional id. unused is a producer id that nobody had, or -1.
+// InitProducerID makes a producer the only one that has the transactional id. unused is a producer id that nobody had, or -1.
 //
 // Errors: INVALID_TRANSACTION_TIMEOUT; CONCURRENT_TRANSACTIONS while the transaction before is ending, also because this call aborts it;
 // PRODUCER_FENCED for a producer that another one has replaced; those of RejectAhead.
-func (s *Transactions) Init(m *protocol.InitProducerIdRequest, freshID int64, reply func(producer int64, epoch int16, err error)) {
-	fail := func(err error) { s.host.Answer(func(error) { reply(noProducer, noEpoch, err) }) }
+func (s *Transactions) InitProducerID(m *protocol.InitProducerIdRequest, freshID int64, reply func(producer int64, epoch int16, err error)) {
+	fail := func(err error) { s.host.Respond(func(error) { reply(noProducer, noEpoch, err) }) }
 	timeout := time.Duration(m.TransactionTimeoutMs) * time.Millisecond
-	if timeout <= 0 || timeout > s.options.TimeoutMax {
-		fail(fmt.Errorf("%w: %v, transaction.max.timeout.ms is %v", protocol.ErrInvalidTransactionTimeout, timeout, s.options.TimeoutMax))
+	if timeout <= 0 || timeout > s.options.MaxTimeout {
+		fail(fmt.Errorf("%w: %v, transaction.max.timeout.ms is %v", protocol.ErrInvalidTransactionTimeout, timeout, s.options.MaxTimeout))
 		return
 	}
 	if s.RejectAhead(m.TransactionalId.Value, m.ProducerId, m.ProducerEpoch, func(err error) { reply(noProducer, noEpoch, err) }) {
@@ -76,7 +76,7 @@ func (s *Transactions) Init(m *protocol.InitProducerIdRequest, freshID int64, re
 	t.timeout, t.startTimestamp, t.clientVersion = timeout, -1, 0
 	s.transitionTo(t, empty)
 	producer, epoch := t.producerID, t.epoch
-	s.host.Answer(func(err error) { reply(producer, epoch, err) })
+	s.host.Respond(func(err error) { reply(producer, epoch, err) })
 }
 
 // isRetry reports whether the producer id and epoch are those that the last epoch bump replaced, and
@@ -104,7 +104,7 @@ func (s *Transactions) RejectAhead(id string, producer int64, epoch int16, reply
 	fenced := fmt.Errorf("%w: producer %d has epoch %d, but the coordinator's newest is %d",
 		protocol.ErrProducerFenced, producer, epoch, t.epoch)
 	s.appendRecord(t)
-	s.host.Answer(func(err error) { reply(cmp.Or(err, fenced)) })
+	s.host.Respond(func(err error) { reply(cmp.Or(err, fenced)) })
 	return true
 }
 
@@ -126,9 +126,9 @@ func (s *Transactions) validateProducer(id string, producer int64, epoch int16) 
 	return t, nil
 }
 
-// Add puts partitions into the transaction, which begins with the first. Errors: as of find; CONCURRENT_TRANSACTIONS while the one before
+// AddPartitions puts partitions into the transaction, which begins with the first. Errors: as of find; CONCURRENT_TRANSACTIONS while the one before
 // is ending; INVALID_REQUEST for more partitions than a transaction may have.
-func (s *Transactions) Add(id string, producer int64, epoch int16, topics []protocol.AddPartitionsToTxnTopic, reply func(error)) {
+func (s *Transactions) AddPartitions(id string, producer int64, epoch int16, topics []protocol.AddPartitionsToTxnTopic, reply func(error)) {
 	if s.RejectAhead(id, producer, epoch, reply) {
 		return
 	}
@@ -136,7 +136,7 @@ func (s *Transactions) Add(id string, producer int64, epoch int16, topics []prot
 	if err == nil && t.state.isPrepared() {
 		err = protocol.ErrConcurrentTransactions
 	}
-	if limit := s.options.PartitionsBytesMax; err == nil && t.partitionsBytes()+partitionsBytes(topics) > limit {
+	if limit := s.options.MaxPartitionsBytes; err == nil && t.partitionsBytes()+partitionsBytes(topics) > limit {
 		err = fmt.Errorf("%w: the partitions of a transaction take up to %d bytes", protocol.ErrInvalidRequest, limit)
 	}
 	if err == nil && (t.state != ongoing || !t.hasPartitions(topics)) {
@@ -155,7 +155,7 @@ func (s *Transactions) Add(id string, producer int64, epoch int16, topics []prot
 
 // respond replies when the decision is committed. An error of its own is told rather than that this is not known.
 func (s *Transactions) respond(err error, reply func(error)) {
-	s.host.Answer(func(commitErr error) {
+	s.host.Respond(func(commitErr error) {
 		if err == nil {
 			err = commitErr
 		}
@@ -184,9 +184,9 @@ func partitionsBytes(topics []protocol.AddPartitionsToTxnTopic) (n int) {
 	return n
 }
 
-// Verify says whether a partition is in the producer's open transaction. Errors: as of find; TRANSACTION_ABORTABLE if it is not;
+// VerifyPartition says whether a partition is in the producer's open transaction. Errors: as of find; TRANSACTION_ABORTABLE if it is not;
 // CONCURRENT_TRANSACTIONS while that is ending. Requires: RejectAhead has returned false.
-func (s *Transactions) Verify(id string, producer int64, epoch int16, topic string, partition int32) error {
+func (s *Transactions) VerifyPartition(id string, producer int64, epoch int16, topic string, partition int32) error {
 	t, err := s.validateProducer(id, producer, epoch)
 	switch {
 	case err != nil:
@@ -202,12 +202,12 @@ func (s *Transactions) Verify(id string, producer int64, epoch int16, topic stri
 // epochBumpVersion is the transaction.version whose clients get a new epoch with each end.
 const epochBumpVersion = 2
 
-// End commits or aborts a transaction. bumps says that the client's protocol gives the producer a new epoch with each end, which it learns
+// EndTxn commits or aborts a transaction. bumps says that the client's protocol gives the producer a new epoch with each end, which it learns
 // from the answer; unused is a producer id that nobody had, or -1.
 //
 // Errors: as of find; ErrNeedsID; CONCURRENT_TRANSACTIONS while it is ending; INVALID_TXN_STATE if it has ended the other way, or there is
 // none.
-func (s *Transactions) End(
+func (s *Transactions) EndTxn(
 	m *protocol.EndTxnRequest, bumpsEpoch bool, freshID int64, reply func(producer int64, epoch int16, err error),
 ) {
 	done := func(producer int64, epoch int16, err error) {

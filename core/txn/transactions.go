@@ -21,28 +21,28 @@ type Host interface {
 	At(when task.Instant, decide func()) *task.Timer
 	// Append adds a record. A nil value removes the key.
 	Append(key, value []byte)
-	// Answer has f called when the decision is committed, or with an error when that is not known.
-	Answer(f func(error))
-	// Committed has f called when the decision is committed, however long that takes. If this broker stops leading before, it is not called.
-	Committed(f func())
+	// Respond has f called when the decision is committed, or with an error when that is not known.
+	Respond(f func(error))
+	// OnCommit has f called when the decision is committed, however long that takes. If this broker stops leading before, it is not called.
+	OnCommit(f func())
 }
 
 // Options are what transactions need besides their host.
 type Options struct {
-	TimeoutMax time.Duration // transaction.max.timeout.ms
+	MaxTimeout time.Duration // transaction.max.timeout.ms
 	Expiration time.Duration // transactional.id.expiration.ms
 	// ExpirationInterval is transaction.remove.expired.transaction.cleanup.interval.ms.
 	ExpirationInterval time.Duration
-	// PartitionsBytesMax bounds what the names and numbers of one transaction's partitions take: its record has to fit into one batch.
-	PartitionsBytesMax int
+	// MaxPartitionsBytes bounds what the names and numbers of one transaction's partitions take: its record has to fit into one batch.
+	MaxPartitionsBytes int
 	// Version returns the finalised transaction.version.
 	Version func() int16
-	// Mark has the end written to all partitions of a transaction, and calls done when all have it.
-	Mark func(End, func())
+	// WriteMarkers has the end written to all partitions of a transaction, and calls done when all have it.
+	WriteMarkers func(Marker, func())
 }
 
-// End is how a transaction ended, as markers say it.
-type End struct {
+// Marker is how a transaction ended, as markers say it.
+type Marker struct {
 	Producer  int64
 	Epoch     int16
 	Committed bool
@@ -100,7 +100,7 @@ type Transactions struct {
 	host    Host
 	options Options
 	byID    ordered.Map[string, *transaction]
-	ages    env.Ages
+	ages    env.RetentionClock
 }
 
 // New returns the transactions of an empty log.
@@ -109,8 +109,10 @@ func New(host Host, o Options) *Transactions { return &Transactions{host: host, 
 // recordOverheadBytes is more than what a record takes besides the names in it.
 const recordOverheadBytes = 4 << 10
 
-// BytesMax bounds what one decision appends besides what its request brings along: the record of a transaction with all its partitions.
-func (s *Transactions) BytesMax() int { return recordOverheadBytes + s.options.PartitionsBytesMax }
+// MaxDecisionBytes bounds what one decision appends besides what its request brings along: the record of a transaction with all its partitions.
+func (s *Transactions) MaxDecisionBytes() int {
+	return recordOverheadBytes + s.options.MaxPartitionsBytes
+}
 
 // Resigned has nothing to do: nobody waits here for a later decision.
 func (s *Transactions) Resigned(error) {}
@@ -190,12 +192,12 @@ func (s *Transactions) fenceAndAbort(t *transaction) {
 
 // sendMarkers has the markers go out when the decision that is being made is committed, and completes the transaction when all are written.
 func (s *Transactions) sendMarkers(t *transaction) {
-	end := End{
+	end := Marker{
 		Producer: t.producerID, Epoch: t.epoch, Committed: t.state == prepareCommit, Version: t.clientVersion, Topics: t.partitions(),
 	}
 	changes := t.transitions
-	s.host.Committed(func() {
-		s.options.Mark(end, func() {
+	s.host.OnCommit(func() {
+		s.options.WriteMarkers(end, func() {
 			s.host.At(s.host.Now(), func() {
 				if t.transitions == changes && s.byID.At(t.id) == t {
 					s.complete(t)

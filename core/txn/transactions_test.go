@@ -22,7 +22,7 @@ type fakeHost struct {
 	log            [][]byte
 	responses      []func(error)
 	onCommit       []func()
-	markers        []End
+	markers        []Marker
 	pendingMarkers []func() // of ends whose markers are not written yet
 	machine        *Transactions
 	nextProducerID int64
@@ -39,9 +39,9 @@ func newFakeHost(t *testing.T) *fakeHost {
 
 func (d *fakeHost) start() {
 	d.machine = New(d, Options{
-		TimeoutMax: time.Minute, Expiration: 24 * time.Hour, PartitionsBytesMax: 10_000, ExpirationInterval: time.Hour,
+		MaxTimeout: time.Minute, Expiration: 24 * time.Hour, MaxPartitionsBytes: 10_000, ExpirationInterval: time.Hour,
 		Version: func() int16 { return d.version },
-		Mark: func(e End, done func()) {
+		WriteMarkers: func(e Marker, done func()) {
 			d.markers, d.pendingMarkers = append(d.markers, e), append(d.pendingMarkers, done)
 		},
 	})
@@ -74,8 +74,8 @@ func (d *fakeHost) Append(key, value []byte) {
 	d.batch.Append(1, key, value)
 }
 
-func (d *fakeHost) Answer(f func(error)) { d.responses = append(d.responses, f) }
-func (d *fakeHost) Committed(f func())   { d.onCommit = append(d.onCommit, f) }
+func (d *fakeHost) Respond(f func(error)) { d.responses = append(d.responses, f) }
+func (d *fakeHost) OnCommit(f func())     { d.onCommit = append(d.onCommit, f) }
 
 func (d *fakeHost) decide(f func()) {
 	f()
@@ -125,9 +125,9 @@ func (d *fakeHost) init(producer int64, epoch int16) (text string) {
 	m := protocol.NewInitProducerIdRequest()
 	m.TransactionalId, m.TransactionTimeoutMs, m.ProducerId, m.ProducerEpoch = protocol.String("shop"), 30_000, producer, epoch
 	reply := func(producer int64, epoch int16, err error) { text = formatResult(producer, epoch, err) }
-	if d.decide(func() { d.machine.Init(m, -1, reply) }); text == ErrNeedsID.Error() {
+	if d.decide(func() { d.machine.InitProducerID(m, -1, reply) }); text == ErrNeedsID.Error() {
 		d.nextProducerID++
-		d.decide(func() { d.machine.Init(m, d.nextProducerID, reply) })
+		d.decide(func() { d.machine.InitProducerID(m, d.nextProducerID, reply) })
 	}
 	return text
 }
@@ -135,7 +135,7 @@ func (d *fakeHost) init(producer int64, epoch int16) (text string) {
 func (d *fakeHost) add(producer int64, epoch int16) (text string) {
 	topics := []protocol.AddPartitionsToTxnTopic{{Name: "orders", Partitions: []int32{2, 0}}}
 	d.decide(func() {
-		d.machine.Add("shop", producer, epoch, topics, func(err error) { text = formatResult(producer, epoch, err) })
+		d.machine.AddPartitions("shop", producer, epoch, topics, func(err error) { text = formatResult(producer, epoch, err) })
 	})
 	return text
 }
@@ -143,9 +143,9 @@ func (d *fakeHost) add(producer int64, epoch int16) (text string) {
 func (d *fakeHost) end(producer int64, epoch int16, committed, bumps bool) (text string) {
 	m := &protocol.EndTxnRequest{TransactionalId: "shop", ProducerId: producer, ProducerEpoch: epoch, Committed: committed}
 	reply := func(producer int64, epoch int16, err error) { text = formatResult(producer, epoch, err) }
-	if d.decide(func() { d.machine.End(m, bumps, -1, reply) }); text == ErrNeedsID.Error() {
+	if d.decide(func() { d.machine.EndTxn(m, bumps, -1, reply) }); text == ErrNeedsID.Error() {
 		d.nextProducerID++
-		d.decide(func() { d.machine.End(m, bumps, d.nextProducerID, reply) })
+		d.decide(func() { d.machine.EndTxn(m, bumps, d.nextProducerID, reply) })
 	}
 	return text
 }
@@ -291,13 +291,13 @@ func TestEachEndHasItsEpoch(t *testing.T) {
 func TestPartitionsOfATransactionAreBounded(t *testing.T) {
 	d := newFakeHost(t)
 	d.expect("the first producer", d.init(-1, -1), "1001/0")
-	topics := []protocol.AddPartitionsToTxnTopic{{Name: strings.Repeat("x", d.machine.options.PartitionsBytesMax), Partitions: []int32{0}}}
+	topics := []protocol.AddPartitionsToTxnTopic{{Name: strings.Repeat("x", d.machine.options.MaxPartitionsBytes), Partitions: []int32{0}}}
 	var got error
-	d.decide(func() { d.machine.Add("shop", 1001, 0, topics, func(err error) { got = err }) })
+	d.decide(func() { d.machine.AddPartitions("shop", 1001, 0, topics, func(err error) { got = err }) })
 	if !errors.Is(got, protocol.ErrInvalidRequest) {
 		t.Errorf("a record of more than a batch: %v", got)
 	}
-	if limit := d.machine.options.PartitionsBytesMax + recordOverheadBytes; d.machine.BytesMax() != limit {
-		t.Errorf("decisions ask for room for %d bytes, want %d", d.machine.BytesMax(), limit)
+	if limit := d.machine.options.MaxPartitionsBytes + recordOverheadBytes; d.machine.MaxDecisionBytes() != limit {
+		t.Errorf("decisions ask for room for %d bytes, want %d", d.machine.MaxDecisionBytes(), limit)
 	}
 }

@@ -46,7 +46,7 @@ func (b *backlog) add(c *Connection, bytes int) {
 	b.bytes += int64(bytes)
 	if !wasFull && b.isFull() {
 		b.server.traffic.Crowded++
-		b.server.probe.Sometimes(env.MarkAnswersCrowded)
+		b.server.probe.Sometimes(env.ProbeResponseMemoryFull)
 		b.timer = b.server.loop.At(b.server.loop.Now().Add(slowClientCheckInterval), b.closeSlowest)
 	}
 }
@@ -121,9 +121,9 @@ func (b *backlog) closeSlowest() {
 	b.timer = b.server.loop.At(now.Add(slowClientCheckInterval), b.closeSlowest)
 }
 
-// Crowded says whether an answer that may be large has to wait, since too much is on its way to clients that don't read; then
+// AwaitBacklog says whether an answer that may be large has to wait, since too much is on its way to clients that don't read; then
 // again is called when there may be room.
-func (r *Request) Crowded(again func()) bool {
+func (r *Request) AwaitBacklog(again func()) bool {
 	b := &r.connection.server.backlog
 	if !b.isFull() {
 		return false

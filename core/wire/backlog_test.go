@@ -25,7 +25,7 @@ func (w *harness) stalledClient(bytes int) *conn {
 		c.sendRequests("F")
 		r := w.started[len(w.started)-1]
 		w.started = w.started[:len(w.started)-1]
-		w.on(w.serverNode, func() { r.Answer(largeFetchResponse(largest), nil) })
+		w.on(w.serverNode, func() { r.Respond(largeFetchResponse(largest), nil) })
 		w.advance(100 * time.Millisecond)
 	}
 	return c
@@ -109,7 +109,7 @@ func TestASlowReaderIsNotOneWhoReadsNothing(t *testing.T) {
 	c := w.dial()
 	c.sendRequests("F")
 	w.Network.SetFaults(simnet.Faults{DelayMin: 2 * time.Second})
-	w.on(w.serverNode, func() { w.started[0].Answer(largeFetchResponse(1_000_000), nil) })
+	w.on(w.serverNode, func() { w.started[0].Respond(largeFetchResponse(1_000_000), nil) })
 	w.advance(5500 * time.Millisecond)
 	if s.Unsent() == 0 || len(c.got) != 0 {
 		t.Fatal("the answer has left in less than it takes to be called unread")
@@ -142,16 +142,16 @@ func TestAnAnswerThatIsWaitedForWaitsForRoom(t *testing.T) {
 	polls.sendRequests("F")
 	poll, again := w.started[0], 0
 	room := func() { again++ }
-	if poll.Crowded(room) {
+	if poll.AwaitBacklog(room) {
 		t.Fatal("crowded at the start")
 	}
 	slow := w.stalledClient(1 << 20)
-	if !poll.Crowded(room) || again != 0 {
+	if !poll.AwaitBacklog(room) || again != 0 {
 		t.Fatalf("not crowded, or %d calls", again)
 	}
 	slow.resume()
 	w.advance(time.Second)
-	if again != 1 || poll.Crowded(room) {
+	if again != 1 || poll.AwaitBacklog(room) {
 		t.Fatalf("%d calls when there is room", again)
 	}
 }

@@ -80,7 +80,7 @@ func TestAnAnswerToAClientThatIsGoneIsDropped(t *testing.T) {
 	}
 	w.on(w.serverNode, func() {
 		w.respond(w.started[1])
-		w.started[0].AnswerNothing()
+		w.started[0].SkipResponse()
 	})
 	if len(w.started) != 2 {
 		t.Fatal("a request began for a client that is gone")
@@ -176,7 +176,7 @@ func TestWhoWaitsIsToldThatTheClientIsGone(t *testing.T) {
 	c.sendRequests("F")
 	reported := false
 	w.on(w.serverNode, func() {
-		w.started[0].WhenPressed(func() {
+		w.started[0].OnPressure(func() {
 			reported = true
 			w.respond(w.started[0])
 		})
@@ -203,7 +203,7 @@ func TestRefusedRequestsHoldNothingWhenTheirConnectionHasEnded(t *testing.T) {
 	})
 	w.on(w.serverNode, func() {
 		for _, r := range w.started {
-			r.Refuse(protocol.ErrUnknownTopicOrPartition)
+			r.CloseConnection(protocol.ErrUnknownTopicOrPartition)
 		}
 	})
 	if len(w.started) != 3 || held != 0 || s.Abandoned() != 0 {

@@ -37,11 +37,11 @@ type Connection struct {
 	lastProgress task.Instant
 	lastActive   task.Instant // when the last request came, or was answered
 	idleTimer    *task.Timer
-	onClose      func() // see WhenOver
+	onClose      func() // see OnDisconnect
 }
 
-// WhenOver has f called when the connection has ended, instead of what was given before.
-func (c *Connection) WhenOver(f func()) { c.onClose = f }
+// OnDisconnect has f called when the connection has ended, instead of what was given before.
+func (c *Connection) OnDisconnect(f func()) { c.onClose = f }
 
 // Closed reports whether the connection has ended.
 func (c *Connection) Closed() bool { return c.closed }
@@ -120,12 +120,12 @@ func (c *Connection) OnFrame(f *env.Frame) {
 	}
 	c.dispatch()
 	if c.isUnderPressure() {
-		c.OnHurry()
+		c.OnMemoryPressure()
 	}
 }
 
-// OnHurry has a request that waits wait no longer.
-func (c *Connection) OnHurry() {
+// OnMemoryPressure has a request that waits wait no longer.
+func (c *Connection) OnMemoryPressure() {
 	if c.active.Len() > 0 {
 		c.active.First().signalPressure()
 	}
@@ -282,7 +282,7 @@ func (c *Connection) cleanUp() {
 	if c.sasl != nil {
 		c.sasl.timer.Stop()
 	}
-	for _, f := range c.waiting.Rest() {
+	for _, f := range c.waiting.Drain() {
 		if mutant.On(mutant.WaitingFramesKept) {
 			continue
 		}
@@ -290,7 +290,7 @@ func (c *Connection) cleanUp() {
 	}
 	runAll(c.release)
 	c.release = nil
-	for _, r := range c.active.Rest() {
+	for _, r := range c.active.Drain() {
 		if r.isReady() { // else when it is
 			r.discard()
 			continue

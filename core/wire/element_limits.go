@@ -22,7 +22,7 @@ const maxElementBytes = 320
 // request to another node (rule T7). frameBytesMax is socket.request.max.bytes, which is assumed to
 // be the same on both nodes.
 func ElementsMax(limits env.Limits, key int16, frameBytesMax int) int {
-	fit := max(frameBytesMax/maxElementBytes, env.LimitNodeElements.Least())
+	fit := max(frameBytesMax/maxElementBytes, env.LimitNodeElements.Min())
 	return min(maxElementsOf(key), limits.Of(env.LimitNodeElements), fit)
 }
 

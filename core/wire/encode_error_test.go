@@ -23,12 +23,12 @@ func TestAnAnswerThatDoesNotFitEndsOneConnection(t *testing.T) {
 			misfit := protocol.NewProduceResponse()
 			row := protocol.PartitionProduceResponse{CurrentLeader: protocol.ProduceLeaderIdAndEpoch{LeaderId: 1}} // version 3 has no place for it
 			misfit.Responses = []protocol.TopicProduceResponse{{PartitionResponses: []protocol.PartitionProduceResponse{row}}}
-			w.started[0].Answer(protocol.NewProduceResponse(), func() { released++ })
+			w.started[0].Respond(protocol.NewProduceResponse(), func() { released++ })
 			if isLong {
-				w.started[1].AnswerIsLong()
+				w.started[1].EncodeOffLoop()
 			}
-			w.started[1].Answer(misfit, func() { released++ })
-			w.started[2].Answer(protocol.NewProduceResponse(), func() { released++ })
+			w.started[1].Respond(misfit, func() { released++ })
+			w.started[2].Respond(protocol.NewProduceResponse(), func() { released++ })
 		})
 		if len(c.got) != 1 || c.got[0] != 1 || !c.closed || released != 3 {
 			t.Errorf("answers %d came, closed: %t, %d released", c.got, c.closed, released)

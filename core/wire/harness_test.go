@@ -42,7 +42,7 @@ func newHarness(t *testing.T) *harness {
 }
 
 func (w *harness) env(n *kernel.Node) env.Env {
-	return env.Env{Loop: n.Loop(), Work: env.Inline{Loop: n.Loop()}, Network: w.Network.Endpoint(n), Probe: env.NoProbe{}, Talk: testLogger{w}, Elapsed: w.elapsed}
+	return env.Env{Loop: n.Loop(), Work: env.InlineWorkers{Loop: n.Loop()}, Network: w.Network.Endpoint(n), Probe: env.NoProbe{}, Talk: testLogger{w}, Elapsed: w.elapsed}
 }
 
 type testLogger struct{ w *harness }
@@ -66,7 +66,7 @@ func (w *harness) advance(d time.Duration) { w.Kernel.Run(w.Kernel.Now().Add(d))
 const address = "n0:9092"
 
 func connOptions() env.ConnOptions {
-	return env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: 64, Inspect: wire.NewInspect(env.Inline{}, 1<<20)}
+	return env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: 64, Inspect: wire.NewInspect(env.InlineWorkers{}, 1<<20)}
 }
 
 // serve makes a server that hands requests to w.begun, and begins to serve if at once.
@@ -78,7 +78,7 @@ func (w *harness) serve(idleMax time.Duration, atOnce bool) *wire.Server {
 			w.respond(r)
 		}
 		if w.pausesConnection {
-			r.Hold()
+			r.PauseConnection()
 		}
 	})
 	w.on(w.serverNode, func() {
@@ -121,7 +121,7 @@ func messages() map[rune]protocol.Message {
 
 // respond answers a request in progress.
 func (w *harness) respond(r *wire.Request) {
-	r.Answer(protocol.NewResponse(r.Header.RequestApiKey), nil)
+	r.Respond(protocol.NewResponse(r.Header.RequestApiKey), nil)
 }
 
 // conn is the asking end of a connection, on which bytes are sent as they are.

@@ -77,12 +77,12 @@ const decompressionFactor = 32
 // NewInspect returns the function that decodes a request and looks at the records it carries. It reads no state and keeps
 // nothing of the frame but slices into it. Compressed batches are opened at a place of work, one after another, as long as
 // no more than openedMax bytes come out of one.
-func NewInspect(work env.Work, openedMax int64) env.Inspect {
+func NewInspect(work env.Workers, openedMax int64) env.Inspect {
 	return NewInspectWithin(work, openedMax, nil)
 }
 
 // NewInspectWithin is NewInspect for a node whose limits the simulator may have lowered.
-func NewInspectWithin(work env.Work, openedMax int64, limits env.Limits) env.Inspect {
+func NewInspectWithin(work env.Workers, openedMax int64, limits env.Limits) env.Inspect {
 	nodeElements := limits.Of(env.LimitNodeElements)
 	openers := make([]batchDecoder, work.Places())
 	return func(frame []byte, last env.Facts) env.Facts {
@@ -97,7 +97,7 @@ func NewInspectWithin(work env.Work, openedMax int64, limits env.Limits) env.Ins
 }
 
 // decode sets Header and Message, or Err.
-func (f *Facts) decode(frame []byte) { f.decodeWithin(frame, env.LimitNodeElements.Usual()) }
+func (f *Facts) decode(frame []byte) { f.decodeWithin(frame, env.LimitNodeElements.Default()) }
 
 // decodeWithin is decode with the value of env.LimitNodeElements.
 func (f *Facts) decodeWithin(frame []byte, nodeElements int) {
@@ -131,7 +131,7 @@ type batchDecoder struct {
 
 // recordInspector is one look at the records of a request.
 type recordInspector struct {
-	work                          env.Work
+	work                          env.Workers
 	decoders                      []batchDecoder
 	uncompressed                  record.Inspector
 	maxBatchBytes, remainingBytes int64 // bytes that may come out of one batch, and out of all that follow
@@ -155,9 +155,9 @@ func (l *recordInspector) inspectBatch(p []byte) record.Facts {
 	worker := l.work.Enter()
 	defer l.work.Leave(worker)
 	in := &l.decoders[worker].inspector
-	in.Opener, in.OpenedMax = &l.decoders[worker].decoder, min(l.maxBatchBytes, l.remainingBytes)
+	in.Decompressor, in.MaxDecompressedBytes = &l.decoders[worker].decoder, min(l.maxBatchBytes, l.remainingBytes)
 	facts := in.Inspect(p)
-	l.remainingBytes -= in.OpenedBytes()
+	l.remainingBytes -= in.DecompressedBytes()
 	return facts
 }
 

@@ -31,7 +31,7 @@ func inspectBatches(t testing.TB, openedMax int64, batches ...[]byte) []record.F
 	if err := protocol.EncodeRequest(w, protocol.RequestHeader{RequestApiVersion: 9}, request); err != nil {
 		t.Fatal(err)
 	}
-	facts := wire.NewInspect(env.Inline{}, openedMax)(w.Bytes()[4:], nil).(*wire.Facts)
+	facts := wire.NewInspect(env.InlineWorkers{}, openedMax)(w.Bytes()[4:], nil).(*wire.Facts)
 	if facts.Err != nil {
 		t.Fatal(facts.Err)
 	}
@@ -183,7 +183,7 @@ func TestALookTakesNoMemoryForARecord(t *testing.T) {
 		}
 		return b.Finish(0)
 	}
-	inspect := wire.NewInspect(env.Inline{}, 1<<20)
+	inspect := wire.NewInspect(env.InlineWorkers{}, 1<<20)
 	for number, codec := range codecs {
 		taken := func(n int) float64 {
 			batch := batchOf(n)

@@ -17,7 +17,7 @@ func inspected(t testing.TB, m protocol.Message, version int16) *wire.Facts {
 	if err := protocol.EncodeRequest(w, protocol.RequestHeader{RequestApiVersion: version}, m); err != nil {
 		t.Fatal(err)
 	}
-	return wire.NewInspect(env.Inline{}, 1<<20)(w.Bytes()[4:], nil).(*wire.Facts)
+	return wire.NewInspect(env.InlineWorkers{}, 1<<20)(w.Bytes()[4:], nil).(*wire.Facts)
 }
 
 // What is named twice is answered once, in its first place, as its last place says.

@@ -69,20 +69,20 @@ func TestLaterRequestsWaitForAllThatHold(t *testing.T) {
 		}
 	}
 	c.sendRequests("P")
-	f(1, "the first holds", func() { w.started[0].Hold() })
+	f(1, "the first holds", func() { w.started[0].PauseConnection() })
 	c.sendRequests("PP")
 	f(1, "others come", func() {})
 	f(2, "the first lets go, and the second holds at once", func() {
 		w.pausesConnection = true
-		w.started[0].Proceed()
+		w.started[0].ResumeConnection()
 		w.pausesConnection = false
 	})
 	f(2, "the first holds once more, and lets go", func() {
-		w.started[0].Hold()
-		w.started[0].Hold()
-		w.started[0].Proceed()
+		w.started[0].PauseConnection()
+		w.started[0].PauseConnection()
+		w.started[0].ResumeConnection()
 	})
-	f(3, "the second lets go", func() { w.started[1].Proceed() })
+	f(3, "the second lets go", func() { w.started[1].ResumeConnection() })
 }
 
 func TestConnectionsDoNotWaitForEachOther(t *testing.T) {
@@ -139,7 +139,7 @@ func TestARequestWithoutAnswerSendsNothingAndHoldsNothingBack(t *testing.T) {
 	w.serve(-1, true)
 	c := w.dial()
 	c.sendRequests("PPM")
-	w.on(w.serverNode, func() { w.started[0].AnswerNothing() })
+	w.on(w.serverNode, func() { w.started[0].SkipResponse() })
 	if len(c.frames) != 0 {
 		t.Fatal("something was sent for a request without answer")
 	}
@@ -188,7 +188,7 @@ func TestReleaseRunsOnceWhenTheAnswerHasLeftOrNeverWill(t *testing.T) {
 		c := w.dial()
 		c.sendRequests("PP")
 		released := 0
-		w.on(w.serverNode, func() { w.started[1].Answer(protocol.NewProduceResponse(), func() { released++ }) })
+		w.on(w.serverNode, func() { w.started[1].Respond(protocol.NewProduceResponse(), func() { released++ }) })
 		if released != 0 {
 			t.Fatalf("%s: released before it was sent", name)
 		}
@@ -202,7 +202,7 @@ func TestReleaseRunsOnceWhenTheAnswerHasLeftOrNeverWill(t *testing.T) {
 	f("the client goes", func(w *harness, c *conn) { w.on(w.clientNode, c.conn.Close) })
 	f("the connection breaks", func(w *harness, _ *conn) { w.Network.Reset(w.serverNode, w.clientNode) })
 	f("the connection is refused", func(w *harness, _ *conn) {
-		w.on(w.serverNode, func() { w.started[0].Refuse(protocol.ErrCorruptMessage) })
+		w.on(w.serverNode, func() { w.started[0].CloseConnection(protocol.ErrCorruptMessage) })
 	})
 }
 
@@ -213,12 +213,12 @@ func TestWhoWaitsIsHurried(t *testing.T) {
 	c := w.dial()
 	c.sendRequests("F")
 	urgent := 0
-	w.on(w.serverNode, func() { w.started[0].WhenPressed(func() { urgent++ }) })
+	w.on(w.serverNode, func() { w.started[0].OnPressure(func() { urgent++ }) })
 	c.sendRequests("PP")
 	if urgent != 0 {
 		t.Error("a little that came behind it hurries it")
 	}
-	hurry := func() { w.on(w.serverNode, w.lastAccepted.(env.Hurried).OnHurry) }
+	hurry := func() { w.on(w.serverNode, w.lastAccepted.(env.PressureHandler).OnMemoryPressure) }
 	hurry()
 	hurry()
 	if urgent != 1 {

@@ -12,8 +12,8 @@ import (
 	"barnabas/core/task"
 )
 
-// ErrPeerSilent is the error of a request that was not answered in time. Its effect is unknown.
-var ErrPeerSilent = errors.New("the broker did not answer in time")
+// ErrPeerTimeout is the error of a request that was not answered in time. Its effect is unknown.
+var ErrPeerTimeout = errors.New("the broker did not answer in time")
 
 // ErrUnsent is the error of a request that never left, since there was no connection to the broker. It has no effect.
 var ErrUnsent = errors.New("the broker could not be reached")
@@ -52,7 +52,7 @@ type Peer struct {
 	unsent        [][][]byte // encoded while dialling
 	inFlight      ordered.Queue[*inFlightRequest]
 	onTimeout     func() // what a question's timer calls
-	onLost        func() // see WhenLost
+	onLost        func() // see OnLost
 
 	announced announcedAPIs // see Serves
 
@@ -73,16 +73,16 @@ func NewPeer(e env.Env, address, clientID string, frameBytesMax int) *Peer {
 		env: e, address: address, clientID: clientID,
 		options: env.ConnOptions{FrameBytesMax: frameBytesMax, FramesHeldMax: 16},
 	}
-	p.onTimeout = func() { p.fail(ErrPeerSilent) }
+	p.onTimeout = func() { p.fail(ErrPeerTimeout) }
 	return p
 }
 
-// NumberFrom has the next request be numbered with the one after the correlation id, as if so many had been sent. Behind the greatest one
+// SetCorrelationID has the next request be numbered with the one after the correlation id, as if so many had been sent. Behind the greatest one
 // comes the least.
-func (p *Peer) NumberFrom(correlation int32) { p.correlationID = correlation }
+func (p *Peer) SetCorrelationID(correlation int32) { p.correlationID = correlation }
 
-// Ask sends a request and returns its answer, in time or not at all. After an error the connection is given up.
-func (p *Peer) Ask(m protocol.Message, version int16, timeout time.Duration) *task.Pending[*Reply] {
+// Send sends a request and returns its answer, in time or not at all. After an error the connection is given up.
+func (p *Peer) Send(m protocol.Message, version int16, timeout time.Duration) *task.Pending[*Reply] {
 	q := &inFlightRequest{key: m.APIKey(), version: version, pending: task.NewPending[*Reply](p.env.Loop)}
 	p.correlationID++
 	q.correlationID = p.correlationID
@@ -113,7 +113,7 @@ func (p *Peer) dial() {
 	h := &peerHandler{peer: p}
 	p.env.Network.Dial(p.address, p.options, h).Then(func(c env.Conn, err error) {
 		p.dialing = false
-		if mutant.On(mutant.UnansweredDialIsFinal) && errors.Is(err, env.ErrNoAnswer) {
+		if mutant.On(mutant.UnansweredDialIsFinal) && errors.Is(err, env.ErrNoResponse) {
 			p.dialing = true
 		}
 		if err != nil {
@@ -132,8 +132,8 @@ func (p *Peer) dial() {
 	})
 }
 
-// WhenLost has f called whenever the other side has ended the connection.
-func (p *Peer) WhenLost(f func()) { p.onLost = f }
+// OnLost has f called whenever the other side has ended the connection.
+func (p *Peer) OnLost(f func()) { p.onLost = f }
 
 // Retire gives the connection up when everything that was asked has its answer. Ask no more.
 func (p *Peer) Retire() {
@@ -156,7 +156,7 @@ func (p *Peer) fail(err error) {
 	p.wasSent = false
 	inFlight := p.inFlight
 	p.inFlight, p.unsent = ordered.Queue[*inFlightRequest]{}, nil
-	for _, q := range inFlight.Rest() {
+	for _, q := range inFlight.Drain() {
 		q.timer.Stop()
 		q.pending.Complete(nil, err)
 	}

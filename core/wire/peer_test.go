@@ -70,9 +70,9 @@ func (w *harness) sendFromPeer(p *wire.Peer, all *outcomes, count int, timeout t
 			*all = append(*all, "")
 			m := protocol.NewMetadataRequest()
 			m.Topics = []protocol.MetadataRequestTopic{} // all, in version 0
-			p.Ask(m, 0, timeout).Then(func(r *wire.Reply, err error) {
+			p.Send(m, 0, timeout).Then(func(r *wire.Reply, err error) {
 				switch {
-				case errors.Is(err, wire.ErrPeerSilent):
+				case errors.Is(err, wire.ErrPeerTimeout):
 					(*all)[at] = "silent"
 				case err != nil:
 					(*all)[at] = "failed"
@@ -143,8 +143,8 @@ func TestTheEndOfAnOldConnectionDoesNotTouchTheNextOne(t *testing.T) {
 	m := protocol.NewMetadataRequest()
 	m.Topics = []protocol.MetadataRequestTopic{}
 	w.on(w.clientNode, func() {
-		p.Ask(m, 0, time.Second).Then(func(*wire.Reply, error) {
-			p.Ask(m, 0, time.Minute).Then(func(_ *wire.Reply, err error) { outcome = fmt.Sprint(err) })
+		p.Send(m, 0, time.Second).Then(func(*wire.Reply, error) {
+			p.Send(m, 0, time.Minute).Then(func(_ *wire.Reply, err error) { outcome = fmt.Sprint(err) })
 		})
 	})
 	w.advance(10 * time.Second)

@@ -26,7 +26,7 @@ func (p *Peer) Serves(key int16) (serves, known bool) {
 
 // LearnAPIs sends ApiVersions and records the response for Serves.
 func (p *Peer) LearnAPIs(timeout time.Duration, done func(error)) {
-	p.Ask(protocol.NewApiVersionsRequest(), 0, timeout).Then(func(reply *Reply, err error) {
+	p.Send(protocol.NewApiVersionsRequest(), 0, timeout).Then(func(reply *Reply, err error) {
 		if err != nil {
 			done(err)
 			return

@@ -33,9 +33,9 @@ type Request struct {
 	isEncoding       bool             // that goes on
 	encoded          *protocol.Writer // its outcome
 	encodeErr        error            // why the answer does not fit the version it was asked in
-	onPressure       func()           // see WhenPressed
+	onPressure       func()           // see OnPressure
 	abandoned        bool             // the connection ended before there was an answer
-	interceptor      func()           // see WhenAnswered
+	interceptor      func()           // see InterceptResponse
 	isIntercepted    bool             // the answer waits for Leave
 	throttleTime     time.Duration    // see Throttle
 	handlerStart     time.Duration    // of the step, when its handler did, if somebody asks for that
@@ -54,12 +54,12 @@ func (r *Request) Bytes() int { return len(r.frame.Bytes) }
 // Closed says whether the client is gone, so that an answer has no reader.
 func (r *Request) Closed() bool { return r.connection.closed }
 
-// Answered says whether the request was answered.
-func (r *Request) Answered() bool { return r.responded }
+// Responded says whether the request was answered.
+func (r *Request) Responded() bool { return r.responded }
 
-// Answer gives the answer; release, if not nil, runs when its memory is no longer needed. The answer leaves when all
+// Respond gives the answer; release, if not nil, runs when its memory is no longer needed. The answer leaves when all
 // earlier requests of the connection have theirs.
-func (r *Request) Answer(m protocol.Message, release func()) {
+func (r *Request) Respond(m protocol.Message, release func()) {
 	assert.That(!r.responded, "a request is answered once")
 	r.responded, r.response, r.release = true, m, release
 	r.complete()
@@ -77,7 +77,7 @@ func (r *Request) complete() {
 		f()
 		return
 	}
-	r.Leave()
+	r.ReleaseResponse()
 }
 
 // applyThrottle puts the throttle time into the response and mutes the connection for that long.
@@ -96,15 +96,15 @@ func (r *Request) applyThrottle() {
 // times the longest counts.
 func (r *Request) Throttle(wait time.Duration) { r.throttleTime = max(r.throttleTime, wait) }
 
-// WhenAnswered has f called when the answer is there, or when it is clear that there is none, in place of its leaving. It leaves with Leave,
+// InterceptResponse has f called when the answer is there, or when it is clear that there is none, in place of its leaving. It leaves with Leave,
 // or is lost with Refuse.
-func (r *Request) WhenAnswered(f func()) { r.interceptor = f }
+func (r *Request) InterceptResponse(f func()) { r.interceptor = f }
 
-// Given returns the answer that WhenAnswered has stopped. It may still be changed. Nil: there is none (Produce with acks=0).
-func (r *Request) Given() protocol.Message { return r.response }
+// InterceptedResponse returns the answer that InterceptResponse has stopped. It may still be changed. Nil: there is none (Produce with acks=0).
+func (r *Request) InterceptedResponse() protocol.Message { return r.response }
 
-// Leave lets an answer go that WhenAnswered has stopped.
-func (r *Request) Leave() {
+// ReleaseResponse lets an answer go that InterceptResponse has stopped.
+func (r *Request) ReleaseResponse() {
 	r.isIntercepted = false
 	if r.isLarge && !r.noResponse && !r.connection.closed {
 		r.encodeOffLoop()
@@ -113,8 +113,8 @@ func (r *Request) Leave() {
 	r.sendOrDiscard()
 }
 
-// AnswerIsLong has the answer encoded apart from the loop (rule T2). It must not change from Answer on.
-func (r *Request) AnswerIsLong() { r.isLarge = true }
+// EncodeOffLoop has the answer encoded apart from the loop (rule T2). It must not change from Answer on.
+func (r *Request) EncodeOffLoop() { r.isLarge = true }
 
 func (r *Request) encodeOffLoop() {
 	w := protocol.NewWriter(nil)
@@ -138,20 +138,20 @@ func (r *Request) encode(w *protocol.Writer) {
 // isReady says whether the answer can leave.
 func (r *Request) isReady() bool { return r.responded && !r.isEncoding && !r.isIntercepted }
 
-// WhenEncoded has f called at the end of the step in which the answer, or that there is none, was taken over. Nobody may look
+// OnEncoded has f called at the end of the step in which the answer, or that there is none, was taken over. Nobody may look
 // at the request from then on: it is used again. f is not called when the connection ends before.
-func (r *Request) WhenEncoded(f func()) { r.onEncoded = f }
+func (r *Request) OnEncoded(f func()) { r.onEncoded = f }
 
-// AnswerNothing ends a request that has no answer (Produce with acks=0).
-func (r *Request) AnswerNothing() {
+// SkipResponse ends a request that has no answer (Produce with acks=0).
+func (r *Request) SkipResponse() {
 	assert.That(!r.responded, "a request is answered once")
 	r.responded, r.noResponse = true, true
 	r.complete()
 }
 
-// WhenPressed has f called, once, when the connection ends, or when the client sends so much behind this request that it should not be let
+// OnPressure has f called, once, when the connection ends, or when the client sends so much behind this request that it should not be let
 // wait, or others wait for the memory: a client that waits for news, and lets more wait behind that, would hold it for as long as it likes.
-func (r *Request) WhenPressed(f func()) {
+func (r *Request) OnPressure(f func()) {
 	r.onPressure = f
 	if r.connection.isUnderPressure() {
 		r.connection.server.loop.Later(r.signalPressure)
@@ -165,17 +165,17 @@ func (r *Request) signalPressure() {
 	}
 }
 
-// Hold has the connection's later requests wait, also where they would overlap, until Proceed. Several requests may hold at once:
+// PauseConnection has the connection's later requests wait, also where they would overlap, until Proceed. Several requests may hold at once:
 // one that was begun earlier may do so again.
-func (r *Request) Hold() {
+func (r *Request) PauseConnection() {
 	if !r.pausesConnection {
 		r.pausesConnection = true
 		r.connection.pauseCount++
 	}
 }
 
-// Proceed ends Hold. Call it once what later requests must not overtake has happened.
-func (r *Request) Proceed() {
+// ResumeConnection ends Hold. Call it once what later requests must not overtake has happened.
+func (r *Request) ResumeConnection() {
 	if r.pausesConnection {
 		r.pausesConnection = false
 		r.connection.pauseCount--
@@ -183,8 +183,8 @@ func (r *Request) Proceed() {
 	r.connection.dispatch()
 }
 
-// ProceedWith ends Hold too, when f has gone on with this request: what that begins is before later requests.
-func (r *Request) ProceedWith(f func()) {
+// ResumeConnectionAfter ends Hold too, when f has gone on with this request: what that begins is before later requests.
+func (r *Request) ResumeConnectionAfter(f func()) {
 	c := r.connection
 	if r.pausesConnection {
 		r.pausesConnection = false
@@ -202,8 +202,8 @@ func (r *Request) sendOrDiscard() {
 	r.connection.drainResponses()
 }
 
-// Refuse closes the connection: the request can't be answered in a way the client would understand.
-func (r *Request) Refuse(reason error) {
+// CloseConnection closes the connection: the request can't be answered in a way the client would understand.
+func (r *Request) CloseConnection(reason error) {
 	r.responded, r.noResponse, r.isIntercepted = true, true, false
 	if r.connection.closed {
 		r.discard()

@@ -2,9 +2,9 @@ package wire
 
 import "time"
 
-// WhenAnswering has f called with each request when it is answered, before its answer leaves: f may have the client wait. Only while isTimed
+// OnRespond has f called with each request when it is answered, before its answer leaves: f may have the client wait. Only while isTimed
 // says so does it learn how long the handler has worked: to look at the clock takes time as well.
-func (s *Server) WhenAnswering(isTimed func() bool, f func(*Request)) {
+func (s *Server) OnRespond(isTimed func() bool, f func(*Request)) {
 	s.isTimed, s.onRespond = isTimed, f
 }
 
@@ -19,8 +19,8 @@ func (s *Server) handleTimed(r *Request) {
 	r.handlerTime, r.handlerStart = s.elapsed()-r.handlerStart, 0
 }
 
-// Spent returns how long the handler has worked on the request until now. What it did after it had to wait for something is not counted.
-func (r *Request) Spent() time.Duration {
+// HandlerTime returns how long the handler has worked on the request until now. What it did after it had to wait for something is not counted.
+func (r *Request) HandlerTime() time.Duration {
 	if r.handlerStart > 0 {
 		return r.connection.server.elapsed() - r.handlerStart
 	}

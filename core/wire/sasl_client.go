@@ -12,9 +12,9 @@ import (
 	"barnabas/core/task"
 )
 
-// LogIn returns the environment with another network. Each connection that is dialled there proves who this process is before anything else
+// WithSASL returns the environment with another network. Each connection that is dialled there proves who this process is before anything else
 // leaves, and is there for the caller only then. Without a login it is the same environment.
-func LogIn(e env.Env, as *security.Login) env.Env {
+func WithSASL(e env.Env, as *security.Login) env.Env {
 	if as != nil {
 		e.Network = &saslNetwork{Network: e.Network, env: e, login: as}
 	}
@@ -30,11 +30,11 @@ type saslNetwork struct {
 // saslClientTimeout is how long a login may take.
 const saslClientTimeout = 10 * time.Second
 
-// ErrNotTakenIn is the error of a connection whose other side does not take this process for who it says it is.
-var ErrNotTakenIn = errors.New("the login is refused")
+// ErrAuthenticationFailed is the error of a connection whose other side does not take this process for who it says it is.
+var ErrAuthenticationFailed = errors.New("the login is refused")
 
-// ErrFalseServer is the error of a connection whose other side has taken this process in, and does not know the password itself.
-var ErrFalseServer = errors.New("the other side is not who it says it is")
+// ErrServerNotVerified is the error of a connection whose other side has taken this process in, and does not know the password itself.
+var ErrServerNotVerified = errors.New("the other side is not who it says it is")
 
 // Dial connects and logs in.
 func (n *saslNetwork) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
@@ -49,7 +49,7 @@ func (n *saslNetwork) Dial(address string, options env.ConnOptions, handler env.
 		h.conn = c
 		loop.Go("log in", func(t *task.Task) {
 			limit := loop.At(loop.Now().Add(saslClientTimeout), func() {
-				h.fail(ErrPeerSilent)
+				h.fail(ErrPeerTimeout)
 			})
 			err := n.authenticate(t, h)
 			limit.Stop()
@@ -74,7 +74,7 @@ func (n *saslNetwork) authenticate(t *task.Task, h *saslClientConn) error {
 		return err
 	}
 	if a := response.(*protocol.SaslHandshakeResponse); a.ErrorCode != protocol.ErrNone {
-		return fmt.Errorf("%w with %s: %w; the other side takes %q", ErrNotTakenIn, m.Mechanism, a.ErrorCode, a.Mechanisms)
+		return fmt.Errorf("%w with %s: %w; the other side takes %q", ErrAuthenticationFailed, m.Mechanism, a.ErrorCode, a.Mechanisms)
 	}
 	if n.login.Mechanism == security.Plain {
 		_, err := h.authenticate(t, security.WritePlain(n.login.User, n.login.Password))
@@ -82,7 +82,7 @@ func (n *saslNetwork) authenticate(t *task.Task, h *saslClientConn) error {
 	}
 	kind, known := security.FindScram(n.login.Mechanism)
 	if !known {
-		return fmt.Errorf("%w: there is no mechanism %s here", ErrNotTakenIn, n.login.Mechanism)
+		return fmt.Errorf("%w: there is no mechanism %s here", ErrAuthenticationFailed, n.login.Mechanism)
 	}
 	client := security.NewScramClient(kind, n.login.User, Nonce(n.env.Secrets))
 	challenge, err := h.authenticate(t, client.First())
@@ -91,7 +91,7 @@ func (n *saslNetwork) authenticate(t *task.Task, h *saslClientConn) error {
 	}
 	salt, iterations, err := client.Read(challenge)
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrNotTakenIn, err)
+		return fmt.Errorf("%w: %w", ErrAuthenticationFailed, err)
 	}
 	salted, known := n.login.Salted(salt, iterations)
 	if !known {
@@ -106,7 +106,7 @@ func (n *saslNetwork) authenticate(t *task.Task, h *saslClientConn) error {
 		return err
 	}
 	if err := client.Check(last); err != nil {
-		return fmt.Errorf("%w: %w", ErrFalseServer, err)
+		return fmt.Errorf("%w: %w", ErrServerNotVerified, err)
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func (h *saslClientConn) authenticate(t *task.Task, message []byte) ([]byte, err
 	}
 	a := response.(*protocol.SaslAuthenticateResponse)
 	if a.ErrorCode != protocol.ErrNone {
-		return nil, fmt.Errorf("%w: %w: %q", ErrNotTakenIn, a.ErrorCode, a.ErrorMessage.Value)
+		return nil, fmt.Errorf("%w: %w: %q", ErrAuthenticationFailed, a.ErrorCode, a.ErrorMessage.Value)
 	}
 	return a.AuthBytes, nil
 }
@@ -180,10 +180,10 @@ func (h *saslClientConn) OnFrame(f *env.Frame) {
 	h.complete(m, err)
 }
 
-// OnHurry is passed on.
-func (h *saslClientConn) OnHurry() {
-	if urgent, ok := h.handler.(env.Hurried); ok {
-		urgent.OnHurry()
+// OnMemoryPressure is passed on.
+func (h *saslClientConn) OnMemoryPressure() {
+	if urgent, ok := h.handler.(env.PressureHandler); ok {
+		urgent.OnMemoryPressure()
 	}
 }
 

@@ -16,9 +16,9 @@ import (
 // saslSession is how far one client has come in proving who it is. A client asks for ApiVersions if it likes, chooses a mechanism with
 // SaslHandshake, and then goes on with SaslAuthenticate until it is known.
 type saslSession struct {
-	config      *Gate
+	config      *SASLConfig
 	connection  *Connection
-	exchange    Conversation  // nil: none goes on
+	exchange    SASLExchange  // nil: none goes on
 	requests    int           // received before the client authenticated
 	isRaw       bool          // its messages come without a header (SaslHandshake 0)
 	identity    *Identity     // nil: not known yet
@@ -29,7 +29,7 @@ type saslSession struct {
 	mechanism   string // of the last SaslHandshake
 }
 
-func newSASLSession(g *Gate, c *Connection) *saslSession {
+func newSASLSession(g *SASLConfig, c *Connection) *saslSession {
 	l := &saslSession{config: g, connection: c, expiresAt: task.Never}
 	l.armTimeout()
 	return l
@@ -100,7 +100,7 @@ func (l *saslSession) intercept(r *Request) bool {
 			if l.identity != nil {
 				a.SessionLifetimeMs = l.lifetime.Milliseconds()
 			}
-			r.Answer(a, nil)
+			r.Respond(a, nil)
 		}, func(err error) {
 			a := protocol.NewSaslAuthenticateResponse()
 			a.ErrorCode, a.ErrorMessage = protocol.ErrSaslAuthenticationFailed, protocol.String(err.Error())
@@ -111,9 +111,9 @@ func (l *saslSession) intercept(r *Request) bool {
 	default:
 		switch {
 		case l.identity == nil:
-			r.Refuse(fmt.Errorf("%s: %w", r.RemoteAddress(), errUnauthenticated))
+			r.CloseConnection(fmt.Errorf("%s: %w", r.RemoteAddress(), errUnauthenticated))
 		case r.Facts.receivedAt >= l.expiresAt:
-			r.Refuse(fmt.Errorf("%s: the session of %q is over, and the client did not log in anew", r.RemoteAddress(), l.identity.Name))
+			r.CloseConnection(fmt.Errorf("%s: the session of %q is over, and the client did not log in anew", r.RemoteAddress(), l.identity.Name))
 		default:
 			return false
 		}
@@ -124,7 +124,7 @@ func (l *saslSession) intercept(r *Request) bool {
 // rejectMidExchange answers a request that comes when the client has begun to log in and is not known yet, and ends the connection. Kafka tells such a
 // client what is wrong, too. Others are closed without a word.
 func (l *saslSession) rejectMidExchange(r *Request) bool {
-	if l.exchange == nil || l.config.Refuse == nil {
+	if l.exchange == nil || l.config.Reject == nil {
 		return false
 	}
 	r.Facts.decode(r.frame.Bytes)
@@ -132,7 +132,7 @@ func (l *saslSession) rejectMidExchange(r *Request) bool {
 		return false
 	}
 	r.Header, r.Message = r.Facts.Header, r.Facts.Message
-	l.config.Refuse(r, fmt.Errorf("%w: %w", protocol.ErrIllegalSaslState, errUnauthenticated))
+	l.config.Reject(r, fmt.Errorf("%w: %w", protocol.ErrIllegalSaslState, errUnauthenticated))
 	l.reject(errUnauthenticated.Error())
 	return true
 }
@@ -148,8 +148,8 @@ func (l *saslSession) handshake(r *Request, m *protocol.SaslHandshakeRequest) {
 		return
 	}
 	l.handshakeAt, l.mechanism = l.connection.server.loop.Now(), m.Mechanism
-	l.exchange, l.isRaw = l.config.Begin(m.Mechanism), r.Header.RequestApiVersion == 0
-	r.Answer(a, nil)
+	l.exchange, l.isRaw = l.config.NewExchange(m.Mechanism), r.Header.RequestApiVersion == 0
+	r.Respond(a, nil)
 }
 
 // illegalSASLState is the answer to SaslAuthenticate at a wrong time.
@@ -161,7 +161,7 @@ func (r *Request) illegalSASLState() protocol.Message {
 
 // respondAndClose answers and ends the connection.
 func (l *saslSession) respondAndClose(r *Request, response protocol.Message, reason string) {
-	r.Answer(response, nil)
+	r.Respond(response, nil)
 	l.reject(reason)
 }
 
@@ -199,7 +199,7 @@ func (l *saslSession) evaluate(message []byte, respond func([]byte), reject func
 		}
 		err = fmt.Errorf("%.500s", err.Error()) // it may quote the client, and is kept during the delay
 		l.recordFailure(l.mechanism, l.exchange.User(), err)
-		c.server.loop.At(c.server.loop.Now().Add(l.config.Delay), func() { reject(err) })
+		c.server.loop.At(c.server.loop.Now().Add(l.config.FailureDelay), func() { reject(err) })
 	})
 }
 
@@ -208,8 +208,8 @@ func (l *saslSession) complete(identity *Identity) error {
 	if l.identity != nil && l.identity.Principal != identity.Principal {
 		return fmt.Errorf("a connection of %q can't become one of %q", l.identity.Name, identity.Name)
 	}
-	if identity.Holds != nil && !identity.Holds() {
-		return security.ErrRefused // the user was removed meanwhile
+	if identity.IsValid != nil && !identity.IsValid() {
+		return security.ErrAuthenticationFailed // the user was removed meanwhile
 	}
 	c := l.connection
 	isNew := l.identity == nil
@@ -223,7 +223,7 @@ func (l *saslSession) complete(identity *Identity) error {
 	}
 	if isNew {
 		l.timer.Stop()
-		c.conn.Allow(l.config.Inside)
+		c.conn.Allow(l.config.AuthenticatedOptions)
 		c.server.traffic.LoggedIn++
 	}
 	return nil
@@ -231,21 +231,21 @@ func (l *saslSession) complete(identity *Identity) error {
 
 // lifetimeOf returns the session lifetime: the shorter of the listener's limit and the credential's.
 func (l *saslSession) lifetimeOf(identity *Identity) time.Duration {
-	limit := l.config.Session(l.mechanism, identity.Name)
-	if limit == 0 || identity.Lasts > 0 && identity.Lasts < limit {
-		return identity.Lasts
+	limit := l.config.SessionLifetime(l.mechanism, identity.Name)
+	if limit == 0 || identity.Lifetime > 0 && identity.Lifetime < limit {
+		return identity.Lifetime
 	}
 	return limit
 }
 
-// EndRevoked ends the connections of clients that are not who they were: their users were removed.
-func (s *Server) EndRevoked() {
+// CloseRevoked ends the connections of clients that are not who they were: their users were removed.
+func (s *Server) CloseRevoked() {
 	if len(s.saslConfigs) == 0 {
 		return
 	}
 	for _, id := range s.connectionIDs() {
 		c, isOpen := s.open[id]
-		if !isOpen || c.sasl == nil || c.sasl.identity == nil || c.sasl.identity.Holds == nil || c.sasl.identity.Holds() {
+		if !isOpen || c.sasl == nil || c.sasl.identity == nil || c.sasl.identity.IsValid == nil || c.sasl.identity.IsValid() {
 			continue
 		}
 		c.sasl.reject(fmt.Sprintf("user %q was removed", c.sasl.identity.Name))

@@ -16,7 +16,7 @@ import (
 // saslHarness is a world whose server asks who clients are: anybody whose password is open.
 type saslHarness struct {
 	*harness
-	config  *wire.Gate
+	config  *wire.SASLConfig
 	server  *wire.Server
 	removed bool // every user
 	lasts   time.Duration
@@ -29,9 +29,9 @@ const (
 
 func newSASLHarness(t *testing.T, session time.Duration, atOnce bool) *saslHarness {
 	g := &saslHarness{harness: newHarness(t)}
-	g.config = &wire.Gate{
-		Mechanisms: []string{"PLAIN"}, Begin: func(string) wire.Conversation { return g }, Inside: connOptions(), Delay: failureDelay,
-		Session: func(string, string) time.Duration { return session },
+	g.config = &wire.SASLConfig{
+		Mechanisms: []string{"PLAIN"}, NewExchange: func(string) wire.SASLExchange { return g }, AuthenticatedOptions: connOptions(), FailureDelay: failureDelay,
+		SessionLifetime: func(string, string) time.Duration { return session },
 	}
 	g.respondsImmediately = true
 	e := g.env(g.serverNode)
@@ -39,8 +39,8 @@ func newSASLHarness(t *testing.T, session time.Duration, atOnce bool) *saslHarne
 		g.started = append(g.started, r)
 		g.respond(r)
 	})
-	g.server.SetGate(0, g.config)
-	options := env.ConnOptions{FrameBytesMax: maxUnauthenticatedBytes, FramesHeldMax: wire.StrangersHeldMax, Inspect: wire.InspectStranger}
+	g.server.SetSASL(0, g.config)
+	options := env.ConnOptions{FrameBytesMax: maxUnauthenticatedBytes, FramesHeldMax: wire.MaxUnauthenticatedFrames, Inspect: wire.InspectUnauthenticated}
 	g.on(g.serverNode, func() {
 		e.Network.Listen(address, options, g.server.AcceptAt(0))
 		if atOnce {
@@ -59,9 +59,9 @@ func (g *saslHarness) Next(message []byte, done func([]byte, *wire.Identity, err
 	case err != nil:
 		done(nil, nil, err)
 	case password != "open":
-		done(nil, nil, security.ErrRefused)
+		done(nil, nil, security.ErrAuthenticationFailed)
 	default:
-		done(nil, &wire.Identity{Principal: security.User(name), Holds: func() bool { return !g.removed }, Lasts: g.lasts}, nil)
+		done(nil, &wire.Identity{Principal: security.User(name), IsValid: func() bool { return !g.removed }, Lifetime: g.lasts}, nil)
 	}
 }
 
@@ -124,12 +124,12 @@ func TestRequestsBeforeAuthenticationAreBounded(t *testing.T) {
 
 func TestARequestInTheMiddleOfALoginIsAnError(t *testing.T) {
 	g := newSASLHarness(t, 0, true)
-	g.config.Refuse = func(r *wire.Request, err error) {
+	g.config.Reject = func(r *wire.Request, err error) {
 		response := protocol.NewMetadataResponse()
 		if errors.Is(err, protocol.ErrIllegalSaslState) {
 			response.ErrorCode = protocol.ErrIllegalSaslState
 		}
-		r.Answer(response, nil)
+		r.Respond(response, nil)
 	}
 	c := g.dial()
 	c.send(handshake(1, 1, "PLAIN"))
@@ -275,12 +275,12 @@ func TestRemovedUsersAreGone(t *testing.T) {
 	g := newSASLHarness(t, 0, true)
 	c := g.dial()
 	c.logIn("alice", "open")
-	g.on(g.serverNode, g.server.EndRevoked)
+	g.on(g.serverNode, g.server.CloseRevoked)
 	if c.closed {
 		t.Fatal("nobody was removed")
 	}
 	g.removed = true
-	g.on(g.serverNode, g.server.EndRevoked)
+	g.on(g.serverNode, g.server.CloseRevoked)
 	if !c.closed {
 		t.Error("the connection of a removed user stays")
 	}
@@ -298,12 +298,12 @@ func TestPeersLogIn(t *testing.T) {
 	g := newSASLHarness(t, 0, true)
 	e := g.env(g.clientNode)
 	e.Secrets = noSecrets{}
-	for password, want := range map[string]error{"open": nil, "wrong": wire.ErrNotTakenIn} {
+	for password, want := range map[string]error{"open": nil, "wrong": wire.ErrAuthenticationFailed} {
 		var got error
 		responded := false
 		g.on(g.clientNode, func() {
-			p := wire.NewPeer(wire.LogIn(e, &security.Login{Mechanism: "PLAIN", User: "node", Password: password}), address, "peer", 1<<20)
-			p.Ask(protocol.NewMetadataRequest(), 12, time.Second).Then(func(_ *wire.Reply, err error) { got, responded = err, true })
+			p := wire.NewPeer(wire.WithSASL(e, &security.Login{Mechanism: "PLAIN", User: "node", Password: password}), address, "peer", 1<<20)
+			p.Send(protocol.NewMetadataRequest(), 12, time.Second).Then(func(_ *wire.Reply, err error) { got, responded = err, true })
 		})
 		g.advance(2 * failureDelay)
 		if !responded || !errors.Is(got, want) || want != nil && !errors.Is(got, wire.ErrUnsent) {

@@ -21,7 +21,7 @@ type Handler func(*Request)
 // Server makes connections of what a listener accepts.
 type Server struct {
 	loop              *task.Loop
-	work              env.Work
+	work              env.Workers
 	handle            Handler
 	open              map[uint64]*Connection
 	pending           []*Connection // have answers to send at the end of the step
@@ -34,12 +34,12 @@ type Server struct {
 	backlog           backlog
 	early             []*Connection // have requests from before Serve
 	traffic           Traffic
-	saslConfigs       []*Gate              // of the listeners, by number; nil: everybody may come in
+	saslConfigs       []*SASLConfig        // of the listeners, by number; nil: everybody may come in
 	elapsed           func() time.Duration // of the present step; nil: none
-	onRespond         func(*Request)       // see WhenAnswering
+	onRespond         func(*Request)       // see OnRespond
 	isTimed           func() bool
-	principalMappings []*security.Mapping // see NameClients
-	toRecycle         []*Request          // encoded in this step, and to be used again
+	principalMappings []*security.PrincipalMapper // see SetPrincipalMapping
+	toRecycle         []*Request                  // encoded in this step, and to be used again
 	freeRequests      []*Request
 	freeBuffers       []*sendBuffer
 	maxWaitingBytes   int64
@@ -59,7 +59,7 @@ type Limits struct {
 func NewServer(e env.Env, limits Limits, handle Handler) *Server {
 	s := &Server{
 		loop: e.Loop, work: e.Work, handle: handle, open: make(map[uint64]*Connection), log: e.Talk.Say, probe: e.Probe, maxIdle: limits.IdleMax,
-		elapsed: e.Elapsed, maxWaitingBytes: int64(e.Limits.Of(env.LimitAhead)), maxUnsentBytes: e.Limits.Of(env.LimitUnsent),
+		elapsed: e.Elapsed, maxWaitingBytes: int64(e.Limits.Of(env.LimitQueuedBehindPoll)), maxUnsentBytes: e.Limits.Of(env.LimitUnsent),
 	}
 	s.backlog.server, s.backlog.maxBytes = s, max(0, limits.UnsentBytesMax)
 	return s
@@ -176,13 +176,13 @@ func (s *Server) startRequest(r *Request) {
 		// Body version 0, error 35 and our own range, so that the client can come back with a version we know (KIP-511).
 		api, _ := protocol.APIByKey(protocol.KeyApiVersions)
 		r.Header.RequestApiVersion = 0
-		r.Answer(&protocol.ApiVersionsResponse{
+		r.Respond(&protocol.ApiVersionsResponse{
 			ErrorCode: protocol.ErrUnsupportedVersion,
 			ApiKeys:   []protocol.ApiVersion{{ApiKey: api.Key, MinVersion: api.Min, MaxVersion: api.Max}},
 		}, nil)
 		return
 	}
-	r.Refuse(fmt.Errorf("request of %s: %w", r.connection.conn.RemoteAddress(), err))
+	r.CloseConnection(fmt.Errorf("request of %s: %w", r.connection.conn.RemoteAddress(), err))
 }
 
 // logInterval is how long complaints are only counted after one was said.

@@ -8,8 +8,8 @@ import (
 	"barnabas/core/security"
 )
 
-// NameClients has clients of a listener be who their certificates say, by these rules. On other listeners a certificate only lets them connect.
-func (s *Server) NameClients(listener int, by *security.Mapping) {
+// SetPrincipalMapping has clients of a listener be who their certificates say, by these rules. On other listeners a certificate only lets them connect.
+func (s *Server) SetPrincipalMapping(listener int, by *security.PrincipalMapper) {
 	for len(s.principalMappings) <= listener {
 		s.principalMappings = append(s.principalMappings, nil)
 	}

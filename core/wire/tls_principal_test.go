@@ -20,8 +20,8 @@ func TestClientsAreNamedAfterTheirCertificates(t *testing.T) {
 		{"CN=Duke,O=Org", "RULE:CN=(.*),O=Other/$1/", "[closed User:ANONYMOUS]"},
 	} {
 		w := newHarness(t)
-		w.Network.Certify(w.clientNode, c.subject)
-		mapping, err := security.ReadMapping(c.rules)
+		w.Network.SetSubject(w.clientNode, c.subject)
+		mapping, err := security.ParsePrincipalMapper(c.rules)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -29,7 +29,7 @@ func TestClientsAreNamedAfterTheirCertificates(t *testing.T) {
 		w.on(w.serverNode, func() {
 			e := w.env(w.serverNode)
 			server := wire.NewServer(e, wire.Limits{IdleMax: -1}, func(*wire.Request) {})
-			server.NameClients(0, mapping)
+			server.SetPrincipalMapping(0, mapping)
 			for i := range 2 {
 				accept := server.AcceptAt(i)
 				e.Network.Listen(fmt.Sprintf("n1:%d", 9092+i), env.ConnOptions{FrameBytesMax: 1, FramesHeldMax: 1}, func(c env.Conn) env.ConnHandler {

@@ -35,7 +35,7 @@ func (h *ballGame) After(m Move) (*ballGame, error) {
 }
 
 func (h *ballGame) Key() uint64 {
-	return Key(PrintOf(&struct {
+	return Key(FingerprintOf(&struct {
 		Ball int32
 		Down bool
 	}{h.Ball, h.Down}))
@@ -45,17 +45,17 @@ func (h *ballGame) Tell(m Move) string { return fmt.Sprintf("%d from %d", m, h.B
 
 // Nodes that are alike are one state, whoever of them has the ball.
 func TestWalkVisitsEqualStatesOnce(t *testing.T) {
-	if r := Walk(&ballGame{Ball: A}, 100); r.States != 2 || !r.Whole || r.Err != nil || r.Moves != 4 {
+	if r := Walk(&ballGame{Ball: A}, 100); r.States != 2 || !r.Complete || r.Err != nil || r.Moves != 4 {
 		t.Errorf("expected a ball that is held, and one that is down: %v", r)
 	}
-	if r := Walk(&ballGame{Ball: A}, 1); r.Whole {
+	if r := Walk(&ballGame{Ball: A}, 1); r.Complete {
 		t.Errorf("expected no more than one state: %v", r)
 	}
 }
 
 func TestWalkTellsTheStoryOfAnError(t *testing.T) {
 	r := Walk(&ballGame{Ball: A, moves: 2}, 100)
-	if r.Err == nil || r.Whole || len(r.Story) != 1 || r.Story[0] != "0 from 101" {
+	if r.Err == nil || r.Complete || len(r.Trace) != 1 || r.Trace[0] != "0 from 101" {
 		t.Errorf("expected the ball to be put down: %v", r)
 	}
 }
@@ -84,7 +84,7 @@ func TestPrintsFollowTheNames(t *testing.T) {
 		{"other roles", sample{Owner: A, Set: pair(B, C), List: []int16{1, 2}, Next: &b}, false},
 		{"one less", sample{Owner: A, Set: pair(B, C), List: []int16{1, 2}}, false},
 	} {
-		if equal := Key(PrintOf(&one)) == Key(PrintOf(&row.other)); equal != row.equal {
+		if equal := Key(FingerprintOf(&one)) == Key(FingerprintOf(&row.other)); equal != row.equal {
 			t.Errorf("%s: equal is %t", row.name, equal)
 		}
 	}

@@ -17,13 +17,13 @@ const (
 // permutations are all ways to give the three names to three nodes.
 var permutations = [...][3]uint64{{A, B, C}, {A, C, B}, {B, A, C}, {B, C, A}, {C, A, B}, {C, B, A}}
 
-// Print is the fingerprint of a part of a world, once for each way to name its nodes. Worlds that differ in nothing but the names
+// Fingerprint is the fingerprint of a part of a world, once for each way to name its nodes. Worlds that differ in nothing but the names
 // have one key, so only one of them is visited.
-type Print [len(permutations)]uint64
+type Fingerprint [len(permutations)]uint64
 
 // Key joins the prints of a world's parts, in any order. A part should say whose it is.
-func Key(parts ...*Print) uint64 {
-	var sum Print
+func Key(parts ...*Fingerprint) uint64 {
+	var sum Fingerprint
 	for _, p := range parts {
 		for i := range sum {
 			sum[i] += p[i]
@@ -32,9 +32,9 @@ func Key(parts ...*Print) uint64 {
 	return slices.Min(sum[:])
 }
 
-// PrintOf returns the print of plain data. Slices in which nodes are named count as sets, and all others as lists.
-func PrintOf[T any](v *T) *Print {
-	p := &Print{}
+// FingerprintOf returns the print of plain data. Slices in which nodes are named count as sets, and all others as lists.
+func FingerprintOf[T any](v *T) *Fingerprint {
+	p := &Fingerprint{}
 	layoutOf(reflect.TypeFor[T]()).hash(unsafe.Pointer(v), p)
 	return p
 }
@@ -46,7 +46,7 @@ func mix(hash, x uint64) uint64 {
 }
 
 // add adds a number, and says whether it is a name.
-func (p *Print) add(x uint64) (named bool) {
+func (p *Fingerprint) add(x uint64) (named bool) {
 	if x-A < 3 {
 		for i := range p {
 			p[i] = mix(p[i], permutations[i][x-A])
@@ -60,7 +60,7 @@ func (p *Print) add(x uint64) (named bool) {
 }
 
 // hash adds what lies at an address, and says whether a node is named there.
-func (l *layout) hash(at unsafe.Pointer, p *Print) (named bool) {
+func (l *layout) hash(at unsafe.Pointer, p *Fingerprint) (named bool) {
 	if l == nil {
 		return false
 	}
@@ -93,7 +93,7 @@ func (l *layout) hash(at unsafe.Pointer, p *Print) (named bool) {
 }
 
 // hashList adds the elements one after the other, or as a set if they name nodes.
-func (l *layout) hashList(at unsafe.Pointer, length int, p *Print) (named bool) {
+func (l *layout) hashList(at unsafe.Pointer, length int, p *Fingerprint) (named bool) {
 	p.add(uint64(length))
 	if l.elem == nil || length == 0 {
 		return false
@@ -106,7 +106,7 @@ func (l *layout) hashList(at unsafe.Pointer, length int, p *Print) (named bool) 
 	}
 	list, set := *p, *p
 	for i := range length {
-		var element Print
+		var element Fingerprint
 		named = l.elem.hash(unsafe.Add(at, uintptr(i)*l.elem.typ.Size()), &element) || named
 		for k, e := range element {
 			list[k], set[k] = mix(list[k], e), set[k]+mix(e, 5)

@@ -26,21 +26,21 @@ type Result struct {
 	States int // different ones
 	Moves  int // that were made
 	Depth  int // moves on the longest of the shortest ways
-	// Whole says that there are no other states. It is false if the walk ended early: at an error, or at the most states allowed.
-	Whole bool
+	// Complete says that there are no other states. It is false if the walk ended early: at an error, or at the most states allowed.
+	Complete bool
 	// Err is the broken property, and Story is how it came to that, move by move.
 	Err   error
-	Story []string
+	Trace []string
 }
 
 // String sums the walk up.
 func (r Result) String() string {
 	text := fmt.Sprintf("%d states, %d moves, %d deep", r.States, r.Moves, r.Depth)
-	if !r.Whole {
+	if !r.Complete {
 		text += ", not the whole world"
 	}
 	if r.Err != nil {
-		text += "\n" + strings.Join(r.Story, "\n") + "\n" + r.Err.Error()
+		text += "\n" + strings.Join(r.Trace, "\n") + "\n" + r.Err.Error()
 	}
 	return text
 }
@@ -67,7 +67,7 @@ func Walk[W World[W]](start W, limit int) (r Result) {
 				after, err := w.After(m)
 				if err != nil {
 					r.States, r.Err = len(steps), err
-					r.Story = describePath(start, append(pathTo(steps, first+i), m))
+					r.Trace = describePath(start, append(pathTo(steps, first+i), m))
 					return r
 				}
 				key := after.Key()
@@ -86,7 +86,7 @@ func Walk[W World[W]](start W, limit int) (r Result) {
 		first += len(level)
 		level = next
 	}
-	r.States, r.Whole = len(steps), true
+	r.States, r.Complete = len(steps), true
 	return r
 }
 

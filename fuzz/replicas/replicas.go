@@ -7,8 +7,8 @@ package replicas
 
 import "slices"
 
-// Nobody leads.
-const Nobody int32 = -1
+// NoLeader leads.
+const NoLeader int32 = -1
 
 // Partition is what the metadata say of the partition at one time.
 type Partition struct {
@@ -32,17 +32,17 @@ type Record struct{ Epoch, Value int32 }
 
 // Replica is a broker's copy of the partition, and what the broker knows.
 type Replica struct {
-	ID        int32
-	Process   int64
-	Knows     Partition
-	Log       []Record
-	Stable    int32 // so many records would survive a crash
-	HighWater int32 // so many records are committed, as far as this replica knows
+	ID            int32
+	Process       int64
+	Metadata      Partition
+	Log           []Record
+	DurableEnd    int32 // so many records would survive a crash
+	HighWatermark int32 // so many records are committed, as far as this replica knows
 
 	// A leader also knows:
-	Start     int32      // where its log ended when its epoch began
-	Followers []Follower // how far the others have the log durably
-	Joining   []int32    // whom it has asked the controller to add: they may be in sync already
+	EpochStart int32      // where its log ended when its epoch began
+	Followers  []Follower // how far the others have the log durably
+	Joining    []int32    // whom it has asked the controller to add: they may be in sync already
 }
 
 // Follower is what a leader knows of another replica. Its end is -1 before it has fetched in this epoch.
@@ -51,20 +51,20 @@ type Follower struct {
 	Process int64 // that fetched last
 }
 
-// Leads says whether the replica takes records, as far as it knows.
-func (r *Replica) Leads() bool { return r.Knows.Leader == r.ID }
+// IsLeader says whether the replica takes records, as far as it knows.
+func (r *Replica) IsLeader() bool { return r.Metadata.Leader == r.ID }
 
-// Learn takes over newer metadata. A leader of a new epoch begins with what it has, and knows nothing of the others.
-func (r *Replica) Learn(p Partition) {
-	if p.LeaderEpoch != r.Knows.LeaderEpoch {
-		r.Start, r.Followers = int32(len(r.Log)), nil
+// ApplyMetadata takes over newer metadata. A leader of a new epoch begins with what it has, and knows nothing of the others.
+func (r *Replica) ApplyMetadata(p Partition) {
+	if p.LeaderEpoch != r.Metadata.LeaderEpoch {
+		r.EpochStart, r.Followers = int32(len(r.Log)), nil
 	}
-	if p.PartitionEpoch != r.Knows.PartitionEpoch {
+	if p.PartitionEpoch != r.Metadata.PartitionEpoch {
 		r.Joining = nil // agreed to, or to be refused
 	}
-	r.Knows = p
-	if !r.Leads() {
-		r.Start, r.Followers = 0, nil
+	r.Metadata = p
+	if !r.IsLeader() {
+		r.EpochStart, r.Followers = 0, nil
 		return
 	}
 	for _, id := range p.Replicas {
@@ -77,12 +77,12 @@ func (r *Replica) Learn(p Partition) {
 
 // Append gives a record its offset. Requires: the replica leads.
 func (r *Replica) Append(value int32) {
-	r.Log = append(r.Log, Record{r.Knows.LeaderEpoch, value})
+	r.Log = append(r.Log, Record{r.Metadata.LeaderEpoch, value})
 }
 
 // Sync makes everything durable that the replica has.
 func (r *Replica) Sync() {
-	r.Stable = int32(len(r.Log))
+	r.DurableEnd = int32(len(r.Log))
 	r.Advance()
 }
 
@@ -90,7 +90,7 @@ func (r *Replica) Sync() {
 // none, the answer does not arrive. It
 // returns false if these two do not agree on who leads, or if a later process of the follower's broker is known.
 func (r *Replica) Fetch(leader *Replica, most int) bool {
-	if r == leader || !leader.Leads() || r.Knows.Leader != leader.ID || r.Knows.LeaderEpoch != leader.Knows.LeaderEpoch {
+	if r == leader || !leader.IsLeader() || r.Metadata.Leader != leader.ID || r.Metadata.LeaderEpoch != leader.Metadata.LeaderEpoch {
 		return false
 	}
 	f := leader.follower(r.ID)
@@ -101,39 +101,39 @@ func (r *Replica) Fetch(leader *Replica, most int) bool {
 	for same < min(len(r.Log), len(leader.Log)) && r.Log[same].Epoch == leader.Log[same].Epoch {
 		same++
 	}
-	r.Log, r.Stable = r.Log[:same:same], min(r.Stable, int32(same))
-	f.End, f.Process = r.Stable, r.Process
+	r.Log, r.DurableEnd = r.Log[:same:same], min(r.DurableEnd, int32(same))
+	f.End, f.Process = r.DurableEnd, r.Process
 	leader.Advance()
 	if most > 0 {
 		r.Log = append(r.Log, leader.Log[same:min(len(leader.Log), same+most)]...)
-		r.HighWater = max(r.HighWater, min(leader.HighWater, r.Stable))
+		r.HighWatermark = max(r.HighWatermark, min(leader.HighWatermark, r.DurableEnd))
 	}
 	return true
 }
 
 // Advance commits what all have who may be in sync, if these are enough.
 func (r *Replica) Advance() {
-	if !r.Leads() || len(r.Knows.ISR) < min(int(r.Knows.MinISR), len(r.Knows.Replicas)) {
+	if !r.IsLeader() || len(r.Metadata.ISR) < min(int(r.Metadata.MinISR), len(r.Metadata.Replicas)) {
 		return
 	}
-	end := r.Stable
+	end := r.DurableEnd
 	for _, f := range r.Followers {
-		if slices.Contains(r.Knows.ISR, f.ID) || slices.Contains(r.Joining, f.ID) {
+		if slices.Contains(r.Metadata.ISR, f.ID) || slices.Contains(r.Joining, f.ID) {
 			end = min(end, f.End)
 		}
 	}
-	r.HighWater = max(r.HighWater, end)
+	r.HighWatermark = max(r.HighWatermark, end)
 }
 
 // MayJoin says whether a follower has all that is committed, also by leaders before this one. What a former process had does not count.
 func (r *Replica) MayJoin(id int32) bool {
 	f := r.follower(id)
-	return f != nil && f.End >= max(r.Start, r.HighWater) && f.Process == r.ProcessOf(id)
+	return f != nil && f.End >= max(r.EpochStart, r.HighWatermark) && f.Process == r.ProcessOf(id)
 }
 
 // ProcessOf returns the epoch of the process that is registered for a broker, as far as this replica knows.
 func (r *Replica) ProcessOf(id int32) int64 {
-	for _, p := range r.Knows.Processes {
+	for _, p := range r.Metadata.Processes {
 		if p.ID == id {
 			return p.Epoch
 		}

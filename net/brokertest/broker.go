@@ -84,7 +84,7 @@ func (b *Broker) Restart() {
 		b.t.Fatalf("brokertest: %v", err)
 	}
 	b.machine = b.machines.Of(int32(settings.Int("node.id")))
-	life, address, err := startProcess(server.Options{Settings: settings, Faults: &b.faults, Machine: b.machine, Say: func(line string) { b.t.Logf("barnabas: %s", line) }})
+	life, address, err := startProcess(server.Options{Settings: settings, Faults: &b.faults, Machine: b.machine, Log: func(line string) { b.t.Logf("barnabas: %s", line) }})
 	if err != nil {
 		b.t.Fatalf("brokertest: the broker does not start: %v", err)
 	}

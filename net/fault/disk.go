@@ -166,7 +166,7 @@ func (f *file) ReadCached(p []byte, offset int64) *task.Pending[int] {
 }
 
 // View brings a part into memory.
-func (f *file) View(offset int64, size int, inspect env.Look) *task.Pending[env.View] {
+func (f *file) View(offset int64, size int, inspect env.ViewInspector) *task.Pending[env.View] {
 	return withDiskFault(f.disk, needsNoSpace, func() *task.Pending[env.View] { return f.File.View(offset, size, inspect) })
 }
 

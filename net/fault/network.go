@@ -76,7 +76,7 @@ func (n *network) Dial(address string, options env.ConnOptions, handler env.Conn
 	c := &conn{network: n, handler: handler}
 	var silence *task.Timer
 	if n.isolation != nil {
-		silence = n.loop.At(n.loop.Now().Add(isolatedDialTimeout), func() { dialled.Complete(nil, fmt.Errorf("%w: %s", env.ErrNoAnswer, address)) })
+		silence = n.loop.At(n.loop.Now().Add(isolatedDialTimeout), func() { dialled.Complete(nil, fmt.Errorf("%w: %s", env.ErrNoResponse, address)) })
 	}
 	n.runOrDefer(func() {
 		if dialled.IsDone() {
@@ -129,10 +129,10 @@ func (c *conn) OnClose(err error) {
 	c.network.runOrDefer(func() { c.handler.OnClose(err) })
 }
 
-// OnHurry is told that others wait for memory.
-func (c *conn) OnHurry() {
-	if h, ok := c.handler.(env.Hurried); ok {
-		h.OnHurry()
+// OnMemoryPressure is told that others wait for memory.
+func (c *conn) OnMemoryPressure() {
+	if h, ok := c.handler.(env.PressureHandler); ok {
+		h.OnMemoryPressure()
 	}
 }
 

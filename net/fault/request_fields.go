@@ -10,11 +10,11 @@ import (
 // requestNamesResource says whether such a request can name things of a kind, and partitions of them. It looks at what the broker finds in requests that have
 // something everywhere.
 func requestNamesResource(key int16, kind api.Resource) (named, partitions bool) {
-	row := api.NewRows()[key]
+	row := api.NewSpecs()[key]
 	for _, number := range []int64{0, 1, 2, 32} { // of the kinds of coordinators and resources
 		m := protocol.NewRequest(key)
 		fillFields(reflect.ValueOf(m).Elem(), number)
-		row.Names(m, func(thing api.Thing) {
+		row.Resources(m, func(thing api.NamedResource) {
 			if thing.Resource == kind {
 				named, partitions = true, partitions || thing.Partition >= 0
 			}

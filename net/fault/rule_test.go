@@ -51,24 +51,24 @@ type testRequest struct {
 	key       int16
 	client    string
 	broker    int32
-	resources []api.Thing
+	resources []api.NamedResource
 }
 
 func (q testRequest) chooseFault(s *Set) *api.Fault {
 	r := &wire.Request{Header: protocol.RequestHeader{RequestApiKey: q.key, ClientId: protocol.String(q.client)}}
-	return s.Of(q.broker).Draw(r, func(f func(api.Thing)) {
+	return s.Of(q.broker).Draw(r, func(f func(api.NamedResource)) {
 		for _, thing := range q.resources {
 			f(thing)
 		}
 	})
 }
 
-func topic(name string, partition int32) api.Thing {
-	return api.Thing{Resource: api.ResourceTopic, Name: name, Partition: partition}
+func topic(name string, partition int32) api.NamedResource {
+	return api.NamedResource{Resource: api.ResourceTopic, Name: name, Partition: partition}
 }
 
-func group(name string) api.Thing {
-	return api.Thing{Resource: api.ResourceGroup, Name: name, Partition: -1}
+func group(name string) api.NamedResource {
+	return api.NamedResource{Resource: api.ResourceGroup, Name: name, Partition: -1}
 }
 
 func newSet(t *testing.T, texts ...string) *Set {
@@ -86,7 +86,7 @@ func newSet(t *testing.T, texts ...string) *Set {
 
 // A fault happens to the requests that it is about, and to no other.
 func TestFaultsAreAboutRequests(t *testing.T) {
-	commit := testRequest{protocol.KeyOffsetCommit, "report-7", 2, []api.Thing{group("billing"), topic("orders", 0), topic("orders", 3)}}
+	commit := testRequest{protocol.KeyOffsetCommit, "report-7", 2, []api.NamedResource{group("billing"), topic("orders", 0), topic("orders", 3)}}
 	for text, want := range map[string]bool{
 		"OffsetCommit delay=1s":                                 true,
 		"offsetcommit delay=1s":                                 true,
@@ -114,14 +114,14 @@ func TestFaultsAreAboutRequests(t *testing.T) {
 
 // An error is that of what the fault names: of one partition, or of the whole group.
 func TestErrorsBelongToThings(t *testing.T) {
-	commit := testRequest{key: protocol.KeyOffsetCommit, resources: []api.Thing{group("billing"), topic("orders", 0), topic("orders", 3)}}
-	for text, want := range map[string][]api.Thing{
+	commit := testRequest{key: protocol.KeyOffsetCommit, resources: []api.NamedResource{group("billing"), topic("orders", 0), topic("orders", 3)}}
+	for text, want := range map[string][]api.NamedResource{
 		"OffsetCommit group=billing error=REBALANCE_IN_PROGRESS":            {group("billing")},
 		"OffsetCommit group=billing topic=orders error=27":                  {topic("orders", 0), topic("orders", 3)},
 		"OffsetCommit topic=orders partition=3 error=rebalance_in_progress": {topic("orders", 3)},
 	} {
 		fault := commit.chooseFault(newSet(t, text))
-		var refused []api.Thing
+		var refused []api.NamedResource
 		for _, thing := range commit.resources {
 			if fault.Of(thing) {
 				refused = append(refused, thing)

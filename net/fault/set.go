@@ -162,7 +162,7 @@ func (x *activeFault) isExhausted() bool {
 }
 
 // Draw is called by the broker for each request.
-func (d brokerFaults) Draw(r *wire.Request, things func(func(api.Thing))) *api.Fault {
+func (d brokerFaults) Draw(r *wire.Request, things func(func(api.NamedResource))) *api.Fault {
 	if r.Header.ClientId.Value == clientID {
 		return nil
 	}
@@ -186,13 +186,13 @@ func (d brokerFaults) Draw(r *wire.Request, things func(func(api.Thing))) *api.F
 }
 
 // matches says whether the request is one that the fault is about.
-func (r *Rule) matches(broker int32, key int16, client string, things func(func(api.Thing))) bool {
+func (r *Rule) matches(broker int32, key int16, client string, things func(func(api.NamedResource))) bool {
 	if r.key != key || r.broker >= 0 && r.broker != broker || r.client != "" && !matchGlob(r.client, client) {
 		return false
 	}
 	for _, t := range r.resources {
 		named := false
-		things(func(thing api.Thing) { named = named || r.matchesResource(t, thing) })
+		things(func(thing api.NamedResource) { named = named || r.matchesResource(t, thing) })
 		if !named {
 			return false
 		}
@@ -200,13 +200,13 @@ func (r *Rule) matches(broker int32, key int16, client string, things func(func(
 	return true
 }
 
-func (r *Rule) matchesResource(t resourcePattern, thing api.Thing) bool {
+func (r *Rule) matchesResource(t resourcePattern, thing api.NamedResource) bool {
 	return t.kind == thing.Resource && matchGlob(t.name, thing.Name) &&
 		(t.kind != api.ResourceTopic || r.partition < 0 || r.partition == thing.Partition)
 }
 
 // rejects says whether the error is that thing's: the topic's, if the fault names one beside a group.
-func (r *Rule) rejects(thing api.Thing) bool {
+func (r *Rule) rejects(thing api.NamedResource) bool {
 	last := r.resources[0]
 	for _, t := range r.resources {
 		if t.kind == api.ResourceTopic {

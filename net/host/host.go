@@ -25,9 +25,9 @@ import (
 
 // Options are what a host may be given. The zero value works.
 type Options struct {
-	// Say receives the broker's lines for its operator. It is called on the loop and must not block for long. Nil drops
+	// Log receives the broker's lines for its operator. It is called on the loop and must not block for long. Nil drops
 	// them.
-	Say func(line string)
+	Log func(line string)
 }
 
 // Host runs one loop. Make one with New.
@@ -64,7 +64,7 @@ const maxIdleTasks = 32
 // New returns a host at instant zero. Nothing runs before Run.
 func New(options Options) *Host {
 	h := &Host{
-		loop: task.NewLoop(0, nil), log: options.Say, start: time.Now(),
+		loop: task.NewLoop(0, nil), log: options.Log, start: time.Now(),
 		wake: make(chan struct{}, 1), alarmDeadline: task.Never,
 	}
 	h.wall, h.stepStart = env.Timestamp(h.start.UnixMilli()), h.start

@@ -167,7 +167,7 @@ func TestStopWaitsForWhatIsRegistered(t *testing.T) {
 
 func TestFailEndsTheHostWithTheFirstReason(t *testing.T) {
 	var said []string
-	h := host.New(host.Options{Say: func(line string) { said = append(said, line) }})
+	h := host.New(host.Options{Log: func(line string) { said = append(said, line) }})
 	e := h.Env(nil, nil)
 	reason := errors.New("the disk is gone")
 	flushed := false

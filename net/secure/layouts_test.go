@@ -135,7 +135,7 @@ func TestStoreErrorsNameTheCause(t *testing.T) {
 }
 
 // handshake returns the server's result for a client with the given configuration.
-func handshake(t *testing.T, k *Keeper, client *tls.Config) error {
+func handshake(t *testing.T, k *Reloader, client *tls.Config) error {
 	t.Helper()
 	here, there := net.Pipe()
 	defer here.Close()
@@ -177,13 +177,13 @@ func TestUnloadableTrustChangeSuspendsTheListener(t *testing.T) {
 		t.Fatal(err)
 	}
 	words[0] = "ssl.truststore.location=" + next
-	if _, err := k.Renew(); err == nil || handshake(t, k, &tls.Config{}) == nil {
+	if _, err := k.Reload(); err == nil || handshake(t, k, &tls.Config{}) == nil {
 		t.Errorf("the old trust store stays in use: %v", err)
 	}
 	if err := os.WriteFile(next, layout(t, "trusted.pem").bytes, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := k.Renew(); err != nil || handshake(t, k, &tls.Config{}) != nil {
+	if _, err := k.Reload(); err != nil || handshake(t, k, &tls.Config{}) != nil {
 		t.Errorf("the listener stays suspended: %v", err)
 	}
 }

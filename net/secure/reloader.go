@@ -18,8 +18,8 @@ import (
 // Settings returns the text of one of Kafka's settings, such as ssl.keystore.location, or "" if it is not given.
 type Settings func(name string) string
 
-// Keeper has the certificates of one listener, or of a client. Make one with New. It may be used from any goroutine.
-type Keeper struct {
+// Reloader has the certificates of one listener, or of a client. Make one with New. It may be used from any goroutine.
+type Reloader struct {
 	settings    Settings
 	isServer    bool
 	current     atomic.Pointer[tlsMaterial]
@@ -64,8 +64,8 @@ func (s Settings) Equal(other Settings) bool {
 }
 
 // New reads the certificates that the settings name. serves says that they are those of a listener, which needs a key of its own.
-func New(settings Settings, serves bool) (*Keeper, error) {
-	k := &Keeper{settings: settings, isServer: serves}
+func New(settings Settings, serves bool) (*Reloader, error) {
+	k := &Reloader{settings: settings, isServer: serves}
 	now, err := k.load()
 	if err != nil {
 		return nil, err
@@ -74,9 +74,9 @@ func New(settings Settings, serves bool) (*Keeper, error) {
 	return k, nil
 }
 
-// Renew reads everything again, and says whether it changed. Errors: it can't be read, or does not fit together, as while a key is replaced
+// Reload reads everything again, and says whether it changed. Errors: it can't be read, or does not fit together, as while a key is replaced
 // and its certificate is not yet. Then what was there goes on to count.
-func (k *Keeper) Renew() (changed bool, err error) {
+func (k *Reloader) Reload() (changed bool, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	next, err := k.load()
@@ -89,21 +89,21 @@ func (k *Keeper) Renew() (changed bool, err error) {
 
 // IsSuspended reports whether handshakes fail because the settings for accepting clients have changed and
 // cannot be loaded. The previous ones might accept clients that the operator has excluded.
-func (k *Keeper) IsSuspended() bool { return k.isSuspended.Load() }
+func (k *Reloader) IsSuspended() bool { return k.isSuspended.Load() }
 
 // Warnings name the store entries that were skipped or that peers may reject.
-func (k *Keeper) Warnings() []string { return k.current.Load().warnings }
+func (k *Reloader) Warnings() []string { return k.current.Load().warnings }
 
-// Fresh renews at most every ten seconds, for users who have no clock of their own.
-func (k *Keeper) Fresh(now time.Time) *Keeper {
+// ReloadIfStale renews at most every ten seconds, for users who have no clock of their own.
+func (k *Reloader) ReloadIfStale(now time.Time) *Reloader {
 	if last := k.lastReload.Load(); now.UnixNano()-last > int64(10*time.Second) && k.lastReload.CompareAndSwap(last, now.UnixNano()) {
-		_, _ = k.Renew() // the listener with the same certificate tells of trouble
+		_, _ = k.Reload() // the listener with the same certificate tells of trouble
 	}
 	return k
 }
 
 // load reads the stores.
-func (k *Keeper) load() (now *tlsMaterial, err error) {
+func (k *Reloader) load() (now *tlsMaterial, err error) {
 	s, sum := k.settings, sha256.New()
 	now = &tlsMaterial{policy: s.values(policyNames)}
 	sum.Write([]byte(s.values(configNames)))
@@ -175,7 +175,7 @@ func firstNonEmpty(words ...string) string {
 }
 
 // Server returns the configuration for clients that connect now.
-func (k *Keeper) Server() *tls.Config {
+func (k *Reloader) Server() *tls.Config {
 	if k.IsSuspended() {
 		return &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 			return nil, errors.New("the listener's changed TLS configs cannot be loaded")
@@ -189,7 +189,7 @@ func (k *Keeper) Server() *tls.Config {
 }
 
 // Client returns the configuration for a broker that is dialled by this host name or address.
-func (k *Keeper) Client(host string) *tls.Config {
+func (k *Reloader) Client(host string) *tls.Config {
 	now := k.current.Load()
 	c := now.options.config()
 	c.Certificates, c.ServerName = now.keys, host
@@ -201,7 +201,7 @@ func (k *Keeper) Client(host string) *tls.Config {
 }
 
 // Subject returns who a client is; "": nobody vouches for him.
-func (k *Keeper) Subject(state *tls.ConnectionState) string {
+func (k *Reloader) Subject(state *tls.ConnectionState) string {
 	if len(state.VerifiedChains) == 0 {
 		return ""
 	}
@@ -209,7 +209,7 @@ func (k *Keeper) Subject(state *tls.ConnectionState) string {
 }
 
 // Expires returns when the first of the listener's certificates runs out.
-func (k *Keeper) Expires() time.Time {
+func (k *Reloader) Expires() time.Time {
 	var soonest time.Time
 	for _, pair := range k.current.Load().keys {
 		for _, der := range pair.Certificate {
@@ -222,7 +222,7 @@ func (k *Keeper) Expires() time.Time {
 }
 
 // CoversForNodes says whether other brokers accept the certificate for the host. They take a common name, too, as Java does.
-func (k *Keeper) CoversForNodes(host string) error {
+func (k *Reloader) CoversForNodes(host string) error {
 	for _, pair := range k.current.Load().keys {
 		if matchesCommonName(pair.Leaf, host) {
 			return nil
@@ -232,7 +232,7 @@ func (k *Keeper) CoversForNodes(host string) error {
 }
 
 // Covers says whether clients that dial the host accept the certificate. Errors: they don't, and why.
-func (k *Keeper) Covers(host string) error {
+func (k *Reloader) Covers(host string) error {
 	var err error
 	for _, pair := range k.current.Load().keys {
 		if err = pair.Leaf.VerifyHostname(host); err == nil {

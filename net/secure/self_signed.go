@@ -20,18 +20,18 @@ import (
 	"time"
 )
 
-// Trial is an authority of a broker's own, with a certificate for it: for trying things out. Clients trust the authority, so that the
+// SelfSigned is an authority of a broker's own, with a certificate for it: for trying things out. Clients trust the authority, so that the
 // certificate can be renewed without them.
-type Trial struct {
-	Keys      string // the file with the broker's key and certificate
-	Authority string // the file with the authority's certificate, which clients trust
-	caKeyFile string // the file with the authority's key
+type SelfSigned struct {
+	KeyStoreFile string // the file with the broker's key and certificate
+	CAFile       string // the file with the authority's certificate, which clients trust
+	caKeyFile    string // the file with the authority's key
 }
 
-// TrialIn returns where they are in a folder.
-func TrialIn(folder string) Trial {
-	return Trial{
-		Keys: filepath.Join(folder, "tls.pem"), Authority: filepath.Join(folder, "tls-authority.pem"), caKeyFile: filepath.Join(folder, "tls-authority-key.pem"),
+// SelfSignedIn returns where they are in a folder.
+func SelfSignedIn(folder string) SelfSigned {
+	return SelfSigned{
+		KeyStoreFile: filepath.Join(folder, "tls.pem"), CAFile: filepath.Join(folder, "tls-authority.pem"), caKeyFile: filepath.Join(folder, "tls-authority-key.pem"),
 	}
 }
 
@@ -42,12 +42,12 @@ const (
 	renewBefore = 30 * 24 * time.Hour
 )
 
-// TrialSubject is who the certificate is of, whatever hosts it is for.
-const TrialSubject = "CN=barnabas-broker"
+// SelfSignedSubject is who the certificate is of, whatever hosts it is for.
+const SelfSignedSubject = "CN=barnabas-broker"
 
 // Ensure makes what is missing, runs out soon, or lacks one of the hosts. It returns how long a new certificate is valid, or 0 if the old one
 // will do.
-func (t Trial) Ensure(hosts []string, now time.Time) (made time.Duration, err error) {
+func (t SelfSigned) Ensure(hosts []string, now time.Time) (made time.Duration, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("could not make a certificate for trying things out: %w", err)
@@ -57,7 +57,7 @@ func (t Trial) Ensure(hosts []string, now time.Time) (made time.Duration, err er
 	if err != nil {
 		return 0, err
 	}
-	if old, err := tls.LoadX509KeyPair(t.Keys, t.Keys); err == nil && isReusable(old.Leaf, authority, hosts, now) {
+	if old, err := tls.LoadX509KeyPair(t.KeyStoreFile, t.KeyStoreFile); err == nil && isReusable(old.Leaf, authority, hosts, now) {
 		return 0, nil
 	}
 	own, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -80,7 +80,7 @@ func (t Trial) Ensure(hosts []string, now time.Time) (made time.Duration, err er
 	if err != nil {
 		return 0, err
 	}
-	return certificateValidity, writePEM(t.Keys, own, der)
+	return certificateValidity, writePEM(t.KeyStoreFile, own, der)
 }
 
 // isReusable says whether the certificate can go on to be used.
@@ -90,7 +90,7 @@ func isReusable(c, authority *x509.Certificate, hosts []string, now time.Time) b
 }
 
 // ensureCA returns the authority, and makes it if there is none.
-func (t Trial) ensureCA(now time.Time) (*x509.Certificate, crypto.Signer, error) {
+func (t SelfSigned) ensureCA(now time.Time) (*x509.Certificate, crypto.Signer, error) {
 	if certificate, key, err := t.readCA(); err == nil && now.Add(certificateValidity).Before(certificate.NotAfter) {
 		return certificate, key, nil
 	} else if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -108,15 +108,15 @@ func (t Trial) ensureCA(now time.Time) (*x509.Certificate, crypto.Signer, error)
 	if err != nil {
 		return nil, nil, err
 	}
-	if err = errors.Join(writePEM(t.caKeyFile, key, nil), writePEM(t.Authority, nil, der)); err != nil {
+	if err = errors.Join(writePEM(t.caKeyFile, key, nil), writePEM(t.CAFile, nil, der)); err != nil {
 		return nil, nil, err
 	}
 	certificate, err := x509.ParseCertificate(der)
 	return certificate, key, err
 }
 
-func (t Trial) readCA() (*x509.Certificate, crypto.Signer, error) {
-	certificate, err := os.ReadFile(t.Authority)
+func (t SelfSigned) readCA() (*x509.Certificate, crypto.Signer, error) {
+	certificate, err := os.ReadFile(t.CAFile)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -126,7 +126,7 @@ func (t Trial) readCA() (*x509.Certificate, crypto.Signer, error) {
 	}
 	pair, err := tls.X509KeyPair(certificate, key)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%s and %s: %w", t.Authority, t.caKeyFile, err)
+		return nil, nil, fmt.Errorf("%s and %s: %w", t.CAFile, t.caKeyFile, err)
 	}
 	return pair.Leaf, pair.PrivateKey.(crypto.Signer), nil
 }

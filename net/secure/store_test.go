@@ -61,11 +61,11 @@ func TestStoresOfJava(t *testing.T) {
 
 // Settings may hold what files do, also in one line, as Kafka takes them.
 func TestPEMWithinSettings(t *testing.T) {
-	trial := TrialIn(t.TempDir())
+	trial := SelfSignedIn(t.TempDir())
 	if _, err := trial.Ensure([]string{"localhost"}, time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	both, authority := read(t, trial.Keys), read(t, trial.Authority)
+	both, authority := read(t, trial.KeyStoreFile), read(t, trial.CAFile)
 	at := strings.Index(both, "-----BEGIN CERTIFICATE")
 	key, chain := both[:at], both[at:]
 	for _, lines := range []string{"\n", " "} {
@@ -114,15 +114,15 @@ func read(t *testing.T, path string) string {
 
 // A listener without a certificate, or with clients that nobody vouches for, is not opened.
 func TestWhatIsMissingIsNamed(t *testing.T) {
-	trial := TrialIn(t.TempDir())
+	trial := SelfSignedIn(t.TempDir())
 	if _, err := trial.Ensure([]string{"localhost"}, time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	own := "ssl.keystore.location=" + trial.Keys
+	own := "ssl.keystore.location=" + trial.KeyStoreFile
 	for _, c := range []struct{ given, want string }{
 		{"", "there is no certificate for it"},
 		{"ssl.keystore.location=" + filepath.Join(t.TempDir(), "none"), "no such file"},
-		{"ssl.keystore.location=" + trial.Authority, "there is no private key in it"},
+		{"ssl.keystore.location=" + trial.CAFile, "there is no private key in it"},
 		{own + " ssl.client.auth=required", "ssl.client.auth=required needs ssl.truststore.location"},
 		{own + " ssl.client.auth=requested", "ssl.client.auth=requested needs ssl.truststore.location"},
 		{own + " ssl.enabled.protocols=SSLv3", `"SSLv3", which is none of`},
@@ -136,40 +136,40 @@ func TestWhatIsMissingIsNamed(t *testing.T) {
 
 // A key and its certificate are replaced one after the other. What is there meanwhile does not count.
 func TestRenewal(t *testing.T) {
-	old, next := TrialIn(t.TempDir()), TrialIn(t.TempDir())
-	for _, trial := range []Trial{old, next} {
+	old, next := SelfSignedIn(t.TempDir()), SelfSignedIn(t.TempDir())
+	for _, trial := range []SelfSigned{old, next} {
 		if _, err := trial.Ensure([]string{"localhost"}, time.Now()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	k, err := New(settingsFrom("ssl.keystore.location="+old.Keys), true)
+	k, err := New(settingsFrom("ssl.keystore.location="+old.KeyStoreFile), true)
 	if err != nil {
 		t.Fatal(err)
 	}
 	first := k.Server().Certificates[0].Leaf.SerialNumber
 	write := func(text string) {
-		if err := os.WriteFile(old.Keys, []byte(text), 0o600); err != nil {
+		if err := os.WriteFile(old.KeyStoreFile, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	before, after := read(t, old.Keys), read(t, next.Keys)
+	before, after := read(t, old.KeyStoreFile), read(t, next.KeyStoreFile)
 	at := strings.Index(before, "-----BEGIN CERTIFICATE")
 	write(before[:at] + after[strings.Index(after, "-----BEGIN CERTIFICATE"):]) // the old key, the new certificate
-	if changed, err := k.Renew(); changed || err == nil || k.Server().Certificates[0].Leaf.SerialNumber.Cmp(first) != 0 {
+	if changed, err := k.Reload(); changed || err == nil || k.Server().Certificates[0].Leaf.SerialNumber.Cmp(first) != 0 {
 		t.Errorf("a key of another certificate: changed %t, %v", changed, err)
 	}
 	write(after)
-	if changed, err := k.Renew(); !changed || err != nil || k.Server().Certificates[0].Leaf.SerialNumber.Cmp(first) == 0 {
+	if changed, err := k.Reload(); !changed || err != nil || k.Server().Certificates[0].Leaf.SerialNumber.Cmp(first) == 0 {
 		t.Errorf("the new pair: changed %t, %v", changed, err)
 	}
-	if changed, err := k.Renew(); changed || err != nil {
+	if changed, err := k.Reload(); changed || err != nil {
 		t.Errorf("nothing new: changed %t, %v", changed, err)
 	}
 }
 
 // The certificate for trying out is made anew when it runs out or lacks a host, by the same authority: clients need not hear of it.
 func TestTrialIsRenewedByTheSameAuthority(t *testing.T) {
-	trial, now := TrialIn(filepath.Join(t.TempDir(), "data")), time.Now()
+	trial, now := SelfSignedIn(filepath.Join(t.TempDir(), "data")), time.Now()
 	for _, c := range []struct {
 		days  time.Duration
 		hosts string
@@ -177,17 +177,17 @@ func TestTrialIsRenewedByTheSameAuthority(t *testing.T) {
 	}{{0, "localhost", true}, {0, "localhost", false}, {59, "localhost", false}, {61, "localhost", true}, {61, "localhost 10.0.0.1", true}, {62, "10.0.0.1", false}} {
 		authority := ""
 		if c.days > 0 {
-			authority = read(t, trial.Authority)
+			authority = read(t, trial.CAFile)
 		}
 		made, err := trial.Ensure(strings.Fields(c.hosts), now.Add(c.days*24*time.Hour))
 		if err != nil || (made > 0) != c.made {
 			t.Errorf("after %d days, for %s: made for %v, %v", c.days, c.hosts, made, err)
 		}
-		if authority != "" && authority != read(t, trial.Authority) {
+		if authority != "" && authority != read(t, trial.CAFile) {
 			t.Error("there is another authority")
 		}
 	}
-	files, err := os.ReadDir(filepath.Dir(trial.Keys))
+	files, err := os.ReadDir(filepath.Dir(trial.KeyStoreFile))
 	if err != nil || len(files) != 3 {
 		t.Errorf("%v, %v", files, err)
 	}

@@ -21,7 +21,7 @@ type certificates struct {
 }
 
 type listenerCertificates struct {
-	*secure.Keeper
+	*secure.Reloader
 	listener config.Listener
 
 	mu                sync.Mutex // the watcher and the event loop both renew
@@ -33,7 +33,7 @@ type listenerCertificates struct {
 func (s *Server) readCertificates() (*certificates, error) {
 	c := &certificates{server: s}
 	settings := s.options.Settings
-	for _, l := range slices.Concat(settings.Listeners(), settings.Meeting(), []config.Listener{settings.ControllerListener()}) {
+	for _, l := range slices.Concat(settings.Listeners(), settings.ControllerListeners(), []config.Listener{settings.ControllerListener()}) {
 		isKnown := slices.ContainsFunc(c.listeners, func(k *listenerCertificates) bool { return k.listener.Name == l.Name })
 		if !l.Protocol.HasTLS() || isKnown {
 			continue
@@ -43,9 +43,9 @@ func (s *Server) readCertificates() (*certificates, error) {
 			return nil, fmt.Errorf("listener %s speaks TLS: %w", l.Name, err)
 		}
 		for _, warning := range k.Warnings() {
-			s.options.Say(fmt.Sprintf("listener %s: %s", l.Name, warning))
+			s.options.Log(fmt.Sprintf("listener %s: %s", l.Name, warning))
 		}
-		c.listeners = append(c.listeners, &listenerCertificates{Keeper: k, listener: l})
+		c.listeners = append(c.listeners, &listenerCertificates{Reloader: k, listener: l})
 	}
 	return c, nil
 }
@@ -55,16 +55,16 @@ func (s *Server) readCertificates() (*certificates, error) {
 func TLSOf(now func() *config.Settings, l config.Listener) secure.Settings {
 	return func(name string) string {
 		s := now()
-		if name == "ssl.client.auth" && l.Protocol == config.SASLTLS && !s.HasOwn(l.Name, name) {
+		if name == "ssl.client.auth" && l.Protocol == config.SASLTLS && !s.HasOverride(l.Name, name) {
 			return "none"
 		}
 		// A listener's own store hides the broker's store in the other form, file or inline PEM.
 		for _, other := range alternatives[name] {
-			if !s.HasOwn(l.Name, name) && s.HasOwn(l.Name, other) && s.Of(l.Name, other) != "" {
+			if !s.HasOverride(l.Name, name) && s.HasOverride(l.Name, other) && s.ListenerValue(l.Name, other) != "" {
 				return ""
 			}
 		}
-		return s.Of(l.Name, name)
+		return s.ListenerValue(l.Name, name)
 	}
 }
 
@@ -106,7 +106,7 @@ func (c *certificates) watch(ended <-chan struct{}) {
 }
 
 func (c *certificates) log(line string) {
-	c.server.host.Post(host.Call(func() { c.server.options.Say(line) }), false)
+	c.server.host.Post(host.Call(func() { c.server.options.Log(line) }), false)
 }
 
 const (
@@ -120,7 +120,7 @@ const (
 func (k *listenerCertificates) reload(say func(string)) {
 	var lines []string
 	k.mu.Lock()
-	changed, err := k.Renew()
+	changed, err := k.Reload()
 	trouble := ""
 	switch {
 	case k.IsSuspended():
@@ -180,7 +180,7 @@ func (c *certificates) checkAdvertisedHosts(addresses []string) {
 			host = hostName()
 		}
 		if err := c.listeners[at].Covers(host); err != nil {
-			c.server.options.Say(fmt.Sprintf("clients of listener %s are told to connect to %s, which its certificate does not name: %s; most will refuse it",
+			c.server.options.Log(fmt.Sprintf("clients of listener %s are told to connect to %s, which its certificate does not name: %s; most will refuse it",
 				l.Name, told, strings.TrimPrefix(err.Error(), "x509: ")))
 		}
 	}
@@ -197,7 +197,7 @@ func (c *certificates) checkControllerHost() {
 			continue
 		}
 		if err := c.listeners[at].CoversForNodes(host); err != nil {
-			c.server.options.Say(fmt.Sprintf("other nodes reach this one's controller at %s, which its certificate does not name: %s; they will refuse it",
+			c.server.options.Log(fmt.Sprintf("other nodes reach this one's controller at %s, which its certificate does not name: %s; they will refuse it",
 				v.Address, strings.TrimPrefix(err.Error(), "x509: ")))
 		}
 	}

@@ -19,8 +19,8 @@ func (s *Server) networkOptions(share descriptorBudget) net.Options {
 	settings := s.options.Settings
 	limits, _ := s.hosts.limits(settings)
 	return net.Options{
-		Limits: limits, ConnectionsRoom: share.connections, Listeners: listenerOptions(settings),
-		FrameMemoryMax: max(0, settings.Long("queued.max.request.bytes")), Say: s.options.Say, Reserved: s.options.Reserved,
+		Limits: limits, MaxConnectionDescriptors: share.connections, Listeners: listenerOptions(settings),
+		FrameMemoryMax: max(0, settings.Long("queued.max.request.bytes")), Log: s.options.Log, Reserved: s.options.Reserved,
 	}
 }
 
@@ -36,7 +36,7 @@ func listenerOptions(s *config.Settings) map[string]net.ListenerOptions {
 		}
 		all[l.Name] = o
 	}
-	for _, l := range s.Meeting() {
+	for _, l := range s.ControllerListeners() {
 		all[l.Name] = net.ListenerOptions{Pool: net.ControllerPool, HasSASL: l.Protocol.HasSASL(), ServesNodes: true}
 	}
 	return all
@@ -88,17 +88,17 @@ func (c *hostCache) limits(s *config.Settings) (l net.Limits, isComplete bool) {
 	l = net.Limits{
 		ConnectionsMax: number(s.Int("max.connections")), ConnectionsPerIPMax: number(s.Int("max.connections.per.ip")),
 		ConnectionsPerSecond: s.Int("max.connection.creation.rate"),
-		OverridesPerIP:       make(map[string]int), OfListener: make(map[string]net.ListenerLimits),
+		OverridesPerIP:       make(map[string]int), PerListener: make(map[string]net.ListenerLimits),
 	}
 	for _, listener := range s.AllListeners() {
 		var own net.ListenerLimits
-		if n, ok := s.OwnInt(listener.Name, "max.connections"); ok {
+		if n, ok := s.OverrideInt(listener.Name, "max.connections"); ok {
 			own.ConnectionsMax = number(n)
 		}
-		if n, ok := s.OwnInt(listener.Name, "max.connection.creation.rate"); ok {
+		if n, ok := s.OverrideInt(listener.Name, "max.connection.creation.rate"); ok {
 			own.ConnectionsPerSecond = n
 		}
-		l.OfListener[listener.Name] = own
+		l.PerListener[listener.Name] = own
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

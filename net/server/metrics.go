@@ -39,10 +39,10 @@ func (s *Server) Turns(ctx context.Context) error {
 }
 
 // FreeBytes asks the file system how much the data folder may still take; -1: not known.
-func (s *Server) FreeBytes() int64 { return disk.FreeBytes(s.options.Settings.Folder()) }
+func (s *Server) FreeBytes() int64 { return disk.FreeBytes(s.options.Settings.DataDir()) }
 
 // Views are how often parts of older segments were asked for. Requires: as Counts.
-func (s *Server) Views() disk.Views { return s.files.Views() }
+func (s *Server) Views() disk.ViewCounts { return s.files.Views() }
 
 // Certificate is what there is to know of a listener's.
 type Certificate struct {

@@ -38,7 +38,7 @@ func (s *Server) applySettings(ctx context.Context, now *config.Settings) {
 	before := s.settings.Swap(now)
 	for _, k := range s.certificates.listeners {
 		if !TLSOf(func() *config.Settings { return before }, k.listener).Equal(TLSOf(s.settings.Load, k.listener)) {
-			k.reload(s.options.Say)
+			k.reload(s.options.Log)
 		}
 	}
 	if !s.applyLimits() && !slices.Equal(before.List(overridesConfig), now.List(overridesConfig)) {
@@ -58,7 +58,7 @@ func (s *Server) resolveHosts(ctx context.Context, then func()) {
 		err := s.hosts.resolve(ctx, s.settings.Load())
 		s.host.Post(host.Call(func() {
 			if err != nil {
-				s.options.Say(err.Error())
+				s.options.Log(err.Error())
 			}
 			s.applyLimits()
 			then()

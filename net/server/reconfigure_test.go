@@ -20,9 +20,9 @@ import (
 	"barnabas/net/secure"
 )
 
-func newCA(t *testing.T) secure.Trial {
+func newCA(t *testing.T) secure.SelfSigned {
 	t.Helper()
-	trial := secure.TrialIn(t.TempDir())
+	trial := secure.SelfSignedIn(t.TempDir())
 	if _, err := trial.Ensure([]string{"127.0.0.1"}, time.Now()); err != nil {
 		t.Fatal(err)
 	}
@@ -30,10 +30,10 @@ func newCA(t *testing.T) secure.Trial {
 }
 
 // clientTLS presents the certificate of one authority, and accepts a broker only from the other.
-func clientTLS(t *testing.T, own, broker secure.Trial) *tls.Config {
+func clientTLS(t *testing.T, own, broker secure.SelfSigned) *tls.Config {
 	t.Helper()
 	k, err := secure.New(func(name string) string {
-		return map[string]string{"ssl.keystore.location": own.Keys, "ssl.truststore.location": broker.Authority}[name]
+		return map[string]string{"ssl.keystore.location": own.KeyStoreFile, "ssl.truststore.location": broker.CAFile}[name]
 	}, false)
 	if err != nil {
 		t.Fatal(err)
@@ -95,7 +95,7 @@ func TestDynamicStoresHoldFromTheFirstConnection(t *testing.T) {
 	}
 	_ = free.Close()
 	b := brokertest.Start(t, "listeners=SSL://"+free.Addr().String(), "ssl.client.auth=required",
-		"ssl.keystore.location="+old.Keys, "ssl.truststore.location="+old.Authority)
+		"ssl.keystore.location="+old.KeyStoreFile, "ssl.truststore.location="+old.CAFile)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	admin := newAdmin(t, b.Address(), kgo.DialTLSConfig(clientTLS(t, old, old)))
@@ -110,8 +110,8 @@ func TestDynamicStoresHoldFromTheFirstConnection(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", name, err, want)
 		}
 	}
-	if err := errors.Join(alter(ctx, admin, prefix+"ssl.truststore.location", next.Authority),
-		alter(ctx, admin, prefix+"ssl.keystore.location", next.Keys)); err != nil {
+	if err := errors.Join(alter(ctx, admin, prefix+"ssl.truststore.location", next.CAFile),
+		alter(ctx, admin, prefix+"ssl.keystore.location", next.KeyStoreFile)); err != nil {
 		t.Fatal(err)
 	}
 	address, trusted, revoked, stale := b.Address(), clientTLS(t, next, next), clientTLS(t, old, next), clientTLS(t, old, old)
@@ -145,8 +145,8 @@ func TestHostNamesAndListenerLimits(t *testing.T) {
 
 func TestMappingRulesOfOneListener(t *testing.T) {
 	trial := newCA(t)
-	b := brokertest.Start(t, "listeners=SSL://127.0.0.1:0", "ssl.client.auth=required", "ssl.keystore.location="+trial.Keys,
-		"ssl.truststore.location="+trial.Authority, "listener.name.ssl.ssl.principal.mapping.rules=RULE:^.*$/intern/",
+	b := brokertest.Start(t, "listeners=SSL://127.0.0.1:0", "ssl.client.auth=required", "ssl.keystore.location="+trial.KeyStoreFile,
+		"ssl.truststore.location="+trial.CAFile, "listener.name.ssl.ssl.principal.mapping.rules=RULE:^.*$/intern/",
 		"authorizer.class.name="+config.StandardAuthorizer, "super.users=User:intern")
 	admin := newAdmin(t, b.Address(), kgo.DialTLSConfig(clientTLS(t, trial, trial)))
 	if _, err := admin.CreateTopic(t.Context(), 1, 1, nil, "orders"); err != nil {

@@ -25,8 +25,8 @@ import (
 // Options say which broker is to run, and whom it tells.
 type Options struct {
 	Settings *config.Settings
-	// Say is told what operators should know, a line at a time.
-	Say func(line string)
+	// Log is told what operators should know, a line at a time.
+	Log func(line string)
 	// Ready is called once, on the broker's loop, when a produce request would be accepted. Its error ends the broker.
 	Ready func(Started) error
 	// Faults are what happens to requests on command; nil: nothing.
@@ -68,7 +68,7 @@ type Server struct {
 
 // New returns a server that touches neither disk nor network before Run.
 func New(options Options) *Server {
-	s := &Server{options: options, host: host.New(host.Options{Say: options.Say})}
+	s := &Server{options: options, host: host.New(host.Options{Log: options.Log})}
 	s.settings.Store(options.Settings)
 	return s
 }
@@ -92,11 +92,11 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	}
 	share := divideDescriptors(disk.DescriptorsMax()/max(s.options.Brokers, 1), settings)
 	if line := share.warning(settings, s.options.Brokers); line != "" {
-		s.options.Say(line)
+		s.options.Log(line)
 	}
 	files := disk.New(s.host.Loop(), func(in task.Input) { s.host.Post(in, true) }, disk.Options{
-		Folder: settings.Folder(), CacheBytes: settings.Long("read.cache.bytes"),
-		Ring: settings.String("disk.backend") == "io_uring", Say: s.options.Say,
+		Dir: settings.DataDir(), CacheBytes: settings.Long("read.cache.bytes"),
+		Ring: settings.String("disk.backend") == "io_uring", Say: s.options.Log,
 	})
 	s.host.AtEnd(files.Stop)
 	s.files = files
@@ -118,7 +118,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	s.broker = core.Open(world, core.Options{
 		Faults: faults, CheckToken: s.tokens.check,
 		Settings: settings, Listeners: s.listeners(), Host: hostName(),
-		Folder: absolutePath(settings.Folder()), OpenFilesMax: share.files, ClusterID: s.options.ClusterID, StopsWithAll: s.options.Brokers > 1,
+		Dir: absolutePath(settings.DataDir()), OpenFilesMax: share.files, ClusterID: s.options.ClusterID, SkipControlledShutdown: s.options.Brokers > 1,
 		OnSettings:     func(now *config.Settings) { s.applySettings(ctx, now) },
 		VerifySettings: func(candidate *config.Settings) error { return s.verifySettings(ctx, candidate) },
 	})
@@ -135,7 +135,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		isReady(append(started.Addresses, "")[0])
 	})
 	s.host.AtStop(func(done func()) {
-		s.options.Say("stopping: what was taken is being stored")
+		s.options.Log("stopping: what was taken is being stored")
 		s.broker.Stop().Then(func(_ task.Done, err error) {
 			if err != nil {
 				s.host.Fail(err)

@@ -11,14 +11,14 @@ import (
 )
 
 // tokenValidators are those that sign the tokens of clients, by the names of the listeners that take tokens.
-type tokenValidators map[string]*tokens.Keeper
+type tokenValidators map[string]*tokens.Validator
 
 // newTokenValidators loads the JWKS of each listener that accepts tokens.
 func (s *Server) newTokenValidators(ctx context.Context) (tokenValidators, error) {
 	all := make(tokenValidators)
 	settings := s.options.Settings
 	for _, l := range settings.AllListeners() {
-		t, takes := settings.Tokens(l)
+		t, takes := settings.OAuth(l)
 		if !takes {
 			continue
 		}
@@ -27,14 +27,14 @@ func (s *Server) newTokenValidators(ctx context.Context) (tokenValidators, error
 			return nil, fmt.Errorf("listener %s: cannot load sasl.oauthbearer.jwks.endpoint.url: %w", l.Name, err)
 		}
 		for _, warning := range k.Warnings() {
-			s.options.Say(fmt.Sprintf("listener %s: %s", l.Name, warning))
+			s.options.Log(fmt.Sprintf("listener %s: %s", l.Name, warning))
 		}
 		all[l.Name] = k
 	}
 	return all, nil
 }
 
-func newTokenValidator(ctx context.Context, t config.Tokens) (*tokens.Keeper, error) {
+func newTokenValidator(ctx context.Context, t config.OAuth) (*tokens.Validator, error) {
 	endpoint, err := secure.New(func(name string) string {
 		if name == "ssl.endpoint.identification.algorithm" {
 			return "https"
@@ -45,7 +45,7 @@ func newTokenValidator(ctx context.Context, t config.Tokens) (*tokens.Keeper, er
 		return nil, fmt.Errorf("options of the JAAS config: %w", err)
 	}
 	return tokens.New(ctx, tokens.Settings{
-		Keys: t.Keys, Refresh: t.Refresh, TLS: endpoint.Client,
+		JWKSURL: t.JWKSURL, Refresh: t.Refresh, TLS: endpoint.Client,
 		Audiences: t.Audiences, Issuer: t.Issuer, Subject: t.Subject, Skew: t.Skew,
 	})
 }

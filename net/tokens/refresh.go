@@ -18,9 +18,9 @@ const (
 	onDemandRefreshWait = time.Second
 )
 
-// Renew reloads the keys and reports whether they changed. If the JWKS cannot be read or parsed, the
+// Reload reloads the keys and reports whether they changed. If the JWKS cannot be read or parsed, the
 // previous keys stay in use. A well-formed JWKS without a usable key revokes them, and is an error too.
-func (k *Keeper) Renew(ctx context.Context) (changed bool, err error) {
+func (k *Validator) Reload(ctx context.Context) (changed bool, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	text, err := k.source.read(ctx)
@@ -41,10 +41,10 @@ func (k *Keeper) Renew(ctx context.Context) (changed bool, err error) {
 }
 
 // Warnings name the keys of the current JWKS that were skipped.
-func (k *Keeper) Warnings() []string { return k.keys.Load().skipped }
+func (k *Validator) Warnings() []string { return k.keys.Load().skipped }
 
 // Watch reloads the keys periodically and on demand until ctx ends, and logs each change of state.
-func (k *Keeper) Watch(ctx context.Context, log func(string)) {
+func (k *Validator) Watch(ctx context.Context, log func(string)) {
 	failure := ""
 	for {
 		interval := pollInterval
@@ -61,7 +61,7 @@ func (k *Keeper) Watch(ctx context.Context, log func(string)) {
 		case <-time.After(interval):
 		case done = <-k.refreshRequests:
 		}
-		changed, err := k.Renew(ctx)
+		changed, err := k.Reload(ctx)
 		close(done)
 		previous := failure
 		failure = ""
@@ -83,7 +83,7 @@ func (k *Keeper) Watch(ctx context.Context, log func(string)) {
 
 // requestRefresh asks Watch for a fetch, at most once per onDemandRefreshInterval, and reports whether the fetch
 // finished within onDemandRefreshWait. It does not wait for an endpoint that is known to be down.
-func (k *Keeper) requestRefresh() bool {
+func (k *Validator) requestRefresh() bool {
 	now, last := time.Now(), k.lastRefreshRequest.Load()
 	if k.source.client == nil || last != nil && now.Sub(*last) < onDemandRefreshInterval || !k.lastRefreshRequest.CompareAndSwap(last, &now) {
 		return false

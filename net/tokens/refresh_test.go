@@ -40,7 +40,7 @@ func newEndpoint(t *testing.T, i *issuer) *endpoint {
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	server.StartTLS()
 	t.Cleanup(server.Close)
-	e.settings.Keys, e.settings.Refresh = server.URL+"/certs?key=hunter2", time.Hour
+	e.settings.JWKSURL, e.settings.Refresh = server.URL+"/certs?key=hunter2", time.Hour
 	e.settings.TLS = func(string) *tls.Config { return server.Client().Transport.(*http.Transport).TLSClientConfig }
 	return e
 }
@@ -50,7 +50,7 @@ func (e *endpoint) serve(body string) {
 }
 
 // watched returns a keeper that refreshes in the background, and its log.
-func (e *endpoint) watched(t *testing.T) (*tokens.Keeper, <-chan string) {
+func (e *endpoint) watched(t *testing.T) (*tokens.Validator, <-chan string) {
 	t.Helper()
 	k, err := tokens.New(t.Context(), e.settings)
 	if err != nil {
@@ -117,7 +117,7 @@ func TestKeysSurviveEndpointFailures(t *testing.T) {
 			timeout = 50 * time.Millisecond
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), timeout)
-		_, err := k.Renew(ctx)
+		_, err := k.Reload(ctx)
 		cancel()
 		if text := fmt.Sprint(err); !strings.Contains(text, want) || strings.Contains(text, "hunter2") {
 			t.Errorf("got %v, want %q without the query", err, want)

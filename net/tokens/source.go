@@ -22,10 +22,10 @@ type source struct {
 }
 
 func newSource(s Settings) (source, error) {
-	if strings.HasPrefix(s.Keys, "file:") {
-		return source{address: s.Keys, name: s.Keys}, nil
+	if strings.HasPrefix(s.JWKSURL, "file:") {
+		return source{address: s.JWKSURL, name: s.JWKSURL}, nil
 	}
-	u, err := url.Parse(s.Keys)
+	u, err := url.Parse(s.JWKSURL)
 	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
 		return source{}, errors.New("it is not a valid https://, http:// or file: URL")
 	}
@@ -34,7 +34,7 @@ func newSource(s Settings) (source, error) {
 		config = s.TLS(u.Hostname())
 	}
 	name := url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}
-	return source{address: s.Keys, name: name.String(), client: &http.Client{
+	return source{address: s.JWKSURL, name: name.String(), client: &http.Client{
 		Timeout: fetchTimeout,
 		Transport: &http.Transport{
 			Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10,

@@ -15,7 +15,7 @@ import (
 
 // Settings say which tokens are taken.
 type Settings struct {
-	Keys      string                        // the URL of the JWKS: https://, http:// or file:
+	JWKSURL   string                        // the URL of the JWKS: https://, http:// or file:
 	Refresh   time.Duration                 // how often the JWKS is fetched over HTTP
 	TLS       func(host string) *tls.Config // for the JWKS endpoint; nil: the system's CAs
 	Audiences []string
@@ -24,8 +24,8 @@ type Settings struct {
 	Skew      time.Duration
 }
 
-// Keeper checks the tokens of one listener. Make one with New. It may be used from any goroutine.
-type Keeper struct {
+// Validator checks the tokens of one listener. Make one with New. It may be used from any goroutine.
+type Validator struct {
 	settings Settings
 	parser   *jwt.Parser
 	source   source
@@ -40,7 +40,7 @@ type Keeper struct {
 }
 
 // New reads the keys. Errors: there are none that can be used.
-func New(ctx context.Context, settings Settings) (*Keeper, error) {
+func New(ctx context.Context, settings Settings) (*Validator, error) {
 	if len(settings.Audiences) == 0 || settings.Issuer == "" { // the parser would take everybody's tokens
 		return nil, errors.New("nothing says for whom tokens are, or who makes them")
 	}
@@ -48,18 +48,18 @@ func New(ctx context.Context, settings Settings) (*Keeper, error) {
 	if err != nil {
 		return nil, err
 	}
-	k := &Keeper{settings: settings, source: source, refreshRequests: make(chan chan struct{}, 1), parser: jwt.NewParser(
+	k := &Validator{settings: settings, source: source, refreshRequests: make(chan chan struct{}, 1), parser: jwt.NewParser(
 		jwt.WithValidMethods(allAlgorithms), jwt.WithAudience(settings.Audiences...), jwt.WithIssuer(settings.Issuer),
 		jwt.WithExpirationRequired(), jwt.WithLeeway(settings.Skew), jwt.WithStrictDecoding(),
 	)}
-	if _, err := k.Renew(ctx); err != nil {
+	if _, err := k.Reload(ctx); err != nil {
 		return nil, err
 	}
 	return k, nil
 }
 
 // Check says whose token that is, and how long it is good. Errors say what is wrong with it.
-func (k *Keeper) Check(token string) (user string, lasts time.Duration, err error) {
+func (k *Validator) Check(token string) (user string, lasts time.Duration, err error) {
 	claims := jwt.MapClaims{}
 	_, err = k.parser.ParseWithClaims(token, claims, k.findKeys)
 	if errors.Is(err, errNoKey) && k.requestRefresh() {
@@ -89,7 +89,7 @@ var (
 )
 
 // findKeys returns the keys that may have signed a token.
-func (k *Keeper) findKeys(token *jwt.Token) (any, error) {
+func (k *Validator) findKeys(token *jwt.Token) (any, error) {
 	if _, has := token.Header[jwt.HeaderCritical]; has {
 		return nil, errors.New("the token has an extension that nobody knows here (crit)")
 	}

@@ -79,7 +79,7 @@ func (i *issuer) publish(t *testing.T, text string) {
 
 func (i *issuer) settings() tokens.Settings {
 	return tokens.Settings{
-		Keys: "file:" + strings.ReplaceAll(i.file, " ", "%20"), Audiences: []string{"kafka", "other"}, Issuer: "https://login.example.com", Subject: "sub",
+		JWKSURL: "file:" + strings.ReplaceAll(i.file, " ", "%20"), Audiences: []string{"kafka", "other"}, Issuer: "https://login.example.com", Subject: "sub",
 		Skew: 10 * time.Second,
 	}
 }
@@ -189,7 +189,7 @@ func TestKeysAreReadAgain(t *testing.T) {
 	old, renewed := sign(t, jwt.SigningMethodES256, "e", i.ec, claims(nil)), sign(t, jwt.SigningMethodES256, "f", next.ec, claims(nil))
 	look := func(what string, isChanged, isBroken, takesOld, takesNew bool) {
 		t.Helper()
-		changed, err := k.Renew(t.Context())
+		changed, err := k.Reload(t.Context())
 		_, _, errOld := k.Check(old)
 		_, _, errNew := k.Check(renewed)
 		if changed != isChanged || (err != nil) != isBroken || (errOld == nil) != takesOld || (errNew == nil) != takesNew {
@@ -266,7 +266,7 @@ func FuzzTokens(f *testing.F) {
 	if err := os.WriteFile(file, []byte(key), 0o600); err != nil {
 		f.Fatal(err)
 	}
-	k, err := tokens.New(f.Context(), tokens.Settings{Keys: "file:" + file, Audiences: []string{"a"}, Issuer: "i", Subject: "sub"})
+	k, err := tokens.New(f.Context(), tokens.Settings{JWKSURL: "file:" + file, Audiences: []string{"a"}, Issuer: "i", Subject: "sub"})
 	if err != nil {
 		f.Fatal(err)
 	}

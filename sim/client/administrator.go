@@ -56,7 +56,7 @@ func (c *Client) StartAdministrator(p AdministratorPlan) *Administrator {
 			}
 			a.job, a.randomCount = job, 0
 			jobs[job.What](a)
-			c.Hooks().Sometimes("administrator-" + job.What)
+			c.Hooks().Probe("administrator-" + job.What)
 		}
 		a.done = true
 	})
@@ -131,7 +131,7 @@ func (a *Administrator) leader(index int) func() string {
 
 // coordinator returns who coordinates a group or a transactional id, or "" as long as nobody knows.
 func (a *Administrator) coordinator(kind int8, key string) func() string {
-	finder := &txnInstance{Transactor: &Transactor{client: a.client, plan: TransactorPlan{Transactor: plan.Transactor{ID: a.plan.ID}}, step: a.job}}
+	finder := &txnInstance{TxnProducer: &TxnProducer{client: a.client, plan: TxnProducerPlan{Transactor: plan.Transactor{ID: a.plan.ID}}, step: a.job}}
 	return func() string { return finder.findCoordinator(a.task, kind, key) }
 }
 
@@ -164,12 +164,12 @@ func (a *Administrator) send(r retriedRequest, handle func(response protocol.Mes
 			}
 			sentAt := a.now()
 			reply, err := conn.Send(r.message, version, RequestTimeout+r.extraTimeout).Wait(a.task)
-			hooks.Operation()
+			hooks.CountOperation()
 			a.waitingFor = "an answer to " + api.Name
 			if err == nil {
 				code := handle(reply.Message)
 				reply.Release()
-				if !IsRetriable(code) && !hooks.Commanded(address, sentAt) {
+				if !IsRetriable(code) && !hooks.FaultInjected(address, sentAt) {
 					return code
 				}
 				a.indeterminate = a.indeterminate || code == protocol.ErrRequestTimedOut

@@ -151,8 +151,8 @@ func (m *jobMember) heartbeat() bool {
 		return true
 	}
 	if hooks, silent := m.client.Hooks(), sentAt.Sub(m.confirmedAt); r.MemberEpoch > 0 && code == protocol.ErrUnknownMemberId && len(m.owned) == 0 && m.attempts == 1 &&
-		was == m.term && was.isCurrent(m.client) && silent < hooks.Session()/2 && !hooks.Late(was.address, m.now().Sub(m.confirmedAt)+hooks.Session()) {
-		m.reportViolation("RefusedWithoutReason", "member %s, which has nothing to give up, was in the group %v before, and is not any more; its session is %v", m.id, silent, hooks.Session())
+		was == m.term && was.isCurrent(m.client) && silent < hooks.ConsumerSessionTimeout()/2 && !hooks.MayBeDelayed(was.address, m.now().Sub(m.confirmedAt)+hooks.ConsumerSessionTimeout()) {
+		m.reportViolation("RefusedWithoutReason", "member %s, which has nothing to give up, was in the group %v before, and is not any more; its session is %v", m.id, silent, hooks.ConsumerSessionTimeout())
 	}
 	m.epoch, m.owned, m.assigned = 0, nil, nil
 	return false

@@ -38,7 +38,7 @@ func (a *Administrator) createTopic(partitions int, replicas []int32, configs ..
 // deleteTopic deletes it, where topics may be deleted.
 func (a *Administrator) deleteTopic() {
 	_, id := a.client.Leader(a.task, a.partition(0))
-	a.client.Hooks().Ledger.Remove(id)
+	a.client.Hooks().Ledger.MarkTopicDeleted(id)
 	m := protocol.NewDeleteTopicsRequest()
 	m.TopicNames, m.TimeoutMs = []string{a.name()}, 1000
 	code := a.send(retriedRequest{message: m, maxVersion: 5, target: a.randomBroker}, func(response protocol.Message) protocol.Error {
@@ -68,7 +68,7 @@ func (a *Administrator) addPartitions(count int) {
 // produce writes a batch of one record, and returns the answer's code.
 func (a *Administrator) produce(index, bytes int) protocol.Error {
 	b := record.NewBuilder(nil, 0, 0)
-	b.Append(a.client.Hooks().Wall(), []byte("key"), make([]byte, bytes))
+	b.Append(a.client.Hooks().WallClock(), []byte("key"), make([]byte, bytes))
 	m := protocol.NewProduceRequest()
 	m.Acks, m.TimeoutMs = -1, 1000
 	m.TopicData = []protocol.TopicProduceData{{
@@ -83,7 +83,7 @@ func (a *Administrator) produce(index, bytes int) protocol.Error {
 	return a.send(retriedRequest{message: m, minVersion: 3, maxVersion: 12, target: to}, func(response protocol.Message) protocol.Error {
 		code := response.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0].ErrorCode
 		hooks := a.client.Hooks()
-		if code == protocol.ErrNotEnoughReplicas && was.IsLeader && !hooks.TooFew(part, was.metadataAt) && !hooks.Commanded(was.address, was.metadataAt) {
+		if code == protocol.ErrNotEnoughReplicas && was.IsLeader && !hooks.UnderMinISR(part, was.metadataAt) && !hooks.FaultInjected(was.address, was.metadataAt) {
 			a.reportViolation("RefusedWithoutReason", "produce to %s: %v, and enough replicas were in sync all the time", part, code)
 			return protocol.ErrNone
 		}
@@ -111,7 +111,7 @@ func (a *Administrator) endOffset(part ledger.Partition, committed bool) (offset
 func (a *Administrator) runReassignJob() {
 	var ids []int32
 	for i := range a.client.Brokers() {
-		ids = append(ids, a.client.options.Apart+int32(i)+1)
+		ids = append(ids, a.client.options.ControllerOnlyNodes+int32(i)+1)
 	}
 	if len(ids) < 2 {
 		return

@@ -11,10 +11,10 @@ import (
 // runTxnJob has two producers write transactions that overlap, and a third one that dies within its own, and never comes back. Consumers of committed
 // records begin anywhere, and see what was committed, and nobody waits for ever.
 func (a *Administrator) runTxnJob() {
-	s := NewTransacting(int32(1 + a.random(3)))
+	s := NewTxnState(int32(1 + a.random(3)))
 	s.topic, s.topicsCreated = a.name(), true
 	a.createTopic(int(s.Partitions), nil, "retention.ms", "-1", "retention.bytes", "-1")
-	var producers [2]*Transactor
+	var producers [2]*TxnProducer
 	var processes [2]*txnInstance
 	for i := range producers {
 		producers[i] = a.newTxnProducer(s, i, time.Minute)
@@ -53,7 +53,7 @@ func (a *Administrator) runTxnJob() {
 		producers[i].abortIfOpen(a.task, p)
 	}
 	a.waitingFor = "all transactions of " + a.name() + " end"
-	for _, part := range s.Parts() {
+	for _, part := range s.AllPartitions() {
 		a.client.newTxnReader(s, part, 0, false).readAll(a.task, &s.History.Left)
 		a.client.newTxnReader(s, part, 0, true).readAll(a.task, &s.History.Written)
 	}
@@ -68,15 +68,15 @@ func (a *Administrator) runTxnJob() {
 	a.deleteTopic()
 }
 
-func (a *Administrator) newTxnProducer(s *Transacting, number int, timeout time.Duration) *Transactor {
+func (a *Administrator) newTxnProducer(s *TxnState, number int, timeout time.Duration) *TxnProducer {
 	id := a.job.ID<<8 | uint64(number)
-	t := &Transactor{client: a.client, state: s, id: a.name() + string(rune('a'+number)), step: a.job}
-	t.plan = TransactorPlan{Transactor: plan.Transactor{ID: id, Newer: a.oneIn(2), Timeout: timeout}}
+	t := &TxnProducer{client: a.client, state: s, id: a.name() + string(rune('a'+number)), step: a.job}
+	t.plan = TxnProducerPlan{Transactor: plan.Transactor{ID: id, Newer: a.oneIn(2), Timeout: timeout}}
 	return t
 }
 
 // checkLastStableOffset judges that consumers of committed records who begin at the latest offset begin before every transaction that is open.
-func (a *Administrator) checkLastStableOffset(s *Transacting, processes []*txnInstance) {
+func (a *Administrator) checkLastStableOffset(s *TxnState, processes []*txnInstance) {
 	for _, p := range processes {
 		if !p.inTxn || p.fenced || a.now().Sub(p.txnStartedAt) > p.plan.Timeout/2 {
 			continue
@@ -86,7 +86,7 @@ func (a *Administrator) checkLastStableOffset(s *Transacting, processes []*txnIn
 		if at < 0 {
 			continue
 		}
-		for _, part := range s.Parts() {
+		for _, part := range s.AllPartitions() {
 			if part.String() != writes[at].Partition {
 				continue
 			}
@@ -98,8 +98,8 @@ func (a *Administrator) checkLastStableOffset(s *Transacting, processes []*txnIn
 }
 
 // readFromRandomOffset has a consumer of committed records read a little from any offset.
-func (a *Administrator) readFromRandomOffset(s *Transacting) {
-	part := s.Parts()[a.random(int(s.Partitions))]
+func (a *Administrator) readFromRandomOffset(s *TxnState) {
+	part := s.AllPartitions()[a.random(int(s.Partitions))]
 	end := s.endOffsets[part]
 	r := a.client.newCommittedReader(s, part, int64(a.random(int(end)+1)))
 	for range 1 + a.random(3) {

@@ -27,16 +27,16 @@ type Leadership struct {
 
 func (c *Client) Leadership(part ledger.Partition, address string) Leadership {
 	t := Leadership{address: address, metadataAt: c.metadataCurrentAt(address)}
-	t.Epoch, t.IsLeader = c.Hooks().Reigns(part, address)
+	t.Epoch, t.IsLeader = c.Hooks().LeaderEpoch(part, address)
 	return t
 }
 
 // metadataCurrentAt returns when the broker at the address last knew all metadata.
 func (c *Client) metadataCurrentAt(address string) task.Instant {
-	if !c.options.Movable {
+	if !c.options.CanReassign {
 		return 0
 	}
-	return c.Hooks().Current(address)
+	return c.Hooks().MetadataCurrentAt(address)
 }
 
 // checkNotLeader judges that a broker says that it does not lead the partition, in answer to a request of that time.
@@ -49,7 +49,7 @@ func (c *Client) checkNotLeader(request string, part ledger.Partition, code prot
 	}
 	hooks := c.Hooks()
 	is := c.Leadership(part, was.address)
-	if is.IsLeader && was.IsLeader && is.Epoch == was.Epoch && !hooks.Stopping(was.address, sentAt) && !hooks.Commanded(was.address, sentAt) {
+	if is.IsLeader && was.IsLeader && is.Epoch == was.Epoch && !hooks.Stopping(was.address, sentAt) && !hooks.FaultInjected(was.address, sentAt) {
 		c.reportUnjustifiedError("%s of %s: %v after %v: that broker has led the partition all the time",
 			request, part, code, c.Now().Sub(sentAt))
 	}
@@ -59,7 +59,7 @@ func (c *Client) checkNotLeader(request string, part ledger.Partition, code prot
 func (p *Producer) checkErrorJustified(row *protocol.PartitionProduceResponse, was Leadership, sentAt task.Instant) {
 	c, now := p.client, p.client.Now()
 	hooks := c.Hooks()
-	if hooks.Commanded(was.address, sentAt) {
+	if hooks.FaultInjected(was.address, sentAt) {
 		return
 	}
 	report := func(what string) {
@@ -71,7 +71,7 @@ func (p *Producer) checkErrorJustified(row *protocol.PartitionProduceResponse, w
 			report(fmt.Sprintf("the broker had %v", p.timeout))
 		}
 	case protocol.ErrNotEnoughReplicas:
-		if was.IsLeader && !hooks.TooFew(p.plan.Partition, was.metadataAt) { // else it may go by old metadata
+		if was.IsLeader && !hooks.UnderMinISR(p.plan.Partition, was.metadataAt) { // else it may go by old metadata
 			report("enough replicas were in sync all the time")
 		}
 	default:
@@ -95,7 +95,7 @@ func (c *Client) coordinatorRef(kind int8, key, address string) coordinatorRef {
 func (c *Client) checkCoordinatorError(request string, s coordinatorRef, code protocol.Error, sentAt task.Instant) {
 	switch code {
 	case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress, protocol.ErrRequestTimedOut:
-		if why := c.Hooks().Causeless(s.kind, s.key, s.address, code, sentAt, s.metadataAt); why != "" {
+		if why := c.Hooks().UnjustifiedCoordinatorError(s.kind, s.key, s.address, code, sentAt, s.metadataAt); why != "" {
 			c.reportUnjustifiedError("%s about %s: %v after %v: %s", request, s.key, code, c.Now().Sub(sentAt), why)
 		}
 	}
@@ -119,7 +119,7 @@ func (m *Member) sessionTimeout() time.Duration {
 	if !m.versions.consumerProtocol {
 		return m.plan.Session
 	}
-	return m.client.Hooks().Session()
+	return m.client.Hooks().ConsumerSessionTimeout()
 }
 
 // checkUnknownMember judges that the coordinator does not know the member any more.
@@ -128,7 +128,7 @@ func (m *Member) checkUnknownMember(request string, sentAt task.Instant) {
 	silent := sentAt.Sub(m.lastConfirmed.confirmedAt)
 	// The answer from which the member is known may have been late itself: the coordinator counts from when it gave it.
 	since := m.client.Now().Sub(m.lastConfirmed.confirmedAt) + timeout
-	if m.leaving || m.lastConfirmed.id != m.id || !m.lastConfirmed.term.isCurrent(m.client) || silent > timeout-timeout/4 || m.client.Hooks().Late(m.lastConfirmed.term.address, since) {
+	if m.leaving || m.lastConfirmed.id != m.id || !m.lastConfirmed.term.isCurrent(m.client) || silent > timeout-timeout/4 || m.client.Hooks().MayBeDelayed(m.lastConfirmed.term.address, since) {
 		return
 	}
 	m.client.reportUnjustifiedError("%s: the coordinator does not know member %s of group %s any more, which it knew %v before; its session is %v, and a rebalance %v",

@@ -28,11 +28,11 @@ func (d dialCounter) Dial(address string, options env.ConnOptions, handler env.C
 
 // mayBeDelayed says whether what was sent before a session began may have come to the broker since, and begun another one.
 func (l *Conn) mayBeDelayed(began task.Instant) bool {
-	return l.client.Hooks().Late(l.address, l.client.Now().Sub(began)+RequestTimeout)
+	return l.client.Hooks().MayBeDelayed(l.address, l.client.Now().Sub(began)+RequestTimeout)
 }
 
 func (l *Conn) sessionOrigin() sessionOrigin {
-	return sessionOrigin{l.client.Hooks().Process(l.address), l.dials}
+	return sessionOrigin{l.client.Hooks().Incarnation(l.address), l.dials}
 }
 
 // checkSessionError judges that a session is unknown at the broker, or at another request than its client. What the client sent since it began has been
@@ -44,14 +44,14 @@ func (l *Conn) checkSessionError(what string, code protocol.Error, began session
 		return
 	}
 	hooks := l.client.Hooks()
-	if now := l.sessionOrigin(); now == began && !hooks.Commands && !hooks.Stopping(l.address, sentAt) && !hooks.Commanded(l.address, sentAt) {
+	if now := l.sessionOrigin(); now == began && !hooks.InjectsFaults && !hooks.Stopping(l.address, sentAt) && !hooks.FaultInjected(l.address, sentAt) {
 		l.client.reportUnjustifiedError("%s at %s: %v, and neither the broker nor the connection is another one since the session began", what, l.address, code)
 	}
 }
 
 // checkSessionError does so for a consumer, whose session may go on over another connection. A broker without room for sessions ends the oldest ones.
 func (c *Consumer) checkSessionError(code protocol.Error, began sessionOrigin, sentAt task.Instant) {
-	if c.client.Hooks().Setting("max.incremental.fetch.session.cache.slots") == "" {
+	if c.client.Hooks().BrokerConfig("max.incremental.fetch.session.cache.slots") == "" {
 		l := c.conn(c.address)
 		began.dials = l.dials
 		l.checkSessionError("fetch of "+c.plan.Partition.String(), code, began, sentAt)

@@ -14,21 +14,21 @@ import (
 
 // Options are one client's plan.
 type Options struct {
-	ID        uint64
-	Brokers   []string // addresses
-	Random    env.Random
-	Producers []ProducerPlan
-	Consumers []ConsumerPlan
-	Churns    []ChurnPlan
-	Deletions []DeletionPlan
-	Members   []MemberPlan
-	Movable   bool // partitions can be moved: there is a controller that does it
-	// Apart is how many nodes keep no records: their ids come before those of Brokers.
-	Apart        int32
-	FetchVersion int16
-	Linger       time.Duration                      // that a batch waits for others to go with
-	Lives        map[ledger.Partition]protocol.UUID // ids of topics that come and go
-	Hooks        Hooks
+	ID          uint64
+	Brokers     []string // addresses
+	Random      env.Random
+	Producers   []ProducerPlan
+	Consumers   []ConsumerPlan
+	Churns      []ChurnPlan
+	Deletions   []DeletionPlan
+	Members     []MemberPlan
+	CanReassign bool // partitions can be moved: there is a controller that does it
+	// ControllerOnlyNodes is how many nodes keep no records: their ids come before those of Brokers.
+	ControllerOnlyNodes int32
+	FetchVersion        int16
+	Linger              time.Duration                      // that a batch waits for others to go with
+	ChurnTopicIDs       map[ledger.Partition]protocol.UUID // ids of topics that come and go
+	Hooks               Hooks
 }
 
 // Client is one running client.
@@ -37,7 +37,7 @@ type Client struct {
 	Consumers []*Consumer
 	Churns    []*Churn
 	Members   []*Member
-	Threads   []*Thread
+	Threads   []*StreamsThread
 
 	env           env.Env
 	options       Options
@@ -65,7 +65,7 @@ func Start(e env.Env, o Options) *Client {
 		env: e, options: o, conns: make(map[string]*[2]*Conn), topics: make(map[string]*topicMetadata),
 		churnTopicIDs: make(map[ledger.Partition]protocol.UUID), lingering: make(map[produceRoute]*pendingProduce),
 	}
-	maps.Copy(c.churnTopicIDs, o.Lives)
+	maps.Copy(c.churnTopicIDs, o.ChurnTopicIDs)
 	for _, plan := range o.Producers {
 		c.Producers = append(c.Producers, c.startProducer(plan, plan.ID))
 	}
@@ -89,7 +89,7 @@ func Start(e env.Env, o Options) *Client {
 }
 
 // IsStandalone says whether the broker that the client knows decides alone on what there is, so that nothing excuses an answer from before.
-func (c *Client) IsStandalone() bool { return len(c.options.Brokers) == 1 && !c.options.Movable }
+func (c *Client) IsStandalone() bool { return len(c.options.Brokers) == 1 && !c.options.CanReassign }
 
 // Env returns the environment of the client's process.
 func (c *Client) Env() env.Env { return c.env }

@@ -51,7 +51,7 @@ func (c *Client) NewConnAs(address, name, user string) *Conn {
 	l := &Conn{client: c, address: address, mayBlock: name == MemberClientID}
 	e.Network = dialCounter{e.Network, &l.dials}
 	l.peer = wire.NewPeer(e, address, name, MaxFrameBytes)
-	l.peer.NumberFrom(math.MaxInt32 - 20) // so that every client comes to the end of the numbers
+	l.peer.SetCorrelationID(math.MaxInt32 - 20) // so that every client comes to the end of the numbers
 	return l
 }
 
@@ -64,17 +64,17 @@ func (l *Conn) Close() { l.peer.Close() }
 // Send sends a request and returns its answer.
 func (l *Conn) Send(m protocol.Message, version int16, timeout time.Duration) *task.Pending[*wire.Reply] {
 	hooks := l.client.Hooks()
-	hooks.Asked(m.APIKey(), version)
+	hooks.CountRequest(m.APIKey(), version)
 	sentAt, current := l.client.Now(), l.client.metadataCurrentAt(l.address)
-	response := l.peer.Ask(m, version, timeout)
+	response := l.peer.Send(m, version, timeout)
 	response.Then(func(reply *wire.Reply, err error) {
 		if err == nil {
-			for _, reason := range hooks.Heard(l.address, m, reply.Message, sentAt, current) {
+			for _, reason := range hooks.UnjustifiedErrors(l.address, m, reply.Message, sentAt, current) {
 				l.client.reportUnjustifiedError("%s", reason)
 			}
 		}
 		// With a request whose time is over go those behind it.
-		if late := l.client.Now().Sub(sentAt) >= timeout; late || !errors.Is(err, wire.ErrPeerSilent) {
+		if late := l.client.Now().Sub(sentAt) >= timeout; late || !errors.Is(err, wire.ErrPeerTimeout) {
 			l.checkNoResponse(m.APIKey(), version, sentAt, err)
 		}
 	})
@@ -86,9 +86,9 @@ func (l *Conn) checkNoResponse(key, version int16, sentAt task.Instant, err erro
 	api, _ := protocol.APIByKey(key)
 	switch {
 	case err == nil:
-	case errors.Is(err, wire.ErrPeerSilent) && l.mayBlock:
-	case errors.Is(err, wire.ErrPeerSilent):
-		l.client.Hooks().Silent(l.address, api.Name, sentAt)
+	case errors.Is(err, wire.ErrPeerTimeout) && l.mayBlock:
+	case errors.Is(err, wire.ErrPeerTimeout):
+		l.client.Hooks().RequestTimedOut(l.address, api.Name, sentAt)
 	case !IsNetworkError(err):
 		l.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("%s in version %d has no good answer: %v", api.Name, version, err))
 	}

@@ -13,6 +13,6 @@ type principalNetwork struct {
 }
 
 func (s principalNetwork) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
-	options.Listener = simnet.Shows(s.user)
+	options.Listener = simnet.ListenerForSubject(s.user)
 	return s.Network.Dial(address, options, handler)
 }

@@ -14,10 +14,10 @@ import (
 // ConsumerPlan is what one consumer does.
 type ConsumerPlan struct {
 	plan.Consumer
-	Partition ledger.Partition
-	LookUps   int // how many offsets it looks up by time, once at the end
-	Spots     int // from how many offsets it fetches, once at the end
-	StopAt    task.Instant
+	Partition        ledger.Partition
+	TimestampLookups int // how many offsets it looks up by time, once at the end
+	FinalFetches     int // from how many offsets it fetches, once at the end
+	StopAt           task.Instant
 }
 
 // Consumer is one running consumer: it reads its partition from the start, for ever, and begins at the start of the log
@@ -48,7 +48,7 @@ func (c *Client) startConsumer(plan ConsumerPlan) *Consumer {
 	consumer := &Consumer{
 		client: c, plan: plan, leaderEpoch: -1, conns: make(map[string]*Conn), reader: c.Hooks().Witness.AddReader(plan.Partition),
 	}
-	if plan.Wanders > 0 || plan.Spots > 0 {
+	if plan.Wanders > 0 || plan.FinalFetches > 0 {
 		consumer.randomReader = c.Hooks().Witness.AddReader(plan.Partition)
 	}
 	c.Go("consume", consumer.run)
@@ -61,8 +61,8 @@ func (c *Consumer) Partition() ledger.Partition { return c.plan.Partition }
 // Position returns the offset that is read next.
 func (c *Consumer) Position() int64 { return c.position }
 
-// From returns the earliest offset of what was read in a row.
-func (c *Consumer) From() int64 { return c.firstOffset }
+// FirstOffset returns the earliest offset of what was read in a row.
+func (c *Consumer) FirstOffset() int64 { return c.firstOffset }
 
 // Reader returns its number for the witness.
 func (c *Consumer) Reader() witness.Reader { return c.reader }
@@ -70,8 +70,8 @@ func (c *Consumer) Reader() witness.Reader { return c.reader }
 // AtEnd says whether the last answer ended at the high watermark.
 func (c *Consumer) AtEnd() bool { return c.atEnd }
 
-// Over says whether the consumer was stopped.
-func (c *Consumer) Over() bool { return c.stopped }
+// Stopped says whether the consumer was stopped.
+func (c *Consumer) Stopped() bool { return c.stopped }
 
 // Abandon has the consumer stop: its topic is about to go.
 func (c *Consumer) Abandon() { c.stopped = true }
@@ -103,14 +103,14 @@ func (c *Consumer) poll(t *task.Task) {
 	if c.plan.Session && version >= minFetchVersionWithSession {
 		c.session.apply(request, address)
 		if c.session.epoch == 0 {
-			c.session.origin = sessionOrigin{process: c.client.Hooks().Process(address)}
+			c.session.origin = sessionOrigin{process: c.client.Hooks().Incarnation(address)}
 		}
 	}
-	leads, was, sentAt := c.client.Hooks().Leads(c.plan.Partition, address), c.client.Leadership(c.plan.Partition, address), c.client.Now()
+	leads, was, sentAt := c.client.Hooks().IsLeader(c.plan.Partition, address), c.client.Leadership(c.plan.Partition, address), c.client.Now()
 	reply, err := c.conn(address).Send(request, version, c.plan.WaitMax+RequestTimeout).Wait(t)
-	c.client.Hooks().Operation()
+	c.client.Hooks().CountOperation()
 	if err != nil {
-		c.client.Hooks().Sometimes("fetch-no-answer")
+		c.client.Hooks().Probe("fetch-no-answer")
 		c.session.reset()
 		c.client.ForgetLeader(c.plan.Partition, address)
 		c.client.BackOff(t)
@@ -155,11 +155,11 @@ func (c *Consumer) handleFetchResponse(response *protocol.FetchResponse) protoco
 	case c.stopped:
 		return protocol.ErrNone
 	case empty:
-		c.client.Hooks().Sometimes("session-quiet")
+		c.client.Hooks().Probe("session-quiet")
 		c.atEnd = c.position >= c.session.highWatermark
 		return protocol.ErrNone
 	case inSession && (response.ErrorCode == protocol.ErrFetchSessionIdNotFound || response.ErrorCode == protocol.ErrInvalidFetchSessionEpoch):
-		c.client.Hooks().Sometimes("session-lost")
+		c.client.Hooks().Probe("session-lost")
 		return response.ErrorCode
 	case response.ErrorCode != protocol.ErrNone || len(response.Responses) != 1 || len(response.Responses[0].Partitions) != 1:
 		return protocol.ErrUnknownServerError
@@ -179,8 +179,8 @@ func (c *Consumer) resetToLogStart(t *task.Task, address string, leads bool) boo
 		c.checkPositionBeyondEnd(row.Offset, leads)
 		return false
 	}
-	c.client.Hooks().Sometimes("consumer-followed-start")
-	c.client.Hooks().Ledger.SeeStart(c.plan.Partition, row.Offset)
+	c.client.Hooks().Probe("consumer-followed-start")
+	c.client.Hooks().Ledger.CheckLogStart(c.plan.Partition, row.Offset)
 	c.position, c.firstOffset = row.Offset, row.Offset
 	c.client.Hooks().Witness.Seek(c.reader, c.position)
 	return true
@@ -195,7 +195,7 @@ func (c *Consumer) listOffset(t *task.Task, address string, time int64) (found p
 	request.Topics = []protocol.ListOffsetsTopic{{Name: c.plan.Partition.Topic, Partitions: []protocol.ListOffsetsPartition{row}}}
 	was, sentAt := c.client.Leadership(c.plan.Partition, address), c.client.Now()
 	reply, err := c.conn(address).Send(request, 7, RequestTimeout).Wait(t)
-	c.client.Hooks().Operation()
+	c.client.Hooks().CountOperation()
 	if err != nil {
 		return found, false
 	}
@@ -207,10 +207,10 @@ func (c *Consumer) listOffset(t *task.Task, address string, time int64) (found p
 	found = response.Topics[0].Partitions[0]
 	switch {
 	case found.ErrorCode != protocol.ErrNone:
-		c.client.Hooks().Answered("list-offsets", found.ErrorCode)
+		c.client.Hooks().CountResponse("list-offsets", found.ErrorCode)
 		c.client.checkNotLeader("list offsets", c.plan.Partition, found.ErrorCode, was, sentAt)
 	case time == EarliestTimestamp:
-		c.client.Hooks().Witness.Starts(c.reader, sentAt, found.Offset)
+		c.client.Hooks().Witness.Earliest(c.reader, sentAt, found.Offset)
 	case time == LatestTimestamp:
 		c.client.Hooks().Witness.Latest(c.reader, sentAt, found.Offset, found.LeaderEpoch)
 	}
@@ -229,7 +229,7 @@ func (c *Consumer) conn(address string) *Conn {
 // servingEpoch returns the epoch of the leader who has just answered, or -1 if another one leads by now: who was replaced may learn late that it had
 // committed what its successor has shown already.
 func (c *Consumer) servingEpoch(address string) int32 {
-	if !c.client.Hooks().Leads(c.plan.Partition, address) {
+	if !c.client.Hooks().IsLeader(c.plan.Partition, address) {
 		return -1
 	}
 	return c.leaderEpoch
@@ -258,7 +258,7 @@ func (c *Consumer) fetchRequest(topicID protocol.UUID, version int16) *protocol.
 func (c *Consumer) handlePartition(row *protocol.FetchPartitionData) protocol.Error {
 	hooks := c.client.Hooks()
 	part := c.plan.Partition
-	hooks.Answered("fetch", row.ErrorCode)
+	hooks.CountResponse("fetch", row.ErrorCode)
 	switch row.ErrorCode {
 	case protocol.ErrNone:
 	case protocol.ErrNotLeaderOrFollower, protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId:
@@ -272,7 +272,7 @@ func (c *Consumer) handlePartition(row *protocol.FetchPartitionData) protocol.Er
 		}
 		return row.ErrorCode
 	case protocol.ErrKafkaStorageError:
-		if !hooks.Trouble {
+		if !hooks.DiskMayFail {
 			hooks.Violate("UnexpectedError", fmt.Sprintf("fetch of %s at %d: %v, on a sound disk", part, c.position, row.ErrorCode))
 		}
 		return row.ErrorCode
@@ -287,7 +287,7 @@ func (c *Consumer) handlePartition(row *protocol.FetchPartitionData) protocol.Er
 		hooks.Violate("StartAboveHighWatermark", fmt.Sprintf("%s begins at offset %d, and only what is before offset %d is committed", part, row.LogStartOffset, row.HighWatermark))
 	}
 	c.client.checkEmptyFetch("fetch of "+part.String(), row, c.position, row.HighWatermark)
-	hooks.Ledger.SeeStart(part, row.LogStartOffset)
+	hooks.Ledger.CheckLogStart(part, row.LogStartOffset)
 	c.storageErrors = 0
 	var err error
 	hooks.Witness.Polled(c.reader, c.servingEpoch(c.address), func(saw func(offset int64, value []byte)) { err = c.readRecords(row, saw) })

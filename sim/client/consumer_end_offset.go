@@ -20,6 +20,6 @@ func (c *Consumer) maybeListEndOffset(t *task.Task, address string) {
 		address = brokers[c.client.Random(uint64(len(brokers)), streamEndOffset, uint64(c.reader), c.endOffsetRolls, 2)]
 	}
 	if _, ok := c.listOffset(t, address, LatestTimestamp); ok {
-		c.client.Hooks().Sometimes("consumer-told-end")
+		c.client.Hooks().Probe("consumer-told-end")
 	}
 }

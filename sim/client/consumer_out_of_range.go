@@ -23,7 +23,7 @@ func (c *Consumer) checkOutOfRange(row *protocol.FetchPartitionData) {
 // not know it yet, may: it lacks what its successor has committed. The consumer then looks for the leader again.
 func (c *Consumer) checkPositionBeyondEnd(start int64, leads bool) {
 	if !leads {
-		c.client.Hooks().Sometimes("consumer-met-former-leader")
+		c.client.Hooks().Probe("consumer-met-former-leader")
 		return
 	}
 	c.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("fetch of %s at %d: %v, though its log starts at %d",

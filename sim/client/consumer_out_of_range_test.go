@@ -8,7 +8,7 @@ import (
 
 // countViolations counts what a consumer at the position says to be wrong.
 func countViolations(position int64, check func(c *Consumer)) (violations int) {
-	hooks := Hooks{Violate: func(string, string) { violations++ }, Sometimes: func(string) {}}
+	hooks := Hooks{Violate: func(string, string) { violations++ }, Probe: func(string) {}}
 	check(&Consumer{client: &Client{options: Options{Hooks: hooks}}, position: position})
 	return violations
 }

@@ -22,12 +22,12 @@ func (c *Consumer) maybeFetchRandomOffset(t *task.Task, address string, topicID 
 
 // runFinalFetches fetches from so many drawn offsets, once at the end.
 func (c *Consumer) runFinalFetches(t *task.Task, address string, topicID protocol.UUID) {
-	for ; c.finalFetches < c.plan.Spots; c.finalFetches++ {
+	for ; c.finalFetches < c.plan.FinalFetches; c.finalFetches++ {
 		if c.position <= c.firstOffset {
-			c.finalFetches = c.plan.Spots
+			c.finalFetches = c.plan.FinalFetches
 			return
 		}
-		if !c.fetchRandomOffset(t, address, topicID, uint64(c.finalFetches)<<1|1) && !c.client.Hooks().Damaged() {
+		if !c.fetchRandomOffset(t, address, topicID, uint64(c.finalFetches)<<1|1) && !c.client.Hooks().Corrupted() {
 			return
 		}
 	}
@@ -49,7 +49,7 @@ func (c *Consumer) fetchRandomOffset(t *task.Task, address string, topicID proto
 	hooks.Witness.Seek(c.randomReader, at)
 	hooks.Witness.Poll(c.randomReader)
 	reply, err := c.conn(address).Send(request, version, RequestTimeout).Wait(t)
-	hooks.Operation()
+	hooks.CountOperation()
 	if err != nil {
 		return false
 	}
@@ -76,7 +76,7 @@ func (c *Consumer) fetchRandomOffset(t *task.Task, address string, topicID proto
 			next = offset + 1
 		})
 	})
-	hooks.Sometimes("consumer-wandered")
+	hooks.Probe("consumer-wandered")
 	if err != nil {
 		hooks.Violate("CorruptBatch", fmt.Sprintf("%s at %d: %v", part, at, err))
 	}

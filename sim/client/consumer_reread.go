@@ -18,7 +18,7 @@ func (c *Consumer) maybeReread() {
 	}
 	c.rereadRolls++
 	if c.client.Random(c.plan.Rereads, streamReread, uint64(c.reader), c.rereadRolls) == 0 {
-		c.client.Hooks().Sometimes("consumer-read-again")
+		c.client.Hooks().Probe("consumer-read-again")
 		c.nextRereadAt = now.Add(minRereadInterval)
 		c.position = c.client.RandomOffset(c.plan.Partition, c.firstOffset, c.position, streamReread, uint64(c.reader), c.rereadRolls, 1)
 		c.client.Hooks().Witness.Seek(c.reader, c.position)
@@ -29,24 +29,24 @@ func (c *Consumer) maybeReread() {
 // afterwards: what lies beyond it was there at each look.
 func (c *Consumer) lookUpTimestamps(t *task.Task, address string) {
 	ledger := c.client.Hooks().Ledger
-	for ; c.timestampLookups < c.plan.LookUps; c.timestampLookups++ {
+	for ; c.timestampLookups < c.plan.TimestampLookups; c.timestampLookups++ {
 		at := c.client.RandomOffset(c.plan.Partition, ledger.Start(c.plan.Partition), c.position, streamTimestampLookup, uint64(c.reader), uint64(c.timestampLookups))
-		timestamp, ok := ledger.StampOf(c.plan.Partition, at)
+		timestamp, ok := ledger.TimestampAt(c.plan.Partition, at)
 		if !ok {
-			timestamp, ok = ledger.Stamp(c.plan.Partition, uint64(at))
+			timestamp, ok = ledger.SampleTimestamp(c.plan.Partition, uint64(at))
 		}
 		if !ok {
-			c.timestampLookups = c.plan.LookUps
+			c.timestampLookups = c.plan.TimestampLookups
 			return
 		}
 		timestamp += int64(c.client.Random(3, streamTimestampLookup, uint64(c.reader), uint64(c.timestampLookups), 1)) - 1
 		if c.timestampLookups%4 == 0 {
 			timestamp = MaxTimestamp
 		}
-		known := ledger.Known(c.plan.Partition)
+		known := ledger.Bounds(c.plan.Partition)
 		found, ok := c.listOffset(t, address, timestamp)
 		if !ok {
-			if !c.client.Hooks().Damaged() {
+			if !c.client.Hooks().Corrupted() {
 				return
 			}
 			continue
@@ -55,18 +55,18 @@ func (c *Consumer) lookUpTimestamps(t *task.Task, address string) {
 		if !ok {
 			return
 		}
-		if c.client.Hooks().Damaged() {
+		if c.client.Hooks().Corrupted() {
 			continue // what is refused can't be found
 		}
-		ledger.JudgeTime(c.plan.Partition, timestamp, found.Offset, found.Timestamp, known, start.Offset)
+		ledger.CheckTimestampQuery(c.plan.Partition, timestamp, found.Offset, found.Timestamp, known, start.Offset)
 		if timestamp == MaxTimestamp {
 			continue
 		}
-		ledger.JudgeLookUp(c.plan.Partition, timestamp, found.Offset, found.Timestamp, start.Offset)
+		ledger.CheckTimestampLookup(c.plan.Partition, timestamp, found.Offset, found.Timestamp, start.Offset)
 	}
 }
 
-// LookedUp says whether all that was to be looked up, or at, was.
-func (c *Consumer) LookedUp() bool {
-	return c.timestampLookups >= c.plan.LookUps && c.finalFetches >= c.plan.Spots
+// FinalChecksDone says whether all that was to be looked up, or at, was.
+func (c *Consumer) FinalChecksDone() bool {
+	return c.timestampLookups >= c.plan.TimestampLookups && c.finalFetches >= c.plan.FinalFetches
 }

@@ -7,10 +7,10 @@ const storageErrorsBeforeSkip = 5
 // can only be where disks were damaged. It says whether to ask again at once.
 func (c *Consumer) skipCorruptRecord() bool {
 	c.storageErrors++
-	if !c.client.Hooks().Damaged() || c.storageErrors < storageErrorsBeforeSkip {
+	if !c.client.Hooks().Corrupted() || c.storageErrors < storageErrorsBeforeSkip {
 		return false
 	}
-	c.client.Hooks().Sometimes("consumer-passed-over")
+	c.client.Hooks().Probe("consumer-passed-over")
 	c.position++
 	c.client.Hooks().Witness.Seek(c.reader, c.position)
 	c.storageErrors = storageErrorsBeforeSkip - 1 // damage mostly takes more than one record

@@ -17,7 +17,7 @@ type DeletionPlan struct {
 }
 
 func (c *Client) startDeletion(plan DeletionPlan) {
-	c.Hooks().Witness.Expires(plan.Partition)
+	c.Hooks().Witness.MarkExpiring(plan.Partition)
 	c.Go("delete records", func(t *task.Task) {
 		for _, turn := range plan.Turns {
 			t.Sleep(task.Instant(0).Add(turn.At))
@@ -49,20 +49,20 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 	request.Topics = []protocol.DeleteRecordsTopic{{Name: plan.Partition.Topic, Partitions: []protocol.DeleteRecordsPartition{row}}}
 	ended := func(int64) {}
 	if all {
-		ended = ledger.AskDeleteAll(plan.Partition)
+		ended = ledger.RequestDeleteAllRecords(plan.Partition)
 	} else {
-		ledger.AskDelete(plan.Partition, before)
+		ledger.RequestDeleteRecords(plan.Partition, before)
 	}
 	was, sentAt := c.Leadership(plan.Partition, address), c.Now()
 	reply, err := c.SharedConn(address, true).Send(request, 2, RequestTimeout).Wait(t)
-	c.Hooks().Operation()
+	c.Hooks().CountOperation()
 	if err != nil {
 		c.ForgetLeader(plan.Partition, address)
 		return
 	}
 	defer reply.Release()
 	response := reply.Message.(*protocol.DeleteRecordsResponse).Topics[0].Partitions[0]
-	c.Hooks().Answered("delete-records", response.ErrorCode)
+	c.Hooks().CountResponse("delete-records", response.ErrorCode)
 	c.checkNotLeader("delete records", plan.Partition, response.ErrorCode, was, sentAt)
 	switch response.ErrorCode {
 	case protocol.ErrNone:
@@ -74,16 +74,16 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 			before = response.LowWatermark
 			ended(before)
 		}
-		if c.Hooks().Leads(plan.Partition, address) { // else others may lead who had not deleted that, as in Kafka
-			ledger.Deleted(plan.Partition, before)
-			c.Hooks().Deleted(plan.Partition, before)
+		if c.Hooks().IsLeader(plan.Partition, address) { // else others may lead who had not deleted that, as in Kafka
+			ledger.ConfirmDeleteRecords(plan.Partition, before)
+			c.Hooks().RecordsDeleted(plan.Partition, before)
 		}
-		c.Hooks().Changed("DeleteRecords")
+		c.Hooks().CountChange("DeleteRecords")
 	case protocol.ErrNotLeaderOrFollower, protocol.ErrUnknownTopicOrPartition: // it may have begun before another broker led
 		c.ForgetLeader(plan.Partition, address)
 	case protocol.ErrOffsetOutOfRange:
 		ended(-1)
-		if c.IsStandalone() && !c.Hooks().Damaged() {
+		if c.IsStandalone() && !c.Hooks().Corrupted() {
 			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("delete records of %s below %d: %v, and all below %d is acknowledged",
 				plan.Partition, before, response.ErrorCode, end))
 		}

@@ -16,17 +16,17 @@ import (
 // streamGroupAdmin is of the draws of who looks after groups.
 const streamGroupAdmin env.Stream = env.StreamSimulator + 280
 
-// OperatorPlan is what an operator of consumer groups works with.
-type OperatorPlan struct {
+// GroupAdminPlan is what an operator of consumer groups works with.
+type GroupAdminPlan struct {
 	Topic   string // whose first partition the operator's own groups read
-	Watched []Watched
+	Watched []WatchedGroup
 	StopAt  task.Instant
 }
 
-// Watched is a group of others, and what it reads.
-type Watched struct {
-	Group string
-	Parts []ledger.Partition
+// WatchedGroup is a group of others, and what it reads.
+type WatchedGroup struct {
+	Group      string
+	Partitions []ledger.Partition
 }
 
 // groupAdmin makes groups of its own, one after the other, uses each as its only member, looks at it and deletes it. Nobody else knows these
@@ -35,7 +35,7 @@ type Watched struct {
 // A request without a certain outcome may take effect at any later time. Its group is then left as it is, and the next one has another name.
 type groupAdmin struct {
 	client          *Client
-	plan            OperatorPlan
+	plan            GroupAdminPlan
 	task            *task.Task
 	witnessID       uint32
 	group           string
@@ -45,8 +45,8 @@ type groupAdmin struct {
 	sessionDeadline task.Instant // when its session as a member may be over
 }
 
-// StartOperator starts one.
-func (c *Client) StartOperator(plan OperatorPlan) {
+// StartGroupAdmin starts one.
+func (c *Client) StartGroupAdmin(plan GroupAdminPlan) {
 	o := &groupAdmin{client: c, plan: plan, witnessID: c.Hooks().Witness.AddClient()}
 	c.Go("operate groups", o.run)
 }
@@ -57,7 +57,7 @@ func (o *groupAdmin) run(t *task.Task) {
 		o.groupCount++
 		o.group, o.coordinator, o.sessionDeadline = fmt.Sprintf("operated-%d", o.groupCount), "", task.Never
 		if o.runLifecycle() {
-			o.client.Hooks().Sometimes("group-operated")
+			o.client.Hooks().Probe("group-operated")
 		}
 		for range 1 + o.random(8) {
 			for _, w := range o.plan.Watched {
@@ -261,14 +261,14 @@ func (o *groupAdmin) fetchOffsets(group string, parts []ledger.Partition) (got [
 }
 
 // observeOffsets looks at how far a group of others is, and tells the witness.
-func (o *groupAdmin) observeOffsets(w Watched) {
+func (o *groupAdmin) observeOffsets(w WatchedGroup) {
 	group := o.group
 	o.group, o.coordinator, o.sessionDeadline = w.Group, "", task.Never
 	defer func() { o.group, o.coordinator = group, "" }()
 	o.findCoordinator()
 	calledAt := o.client.Now()
-	for i, got := range o.fetchOffsets(w.Group, w.Parts) {
-		o.client.Hooks().Witness.Register(linearizability.Get, o.witnessID, calledAt, offsetRegisterKey(w.Group, w.Parts[i]), offsetValue(got.offset, got.metadata), linearizability.OK)
+	for i, got := range o.fetchOffsets(w.Group, w.Partitions) {
+		o.client.Hooks().Witness.Register(linearizability.Get, o.witnessID, calledAt, offsetRegisterKey(w.Group, w.Partitions[i]), offsetValue(got.offset, got.metadata), linearizability.OK)
 	}
 }
 
@@ -347,7 +347,7 @@ func (o *groupAdmin) findCoordinator() string {
 		request := protocol.NewFindCoordinatorRequest()
 		request.Key = o.group
 		reply, err := o.client.SharedConn(brokers[o.random(uint64(len(brokers)))], true).Send(request, 2, RequestTimeout).Wait(o.task)
-		o.client.Hooks().Operation()
+		o.client.Hooks().CountOperation()
 		if err == nil {
 			if response := reply.Message.(*protocol.FindCoordinatorResponse); response.ErrorCode == protocol.ErrNone {
 				o.coordinator = JoinAddress(response.Host, response.Port)
@@ -369,7 +369,7 @@ func queryCoordinator[T protocol.Message](o *groupAdmin, request protocol.Messag
 	address := o.findCoordinator()
 	term := o.client.coordinatorTerm(o.group, address)
 	reply, err := o.client.SharedConn(address, false).Send(request, version, groupAdminTimeout).Wait(o.task)
-	o.client.Hooks().Operation()
+	o.client.Hooks().CountOperation()
 	if err != nil {
 		return
 	}

@@ -38,7 +38,7 @@ func (m *Member) joinClassic(t *task.Task) bool {
 	request.ProtocolType, request.Protocols = "consumer", []protocol.JoinGroupRequestProtocol{{Name: assignorName, Metadata: metadata}}
 	m.findCoordinator(t)
 	m.joining, m.rejoin = true, false
-	tick, calledAt, term := m.group.Now(), m.client.Now(), m.coordinatorTerm()
+	tick, calledAt, term := m.group.Snapshot(), m.client.Now(), m.coordinatorTerm()
 	reply := m.sendToCoordinator(t, request, m.versions.join, m.plan.Rebalance+RequestTimeout)
 	m.joining = false
 	if reply == nil {
@@ -56,7 +56,7 @@ func (m *Member) joinClassic(t *task.Task) bool {
 	m.id, m.generation = strings.Clone(response.MemberId), response.GenerationId
 	m.confirmMembership(m.client.Now(), term)
 	if term.isCurrent(m.client) {
-		m.group.Joined(tick, m.name(), m.generation)
+		m.group.CheckJoin(tick, m.name(), m.generation)
 	}
 	parts := m.computeAssignment(response)
 	reply.Release()
@@ -102,7 +102,7 @@ func (m *Member) syncGroup(t *task.Task, parts []protocol.SyncGroupRequestAssign
 	if m.versions.sync >= 5 {
 		request.ProtocolType, request.ProtocolName = protocol.String("consumer"), protocol.String(assignorName)
 	}
-	tick, calledAt, term, generation := m.group.Now(), m.client.Now(), m.coordinatorTerm(), m.generation
+	tick, calledAt, term, generation := m.group.Snapshot(), m.client.Now(), m.coordinatorTerm(), m.generation
 	m.syncedGeneration = generation
 	reply := m.sendToCoordinator(t, request, m.versions.sync, m.plan.Rebalance+RequestTimeout)
 	if reply == nil {
@@ -117,9 +117,9 @@ func (m *Member) syncGroup(t *task.Task, parts []protocol.SyncGroupRequestAssign
 	m.confirmMembership(calledAt, term)
 	own := m.decodeAssignment(response.Assignment)
 	if parts != nil {
-		m.group.Assigned(generation, m.leaderAssignment)
+		m.group.RecordAssignment(generation, m.leaderAssignment)
 	}
-	m.group.Owns(tick, m.ownerName(), generation, own)
+	m.group.CheckAssignment(tick, m.ownerName(), generation, own)
 	if !m.startConsuming(t, own) {
 		return false
 	}
@@ -204,7 +204,7 @@ func (m *Member) leave(t *task.Task) {
 		request.Members = []protocol.MemberIdentity{{MemberId: m.id, GroupInstanceId: m.instanceID(m.versions.leave, minStaticSyncVersion)}}
 	}
 	if reply := m.sendToCoordinator(t, request, m.versions.leave, RequestTimeout); reply != nil {
-		m.client.Hooks().Answered("leave-group", reply.Message.(*protocol.LeaveGroupResponse).ErrorCode)
+		m.client.Hooks().CountResponse("leave-group", reply.Message.(*protocol.LeaveGroupResponse).ErrorCode)
 		reply.Release()
 	}
 }
@@ -225,12 +225,12 @@ func (m *Member) coordinatorTerm() coordinatorTerm {
 // coordinatorTerm returns the present reign of the broker at the address over the group.
 func (c *Client) coordinatorTerm(group, address string) coordinatorTerm {
 	r := coordinatorTerm{group: group, address: address}
-	r.epoch, r.valid = c.Hooks().Coordinates(r.group, r.address)
+	r.epoch, r.valid = c.Hooks().CoordinatorEpoch(r.group, r.address)
 	return r
 }
 
 // isCurrent says whether the reign has lasted until now.
 func (r coordinatorTerm) isCurrent(c *Client) bool {
-	number, ok := c.Hooks().Coordinates(r.group, r.address)
-	return r.valid && ok && number == r.epoch && !c.Hooks().Damaged()
+	number, ok := c.Hooks().CoordinatorEpoch(r.group, r.address)
+	return r.valid && ok && number == r.epoch && !c.Hooks().Corrupted()
 }

@@ -33,7 +33,7 @@ func (m *Member) consumerHeartbeat(t *task.Task) bool {
 	request := protocol.NewConsumerGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.MemberEpoch = m.plan.Group, m.id, m.generation
 	request.InstanceId = m.instanceID(0, 0)
-	held := m.Owns()
+	held := m.OwnedPartitions()
 	if full := m.heartbeatStreak == 0; full || m.needsAssignmentAck && m.isReconciled(held) || !slices.Equal(held, m.reported) {
 		request.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
 		if len(held) > 0 {
@@ -48,7 +48,7 @@ func (m *Member) consumerHeartbeat(t *task.Task) bool {
 		}
 	}
 	m.findCoordinator(t)
-	tick, calledAt, term, process := m.group.Now(), m.client.Now(), m.coordinatorTerm(), m.incarnation
+	tick, calledAt, term, process := m.group.Snapshot(), m.client.Now(), m.coordinatorTerm(), m.incarnation
 	reply := m.sendToCoordinator(t, request, m.versions.heartbeat, RequestTimeout)
 	if reply == nil {
 		if m.incarnation == process {
@@ -73,9 +73,9 @@ func (m *Member) consumerHeartbeat(t *task.Task) bool {
 	}
 	isCurrent := term.isCurrent(m.client)
 	if isCurrent && request.MemberEpoch == 0 {
-		m.group.Joined(tick, m.name(), m.generation)
+		m.group.CheckJoin(tick, m.name(), m.generation)
 	}
-	m.group.Keeps(m.incarnationName(), int64(calledAt), int64(m.client.Now()), held, isCurrent)
+	m.group.CheckOwnership(m.incarnationName(), int64(calledAt), int64(m.client.Now()), held, isCurrent)
 	if response.Assignment != nil {
 		m.target = nil
 		for _, topic := range response.Assignment.TopicPartitions {
@@ -85,7 +85,7 @@ func (m *Member) consumerHeartbeat(t *task.Task) bool {
 				continue
 			}
 			for _, p := range topic.Partitions {
-				m.target = append(m.target, ledger.Partition{Topic: m.plan.Topic, Index: p, Life: incarnation})
+				m.target = append(m.target, ledger.Partition{Topic: m.plan.Topic, Index: p, Incarnation: incarnation})
 			}
 		}
 	}
@@ -139,7 +139,7 @@ func (m *Member) leaveConsumer(t *task.Task) {
 		request.MemberEpoch = staticLeaveEpoch
 	}
 	if reply := m.sendToCoordinator(t, request, m.versions.heartbeat, RequestTimeout); reply != nil {
-		m.client.Hooks().Answered("consumer-leave", reply.Message.(*protocol.ConsumerGroupHeartbeatResponse).ErrorCode)
+		m.client.Hooks().CountResponse("consumer-leave", reply.Message.(*protocol.ConsumerGroupHeartbeatResponse).ErrorCode)
 		reply.Release()
 	}
 }

@@ -105,10 +105,10 @@ func (c *Client) newMember(plan MemberPlan) *Member {
 // Group returns the name of its group.
 func (m *Member) Group() string { return m.plan.Group }
 
-// Reads returns the partitions that there are of its topic now. Its group has to read all of them.
-func (m *Member) Reads() (all []ledger.Partition) {
+// SubscribedPartitions returns the partitions that there are of its topic now. Its group has to read all of them.
+func (m *Member) SubscribedPartitions() (all []ledger.Partition) {
 	if m.churn != nil {
-		return []ledger.Partition{{Topic: m.plan.Topic, Life: m.churn.liveIncarnation}}
+		return []ledger.Partition{{Topic: m.plan.Topic, Incarnation: m.churn.liveIncarnation}}
 	}
 	for index := range m.plan.Partitions {
 		all = append(all, ledger.Partition{Topic: m.plan.Topic, Index: index})
@@ -127,11 +127,11 @@ func (m *Member) Generation() int32 {
 	return m.generation
 }
 
-// Read returns how many records the member has read.
-func (m *Member) Read() int64 { return m.recordsRead }
+// RecordsRead returns how many records the member has read.
+func (m *Member) RecordsRead() int64 { return m.recordsRead }
 
-// Owns returns the partitions that are the member's in its generation.
-func (m *Member) Owns() (all []ledger.Partition) {
+// OwnedPartitions returns the partitions that are the member's in its generation.
+func (m *Member) OwnedPartitions() (all []ledger.Partition) {
 	for _, p := range m.owned {
 		all = append(all, p.Partition())
 	}
@@ -217,7 +217,7 @@ func (m *Member) runDueAction(t *task.Task, syncing bool) bool {
 		return false
 	}
 	m.actions = slices.Delete(m.actions, at, at+1)
-	m.client.Hooks().Sometimes("member-" + action.Kind)
+	m.client.Hooks().Probe("member-" + action.Kind)
 	until := now.Add(action.For)
 	if action.Kind == plan.Idle && syncing {
 		m.delaySync(t, until)
@@ -318,14 +318,14 @@ func (m *Member) findCoordinator(t *task.Task) string {
 		brokers := m.client.Brokers()
 		address := brokers[m.client.randomByTime(uint64(len(brokers)), streamBootstrap)]
 		reply, err := m.coordinatorConn(address).Send(m.versions.findCoordinatorRequest(m.plan.Group), m.versions.find, RequestTimeout).Wait(t)
-		m.client.Hooks().Operation()
+		m.client.Hooks().CountOperation()
 		if err == nil {
 			response := reply.Message.(*protocol.FindCoordinatorResponse)
 			found := protocol.Coordinator{ErrorCode: response.ErrorCode, Host: response.Host, Port: response.Port}
 			if len(response.Coordinators) == 1 {
 				found = response.Coordinators[0]
 			}
-			m.client.Hooks().Answered("find-coordinator", found.ErrorCode)
+			m.client.Hooks().CountResponse("find-coordinator", found.ErrorCode)
 			if found.ErrorCode == protocol.ErrNone && m.incarnation == process {
 				m.coordinator = JoinAddress(found.Host, found.Port)
 			}
@@ -356,7 +356,7 @@ func (m *Member) sendToCoordinator(t *task.Task, request protocol.Message, versi
 	}
 	at := m.client.coordinatorRef(GroupCoordinator, m.plan.Group, address)
 	reply, err := m.coordinatorConn(address).Send(request, version, timeout).Wait(t)
-	m.client.Hooks().Operation()
+	m.client.Hooks().CountOperation()
 	m.lastCoordinator = at
 	switch {
 	case m.incarnation != process:
@@ -375,7 +375,7 @@ func (m *Member) sendToCoordinator(t *task.Task, request protocol.Message, versi
 
 // handleError deals with an error that the coordinator answered to a request of that time, and says whether the request certainly had no effect.
 func (m *Member) handleError(request string, code protocol.Error, sentAt task.Instant) (certainly bool) {
-	m.client.Hooks().Answered(request, code)
+	m.client.Hooks().CountResponse(request, code)
 	if code == protocol.ErrUnknownMemberId {
 		m.checkUnknownMember(request, sentAt)
 	}

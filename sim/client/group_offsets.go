@@ -15,8 +15,8 @@ func (m *Member) registerKey(p ledger.Partition) string { return offsetRegisterK
 
 func offsetRegisterKey(group string, p ledger.Partition) string {
 	name := "offset/" + group + "/" + p.String()
-	if p.Life > 0 {
-		name += fmt.Sprintf("#%d", p.Life)
+	if p.Incarnation > 0 {
+		name += fmt.Sprintf("#%d", p.Incarnation)
 	}
 	return name
 }
@@ -87,7 +87,7 @@ func (m *Member) sendCommit(t *task.Task, c *offsetCommit) []linearizability.Out
 	}
 	request.Topics = []protocol.OffsetCommitRequestTopic{topic}
 	hooks := m.client.Hooks()
-	tick, name, calledAt := m.group.Now(), m.name(), m.client.Now()
+	tick, name, calledAt := m.group.Snapshot(), m.name(), m.client.Now()
 	holder, term := m.incarnationName(), m.coordinatorTerm()
 	reply := m.sendToCoordinator(t, request, m.versions.commit, RequestTimeout)
 	outcomes := make([]linearizability.Outcome, len(c.partitions))
@@ -98,10 +98,10 @@ func (m *Member) sendCommit(t *task.Task, c *offsetCommit) []linearizability.Out
 			switch {
 			case code == protocol.ErrNone:
 				outcomes[i] = linearizability.OK
-				if !hooks.Damaged() {
-					m.group.Committed(tick, name, c.generation, m.KeepsOffsets(), !m.versions.consumerProtocol)
+				if !hooks.Corrupted() {
+					m.group.CheckCommit(tick, name, c.generation, m.KeepsOffsets(), !m.versions.consumerProtocol)
 					if m.versions.consumerProtocol && term.isCurrent(m.client) {
-						m.group.Took(holder, int64(calledAt), int64(m.client.Now()), p)
+						m.group.RecordCommit(holder, int64(calledAt), int64(m.client.Now()), p)
 					}
 				}
 			case m.handleError("commit", code, calledAt):
@@ -118,7 +118,7 @@ func (m *Member) sendCommit(t *task.Task, c *offsetCommit) []linearizability.Out
 
 // topicID returns the id of the topic that the partition belongs to.
 func (m *Member) topicID(t *task.Task, p ledger.Partition) protocol.UUID {
-	_, id := m.client.Leader(t, ledger.Partition{Topic: p.Topic, Life: p.Life})
+	_, id := m.client.Leader(t, ledger.Partition{Topic: p.Topic, Incarnation: p.Incarnation})
 	return id
 }
 
@@ -200,8 +200,8 @@ func (m *Member) startConsuming(t *task.Task, own []ledger.Partition) bool {
 		m.owned = nil
 	}
 	for i, p := range own {
-		if !hooks.Damaged() {
-			m.group.Begins(m.name(), p, from[i].offset)
+		if !hooks.Corrupted() {
+			m.group.CheckStartOffset(m.name(), p, from[i].offset)
 		}
 		m.owned = append(m.owned, &ownedPartition{Consumer: m.newConsumer(p, max(from[i].offset, 0)), committed: from[i].offset})
 	}

@@ -45,10 +45,10 @@ func (m *Member) livePartitions(own []ledger.Partition) (there []ledger.Partitio
 	}
 	m.topicIncarnation = m.churn.liveIncarnation
 	for _, p := range own {
-		if p.Life == 0 {
-			p.Life = m.topicIncarnation
+		if p.Incarnation == 0 {
+			p.Incarnation = m.topicIncarnation
 		}
-		if p.Life == m.topicIncarnation && m.topicIncarnation != 0 {
+		if p.Incarnation == m.topicIncarnation && m.topicIncarnation != 0 {
 			there = append(there, p)
 		}
 	}
@@ -61,7 +61,7 @@ func (m *Member) incarnationOf(id protocol.UUID) (incarnation int, known bool) {
 		return 0, true
 	}
 	for incarnation := 1; incarnation <= m.churn.incarnation; incarnation++ {
-		if m.client.churnTopicIDs[ledger.Partition{Topic: m.plan.Topic, Life: incarnation}] == id {
+		if m.client.churnTopicIDs[ledger.Partition{Topic: m.plan.Topic, Incarnation: incarnation}] == id {
 			return incarnation, true
 		}
 	}

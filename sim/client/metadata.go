@@ -40,7 +40,7 @@ func (c *Client) ForgetLeader(p ledger.Partition, address string) {
 
 // LeaderEpoch returns the leader epoch of the partition as it is known, or -1.
 func (c *Client) LeaderEpoch(p ledger.Partition) int32 {
-	if known := c.topics[p.Topic]; known != nil && p.Life == 0 {
+	if known := c.topics[p.Topic]; known != nil && p.Incarnation == 0 {
 		if epoch, ok := known.epochs[p.Index]; ok {
 			return epoch
 		}
@@ -55,7 +55,7 @@ func (c *Client) refreshMetadata(t *task.Task, name string) {
 	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(name)}}
 	request.AllowAutoTopicCreation = true
 	reply, err := c.SharedConn(address, true).Send(request, 12, RequestTimeout).Wait(t)
-	c.Hooks().Operation()
+	c.Hooks().CountOperation()
 	if err != nil {
 		return
 	}

@@ -16,9 +16,9 @@ import (
 // ProducerPlan is what one producer does.
 type ProducerPlan struct {
 	plan.Producer
-	Partition ledger.Partition
-	Lasting   bool         // an acknowledgement is for good
-	StopAt    task.Instant // what was not sent by then is not sent at all
+	Partition   ledger.Partition
+	DurableAcks bool         // an acknowledgement is for good
+	StopAt      task.Instant // what was not sent by then is not sent at all
 }
 
 // maxInFlight is how many batches a producer keeps in flight, and as many as a broker remembers.
@@ -81,9 +81,9 @@ func (c *Client) startProducer(plan ProducerPlan, i uint64) *Producer {
 // register tells those who judge of a producer: order and duplicates are promised within it.
 func (p *Producer) register() {
 	hooks := p.client.Hooks()
-	class := ledger.Class{Partition: p.plan.Partition, Idempotent: p.plan.Idempotent && !hooks.Resets, Lasting: p.plan.Lasting, Once: p.plan.Acks == 0}
+	class := ledger.ProducerClass{Partition: p.plan.Partition, Idempotent: p.plan.Idempotent && !hooks.MayResetProducerState, DurableAcks: p.plan.DurableAcks, NoRetries: p.plan.Acks == 0}
 	p.ledgerID = hooks.Ledger.AddProducer(class)
-	class.Idempotent = class.Idempotent && !hooks.Forgetful
+	class.Idempotent = class.Idempotent && !hooks.ProducerIDsExpire
 	hooks.Witness.AddProducer(class)
 }
 
@@ -162,7 +162,7 @@ func (p *Producer) window() int {
 const maxOutOfOrderErrors = 20
 
 func (p *Producer) restartWithNewID(t *task.Task) {
-	p.client.Hooks().Sometimes("producer-began-anew")
+	p.client.Hooks().Probe("producer-began-anew")
 	p.needsNewID, p.hasAck, p.sequence = false, false, p.client.FirstSequence(p.plan.ID, p.incarnation, p.batchCount)
 	p.register()
 	p.initProducerID(t)
@@ -187,14 +187,14 @@ func (p *Producer) initProducerID(t *task.Task) {
 		request.TransactionalId = protocol.NullString{}
 		request.TransactionTimeoutMs, request.ProducerId, request.ProducerEpoch = 60000, -1, -1
 		reply, err := c.SharedConn(address, true).Send(request, 4, RequestTimeout).Wait(t)
-		c.Hooks().Operation()
+		c.Hooks().CountOperation()
 		if err == nil {
 			response := reply.Message.(*protocol.InitProducerIdResponse)
 			p.id, p.epoch = response.ProducerId, response.ProducerEpoch
 			code := response.ErrorCode
 			reply.Release()
 			if code == protocol.ErrNone {
-				c.Hooks().Ledger.GiveID(p.id)
+				c.Hooks().Ledger.RecordProducerID(p.id)
 				return
 			}
 		}
@@ -210,7 +210,7 @@ func (p *Producer) newBatch(send *plan.Send) *producerBatch {
 	if p.plan.Idempotent {
 		builder.SetProducer(p.id, p.epoch, p.sequence)
 	}
-	now := c.Hooks().Wall()
+	now := c.Hooks().WallClock()
 	for i := range send.Records {
 		at := now - int64(c.Random(4, streamTimestamp, p.plan.ID, p.incarnation, send.ID, i))
 		v := c.Hooks().Ledger.Issue(p.ledgerID, at)
@@ -273,7 +273,7 @@ func (p *Producer) send(b *producerBatch, address string, topicID protocol.UUID,
 // for as long as they have asked for; errors are for what does not go away by itself, as a full disk.
 func (p *Producer) checkStorageError(row *protocol.PartitionProduceResponse, after time.Duration) {
 	hooks := p.client.Hooks()
-	if row.ErrorCode == protocol.ErrKafkaStorageError && !hooks.Trouble && !hooks.Full && after < p.timeout {
+	if row.ErrorCode == protocol.ErrKafkaStorageError && !hooks.DiskMayFail && !hooks.DiskMayFill && after < p.timeout {
 		hooks.Violate("UnexpectedError", fmt.Sprintf("produce to %s: %v after %v of %v, on a sound disk: %s",
 			p.plan.Partition, row.ErrorCode, after, p.timeout, row.ErrorMessage.Value))
 	}
@@ -284,10 +284,10 @@ func (p *Producer) handleResult(b *producerBatch) {
 	hooks := p.client.Hooks()
 	o := b.lastResult
 	if o.err != nil {
-		hooks.Sometimes("produce-no-answer")
+		hooks.Probe("produce-no-answer")
 		return
 	}
-	hooks.Answered("produce", o.code)
+	hooks.CountResponse("produce", o.code)
 	switch o.code {
 	case protocol.ErrNone:
 		p.hasAck = true
@@ -333,18 +333,18 @@ func (p *Producer) deliver(t *task.Task, b *producerBatch) {
 			return
 		}
 		c.ForgetLeader(p.plan.Partition, b.lastResult.address)
-		if b.lastResult.code == protocol.ErrOutOfOrderSequenceNumber && c.Hooks().MayForget && attempt > maxOutOfOrderErrors {
+		if b.lastResult.code == protocol.ErrOutOfOrderSequenceNumber && c.Hooks().MayLoseProducerState && attempt > maxOutOfOrderErrors {
 			p.needsNewID = true
 			p.dropPending()
 			return
 		}
-		if c.Hooks().Once && p.plan.Idempotent && !p.abandoned {
+		if c.Hooks().NeverRetry && p.plan.Idempotent && !p.abandoned {
 			p.needsNewID = true // the next sequence would leave a gap
 			p.dropPending()
 			return
 		}
-		if p.abandoned || c.Hooks().Once || !p.plan.Idempotent && attempt > b.maxRetries {
-			c.Hooks().Sometimes("batch-given-up")
+		if p.abandoned || c.Hooks().NeverRetry || !p.plan.Idempotent && attempt > b.maxRetries {
+			c.Hooks().Probe("batch-given-up")
 			if !b.indeterminate {
 				c.Hooks().Witness.Failed(b.sent)
 			}
@@ -361,7 +361,7 @@ func (p *Producer) resend(t *task.Task, b *producerBatch, second bool) {
 	if b.done {
 		return
 	}
-	p.client.Hooks().Sometimes("batch-sent-again")
+	p.client.Hooks().Probe("batch-sent-again")
 	for _, v := range b.values {
 		p.client.Hooks().Ledger.Retry(v)
 	}

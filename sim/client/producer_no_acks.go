@@ -34,7 +34,7 @@ func (p *Producer) sendWithoutAcks(b *producerBatch, address string, topicID pro
 		panic(err)
 	}
 	c.Hooks().Ledger.Sent(p.plan.Partition, b.values, len(b.bytes))
-	c.Hooks().Operation()
+	c.Hooks().CountOperation()
 	p.noAcks.send(w.Pieces(nil))
 	p.complete(b)
 }
@@ -79,7 +79,7 @@ func (u *noAcksConn) MayBeRefused() {}
 func (u *noAcksConn) onLost() {
 	u.closed = true
 	u.producer.client.ForgetLeader(u.producer.plan.Partition, u.address)
-	u.producer.client.Hooks().Sometimes("produce-closed-unanswered")
+	u.producer.client.Hooks().Probe("produce-closed-unanswered")
 }
 
 // OnFrame is an answer where there is none.

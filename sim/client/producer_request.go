@@ -75,10 +75,10 @@ func (e *pendingProduce) add(other *protocol.ProduceRequest, onResponse func(row
 // flushProduce sends the request, and hands out the rows of its answer.
 func (c *Client) flushProduce(r produceRoute, e *pendingProduce) {
 	if len(e.batches) > 1 {
-		c.Hooks().Sometimes("produce-of-several")
+		c.Hooks().Probe("produce-of-several")
 	}
 	c.SharedConn(r.address, r.secondConn).Send(e.request, r.version, RequestTimeout).Then(func(reply *wire.Reply, err error) {
-		c.Hooks().Operation()
+		c.Hooks().CountOperation()
 		if err != nil {
 			for _, p := range e.batches {
 				p.onResponse(nil, err)

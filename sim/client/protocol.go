@@ -38,7 +38,7 @@ const (
 
 // IsNetworkError says whether a request had no answer because there was no way to the broker, or the broker was gone.
 func IsNetworkError(err error) bool {
-	for _, known := range []error{env.ErrClosed, env.ErrRefused, env.ErrNoAnswer, wire.ErrPeerSilent} {
+	for _, known := range []error{env.ErrClosed, env.ErrRefused, env.ErrNoResponse, wire.ErrPeerTimeout} {
 		if errors.Is(err, known) {
 			return true
 		}

@@ -23,7 +23,7 @@ func (c *Client) RandomOffset(part ledger.Partition, from, end int64, stream env
 	case 2, 3:
 		at = c.Hooks().Ledger.BatchAt(part, at) - 1 + random(3, 3)
 	case 4, 5:
-		if bases := c.Hooks().Segments(part); len(bases) > 0 {
+		if bases := c.Hooks().SegmentBaseOffsets(part); len(bases) > 0 {
 			at = bases[random(uint64(len(bases)), 4)] - 1 + random(3, 3)
 		}
 	}

@@ -12,9 +12,9 @@ import (
 // streamReassign is of the draws about partitions that an administrator moves, or has led by others.
 const streamReassign env.Stream = env.StreamSimulator + 330
 
-// Lead has an administrator let another replica lead the partition: the last of the replicas becomes the preferred leader, and is elected.
+// TransferLeadership has an administrator let another replica lead the partition: the last of the replicas becomes the preferred leader, and is elected.
 // What stays without an answer is not tried again.
-func (c *Client) Lead(p ledger.Partition, replicas []int32) {
+func (c *Client) TransferLeadership(p ledger.Partition, replicas []int32) {
 	last := len(replicas) - 1
 	order := append([]int32{replicas[last]}, replicas[:last]...)
 	c.Go("move a leader", func(t *task.Task) {
@@ -25,7 +25,7 @@ func (c *Client) Lead(p ledger.Partition, replicas []int32) {
 		elect.TimeoutMs = 1000
 		elect.TopicPartitions = []protocol.ElectLeadersTopicPartitions{{Topic: p.Topic, Partitions: []int32{p.Index}}}
 		if c.sendAdminRequest(t, elect, 1) {
-			c.Hooks().Sometimes("leader-moved-without-need")
+			c.Hooks().Probe("leader-moved-without-need")
 		}
 	})
 }
@@ -33,8 +33,8 @@ func (c *Client) Lead(p ledger.Partition, replicas []int32) {
 // maxReassignAttempts is how many brokers are asked for a move, one after the other.
 const maxReassignAttempts = 10
 
-// Move has an administrator move the partition to these brokers.
-func (c *Client) Move(p ledger.Partition, replicas []int32) {
+// Reassign has an administrator move the partition to these brokers.
+func (c *Client) Reassign(p ledger.Partition, replicas []int32) {
 	c.Go("move a partition", func(t *task.Task) {
 		for range maxReassignAttempts {
 			if c.sendAdminRequest(t, reassignmentRequest(p, replicas), 0) {
@@ -56,7 +56,7 @@ func reassignmentRequest(p ledger.Partition, replicas []int32) *protocol.AlterPa
 func (c *Client) sendAdminRequest(t *task.Task, request protocol.Message, version int16) bool {
 	address := c.Brokers()[c.randomByTime(uint64(len(c.Brokers())), streamReassign)]
 	reply, err := c.SharedConn(address, true).Send(request, version, RequestTimeout).Wait(t)
-	c.Hooks().Operation()
+	c.Hooks().CountOperation()
 	if err != nil {
 		return false
 	}

@@ -20,7 +20,7 @@ func (c *Client) retryOnAnyBroker(t *task.Task, request protocol.Message, versio
 // sendOnce asks one broker once. ok is false if there was no answer.
 func (c *Client) sendOnce(t *task.Task, address string, request protocol.Message, version int16, code func(protocol.Message) protocol.Error) (got protocol.Error, ok bool) {
 	reply, err := c.SharedConn(address, true).Send(request, version, RequestTimeout).Wait(t)
-	c.Hooks().Operation()
+	c.Hooks().CountOperation()
 	if err != nil {
 		return protocol.ErrUnknownServerError, false
 	}

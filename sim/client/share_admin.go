@@ -9,11 +9,11 @@ import (
 	"barnabas/linearizability"
 )
 
-// Foreman has the queue begin, and sees to it that it ends empty. Meanwhile it does what brokers do that were held up: it says once more what was
+// ShareAdmin has the queue begin, and sees to it that it ends empty. Meanwhile it does what brokers do that were held up: it says once more what was
 // said long ago.
-type Foreman struct {
+type ShareAdmin struct {
 	client   *Client
-	model    *Queue
+	model    *ShareGroupModel
 	stopAt   task.Instant
 	progress []shareProgress // by partition
 	done     bool
@@ -30,14 +30,14 @@ type shareProgress struct {
 // maxShareStall is longer than it takes until a record has had all its tries, with nobody who does it.
 const maxShareStall = 20 * time.Second
 
-// StartForeman starts it.
-func (c *Client) StartForeman(q *Queue, stopAt task.Instant) *Foreman {
-	f := &Foreman{client: c, model: q, stopAt: stopAt}
+// StartShareAdmin starts it.
+func (c *Client) StartShareAdmin(q *ShareGroupModel, stopAt task.Instant) *ShareAdmin {
+	f := &ShareAdmin{client: c, model: q, stopAt: stopAt}
 	c.Go("foreman", f.run)
 	return f
 }
 
-func (f *Foreman) run(t *task.Task) {
+func (f *ShareAdmin) run(t *task.Task) {
 	c, q := f.client, f.model
 	c.createShareTopic(t, q)
 	c.configureShareGroup(t, q)
@@ -45,7 +45,7 @@ func (f *Foreman) run(t *task.Task) {
 	grows := f.stopAt / 2
 	for q.ready = true; c.Now() < f.stopAt || q.activeWriters > 0; {
 		t.Sleep(c.Now().Add(time.Duration(1+c.randomByTime(2000, streamTxn)) * time.Millisecond))
-		if q.Grows && q.groupStarted && c.Now() > grows && len(q.partitions) == int(q.Partitions) {
+		if q.AddsPartition && q.groupStarted && c.Now() > grows && len(q.partitions) == int(q.Partitions) {
 			c.addSharePartition(t, q)
 		}
 		f.trackNewPartitions()
@@ -53,14 +53,14 @@ func (f *Foreman) run(t *task.Task) {
 	}
 	q.draining = true
 	f.awaitDrained(t)
-	if q.Resets {
+	if q.ResetsOffsets {
 		for q.pausing = true; q.pausedConsumers < q.activeConsumers; {
 			c.BackOff(t)
 		}
 		c.resetShareOffsets(t, q)
 		q.reset()
 		q.pausing = false
-		c.Hooks().Sometimes("queue-begun-again")
+		c.Hooks().Probe("queue-begun-again")
 		f.awaitDrained(t)
 	}
 	for q.finished = true; q.activeConsumers > 0; {
@@ -74,17 +74,17 @@ func (f *Foreman) run(t *task.Task) {
 }
 
 // trackNewPartitions makes room for what is known of each partition.
-func (f *Foreman) trackNewPartitions() {
+func (f *ShareAdmin) trackNewPartitions() {
 	for len(f.progress) < len(f.model.partitions) {
 		f.progress = append(f.progress, shareProgress{stateEpoch: -1, firstStartOffset: -1, startOffset: -1})
 	}
 }
 
 // Done says whether the queue is empty for good.
-func (f *Foreman) Done() bool { return f.done }
+func (f *ShareAdmin) Done() bool { return f.done }
 
 // Pending says where the queue stands.
-func (f *Foreman) Pending() string {
+func (f *ShareAdmin) Pending() string {
 	text := fmt.Sprintf("the queue has %d workers", f.model.activeConsumers)
 	for i, s := range f.progress {
 		text += fmt.Sprintf(", and stands at %d of %d in %s", s.startOffset, s.logEndOffset, f.model.partitions[i])
@@ -93,7 +93,7 @@ func (f *Foreman) Pending() string {
 }
 
 // sendStateRequests looks at the state of a partition, and at times says something once more.
-func (f *Foreman) sendStateRequests(t *task.Task, i int) {
+func (f *ShareAdmin) sendStateRequests(t *task.Task, i int) {
 	f.readSummary(t, i)
 	if f.progress[i].startOffset < 0 {
 		return // the group has not begun there
@@ -109,7 +109,7 @@ func (f *Foreman) sendStateRequests(t *task.Task, i int) {
 }
 
 // replayInitialize has a state begin in an epoch that has begun already, as a request does that was late. It changes nothing.
-func (f *Foreman) replayInitialize(t *task.Task, i int) {
+func (f *ShareAdmin) replayInitialize(t *task.Task, i int) {
 	if f.progress[i].stateEpoch < 0 {
 		return
 	}
@@ -123,7 +123,7 @@ func (f *Foreman) replayInitialize(t *task.Task, i int) {
 }
 
 // deleteState deletes the state, as the group's coordinator does. Nobody works on the partition any more.
-func (f *Foreman) deleteState(t *task.Task, i int) {
+func (f *ShareAdmin) deleteState(t *task.Task, i int) {
 	f.client.retryShareStateRequest(t, f.model.partitions[i], func(topic protocol.UUID) protocol.Message {
 		return &protocol.DeleteShareGroupStateRequest{GroupId: shareGroupID, Topics: []protocol.DeleteStateData{{
 			TopicId: topic, Partitions: []protocol.DeleteShareGroupStatePartitionData{{Partition: int32(i)}},
@@ -134,7 +134,7 @@ func (f *Foreman) deleteState(t *task.Task, i int) {
 }
 
 // replayWrite writes what the state had long ago, as a write does that was under way for long. It changes nothing.
-func (f *Foreman) replayWrite(t *task.Task, i int) {
+func (f *ShareAdmin) replayWrite(t *task.Task, i int) {
 	s := &f.progress[i]
 	f.client.sendShareStateRequest(t, f.model.partitions[i], func(topic protocol.UUID) protocol.Message {
 		return &protocol.WriteShareGroupStateRequest{GroupId: shareGroupID, Topics: []protocol.WriteStateData{{
@@ -149,7 +149,7 @@ func (f *Foreman) replayWrite(t *task.Task, i int) {
 }
 
 // readState asks for all that the state has, as tools may.
-func (f *Foreman) readState(t *task.Task, i int) {
+func (f *ShareAdmin) readState(t *task.Task, i int) {
 	f.client.sendShareStateRequest(t, f.model.partitions[i], func(topic protocol.UUID) protocol.Message {
 		return &protocol.ReadShareGroupStateRequest{GroupId: shareGroupID, Topics: []protocol.ReadStateData{{
 			TopicId: topic, Partitions: []protocol.ReadShareGroupStatePartitionData{{Partition: int32(i), LeaderEpoch: -1}},
@@ -164,7 +164,7 @@ func (f *Foreman) readState(t *task.Task, i int) {
 }
 
 // readSummary asks how far the group is.
-func (f *Foreman) readSummary(t *task.Task, i int) {
+func (f *ShareAdmin) readSummary(t *task.Task, i int) {
 	f.client.sendShareStateRequest(t, f.model.partitions[i], func(topic protocol.UUID) protocol.Message {
 		return &protocol.ReadShareGroupStateSummaryRequest{GroupId: shareGroupID, Topics: []protocol.ReadStateSummaryData{{
 			TopicId: topic, Partitions: []protocol.ReadShareGroupStateSummaryPartitionData{{Partition: int32(i), LeaderEpoch: -1}},
@@ -182,7 +182,7 @@ func (f *Foreman) readSummary(t *task.Task, i int) {
 }
 
 // awaitDrained waits until the group has done everything, and then reads the logs themselves: nothing may be left in them.
-func (f *Foreman) awaitDrained(t *task.Task) {
+func (f *ShareAdmin) awaitDrained(t *task.Task) {
 	c, q := f.client, f.model
 	f.trackNewPartitions()
 	for i := range f.progress {
@@ -194,7 +194,7 @@ func (f *Foreman) awaitDrained(t *task.Task) {
 		for isOver := false; !isOver; {
 			f.awaitPartitionDrained(t, i)
 			log = nil
-			c.newTxnReader(q.writes, l.Partition, 0, !q.Committed).readAll(t, &log)
+			c.newTxnReader(q.writes, l.Partition, 0, !q.ReadCommitted).readAll(t, &log)
 			isOver = len(log) == 0 || log[len(log)-1].Offset < f.progress[i].startOffset // else a write has arrived late
 		}
 		if offset, is := q.findUnprocessed(l, log); is {
@@ -204,7 +204,7 @@ func (f *Foreman) awaitDrained(t *task.Task) {
 }
 
 // awaitPartitionDrained waits for one partition.
-func (f *Foreman) awaitPartitionDrained(t *task.Task, i int) {
+func (f *ShareAdmin) awaitPartitionDrained(t *task.Task, i int) {
 	c, s := f.client, &f.progress[i]
 	for ; ; c.BackOff(t) {
 		if end, ok := f.logEndOffset(t, f.model.partitions[i]); ok {
@@ -224,12 +224,12 @@ func (f *Foreman) awaitPartitionDrained(t *task.Task, i int) {
 }
 
 // logEndOffset asks where the log ends.
-func (f *Foreman) logEndOffset(t *task.Task, l *sharePartition) (end int64, ok bool) {
+func (f *ShareAdmin) logEndOffset(t *task.Task, l *sharePartition) (end int64, ok bool) {
 	address, _ := f.client.Leader(t, l.Partition)
 	request := protocol.NewListOffsetsRequest()
 	row := protocol.NewListOffsetsPartition()
 	row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = l.Index, -1, LatestTimestamp
-	request.ReplicaId, request.Topics = -1, []protocol.ListOffsetsTopic{{Name: QueueTopic, Partitions: []protocol.ListOffsetsPartition{row}}}
+	request.ReplicaId, request.Topics = -1, []protocol.ListOffsetsTopic{{Name: ShareTopic, Partitions: []protocol.ListOffsetsPartition{row}}}
 	code, ok := f.client.sendOnce(t, address, request, 7, func(m protocol.Message) protocol.Error {
 		found := m.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 		end = found.Offset

@@ -9,10 +9,10 @@ import (
 )
 
 // createShareTopic makes the topic. Nothing of it is ever deleted.
-func (c *Client) createShareTopic(t *task.Task, q *Queue) {
+func (c *Client) createShareTopic(t *task.Task, q *ShareGroupModel) {
 	request := protocol.NewCreateTopicsRequest()
 	topic := protocol.NewCreatableTopic()
-	topic.Name, topic.NumPartitions, topic.ReplicationFactor = QueueTopic, q.Partitions, -1
+	topic.Name, topic.NumPartitions, topic.ReplicationFactor = ShareTopic, q.Partitions, -1
 	topic.Configs = []protocol.CreatableTopicConfig{{Name: "retention.ms", Value: protocol.String("-1")}, {Name: "retention.bytes", Value: protocol.String("-1")}}
 	request.TimeoutMs, request.Topics = 1000, []protocol.CreatableTopic{topic}
 	c.retryOnAnyBroker(t, request, 7, func(m protocol.Message) protocol.Error {
@@ -21,24 +21,24 @@ func (c *Client) createShareTopic(t *task.Task, q *Queue) {
 }
 
 // addSharePartition gives the topic another partition. The group has to do all of its records.
-func (c *Client) addSharePartition(t *task.Task, q *Queue) {
+func (c *Client) addSharePartition(t *task.Task, q *ShareGroupModel) {
 	request := protocol.NewCreatePartitionsRequest()
-	request.TimeoutMs, request.Topics = 1000, []protocol.CreatePartitionsTopic{{Name: QueueTopic, Count: int32(len(q.partitions)) + 1}}
+	request.TimeoutMs, request.Topics = 1000, []protocol.CreatePartitionsTopic{{Name: ShareTopic, Count: int32(len(q.partitions)) + 1}}
 	c.retryOnAnyBroker(t, request, 3, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.CreatePartitionsResponse).Results[0].ErrorCode
 	}, protocol.ErrInvalidPartitions) // an earlier try has done it
 	q.addPartition()
-	delete(c.topics, QueueTopic)
-	c.Hooks().Sometimes("queue-grown")
+	delete(c.topics, ShareTopic)
+	c.Hooks().Probe("queue-grown")
 }
 
 // configureShareGroup gives the group its settings, and waits until all brokers know them.
-func (c *Client) configureShareGroup(t *task.Task, q *Queue) {
+func (c *Client) configureShareGroup(t *task.Task, q *ShareGroupModel) {
 	configs := map[string]string{"share.auto.offset.reset": "earliest", "share.isolation.level": "read_uncommitted"}
-	if q.Latest {
+	if q.StartsAtLatest {
 		configs["share.auto.offset.reset"] = "latest"
 	}
-	if q.Committed {
+	if q.ReadCommitted {
 		configs["share.isolation.level"] = "read_committed"
 	}
 	request := protocol.NewIncrementalAlterConfigsRequest()
@@ -69,8 +69,8 @@ func (c *Client) configureShareGroup(t *task.Task, q *Queue) {
 }
 
 // resetShareOffsets has the group begin anew with the first record of each partition. Nobody is in it.
-func (c *Client) resetShareOffsets(t *task.Task, q *Queue) {
-	topic := protocol.AlterShareGroupOffsetsRequestTopic{TopicName: QueueTopic}
+func (c *Client) resetShareOffsets(t *task.Task, q *ShareGroupModel) {
+	topic := protocol.AlterShareGroupOffsetsRequestTopic{TopicName: ShareTopic}
 	for _, l := range q.partitions {
 		topic.Partitions = append(topic.Partitions, protocol.AlterShareGroupOffsetsRequestPartition{PartitionIndex: l.Index})
 	}
@@ -104,7 +104,7 @@ func (c *Client) retryOnShareGroupCoordinator(t *task.Task, request protocol.Mes
 		}
 		got, ok := c.sendOnce(t, address, request, version, code)
 		if ok {
-			c.Hooks().Answered("share-admin", got)
+			c.Hooks().CountResponse("share-admin", got)
 		}
 		if ok && (got == protocol.ErrNone || slices.Contains(accepted, got)) {
 			return
@@ -130,7 +130,7 @@ func (c *Client) sendShareStateRequest(t *task.Task, l *sharePartition, request 
 	}
 	got, ok := c.sendOnce(t, address, request(id), version, code)
 	if ok {
-		c.Hooks().Answered("share-state", got)
+		c.Hooks().CountResponse("share-state", got)
 	}
 	return ok && got == protocol.ErrNone
 }

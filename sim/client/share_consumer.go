@@ -13,10 +13,10 @@ import (
 // streamShareConsumer is of the draws of workers.
 const streamShareConsumer env.Stream = env.StreamSimulator + 295
 
-// Worker is a member of the share group. As in Java's client, one task reads and acknowledges, and another one sends heartbeats.
-type Worker struct {
+// ShareConsumer is a member of the share group. As in Java's client, one task reads and acknowledges, and another one sends heartbeats.
+type ShareConsumer struct {
 	client      *Client
-	model       *Queue
+	model       *ShareGroupModel
 	plan        plan.Worker
 	stopAt      task.Instant
 	step        plan.Ask // it is at
@@ -28,14 +28,14 @@ type Worker struct {
 	acquired         []*delivery
 	longPolling      bool    // for records that may never come …
 	polledPartitions []int32 // … of these partitions
-	txnProducer      *Transactor
+	txnProducer      *TxnProducer
 	txnInstance      *txnInstance // that may have a transaction open; nil: none
 	done             bool
 }
 
-// StartWorker starts one.
-func (c *Client) StartWorker(q *Queue, p plan.Worker, stopAt task.Instant) *Worker {
-	w := &Worker{client: c, model: q, plan: p, stopAt: stopAt}
+// StartShareConsumer starts one.
+func (c *Client) StartShareConsumer(q *ShareGroupModel, p plan.Worker, stopAt task.Instant) *ShareConsumer {
+	w := &ShareConsumer{client: c, model: q, plan: p, stopAt: stopAt}
 	q.activeWriters, q.activeConsumers = q.activeWriters+1, q.activeConsumers+1
 	w.membership.restart(w)
 	c.Go(w.name(), w.run)
@@ -44,25 +44,27 @@ func (c *Client) StartWorker(q *Queue, p plan.Worker, stopAt task.Instant) *Work
 }
 
 // Done says whether the worker has left for good.
-func (w *Worker) Done() bool { return w.done }
+func (w *ShareConsumer) Done() bool { return w.done }
 
 // Pending says what it is at.
-func (w *Worker) Pending() string {
+func (w *ShareConsumer) Pending() string {
 	return fmt.Sprintf("%s has not left the queue: it is in epoch %d of the group, and has partitions %v", w.name(), w.membership.epoch, w.membership.assigned)
 }
 
-func (w *Worker) name() string { return fmt.Sprintf("worker-%d-%d", w.client.options.ID, w.plan.ID) }
+func (w *ShareConsumer) name() string {
+	return fmt.Sprintf("worker-%d-%d", w.client.options.ID, w.plan.ID)
+}
 
-func (w *Worker) random(n uint64) uint64 {
+func (w *ShareConsumer) random(n uint64) uint64 {
 	w.randomCount++
 	return w.client.Random(n, streamShareConsumer, w.plan.ID, w.step.ID, w.randomCount)
 }
 
-func (w *Worker) now() task.Instant { return w.client.Now() }
+func (w *ShareConsumer) now() task.Instant { return w.client.Now() }
 
-func (w *Worker) sleep(t *task.Task, d time.Duration) { t.Sleep(w.now().Add(d)) }
+func (w *ShareConsumer) sleep(t *task.Task, d time.Duration) { t.Sleep(w.now().Add(d)) }
 
-func (w *Worker) run(t *task.Task) {
+func (w *ShareConsumer) run(t *task.Task) {
 	for !w.model.ready {
 		w.sleep(t, 50*time.Millisecond)
 	}
@@ -100,7 +102,7 @@ func (w *Worker) run(t *task.Task) {
 const maxLongPoll = maxShareStall + 5*time.Second
 
 // pauseUntilReset has the worker leave until the group has begun anew.
-func (w *Worker) pauseUntilReset(t *task.Task) {
+func (w *ShareConsumer) pauseUntilReset(t *task.Task) {
 	w.leaveGroup(t)
 	for w.model.pausedConsumers++; w.model.pausing; {
 		w.client.BackOff(t)
@@ -119,7 +121,7 @@ const (
 )
 
 // runStep is one thing that the worker does.
-func (w *Worker) runStep(t *task.Task) {
+func (w *ShareConsumer) runStep(t *task.Task) {
 	wait := func() time.Duration { return time.Duration(w.random(uint64(time.Second))) }
 	accept := func(*delivery) int8 { return ackAccept }
 	switch w.step.What {
@@ -135,12 +137,12 @@ func (w *Worker) runStep(t *task.Task) {
 		w.acknowledgeAll(t, func(*delivery) int8 { return int8(1 + w.random(4)) })
 	case "hang": // maybe for longer than the lock lasts
 		w.fetch(t, wait())
-		w.sleep(t, time.Duration(w.random(uint64(2*w.model.Lock))))
+		w.sleep(t, time.Duration(w.random(uint64(2*w.model.LockDuration))))
 		w.acknowledgeAll(t, accept)
 	case "stall": // the whole process, maybe until the group has given it up
 		w.fetch(t, wait())
 		w.membership.stalled = true
-		w.sleep(t, time.Duration(w.random(uint64(2*w.model.Session))))
+		w.sleep(t, time.Duration(w.random(uint64(2*w.model.SessionTimeout))))
 		w.membership.stalled = false
 		w.acknowledgeAll(t, accept)
 	case "die":
@@ -159,14 +161,14 @@ func (w *Worker) runStep(t *task.Task) {
 }
 
 // dropSessions ends all connections, and with them the sessions.
-func (w *Worker) dropSessions() {
+func (w *ShareConsumer) dropSessions() {
 	for _, s := range slices.Clone(w.sessions) {
 		w.dropSession(s)
 	}
 }
 
 // dropSession ends a session. What the worker had there may be anybody's.
-func (w *Worker) dropSession(s *shareSession) {
+func (w *ShareConsumer) dropSession(s *shareSession) {
 	s.closed = true
 	s.conn.Close()
 	w.markReturned(func(g *delivery) bool { return g.session == s })

@@ -23,7 +23,7 @@ type shareMembership struct {
 }
 
 // restart has the worker be another process, which is not in the group yet.
-func (p *shareMembership) restart(w *Worker) {
+func (p *shareMembership) restart(w *ShareConsumer) {
 	*p = shareMembership{incarnation: p.incarnation + 1, inactive: true, heartbeatInFlight: p.heartbeatInFlight}
 	p.id = fmt.Sprintf("%s-%d", w.name(), p.incarnation)
 }
@@ -32,7 +32,7 @@ func (p *shareMembership) restart(w *Worker) {
 const shareHeartbeatInterval = 400 * time.Millisecond
 
 // heartbeatLoop sends heartbeats for as long as the worker is there.
-func (w *Worker) heartbeatLoop(t *task.Task) {
+func (w *ShareConsumer) heartbeatLoop(t *task.Task) {
 	for !w.done {
 		if p := &w.membership; !p.inactive && !p.stalled {
 			p.heartbeatInFlight = true
@@ -45,7 +45,7 @@ func (w *Worker) heartbeatLoop(t *task.Task) {
 }
 
 // interruptLongPoll has the worker wait no longer for records if it is to leave, or to read somewhere else.
-func (w *Worker) interruptLongPoll() {
+func (w *ShareConsumer) interruptLongPoll() {
 	if w.longPolling && (w.model.pausing || w.model.finished || !slices.Equal(w.polledPartitions, w.membership.assigned)) {
 		w.longPolling = false
 		w.dropSessions()
@@ -53,7 +53,7 @@ func (w *Worker) interruptLongPoll() {
 }
 
 // heartbeat has the worker join the group, or stay in it, and takes over which partitions it has.
-func (w *Worker) heartbeat(t *task.Task) {
+func (w *ShareConsumer) heartbeat(t *task.Task) {
 	c, id := w.client, w.membership.id
 	if w.membership.coordinator == "" {
 		if at := c.findCoordinator(t, GroupCoordinator, shareGroupID); at == "" || w.membership.id != id {
@@ -65,12 +65,12 @@ func (w *Worker) heartbeat(t *task.Task) {
 	request := protocol.NewShareGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.MemberEpoch = shareGroupID, id, w.membership.epoch
 	if w.membership.epoch == 0 || w.membership.needsFullAssignment {
-		request.SubscribedTopicNames = []string{QueueTopic}
+		request.SubscribedTopicNames = []string{ShareTopic}
 	}
 	address, sentAt := w.membership.coordinator, w.now()
 	coordinator := c.coordinatorRef(GroupCoordinator, shareGroupID, address)
 	reply, err := c.SharedConn(address, true).Send(request, 1, RequestTimeout).Wait(t)
-	c.Hooks().Operation()
+	c.Hooks().CountOperation()
 	if err != nil {
 		if w.membership.id == id {
 			w.membership.coordinator, w.membership.needsFullAssignment = "", true
@@ -82,7 +82,7 @@ func (w *Worker) heartbeat(t *task.Task) {
 		return
 	}
 	response := reply.Message.(*protocol.ShareGroupHeartbeatResponse)
-	c.Hooks().Answered("share-heartbeat", response.ErrorCode)
+	c.Hooks().CountResponse("share-heartbeat", response.ErrorCode)
 	c.checkCoordinatorError("ShareGroupHeartbeat", coordinator, response.ErrorCode, sentAt)
 	switch response.ErrorCode {
 	case protocol.ErrNone:
@@ -100,14 +100,14 @@ func (w *Worker) heartbeat(t *task.Task) {
 	case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress:
 		w.membership.coordinator = ""
 	default: // Kafka's clients give up
-		if !c.Hooks().Commanded(address, sentAt) {
+		if !c.Hooks().FaultInjected(address, sentAt) {
 			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("heartbeat of %s in a share group: %v", id, response.ErrorCode))
 		}
 	}
 }
 
 // leaveGroup has the worker say goodbye, until that was heard.
-func (w *Worker) leaveGroup(t *task.Task) {
+func (w *ShareConsumer) leaveGroup(t *task.Task) {
 	w.dropSessions()
 	for w.membership.inactive = true; w.membership.heartbeatInFlight; {
 		w.sleep(t, 10*time.Millisecond)

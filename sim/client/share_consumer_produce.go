@@ -12,12 +12,12 @@ import (
 )
 
 // randomPartition draws a partition of the queue.
-func (w *Worker) randomPartition() ledger.Partition {
+func (w *ShareConsumer) randomPartition() ledger.Partition {
 	return w.model.partitions[w.random(uint64(len(w.model.partitions)))].Partition
 }
 
 // produce adds records to the queue. Whether they are there when no answer comes does not matter: the log says so in the end.
-func (w *Worker) produce(t *task.Task) {
+func (w *ShareConsumer) produce(t *task.Task) {
 	c, part, s := w.client, w.randomPartition(), w.model.writes
 	address, _ := c.Leader(t, part)
 	number := s.beginTransaction(0)
@@ -25,11 +25,11 @@ func (w *Worker) produce(t *task.Task) {
 	written.Commits, written.Ends = true, int64(w.now()) // nothing holds them back
 	b := record.NewBuilder(nil, 0, -1)
 	for i := range 1 + w.random(30) {
-		b.Append(c.Hooks().Wall(), nil, encodeTxnValue(linearizability.TransactionalValue{Transaction: number, Write: uint32(i)}))
+		b.Append(c.Hooks().WallClock(), nil, encodeTxnValue(linearizability.TransactionalValue{Transaction: number, Write: uint32(i)}))
 	}
 	request := protocol.NewProduceRequest()
 	request.Acks, request.TimeoutMs = -1, 1000
-	request.TopicData = []protocol.TopicProduceData{{Name: QueueTopic, PartitionData: []protocol.PartitionProduceData{{Index: part.Index, Records: protocol.Records{Bytes: b.Finish(0)}}}}}
+	request.TopicData = []protocol.TopicProduceData{{Name: ShareTopic, PartitionData: []protocol.PartitionProduceData{{Index: part.Index, Records: protocol.Records{Bytes: b.Finish(0)}}}}}
 	code, ok := c.sendOnce(t, address, request, 9, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0].ErrorCode
 	})
@@ -39,10 +39,10 @@ func (w *Worker) produce(t *task.Task) {
 }
 
 // produceInTransaction adds records in a transaction, and commits it, aborts it, or leaves it open until it takes too long or the worker begins the next one.
-func (w *Worker) produceInTransaction(t *task.Task) {
+func (w *ShareConsumer) produceInTransaction(t *task.Task) {
 	if w.txnProducer == nil {
 		p := plan.Transactor{ID: w.plan.ID, Newer: w.random(2) == 0, Timeout: time.Second + time.Duration(w.random(uint64(4*time.Second)))}
-		w.txnProducer = &Transactor{client: w.client, state: w.model.writes, plan: TransactorPlan{Transactor: p}, id: w.name()}
+		w.txnProducer = &TxnProducer{client: w.client, state: w.model.writes, plan: TxnProducerPlan{Transactor: p}, id: w.name()}
 	}
 	w.txnProducer.step, w.txnProducer.randomCount = w.step, 0
 	p := w.txnInstance
@@ -60,7 +60,7 @@ func (w *Worker) produceInTransaction(t *task.Task) {
 		w.txnInstance = nil
 	case how == 0:
 		w.txnInstance = nil
-		w.client.Hooks().Sometimes("queue-held-by-transaction")
+		w.client.Hooks().Probe("queue-held-by-transaction")
 	default:
 		p.endTransaction(t, all && how > 1)
 		w.txnInstance = p
@@ -68,7 +68,7 @@ func (w *Worker) produceInTransaction(t *task.Task) {
 }
 
 // abortOpenTransaction has a transaction that the worker has left open be aborted.
-func (w *Worker) abortOpenTransaction(t *task.Task) {
+func (w *ShareConsumer) abortOpenTransaction(t *task.Task) {
 	if w.txnProducer != nil {
 		w.txnProducer.startInstance(t)
 	}

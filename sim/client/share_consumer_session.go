@@ -25,7 +25,7 @@ type shareSession struct {
 
 // nextSession returns the session with the leader whose turn it is, and those of the worker's partitions that it leads. There is none while the worker
 // has no partitions.
-func (w *Worker) nextSession(t *task.Task) (s *shareSession, wants []int32) {
+func (w *ShareConsumer) nextSession(t *task.Task) (s *shareSession, wants []int32) {
 	assigned := w.membership.assigned
 	if len(assigned) == 0 {
 		return nil, nil
@@ -33,7 +33,7 @@ func (w *Worker) nextSession(t *task.Task) (s *shareSession, wants []int32) {
 	w.nextLeader++
 	leaders, topic := make([]string, len(assigned)), protocol.UUID{}
 	for i, index := range assigned {
-		leaders[i], topic = w.client.Leader(t, ledger.Partition{Topic: QueueTopic, Index: index})
+		leaders[i], topic = w.client.Leader(t, ledger.Partition{Topic: ShareTopic, Index: index})
 	}
 	address := leaders[w.nextLeader%len(leaders)]
 	for i, index := range assigned {
@@ -55,7 +55,7 @@ func (w *Worker) nextSession(t *task.Task) (s *shareSession, wants []int32) {
 }
 
 // fetch asks the next leader for records.
-func (w *Worker) fetch(t *task.Task, wait time.Duration) {
+func (w *ShareConsumer) fetch(t *task.Task, wait time.Duration) {
 	s, wants := w.nextSession(t)
 	if s == nil {
 		w.client.BackOff(t)
@@ -68,7 +68,7 @@ func (w *Worker) fetch(t *task.Task, wait time.Duration) {
 }
 
 // shareFetch has a leader give records out, of the partitions that the worker wants now, and tells it what became of others.
-func (w *Worker) shareFetch(t *task.Task, s *shareSession, wants []int32, batches []*ackBatch, wait time.Duration) {
+func (w *ShareConsumer) shareFetch(t *task.Task, s *shareSession, wants []int32, batches []*ackBatch, wait time.Duration) {
 	request := protocol.NewShareFetchRequest()
 	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(shareGroupID), protocol.String(w.membership.id), s.epoch
 	request.MaxWaitMs, request.MinBytes, request.MaxBytes = int32(wait.Milliseconds()), 1, 1+int32(w.random(1<<16))
@@ -118,7 +118,7 @@ func (w *Worker) shareFetch(t *task.Task, s *shareSession, wants []int32, batche
 				}
 				if row.ErrorCode != protocol.ErrNone {
 					code = row.ErrorCode
-					w.client.ForgetLeader(ledger.Partition{Topic: QueueTopic, Index: row.PartitionIndex}, s.address)
+					w.client.ForgetLeader(ledger.Partition{Topic: ShareTopic, Index: row.PartitionIndex}, s.address)
 					continue
 				}
 				term := epochs[row.PartitionIndex]
@@ -133,15 +133,15 @@ func (w *Worker) shareFetch(t *task.Task, s *shareSession, wants []int32, batche
 }
 
 // leaderEpoch returns the leader epoch in which the broker leads the partition, or -1 if that is not certain.
-func (w *Worker) leaderEpoch(s *shareSession, index int32) int32 {
-	if epoch, ok := w.model.Reign(ledger.Partition{Topic: QueueTopic, Index: index}, s.address); ok {
+func (w *ShareConsumer) leaderEpoch(s *shareSession, index int32) int32 {
+	if epoch, ok := w.model.LeaderEpoch(ledger.Partition{Topic: ShareTopic, Index: index}, s.address); ok {
 		return epoch
 	}
 	return -1
 }
 
 // markReturned has the worker have some records no longer.
-func (w *Worker) markReturned(is func(*delivery) bool) {
+func (w *ShareConsumer) markReturned(is func(*delivery) bool) {
 	w.acquired = slices.DeleteFunc(w.acquired, func(g *delivery) bool {
 		g.returned = g.returned || is(g)
 		return is(g)
@@ -149,7 +149,7 @@ func (w *Worker) markReturned(is func(*delivery) bool) {
 }
 
 // handleAcquired takes over the records that are locked for the worker.
-func (w *Worker) handleAcquired(s *shareSession, row *protocol.ShareFetchPartitionData, sentAt task.Instant, term int32) {
+func (w *ShareConsumer) handleAcquired(s *shareSession, row *protocol.ShareFetchPartitionData, sentAt task.Instant, term int32) {
 	hooks, l := w.client.Hooks(), w.model.partitions[row.PartitionIndex]
 	there := make(map[int64][]byte)
 	if err := ledger.ReadBatches(row.Records.Bytes, func(offset int64, value []byte) { there[offset] = value }); err != nil {
@@ -171,16 +171,16 @@ func (w *Worker) handleAcquired(s *shareSession, row *protocol.ShareFetchPartiti
 }
 
 // sendInSession sends a request of the session. What goes wrong ends it.
-func (w *Worker) sendInSession(t *task.Task, s *shareSession, request protocol.Message, version int16, timeout time.Duration, handle func(protocol.Message) protocol.Error) {
+func (w *ShareConsumer) sendInSession(t *task.Task, s *shareSession, request protocol.Message, version int16, timeout time.Duration, handle func(protocol.Message) protocol.Error) {
 	hooks := w.client.Hooks()
 	sentAt := w.now()
 	reply, err := s.conn.Send(request, version, timeout).Wait(t)
-	hooks.Operation()
+	hooks.CountOperation()
 	code := protocol.ErrUnknownServerError
 	if err == nil {
 		code = handle(reply.Message)
 		reply.Release()
-		hooks.Answered("share", code)
+		hooks.CountResponse("share", code)
 		if s.epoch == 0 {
 			s.origin, s.openedAt = s.conn.sessionOrigin(), w.now()
 		} else if !s.conn.mayBeDelayed(s.openedAt) {
@@ -188,7 +188,7 @@ func (w *Worker) sendInSession(t *task.Task, s *shareSession, request protocol.M
 		}
 	} else {
 		for _, index := range s.partitions {
-			w.client.ForgetLeader(ledger.Partition{Topic: QueueTopic, Index: index}, s.address)
+			w.client.ForgetLeader(ledger.Partition{Topic: ShareTopic, Index: index}, s.address)
 			if request.APIKey() == protocol.KeyShareFetch {
 				w.model.partitions[index].lostResponses++ // it may have brought records
 			}
@@ -209,7 +209,7 @@ func (w *Worker) sendInSession(t *task.Task, s *shareSession, request protocol.M
 }
 
 // acknowledgeAll tells the leaders what became of the records that the worker has.
-func (w *Worker) acknowledgeAll(t *task.Task, of func(*delivery) int8) {
+func (w *ShareConsumer) acknowledgeAll(t *task.Task, of func(*delivery) int8) {
 	for _, s := range slices.Clone(w.sessions) {
 		var batches []*ackBatch
 		renews := false
@@ -245,7 +245,7 @@ func (w *Worker) acknowledgeAll(t *task.Task, of func(*delivery) int8) {
 }
 
 // acknowledge says it in a request of its own.
-func (w *Worker) acknowledge(t *task.Task, s *shareSession, batches []*ackBatch, renews bool) {
+func (w *ShareConsumer) acknowledge(t *task.Task, s *shareSession, batches []*ackBatch, renews bool) {
 	request := protocol.NewShareAcknowledgeRequest()
 	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(shareGroupID), protocol.String(w.membership.id), s.epoch
 	version := int16(2)
@@ -280,8 +280,8 @@ func (w *Worker) acknowledge(t *task.Task, s *shareSession, batches []*ackBatch,
 }
 
 // handleAckResult takes over whether what the worker said of a partition's records counts. Nothing does of what was refused as a whole.
-func (w *Worker) handleAckResult(batches *ackBatch, code protocol.Error) {
-	w.client.Hooks().Answered("acknowledge", code)
+func (w *ShareConsumer) handleAckResult(batches *ackBatch, code protocol.Error) {
+	w.client.Hooks().CountResponse("acknowledge", code)
 	if batches.resets != w.model.resets {
 		return
 	}
@@ -300,7 +300,7 @@ func (w *Worker) handleAckResult(batches *ackBatch, code protocol.Error) {
 }
 
 // closeSessions ends the sessions as a client does that closes.
-func (w *Worker) closeSessions(t *task.Task) {
+func (w *ShareConsumer) closeSessions(t *task.Task) {
 	for _, s := range slices.Clone(w.sessions) {
 		w.markReturned(func(g *delivery) bool { return g.session == s })
 		if s.epoch == 0 {

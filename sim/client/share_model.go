@@ -13,29 +13,29 @@ import (
 // A queue is a topic whose records the members of a share group divide. Workers fill and empty it, and one foreman has it begin, adds partitions,
 // and sees to it that it ends empty. Everybody tells the Queue what brokers gave out and confirmed, and that knows what must not be.
 
-// QueueTopic is that topic.
-const QueueTopic = "jobs"
+// ShareTopic is that topic.
+const ShareTopic = "jobs"
 
 const shareGroupID = "crew"
 
-// QueuePlan is what a world's queue is like.
-type QueuePlan struct {
-	Lock       time.Duration // how long a record is locked for a worker
-	Session    time.Duration // how long the group waits for a sign of a worker
-	TriesMax   int16         // how often a record is given out
-	Partitions int32         // at first
-	Grows      bool          // it gets another one
-	Latest     bool          // the group begins with the newest records, and else with the oldest
-	Committed  bool          // … and gets none of open and aborted transactions
-	Resets     bool          // in the end, everything is done once more
-	Reign      func(p ledger.Partition, address string) (epoch int32, ok bool)
+// ShareGroupPlan is what a world's queue is like.
+type ShareGroupPlan struct {
+	LockDuration   time.Duration // how long a record is locked for a worker
+	SessionTimeout time.Duration // how long the group waits for a sign of a worker
+	MaxDeliveries  int16         // how often a record is given out
+	Partitions     int32         // at first
+	AddsPartition  bool          // it gets another one
+	StartsAtLatest bool          // the group begins with the newest records, and else with the oldest
+	ReadCommitted  bool          // … and gets none of open and aborted transactions
+	ResetsOffsets  bool          // in the end, everything is done once more
+	LeaderEpoch    func(p ledger.Partition, address string) (epoch int32, ok bool)
 }
 
-// Queue is what all workers of a world have in common.
-type Queue struct {
-	QueuePlan
+// ShareGroupModel is what all workers of a world have in common.
+type ShareGroupModel struct {
+	ShareGroupPlan
 	partitions      []*sharePartition // by partition
-	writes          *Transacting      // each write to the queue has its number there, also one that is no transaction
+	writes          *TxnState         // each write to the queue has its number there, also one that is no transaction
 	ready           bool              // the topic is there, and the group has its settings
 	groupStarted    bool              // the group has begun: a partition that comes later is read from its start
 	draining        bool              // no worker writes any more, and everybody empties the queue
@@ -57,9 +57,9 @@ type sharePartition struct {
 	stateKey string // the coordinator key of its share state
 }
 
-// NewQueue returns an empty one.
-func NewQueue(p QueuePlan) *Queue {
-	q := &Queue{QueuePlan: p, writes: NewTransacting(0)}
+// NewShareGroupModel returns an empty one.
+func NewShareGroupModel(p ShareGroupPlan) *ShareGroupModel {
+	q := &ShareGroupModel{ShareGroupPlan: p, writes: NewTxnState(0)}
 	for range p.Partitions {
 		q.addPartition()
 	}
@@ -67,9 +67,9 @@ func NewQueue(p QueuePlan) *Queue {
 }
 
 // addPartition adds a partition.
-func (q *Queue) addPartition() {
-	l := &sharePartition{Partition: ledger.Partition{Topic: QueueTopic, Index: int32(len(q.partitions))}, records: make(map[int64]*shareRecord)}
-	if q.Latest && !q.groupStarted {
+func (q *ShareGroupModel) addPartition() {
+	l := &sharePartition{Partition: ledger.Partition{Topic: ShareTopic, Index: int32(len(q.partitions))}, records: make(map[int64]*shareRecord)}
+	if q.StartsAtLatest && !q.groupStarted {
 		l.firstOffset = -1
 	}
 	q.partitions = append(q.partitions, l)
@@ -105,7 +105,7 @@ type lockConflict struct {
 }
 
 // checkDelivery judges that a broker gives a record out.
-func (q *Queue) checkDelivery(g *delivery, value []byte, violate func(invariant, detail string)) {
+func (q *ShareGroupModel) checkDelivery(g *delivery, value []byte, violate func(invariant, detail string)) {
 	l := g.partition
 	j := l.records[g.offset]
 	if j == nil {
@@ -118,14 +118,14 @@ func (q *Queue) checkDelivery(g *delivery, value []byte, violate func(invariant,
 	reportViolation := func(invariant, format string, values ...any) {
 		violate(invariant, fmt.Sprintf("offset %d of %s, given out for the time %d: ", g.offset, l, g.count)+fmt.Sprintf(format, values...))
 	}
-	if why := q.uncommittedReason(value); why != "" && q.Committed {
+	if why := q.uncommittedReason(value); why != "" && q.ReadCommitted {
 		reportViolation("GivenUncommitted", "%s", why)
 	}
 	if j.acknowledged && (g.requestedAt >= j.acknowledgedAt || g.leaderEpoch >= 0 && g.leaderEpoch == j.acknowledgedBy.leaderEpoch && g.count > j.acknowledgedBy.count) {
 		reportViolation("DoneAgain", "it was done at %v", time.Duration(j.acknowledgedAt))
 	}
-	if g.count > q.TriesMax {
-		reportViolation("TriedTooOften", "%d times are allowed", q.TriesMax)
+	if g.count > q.MaxDeliveries {
+		reportViolation("TriedTooOften", "%d times are allowed", q.MaxDeliveries)
 	}
 	for _, before := range j.deliveries {
 		if g.leaderEpoch < 0 || before.leaderEpoch != g.leaderEpoch {
@@ -134,7 +134,7 @@ func (q *Queue) checkDelivery(g *delivery, value []byte, violate func(invariant,
 		if g.count == before.count || g.requestedAt >= before.receivedAt && g.count < before.count {
 			reportViolation("CountFell", "the same leader said %d before", before.count)
 		}
-		if g.count > before.count && !before.returned && !before.session.closed && g.receivedAt < before.requestedAt.Add(q.Lock) {
+		if g.count > before.count && !before.returned && !before.session.closed && g.receivedAt < before.requestedAt.Add(q.LockDuration) {
 			before.session.conflicts = append(before.session.conflicts, lockConflict{g.receivedAt, fmt.Sprintf(
 				"offset %d of %s is given out for the time %d, and is locked for another worker, who got it at %v",
 				g.offset, l, g.count, time.Duration(before.receivedAt))})
@@ -144,7 +144,7 @@ func (q *Queue) checkDelivery(g *delivery, value []byte, violate func(invariant,
 }
 
 // uncommittedReason says why a group that reads committed records must not have this one yet, or nothing.
-func (q *Queue) uncommittedReason(value []byte) string {
+func (q *ShareGroupModel) uncommittedReason(value []byte) string {
 	v := decodeTxnValue(value)
 	if int(v.Transaction) >= len(q.writes.History.Transactions) {
 		return fmt.Sprintf("nobody has written %q", value)
@@ -160,7 +160,7 @@ func (q *Queue) uncommittedReason(value []byte) string {
 
 // findUnprocessed returns one of the records that a log has, and that nobody has done, of those behind the group's first start. One that was given out as often as it may
 // be is over, and an answer that nobody got may have had it.
-func (q *Queue) findUnprocessed(l *sharePartition, log []linearizability.CommittedRead) (offset int64, is bool) {
+func (q *ShareGroupModel) findUnprocessed(l *sharePartition, log []linearizability.CommittedRead) (offset int64, is bool) {
 	for _, r := range log {
 		j := l.records[r.Offset]
 		if l.firstOffset < 0 || r.Offset < l.firstOffset {
@@ -173,7 +173,7 @@ func (q *Queue) findUnprocessed(l *sharePartition, log []linearizability.Committ
 		for _, g := range j.deliveries {
 			attempts = max(attempts, int(g.count)+l.lostResponses)
 		}
-		if !j.acknowledged && !j.maybeAcknowledged && attempts < int(q.TriesMax) {
+		if !j.acknowledged && !j.maybeAcknowledged && attempts < int(q.MaxDeliveries) {
 			return r.Offset, true
 		}
 	}
@@ -181,7 +181,7 @@ func (q *Queue) findUnprocessed(l *sharePartition, log []linearizability.Committ
 }
 
 // reset has the group begin anew: everything is to be done once more.
-func (q *Queue) reset() {
+func (q *ShareGroupModel) reset() {
 	q.resets++
 	for _, l := range q.partitions {
 		l.records, l.firstOffset, l.lostResponses = make(map[int64]*shareRecord), 0, q.activeConsumers // who left may have asked for some

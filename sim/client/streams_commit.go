@@ -6,7 +6,7 @@ import (
 )
 
 // sourcePartitions returns the partitions of the application's source that the thread's tasks read.
-func (s *Thread) sourcePartitions() (all []ledger.Partition) {
+func (s *StreamsThread) sourcePartitions() (all []ledger.Partition) {
 	for _, at := range s.tasks {
 		if at.Topic == firstSubtopology {
 			all = append(all, ledger.Partition{Topic: s.plan.Topic, Index: at.Index})
@@ -17,7 +17,7 @@ func (s *Thread) sourcePartitions() (all []ledger.Partition) {
 
 // commitTasks commits how far the thread's tasks are, now and then. In some epochs it repeats the last commit of the one before, as a thread does that
 // was held up. By then the tasks may be another thread's.
-func (s *Thread) commitTasks(t *task.Task) {
+func (s *StreamsThread) commitTasks(t *task.Task) {
 	if s.generation <= 0 {
 		s.previousCommit = nil
 		return

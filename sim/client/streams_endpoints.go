@@ -38,8 +38,8 @@ func (e *endpointCache) update(response *protocol.StreamsGroupHeartbeatResponse)
 	}
 }
 
-// Misled says which partition of the source the other thread works on, and this one believes elsewhere, or nothing.
-func (s *Thread) Misled(other *Thread) string {
+// StaleEndpoint says which partition of the source the other thread works on, and this one believes elsewhere, or nothing.
+func (s *StreamsThread) StaleEndpoint(other *StreamsThread) string {
 	for _, at := range other.sourcePartitions() {
 		if !slices.Contains(s.endpoints.entries, endpoint{other.id, at.Index}) {
 			return fmt.Sprintf("thread %s of application %s does not know that %s works on %s", s.name(), s.plan.Group, other.id, ledger.Partition(at))

@@ -16,12 +16,12 @@ import (
 // streamStreamsThread is of the draws of threads.
 const streamStreamsThread env.Stream = env.StreamSimulator + 206
 
-// Thread is a thread of a Kafka Streams application (KIP-1071). It processes nothing, but takes tasks and gives them up as real ones do. The
+// StreamsThread is a thread of a Kafka Streams application (KIP-1071). It processes nothing, but takes tasks and gives them up as real ones do. The
 // application has two subtopologies: the first reads a topic and writes to another one, which the second reads. Two threads are one process,
 // with one folder for the states of their tasks.
 //
 // It is a member of a group that speaks another protocol, so it finds and asks its coordinator as other members do.
-type Thread struct {
+type StreamsThread struct {
 	*Member
 	tasks         []ledger.Partition // tasks that it works on, by the names of activeTask
 	targetTasks   []ledger.Partition // those that it is to have
@@ -38,9 +38,9 @@ const (
 	repartitionTopic, changelogTopic    = "between-repartition", "counts-changelog"
 )
 
-func (c *Client) startStreamsThread(p MemberPlan) *Thread {
-	s := &Thread{Member: c.newMember(p)}
-	s.group.Judges("TwoActive")
+func (c *Client) startStreamsThread(p MemberPlan) *StreamsThread {
+	s := &StreamsThread{Member: c.newMember(p)}
+	s.group.SetOwnerInvariant("TwoActive")
 	c.Go("thread", s.run)
 	return s
 }
@@ -63,14 +63,16 @@ func parseStandby(at ledger.Partition) (subtopology string, is bool) {
 }
 
 // stateDir names the folder that a process has for a task, or for its copy.
-func (s *Thread) stateDir(of ledger.Partition) ledger.Partition {
+func (s *StreamsThread) stateDir(of ledger.Partition) ledger.Partition {
 	subtopology, _ := parseStandby(of)
 	return ledger.Partition{Topic: fmt.Sprintf("folder of process %s for %s", s.processID(), subtopology), Index: of.Index}
 }
 
-func (s *Thread) processID() string { return fmt.Sprintf("%d.%d", s.client.options.ID, s.plan.ID/2) }
+func (s *StreamsThread) processID() string {
+	return fmt.Sprintf("%d.%d", s.client.options.ID, s.plan.ID/2)
+}
 
-func (s *Thread) run(t *task.Task) {
+func (s *StreamsThread) run(t *task.Task) {
 	for {
 		if s.runDueThreadAction(t) {
 			continue
@@ -91,7 +93,7 @@ func (s *Thread) run(t *task.Task) {
 }
 
 // reconcileTasks closes and opens tasks, as the coordinator wants. Some of that takes long.
-func (s *Thread) reconcileTasks() {
+func (s *StreamsThread) reconcileTasks() {
 	now := s.client.Now()
 	if slices.Equal(s.tasks, s.targetTasks) {
 		s.closingUntil = 0
@@ -109,7 +111,7 @@ func (s *Thread) reconcileTasks() {
 }
 
 // runDueThreadAction does the next deed that is due. It says whether the thread begins anew.
-func (s *Thread) runDueThreadAction(t *task.Task) bool {
+func (s *StreamsThread) runDueThreadAction(t *task.Task) bool {
 	now := s.client.Now()
 	if len(s.actions) == 0 || task.Instant(0).Add(s.actions[0].At) > now || now >= s.plan.StopAt {
 		return false
@@ -135,7 +137,7 @@ func (s *Thread) runDueThreadAction(t *task.Task) bool {
 }
 
 // streamsHeartbeat sends a heartbeat, and takes over what the coordinator says.
-func (s *Thread) streamsHeartbeat(t *task.Task) {
+func (s *StreamsThread) streamsHeartbeat(t *task.Task) {
 	request := protocol.NewStreamsGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.MemberEpoch = s.plan.Group, s.id, max(s.generation, 0)
 	held := slices.Clone(s.tasks)
@@ -184,7 +186,7 @@ func (s *Thread) streamsHeartbeat(t *task.Task) {
 			owns = append(owns, at)
 		}
 	}
-	s.group.Keeps(s.incarnationName(), int64(calledAt), int64(s.client.Now()), owns, term.isCurrent(s.client))
+	s.group.CheckOwnership(s.incarnationName(), int64(calledAt), int64(s.client.Now()), owns, term.isCurrent(s.client))
 	if response.ActiveTasks != nil {
 		s.targetTasks = nil
 		for _, row := range response.ActiveTasks {
@@ -208,7 +210,7 @@ func internSubtopology(name string) string {
 	return secondSubtopology
 }
 
-func (s *Thread) topology() *protocol.StreamsGroupHeartbeatTopology {
+func (s *StreamsThread) topology() *protocol.StreamsGroupHeartbeatTopology {
 	info := func(name string) []protocol.StreamsGroupHeartbeatTopicInfo {
 		return []protocol.StreamsGroupHeartbeatTopicInfo{{Name: s.plan.Group + "-" + name}}
 	}
@@ -222,10 +224,10 @@ func (s *Thread) topology() *protocol.StreamsGroupHeartbeatTopology {
 }
 
 // Tasks returns what the thread works on.
-func (s *Thread) Tasks() []ledger.Partition { return s.tasks }
+func (s *StreamsThread) Tasks() []ledger.Partition { return s.tasks }
 
 // AllTasks returns all tasks that the application has.
-func (s *Thread) AllTasks() (all []ledger.Partition) {
+func (s *StreamsThread) AllTasks() (all []ledger.Partition) {
 	for p := range s.plan.Partitions {
 		all = append(all, activeTask(firstSubtopology, p), activeTask(secondSubtopology, p))
 	}
@@ -233,10 +235,10 @@ func (s *Thread) AllTasks() (all []ledger.Partition) {
 }
 
 // Source returns the topic that the application reads.
-func (s *Thread) Source() string { return s.plan.Topic }
+func (s *StreamsThread) Source() string { return s.plan.Topic }
 
 // Pending says why the thread is not at rest, or nothing.
-func (s *Thread) Pending() string {
+func (s *StreamsThread) Pending() string {
 	switch {
 	case s.generation <= 0:
 		return fmt.Sprintf("thread %s of application %s is not in its group", s.name(), s.plan.Group)

@@ -15,9 +15,9 @@ import (
 // ChurnPlan is a topic that an administrator makes, has used, deletes, and makes again under its name.
 type ChurnPlan struct {
 	plan.Churn
-	Retention func([]plan.Setting) ledger.Retention // of a topic with these settings
-	Lasting   bool                                  // an acknowledgement is for good
-	StopAt    task.Instant                          // the topic that is there then stays
+	Retention   func([]plan.Setting) ledger.Retention // of a topic with these settings
+	DurableAcks bool                                  // an acknowledgement is for good
+	StopAt      task.Instant                          // the topic that is there then stays
 }
 
 // Churn is one running churn.
@@ -54,20 +54,20 @@ func (c *Churn) run(t *task.Task) {
 	for {
 		c.incarnation++
 		spec := c.topicSpec()
-		part := ledger.Partition{Topic: c.plan.Topic, Life: c.incarnation, Index: int32(c.client.Random(uint64(spec.Partitions), streamChurnPartition, uint64(c.incarnation)))}
+		part := ledger.Partition{Topic: c.plan.Topic, Incarnation: c.incarnation, Index: int32(c.client.Random(uint64(spec.Partitions), streamChurnPartition, uint64(c.incarnation)))}
 		id := c.createTopic(t)
 		c.checkConfigs(t, spec)
 		retention := c.plan.Retention(spec.Settings)
 		all := c.partitions(spec)
 		for _, p := range all {
-			model.Made(p, id)
-			model.Retains(p, retention)
+			model.SetTopicID(p, id)
+			model.SetRetention(p, retention)
 			if retention != ledger.Forever {
-				c.client.Hooks().Witness.Expires(p)
+				c.client.Hooks().Witness.MarkExpiring(p)
 			}
 			c.client.churnTopicIDs[p] = id
 		}
-		c.client.Hooks().Made()
+		c.client.Hooks().TopicCreated()
 		c.liveIncarnation = c.incarnation
 		if c.plan.Idle > 0 {
 			t.Sleep(c.client.Now().Add(c.plan.Idle))
@@ -85,7 +85,7 @@ func (c *Churn) run(t *task.Task) {
 			m.abandonTopic(c.plan.Topic)
 		}
 		for _, p := range all {
-			model.Gone(p)
+			model.MarkPartitionDeleted(p)
 		}
 		c.deleteTopic(t, id)
 	}
@@ -93,7 +93,7 @@ func (c *Churn) run(t *task.Task) {
 
 // startClients starts a producer and a consumer of the topic. Requests name it by its id: by its name they might reach another one.
 func (c *Churn) startClients(part ledger.Partition) {
-	producer := ProducerPlan{Producer: c.plan.Producer, Partition: part, Lasting: c.plan.Lasting, StopAt: c.plan.StopAt}
+	producer := ProducerPlan{Producer: c.plan.Producer, Partition: part, DurableAcks: c.plan.DurableAcks, StopAt: c.plan.StopAt}
 	producer.Version = 13
 	for len(producer.Sends) > 0 && task.Instant(0).Add(producer.Sends[0].At) < c.client.Now() {
 		producer.Sends = producer.Sends[1:] // they were for the topic before
@@ -124,7 +124,7 @@ func (c *Churn) send(t *task.Task, request protocol.Message, version int16) *wir
 	for {
 		c.sentAt = c.client.Now()
 		reply, err := c.client.SharedConn(c.client.Brokers()[0], true).Send(request, version, RequestTimeout).Wait(t)
-		c.client.Hooks().Operation()
+		c.client.Hooks().CountOperation()
 		if err == nil {
 			return reply
 		}
@@ -142,7 +142,7 @@ func (c *Churn) checkBrokerStopping() {
 
 // recordChange notes what came of making or deleting the topic.
 func (c *Churn) recordChange(kind linearizability.Kind, calledAt task.Instant, id protocol.UUID, outcome linearizability.Outcome) {
-	c.client.Hooks().Witness.Changed(kind, c.witnessID, calledAt, c.plan.Topic, id, outcome)
+	c.client.Hooks().Witness.TopicChanged(kind, c.witnessID, calledAt, c.plan.Topic, id, outcome)
 }
 
 // createTopic makes the topic and returns its id. Nobody else makes one of that name, so one that is there already is the
@@ -161,7 +161,7 @@ func (c *Churn) createTopic(t *task.Task) protocol.UUID {
 		reply := c.send(t, request, 7)
 		row := reply.Message.(*protocol.CreateTopicsResponse).Topics[0]
 		reply.Release()
-		c.client.Hooks().Answered("create-topic", row.ErrorCode)
+		c.client.Hooks().CountResponse("create-topic", row.ErrorCode)
 		switch row.ErrorCode {
 		case protocol.ErrNone:
 			c.recordChange(linearizability.Create, calledAt, row.TopicId, linearizability.OK)
@@ -208,7 +208,7 @@ func (c *Churn) deleteTopic(t *task.Task, id protocol.UUID) {
 		reply := c.send(t, request, 6)
 		code := reply.Message.(*protocol.DeleteTopicsResponse).Responses[0].ErrorCode
 		reply.Release()
-		c.client.Hooks().Answered("delete-topic", code)
+		c.client.Hooks().CountResponse("delete-topic", code)
 		switch code {
 		case protocol.ErrNone, protocol.ErrUnknownTopicId:
 			outcome := linearizability.OK
@@ -216,7 +216,7 @@ func (c *Churn) deleteTopic(t *task.Task, id protocol.UUID) {
 				outcome = c.conflictOutcome()
 			}
 			c.recordChange(linearizability.Delete, calledAt, id, outcome)
-			c.client.Hooks().Changed("C2")
+			c.client.Hooks().CountChange("C2")
 			c.checkDeleted(t, id)
 			return
 		case protocol.ErrKafkaStorageError, protocol.ErrRequestTimedOut:

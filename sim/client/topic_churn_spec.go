@@ -21,7 +21,7 @@ func (c *Churn) topicSpec() plan.Life {
 // partitions returns those that the topic has in its present life. Its own clients use one of them, and others may read all.
 func (c *Churn) partitions(spec plan.Life) (all []ledger.Partition) {
 	for i := range spec.Partitions {
-		all = append(all, ledger.Partition{Topic: c.plan.Topic, Life: c.incarnation, Index: i})
+		all = append(all, ledger.Partition{Topic: c.plan.Topic, Incarnation: c.incarnation, Index: i})
 	}
 	return all
 }
@@ -52,5 +52,5 @@ func (c *Churn) checkConfigs(t *task.Task, spec plan.Life) {
 				c.plan.Topic, got.Name, got.Value.Value, c.incarnation, spec.Settings[at].Value))
 		}
 	}
-	c.client.Hooks().Sometimes("topic-came-back-otherwise")
+	c.client.Hooks().Probe("topic-came-back-otherwise")
 }

@@ -2,9 +2,9 @@ package client
 
 import "slices"
 
-// Settings is what all clients together know of topics' settings that they change. Of one that several change at once, or whose change
+// TopicConfigs is what all clients together know of topics' settings that they change. Of one that several change at once, or whose change
 // had no answer, nothing is known until it is changed alone.
-type Settings struct{ configs []ConfigState }
+type TopicConfigs struct{ configs []ConfigState }
 
 // ConfigState is what is known of one config of one topic.
 type ConfigState struct {
@@ -15,7 +15,7 @@ type ConfigState struct {
 }
 
 // Get returns the state of a config, adding it if necessary. The pointer is valid until the next call.
-func (s *Settings) Get(topic, name string) *ConfigState {
+func (s *TopicConfigs) Get(topic, name string) *ConfigState {
 	at := slices.IndexFunc(s.configs, func(r ConfigState) bool { return r.Topic == topic && r.Name == name })
 	if at < 0 {
 		at = len(s.configs)
@@ -25,7 +25,7 @@ func (s *Settings) Get(topic, name string) *ConfigState {
 }
 
 // BeginChange notes that a change is asked for, and returns what notes its end.
-func (s *Settings) BeginChange(topic, name, value string) (end func(done bool)) {
+func (s *TopicConfigs) BeginChange(topic, name, value string) (end func(done bool)) {
 	r := s.Get(topic, name)
 	r.Changes++
 	r.inFlight++
@@ -39,4 +39,4 @@ func (s *Settings) BeginChange(topic, name, value string) (end func(done bool)) 
 }
 
 // Snapshot returns a copy of the state of every config.
-func (s *Settings) Snapshot() []ConfigState { return slices.Clone(s.configs) }
+func (s *TopicConfigs) Snapshot() []ConfigState { return slices.Clone(s.configs) }

@@ -24,7 +24,7 @@ func (p *txnInstance) checkConcurrentTransactions(request string, code protocol.
 	if p.concurrentSince == 0 {
 		p.concurrentSince = now
 	}
-	if limit := maxTxnCompletionTime + txnCompletionWrites*hooks.Writes(); now.Sub(p.concurrentSince) > limit && hooks.Calm(p.concurrentSince.Add(-limit)) {
+	if limit := maxTxnCompletionTime + txnCompletionWrites*hooks.MaxWriteLatency(); now.Sub(p.concurrentSince) > limit && hooks.FaultFreeSince(p.concurrentSince.Add(-limit)) {
 		p.client.reportUnjustifiedError("%s of %s, producer %d in epoch %d: %v for %v now, in which nothing has hindered any broker", request, p.id, p.producerID, p.epoch, code, now.Sub(p.concurrentSince))
 		p.concurrentSince = task.Never // once is enough
 	}

@@ -18,14 +18,14 @@ func (p *txnInstance) sendToCoordinator(
 		}
 		at, sentAt := c.coordinatorRef(kind, key, address), p.now()
 		reply, err := c.SharedConn(address, true).Send(request, version, RequestTimeout).Wait(t)
-		c.Hooks().Operation()
+		c.Hooks().CountOperation()
 		if err != nil {
 			indeterminate = true
 			continue
 		}
 		code = handle(reply.Message)
 		reply.Release()
-		c.Hooks().Answered("transaction", code)
+		c.Hooks().CountResponse("transaction", code)
 		// Where another process has asked, the coordinator may not have given this epoch. And a group's passes on what that of the transaction says.
 		api, _ := protocol.APIByKey(request.APIKey())
 		if !p.mayBeFenced() && api.Key != protocol.KeyTxnOffsetCommit {
@@ -37,7 +37,7 @@ func (p *txnInstance) sendToCoordinator(
 			indeterminate = true // it may have been written down
 		case protocol.ErrConcurrentTransactions, protocol.ErrUnstableOffsetCommit, protocol.ErrUnknownTopicOrPartition:
 		default:
-			if code == protocol.ErrNone || c.Hooks().Seated(kind, key, address, sentAt) {
+			if code == protocol.ErrNone || c.Hooks().CoordinatorSince(kind, key, address, sentAt) {
 				return code, indeterminate
 			} // else it tells what was: another broker coordinates that by now
 		}
@@ -57,7 +57,7 @@ func (p *txnInstance) findCoordinator(t *task.Task, kind int8, key string) (addr
 	}
 	at := c.RandomBroker()
 	reply, err := c.SharedConn(at, true).Send(request, version, RequestTimeout).Wait(t)
-	c.Hooks().Operation()
+	c.Hooks().CountOperation()
 	if err != nil {
 		return ""
 	}

@@ -12,18 +12,18 @@ import (
 	"barnabas/sim/plan"
 )
 
-// TransactorPlan is what a transactor does.
-type TransactorPlan struct {
+// TxnProducerPlan is what a transactor does.
+type TxnProducerPlan struct {
 	plan.Transactor
 	StopAt task.Instant
 }
 
-// Transactor has a transactional id, and goes through its transactions one after the other. Now and then its process forgets everything, sleeps for
+// TxnProducer has a transactional id, and goes through its transactions one after the other. Now and then its process forgets everything, sleeps for
 // longer than its transaction may take, or is replaced by another one and goes on nevertheless.
-type Transactor struct {
+type TxnProducer struct {
 	client          *Client
-	state           *Transacting
-	plan            TransactorPlan
+	state           *TxnState
+	plan            TxnProducerPlan
 	id              string
 	step            plan.Ask // it is at
 	randomCount     uint64   // in this deal
@@ -35,9 +35,9 @@ type Transactor struct {
 	done            bool
 }
 
-// StartTransactor starts one. The first of a world makes the topics.
-func (c *Client) StartTransactor(s *Transacting, p TransactorPlan, segmentBytes string) *Transactor {
-	a := &Transactor{client: c, state: s, plan: p, id: fmt.Sprintf("transactor-%d-%d", c.options.ID, p.ID)}
+// StartTxnProducer starts one. The first of a world makes the topics.
+func (c *Client) StartTxnProducer(s *TxnState, p TxnProducerPlan, segmentBytes string) *TxnProducer {
+	a := &TxnProducer{client: c, state: s, plan: p, id: fmt.Sprintf("transactor-%d-%d", c.options.ID, p.ID)}
 	if !p.Chain {
 		s.activeWriters++
 	}
@@ -51,10 +51,10 @@ func (c *Client) StartTransactor(s *Transacting, p TransactorPlan, segmentBytes 
 }
 
 // Done says whether all its transactions have ended, as far as it knows.
-func (a *Transactor) Done() bool { return a.done }
+func (a *TxnProducer) Done() bool { return a.done }
 
 // Pending describes what it is at.
-func (a *Transactor) Pending() string {
+func (a *TxnProducer) Pending() string {
 	text := fmt.Sprintf("%s is at its deal %d (%s)", a.id, a.step.ID, a.step.What)
 	if a.lastError != "" {
 		text += ", and was last told: " + a.lastError
@@ -63,16 +63,16 @@ func (a *Transactor) Pending() string {
 }
 
 // random draws a number below n for the present deal.
-func (a *Transactor) random(n uint64) uint64 {
+func (a *TxnProducer) random(n uint64) uint64 {
 	a.randomCount++
 	return a.client.Random(n, streamTxn, a.plan.ID, a.step.ID, a.randomCount)
 }
 
-func (a *Transactor) oneIn(n uint64) bool { return a.random(n) == 0 }
+func (a *TxnProducer) oneIn(n uint64) bool { return a.random(n) == 0 }
 
-func (a *Transactor) now() task.Instant { return a.client.Now() }
+func (a *TxnProducer) now() task.Instant { return a.client.Now() }
 
-func (a *Transactor) run(t *task.Task) {
+func (a *TxnProducer) run(t *task.Task) {
 	a.client.awaitTxnTopics(t, a.state)
 	p := a.startInstance(t)
 	for _, step := range a.plan.Deals {
@@ -98,7 +98,7 @@ func (a *Transactor) run(t *task.Task) {
 }
 
 // runTransaction goes through one transaction, and returns the process that goes on.
-func (a *Transactor) runTransaction(t *task.Task, p *txnInstance) *txnInstance {
+func (a *TxnProducer) runTransaction(t *task.Task, p *txnInstance) *txnInstance {
 	hooks := a.client.Hooks()
 	if p.fenced || p.indeterminate && !p.bumpEpoch(t) {
 		p = a.startInstance(t)
@@ -110,7 +110,7 @@ func (a *Transactor) runTransaction(t *task.Task, p *txnInstance) *txnInstance {
 	case "commit", "abort":
 		p.endTransaction(t, a.step.What == "commit")
 	case "forget": // a new process aborts what this one has open
-		hooks.Sometimes("transaction-forgotten")
+		hooks.Probe("transaction-forgotten")
 		return a.startInstance(t)
 	case "oversleep":
 		t.Sleep(a.now().Add(a.plan.Timeout/2 + time.Duration(a.random(uint64(a.plan.Timeout)))))
@@ -131,7 +131,7 @@ func (a *Transactor) runTransaction(t *task.Task, p *txnInstance) *txnInstance {
 }
 
 // abortIfOpen has a process that can't go on with its transaction end it: by an abort, or as one that another process replaces.
-func (a *Transactor) abortIfOpen(t *task.Task, p *txnInstance) *txnInstance {
+func (a *TxnProducer) abortIfOpen(t *task.Task, p *txnInstance) *txnInstance {
 	if p.inTxn && !p.fenced {
 		p.endTransaction(t, false)
 	}
@@ -140,7 +140,7 @@ func (a *Transactor) abortIfOpen(t *task.Task, p *txnInstance) *txnInstance {
 
 // txnInstance is a client's process with the transactional id, from its InitProducerId on.
 type txnInstance struct {
-	*Transactor
+	*TxnProducer
 	historyID       uint32 // in the history
 	producerID      int64
 	epoch           int16
@@ -158,8 +158,8 @@ type txnInstance struct {
 }
 
 // startInstance starts a process, which makes itself the only one with the id.
-func (a *Transactor) startInstance(t *task.Task) *txnInstance {
-	p := &txnInstance{Transactor: a, producerID: -1, epoch: -1}
+func (a *TxnProducer) startInstance(t *task.Task) *txnInstance {
+	p := &txnInstance{TxnProducer: a, producerID: -1, epoch: -1}
 	for !p.initProducerID(t) {
 		a.client.BackOff(t)
 	}
@@ -171,7 +171,7 @@ func (a *Transactor) startInstance(t *task.Task) *txnInstance {
 
 // bumpEpoch has the process take a new epoch, so that what it sent before can't count any more. It says whether that went well.
 func (p *txnInstance) bumpEpoch(t *task.Task) bool {
-	p.client.Hooks().Sometimes("transactor-renewed")
+	p.client.Hooks().Probe("transactor-renewed")
 	return p.initProducerID(t)
 }
 
@@ -185,8 +185,8 @@ func (p *txnInstance) initProducerID(t *task.Task) bool {
 		version = 3 + int16(p.random(3)) // older ones have no place for the producer id with which a process comes back
 	}
 	wasReplaced := p.mayBeFenced()
-	p.Transactor.initCount++
-	p.initNumber = p.Transactor.initCount
+	p.TxnProducer.initCount++
+	p.initNumber = p.TxnProducer.initCount
 	code, indeterminate := p.sendToCoordinator(t, TransactionCoordinator, p.id, request, version, func(m protocol.Message) protocol.Error {
 		response := m.(*protocol.InitProducerIdResponse)
 		if response.ErrorCode == protocol.ErrNone {
@@ -210,7 +210,7 @@ func (p *txnInstance) initProducerID(t *task.Task) bool {
 func (p *txnInstance) guaranteedTimeout() time.Duration {
 	timeout, o := p.plan.Timeout.Truncate(time.Millisecond), &p.client.options
 	stayed := func(address string) bool {
-		return o.Hooks.Seated(TransactionCoordinator, p.id, address, p.txnStartedAt)
+		return o.Hooks.CoordinatorSince(TransactionCoordinator, p.id, address, p.txnStartedAt)
 	}
 	if skew := o.Hooks.ClockSkew(); skew > 0 && !slices.ContainsFunc(o.Brokers, stayed) {
 		return timeout - skew
@@ -220,14 +220,14 @@ func (p *txnInstance) guaranteedTimeout() time.Duration {
 
 // mayBeFenced says whether another process has asked for the id since, or may have.
 func (p *txnInstance) mayBeFenced() bool {
-	return p.Transactor.initCount > p.initNumber || p.state.maybeFenced[p.id]
+	return p.TxnProducer.initCount > p.initNumber || p.state.maybeFenced[p.id]
 }
 
 // checkFatalError notes that the process was told that it can't go on. There has to be a reason for that: another process, or a transaction that took
 // too long.
 func (p *txnInstance) checkFatalError(request string, code protocol.Error) {
 	hooks := p.client.Hooks()
-	hooks.Answered("transaction", code)
+	hooks.CountResponse("transaction", code)
 	p.lastError = fmt.Sprintf("%s: %v", request, code)
 	if age := p.now().Sub(p.txnStartedAt); !p.mayBeFenced() && !p.timedOut && (!p.inTxn || age < p.guaranteedTimeout()) {
 		hooks.Violate("RefusedWithoutReason", fmt.Sprintf("%s of %s, producer %d in epoch %d: %v; nobody else has its id, and its transaction (%t) is %v old, of %v",

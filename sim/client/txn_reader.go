@@ -14,7 +14,7 @@ import (
 // txnReader reads a partition as consumers of committed records do: it leaves out what answers list as aborted.
 type txnReader struct {
 	client           *Client
-	state            *Transacting
+	state            *TxnState
 	partition        ledger.Partition
 	historyID        uint32 // in the history
 	position         int64
@@ -23,11 +23,11 @@ type txnReader struct {
 	highWatermark    int64
 }
 
-func (c *Client) newCommittedReader(s *Transacting, part ledger.Partition, from int64) *txnReader {
+func (c *Client) newCommittedReader(s *TxnState, part ledger.Partition, from int64) *txnReader {
 	return c.newTxnReader(s, part, from, false)
 }
 
-func (c *Client) newTxnReader(s *Transacting, part ledger.Partition, from int64, all bool) *txnReader {
+func (c *Client) newTxnReader(s *TxnState, part ledger.Partition, from int64, all bool) *txnReader {
 	number := uint32(len(s.History.Readers))
 	s.History.Readers = append(s.History.Readers, linearizability.CommittedReader{Partition: part.String(), From: from, Uncommitted: all})
 	return &txnReader{client: c, state: s, partition: part, historyID: number, position: from, readUncommitted: all, lastStableOffset: -1}
@@ -64,7 +64,7 @@ func (r *txnReader) poll(t *task.Task, bytesMax int32, wait time.Duration) (all 
 	request.Topics = []protocol.FetchTopic{topic}
 	was, sentAt := c.Leadership(r.partition, address), c.Now()
 	reply, err := c.SharedConn(address, false).Send(request, version, RequestTimeout).Wait(t)
-	c.Hooks().Operation()
+	c.Hooks().CountOperation()
 	if err != nil {
 		c.ForgetLeader(r.partition, address)
 		return nil, false
@@ -145,7 +145,7 @@ func (r *txnReader) recordReads(to *[]linearizability.CommittedRead, all []txnRe
 }
 
 // WatchTransactions has a consumer read a partition from its start while others write, until then: committed records, or all.
-func (c *Client) WatchTransactions(s *Transacting, part ledger.Partition, all bool, stopAt task.Instant) {
+func (c *Client) WatchTransactions(s *TxnState, part ledger.Partition, all bool, stopAt task.Instant) {
 	c.Go("read "+part.String(), func(t *task.Task) {
 		c.awaitTxnTopics(t, s)
 		r := c.newTxnReader(s, part, 0, all)
@@ -161,11 +161,11 @@ func (c *Client) WatchTransactions(s *Transacting, part ledger.Partition, all bo
 // finalReadTimeout is how long the last reader of a partition waits for records that were acknowledged, and that nobody sees.
 const finalReadTimeout = 10 * time.Second
 
-// ReadLeft reads all that is there, of all partitions, as consumers of committed records do and as others do, and calls done.
-func (c *Client) ReadLeft(s *Transacting, done func()) {
+// ReadFinalState reads all that is there, of all partitions, as consumers of committed records do and as others do, and calls done.
+func (c *Client) ReadFinalState(s *TxnState, done func()) {
 	c.Go("read what transactions have left", func(t *task.Task) {
 		c.awaitTxnTopics(t, s)
-		for _, part := range s.Parts() {
+		for _, part := range s.AllPartitions() {
 			c.newTxnReader(s, part, 0, false).readAll(t, &s.History.Left)
 			c.newTxnReader(s, part, 0, true).readAll(t, &s.History.Written)
 		}
@@ -181,7 +181,7 @@ func (r *txnReader) readAll(t *task.Task, to *[]linearizability.CommittedRead) {
 		all, ok := r.poll(t, 1<<20, 100*time.Millisecond)
 		r.recordReads(to, all)
 		// A leader that has started anew learns its high watermark only when enough replicas are in sync.
-		if now := c.Now(); len(all) > 0 || r.position < r.state.endOffsets[r.partition] && c.Hooks().TooFew(r.partition, now) {
+		if now := c.Now(); len(all) > 0 || r.position < r.state.endOffsets[r.partition] && c.Hooks().UnderMinISR(r.partition, now) {
 			moved = now
 		} else if ok && r.atEnd() && (r.position >= r.state.endOffsets[r.partition] || now.Sub(moved) >= finalReadTimeout) {
 			return

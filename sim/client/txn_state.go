@@ -21,8 +21,8 @@ const (
 	TotalsTopic   = "totals"
 )
 
-// Transacting is what all transactors of a world have in common.
-type Transacting struct {
+// TxnState is what all transactors of a world have in common.
+type TxnState struct {
 	History       linearizability.TransactionHistory
 	Partitions    int32           // of each topic
 	topic         string          // the only one, where they are not those of the world; see transact
@@ -32,13 +32,13 @@ type Transacting struct {
 	endOffsets    map[ledger.Partition]int64
 }
 
-// NewTransacting returns what transactors share before there are any.
-func NewTransacting(partitions int32) *Transacting {
-	return &Transacting{Partitions: partitions, maybeFenced: make(map[string]bool), endOffsets: make(map[ledger.Partition]int64)}
+// NewTxnState returns what transactors share before there are any.
+func NewTxnState(partitions int32) *TxnState {
+	return &TxnState{Partitions: partitions, maybeFenced: make(map[string]bool), endOffsets: make(map[ledger.Partition]int64)}
 }
 
-// Parts returns the partitions of both topics.
-func (s *Transacting) Parts() (all []ledger.Partition) {
+// AllPartitions returns the partitions of both topics.
+func (s *TxnState) AllPartitions() (all []ledger.Partition) {
 	topics := []string{PaymentsTopic, TotalsTopic}
 	if s.topic != "" {
 		topics = []string{s.topic}
@@ -52,14 +52,14 @@ func (s *Transacting) Parts() (all []ledger.Partition) {
 }
 
 // beginTransaction notes that the producer begins a transaction, and returns its number.
-func (s *Transacting) beginTransaction(producer uint32) uint32 {
+func (s *TxnState) beginTransaction(producer uint32) uint32 {
 	h := &s.History
 	h.Transactions = append(h.Transactions, linearizability.Transaction{Producer: producer, Ends: linearizability.Never, Outcome: linearizability.Unknown})
 	return uint32(len(h.Transactions) - 1)
 }
 
 // observeOffset notes where a record is.
-func (s *Transacting) observeOffset(p ledger.Partition, offset int64) {
+func (s *TxnState) observeOffset(p ledger.Partition, offset int64) {
 	s.endOffsets[p] = max(s.endOffsets[p], offset+1)
 }
 
@@ -84,7 +84,7 @@ func decodeTxnValue(p []byte) linearizability.TransactionalValue {
 }
 
 // createTxnTopics makes both topics, where nobody has yet. Nothing of them is ever deleted.
-func (c *Client) createTxnTopics(t *task.Task, s *Transacting, segmentBytes string) {
+func (c *Client) createTxnTopics(t *task.Task, s *TxnState, segmentBytes string) {
 	request := protocol.NewCreateTopicsRequest()
 	request.TimeoutMs = 1000
 	for _, name := range []string{PaymentsTopic, TotalsTopic} {
@@ -100,7 +100,7 @@ func (c *Client) createTxnTopics(t *task.Task, s *Transacting, segmentBytes stri
 	for !s.topicsCreated {
 		address := c.RandomBroker()
 		reply, err := c.SharedConn(address, true).Send(request, 7, RequestTimeout).Wait(t)
-		c.Hooks().Operation()
+		c.Hooks().CountOperation()
 		if err == nil {
 			s.topicsCreated = true
 			for _, row := range reply.Message.(*protocol.CreateTopicsResponse).Topics {
@@ -115,7 +115,7 @@ func (c *Client) createTxnTopics(t *task.Task, s *Transacting, segmentBytes stri
 }
 
 // awaitTxnTopics waits until somebody has made them.
-func (c *Client) awaitTxnTopics(t *task.Task, s *Transacting) {
+func (c *Client) awaitTxnTopics(t *task.Task, s *TxnState) {
 	for !s.topicsCreated {
 		t.Sleep(c.Now().Add(50 * time.Millisecond))
 	}

@@ -28,7 +28,7 @@ func (p *txnInstance) continueWriting(t *task.Task) bool {
 // writeBatches writes so many batches, each to a drawn partition.
 func (p *txnInstance) writeBatches(t *task.Task, batches uint64) bool {
 	for range batches {
-		part := p.state.Parts()[p.random(uint64(p.state.Partitions))] // of the first topic
+		part := p.state.AllPartitions()[p.random(uint64(p.state.Partitions))] // of the first topic
 		writes := make([]linearizability.TransactionalWrite, 1+p.random(3))
 		if !p.produce(t, part, writes) {
 			return false
@@ -51,7 +51,7 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 	first := len(*all)
 	for i := range writes {
 		writes[i].Partition, writes[i].Offset = part.String(), -1
-		b.Append(c.Hooks().Wall(), nil, encodeTxnValue(linearizability.TransactionalValue{Transaction: p.txnID, Write: uint32(first + i)}))
+		b.Append(c.Hooks().WallClock(), nil, encodeTxnValue(linearizability.TransactionalValue{Transaction: p.txnID, Write: uint32(first + i)}))
 	}
 	*all = append(*all, writes...)
 	request := protocol.NewProduceRequest()
@@ -71,7 +71,7 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 		request.TopicData = []protocol.TopicProduceData{data}
 		was, sentAt := c.Leadership(part, address), p.now()
 		reply, err := c.SharedConn(address, p.oneIn(2)).Send(request, version, RequestTimeout).Wait(t)
-		c.Hooks().Operation()
+		c.Hooks().CountOperation()
 		if err != nil {
 			indeterminate, p.indeterminate = true, true
 			c.ForgetLeader(part, address)
@@ -98,7 +98,7 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 			c.ForgetLeader(part, address)
 		default:
 			// Whoever does not know all metadata may ask a former coordinator, which knows older transactions.
-			if p.lastError = "Produce: " + code.Error(); !c.options.Movable || was.metadataAt >= sentAt {
+			if p.lastError = "Produce: " + code.Error(); !c.options.CanReassign || was.metadataAt >= sentAt {
 				p.checkFatalError("Produce", code)
 			}
 			p.indeterminate = p.indeterminate || indeterminate
@@ -156,11 +156,11 @@ func (p *txnInstance) endTransaction(t *task.Task, commits bool) {
 		present.Outcome = linearizability.OK
 		switch {
 		case commits && p.plan.Chain:
-			hooks.Sometimes("chain-committed")
+			hooks.Probe("chain-committed")
 		case commits:
-			hooks.Sometimes("transaction-committed")
+			hooks.Probe("transaction-committed")
 		default:
-			hooks.Sometimes("transaction-aborted")
+			hooks.Probe("transaction-aborted")
 		}
 	default:
 		if !indeterminate {

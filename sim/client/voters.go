@@ -30,7 +30,7 @@ func (c *Client) ChangeVoters(change protocol.Message, raise bool, timeout time.
 		}
 		version := int16(0)
 		reply, err := l.Send(change, version, timeout).Wait(t)
-		c.Hooks().Operation()
+		c.Hooks().CountOperation()
 		if err != nil {
 			done(protocol.ErrNone, false)
 			return

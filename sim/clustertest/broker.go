@@ -57,7 +57,7 @@ func (b *Broker) buildConfig() (*config.Settings, error) {
 	for _, other := range b.cluster.brokers {
 		voters = append(voters, other.id)
 	}
-	place := append(simworld.Place(b.id, voters, true),
+	place := append(simworld.ClusterConfigs(b.id, voters, true),
 		config.Pair{Name: "node.id", Value: fmt.Sprint(b.id)},
 		config.Pair{Name: "advertised.listeners", Value: "PLAINTEXT://" + b.Address()},
 	)
@@ -100,7 +100,7 @@ func (b *Broker) start() {
 	b.paused, b.ready, b.stopping, b.diskFailed = false, false, nil, false
 	id := int32(b.id)
 	process := core.Open(e, core.Options{
-		Settings: b.config, Listeners: b.config.Listeners(), Folder: "data",
+		Settings: b.config, Listeners: b.config.Listeners(), Dir: "data",
 		Faults: faultChain{c.nemesisFaults.Of(id), c.faults.Of(id), b.faults.Of(id)},
 	})
 	b.process = process
@@ -133,12 +133,12 @@ func (b *Broker) crash(power bool) {
 func (b *Broker) stop() *shutdown {
 	if b.stopping == nil {
 		b.resume()
-		s, process, incarnation := &shutdown{done: make(chan struct{})}, b.process, b.host.Node.Life()
+		s, process, incarnation := &shutdown{done: make(chan struct{})}, b.process, b.host.Node.Incarnation()
 		b.stopping = s
 		b.host.Node.Deliver(b.now(), kernel.KindControl, false, 0, kernel.Call(func() {
 			process.Stop().Then(func(_ task.Done, err error) {
 				b.host.Kernel.At(b.now(), func() {
-					if b.host.Node.Life() == incarnation {
+					if b.host.Node.Incarnation() == incarnation {
 						s.err = err
 						b.crash(false)
 					}
@@ -184,13 +184,13 @@ func (t brokerLogger) Say(line string) {
 
 // Fail ends the broker's process, as its host does.
 func (t brokerLogger) Fail(reason error) {
-	b, life := t.b, t.b.host.Node.Life()
+	b, life := t.b, t.b.host.Node.Incarnation()
 	if !b.diskFailed {
 		b.cluster.t.Errorf("clustertest: broker %d gives up, which is a bug of Barnabas: %v", b.id, reason)
 	}
 	b.logf("gives up: %v", reason)
 	b.host.Kernel.At(b.now(), func() {
-		if b.host.Node.Life() == life {
+		if b.host.Node.Incarnation() == life {
 			b.crash(false)
 		}
 	})

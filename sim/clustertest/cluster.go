@@ -26,8 +26,8 @@ type Cluster struct {
 	clientNetwork env.Network // as the test's code sees it
 	dials         atomic.Uint64
 	brokers       []*Broker
-	configs       []config.Pair // settings of all brokers
-	recorder      *story.Teller // nil: nobody asks for it
+	configs       []config.Pair   // settings of all brokers
+	recorder      *story.Recorder // nil: nobody asks for it
 
 	clientsPartitioned bool      // the test's code is, from all brokers
 	partitionCounted   bool      // something was held back since
@@ -49,7 +49,7 @@ func newCluster(t testing.TB, l *watchdog, seed uint64, brokers int, settings []
 	c.clientNetwork = own.Start().Network
 	c.driver = newDriver(own.Node)
 	l.attach(c.driver)
-	w.Network.HeldBack = c.onMessageBlocked
+	w.Network.OnBlocked = c.onMessageBlocked
 	if isSingleSeedRun() {
 		c.startRecorder()
 	}

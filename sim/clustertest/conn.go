@@ -237,7 +237,7 @@ func systemError(call string, err error) error {
 	switch {
 	case errors.Is(err, env.ErrRefused):
 		return os.NewSyscallError(call, syscall.ECONNREFUSED)
-	case errors.Is(err, env.ErrNoAnswer):
+	case errors.Is(err, env.ErrNoResponse):
 		return os.NewSyscallError(call, syscall.ETIMEDOUT)
 	case errors.Is(err, env.ErrClosed):
 		return os.NewSyscallError(call, syscall.ECONNRESET)

@@ -76,7 +76,7 @@ func (all faultChain) Any() bool {
 }
 
 // Draw says what happens to a request.
-func (all faultChain) Draw(r *wire.Request, things func(func(api.Thing))) *api.Fault {
+func (all faultChain) Draw(r *wire.Request, things func(func(api.NamedResource))) *api.Fault {
 	for _, f := range all {
 		if drawn := f.Draw(r, things); drawn != nil {
 			return drawn

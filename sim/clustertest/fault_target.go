@@ -94,5 +94,5 @@ func (b *Broker) heal() {
 // slowDisk has a sync take so long, and everything else longer by as much.
 func (b *Broker) slowDisk(sync time.Duration) {
 	d := b.host.Disk
-	d.Limp(task.Never, int64(sync/d.Profile().Sync))
+	d.SlowDown(task.Never, int64(sync/d.Profile().Sync))
 }

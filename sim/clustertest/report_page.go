@@ -25,9 +25,9 @@ func isSingleSeedRun() bool {
 // startRecorder has what happens written down.
 func (c *Cluster) startRecorder() {
 	c.recorder = story.New(c.world.Kernel)
-	c.recorder.Name(c.driver.clientNode, "the test")
+	c.recorder.NameNode(c.driver.clientNode, "the test")
 	for _, b := range c.brokers {
-		c.recorder.Broker(int32(b.id), b.host, func() *replica.Manager {
+		c.recorder.AddBroker(int32(b.id), b.host, func() *replica.Manager {
 			if b.process == nil {
 				return nil
 			}
@@ -42,7 +42,7 @@ func (c *Cluster) recordEvent(who, what string) {
 	if strings.Contains(what, "meet") || strings.Contains(what, "cut off") {
 		mark = page.Fault
 	}
-	c.recorder.Note(who, mark, what)
+	c.recorder.Record(who, mark, what)
 }
 
 // writeFailurePage writes a page about the test, if that has failed and what happened was written down.
@@ -52,7 +52,7 @@ func (c *Cluster) writeFailurePage() {
 	}
 	var p *page.Page
 	c.driver.do(func() {
-		c.recorder.Broke(c.t.Name(), "It failed, and its log says why.")
+		c.recorder.RecordViolation(c.t.Name(), "It failed, and its log says why.")
 		p = c.recorder.Page(nil)
 	})
 	if p == nil {

@@ -96,8 +96,8 @@ func (n *Node) Start() *task.Loop {
 	return n.loop
 }
 
-// Life returns the number of the node's present process; what belongs to an older one is dead.
-func (n *Node) Life() int { return n.incarnation }
+// Incarnation returns the number of the node's present process; what belongs to an older one is dead.
+func (n *Node) Incarnation() int { return n.incarnation }
 
 // Loop returns the loop of the present process, or nil.
 func (n *Node) Loop() *task.Loop { return n.loop }

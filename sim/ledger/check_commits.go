@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Commits follows the commits that one process writes to its journal, until they are synced. Operations of the disk are known by their numbers.
-type Commits struct {
+// CommitTracker follows the commits that one process writes to its journal, until they are synced. Operations of the disk are known by their numbers.
+type CommitTracker struct {
 	unsynced    []unsyncedCommit
 	maxSequence uint64 // the greatest sequence so far
 }
@@ -22,7 +22,7 @@ type unsyncedCommit struct {
 }
 
 // BeginWrite is told of a write to any file. It says what is wrong if that is a commit which calls an unsynced one durable.
-func (c *Commits) BeginWrite(number uint64, path string, p []byte) (early string) {
+func (c *CommitTracker) BeginWrite(number uint64, path string, p []byte) (early string) {
 	be := binary.BigEndian
 	if len(p) < commitHeaderBytes || be.Uint32(p) != commitMagic || !strings.HasSuffix(path, ".segment") {
 		return ""
@@ -39,7 +39,7 @@ func (c *Commits) BeginWrite(number uint64, path string, p []byte) (early string
 }
 
 // EndWrite is told that a write is done, and whether it went to the device.
-func (c *Commits) EndWrite(number uint64, synced bool) {
+func (c *CommitTracker) EndWrite(number uint64, synced bool) {
 	switch at := slices.IndexFunc(c.unsynced, func(u unsyncedCommit) bool { return u.pendingWrite == number }); {
 	case at < 0:
 	case synced:
@@ -50,7 +50,7 @@ func (c *Commits) EndWrite(number uint64, synced bool) {
 }
 
 // BeginSync is told of a sync. It covers the writes to its file that are done by now.
-func (c *Commits) BeginSync(number uint64, path string) {
+func (c *CommitTracker) BeginSync(number uint64, path string) {
 	for i := range c.unsynced {
 		if u := &c.unsynced[i]; u.pendingWrite == 0 && u.path == path {
 			u.coveringSyncs = append(u.coveringSyncs, number)
@@ -59,6 +59,6 @@ func (c *Commits) BeginSync(number uint64, path string) {
 }
 
 // EndSync is told that a sync has succeeded.
-func (c *Commits) EndSync(number uint64) {
+func (c *CommitTracker) EndSync(number uint64) {
 	c.unsynced = slices.DeleteFunc(c.unsynced, func(u unsyncedCommit) bool { return slices.Contains(u.coveringSyncs, number) })
 }

@@ -15,41 +15,41 @@ type KeyedRecord struct {
 	Deletes bool
 }
 
-// Keyed knows what one writer has written to a compacted partition, and what must be left of it.
-type Keyed struct {
+// CompactionChecker knows what one writer has written to a compacted partition, and what must be left of it.
+type CompactionChecker struct {
 	written    map[int64]KeyedRecord
 	writtenAt  map[int64]int64 // when, by the wall clock
 	lastOffset map[string]int64
 }
 
-// NewKeyed returns the memory of an empty partition.
-func NewKeyed() *Keyed {
-	return &Keyed{written: make(map[int64]KeyedRecord), writtenAt: make(map[int64]int64), lastOffset: make(map[string]int64)}
+// NewCompactionChecker returns the memory of an empty partition.
+func NewCompactionChecker() *CompactionChecker {
+	return &CompactionChecker{written: make(map[int64]KeyedRecord), writtenAt: make(map[int64]int64), lastOffset: make(map[string]int64)}
 }
 
-// Wrote notes an acknowledged record. Records come in the order of their offsets.
-func (k *Keyed) Wrote(r KeyedRecord, wall int64) {
+// RecordWrite notes an acknowledged record. Records come in the order of their offsets.
+func (k *CompactionChecker) RecordWrite(r KeyedRecord, wall int64) {
 	k.written[r.Offset], k.writtenAt[r.Offset], k.lastOffset[r.Key] = r, wall, r.Offset
 }
 
 // End returns the offset behind the last acknowledged record.
-func (k *Keyed) End() (end int64) {
+func (k *CompactionChecker) End() (end int64) {
 	for _, at := range k.lastOffset {
 		end = max(end, at+1)
 	}
 	return end
 }
 
-// Repeated judges where a batch stands that was sent again: where it did before.
-func (k *Keyed) Repeated(before, again int64, violate func(invariant, detail string)) {
+// CheckRetry judges where a batch stands that was sent again: where it did before.
+func (k *CompactionChecker) CheckRetry(before, again int64, violate func(invariant, detail string)) {
 	if again != before {
 		violate("Duplicate", fmt.Sprintf("the batch at offset %d was sent again, and stands at offset %d too", before, again))
 	}
 }
 
-// Judge judges all that was read from the partition's start to its end, when nobody was writing, and says whether it is right. Deletions
+// Check judges all that was read from the partition's start to its end, when nobody was writing, and says whether it is right. Deletions
 // that were written after the time must still be there.
-func (k *Keyed) Judge(read []KeyedRecord, after int64, violate func(invariant, detail string)) bool {
+func (k *CompactionChecker) Check(read []KeyedRecord, after int64, violate func(invariant, detail string)) bool {
 	state, next := make(map[string]int64), int64(0)
 	for _, r := range read {
 		if r.Offset < next || k.written[r.Offset] != r {
@@ -77,9 +77,9 @@ func (k *Keyed) Judge(read []KeyedRecord, after int64, violate func(invariant, d
 	return true
 }
 
-// Left says what compaction has left in [0, to) that it should have removed by now, or nothing: records of which the same stretch has a newer
+// FindUncompacted says what compaction has left in [0, to) that it should have removed by now, or nothing: records of which the same stretch has a newer
 // one, and from an offset on those that delete their key.
-func (k *Keyed) Left(read []KeyedRecord, deletesFrom, to int64) string {
+func (k *CompactionChecker) FindUncompacted(read []KeyedRecord, deletesFrom, to int64) string {
 	newest := make(map[string]int64)
 	for at := range to {
 		if r, ok := k.written[at]; ok {

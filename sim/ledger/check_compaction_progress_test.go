@@ -4,7 +4,7 @@ import "testing"
 
 // What compaction has left is judged within the stretch that it had time for: neither newer records nor older deletions count.
 func TestLeftNamesWhatCompactionShouldHaveRemoved(t *testing.T) {
-	k := NewKeyed()
+	k := NewCompactionChecker()
 	written := []KeyedRecord{
 		{Offset: 0, Key: "a", Value: "1"},
 		{Offset: 1, Key: "b", Deletes: true},
@@ -13,7 +13,7 @@ func TestLeftNamesWhatCompactionShouldHaveRemoved(t *testing.T) {
 		{Offset: 4, Key: "a", Value: "3"},
 	}
 	for _, r := range written {
-		k.Wrote(r, 0)
+		k.RecordWrite(r, 0)
 	}
 	for _, x := range []struct {
 		read []KeyedRecord
@@ -23,7 +23,7 @@ func TestLeftNamesWhatCompactionShouldHaveRemoved(t *testing.T) {
 		{written, "a still stands at offset 0, and was replaced at 2"},
 		{written[1:], "the deletion of c still stands at offset 3"},
 	} {
-		if got := k.Left(x.read, 2, 4); got != x.want {
+		if got := k.FindUncompacted(x.read, 2, 4); got != x.want {
 			t.Errorf("of %+v it says %q, want %q", x.read, got, x.want)
 		}
 	}

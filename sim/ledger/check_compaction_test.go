@@ -9,9 +9,9 @@ import (
 func TestACompactedLogIsJudged(t *testing.T) {
 	a1, b1, a2 := KeyedRecord{Offset: 0, Key: "a", Value: "1"}, KeyedRecord{Offset: 1, Key: "b", Value: "1"}, KeyedRecord{Offset: 2, Key: "a", Value: "2"}
 	noB := KeyedRecord{Offset: 3, Key: "b", Deletes: true}
-	k := NewKeyed()
+	k := NewCompactionChecker()
 	for i, r := range []KeyedRecord{a1, b1, a2, noB} {
-		k.Wrote(r, int64(10*i))
+		k.RecordWrite(r, int64(10*i))
 	}
 	other := KeyedRecord{Offset: 2, Key: "a", Value: "3"}
 	for name, c := range map[string]struct {
@@ -29,7 +29,7 @@ func TestACompactedLogIsJudged(t *testing.T) {
 		"records are not in their order": {[]KeyedRecord{noB, a2}, 0, []string{"CompactedRecordChanged"}},
 	} {
 		var got []string
-		right := k.Judge(c.read, c.after, func(invariant, _ string) { got = append(got, invariant) })
+		right := k.Check(c.read, c.after, func(invariant, _ string) { got = append(got, invariant) })
 		if !slices.Equal(got, c.want) || right != (len(c.want) == 0) {
 			t.Errorf("%s: %v is reported, want %v", name, got, c.want)
 		}

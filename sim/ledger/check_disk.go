@@ -2,15 +2,15 @@ package ledger
 
 import "fmt"
 
-// JudgeDisk compares what an image holds with what was acknowledged, or given to a consumer: every replica in sync holds
+// CheckDisk compares what an image holds with what was acknowledged, or given to a consumer: every replica in sync holds
 // each such record at its offset, in a batch with a good checksum, in the journal or in the log's folder. Both come from
 // outside the broker, from the wire and from the disk's bytes.
-func (l *Ledger) JudgeDisk(who string, held Holding) {
-	l.JudgeDiskOf(who, held, func(Partition) bool { return true })
+func (l *Ledger) CheckDisk(who string, held DiskContents) {
+	l.CheckDiskPartitions(who, held, func(Partition) bool { return true })
 }
 
-// JudgeDiskOf does that for the partitions of which the image has a replica in sync.
-func (l *Ledger) JudgeDiskOf(who string, held Holding, inSync func(Partition) bool) {
+// CheckDiskPartitions does that for the partitions of which the image has a replica in sync.
+func (l *Ledger) CheckDiskPartitions(who string, held DiskContents, inSync func(Partition) bool) {
 	for _, name := range l.Partitions() {
 		if !inSync(name) {
 			continue
@@ -19,7 +19,7 @@ func (l *Ledger) JudgeDiskOf(who string, held Holding, inSync func(Partition) bo
 		log := held.find(name.String(), p.topicID, p.hasTopicID)
 		from := p.start
 		if log != nil {
-			l.SeeStart(name, log.Start)
+			l.CheckLogStart(name, log.Start)
 			from = max(from, p.start)
 		}
 		end := max(p.ackedEnd, p.readEnd)
@@ -37,8 +37,8 @@ func (l *Ledger) JudgeDiskOf(who string, held Holding, inSync func(Partition) bo
 	}
 }
 
-// Holds says whether an image holds all that JudgeDisk asks for.
-func (l *Ledger) Holds(held Holding) bool {
+// HasAllAcked says whether an image holds all that CheckDisk asks for.
+func (l *Ledger) HasAllAcked(held DiskContents) bool {
 	for _, name := range l.Partitions() {
 		p := l.partitions[name]
 		log, end := held.find(name.String(), p.topicID, p.hasTopicID), max(p.ackedEnd, p.readEnd)

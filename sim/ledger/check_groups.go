@@ -14,7 +14,7 @@ type Group struct {
 	name             string
 	persistent       bool
 	syncedGeneration int32                          // the newest generation in which a member was told its part
-	owners           map[Part]string                // who was told to own what
+	owners           map[GenerationPartition]string // who was told to own what
 	assignments      map[int32]map[Partition]string // … and what the leader of each generation gave to whom
 	readEnd          map[Partition]int64            // all records before the offset were read by some member, or deleted
 	ownerships       map[Partition][]ownership
@@ -22,8 +22,8 @@ type Group struct {
 	ownerInvariant   string // the invariant that each partition has one owner
 }
 
-// Part is a partition in one generation, or epoch, of a group.
-type Part struct {
+// GenerationPartition is a partition in one generation, or epoch, of a group.
+type GenerationPartition struct {
 	Generation int32
 	Partition  Partition
 }
@@ -32,41 +32,41 @@ type Part struct {
 func (l *Ledger) Group(name string) *Group {
 	g := l.groups[name]
 	if g == nil {
-		g = &Group{ledger: l, name: name, owners: make(map[Part]string), assignments: make(map[int32]map[Partition]string), readEnd: make(map[Partition]int64), ownerships: make(map[Partition][]ownership), commits: make(map[Partition][]offsetCommit), ownerInvariant: "OneOwner"}
+		g = &Group{ledger: l, name: name, owners: make(map[GenerationPartition]string), assignments: make(map[int32]map[Partition]string), readEnd: make(map[Partition]int64), ownerships: make(map[Partition][]ownership), commits: make(map[Partition][]offsetCommit), ownerInvariant: "OneOwner"}
 		l.groups[name] = g
 	}
 	return g
 }
 
-// Judges gives the invariant another name that each partition has one owner: to some groups, partitions are something else.
-func (g *Group) Judges(name string) { g.ownerInvariant = name }
+// SetOwnerInvariant gives the invariant another name that each partition has one owner: to some groups, partitions are something else.
+func (g *Group) SetOwnerInvariant(name string) { g.ownerInvariant = name }
 
-// Told is what members knew at the moment when one of them asked for something.
-type Told struct {
+// GroupSnapshot is what members knew at the moment when one of them asked for something.
+type GroupSnapshot struct {
 	persistent       bool
 	syncedGeneration int32
 }
 
-// Now returns what members know now. A request that is sent now is answered by a coordinator that knows it too.
-func (g *Group) Now() Told { return Told{g.persistent, g.syncedGeneration} }
+// Snapshot returns what members know now. A request that is sent now is answered by a coordinator that knows it too.
+func (g *Group) Snapshot() GroupSnapshot { return GroupSnapshot{g.persistent, g.syncedGeneration} }
 
-// Joined judges the generation that a member was told to be in, having asked at that moment.
-func (g *Group) Joined(atSend Told, member string, generation int32) {
+// CheckJoin judges the generation that a member was told to be in, having asked at that moment.
+func (g *Group) CheckJoin(atSend GroupSnapshot, member string, generation int32) {
 	if atSend.persistent && generation < atSend.syncedGeneration {
 		g.ledger.Violate("GenerationMonotone", fmt.Sprintf("group %s: member %s joins generation %d, after others had been assigned their parts of generation %d",
 			g.name, member, generation, atSend.syncedGeneration))
 	}
 }
 
-// Owns judges the part of a generation that a member was told, having asked at that moment.
-func (g *Group) Owns(atSend Told, member string, generation int32, parts []Partition) {
+// CheckAssignment judges the part of a generation that a member was told, having asked at that moment.
+func (g *Group) CheckAssignment(atSend GroupSnapshot, member string, generation int32, parts []Partition) {
 	if !atSend.persistent {
 		return
 	}
 	g.syncedGeneration = max(g.syncedGeneration, generation)
 	g.checkAssignmentDelivered(member, generation, parts)
 	for _, p := range parts {
-		key := Part{generation, p}
+		key := GenerationPartition{generation, p}
 		if other, owned := g.owners[key]; owned && other != member {
 			g.ledger.Violate("OneOwner", fmt.Sprintf("group %s, generation %d: %s belongs to %s and to %s", g.name, generation, p, other, member))
 		}
@@ -74,8 +74,8 @@ func (g *Group) Owns(atSend Told, member string, generation int32, parts []Parti
 	}
 }
 
-// Assigned notes what the leader of a generation gave to whom, once the coordinator has taken that.
-func (g *Group) Assigned(generation int32, parts map[Partition]string) {
+// RecordAssignment notes what the leader of a generation gave to whom, once the coordinator has taken that.
+func (g *Group) RecordAssignment(generation int32, parts map[Partition]string) {
 	if g.assignments[generation] == nil {
 		g.assignments[generation] = parts
 	}
@@ -93,10 +93,10 @@ func (g *Group) checkAssignmentDelivered(member string, generation int32, own []
 	}
 }
 
-// Committed judges a commit that was confirmed to a member of the generation, who had sent it at that moment. stays says that the offset has
+// CheckCommit judges a commit that was confirmed to a member of the generation, who had sent it at that moment. stays says that the offset has
 // no retention of its own, fenced that members of older generations may not commit. (In the new protocol they may, as long as the
 // partition is theirs.)
-func (g *Group) Committed(atSend Told, member string, generation int32, stays, fenced bool) {
+func (g *Group) CheckCommit(atSend GroupSnapshot, member string, generation int32, stays, fenced bool) {
 	if fenced && atSend.persistent && generation < atSend.syncedGeneration {
 		g.ledger.Violate("FencedCommit", fmt.Sprintf("group %s: member %s committed in generation %d, after others had been assigned their parts of generation %d",
 			g.name, member, generation, atSend.syncedGeneration))
@@ -104,8 +104,8 @@ func (g *Group) Committed(atSend Told, member string, generation int32, stays, f
 	g.persistent = g.persistent || stays
 }
 
-// Begins judges where a member begins to read, on the coordinator's word: the group has read everything before.
-func (g *Group) Begins(member string, p Partition, offset int64) {
+// CheckStartOffset judges where a member begins to read, on the coordinator's word: the group has read everything before.
+func (g *Group) CheckStartOffset(member string, p Partition, offset int64) {
 	if read := g.readEnd[p]; offset > read {
 		g.ledger.Violate("GroupSkipped", fmt.Sprintf("group %s: member %s begins %s at offset %d, and nobody read offset %d", g.name, member, p, offset, read))
 	}
@@ -132,9 +132,9 @@ type offsetCommit struct {
 	sentAt, ackedAt int64
 }
 
-// Took notes that an offset of the partition was taken from a member of the new protocol, who had sent it at that moment. If another member
+// RecordCommit notes that an offset of the partition was taken from a member of the new protocol, who had sent it at that moment. If another member
 // had the partition all that time, it is a former owner's, and would have that member's work be done again.
-func (g *Group) Took(member string, sentAt, ackedAt int64, p Partition) {
+func (g *Group) RecordCommit(member string, sentAt, ackedAt int64, p Partition) {
 	g.commits[p] = append(g.commits[p], offsetCommit{member, sentAt, ackedAt})
 }
 
@@ -148,9 +148,9 @@ func (g *Group) checkCommits(p Partition, own *ownership) {
 	})
 }
 
-// Keeps judges what a member says it has in a heartbeat, which was sent at that moment and is answered now. Of two members that had the same partition,
+// CheckOwnership judges what a member says it has in a heartbeat, which was sent at that moment and is answered now. Of two members that had the same partition,
 // one gave it up before the other got it. Where the answer proves nothing, it only ends what the member no longer has.
-func (g *Group) Keeps(member string, sentAt, now int64, parts []Partition, proves bool) {
+func (g *Group) CheckOwnership(member string, sentAt, now int64, parts []Partition, proves bool) {
 	for p, holds := range g.ownerships {
 		for i := range holds {
 			if h := &holds[i]; h.member == member && !slices.Contains(parts, p) {

@@ -17,8 +17,8 @@ func TestAMemberIsToldAllThatItWasGiven(t *testing.T) {
 		got := ""
 		g := New(func(invariant, _ string) { got = invariant }, func() int64 { return 0 }).Group("g")
 		g.persistent = true
-		g.Assigned(1, map[Partition]string{first: "one", second: "one"})
-		g.Owns(g.Now(), c.member, 1, c.assigned)
+		g.RecordAssignment(1, map[Partition]string{first: "one", second: "one"})
+		g.CheckAssignment(g.Snapshot(), c.member, 1, c.assigned)
 		if got != c.want {
 			t.Errorf("%s was told %v: %q is reported, want %q", c.member, c.assigned, got, c.want)
 		}

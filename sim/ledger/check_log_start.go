@@ -21,21 +21,21 @@ type logStartState struct {
 	requestedStart   int64 // DeleteRecords asked for it, at most
 	pendingDeleteAll int   // requests to delete all that is committed, of which the end is not known
 	confirmedStart   int64 // DeleteRecords said so: nothing below may come back
-	startAtFinalRead int64 // deleted when reading everything again began (ReadAgain)
+	startAtFinalRead int64 // deleted when reading everything again began (BeginFinalRead)
 	sentBytes        int64 // bytes of batches that it may hold
 }
 
-// Retains gives the partition its retention. Requires: before anything is sent to it.
-func (l *Ledger) Retains(p Partition, r Retention) { l.stateOf(p).retention = r }
+// SetRetention gives the partition its retention. Requires: before anything is sent to it.
+func (l *Ledger) SetRetention(p Partition, r Retention) { l.stateOf(p).retention = r }
 
 // Sent notes that a batch of so many bytes is on its way to the partition: it may count for its retention by size. A repeat may
 // be stored too, unless brokers know it as one.
 func (l *Ledger) Sent(p Partition, values []Value, bytes int) {
 	from := l.producers[values[0].Producer]
 	size := &from.batchSizes[values[0].Number]
-	if *size == 0 || !from.Idempotent || l.Memory < minDedupeMemory {
+	if *size == 0 || !from.Idempotent || l.ProducerIDExpiration < minDedupeMemory {
 		l.stateOf(p).sentBytes += int64(bytes)
-		if l.Packs {
+		if l.Recompresses {
 			l.stateOf(p).sentBytes += int64(bytes)/50 + 100
 		}
 	}
@@ -45,21 +45,21 @@ func (l *Ledger) Sent(p Partition, values []Value, bytes int) {
 // minDedupeMemory is how long brokers must remember producers to know every repeat of a run.
 const minDedupeMemory = 12 * time.Hour
 
-// AskDelete notes that the deletion of records below the offset was asked for.
-func (l *Ledger) AskDelete(p Partition, before int64) {
+// RequestDeleteRecords notes that the deletion of records below the offset was asked for.
+func (l *Ledger) RequestDeleteRecords(p Partition, before int64) {
 	known := l.stateOf(p)
 	known.requestedStart = max(known.requestedStart, before)
 }
 
-// Deleted notes that a broker said that no replica has a record below the offset any more.
-func (l *Ledger) Deleted(p Partition, before int64) {
+// ConfirmDeleteRecords notes that a broker said that no replica has a record below the offset any more.
+func (l *Ledger) ConfirmDeleteRecords(p Partition, before int64) {
 	known := l.stateOf(p)
 	known.confirmedStart = max(known.confirmedStart, before)
-	l.SeeStart(p, before)
+	l.CheckLogStart(p, before)
 }
 
-// ReadAgain notes that everything is read once more from now on, for Finish: what was deleted by now must not be there.
-func (l *Ledger) ReadAgain() {
+// BeginFinalRead notes that everything is read once more from now on, for Finish: what was deleted by now must not be there.
+func (l *Ledger) BeginFinalRead() {
 	for _, p := range l.partitions {
 		p.startAtFinalRead = p.confirmedStart
 	}
@@ -68,12 +68,12 @@ func (l *Ledger) ReadAgain() {
 // Start returns the highest start of the partition's log that was seen.
 func (l *Ledger) Start(p Partition) int64 { return l.stateOf(p).start }
 
-// SeeStart judges a log start that a broker told or that stands on a disk: something must entitle it. From then on what
+// CheckLogStart judges a log start that a broker told or that stands on a disk: something must entitle it. From then on what
 // lies below is not owed.
 //
 // The start moves by whole segments, of which the broker deletes the oldest first: some because more bytes than are kept
 // lie behind them, the rest because all their records are older than the age. What was asked for is below both.
-func (l *Ledger) SeeStart(name Partition, start int64) {
+func (l *Ledger) CheckLogStart(name Partition, start int64) {
 	p := l.stateOf(name)
 	if start <= p.start || p.deleteRequested {
 		return
@@ -99,7 +99,7 @@ func (l *Ledger) olderThan(p *partitionState, offset, limit int64) bool {
 		return true
 	}
 	v := p.slots[offset].value
-	return l.producers[v.Producer].timestamps[v.Number]-l.Behind <= limit
+	return l.producers[v.Producer].timestamps[v.Number]-l.MaxClockLag <= limit
 }
 
 // sizeRetentionAllows says whether retention by size may have deleted what lies below start: at least as many bytes as are kept may

@@ -16,45 +16,45 @@ func TestALogStartNeedsAReason(t *testing.T) {
 		happens func(l *Ledger)
 		want    []string
 	}{
-		{"it stays", func(l *Ledger) { l.SeeStart(testPartition, 0) }, nil},
-		{"nothing allows it to move", func(l *Ledger) { l.SeeStart(testPartition, 1) }, []string{"StartWithoutReason"}},
+		{"it stays", func(l *Ledger) { l.CheckLogStart(testPartition, 0) }, nil},
+		{"nothing allows it to move", func(l *Ledger) { l.CheckLogStart(testPartition, 1) }, []string{"StartWithoutReason"}},
 		{"records are old enough", func(l *Ledger) {
-			l.Retains(testPartition, Retention{Age: time.Second, Bytes: -1})
-			l.SeeStart(testPartition, 9)
+			l.SetRetention(testPartition, Retention{Age: time.Second, Bytes: -1})
+			l.CheckLogStart(testPartition, 9)
 		}, nil},
 		{"one record is not", func(l *Ledger) {
-			l.Retains(testPartition, Retention{Age: time.Second, Bytes: -1})
-			l.SeeStart(testPartition, 10)
+			l.SetRetention(testPartition, Retention{Age: time.Second, Bytes: -1})
+			l.CheckLogStart(testPartition, 10)
 		}, []string{"StartWithoutReason"}},
 		{"enough bytes may stay behind", func(l *Ledger) {
-			l.Retains(testPartition, Retention{Age: -1, Bytes: 700})
-			l.SeeStart(testPartition, 10)
+			l.SetRetention(testPartition, Retention{Age: -1, Bytes: 700})
+			l.CheckLogStart(testPartition, 10)
 		}, nil},
 		{"too few bytes stay behind", func(l *Ledger) {
-			l.Retains(testPartition, Retention{Age: -1, Bytes: 800})
-			l.SeeStart(testPartition, 10)
+			l.SetRetention(testPartition, Retention{Age: -1, Bytes: 800})
+			l.CheckLogStart(testPartition, 10)
 		}, []string{"StartWithoutReason"}},
 		{"some go by size and the rest by age", func(l *Ledger) {
-			l.Retains(young, Retention{Age: time.Second, Bytes: 940})
-			l.SeeStart(young, 3)
+			l.SetRetention(young, Retention{Age: time.Second, Bytes: 940})
+			l.CheckLogStart(young, 3)
 		}, nil},
 		{"some go too early by size, though the rest are old", func(l *Ledger) {
-			l.Retains(young, Retention{Age: time.Second, Bytes: 941})
-			l.SeeStart(young, 3)
+			l.SetRetention(young, Retention{Age: time.Second, Bytes: 941})
+			l.CheckLogStart(young, 3)
 		}, []string{"StartWithoutReason"}},
 		{"it was asked for", func(l *Ledger) {
-			l.AskDelete(testPartition, 4)
-			l.SeeStart(testPartition, 4)
+			l.RequestDeleteRecords(testPartition, 4)
+			l.CheckLogStart(testPartition, 4)
 		}, nil},
 		{"more goes than was asked for", func(l *Ledger) {
-			l.AskDelete(testPartition, 4)
-			l.SeeStart(testPartition, 5)
+			l.RequestDeleteRecords(testPartition, 4)
+			l.CheckLogStart(testPartition, 5)
 		}, []string{"StartWithoutReason"}},
 		{"what was deleted comes back", func(l *Ledger) {
-			l.AskDelete(testPartition, 4)
-			l.Deleted(testPartition, 4)
-			l.ReadAgain()
-			l.Finish(func(p Partition) (from, to int64) {
+			l.RequestDeleteRecords(testPartition, 4)
+			l.ConfirmDeleteRecords(testPartition, 4)
+			l.BeginFinalRead()
+			l.CheckFinalRead(func(p Partition) (from, to int64) {
 				if p == young {
 					return 0, 4
 				}
@@ -62,10 +62,10 @@ func TestALogStartNeedsAReason(t *testing.T) {
 			})
 		}, []string{"DeletedRecordsBack"}},
 		{"what is deleted while it is read may have been read", func(l *Ledger) {
-			l.ReadAgain()
-			l.AskDelete(testPartition, 4)
-			l.Deleted(testPartition, 4)
-			l.Finish(func(p Partition) (from, to int64) {
+			l.BeginFinalRead()
+			l.RequestDeleteRecords(testPartition, 4)
+			l.ConfirmDeleteRecords(testPartition, 4)
+			l.CheckFinalRead(func(p Partition) (from, to int64) {
 				if p == young {
 					return 0, 4
 				}
@@ -73,14 +73,14 @@ func TestALogStartNeedsAReason(t *testing.T) {
 			})
 		}, nil},
 		{"a deleted topic may do as it likes", func(l *Ledger) {
-			l.Gone(testPartition)
-			l.SeeStart(testPartition, 10)
+			l.MarkPartitionDeleted(testPartition)
+			l.CheckLogStart(testPartition, 10)
 		}, nil},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var got []string
 			l := New(func(invariant, _ string) { got = append(got, invariant) }, func() int64 { return now })
-			p := l.AddProducer(Class{Partition: testPartition, Idempotent: true, Lasting: true})
+			p := l.AddProducer(ProducerClass{Partition: testPartition, Idempotent: true, DurableAcks: true})
 			for i := range int64(10) { // 10 batches of 30 bytes, sent twice, and 700 bytes that nobody knows the place of
 				v := []Value{l.Issue(p, i*100)}
 				l.Ack(v, i)
@@ -88,7 +88,7 @@ func TestALogStartNeedsAReason(t *testing.T) {
 				l.Sent(testPartition, v, 30)
 			}
 			l.Sent(testPartition, []Value{l.Issue(p, 0)}, 700)
-			q := l.AddProducer(Class{Partition: young, Lasting: true})
+			q := l.AddProducer(ProducerClass{Partition: young, DurableAcks: true})
 			for i, stamp := range []int64{0, now, 0, now} {
 				v := []Value{l.Issue(q, stamp)}
 				l.Ack(v, int64(i))

@@ -2,30 +2,30 @@ package ledger
 
 import "fmt"
 
-// Known is what was known of a partition at some moment: an answer to a later question must not know less.
-type Known struct {
-	Start   int64 // the highest that was seen; a crash may take the log back below it
-	Deleted int64 // up to where a broker said that records are gone for good
-	End     int64 // after the last record that was acknowledged for good, or read
-	Lasts   bool  // its records are never deleted unasked
+// OffsetBounds is what was known of a partition at some moment: an answer to a later question must not know less.
+type OffsetBounds struct {
+	Start           int64 // the highest that was seen; a crash may take the log back below it
+	Deleted         int64 // up to where a broker said that records are gone for good
+	End             int64 // after the last record that was acknowledged for good, or read
+	RetainedForever bool  // its records are never deleted unasked
 }
 
-// Known returns what is known of the partition now.
-func (l *Ledger) Known(name Partition) Known {
+// Bounds returns what is known of the partition now.
+func (l *Ledger) Bounds(name Partition) OffsetBounds {
 	p := l.stateOf(name)
-	return Known{p.start, p.confirmedStart, l.End(name), p.retention == Forever && p.requestedStart == 0}
+	return OffsetBounds{p.start, p.confirmedStart, l.End(name), p.retention == Forever && p.requestedStart == 0}
 }
 
-// HasID says whether a broker gave a producer this id.
-func (l *Ledger) HasID(id int64) bool { return l.producerIDs[id] }
+// HasProducerID says whether a broker gave a producer this id.
+func (l *Ledger) HasProducerID(id int64) bool { return l.producerIDs[id] }
 
 // maxTimestampQuery asks for the record with the greatest timestamp.
 const maxTimestampQuery = -3
 
-// JudgeTime judges the answer to which is the first offset whose record is not older than the time, or which has the greatest
+// CheckTimestampQuery judges the answer to which is the first offset whose record is not older than the time, or which has the greatest
 // timestamp; -1 says none. What was known before the question must be considered, as far as it was still there: start is a log start that
 // was told later, or beyond all where that is not known.
-func (l *Ledger) JudgeTime(name Partition, time, offset, gotTimestamp int64, before Known, start int64) {
+func (l *Ledger) CheckTimestampQuery(name Partition, time, offset, gotTimestamp int64, before OffsetBounds, start int64) {
 	p := l.stateOf(name)
 	wrong := func(reason string, at int64) {
 		l.Violate("OffsetOfTimestamp", fmt.Sprintf("%s: asked for %d, offset %d was told with %d; %s %d", name, time, offset, gotTimestamp, reason, at))
@@ -67,18 +67,18 @@ func (l *Ledger) BatchAt(name Partition, offset int64) int64 {
 	return offset
 }
 
-// StampOf returns the timestamp of the record at the offset, if it is known.
-func (l *Ledger) StampOf(name Partition, offset int64) (stamp int64, ok bool) {
+// TimestampAt returns the timestamp of the record at the offset, if it is known.
+func (l *Ledger) TimestampAt(name Partition, offset int64) (stamp int64, ok bool) {
 	return l.timestampAt(l.stateOf(name), offset)
 }
 
-// AskDeleteAll notes that the deletion of all that is committed was asked for, wherever that ends. What it returns is told the end once
+// RequestDeleteAllRecords notes that the deletion of all that is committed was asked for, wherever that ends. What it returns is told the end once
 // that is known, or -1 if nothing was deleted; until then everything may be.
-func (l *Ledger) AskDeleteAll(name Partition) (ended func(before int64)) {
+func (l *Ledger) RequestDeleteAllRecords(name Partition) (ended func(before int64)) {
 	l.stateOf(name).pendingDeleteAll++
 	return func(before int64) {
 		l.stateOf(name).pendingDeleteAll--
-		l.AskDelete(name, before)
+		l.RequestDeleteRecords(name, before)
 	}
 }
 

@@ -25,15 +25,15 @@ func TestAnswersAboutTimesAreJudgedByWhatWasKnown(t *testing.T) {
 	} {
 		var got []string
 		l := New(func(invariant, _ string) { got = append(got, invariant) }, func() int64 { return 100 })
-		p := l.AddProducer(Class{Partition: testPartition, Lasting: true})
+		p := l.AddProducer(ProducerClass{Partition: testPartition, DurableAcks: true})
 		for i, stamp := range []int64{10, 30, 20, 40} {
 			l.Ack([]Value{l.Issue(p, stamp)}, int64(i))
 		}
-		l.AskDelete(testPartition, 1)
-		l.Deleted(testPartition, 1)
-		before := l.Known(testPartition)
+		l.RequestDeleteRecords(testPartition, 1)
+		l.ConfirmDeleteRecords(testPartition, 1)
+		before := l.Bounds(testPartition)
 		before.End = test.end
-		l.JudgeTime(testPartition, test.time, test.offset, test.got, before, test.start)
+		l.CheckTimestampQuery(testPartition, test.time, test.offset, test.got, before, test.start)
 		if wrong := slices.Equal(got, []string{"OffsetOfTimestamp"}); wrong != test.wrong || !wrong && len(got) > 0 {
 			t.Errorf("%s: %v", test.name, got)
 		}
@@ -44,18 +44,18 @@ func TestAnswersAboutTimesAreJudgedByWhatWasKnown(t *testing.T) {
 func TestEverythingMayBeDeleted(t *testing.T) {
 	var got []string
 	l := New(func(invariant, _ string) { got = append(got, invariant) }, func() int64 { return 100 })
-	p := l.AddProducer(Class{Partition: testPartition, Lasting: true})
+	p := l.AddProducer(ProducerClass{Partition: testPartition, DurableAcks: true})
 	for i := range int64(5) {
 		l.Ack([]Value{l.Issue(p, 90)}, i)
 	}
-	ended := l.AskDeleteAll(testPartition)
-	l.SeeStart(testPartition, 2)
+	ended := l.RequestDeleteAllRecords(testPartition)
+	l.CheckLogStart(testPartition, 2)
 	ended(3)
-	l.SeeStart(testPartition, 3)
+	l.CheckLogStart(testPartition, 3)
 	if len(got) > 0 {
 		t.Error(got)
 	}
-	if l.SeeStart(testPartition, 4); !slices.Equal(got, []string{"StartWithoutReason"}) {
+	if l.CheckLogStart(testPartition, 4); !slices.Equal(got, []string{"StartWithoutReason"}) {
 		t.Error(got)
 	}
 }

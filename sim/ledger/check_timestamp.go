@@ -2,8 +2,8 @@ package ledger
 
 import "fmt"
 
-// Stamp returns the timestamp of some record of the partition that is known, by a drawn number.
-func (l *Ledger) Stamp(name Partition, draw uint64) (stamp int64, ok bool) {
+// SampleTimestamp returns the timestamp of some record of the partition that is known, by a drawn number.
+func (l *Ledger) SampleTimestamp(name Partition, draw uint64) (stamp int64, ok bool) {
 	p := l.stateOf(name)
 	for tries := range uint64(8) {
 		if p.start >= int64(len(p.slots)) {
@@ -18,16 +18,16 @@ func (l *Ledger) Stamp(name Partition, draw uint64) (stamp int64, ok bool) {
 }
 
 func (l *Ledger) timestampAt(p *partitionState, offset int64) (stamp int64, ok bool) {
-	if l.ByBroker || offset < 0 || offset >= int64(len(p.slots)) || !p.slots[offset].known {
+	if l.LogAppendTime || offset < 0 || offset >= int64(len(p.slots)) || !p.slots[offset].known {
 		return 0, false
 	}
 	v := p.slots[offset].value
 	return l.producers[v.Producer].timestamps[v.Number], true
 }
 
-// JudgeLookUp judges the answer to which is the first offset whose record is not older than the timestamp; -1 says none.
+// CheckTimestampLookup judges the answer to which is the first offset whose record is not older than the timestamp; -1 says none.
 // start is a log start that was told after that answer, and nothing was appended since.
-func (l *Ledger) JudgeLookUp(name Partition, stamp, offset, gotTimestamp, start int64) {
+func (l *Ledger) CheckTimestampLookup(name Partition, stamp, offset, gotTimestamp, start int64) {
 	p := l.stateOf(name)
 	if is, ok := l.timestampAt(p, offset); ok && (is < stamp || is != gotTimestamp) {
 		l.Violate("OffsetOfTimestamp", fmt.Sprintf("%s: asked for %d, offset %d was told with %d; its record has %d", name, stamp, offset, gotTimestamp, is))

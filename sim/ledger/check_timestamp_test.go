@@ -23,11 +23,11 @@ func TestLookUpsAreJudged(t *testing.T) {
 	} {
 		var got []string
 		l := New(func(invariant, _ string) { got = append(got, invariant) }, func() int64 { return 100 })
-		p := l.AddProducer(Class{Partition: testPartition, Lasting: true})
+		p := l.AddProducer(ProducerClass{Partition: testPartition, DurableAcks: true})
 		for i, stamp := range []int64{10, 30, 20, 40} {
 			l.Ack([]Value{l.Issue(p, stamp)}, int64(i))
 		}
-		l.JudgeLookUp(testPartition, test.stamp, test.offset, test.got, test.start)
+		l.CheckTimestampLookup(testPartition, test.stamp, test.offset, test.got, test.start)
 		if wrong := slices.Equal(got, []string{"OffsetOfTimestamp"}); wrong != test.wrong || !wrong && len(got) > 0 {
 			t.Errorf("%s: %v", test.name, got)
 		}
@@ -36,18 +36,18 @@ func TestLookUpsAreJudged(t *testing.T) {
 
 func TestAStampIsOfARecordThatIsThere(t *testing.T) {
 	l := New(func(string, string) {}, func() int64 { return 100 })
-	if _, ok := l.Stamp(testPartition, 3); ok {
+	if _, ok := l.SampleTimestamp(testPartition, 3); ok {
 		t.Error("an empty partition has a stamp")
 	}
-	p := l.AddProducer(Class{Partition: testPartition, Lasting: true})
+	p := l.AddProducer(ProducerClass{Partition: testPartition, DurableAcks: true})
 	for i, stamp := range []int64{10, 30, 20} {
 		l.Ack([]Value{l.Issue(p, stamp)}, int64(i))
 	}
-	l.AskDelete(testPartition, 1)
-	l.SeeStart(testPartition, 1)
+	l.RequestDeleteRecords(testPartition, 1)
+	l.CheckLogStart(testPartition, 1)
 	seen := map[int64]bool{}
 	for draw := range uint64(10) {
-		stamp, ok := l.Stamp(testPartition, draw)
+		stamp, ok := l.SampleTimestamp(testPartition, draw)
 		seen[stamp] = ok
 	}
 	if len(seen) != 2 || !seen[30] || !seen[20] {

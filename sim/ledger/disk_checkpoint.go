@@ -36,8 +36,8 @@ func newestCheckpoint(image Image) (newest checkpoint, found bool) {
 	return newest, found
 }
 
-// WholeCheckpoints returns copies of those of the two checkpoints that are whole.
-func WholeCheckpoints(image Image) (whole [][]byte) {
+// IntactCheckpoints returns copies of those of the two checkpoints that are whole.
+func IntactCheckpoints(image Image) (whole [][]byte) {
 	for which := range 2 {
 		if p, ok := image.Read(fmt.Sprintf("journal-%d.checkpoint", which)); ok {
 			if _, ok := parseCheckpoint(p); ok {

@@ -36,10 +36,10 @@ type Run struct {
 	Count int32
 }
 
-// Holding is what an image holds.
-type Holding struct {
-	Logs   map[uint64]*Log // by number
-	Closed bool            // the last commit is a clean stop's
+// DiskContents is what an image holds.
+type DiskContents struct {
+	Logs          map[uint64]*Log // by number
+	CleanShutdown bool            // the last commit is a clean stop's
 }
 
 // Reader reads images of one log directory, again and again. What it found in a segment it remembers by the checksum of those
@@ -61,10 +61,10 @@ type segmentScan struct {
 // Read reads an image: the newest valid checkpoint, the chain of commits that begins at it, and the segments in the logs'
 // folders. It knows nothing of the broker's code, and trusts nothing without its checksum.
 // Errors: whole commits that contradict each other.
-func (r *Reader) Read(image Image) (Holding, error) {
+func (r *Reader) Read(image Image) (DiskContents, error) {
 	j := &journalReader{image: image, segments: make(map[uint32][]byte), logs: make(map[uint64]*Log), checkpointedUpTo: make(map[uint64]journalPosition)}
 	if err := j.read(); err != nil {
-		return Holding{Logs: j.logs}, err
+		return DiskContents{Logs: j.logs}, err
 	}
 	dirs := make(map[string][]*Log)
 	for _, log := range j.logs {
@@ -84,7 +84,7 @@ func (r *Reader) Read(image Image) (Holding, error) {
 			}
 		}
 	}
-	return Holding{j.logs, j.cleanShutdown}, nil
+	return DiskContents{j.logs, j.cleanShutdown}, nil
 }
 
 // scanSegment returns the records in whole batches of a segment: back to back from its beginning, of which those that were there the
@@ -150,7 +150,7 @@ func appendRuns(runs []Run, batch []byte) ([]Run, error) {
 }
 
 // find returns the log of the partition, or nil.
-func (h Holding) find(name string, topic [16]byte, known bool) (found *Log) {
+func (h DiskContents) find(name string, topic [16]byte, known bool) (found *Log) {
 	for _, log := range h.Logs {
 		if log.Name == name && (!known || log.Topic == topic) && (found == nil || log.End > found.End) {
 			found = log

@@ -165,7 +165,7 @@ func buildFuzzyState(asOf, dropped uint64, start, end int64, segment uint32, pos
 }
 
 // describeLog writes what was found of the log t-0.
-func describeLog(h Holding) string {
+func describeLog(h DiskContents) string {
 	log := h.find("t-0", testTopicID, true)
 	if log == nil {
 		return "nothing"
@@ -388,12 +388,12 @@ func TestACleanStopIsSeen(t *testing.T) {
 	c := m.fakeDir[segmentName(1)][at:]
 	c[7] |= flagClosing
 	binary.BigEndian.PutUint32(c[124:], checksum(c[:124]))
-	if held, err := NewReader().Read(m.image()); err != nil || !held.Closed {
-		t.Errorf("%v %v", held.Closed, err)
+	if held, err := NewReader().Read(m.image()); err != nil || !held.CleanShutdown {
+		t.Errorf("%v %v", held.CleanShutdown, err)
 	}
 	m = newJournalBuilder()
 	m.create(5, "t-0")
-	if held, err := NewReader().Read(m.image()); err != nil || held.Closed {
-		t.Errorf("%v %v", held.Closed, err)
+	if held, err := NewReader().Read(m.image()); err != nil || held.CleanShutdown {
+		t.Errorf("%v %v", held.CleanShutdown, err)
 	}
 }

@@ -8,9 +8,9 @@ type Range struct {
 	From, To int
 }
 
-// Twice returns the parts of the journal that say what stands elsewhere too, of the commits that a start would redo: a commit's header and
+// RedundantRanges returns the parts of the journal that say what stands elsewhere too, of the commits that a start would redo: a commit's header and
 // its table, whose copy is in the next commit, and that copy. Damage to one of them takes nothing.
-func Twice(image Image) (all []Range) {
+func RedundantRanges(image Image) (all []Range) {
 	j := &journalReader{image: image, segments: make(map[uint32][]byte), logs: make(map[uint64]*Log), checkpointedUpTo: make(map[uint64]journalPosition)}
 	if j.read() != nil {
 		return nil

@@ -19,27 +19,27 @@ import (
 
 // Partition names a partition of the run.
 type Partition struct {
-	Topic string
-	Index int32
-	Life  int // which topic of that name: a topic that is deleted and made again is another one
+	Topic       string
+	Index       int32
+	Incarnation int // which topic of that name: a topic that is deleted and made again is another one
 }
 
 // String returns the name of the partition's folder.
 func (p Partition) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.Index) }
 
-// Class is what a producer may expect.
-type Class struct {
+// ProducerClass is what a producer may expect.
+type ProducerClass struct {
 	Partition  Partition
 	Idempotent bool
-	// Lasting: an acknowledgement is for good. Not so for acks=1 where another replica may become leader, and for acks=0.
-	Lasting bool
-	// Once: it sends each batch once and never again, whatever becomes of it.
-	Once bool
+	// DurableAcks: an acknowledgement is for good. Not so for acks=1 where another replica may become leader, and for acks=0.
+	DurableAcks bool
+	// NoRetries: it sends each batch once and never again, whatever becomes of it.
+	NoRetries bool
 }
 
 // producerState is one producer's history on its partition.
 type producerState struct {
-	Class
+	ProducerClass
 	offsets    []int64 // of each number; -1 when not known
 	retried    []bool  // more than once: a producer that is not idempotent may then be duplicated
 	timestamps []int64 // the record's timestamp, in milliseconds
@@ -60,15 +60,15 @@ type Ledger struct {
 	Violate func(invariant, detail string)
 	// Wall returns the latest time any broker's wall clock may have shown, in milliseconds.
 	Wall func() int64
-	// Memory is how long a broker remembers an idempotent producer, by its wall clock and the times of records (Kafka's
+	// ProducerIDExpiration is how long a broker remembers an idempotent producer, by its wall clock and the times of records (Kafka's
 	// producer.id.expiration.ms). One that was forgotten is protected no longer.
-	Memory time.Duration
-	// ByBroker: brokers give records their times, so nobody here knows them.
-	ByBroker bool
-	// Behind is by how much such a time may have been too early, in milliseconds: wall clocks go wrong.
-	Behind int64
-	// Packs: brokers may compress batches anew, and a small one may become larger by that.
-	Packs bool
+	ProducerIDExpiration time.Duration
+	// LogAppendTime: brokers give records their times, so nobody here knows them.
+	LogAppendTime bool
+	// MaxClockLag is by how much such a time may have been too early, in milliseconds: wall clocks go wrong.
+	MaxClockLag int64
+	// Recompresses: brokers may compress batches anew, and a small one may become larger by that.
+	Recompresses bool
 
 	producers        []*producerState
 	partitions       map[Partition]*partitionState
@@ -93,14 +93,14 @@ type partitionState struct {
 // New returns an empty ledger.
 func New(violate func(invariant, detail string), wall func() int64) *Ledger {
 	return &Ledger{
-		Violate: violate, Wall: wall, Memory: math.MaxInt64, partitions: make(map[Partition]*partitionState), producerIDs: make(map[int64]bool), deletedTopics: make(map[[16]byte]bool),
+		Violate: violate, Wall: wall, ProducerIDExpiration: math.MaxInt64, partitions: make(map[Partition]*partitionState), producerIDs: make(map[int64]bool), deletedTopics: make(map[[16]byte]bool),
 		groups: make(map[string]*Group),
 	}
 }
 
 // AddProducer gives a producer its number.
-func (l *Ledger) AddProducer(c Class) uint32 {
-	l.producers = append(l.producers, &producerState{Class: c})
+func (l *Ledger) AddProducer(c ProducerClass) uint32 {
+	l.producers = append(l.producers, &producerState{ProducerClass: c})
 	l.stateOf(c.Partition)
 	return uint32(len(l.producers) - 1)
 }
@@ -121,7 +121,7 @@ func (l *Ledger) stateOf(p Partition) *partitionState {
 }
 
 func comparePartitions(a, b Partition) int {
-	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index), cmp.Compare(a.Life, b.Life))
+	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index), cmp.Compare(a.Incarnation, b.Incarnation))
 }
 
 // Partitions returns the partitions of the run that are there, in order.
@@ -134,33 +134,33 @@ func (l *Ledger) Partitions() (there []Partition) {
 	return there
 }
 
-// Made notes the id of the topic that a partition belongs to.
-func (l *Ledger) Made(p Partition, topic [16]byte) {
+// SetTopicID notes the id of the topic that a partition belongs to.
+func (l *Ledger) SetTopicID(p Partition, topic [16]byte) {
 	known := l.stateOf(p)
 	known.topicID, known.hasTopicID = topic, true
 }
 
-// Topic returns the id of the topic that a partition belongs to, if it is known.
-func (l *Ledger) Topic(p Partition) (id [16]byte, ok bool) {
+// TopicID returns the id of the topic that a partition belongs to, if it is known.
+func (l *Ledger) TopicID(p Partition) (id [16]byte, ok bool) {
 	known := l.stateOf(p)
 	return known.topicID, known.hasTopicID
 }
 
-// Gone notes that the partition's deletion was asked for: from now on nothing of it is owed.
-func (l *Ledger) Gone(p Partition) {
+// MarkPartitionDeleted notes that the partition's deletion was asked for: from now on nothing of it is owed.
+func (l *Ledger) MarkPartitionDeleted(p Partition) {
 	known := l.stateOf(p)
 	known.deleteRequested = true
 	l.deletedTopics[known.topicID] = true
 }
 
-// Remove notes that somebody asks for the deletion of a topic about which the ledger knows nothing else.
-func (l *Ledger) Remove(topic [16]byte) { l.deletedTopics[topic] = true }
+// MarkTopicDeleted notes that somebody asks for the deletion of a topic about which the ledger knows nothing else.
+func (l *Ledger) MarkTopicDeleted(topic [16]byte) { l.deletedTopics[topic] = true }
 
-// IsGone says whether the deletion of the topic was asked for.
-func (l *Ledger) IsGone(topic [16]byte) bool { return l.deletedTopics[topic] }
+// IsTopicDeleted says whether the deletion of the topic was asked for.
+func (l *Ledger) IsTopicDeleted(topic [16]byte) bool { return l.deletedTopics[topic] }
 
-// GiveID notes that a broker gave a producer this id with epoch 0: nobody may ever be given it again.
-func (l *Ledger) GiveID(id int64) {
+// RecordProducerID notes that a broker gave a producer this id with epoch 0: nobody may ever be given it again.
+func (l *Ledger) RecordProducerID(id int64) {
 	if l.producerIDs[id] {
 		l.Violate("ProducerIDReused", fmt.Sprintf("producer id %d was given twice", id))
 	}
@@ -190,7 +190,7 @@ func (l *Ledger) Retry(v Value) { l.producers[v.Producer].retried[v.Number] = tr
 // Ack notes that the broker acknowledged the values, the first at the base offset.
 func (l *Ledger) Ack(values []Value, base int64) {
 	p := l.producers[values[0].Producer]
-	if !p.Lasting {
+	if !p.DurableAcks {
 		return
 	}
 	for i, v := range values {
@@ -251,7 +251,7 @@ func (l *Ledger) recordValue(part Partition, offset int64, v Value, how string) 
 	s.value, s.known = v, true
 	of := l.producers[v.Producer]
 	before := of.offsets[v.Number]
-	protected := of.Idempotent && l.Wall()-of.timestamps[v.Number]+l.Behind <= l.Memory.Milliseconds()
+	protected := of.Idempotent && l.Wall()-of.timestamps[v.Number]+l.MaxClockLag <= l.ProducerIDExpiration.Milliseconds()
 	if before >= 0 && before != offset && (protected || !of.retried[v.Number]) {
 		l.Violate("Duplicate", fmt.Sprintf("%s: record %s stands at offset %d, and once more at offset %d", part, v, before, offset))
 		return
@@ -264,8 +264,8 @@ func (l *Ledger) recordValue(part Partition, offset int64, v Value, how string) 
 	}
 }
 
-// Finish judges the end of a run, after ReadAgain: read says from where to where a partition was read again, after everything settled.
-func (l *Ledger) Finish(read func(Partition) (from, to int64)) {
+// CheckFinalRead judges the end of a run, after BeginFinalRead: read says from where to where a partition was read again, after everything settled.
+func (l *Ledger) CheckFinalRead(read func(Partition) (from, to int64)) {
 	for _, name := range l.Partitions() {
 		p := l.partitions[name]
 		from, to := read(name)

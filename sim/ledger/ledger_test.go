@@ -20,8 +20,8 @@ func violationsOf(history func(l *Ledger)) []string {
 	return broken
 }
 
-func holdingOf(logs ...*Log) Holding {
-	h := Holding{Logs: make(map[uint64]*Log)}
+func holdingOf(logs ...*Log) DiskContents {
+	h := DiskContents{Logs: make(map[uint64]*Log)}
 	for i, log := range logs {
 		h.Logs[uint64(i)] = log
 	}
@@ -35,9 +35,9 @@ func payload(v Value) []byte {
 }
 
 func TestEveryAnomalyIsNoticedAndNothingElse(t *testing.T) {
-	lasting := Class{Partition: testPartition, Idempotent: true, Lasting: true}
-	plain := Class{Partition: testPartition, Lasting: true}
-	fleeting := Class{Partition: testPartition}
+	lasting := ProducerClass{Partition: testPartition, Idempotent: true, DurableAcks: true}
+	plain := ProducerClass{Partition: testPartition, DurableAcks: true}
+	fleeting := ProducerClass{Partition: testPartition}
 	end := func(n int64) func(Partition) (from, to int64) {
 		return func(Partition) (from, to int64) { return 0, n }
 	}
@@ -53,7 +53,7 @@ func TestEveryAnomalyIsNoticedAndNothingElse(t *testing.T) {
 			l.Ack([]Value{a, b}, 0)
 			l.Read(testPartition, 0, payload(a))
 			l.Read(testPartition, 1, payload(b))
-			l.Finish(end(2))
+			l.CheckFinalRead(end(2))
 		}, nil},
 		{"an acknowledged value is replaced", func(l *Ledger) {
 			p := l.AddProducer(lasting)
@@ -70,7 +70,7 @@ func TestEveryAnomalyIsNoticedAndNothingElse(t *testing.T) {
 		{"the log ends before what was acknowledged", func(l *Ledger) {
 			p := l.AddProducer(lasting)
 			l.Ack([]Value{l.Issue(p, 0)}, 4)
-			l.Finish(end(4))
+			l.CheckFinalRead(end(4))
 		}, []string{"LostWrite"}},
 		{"an idempotent value stands twice", func(l *Ledger) {
 			p := l.AddProducer(lasting)
@@ -101,7 +101,7 @@ func TestEveryAnomalyIsNoticedAndNothingElse(t *testing.T) {
 		{"an acknowledgement that promises little may be lost", func(l *Ledger) {
 			p := l.AddProducer(fleeting)
 			l.Ack([]Value{l.Issue(p, 0)}, 0)
-			l.Finish(end(0))
+			l.CheckFinalRead(end(0))
 		}, nil},
 		{"a value nobody wrote", func(l *Ledger) {
 			l.AddProducer(lasting)
@@ -118,19 +118,19 @@ func TestEveryAnomalyIsNoticedAndNothingElse(t *testing.T) {
 			l.Ack([]Value{l.Issue(p, 0)}, 1<<40)
 		}, []string{"NeverWritten"}},
 		{"a producer id is given twice", func(l *Ledger) {
-			l.GiveID(5)
-			l.GiveID(6)
-			l.GiveID(5)
+			l.RecordProducerID(5)
+			l.RecordProducerID(6)
+			l.RecordProducerID(5)
 		}, []string{"ProducerIDReused"}},
 		{"a disk without what was acknowledged", func(l *Ledger) {
 			p := l.AddProducer(lasting)
 			l.Ack([]Value{l.Issue(p, 0), l.Issue(p, 0)}, 0)
 			whole := &Log{Name: "t-0", End: 2, Runs: []Run{{0, Value{p, 0}, 2}}}
-			l.JudgeDisk("disk", holdingOf(whole))
-			l.JudgeDisk("disk", holdingOf(&Log{Name: "t-0", End: 1, Runs: whole.Runs}))
-			l.JudgeDisk("disk", holdingOf(&Log{Name: "t-0", End: 2, Runs: []Run{{0, Value{p, 0}, 1}, {1, Value{p, 0}, 1}}}))
-			l.JudgeDisk("disk", holdingOf(&Log{Name: "t-0", End: 2, Start: 1, Runs: whole.Runs}))
-			l.JudgeDisk("disk", Holding{})
+			l.CheckDisk("disk", holdingOf(whole))
+			l.CheckDisk("disk", holdingOf(&Log{Name: "t-0", End: 1, Runs: whole.Runs}))
+			l.CheckDisk("disk", holdingOf(&Log{Name: "t-0", End: 2, Runs: []Run{{0, Value{p, 0}, 1}, {1, Value{p, 0}, 1}}}))
+			l.CheckDisk("disk", holdingOf(&Log{Name: "t-0", End: 2, Start: 1, Runs: whole.Runs}))
+			l.CheckDisk("disk", DiskContents{})
 		}, []string{"AckedOnDisk", "AckedOnDisk", "StartWithoutReason", "AckedOnDisk"}},
 	}
 	for _, test := range tests {

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// RestsOnNamed marks what the broken promise rests on by what Happened names: a partition, an offset, and lanes. The disk of a
+// MarkMentionedEvidence marks what the broken promise rests on by what Happened names: a partition, an offset, and lanes. The disk of a
 // broker that is named is concerned too: the two have the same number.
-func (p *Page) RestsOnNamed() {
+func (p *Page) MarkMentionedEvidence() {
 	on, lanes := Records{}, make(map[string]bool)
 	for i := range p.Events {
 		e := &p.Events[i]
@@ -31,7 +31,7 @@ func (p *Page) RestsOnNamed() {
 	if on.Partition != "" {
 		on.First, on.End = mentionedOffsets(p.Happened)
 	}
-	p.Rests(on, named...)
+	p.MarkEvidence(on, named...)
 }
 
 // containsName says whether the text has the name, and not only as a part of a longer one.

@@ -1,8 +1,8 @@
 package page
 
-// Promise says in a sentence what an invariant of the simulator, or an anomaly of package linearizability, stands for. It is
+// Guarantee says in a sentence what an invariant of the simulator, or an anomaly of package linearizability, stands for. It is
 // "" for a name that is neither.
-func Promise(invariant string) string { return guarantees[invariant] }
+func Guarantee(invariant string) string { return guarantees[invariant] }
 
 var guarantees = map[string]string{
 	// What was acknowledged.

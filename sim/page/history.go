@@ -7,9 +7,9 @@ import (
 	"barnabas/linearizability"
 )
 
-// OfFinding returns the page about a finding in a history. Nothing is known then but what clients did and saw.
-func OfFinding(h *linearizability.History, f *linearizability.Finding) *Page {
-	p := &Page{Invariant: f.Anomaly.String(), Happened: f.Where + ": " + f.Detail, Events: OfClients(h, f)}
+// FromFinding returns the page about a finding in a history. Nothing is known then but what clients did and saw.
+func FromFinding(h *linearizability.History, f *linearizability.Finding) *Page {
+	p := &Page{Invariant: f.Anomaly.String(), Happened: f.Where + ": " + f.Detail, Events: ClientEvents(h, f)}
 	on := Records{Partition: f.Where, First: f.Offset, End: f.Offset + 1}
 	last := time.Duration(0)
 	for i := range p.Events {
@@ -18,7 +18,7 @@ func OfFinding(h *linearizability.History, f *linearizability.Finding) *Page {
 		}
 	}
 	p.Events = append(p.Events, Event{At: last, Mark: Broken, Text: p.Happened, Of: []Records{on}})
-	p.Rests(on)
+	p.MarkEvidence(on)
 	if began := p.Events[0].At; began > 24*time.Hour { // the clock began long before the history
 		for i := range p.Events {
 			p.Events[i].At -= began
@@ -27,8 +27,8 @@ func OfFinding(h *linearizability.History, f *linearizability.Finding) *Page {
 	return p
 }
 
-// OfClients returns what clients did and saw. What proves the finding, if there is one, is marked.
-func OfClients(h *linearizability.History, f *linearizability.Finding) (events []Event) {
+// ClientEvents returns what clients did and saw. What proves the finding, if there is one, is marked.
+func ClientEvents(h *linearizability.History, f *linearizability.Finding) (events []Event) {
 	proof := make(map[int]bool)
 	if f != nil {
 		for _, at := range f.Proof() {

@@ -34,7 +34,7 @@ func TestEveryFindingHasAPage(t *testing.T) {
 			}
 			for i := range report.Findings {
 				f := &report.Findings[i]
-				p := OfFinding(h, f)
+				p := FromFinding(h, f)
 				shown := render(t, p)
 				rows := strings.Count(shown, `<li class="row proof`)
 				if !strings.Contains(shown, f.Anomaly.String()) || rows < 1+len(f.Proof()) {
@@ -59,7 +59,7 @@ func TestTextsOfHistoriesStayTexts(t *testing.T) {
 	h.Add(linearizability.Operation{
 		Kind: linearizability.Set, Client: client, Call: 3, Return: 4, Register: &linearizability.Register{Key: evil, Value: evil, Metadata: -1},
 	})
-	text := render(t, OfFinding(&h, &linearizability.Finding{Where: evil, Detail: evil, Operations: []int{0, 1}}))
+	text := render(t, FromFinding(&h, &linearizability.Finding{Where: evil, Detail: evil, Operations: []int{0, 1}}))
 	if strings.Contains(text, "<img") || strings.Contains(text, "</script") || strings.Count(text, "&lt;img onerror") < 8 {
 		t.Errorf("the page has the text %d times as text:\n%s", strings.Count(text, "&lt;img onerror"), text)
 	}

@@ -5,10 +5,10 @@
 //
 //	p := &page.Page{Invariant: "LostWrite", Happened: "offset 7 was acknowledged, and is gone", Command: "go test -run …"}
 //	p.Events = append(p.Events, page.Event{At: at, Who: "broker 1", Mark: page.Written, Text: "has offset 7 in its log"})
-//	p.RestsOnNamed()
+//	p.MarkMentionedEvidence()
 //	err := p.Write(file)
 //
-// Of a simulated world package story records the events. Of a history that clients have recorded, OfFinding makes a page.
+// Of a simulated world package story records the events. Of a history that clients have recorded, FromFinding makes a page.
 // Texts may hold anything, and stay texts.
 package page
 
@@ -95,7 +95,7 @@ func (p *Page) Sentence() string {
 	return p.Happened
 }
 
-func (p *Page) guarantee() string { return cmp.Or(p.Promised, Promise(p.Invariant)) }
+func (p *Page) guarantee() string { return cmp.Or(p.Promised, Guarantee(p.Invariant)) }
 
 // A broken promise rests on so many faults and changes of leaders at most: the last ones before it.
 const (
@@ -103,10 +103,10 @@ const (
 	maxEvidenceLeaderChanges = 6
 )
 
-// Rests marks what the first broken promise rests on: what happened to the records, who led, and the last faults before it, of
+// MarkEvidence marks what the first broken promise rests on: what happened to the records, who led, and the last faults before it, of
 // those who are named or had to do with the records, or of anybody if there are none. Of what one lane did several times to the
 // records, the first and the last time count.
-func (p *Page) Rests(on Records, named ...string) {
+func (p *Page) MarkEvidence(on Records, named ...string) {
 	p.sortEvents()
 	broken := slices.IndexFunc(p.Events, func(e Event) bool { return e.Mark == Broken })
 	if broken < 0 {

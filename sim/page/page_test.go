@@ -42,7 +42,7 @@ func lostWritePage() *Page {
 
 func TestWhatThePromiseRestsOnStandsOut(t *testing.T) {
 	p := lostWritePage()
-	p.RestsOnNamed()
+	p.MarkMentionedEvidence()
 	var proof []string
 	for _, e := range p.Events {
 		if e.Proof {
@@ -94,7 +94,7 @@ func TestTooManyEventsAreCut(t *testing.T) {
 		p.Events = append(p.Events, eventAt(6, "broker 1", Other, fmt.Sprint("does ", i)))
 	}
 	p.LeftOut = 100
-	p.RestsOnNamed()
+	p.MarkMentionedEvidence()
 	text := render(t, p)
 	if rows := strings.Count(text, "<time>"); rows != maxEvents {
 		t.Errorf("%d rows", rows)

@@ -182,16 +182,16 @@ func Loads() []string { return []string{LoadGroups, LoadIndexes, LoadSnapshots} 
 
 // Moments returns those of transactions at which brokers may crash, by the names of their marks.
 func Moments() []string {
-	return probeNames(env.MarkTransactionEnding, env.MarkMarkersSent, env.MarkMarkersHalf, env.MarkMarkersWritten, env.MarkMarkerAppended, env.MarkBatchEnlisted,
-		env.MarkOffsetsStaged)
+	return probeNames(env.ProbeTransactionEnding, env.ProbeMarkersSent, env.ProbeMarkersPartlyWritten, env.ProbeMarkersWritten, env.ProbeMarkerAppended, env.ProbeTransactionVerified,
+		env.ProbeOffsetsStaged)
 }
 
 // QueueMoments returns those of share groups.
 func QueueMoments() []string {
-	return probeNames(env.MarkQueueGiven, env.MarkQueueWriting, env.MarkQueueWritten, env.MarkQueueBegun)
+	return probeNames(env.ProbeShareAcquired, env.ProbeShareStateWriting, env.ProbeShareStateWritten, env.ProbeShareStateInitialized)
 }
 
-func probeNames(probes ...env.Mark) []string {
+func probeNames(probes ...env.CoverageProbe) []string {
 	names := make([]string, len(probes))
 	for i, m := range probes {
 		names[i] = m.String()

@@ -243,8 +243,8 @@ func (l *lineScanner) legacyReplicas(p *Plan) {
 }
 
 func buggifyPointNames() (names []string) {
-	for site := range env.Sites {
-		names = append(names, env.Site(site).String())
+	for site := range env.NumBuggifyPoints {
+		names = append(names, env.BuggifyPoint(site).String())
 	}
 	return names
 }

@@ -33,14 +33,14 @@ func randomPlan(t *rapid.T) *Plan {
 	}
 	p.Settings = settings()
 	for range rapid.IntRange(1, 3).Draw(t, "brokers") {
-		p.Disks = append(p.Disks, simdisk.Drawn(env.NewRandom(p.Seed, 1), rapid.Uint64Range(0, 9).Draw(t, "disk")))
+		p.Disks = append(p.Disks, simdisk.RandomProfile(env.NewRandom(p.Seed, 1), rapid.Uint64Range(0, 9).Draw(t, "disk")))
 	}
 	if rapid.Bool().Draw(t, "network") {
 		p.Network = simnet.Faults{DelayMin: times.Draw(t, "min"), LossIn: id.Draw(t, "loss"), SlowPercent: 7, HalfOpenMax: times.Draw(t, "max"), WindowBytes: rapid.IntRange(0, 9).Draw(t, "window")}
 	}
-	for site := range env.Sites {
+	for site := range env.NumBuggifyPoints {
 		if rapid.Bool().Draw(t, "site") {
-			p.Chances = append(p.Chances, env.Site(site).String())
+			p.Chances = append(p.Chances, env.BuggifyPoint(site).String())
 		}
 	}
 	for _, l := range env.AllLimits() {

@@ -76,7 +76,7 @@ type userNetwork struct {
 
 func (n userNetwork) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
 	if n.user != "" {
-		options.Listener = simnet.Shows(n.user)
+		options.Listener = simnet.ListenerForSubject(n.user)
 	}
 	return n.Network.Dial(address, options, copyingHandler{handler})
 }
@@ -118,7 +118,7 @@ func (c *Conn) Send(request protocol.Message, version int16) *Sent {
 	api, _ := protocol.APIByKey(request.APIKey())
 	s := &Sent{run: r, api: api.Name, version: min(version, api.Max), arrived: task.NewSignal(r.env.Loop), At: r.Now()}
 	r.Asked(request, s.version)
-	c.Peer.Ask(request, s.version, time.Hour).Then(func(reply *wire.Reply, err error) {
+	c.Peer.Send(request, s.version, time.Hour).Then(func(reply *wire.Reply, err error) {
 		if s.Ended, s.err = r.Now(), err; err == nil {
 			s.response = reply.Message
 			r.checkAgainstFranz(request, s.response, s.version)

@@ -104,7 +104,7 @@ func (r *Run) Shake(id int32) {
 
 // hasQuorumWithout says whether the other nodes can elect a controller.
 func (r *Run) hasQuorumWithout(id int32) bool {
-	return r.Controller() != id || r.Process(id).Quorum().Voters() >= 3
+	return r.Controller() != id || r.Process(id).Quorum().VoterCount() >= 3
 }
 
 // Serving returns the brokers that serve.

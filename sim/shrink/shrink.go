@@ -27,10 +27,10 @@ type Options struct {
 	Fails func(p *plan.Plan) bool
 	// Jobs is how many candidates are tried at once.
 	Jobs int
-	// Over says whether the time is up.
-	Over func() bool
-	// Tell, if set, is called when a round of one kind of part has changed something.
-	Tell func(what string, p *plan.Plan, runs int)
+	// Expired says whether the time is up.
+	Expired func() bool
+	// Progress, if set, is called when a round of one kind of part has changed something.
+	Progress func(what string, p *plan.Plan, runs int)
 }
 
 // shrinker is one shrinking.
@@ -42,14 +42,14 @@ type shrinker struct {
 	passingPlans      map[string]bool // candidates that did not fail, by their text
 }
 
-// Minimise returns the smallest plan that was found, and how many runs that took. Requires: the plan fails at that time.
-func Minimise(p *plan.Plan, at time.Duration, o Options) (smallest *plan.Plan, runs int) {
+// Minimize returns the smallest plan that was found, and how many runs that took. Requires: the plan fails at that time.
+func Minimize(p *plan.Plan, at time.Duration, o Options) (smallest *plan.Plan, runs int) {
 	s := &shrinker{Options: o, best: p.Clone(), passingPlans: make(map[string]bool)}
 	s.runPass("scenarios", s.reduceScenarios)
 	s.truncateAfterFailure(at)
 	s.runPass("batches", s.thinSends) // first what makes runs short
 	s.runPass("time", func() { s.reduceDuration(s.best.Virtual / 16) })
-	for round := 0; !s.Over(); round++ {
+	for round := 0; !s.Expired(); round++ {
 		before := s.best.String()
 		s.runPass("clients", func() { s.reduceList(clients) })
 		s.runPass("faults", func() { s.reduceList(faults) })
@@ -77,13 +77,13 @@ func Minimise(p *plan.Plan, at time.Duration, o Options) (smallest *plan.Plan, r
 }
 
 func (s *shrinker) runPass(what string, do func()) {
-	if s.Over() {
+	if s.Expired() {
 		return
 	}
 	before := s.best
 	do()
-	if s.Tell != nil && s.best != before {
-		s.Tell(what, s.best, s.runs)
+	if s.Progress != nil && s.best != before {
+		s.Progress(what, s.best, s.runs)
 	}
 }
 
@@ -101,7 +101,7 @@ func (s *shrinker) reduceScenarios() {
 
 // firstFailing tries candidates, some at once, and takes the first in their order that fails. It returns its place, or -1.
 func (s *shrinker) firstFailing(count int, candidate func(i int) *plan.Plan) int {
-	for begin := 0; begin < count && !s.Over(); begin += s.Jobs {
+	for begin := 0; begin < count && !s.Expired(); begin += s.Jobs {
 		end := min(begin+s.Jobs, count)
 		tried, texts := make([]*plan.Plan, end-begin), make([]string, end-begin)
 		var group sync.WaitGroup
@@ -138,7 +138,7 @@ func (s *shrinker) reproduces(p *plan.Plan, runs *int) bool {
 		if s.Fails(p) {
 			return true
 		}
-		if s.Over() {
+		if s.Expired() {
 			break
 		}
 	}
@@ -164,7 +164,7 @@ type elementList struct {
 // reduceList takes out of the plan as many parts of a kind as it can: half of them, then smaller and smaller pieces.
 func (s *shrinker) reduceList(of elementList) {
 	whole := of.count(s.best)
-	for size := whole; size > 0 && !s.Over(); size /= 2 {
+	for size := whole; size > 0 && !s.Expired(); size /= 2 {
 		s.seedsPerCandidate = min(maxSeedsPerCandidate, max(1, maxSeedsPerCandidate*4*size/whole)) // what is large is worth more
 		s.removeChunks(of, size)
 	}
@@ -183,7 +183,7 @@ func (s *shrinker) removeChunks(of elementList, size int) {
 	for begin := 0; ; {
 		count := of.count(s.best)
 		left := (count - begin + size - 1) / size
-		if left <= 0 || s.Over() {
+		if left <= 0 || s.Expired() {
 			return
 		}
 		base := s.best

@@ -46,8 +46,8 @@ func TestWhatTheFailureDoesNotNeedGoes(t *testing.T) {
 	var texts []string
 	for _, jobs := range []int{1, 2, 7} {
 		var runs atomic.Int64
-		small, tried := Minimise(largeFailingPlan(t), time.Minute, Options{
-			Jobs: jobs, Over: func() bool { return false },
+		small, tried := Minimize(largeFailingPlan(t), time.Minute, Options{
+			Jobs: jobs, Expired: func() bool { return false },
 			Fails: func(p *plan.Plan) bool { runs.Add(1); return hasPlantedFailure(p) },
 		})
 		if !hasPlantedFailure(small) || int(runs.Load()) != tried {
@@ -71,8 +71,8 @@ func TestWhatTheFailureDoesNotNeedGoes(t *testing.T) {
 func TestTheTimeMayBeUp(t *testing.T) {
 	for maxRuns := range 12 {
 		runs := 0
-		small, _ := Minimise(largeFailingPlan(t), time.Minute, Options{
-			Jobs: 1, Over: func() bool { return runs >= maxRuns }, Fails: func(p *plan.Plan) bool { runs++; return hasPlantedFailure(p) },
+		small, _ := Minimize(largeFailingPlan(t), time.Minute, Options{
+			Jobs: 1, Expired: func() bool { return runs >= maxRuns }, Fails: func(p *plan.Plan) bool { runs++; return hasPlantedFailure(p) },
 		})
 		if !hasPlantedFailure(small) {
 			t.Fatalf("after %d runs it does not fail any more", maxRuns)
@@ -83,8 +83,8 @@ func TestTheTimeMayBeUp(t *testing.T) {
 func TestOfAFailingScenarioOnlyThatIsLeft(t *testing.T) {
 	p := largeFailingPlan(t)
 	failing := p.Scenarios[2]
-	small, _ := Minimise(p, time.Second, Options{
-		Jobs: 1, Over: func() bool { return false },
+	small, _ := Minimize(p, time.Second, Options{
+		Jobs: 1, Expired: func() bool { return false },
 		Fails: func(p *plan.Plan) bool { return slices.Contains(p.Scenarios, failing) },
 	})
 	if !small.HasOnlyScenarios() || !slices.Equal(small.Scenarios, []plan.Scenario{failing}) {

@@ -78,7 +78,7 @@ func truncateSends(p *plan.Producer, end time.Duration) {
 
 // reduceDuration ends the plan as early as it can, to a step or so.
 func (s *shrinker) reduceDuration(minStep time.Duration) {
-	for step := s.best.Virtual / 2; step >= max(minStep, 10*time.Millisecond) && !s.Over(); {
+	for step := s.best.Virtual / 2; step >= max(minStep, 10*time.Millisecond) && !s.Expired(); {
 		if end := (s.best.Virtual - step).Truncate(time.Millisecond); end <= 0 || !s.try(func(p *plan.Plan) { truncatePlan(p, end) }) {
 			step /= 2
 		}
@@ -88,7 +88,7 @@ func (s *shrinker) reduceDuration(minStep time.Duration) {
 // reduceTime ends the plan earlier, and takes idle time out of it.
 func (s *shrinker) reduceTime() {
 	s.reduceDuration(0)
-	for i := 0; !s.Over(); i++ {
+	for i := 0; !s.Expired(); i++ {
 		gaps := idleGaps(s.best)
 		if i >= len(gaps) {
 			return
@@ -237,7 +237,7 @@ func (s *shrinker) simplifyVoters() {
 // reduceBrokers takes out one broker after the other, but none of those that vote where others do not. Faults of others keep meeting whom they
 // met.
 func (s *shrinker) reduceBrokers() {
-	for i := s.best.Brokers(); i > s.best.Voters && s.best.Brokers() > s.best.Voters+1 && !s.Over(); i-- {
+	for i := s.best.Brokers(); i > s.best.Voters && s.best.Brokers() > s.best.Voters+1 && !s.Expired(); i-- {
 		gone := int32(i)
 		s.try(func(p *plan.Plan) {
 			p.Disks = slices.Delete(p.Disks, i-1, i)
@@ -301,7 +301,7 @@ func setEarlyRetry(p *plan.Producer, after time.Duration) {
 func (s *shrinker) thinSends() {
 	for _, in := range []int{16, 4, 2} {
 		for s.try(func(p *plan.Plan) { keepEveryNthSend(p, in, false) }) || s.try(func(p *plan.Plan) { keepEveryNthSend(p, in, true) }) {
-			if s.Over() || sends.count(s.best) < 2*in {
+			if s.Expired() || sends.count(s.best) < 2*in {
 				break
 			}
 		}

@@ -34,7 +34,7 @@ func newTestMachine(seed uint64, p Profile) *testMachine {
 
 func (r *testMachine) start() {
 	r.loop = r.node.Start()
-	r.disk = r.machine.Disk(r.node.Life())
+	r.disk = r.machine.Disk(r.node.Incarnation())
 }
 
 // run runs a story to its end and stops the world in that instant.
@@ -52,19 +52,19 @@ func (r *testMachine) run(run func(t *task.Task)) {
 	}
 }
 
-func (r *testMachine) diskWorld() *envtest.DiskWorld {
-	return &envtest.DiskWorld{
-		Disk: r.disk, Run: r.run, Other: func() env.Disk { return r.machine.Disk(r.node.Life()) },
+func (r *testMachine) diskWorld() *envtest.DiskHarness {
+	return &envtest.DiskHarness{
+		Disk: r.disk, Run: r.run, Other: func() env.Disk { return r.machine.Disk(r.node.Incarnation()) },
 	}
 }
 
 func TestConformance(t *testing.T) {
 	for seed := range uint64(6) {
-		p := Drawn(env.NewRandom(seed, 1), seed)
+		p := RandomProfile(env.NewRandom(seed, 1), seed)
 		if seed == 0 {
 			p = Plain(Ordered)
 		}
-		envtest.Disk(t, func(*testing.T) *envtest.DiskWorld { return newTestMachine(seed, p).diskWorld() })
+		envtest.Disk(t, func(*testing.T) *envtest.DiskHarness { return newTestMachine(seed, p).diskWorld() })
 	}
 }
 
@@ -77,7 +77,7 @@ func TestCrashStories(t *testing.T) {
 			for _, strictness := range []Strictness{Ordered, PosixMin, Adversarial} {
 				r := newTestMachine(1, Plain(strictness))
 				r.run(func(s *task.Task) {
-					if err := c.Tell(s, r.diskWorld()); err != nil {
+					if err := c.Run(s, r.diskWorld()); err != nil {
 						t.Fatal(err)
 					}
 				})

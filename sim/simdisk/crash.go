@@ -44,7 +44,7 @@ func (m *Machine) LoseCache() {
 func (m *Machine) crash(kind Crash, c crashChooser) {
 	m.undoUnconfirmedMisdirects()
 	for _, o := range m.pending[m.pendingHead:] {
-		m.reportProgress(o, CutOff)
+		m.reportProgress(o, Interrupted)
 	}
 	pending := slices.Clone(m.pending[m.pendingHead:])
 	slices.SortFunc(pending, func(a, b *operation) int { return cmp.Compare(a.number, b.number) })
@@ -63,7 +63,7 @@ func (m *Machine) crash(kind Crash, c crashChooser) {
 		d.dead = true
 		d.buffers.abandon()
 	}
-	m.disks, m.locks, m.recentWrites = nil, nil, [4]Written{}
+	m.disks, m.locks, m.recentWrites = nil, nil, [4]DirectWrite{}
 	m.recomputeUsage()
 }
 
@@ -191,7 +191,7 @@ func (m *Machine) resolveDirChanges(c crashChooser) (lost bool) {
 		}
 		lost = lost || !kept
 		if change.fakeSynced && !kept {
-			m.lostNames = append(m.lostNames, Damage{"D4", change.name, DamagedName})
+			m.lostNames = append(m.lostNames, Corruption{"D4", change.name, CorruptName})
 		}
 	}
 	m.dirChanges, m.hasCleanChanges = nil, false
@@ -230,7 +230,7 @@ func (m *Machine) resolveFile(f *inode, c crashChooser) (lost bool) {
 	f.size, f.durableSize = size, size
 	m.dropBeyondEOF(f)
 	if clock < f.fakeSyncedClock {
-		f.corruption.Set(DamagedLength, blockCorruption{fault: "D4"})
+		f.corruption.Set(CorruptLength, blockCorruption{fault: "D4"})
 	}
 	f.fakeSyncedClock = 0
 	return lost

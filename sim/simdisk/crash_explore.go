@@ -22,8 +22,8 @@ type Exploration struct {
 	Seen map[uint64]bool
 }
 
-// Explored is what an exploration did.
-type Explored struct {
+// ExplorationResult is what an exploration did.
+type ExplorationResult struct {
 	Moments      int // at which the state was another one
 	Combinations int // of choices, tried
 	States       int // judged
@@ -34,7 +34,7 @@ type Explored struct {
 // Explore calls run, which has the machine's world go on, and crashes a copy of the machine at every moment: after every
 // operation the device is done with, and after every step of the machine's process. The first state that is wrong
 // ends the exploration, not the run. The machine forgets no version of a block or a length from now on.
-func (m *Machine) Explore(e Exploration, run func()) Explored {
+func (m *Machine) Explore(e Exploration, run func()) ExplorationResult {
 	x := explorer{Exploration: e, machine: m, last: stateKey{clock: ^uint64(0)}}
 	if x.Kinds == nil {
 		x.Kinds = []Crash{ProcessDeath, PowerLoss}
@@ -68,7 +68,7 @@ type explorer struct {
 	Exploration
 	machine *Machine
 	last    stateKey
-	result  Explored
+	result  ExplorationResult
 }
 
 // stateKey is what tells the states of one machine apart, as time goes on.
@@ -177,7 +177,7 @@ func (e *exhaustiveChooser) reorder(kind Crash, pending []*operation) {
 	}
 }
 
-const orderSensitiveKinds Kinds = 1<<OpOpen | 1<<OpMakeFolder | 1<<OpRename | 1<<OpRemove | 1<<OpWriteAt | 1<<OpTruncate
+const orderSensitiveKinds Kinds = 1<<OpOpen | 1<<OpMakeDir | 1<<OpRename | 1<<OpRemove | 1<<OpWriteAt | 1<<OpTruncate
 
 // fingerprint is a hash of everything that a later crash may bring to light: Hash leaves out history.
 func (m *Machine) fingerprint() uint64 {

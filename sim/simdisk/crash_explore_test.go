@@ -188,7 +188,7 @@ func (y *sumStore) check(acked, issued uint64) error {
 }
 
 // exploreSumStore crashes a tally wherever it can, and each recovery once more.
-func exploreSumStore(s Strictness, bugs sumStoreBugs) (done, again Explored) {
+func exploreSumStore(s Strictness, bugs sumStoreBugs) (done, again ExplorationResult) {
 	w := newSumStoreRun(nil, 1, s, bugs)
 	defer w.kernel.End()
 	seen := map[uint64]bool{}
@@ -302,7 +302,7 @@ func TestEveryStateIsVisited(t *testing.T) {
 				mustWait(t, s, r.disk.SyncDir(""))
 			})
 			seen := map[string]bool{}
-			explore := func(run func()) Explored {
+			explore := func(run func()) ExplorationResult {
 				clear(seen)
 				return r.machine.Explore(Exploration{
 					Kinds: []Crash{c.kind},
@@ -319,7 +319,7 @@ func TestEveryStateIsVisited(t *testing.T) {
 }
 
 func TestAnExplorationThatIsTooLargeSamples(t *testing.T) {
-	explore := func(limit int) (Explored, map[string]bool) {
+	explore := func(limit int) (ExplorationResult, map[string]bool) {
 		r, f := newMachineWithFile(t, 1, PosixMin, 4)
 		r.run(func(s *task.Task) { mustWait(t, s, f.WriteAt(filledBlocks(r.disk, 4, 'x'), 0)) })
 		seen := map[string]bool{}

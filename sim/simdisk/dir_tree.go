@@ -139,7 +139,7 @@ func (m *Machine) applyToTree(o *operation) {
 		o.err = m.open(o)
 	case OpList:
 		o.err = m.list(o)
-	case OpMakeFolder:
+	case OpMakeDir:
 		o.err = m.makeDir(o.path)
 	case OpRename:
 		o.err = m.rename(o.path, o.to)

@@ -21,7 +21,7 @@ type Disk struct {
 }
 
 func (d *Disk) alive() bool {
-	return !d.dead && d.machine.node.Alive() && d.incarnation == d.machine.node.Life()
+	return !d.dead && d.machine.node.Alive() && d.incarnation == d.machine.node.Incarnation()
 }
 
 // newPathOp returns a new operation on a path.
@@ -72,7 +72,7 @@ func (d *Disk) List(dir string) *task.Pending[[]string] {
 
 // MakeFolder makes the folder and its parents.
 func (d *Disk) MakeFolder(dir string) *task.Pending[task.Done] {
-	return d.start(d.newPathOp(OpMakeFolder, dir))
+	return d.start(d.newPathOp(OpMakeDir, dir))
 }
 
 // Rename gives a file or folder another name.
@@ -159,7 +159,7 @@ func (f *File) ReadAt(p []byte, offset int64) *task.Pending[int] {
 func (f *File) ReadCached(p []byte, offset int64) *task.Pending[int] { return f.ReadAt(p, offset) }
 
 // View reads into memory of its own.
-func (f *File) View(offset int64, size int, inspect env.Look) *task.Pending[env.View] {
+func (f *File) View(offset int64, size int, inspect env.ViewInspector) *task.Pending[env.View] {
 	return env.CopyView(f.disk.loop, f.disk, f, offset, size, inspect)
 }
 

@@ -22,7 +22,7 @@ func (m *Machine) applyFault(o *operation) {
 		}
 		o.err = i.Error
 		m.markFired(i)
-	case Lie:
+	case FakeSync:
 		m.fakeSync(o)
 	case Misdirect:
 		m.misdirect(o)

@@ -11,8 +11,8 @@ type Target struct {
 	Block int
 }
 
-// Damage is what a fault did to what was durable, or was said to be.
-type Damage struct {
+// Corruption is what a fault did to what was durable, or was said to be.
+type Corruption struct {
 	Fault string // the row of the fault matrix
 	Path  string // of a name that is lost: the name alone
 	// Block is the file's block, or one of the next two.
@@ -21,8 +21,8 @@ type Damage struct {
 
 // The damage that is not of a block.
 const (
-	DamagedLength = -1
-	DamagedName   = -2
+	CorruptLength = -1
+	CorruptName   = -2
 )
 
 // blockCorruption is damage as the file has it, by block.
@@ -47,19 +47,19 @@ func (m *Machine) recordCorruption(f *inode, block int, h blockCorruption) {
 	f.corruption.Set(block, h)
 }
 
-// Damaged lists the damage that was not written over since, by path and block.
-func (m *Machine) Damaged() (all []Damage) {
+// Corruptions lists the damage that was not written over since, by path and block.
+func (m *Machine) Corruptions() (all []Corruption) {
 	m.applyCompleted()
 	m.walk(false, func(path string, f *inode) {
 		for block, h := range f.corruption.All {
-			all = append(all, Damage{h.fault, path, block})
+			all = append(all, Corruption{h.fault, path, block})
 		}
 	})
 	return append(all, m.lostNames...)
 }
 
-// Undamaged returns what Bytes would if there were no damage within the file.
-func (m *Machine) Undamaged(path string) ([]byte, bool) {
+// UncorruptedBytes returns what Bytes would if there were no damage within the file.
+func (m *Machine) UncorruptedBytes(path string) ([]byte, bool) {
 	p, ok := m.Bytes(path)
 	if !ok {
 		return nil, false

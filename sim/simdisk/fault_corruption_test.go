@@ -75,7 +75,7 @@ func TestAnUnreadableBlockFailsUntilItIsWritten(t *testing.T) {
 		})
 		// What was not synced is gone in some states, and the block as bad as before.
 		bad := 0
-		r.machine.CrashStates(PowerLoss, 64, func(m *Machine) { bad += len(m.Damaged()) })
+		r.machine.CrashStates(PowerLoss, 64, func(m *Machine) { bad += len(m.Corruptions()) })
 		if bad != 1 {
 			t.Errorf("%s: bad in %d states", name, bad)
 		}
@@ -86,8 +86,8 @@ func TestAnUnreadableBlockFailsUntilItIsWritten(t *testing.T) {
 			g := mustWait(t, s, r.disk.Open("f", env.OpenExisting))
 			mustWait(t, s, g.ReadAt(make([]byte, 3*env.BlockBytes), 0))
 		})
-		if len(m.Damaged()) != 0 {
-			t.Errorf("%s: still %+v", name, m.Damaged())
+		if len(m.Corruptions()) != 0 {
+			t.Errorf("%s: still %+v", name, m.Corruptions())
 		}
 	}
 }
@@ -119,24 +119,24 @@ func TestBytesRotAtRest(t *testing.T) {
 				}
 				positions[first] = true
 			}
-			if got, _ := m.Undamaged("f"); !bytes.Equal(got, want) {
+			if got, _ := m.UncorruptedBytes("f"); !bytes.Equal(got, want) {
 				t.Fatal("what it was is forgotten")
 			}
-			if got, want := m.Damaged(), []Damage{{"D9", "f", target.Block}}; !reflect.DeepEqual(got, want) {
+			if got, want := m.Corruptions(), []Corruption{{"D9", "f", target.Block}}; !reflect.DeepEqual(got, want) {
 				t.Fatalf("got %+v, want %+v", got, want)
 			}
 			m.Rot(target, Noise)
-			if got, _ := m.Undamaged("f"); !bytes.Equal(got, want) {
+			if got, _ := m.UncorruptedBytes("f"); !bytes.Equal(got, want) {
 				t.Fatal("what it was is forgotten when it rots once more")
 			}
 			clone := m.Clone()
-			if len(clone.Damaged()) != 1 {
+			if len(clone.Corruptions()) != 1 {
 				t.Fatal("a clone forgets damage")
 			}
 			r.run(func(s *task.Task) {
 				mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 1, 'x'), int64(target.Block)*env.BlockBytes))
 			})
-			if len(m.Damaged()) != 0 || len(clone.Damaged()) != 1 {
+			if len(m.Corruptions()) != 0 || len(clone.Corruptions()) != 1 {
 				t.Fatal("a block that is written anew is well, and only that")
 			}
 		}
@@ -145,7 +145,7 @@ func TestBytesRotAtRest(t *testing.T) {
 		}
 	}
 	r, _ := newMachineWithFile(t, 1, PosixMin, 1)
-	if !r.machine.Rot(Target{"f", 0}, ZeroBlock) || r.machine.Rot(Target{"f", 0}, ZeroSector) || r.machine.Took("D9") != 1 {
+	if !r.machine.Rot(Target{"f", 0}, ZeroBlock) || r.machine.Rot(Target{"f", 0}, ZeroSector) || r.machine.FaultCount("D9") != 1 {
 		t.Error("zeroing zeros counts")
 	}
 }
@@ -194,8 +194,8 @@ func TestAFileIsRewrittenAtRest(t *testing.T) {
 		if !m.Rewrite("f", c.change) || m.Rewrite("g", c.change) {
 			t.Error("the wrong files are there")
 		}
-		if got := render(m); got != c.want || len(m.Damaged()) != c.damaged {
-			t.Errorf("got %s, %+v, want %s", got, m.Damaged(), c.want)
+		if got := render(m); got != c.want || len(m.Corruptions()) != c.damaged {
+			t.Errorf("got %s, %+v, want %s", got, m.Corruptions(), c.want)
 		}
 		if got := powerLossOutcomes(m); !slices.Equal(got, []string{c.want}) {
 			t.Errorf("it is not durable: %q", got)
@@ -239,16 +239,16 @@ func TestMisdirectedWrites(t *testing.T) {
 				} else {
 					mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 2, 'x'), 0))
 				}
-				if i.Fired != 1 || r.machine.Took("D10") != 1 {
+				if i.Fired != 1 || r.machine.FaultCount("D10") != 1 {
 					t.Fatalf("fired %d times", i.Fired)
 				}
 			})
-			if r.machine.crash(PowerLoss, &enumerator{}); len(r.machine.Damaged()) == 0 {
+			if r.machine.crash(PowerLoss, &enumerator{}); len(r.machine.Corruptions()) == 0 {
 				t.Fatal("it says nothing of damage")
 			}
 			seen[render(r.machine)] = true
 			whole := append(bytes.Repeat([]byte("x"), 8192), bytes.Repeat([]byte("c"), 4096)...)
-			if got, _ := r.machine.Undamaged("f"); !bytes.Equal(got, whole) {
+			if got, _ := r.machine.UncorruptedBytes("f"); !bytes.Equal(got, whole) {
 				t.Fatalf("%s: left %s, and says it should be something else", way, render(r.machine))
 			}
 		}
@@ -284,7 +284,7 @@ func TestMisdirectedReads(t *testing.T) {
 					seen[string(p)] = true
 				}
 			}
-			if string(p) != "ab" || r.machine.Took("D10") != 1 {
+			if string(p) != "ab" || r.machine.FaultCount("D10") != 1 {
 				t.Errorf("then it reads %s", p)
 			}
 		})
@@ -333,8 +333,8 @@ func TestAMachineIsRestored(t *testing.T) {
 		})
 		r.powerOff()
 	}
-	if m.Took("D13") != 4 {
-		t.Errorf("counted %d times", m.Took("D13"))
+	if m.FaultCount("D13") != 4 {
+		t.Errorf("counted %d times", m.FaultCount("D13"))
 	}
 }
 

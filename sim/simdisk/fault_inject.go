@@ -5,10 +5,10 @@ import (
 	"barnabas/core/task"
 )
 
-// LieAboutSyncs lets one in so many syncs of the files, all with oneIn 1, succeed until then without making anything
+// FakeSyncs lets one in so many syncs of the files, all with oneIn 1, succeed until then without making anything
 // durable (fault D4). An honest sync later makes durable what they did not.
-func (m *Machine) LieAboutSyncs(files string, until task.Instant, oneIn uint64) *Injection {
-	return m.Inject(Rule{Kinds: Syncs, Files: files, Until: until, OneIn: oneIn, Effect: Lie})
+func (m *Machine) FakeSyncs(files string, until task.Instant, oneIn uint64) *Injection {
+	return m.Inject(Rule{Kinds: Syncs, Files: files, Until: until, OneIn: oneIn, Effect: FakeSync})
 }
 
 // FailSync lets the next sync of the files fail. What it should have made durable is on the device, or lost, in parts
@@ -33,7 +33,7 @@ func (m *Machine) MakeReadOnly(until task.Instant) *Injection {
 
 func (m *Machine) changesNothing(o *operation) bool {
 	switch o.kind {
-	case OpMakeFolder:
+	case OpMakeDir:
 		f := m.find(o.path)
 		return f != nil && f.isDir
 	case OpSync:
@@ -44,8 +44,8 @@ func (m *Machine) changesNothing(o *operation) bool {
 	return false
 }
 
-// TakeDescriptors refuses everything that needs a new descriptor with env.ErrTooManyFiles until then (fault D7).
-func (m *Machine) TakeDescriptors(until task.Instant) *Injection {
+// ExhaustDescriptors refuses everything that needs a new descriptor with env.ErrTooManyFiles until then (fault D7).
+func (m *Machine) ExhaustDescriptors(until task.Instant) *Injection {
 	return m.Inject(Rule{Kinds: Descriptors, Until: until, Effect: FailBefore, Error: env.ErrTooManyFiles})
 }
 

@@ -65,7 +65,7 @@ func TestALieIsNotDurable(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, f := newMachineWithFile(t, 1, PosixMin, 1)
-			lying := r.machine.LieAboutSyncs("", r.kernel.Now()+1e9, 1)
+			lying := r.machine.FakeSyncs("", r.kernel.Now()+1e9, 1)
 			r.run(func(s *task.Task) {
 				if name != "growing" && name != "direct write" {
 					mustWait(t, s, f.Sync()) // a lie about nothing is none
@@ -75,17 +75,17 @@ func TestALieIsNotDurable(t *testing.T) {
 				}
 				c.lie(t, s, r.disk, f)
 			})
-			if lying.Fired != 1 || r.machine.Took("D4") != 1 {
-				t.Errorf("it lied %d times, counted %d", lying.Fired, r.machine.Took("D4"))
+			if lying.Fired != 1 || r.machine.FaultCount("D4") != 1 {
+				t.Errorf("it lied %d times, counted %d", lying.Fired, r.machine.FaultCount("D4"))
 			}
 			if got := powerLossOutcomes(r.machine); !slices.Equal(got, c.want) {
 				t.Errorf("it may leave %q, want %q", got, c.want)
 			}
 			whole := c.want[len(c.want)-1]
 			r.machine.CrashStates(PowerLoss, 1<<12, func(m *Machine) {
-				damaged := len(m.Damaged()) > 0
+				damaged := len(m.Corruptions()) > 0
 				if damaged != (render(m) != whole) {
-					t.Errorf("of %s it says %+v", render(m), m.Damaged())
+					t.Errorf("of %s it says %+v", render(m), m.Corruptions())
 				}
 			})
 			r.machine.EndFaults()
@@ -96,8 +96,8 @@ func TestALieIsNotDurable(t *testing.T) {
 			if got := powerLossOutcomes(r.machine); !slices.Equal(got, []string{whole}) {
 				t.Errorf("after honest syncs it may leave %q", got)
 			}
-			if r.machine.PowerLost(); len(r.machine.Damaged()) > 0 {
-				t.Errorf("after honest syncs it says %+v", r.machine.Damaged())
+			if r.machine.PowerLost(); len(r.machine.Corruptions()) > 0 {
+				t.Errorf("after honest syncs it says %+v", r.machine.Corruptions())
 			}
 		})
 	}
@@ -106,7 +106,7 @@ func TestALieIsNotDurable(t *testing.T) {
 // TestAnHonestSyncKeepsAPromise: what was written while it was in progress changes nothing about that.
 func TestAnHonestSyncKeepsAPromise(t *testing.T) {
 	r, f := newMachineWithFile(t, 1, PosixMin, 1)
-	r.machine.Inject(Rule{Kinds: Of(OpSync), Times: 1, Effect: Lie})
+	r.machine.Inject(Rule{Kinds: Of(OpSync), Times: 1, Effect: FakeSync})
 	r.run(func(s *task.Task) {
 		mustWait(t, s, f.WriteAt([]byte("x"), 0))
 		mustWait(t, s, f.Sync())
@@ -115,8 +115,8 @@ func TestAnHonestSyncKeepsAPromise(t *testing.T) {
 		mustWait(t, s, honest)
 	})
 	states, complete := r.machine.CrashStates(PowerLoss, 64, func(m *Machine) {
-		if len(m.Damaged()) > 0 {
-			t.Errorf("of %s it says %+v", render(m), m.Damaged())
+		if len(m.Corruptions()) > 0 {
+			t.Errorf("of %s it says %+v", render(m), m.Corruptions())
 		}
 	})
 	if states != 2 || !complete {
@@ -153,7 +153,7 @@ func TestASyncAfterAFailedOneProvesNothing(t *testing.T) {
 			mustFail(t, s, f.Sync(), env.ErrIO)
 			mustWait(t, s, f.Sync())
 		})
-		if failing.Fired != 1 || r.machine.Took("D5") != 1 {
+		if failing.Fired != 1 || r.machine.FaultCount("D5") != 1 {
 			t.Fatalf("it failed %d times", failing.Fired)
 		}
 		content, _ := r.machine.Bytes("f")
@@ -242,8 +242,8 @@ func TestWritesFailInTheirMidst(t *testing.T) {
 					mustFail(t, s, f.WriteSync(p, 0), env.ErrIO)
 				}
 				r.machine.EndFaults()
-				if r.machine.Took("D6") != 1 {
-					t.Errorf("%s failed %d times", name, r.machine.Took("D6"))
+				if r.machine.FaultCount("D6") != 1 {
+					t.Errorf("%s failed %d times", name, r.machine.FaultCount("D6"))
 				}
 				outcomes[name][render(r.machine)] = true
 				mustWait(t, s, f.WriteSync(p, 0))
@@ -263,16 +263,16 @@ func TestWritesFailInTheirMidst(t *testing.T) {
 
 func TestEveryKindFailsBeforeAndAfter(t *testing.T) {
 	kinds := map[Kind]func(d *Disk, f env.File) func(*task.Task) error{
-		OpOpen:       func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.Open("new", env.OpenNew)) },
-		OpList:       func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.List("")) },
-		OpMakeFolder: func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.MakeFolder("new")) },
-		OpRename:     func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.Rename("f", "new")) },
-		OpRemove:     func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.Remove("f")) },
-		OpSyncDir:    func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.SyncDir("")) },
-		OpLock:       func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.Lock("")) },
-		OpSize:       func(_ *Disk, f env.File) func(*task.Task) error { return errOf(f.Size()) },
-		OpReadAt:     func(_ *Disk, f env.File) func(*task.Task) error { return errOf(f.ReadAt(make([]byte, 9), 1)) },
-		OpWriteAt:    func(_ *Disk, f env.File) func(*task.Task) error { return errOf(f.WriteAt([]byte("xyz"), 1)) },
+		OpOpen:    func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.Open("new", env.OpenNew)) },
+		OpList:    func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.List("")) },
+		OpMakeDir: func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.MakeFolder("new")) },
+		OpRename:  func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.Rename("f", "new")) },
+		OpRemove:  func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.Remove("f")) },
+		OpSyncDir: func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.SyncDir("")) },
+		OpLock:    func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.Lock("")) },
+		OpSize:    func(_ *Disk, f env.File) func(*task.Task) error { return errOf(f.Size()) },
+		OpReadAt:  func(_ *Disk, f env.File) func(*task.Task) error { return errOf(f.ReadAt(make([]byte, 9), 1)) },
+		OpWriteAt: func(_ *Disk, f env.File) func(*task.Task) error { return errOf(f.WriteAt([]byte("xyz"), 1)) },
 		OpWriteSync: func(d *Disk, f env.File) func(*task.Task) error {
 			return errOf(f.WriteSync(filledBlocks(d, 1, 'x'), 0))
 		},
@@ -346,7 +346,7 @@ func TestAReadOnlyDiskTakesNoChange(t *testing.T) {
 func TestDescriptorsRunOutAndComeBack(t *testing.T) {
 	r, f := newMachineWithFile(t, 1, PosixMin, 1)
 	r.run(func(s *task.Task) {
-		taken := r.machine.TakeDescriptors(r.kernel.Now() + 1e9)
+		taken := r.machine.ExhaustDescriptors(r.kernel.Now() + 1e9)
 		mustFail(t, s, r.disk.Open("g", env.OpenCreate), env.ErrTooManyFiles)
 		mustFail(t, s, r.disk.Open("f", env.OpenExisting), env.ErrTooManyFiles)
 		mustWait(t, s, f.WriteAt([]byte("x"), 0))
@@ -354,7 +354,7 @@ func TestDescriptorsRunOutAndComeBack(t *testing.T) {
 		if got := render(r.machine); got != "h=x,a*4095" {
 			t.Errorf("it is %s", got)
 		}
-		if taken.Fired != 2 || r.machine.Took("D7") != 2 {
+		if taken.Fired != 2 || r.machine.FaultCount("D7") != 2 {
 			t.Errorf("it failed %d times", taken.Fired)
 		}
 		s.Sleep(r.kernel.Now() + 2e9)

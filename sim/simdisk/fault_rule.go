@@ -17,7 +17,7 @@ const (
 	FailBefore  Effect = iota // it fails and did nothing
 	FailPartly                // it fails and did a part, which is drawn; a sync spoils what it should have made durable
 	FailAfter                 // it fails and did everything
-	Lie                       // of Syncs: it succeeds and made nothing durable
+	FakeSync                  // of Syncs: it succeeds and made nothing durable
 	Misdirect                 // of a read, a direct write or a sync: it succeeds and takes one block for another
 	CrashBefore               // it did nothing
 	CrashDuring               // it was in progress
@@ -80,7 +80,7 @@ func (i *Injection) End() { i.ended = true }
 // Inject puts a rule in force, for all processes of the machine. When an operation could meet several, it meets the one
 // that was injected first.
 func (m *Machine) Inject(r Rule) *Injection {
-	assert.That(r.Effect != Lie || r.Kinds.subsetOf(Syncs), "only syncs lie")
+	assert.That(r.Effect != FakeSync || r.Kinds.subsetOf(Syncs), "only syncs lie")
 	assert.That(r.Effect != Misdirect || r.Kinds.subsetOf(misdirectableKinds), "only reads, direct writes and syncs go astray")
 	if r.Effect.fails() && r.Error == nil {
 		r.Error = env.ErrIO
@@ -101,7 +101,7 @@ func (r *Rule) faultID() string {
 	switch {
 	case r.Effect.Crashes():
 		return [...]string{"P1", "P2"}[r.Crash]
-	case r.Effect == Lie:
+	case r.Effect == FakeSync:
 		return "D4"
 	case r.Effect == Misdirect:
 		return "D10"

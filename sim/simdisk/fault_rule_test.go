@@ -120,7 +120,7 @@ func TestARuleCrashes(t *testing.T) {
 			})
 			r.node.Poke()
 			r.kernel.Run(r.kernel.Now() + 1e9)
-			if got || r.node.Alive() || i.Fired != 1 || r.machine.Took([...]string{"P1", "P2"}[c.crash]) != 1 {
+			if got || r.node.Alive() || i.Fired != 1 || r.machine.FaultCount([...]string{"P1", "P2"}[c.crash]) != 1 {
 				t.Fatalf("%v: told %t, alive %t, fired %d", c, got, r.node.Alive(), i.Fired)
 			}
 			if seed%2 == 0 && asked != c.crash {
@@ -146,18 +146,18 @@ func TestARuleCrashes(t *testing.T) {
 // TestFaultyWorldsRunTwiceAlike: a seed with many faults is like itself, and a rule that never fires changes nothing.
 func TestFaultyWorldsRunTwiceAlike(t *testing.T) {
 	run := func(seed uint64, inject func(m *Machine)) string {
-		r := newTestMachine(seed, Drawn(env.NewRandom(seed, 3), 0))
+		r := newTestMachine(seed, RandomProfile(env.NewRandom(seed, 3), 0))
 		inject(r.machine)
 		r.run(func(s *task.Task) { runMixedOps(s, r.disk) })
 		r.machine.PowerLost()
 		r.node.Kill()
 		r.start()
 		r.run(func(s *task.Task) { runMixedOps(s, r.disk) })
-		return fmt.Sprintf("%x %x %+v", r.kernel.Digest(), r.machine.Hash(), r.machine.Damaged())
+		return fmt.Sprintf("%x %x %+v", r.kernel.Digest(), r.machine.Hash(), r.machine.Corruptions())
 	}
 	many := func(m *Machine) {
 		m.Fail(0, "", 0, 9)
-		m.LieAboutSyncs("", 0, 4)
+		m.FakeSyncs("", 0, 4)
 		m.Inject(Rule{Kinds: misdirectableKinds, Effect: Misdirect, OneIn: 3})
 	}
 	never := func(m *Machine) {

@@ -13,8 +13,8 @@ type Site struct {
 	Nth   uint64 // from 1
 }
 
-// NoteSites has the machine note the site of every operation from now on, until EndFaults.
-func (m *Machine) NoteSites() { m.siteCounts = map[Site]uint64{} }
+// RecordSites has the machine note the site of every operation from now on, until EndFaults.
+func (m *Machine) RecordSites() { m.siteCounts = map[Site]uint64{} }
 
 // Sites returns the sites noted, in the order the operations were submitted.
 func (m *Machine) Sites() []Site { return m.sites }

@@ -57,8 +57,8 @@ type Machine struct {
 	fullUntil         task.Instant
 	fullBytes         int64 // that may be used until then
 	corruptionCount   uint64
-	recentWrites      [4]Written // the last direct writes that succeeded, the newest first
-	lostNames         []Damage
+	recentWrites      [4]DirectWrite // the last direct writes that succeeded, the newest first
+	lostNames         []Corruption
 	misdirectedWrites []misdirectedWrite
 	hasCleanChanges   bool // some changes of names are marked clean
 
@@ -90,7 +90,7 @@ func (m *Machine) Attach(k *kernel.Kernel, node *kernel.Node) {
 // Disk returns the disk as a process of the incarnation sees it. Two of one incarnation are two processes of the
 // machine: they share files, not locks or buffers.
 func (m *Machine) Disk(incarnation int) *Disk {
-	assert.That(m.node.Alive() && incarnation == m.node.Life(), "only a living process has a disk")
+	assert.That(m.node.Alive() && incarnation == m.node.Incarnation(), "only a living process has a disk")
 	if len(m.disks) > 0 && m.disks[0].incarnation != incarnation {
 		m.ProcessDied() // nobody said how the last one ended
 	}
@@ -119,8 +119,8 @@ func (m *Machine) Used() int64 {
 	return m.usedBytes
 }
 
-// Limp makes operations submitted before until so many times slower (fault D1).
-func (m *Machine) Limp(until task.Instant, factor int64) {
+// SlowDown makes operations submitted before until so many times slower (fault D1).
+func (m *Machine) SlowDown(until task.Instant, factor int64) {
 	m.slowUntil, m.slowFactor, m.slowCounted = until, max(factor, 1), false
 }
 
@@ -132,8 +132,8 @@ func (m *Machine) countSlowdown() {
 	}
 }
 
-// Took returns how often a fault took effect on the machine, by its row of the fault matrix.
-func (m *Machine) Took(fault string) uint64 { return m.faultCounts[fault] }
+// FaultCount returns how often a fault took effect on the machine, by its row of the fault matrix.
+func (m *Machine) FaultCount(fault string) uint64 { return m.faultCounts[fault] }
 
 func (m *Machine) countFault(kind string) {
 	if m.faultCounts == nil {
@@ -174,7 +174,7 @@ func (m *Machine) submit(o *operation) {
 	for i := len(m.pending) - 1; i > m.pendingHead && m.pending[i-1].due > o.due; i-- {
 		m.pending[i-1], m.pending[i] = m.pending[i], m.pending[i-1]
 	}
-	m.reportProgress(o, Begun)
+	m.reportProgress(o, Submitted)
 	if o.fault != nil && o.fault.Effect.Crashes() {
 		m.scheduleCrash(o)
 		return

@@ -211,7 +211,7 @@ func checkCrashesAreEnumerated(t *testing.T, number int, run func(s *task.Task, 
 
 func TestSeedsRunTwiceAlike(t *testing.T) {
 	run := func(seed uint64) (uint64, uint64) {
-		r := newTestMachine(seed, Drawn(env.NewRandom(seed, 3), 0))
+		r := newTestMachine(seed, RandomProfile(env.NewRandom(seed, 3), 0))
 		r.run(func(s *task.Task) { startMixedOps(t, s, r.disk) })
 		r.machine.PowerLost()
 		r.node.Kill()
@@ -236,9 +236,9 @@ func TestSeedsRunTwiceAlike(t *testing.T) {
 func TestFaultsAreCounted(t *testing.T) {
 	counts := map[string]int{}
 	for seed := range uint64(60) {
-		r := newTestMachine(seed, Drawn(env.NewRandom(seed, 4), 1))
+		r := newTestMachine(seed, RandomProfile(env.NewRandom(seed, 4), 1))
 		r.machine.Counted = func(kind string) { counts[kind]++ }
-		r.machine.Limp(1<<40, 10)
+		r.machine.SlowDown(1<<40, 10)
 		r.run(func(s *task.Task) { startMixedOps(t, s, r.disk) })
 		r.kernel.Run(r.kernel.Now() + task.Instant(r.machine.profile.Sync)*4)
 		r.machine.PowerLost()

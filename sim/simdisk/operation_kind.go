@@ -7,7 +7,7 @@ type Kind uint8
 const (
 	OpOpen Kind = iota
 	OpList
-	OpMakeFolder
+	OpMakeDir
 	OpRename
 	OpRemove
 	OpSyncDir
@@ -35,7 +35,7 @@ const (
 	// Syncs say that something is durable.
 	Syncs = 1<<OpSync | 1<<OpSyncDir | 1<<OpWriteSync
 	// Changes are what a read-only file system refuses. Open is among them, because files are opened for writing.
-	Changes = Syncs | 1<<OpOpen | 1<<OpMakeFolder | 1<<OpRename | 1<<OpRemove | 1<<OpLock | 1<<OpWriteAt | 1<<OpTruncate
+	Changes = Syncs | 1<<OpOpen | 1<<OpMakeDir | 1<<OpRename | 1<<OpRemove | 1<<OpLock | 1<<OpWriteAt | 1<<OpTruncate
 	// Descriptors are what a process without a free descriptor cannot do.
 	Descriptors = 1<<OpOpen | 1<<OpList | 1<<OpSyncDir | 1<<OpLock
 )

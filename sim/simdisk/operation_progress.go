@@ -16,9 +16,9 @@ type Stage uint8
 
 // The stages.
 const (
-	Begun  Stage = iota
-	Done         // and the process is told
-	CutOff       // by the end of the process or of the power: it did all, a part, or nothing
+	Submitted   Stage = iota
+	Done              // and the process is told
+	Interrupted       // by the end of the process or of the power: it did all, a part, or nothing
 )
 
 func (m *Machine) reportProgress(o *operation, stage Stage) {

@@ -68,8 +68,8 @@ func Plain(s Strictness) Profile {
 	}
 }
 
-// Drawn returns the disk a seed gives a machine: from a fast local one to a slow remote one, with any strictness.
-func Drawn(r env.Random, machine uint64) Profile {
+// RandomProfile returns the disk a seed gives a machine: from a fast local one to a slow remote one, with any strictness.
+func RandomProfile(r env.Random, machine uint64) Profile {
 	p := Plain(Strictness(r.Below(3, streamProfile, machine, 0)))
 	p.Sync = time.Duration(30+r.Below(30, streamProfile, machine, 1)) * time.Microsecond << r.Below(8, streamProfile, machine, 2)
 	p.Read = p.Sync/4 + p.Call

@@ -7,8 +7,8 @@ import (
 	"barnabas/core/task"
 )
 
-// Written is a direct write that was done.
-type Written struct {
+// DirectWrite is a direct write that was done.
+type DirectWrite struct {
 	Path   string
 	Block  int // the first
 	Blocks int
@@ -21,12 +21,12 @@ func (m *Machine) recordWrite(o *operation) {
 		return
 	}
 	copy(m.recentWrites[1:], m.recentWrites[:])
-	m.recentWrites[0] = Written{o.handle.path, int(o.offset / env.BlockBytes), len(o.buf) / env.BlockBytes, o.due}
+	m.recentWrites[0] = DirectWrite{o.handle.path, int(o.offset / env.BlockBytes), len(o.buf) / env.BlockBytes, o.due}
 }
 
 // LastWrites returns the last direct writes to files of the pattern, as far as they are remembered, in the order in which
 // they were done. A process that is gone leaves none.
-func (m *Machine) LastWrites(pattern string) (all []Written) {
+func (m *Machine) LastWrites(pattern string) (all []DirectWrite) {
 	m.applyCompleted()
 	for _, w := range m.recentWrites {
 		if w.Blocks > 0 && Match(pattern, w.Path) {

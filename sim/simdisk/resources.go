@@ -2,15 +2,15 @@ package simdisk
 
 import "slices"
 
-// Held is what the processes of a machine have taken from its disk, and not given back.
-type Held struct {
+// Resources is what the processes of a machine have taken from its disk, and not given back.
+type Resources struct {
 	Memory  int      // bytes from Buffer
 	Files   int      // that are open
 	Removed []string // the paths by which those were opened that have no name any more
 }
 
-// Held returns that.
-func (m *Machine) Held() (h Held) {
+// HeldResources returns that.
+func (m *Machine) HeldResources() (h Resources) {
 	for _, d := range m.disks {
 		for _, u := range d.buffers.all {
 			if u.inUse {

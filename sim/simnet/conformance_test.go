@@ -19,10 +19,10 @@ func TestCalmNetwork(t *testing.T)   { runConformance(t, 1, simnet.Faults{}) }
 func TestStormyNetwork(t *testing.T) { runConformance(t, 2, heavyFaults) }
 
 func runConformance(t *testing.T, seed uint64, faults simnet.Faults) {
-	envtest.Network(t, func(*testing.T) *envtest.NetworkWorld {
+	envtest.Network(t, func(*testing.T) *envtest.NetworkHarness {
 		w := newTestNetwork(seed, 2)
 		w.net.SetFaults(faults)
-		return &envtest.NetworkWorld{
+		return &envtest.NetworkHarness{
 			Host: w.net.HostOf(w.nodes[0]), Server: w.side(0), Client: w.side(1), Until: w.mustRunUntil,
 		}
 	})

@@ -110,13 +110,13 @@ func (e *connEnd) Peer() string {
 // Allow has other options hold from the next frame on.
 func (e *connEnd) Allow(options env.ConnOptions) {
 	e.options = options
-	e.splitter.Allow(options.FrameBytesMax)
+	e.splitter.SetMaxFrameBytes(options.FrameBytesMax)
 }
 
 const subjectPrefix = "as "
 
-// Shows returns the listener to name in the options of a dial whose connection is to have another subject than the node.
-func Shows(subject string) string { return subjectPrefix + subject }
+// ListenerForSubject returns the listener to name in the options of a dial whose connection is to have another subject than the node.
+func ListenerForSubject(subject string) string { return subjectPrefix + subject }
 
 // BytesSent returns how much has left.
 func (e *connEnd) BytesSent() int64 { return e.bytesSent }

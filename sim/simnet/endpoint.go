@@ -189,7 +189,7 @@ func (d *dialAttempt) sendSYN(to *host) {
 		}
 		if n.link(from, to).blocked > 0 || n.link(to, from).blocked > 0 {
 			n.reportBlocked(from, to)
-			d.fail(began.Add(n.DialTimeout), fmt.Errorf("%w: %s", env.ErrNoAnswer, d.address))
+			d.fail(began.Add(n.DialTimeout), fmt.Errorf("%w: %s", env.ErrNoResponse, d.address))
 			return
 		}
 		back := n.now().Add(n.delay(n.link(to, from), n.kernel.Random.Uint64(streamDial, d.number, 1)))

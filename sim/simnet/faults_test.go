@@ -112,7 +112,7 @@ func TestHalfOpen(t *testing.T) {
 			w := newTestNetwork(3, 2)
 			w.net.SetFaults(simnet.Faults{HalfOpenPercent: 100})
 			counted := 0
-			w.net.Counted = func(string) { counted++ }
+			w.net.OnFault = func(string) { counted++ }
 			_, client := w.connectPair(t)
 			w.kill(0)
 			if w.runUntil(900*time.Millisecond, func() bool { return client.closed > 0 }) {
@@ -205,7 +205,7 @@ func TestLossStallsOrResets(t *testing.T) {
 	for seed := range uint64(100) {
 		w := newTestNetwork(seed, 2)
 		w.net.SetFaults(simnet.Faults{LossIn: 20})
-		w.net.Counted = func(kind string) {
+		w.net.OnFault = func(kind string) {
 			if kind != "N2" {
 				t.Errorf("counted %s", kind)
 			}
@@ -260,7 +260,7 @@ func TestBlockStallsAndUnblockGoesOn(t *testing.T) {
 		t.Errorf("%d sends done, %d ends heard on the closing side", sent, client.closed)
 	}
 	began := w.kernel.Now()
-	if err := w.dial(t, 1, server.conn.LocalAddress(), &recordingConn{}); !errors.Is(err, env.ErrNoAnswer) {
+	if err := w.dial(t, 1, server.conn.LocalAddress(), &recordingConn{}); !errors.Is(err, env.ErrNoResponse) {
 		t.Errorf("a dial through a block gave %v", err)
 	}
 	if took := w.kernel.Now().Sub(began); took < w.net.DialTimeout {

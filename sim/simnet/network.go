@@ -77,10 +77,10 @@ const (
 
 // Network is the network of one world. Make one with New.
 type Network struct {
-	// Counted, if set, is called each time a fault took effect, with its row of the fault matrix.
-	Counted func(kind string)
-	// HeldBack, if set, is called each time a Block keeps something from arriving.
-	HeldBack func(from, to *kernel.Node)
+	// OnFault, if set, is called each time a fault took effect, with its row of the fault matrix.
+	OnFault func(kind string)
+	// OnBlocked, if set, is called each time a Block keeps something from arriving.
+	OnBlocked func(from, to *kernel.Node)
 	// Sent counts the bytes that ends have sent.
 	Sent uint64
 	// DialTimeout is how long a dial waits for an answer.
@@ -151,8 +151,8 @@ func (n *Network) Endpoint(node *kernel.Node) env.Network {
 	return p.endpoint
 }
 
-// Held returns how many connections the node's process has, and how many frames it has not released of connections that have ended.
-func (n *Network) Held(node *kernel.Node) (connections, frames int) {
+// HeldResources returns how many connections the node's process has, and how many frames it has not released of connections that have ended.
+func (n *Network) HeldResources(node *kernel.Node) (connections, frames int) {
 	p := n.hostFor(node)
 	frames = p.endpoint.heldFrames
 	for _, e := range p.conns {
@@ -164,11 +164,11 @@ func (n *Network) Held(node *kernel.Node) (connections, frames int) {
 // Name gives the node a host name to be dialled by, besides n0, n1 and so on.
 func (n *Network) Name(node *kernel.Node, host string) { n.names[host] = n.hostFor(node) }
 
-// Certify gives the node a certificate, as it were: who takes a connection of the node is told this subject.
-func (n *Network) Certify(node *kernel.Node, subject string) { n.hostFor(node).subject = subject }
+// SetSubject gives the node a certificate, as it were: who takes a connection of the node is told this subject.
+func (n *Network) SetSubject(node *kernel.Node, subject string) { n.hostFor(node).subject = subject }
 
-// Succeed gives the names of one node to another. The first one keeps its connections, and nobody finds it any more.
-func (n *Network) Succeed(former, next *kernel.Node) {
+// TransferNames gives the names of one node to another. The first one keeps its connections, and nobody finds it any more.
+func (n *Network) TransferNames(former, next *kernel.Node) {
 	p, q := n.hostFor(former), n.hostFor(next)
 	for host, at := range n.names {
 		if at == p {
@@ -281,8 +281,8 @@ func (n *Network) initLink(l *link, from, to *host) {
 }
 
 func (n *Network) countFault(kind string) {
-	if n.Counted != nil {
-		n.Counted(kind)
+	if n.OnFault != nil {
+		n.OnFault(kind)
 	}
 }
 
@@ -295,8 +295,8 @@ func (n *Network) window() int {
 }
 
 func (n *Network) reportBlocked(from, to *host) {
-	if n.HeldBack != nil {
-		n.HeldBack(from.node, to.node)
+	if n.OnBlocked != nil {
+		n.OnBlocked(from.node, to.node)
 	}
 }
 

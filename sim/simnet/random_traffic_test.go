@@ -20,7 +20,7 @@ func runRandomTraffic(t *testing.T, seed uint64) (digest uint64, counted map[str
 		faults.LossIn, faults.ChunkPercent, sizes, burst = 30, 100, 60, 6
 	}
 	w.net.SetFaults(faults)
-	w.net.Counted = func(kind string) { counted[kind]++ }
+	w.net.OnFault = func(kind string) { counted[kind]++ }
 	r := w.kernel.Random
 	random := func(i int, n uint64, key uint64) uint64 { return r.Below(n, 9000, uint64(i), key) }
 

@@ -10,25 +10,25 @@ import (
 
 // The ports of a broker in a cluster.
 const (
-	BrokerPort  = 9092 // for clients and other brokers
-	MeetingPort = 9093 // for other voters
+	BrokerPort     = 9092 // for clients and other brokers
+	ControllerPort = 9093 // for other voters
 )
 
 // HostName is the name by which the settings of other brokers know a broker. Network.Name gives it to the broker's node.
 func HostName(id int) string { return fmt.Sprint("broker-", id) }
 
-// Place returns the settings that give a broker its place in a cluster that elects its controller: who votes, and whether this
+// ClusterConfigs returns the settings that give a broker its place in a cluster that elects its controller: who votes, and whether this
 // one keeps records.
-func Place(id int, voters []int, keeps bool) (pairs []config.Pair) {
+func ClusterConfigs(id int, voters []int, keeps bool) (pairs []config.Pair) {
 	var all, roles, listeners []string
 	for _, voter := range voters {
-		all = append(all, fmt.Sprintf("%d@%s:%d", voter, HostName(voter), MeetingPort))
+		all = append(all, fmt.Sprintf("%d@%s:%d", voter, HostName(voter), ControllerPort))
 	}
 	if keeps {
 		roles, listeners = append(roles, "broker"), append(listeners, fmt.Sprintf("PLAINTEXT://%s:%d", HostName(id), BrokerPort))
 	}
 	if slices.Contains(voters, id) {
-		roles, listeners = append(roles, "controller"), append(listeners, fmt.Sprintf("CONTROLLER://%s:%d", HostName(id), MeetingPort))
+		roles, listeners = append(roles, "controller"), append(listeners, fmt.Sprintf("CONTROLLER://%s:%d", HostName(id), ControllerPort))
 	}
 	for _, setting := range [][2]string{
 		{"process.roles", strings.Join(roles, ",")},

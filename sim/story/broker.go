@@ -32,7 +32,7 @@ type replicaState struct {
 }
 
 // afterStep tells what has changed in the logs of a broker.
-func (t *Teller) afterStep(n *kernel.Node) {
+func (t *Recorder) afterStep(n *kernel.Node) {
 	if t.violated {
 		return
 	}
@@ -51,9 +51,9 @@ func (t *Teller) afterStep(n *kernel.Node) {
 	t.recordPendingCommits()
 }
 
-func (t *Teller) recordReplica(b *brokerState, p *replica.Partition) {
+func (t *Recorder) recordReplica(b *brokerState, p *replica.Partition) {
 	name := p.Log.Name
-	now := replicaState{start: p.Log.Start(), durableEnd: p.Log.StableEnd(), end: p.Log.End(), highWatermark: p.HighWatermark()}
+	now := replicaState{start: p.Log.Start(), durableEnd: p.Log.DurableEnd(), end: p.Log.End(), highWatermark: p.HighWatermark()}
 	now.leader, now.epoch = p.Leader()
 	was, known := b.replicaStates[name]
 	if was == now {
@@ -98,8 +98,8 @@ func (t *Teller) recordReplica(b *brokerState, p *replica.Partition) {
 	}
 }
 
-// Elected tells who leads a partition and which replicas are in sync, if that is new.
-func (t *Teller) Elected(p *metadata.Partition) {
+// RecordLeader tells who leads a partition and which replicas are in sync, if that is new.
+func (t *Recorder) RecordLeader(p *metadata.Partition) {
 	if t == nil {
 		return
 	}
@@ -139,8 +139,8 @@ func describeOffsets(first, end record.Offset) string {
 }
 
 // recordDiskOperation tells what becomes of an operation of the broker's disk.
-func (t *Teller) recordDiskOperation(b *brokerState, o simdisk.Progress) {
-	if o.Stage == simdisk.Begun {
+func (t *Recorder) recordDiskOperation(b *brokerState, o simdisk.Progress) {
+	if o.Stage == simdisk.Submitted {
 		if isCommit(o) {
 			t.pendingCommits = append(t.pendingCommits, pendingCommit{b, o})
 		}
@@ -153,7 +153,7 @@ func (t *Teller) recordDiskOperation(b *brokerState, o simdisk.Progress) {
 	}
 	what := describeOperation(o, e.Of)
 	switch {
-	case o.Stage == simdisk.CutOff:
+	case o.Stage == simdisk.Interrupted:
 		e.Text, e.Mark = fmt.Sprintf("%s: %s", verbs[1], what), page.Lost
 	case o.Err != nil:
 		e.Text, e.Mark = fmt.Sprintf("%s: %s: %v", verbs[2], what, o.Err), page.Lost
@@ -180,7 +180,7 @@ func isCommit(o simdisk.Progress) bool {
 }
 
 // recordPendingCommits tells of commits, after what the step has changed in logs: a commit has all that was appended since the last one.
-func (t *Teller) recordPendingCommits() {
+func (t *Recorder) recordPendingCommits() {
 	for _, o := range t.pendingCommits {
 		b := o.broker
 		if len(b.unjournaled) == 0 {

@@ -15,7 +15,7 @@
 // It changes nothing of what happens: a run has the same digest with it and without. It costs time and memory, so a run that
 // failed is run again with it. Methods do nothing on a nil Teller.
 //
-// What it does not do: it knows no clients but by their requests. Whoever has a history of them adds it (page.OfClients).
+// What it does not do: it knows no clients but by their requests. Whoever has a history of them adds it (page.ClientEvents).
 package story
 
 import (
@@ -33,8 +33,8 @@ import (
 // maxEvents is how many events are kept. Of more, the oldest go, see thin.
 const maxEvents = 200_000
 
-// Teller writes down what happens in one world.
-type Teller struct {
+// Recorder writes down what happens in one world.
+type Recorder struct {
 	kernel         *kernel.Kernel
 	page           page.Page
 	violated       bool            // a promise: what follows is of no interest
@@ -50,8 +50,8 @@ type Teller struct {
 }
 
 // New has all told that happens from now on. Whoever else watches the kernel says so before.
-func New(k *kernel.Kernel) *Teller {
-	t := &Teller{kernel: k, brokers: make(map[int]*brokerState), names: make(map[int]string), streams: make(map[uint64]*frameScanner), inFlight: make(map[callID]pendingRequest), leaderStates: make(map[string]leaderState)}
+func New(k *kernel.Kernel) *Recorder {
+	t := &Recorder{kernel: k, brokers: make(map[int]*brokerState), names: make(map[int]string), streams: make(map[uint64]*frameScanner), inFlight: make(map[callID]pendingRequest), leaderStates: make(map[string]leaderState)}
 	trace, afterStep := k.Trace, k.AfterStep
 	k.Trace = func(e kernel.Event, in task.Input) {
 		t.onDelivery(e, in)
@@ -68,8 +68,8 @@ func New(k *kernel.Kernel) *Teller {
 	return t
 }
 
-// Broker has the broker on the machine told of. replicas returns what it has now, or nil while no process is open.
-func (t *Teller) Broker(id int32, m *simworld.Machine, replicas func() *replica.Manager) {
+// AddBroker has the broker on the machine told of. replicas returns what it has now, or nil while no process is open.
+func (t *Recorder) AddBroker(id int32, m *simworld.Machine, replicas func() *replica.Manager) {
 	if t == nil {
 		return
 	}
@@ -84,22 +84,22 @@ func (t *Teller) Broker(id int32, m *simworld.Machine, replicas func() *replica.
 	}
 }
 
-// Name gives a node a name: a client's, mostly.
-func (t *Teller) Name(n *kernel.Node, name string) {
+// NameNode gives a node a name: a client's, mostly.
+func (t *Recorder) NameNode(n *kernel.Node, name string) {
 	if t != nil {
 		t.names[n.ID] = name
 	}
 }
 
-// Note tells that something happened. who is a lane, or "" for everybody's.
-func (t *Teller) Note(who string, mark page.Mark, text string) {
+// Record tells that something happened. who is a lane, or "" for everybody's.
+func (t *Recorder) Record(who string, mark page.Mark, text string) {
 	if t != nil {
 		t.add(page.Event{Who: who, Mark: mark, Text: text})
 	}
 }
 
-// Broke tells of a broken promise. Only the first one is told of, and nothing that follows it.
-func (t *Teller) Broke(invariant, happened string) {
+// RecordViolation tells of a broken promise. Only the first one is told of, and nothing that follows it.
+func (t *Recorder) RecordViolation(invariant, happened string) {
 	if t == nil || t.violated {
 		return
 	}
@@ -112,7 +112,7 @@ func (t *Teller) Broke(invariant, happened string) {
 
 // Page returns the page about the first broken promise, or nil if there is none. Clients are what was recorded of them, or
 // nil.
-func (t *Teller) Page(clients []page.Event) *page.Page {
+func (t *Recorder) Page(clients []page.Event) *page.Page {
 	if t == nil || !t.violated {
 		return nil
 	}
@@ -130,12 +130,12 @@ func (t *Teller) Page(clients []page.Event) *page.Page {
 		p.Events = append(p.Events, e)
 	}
 	p.Events = append(p.Events, end)
-	p.RestsOnNamed()
+	p.MarkMentionedEvidence()
 	return &p
 }
 
 // firstWriters returns which broker was the first to have what records, and so took them from a client.
-func (t *Teller) firstWriters() map[page.Records]string {
+func (t *Recorder) firstWriters() map[page.Records]string {
 	first := make(map[page.Records]string)
 	for _, e := range t.page.Events {
 		if e.Mark == page.Written && e.Whom == "" && first[e.Of[0]] == "" {
@@ -145,7 +145,7 @@ func (t *Teller) firstWriters() map[page.Records]string {
 	return first
 }
 
-func (t *Teller) add(e page.Event) {
+func (t *Recorder) add(e page.Event) {
 	if t.violated {
 		return
 	}
@@ -159,7 +159,7 @@ func (t *Teller) add(e page.Event) {
 }
 
 // dropOldEvents drops the older half, but for faults and what happened to records, and that too if it is too much.
-func (t *Teller) dropOldEvents() {
+func (t *Recorder) dropOldEvents() {
 	all := t.page.Events
 	kept := all[:0]
 	for i, e := range all {

@@ -28,7 +28,7 @@ type pendingRequest struct {
 }
 
 // onDelivery tells who asks a broker for what, and how long the answer takes.
-func (t *Teller) onDelivery(e kernel.Event, in task.Input) {
+func (t *Recorder) onDelivery(e kernel.Event, in task.Input) {
 	if t.violated {
 		return
 	}
@@ -65,13 +65,13 @@ func (t *Teller) onDelivery(e kernel.Event, in task.Input) {
 	})
 }
 
-func (t *Teller) recordRequest(r pendingRequest, mark page.Mark, what string) (at int) {
+func (t *Recorder) recordRequest(r pendingRequest, mark page.Mark, what string) (at int) {
 	t.add(page.Event{At: time.Duration(r.sentAt), Who: r.from, Whom: r.to, Mark: mark, Text: fmt.Sprintf("asks %s: %s, %s", r.to, r.api, what)})
 	return len(t.page.Events) - 1
 }
 
 // onConnectionClosed tells of the requests that the end of a connection leaves without an answer.
-func (t *Teller) onConnectionClosed(connection uint64) {
+func (t *Recorder) onConnectionClosed(connection uint64) {
 	if t.streams[2*connection] == nil {
 		return
 	}
@@ -86,7 +86,7 @@ func (t *Teller) onConnectionClosed(connection uint64) {
 }
 
 // pendingCalls returns the requests without an answer, the oldest first.
-func (t *Teller) pendingCalls() []callID {
+func (t *Recorder) pendingCalls() []callID {
 	return slices.SortedFunc(maps.Keys(t.inFlight), func(a, b callID) int {
 		return cmp.Or(cmp.Compare(t.inFlight[a].sentAt, t.inFlight[b].sentAt), cmp.Compare(a.connection, b.connection), cmp.Compare(a.correlation, b.correlation))
 	})
@@ -99,7 +99,7 @@ const (
 )
 
 // recordPendingRequests tells of the requests that have no answer when a promise is broken.
-func (t *Teller) recordPendingRequests(invariant string) {
+func (t *Recorder) recordPendingRequests(invariant string) {
 	isAboutTime := slices.Contains([]string{"Liveness", "Standstill", "GoesOnWithout"}, invariant)
 	for i, c := range t.pendingCalls() {
 		r := t.inFlight[c]
@@ -113,7 +113,7 @@ func (t *Teller) recordPendingRequests(invariant string) {
 const maxEvidenceRequests = 3
 
 // markLastRequests marks what the client has asked last that finds a promise broken in the present step, if it is one.
-func (t *Teller) markLastRequests() {
+func (t *Recorder) markLastRequests() {
 	if t.lastDeliveryAt != t.kernel.Now() || t.brokers[t.lastNode] != nil {
 		return
 	}

@@ -64,8 +64,8 @@ func (w *Witness) partitionIndex(p ledger.Partition) uint32 {
 	number, ok := w.partitions[p]
 	if !ok {
 		name := p.String()
-		if p.Life > 0 {
-			name = fmt.Sprintf("%s#%d", name, p.Life)
+		if p.Incarnation > 0 {
+			name = fmt.Sprintf("%s#%d", name, p.Incarnation)
 		}
 		number = w.history.AddPartition(linearizability.Partition{Name: name})
 		w.partitions[p] = number
@@ -74,17 +74,17 @@ func (w *Witness) partitionIndex(p ledger.Partition) uint32 {
 }
 
 // AddProducer notes a producer. Producers come in the order of their numbers.
-func (w *Witness) AddProducer(c ledger.Class) {
+func (w *Witness) AddProducer(c ledger.ProducerClass) {
 	class := linearizability.Retrying
 	switch {
 	case c.Idempotent:
 		class = linearizability.Idempotent
-	case c.Once:
+	case c.NoRetries:
 		class = linearizability.Plain
 	}
 	w.producers = append(w.producers, producer{
-		client:    w.history.AddClient(linearizability.Client{Class: class, Lossy: !c.Lasting}),
-		partition: w.partitionIndex(c.Partition), lossy: !c.Lasting, retryClient: noClient,
+		client:    w.history.AddClient(linearizability.Client{Class: class, Lossy: !c.DurableAcks}),
+		partition: w.partitionIndex(c.Partition), lossy: !c.DurableAcks, retryClient: noClient,
 	})
 }
 
@@ -97,8 +97,8 @@ func (w *Witness) AddReader(p ledger.Partition) Reader {
 // AddClient notes a client that neither sends nor reads.
 func (w *Witness) AddClient() uint32 { return w.history.AddClient(linearizability.Client{}) }
 
-// Expires notes that old records of the partition may rightly go: by retention, or because somebody asked for it.
-func (w *Witness) Expires(p ledger.Partition) {
+// MarkExpiring notes that old records of the partition may rightly go: by retention, or because somebody asked for it.
+func (w *Witness) MarkExpiring(p ledger.Partition) {
 	w.history.Partitions[w.partitionIndex(p)].Expires = true
 }
 
@@ -209,9 +209,9 @@ func (w *Witness) decode(payload []byte) linearizability.Value {
 	return w.historyValue(v)
 }
 
-// Ends notes that the consumer's last answer left it at the end of the log, and that it is known by other means that
+// MarkFinalPoll notes that the consumer's last answer left it at the end of the log, and that it is known by other means that
 // nothing more was acknowledged.
-func (w *Witness) Ends(r Reader) {
+func (w *Witness) MarkFinalPoll(r Reader) {
 	reader := &w.readers[r]
 	if !reader.polledSinceSeek {
 		return
@@ -225,8 +225,8 @@ func (w *Witness) Ends(r Reader) {
 	w.history.Operations[reader.lastPoll].Final = true
 }
 
-// Starts notes that the consumer asked where the log starts, since that instant, and was told.
-func (w *Witness) Starts(r Reader, call task.Instant, offset int64) {
+// Earliest notes that the consumer asked where the log starts, since that instant, and was told.
+func (w *Witness) Earliest(r Reader, call task.Instant, offset int64) {
 	reader := &w.readers[r]
 	w.history.Add(linearizability.Operation{
 		Kind: linearizability.Earliest, Client: reader.client, Partition: reader.partition, Epoch: linearizability.NoEpoch,
@@ -259,8 +259,8 @@ func (w *Witness) Register(kind linearizability.Kind, client uint32, call task.I
 	})
 }
 
-// Changed notes that a client made or deleted a topic of that name and id, having asked for it since that instant.
-func (w *Witness) Changed(kind linearizability.Kind, client uint32, call task.Instant, name string, id [16]byte, outcome linearizability.Outcome) {
+// TopicChanged notes that a client made or deleted a topic of that name and id, having asked for it since that instant.
+func (w *Witness) TopicChanged(kind linearizability.Kind, client uint32, call task.Instant, name string, id [16]byte, outcome linearizability.Outcome) {
 	w.history.Add(linearizability.Operation{
 		Kind: kind, Outcome: outcome, Client: client, Epoch: linearizability.NoEpoch, Offset: -1,
 		Call: int64(call), Return: int64(w.now()),

@@ -33,21 +33,21 @@ func (s *fixture) polled(r Reader, base int64, values ...ledger.Value) {
 
 func TestWhatClientsSeeIsWritten(t *testing.T) {
 	part := ledger.Partition{Topic: "t"}
-	next := ledger.Partition{Topic: "t", Life: 2}
+	next := ledger.Partition{Topic: "t", Incarnation: 2}
 	s := newFixture()
-	s.AddProducer(ledger.Class{Partition: part, Idempotent: true, Lasting: true})
+	s.AddProducer(ledger.ProducerClass{Partition: part, Idempotent: true, DurableAcks: true})
 	early := s.AddReader(part)
-	s.AddProducer(ledger.Class{Partition: part})
+	s.AddProducer(ledger.ProducerClass{Partition: part})
 	final := s.AddReader(part)
 	idle, lost := s.AddReader(part), s.AddReader(part)
-	s.AddProducer(ledger.Class{Partition: next, Lasting: true})
+	s.AddProducer(ledger.ProducerClass{Partition: next, DurableAcks: true})
 	admin := s.AddClient()
-	s.Expires(next)
+	s.MarkExpiring(next)
 	a, b := ledger.Value{Producer: 0, Number: 0}, ledger.Value{Producer: 0, Number: 1}
 	c, other := ledger.Value{Producer: 1, Number: 0}, ledger.Value{Producer: 2, Number: 7}
 
 	s.time = 10
-	s.Changed(linearizability.Create, admin, 5, "t", [16]byte{1}, linearizability.Conflict)
+	s.TopicChanged(linearizability.Create, admin, 5, "t", [16]byte{1}, linearizability.Conflict)
 	first := s.Send([]ledger.Value{a, b})
 	s.Poll(early)
 	s.time = 20
@@ -68,7 +68,7 @@ func TestWhatClientsSeeIsWritten(t *testing.T) {
 	s.Polled(early, -1, func(visit func(int64, []byte)) { visit(1, []byte("garbage that is long enough")) })
 	s.Poll(early)
 	s.polled(early, 2, other, ledger.Value{Producer: 9})
-	s.Starts(early, 25, 0)
+	s.Earliest(early, 25, 0)
 
 	s.time = 40
 	s.Poll(final)
@@ -77,12 +77,12 @@ func TestWhatClientsSeeIsWritten(t *testing.T) {
 	s.Poll(final)
 	s.time = 60
 	s.polled(final, 2)
-	s.Ends(final) // that was told by an answer without records
+	s.MarkFinalPoll(final) // that was told by an answer without records
 	s.Poll(idle)
 	s.polled(idle, 0, a)
-	s.Ends(idle)
+	s.MarkFinalPoll(idle)
 	s.Seek(lost, 5)
-	s.Ends(lost) // it was told nothing there
+	s.MarkFinalPoll(lost) // it was told nothing there
 
 	const want = `barnabas-history 1
 partition 0 t-0

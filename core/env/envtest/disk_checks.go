@@ -10,7 +10,7 @@ import (
 	"barnabas/core/task"
 )
 
-func checkBuffers(t *testing.T, _ *task.Task, w *DiskWorld) {
+func checkBuffers(t *testing.T, _ *task.Task, w *DiskHarness) {
 	for range 3 {
 		var held [][]byte
 		for _, size := range []int{1, 4095, 4096, 4097, 16 << 10, 100_000, 1 << 20, 3<<20 + 1} {
@@ -36,7 +36,7 @@ func checkBuffers(t *testing.T, _ *task.Task, w *DiskWorld) {
 	}
 }
 
-func checkAlignment(t *testing.T, s *task.Task, w *DiskWorld) {
+func checkAlignment(t *testing.T, s *task.Task, w *DiskHarness) {
 	file := mustOpen(t, s, w, "f")
 	p := w.Disk.Buffer(2 * env.BlockBytes)
 	for _, wrong := range []struct {
@@ -63,7 +63,7 @@ func panics(f func()) (yes bool) {
 	return false
 }
 
-func checkDisjoint(t *testing.T, s *task.Task, w *DiskWorld) {
+func checkDisjoint(t *testing.T, s *task.Task, w *DiskHarness) {
 	file := mustOpen(t, s, w, "f")
 	const count = 24
 	var pending []*task.Pending[task.Done]
@@ -90,7 +90,7 @@ func checkDisjoint(t *testing.T, s *task.Task, w *DiskWorld) {
 	}
 }
 
-func checkCloseInProgress(t *testing.T, s *task.Task, w *DiskWorld) {
+func checkCloseInProgress(t *testing.T, s *task.Task, w *DiskHarness) {
 	file := mustOpen(t, s, w, "f")
 	write := file.WriteAt([]byte("hello"), 3)
 	direct := w.Disk.Buffer(env.BlockBytes)
@@ -117,7 +117,7 @@ func checkCloseInProgress(t *testing.T, s *task.Task, w *DiskWorld) {
 	}
 }
 
-func checkDescription(t *testing.T, _ *task.Task, w *DiskWorld) {
+func checkDescription(t *testing.T, _ *task.Task, w *DiskHarness) {
 	d := w.Disk.Describe()
 	if d.FileSystem == "" || d.Backend == "" || d.Write == "" {
 		t.Errorf("%+v has an empty part", d)
@@ -125,7 +125,7 @@ func checkDescription(t *testing.T, _ *task.Task, w *DiskWorld) {
 }
 
 // checkModel runs a random history, one operation at a time, beside a slice of bytes.
-func checkModel(t *testing.T, s *task.Task, w *DiskWorld) {
+func checkModel(t *testing.T, s *task.Task, w *DiskHarness) {
 	const steps, sizeMax = 400, 6 * env.BlockBytes
 	random := env.NewRandom(1, 2)
 	file := mustOpen(t, s, w, "f")
@@ -208,7 +208,7 @@ func overwrite(model, p []byte, offset int) []byte {
 	return model
 }
 
-func mustOpen(t *testing.T, s *task.Task, w *DiskWorld, path string) env.File {
+func mustOpen(t *testing.T, s *task.Task, w *DiskHarness, path string) env.File {
 	file, err := w.Disk.Open(w.path(path), env.OpenCreate).Wait(s)
 	if err != nil {
 		t.Fatal(err)
@@ -223,7 +223,7 @@ func fillWith(p []byte, c byte) {
 }
 
 // checkView asks for parts of a file, each twice, and changes the file while they are held.
-func checkView(t *testing.T, s *task.Task, w *DiskWorld) {
+func checkView(t *testing.T, s *task.Task, w *DiskHarness) {
 	file := mustOpen(t, s, w, "f")
 	defer file.Close()
 	content := make([]byte, 3*env.BlockBytes+77)

@@ -41,8 +41,8 @@ func DiskCrashes(t *testing.T) (crashes []*DiskCrash) {
 	return crashes
 }
 
-// Tell runs the story up to the crash.
-func (c *DiskCrash) Tell(s *task.Task, w *DiskWorld) error {
+// Run runs the story up to the crash.
+func (c *DiskCrash) Run(s *task.Task, w *DiskHarness) error {
 	teller := newScriptRunner(w)
 	for _, line := range c.steps {
 		if wrong := teller.runLine(s, line); wrong != nil {
@@ -65,7 +65,7 @@ func (c *DiskCrash) Text(kinds []string, outcomes map[string][]string) string {
 }
 
 // ReadDisk writes down all files of a world's folder, as RenderDisk does.
-func ReadDisk(s *task.Task, w *DiskWorld) (string, error) {
+func ReadDisk(s *task.Task, w *DiskHarness) (string, error) {
 	var paths []string
 	var contents [][]byte
 	err := readDir(s, w, "", func(path string, content []byte) {
@@ -74,7 +74,7 @@ func ReadDisk(s *task.Task, w *DiskWorld) (string, error) {
 	return RenderDisk(paths, contents), err
 }
 
-func readDir(s *task.Task, w *DiskWorld, prefix string, visit func(string, []byte)) error {
+func readDir(s *task.Task, w *DiskHarness, prefix string, visit func(string, []byte)) error {
 	names, err := w.Disk.List(w.path(prefix + ".")).Wait(s)
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func readDir(s *task.Task, w *DiskWorld, prefix string, visit func(string, []byt
 	return nil
 }
 
-func readFile(s *task.Task, w *DiskWorld, path string) ([]byte, error) {
+func readFile(s *task.Task, w *DiskHarness, path string) ([]byte, error) {
 	file, err := w.Disk.Open(w.path(path), env.OpenExisting).Wait(s)
 	if err != nil {
 		return nil, err

@@ -26,7 +26,7 @@ import (
 
 // scriptRunner is one story being run.
 type scriptRunner struct {
-	harness *DiskWorld
+	harness *DiskHarness
 	other   env.Disk
 	files   map[string]env.File
 	started []pendingLine
@@ -37,12 +37,12 @@ type pendingLine struct {
 	outcome    func(*task.Task) string
 }
 
-func newScriptRunner(w *DiskWorld) *scriptRunner {
+func newScriptRunner(w *DiskHarness) *scriptRunner {
 	return &scriptRunner{harness: w, files: map[string]env.File{}}
 }
 
 // runDiskScript runs a story file and reports every line that comes out otherwise.
-func runDiskScript(t *testing.T, w *DiskWorld, file string) {
+func runDiskScript(t *testing.T, w *DiskHarness, file string) {
 	lines := diskLines(t, file)
 	w.Run(func(s *task.Task) {
 		teller := newScriptRunner(w)

@@ -13,11 +13,11 @@ import (
 //go:embed testdata/disk
 var diskData embed.FS
 
-// DiskWorld is a disk under test and what drives its loop.
-type DiskWorld struct {
+// DiskHarness is a disk under test and what drives its loop.
+type DiskHarness struct {
 	Disk env.Disk
-	// Folder is where the suite works: there, empty, and its own. "" is the root.
-	Folder string
+	// Dir is where the suite works: there, empty, and its own. "" is the root.
+	Dir string
 	// Run runs the story as a task of the disk's loop and returns when it has ended.
 	Run func(story func(t *task.Task))
 	// Other returns the same files as another process of the machine sees them. It runs on the same loop.
@@ -25,13 +25,13 @@ type DiskWorld struct {
 }
 
 // Disk holds a disk to what env.Disk says. open gives a fresh world.
-func Disk(t *testing.T, open func(t *testing.T) *DiskWorld) {
+func Disk(t *testing.T, open func(t *testing.T) *DiskHarness) {
 	for _, file := range diskFiles(t, "stories") {
 		t.Run(strings.TrimSuffix(path.Base(file), ".txt"), func(t *testing.T) { runDiskScript(t, open(t), file) })
 	}
 	checks := []struct {
 		name  string
-		check func(t *testing.T, s *task.Task, w *DiskWorld)
+		check func(t *testing.T, s *task.Task, w *DiskHarness)
 	}{
 		{"buffers are aligned and rounded up", checkBuffers},
 		{"direct writes that are not whole blocks are refused", checkAlignment},
@@ -50,11 +50,11 @@ func Disk(t *testing.T, open func(t *testing.T) *DiskWorld) {
 }
 
 // path puts a path of a story below the world's folder.
-func (w *DiskWorld) path(p string) string {
-	if w.Folder == "" {
+func (w *DiskHarness) path(p string) string {
+	if w.Dir == "" {
 		return p
 	}
-	return w.Folder + "/" + p
+	return w.Dir + "/" + p
 }
 
 func diskFiles(t *testing.T, folder string) (files []string) {

@@ -10,7 +10,7 @@ import (
 	"barnabas/core/env"
 )
 
-func sentExactlyOnce(t *testing.T, w *NetworkWorld) {
+func sentExactlyOnce(t *testing.T, w *NetworkHarness) {
 	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	const sends = 50
 	var order []int
@@ -48,7 +48,7 @@ func sentExactlyOnce(t *testing.T, w *NetworkWorld) {
 	})
 }
 
-func sendsOfOneStepKeepOrder(t *testing.T, w *NetworkWorld) {
+func sendsOfOneStepKeepOrder(t *testing.T, w *NetworkHarness) {
 	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	w.Server.Do(func() {
 		server.onFrame = func(f *env.Frame) {
@@ -89,7 +89,7 @@ func sendsOfOneStepKeepOrder(t *testing.T, w *NetworkWorld) {
 	})
 }
 
-func closeFlushesWhatIsQueued(t *testing.T, w *NetworkWorld) {
+func closeFlushesWhatIsQueued(t *testing.T, w *NetworkHarness) {
 	for _, size := range []int{10, 3 << 20} {
 		server, client, listener := w.connectPair(t, defaultOptions(), defaultOptions())
 		sent := 0
@@ -120,7 +120,7 @@ func closeFlushesWhatIsQueued(t *testing.T, w *NetworkWorld) {
 	}
 }
 
-func onCloseIsCalledOnceAndLast(t *testing.T, w *NetworkWorld) {
+func onCloseIsCalledOnceAndLast(t *testing.T, w *NetworkHarness) {
 	server, client, listener := w.connectPair(t, defaultOptions(), defaultOptions())
 	w.Client.Do(func() {
 		for i := range 20 {
@@ -156,7 +156,7 @@ func onCloseIsCalledOnceAndLast(t *testing.T, w *NetworkWorld) {
 	})
 }
 
-func noFrameAfterClose(t *testing.T, w *NetworkWorld) {
+func noFrameAfterClose(t *testing.T, w *NetworkHarness) {
 	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	w.Server.Do(func() {
 		server.onFrame = func(*env.Frame) { server.conn.Close() }
@@ -174,7 +174,7 @@ func noFrameAfterClose(t *testing.T, w *NetworkWorld) {
 	})
 }
 
-func manyConnectionsEndAtOnce(t *testing.T, w *NetworkWorld) {
+func manyConnectionsEndAtOnce(t *testing.T, w *NetworkHarness) {
 	const count = 20
 	var servers []*peer
 	listener := w.listen(t, "0", defaultOptions(), func(c env.Conn) env.ConnHandler {
@@ -214,7 +214,7 @@ func manyConnectionsEndAtOnce(t *testing.T, w *NetworkWorld) {
 	})
 }
 
-func partialFrameAtTheEndIsNoFrame(t *testing.T, w *NetworkWorld) {
+func partialFrameAtTheEndIsNoFrame(t *testing.T, w *NetworkHarness) {
 	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	w.Client.Do(func() {
 		client.send([]byte("whole"))
@@ -230,7 +230,7 @@ func partialFrameAtTheEndIsNoFrame(t *testing.T, w *NetworkWorld) {
 }
 
 // A peer that sends, then ends its half, still gets what the handler answers at once.
-func responsesToLastFramesAreSent(t *testing.T, w *NetworkWorld) {
+func responsesToLastFramesAreSent(t *testing.T, w *NetworkHarness) {
 	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	sent, steps := 0, 0
 	w.Server.Loop.AtStepEnd(func() { steps++ })
@@ -262,7 +262,7 @@ func responsesToLastFramesAreSent(t *testing.T, w *NetworkWorld) {
 	})
 }
 
-func dialRefused(t *testing.T, w *NetworkWorld) {
+func dialRefused(t *testing.T, w *NetworkHarness) {
 	listener := w.listen(t, "0", defaultOptions(), func(env.Conn) env.ConnHandler { return &peer{} })
 	address := listener.Address()
 	w.Server.Do(listener.Close)
@@ -279,7 +279,7 @@ func dialRefused(t *testing.T, w *NetworkWorld) {
 	w.Server.Do(again.Close)
 }
 
-func addressInUse(t *testing.T, w *NetworkWorld) {
+func addressInUse(t *testing.T, w *NetworkHarness) {
 	listener := w.listen(t, "0", defaultOptions(), func(env.Conn) env.ConnHandler { return &peer{} })
 	_, err := w.tryListen(t, listener.Address(), defaultOptions(), func(env.Conn) env.ConnHandler { return nil })
 	if !errors.Is(err, env.ErrAddressInUse) {
@@ -290,7 +290,7 @@ func addressInUse(t *testing.T, w *NetworkWorld) {
 	}
 }
 
-func twoListeners(t *testing.T, w *NetworkWorld) {
+func twoListeners(t *testing.T, w *NetworkHarness) {
 	say := func(word string) func(c env.Conn) env.ConnHandler {
 		return func(c env.Conn) env.ConnHandler {
 			p := &peer{conn: c}
@@ -313,7 +313,7 @@ func twoListeners(t *testing.T, w *NetworkWorld) {
 	})
 }
 
-func listenerCloseLeavesConnections(t *testing.T, w *NetworkWorld) {
+func listenerCloseLeavesConnections(t *testing.T, w *NetworkHarness) {
 	server, client, listener := w.connectPair(t, defaultOptions(), defaultOptions())
 	w.Server.Do(func() {
 		enableEcho(server)
@@ -324,7 +324,7 @@ func listenerCloseLeavesConnections(t *testing.T, w *NetworkWorld) {
 	w.Until(t, "an echo after the listener closed", func() bool { return len(client.got) == 1 })
 }
 
-func rejectedByAccept(t *testing.T, w *NetworkWorld) {
+func rejectedByAccept(t *testing.T, w *NetworkHarness) {
 	listener := w.listen(t, "0", defaultOptions(), func(env.Conn) env.ConnHandler { return nil })
 	p := &peer{}
 	w.dial(t, listener.Address(), defaultOptions(), p)
@@ -336,7 +336,7 @@ func rejectedByAccept(t *testing.T, w *NetworkWorld) {
 	})
 }
 
-func addressesAndIDs(t *testing.T, w *NetworkWorld) {
+func addressesAndIDs(t *testing.T, w *NetworkHarness) {
 	server, client, listener := w.connectPair(t, defaultOptions(), defaultOptions())
 	second := &peer{}
 	w.dial(t, listener.Address(), defaultOptions(), second)

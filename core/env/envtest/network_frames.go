@@ -11,10 +11,10 @@ import (
 )
 
 // Network runs the suite against a kind of world; open makes a fresh one and cleans it up with the test.
-func Network(t *testing.T, open func(t *testing.T) *NetworkWorld) {
+func Network(t *testing.T, open func(t *testing.T) *NetworkHarness) {
 	for _, c := range []struct {
 		name string
-		run  func(t *testing.T, w *NetworkWorld)
+		run  func(t *testing.T, w *NetworkHarness)
 	}{
 		{"Echo", echo},
 		{"PipelinedFramesInOrder", pipelinedFramesInOrder},
@@ -50,7 +50,7 @@ func enableEcho(p *peer) *peer {
 	return p
 }
 
-func echo(t *testing.T, w *NetworkWorld) {
+func echo(t *testing.T, w *NetworkHarness) {
 	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	w.Server.Do(func() { enableEcho(server) })
 	for i, size := range []int{1, 100, 10_000, 300_000} {
@@ -64,7 +64,7 @@ func echo(t *testing.T, w *NetworkWorld) {
 	}
 }
 
-func pipelinedFramesInOrder(t *testing.T, w *NetworkWorld) {
+func pipelinedFramesInOrder(t *testing.T, w *NetworkHarness) {
 	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	const frames = 500
 	for step := range 10 {
@@ -85,7 +85,7 @@ func pipelinedFramesInOrder(t *testing.T, w *NetworkWorld) {
 	})
 }
 
-func frameSplitOverManyChunks(t *testing.T, w *NetworkWorld) {
+func frameSplitOverManyChunks(t *testing.T, w *NetworkHarness) {
 	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	stream := slices.Concat(frame(pattern(1, 10)), frame(pattern(2, 5)), frame(pattern(3, 7)))
 	for i := range stream {
@@ -99,7 +99,7 @@ func frameSplitOverManyChunks(t *testing.T, w *NetworkWorld) {
 	})
 }
 
-func emptyFrame(t *testing.T, w *NetworkWorld) {
+func emptyFrame(t *testing.T, w *NetworkHarness) {
 	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	w.Client.Do(func() {
 		client.send(nil)
@@ -114,7 +114,7 @@ func emptyFrame(t *testing.T, w *NetworkWorld) {
 	})
 }
 
-func frameTooLongCloses(t *testing.T, w *NetworkWorld) {
+func frameTooLongCloses(t *testing.T, w *NetworkHarness) {
 	options := defaultOptions()
 	options.FrameBytesMax = 100
 	server, client, _ := w.connectPair(t, options, defaultOptions())
@@ -126,7 +126,7 @@ func frameTooLongCloses(t *testing.T, w *NetworkWorld) {
 	expectFrameLengthError(t, w, server, client, 1)
 }
 
-func negativeLengthCloses(t *testing.T, w *NetworkWorld) {
+func negativeLengthCloses(t *testing.T, w *NetworkHarness) {
 	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	w.Client.Do(func() {
 		client.conn.Send([][]byte{binary.BigEndian.AppendUint32(nil, 0xFFFFFFFF), frame([]byte("never"))}, nil)
@@ -135,7 +135,7 @@ func negativeLengthCloses(t *testing.T, w *NetworkWorld) {
 }
 
 // expectFrameLengthError waits for both ends of a connection whose server got some good frames, then a bad length.
-func expectFrameLengthError(t *testing.T, w *NetworkWorld, server, client *peer, frames int) {
+func expectFrameLengthError(t *testing.T, w *NetworkHarness, server, client *peer, frames int) {
 	t.Helper()
 	w.Until(t, "both ends closing", func() bool { return server.closed > 0 && client.closed > 0 })
 	w.inspect(func() {
@@ -151,7 +151,7 @@ func expectFrameLengthError(t *testing.T, w *NetworkWorld, server, client *peer,
 	})
 }
 
-func framesHeldStopReading(t *testing.T, w *NetworkWorld) {
+func framesHeldStopReading(t *testing.T, w *NetworkHarness) {
 	options := defaultOptions()
 	options.FramesHeldMax = 3
 	server, client, listener := w.connectPair(t, options, defaultOptions())
@@ -186,7 +186,7 @@ func framesHeldStopReading(t *testing.T, w *NetworkWorld) {
 	})
 }
 
-func inspectResultComesWithFrame(t *testing.T, w *NetworkWorld) {
+func inspectResultComesWithFrame(t *testing.T, w *NetworkHarness) {
 	options := defaultOptions()
 	options.Inspect = func(frame []byte, _ env.Facts) env.Facts {
 		sum := 0
@@ -208,7 +208,7 @@ func inspectResultComesWithFrame(t *testing.T, w *NetworkWorld) {
 	})
 }
 
-func largeFramesBothWaysAtOnce(t *testing.T, w *NetworkWorld) {
+func largeFramesBothWaysAtOnce(t *testing.T, w *NetworkHarness) {
 	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	const frames, size = 4, 4 << 20
 	w.Server.Do(func() {

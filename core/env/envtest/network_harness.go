@@ -9,8 +9,8 @@ import (
 	"barnabas/core/task"
 )
 
-// NetworkWorld is two ends of a network, of the real world or of the simulated one.
-type NetworkWorld struct {
+// NetworkHarness is two ends of a network, of the real world or of the simulated one.
+type NetworkHarness struct {
 	// Host is where the server listens and the client dials: the part of an address before the port.
 	Host           string
 	Server, Client NetworkSide
@@ -99,7 +99,7 @@ func pattern(number, size int) []byte {
 }
 
 // connectPair listens at a free port and dials it: the server's end, the client's end, and the listener.
-func (w *NetworkWorld) connectPair(t *testing.T, serverOptions, clientOptions env.ConnOptions) (
+func (w *NetworkHarness) connectPair(t *testing.T, serverOptions, clientOptions env.ConnOptions) (
 	server, client *peer, listener env.Listener,
 ) {
 	t.Helper()
@@ -116,7 +116,7 @@ func (w *NetworkWorld) connectPair(t *testing.T, serverOptions, clientOptions en
 	return server, client, listener
 }
 
-func (w *NetworkWorld) listen(
+func (w *NetworkHarness) listen(
 	t *testing.T, port string, options env.ConnOptions, accept func(env.Conn) env.ConnHandler,
 ) env.Listener {
 	t.Helper()
@@ -127,7 +127,7 @@ func (w *NetworkWorld) listen(
 	return listener
 }
 
-func (w *NetworkWorld) tryListen(
+func (w *NetworkHarness) tryListen(
 	t *testing.T, address string, options env.ConnOptions, accept func(env.Conn) env.ConnHandler,
 ) (listener env.Listener, err error) {
 	t.Helper()
@@ -140,14 +140,14 @@ func (w *NetworkWorld) tryListen(
 	return listener, err
 }
 
-func (w *NetworkWorld) dial(t *testing.T, address string, options env.ConnOptions, p *peer) {
+func (w *NetworkHarness) dial(t *testing.T, address string, options env.ConnOptions, p *peer) {
 	t.Helper()
 	if err := w.tryDial(t, address, options, p); err != nil {
 		t.Fatalf("dial %s: %v", address, err)
 	}
 }
 
-func (w *NetworkWorld) tryDial(t *testing.T, address string, options env.ConnOptions, p *peer) (err error) {
+func (w *NetworkHarness) tryDial(t *testing.T, address string, options env.ConnOptions, p *peer) (err error) {
 	t.Helper()
 	done := false
 	w.Client.Do(func() {
@@ -160,7 +160,7 @@ func (w *NetworkWorld) tryDial(t *testing.T, address string, options env.ConnOpt
 }
 
 // runSideTraffic lets some traffic pass on a connection of its own, so that what was going to happen has had its time.
-func (w *NetworkWorld) runSideTraffic(t *testing.T, listener env.Listener) {
+func (w *NetworkHarness) runSideTraffic(t *testing.T, listener env.Listener) {
 	t.Helper()
 	other := &peer{}
 	w.dial(t, listener.Address(), defaultOptions(), other)
@@ -173,4 +173,4 @@ func (w *NetworkWorld) runSideTraffic(t *testing.T, listener env.Listener) {
 }
 
 // inspect runs f on the server's loop; both sides' state may be looked at, since nothing else runs meanwhile.
-func (w *NetworkWorld) inspect(f func()) { w.Server.Do(f) }
+func (w *NetworkHarness) inspect(f func()) { w.Server.Do(f) }

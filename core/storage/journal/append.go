@@ -14,9 +14,9 @@ func (j *Journal) Append(e Entry, payload []byte, mustSync bool) (Location, []by
 	return j.append(e, payload, mustSync, j.openFor(e.size(), len(payload)))
 }
 
-// AppendWithin is Append of a payload that begins so many bytes behind the beginning of a block: if it does so in another file
+// AppendAligned is Append of a payload that begins so many bytes behind the beginning of a block: if it does so in another file
 // too, its whole blocks can be written there from here. What is left before it is zeros.
-func (j *Journal) AppendWithin(e Entry, payload []byte, mustSync bool, blockOffset int) (Location, []byte) {
+func (j *Journal) AppendAligned(e Entry, payload []byte, mustSync bool, blockOffset int) (Location, []byte) {
 	c := j.openFor(e.size(), len(payload)+env.BlockBytes)
 	at := c.start + HeaderBytes + c.payload
 	gap := (blockOffset - at) & (env.BlockBytes - 1)
@@ -32,7 +32,7 @@ func (j *Journal) append(e Entry, payload []byte, mustSync bool, c *commit) (Loc
 	e.Position, e.Bytes = uint32(HeaderBytes+c.payload), uint32(len(payload))
 	if e.Kind == Append && len(payload) >= minChecksumReuseBytes {
 		c.checksummed = append(c.checksummed, span{c.payload, c.payload + len(payload)})
-		j.env.Probe.Sometimes(env.MarkBatchSummed)
+		j.env.Probe.Sometimes(env.ProbeBatchChecksumReused)
 	}
 	c.payload += len(payload)
 	c.table = e.append(c.table)
@@ -47,7 +47,7 @@ func (j *Journal) append(e Entry, payload []byte, mustSync bool, c *commit) (Loc
 func (j *Journal) openFor(entry, payload int) *commit {
 	if c := j.commits.open; c != nil {
 		if j.fits(c, entry+payload) && !j.tableTooLong(c, entry) &&
-			!(c.entries > 0 && j.env.Probe.Chance(env.SiteCommitTiny)) {
+			!(c.entries > 0 && j.env.Probe.Chance(env.BuggifyCommitTiny)) {
 			return c
 		}
 		j.seal()
@@ -61,7 +61,7 @@ func (j *Journal) openFor(entry, payload int) *commit {
 			need = roundUp(HeaderBytes + payload + entry + len(j.sealed.table) + env.BlockBytes)
 		}
 		j.position = Location{j.position.Segment + 1, segmentHeaderBytes}
-		j.env.Probe.Sometimes(env.MarkJournalRolled)
+		j.env.Probe.Sometimes(env.ProbeJournalRolled)
 	}
 	j.sequence++
 	c := j.newCommit()
@@ -128,7 +128,7 @@ func (j *Journal) seal() {
 	}
 	j.position.Position += uint32(total)
 	if c.entries > 1 {
-		j.env.Probe.Sometimes(env.MarkCommitGrouped)
+		j.env.Probe.Sometimes(env.ProbeCommitGrouped)
 	}
 	j.commits.queue.Push(c)
 }

@@ -9,12 +9,12 @@ import "barnabas/core/env"
 // firstExternalSegment is the first of those numbers.
 const firstExternalSegment = 1 << 31
 
-// IsBeside says whether the place is one of memory beside the journal.
-func (l Location) IsBeside() bool { return l.Segment >= firstExternalSegment }
+// IsExternal says whether the place is one of memory beside the journal.
+func (l Location) IsExternal() bool { return l.Segment >= firstExternalSegment }
 
-// Beside returns memory that mirrors so many bytes of another file, or a few more, from the block on that the position falls into. Put
+// AllocateExternal returns memory that mirrors so many bytes of another file, or a few more, from the block on that the position falls into. Put
 // begins at the position. The memory stays until Release, and then as long as the arena has room for it.
-func (j *Journal) Beside(position uint32, bytes int) Pin {
+func (j *Journal) AllocateExternal(position uint32, bytes int) Pin {
 	j.lastExternalID = (j.lastExternalID + 1) &^ firstExternalSegment
 	blockOffset := position % env.BlockBytes
 	c := j.arena.allocate(firstExternalSegment|j.lastExternalID, position-blockOffset, roundUp(int(blockOffset)+bytes))
@@ -33,8 +33,8 @@ func (c *chunk) Put(p []byte) (Location, []byte) {
 	return at, memory
 }
 
-// Rest returns how much more the memory takes.
-func (c *chunk) Rest() int { return len(c.memory) - int(c.used) }
+// Available returns how much more the memory takes.
+func (c *chunk) Available() int { return len(c.memory) - int(c.used) }
 
 // Blocks returns the whole blocks of what was put, and where they go in their file. head is what the file has in the first of them already;
 // zeros follow what was put last, of which the last block is returned, too, unless that is full.
@@ -52,7 +52,7 @@ func (j *Journal) Reserve(bytes int) { j.reservedBytes += bytes }
 // IsGone says whether the journal has nothing at the place any more: its segment was recycled, or the memory beside the journal is used for
 // something else. What stood there is in a partition log.
 func (j *Journal) IsGone(at Location) bool {
-	if at.IsBeside() {
+	if at.IsExternal() {
 		return len(j.arena.segments[at.Segment]) == 0
 	}
 	return at.Segment < j.files.first

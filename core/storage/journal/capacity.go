@@ -23,14 +23,16 @@ func (j *Journal) exceedsLimit(number uint32) bool {
 	return int(number-j.files.first+1)*j.options.SegmentBytes > j.options.BytesMax
 }
 
-// Room says whether size bytes of data may enter: the last sixteenth is for control entries (rule J14), and so is all that is
+// CheckCapacity says whether size bytes of data may enter: the last sixteenth is for control entries (rule J14), and so is all that is
 // left when the disk has no room for the next segment. Control entries themselves never wait, and exceed the bound if they must: a full
 // journal is freed by a checkpoint, which waits for the commits before it.
-func (j *Journal) Room(size int) error { return j.checkCapacity(size, j.options.BytesMax/16) }
+func (j *Journal) CheckCapacity(size int) error { return j.checkCapacity(size, j.options.BytesMax/16) }
 
-// RoomForOffsets is Room for the offsets that groups commit: they may go on in half of what is kept for control entries, so that
+// CheckOffsetsCapacity is Room for the offsets that groups commit: they may go on in half of what is kept for control entries, so that
 // consumers go on while producers wait.
-func (j *Journal) RoomForOffsets(size int) error { return j.checkCapacity(size, j.options.BytesMax/32) }
+func (j *Journal) CheckOffsetsCapacity(size int) error {
+	return j.checkCapacity(size, j.options.BytesMax/32)
+}
 
 // checkCapacity says whether size bytes may enter, and leave so many free.
 func (j *Journal) checkCapacity(size, kept int) error {
@@ -38,16 +40,16 @@ func (j *Journal) checkCapacity(size, kept int) error {
 		return fmt.Errorf("%w: %w", ErrOffline, j.failure)
 	}
 	if j.files.starved != nil {
-		j.env.Probe.Sometimes(env.MarkJournalFull)
+		j.env.Probe.Sometimes(env.ProbeJournalFull)
 		return fmt.Errorf("%w: it has no next segment, since %s: %w", ErrFull, Advice(j.files.starved), j.files.starved)
 	}
-	if !j.Holds(size) {
+	if !j.FitsSegment(size) {
 		return j.startGrowth(size)
 	}
 	limit := j.options.BytesMax - kept
 	// A large entry may leave the rest of its segment unused.
 	if j.BytesUsed()+2*(size+j.reservedBytes)+env.BlockBytes > limit {
-		j.env.Probe.Sometimes(env.MarkJournalFull)
+		j.env.Probe.Sometimes(env.ProbeJournalFull)
 		return fmt.Errorf("%w: %d of journal.max.bytes=%d are in use and not yet in partition logs; is the disk slow?",
 			ErrBusy, j.BytesUsed(), j.options.BytesMax)
 	}

@@ -66,7 +66,7 @@ func (s *checkpointFiles) write(t *task.Task, c checkpoint) error {
 	if err := s.writeOne(t, c.number, p); err != nil {
 		return err
 	}
-	return SyncFolder(t, s.disk, s.dir)
+	return SyncDir(t, s.disk, s.dir)
 }
 
 func lengthOf(pieces [][]byte) (length int64) {

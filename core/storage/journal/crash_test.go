@@ -84,7 +84,7 @@ func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
 
 func newCrashExplorer(w crashScenario, s simdisk.Strictness, seed uint64) *crashExplorer {
 	o := Options{
-		Folder: "data", SegmentBytes: 32 << 10, BytesMax: 128 << 10, CommitBytesMax: 12 << 10,
+		Dir: "data", SegmentBytes: 32 << 10, BytesMax: 128 << 10, CommitBytesMax: 12 << 10,
 		ArenaBytesMax: 96 << 10, ChunkBytes: 12 << 10, Synced: w.synced,
 	}
 	e := &crashExplorer{scenario: w, seen: map[uint64]bool{}, harness: newHarness(seed, s, o)}

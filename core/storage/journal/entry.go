@@ -11,22 +11,22 @@ type Kind uint8
 
 // The kinds of entries. Numbers are on disk; never change one.
 const (
-	Create      Kind = 1  // binds a log number to topic id, partition and folder name (rule J7)
-	Append      Kind = 2  // batches: epoch, base, end; their bytes are in the payload
-	Truncate    Kind = 3  // the log ends at End
-	Reset       Kind = 4  // the log is empty and starts at End
-	StartMoved  Kind = 5  // the log starts at End
-	EpochStart  Kind = 6  // Epoch starts at End
-	Drop        Kind = 7  // the log is gone
-	Doubt       Kind = 8  // [Base, End) may be damaged
-	Vote        Kind = 9  // the whole quorum state, opaque in Body
-	BrokerEpoch Kind = 10 // the broker epoch of a confirmed registration, in Base (rule S10)
-	Setting     Kind = 11 // the durability in force, in Base (rule J17)
-	Carried     Kind = 12 // batches that an append gave to the log stand here too: recovery wrote them anew; never required
-	Replaced    Kind = 13 // compaction put one segment in the place of others; Body says which and how. Only from format 2 on
-	Filed       Kind = 14 // batches that the log's files had durably before this entry: Body describes them. Only from format 3 on
-	Written     Kind = 15 // batches that the log's files had before this entry, maybe in the system's memory alone. Only from format 4 on
-	Synced      Kind = 16 // the log's files are durable up to End. Only from format 4 on
+	Create         Kind = 1  // binds a log number to topic id, partition and folder name (rule J7)
+	Append         Kind = 2  // batches: epoch, base, end; their bytes are in the payload
+	Truncate       Kind = 3  // the log ends at End
+	Reset          Kind = 4  // the log is empty and starts at End
+	StartMoved     Kind = 5  // the log starts at End
+	EpochStart     Kind = 6  // Epoch starts at End
+	Drop           Kind = 7  // the log is gone
+	CorruptRange   Kind = 8  // [Base, End) may be damaged
+	Vote           Kind = 9  // the whole quorum state, opaque in Body
+	BrokerEpoch    Kind = 10 // the broker epoch of a confirmed registration, in Base (rule S10)
+	DurabilityMode Kind = 11 // the durability in force, in Base (rule J17)
+	Relocated      Kind = 12 // batches that an append gave to the log stand here too: recovery wrote them anew; never required
+	Replaced       Kind = 13 // compaction put one segment in the place of others; Body says which and how. Only from format 2 on
+	Filed          Kind = 14 // batches that the log's files had durably before this entry: Body describes them. Only from format 3 on
+	Written        Kind = 15 // batches that the log's files had before this entry, maybe in the system's memory alone. Only from format 4 on
+	Synced         Kind = 16 // the log's files are durable up to End. Only from format 4 on
 )
 
 // Flags of an entry.

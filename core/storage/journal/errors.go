@@ -9,7 +9,7 @@ import (
 // ErrFull is returned when data may not enter the journal until somebody makes room on the disk (rule J14).
 var ErrFull = errors.New("the journal is full")
 
-// ErrBusy is returned when data may not enter the journal yet: partition logs have to catch up, and OnRoom tells when.
+// ErrBusy is returned when data may not enter the journal yet: partition logs have to catch up, and OnCapacity tells when.
 var ErrBusy = errors.New("the journal is full until partition logs have caught up")
 
 // ErrOffline is returned when the journal failed: its directory is offline until a restart (rules S5, S14).

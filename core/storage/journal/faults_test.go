@@ -133,7 +133,7 @@ func TestAFailedWriteTakesTheJournalOffline(t *testing.T) {
 			if got := r.journal.Marks(); got.Durable > before.Durable && c.operation != "sync" {
 				t.Errorf("marks went from %v to %v", before, got)
 			}
-			if err := r.journal.Room(1); !errors.Is(err, ErrOffline) || !errors.Is(err, errBroken) {
+			if err := r.journal.CheckCapacity(1); !errors.Is(err, ErrOffline) || !errors.Is(err, errBroken) {
 				t.Errorf("there is room: %v", err)
 			}
 			// Nothing is tried again, and nothing else is promised, also when the device is well again.
@@ -219,7 +219,7 @@ func TestAfterAFailureAFullDeviceIsNotTriedAgain(t *testing.T) {
 // earlyCommitProbe seals commits though others are in flight.
 type earlyCommitProbe struct{ env.NoProbe }
 
-func (earlyCommitProbe) Chance(site env.Site) bool { return site == env.SiteCommitEarly }
+func (earlyCommitProbe) Chance(site env.BuggifyPoint) bool { return site == env.BuggifyCommitEarly }
 
 func TestAFullDiskDelaysTheNextSegment(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin, smallOptions)
@@ -292,7 +292,7 @@ func TestASegmentThatIsRecycledMeanwhileEndsTheWantOfRoom(t *testing.T) {
 			if tries == 0 || len(r.journal.files.spares) == 0 {
 				t.Fatalf("%d tries, %d spares", tries, len(r.journal.files.spares))
 			}
-			if err := r.journal.Room(1); err != nil {
+			if err := r.journal.CheckCapacity(1); err != nil {
 				t.Error(err)
 			}
 		})
@@ -306,7 +306,7 @@ func TestDataIsRefusedWhenFullAndControlEntriesAreNot(t *testing.T) {
 	for n := 0; ; n++ {
 		var err error
 		r.step(func() {
-			if err = r.journal.Room(8000); err == nil {
+			if err = r.journal.CheckCapacity(8000); err == nil {
 				r.append(&s, 7000)
 			}
 		})

@@ -32,12 +32,12 @@ func formatOf(k Kind) uint16 {
 // Allow has the next checkpoint say that the journal may hold entries of the kind.
 func (j *Journal) Allow(k Kind) { j.format = max(j.format, formatOf(k)) }
 
-// MayHold says whether a durable checkpoint says so: only then such an entry may be appended.
-func (j *Journal) MayHold(k Kind) bool { return j.lastCheckpoint.format >= formatOf(k) }
+// Allows says whether a durable checkpoint says so: only then such an entry may be appended.
+func (j *Journal) Allows(k Kind) bool { return j.lastCheckpoint.format >= formatOf(k) }
 
 // checkKind looks at an entry that is appended.
 func (j *Journal) checkKind(k Kind) {
-	assert.That(formatOf(k) == formatBase || j.MayHold(k),
+	assert.That(formatOf(k) == formatBase || j.Allows(k),
 		"a version that does not know an entry refuses the journal before it meets it")
 }
 

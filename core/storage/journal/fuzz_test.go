@@ -37,7 +37,7 @@ func FuzzInspect(f *testing.F) {
 				return
 			}
 			found := 0
-			err = InspectSegment(bytes.NewReader(p), size, facts, Known{}, func(Finding) error { found++; return nil })
+			err = InspectSegment(bytes.NewReader(p), size, facts, InspectContext{}, func(Finding) error { found++; return nil })
 			if err != nil || int64(found) > 2+2*size/env.BlockBytes {
 				t.Fatalf("%d findings in %d bytes: %v", found, size, err)
 			}

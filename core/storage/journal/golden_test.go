@@ -210,7 +210,7 @@ func TestTheEntryOfLargeAppendsIsFrozen(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered, smallOptions)
 	r.mustOpen()
 	r.journal.Allow(Filed)
-	if r.journal.MayHold(Filed) {
+	if r.journal.Allows(Filed) {
 		t.Error("no checkpoint says so yet")
 	}
 	r.runTask(func(s *task.Task) {
@@ -285,13 +285,13 @@ func (k *entryRecorder) Entry(e Entry, _ Moment, _ Location, _ []byte) error {
 	return nil
 }
 
-func (k *entryRecorder) State([]byte) error        { return nil }
-func (k *entryRecorder) Unproven(Location) []Piece { return nil }
+func (k *entryRecorder) State([]byte) error           { return nil }
+func (k *entryRecorder) Unsynced(Location) []BatchRef { return nil }
 
-func (k *entryRecorder) Carried(Piece, Location) {}
+func (k *entryRecorder) Relocated(BatchRef, Location) {}
 
-func (k *entryRecorder) Snapshot(Moment, Location) ([][]byte, uint32)          { return nil, 1 }
-func (k *entryRecorder) Damaged(Entry, Moment, Location, []byte, string) error { return nil }
+func (k *entryRecorder) Snapshot(Moment, Location) ([][]byte, uint32)               { return nil, 1 }
+func (k *entryRecorder) CorruptEntry(Entry, Moment, Location, []byte, string) error { return nil }
 
 // writeFile writes a file in a folder that may not be there yet.
 func (r *harness) writeFile(t *testing.T, path string, p []byte) {

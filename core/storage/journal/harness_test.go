@@ -18,7 +18,7 @@ var directoryID = [16]byte{0: 0xd1, 15: 0x01}
 
 // smallOptions are options under which segments roll, chunks are dropped and the journal fills up soon.
 var smallOptions = Options{
-	Folder: "data", SegmentBytes: 64 << 10, BytesMax: 512 << 10, CommitBytesMax: 16 << 10, ArenaBytesMax: 96 << 10,
+	Dir: "data", SegmentBytes: 64 << 10, BytesMax: 512 << 10, CommitBytesMax: 16 << 10, ArenaBytesMax: 96 << 10,
 	ChunkBytes: 16 << 10, Synced: true,
 }
 
@@ -167,34 +167,34 @@ type history struct {
 }
 
 func (s *history) Entry(e Entry, _ Moment, at Location, payload []byte) error {
-	if e.Kind == Carried {
-		s.Carried(Piece{Base: e.Base}, at)
+	if e.Kind == Relocated {
+		s.Relocated(BatchRef{Base: e.Base}, at)
 		return nil
 	}
 	s.items = append(s.items, &historyEntry{number: e.Base, at: at, payload: bytes.Clone(payload), synced: e.Kind == Vote})
 	return nil
 }
 
-// Damaged takes an append of a damaged commit for what it is: number −1 − its own if its payload is not whole.
-func (s *history) Damaged(e Entry, after Moment, at Location, payload []byte, _ string) error {
+// CorruptEntry takes an append of a damaged commit for what it is: number −1 − its own if its payload is not whole.
+func (s *history) CorruptEntry(e Entry, after Moment, at Location, payload []byte, _ string) error {
 	if h, err := record.Check(payload); err != nil || int64(h.BaseOffset) != e.Base || h.LeaderEpoch != 1 {
 		e.Base = -1 - e.Base
 	}
 	return s.Entry(e, after, at, payload)
 }
 
-// Unproven returns the items with a payload from the place on.
-func (s *history) Unproven(from Location) (pieces []Piece) {
+// Unsynced returns the items with a payload from the place on.
+func (s *history) Unsynced(from Location) (pieces []BatchRef) {
 	for _, it := range s.items {
 		if !it.at.Before(from) && len(it.payload) > 0 {
-			pieces = append(pieces, Piece{Base: it.number, At: it.at, Bytes: uint32(len(it.payload))})
+			pieces = append(pieces, BatchRef{Base: it.number, At: it.at, Bytes: uint32(len(it.payload))})
 		}
 	}
 	return pieces
 }
 
-// Carried moves an item.
-func (s *history) Carried(p Piece, at Location) {
+// Relocated moves an item.
+func (s *history) Relocated(p BatchRef, at Location) {
 	for _, it := range s.items {
 		if it.number == p.Base {
 			it.at, it.relocated = at, true

@@ -11,8 +11,8 @@ import (
 	"barnabas/core/record"
 )
 
-// SegmentFacts is what the header block of a segment's file says. Nothing in it was believed.
-type SegmentFacts struct {
+// SegmentInfo is what the header block of a segment's file says. Nothing in it was believed.
+type SegmentInfo struct {
 	Format    uint16
 	Features  uint32
 	Number    uint64
@@ -21,8 +21,8 @@ type SegmentFacts struct {
 	Directory [16]byte
 }
 
-// CommitFacts is what the header of a commit says.
-type CommitFacts struct {
+// CommitInfo is what the header of a commit says.
+type CommitInfo struct {
 	Sequence, Generation                 uint64
 	KnownDurable                         uint64 // the highest sequence known durable when it was written
 	Hash, PreviousHash                   uint64
@@ -36,8 +36,8 @@ type FindingKind uint8
 
 // What can stand there.
 const (
-	Whole   FindingKind = iota // a commit, and every checksum of it is good
-	Damaged                    // something is wrong with what was durable
+	Intact  FindingKind = iota // a commit, and every checksum of it is good
+	Corrupt                    // something is wrong with what was durable
 	Torn                       // a commit that was never finished, or dropped by a recovery, and what follows it
 	Unused                     // no commit of this journal, to the end of the file
 )
@@ -46,18 +46,18 @@ const (
 type Finding struct {
 	Kind     FindingKind
 	Position uint32
-	Sequence uint64      // of the commit; 0: nothing tells
-	Commit   CommitFacts // of one whose header is good
-	Why      string      // what is wrong
+	Sequence uint64     // of the commit; 0: nothing tells
+	Commit   CommitInfo // of one whose header is good
+	Problem  string     // what is wrong
 }
 
-// Known is what other files say of the journal: its checkpoints, and the segment after the one that is looked at.
-type Known struct {
-	Durable    uint64 // the highest sequence that was durable
-	Covered    uint64 // the highest sequence that a checkpoint covers, whether or not it was known durable then
-	Generation uint64 // older commits beyond Durable and Covered were dropped by a recovery
-	Next       uint64 // the sequence of the first commit of the next segment; 0: it has none
-	Doubtful   bool   // something stands at the start of the next segment that is no commit
+// InspectContext is what other files say of the journal: its checkpoints, and the segment after the one that is looked at.
+type InspectContext struct {
+	Durable          uint64 // the highest sequence that was durable
+	Covered          uint64 // the highest sequence that a checkpoint covers, whether or not it was known durable then
+	Generation       uint64 // older commits beyond Durable and Covered were dropped by a recovery
+	Next             uint64 // the sequence of the first commit of the next segment; 0: it has none
+	NextUnrecognized bool   // something stands at the start of the next segment that is no commit
 }
 
 // ErrNotJournal says that a file is no segment, or no checkpoint, of a journal.
@@ -65,13 +65,13 @@ var ErrNotJournal = errors.New("the file does not begin as a file of a journal d
 
 // InspectHeader reads the header block of a segment's file. wrong says what contradicts it; number is the one in the file's
 // name, negative if it has another name. Errors: the reader's; ErrNotJournal.
-func InspectHeader(r io.ReaderAt, number int64) (info SegmentFacts, problem string, err error) {
+func InspectHeader(r io.ReaderAt, number int64) (info SegmentInfo, problem string, err error) {
 	p := make([]byte, 68)
 	if n, err := readAt(r, p, 0); err != nil || n < len(p) || string(p[:8]) != segmentMagic {
 		return info, "", errors.Join(ErrNotJournal, err)
 	}
 	be := binary.BigEndian
-	info = SegmentFacts{
+	info = SegmentInfo{
 		Format: be.Uint16(p[8:]), Features: be.Uint32(p[12:]), Number: be.Uint64(p[16:]), Bytes: be.Uint64(p[56:]),
 		Journal: [16]byte(p[24:40]), Directory: [16]byte(p[40:56]),
 	}
@@ -91,7 +91,7 @@ func InspectHeader(r io.ReaderAt, number int64) (info SegmentFacts, problem stri
 // InspectSegment tells visit what a segment's file of so many bytes holds, in order, without the rest of the journal: a bad
 // commit counts as damaged when a later one of the file, or what is known, says that it had been durable, else as torn (rule
 // J3). At most one commit is in memory at a time. Errors: the reader's; visit's.
-func InspectSegment(r io.ReaderAt, size int64, info SegmentFacts, known Known, visit func(Finding) error) error {
+func InspectSegment(r io.ReaderAt, size int64, info SegmentInfo, known InspectContext, visit func(Finding) error) error {
 	in := &inspector{reader: r, size: size, segment: info, context: known}
 	for at := int64(segmentHeaderBytes); at+env.BlockBytes <= size; {
 		f, next, err := in.inspectAt(at)
@@ -108,7 +108,7 @@ func InspectSegment(r io.ReaderAt, size int64, info SegmentFacts, known Known, v
 
 // InspectNext adds to what is known what the segment after the one of the facts says. number is that of its name. Errors: the
 // reader's.
-func (k *Known) InspectNext(r io.ReaderAt, info SegmentFacts, number uint32) error {
+func (k *InspectContext) InspectNext(r io.ReaderAt, info SegmentInfo, number uint32) error {
 	next, problem, err := InspectHeader(r, int64(number))
 	if errors.Is(err, ErrNotJournal) || err == nil && (problem != "" || next.Journal != info.Journal) {
 		return nil // it is none of this journal's, or it was not begun
@@ -120,7 +120,7 @@ func (k *Known) InspectNext(r io.ReaderAt, info SegmentFacts, number uint32) err
 	h, _, ok := parseHeader(p, info.Journal)
 	switch {
 	case !ok:
-		k.Doubtful = !isZero(p)
+		k.NextUnrecognized = !isZero(p)
 	case h.at == Location{number, segmentHeaderBytes}:
 		k.Next, k.Durable = h.sequence, max(k.Durable, h.knownDurable)
 	}
@@ -131,8 +131,8 @@ func (k *Known) InspectNext(r io.ReaderAt, info SegmentFacts, number uint32) err
 type inspector struct {
 	reader  io.ReaderAt
 	size    int64
-	segment SegmentFacts
-	context Known
+	segment SegmentInfo
+	context InspectContext
 	last    commitHeader // the last good commit; its sequence is 0 when there was none
 	hash    uint64       // of it; 0: not known
 	memory  []byte
@@ -153,16 +153,16 @@ func (in *inspector) inspectAt(at int64) (Finding, int64, error) {
 	if err != nil {
 		return f, 0, err
 	}
-	if f.Why = h.checksumProblem(p); f.Why != "" {
+	if f.Problem = h.checksumProblem(p); f.Problem != "" {
 		f, next, err := in.classifyBadCommit(f, at+int64(h.total))
-		if f.Kind == Damaged && next > 0 {
+		if f.Kind == Corrupt && next > 0 {
 			in.last, in.hash = h, hash // its header is good, so the next must follow it
 		}
 		return f, next, err
 	}
 	f.Commit.Entries = p[HeaderBytes+h.payload : HeaderBytes+h.payload+h.table]
-	if f.Why = h.tableProblem(p); f.Why != "" {
-		f.Kind = Damaged // its bytes are what was written, or recovery takes them for it
+	if f.Problem = h.tableProblem(p); f.Problem != "" {
+		f.Kind = Corrupt // its bytes are what was written, or recovery takes them for it
 	}
 	in.last, in.hash = h, hash
 	return f, at + int64(h.total), nil
@@ -205,10 +205,10 @@ func (in *inspector) classifyBadCommit(f Finding, from int64) (Finding, int64, e
 		f.Sequence = first.sequence - 1
 	}
 	if f.Sequence > 0 && durable >= f.Sequence && !(resumeAt == 0 && f.Commit.Total == 0 && in.rolled(f.Sequence)) {
-		if f.Why == "" {
-			f.Why = "no header of a commit stands here, or it is damaged"
+		if f.Problem == "" {
+			f.Problem = "no header of a commit stands here, or it is damaged"
 		}
-		f.Kind, f.Why = Damaged, fmt.Sprintf("%s, and commits up to %d were durable", f.Why, durable)
+		f.Kind, f.Problem = Corrupt, fmt.Sprintf("%s, and commits up to %d were durable", f.Problem, durable)
 		if resumeAt > 0 {
 			in.last = commitHeader{sequence: first.sequence - 1, generation: in.last.generation}
 			in.hash = first.previousHash
@@ -216,7 +216,7 @@ func (in *inspector) classifyBadCommit(f Finding, from int64) (Finding, int64, e
 		return f, resumeAt, nil
 	}
 	f.Kind = Unused
-	if later || f.Why != "" {
+	if later || f.Problem != "" {
 		f.Kind = Torn
 	}
 	return f, 0, nil
@@ -224,7 +224,7 @@ func (in *inspector) classifyBadCommit(f Finding, from int64) (Finding, int64, e
 
 // rolled says whether the commit stands in the next segment, or may stand there: the rest of this one was too short for it.
 func (in *inspector) rolled(sequence uint64) bool {
-	return in.context.Doubtful || in.context.Next > 0 && sequence >= in.context.Next
+	return in.context.NextUnrecognized || in.context.Next > 0 && sequence >= in.context.Next
 }
 
 // headerAt reads the header at the place; ok is false unless it is one of this segment that names the place.
@@ -248,7 +248,7 @@ func (in *inspector) read(at int64, size int) ([]byte, error) {
 
 // InspectCommit reads the bytes of a commit that a recovery has put aside. Why says what is wrong with it.
 func InspectCommit(p []byte) Finding {
-	f := Finding{Kind: Damaged, Why: "no header of a commit stands here, or it is damaged"}
+	f := Finding{Kind: Corrupt, Problem: "no header of a commit stands here, or it is damaged"}
 	if len(p) < HeaderBytes {
 		return f
 	}
@@ -257,17 +257,17 @@ func InspectCommit(p []byte) Finding {
 		return f
 	}
 	f.Position, f.Sequence, f.Commit = h.at.Position, h.sequence, h.info(hash)
-	if f.Why = fmt.Sprintf("%d bytes are here", len(p)); int(h.total) > len(p) {
+	if f.Problem = fmt.Sprintf("%d bytes are here", len(p)); int(h.total) > len(p) {
 		return f
 	}
-	if f.Why = h.checksumProblem(p); f.Why == "" {
-		f.Kind, f.Commit.Entries = Whole, p[HeaderBytes+h.payload:HeaderBytes+h.payload+h.table]
+	if f.Problem = h.checksumProblem(p); f.Problem == "" {
+		f.Kind, f.Commit.Entries = Intact, p[HeaderBytes+h.payload:HeaderBytes+h.payload+h.table]
 	}
 	return f
 }
 
-func (h *commitHeader) info(hash uint64) CommitFacts {
-	return CommitFacts{
+func (h *commitHeader) info(hash uint64) CommitInfo {
+	return CommitInfo{
 		Sequence: h.sequence, Generation: h.generation, KnownDurable: h.knownDurable, Hash: hash,
 		PreviousHash: h.previousHash,
 		Closing:      h.flags&flagClosing != 0,
@@ -309,8 +309,8 @@ func readAt(r io.ReaderAt, p []byte, at int64) (int, error) {
 	return n, err
 }
 
-// CheckpointFacts is what a checkpoint says.
-type CheckpointFacts struct {
+// CheckpointInfo is what a checkpoint says.
+type CheckpointInfo struct {
 	Number, Generation uint64
 	Durable            uint64 // the highest sequence known durable when it was written
 	Sequence, Hash     uint64 // of the last commit it covers
@@ -322,7 +322,7 @@ type CheckpointFacts struct {
 
 // InspectCheckpoint reads the bytes of a checkpoint's file. empty says that nothing was ever written to it: its place is kept
 // for a checkpoint to come. Errors: what is wrong with it.
-func InspectCheckpoint(p []byte) (info CheckpointFacts, empty bool, err error) {
+func InspectCheckpoint(p []byte) (info CheckpointInfo, empty bool, err error) {
 	c, ok, err := parseCheckpoint(p)
 	switch {
 	case err != nil:
@@ -334,7 +334,7 @@ func InspectCheckpoint(p []byte) (info CheckpointFacts, empty bool, err error) {
 	case !ok:
 		return info, false, errors.New("the checkpoint fails its checksum, or is cut off")
 	}
-	return CheckpointFacts{
+	return CheckpointInfo{
 		Number: c.number, Generation: c.generation, Durable: c.durable, Sequence: c.sequence, Hash: c.hash, Next: c.next,
 		Oldest: c.oldest, Journal: c.id.journal, Directory: c.id.directory, State: c.joinedState(),
 	}, false, nil

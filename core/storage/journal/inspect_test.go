@@ -8,7 +8,7 @@ import (
 )
 
 // inspectFirstSegment returns what the first segment of a stopped machine holds, and says whether the header is good.
-func (r *harness) inspectFirstSegment(t *testing.T, known Known) (findings []Finding) {
+func (r *harness) inspectFirstSegment(t *testing.T, known InspectContext) (findings []Finding) {
 	t.Helper()
 	p, _ := r.machine.Bytes(firstSegment)
 	facts, wrong, err := InspectHeader(bytes.NewReader(p), 1)
@@ -38,8 +38,8 @@ func countFindings(findings []Finding, kind FindingKind) (n int) {
 // A journal that nothing happened to has whole commits, in order, and nothing behind them.
 func TestInspectionOfAGoodJournal(t *testing.T) {
 	r, s, at := newJournalWithCommits(t, 5, 100, true)
-	findings := r.inspectFirstSegment(t, Known{})
-	if countFindings(findings, Whole) < len(s.items) || countFindings(findings, Damaged)+countFindings(findings, Torn) > 0 || findings[len(findings)-1].Kind != Unused {
+	findings := r.inspectFirstSegment(t, InspectContext{})
+	if countFindings(findings, Intact) < len(s.items) || countFindings(findings, Corrupt)+countFindings(findings, Torn) > 0 || findings[len(findings)-1].Kind != Unused {
 		t.Fatalf("%+v", findings)
 	}
 	appends := 0
@@ -75,12 +75,12 @@ func TestInspectionFindsDamage(t *testing.T) {
 			t.Run(fmt.Sprintf("%s of %d", part, k), func(t *testing.T) {
 				r, _, at := newJournalWithCommits(t, 5, size, false)
 				r.editFile(firstSegment, flip(int(at[k].Position)+within))
-				findings := r.inspectFirstSegment(t, Known{})
-				if countFindings(findings, Damaged) != 1 || countFindings(findings, Torn) > 0 || countFindings(findings, Whole) < 4 {
+				findings := r.inspectFirstSegment(t, InspectContext{})
+				if countFindings(findings, Corrupt) != 1 || countFindings(findings, Torn) > 0 || countFindings(findings, Intact) < 4 {
 					t.Fatalf("%+v", findings)
 				}
 				for _, f := range findings {
-					if f.Kind == Damaged && (f.Position != at[k].Position || f.Sequence != uint64(k+1) || f.Why == "") {
+					if f.Kind == Corrupt && (f.Position != at[k].Position || f.Sequence != uint64(k+1) || f.Problem == "") {
 						t.Errorf("%+v, want it at %v", f, at[k])
 					}
 				}
@@ -95,11 +95,11 @@ func TestInspectionFindsDamage(t *testing.T) {
 // The copy of the table before is checked too: nothing else would tell of damage to it before it is needed.
 func TestInspectionFindsDamageToTheCopiedTable(t *testing.T) {
 	r, _, at := newJournalWithCommits(t, 3, 100, false)
-	findings := r.inspectFirstSegment(t, Known{})
+	findings := r.inspectFirstSegment(t, InspectContext{})
 	c := findings[1].Commit
 	r.editFile(firstSegment, flip(int(at[1].Position+HeaderBytes+c.Payload+c.Table)+5))
-	findings = r.inspectFirstSegment(t, Known{})
-	if countFindings(findings, Damaged) != 1 || findings[1].Kind != Damaged || countFindings(findings, Whole) < 3 {
+	findings = r.inspectFirstSegment(t, InspectContext{})
+	if countFindings(findings, Corrupt) != 1 || findings[1].Kind != Corrupt || countFindings(findings, Intact) < 3 {
 		t.Errorf("%+v", findings)
 	}
 }
@@ -107,10 +107,10 @@ func TestInspectionFindsDamageToTheCopiedTable(t *testing.T) {
 // A last commit that nothing vouches for is torn; with a checkpoint that does, it is damaged.
 func TestInspectionTellsTornFromDamaged(t *testing.T) {
 	r, s := closedAtOnce(true)
-	findings := r.inspectFirstSegment(t, Known{})
+	findings := r.inspectFirstSegment(t, InspectContext{})
 	last := findings[len(s.items)]
 	r.editFile(firstSegment, flip(int(last.Position)+100))
-	for known, want := range map[Known]FindingKind{{}: Unused, {Durable: last.Sequence}: Damaged} {
+	for known, want := range map[InspectContext]FindingKind{{}: Unused, {Durable: last.Sequence}: Corrupt} {
 		findings = r.inspectFirstSegment(t, known)
 		if f := findings[len(findings)-1]; f.Kind != want || f.Position != last.Position {
 			t.Errorf("%+v: %+v", known, f)
@@ -121,8 +121,8 @@ func TestInspectionTellsTornFromDamaged(t *testing.T) {
 // What a recovery dropped stays dropped, though it is whole again.
 func TestInspectionLeavesOutWhatWasDropped(t *testing.T) {
 	r, _, _ := newJournalWithCommits(t, 3, 100, false)
-	for known, want := range map[Known]int{{}: 4, {Durable: 2, Generation: 1}: 4, {Durable: 2, Generation: 2}: 2} {
-		if findings := r.inspectFirstSegment(t, known); countFindings(findings, Whole) != want {
+	for known, want := range map[InspectContext]int{{}: 4, {Durable: 2, Generation: 1}: 4, {Durable: 2, Generation: 2}: 2} {
+		if findings := r.inspectFirstSegment(t, known); countFindings(findings, Intact) != want {
 			t.Errorf("%+v: %+v", known, findings)
 		}
 	}
@@ -176,10 +176,10 @@ func TestInspectionOfACommit(t *testing.T) {
 		known bool
 		kind  FindingKind
 	}{
-		"whole": {p, true, Whole}, "payload": {flip(HeaderBytes + 3)(bytes.Clone(p)), true, Damaged},
-		"header": {flip(3)(bytes.Clone(p)), false, Damaged}, "cut": {p[:HeaderBytes], true, Damaged}, "nothing": {nil, false, Damaged},
+		"whole": {p, true, Intact}, "payload": {flip(HeaderBytes + 3)(bytes.Clone(p)), true, Corrupt},
+		"header": {flip(3)(bytes.Clone(p)), false, Corrupt}, "cut": {p[:HeaderBytes], true, Corrupt}, "nothing": {nil, false, Corrupt},
 	} {
-		if f := InspectCommit(c.p); f.Kind != c.kind || (f.Sequence == 2) != c.known || (f.Why == "") != (c.kind == Whole) {
+		if f := InspectCommit(c.p); f.Kind != c.kind || (f.Sequence == 2) != c.known || (f.Problem == "") != (c.kind == Intact) {
 			t.Errorf("%s: %+v", name, f)
 		}
 	}
@@ -195,7 +195,7 @@ func TestInspectionFindsMisplacedCommits(t *testing.T) {
 		copy(block(p, 2), block(foreign, 2))
 		return p
 	})
-	if findings := r.inspectFirstSegment(t, Known{}); countFindings(findings, Damaged) != 1 || findings[2].Kind != Damaged {
+	if findings := r.inspectFirstSegment(t, InspectContext{}); countFindings(findings, Corrupt) != 1 || findings[2].Kind != Corrupt {
 		t.Errorf("a commit of another history: %+v", findings)
 	}
 	r, _, at = newJournalWithCommits(t, 5, 100, false)
@@ -204,8 +204,8 @@ func TestInspectionFindsMisplacedCommits(t *testing.T) {
 		copy(block(p, 2), block(p, 3))
 		return p
 	})
-	findings := r.inspectFirstSegment(t, Known{})
-	if countFindings(findings, Damaged) != 1 || findings[1].Kind != Damaged || findings[2].Position != at[3].Position {
+	findings := r.inspectFirstSegment(t, InspectContext{})
+	if countFindings(findings, Corrupt) != 1 || findings[1].Kind != Corrupt || findings[2].Position != at[3].Position {
 		t.Errorf("a commit of another place: %+v", findings)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 // Options are the bounds of a journal.
 type Options struct {
-	Folder         string
+	Dir            string
 	SegmentBytes   int // of a new segment; a multiple of env.BlockBytes. Segments become larger for large entries, see segment_grow.go
 	BytesMax       int // of all segments together
 	CommitBytesMax int // a commit is sealed at this size; one large entry may exceed it
@@ -98,12 +98,12 @@ func (j *Journal) OnMarks(f func(Marks)) { j.callbacks.onMarks = f }
 // OnFailure has f called once, when the journal fails for good.
 func (j *Journal) OnFailure(f func(error)) { j.callbacks.onFailure = f }
 
-// OnRoom has f called when what Room answers may have changed: segments were recycled, or the disk turned out to be full.
-func (j *Journal) OnRoom(f func()) { j.callbacks.onCapacity = f }
+// OnCapacity has f called when what Room answers may have changed: segments were recycled, or the disk turned out to be full.
+func (j *Journal) OnCapacity(f func()) { j.callbacks.onCapacity = f }
 
-// OnWant has f called whenever the journal lacks space or a descriptor, with the disk's error: for its next segment, or for a write. The same
+// OnShortage has f called whenever the journal lacks space or a descriptor, with the disk's error: for its next segment, or for a write. The same
 // is tried again.
-func (j *Journal) OnWant(f func(error)) { j.callbacks.onShortage = f }
+func (j *Journal) OnShortage(f func(error)) { j.callbacks.onShortage = f }
 
 // notifyShortage is told of an error after which the same is tried again.
 func (c *callbacks) notifyShortage(err error) {
@@ -141,8 +141,8 @@ func (j *Journal) Distance(from, to Location) int {
 // Position returns where the next commit goes.
 func (j *Journal) Position() Location { return j.position }
 
-// Waiting returns how many bytes were appended and are not written yet.
-func (j *Journal) Waiting() int {
+// UnwrittenBytes returns how many bytes were appended and are not written yet.
+func (j *Journal) UnwrittenBytes() int {
 	waitingBytes := max(0, j.Distance(j.writtenEnd, j.position))
 	if j.commits.open != nil {
 		waitingBytes += j.commits.open.payload
@@ -150,8 +150,8 @@ func (j *Journal) Waiting() int {
 	return waitingBytes
 }
 
-// First returns the number of the oldest segment in use: places in older ones are gone.
-func (j *Journal) First() uint32 { return j.files.first }
+// FirstSegment returns the number of the oldest segment in use: places in older ones are gone.
+func (j *Journal) FirstSegment() uint32 { return j.files.first }
 
 // segmentBytes returns how much of a segment is written, whether it is there yet or not. Of one that was made under another setting it is
 // not more than of new ones, or the rest of a single one might be more than the whole journal may take now; but what the start writes

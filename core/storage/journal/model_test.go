@@ -20,15 +20,15 @@ import (
 type seededProbe struct {
 	random env.Random
 	calls  uint64
-	seen   [env.Marks]int
+	seen   [env.NumCoverageProbes]int
 }
 
-func (p *seededProbe) Chance(site env.Site) bool {
+func (p *seededProbe) Chance(site env.BuggifyPoint) bool {
 	p.calls++
 	return p.random.OneIn(6, 1, uint64(site), p.calls)
 }
 
-func (p *seededProbe) Sometimes(m env.Mark) { p.seen[m]++ }
+func (p *seededProbe) Sometimes(m env.CoverageProbe) { p.seen[m]++ }
 
 // model is a journal beside what it should hold.
 type model struct {
@@ -126,7 +126,7 @@ func (m *model) appendSome(t *rapid.T) {
 	sizes := rapid.SliceOfN(rapid.SampledFrom(m.sizes), 1, 4).Draw(t, "sizes")
 	m.step(func() {
 		for _, size := range sizes {
-			if m.journal.Room(max(size, 0)+200) == nil {
+			if m.journal.CheckCapacity(max(size, 0)+200) == nil {
 				m.append(&m.issued, size)
 			}
 		}
@@ -184,7 +184,7 @@ func readBack(t rapid.TB, s *task.Task, j *Journal, it *historyEntry) {
 }
 
 func TestEveryCrashKeepsWhatWasAcknowledged(t *testing.T) {
-	var seen [env.Marks]int
+	var seen [env.NumCoverageProbes]int
 	for _, strictness := range []simdisk.Strictness{simdisk.Ordered, simdisk.PosixMin, simdisk.Adversarial} {
 		t.Run(strictness.String(), func(t *testing.T) {
 			rapid.Check(t, func(rt *rapid.T) {
@@ -205,9 +205,9 @@ func TestEveryCrashKeepsWhatWasAcknowledged(t *testing.T) {
 			})
 		})
 	}
-	for _, mark := range []env.Mark{
-		env.MarkCommitGrouped, env.MarkJournalRolled, env.MarkRecoveredTornTail, env.MarkRecoveredClean,
-		env.MarkColdRead, env.MarkJournalFull,
+	for _, mark := range []env.CoverageProbe{
+		env.ProbeCommitGrouped, env.ProbeJournalRolled, env.ProbeRecoveredTornTail, env.ProbeRecoveredClean,
+		env.ProbeColdRead, env.ProbeJournalFull,
 	} {
 		if seen[mark] == 0 {
 			t.Errorf("no run came to %v", mark)

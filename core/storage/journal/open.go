@@ -11,20 +11,20 @@ import (
 	"barnabas/core/task"
 )
 
-// Redo is told, in order, what an existing journal holds, and becomes what it describes.
-type Redo interface {
+// Replayer is told, in order, what an existing journal holds, and becomes what it describes.
+type Replayer interface {
 	// State takes the state of the checkpoint that redo begins at. It comes first, and not at all from a new journal.
 	State(p []byte) error
 	// Entry redoes one entry; after is the moment at which it had taken effect, and what the state tells of as of that moment, or
 	// a later one, has it already. payload is nil for entries without one, and valid during the call only.
 	Entry(e Entry, after Moment, at Location, payload []byte) error
-	// Damaged redoes an append of a commit that was damaged after it had been durable: the payload may be anything. why is
+	// CorruptEntry redoes an append of a commit that was damaged after it had been durable: the payload may be anything. why is
 	// for the operator (rule J5).
-	Damaged(e Entry, after Moment, at Location, payload []byte, why string) error
-	// Unproven returns the batches from a place of the journal on that no file has durably, in the journal's order. Carried says
+	CorruptEntry(e Entry, after Moment, at Location, payload []byte, why string) error
+	// Unsynced returns the batches from a place of the journal on that no file has durably, in the journal's order. Carried says
 	// that one of them stands at another place now, too.
-	Unproven(from Location) []Piece
-	Carried(p Piece, at Location)
+	Unsynced(from Location) []BatchRef
+	Relocated(p BatchRef, at Location)
 	// Snapshot returns the state as it is now, which is the moment given, and the oldest segment that it refers to.
 	Snapshot(now Moment, position Location) (state [][]byte, oldest uint32)
 }
@@ -43,10 +43,10 @@ type Recovered struct {
 // Open opens the journal of a log directory, or makes one, and redoes what it holds. It may wait long.
 // Errors: the disk's; a journal of another directory or a newer version; a corrupt commit whose entries can't be told any
 // more (rule J5), which is never passed over in silence.
-func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Redo) (*Journal, Recovered, error) {
+func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer) (*Journal, Recovered, error) {
 	j := &Journal{
 		env: e, options: o, arena: newArena(e.Disk, o.ArenaBytesMax),
-		checkpointFiles: newCheckpointFiles(e, o.Folder), files: segmentFiles{first: 1},
+		checkpointFiles: newCheckpointFiles(e, o.Dir), files: segmentFiles{first: 1},
 	}
 	j.syncer.thresholdBytes, j.eagerCommitBytes = e.Limits.Of(env.LimitUnsyncedJournal), e.Limits.Of(env.LimitEagerCommit)
 	j.witness.onDue, j.files.onPrepare = j.writeWitness, j.runPrepareSegment
@@ -58,7 +58,7 @@ func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Redo) (*J
 	if found.intact == 0 && o.Existing {
 		return nil, Recovered{}, fmt.Errorf(
 			"%s had a journal, and neither %s nor %s is there and whole: files were removed or damaged. Nothing was changed; put them back, or restore the folder from a copy, or give this broker an empty one",
-			o.Folder, checkpointName(0), checkpointName(1))
+			o.Dir, checkpointName(0), checkpointName(1))
 	}
 	last := found.newest
 	if found.intact > 0 {
@@ -75,7 +75,7 @@ func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Redo) (*J
 		return nil, Recovered{}, errors.New("the journal belongs to another log directory (directory.id differs): the folder was copied or mixed up")
 	}
 	if found.fallbackMessage() != "" {
-		e.Probe.Sometimes(env.MarkCheckpointFallback)
+		e.Probe.Sometimes(env.ProbeCheckpointFallback)
 	}
 	if err := redo.State(last.joinedState()); err != nil {
 		return nil, Recovered{}, err
@@ -95,7 +95,7 @@ func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Redo) (*J
 }
 
 // resume has the journal go on behind the chain: what was found is made durable before anybody is told of it.
-func (j *Journal) resume(t *task.Task, c *recovery, found loadedCheckpoints, redo Redo) error {
+func (j *Journal) resume(t *task.Task, c *recovery, found loadedCheckpoints, redo Replayer) error {
 	j.startup.resuming = true
 	defer func() { j.startup.resuming = false }()
 	if err := j.resyncNewestCheckpoint(t, found); err != nil {
@@ -137,10 +137,10 @@ func (j *Journal) resyncNewestCheckpoint(t *task.Task, found loadedCheckpoints) 
 
 // writeStartupCheckpoint writes the checkpoint of this process: what was recovered. On a disk too full for that it repeats the last one under
 // the new generation, for which there is room.
-func (j *Journal) writeStartupCheckpoint(t *task.Task, found loadedCheckpoints, redo Redo) error {
+func (j *Journal) writeStartupCheckpoint(t *task.Task, found loadedCheckpoints, redo Replayer) error {
 	last := found.newest
 	if found.unreadable != "" { // to write over a part of a block may mean to read it
-		if _, err := j.env.Disk.Remove(j.options.Folder + "/" + found.unreadable).Wait(t); err != nil {
+		if _, err := j.env.Disk.Remove(j.options.Dir + "/" + found.unreadable).Wait(t); err != nil {
 			return err
 		}
 	}
@@ -190,9 +190,9 @@ func (j *Journal) checkpointDurable(sequence uint64) uint64 {
 	return max(sequence, j.marks.Durable)
 }
 
-// Blank says whether the files, all those of a journal in the folder, are what a first start leaves that was cut off: nothing was
+// IsBlank says whether the files, all those of a journal in the folder, are what a first start leaves that was cut off: nothing was
 // ever appended. Errors: the disk's; a newer format.
-func Blank(t *task.Task, disk env.Disk, dir string, names []string) (bool, error) {
+func IsBlank(t *task.Task, disk env.Disk, dir string, names []string) (bool, error) {
 	files := newCheckpointFiles(env.Env{Disk: disk}, dir)
 	found, err := files.readCheckpoints(t)
 	if err != nil || found.newest.number > 0 || found.newest.sequence > 0 {
@@ -231,7 +231,7 @@ func readFirstCommit(t *task.Task, disk env.Disk, path string) ([]byte, error) {
 }
 
 // createFresh makes the first segment, and then the checkpoint that says there is a journal.
-func (j *Journal) createFresh(t *task.Task, redo Redo) error {
+func (j *Journal) createFresh(t *task.Task, redo Replayer) error {
 	if err := j.removeUnusedSegments(t); err != nil {
 		return err
 	}
@@ -256,7 +256,7 @@ func (j *Journal) createFresh(t *task.Task, redo Redo) error {
 // openSegments opens the segments that are there and checks their headers. Without a checkpoint, a segment can only be
 // left from a first start that was cut off; with one, only the last may be unfinished, and those below the first are spares.
 func (j *Journal) openSegments(t *task.Task, found bool, id identity) error {
-	names, err := j.env.Disk.List(j.options.Folder).Wait(t)
+	names, err := j.env.Disk.List(j.options.Dir).Wait(t)
 	if err != nil {
 		return err
 	}
@@ -265,7 +265,7 @@ func (j *Journal) openSegments(t *task.Task, found bool, id identity) error {
 		if !ok {
 			continue
 		}
-		file, err := j.env.Disk.Open(j.options.Folder+"/"+name, env.OpenExisting).Wait(t)
+		file, err := j.env.Disk.Open(j.options.Dir+"/"+name, env.OpenExisting).Wait(t)
 		if err != nil {
 			return err
 		}
@@ -307,7 +307,7 @@ func (j *Journal) adoptSpare(t *task.Task, file env.File, number uint32, names [
 	headerNumber := uint32(binary.BigEndian.Uint64(head[16:]))
 	if size == int64(j.options.SegmentBytes) &&
 		(headerNumber == number || !slices.Contains(names, segmentName(headerNumber))) {
-		j.files.spares = append(j.files.spares, &segment{number, uint32(size), file, segmentPath(j.options.Folder, number)})
+		j.files.spares = append(j.files.spares, &segment{number, uint32(size), file, segmentPath(j.options.Dir, number)})
 		return nil
 	}
 	file.Close()
@@ -341,7 +341,7 @@ func (j *Journal) openSegment(t *task.Task, file env.File, number uint32, found 
 		}
 		return err
 	}
-	j.files.segments = append(j.files.segments, &segment{number, bytes, file, segmentPath(j.options.Folder, number)})
+	j.files.segments = append(j.files.segments, &segment{number, bytes, file, segmentPath(j.options.Dir, number)})
 	return nil
 }
 

@@ -36,8 +36,8 @@ func (j *Journal) Bytes(at Location, length uint32) (p []byte, from uint32, pin 
 	return p, from, c, nil
 }
 
-// IsAtHand says whether Bytes would find the bytes in memory.
-func (j *Journal) IsAtHand(at Location, length uint32) bool { return j.arena.find(at, length) != nil }
+// IsInMemory says whether Bytes would find the bytes in memory.
+func (j *Journal) IsInMemory(at Location, length uint32) bool { return j.arena.find(at, length) != nil }
 
 // Batch returns the batch at the location, which the piece of memory holds. What came from the file is checksummed (rule A4).
 func (c *chunk) Batch(at Location, length uint32) ([]byte, error) {
@@ -67,9 +67,9 @@ func (j *Journal) Load(at Location, length uint32) *task.Pending[task.Done] {
 	return pending
 }
 
-// LoadAside brings the bytes at the location into memory of the caller's, who releases it: what is wanted once should not
+// LoadDetached brings the bytes at the location into memory of the caller's, who releases it: what is wanted once should not
 // drive out of the arena what is wanted next. Errors: as of Load.
-func (j *Journal) LoadAside(at Location, length uint32) *task.Pending[Pin] {
+func (j *Journal) LoadDetached(at Location, length uint32) *task.Pending[Pin] {
 	pending := task.NewPending[Pin](j.env.Loop)
 	j.load(at, length, length, func(c *chunk, err error) {
 		if c != nil {
@@ -86,7 +86,7 @@ func (j *Journal) load(at Location, length, want uint32, done func(*chunk, error
 		done(nil, ErrOffline)
 		return
 	}
-	if at.IsBeside() { // it was in memory only, and is in a file now
+	if at.IsExternal() { // it was in memory only, and is in a file now
 		done(nil, ErrRecycled)
 		return
 	}
@@ -96,7 +96,7 @@ func (j *Journal) load(at Location, length, want uint32, done func(*chunk, error
 		done(nil, ErrRecycled)
 		return
 	}
-	j.env.Probe.Sometimes(env.MarkColdRead)
+	j.env.Probe.Sometimes(env.ProbeColdRead)
 	base := at.Position &^ (env.BlockBytes - 1)
 	end := min(int(s.bytes), roundUp(int(at.Position+want)))
 	if at.Segment == j.writtenEnd.Segment {

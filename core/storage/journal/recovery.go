@@ -12,7 +12,7 @@ import (
 // recovery is recovery on its way along the commits.
 type recovery struct {
 	j                *Journal
-	redo             Redo
+	redo             Replayer
 	checkpoint       checkpoint
 	durable          uint64 // the highest sequence that anything valid declares durable
 	sawClosingCommit bool
@@ -33,7 +33,7 @@ type laterCommit struct {
 }
 
 // replay redoes the chain from the checkpoint on, and decides what its end is (rule J3).
-func (j *Journal) replay(t *task.Task, from checkpoint, redo Redo) (*recovery, error) {
+func (j *Journal) replay(t *task.Task, from checkpoint, redo Replayer) (*recovery, error) {
 	c := &recovery{j: j, redo: redo, checkpoint: from, durable: from.durable}
 	c.scanner = segmentReader{disk: j.env.Disk, segments: j.files.segments}
 	err := c.replayAll(t)
@@ -215,9 +215,9 @@ func (c *recovery) finish() error {
 	c.dropDurable()
 	c.result.Clean = c.sawClosingCommit // what follows a closing commit is older: dropped by an earlier recovery
 	if c.result.TornTail {
-		j.env.Probe.Sometimes(env.MarkRecoveredTornTail)
+		j.env.Probe.Sometimes(env.ProbeRecoveredTornTail)
 	} else {
-		j.env.Probe.Sometimes(env.MarkRecoveredClean)
+		j.env.Probe.Sometimes(env.ProbeRecoveredClean)
 	}
 	return nil
 }

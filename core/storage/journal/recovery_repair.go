@@ -39,7 +39,7 @@ func (c *recovery) repairCommit(t *task.Task) error {
 			return err
 		}
 		c.result.Damaged = append(c.result.Damaged, reason)
-		j.env.Probe.Sometimes(env.MarkCommitDamaged)
+		j.env.Probe.Sometimes(env.ProbeCommitCorrupt)
 		c.lastIntact = false
 		j.sequence, j.sealed.table, j.sealed.hasEntries = bad, append([]byte(nil), table...), len(table) > 0
 		switch {
@@ -130,7 +130,7 @@ func (c *recovery) replayCorrupt(sequence uint64, table []byte, location Locatio
 			payload = memory[from : from+int(e.Bytes)]
 		}
 		c.j.Allow(e.Kind)
-		return c.redo.Damaged(e, after, Location{location.Segment, location.Position + e.Position}, payload, reason)
+		return c.redo.CorruptEntry(e, after, Location{location.Segment, location.Position + e.Position}, payload, reason)
 	})
 }
 
@@ -145,7 +145,7 @@ func (c *recovery) quarantine(
 		size = int(next.at.Position - at.Position)
 	}
 	disk := c.j.env.Disk
-	name := fmt.Sprintf("%s/quarantine-commit-%020d", c.j.options.Folder, sequence)
+	name := fmt.Sprintf("%s/quarantine-commit-%020d", c.j.options.Dir, sequence)
 	file, err := disk.Open(name, env.OpenCreate).Wait(t)
 	if err == nil {
 		defer file.Close()

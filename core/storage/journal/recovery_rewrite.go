@@ -30,8 +30,8 @@ type startupState struct {
 	knownDurable  uint64 // the commit before them
 }
 
-// Piece is a batch that stands in the journal and nowhere else.
-type Piece struct {
+// BatchRef is a batch that stands in the journal and nowhere else.
+type BatchRef struct {
 	Log       uint64
 	Base, End int64
 	Epoch     int32
@@ -65,8 +65,8 @@ func (j *Journal) rewriteWindowBytes() int { return j.env.Limits.Of(env.LimitCar
 
 // rewriteUnsynced writes anew what stands in the journal from a place on. Where there is no room for that, and none can be made, it
 // makes durable what is there, which is worth something only if no sync has failed. Errors: the disk's.
-func (j *Journal) rewriteUnsynced(t *task.Task, from Location, redo Redo) error {
-	pieces := redo.Unproven(from)
+func (j *Journal) rewriteUnsynced(t *task.Task, from Location, redo Replayer) error {
+	pieces := redo.Unsynced(from)
 	if len(pieces) == 0 {
 		return j.commitEmpty(t)
 	}
@@ -76,7 +76,7 @@ func (j *Journal) rewriteUnsynced(t *task.Task, from Location, redo Redo) error 
 		}
 		return err
 	}
-	j.env.Probe.Sometimes(env.MarkCommitCarried)
+	j.env.Probe.Sometimes(env.ProbeCommitCarried)
 	var window rewriteWindow
 	bytes, rewritten := 0, false
 	for _, p := range pieces {
@@ -87,9 +87,9 @@ func (j *Journal) rewriteUnsynced(t *task.Task, from Location, redo Redo) error 
 		if _, err := record.Check(payload); err != nil {
 			continue // whoever reads it finds that out, and where it is
 		}
-		e := Entry{Kind: Carried, Log: p.Log, Base: p.Base, End: p.End, Epoch: p.Epoch}
+		e := Entry{Kind: Relocated, Log: p.Log, Base: p.Base, End: p.End, Epoch: p.Epoch}
 		at, _ := j.Append(e, payload, true)
-		redo.Carried(p, at)
+		redo.Relocated(p, at)
 		rewritten = true
 		if bytes += len(payload); bytes >= j.rewriteWindowBytes() {
 			bytes = 0
@@ -138,7 +138,7 @@ type rewriteWindow struct {
 }
 
 // read returns the piece's bytes, as far as the file has them. They are valid until the next call.
-func (w *rewriteWindow) read(t *task.Task, j *Journal, p Piece) ([]byte, error) {
+func (w *rewriteWindow) read(t *task.Task, j *Journal, p BatchRef) ([]byte, error) {
 	if w.segment != p.At.Segment || p.At.Position < w.base || int(p.At.Position+p.Bytes) > int(w.base)+len(w.bytes) {
 		s := j.files.segment(p.At.Segment)
 		w.segment, w.base = p.At.Segment, p.At.Position
@@ -154,7 +154,7 @@ func (w *rewriteWindow) read(t *task.Task, j *Journal, p Piece) ([]byte, error) 
 
 // reserveForRewrite sees to it that the segments are there that the pieces will need, and says whether they are. The spare that is
 // kept for a full disk is one of them if need be (rule J14).
-func (j *Journal) reserveForRewrite(t *task.Task, pieces []Piece) (bool, error) {
+func (j *Journal) reserveForRewrite(t *task.Task, pieces []BatchRef) (bool, error) {
 	rest := func(s uint32, position uint32) int { return int(j.files.segment(s).bytes) - int(position) }
 	room, bytes := rest(j.position.Segment, j.position.Position), 0
 	size := j.options.SegmentBytes
@@ -225,11 +225,11 @@ func (j *Journal) removeUnusedSegments(t *task.Task) error {
 	}
 	slices.Sort(names)
 	for i := len(names) - 1; i >= 0; i-- {
-		if _, err := j.env.Disk.Remove(j.options.Folder + "/" + names[i]).Wait(t); err != nil {
+		if _, err := j.env.Disk.Remove(j.options.Dir + "/" + names[i]).Wait(t); err != nil {
 			return err
 		}
 		if i > 0 { // a crash must not bring a later one back without an earlier one
-			if _, err := j.env.Disk.SyncDir(j.options.Folder).Wait(t); err != nil {
+			if _, err := j.env.Disk.SyncDir(j.options.Dir).Wait(t); err != nil {
 				return err
 			}
 		}

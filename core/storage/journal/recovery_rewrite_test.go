@@ -76,7 +76,7 @@ func TestAStartVouchesForNoCommitThatIsOnItsWay(t *testing.T) {
 			r.step(func() { r.append(&s, 700) })
 			r.advance(time.Millisecond)
 			r.crash(simdisk.ProcessDeath) // before anything declares it durable
-			r.machine.Limp(r.kernel.Now().Add(time.Second), 8*(factor+1))
+			r.machine.SlowDown(r.kernel.Now().Add(time.Second), 8*(factor+1))
 			r.startOpen(func(error) {})
 			r.node.Poke()
 			r.advance(time.Duration(after) * 2 * time.Millisecond)
@@ -84,7 +84,7 @@ func TestAStartVouchesForNoCommitThatIsOnItsWay(t *testing.T) {
 				carried++
 			}
 			r.crash(simdisk.PowerLoss)
-			r.machine.Limp(0, 0)
+			r.machine.SlowDown(0, 0)
 			if err := r.open(); err != nil || len(r.replayed.items) != 1 {
 				t.Fatalf("power lost %d ms into a start on a disk %d times as slow: %v, %v", 2*after, 8*(factor+1), err, r.replayed.items)
 			}

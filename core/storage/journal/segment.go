@@ -123,7 +123,7 @@ func (j *Journal) zeroFillBytes() int {
 // createSegment makes a segment's file, writes it full of zeros and then its header, and makes all of it durable. Written
 // space is three times faster to commit to than allocated space, and can't fail for want of room later.
 func (j *Journal) createSegment(t *task.Task, s *segment) (err error) {
-	disk, dir := j.env.Disk, j.options.Folder
+	disk, dir := j.env.Disk, j.options.Dir
 	s.path = segmentPath(dir, s.number)
 	file, err := disk.Open(s.path, env.OpenCreate).Wait(t)
 	if err != nil {
@@ -148,5 +148,5 @@ func (j *Journal) createSegment(t *task.Task, s *segment) (err error) {
 	if _, err := file.WriteSync(piece[:segmentHeaderBytes], 0).Take(t); err != nil {
 		return err
 	}
-	return SyncFolder(t, disk, dir)
+	return SyncDir(t, disk, dir)
 }

@@ -22,8 +22,10 @@ func (o *Options) segmentFits(segment, entry int) bool {
 	return 2*entry <= segment || entry+o.CommitBytesMax+commitOverheadBytes <= segment
 }
 
-// Holds says whether new segments have room for an entry of so many bytes.
-func (j *Journal) Holds(entry int) bool { return j.options.segmentFits(j.options.SegmentBytes, entry) }
+// FitsSegment says whether new segments have room for an entry of so many bytes.
+func (j *Journal) FitsSegment(entry int) bool {
+	return j.options.segmentFits(j.options.SegmentBytes, entry)
+}
 
 // segmentBytesFor returns how large segments have to become for an entry: twice as large as they are, or more often that. They do not
 // become larger than an eighth of the journal, or one of them could not be used again while others are written.
@@ -35,10 +37,10 @@ func (o *Options) segmentBytesFor(entry int) int {
 	return max(min(bytes, o.BytesMax/8&^(env.BlockBytes-1)), o.SegmentBytes)
 }
 
-// RoomForMetadata says whether a batch of the metadata may enter. It needs no room but a segment that holds it. Another node may have made it,
+// CheckMetadataCapacity says whether a batch of the metadata may enter. It needs no room but a segment that holds it. Another node may have made it,
 // whose journal is larger: then the bound of this one rises, so that segments can become large enough.
-func (j *Journal) RoomForMetadata(size int) error {
-	if j.failure == nil && j.Holds(size) {
+func (j *Journal) CheckMetadataCapacity(size int) error {
+	if j.failure == nil && j.FitsSegment(size) {
 		return nil
 	}
 	segment := j.options.SegmentBytes
@@ -109,7 +111,7 @@ func (j *Journal) grow(t *task.Task, bytes int) {
 		j.growth.lastOldSegment = max(made, j.position.Segment, j.files.preparing)
 		j.growth.oldSegmentBytes = j.options.SegmentBytes
 		j.options.SegmentBytes = bytes
-		j.env.Probe.Sometimes(env.MarkSegmentsGrown)
+		j.env.Probe.Sometimes(env.ProbeSegmentsGrown)
 	case retryable(err):
 		j.growth.shortage = err
 	default:

@@ -25,12 +25,12 @@ func TestSegmentsGrowForALargeBatch(t *testing.T) {
 	var issued history
 	waits := 0
 	r.step(func() {
-		r.journal.OnRoom(func() { waits++ })
+		r.journal.OnCapacity(func() { waits++ })
 		r.append(&issued, 100)
-		if err := r.journal.Room(120_000); !errors.Is(err, ErrBusy) {
+		if err := r.journal.CheckCapacity(120_000); !errors.Is(err, ErrBusy) {
 			t.Errorf("at first: %v", err)
 		}
-		if err := r.journal.Room(20_000); err != nil {
+		if err := r.journal.CheckCapacity(20_000); err != nil {
 			t.Errorf("others: %v", err)
 		}
 		r.append(&issued, 20_000)
@@ -38,7 +38,7 @@ func TestSegmentsGrowForALargeBatch(t *testing.T) {
 	r.advance(time.Second)
 	for range 3 {
 		r.step(func() {
-			if err := r.journal.Room(120_000); err != nil || waits == 0 {
+			if err := r.journal.CheckCapacity(120_000); err != nil || waits == 0 {
 				t.Fatalf("after a second, and %d calls: %v", waits, err)
 			}
 			r.append(&issued, 119_000)
@@ -60,23 +60,23 @@ func TestSegmentsDoNotGrowOnAFullDisk(t *testing.T) {
 	r.advance(time.Second)
 	var issued history
 	r.machine.SetCapacity(1)
-	r.step(func() { _ = r.journal.Room(120_000) })
+	r.step(func() { _ = r.journal.CheckCapacity(120_000) })
 	r.advance(time.Second)
 	r.step(func() {
-		if err := r.journal.Room(120_000); !errors.Is(err, ErrFull) || !errors.Is(err, env.ErrNoSpace) {
+		if err := r.journal.CheckCapacity(120_000); !errors.Is(err, ErrFull) || !errors.Is(err, env.ErrNoSpace) {
 			t.Errorf("on a full disk: %v", err)
 		}
-		if err := r.journal.Room(1000); err != nil {
+		if err := r.journal.CheckCapacity(1000); err != nil {
 			t.Errorf("a small one: %v", err)
 		}
 		r.append(&issued, 1000)
 	})
 	r.machine.SetCapacity(0)
 	r.advance(time.Second)
-	r.step(func() { _ = r.journal.Room(120_000) })
+	r.step(func() { _ = r.journal.CheckCapacity(120_000) })
 	r.advance(time.Second)
 	r.step(func() {
-		if err := r.journal.Room(120_000); err != nil {
+		if err := r.journal.CheckCapacity(120_000); err != nil {
 			t.Errorf("with space: %v", err)
 		}
 	})
@@ -98,7 +98,7 @@ func TestEveryCrashKeepsLargeBatches(t *testing.T) {
 			m.act(rt)
 		}
 		m.closeAndReopen()
-		grown += probe.seen[env.MarkSegmentsGrown]
+		grown += probe.seen[env.ProbeSegmentsGrown]
 	})
 	if grown == 0 {
 		t.Error("segments never grew")
@@ -114,7 +114,7 @@ func TestLongEntriesLeaveRoomForALargeBatch(t *testing.T) {
 	r.mustOpen()
 	r.step(func() {
 		for i := range 4 {
-			r.journal.Append(Entry{Kind: Doubt, Flags: FlagRequired, Log: 1, Base: int64(i), End: int64(i) + 1, Body: make([]byte, 7800)}, nil, false)
+			r.journal.Append(Entry{Kind: CorruptRange, Flags: FlagRequired, Log: 1, Base: int64(i), End: int64(i) + 1, Body: make([]byte, 7800)}, nil, false)
 		}
 		r.journal.Append(Entry{Kind: Append, Flags: FlagRequired, Log: 1, Base: 0, End: 1}, newBatch(0, o.SegmentBytes/2-200), false)
 	})

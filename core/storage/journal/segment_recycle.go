@@ -13,7 +13,7 @@ func (j *Journal) recycle(number uint32) {
 		j.retire(j.files.segments[0])
 		j.files.segments = j.files.segments[1:]
 		j.files.first++
-		j.env.Probe.Sometimes(env.MarkJournalRecycled)
+		j.env.Probe.Sometimes(env.ProbeJournalRecycled)
 	}
 	j.submit()
 	j.callbacks.notifyCapacity()
@@ -153,10 +153,10 @@ func (j *Journal) renumber(t *task.Task, s *segment, number uint32) error {
 	if _, err := s.file.WriteSync(head, 0).Take(t); err != nil {
 		return err
 	}
-	path := segmentPath(j.options.Folder, number)
+	path := segmentPath(j.options.Dir, number)
 	if _, err := j.env.Disk.Rename(s.path, path).Take(t); err != nil {
 		return err
 	}
 	s.number, s.path = number, path
-	return SyncFolder(t, j.env.Disk, j.options.Folder)
+	return SyncDir(t, j.env.Disk, j.options.Dir)
 }

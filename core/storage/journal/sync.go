@@ -110,8 +110,8 @@ func (j *Journal) wakeDurableWaiters() {
 	j.syncer.waiters = left
 }
 
-// SyncFolder makes the names in a folder durable. Errors: ErrSync; env.ErrTooManyFiles and env.ErrNotExist, for then none was begun.
-func SyncFolder(t *task.Task, disk env.Disk, dir string) error {
+// SyncDir makes the names in a folder durable. Errors: ErrSync; env.ErrTooManyFiles and env.ErrNotExist, for then none was begun.
+func SyncDir(t *task.Task, disk env.Disk, dir string) error {
 	_, err := disk.SyncDir(dir).Take(t)
 	if err == nil || errors.Is(err, env.ErrTooManyFiles) || errors.Is(err, env.ErrNotExist) {
 		return err

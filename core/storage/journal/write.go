@@ -11,13 +11,13 @@ func (j *Journal) Flush() {
 	if j.failure != nil || j.closed {
 		return
 	}
-	if j.env.Probe.Chance(env.SiteArenaDrop) {
+	if j.env.Probe.Chance(env.BuggifyArenaDrop) {
 		j.arena.shrink(0)
 	}
 	if c := j.commits.open; c != nil {
 		busy := j.commits.inFlight.Len() + j.commits.queue.Len()
 		large := busy == 1 && c.payload >= j.eagerCommitBytes
-		if busy == 0 || large || j.env.Probe.Chance(env.SiteCommitEarly) {
+		if busy == 0 || large || j.env.Probe.Chance(env.BuggifyCommitEarly) {
 			j.seal()
 		}
 	}
@@ -112,7 +112,7 @@ func (j *Journal) advanceMarks(m Marks) {
 		return
 	}
 	j.marks, j.witness.progressAt = m, j.env.Loop.Now()
-	j.env.Probe.Sometimes(env.MarkCommitStable)
+	j.env.Probe.Sometimes(env.ProbeCommitDurable)
 	j.scheduleWitness()
 	j.wakeDurableWaiters()
 	if j.callbacks.onMarks != nil {

@@ -46,19 +46,19 @@ func TestFolders(t *testing.T) {
 	long := strings.Repeat("t", maxTopicNameBytes)
 	cases := []struct {
 		text string
-		want Folder
+		want PartitionDir
 	}{
-		{"plain-0", Folder{Topic: "plain"}},
-		{"__cluster_metadata-0", Folder{Topic: "__cluster_metadata"}},
-		{"a.b-c_D-2147483647", Folder{Topic: "a.b-c_D", Partition: math.MaxInt32}},
-		{"a-delete-3", Folder{Topic: "a-delete", Partition: 3}},
-		{"a.b-1." + id + "-delete", Folder{"a.b", 1, Deleting, id}},
-		{"a-1." + id + "-stray", Folder{"a", 1, StrayPartition, id}},
-		{"a-1." + id + "-future", Folder{"a", 1, FutureReplica, id}},
-		{long + "-0", Folder{Topic: long}},
+		{"plain-0", PartitionDir{Topic: "plain"}},
+		{"__cluster_metadata-0", PartitionDir{Topic: "__cluster_metadata"}},
+		{"a.b-c_D-2147483647", PartitionDir{Topic: "a.b-c_D", Partition: math.MaxInt32}},
+		{"a-delete-3", PartitionDir{Topic: "a-delete", Partition: 3}},
+		{"a.b-1." + id + "-delete", PartitionDir{"a.b", 1, Deleting, id}},
+		{"a-1." + id + "-stray", PartitionDir{"a", 1, StrayPartition, id}},
+		{"a-1." + id + "-future", PartitionDir{"a", 1, FutureReplica, id}},
+		{long + "-0", PartitionDir{Topic: long}},
 	}
 	for _, c := range cases {
-		if got, err := ParseFolder(c.text); err != nil || got != c.want {
+		if got, err := ParsePartitionDir(c.text); err != nil || got != c.want {
 			t.Errorf("%s: %+v %v, want %+v", c.text, got, err, c.want)
 		}
 		if got := c.want.String(); got != c.text {
@@ -70,7 +70,7 @@ func TestFolders(t *testing.T) {
 		long + "t-0", "ä-0", "a-1-delete", "a-1.-delete", "a." + id + "-delete", "a-1." + id + "-deleted", "a-x." + id + "-future",
 		"a-1. -stray",
 	} {
-		if got, err := ParseFolder(text); err == nil {
+		if got, err := ParsePartitionDir(text); err == nil {
 			t.Errorf("%q is taken for %+v", text, got)
 		}
 	}
@@ -80,17 +80,17 @@ func TestFolders(t *testing.T) {
 func TestFoldersOfLongTopics(t *testing.T) {
 	const id = "0123456789abcdef0123456789abcdef"
 	topic := strings.Repeat("t", maxTopicNameBytes)
-	for _, state := range []FolderState{Deleting, StrayPartition} {
-		name := Folder{topic, 10, state, id}.String()
+	for _, state := range []DirState{Deleting, StrayPartition} {
+		name := PartitionDir{topic, 10, state, id}.String()
 		if len(name) != 255 || !strings.HasPrefix(name, "ttt") {
 			t.Errorf("%s: %d bytes", name, len(name))
 		}
-		got, err := ParseFolder(name)
+		got, err := ParsePartitionDir(name)
 		if err != nil || got.Partition != 10 || got.State != state || got.ID != id || !strings.HasPrefix(topic, got.Topic) {
 			t.Errorf("%+v %v", got, err)
 		}
 	}
-	if got := (Folder{topic, 10, FutureReplica, id}).String(); !strings.HasPrefix(got, topic+"-10.") {
+	if got := (PartitionDir{topic, 10, FutureReplica, id}).String(); !strings.HasPrefix(got, topic+"-10.") {
 		t.Errorf("%s", got)
 	}
 }

@@ -19,7 +19,7 @@ var decodings = []func([]byte) ([]byte, error){
 	func(p []byte) ([]byte, error) { v, err := DecodeMetaProperties(p); return EncodeMetaProperties(v), err },
 	func(p []byte) ([]byte, error) { v, err := DecodeProducers(p); return EncodeProducers(v), err },
 	func(p []byte) ([]byte, error) {
-		v, err := ParseFolder(string(p))
+		v, err := ParsePartitionDir(string(p))
 		if err != nil {
 			return nil, err
 		}

@@ -120,9 +120,9 @@ func (x *Index) Truncate(end record.Offset) {
 // from there to the end of the segment must be appended again.
 func (x *Index) Resume() uint32 { return x.lastEntry().Position }
 
-// Greatest returns the greatest timestamp in the segment, with the last offset of the first batch that has it; −1 and
+// MaxTimestamp returns the greatest timestamp in the segment, with the last offset of the first batch that has it; −1 and
 // the base offset if no record has one.
-func (x *Index) Greatest() TimeEntry { return x.maxTime }
+func (x *Index) MaxTimestamp() TimeEntry { return x.maxTime }
 
 // Len returns the numbers of entries.
 func (x *Index) Len() (offsets, times int) {

@@ -9,8 +9,8 @@ import (
 	"barnabas/core/record"
 )
 
-// LookInto returns an index for looking up offsets and positions in the bytes of an offset index. It copies none of them.
-func LookInto(base record.Offset, offsets []byte) Index {
+// WrapOffsetIndex returns an index for looking up offsets and positions in the bytes of an offset index. It copies none of them.
+func WrapOffsetIndex(base record.Offset, offsets []byte) Index {
 	return Index{base: base, offsets: offsets, offsetSum: crc32.Checksum(offsets, castagnoli)}
 }
 

@@ -121,20 +121,20 @@ func TestAnIndexBeyondItsSegment(t *testing.T) {
 		bytes uint32
 		ok    bool
 	}{{110, 51, true}, {109, 51, false}, {110, 50, false}} {
-		if err := x.Within(c.end, c.bytes); (err == nil) != c.ok {
+		if err := x.CheckBounds(c.end, c.bytes); (err == nil) != c.ok {
 			t.Errorf("%d %d: %v", c.end, c.bytes, err)
 		}
 	}
 	undated := NewIndex(100, 0)
 	undated.Append(104, 0, -1)
 	undated.Append(109, 50, -1)
-	if err := undated.Within(109, 51); err == nil {
+	if err := undated.CheckBounds(109, 51); err == nil {
 		t.Error("an entry at the end is let pass")
 	}
 	sealed := NewIndex(100, 1000)
 	sealed.Append(104, 0, 7)
 	sealed.Seal()
-	if err := sealed.Within(104, 50); err == nil {
+	if err := sealed.CheckBounds(104, 50); err == nil {
 		t.Error("a time entry at the end is let pass")
 	}
 }

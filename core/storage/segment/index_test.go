@@ -118,7 +118,7 @@ func (s *segmentModel) check(t *rapid.T, x *Index, sealed bool) {
 		t.Fatalf("%d and %d entries, want %d and %d", o, e, len(offsets)/8, len(times)/12)
 	}
 	s.checkLookups(t, x)
-	if err := x.Within(s.end()); err != nil {
+	if err := x.CheckBounds(s.end()); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -150,8 +150,8 @@ func (s *segmentModel) checkLookups(t *rapid.T, x *Index) {
 			greatest = TimeEntry{b.timestamp, b.last}
 		}
 	}
-	if x.Greatest() != greatest {
-		t.Fatalf("greatest timestamp %v, want %v", x.Greatest(), greatest)
+	if x.MaxTimestamp() != greatest {
+		t.Fatalf("greatest timestamp %v, want %v", x.MaxTimestamp(), greatest)
 	}
 	_, times := x.Len()
 	for timestamp := int64(-2); timestamp <= 42; timestamp++ {

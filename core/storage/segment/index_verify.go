@@ -6,9 +6,9 @@ import (
 	"barnabas/core/record"
 )
 
-// Within checks that no entry lies outside the segment, which ends at an offset and has so many bytes. Errors:
+// CheckBounds checks that no entry lies outside the segment, which ends at an offset and has so many bytes. Errors:
 // ErrInvalid.
-func (x *Index) Within(end record.Offset, bytes uint32) error {
+func (x *Index) CheckBounds(end record.Offset, bytes uint32) error {
 	if offsets, _ := x.Len(); offsets > 0 {
 		if e := x.lastEntry(); e.Last >= end || e.Position >= bytes {
 			return fmt.Errorf("offset index, entry %d: %w: offset %d at %d, but the segment ends at offset %d and %d",

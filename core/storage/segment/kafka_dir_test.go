@@ -95,7 +95,7 @@ func (k *kafkaDir) read(t *testing.T, root string) {
 }
 
 func (k *kafkaDir) readPartition(t *testing.T, name string) {
-	dir, err := ParseFolder(name)
+	dir, err := ParsePartitionDir(name)
 	if err != nil || dir.String() != name {
 		t.Errorf("%+v %v", dir, err)
 	}
@@ -241,7 +241,7 @@ func verifyIndex(t *testing.T, name string, x *Index, batches []kafkaBatch) {
 	}
 	if len(batches) > 0 {
 		last := batches[len(batches)-1]
-		if err := x.Within(last.EndOffset(), last.position+uint32(last.Length)); err != nil {
+		if err := x.CheckBounds(last.EndOffset(), last.position+uint32(last.Length)); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -29,7 +29,7 @@ const (
 )
 
 func writePartition(t *testing.T) writtenPartition {
-	w := writtenPartition{folder: filepath.Join(t.TempDir(), Folder{Topic: "ours"}.String())}
+	w := writtenPartition{folder: filepath.Join(t.TempDir(), PartitionDir{Topic: "ours"}.String())}
 	if err := os.Mkdir(w.folder, 0o755); err != nil {
 		t.Fatal(err)
 	}

@@ -6,23 +6,23 @@ import (
 	"strings"
 )
 
-// FolderState says what a partition's folder is for.
-type FolderState uint8
+// DirState says what a partition's folder is for.
+type DirState uint8
 
 const (
-	Live           FolderState = iota
-	Deleting                   // of a deleted topic, and soon gone
-	FutureReplica              // being filled, to replace the folder in another log directory
-	StrayPartition             // found at a start, and of no partition that this broker has
+	Live           DirState = iota
+	Deleting                // of a deleted topic, and soon gone
+	FutureReplica           // being filled, to replace the folder in another log directory
+	StrayPartition          // found at a start, and of no partition that this broker has
 )
 
 var dirSuffixes = [...]string{Live: "", Deleting: "-delete", FutureReplica: "-future", StrayPartition: "-stray"}
 
-// Folder is the name of a partition's folder: TOPIC-PARTITION, or TOPIC-PARTITION.ID-delete and so on.
-type Folder struct {
+// PartitionDir is the name of a partition's folder: TOPIC-PARTITION, or TOPIC-PARTITION.ID-delete and so on.
+type PartitionDir struct {
 	Topic     string // only its beginning, if the name of a folder to be removed would else be too long
 	Partition int32
-	State     FolderState
+	State     DirState
 	ID        string // makes the name unique unless the folder is live; Kafka takes 32 hexadecimal digits
 }
 
@@ -32,7 +32,7 @@ const (
 )
 
 // String returns the name. Requires: an ID exactly if the folder is not live.
-func (f Folder) String() string {
+func (f PartitionDir) String() string {
 	rest := fmt.Sprintf("-%d", f.Partition)
 	if f.State != Live {
 		rest += "." + f.ID + dirSuffixes[f.State]
@@ -45,9 +45,9 @@ func (f Folder) String() string {
 	return topic + rest
 }
 
-// ParseFolder reads the name of a partition's folder. Errors: ErrInvalid.
-func ParseFolder(name string) (Folder, error) {
-	var f Folder
+// ParsePartitionDir reads the name of a partition's folder. Errors: ErrInvalid.
+func ParsePartitionDir(name string) (PartitionDir, error) {
+	var f PartitionDir
 	rest := name
 	for state := Deleting; int(state) < len(dirSuffixes); state++ {
 		before, ok := strings.CutSuffix(name, dirSuffixes[state])

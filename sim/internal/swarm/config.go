@@ -15,7 +15,7 @@ import (
 
 // randomConfigs draws each setting whose row has values for the simulator.
 func (g *generator) randomConfigs() []config.Pair {
-	return config.Draw(func(name string, n int) int {
+	return config.RandomPairs(func(name string, n int) int {
 		return int(g.random.Below(uint64(n), rng.StreamConfigs, kernel.HashBytes([]byte(name))))
 	})
 }
@@ -48,7 +48,7 @@ func (g *generator) genConfigs() {
 // clampConfigs lowers sizes to what the other settings allow.
 func (g *generator) clampConfigs() {
 	pairs := planinfo.ConfigPairs(g.Plan)
-	config.Settle(pairs)
+	config.ClampSizes(pairs)
 	for _, pair := range pairs {
 		g.Set(pair.Name, pair.Value)
 	}

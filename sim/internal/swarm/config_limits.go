@@ -17,17 +17,17 @@ func (g *generator) genWriteBack() {
 		return
 	}
 	g.Set("large.append.bytes", "1")
-	name := env.LimitFillBytes.String()
+	name := env.LimitWritebackBytes.String()
 	if !slices.ContainsFunc(g.Limits, func(l plan.Limit) bool { return l.Name == name }) {
-		g.Limits = append(g.Limits, plan.Limit{Name: name, Value: env.LimitFillBytes.Least() << rnd.below(3)})
+		g.Limits = append(g.Limits, plan.Limit{Name: name, Value: env.LimitWritebackBytes.Min() << rnd.below(3)})
 	}
 }
 
 // genBuggifyPoints turns half of the sites on.
 func (g *generator) genBuggifyPoints() {
-	for site := range env.Sites {
+	for site := range env.NumBuggifyPoints {
 		if g.random.OneIn(2, rng.StreamBuggifyPoints, uint64(site)) {
-			g.Chances = append(g.Chances, env.Site(site).String())
+			g.Chances = append(g.Chances, env.BuggifyPoint(site).String())
 		}
 	}
 }
@@ -45,10 +45,10 @@ func (g *generator) genLimits() {
 			continue
 		}
 		value := 1 << rnd.below(4)
-		if isOfBytes := limit.Usual() > 1000; isOfBytes && rnd.oneIn(2) {
+		if isOfBytes := limit.Default() > 1000; isOfBytes && rnd.oneIn(2) {
 			value = 64 << rnd.below(8)
 		}
-		g.Limits = append(g.Limits, plan.Limit{Name: limit.String(), Value: max(value, limit.Least())})
+		g.Limits = append(g.Limits, plan.Limit{Name: limit.String(), Value: max(value, limit.Min())})
 	}
 	g.unthrottleCleanerIfMapIsSmall()
 	if rnd.oneIn(2) {

@@ -89,14 +89,14 @@ func (g *generator) focusDisks() {
 
 // focusBuggifyPoints turns the rare paths on that belong to the situation.
 func (g *generator) focusBuggifyPoints() {
-	var sites []env.Site
+	var sites []env.BuggifyPoint
 	switch g.focus {
 	case focusJournalWraparound:
-		sites = []env.Site{env.SiteCheckpoint, env.SiteShareEnd}
+		sites = []env.BuggifyPoint{env.BuggifyCheckpoint, env.BuggifyYieldInLogScan}
 	case focusColdReads:
-		sites = []env.Site{env.SiteArenaDrop, env.SiteColdDrop}
+		sites = []env.BuggifyPoint{env.BuggifyArenaDrop, env.BuggifyColdDrop}
 	case focusFullJournal:
-		sites = []env.Site{env.SiteTurn}
+		sites = []env.BuggifyPoint{env.BuggifyYieldInRequest}
 	case noFocus, focusTornCommits, focusSlowCheckpoints, focusFailedSyncs:
 	}
 	for _, site := range sites {

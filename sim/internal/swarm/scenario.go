@@ -38,8 +38,8 @@ const transparentConfigs = `journal.segment.bytes journal.max.bytes journal.chec
 // transparentLimits are the limits that change no answer.
 func transparentLimits() []env.Limit {
 	return []env.Limit{
-		env.LimitTurn, env.LimitVisit, env.LimitGroupLoad, env.LimitCommitted, env.LimitSnapshotPart, env.LimitSnapshotBatch,
-		env.LimitColdKept, env.LimitDirectWrite, env.LimitDirectRows, env.LimitManyLogs, env.LimitAgeingScan,
+		env.LimitPartitionsPerStep, env.LimitBackgroundPartitions, env.LimitGroupLoad, env.LimitCommitted, env.LimitSnapshotPart, env.LimitSnapshotBatch,
+		env.LimitColdRetained, env.LimitDirectWrite, env.LimitDirectRows, env.LimitManyLogs, env.LimitAgingScan,
 		env.LimitWalkLogs, env.LimitWalkRows, env.LimitHoles, env.LimitEagerCommit,
 	}
 }
@@ -71,7 +71,7 @@ func GenerateScenario(seed uint64, setup scenario.Setup, timeout time.Duration) 
 	}
 	for _, limit := range transparentLimits() {
 		if rnd.oneIn(4) && !slices.Contains(setup.UsualLimits, limit) {
-			g.Limits = append(g.Limits, plan.Limit{Name: limit.String(), Value: max(1<<rnd.below(10), limit.Least())})
+			g.Limits = append(g.Limits, plan.Limit{Name: limit.String(), Value: max(1<<rnd.below(10), limit.Min())})
 		}
 	}
 	return g.Plan

@@ -24,7 +24,7 @@ func (g *generator) genDisks(brokers int) {
 	for i := range brokers {
 		disk := simdisk.Plain(simdisk.Ordered)
 		if !g.profile.fast {
-			disk = simdisk.Drawn(g.random, uint64(i))
+			disk = simdisk.RandomProfile(g.random, uint64(i))
 		}
 		g.Disks = append(g.Disks, disk)
 	}

@@ -61,10 +61,10 @@ func (g *generator) genSASLUsers() {
 	if between, controllers := rnd.oneIn(2), rnd.oneIn(2); g.Brokers() > 1 {
 		if between {
 			g.Set("inter.broker.listener.name", planinfo.SASLListener)
-			g.Set(config.BetweenBrokers, "SCRAM-SHA-512")
+			g.Set(config.InterBrokerMechanism, "SCRAM-SHA-512")
 		}
 		if controllers {
-			g.Set(config.ToControllers, "SCRAM-SHA-512")
+			g.Set(config.ControllerMechanism, "SCRAM-SHA-512")
 		}
 	}
 	actions, interval := plan.Visits()[:4], rnd.between(200*time.Millisecond, 2*time.Second)

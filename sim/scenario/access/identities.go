@@ -19,7 +19,7 @@ func identitiesSetup(d *scenario.Draws) scenario.Setup {
 		return (&config.Login{Mechanism: mechanism, User: user, Password: password}).JAAS()
 	}
 	return withSASL(d, scenario.Setup{Brokers: 3}, allMechanisms+",OAUTHBEARER").With(
-		"super.users", "User:ANONYMOUS;User:"+nodeUser, config.ToControllers, mechanism,
+		"super.users", "User:ANONYMOUS;User:"+nodeUser, config.ControllerMechanism, mechanism,
 		"listener.name.controller.scram-sha-256.sasl.jaas.config", jaas(nodeUser, nodePassword),
 		"listener.name.users.scram-sha-256.sasl.jaas.config", jaas(jaasUser, jaasPassword),
 		"sasl.oauthbearer.jwks.endpoint.url", "file:/keys.json",

@@ -39,7 +39,7 @@ func dial(r *scenario.Run, address, user string) *rawConn {
 	l := &rawConn{r: r, clientID: "scenario", correlation: int32(r.Below(1<<32) - 1<<31), changed: task.NewSignal(r.Env().Loop)}
 	options := env.ConnOptions{FrameBytesMax: 64 << 20, FramesHeldMax: 1}
 	if user != "" {
-		options.Listener = simnet.Shows(user)
+		options.Listener = simnet.ListenerForSubject(user)
 	}
 	var err error
 	if l.conn, err = r.Env().Network.Dial(address, options, l).Wait(r.Task()); err != nil {

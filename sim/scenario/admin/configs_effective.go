@@ -31,7 +31,7 @@ func (w *configsWalk) checkReplicas() {
 				r.Wrong("the log of %s on broker %d does not go by %+v", topic, id, want)
 			}
 			scenario.Same(r, fmt.Sprintf("what %s asks of batches on broker %d", topic, id), p.Rules, v.batchRules())
-			if _, replicas, lower := p.InSync(); p.IsLeader() {
+			if _, replicas, lower := p.ReplicaCounts(); p.IsLeader() {
 				scenario.Same(r, "the in-sync replicas that "+topic+" needs", lower, min(replicas, int(v.number("min.insync.replicas"))))
 			}
 		}
@@ -72,9 +72,9 @@ func (v configView) logConfig() storage.LogConfig {
 	return c
 }
 
-func (v configView) batchRules() replica.Rules {
+func (v configView) batchRules() replica.ProduceConfig {
 	codec := v.value("compression.type")
-	specs := replica.Rules{
+	specs := replica.ProduceConfig{
 		MessageBytesMax: int(v.number("max.message.bytes")), SegmentBytesMax: int(v.number("segment.bytes")), KeyRequired: v.hasPolicy("compact"),
 		LogAppendTime: v.value("message.timestamp.type") == "LogAppendTime", AsProduced: codec == "producer",
 		BeforeMax: v.number("message.timestamp.before.max.ms"), AfterMax: v.number("message.timestamp.after.max.ms"),

@@ -11,7 +11,7 @@ import (
 // The model knows what counts when replicas are placed, in this order: a partition is in as many racks as possible, brokers that are away come
 // last and lead nothing, a topic is spread evenly, and all topics together are. Among equal choices the controller is free.
 
-type brokerLoad = controller.Place
+type brokerLoad = controller.BrokerLoad
 
 // withLoad returns the places with these partitions added to what they have.
 func withLoad(brokers []brokerLoad, partitions ...[]int32) []brokerLoad {
@@ -95,9 +95,9 @@ func checkNewPlacement(r *scenario.Run) {
 	others, factor := randomAssignments(r, brokers, 3), r.Between(1, min(4, len(brokers)))
 	placement := controller.NewPlacement(slices.Clone(brokers), others)
 	r.Step("place new partitions")
-	scenario.Same(r, "the replicas of a partition with more of them than there are brokers", placement.New(len(brokers)+1), nil)
+	scenario.Same(r, "the replicas of a partition with more of them than there are brokers", placement.Assign(len(brokers)+1), nil)
 	for range r.Between(1, 10) {
-		chosen := placement.New(factor)
+		chosen := placement.Assign(factor)
 		checkPlacement(r, brokers, others, chosen, factor, true)
 		brokers, others = withLoad(brokers, chosen), append(others, chosen)
 	}
@@ -112,7 +112,7 @@ func checkSpread(r *scenario.Run) {
 		return // some partition may need more brokers than there are
 	}
 	r.Step("spread %v with the factor %d over %+v", before, factor, idle)
-	after := controller.NewPlacement(withLoad(idle, before...), before).Spread(before, factor)
+	after := controller.NewPlacement(withLoad(idle, before...), before).Rebalance(before, factor)
 	for i, ids := range after {
 		checkDistinct(r, idle, ids, cmp.Or(factor, len(before[i])))
 		for _, p := range idle {
@@ -126,7 +126,7 @@ func checkSpread(r *scenario.Run) {
 	for _, ids := range after {
 		checkBalanced(r, brokers, after, ids)
 	}
-	scenario.Same(r, "the topic after it is spread again", controller.NewPlacement(brokers, after).Spread(after, factor), after)
+	scenario.Same(r, "the topic after it is spread again", controller.NewPlacement(brokers, after).Rebalance(after, factor), after)
 }
 
 // checkBalanced reports it if one replica of a partition should be on another broker, or another replica be the first.

@@ -121,7 +121,7 @@ func checkPrecedence(r *scenario.Run) {
 	}
 	voters := r.Between(1, 5)
 	factor := func(texts ...string) int {
-		return parse(r, true, texts...).AmongVoters(voters).Int("default.replication.factor")
+		return parse(r, true, texts...).WithVoterCount(voters).Int("default.replication.factor")
 	}
 	scenario.Same(r, "the default replication factor", []int{factor(), factor("default.replication.factor", "1")}, []int{min(3, voters), 1})
 }
@@ -152,9 +152,9 @@ func checkListeners(r *scenario.Run) {
 	for _, s := range []*config.Settings{s, s.With(none, none)} { // the metadata change no listener
 		scenario.Same(r, "the listeners", s.Listeners(), want)
 		scenario.Same(r, "the listener for brokers", s.InterBroker(), between)
-		scenario.Same(r, "the listeners for controllers", s.Meeting(), []config.Listener{{Name: "CONTROLLER", Address: ":9", Protocol: config.TLS}})
+		scenario.Same(r, "the listeners for controllers", s.ControllerListeners(), []config.Listener{{Name: "CONTROLLER", Address: ":9", Protocol: config.TLS}})
 		scenario.Same(r, "what is spoken to controllers", s.ControllerListener().Protocol, config.TLS)
-		scenario.Same(r, "ssl.client.auth of two listeners", []string{s.Of("INSIDE", "ssl.client.auth"), s.Of("OUTSIDE", "ssl.client.auth")}, []string{"required", "requested"})
+		scenario.Same(r, "ssl.client.auth of two listeners", []string{s.ListenerValue("INSIDE", "ssl.client.auth"), s.ListenerValue("OUTSIDE", "ssl.client.auth")}, []string{"required", "requested"})
 	}
 }
 
@@ -169,7 +169,7 @@ func checkLogins(r *scenario.Run) {
 	admin := config.User{Name: "admin", Password: "secret"}
 	scenario.Same(r, "the users inside", s.Users("INSIDE"), []config.User{admin, {Name: login.User, Password: login.Password, Mechanism: login.Mechanism}})
 	scenario.Same(r, "the users outside", s.Users("OUTSIDE"), []config.User{admin, {Name: "ann", Password: "its", Mechanism: "PLAIN"}})
-	scenario.Same(r, "the login to other brokers", s.Login(s.Listeners()[0], config.BetweenBrokers), login)
+	scenario.Same(r, "the login to other brokers", s.Login(s.Listeners()[0], config.InterBrokerMechanism), login)
 	scenario.Same(r, "the super users", s.SuperUsers(), []string{"User:a", "User:b", "User:admin"})
 	scenario.Same(r, "the secrets in a listing", []string{displayedValue(s, name), displayedValue(s, "admin.password")}, []string{"[hidden]", "[hidden]"})
 	got, err := config.ClientLogin(map[string]string{"sasl.mechanism": login.Mechanism, "sasl.jaas.config": login.JAAS()})
@@ -203,5 +203,5 @@ func checkStorageOptions(r *scenario.Run) {
 	scenario.Same(r, "the options of the journal", got.Journal, journal)
 	scenario.Same(r, "the options of compaction", got.Compaction, compaction)
 	scenario.Same(r, "the durability", got.Durability, durability)
-	scenario.Same(r, "the other sizes", []int{got.CheckpointBytes, got.OpenFilesMax, got.ScrubBytes, got.LargeBytes}, sizes)
+	scenario.Same(r, "the other sizes", []int{got.CheckpointBytes, got.OpenFilesMax, got.ScrubBytes, got.LargeAppendBytes}, sizes)
 }

@@ -89,7 +89,7 @@ func checkEnvironment(r *scenario.Run) {
 		scenario.Same(r, "the source of "+p.Name, p.Origin.Source, config.FromEnvironment)
 	}
 	scenario.Same(r, "the settings", got, want)
-	scenario.Same(r, "whether Kafka's variables are warned of", config.WarnOfKafkas(variables) != "", slices.Contains(variables, "KAFKA_NODE_ID=2"))
+	scenario.Same(r, "whether Kafka's variables are warned of", config.WarnKafkaVariables(variables) != "", slices.Contains(variables, "KAFKA_NODE_ID=2"))
 }
 
 // checkDecimals compares fractions, amounts and ISO 8601 periods with exact arithmetic.
@@ -109,7 +109,7 @@ func checkDecimals(r *scenario.Run) {
 	r.Step("read the period %s", period)
 	scenario.Same(r, "the error", s.ValidateGroupConfig("share.auto.offset.reset", "by_duration:"+period), nil)
 	group := s.OfGroup(func(string) (string, bool) { return "by_duration:" + period, true })
-	scenario.Same(r, "where a share group begins", group.OffsetReset(), config.OffsetReset{Back: want})
+	scenario.Same(r, "where a share group begins", group.OffsetReset(), config.OffsetReset{ByDuration: want})
 	if bad := scenario.Pick(r, "P", "PT", "P1DT", "P1H", "PT1D", "PT1.5M", "PT1S1M", "PT-1S", "P40000D"); s.ValidateGroupConfig("share.auto.offset.reset", "by_duration:"+bad) == nil {
 		r.Wrong("the period %s is taken", bad)
 	}

@@ -47,7 +47,7 @@ func checkJAASFile(r *scenario.Run) {
 		return []string{
 			"listeners", "INSIDE://:1,OUTSIDE://:2", "sasl.enabled.mechanisms", "PLAIN",
 			"listener.security.protocol.map", "INSIDE:SASL_PLAINTEXT,OUTSIDE:SASL_PLAINTEXT",
-			config.BetweenBrokers, "PLAIN", config.JAASFileConfig, "jaas.conf", config.JAASFileContent, text,
+			config.InterBrokerMechanism, "PLAIN", config.JAASFileConfig, "jaas.conf", config.JAASFileContent, text,
 		}
 	}
 	s := parse(r, true, configs(text)...)

@@ -52,7 +52,7 @@ func countResources(r *scenario.Run) map[string]int {
 	resources := make(map[string]int)
 	for _, id := range r.Nodes() {
 		countElements(r.Process(id), resources)
-		held := r.Disk(id).Held()
+		held := r.Disk(id).HeldResources()
 		_, _, connections := r.Traffic(id)
 		resources["connections"] += connections
 		resources["open files"] += held.Files

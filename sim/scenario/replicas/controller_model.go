@@ -33,7 +33,7 @@ func (b *brokerModel) isActive() bool { return !b.fenced && !b.stopping }
 
 // newControllerModel has stand-ins take the place of all brokers that do not vote.
 func newControllerModel(r *scenario.Run) *controllerModel {
-	m := &controllerModel{r: r, ids: r.Nodes()[r.Process(1).Quorum().Voters():], brokers: map[int32]*brokerModel{}, minISR: map[string]int{}, elrEnabled: true}
+	m := &controllerModel{r: r, ids: r.Nodes()[r.Process(1).Quorum().VoterCount():], brokers: map[int32]*brokerModel{}, minISR: map[string]int{}, elrEnabled: true}
 	for _, s := range startFakeBrokers(r, m.ids...) {
 		m.brokers[s.id] = &brokerModel{fakeBroker: s}
 	}

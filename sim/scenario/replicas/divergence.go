@@ -127,8 +127,8 @@ func (h *divergenceModel) awaitReplication(log []string) {
 	for _, id := range h.r.Serving() {
 		h.logs[id] = log
 		h.r.Within(scenario.Patience, func() string {
-			_, got := replicaAt(h.r, h.leader(), divergenceTopic, 0).FollowerHolds(id)
-			if end := replicaAt(h.r, id, divergenceTopic, 0).Log.StableEnd(); int(end) != len(log) || id != h.leader() && got != end {
+			_, got := replicaAt(h.r, h.leader(), divergenceTopic, 0).FollowerOffsets(id)
+			if end := replicaAt(h.r, id, divergenceTopic, 0).Log.DurableEnd(); int(end) != len(log) || id != h.leader() && got != end {
 				return fmt.Sprintf("the log of broker %d ends at %d, for the leader at %d, and right is %d", id, end, got, len(log))
 			}
 			return ""

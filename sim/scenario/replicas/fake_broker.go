@@ -13,7 +13,7 @@ import (
 type controllerListeners struct{ scenario.Cluster }
 
 func (controllerListeners) Address(id int32) string {
-	return fmt.Sprintf("%s:%d", simworld.HostName(int(id)), simworld.MeetingPort)
+	return fmt.Sprintf("%s:%d", simworld.HostName(int(id)), simworld.ControllerPort)
 }
 
 // dialControllerListener returns a new connection to the controller listener of a voter.
@@ -73,7 +73,7 @@ func (s *fakeBroker) send(request protocol.Message) protocol.Message {
 func (s *fakeBroker) registration(previous int64) *protocol.BrokerRegistrationRequest {
 	m := protocol.NewBrokerRegistrationRequest()
 	m.BrokerId, m.ClusterId, m.PreviousBrokerEpoch, m.Rack = s.id, clusterID(s.r), previous, protocol.String(s.rack)
-	m.IncarnationId, m.LogDirs = controller.ProcessID(s.incarnation, protocol.UUID{15: byte(s.id)}), s.logDirs()
+	m.IncarnationId, m.LogDirs = controller.IncarnationID(s.incarnation, protocol.UUID{15: byte(s.id)}), s.logDirs()
 	for _, at := range s.r.Image().Brokers.At(s.id).EndPoints {
 		m.Listeners = append(m.Listeners, protocol.BrokerRegistrationListener(at))
 	}

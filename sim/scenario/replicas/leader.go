@@ -67,9 +67,9 @@ func (l *leaderModel) compare() {
 	l.advanceHighWatermark()
 	l.r.Sleep(isrChangeInterval)
 	l.r.Within(4*time.Second, func() string {
-		if p := l.replica(); !sameSet(p.ISR(), l.isr) || int64(p.HighWatermark()) != l.highWatermark || int64(p.Log.StableEnd()) != l.logEnd() {
+		if p := l.replica(); !sameSet(p.ISR(), l.isr) || int64(p.HighWatermark()) != l.highWatermark || int64(p.Log.DurableEnd()) != l.logEnd() {
 			return fmt.Sprintf("the leader has the ISR %d, the high watermark %d and the end %d; right is %d, %d and %d",
-				p.ISR(), p.HighWatermark(), p.Log.StableEnd(), l.isr, l.highWatermark, l.logEnd())
+				p.ISR(), p.HighWatermark(), p.Log.DurableEnd(), l.isr, l.highWatermark, l.logEnd())
 		}
 		return ""
 	})
@@ -234,7 +234,7 @@ func (l *leaderModel) joinWhilePartitioned() {
 	l.r.Mend()
 	l.r.Agree()
 	l.r.Within(scenario.Patience, func() string {
-		if l.r.Process(realLeader).Replicas().AsksForISR() {
+		if l.r.Process(realLeader).Replicas().HasPendingISRChanges() {
 			return "the leader still asks for another ISR"
 		}
 		return ""

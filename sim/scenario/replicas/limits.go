@@ -16,13 +16,13 @@ import (
 const wideTopic = "wide"
 
 func limitsSetup(d *scenario.Draws) scenario.Setup {
-	limit := plan.Limit{Name: env.LimitNodeElements.String(), Value: env.LimitNodeElements.Least() + d.Below(3)}
+	limit := plan.Limit{Name: env.LimitNodeElements.String(), Value: env.LimitNodeElements.Min() + d.Below(3)}
 	return scenario.Setup{Brokers: 3, Limits: []plan.Limit{limit}}.With(
 		"max.incremental.fetch.session.cache.slots", scenario.Pick(d, "0", "1000", "1000"))
 }
 
 func playLimits(r *scenario.Run) {
-	partitions := int32(3 * (env.LimitNodeElements.Least() + 3))
+	partitions := int32(3 * (env.LimitNodeElements.Min() + 3))
 	r.MakeTopic(wideTopic, partitions)
 	r.Step("a transaction writes to all %d partitions", partitions)
 	commitEverywhere(r, partitions)
@@ -81,7 +81,7 @@ func commitEverywhere(r *scenario.Run, partitions int32) {
 // state is kept by another broker than the leader.
 func acknowledgeAlternately(r *scenario.Run) {
 	const name, accept, release = "shared", 1, 2
-	records := 2 * env.LimitNodeElements.Least()
+	records := 2 * env.LimitNodeElements.Min()
 	topic := r.MakeTopic(name, 3)
 	r.Set(scenario.GroupSettings, name, "share.auto.offset.reset", "earliest")
 	join := protocol.NewShareGroupHeartbeatRequest()

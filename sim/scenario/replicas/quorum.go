@@ -90,7 +90,7 @@ func (q *quorumModel) compare() {
 	for _, id := range q.r.Nodes() {
 		value, _ := q.r.Process(id).Image().Setting(quorumTopic, "retention.bytes")
 		scenario.Same(q.r, fmt.Sprintf("the last change at node %d", id), value, strconv.Itoa(q.changes))
-		scenario.Same(q.r, fmt.Sprintf("the number of voters at node %d", id), q.r.Process(id).Quorum().Voters(), len(q.voters))
+		scenario.Same(q.r, fmt.Sprintf("the number of voters at node %d", id), q.r.Process(id).Quorum().VoterCount(), len(q.voters))
 	}
 }
 

@@ -19,7 +19,7 @@ func (q *quorumModel) removeVoterRequest(id int32) *protocol.RemoveRaftVoterRequ
 func (q *quorumModel) addVoterRequest(id int32, timeout time.Duration) *protocol.AddRaftVoterRequest {
 	request := protocol.NewAddRaftVoterRequest()
 	request.VoterId, request.VoterDirectoryId, request.TimeoutMs = id, directoryID(q.r, id), int32(timeout.Milliseconds())
-	request.Listeners = []protocol.AddRaftVoterListener{{Name: "CONTROLLER", Host: simworld.HostName(int(id)), Port: simworld.MeetingPort}}
+	request.Listeners = []protocol.AddRaftVoterListener{{Name: "CONTROLLER", Host: simworld.HostName(int(id)), Port: simworld.ControllerPort}}
 	return request
 }
 

@@ -57,7 +57,7 @@ var (
 		simdisk.OpReadAt, simdisk.OpWriteAt, simdisk.OpWriteSync, simdisk.OpSync, simdisk.OpSyncDir)
 	// allocatingKinds are those that may need space.
 	allocatingKinds = simdisk.Of(
-		simdisk.OpOpen, simdisk.OpMakeFolder, simdisk.OpRename, simdisk.OpLock, simdisk.OpWriteAt, simdisk.OpWriteSync,
+		simdisk.OpOpen, simdisk.OpMakeDir, simdisk.OpRename, simdisk.OpLock, simdisk.OpWriteAt, simdisk.OpWriteSync,
 		simdisk.OpTruncate, simdisk.OpSync)
 	writeKinds = simdisk.Of(simdisk.OpWriteAt, simdisk.OpWriteSync, simdisk.OpSync)
 )

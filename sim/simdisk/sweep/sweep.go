@@ -89,7 +89,7 @@ func Over(o Options, run Run) (r Report, err error) {
 	var machine *simdisk.Machine
 	err = runRecovering(run, func(m *simdisk.Machine) {
 		machine = m
-		m.NoteSites()
+		m.RecordSites()
 	})
 	if err != nil {
 		return r, fmt.Errorf("without a fault: %w", err)

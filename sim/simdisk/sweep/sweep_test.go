@@ -93,7 +93,7 @@ func writeAndRecover(bug string) sweep.Run {
 		live := func(story func(s *task.Task)) {
 			ended := false
 			loop := node.Start()
-			w.disk = machine.Disk(node.Life())
+			w.disk = machine.Disk(node.Incarnation())
 			loop.Go("scribe", func(s *task.Task) {
 				story(s)
 				ended = true

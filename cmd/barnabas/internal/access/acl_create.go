@@ -94,7 +94,7 @@ func createACLs(s *client.Session, rules []security.ACL) error {
 // unprotectedResources returns what everybody may use until these rules are there: it has no rule yet, and the brokers are open then.
 func unprotectedResources(s *client.Session, rules []security.ACL) (resources []string, err error) {
 	a, err := describeAuthorizer(s)
-	if err != nil || !a.IsOpen {
+	if err != nil || !a.AllowIfNoACL {
 		return nil, err
 	}
 	for _, rule := range rules {

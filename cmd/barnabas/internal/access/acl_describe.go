@@ -55,7 +55,7 @@ func describeAuthorizer(s *client.Session) (a security.Authorizer, err error) {
 		for _, c := range resource.Configs {
 			switch c.Key {
 			case "allow.everyone.if.no.acl.found":
-				a.IsOpen = strings.EqualFold(c.MaybeValue(), "true")
+				a.AllowIfNoACL = strings.EqualFold(c.MaybeValue(), "true")
 			case "super.users":
 				for _, user := range strings.Split(c.MaybeValue(), ";") {
 					if user = strings.TrimSpace(user); user != "" {

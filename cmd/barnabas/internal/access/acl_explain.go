@@ -49,7 +49,7 @@ func prepareACLExplain(p *cli.Program, flags *pflag.FlagSet) func() int {
 			}
 			code := cli.ExitOK
 			for _, q := range queries {
-				v := a.Decide(&rules, &security.Client{Principal: q.Principal, Host: q.Host}, q.Operation, q.Resource, q.Name)
+				v := a.Authorize(&rules, &security.Client{Principal: q.Principal, Host: q.Host}, q.Operation, q.Resource, q.Name)
 				if !v.Allowed {
 					code = cli.ExitFailure
 				}
@@ -63,15 +63,15 @@ func prepareACLExplain(p *cli.Program, flags *pflag.FlagSet) func() int {
 }
 
 // formatDecision says in a line what decides.
-func formatDecision(q *security.ACL, v *security.Verdict) string {
+func formatDecision(q *security.ACL, v *security.Decision) string {
 	word := "refused"
 	if v.Allowed {
 		word = "allowed"
 	}
 	switch {
-	case v.Why == security.ByRule:
+	case v.Reason == security.ByRule:
 		return fmt.Sprintf("%s: %s\n", word, formatRules([]security.ACL{v.Rule}))
-	case v.Why == security.BySuper:
+	case v.Reason == security.BySuperUser:
 		return fmt.Sprintf("%s: %s is among the brokers' super.users, who may do everything\n", word, cli.SafeName(q.Principal.String()))
 	case v.Allowed:
 		return fmt.Sprintf("%s: there is no ACL for %s, and the brokers have allow.everyone.if.no.acl.found=true\n", word, formatResource(q))

@@ -29,7 +29,7 @@ const CommandConfigEnv = "BARNABAS_COMMAND_CONFIG"
 type Security struct {
 	file        string
 	Properties  map[string]string // the client's, by Kafka's names
-	TLS         *secure.Keeper    // nil: nothing is encrypted
+	TLS         *secure.Reloader  // nil: nothing is encrypted
 	credentials *config.Login     // nil: nobody says who asks
 }
 

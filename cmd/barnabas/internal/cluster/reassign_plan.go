@@ -75,10 +75,10 @@ func planReassignments(s *client.Session, f *reassignFlags, logf func(string, ..
 	}
 	plan := &reassignmentPlan{}
 	for _, t := range wanted {
-		for i, after := range controller.NewPlacement(candidates, current[t.Topic]).Spread(current[t.Topic], f.replicationFactor) {
+		for i, after := range controller.NewPlacement(candidates, current[t.Topic]).Rebalance(current[t.Topic], f.replicationFactor) {
 			partition := t.Partitions.Sorted()[i].Partition
 			if len(after) == 0 {
-				available := len(slices.DeleteFunc(slices.Clone(candidates), func(p controller.Place) bool { return p.Away }))
+				available := len(slices.DeleteFunc(slices.Clone(candidates), func(p controller.BrokerLoad) bool { return p.Away }))
 				return nil, fmt.Errorf("%s[%d] can't have %s on %s: say how many it shall have with --replication-factor %d",
 					t.Topic, partition, cli.Pluralize(cmp.Or(f.replicationFactor, len(current[t.Topic][i])), "replica"), cli.Pluralize(available, "broker"), available)
 			}
@@ -114,10 +114,10 @@ func (f *reassignFlags) selectTopics(all kadm.TopicDetails) (selected []kadm.Top
 }
 
 // candidateBrokers returns the brokers to choose from, with what they have.
-func (f *reassignFlags) candidateBrokers(m kadm.Metadata, current map[string][][]int32, logf func(string, ...any)) ([]controller.Place, error) {
-	found := make(map[int32]*controller.Place)
+func (f *reassignFlags) candidateBrokers(m kadm.Metadata, current map[string][][]int32, logf func(string, ...any)) ([]controller.BrokerLoad, error) {
+	found := make(map[int32]*controller.BrokerLoad)
 	for _, b := range m.Brokers {
-		candidate := controller.Place{Broker: b.NodeID}
+		candidate := controller.BrokerLoad{Broker: b.NodeID}
 		if b.Rack != nil {
 			candidate.Rack = *b.Rack
 		}
@@ -132,7 +132,7 @@ func (f *reassignFlags) candidateBrokers(m kadm.Metadata, current map[string][][
 		for _, replicas := range partitions {
 			for i, id := range replicas {
 				if found[id] == nil {
-					found[id] = &controller.Place{Broker: id, Away: true}
+					found[id] = &controller.BrokerLoad{Broker: id, Away: true}
 				}
 				if found[id].Replicas++; i == 0 {
 					found[id].Leads++
@@ -140,14 +140,14 @@ func (f *reassignFlags) candidateBrokers(m kadm.Metadata, current map[string][][
 			}
 		}
 	}
-	var candidates []controller.Place
+	var candidates []controller.BrokerLoad
 	for id, candidate := range found {
 		if slices.Contains(f.drain, id) || len(f.to) > 0 && !slices.Contains(f.to, id) {
 			continue
 		}
 		candidates = append(candidates, *candidate)
 	}
-	slices.SortFunc(candidates, func(a, b controller.Place) int { return cmp.Compare(a.Broker, b.Broker) })
+	slices.SortFunc(candidates, func(a, b controller.BrokerLoad) int { return cmp.Compare(a.Broker, b.Broker) })
 	for _, candidate := range candidates {
 		if candidate.Away {
 			logf("broker %d is away: what it has stays there; to move that to others add --drain %d", candidate.Broker, candidate.Broker)

@@ -43,7 +43,7 @@ const doctorPath = "barnabas doctor"
 
 func prepareDoctor(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f doctorFlags
-	flags.StringVar(&f.dataDir, "data", config.DefaultFolder, "the data `folder`")
+	flags.StringVar(&f.dataDir, "data", config.DefaultDataDir, "the data `folder`")
 	flags.BoolVar(&f.deep, "deep", false, "check every batch in the files of partitions")
 	flags.StringVar(&f.output, "output", "table", "table or json")
 	return func() int {
@@ -94,7 +94,7 @@ func (d *doctor) addItem(kind, problem string, fields ...storage.Field) {
 	if problem != "" {
 		d.problems++
 	}
-	d.items = append(d.items, storage.Item{Kind: kind, Wrong: problem, Fields: fields})
+	d.items = append(d.items, storage.Item{Kind: kind, Problem: problem, Fields: fields})
 }
 
 // field makes one of a name and a value.
@@ -109,7 +109,7 @@ func (d *doctor) examine() error {
 	if !info.IsDir() {
 		return fmt.Errorf("%s is no folder: name the data folder with --data", d.dir)
 	}
-	seen, err := disk.Look(d.dir)
+	seen, err := disk.Inspect(d.dir)
 	if err != nil {
 		return err
 	}
@@ -141,7 +141,7 @@ func (d *doctor) examine() error {
 }
 
 // reportFileSystem says what the folder is on.
-func (d *doctor) reportFileSystem(seen disk.Seen) {
+func (d *doctor) reportFileSystem(seen disk.DirInfo) {
 	guarantee := "what is synced survives a power loss"
 	if !seen.Durable {
 		guarantee = "nothing survives a power loss, since it is in memory"
@@ -179,11 +179,11 @@ func (d *doctor) dryRunRecovery() (*recoveryResult, error) {
 		return nil, err
 	}
 	found := &recoveryResult{}
-	h := host.New(host.Options{Say: func(line string) { found.logLines = append(found.logLines, line) }})
+	h := host.New(host.Options{Log: func(line string) { found.logLines = append(found.logLines, line) }})
 	e := h.Env(newOverlayDisk(h), nil)
 	var opened error
 	h.Loop().Go("doctor", func(t *task.Task) {
-		opened = d.openStorage(t, e, core.StorageOptions(core.Options{Settings: settings, Folder: d.dir}), found)
+		opened = d.openStorage(t, e, core.StorageOptions(core.Options{Settings: settings, Dir: d.dir}), found)
 		h.Fail(errDone)
 	})
 	if err := h.Run(nil); !errors.Is(err, errDone) {
@@ -197,7 +197,7 @@ func (d *doctor) openStorage(t *task.Task, e env.Env, o storage.Options, found *
 		return err
 	}
 	if d.deep {
-		found.batches, found.bytes, found.batchesErr = found.Examine(t)
+		found.batches, found.bytes, found.batchesErr = found.VerifyBatches(t)
 	}
 	found.report = found.Report()
 	return nil

@@ -46,7 +46,7 @@ const propertiesFile = "meta.properties"
 // nodeID returns the number of the node that the folder is.
 func (d *doctor) nodeID() (any, error) {
 	items, err := d.inspectFile(propertiesFile, "properties")
-	if err != nil || len(items) == 0 || items[0].Wrong != "" {
+	if err != nil || len(items) == 0 || items[0].Problem != "" {
 		return nil, errors.Join(errors.New("the folder says no node"), err)
 	}
 	return fieldValue(items[0], "node"), nil
@@ -63,7 +63,7 @@ func (d *doctor) checkMetaProperties() error {
 		return err
 	}
 	for _, i := range items {
-		d.addItem("identity", i.Wrong, i.Fields...)
+		d.addItem("identity", i.Problem, i.Fields...)
 	}
 	return nil
 }
@@ -86,8 +86,8 @@ func (d *doctor) checkCheckpoints() error {
 			d.addItem("checkpoint", err.Error(), field("name", name))
 		case len(p) == 0:
 			is[which] = "empty"
-		case p[0].Wrong != "":
-			is[which] = "not whole (" + p[0].Wrong + ")"
+		case p[0].Problem != "":
+			is[which] = "not whole (" + p[0].Problem + ")"
 		default:
 			numbers[which], _ = fieldValue(p[0], "number").(uint64)
 			newest, is[which] = max(newest, numbers[which]), "whole"

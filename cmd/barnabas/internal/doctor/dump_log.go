@@ -64,8 +64,8 @@ func dumpLog(p *cli.Program, f dumpLogFlags, paths []string) int {
 			p.Fail(dumpLogPath, fmt.Errorf("%s: %w", path, err))
 			code = max(code, cli.ExitFailure)
 		}
-		if found.Damaged > 0 {
-			p.Logf("%s: %s: DAMAGED in %d places", dumpLogPath, path, found.Damaged)
+		if found.Corrupt > 0 {
+			p.Logf("%s: %s: DAMAGED in %d places", dumpLogPath, path, found.Corrupt)
 			code = cli.ExitViolation
 		}
 	}
@@ -77,7 +77,7 @@ type outputError struct{ cause error }
 
 func (e outputError) Error() string { return e.cause.Error() }
 
-func dumpFile(p *cli.Program, f dumpLogFlags, path string) (found storage.Inspected, err error) {
+func dumpFile(p *cli.Program, f dumpLogFlags, path string) (found storage.InspectResult, err error) {
 	file, err := openInspected(path)
 	if err != nil {
 		return found, err
@@ -96,7 +96,7 @@ func dumpFile(p *cli.Program, f dumpLogFlags, path string) (found storage.Inspec
 		return nil
 	})
 	if err == nil {
-		_ = show(out, storage.Item{Kind: "end", Fields: []storage.Field{{Name: "is", Value: found.What}, {Name: "damaged", Value: found.Damaged}}})
+		_ = show(out, storage.Item{Kind: "end", Fields: []storage.Field{{Name: "is", Value: found.Kind}, {Name: "damaged", Value: found.Corrupt}}})
 	}
 	if failed := out.Flush(); failed != nil {
 		return found, outputError{failed}
@@ -116,9 +116,9 @@ func openInspected(path string) (*inspectedFile, error) {
 		return nil, err
 	}
 	f := &inspectedFile{}
-	f.Name, f.Folder = filepath.Base(absolute), filepath.Base(filepath.Dir(absolute))
+	f.Name, f.Dir = filepath.Base(absolute), filepath.Base(filepath.Dir(absolute))
 	f.Bytes, f.Size, err = f.openFile(absolute)
-	f.Beside = func(name string) (io.ReaderAt, int64, error) {
+	f.OpenSibling = func(name string) (io.ReaderAt, int64, error) {
 		return f.openFile(filepath.Join(filepath.Dir(absolute), name))
 	}
 	return f, err

@@ -18,15 +18,15 @@ import (
 func writeItem(to io.Writer, i storage.Item) error {
 	var b strings.Builder
 	kind := i.Kind
-	if i.Within {
+	if i.Nested {
 		kind = "  " + kind
 	}
 	fmt.Fprintf(&b, "%-10s", kind)
 	for _, f := range i.Fields {
 		fmt.Fprintf(&b, "  %s %s", f.Name, formatValue(f.Value))
 	}
-	if i.Wrong != "" {
-		fmt.Fprintf(&b, "  DAMAGED: %s", i.Wrong)
+	if i.Problem != "" {
+		fmt.Fprintf(&b, "  DAMAGED: %s", i.Problem)
 	}
 	_, err := io.WriteString(to, cli.EscapeControls(b.String())+"\n")
 	return err
@@ -65,8 +65,8 @@ func formatBytes(p []byte) string {
 // writeItemJSON writes an item as an object in a line, its fields in their order.
 func writeItemJSON(to io.Writer, i storage.Item) error {
 	fields := append([]storage.Field{{Name: "item", Value: i.Kind}}, i.Fields...)
-	if i.Wrong != "" {
-		fields = append(fields, storage.Field{Name: "damaged", Value: i.Wrong})
+	if i.Problem != "" {
+		fields = append(fields, storage.Field{Name: "damaged", Value: i.Problem})
 	}
 	p := []byte{'{'}
 	for n, f := range encodeByteFields(fields) {

@@ -78,7 +78,7 @@ func (f *overlayFile) read(p []byte, offset int64) (int, error) {
 }
 
 // View reads into memory of its own.
-func (f *overlayFile) View(offset int64, size int, inspect env.Look) *task.Pending[env.View] {
+func (f *overlayFile) View(offset int64, size int, inspect env.ViewInspector) *task.Pending[env.View] {
 	return env.CopyView(f.disk.loop, f.disk, f, offset, size, inspect)
 }
 

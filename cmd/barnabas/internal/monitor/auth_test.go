@@ -16,11 +16,11 @@ import (
 
 // TestDoor: metrics are for who has the token, health is for all, and both come encrypted.
 func TestDoor(t *testing.T) {
-	trial := secure.TrialIn(t.TempDir())
+	trial := secure.SelfSignedIn(t.TempDir())
 	if _, err := trial.Ensure([]string{"127.0.0.1"}, time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	pair, err := tls.LoadX509KeyPair(trial.Keys, trial.Keys)
+	pair, err := tls.LoadX509KeyPair(trial.KeyStoreFile, trial.KeyStoreFile)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func TestDoor(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.Close)
-	authority, err := os.ReadFile(trial.Authority)
+	authority, err := os.ReadFile(trial.CAFile)
 	if err != nil {
 		t.Fatal(err)
 	}

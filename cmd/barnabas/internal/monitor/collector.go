@@ -82,7 +82,7 @@ func (c *collector) collectNetwork(s emitter, m *core.Metrics) {
 	s.value(metricConnections, float64(m.Connections))
 	s.value(metricConnectionsAccepted, float64(m.Traffic.Accepted))
 	counts := c.broker.Counts()
-	s.value(metricConnectionsLimited, float64(counts.Refused), "refused")
+	s.value(metricConnectionsLimited, float64(counts.Rejected), "refused")
 	s.value(metricConnectionsLimited, float64(counts.Delayed), "delayed")
 	s.value(metricConnectionsClosed, float64(m.Traffic.Idle), "idle")
 	s.value(metricConnectionsClosed, float64(m.Traffic.Refused), "refused")
@@ -124,7 +124,7 @@ func (c *collector) collectDisk(s emitter, m *core.Metrics) {
 	s.value(metricJournalWritten, float64(m.Journal.Bytes))
 	s.histogram(metricJournalCommitTime, &m.Journal.Took)
 	views := c.broker.Views()
-	s.value(metricSegmentReads, float64(views.Kept), "kept")
+	s.value(metricSegmentReads, float64(views.Cached), "kept")
 	s.value(metricSegmentReads, float64(views.Mapped), "mapped")
 	s.value(metricSegmentReads, float64(views.Read), "read")
 	if free := c.broker.FreeBytes(); free >= 0 {

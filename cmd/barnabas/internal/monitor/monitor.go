@@ -29,7 +29,7 @@ type Broker interface {
 	// FreeBytes is what there is room for on the disk; -1: not known.
 	FreeBytes() int64
 	// Views are how often parts of older segments were asked for.
-	Views() disk.Views
+	Views() disk.ViewCounts
 	// Counts are those of its listeners.
 	Counts() listen.Counts
 	// Certificates say when those of the listeners run out.

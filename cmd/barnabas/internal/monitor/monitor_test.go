@@ -36,12 +36,12 @@ func (s *fakeBroker) Metrics(ctx context.Context) (core.Metrics, error) {
 	return s.metrics, s.Turns(ctx)
 }
 
-func (s *fakeBroker) Counts() listen.Counts { return listen.Counts{Refused: 3, Delayed: 4} }
+func (s *fakeBroker) Counts() listen.Counts { return listen.Counts{Rejected: 3, Delayed: 4} }
 func (s *fakeBroker) Certificates() []server.Certificate {
 	return []server.Certificate{{Listener: "SSL", Expires: time.Now().Add(36 * time.Hour)}}
 }
-func (s *fakeBroker) FreeBytes() int64  { return 1000 }
-func (s *fakeBroker) Views() disk.Views { return disk.Views{Kept: 3, Mapped: 2, Read: 1} }
+func (s *fakeBroker) FreeBytes() int64       { return 1000 }
+func (s *fakeBroker) Views() disk.ViewCounts { return disk.ViewCounts{Cached: 3, Mapped: 2, Read: 1} }
 
 func (s *fakeBroker) Turns(context.Context) error {
 	if s.stuck {
@@ -113,12 +113,12 @@ var seriesLine = regexp.MustCompile(`(?m)^(barnabas_[a-z_]+)[{ ]`)
 func TestEveryFamilyIsListedAndThere(t *testing.T) {
 	b := &fakeBroker{metrics: core.Metrics{ByTopic: []core.TopicMetrics{{Topic: "orders", Traffic: replica.Traffic{ProducedRecords: 3}}}}}
 	b.metrics.Traffic.Requests[0].Observe(1)
-	b.metrics.Refused = []core.Refused{{Error: protocol.ErrKafkaStorageError, Partitions: 5}}
-	b.metrics.Throttled[quota.Consume] = api.Throttled{Answers: 2, Time: 3 * time.Second}
+	b.metrics.Refused = []core.ProduceErrorCount{{Error: protocol.ErrKafkaStorageError, Partitions: 5}}
+	b.metrics.Throttled[quota.Consume] = api.ThrottleStats{Answers: 2, Time: 3 * time.Second}
 	b.metrics.ByPartition = []core.PartitionMetrics{{Topic: "orders", Partition: 1, Start: 2, End: 9, Late: time.Hour}}
 	b.metrics.ByGroup = []core.GroupMetrics{{Group: "a\xff", Topic: "orders", Lag: 1}, {Group: "a\xfe", Topic: "orders", Lag: 4}}
-	b.metrics.ByQueue = []api.QueueLook{{Group: "workers", Topic: "jobs", TriesMax: 5, Counts: share.Counts{End: 3, Open: 2}, Stuck: []share.Stuck{
-		{First: 1, Last: 2, Tries: 4, Member: "w", Next: 8 * time.Second, Why: share.LockEnded},
+	b.metrics.ByQueue = []api.SharePartitionStats{{Group: "workers", Topic: "jobs", TriesMax: 5, Counts: share.Counts{End: 3, Open: 2}, Stuck: []share.Stuck{
+		{First: 1, Last: 2, Tries: 4, Member: "w", Next: 8 * time.Second, Why: share.LockExpired},
 	}}}
 	s := startServer(t, b)
 	const want = `{"group":"workers","topic":"jobs","partition":0,"start":0,"end":3,"open":2,"locked":0,"tries_max":5,"stuck":[{"first_offset":1,"last_offset":2,"tries":4,"member":"w","next_seconds":8,"why":"lock ended"}]}` + "\n"

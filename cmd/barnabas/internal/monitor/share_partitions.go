@@ -34,7 +34,7 @@ type StuckRange struct {
 	Reason         string  `json:"why,omitempty"`          // they came back last
 }
 
-func newSharePartition(q *api.QueueLook) SharePartition {
+func newSharePartition(q *api.SharePartitionStats) SharePartition {
 	one := SharePartition{
 		Group: q.Group, Topic: q.Topic, Partition: q.Partition, StartOffset: q.Start, EndOffset: q.End, Open: q.Open, Acquired: q.Locked, DeliveryCountLimit: q.TriesMax,
 	}

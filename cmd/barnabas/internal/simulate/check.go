@@ -89,7 +89,7 @@ func (p *runner) check(f checkFlags, path string) int {
 		return cli.ExitOK
 	}
 	mostSevere := slices.MinFunc(report.Findings, func(a, b linearizability.Finding) int { return cmp.Compare(a.Anomaly, b.Anomaly) })
-	failurePage := page.OfFinding(h, &mostSevere)
+	failurePage := page.FromFinding(h, &mostSevere)
 	if path != "-" {
 		failurePage.Command = fmt.Sprintf("%s check %s", p.Invocation, cli.ShellQuoteIfNeeded(path))
 	}

@@ -50,7 +50,7 @@ func (f *failure) buildPage() (*page.Page, error) {
 	again := f.run(o)
 	failurePage := again.Page
 	if failurePage == nil && len(f.result.Findings) > 0 {
-		failurePage = page.OfFinding(f.result.History, &f.result.Findings[0])
+		failurePage = page.FromFinding(f.result.History, &f.result.Findings[0])
 	}
 	if failurePage == nil {
 		return nil, errors.New("there is no page about the failure: it did not happen again")

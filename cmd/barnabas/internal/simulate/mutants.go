@@ -40,12 +40,12 @@ func (p *runner) formatMutants(asJSON bool) string {
 	var b strings.Builder
 	encoder := json.NewEncoder(&b)
 	encoder.SetEscapeHTML(false)
-	for _, m := range mutant.Museum() {
+	for _, m := range mutant.All() {
 		if asJSON {
-			_ = encoder.Encode(jsonMutant{m.Name, m.Origin, m.Claim, m.Oracle, p.HasMutants, m.Package, m.Test})
+			_ = encoder.Encode(jsonMutant{m.Name, m.Origin, m.Claim, m.Invariant, p.HasMutants, m.Package, m.Test})
 			continue
 		}
-		fmt.Fprintf(&b, "%s\n  breaks %s, found by %s\n  %s\n", m.Name, m.Claim, cmp.Or(m.Test, m.Oracle), m.Origin)
+		fmt.Fprintf(&b, "%s\n  breaks %s, found by %s\n  %s\n", m.Name, m.Claim, cmp.Or(m.Test, m.Invariant), m.Origin)
 	}
 	if !asJSON && !p.HasMutants {
 		b.WriteString("\nNone is in this binary; build one that has them: go build -tags mutants ./cmd/barnabas\n")

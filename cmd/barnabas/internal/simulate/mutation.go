@@ -108,7 +108,7 @@ func (p *runner) testMutants(m *mutationCampaign) int {
 	var rows []mutantResult
 	failed := false
 	p.Print(mutantHeader)
-	for _, e := range mutant.Museum() {
+	for _, e := range mutant.All() {
 		if m.onlyMutant != "" && e.Name != m.onlyMutant {
 			continue
 		}

@@ -128,7 +128,7 @@ func writeMutantTable(path string, measured []mutantResult) error {
 // updateMutantTable returns the text with the measured rows in the table's region. Other mutants keep the rows they have.
 func updateMutantTable(text string, measured []mutantResult) (string, error) {
 	var order []string
-	for _, e := range mutant.Museum() {
+	for _, e := range mutant.All() {
 		order = append(order, e.Name)
 	}
 	rows := make(map[string]string)

@@ -95,7 +95,7 @@ func TestMuseumKeepsTrialsApart(t *testing.T) {
 		return ""
 	})
 	want := 0
-	for _, e := range mutant.Museum() {
+	for _, e := range mutant.All() {
 		want += 6
 		if e.Loss {
 			want += 3

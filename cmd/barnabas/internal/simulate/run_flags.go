@@ -210,7 +210,7 @@ func (p *runner) resolveMutant(name string, c *campaign) error {
 		return nil
 	}
 	var names []string
-	for _, m := range mutant.Museum() {
+	for _, m := range mutant.All() {
 		names = append(names, m.Name)
 	}
 	m, found := mutant.Find(name)

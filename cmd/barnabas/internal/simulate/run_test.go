@@ -21,7 +21,7 @@ func fakeRun(o sim.Options) sim.Result {
 		Faults: []sim.FaultCount{{Kind: "D1", Count: 2}, {Kind: "N10", Count: 1}},
 	}
 	for probe := range r.Seen {
-		r.Seen[probe] = probe != int(env.MarkColdRead) && (probe != int(env.MarkStepOfMany) || o.Seed == 4)
+		r.Seen[probe] = probe != int(env.ProbeColdRead) && (probe != int(env.ProbeStepOfMany) || o.Seed == 4)
 	}
 	switch o.Seed {
 	case 3:
@@ -247,7 +247,7 @@ func TestMutants(t *testing.T) {
 	code := p.Run(strings.Fields("sim mutants --output json"))
 	lines := strings.Split(strings.TrimSuffix(p.Out.String(), "\n"), "\n")
 	first := `{"name":"ack-before-sync","origin":"acknowledging at the append, as brokers with a write-back cache do","claim":"C1","oracle":"RecoveredCoversPromised","available":true,"package":"core/storage/journal"}`
-	if code != 0 || len(lines) != len(mutant.Museum()) || lines[0] != first {
+	if code != 0 || len(lines) != len(mutant.All()) || lines[0] != first {
 		t.Errorf("exit %d: %s", code, p.Out.String())
 	}
 	p = newTestProgram()

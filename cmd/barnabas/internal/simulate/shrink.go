@@ -57,9 +57,9 @@ func (p *runner) shrink(loaded *plan.Plan, from, to string, budget time.Duration
 	}
 	invariant, at := first.result.Violations[0].Invariant, time.Duration(first.result.Violations[0].At)
 	p.Logf("%s fails by %s at %v", from, invariant, at)
-	small, runs := shrink.Minimise(loaded, at, shrink.Options{
-		Jobs: jobs,
-		Over: func() bool { return time.Since(startTime) > budget },
+	small, runs := shrink.Minimize(loaded, at, shrink.Options{
+		Jobs:    jobs,
+		Expired: func() bool { return time.Since(startTime) > budget },
 		Fails: func(candidate *plan.Plan) bool {
 			if sim.Check(candidate) != nil {
 				return false
@@ -70,7 +70,7 @@ func (p *runner) shrink(loaded *plan.Plan, from, to string, budget time.Duration
 			}
 			return o.result.Violations[0].Invariant == invariant
 		},
-		Tell: func(what string, best *plan.Plan, runs int) {
+		Progress: func(what string, best *plan.Plan, runs int) {
 			p.Logf("%6d runs, %8s: %-10s %s", runs, time.Since(startTime).Round(time.Second), what, formatPlanSize(best))
 		},
 	})

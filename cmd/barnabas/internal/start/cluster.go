@@ -31,7 +31,7 @@ func (p *launcher) startCluster(f startFlags) int {
 	}
 	var certificate *devTLS
 	return p.runProcess(f, shared, nil, func(log *logger, version string, faults *fault.Set, stopped <-chan struct{}) error {
-		dir, err := openClusterDir(shared.Folder(), f.brokers)
+		dir, err := openClusterDir(shared.DataDir(), f.brokers)
 		if err != nil {
 			return explainStartError(err, shared)
 		}
@@ -150,7 +150,7 @@ func (f startFlags) brokerConfig(
 	clients, nodes := shared.Listeners()[0].Protocol, config.Plaintext
 	if clients.HasTLS() {
 		nodes = config.TLS
-		if shared.Of("", "ssl.truststore.location")+shared.Of("", "ssl.truststore.certificates") != "" {
+		if shared.ListenerValue("", "ssl.truststore.location")+shared.ListenerValue("", "ssl.truststore.certificates") != "" {
 			set("listener.name.controller.ssl.client.auth", "required") // nodes show each other their certificates
 		}
 	}
@@ -179,7 +179,7 @@ func (f startFlags) brokerConfig(
 	if err != nil {
 		return nil, nil, err
 	}
-	return settings.AmongVoters(len(ports)), warnings, nil
+	return settings.WithVoterCount(len(ports)), warnings, nil
 }
 
 // offsetPort returns the address with the port that many further on. Port 0 stays: it is any free one.

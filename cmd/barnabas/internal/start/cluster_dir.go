@@ -79,7 +79,7 @@ func (c ClusterDir) persist() error {
 	if !c.isNew {
 		return nil
 	}
-	mode := disk.Rights(c.path)
+	mode := disk.DirMode(c.path)
 	if err := os.MkdirAll(filepath.Dir(c.path), 0o755); err != nil {
 		return err
 	}

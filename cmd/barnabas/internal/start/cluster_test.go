@@ -46,7 +46,7 @@ func TestStartClusterDividesTheProcess(t *testing.T) {
 	}, "--set", "queued.max.request.bytes=-1", "--set", "advertised.listeners=PLAINTEXT://host:9092", "--metrics-listen", "localhost:9644")
 	<-all
 	for node, s := range seen {
-		got := fmt.Sprintln(s.Folder(), len(s.Voters()), s.Int("default.replication.factor"), s.Listeners()[0].Advertised, s.String("metrics.listen"),
+		got := fmt.Sprintln(s.DataDir(), len(s.Voters()), s.Int("default.replication.factor"), s.Listeners()[0].Advertised, s.String("metrics.listen"),
 			s.Long("arena.max.bytes"), s.Long("queued.max.request.bytes"), s.Long("queued.max.response.bytes"))
 		want := fmt.Sprintln(filepath.Join(dir, fmt.Sprint("broker-", node)), 3, 3, fmt.Sprint("host:", 9091+node), fmt.Sprint("localhost:", 9643+node),
 			(128<<20)/3&^4095, -1, (256<<20)/3&^4095)

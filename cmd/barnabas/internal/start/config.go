@@ -59,7 +59,7 @@ func (f startFlags) configPairs(environ []string) ([]config.Pair, error) {
 	if f.logFormat != "" {
 		pairs = append(pairs, FlagPair("--log-format", "logging.format", f.logFormat))
 	}
-	pairs, err := providers.Resolve(pairs, environ, func(name string) bool { return config.HasEffect(config.OfBroker, name) })
+	pairs, err := providers.Resolve(pairs, environ, func(name string) bool { return config.HasEffect(config.ResourceBroker, name) })
 	if err != nil {
 		return nil, cli.Usagef("%v", err)
 	}
@@ -116,7 +116,7 @@ func loadConfig(p *cli.Program, path string, f startFlags) (*config.Settings, []
 // migrationWarnings are what is no error, and not what whoever comes from a cluster of Kafka's expects.
 func migrationWarnings(p *cli.Program, settings *config.Settings) []config.Warning {
 	warnings := jaas.Warnings(settings, p.Environ)
-	if w := config.WarnOfKafkas(p.Environ); w != "" {
+	if w := config.WarnKafkaVariables(p.Environ); w != "" {
 		warnings = append(warnings, w)
 	}
 	if n := settings.Int("default.replication.factor"); n > 1 && len(settings.Voters()) == 0 && len(settings.List("controller.quorum.bootstrap.servers")) == 0 {

@@ -35,7 +35,7 @@ func prepareConfigShow(p *cli.Program, flags *pflag.FlagSet) func() int {
 		for _, w := range warnings {
 			p.Logf("warning: %s", w)
 		}
-		settings = settings.AmongVoters(len(settings.Voters()))
+		settings = settings.WithVoterCount(len(settings.Voters()))
 		return p.Print(formatConfig(settings.All(), *origin, *given, *output == "json"))
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 // explainStartError adds what to do about errors that an operator meets.
 func explainStartError(err error, settings *config.Settings) error {
-	dir := settings.Folder()
+	dir := settings.DataDir()
 	switch {
 	case errors.Is(err, env.ErrAddressInUse):
 		return fmt.Errorf("%w: another program listens there; stop it, or take another port with --listen (port 0: a free one)", err)

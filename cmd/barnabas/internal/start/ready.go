@@ -35,7 +35,7 @@ func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config
 	}
 	fields := [][2]string{
 		{"listeners", strings.Join(addresses, ", ")},
-		{"data", AbsPath(settings.Folder())},
+		{"data", AbsPath(settings.DataDir())},
 		{"file system", s.disk.FileSystem},
 		{"disk", s.disk.Backend + ", " + s.disk.Write},
 		{"durability", durability},

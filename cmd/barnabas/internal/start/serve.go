@@ -79,9 +79,9 @@ func Serve(s BrokerSpec, stop <-chan struct{}) error {
 // serveOnce runs the broker once.
 func (s *BrokerSpec) serveOnce(stop <-chan struct{}) error {
 	var metrics *monitor.Server
-	options := server.Options{Settings: s.Settings, Say: s.Log, Faults: s.Faults, Machine: s.Machine, Addresses: s.previousAddresses, Ready: func(b server.Started) error {
+	options := server.Options{Settings: s.Settings, Log: s.Log, Faults: s.Faults, Machine: s.Machine, Addresses: s.previousAddresses, Ready: func(b server.Started) error {
 		return s.OnReady(BrokerInfo{
-			authenticated: append(s.authenticatedAddresses(s.Settings.Listeners(), b.Addresses), s.authenticatedAddresses(s.Settings.Meeting(), b.Controllers)...),
+			authenticated: append(s.authenticatedAddresses(s.Settings.Listeners(), b.Addresses), s.authenticatedAddresses(s.Settings.ControllerListeners(), b.Controllers)...),
 			Addresses:     b.Addresses, controllerAddresses: b.Controllers, MetricsAddress: metrics.Address(), metricsURL: metrics.URL(), recovery: b.Recovery, durability: b.Durability, disk: b.Disk,
 		})
 	}}
@@ -100,7 +100,7 @@ func (s *BrokerSpec) serveOnce(stop <-chan struct{}) error {
 // authenticatedAddresses returns the addresses of listeners that ask everybody who he is.
 func (s *BrokerSpec) authenticatedAddresses(listeners []config.Listener, addresses []string) (all []string) {
 	for i, l := range listeners {
-		authenticates := l.Protocol == config.SASLTLS || l.Protocol == config.SASLPlaintext || l.Protocol == config.TLS && s.Settings.Of(l.Name, "ssl.client.auth") == "required"
+		authenticates := l.Protocol == config.SASLTLS || l.Protocol == config.SASLPlaintext || l.Protocol == config.TLS && s.Settings.ListenerValue(l.Name, "ssl.client.auth") == "required"
 		if authenticates && i < len(addresses) {
 			all = append(all, addresses[i])
 		}

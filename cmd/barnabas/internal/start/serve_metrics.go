@@ -34,7 +34,7 @@ func (s *BrokerSpec) metricsAuth(address string) (*monitor.Auth, error) {
 		return nil, fmt.Errorf("the token for metrics: %w", err)
 	}
 	return &monitor.Auth{Token: token, TLS: &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		c := keeper.Fresh(time.Now()).Server()
+		c := keeper.ReloadIfStale(time.Now()).Server()
 		c.ClientAuth = tls.NoClientCert
 		return c, nil
 	}}}, nil
@@ -45,7 +45,7 @@ func (s *BrokerSpec) metricsToken() (string, error) {
 	path := s.Settings.String("metrics.token.file")
 	isOurs := path == ""
 	if isOurs {
-		path = filepath.Join(s.Settings.Folder(), "metrics-token")
+		path = filepath.Join(s.Settings.DataDir(), "metrics-token")
 	}
 	token, err := textfile.FirstLine(path)
 	if isOurs && errors.Is(err, os.ErrNotExist) {

@@ -14,7 +14,7 @@ import (
 // TestWhereMetricsHaveADoor: where other machines reach them, if the broker keeps strangers out elsewhere too.
 func TestWhereMetricsHaveADoor(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
-	trial := secure.TrialIn(dir)
+	trial := secure.SelfSignedIn(dir)
 	if _, err := trial.Ensure([]string{"localhost"}, time.Now()); err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +25,7 @@ func TestWhereMetricsHaveADoor(t *testing.T) {
 		{"SSL://localhost:0", "0.0.0.0:9644", true}, {"SSL://localhost:0", "localhost:9644", false}, {"PLAINTEXT://localhost:0", "0.0.0.0:9644", false},
 	} {
 		settings, _, err := config.Parse([]config.Pair{
-			{Name: "listeners", Value: c.listener}, {Name: "log.dirs", Value: dir}, {Name: "ssl.keystore.location", Value: trial.Keys},
+			{Name: "listeners", Value: c.listener}, {Name: "log.dirs", Value: dir}, {Name: "ssl.keystore.location", Value: trial.KeyStoreFile},
 		})
 		if err != nil {
 			t.Fatal(err)

@@ -73,7 +73,7 @@ func (f *startFlags) registerConfigFlags(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.tls, "tls", false,
 		"encrypt what is said, and ask clients who they are; without ssl.keystore.location, with a certificate of its own making, for trying things out")
 	flags.BoolVar(&f.acls, "acls", false, "with --tls: enforce ACLs, with admin as the super user; otherwise every user may do everything")
-	flags.StringVar(&f.dataDir, "data", "", "the data `folder` (default "+config.DefaultFolder+" in the current folder)")
+	flags.StringVar(&f.dataDir, "data", "", "the data `folder` (default "+config.DefaultDataDir+" in the current folder)")
 	flags.StringVar(&f.metricsAddress, "metrics-listen", "", "`HOST:PORT` for /metrics, /livez and /readyz over HTTP (default: nowhere)")
 	flags.StringVar(&f.logFormat, "log-format", "", "`FORMAT` of what is written to stderr: text or json (default text)")
 	flags.StringVar(&f.configFile, "config", "", "properties `file` of settings")
@@ -89,7 +89,7 @@ func (p *launcher) startBroker(f startFlags) int {
 		return code
 	}
 	return p.runProcess(f, settings, warnings, func(log *logger, version string, faults *fault.Set, stopped <-chan struct{}) error {
-		if err := rejectClusterDir(settings.Folder()); err != nil {
+		if err := rejectClusterDir(settings.DataDir()); err != nil {
 			return err
 		}
 		certificate, err := f.setUpTLS(settings, log)

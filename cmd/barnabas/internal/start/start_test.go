@@ -188,7 +188,7 @@ func TestStartSettings(t *testing.T) {
 		t.Fatalf("exit %d: %s", code, p.Err.String())
 	}
 	got := fmt.Sprintln(s.Settings.Int("node.id"), s.Settings.Int("num.partitions"), s.Settings.Int("default.replication.factor"),
-		s.Settings.ListenAddresses(), s.Settings.Folder())
+		s.Settings.ListenAddresses(), s.Settings.DataDir())
 	if got != "5 6 7 [localhost:0 [::1]:7] /flag\n" {
 		t.Error(got)
 	}
@@ -198,7 +198,7 @@ func TestStartDefaults(t *testing.T) {
 	p, s := newTestProgram(), BrokerSpec{}
 	p.Serve = fakeServe(&s, true, nil)
 	p.Run([]string{"start"})
-	if got := fmt.Sprintln(s.Settings.ListenAddresses(), s.Settings.Folder()); got != "[localhost:9092] barnabas-data\n" {
+	if got := fmt.Sprintln(s.Settings.ListenAddresses(), s.Settings.DataDir()); got != "[localhost:9092] barnabas-data\n" {
 		t.Error(got)
 	}
 }

@@ -52,17 +52,17 @@ func (f *startFlags) withTLS(pairs []config.Pair) ([]config.Pair, error) {
 		return pairs, nil //nolint:nilerr // who reads the pairs next finds the same, and tells
 	}
 	if isGiven("admin.password", "admin.password.file") < 0 {
-		password, err := f.adminPassword(settings.Folder())
+		password, err := f.adminPassword(settings.DataDir())
 		if err != nil {
 			return nil, err
 		}
 		pairs = append(pairs, FlagPair(flag, "admin.password", password))
 	}
 	if isGiven("ssl.keystore.location", "ssl.keystore.key") < 0 {
-		paths := secure.TrialIn(AbsPath(settings.Folder()))
-		pairs = append(pairs, FlagPair(flag, "ssl.keystore.location", paths.Keys))
+		paths := secure.SelfSignedIn(AbsPath(settings.DataDir()))
+		pairs = append(pairs, FlagPair(flag, "ssl.keystore.location", paths.KeyStoreFile))
 		if isGiven("ssl.truststore.certificates") < 0 {
-			pairs = append(pairs, FlagPair(flag, "ssl.truststore.location", paths.Authority))
+			pairs = append(pairs, FlagPair(flag, "ssl.truststore.location", paths.CAFile))
 		}
 	}
 	return pairs, nil
@@ -87,7 +87,7 @@ func (f *startFlags) adminPassword(dir string) (string, error) {
 
 // devTLS is what a start with --tls has made; nil: it is one without.
 type devTLS struct {
-	secure.Trial
+	secure.SelfSigned
 	hosts    []string // that the certificate is for; none: the settings name another certificate
 	password string   // the administrator's
 }
@@ -97,13 +97,13 @@ func (f *startFlags) setUpTLS(settings *config.Settings, log *logger) (*devTLS, 
 	if !f.tls {
 		return nil, nil
 	}
-	t := &devTLS{Trial: secure.TrialIn(AbsPath(settings.Folder())), password: settings.AdminPassword()}
+	t := &devTLS{SelfSigned: secure.SelfSignedIn(AbsPath(settings.DataDir())), password: settings.AdminPassword()}
 	if *f.generatedPassword != "" && t.password == *f.generatedPassword {
-		if err := secure.WriteSecret(filepath.Join(settings.Folder(), AdminPasswordFile), []byte(t.password+"\n")); err != nil {
+		if err := secure.WriteSecret(filepath.Join(settings.DataDir(), AdminPasswordFile), []byte(t.password+"\n")); err != nil {
 			return nil, fmt.Errorf("could not keep the administrator's password: %w", err)
 		}
 	}
-	if settings.String("ssl.keystore.location") != t.Keys {
+	if settings.String("ssl.keystore.location") != t.KeyStoreFile {
 		return t, nil
 	}
 	t.hosts = certificateHosts(settings)
@@ -182,7 +182,7 @@ func (t *devTLS) writeClientFile(log *logger, addresses []string) {
 	var caPEM []byte
 	var err error
 	if len(t.hosts) > 0 {
-		caPEM, err = os.ReadFile(t.Authority)
+		caPEM, err = os.ReadFile(t.CAFile)
 	}
 	if err == nil {
 		err = replaceClientFile(clientFileName, t.clientProperties(addresses, string(caPEM)))
@@ -216,7 +216,7 @@ func (t *devTLS) clientProperties(addresses []string, caPEM string) string {
 	librdkafka := append(slices.Clone(both), "sasl.username="+login.User, "sasl.password="+login.Password)
 	java := append(both, "sasl.jaas.config="+cli.EscapeProperty(login.JAAS()))
 	if caPEM != "" {
-		librdkafka = append(librdkafka, "ssl.ca.location="+filepath.ToSlash(t.Authority))
+		librdkafka = append(librdkafka, "ssl.ca.location="+filepath.ToSlash(t.CAFile))
 		java = append(java, "ssl.truststore.type=PEM", "ssl.truststore.certificates="+cli.EscapeProperty(strings.TrimSpace(caPEM)))
 	}
 	return clientFileHeader + "#\n# Clients on librdkafka, such as kcat and those for Python and .NET, take these lines instead:\n#\n#   " +

@@ -96,7 +96,7 @@ func (g *aclUser) alterACLs(m protocol.Message, code func(protocol.Message) prot
 	}
 	api, _ := protocol.APIByKey(m.APIKey())
 	reply, err := l.Send(m, api.Min+int16(g.random(uint64(api.Max-api.Min+1))), aclChangeTimeout).Wait(g.task)
-	g.client.Hooks().Operation()
+	g.client.Hooks().CountOperation()
 	if err == nil {
 		got := code(reply.Message)
 		reply.Release()
@@ -190,7 +190,7 @@ func (g *aclUser) isAllowed(o security.Operation) (allowed bool) {
 // it says that it does not lead, has too few replicas to write anything, or can't use its disk.
 func (g *aclUser) checkAuthorization(o security.Operation, address string, code protocol.Error) {
 	denied := code == protocol.ErrTopicAuthorizationFailed
-	if client.IsRetriable(code) || denied != g.isAllowed(o) || !g.client.Hooks().Leads(g.partition, address) {
+	if client.IsRetriable(code) || denied != g.isAllowed(o) || !g.client.Hooks().IsLeader(g.partition, address) {
 		return
 	}
 	if denied {

@@ -21,7 +21,7 @@ func (g *aclUser) createTopic() {
 		request := protocol.NewCreateTopicsRequest()
 		request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
 		reply, err := g.client.SharedConn(address, true).Send(request, 7, client.RequestTimeout).Wait(g.task)
-		g.client.Hooks().Operation()
+		g.client.Hooks().CountOperation()
 		if err == nil {
 			code := reply.Message.(*protocol.CreateTopicsResponse).Topics[0].ErrorCode
 			if reply.Release(); code == protocol.ErrNone || code == protocol.ErrTopicAlreadyExists {
@@ -35,14 +35,14 @@ func (g *aclUser) createTopic() {
 // produceTo sends a batch of one record over a connection, and returns its offset.
 func (g *aclUser) produceTo(l *client.Conn) (offset int64, code protocol.Error, ok bool) {
 	b := record.NewBuilder(nil, 0, 0)
-	b.Append(g.client.Hooks().Wall(), []byte("key"), []byte("of a guest"))
+	b.Append(g.client.Hooks().WallClock(), []byte("key"), []byte("of a guest"))
 	m := protocol.NewProduceRequest()
 	m.Acks, m.TimeoutMs = -1, 1000
 	m.TopicData = []protocol.TopicProduceData{{
 		Name: g.plan.Topic, PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: b.Finish(0)}}},
 	}}
 	reply, err := l.Send(m, 9, client.RequestTimeout).Wait(g.task)
-	g.client.Hooks().Operation()
+	g.client.Hooks().CountOperation()
 	if err != nil {
 		g.client.ForgetLeader(g.partition, l.Address())
 		return 0, 0, false
@@ -82,7 +82,7 @@ func (g *aclUser) startFetch(l *client.Conn, from int64, wait time.Duration, ses
 // awaitFetch returns what a fetch was told, and the end of the records in it.
 func (g *aclUser) awaitFetch(pending *task.Pending[*wire.Reply]) (response protocol.FetchResponse, code protocol.Error, end int64, ok bool) {
 	reply, err := pending.Wait(g.task)
-	g.client.Hooks().Operation()
+	g.client.Hooks().CountOperation()
 	if err != nil {
 		return response, 0, 0, false
 	}
@@ -130,7 +130,7 @@ func (g *aclUser) revokeDuringFetch() {
 	forbidden := !g.isAllowed(security.OperationRead)
 	offset, code, ok := g.produceTo(g.client.SharedConn(address, true))
 	_, _, end, responded := g.awaitFetch(waiting)
-	if forbidden && ok && responded && code == protocol.ErrNone && end > offset && g.client.Hooks().Leads(g.partition, address) {
+	if forbidden && ok && responded && code == protocol.ErrNone && end > offset && g.client.Hooks().IsLeader(g.partition, address) {
 		g.reportViolation("ForbiddenServed", "a fetch has waited, and brings record %d, which was written when nobody allowed it any more", offset)
 	}
 }
@@ -181,7 +181,7 @@ func (g *aclUser) describe() {
 	m := protocol.NewMetadataRequest()
 	m.Topics, m.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{{Name: protocol.String(g.plan.Topic)}}, false
 	reply, err := g.userConn(address).Send(m, 12, client.RequestTimeout).Wait(g.task)
-	g.client.Hooks().Operation()
+	g.client.Hooks().CountOperation()
 	if err != nil {
 		return
 	}

@@ -92,15 +92,15 @@ func (g *saslUser) name() string { return fmt.Sprintf("%s-%d", g.plan.User, g.us
 // send sends a request over the connection, which is made if there is none. It is given up after an error.
 func (g *saslUser) send(listener int, conn **wire.Peer, as *security.Login, m protocol.Message) (protocol.Message, error) {
 	if *conn == nil {
-		*conn = wire.NewPeer(wire.LogIn(g.client.Env(), as), g.plan.Listeners[listener], "visitor", client.MaxFrameBytes)
+		*conn = wire.NewPeer(wire.WithSASL(g.client.Env(), as), g.plan.Listeners[listener], "visitor", client.MaxFrameBytes)
 	}
 	api, _ := protocol.APIByKey(m.APIKey())
-	g.client.Hooks().Asked(api.Key, api.Max)
-	reply, err := (*conn).Ask(m, api.Max, saslRequestTimeout).Wait(g.task)
-	g.client.Hooks().Operation()
+	g.client.Hooks().CountRequest(api.Key, api.Max)
+	reply, err := (*conn).Send(m, api.Max, saslRequestTimeout).Wait(g.task)
+	g.client.Hooks().CountOperation()
 	if err != nil {
 		g.closeConn(conn)
-		if !client.IsNetworkError(err) && !errors.Is(err, wire.ErrNotTakenIn) && !errors.Is(err, wire.ErrFalseServer) {
+		if !client.IsNetworkError(err) && !errors.Is(err, wire.ErrAuthenticationFailed) && !errors.Is(err, wire.ErrServerNotVerified) {
 			g.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("user %s: %s has no good answer: %v", as.User, api.Name, err))
 		}
 		return nil, err
@@ -117,7 +117,7 @@ func (g *saslUser) alterCredentials(m *protocol.AlterUserScramCredentialsRequest
 	listener := int(g.random(uint64(len(g.plan.Listeners)), 1))
 	g.changedAt = g.client.Now()
 	response, err := g.send(listener, &g.adminConns[listener], &g.plan.Admin, m)
-	if errors.Is(err, wire.ErrNotTakenIn) {
+	if errors.Is(err, wire.ErrAuthenticationFailed) {
 		g.reportViolation("UserRefused", listener, "the administrator is refused: %v", err)
 	}
 	if err == nil {
@@ -206,14 +206,14 @@ func (g *saslUser) checkAccess(listener int) {
 	switch {
 	case err == nil && !g.exists && !isBehind:
 		g.reportViolation("StrangerServed", listener, "user %s was removed, and is served", g.credentials.User)
-	case errors.Is(err, wire.ErrNotTakenIn) && g.exists && !isBehind:
+	case errors.Is(err, wire.ErrAuthenticationFailed) && g.exists && !isBehind:
 		g.reportViolation("UserRefused", listener, "user %s is there, and is refused: %v", g.credentials.User, err)
-	case errors.Is(err, wire.ErrFalseServer) && g.exists && !isBehind:
+	case errors.Is(err, wire.ErrServerNotVerified) && g.exists && !isBehind:
 		g.reportViolation("UserRefused", listener, "user %s is there, and the broker can't prove to it that it is one: %v", g.credentials.User, err)
 	case err == nil && g.exists:
-		g.client.Hooks().Sometimes("user-served")
-	case errors.Is(err, wire.ErrNotTakenIn):
-		g.client.Hooks().Sometimes("user-refused")
+		g.client.Hooks().Probe("user-served")
+	case errors.Is(err, wire.ErrAuthenticationFailed):
+		g.client.Hooks().Probe("user-refused")
 	}
 }
 
@@ -228,7 +228,7 @@ func (g *saslUser) tryWrongPassword() {
 	var conn *wire.Peer
 	request := protocol.NewMetadataRequest()
 	request.Topics = slices.Clip(request.Topics)
-	if _, err := g.send(listener, &conn, as, request); err == nil || errors.Is(err, wire.ErrFalseServer) { // it took a proof that proves nothing
+	if _, err := g.send(listener, &conn, as, request); err == nil || errors.Is(err, wire.ErrServerNotVerified) { // it took a proof that proves nothing
 		g.reportViolation("StrangerServed", listener, "somebody without the password of user %s is served", as.User)
 	}
 	g.closeConn(&conn)

@@ -58,6 +58,6 @@ func (g *saslUser) reauthenticate() {
 		g.reportViolation("UserRefused", listener, "user %s has logged in anew on its connection, and was cut off when the first session of %v was over", g.credentials.User, session)
 	}
 	if err == nil {
-		g.client.Hooks().Sometimes("user-renewed")
+		g.client.Hooks().Probe("user-renewed")
 	}
 }

@@ -41,7 +41,7 @@ func (a *apiChecker) electLeaders() {
 
 // alterReassignments moves the partition to where it is, or ends a move that nobody began.
 func (a *apiChecker) alterReassignments() {
-	if a.client.Options().Movable {
+	if a.client.Options().CanReassign {
 		a.reassignRandomly()
 		return
 	}
@@ -71,7 +71,7 @@ func (a *apiChecker) reassignRandomly() {
 			step += a.random(2, 6)
 		}
 		for i := range count {
-			row.Replicas = append(row.Replicas, a.client.Options().Apart+int32((first+i*step)%brokers)+1)
+			row.Replicas = append(row.Replicas, a.client.Options().ControllerOnlyNodes+int32((first+i*step)%brokers)+1)
 		}
 	}
 	request := protocol.NewAlterPartitionReassignmentsRequest()
@@ -96,7 +96,7 @@ func (a *apiChecker) listReassignments() {
 	request.TimeoutMs = 1000
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		got := response.(*protocol.ListPartitionReassignmentsResponse)
-		if a.expect(got.ErrorCode, protocol.ErrNone) && len(got.Topics) > 0 && !a.client.Options().Movable {
+		if a.expect(got.ErrorCode, protocol.ErrNone) && len(got.Topics) > 0 && !a.client.Options().CanReassign {
 			a.failf("%d topics are being moved", len(got.Topics))
 		}
 	})
@@ -105,7 +105,7 @@ func (a *apiChecker) listReassignments() {
 // describeAndAlterACLs asks who may do what. Without an authorizer there is no answer to that, and there can be no rules.
 func (a *apiChecker) describeAndAlterACLs() {
 	want := protocol.ErrSecurityDisabled
-	if a.client.Hooks().Setting("authorizer.class.name") != "" {
+	if a.client.Hooks().BrokerConfig("authorizer.class.name") != "" {
 		want = protocol.ErrNone
 	}
 	request := protocol.NewDescribeAclsRequest()
@@ -144,7 +144,7 @@ func (a *apiChecker) describeScramCredentials() {
 		if !a.expect(got.ErrorCode, protocol.ErrNone) {
 			return
 		}
-		if len(request.Users) == 0 && a.client.Hooks().Setting("admin.password") != "" {
+		if len(request.Users) == 0 && a.client.Hooks().BrokerConfig("admin.password") != "" {
 			return // users come and go
 		}
 		if len(got.Results) != len(request.Users) {

@@ -85,13 +85,13 @@ type apiChecker struct {
 	topicID      protocol.UUID
 	sentAt       task.Instant // when the request was sent
 	standalone   bool         // there is one broker, so nothing excuses an answer from before
-	topicConfigs *client.Settings
+	topicConfigs *client.TopicConfigs
 }
 
 // StartAPIChecker has a task ask all there is to ask, one after the other.
 func StartAPIChecker(c *client.Client, p APICheckerPlan) {
 	a := &apiChecker{
-		client: c, plan: &p, standalone: c.IsStandalone(), topicConfigs: c.Hooks().Settings,
+		client: c, plan: &p, standalone: c.IsStandalone(), topicConfigs: c.Hooks().TopicConfigs,
 		reader: c.Hooks().Witness.AddReader(p.Partition),
 	}
 	c.Go("inquire", func(t *task.Task) {
@@ -128,7 +128,7 @@ func (a *apiChecker) sendInRange(m protocol.Message, minVersion, maxVersion int1
 	version := minVersion + int16(a.random(uint64(maxVersion-minVersion+1), 2))
 	a.sentAt = a.client.Now()
 	reply, err := a.client.SharedConn(a.address, true).Send(m, version, client.RequestTimeout).Wait(a.task)
-	a.client.Hooks().Operation()
+	a.client.Hooks().CountOperation()
 	if err != nil {
 		if !client.IsNetworkError(err) {
 			a.failf("version %d: %v", version, err)
@@ -171,7 +171,7 @@ func (a *apiChecker) expect(code protocol.Error, wanted ...protocol.Error) (ok b
 			return false
 		}
 	case protocol.ErrKafkaStorageError:
-		if a.client.Hooks().Trouble || a.client.Hooks().Full {
+		if a.client.Hooks().DiskMayFail || a.client.Hooks().DiskMayFill {
 			return false
 		}
 	}

@@ -54,7 +54,7 @@ func (a *apiChecker) describeCluster() {
 			a.failf("cluster %q, in which everybody may do %b, and not %b", got.ClusterId, got.ClusterAuthorizedOperations, operations)
 		}
 		for _, b := range got.Brokers {
-			at := int(b.BrokerId-a.client.Options().Apart) - 1
+			at := int(b.BrokerId-a.client.Options().ControllerOnlyNodes) - 1
 			if all := a.client.Brokers(); at < 0 || at >= len(all) || all[at] != client.JoinAddress(b.Host, b.Port) {
 				a.failf("there is no broker %d at %s:%d", b.BrokerId, b.Host, b.Port)
 			}
@@ -148,7 +148,7 @@ func (a *apiChecker) describeTopicPartitions() {
 				request.Cursor = &protocol.DescribeTopicPartitionsRequestCursor{TopicName: c.TopicName, PartitionIndex: c.PartitionIndex}
 				more = c.PartitionIndex == next
 			}
-			if count := a.client.Hooks().Setting("num.partitions"); !more && a.standalone && count != "" && fmt.Sprint(next) != count {
+			if count := a.client.Hooks().BrokerConfig("num.partitions"); !more && a.standalone && count != "" && fmt.Sprint(next) != count {
 				a.failf("%d partitions, and there are %s", next, count)
 			}
 		})
@@ -160,7 +160,7 @@ func (a *apiChecker) describeLogDirs() {
 	hooks, part := a.client.Hooks(), a.plan.Partition
 	request := protocol.NewDescribeLogDirsRequest()
 	request.Topics = []protocol.DescribableLogDirTopic{{Topic: part.Topic, Partitions: []int32{part.Index}}}
-	before := hooks.Ledger.Known(part)
+	before := hooks.Ledger.Bounds(part)
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		got := response.(*protocol.DescribeLogDirsResponse)
 		if !a.expect(got.ErrorCode, protocol.ErrNone) || len(got.Results) != 1 {
@@ -175,7 +175,7 @@ func (a *apiChecker) describeLogDirs() {
 			return
 		}
 		size := row.Topics[0].Partitions[0].PartitionSize
-		if kept := hooks.Ledger.Known(part).Start < before.End; size < 0 || size == 0 && kept && before.Lasts && !hooks.Damaged() {
+		if kept := hooks.Ledger.Bounds(part).Start < before.End; size < 0 || size == 0 && kept && before.RetainedForever && !hooks.Corrupted() {
 			a.failf("%d bytes, with records up to %d", size, before.End-1)
 		}
 	})
@@ -192,7 +192,7 @@ func (a *apiChecker) describeProducers() {
 			return
 		}
 		for _, p := range row.ActiveProducers {
-			if !hooks.Ledger.HasID(p.ProducerId) || p.ProducerEpoch != 0 || p.LastSequence < 0 {
+			if !hooks.Ledger.HasProducerID(p.ProducerId) || p.ProducerEpoch != 0 || p.LastSequence < 0 {
 				a.failf("a producer %d with epoch %d and sequence %d", p.ProducerId, p.ProducerEpoch, p.LastSequence)
 			}
 		}

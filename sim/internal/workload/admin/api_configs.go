@@ -82,7 +82,7 @@ func (a *apiChecker) describeConfigs() {
 	resource := protocol.DescribeConfigsResource{ResourceType: client.ResourceTopic, ResourceName: topic}
 	ofBroker := a.random(3, 4) == 0
 	if ofBroker {
-		id := slices.Index(a.client.Brokers(), a.address) + 1 + int(a.client.Options().Apart)
+		id := slices.Index(a.client.Brokers(), a.address) + 1 + int(a.client.Options().ControllerOnlyNodes)
 		resource = protocol.DescribeConfigsResource{ResourceType: client.ResourceBroker, ResourceName: strconv.Itoa(id)}
 	}
 	request.Resources = []protocol.DescribeConfigsResource{resource}
@@ -98,7 +98,7 @@ func (a *apiChecker) describeConfigs() {
 		}
 		if ofBroker {
 			for _, row := range config.Rows() {
-				want := a.client.Hooks().Setting(row.Name)
+				want := a.client.Hooks().BrokerConfig(row.Name)
 				if row.Rule.Type.IsSecret() {
 					want = "" // nobody is told
 					if got[row.Name] != "" {

@@ -16,8 +16,8 @@ func (a *apiChecker) listOffsets() {
 	hooks, part := a.client.Hooks(), a.plan.Partition
 	time := -1 - int64(a.random(9, 3))
 	if time < client.EarliestPendingUploadTimestamp {
-		known := hooks.Ledger.Known(part)
-		timestamp, ok := hooks.Ledger.StampOf(part, a.client.RandomOffset(part, known.Start, known.End, workload.StreamAPIChecker, a.plan.ID, a.stepID, 4))
+		known := hooks.Ledger.Bounds(part)
+		timestamp, ok := hooks.Ledger.TimestampAt(part, a.client.RandomOffset(part, known.Start, known.End, workload.StreamAPIChecker, a.plan.ID, a.stepID, 4))
 		if !ok {
 			return
 		}
@@ -25,10 +25,10 @@ func (a *apiChecker) listOffsets() {
 	}
 	request := listOffsetsRequest(part, time)
 	found, ok := protocol.ListOffsetsPartitionResponse{}, false
-	before, sentAt, was := hooks.Ledger.Known(part), a.client.Now(), a.client.Leadership(part, a.address)
+	before, sentAt, was := hooks.Ledger.Bounds(part), a.client.Now(), a.client.Leadership(part, a.address)
 	a.send(request, minListOffsetsVersion(time), func(response protocol.Message, version int16) {
 		found = response.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
-		hooks.Answered("list-offsets", found.ErrorCode)
+		hooks.CountResponse("list-offsets", found.ErrorCode)
 		if found.ErrorCode == protocol.ErrOffsetNotAvailable && version >= 5 || found.ErrorCode == protocol.ErrLeaderNotAvailable && version < 5 {
 			return // a new leader does not know yet what was committed
 		}
@@ -37,11 +37,11 @@ func (a *apiChecker) listOffsets() {
 		}
 		switch time {
 		case client.EarliestTimestamp, client.EarliestLocalTimestamp:
-			hooks.Witness.Starts(a.reader, sentAt, found.Offset)
-			hooks.Ledger.SeeStart(part, found.Offset)
+			hooks.Witness.Earliest(a.reader, sentAt, found.Offset)
+			hooks.Ledger.CheckLogStart(part, found.Offset)
 		case client.LatestTimestamp:
 			hooks.Witness.Latest(a.reader, sentAt, found.Offset, found.LeaderEpoch)
-			if a.standalone && !hooks.Damaged() && found.Offset < before.End {
+			if a.standalone && !hooks.Corrupted() && found.Offset < before.End {
 				a.failf("the log ends at %d, and %d was acknowledged or read before", found.Offset, before.End-1)
 			}
 		case client.LatestTieredTimestamp, client.EarliestPendingUploadTimestamp:
@@ -56,17 +56,17 @@ func (a *apiChecker) listOffsets() {
 		return
 	}
 	start := int64(1 << 62)
-	if is := a.client.Leadership(part, a.address); is.IsLeader && was.IsLeader && is.Epoch == was.Epoch && before.Lasts && !hooks.Resets && !hooks.Damaged() {
+	if is := a.client.Leadership(part, a.address); is.IsLeader && was.IsLeader && is.Epoch == was.Epoch && before.RetainedForever && !hooks.MayResetProducerState && !hooks.Corrupted() {
 		start = before.Start
 	}
-	if a.standalone && !hooks.Damaged() { // elsewhere a leader that was replaced, and does not know it, knows less
+	if a.standalone && !hooks.Corrupted() { // elsewhere a leader that was replaced, and does not know it, knows less
 		a.send(listOffsetsRequest(part, client.EarliestTimestamp), 0, func(response protocol.Message, _ int16) {
 			if row := &response.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]; row.ErrorCode == protocol.ErrNone {
 				start = row.Offset
 			}
 		})
 	}
-	hooks.Ledger.JudgeTime(part, time, found.Offset, found.Timestamp, before, start)
+	hooks.Ledger.CheckTimestampQuery(part, time, found.Offset, found.Timestamp, before, start)
 }
 
 func listOffsetsRequest(part ledger.Partition, time int64) *protocol.ListOffsetsRequest {
@@ -90,7 +90,7 @@ func (a *apiChecker) offsetForLeaderEpoch() {
 	request := protocol.NewOffsetForLeaderEpochRequest()
 	request.ReplicaId = -1
 	request.Topics = []protocol.OffsetForLeaderTopic{{Topic: part.Topic, Partitions: []protocol.OffsetForLeaderPartition{row}}}
-	before := hooks.Ledger.Known(part)
+	before := hooks.Ledger.Bounds(part)
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		got := &response.(*protocol.OffsetForLeaderEpochResponse).Topics[0].Partitions[0]
 		if !a.expect(got.ErrorCode, protocol.ErrNone, protocol.ErrFencedLeaderEpoch, protocol.ErrUnknownLeaderEpoch) {
@@ -99,7 +99,7 @@ func (a *apiChecker) offsetForLeaderEpoch() {
 		switch {
 		case got.LeaderEpoch > row.LeaderEpoch, (got.LeaderEpoch < 0) != (got.EndOffset < 0):
 			a.failf("epoch %d ended at %d, for epoch %d", got.LeaderEpoch, got.EndOffset, row.LeaderEpoch)
-		case row.LeaderEpoch == known && a.standalone && !hooks.Damaged() && got.EndOffset >= 0 && got.EndOffset < before.End:
+		case row.LeaderEpoch == known && a.standalone && !hooks.Corrupted() && got.EndOffset >= 0 && got.EndOffset < before.End:
 			a.failf("the present epoch %d ends at %d, and %d was acknowledged or read before", known, got.EndOffset, before.End-1)
 		}
 	})

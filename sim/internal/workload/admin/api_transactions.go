@@ -8,7 +8,7 @@ import "barnabas/core/protocol"
 // expectUnknownTransaction says whether the code tells a client that there is no such transaction, and reports any other.
 func (a *apiChecker) expectUnknownTransaction(code protocol.Error) {
 	none := []protocol.Error{protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress}
-	if a.client.Hooks().Transacts { // others have transactions, so there is a coordinator
+	if a.client.Hooks().HasTransactions { // others have transactions, so there is a coordinator
 		none = append(none, protocol.ErrInvalidProducerIdMapping, protocol.ErrTransactionalIdNotFound)
 	}
 	a.expect(code, none...)
@@ -22,7 +22,7 @@ const (
 func (a *apiChecker) listTransactions() {
 	a.send(protocol.NewListTransactionsRequest(), 0, func(response protocol.Message, _ int16) {
 		got := response.(*protocol.ListTransactionsResponse)
-		if a.client.Hooks().Transacts {
+		if a.client.Hooks().HasTransactions {
 			a.expect(got.ErrorCode, protocol.ErrNone, protocol.ErrCoordinatorLoadInProgress)
 		} else if a.expect(got.ErrorCode, protocol.ErrNone) && len(got.TransactionStates) > 0 {
 			a.failf("%d transactions", len(got.TransactionStates))

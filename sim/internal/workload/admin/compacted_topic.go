@@ -26,7 +26,7 @@ type CompactedTopicPlan struct {
 type CompactedTopic struct {
 	client    *client.Client
 	plan      CompactedTopicPlan
-	model     *ledger.Keyed
+	model     *ledger.CompactionChecker
 	producers [3]idempotentProducer
 	writes    uint64
 	finishing bool // the last reading is due
@@ -44,7 +44,7 @@ type idempotentProducer struct {
 
 // StartCompactedTopic starts it.
 func StartCompactedTopic(c *client.Client, plan CompactedTopicPlan) *CompactedTopic {
-	k := &CompactedTopic{client: c, plan: plan, model: ledger.NewKeyed()}
+	k := &CompactedTopic{client: c, plan: plan, model: ledger.NewCompactionChecker()}
 	c.Go("compacted topic", k.run)
 	return k
 }
@@ -100,7 +100,7 @@ func retryOn[T protocol.Message](k *CompactedTopic, t *task.Task, target func() 
 	for {
 		address := target()
 		reply, err := k.client.SharedConn(address, true).Send(request, version, client.RequestTimeout).Wait(t)
-		k.client.Hooks().Operation()
+		k.client.Hooks().CountOperation()
 		if err == nil {
 			ok := ok(reply.Message.(T))
 			if reply.Release(); ok {
@@ -137,7 +137,7 @@ func (k *CompactedTopic) initProducerID(t *task.Task, h *idempotentProducer) {
 		if h.id, h.epoch = m.ProducerId, m.ProducerEpoch; m.ErrorCode != protocol.ErrNone {
 			return false
 		}
-		k.client.Hooks().Ledger.GiveID(h.id)
+		k.client.Hooks().Ledger.RecordProducerID(h.id)
 		return true
 	})
 }
@@ -151,7 +151,7 @@ func (k *CompactedTopic) writeRandomBatch(t *task.Task) {
 	}
 	b := record.NewBuilder(nil, 0, -1)
 	b.SetProducer(h.id, h.epoch, h.sequence)
-	now := k.client.Hooks().Wall()
+	now := k.client.Hooks().WallClock()
 	var records []ledger.KeyedRecord
 	for i := range 1 + k.client.Random(3, workload.StreamCompactedTopic, k.writes, 3) {
 		keys := uint64(9)
@@ -177,7 +177,7 @@ func (k *CompactedTopic) produceAndRecord(t *task.Task, h *idempotentProducer, b
 	h.lastBaseOffset = k.sendLastBatch(t, h)
 	for i, r := range records {
 		r.Offset = h.lastBaseOffset + int64(i)
-		k.model.Wrote(r, now)
+		k.model.RecordWrite(r, now)
 	}
 }
 
@@ -202,7 +202,7 @@ func (k *CompactedTopic) resendLastBatch(t *task.Task, h *idempotentProducer) {
 	if h.lastBatch == nil {
 		return
 	}
-	k.model.Repeated(h.lastBaseOffset, k.sendLastBatch(t, h), func(invariant, detail string) { k.client.Hooks().Violate(invariant, k.plan.Topic+": "+detail) })
+	k.model.CheckRetry(h.lastBaseOffset, k.sendLastBatch(t, h), func(invariant, detail string) { k.client.Hooks().Violate(invariant, k.plan.Topic+": "+detail) })
 }
 
 // maxReadAttempts is how often everything is read before what is wrong counts: a deletion may go while its key is being read.
@@ -211,8 +211,8 @@ const maxReadAttempts = 3
 // check reads everything and has it judged.
 func (k *CompactedTopic) check(t *task.Task) {
 	for try := 1; ; try++ {
-		after := k.client.Hooks().Wall() - k.plan.TombstoneRetention.Milliseconds()
-		ok := k.model.Judge(k.readAll(t), after, func(invariant, detail string) {
+		after := k.client.Hooks().WallClock() - k.plan.TombstoneRetention.Milliseconds()
+		ok := k.model.Check(k.readAll(t), after, func(invariant, detail string) {
 			if try == maxReadAttempts {
 				k.client.Hooks().Violate(invariant, k.plan.Topic+": "+detail)
 			}

@@ -32,7 +32,7 @@ func (k *CompactedTopic) checkCompactionCompletes(t *task.Task) {
 	for {
 		k.rollSegment(t)
 		t.Sleep(k.client.Now().Add(compactionPollInterval))
-		left := k.model.Left(k.readAll(t), from, to)
+		left := k.model.FindUncompacted(k.readAll(t), from, to)
 		if left == "" {
 			return
 		}
@@ -61,7 +61,7 @@ func (k *CompactedTopic) compactEagerly(t *task.Task) {
 func (k *CompactedTopic) rollSegment(t *task.Task) {
 	for range 5 {
 		r := ledger.KeyedRecord{Key: "filler", Value: strings.Repeat("=", 1000)}
-		b, now := record.NewBuilder(nil, 0, -1), k.client.Hooks().Wall()
+		b, now := record.NewBuilder(nil, 0, -1), k.client.Hooks().WallClock()
 		b.SetProducer(k.producers[0].id, k.producers[0].epoch, k.producers[0].sequence)
 		b.Append(now, []byte(r.Key), []byte(r.Value))
 		k.produceAndRecord(t, &k.producers[0], b, []ledger.KeyedRecord{r}, now)

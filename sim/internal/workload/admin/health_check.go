@@ -97,7 +97,7 @@ func (u *HealthCheck) measure(what string, try func() protocol.Error) {
 // send sends a request, and returns the code that read finds in its answer.
 func (u *HealthCheck) send(address string, m protocol.Message, version int16, read func(protocol.Message) protocol.Error) protocol.Error {
 	reply, err := u.client.SharedConn(address, true).Send(m, version, client.RequestTimeout).Wait(u.task)
-	u.client.Hooks().Operation()
+	u.client.Hooks().CountOperation()
 	if err != nil {
 		return protocol.ErrNetworkException
 	}
@@ -125,7 +125,7 @@ func (u *HealthCheck) runRound() {
 	u.measure("alter a setting", u.alterConfig)
 	u.measure("delete records", u.deleteRecords)
 	u.checkMetrics()
-	if u.client.Hooks().Setting("delete.topic.enable") != "false" {
+	if u.client.Hooks().BrokerConfig("delete.topic.enable") != "false" {
 		u.measure("delete the topic", u.deleteTopic)
 	}
 }
@@ -232,7 +232,7 @@ func (u *HealthCheck) checkMetrics() {
 	for !isCounted {
 		u.task.Sleep(u.now().Add(time.Millisecond))
 	}
-	if u.client.Hooks().Setting("compression.type") != "" { // brokers pack what they are sent
+	if u.client.Hooks().BrokerConfig("compression.type") != "" { // brokers pack what they are sent
 		counted.Bytes = u.expected.Bytes
 	}
 	if counted != u.expected {

@@ -47,7 +47,7 @@ func (u *HealthCheck) commitOffset() {
 	u.checkCommittedOffset(at, offset)
 	u.task.Sleep(committed.Add(u.plan.OffsetRetention + u.plan.OffsetRetentionCheck + expirySlack))
 	u.checkCommittedOffset(at, -1)
-	u.client.Hooks().Sometimes("offset-expired-in-time")
+	u.client.Hooks().Probe("offset-expired-in-time")
 }
 
 // expirySlack is how much longer an offset may take to go, or earlier it may be asked for.
@@ -97,7 +97,7 @@ func (u *HealthCheck) runTransactions() {
 		u.measure("write in a transaction", func() protocol.Error {
 			b := record.NewBuilder(nil, record.TransactionalBatch, -1)
 			b.SetProducer(producer, epoch, sequence)
-			b.Append(u.client.Hooks().Wall(), nil, []byte("in a transaction"))
+			b.Append(u.client.Hooks().WallClock(), nil, []byte("in a transaction"))
 			batch := b.Finish(0)
 			request := protocol.NewProduceRequest()
 			request.TransactionalId, request.Acks, request.TimeoutMs = protocol.String(healthCheckID), -1, int32(client.RequestTimeout.Milliseconds())

@@ -17,7 +17,7 @@ import (
 func (u *HealthCheck) produceRequest(p int32, count int) (*protocol.ProduceRequest, int64) {
 	b := record.NewBuilder(nil, 0, -1)
 	for i := range count {
-		b.Append(u.client.Hooks().Wall(), nil, fmt.Appendf(nil, "%d.%d", p, u.endOffsets[p]+int64(i)))
+		b.Append(u.client.Hooks().WallClock(), nil, fmt.Appendf(nil, "%d.%d", p, u.endOffsets[p]+int64(i)))
 	}
 	batch := b.Finish(0)
 	request := protocol.NewProduceRequest()
@@ -99,7 +99,7 @@ func (r *sessionReader) fetch(wait time.Duration, named, forgotten []int32) *tas
 // checkResponse reads an answer, which tells of these partitions and brings all that there is in them.
 func (r *sessionReader) checkResponse(pending *task.Pending[*wire.Reply], of []int32) protocol.Error {
 	reply, err := pending.Wait(r.task)
-	r.client.Hooks().Operation()
+	r.client.Hooks().CountOperation()
 	if err != nil {
 		r.epoch = 0
 		return protocol.ErrNetworkException

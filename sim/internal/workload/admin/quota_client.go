@@ -34,7 +34,7 @@ const (
 func (a *apiChecker) startQuotaClient() {
 	m := &quotaClient{checker: a, clientID: fmt.Sprintf("meter-%d-%d-%d", a.client.Options().ID, a.plan.ID, a.stepID)}
 	m.peer = wire.NewPeer(a.client.Env(), a.address, m.clientID, client.MaxFrameBytes)
-	m.peer.WhenLost(func() { m.disconnected = true })
+	m.peer.OnLost(func() { m.disconnected = true })
 	m.burstWindow = max(m.numericConfig("quota.window.num", 11)-1, 1) * m.numericConfig("quota.window.size.seconds", 1) * time.Second
 	sizes := make([]int, 4)
 	for i := range sizes {
@@ -52,7 +52,7 @@ func (a *apiChecker) startQuotaClient() {
 }
 
 func (m *quotaClient) numericConfig(name string, fallback time.Duration) time.Duration {
-	n, err := strconv.Atoi(m.checker.client.Hooks().Setting(name))
+	n, err := strconv.Atoi(m.checker.client.Hooks().BrokerConfig(name))
 	if err != nil {
 		return fallback
 	}
@@ -65,9 +65,9 @@ func (m *quotaClient) send(request protocol.Message, check func(response protoco
 	if api, _ := protocol.APIByKey(request.APIKey()); version > api.Max {
 		version = api.Max
 	}
-	hooks.Asked(request.APIKey(), version)
-	reply, err := m.peer.Ask(request, version, quotaClientTimeout).Wait(m.task)
-	hooks.Operation()
+	hooks.CountRequest(request.APIKey(), version)
+	reply, err := m.peer.Send(request, version, quotaClientTimeout).Wait(m.task)
+	hooks.CountOperation()
 	if err != nil {
 		return false
 	}
@@ -122,7 +122,7 @@ func (m *quotaClient) checkUnthrottled(address string) bool {
 	sent := m.now()
 	return m.send(m.produceRequest(3*produceQuota), func(response protocol.Message) {
 		ms := response.(*protocol.ProduceResponse).ThrottleTimeMs
-		if late := m.checker.client.Hooks().Late(address, m.now().Sub(sent)+time.Minute); ms > 0 && !late { // it may be a fault on command
+		if late := m.checker.client.Hooks().MayBeDelayed(address, m.now().Sub(sent)+time.Minute); ms > 0 && !late { // it may be a fault on command
 			m.reportViolation("ThrottledWithoutQuota", "it has no quota, and should wait %d ms", ms)
 		}
 	})
@@ -139,14 +139,14 @@ func (m *quotaClient) exceedProduceQuota(sizes []int) bool {
 		}
 		sent += bytes
 	}
-	m.checker.client.Hooks().Sometimes("producer-throttled")
+	m.checker.client.Hooks().Probe("producer-throttled")
 	return true
 }
 
 // checkRate judges what it had since then when the broker has answered another request. One that failed on command does not count.
 func (m *quotaClient) checkRate(what string, bytes, rate int, start task.Instant) {
 	took := m.now().Sub(start)
-	if limit := int((took+m.burstWindow).Seconds()*float64(rate)) + 1; bytes > limit && !m.checker.client.Hooks().Commanded(m.checker.address, start) {
+	if limit := int((took+m.burstWindow).Seconds()*float64(rate)) + 1; bytes > limit && !m.checker.client.Hooks().FaultInjected(m.checker.address, start) {
 		m.reportViolation("QuotaExceeded", "%d bytes were %s within %v, and its quota allows %d", bytes, what, took, limit)
 	}
 }
@@ -168,7 +168,7 @@ func (m *quotaClient) exceedFetchQuota() bool {
 				}
 			}
 			if got, largest = got+bytes, max(largest, bytes); fetched.ThrottleTimeMs > 0 {
-				m.checker.client.Hooks().Sometimes("consumer-throttled")
+				m.checker.client.Hooks().Probe("consumer-throttled")
 			}
 			m.checkRate("read", got-largest, fetchQuota, start) // the last batch may be more than is left
 		}) {

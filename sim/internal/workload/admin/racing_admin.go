@@ -99,15 +99,15 @@ func (r *racingAdmin) send(what linearizability.TopicDeed, m protocol.Message, v
 	r.address = brokers[r.random(uint64(len(brokers)), 3)]
 	isRead := what == linearizability.CountTopic || what == linearizability.DescribeTopic
 	if isRead && !r.client.IsStandalone() { // the broker may know less than the controller has decided, in Kafka too: it tells how things were since then
-		request.Call = min(request.Call, int64(hooks.Current(r.address)))
+		request.Call = min(request.Call, int64(hooks.MetadataCurrentAt(r.address)))
 	}
 	reply, err := r.client.SharedConn(r.address, true).Send(m, version, client.RequestTimeout).Wait(r.task)
-	hooks.Operation()
+	hooks.CountOperation()
 	request.Outcome = linearizability.Unknown
 	if err == nil {
 		code := read(reply.Message, &request.Told)
 		reply.Release()
-		hooks.Answered("rival-"+what.String(), code)
+		hooks.CountResponse("rival-"+what.String(), code)
 		request.Outcome = r.outcome(&request, code, conflicts)
 	}
 	r.conflicted = request.Outcome == linearizability.Conflict
@@ -140,7 +140,7 @@ func (r *racingAdmin) outcome(request *linearizability.TopicRequest, code protoc
 			return linearizability.Failed
 		}
 	case protocol.ErrTopicDeletionDisabled:
-		if r.client.Hooks().Setting("delete.topic.enable") == "false" {
+		if r.client.Hooks().BrokerConfig("delete.topic.enable") == "false" {
 			return linearizability.Failed
 		}
 	case protocol.ErrInvalidReplicationFactor: // too few brokers are up

@@ -128,7 +128,7 @@ func (s *TopicModel) randomOffset() int64 {
 		b := &s.batches[s.random(uint64(len(s.batches)))]
 		return min(max(b.base-1+int64(s.random(3)), s.start), s.end)
 	}
-	if bases := s.client.Hooks().Segments(ledger.Partition{Topic: s.plan.Topic}); s.oneIn(4) && len(bases) > 0 {
+	if bases := s.client.Hooks().SegmentBaseOffsets(ledger.Partition{Topic: s.plan.Topic}); s.oneIn(4) && len(bases) > 0 {
 		return min(max(bases[s.random(uint64(len(bases)))]-1+int64(s.random(3)), s.start), s.end)
 	}
 	return s.start + int64(s.random(uint64(s.end-s.start+1)))
@@ -154,12 +154,12 @@ func sendAndCheck[T protocol.Message](s *TopicModel, t *task.Task, m protocol.Me
 	api, _ := protocol.APIByKey(m.APIKey())
 	minVersion, maxVersion = max(minVersion, api.Min), min(maxVersion, api.Max)
 	hooks := s.client.Hooks()
-	a := &attempt{version: minVersion + int16(s.random(uint64(maxVersion-minVersion+1))), firstSentAt: hooks.Wall()}
+	a := &attempt{version: minVersion + int16(s.random(uint64(maxVersion-minVersion+1))), firstSentAt: hooks.WallClock()}
 	for {
 		a.count++
 		sent, address := s.client.Now(), s.client.Brokers()[0]
 		reply, err := s.client.SharedConn(address, true).Send(m, a.version, client.RequestTimeout).Wait(t)
-		hooks.Operation()
+		hooks.CountOperation()
 		switch {
 		case err == nil:
 			code := check(reply.Message.(T), a)
@@ -187,7 +187,7 @@ func (s *TopicModel) isRetriable(code protocol.Error, address string, sent task.
 		return true
 	case protocol.ErrKafkaStorageError:
 		// A journal that waits for partition logs holds producers back for as long as they have asked for.
-		return hooks.Full || hooks.Trouble || s.client.Now().Sub(sent) >= brokerTimeout
+		return hooks.DiskMayFill || hooks.DiskMayFail || s.client.Now().Sub(sent) >= brokerTimeout
 	case protocol.ErrNotController, protocol.ErrNotLeaderOrFollower:
 		return hooks.Stopping(address, sent)
 	}
@@ -267,7 +267,7 @@ func (s *TopicModel) createDefaultTopic(t *task.Task, name string) {
 		if row.ErrorCode == protocol.ErrTopicAlreadyExists && a.count > 1 {
 			return protocol.ErrNone
 		}
-		if want := s.client.Hooks().Setting("num.partitions"); row.ErrorCode == protocol.ErrNone && a.version >= 5 && want != "" && fmt.Sprint(row.NumPartitions) != want {
+		if want := s.client.Hooks().BrokerConfig("num.partitions"); row.ErrorCode == protocol.ErrNone && a.version >= 5 && want != "" && fmt.Sprint(row.NumPartitions) != want {
 			s.failf("%s has %d partitions, and num.partitions is %s", name, row.NumPartitions, want)
 		}
 		return row.ErrorCode
@@ -277,7 +277,7 @@ func (s *TopicModel) createDefaultTopic(t *task.Task, name string) {
 // deleteTopic deletes the topic, if brokers allow that.
 func (s *TopicModel) deleteTopic(t *task.Task) {
 	request, want := protocol.NewDeleteTopicsRequest(), protocol.ErrNone
-	if s.client.Hooks().Setting("delete.topic.enable") == "false" {
+	if s.client.Hooks().BrokerConfig("delete.topic.enable") == "false" {
 		want = protocol.ErrTopicDeletionDisabled
 	}
 	minVersion, maxVersion := int16(0), int16(5)
@@ -311,7 +311,7 @@ func (s *TopicModel) deleteTopic(t *task.Task) {
 func (s *TopicModel) checkTopicUnknown(t *task.Task) {
 	request := protocol.NewMetadataRequest()
 	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(s.plan.Topic)}}
-	request.AllowAutoTopicCreation = s.client.Hooks().Setting("auto.create.topics.enable") == "false"
+	request.AllowAutoTopicCreation = s.client.Hooks().BrokerConfig("auto.create.topics.enable") == "false"
 	sendAndCheck(s, t, request, 4, latestVersion, func(m *protocol.MetadataResponse, _ *attempt) protocol.Error {
 		if len(m.Topics) != 1 || m.Topics[0].ErrorCode == protocol.ErrNone {
 			s.failf("it is there, and nobody has made it: %+v", m.Topics)
@@ -335,7 +335,7 @@ func (s *TopicModel) allocateProducerID(t *task.Task) (id int64) {
 			if id = m.ProducerId; m.ProducerEpoch != 0 {
 				s.failf("a new producer has epoch %d", m.ProducerEpoch)
 			}
-			s.client.Hooks().Ledger.GiveID(id)
+			s.client.Hooks().Ledger.RecordProducerID(id)
 		}
 		return m.ErrorCode
 	})

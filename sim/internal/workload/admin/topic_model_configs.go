@@ -64,7 +64,7 @@ func (s *TopicModel) effectiveConfig(one *topicConfig) (value string, source int
 	if value, ok := s.overrides[one.name]; ok {
 		return value, ofTopic, true
 	}
-	if value = s.client.Hooks().Setting(one.brokerConfig); value != "" {
+	if value = s.client.Hooks().BrokerConfig(one.brokerConfig); value != "" {
 		return value, ofBroker, true
 	}
 	return one.defaultValue, byDefault, one.defaultValue != ""

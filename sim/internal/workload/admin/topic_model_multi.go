@@ -99,7 +99,7 @@ func (s *TopicModel) fillListedTopics(t *task.Task) {
 			b := record.NewBuilder(nil, 0, -1)
 			b.SetProducer(producer, 0, 0)
 			for range 1 + i + 3*index {
-				b.Append(s.client.Hooks().Wall(), []byte("key"), []byte("value"))
+				b.Append(s.client.Hooks().WallClock(), []byte("key"), []byte("value"))
 			}
 			data.PartitionData = append(data.PartitionData, protocol.PartitionProduceData{Index: int32(index), Records: protocol.Records{Bytes: b.Finish(0)}})
 			one.partitions[index].end = int64(1 + i + 3*index)

@@ -106,7 +106,7 @@ func (s *TopicModel) randomBatch() *outgoingBatch {
 	if w.codec > int(compress.Zstd) {
 		w.codec = int(compress.None)
 	}
-	now := s.client.Hooks().Wall()
+	now := s.client.Hooks().WallClock()
 	if s.plan.ClocksAccurate {
 		now += timestampOffsets[s.random(uint64(len(timestampOffsets)))].Milliseconds()
 	}
@@ -181,7 +181,7 @@ func (s *TopicModel) intConfig(name string) int {
 
 // maxDecompressedBytes is how many bytes a compressed batch may have when it is opened.
 func (s *TopicModel) maxDecompressedBytes() int {
-	n, err := strconv.Atoi(s.client.Hooks().Setting("decompressed.max.bytes"))
+	n, err := strconv.Atoi(s.client.Hooks().BrokerConfig("decompressed.max.bytes"))
 	if err != nil {
 		return 1 << 30 // the default
 	}
@@ -221,7 +221,7 @@ func (s *TopicModel) expectedProduceError(w *outgoingBatch, version int16) (want
 // hasInvalidTimestamp says whether some record is further from now than the topic allows. Where records need keys, one without a key is refused for that,
 // and its time does not matter.
 func (s *TopicModel) hasInvalidTimestamp(w *outgoingBatch, compacted bool) bool {
-	now := s.client.Hooks().Wall()
+	now := s.client.Hooks().WallClock()
 	for _, r := range w.records {
 		before, after := s.intConfig("message.timestamp.before.max.ms"), s.intConfig("message.timestamp.after.max.ms")
 		if (r.key != "" || !compacted) && r.stamp >= 0 && (now-r.stamp > int64(before) || r.stamp-now > int64(after)) {
@@ -251,7 +251,7 @@ func (s *TopicModel) appendToModel(w *outgoingBatch, row *protocol.PartitionProd
 	b.base, b.codec = s.end, s.storedCodec(w)
 	if s.configValue("message.timestamp.type") == "LogAppendTime" {
 		b.logAppendTime = row.LogAppendTimeMs
-		if now := s.client.Hooks().Wall(); b.logAppendTime <= 0 || s.plan.ClocksAccurate && (b.logAppendTime < a.firstSentAt || b.logAppendTime > now) {
+		if now := s.client.Hooks().WallClock(); b.logAppendTime <= 0 || s.plan.ClocksAccurate && (b.logAppendTime < a.firstSentAt || b.logAppendTime > now) {
 			s.failf("version %d says that a batch was appended at %d, and that was between %d and %d", a.version, b.logAppendTime, a.firstSentAt, now)
 		}
 	} else if row.LogAppendTimeMs != -1 {

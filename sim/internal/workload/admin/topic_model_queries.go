@@ -332,7 +332,7 @@ func (s *TopicModel) checkRetention(t *task.Task) {
 			break
 		}
 	}
-	now := s.client.Hooks().Wall()
+	now := s.client.Hooks().WallClock()
 	s.setRetention(t, name, "-1")
 	start := s.listOffset(t, client.EarliestTimestamp)
 	young := s.end // the first offset whose record is too young to go

@@ -1,0 +1,6 @@
+package compress
+
+// This file keeps former exported names compiling.
+
+// Deprecated: Use Decompress.
+func Opened(codec int, records []byte) ([]byte, error) { return Decompress(codec, records) }

@@ -1,0 +1,16 @@
+package metadata
+
+import (
+	"barnabas/core/protocol"
+	"barnabas/core/quota"
+)
+
+// This file keeps former exported names compiling.
+
+// Deprecated: Use FeatureELR.
+const FeatureEligible = FeatureELR
+
+// Deprecated: Use ClientEntity.
+func LimitedBy(entity []protocol.QuotaEntity) (of quota.Entity, isClient bool) {
+	return ClientEntity(entity)
+}

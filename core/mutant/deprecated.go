@@ -1,0 +1,6 @@
+package mutant
+
+// This file keeps former exported names compiling.
+
+// Deprecated: Use All.
+func Museum() []Entry { return All() }

@@ -1,0 +1,6 @@
+package task
+
+// This file keeps former exported names compiling.
+
+// Deprecated: Use Owner.
+type Home = Owner
