@@ -63,7 +63,7 @@ func countResources(r *scenario.Run) map[string]int {
 			}
 		}
 	}
-	resources["open files"] -= resources["journal.Journal.segments"]
+	resources["open files"] -= resources["journal.segmentFiles.segments"]
 	resources["memory for the disk"] -= resources["journal.chunk.memory"]
 	return resources
 }
@@ -71,7 +71,7 @@ func countResources(r *scenario.Run) map[string]int {
 // mayGrow says whether something grows with the records of the internal topics, until the journal's memory is full or the topics are compacted.
 func mayGrow(what string) bool {
 	return slices.Contains([]string{
-		"journal.Journal.segments", "journal.arena.chunks", "journal.arena.segments", "journal.chunk.memory", "segment.Index.offsets", "segment.Index.times", "storage.Log.tail",
-		"storage.Directory.ageing", "storage.Directory.firstPiece",
+		"journal.segmentFiles.segments", "journal.arena.chunks", "journal.arena.segments", "journal.chunk.memory", "segment.Index.offsets", "segment.Index.times", "storage.Log.tail",
+		"storage.writebackScheduler.ageQueue", "storage.checkpointerState.buffer",
 	}, what)
 }

@@ -58,7 +58,7 @@ func (c *heapCounter) walkFields(v reflect.Value, field string) {
 		return // the simulated world, or a library
 	}
 	name, _, _ := strings.Cut(t.String(), "[")
-	if name == "storage.ageing" || field == "storage.Directory.firstPiece" {
+	if name == "storage.ageEntry" || field == "storage.checkpointerState.buffer" {
 		return // these lists have deleted logs until the journal has moved on
 	}
 	if name == "ordered.Queue" { // its slice has room for elements that are gone
