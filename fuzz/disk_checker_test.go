@@ -49,7 +49,7 @@ func (s *simProcess) replay(ops []diskOp) (outcomes []string) {
 	return outcomes
 }
 
-// state is what the machine holds, as a process sees it.
+// state returns the disk's contents as a process sees them.
 func (s *simProcess) state() (state diskState) {
 	s.run(func(t *task.Task) {
 		var err error
@@ -60,16 +60,17 @@ func (s *simProcess) state() (state diskState) {
 	return state
 }
 
-// orderChecker looks for an order in which the simulated disk gives these outcomes and ends as allowed says. Every batch is
-// over before the next begins, so only the order within batches is free.
+// orderChecker searches for an order of the operations in which the simulated disk produces the
+// observed outcomes and an allowed final state. Each batch completes before the next begins, so
+// only the order within a batch varies.
 type orderChecker struct {
 	script   [][]diskOp
-	outcomes [][]string // of all batches that were waited for
+	outcomes [][]string // of the batches that completed
 	allowed  func(order []diskOp) bool
 	replays  int
 }
 
-// find tries the batches from number at on, after the operations in order.
+// find extends order with the batches from index at, and reports whether some extension matches.
 func (j *orderChecker) find(at int, order []diskOp) bool {
 	if at == len(j.outcomes) {
 		return j.allowed(order)
@@ -86,8 +87,8 @@ func (j *orderChecker) find(at int, order []diskOp) bool {
 	return found
 }
 
-// permute calls visit with every order of the operations that makes a difference, and their outcomes alike, until it
-// returns false.
+// permute calls visit with each distinguishable order of the operations, and their outcomes in the
+// same order, until visit returns false.
 func permute(ops []diskOp, outcomes []string, visit func([]diskOp, []string) bool) {
 	var take func(ops, restOps []diskOp, results, restResults []string) bool
 	take = func(ops, restOps []diskOp, results, restResults []string) bool {
@@ -96,7 +97,7 @@ func permute(ops []diskOp, outcomes []string, visit func([]diskOp, []string) boo
 		}
 		for i := range restOps {
 			if len(ops) > 0 && ops[len(ops)-1].id > restOps[i].id && commute(ops[len(ops)-1], restOps[i]) {
-				continue // the other order of these two was there already
+				continue // equivalent to an order already visited
 			}
 			if !take(append(slices.Clip(ops), restOps[i]), slices.Delete(slices.Clone(restOps), i, i+1),
 				append(slices.Clip(results), restResults[i]), slices.Delete(slices.Clone(restResults), i, i+1)) {
@@ -108,8 +109,9 @@ func permute(ops []diskOp, outcomes []string, visit func([]diskOp, []string) boo
 	take(nil, ops, nil, outcomes)
 }
 
-// commute says whether the order of two operations of a batch makes no difference. Those on names depend on each other;
-// a read depends on writes elsewhere, since these move the file's end.
+// commute reports whether the order of two operations in a batch is irrelevant. Namespace
+// operations depend on each other. A read depends even on writes to other ranges, since they may
+// extend the file.
 func commute(a, b diskOp) bool {
 	if a.isTransfer() && b.isTransfer() {
 		return (a.kind == "read") == (b.kind == "read")
@@ -117,14 +119,16 @@ func commute(a, b diskOp) bool {
 	return a.isOnFile() != b.isOnFile() || a.kind == "sync" || b.kind == "sync"
 }
 
-// canLeaveState says whether the simulated disk holds this after the operations, when all of them have completed.
+// canLeaveState reports whether the simulated disk has the wanted contents after the operations
+// complete.
 func canLeaveState(order []diskOp, want diskState) bool {
 	s := newSimProcess()
 	s.replay(order)
 	return slices.Equal(s.state(), want)
 }
 
-// canCrashIntoState says whether it may hold this when the process dies after the operations, with others in progress.
+// canCrashIntoState reports whether the simulated disk can have the wanted contents if the process
+// dies after order completes, with last in flight.
 func canCrashIntoState(order, last []diskOp, want diskState) (allowed bool) {
 	permute(last, make([]string, len(last)), func(last []diskOp, _ []string) bool {
 		s := newSimProcess()
@@ -144,7 +148,7 @@ func canCrashIntoState(order, last []diskOp, want diskState) (allowed bool) {
 	return allowed
 }
 
-// machineState is what a machine without a process holds.
+// machineState returns the contents of a disk whose process has died.
 func machineState(m *simdisk.Machine) diskState {
 	return simProcessOn(simworld.New(env.NewRandom(2, 7)).AddWith(m)).state()
 }

@@ -25,7 +25,7 @@ var (
 	diskSeed    = flag.Uint64("disk.seed", 0, "the first script's seed; 0 takes a new one")
 )
 
-// firstSeed is where a run of scripts begins.
+// firstSeed returns the seed of the first script.
 func firstSeed() uint64 {
 	if *diskSeed != 0 {
 		return *diskSeed
@@ -33,7 +33,7 @@ func firstSeed() uint64 {
 	return rand.Uint64() >> 16
 }
 
-// realProcess is a process on the real disk, its loop in small.
+// realProcess is a process on the real disk, with a minimal event loop.
 type realProcess struct {
 	diskRunner
 	posix *disk.Disk
@@ -42,7 +42,7 @@ type realProcess struct {
 	start time.Time
 }
 
-// newRealProcess opens the real disk in one of its ways, chosen by the seed.
+// newRealProcess opens the real disk, with options chosen by the seed.
 func newRealProcess(dataDir string, seed uint64) *realProcess {
 	r := &realProcess{loop: task.NewLoop(0, nil), inbox: make(chan task.Input, 1024), start: time.Now()}
 	options := disk.Options{Dir: dataDir, Buffered: seed%4 == 0, Workers: []int{0, 0, 1, 2}[seed/4%4], Ring: seed/16%2 == 1}
@@ -67,10 +67,10 @@ func (r *realProcess) run(body func(t *task.Task)) {
 	}
 }
 
-// lockPath is the lock of a folder, beside it.
+// lockPath returns the path of a directory's lock file, which is next to it.
 func lockPath(dir string) string { return dir + ".lock" }
 
-// readRealState reads a folder as the next process does: when it has the lock.
+// readRealState reads a directory as the next process would: after acquiring its lock.
 func readRealState(t *testing.T, dataDir string) (state diskState) {
 	t.Helper()
 	r := newRealProcess(dataDir, 1)
@@ -87,8 +87,8 @@ func readRealState(t *testing.T, dataDir string) (state diskState) {
 	return state
 }
 
-// TestDiskScripts runs random scripts on the real disk. What they saw and what they leave must be what the simulated disk
-// gives for some order of what was in progress together.
+// TestDiskScripts runs random scripts on the real disk. Their outcomes and final state must match
+// the simulated disk's for some order of the concurrent operations.
 func TestDiskScripts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: random scripts on the real disk")
@@ -117,7 +117,7 @@ func TestDiskScripts(t *testing.T) {
 	t.Logf("%d scripts from seed %d, %d replays", *diskScripts, first, replays)
 }
 
-// The variables by which the test starts itself as the process that is killed.
+// These environment variables make the test binary act as the child that is killed.
 const (
 	scriptSeedEnv = "DISK_SCRIPT_SEED"
 	scriptDirEnv  = "DISK_SCRIPT_FOLDER"
@@ -145,7 +145,8 @@ func TestDiskScriptsKilled(t *testing.T) {
 	t.Logf("%d scripts from seed %d", *diskKills, first)
 }
 
-// runKilledChild runs a script in a process that kills itself, and returns what that had seen by then.
+// runKilledChild runs a script in a child that kills itself, and returns the outcomes that it had
+// observed.
 func runKilledChild(t *testing.T, seed uint64, dir string) (outcomes [][]string) {
 	t.Helper()
 	child := exec.Command(os.Args[0], "-test.run=^TestDiskScriptsKilled$")
@@ -164,7 +165,7 @@ func runKilledChild(t *testing.T, seed uint64, dir string) (outcomes [][]string)
 	return outcomes
 }
 
-// childMain is the process that is killed.
+// childMain runs in the child process.
 func childMain(t *testing.T) {
 	seed, _ := strconv.ParseUint(os.Getenv(scriptSeedEnv), 10, 64)
 	dir := os.Getenv(scriptDirEnv)
@@ -193,7 +194,7 @@ func childMain(t *testing.T) {
 		}
 		delay := time.Duration(env.NewRandom(seed, 10).Below(300, 1)) * time.Microsecond
 		for start := time.Now(); time.Since(start) < delay; {
-			_ = start // the pool works meanwhile
+			_ = start // spin while the disk's workers run
 		}
 		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 		select {}

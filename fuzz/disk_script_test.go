@@ -10,13 +10,14 @@ import (
 	"barnabas/core/task"
 )
 
-// A disk script is what a process does with a disk: batches of operations, each of which is started whole before any of
-// it is waited for. What is in progress together keeps to the contract of env.Disk, that transfers are of disjoint
-// ranges, and leaves out what a system does in several calls: then every outcome is one of some order.
+// A disk script is a sequence of batches of disk operations. All operations of a batch are started
+// before any is awaited. Concurrent operations obey the contract of env.Disk that transfers use
+// disjoint ranges, and exclude those that take several system calls. Every outcome therefore
+// corresponds to some sequential order.
 
-// diskOp is one operation.
+// diskOp is one operation of a script.
 type diskOp struct {
-	id      int // its own in the script, which is also what it writes
+	id      int // unique in the script; also determines the bytes written
 	kind    string
 	handle  int
 	path    string
@@ -24,7 +25,7 @@ type diskOp struct {
 	mode    env.OpenMode
 	offset  int64
 	length  int
-	aligned bool // memory from Buffer
+	aligned bool // uses memory from Disk.Buffer
 }
 
 func (o diskOp) String() string {
@@ -53,7 +54,7 @@ func (o diskOp) isOnFile() bool {
 
 const (
 	scriptHandles = 4
-	// Every operation of a batch has this much of each file for itself.
+	// Each operation of a batch has a private region of this size in every file.
 	regionBlocks = 4
 	regionBytes  = regionBlocks * env.BlockBytes
 	batchMax     = 4
@@ -64,7 +65,7 @@ var (
 	scriptDirs  = []string{"d", "e"}
 )
 
-// generateScript draws a script by its seed.
+// generateScript generates the script of a seed.
 func generateScript(seed uint64) (script [][]diskOp) {
 	random := env.NewRandom(seed, 9)
 	number := 0
@@ -92,14 +93,14 @@ func generateScript(seed uint64) (script [][]diskOp) {
 	return script
 }
 
-// generateOp draws one operation; share is which part of the files it may touch.
+// generateOp generates one operation. share is the index of the region that it may touch.
 func generateOp(choose func(what, n uint64) uint64, number int, share int64) diskOp {
 	o := diskOp{
 		id: number, handle: int(choose(1, scriptHandles)),
 		path: scriptFiles[choose(2, uint64(len(scriptFiles)))], to: scriptFiles[choose(3, uint64(len(scriptFiles)))],
 		mode: env.OpenMode(choose(4, 3)),
 	}
-	// Most blocks of a share lie on one side of an end that is not one of a block.
+	// By default the range is not block-aligned.
 	within := int64(choose(5, regionBytes))
 	o.offset, o.length = share*regionBytes+within, int(1+choose(6, uint64(regionBytes-within)))
 	if choose(7, 2) == 0 { // whole blocks
@@ -140,7 +141,7 @@ func generateOp(choose func(what, n uint64) uint64, number int, share int64) dis
 	return o
 }
 
-// batchRules say what may be in progress together.
+// batchRules decides which operations may be in flight together.
 type batchRules struct {
 	transfers, lengths, names, dirs bool
 	touched                         [scriptHandles]bool
@@ -155,7 +156,7 @@ func (r *batchRules) admit(o diskOp) bool {
 		}
 		r.transfers, r.touched[o.handle] = true, true
 	case o.kind == "truncate" || o.kind == "size":
-		// A file grows while it is written, so its length in between is anybody's guess.
+		// A file grows during a write, so its size is undefined until the write completes.
 		if r.transfers || r.lengths || r.opened[o.handle] {
 			return false
 		}
@@ -171,7 +172,8 @@ func (r *batchRules) admit(o diskOp) bool {
 		}
 		r.opened[o.handle], r.names = true, true
 	default:
-		// To make a path or to list a folder takes several calls, and so do checks before a rename.
+		// Creating a path and listing a directory take several system calls, as do the checks
+		// before a rename.
 		alone := o.kind == "mkdir" || o.kind == "list" || o.path == "d" || o.path == "e"
 		if r.dirs || alone && r.names {
 			return false
@@ -185,11 +187,11 @@ func (r *batchRules) admit(o diskOp) bool {
 // diskRunner runs a script on one disk.
 type diskRunner struct {
 	disk  env.Disk
-	dir   string // with a slash, or ""
+	dir   string // with a trailing slash, or ""
 	files [scriptHandles]env.File
 }
 
-// begin starts an operation and returns how to wait for its outcome.
+// begin starts an operation and returns a function that waits for its outcome.
 func (r *diskRunner) begin(o diskOp) func(*task.Task) string {
 	path := func(p string) string { return r.dir + p }
 	switch o.kind {
@@ -257,7 +259,7 @@ func (r *diskRunner) transfer(f env.File, o diskOp) func(*task.Task) string {
 	}
 }
 
-// fill makes the bytes that an operation writes: no two write the same.
+// fill generates the operation's data, which differs between operations.
 func (o diskOp) fill(p []byte) {
 	for i := range p {
 		at := o.offset + int64(i)
@@ -311,12 +313,12 @@ func errorName(err error) string {
 	return "ok"
 }
 
-// summary is a short word for bytes.
+// summary returns the length and checksum of p.
 func summary(p []byte) string {
 	return fmt.Sprintf("%d bytes, %08x", len(p), crc32.Checksum(p, crc32.MakeTable(crc32.Castagnoli)))
 }
 
-// diskState is what a disk holds, one file or folder a line.
+// diskState is a disk's contents, one line per file or directory.
 type diskState []string
 
 func (d *diskState) add(path string, content []byte) { *d = append(*d, path+": "+summary(content)) }
@@ -325,7 +327,7 @@ func (d *diskState) addDir(path string) { *d = append(*d, path+": folder") }
 
 func (d diskState) String() string { return strings.Join(d, "\n") }
 
-// readState reads all of a folder.
+// readState reads a directory tree.
 func readState(s *task.Task, disk env.Disk, root string) (state diskState, err error) {
 	err = readDir(s, disk, root, "", &state)
 	return state, err
@@ -364,7 +366,7 @@ func readDir(s *task.Task, disk env.Disk, root, dir string, state *diskState) er
 	return nil
 }
 
-// tell writes a script down, with outcomes as far as there are any.
+// formatScript prints a script with the outcomes that are known.
 func formatScript(script [][]diskOp, outcomes [][]string) string {
 	var b strings.Builder
 	for i, ops := range script {

@@ -1,4 +1,6 @@
-// Package fuzz holds fuzz targets that span rooms. Targets of one package stand beside its code (core/protocol).
+// Package fuzz holds the fuzz targets that span packages. A target for a single package lives in
+// that package, as in core/protocol.
 //
-// Every target runs its corpus in `go test`; `go test -fuzz NAME ./fuzz` looks for more.
+// `go test` runs the seed corpus of every target; `go test -fuzz NAME ./fuzz` searches for new
+// inputs.
 package fuzz

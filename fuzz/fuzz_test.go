@@ -14,7 +14,8 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// FuzzInspect looks at frames as a listener does before the loop: whatever comes, facts come out.
+// FuzzInspect inspects frames as a connection does before passing them to the event loop. Any input
+// must yield either a request or an error.
 func FuzzInspect(f *testing.F) {
 	batch := record.NewBuilder(nil, 0, -1)
 	batch.Append(1, []byte("key"), []byte("value"))
@@ -40,8 +41,8 @@ func FuzzInspect(f *testing.F) {
 	})
 }
 
-// FuzzStartOnDamagedFolder starts a broker on a folder in which bytes of one file were overwritten: it starts, or says why
-// not, soon; it never panics.
+// FuzzStartOnDamagedFolder starts a broker on a data directory in which part of one file was
+// overwritten. The broker must promptly start or return an error, and never panic.
 func FuzzStartOnDamagedFolder(f *testing.F) {
 	f.Add(uint8(0), uint32(0), []byte("x"))
 	f.Add(uint8(1), uint32(4096), []byte{0, 0, 0, 0})
@@ -57,7 +58,7 @@ func FuzzStartOnDamagedFolder(f *testing.F) {
 		files := m.Disk.Files()
 		overwrite(m, files[int(which)%len(files)], int64(at%(1<<17)), corruption)
 		if err := startBroker(m); errors.Is(err, errStartHung) {
-			t.Fatal(err) // any other error is as good as a start
+			t.Fatal(err) // any other error is acceptable
 		}
 		m.Kernel.End()
 	})
@@ -65,7 +66,7 @@ func FuzzStartOnDamagedFolder(f *testing.F) {
 
 var errStartHung = errors.New("the broker neither started nor said why not")
 
-// startBroker starts a broker and runs the world until it is up, or has said why not.
+// startBroker starts a broker and runs the simulation until it is ready or has failed.
 func startBroker(m *simworld.Machine) error {
 	settings, _, err := config.Parse([]config.Pair{
 		{Name: "journal.segment.bytes", Value: "65536"},
@@ -89,7 +90,7 @@ func startBroker(m *simworld.Machine) error {
 	return outcome
 }
 
-// overwrite puts bytes into a file behind the broker's back.
+// overwrite modifies a file while no broker is running.
 func overwrite(m *simworld.Machine, path string, at int64, corruption []byte) {
 	m.Start().Disk.Open(path, env.OpenExisting).Then(func(file env.File, err error) {
 		if err == nil && len(corruption) > 0 {

@@ -11,8 +11,9 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// decisions reads a fuzzer's bytes one by one. After the last every decision is 0, which is always the benign one: so
-// whatever the fuzzer cuts off makes the run quieter, and no input is too short.
+// decisions consumes a fuzzer's input byte by byte. After the end every decision is 0, which is
+// always the benign choice. So truncating the input makes the run quieter, and no input is too
+// short.
 type decisions struct{ bytes []byte }
 
 func (d *decisions) next() uint64 {
@@ -24,22 +25,23 @@ func (d *decisions) next() uint64 {
 	return uint64(b)
 }
 
-// below makes a decision between n.
+// below returns a value in [0, n).
 func (d *decisions) below(n uint64) uint64 { return d.next() % n }
 
-// upTo decides on a time.
+// upTo returns a duration in [0, limit].
 func (d *decisions) upTo(limit time.Duration) time.Duration {
 	return (limit * time.Duration(d.next()) / 255).Truncate(time.Microsecond)
 }
 
-// fuzzedDuration is how long work and faults go on.
+// fuzzedDuration is the virtual time during which there are load and faults.
 const fuzzedDuration = 2 * time.Second
 
-// decodePlan turns decisions into a plan: without any, one broker with a good disk, whose client sends twenty batches.
+// decodePlan turns a fuzzer's input into a plan. Empty input gives one broker with a healthy disk,
+// and a client that sends twenty batches.
 func decodePlan(bytes []byte) *plan.Plan {
 	d := &decisions{bytes}
 	p := &plan.Plan{Virtual: fuzzedDuration, Topics: []string{"topic-0"}}
-	p.Seed = d.next()<<8 | d.next() // of what is too small to be decided on
+	p.Seed = d.next()<<8 | d.next() // drives the choices too fine-grained for the input
 	brokers := 1 + 2*int(d.below(2))
 	for range brokers {
 		disk := simdisk.Plain(simdisk.Strictness(d.below(3)))
@@ -91,8 +93,9 @@ func decodePlan(bytes []byte) *plan.Plan {
 	return p
 }
 
-// FuzzSchedule lets the bytes decide what happens in a small world: coverage then leads to states that random seeds meet
-// rarely. A run with a violation is kept as a plan, and the last line says how to run it again.
+// FuzzSchedule derives a small simulation from the input, so that coverage guidance finds states
+// that random seeds rarely reach. A run with a violation is saved as a plan, and the failure
+// message has the command to replay it.
 func FuzzSchedule(f *testing.F) {
 	f.Add([]byte{})
 	f.Add([]byte{1, 1, 1})
@@ -117,7 +120,7 @@ func FuzzSchedule(f *testing.F) {
 	})
 }
 
-// Without a decision, a run is benign, and does what it is there for.
+// Empty input gives a run without faults that acknowledges all its batches.
 func TestNoDecisionIsBenign(t *testing.T) {
 	p := decodePlan(nil)
 	if len(p.Faults) != 0 || p.Brokers() != 1 || p.Clients[0].Producers[0].Sends[3].Again != 0 {

@@ -14,7 +14,8 @@ import (
 const (
 	// confirmations is how often a difference must recur before it fails the run.
 	confirmations = 4
-	// A run fails if more than unstableAllowance plus unstablePercent of its sequences are unstable.
+	// A run fails if more than unstableAllowance plus unstablePercent of its sequences are
+	// unstable.
 	unstableAllowance = 3
 	unstablePercent   = 5
 )

@@ -43,7 +43,8 @@ func TestEqualBrokersPass(t *testing.T) {
 func TestPlantedDifferenceIsShrunkAndReplayed(t *testing.T) {
 	brokers := " --kafka " + startBroker(t) + " --barnabas " + startBroker(t, "offset.metadata.max.bytes=2")
 	code, out := runProgram(strings.Fields("--workloads offsets --sequences 10" + brokers)...)
-	// One commit can show the difference. Oversized metadata also needs a commit that creates the group.
+	// One commit can show the difference. Oversized metadata also needs a commit that creates the
+	// group.
 	replay := regexp.MustCompile(`replay: just differential 1 (.* --steps \d+(,\d+)? --verbose)`).FindStringSubmatch(out)
 	if code != exitFailed || replay == nil {
 		t.Fatalf("exit code %d, want %d and a replay of at most two steps:\n%s", code, exitFailed, out)

@@ -13,8 +13,8 @@ func init() {
 	for name, generate := range map[string]func(*rand.Rand) memberStep{
 		"classic":  func(r *rand.Rand) memberStep { return classicStep(r, "a", "b", "s", "t") },
 		"consumer": func(r *rand.Rand) memberStep { return consumerStep(r, "x", "y", "u") },
-		// The classic members are static, because the range assignor orders dynamic members by their
-		// ids, which the broker chooses at random.
+		// The classic members are static, because the range assignor orders dynamic members by
+		// their ids, which the broker chooses at random.
 		"migration": func(r *rand.Rand) memberStep {
 			if r.IntN(2) == 0 {
 				return classicStep(r, "s", "t")

@@ -13,7 +13,8 @@ import (
 
 // The share workload has three members of a share group consume a topic with two partitions. This
 // file has the generator and the requests to the group coordinator; share_session.go has those to
-// the partition leader. Member epochs and assignments are each broker's choice and are not compared.
+// the partition leader. Member epochs and assignments are each broker's choice and are not
+// compared.
 func init() {
 	register("share", workload[*shareClient]{setup: newShareClient, generate: generateShare})
 }
@@ -127,7 +128,8 @@ func generateShare(r *rand.Rand) []step[*shareClient] {
 			alter(pick(r, []int32{0, 1}, []int32{p}, []int32{p, sharePartitions}))
 		case n < 99:
 			add((*shareClient).deleteOffsets, "delete-offsets")
-			// Barnabas may expire a group without members and offsets at any time, so the next step uses it.
+			// Barnabas may expire a group without members and offsets at any time, so the next step
+			// uses it.
 			if r.IntN(2) == 0 {
 				alter([]int32{p})
 			} else {

@@ -12,7 +12,8 @@ import (
 // shareDrain is a record limit that no sequence reaches.
 const shareDrain = 500
 
-// fetchRequest returns a ShareFetch for no records that changes the session to the given partitions.
+// fetchRequest returns a ShareFetch for no records that changes the session to the given
+// partitions.
 func (c *shareClient) fetchRequest(m *shareMember, partitions []int32, a *shareAcks) *kmsg.ShareFetchRequest {
 	req := &kmsg.ShareFetchRequest{GroupID: &c.group, MemberID: &m.id, ShareSessionEpoch: m.sessionEpoch}
 	topic := kmsg.ShareFetchRequestTopic{TopicID: c.topic.id}
@@ -175,8 +176,9 @@ func (c *shareClient) misuseSession(m *shareMember, how string) string {
 	return errorName(callOn[*kmsg.ShareFetchResponse](c.session, m.id, 2, req).ErrorCode)
 }
 
-// closeSession ends the member's share session. With refetch, the partitions in which it holds locks
-// are added to the session first. Otherwise the result says whether those locks were released.
+// closeSession ends the member's share session. With refetch, the partitions in which it holds
+// locks are added to the session first. Otherwise the result says whether those locks were
+// released.
 func (c *shareClient) closeSession(m *shareMember, how string, refetch bool) (result string) {
 	var forgotten []int32
 	for p := range int32(sharePartitions) {
@@ -236,7 +238,8 @@ func (c *shareClient) expireLocks(m *shareMember, partition int32) string {
 	return result + "\nafter the timeout: " + c.fetch(c.member("late"), 2, []int32{partition}, shareDrain, nil)
 }
 
-// setLockDuration waits until fetches use the new duration, which is after DescribeConfigs shows it.
+// setLockDuration waits until fetches use the new duration, which is after DescribeConfigs shows
+// it.
 func (c *shareClient) setLockDuration(millis int32) {
 	c.setGroupConfig(c.group, fmt.Sprint("share.record.lock.duration.ms=", millis))
 	m := c.member("config")
@@ -261,7 +264,8 @@ func (c *shareClient) evict() {
 		c.fetch(m, 2, nil, 0, nil)
 		for p := range int32(sharePartitions) {
 			c.partitions[p].isRequested = false
-			// Kafka accepts an offset below the start offset only in a share partition that it has loaded.
+			// Kafka accepts an offset below the start offset only in a share partition that it has
+			// loaded.
 			probe := &shareAcks{partition: p, first: -1, last: -1, types: []int8{ackAccept}}
 			req := c.acknowledgeRequest(m, 1+p, probe)
 			resp := callOn[*kmsg.ShareAcknowledgeResponse](c.session, m.id, 2, req)

@@ -7,9 +7,10 @@ import (
 	"slices"
 )
 
-// The streams workload runs one Kafka Streams application (KIP-1071) whose topics come, grow and go.
-// Half of the sequences have a single member, whose epochs and tasks are compared in every step.
-// With several members, those depend on the assignor and are compared only when the group settles.
+// The streams workload runs one Kafka Streams application (KIP-1071) whose topics come, grow and
+// go. Half of the sequences have a single member, whose epochs and tasks are compared in every
+// step. With several members, those depend on the assignor and are compared only when the group
+// settles.
 func init() {
 	register("streams", workload[*streamsClient]{
 		setup: newStreamsClient, generate: generateStreams, observe: (*streamsClient).observe,

@@ -256,8 +256,8 @@ func (c *txnClient) commitOffset(version int16, p producerEpoch, partition int32
 	return writeErrorName(resp.Topics[0].Partitions[0].ErrorCode)
 }
 
-// writeErrorName is errorName for a transactional write. Kafka chooses between two of the codes by the
-// version of whichever concurrent request was verified last, so they are not distinguished.
+// writeErrorName is errorName for a transactional write. Kafka chooses between two of the codes by
+// the version of whichever concurrent request was verified last, so they are not distinguished.
 func writeErrorName(code int16) string {
 	if code == kerr.TransactionAbortable.Code || code == kerr.InvalidTxnState.Code {
 		return "INVALID_TXN_STATE/TRANSACTION_ABORTABLE"

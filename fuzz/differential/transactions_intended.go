@@ -7,12 +7,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// The client appends a note to a result when it knows that an intended difference applies, so that the
-// same error codes are not excused in other situations.
+// The client appends a note to a result when it knows that an intended difference applies, so that
+// the same error codes are not excused in other situations.
 const (
 	// noteWrongEpoch marks an InitProducerId whose epoch is not that of the ongoing transaction.
 	noteWrongEpoch = " (not the epoch of the ongoing transaction)"
-	// noteReplacedByV1 marks an EndTxn v5 whose successor epoch ended a transaction in the old protocol.
+	// noteReplacedByV1 marks an EndTxn v5 whose successor epoch ended a transaction in the old
+	// protocol.
 	noteReplacedByV1 = " (replaced by a producer of the old protocol)"
 	// noteUnrelatedBatch marks a batch that follows an unstored one which says nothing about its
 	// sequence: the partition knows the producer's sequence, or the epochs differ.
@@ -20,7 +21,8 @@ const (
 )
 
 func init() {
-	// responded reports whether the first line of a result has the note and starts with one of the codes.
+	// responded reports whether the first line of a result has the note and starts with one of the
+	// codes.
 	responded := func(result, note string, codes ...string) bool {
 		line, _, _ := strings.Cut(result, "\n")
 		code, _, _ := strings.Cut(line, " ")

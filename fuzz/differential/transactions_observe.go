@@ -16,8 +16,8 @@ func (c *txnClient) observe() string {
 		c.describeProducers(), c.readCommitted()), "\n")
 }
 
-// awaitCompletion waits until all markers are written. An ongoing transaction with the short timeout
-// is about to be aborted, so it waits for that too.
+// awaitCompletion waits until all markers are written. An ongoing transaction with the short
+// timeout is about to be aborted, so it waits for that too.
 func (c *txnClient) awaitCompletion() {
 	req := &kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{c.id}}
 	c.await("the end of the transaction", func() bool {

@@ -7,14 +7,14 @@ import (
 	"unsafe"
 )
 
-// layout says where the parts of a type lie that matter to Copy and to Print.
+// layout describes the memory layout of a type, for Copy and FingerprintOf.
 type layout struct {
 	typ       reflect.Type
 	kind      reflect.Kind
 	fields    []field // of a struct
-	elem      *layout // the elements of an array or slice, or what a pointer points to
+	elem      *layout // the element type of an array, slice or pointer
 	length    int     // of an array
-	sliceFree bool    // there are no slices in it
+	sliceFree bool    // contains no slices
 }
 
 type field struct {
@@ -24,7 +24,8 @@ type field struct {
 
 var layouts sync.Map // *layout by reflect.Type
 
-// layoutOf returns a type's layout. Interfaces and functions have none: copies share them, and prints leave them out.
+// layoutOf returns a type's layout, or nil for interfaces and functions, which copies share and
+// fingerprints ignore.
 func layoutOf(t reflect.Type) *layout {
 	if known, ok := layouts.Load(t); ok {
 		return known.(*layout)
@@ -56,7 +57,8 @@ func layoutOf(t reflect.Type) *layout {
 	return l
 }
 
-// Copy returns a copy of plain data that shares no slice with it. Both share what pointers and interfaces lead to.
+// Copy returns a copy of plain data that shares no slices with the original. The targets of
+// pointers and interfaces are shared.
 func Copy[T any](v *T) *T {
 	c := new(T)
 	*c = *v
@@ -64,7 +66,7 @@ func Copy[T any](v *T) *T {
 	return c
 }
 
-// cloneSlices gives every slice at p an array of its own.
+// cloneSlices replaces every slice in the value at p with a copy.
 func (l *layout) cloneSlices(p unsafe.Pointer) {
 	switch {
 	case l == nil || l.sliceFree:

@@ -1,7 +1,10 @@
-// Package explore visits every state of a small world: all orders of all that may happen in it. Tests of state machines use it.
+// Package explore is an explicit-state model checker for tests of state machines. It visits every
+// reachable state of a small model, in all orders of events.
 //
-// A test describes a world by what may happen next (Moves), what comes of it (After), and a number that is the same for equal
-// states (Key). Walk begins with the shortest ways, visits no state twice, and tells the shortest story that ends in an error.
+// A test implements World: the possible next events (Moves), their results (After), and a hash that
+// is equal for equivalent states (Key). Walk searches breadth-first, visits each state once, and
+// reports the shortest trace that ends in an error.
 //
-// Copy and Hash help to write worlds. They work on any plain struct, so a field that is added to it is copied and hashed too.
+// Copy and FingerprintOf help to write models. They work on any plain struct by reflection, so a
+// new field is copied and hashed automatically.
 package explore

@@ -6,11 +6,11 @@ import (
 	"testing"
 )
 
-// ballGame are three nodes that pass a ball on. One of them may put it down.
+// ballGame is three nodes that pass a ball. The holder may put it down.
 type ballGame struct {
 	Ball  int32
 	Down  bool
-	moves int // it makes no difference
+	moves int // not part of the key
 }
 
 func (h *ballGame) Moves(into []Move) []Move {
@@ -43,7 +43,7 @@ func (h *ballGame) Key() uint64 {
 
 func (h *ballGame) Tell(m Move) string { return fmt.Sprintf("%d from %d", m, h.Ball) }
 
-// Nodes that are alike are one state, whoever of them has the ball.
+// States that differ only in which symmetric node has the ball are visited once.
 func TestWalkVisitsEqualStatesOnce(t *testing.T) {
 	if r := Walk(&ballGame{Ball: A}, 100); r.States != 2 || !r.Complete || r.Err != nil || r.Moves != 4 {
 		t.Errorf("expected a ball that is held, and one that is down: %v", r)
@@ -60,7 +60,7 @@ func TestWalkTellsTheStoryOfAnError(t *testing.T) {
 	}
 }
 
-// sample is plain data of all the forms that there are.
+// sample has a field of every supported kind.
 type sample struct {
 	Owner  int32
 	Set    []struct{ Node, End int32 }

@@ -7,21 +7,22 @@ import (
 	"unsafe"
 )
 
-// The names of three nodes that are alike. No other number of a world may be one of these.
+// The IDs of three symmetric nodes. No other number in a model may have one of these values.
 const (
 	A = 101 + iota
 	B
 	C
 )
 
-// permutations are all ways to give the three names to three nodes.
+// permutations are all assignments of the three IDs to three nodes.
 var permutations = [...][3]uint64{{A, B, C}, {A, C, B}, {B, A, C}, {B, C, A}, {C, A, B}, {C, B, A}}
 
-// Fingerprint is the fingerprint of a part of a world, once for each way to name its nodes. Worlds that differ in nothing but the names
-// have one key, so only one of them is visited.
+// Fingerprint is the hash of a part of a state, once per permutation of the node IDs. States that
+// differ only by such a permutation get the same key, so only one of them is visited.
 type Fingerprint [len(permutations)]uint64
 
-// Key joins the prints of a world's parts, in any order. A part should say whose it is.
+// Key combines the fingerprints of a state's parts, in any order. A part should therefore include
+// the ID of its node.
 func Key(parts ...*Fingerprint) uint64 {
 	var sum Fingerprint
 	for _, p := range parts {
@@ -32,7 +33,8 @@ func Key(parts ...*Fingerprint) uint64 {
 	return slices.Min(sum[:])
 }
 
-// FingerprintOf returns the print of plain data. Slices in which nodes are named count as sets, and all others as lists.
+// FingerprintOf returns the fingerprint of plain data. A slice that contains node IDs is hashed as
+// a set, and any other slice as a list.
 func FingerprintOf[T any](v *T) *Fingerprint {
 	p := &Fingerprint{}
 	layoutOf(reflect.TypeFor[T]()).hash(unsafe.Pointer(v), p)
@@ -45,7 +47,7 @@ func mix(hash, x uint64) uint64 {
 	return high ^ low ^ bits.RotateLeft64(hash, 23)
 }
 
-// add adds a number, and says whether it is a name.
+// add hashes a number, and reports whether it is a node ID.
 func (p *Fingerprint) add(x uint64) (named bool) {
 	if x-A < 3 {
 		for i := range p {
@@ -59,7 +61,7 @@ func (p *Fingerprint) add(x uint64) (named bool) {
 	return false
 }
 
-// hash adds what lies at an address, and says whether a node is named there.
+// hash hashes the value at an address, and reports whether it contains a node ID.
 func (l *layout) hash(at unsafe.Pointer, p *Fingerprint) (named bool) {
 	if l == nil {
 		return false
@@ -92,13 +94,13 @@ func (l *layout) hash(at unsafe.Pointer, p *Fingerprint) (named bool) {
 	}
 }
 
-// hashList adds the elements one after the other, or as a set if they name nodes.
+// hashList hashes the elements in order, or as a set if they contain node IDs.
 func (l *layout) hashList(at unsafe.Pointer, length int, p *Fingerprint) (named bool) {
 	p.add(uint64(length))
 	if l.elem == nil || length == 0 {
 		return false
 	}
-	if l.elem.kind == reflect.Uint8 && length%8 == 0 { // an id: a number that is longer
+	if l.elem.kind == reflect.Uint8 && length%8 == 0 { // a UUID, hashed as 64-bit words
 		for i := 0; i < length; i += 8 {
 			named = p.add(*(*uint64)(unsafe.Add(at, i))) || named
 		}

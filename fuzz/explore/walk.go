@@ -6,34 +6,36 @@ import (
 	"strings"
 )
 
-// Move is one thing that may happen in a world. Its number means something to the world alone.
+// Move is an event in a model. Only the model interprets its value.
 type Move uint32
 
-// World is one state. It never changes: what happens makes another one.
+// World is one immutable state of a model.
 type World[W any] interface {
-	// Moves appends what may happen next.
+	// Moves appends the moves that are possible in this state.
 	Moves(into []Move) []Move
-	// After returns the world in which the move has happened. An error says which property is broken there.
+	// After returns the state that results from the move, or an error that names a violated
+	// property.
 	After(m Move) (W, error)
-	// Key is the same for two worlds if nothing that can happen tells them apart.
+	// Key is equal for two states if no sequence of moves can distinguish them.
 	Key() uint64
-	// Tell describes a move in this world, for a reader.
+	// Tell describes a move in this state, for traces.
 	Tell(m Move) string
 }
 
-// Result is what a walk has seen.
+// Result is the outcome of a Walk.
 type Result struct {
-	States int // different ones
-	Moves  int // that were made
-	Depth  int // moves on the longest of the shortest ways
-	// Complete says that there are no other states. It is false if the walk ended early: at an error, or at the most states allowed.
+	States int // distinct states visited
+	Moves  int // transitions taken
+	Depth  int // the number of breadth-first levels
+	// Complete reports that all reachable states were visited. It is false if the walk ended at an
+	// error or at the state limit.
 	Complete bool
-	// Err is the broken property, and Story is how it came to that, move by move.
+	// Err is the violated property, and Trace describes the moves that lead to it.
 	Err   error
 	Trace []string
 }
 
-// String sums the walk up.
+// String summarizes the walk.
 func (r Result) String() string {
 	text := fmt.Sprintf("%d states, %d moves, %d deep", r.States, r.Moves, r.Depth)
 	if !r.Complete {
@@ -45,22 +47,22 @@ func (r Result) String() string {
 	return text
 }
 
-// step is how a state was reached first.
+// step records how a state was first reached.
 type step struct {
 	from int32
 	move Move
 }
 
-// Walk visits the states that can be reached from a world, at most so many, and ends at the first error.
+// Walk visits up to limit states that are reachable from start, and stops at the first error.
 func Walk[W World[W]](start W, limit int) (r Result) {
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // a walk makes little garbage beside what it keeps
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // most allocations stay live, so collect less often
 	seen := map[uint64]struct{}{start.Key(): {}}
 	steps := []step{{from: -1}}
 	var moves []Move
 	for level, first := []W{start}, 0; len(level) > 0; r.Depth++ {
 		var next []W
 		for i, w := range level {
-			level[i] = *new(W) // what was visited is not needed any more
+			level[i] = *new(W) // release the visited state
 			moves = w.Moves(moves[:0])
 			for _, m := range moves {
 				r.Moves++
@@ -98,7 +100,7 @@ func pathTo(steps []step, state int) []Move {
 	return append(pathTo(steps, int(steps[state].from)), steps[state].move)
 }
 
-// describePath makes the moves once more, and describes each in the world where it happened.
+// describePath replays the moves, and describes each in the state where it happened.
 func describePath[W World[W]](w W, moves []Move) (trace []string) {
 	for _, m := range moves {
 		trace = append(trace, w.Tell(m))

@@ -1,14 +1,14 @@
-// Package hostile is a corpus of what no client should send: streams of bytes, made by a program that always makes the same.
+// Package hostile generates a deterministic corpus of malformed and abusive client input.
 //
-// Each case is what one connection sends. A broker that is sent any of them lives, answers or closes the connection, takes
-// no memory to speak of, and serves its other clients meanwhile. Families:
+// Each case is the byte stream of one connection. For every case a broker must survive, respond or
+// close the connection, use little memory, and keep serving other clients. The families are:
 //
-//	length      lengths of frames that are none, and other protocols
-//	header      request headers with keys, versions and lengths that are none
-//	body        every API: bodies cut off, with bytes too many, with counts that are not there, of noise
-//	tags        tagged fields that claim to be many, or large
-//	records     batches whose parts contradict each other, under every codec; bombs
-//	rows        requests that are right, and ask for very much
+//	length      invalid frame lengths, and other protocols
+//	header      invalid API keys, versions and lengths in request headers
+//	body        for every API: truncated bodies, trailing bytes, false counts, random bytes
+//	tags        tagged fields that claim huge counts or sizes
+//	records     inconsistent batches with every codec, and decompression bombs
+//	rows        valid requests that are very expensive
 package hostile
 
 import (
@@ -20,15 +20,16 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Case is what one connection sends.
+// Case is the input of one connection.
 type Case struct {
 	Name   string
 	Stream []byte
-	// Open says that the broker may wait for more: nothing needs to come back, and the connection need not be closed.
+	// Open reports that the broker may wait for more input, and so need neither respond nor close
+	// the connection.
 	Open bool
 }
 
-// Corpus returns all cases, always the same. Topic names a topic that is there.
+// Corpus returns all cases, deterministically. The topic must exist.
 func Corpus(topic string) []Case {
 	c := &corpus{topic: topic, random: rand.New(rand.NewPCG(1, 2))}
 	c.lengths()
@@ -54,7 +55,7 @@ func (c *corpus) addOpen(name string, stream []byte) {
 	c.cases = append(c.cases, Case{Name: name, Stream: stream, Open: true})
 }
 
-// noise returns n bytes.
+// noise returns n pseudorandom bytes.
 func (c *corpus) noise(n int) []byte {
 	p := make([]byte, n)
 	for i := range p {
@@ -63,7 +64,7 @@ func (c *corpus) noise(n int) []byte {
 	return p
 }
 
-// framed puts the length before what a frame holds.
+// framed concatenates the parts and prefixes their length.
 func framed(parts ...[]byte) []byte {
 	p := make([]byte, 4)
 	for _, part := range parts {
@@ -73,7 +74,7 @@ func framed(parts ...[]byte) []byte {
 	return p
 }
 
-// requestHeader returns a request header without a client's name.
+// requestHeader returns a request header without a client ID.
 func requestHeader(key, version int16, flexible bool) []byte {
 	p := binary.BigEndian.AppendUint16(nil, uint16(key))
 	p = binary.BigEndian.AppendUint16(p, uint16(version))
@@ -84,7 +85,7 @@ func requestHeader(key, version int16, flexible bool) []byte {
 	return p
 }
 
-// lengths are about what stands before a frame.
+// lengths adds the cases about the frame length prefix.
 func (c *corpus) lengths() {
 	for _, n := range []uint32{0, 1, 2, 3, 7, 8, 9, 1 << 31, 1<<31 - 1, 1<<32 - 1, 104857601, 0x80000001} {
 		c.cases = append(c.cases, Case{
@@ -105,7 +106,7 @@ func (c *corpus) lengths() {
 	} {
 		c.add("length/"+s[0], []byte(s[1]))
 	}
-	c.addOpen("length/PostgreSQL", []byte("\x00\x00\x00\x08\x04\xd2\x16\x2f")) // which asks for TLS so
+	c.addOpen("length/PostgreSQL", []byte("\x00\x00\x00\x08\x04\xd2\x16\x2f")) // an SSLRequest
 	c.addOpen("length/nothing at all", nil)
 	c.addOpen("length/half a length", []byte{0, 0})
 	for i := range 40 {
@@ -113,7 +114,7 @@ func (c *corpus) lengths() {
 	}
 }
 
-// headers are about what begins a request.
+// headers adds the cases about request headers.
 func (c *corpus) headers() {
 	for _, key := range []int16{-1, -32768, 32767, 93, 1000, 4, 5, 6, 7} {
 		c.add(fmt.Sprintf("header/key %d", key), framed(requestHeader(key, 0, false)))
@@ -133,7 +134,7 @@ func (c *corpus) headers() {
 	}
 }
 
-// bodies are about what the fields of each API say.
+// bodies adds the cases about the request body of each API.
 func (c *corpus) bodies() {
 	for api := range protocol.APIs {
 		for _, version := range slices.Compact([]int16{api.Min, api.Max}) {
@@ -142,7 +143,8 @@ func (c *corpus) bodies() {
 			header := requestHeader(api.Key, version, flexible)
 			name := fmt.Sprintf("body/%s version %d ", api.Name, version)
 			c.add(name+"without its last byte", framed(whole[4:len(whole)-1]))
-			// What is behind a request is let be, as in Kafka, so that it is answered: but for produce, whose default is acks=0.
+			// As in Kafka, trailing bytes are ignored and the request gets a response. The
+			// exception is Produce, whose default is acks=0.
 			if more := framed(whole[4:], []byte{0}); api.Key == protocol.KeyProduce {
 				c.addOpen(name+"and a byte more", more)
 			} else {
@@ -156,11 +158,11 @@ func (c *corpus) bodies() {
 	c.add("body/a request twice, and noise", append(append(encodeRequest(protocol.NewMetadataRequest(), 1), encodeRequest(protocol.NewMetadataRequest(), 1)...), framed(c.noise(30))...))
 }
 
-// encodeRequest encodes one.
+// encodeRequest returns the frame of a request.
 func encodeRequest(m protocol.Message, version int16) []byte {
 	w := protocol.NewWriter(nil)
 	if err := protocol.EncodeRequest(w, protocol.RequestHeader{RequestApiVersion: version, CorrelationId: 7}, m); err != nil {
-		return framed(requestHeader(m.APIKey(), version, false)) // its defaults are no request of that version
+		return framed(requestHeader(m.APIKey(), version, false)) // the defaults cannot be encoded in this version
 	}
 	return w.Bytes()
 }
@@ -173,7 +175,7 @@ func repeat(b byte, n int) []byte {
 	return p
 }
 
-// tags are about tagged fields.
+// tags adds the cases about tagged fields.
 func (c *corpus) tags() {
 	const limit = "\xff\xff\xff\xff\x0f"
 	for _, s := range [][2]string{
@@ -190,7 +192,8 @@ func (c *corpus) tags() {
 			c.add(fmt.Sprintf("tags/key %d, header: %s", api.key, s[0]), framed(p[:len(p)-1], []byte(s[1])))
 			c.add(fmt.Sprintf("tags/key %d, body: %s", api.key, s[0]), framed(p, []byte(s[1])))
 		}
-		// ApiVersions: two short strings, then the tags. The first bodies of the studies that found such bombs.
+		// In ApiVersions the tags follow two short strings. Tag-count bombs were first found in
+		// this request.
 		c.add("tags/ApiVersions: "+s[0], framed(requestHeader(18, 3, true), []byte("\x02a\x02b"+s[1])))
 	}
 }

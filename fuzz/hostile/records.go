@@ -35,11 +35,11 @@ func validBatch() []byte {
 	return b.Finish(0)
 }
 
-// records are about batches.
+// records adds the cases about record batches.
 func (c *corpus) records() {
-	for at := range len(validBatch()) { // every byte of a batch, with a good checksum, and without
+	for at := range len(validBatch()) { // corrupt each byte of a batch, and fix up the checksum
 		if at >= 8 && at < 12 || at >= 17 && at < 21 {
-			continue // the length and the checksum, which are put right
+			continue // the length and the checksum, which withChecksum overwrites
 		}
 		p := validBatch()
 		p[at] ^= 0xff
@@ -64,7 +64,7 @@ func (c *corpus) records() {
 	c.bombs()
 }
 
-// compressedBatch returns a batch that claims to be compressed so, with count records.
+// compressedBatch returns a batch whose header claims the codec and count records.
 func compressedBatch(codec byte, count uint32, payload []byte) []byte {
 	p := append(validBatch()[:record.HeaderBytes], payload...)
 	p[22] = codec
@@ -86,7 +86,7 @@ func (c *corpus) codec(codec byte) {
 	}
 }
 
-// bombs are small and claim to hold much.
+// bombs adds small batches that expand, or claim to expand, to a huge size.
 func (c *corpus) bombs() {
 	var zeros bytes.Buffer
 	w := gzip.NewWriter(&zeros)
@@ -98,7 +98,7 @@ func (c *corpus) bombs() {
 	c.add("records/a snappy block of 4 GiB", c.produce(compressedBatch(2, 1, []byte("\xff\xff\xff\xff\x0f\x00a")), 1))
 	c.add("records/a framed snappy block of 1 GiB", c.produce(compressedBatch(2, 1, []byte("\x82SNAPPY\x00\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x07\x80\x80\x80\x80\x04\x00a")), 1))
 	c.add("records/a zstd frame of 4 EiB", c.produce(compressedBatch(4, 1, []byte("\x28\xb5\x2f\xfd\xe0\xff\xff\xff\xff\xff\xff\xff\x3f\x01\x00\x00")), 1))
-	// Zstd blocks of one repeated byte: 128 KiB for four bytes.
+	// Zstd RLE blocks expand four bytes to 128 KiB.
 	runs := []byte("\x28\xb5\x2f\xfd\x00\x58") // a window of 2 MiB
 	for range 8000 {
 		runs = append(runs, 0x02, 0x00, 0x10, 0x00)
@@ -113,7 +113,7 @@ func (c *corpus) bombs() {
 		})
 	}
 	c.add("records/a hundred of them", encodeRequest(many, 9))
-	// Records that say they hold more than there is.
+	// Records whose lengths exceed the batch.
 	for _, s := range [][2]string{
 		{"a record of 2 GiB", "\xfe\xff\xff\xff\x0f"},
 		{"a key of 2 GiB", "\x1e\x00\x00\x00\xfe\xff\xff\xff\x0f"},

@@ -8,18 +8,18 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Heavy returns the requests that ask for most with least: those that a broker must withstand again and again without
-// taking memory for them.
+// Heavy returns the requests with the highest cost for their size. A broker must withstand them
+// repeatedly without growing its memory.
 func Heavy(topic string) []Case {
 	c := &corpus{topic: topic}
 	c.heavy()
 	return c.cases
 }
 
-// heavy are 8 MiB each, but for what needs less.
+// heavy adds the cases of Heavy, which are up to 8 MiB each.
 func (c *corpus) heavy() {
 	const size = 8 << 20
-	// An array of so many elements of nothing: empty strings, which are two bytes each.
+	// A request with as many minimal array elements as fit. An empty string takes two bytes.
 	empty := func(key, version int16, before string, element string, after string) []byte {
 		count := (size - len(before) - len(after)) / len(element)
 		p := append(requestHeader(key, version, false), before...)
@@ -37,7 +37,7 @@ func (c *corpus) heavy() {
 	c.add("tags/50 million of them", framed(requestHeader(18, 3, true), []byte("\x02a\x02b\x80\xe1\xeb\x17")))
 	c.add("tags/4 billion of them", framed(requestHeader(18, 3, true), []byte("\x02a\x02b\xff\xff\xff\xff\x0f")))
 	c.add("tags/8 MiB of them", framed(requestHeader(18, 3, true), []byte("\x02a\x02b\x80\x80\x80\x02"), make([]byte, size)))
-	// What is just not refused.
+	// Requests just below the broker's limits.
 	some := func(key, version int16, n uint32, before, element, after string) []byte {
 		p := binary.BigEndian.AppendUint32(append(requestHeader(key, version, false), before...), n)
 		for i := range n {
@@ -50,7 +50,7 @@ func (c *corpus) heavy() {
 	c.add("rows/Metadata of 5,000 topics that are not there", some(3, 4, 5_000, "", "", "\x00"))
 	c.add("rows/CreateTopics of 5,000, to see whether it could", some(19, 2, 5_000, "", "\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00", "\x00\x00\x00\x00\x01"))
 	c.add("rows/DeleteTopics of 10,000", some(20, 1, 10_000, "", "", "\x00\x00\x00\x00"))
-	// What is one partition's takes as long as if it were many partitions'.
+	// Many entries for one partition cost as much as entries for many partitions.
 	produce, fetch := protocol.NewProduceRequest(), protocol.NewFetchRequest()
 	produce.Acks, produce.TimeoutMs = 1, 30_000
 	data, requested := protocol.TopicProduceData{Name: c.topic}, protocol.FetchTopic{Topic: c.topic}
@@ -69,10 +69,10 @@ func (c *corpus) heavy() {
 		names.Topics = append(names.Topics, protocol.MetadataRequestTopic{Name: protocol.String(fmt.Sprintf("no name %04d", i))})
 	}
 	c.add("rows/Metadata of 9,000 topics that can't be made", encodeRequest(names, 8))
-	c.lists(size / 2) // what is decoded takes as much again
+	c.lists(size / 2) // decoding doubles the size
 }
 
-// lists are settings that hold as many words as a string takes.
+// lists adds requests with list-valued configs of the maximum string length.
 func (c *corpus) lists(size int) {
 	const limit, leader, follower = 32_000, "leader.replication.throttled.replicas", "follower.replication.throttled.replicas"
 	replicas := protocol.String(strings.Repeat("0:1,", limit/4) + "0:1")
@@ -85,7 +85,7 @@ func (c *corpus) lists(size int) {
 	}
 	c.add("rows/CreateTopics with long lists", encodeRequest(create, 7))
 	var words []byte
-	for i := range limit / 3 { // each another one
+	for i := range limit / 3 { // all distinct
 		words = append(words, byte('0'+i%120), byte('0'+i/120), ',')
 	}
 	alter := protocol.NewIncrementalAlterConfigsRequest()
@@ -97,7 +97,7 @@ func (c *corpus) lists(size int) {
 	c.add("rows/IncrementalAlterConfigs that appends long lists", encodeRequest(alter, 1))
 }
 
-// rows are about requests that ask for much.
+// rows adds valid requests that are expensive.
 func (c *corpus) rows() {
 	c.heavy()
 	fetch := protocol.NewFetchRequest()

@@ -1,66 +1,69 @@
-// Package replicas is a plain model of how the replicas of one partition agree on its records: rules S1 to S8 in a page. It has no disks,
-// no network and no time: a caller says what happens next.
+// Package replicas is a minimal reference model of the replication of one partition (rules S1 to
+// S8). It has no disks, network or time: the caller chooses each event.
 //
-// Tests hold it against core/replica, whose stories it must be able to tell too, and against core/controller, which must never elect a
-// replica that lacks what the model calls committed.
+// Tests compare it with core/replica, whose scripted cases it must also pass, and use it to check
+// that core/controller never elects a replica that lacks records that the model considers
+// committed.
 package replicas
 
 import "slices"
 
-// NoLeader leads.
+// NoLeader is the leader ID of a partition without a leader.
 const NoLeader int32 = -1
 
-// Partition is what the metadata say of the partition at one time.
+// Partition is one version of the partition's metadata.
 type Partition struct {
 	Leader         int32
 	LeaderEpoch    int32
-	PartitionEpoch int32 // it rises with every change
+	PartitionEpoch int32 // increases with every change
 	Replicas       []int32
 	ISR            []int32
 	MinISR         int32
-	Processes      []Process // that are registered
+	Processes      []Process // the registered brokers
 }
 
-// Process is one life of a broker. A later one has a greater epoch, and may have lost what the one before had.
+// Process is one incarnation of a broker. A later one has a higher epoch, and may have lost its
+// predecessor's data.
 type Process struct {
 	ID    int32
 	Epoch int64
 }
 
-// Record is one record, and the epoch in which a leader gave it its offset.
+// Record is a value and the leader epoch in which it was appended.
 type Record struct{ Epoch, Value int32 }
 
-// Replica is a broker's copy of the partition, and what the broker knows.
+// Replica is a broker's copy of the partition, with the broker's view of the metadata.
 type Replica struct {
 	ID            int32
 	Process       int64
 	Metadata      Partition
 	Log           []Record
-	DurableEnd    int32 // so many records would survive a crash
-	HighWatermark int32 // so many records are committed, as far as this replica knows
+	DurableEnd    int32 // the number of records that would survive a crash
+	HighWatermark int32 // the number of records that this replica knows to be committed
 
-	// A leader also knows:
-	EpochStart int32      // where its log ended when its epoch began
-	Followers  []Follower // how far the others have the log durably
-	Joining    []int32    // whom it has asked the controller to add: they may be in sync already
+	// Leader state:
+	EpochStart int32      // the log end offset when the leader epoch began
+	Followers  []Follower // the followers' durable end offsets
+	Joining    []int32    // pending ISR additions, which the controller may already have applied
 }
 
-// Follower is what a leader knows of another replica. Its end is -1 before it has fetched in this epoch.
+// Follower is a leader's view of another replica. End is -1 until it has fetched in this epoch.
 type Follower struct {
 	ID, End int32
-	Process int64 // that fetched last
+	Process int64 // the broker epoch of the last fetch
 }
 
-// IsLeader says whether the replica takes records, as far as it knows.
+// IsLeader reports whether the replica believes that it is the leader.
 func (r *Replica) IsLeader() bool { return r.Metadata.Leader == r.ID }
 
-// ApplyMetadata takes over newer metadata. A leader of a new epoch begins with what it has, and knows nothing of the others.
+// ApplyMetadata applies newer metadata. The leader of a new epoch keeps its log and forgets the
+// followers' positions.
 func (r *Replica) ApplyMetadata(p Partition) {
 	if p.LeaderEpoch != r.Metadata.LeaderEpoch {
 		r.EpochStart, r.Followers = int32(len(r.Log)), nil
 	}
 	if p.PartitionEpoch != r.Metadata.PartitionEpoch {
-		r.Joining = nil // agreed to, or to be refused
+		r.Joining = nil // either applied or about to be rejected
 	}
 	r.Metadata = p
 	if !r.IsLeader() {
@@ -75,20 +78,21 @@ func (r *Replica) ApplyMetadata(p Partition) {
 	r.Advance()
 }
 
-// Append gives a record its offset. Requires: the replica leads.
+// Append appends a record. The replica must be the leader.
 func (r *Replica) Append(value int32) {
 	r.Log = append(r.Log, Record{r.Metadata.LeaderEpoch, value})
 }
 
-// Sync makes everything durable that the replica has.
+// Sync makes the whole log durable.
 func (r *Replica) Sync() {
 	r.DurableEnd = int32(len(r.Log))
 	r.Advance()
 }
 
-// Fetch has a follower cut what its leader does not have, tell the leader how far it has the rest, and copy at most so many records; with
-// none, the answer does not arrive. It
-// returns false if these two do not agree on who leads, or if a later process of the follower's broker is known.
+// Fetch truncates the follower's log to the prefix that it shares with the leader, reports its
+// durable end to the leader, and copies up to most records. If most is 0, the response is lost.
+// Fetch returns false if the two disagree about the leader or its epoch, or if the leader knows a
+// later incarnation of the follower.
 func (r *Replica) Fetch(leader *Replica, most int) bool {
 	if r == leader || !leader.IsLeader() || r.Metadata.Leader != leader.ID || r.Metadata.LeaderEpoch != leader.Metadata.LeaderEpoch {
 		return false
@@ -111,7 +115,8 @@ func (r *Replica) Fetch(leader *Replica, most int) bool {
 	return true
 }
 
-// Advance commits what all have who may be in sync, if these are enough.
+// Advance raises the high watermark to the minimum durable end of the ISR and its pending
+// additions, provided that the ISR has its minimum size.
 func (r *Replica) Advance() {
 	if !r.IsLeader() || len(r.Metadata.ISR) < min(int(r.Metadata.MinISR), len(r.Metadata.Replicas)) {
 		return
@@ -125,13 +130,14 @@ func (r *Replica) Advance() {
 	r.HighWatermark = max(r.HighWatermark, end)
 }
 
-// MayJoin says whether a follower has all that is committed, also by leaders before this one. What a former process had does not count.
+// MayJoin reports whether a follower may join the ISR: it has all committed records, including
+// those of earlier leaders. The position of an earlier incarnation is ignored.
 func (r *Replica) MayJoin(id int32) bool {
 	f := r.follower(id)
 	return f != nil && f.End >= max(r.EpochStart, r.HighWatermark) && f.Process == r.ProcessOf(id)
 }
 
-// ProcessOf returns the epoch of the process that is registered for a broker, as far as this replica knows.
+// ProcessOf returns the registered epoch of a broker in this replica's metadata, or -1.
 func (r *Replica) ProcessOf(id int32) int64 {
 	for _, p := range r.Metadata.Processes {
 		if p.ID == id {

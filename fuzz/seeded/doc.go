@@ -1,11 +1,12 @@
-// Package seeded has rapid draw the same in every run, so that a test which passes today passes tomorrow. Tests import it for that alone.
-// `just properties` draws anew each time, and so finds what the fixed seed does not.
+// Package seeded fixes rapid's seed, so that property tests are repeatable. Tests import it for
+// this side effect. `just properties` uses new seeds, and so finds cases that the fixed seed does
+// not.
 package seeded
 
 import (
 	"flag"
 
-	_ "pgregory.net/rapid" // it defines the flag
+	_ "pgregory.net/rapid" // defines the flag
 )
 
 var _ = flag.Set("rapid.seed", "1")

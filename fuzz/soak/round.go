@@ -10,8 +10,8 @@ import (
 
 const (
 	partitions = 6
-	// The last transactionalPartitions take transactions too. The others must not: only a log without
-	// transactions has large batches acknowledged from the page cache (rule S24).
+	// The last transactionalPartitions take transactions too. The others must not: only a log
+	// without transactions has large batches acknowledged from the page cache (rule S24).
 	transactionalPartitions = partitions / 2
 
 	// recoveryLimit is the time after a fault by which every broker is ready, every producer has

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestRealAdmin has franz-go's administration client ask for what it can ask of a broker without groups.
+// TestRealAdmin exercises franz-go's admin client, apart from the group APIs.
 func TestRealAdmin(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: real processes")
@@ -44,7 +44,7 @@ func TestRealAdmin(t *testing.T) {
 		t.Errorf("topics: %+v, %v", listed, err)
 	}
 
-	// Settings of a topic, and of all brokers.
+	// Topic configs and cluster-wide broker configs.
 	small, minute := "1000", "60000"
 	altered, err := admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Name: "max.message.bytes", Value: &small}}, "topic", "absent")
 	if err != nil || len(altered) != 2 {
@@ -79,7 +79,7 @@ func TestRealAdmin(t *testing.T) {
 			t.Errorf("%s is %s, want %s", name, got, want)
 		}
 	}
-	if _, err := admin.AlterTopicConfigsState(ctx, nil, "topic"); err != nil { // takes all back
+	if _, err := admin.AlterTopicConfigsState(ctx, nil, "topic"); err != nil { // resets all configs
 		t.Error(err)
 	}
 
@@ -105,7 +105,8 @@ func TestRealAdmin(t *testing.T) {
 	}
 }
 
-// TestRealLogDirectoryIsAbsolute: tools know nothing of the folder that the broker was started in.
+// A relative data directory is reported as absolute, since tools do not know the broker's working
+// directory.
 func TestRealLogDirectoryIsAbsolute(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, "data")
@@ -120,8 +121,8 @@ func TestRealLogDirectoryIsAbsolute(t *testing.T) {
 	}
 }
 
-// TestRealFetchSessions consumes with sessions, which franz-go keeps by default, and without: what is produced meanwhile
-// comes either way, and idle partitions stay in the session.
+// TestRealFetchSessions consumes with fetch sessions (franz-go's default) and without. Both
+// consumers must receive new records, including those of partitions that were idle.
 func TestRealFetchSessions(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())

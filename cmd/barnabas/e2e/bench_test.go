@@ -12,8 +12,9 @@ import (
 	"barnabas/cmd/barnabas/internal/bench"
 )
 
-// TestRealBenchShowsAStall stops a broker for a while under a scheduled load of one record at a time. Every record that was
-// due meanwhile had to wait, and must count as late: not only the one that was on its way (coordinated omission).
+// TestRealBenchShowsAStall pauses a broker under a fixed-rate load with one record in flight. Every
+// record that was due during the pause must count as late, not only the one in flight (coordinated
+// omission).
 func TestRealBenchShowsAStall(t *testing.T) {
 	// Not parallel: it measures latency.
 	b, newClient := startBenchBroker(t)
@@ -42,11 +43,12 @@ func TestRealBenchShowsAStall(t *testing.T) {
 			late += bar.Count
 		}
 	}
-	// Of the records due while it stood still, those of the first half waited for more than half of it.
+	// The records due in the first half of the pause waited for more than half of it.
 	if want := int64(stall.Seconds() / 2 * rate * 0.9); late < want {
 		t.Errorf("%d records were late, want %d at least", late, want)
 	}
-	// The first of them was due up to one turn of the schedule after the broker stopped, and waited for that much less.
+	// The first delayed record was due up to one send interval after the pause began, so it waited
+	// that much less.
 	if slowest := time.Duration(result.Latency.Max()) * time.Microsecond; slowest < stall*9/10 || slowest > took+waitTimeout {
 		t.Errorf("the latest took %v, with a stall of %v", slowest, took)
 	}
@@ -55,8 +57,8 @@ func TestRealBenchShowsAStall(t *testing.T) {
 	}
 }
 
-// TestRealBenchTimesOneRecordAtATime: a record that may not leave before its predecessor is acknowledged is not due before, either. So
-// the latencies of one producer fit into the time it took.
+// With one record in flight, a record is not due until its predecessor is acknowledged. So one
+// producer's latencies sum to no more than the elapsed time.
 func TestRealBenchTimesOneRecordAtATime(t *testing.T) {
 	// Not parallel: it measures latency.
 	_, newClient := startBenchBroker(t)
@@ -74,7 +76,8 @@ func TestRealBenchTimesOneRecordAtATime(t *testing.T) {
 	}
 }
 
-// startBenchBroker starts a broker with a topic to put a load on, and returns what makes clients for that.
+// startBenchBroker starts a broker with the topic "load", and returns a constructor for its
+// clients.
 func startBenchBroker(t *testing.T) (*broker, func(...kgo.Opt) (*kgo.Client, error)) {
 	t.Helper()
 	b := startBroker(t, t.TempDir())
@@ -86,7 +89,8 @@ func startBenchBroker(t *testing.T) (*broker, func(...kgo.Opt) (*kgo.Client, err
 	}
 }
 
-// TestRealBenchTellsWhenItEnds: the last record of a schedule leaves before the window is over. What the broker used is looked at all the same.
+// The End callback, which samples the broker's resource use, runs even if the last scheduled record
+// is sent before the measurement window ends.
 func TestRealBenchTellsWhenItEnds(t *testing.T) {
 	t.Parallel()
 	_, newClient := startBenchBroker(t)

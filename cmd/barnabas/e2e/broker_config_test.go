@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestRealBrokerSettings changes what may change of a running broker, with kadm and with our own command, and sees that it
-// counts at once, after a start, and no more when it was taken back.
+// TestRealBrokerSettings alters a dynamic broker config with kadm and with barnabas config alter.
+// The change must take effect at once, survive a restart, and be undone by --unset.
 func TestRealBrokerSettings(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -53,7 +53,8 @@ func TestRealBrokerSettings(t *testing.T) {
 			}
 		}
 	}
-	// refuses says whether one of 20 connections is closed. Those that stay answer nothing, as they are asked nothing.
+	// rejects reports whether the broker closes any of 20 connections. Accepted connections stay
+	// silent, since no request is sent.
 	rejects := func() bool {
 		var open []net.Conn
 		for range 20 {

@@ -14,35 +14,35 @@ import (
 	"time"
 )
 
-// broker is a process that takes records.
+// broker is a process that runs barnabas start.
 type broker struct {
 	*process
 	addresses   []string // the lines of its ready file
-	readyFile   string   // that file
+	readyFile   string
 	startupTime time.Duration
 }
 
-// address is the first one it listens on.
+// address returns the first listener's address.
 func (b *broker) address() string { return b.addresses[0] }
 
-// port is that of the first address.
+// port returns the port of the first listener, which must be on localhost.
 func (b *broker) port() string {
 	_, port, _ := strings.Cut(b.address(), "localhost:")
 	return port
 }
 
-// startBroker runs barnabas start on the folder and waits until it is ready. It listens on a free port of localhost,
-// unless the words name another listener.
+// startBroker runs barnabas start on the data directory and waits until it is ready. The broker
+// listens on a free port of localhost unless args has --listen.
 func startBroker(t testing.TB, dir string, args ...string) *broker {
 	t.Helper()
-	_, _ = buildBinary() // so that it does not count
+	_, _ = buildBinary() // keeps the build out of startupTime
 	start := time.Now()
 	b := launchBroker(t, dir, args...)
 	b.waitReady(t, start)
 	return b
 }
 
-// waitReady waits until the broker is ready, which began to start at that time.
+// waitReady waits until the broker is ready, and measures startupTime from start.
 func (b *broker) waitReady(t testing.TB, start time.Time) {
 	t.Helper()
 	for !b.isReady(t) {
@@ -70,12 +70,13 @@ func launchBroker(t testing.TB, dir string, args ...string) *broker {
 	return b
 }
 
-// isReady says whether the ready file is there. An end before that fails the test.
+// isReady reports whether the ready file exists. It fails the test if the broker exited before
+// writing it.
 func (b *broker) isReady(t testing.TB) bool {
 	t.Helper()
 	text, err := os.ReadFile(b.readyFile)
 	if err == nil {
-		// It must appear whole, so one look is enough.
+		// The file must appear atomically.
 		if !strings.HasSuffix(string(text), "\n") {
 			t.Fatalf("the ready file is not whole: %q", text)
 		}
@@ -90,7 +91,7 @@ func (b *broker) isReady(t testing.TB) bool {
 	return false
 }
 
-// stop asks the broker to end, and holds it to exit code 0.
+// stop sends SIGTERM and requires exit code 0.
 func (b *broker) stop(t testing.TB) {
 	t.Helper()
 	if err := b.cmd.Process.Signal(syscall.SIGTERM); err != nil {

@@ -15,7 +15,7 @@ import (
 	"barnabas/net/brokertest"
 )
 
-// TestRealConsumeInterrupted: whoever follows a topic until he has seen enough has not failed.
+// Interrupting a consumer that follows a topic is not a failure.
 func TestRealConsumeInterrupted(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())
@@ -30,8 +30,8 @@ func TestRealConsumeInterrupted(t *testing.T) {
 	}
 }
 
-// TestRealConsumeWithoutCoordinator: a member of a group says why nothing comes at first. When its coordinator does not answer, it ends soon
-// after it is interrupted, and says what that means.
+// A group member reports that it is joining. If its coordinator is unresponsive, it still exits
+// soon after an interrupt, and warns that its offsets were not committed.
 func TestRealConsumeWithoutCoordinator(t *testing.T) {
 	t.Parallel()
 	b := brokertest.Start(t, "group.initial.rebalance.delay.ms=3000")
@@ -55,7 +55,8 @@ func TestRealConsumeWithoutCoordinator(t *testing.T) {
 	}
 }
 
-// TestRealConsumeLosesBroker kills the broker under a consumer, which says so once, and goes on when it is back.
+// TestRealConsumeLosesBroker kills the broker of a consumer, which reports that once and resumes
+// after the restart.
 func TestRealConsumeLosesBroker(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -73,7 +74,8 @@ barnabas consume: \S+:` + b.port() + ` answers again\n\z`)
 	waitFor(t, p, "a word about its return", func() bool { return want.MatchString(p.stderr()) })
 }
 
-// TestRealConsumeToEndWithoutBroker kills the broker while records are missing: with -e there is an end, and it is a failure.
+// TestRealConsumeToEndWithoutBroker kills the broker before consume -e has read everything. The
+// command must time out and fail.
 func TestRealConsumeToEndWithoutBroker(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits until the client's patience ends")
@@ -96,7 +98,7 @@ func TestRealConsumeToEndWithoutBroker(t *testing.T) {
 	if _, err := out.Read(make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}
-	b.kill() // the pipe is full, and what is in it is not all
+	b.kill() // the command is blocked on the full pipe, with records left to fetch
 	deadline := time.AfterFunc(time.Minute, func() { _ = command.Process.Kill() })
 	defer deadline.Stop()
 	exited := make(chan struct{})

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// sortLines are the lines of a text: records of several partitions come in any order.
+// sortLines sorts the lines of a text, since records of different partitions arrive in any order.
 func sortLines(text string) string {
 	return strings.Join(slices.Sorted(strings.Lines(text)), "")
 }
@@ -38,7 +38,7 @@ func TestRealConsumeSeveralTopics(t *testing.T) {
 	}
 }
 
-// TestRealConsumeFollowsAPattern: topics that match may come, go, and come again while it reads.
+// consume --pattern follows matching topics as they are created, deleted and recreated.
 func TestRealConsumeFollowsAPattern(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits until the command looks for topics")

@@ -18,11 +18,11 @@ import (
 
 const firstJournalSegment = "journal-0000000001.segment"
 
-// ordersLog is the first .log of the topic that the tests write to.
+// ordersLog is the first segment of the topic that the tests write to.
 const ordersLog = "orders-0/00000000000000000000.log"
 
-// populatedDataDir is a data folder that brokers wrote to: 30 records in small segments, a clean stop, 5 more, and then a clean stop or a
-// kill.
+// populatedDataDir returns a data directory with this history: 30 records in small segments, a
+// clean shutdown, 5 more records, and then a clean shutdown or a kill.
 func populatedDataDir(t *testing.T, kill bool) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "data")
@@ -44,7 +44,7 @@ func populatedDataDir(t *testing.T, kill bool) string {
 	return dir
 }
 
-// editFile changes a file of the folder.
+// editFile rewrites a file with the result of change.
 func editFile(t *testing.T, path string, change func([]byte) []byte) {
 	t.Helper()
 	p, err := os.ReadFile(path)
@@ -56,7 +56,8 @@ func editFile(t *testing.T, path string, change func([]byte) []byte) {
 	}
 }
 
-// snapshotDir is everything there is to see of a folder but when it was read: names, sizes, times, bytes.
+// snapshotDir returns the names, modes, sizes, modification times and checksums of everything below
+// dir.
 func snapshotDir(t *testing.T, dir string) string {
 	t.Helper()
 	var text strings.Builder
@@ -85,7 +86,7 @@ func snapshotDir(t *testing.T, dir string) string {
 	return text.String()
 }
 
-// runReadOnly runs a command that must leave no trace in the folder, and returns what it wrote and its exit code.
+// runReadOnly runs a command that must not modify dir, and returns its output and exit code.
 func runReadOnly(t *testing.T, dir string, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
 	before := snapshotDir(t, dir)
@@ -97,7 +98,8 @@ func runReadOnly(t *testing.T, dir string, args ...string) (stdout, stderr strin
 	return readFile(p.stdoutPath), p.stderr(), code
 }
 
-// TestRealDoctor puts a folder into every state there is, and shows what the doctor says of it, and that it touches nothing.
+// TestRealDoctor checks the doctor's report on healthy and corrupt data directories, and that it
+// modifies nothing.
 func TestRealDoctor(t *testing.T) {
 	t.Parallel()
 	const anyLine = `(.*\n)*`
@@ -107,7 +109,7 @@ func TestRealDoctor(t *testing.T) {
 		corrupt func(t *testing.T, dir string)
 		args    string
 		code    int
-		want    []string // expressions, each found in what it writes
+		want    []string // regular expressions that the output must match
 		last    string   // the verdict
 	}{
 		{
@@ -232,7 +234,8 @@ func TestRealDoctor(t *testing.T) {
 	}
 }
 
-// TestRealDoctorBesideBroker: a folder in use is not damaged, though another start would be refused.
+// A data directory that is in use is not reported as corrupt, although a second broker could not
+// start on it.
 func TestRealDoctorBesideBroker(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -253,7 +256,7 @@ func removeFile(t *testing.T, path string) {
 	}
 }
 
-// TestRealDoctorOfOtherFolders looks at what no broker left in peace.
+// TestRealDoctorOfOtherFolders runs the doctor on an empty, an in-use and a missing directory.
 func TestRealDoctorOfOtherFolders(t *testing.T) {
 	t.Parallel()
 	empty, used := t.TempDir(), filepath.Join(t.TempDir(), "data")

@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// TestRealDumpLog looks at every file of folders that brokers left, stopped and killed: no file is unknown, none is damaged, and
-// looking leaves no trace.
+// TestRealDumpLog dumps every file left by a stopped and by a killed broker. No file may be unknown
+// or corrupt, and the directory must not be modified.
 func TestRealDumpLog(t *testing.T) {
 	t.Parallel()
 	for _, kill := range []bool{false, true} {
@@ -76,14 +76,15 @@ func TestRealDumpLog(t *testing.T) {
 	}
 }
 
-// TestRealDumpLogOfDamage damages one thing at a time and shows that it is told, and where.
+// TestRealDumpLogOfDamage corrupts one structure at a time, and checks that dump-log reports it and
+// its position.
 func TestRealDumpLogOfDamage(t *testing.T) {
 	t.Parallel()
 	dir := populatedDataDir(t, false)
 	sealed := strings.TrimSuffix(ordersLog, ".log")
 	for _, c := range []struct {
 		name string
-		at   func(p []byte) int // that is flipped
+		at   func(p []byte) int // offset of the byte to corrupt
 		want string
 	}{
 		{firstJournalSegment, func([]byte) int { return 30 }, `header .* DAMAGED: the header block fails its checksum\n`},

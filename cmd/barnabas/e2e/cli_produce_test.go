@@ -7,12 +7,12 @@ import (
 	"testing"
 )
 
-// TestRealProduceIntoClosedPipe is produce | head -1: all lines are sent all the same.
+// TestRealProduceIntoClosedPipe emulates `produce | head -1`. All lines must still be sent.
 func TestRealProduceIntoClosedPipe(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	path := binaryPath(t)
-	const count = 50_000 // what is said of them is more than a pipe holds
+	const count = 50_000 // enough for the output to overflow a pipe
 	var stderr strings.Builder
 	command := exec.Command(path, "produce", "topic", "-b", b.address())
 	command.Stdin, command.Stderr = strings.NewReader(strings.Repeat("line\n", count)), &stderr

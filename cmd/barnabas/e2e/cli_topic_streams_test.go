@@ -12,7 +12,7 @@ import (
 	"barnabas/net/brokertest"
 )
 
-// joinStreamsGroup has a Kafka Streams application begin that counts the words of a topic.
+// joinStreamsGroup joins a streams group with a stateful topology that reads the source topic.
 func joinStreamsGroup(t *testing.T, c *kgo.Client, group, source string) {
 	t.Helper()
 	m := kmsg.NewPtrStreamsGroupHeartbeatRequest()
@@ -41,7 +41,8 @@ func joinStreamsGroup(t *testing.T, c *kgo.Client, group, source string) {
 	}
 }
 
-// TestRealPartitionsThatEndApplications: a topic whose records a Kafka Streams application counts gets more partitions only if somebody says so.
+// Adding partitions to the source topic of a stateful Kafka Streams application requires
+// confirmation.
 func TestRealPartitionsThatEndApplications(t *testing.T) {
 	t.Parallel()
 	b := brokertest.Start(t, "offsets.topic.num.partitions=1")

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// TestRealTopicCommands looks at a running broker's topics.
+// TestRealTopicCommands checks the output of topic list and topic describe.
 func TestRealTopicCommands(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// testContext is a context that ends with the test or its patience.
+// testContext returns a context that is canceled after waitTimeout, or when the test ends.
 func testContext(t testing.TB) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
@@ -22,8 +22,9 @@ func testContext(t testing.TB) context.Context {
 	return ctx
 }
 
-// newClient is a franz-go client of the broker, or of other addresses if options give some. An idempotent producer would
-// wait for a broker that died for ever; here it gives up with its context.
+// newClient returns a franz-go client of the broker, unless the options set other seed brokers. Its
+// idempotent producer honors context cancellation; by default it would wait forever for a dead
+// broker.
 func newClient(t testing.TB, b *broker, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	c, err := kgo.NewClient(append([]kgo.Opt{
@@ -36,7 +37,7 @@ func newClient(t testing.TB, b *broker, options ...kgo.Opt) *kgo.Client {
 	return c
 }
 
-// makeRecords are texts that compress well and differ.
+// makeRecords returns distinct, compressible records.
 func makeRecords(of string, count int) (records []*kgo.Record) {
 	for i := range count {
 		value := fmt.Appendf(nil, "%s %04d %s", of, i, bytes.Repeat([]byte("abcd"), 20))
@@ -45,7 +46,7 @@ func makeRecords(of string, count int) (records []*kgo.Record) {
 	return records
 }
 
-// consumeRecords reads count records of partition 0, from there on.
+// consumeRecords reads at least count records of partition 0, starting at from.
 func consumeRecords(t *testing.T, b *broker, topic string, from kgo.Offset, count int) (got []*kgo.Record) {
 	t.Helper()
 	c := newClient(t, b, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: from}}))
@@ -78,7 +79,7 @@ func requireSameRecords(t *testing.T, want, got []*kgo.Record) {
 	}
 }
 
-// produceRecords produces records one by one, their timestamps a second apart, so that each is a batch.
+// produceRecords produces one batch per record, with timestamps one second apart.
 func produceRecords(t *testing.T, b *broker, topic string, count int, options ...kgo.Opt) []*kgo.Record {
 	t.Helper()
 	c := newClient(t, b, append(options, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic(topic))...)
@@ -93,7 +94,7 @@ func produceRecords(t *testing.T, b *broker, topic string, count int, options ..
 	return records
 }
 
-// checkProduceOffset produces one record to partition 0 and says where it must be.
+// checkProduceOffset produces one record to partition 0 and checks its offset.
 func checkProduceOffset(t *testing.T, b *broker, topic string, want int64) {
 	t.Helper()
 	c := newClient(t, b, kgo.DefaultProduceTopic(topic), kgo.RecordPartitioner(kgo.ManualPartitioner()))
@@ -103,7 +104,7 @@ func checkProduceOffset(t *testing.T, b *broker, topic string, want int64) {
 	}
 }
 
-// checkMessageTooLarge produces a batch that is too large for a topic made with max.message.bytes=1000.
+// checkMessageTooLarge checks that a topic with max.message.bytes=1000 rejects a larger batch.
 func checkMessageTooLarge(t *testing.T, b *broker, topic string) {
 	t.Helper()
 	c := newClient(t, b, kgo.DefaultProduceTopic(topic), kgo.ProducerBatchCompression(kgo.NoCompression()))
@@ -114,7 +115,7 @@ func checkMessageTooLarge(t *testing.T, b *broker, topic string) {
 	}
 }
 
-// endOffset is the end offset of partition 0.
+// endOffset returns the end offset of partition 0.
 func endOffset(t *testing.T, b *broker, topic string) int64 {
 	t.Helper()
 	ends, err := kadm.NewClient(newClient(t, b)).ListEndOffsets(testContext(t), topic)

@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestRealBrokerGrows has the folder of a broker that was started without any settings become a cluster: the same broker with a listener
-// for others, and a second one that joins it.
+// TestRealBrokerGrows turns a single broker with default configs into a cluster: it restarts with a
+// controller listener, and a second broker joins.
 func TestRealBrokerGrows(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -16,14 +16,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The part 52-cluster of .ci runs one round, in namespaces of its own. For more:
+// .ci/parts/52-cluster runs one round. To run more:
 //
-//	unshare --user --map-root-user --net --mount go test ./cmd/barnabas/e2e -run '^TestClusterApart$' -count=1 -v -timeout 1h -cluster.rounds 20
+//	unshare --user --map-root-user --net --mount \
+//	  go test ./cmd/barnabas/e2e -run '^TestClusterApart$' -count=1 -v -timeout 1h -cluster.rounds 20
 var clusterRounds = flag.Int("cluster.rounds", 0, "how often TestClusterApart kills, freezes and cuts off a broker; 0 leaves it out, since it takes a network of its own")
 
-// TestClusterApart runs three brokers as one cluster, each in a network namespace of its own, as on three machines. Under load the leader of
-// a partition is killed, the controller stands still, and a leader is cut off. The others have to go on without it, and it has to come back.
-// In the end all that clients did and saw is judged.
+// TestClusterApart runs three brokers in separate network namespaces, as if on three machines.
+// Under load it kills a partition leader, pauses the controller, and isolates a leader from the
+// network. Each time the other two must stay available, and the broker must then rejoin. Finally
+// the client history is checked.
 func TestClusterApart(t *testing.T) {
 	if *clusterRounds == 0 {
 		t.Skip("-cluster.rounds is 0; .ci/parts/52-cluster runs this test")
@@ -73,7 +75,7 @@ func TestClusterApart(t *testing.T) {
 	t.Logf("%d records acknowledged, %d read", a.history.ackedCount(), a.history.readCount)
 }
 
-// netnsCluster is three brokers, each of which has a network of its own.
+// netnsCluster is three brokers in separate network namespaces, connected by a bridge.
 type netnsCluster struct {
 	t       *testing.T
 	dir     string
@@ -85,7 +87,7 @@ type netnsCluster struct {
 
 func newNetnsCluster(t *testing.T) *netnsCluster {
 	a := &netnsCluster{t: t, dir: t.TempDir(), history: newHistory(t)}
-	// The names of network namespaces are files: this process must be the only one to see them.
+	// Named network namespaces are files under /run, which must be private to this process.
 	if out, err := exec.Command("mount", "-t", "tmpfs", "none", "/run").CombinedOutput(); err != nil {
 		t.Fatalf("this test needs network and mount namespaces of its own (unshare --user --map-root-user --net --mount): %v: %s", err, out)
 	}
@@ -114,7 +116,7 @@ func newNetnsCluster(t *testing.T) *netnsCluster {
 	return a
 }
 
-// clientOptions has a client find any of the brokers, and give up soon on one that does not answer.
+// clientOptions seeds a client with all brokers and sets short timeouts.
 func (a *netnsCluster) clientOptions() []kgo.Opt {
 	return []kgo.Opt{
 		kgo.SeedBrokers("10.0.0.1:9092", "10.0.0.2:9092", "10.0.0.3:9092"), kgo.DialTimeout(time.Second),
@@ -122,7 +124,7 @@ func (a *netnsCluster) clientOptions() []kgo.Opt {
 	}
 }
 
-// ip runs the command of this name.
+// ip runs ip(8).
 func (a *netnsCluster) ip(format string, arguments ...any) {
 	a.t.Helper()
 	args := strings.Fields(fmt.Sprintf(format, arguments...))
@@ -131,7 +133,7 @@ func (a *netnsCluster) ip(format string, arguments ...any) {
 	}
 }
 
-// launch starts a broker on its machine.
+// launch starts a broker in its namespace.
 func (a *netnsCluster) launch(at int) *broker {
 	a.t.Helper()
 	file := filepath.Join(a.dir, fmt.Sprintf("server%d.properties", at+1))
@@ -164,7 +166,7 @@ func (a *netnsCluster) signal(at int, signal syscall.Signal) {
 	}
 }
 
-// waitProgress waits until every writer has been told of more records.
+// waitProgress waits until every writer has had more records acknowledged.
 func (a *netnsCluster) waitProgress(without string) {
 	a.t.Helper()
 	start := time.Now()
@@ -177,7 +179,8 @@ func (a *netnsCluster) waitProgress(without string) {
 	}
 }
 
-// waitInSync waits until all replicas are in sync, and returns who leads the first partition that is written to.
+// waitInSync waits until all replicas are in sync, and returns the index of the broker that leads
+// partition 0 of longLivedTopic.
 func (a *netnsCluster) waitInSync() (leader int) {
 	a.t.Helper()
 	for start := time.Now(); time.Since(start) < waitTimeout; time.Sleep(20 * time.Millisecond) {
@@ -201,8 +204,8 @@ func (a *netnsCluster) waitInSync() (leader int) {
 	return 0
 }
 
-// leadersAgree says whether all brokers tell of the same leaders. One that was cut off goes by old metadata for a moment, and answers for partitions
-// that others lead by now.
+// leadersAgree reports whether all brokers name the same leaders. A broker that was isolated
+// briefly has stale metadata, and still serves partitions that others now lead.
 func (a *netnsCluster) leadersAgree() bool {
 	a.t.Helper()
 	var views [3]string
@@ -226,7 +229,7 @@ func (a *netnsCluster) leadersAgree() bool {
 	return views[0] == views[1] && views[1] == views[2]
 }
 
-// controller returns who decides for all.
+// controller returns the index of the active controller.
 func (a *netnsCluster) controller() int {
 	a.t.Helper()
 	request := kmsg.NewPtrDescribeQuorumRequest()

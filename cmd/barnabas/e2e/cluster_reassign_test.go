@@ -11,8 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestRealReassign has three processes, two of them in one rack. A topic of one replica gets two, which are never in one rack, and leaves a
-// broker altogether, with its groups' offsets, while it is written.
+// TestRealReassign runs three brokers, two of them in one rack. While records are produced, it
+// raises a topic's replication factor to two, which must span both racks, and then drains a broker
+// of the topic and of the consumer offsets.
 func TestRealReassign(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -52,7 +53,7 @@ func TestRealReassign(t *testing.T) {
 		}
 	}
 	write(300)
-	c.PollFetches(testContext(t)) // so that there are offsets
+	c.PollFetches(testContext(t)) // gives the group offsets to commit
 	if err := c.CommitUncommittedOffsets(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
@@ -73,12 +74,12 @@ func TestRealReassign(t *testing.T) {
 		t.Fatalf("exit %d\n%s%s", code, readFile(moved.stdoutPath), moved.stderr())
 	}
 	f(exitOK, "", "no partition is being moved", "cluster", "reassign", "--status")
-	for start := time.Now(); ; pollSleep() { // what is deleted goes a little later
+	for start := time.Now(); ; pollSleep() { // replicas are deleted asynchronously
 		left, err := filepath.Glob(filepath.Join(dir, "data2", "*-[0-9]*[0-9]"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(left) <= 1 { // the metadata
+		if len(left) <= 1 { // only the metadata log
 			break
 		}
 		if time.Since(start) > waitTimeout {

@@ -38,7 +38,7 @@ broker.heartbeat.interval.ms=300
 	return files
 }
 
-// launchNode starts a node of a cluster. Its await returns when it is ready.
+// launchNode starts a cluster node without waiting for it to be ready.
 func launchNode(t testing.TB, file string) *broker {
 	t.Helper()
 	b := &broker{readyFile: filepath.Join(t.TempDir(), "ready")}
@@ -46,8 +46,8 @@ func launchNode(t testing.TB, file string) *broker {
 	return b
 }
 
-// TestRealCluster runs three processes that are one cluster, and kills whoever leads a topic, again and again, while records are written
-// with acks=all. All that was acknowledged is there afterwards, once.
+// TestRealCluster runs a three-process cluster and repeatedly kills a topic's leader while records
+// are produced with acks=all. Every acknowledged record must be stored exactly once.
 func TestRealCluster(t *testing.T) {
 	t.Parallel()
 	files := writeClusterConfigs(t, t.TempDir())
@@ -104,7 +104,7 @@ func TestRealCluster(t *testing.T) {
 	for range 3 {
 		write(100).Wait()
 		at := leader()
-		under := write(500) // on their way when the leader dies
+		under := write(500) // in flight when the leader dies
 		nodes[at].kill()
 		write(100).Wait()
 		under.Wait()
@@ -124,7 +124,7 @@ func TestRealCluster(t *testing.T) {
 	if len(acked) != next {
 		t.Errorf("%d of %d records were acknowledged", len(acked), next)
 	}
-	// A group goes on where it was, also when its coordinator dies.
+	// A group resumes from its committed offsets after its coordinator is killed.
 	member := func(want int) (values []string) {
 		c := newClient(t, nodes[0], kgo.SeedBrokers(addresses...), kgo.ConsumerGroup("readers"), kgo.ConsumeTopics("orders"),
 			kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.DisableAutoCommit())

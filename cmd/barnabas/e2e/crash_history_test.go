@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// killPartitions is how many partitions each topic has.
+// killPartitions is the number of partitions of each topic.
 const killPartitions = 3
 
-// The topics in use. What "short" holds may be deleted from its beginning: it keeps retentionBytes.
+// The topics of the crash tests. Only retentionTopic has size-based retention.
 const (
 	longLivedTopic     = "lasting"
 	shortLivedTopic    = "fresh"
@@ -20,25 +20,25 @@ const (
 
 var killTopics = []string{longLivedTopic, shortLivedTopic, nonIdempotentTopic, retentionTopic}
 
-// retentionBytes is what retention leaves of a partition at least, where the broker has retention.
+// retentionBytes is the retention.bytes of retentionTopic: the minimum that a partition keeps.
 const retentionBytes = 30_000
 
-// topicPartition is one log.
 type topicPartition struct {
 	topic     string
 	partition int32
 }
 
-// recordID is who sent a record, and as which of its records for that partition.
+// recordID identifies a record by its writer and its sequence number within the partition.
 type recordID struct{ writer, sequence int }
 
-// unknownRecord is what stands where nothing was told yet.
+// unknownRecord marks an offset whose record no client has observed.
 var unknownRecord = recordID{-1, -1}
 
-// recordOverhead is more than a record costs on disk beside its value, also when it is alone in its batch.
+// recordOverhead is an upper bound on a record's size on disk apart from its value, even in a batch
+// of its own.
 const recordOverhead = 150
 
-// size is the length of the record's value.
+// size returns the length of the record's value.
 func (i recordID) size() int {
 	if i.sequence%400 == 399 {
 		return 30_000
@@ -46,7 +46,7 @@ func (i recordID) size() int {
 	return 20 + i.sequence%300
 }
 
-// value is a text of its own for every record, some of them long.
+// value returns the record's unique value.
 func (i recordID) value() []byte {
 	text := fmt.Appendf(nil, "%d %d ", i.writer, i.sequence)
 	for len(text) < i.size() {
@@ -55,10 +55,11 @@ func (i recordID) value() []byte {
 	return text
 }
 
-// history is all that clients were told. It stays in memory: this process is not the one that is killed.
+// history is everything that clients observed. It is kept in memory, since the test process is
+// never killed.
 type history struct {
 	t         *testing.T
-	throttled atomic.Bool // while a verify reads, writers go on slowly, or it would never catch up
+	throttled atomic.Bool // slows the writers during verify, which could otherwise never catch up
 	mutex     sync.Mutex
 	logs      map[topicPartition]*logHistory
 	*recorder
@@ -67,20 +68,20 @@ type history struct {
 	problems         []string
 }
 
-// logHistory is what is known of one log.
+// logHistory is what clients observed of one partition.
 type logHistory struct {
-	observed []recordID // by offset: as it was acknowledged, or read by a consumer
+	observed []recordID // by offset, from acknowledgements and from fetches
 	ackedEnd int64      // the offset after the last acknowledged one
 
-	// What was read last, from which the next reading may go on.
-	nextRead     int64                  // the offset to read next
-	startOffset  int64                  // where the log began when records had been deleted
-	lastByWriter map[int]writerPosition // by writer
+	// The position of the last verification, from which the next one may resume.
+	nextRead     int64 // the offset to read next
+	startOffset  int64 // the log start offset, if retention has advanced it
+	lastByWriter map[int]writerPosition
 }
 
-// writerPosition is the last record of a writer that was read from a log.
+// writerPosition is the last record read from one writer in one partition.
 type writerPosition struct {
-	nextSequence int // the number of the next one
+	nextSequence int
 	offset       int64
 }
 
@@ -100,14 +101,14 @@ func (h *history) ackedCount() int {
 	return h.acked
 }
 
-// send notes that a record is about to be sent, and returns its place.
+// send records that a record is about to be produced, and returns the index of its operation.
 func (h *history) send(p topicPartition, of recordID) (at int) {
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
 	return h.recordSend(p, of)
 }
 
-// acknowledge notes what a producer was told.
+// acknowledge records the offset that a producer received.
 func (h *history) acknowledge(at int, p topicPartition, offset int64, of recordID) {
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
@@ -118,7 +119,7 @@ func (h *history) acknowledge(at int, p topicPartition, offset int64, of recordI
 	h.observe(p, offset, of, "acknowledged")
 }
 
-// observe notes which record stands at an offset; it stays the same for ever.
+// observe records which record is at an offset, which must never change.
 func (h *history) observe(p topicPartition, offset int64, of recordID, how string) {
 	l := h.logs[p]
 	for int64(len(l.observed)) <= offset {
@@ -130,15 +131,15 @@ func (h *history) observe(p topicPartition, offset int64, of recordID, how strin
 	l.observed[offset] = of
 }
 
-// addProblem notes what is wrong. A few of a kind are enough.
+// addProblem records a violation. Only the first few are kept.
 func (h *history) addProblem(format string, args ...any) {
 	if len(h.problems) < 20 {
 		h.problems = append(h.problems, fmt.Sprintf(format, args...))
 	}
 }
 
-// verify reads the logs and compares: the whole of them, or what came since the last verify. It returns what is wrong.
-// Producers may go on meanwhile.
+// verify reads the partitions, either whole or from the end of the previous call, and returns the
+// violations found. Producers may keep running.
 func (h *history) verify(b *broker, whole bool) []string {
 	h.t.Helper()
 	h.throttled.Store(true)
@@ -165,7 +166,8 @@ func (h *history) verify(b *broker, whole bool) []string {
 	return problems
 }
 
-// checkRecord compares one record with what was told, and with the one before of its writer.
+// checkRecord checks a fetched record against earlier observations and against its writer's
+// previous record.
 func (h *history) checkRecord(p topicPartition, offset int64, of recordID) {
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
@@ -173,8 +175,8 @@ func (h *history) checkRecord(p topicPartition, offset int64, of recordID) {
 	h.observe(p, offset, of, "read")
 	l := h.logs[p]
 	last := l.lastByWriter[of.writer]
-	// Each next one, without a gap: none is lost, none is there twice, and none overtook another. Without idempotence a
-	// batch may be there twice.
+	// Sequence numbers must be consecutive, which rules out loss, duplication and reordering.
+	// Non-idempotent producers are exempt, since they may duplicate a batch.
 	deleted := last.offset < l.startOffset && of.sequence > last.nextSequence
 	if p.topic != nonIdempotentTopic && of.sequence != last.nextSequence && !deleted {
 		h.addProblem("order: offset %d of %+v holds %+v, want number %d", offset, p, of, last.nextSequence)
@@ -183,7 +185,8 @@ func (h *history) checkRecord(p topicPartition, offset int64, of recordID) {
 	l.nextRead = offset + 1
 }
 
-// checkComplete checks that all that these writers ever sent is there: each of them saw all its records acknowledged.
+// checkComplete checks that every record the writers sent was read. All their records must have
+// been acknowledged.
 func (h *history) checkComplete(writers []*writer) {
 	h.t.Helper()
 	for _, w := range writers {

@@ -14,12 +14,13 @@ import (
 	"barnabas/linearizability"
 )
 
-// logReader reads all logs from where the last one ended to where they end when it begins.
+// logReader reads every partition, from where the previous reader stopped to the end offset at its
+// own start.
 type logReader struct {
 	*history
 	client      *kgo.Client
-	pendingEnds map[topicPartition]int64 // the ends that were not reached yet
-	skippedTo   map[topicPartition]int64 // to the first record after others that were gone
+	pendingEnds map[topicPartition]int64 // end offsets not yet reached
+	skippedTo   map[topicPartition]int64 // the first offset after a gap
 }
 
 func newLogReader(h *history, b *broker) *logReader {
@@ -29,7 +30,7 @@ func newLogReader(h *history, b *broker) *logReader {
 	}
 }
 
-// run reads the logs side by side, since they lie side by side on the disk.
+// run reads all partitions concurrently, since their data is interleaved on disk.
 func (r *logReader) run() {
 	r.t.Helper()
 	defer r.client.Close()
@@ -38,10 +39,12 @@ func (r *logReader) run() {
 	for len(r.pendingEnds) > 0 {
 		r.poll()
 	}
-	r.checkStartOffsets(r.listOffsets(linearizability.Earliest, (*kadm.Client).ListStartOffsets)) // retention may have gone on meanwhile
+	// retention may have advanced meanwhile
+	r.checkStartOffsets(r.listOffsets(linearizability.Earliest, (*kadm.Client).ListStartOffsets))
 }
 
-// listOffsets looks up something of all logs.
+// listOffsets returns the start or end offset of every partition, and records the result in the
+// history.
 func (r *logReader) listOffsets(kind linearizability.Kind, list func(*kadm.Client, context.Context, ...string) (kadm.ListedOffsets, error)) map[topicPartition]int64 {
 	r.t.Helper()
 	found := make(map[topicPartition]int64)
@@ -60,7 +63,7 @@ func (r *logReader) listOffsets(kind linearizability.Kind, list func(*kadm.Clien
 	return found
 }
 
-// assign has the client consume the logs that hold anything new.
+// assign starts consuming the partitions that have new records.
 func (r *logReader) assign(starts, ends map[topicPartition]int64) {
 	from := make(map[string]map[int32]kgo.Offset)
 	for _, topic := range killTopics {
@@ -113,7 +116,7 @@ func (r *logReader) poll() {
 	}
 }
 
-// checkStartOffsets checks that no more was deleted than may be.
+// checkStartOffsets checks that retention deleted no more than it may.
 func (r *logReader) checkStartOffsets(starts map[topicPartition]int64) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
@@ -135,7 +138,7 @@ func (r *logReader) checkStartOffsets(starts map[topicPartition]int64) {
 	}
 }
 
-// parseRecordID reads a record's value, and checks that it is whole.
+// parseRecordID parses a record's value, and checks that it is intact.
 func parseRecordID(t *testing.T, r *kgo.Record) (of recordID) {
 	t.Helper()
 	if _, err := fmt.Sscanf(string(r.Value[:min(len(r.Value), 40)]), "%d %d", &of.writer, &of.sequence); err != nil || !bytes.Equal(r.Value, of.value()) {

@@ -20,13 +20,14 @@ var killHistory = flag.String("kill.history", "", "write what clients did and sa
 // checkedWindows is the number of windows searched for a linearization, as in barnabas check.
 const checkedWindows = 16
 
-// recorder writes down what real clients do and see, as a history that is judged like a simulated one.
+// recorder records the operations of real clients in a linearizability.History, as the simulator
+// does for its clients.
 type recorder struct {
 	start      time.Time
 	ops        *linearizability.History
 	partitions map[topicPartition]uint32
-	writers    map[int]uint32 // clients, by the numbers of writers
-	reader     uint32         // all readings are one client, which reads a partition from where it left off, or begins anew
+	writers    map[int]uint32 // history client IDs, by writer ID
+	reader     uint32         // the one history client that represents all logReaders
 	seeks      map[topicPartition]int64
 }
 
@@ -46,11 +47,11 @@ func newRecorder() *recorder {
 	return r
 }
 
-// now is a moment of the one clock of this process.
+// now returns the monotonic time since the recorder was created.
 func (r *recorder) now() int64 { return int64(time.Since(r.start)) }
 
-// addWriter adds a producer. One that is not idempotent sends again when it does not know. With one broker, what is
-// acknowledged by the leader alone is as good as the rest.
+// addWriter registers a producer. A non-idempotent one retries after an unknown outcome. With one
+// broker, acks=1 gives the same guarantee as acks=all.
 func (r *recorder) addWriter(w *writer) {
 	class := linearizability.Idempotent
 	if w.topic == nonIdempotentTopic {
@@ -63,7 +64,7 @@ func (r *recorder) value(of recordID) linearizability.Value {
 	return linearizability.MakeValue(r.writers[of.writer], uint32(of.sequence))
 }
 
-// recordSend notes that a record is sent. What comes of it is not known, until it is acknowledged.
+// recordSend records a send, whose outcome is unknown until it is acknowledged.
 func (r *recorder) recordSend(p topicPartition, of recordID) (at int) {
 	return r.ops.Add(linearizability.Operation{
 		Kind: linearizability.Send, Outcome: linearizability.Unknown, Client: r.writers[of.writer], Partition: r.partitions[p],
@@ -76,19 +77,19 @@ func (r *recorder) recordAck(at int, offset int64) {
 	o.Outcome, o.Offset, o.Return = linearizability.OK, offset, r.now()
 }
 
-// recordSeek notes that reading goes on, or begins anew, at the offset.
+// recordSeek records that the next poll of the partition starts at the offset.
 func (r *recorder) recordSeek(p topicPartition, offset int64) { r.seeks[p] = offset }
 
 // pollCall is one poll, which may return records of many partitions.
 type pollCall struct {
 	*history
 	call    int64
-	opIndex map[topicPartition]int // its place in the history, for each partition
+	opIndex map[topicPartition]int // index of each partition's operation in the history
 }
 
 func (h *history) beginPoll() *pollCall { return &pollCall{h, h.now(), make(map[topicPartition]int)} }
 
-// addRecord notes a record that the poll returned.
+// addRecord adds a record that the poll returned.
 func (o *pollCall) addRecord(p topicPartition, record *kgo.Record, of recordID) {
 	o.mutex.Lock()
 	defer o.mutex.Unlock()
@@ -96,7 +97,7 @@ func (o *pollCall) addRecord(p topicPartition, record *kgo.Record, of recordID) 
 	at, ok := o.opIndex[p]
 	if !ok || chosen {
 		if ok {
-			o.call = o.now() // a client polls once at a time
+			o.call = o.now() // a client's polls must not overlap
 		}
 		at = o.ops.Add(linearizability.Operation{
 			Kind: linearizability.Poll, Client: o.reader, Partition: o.partitions[p], Epoch: linearizability.NoEpoch, Offset: -1,
@@ -114,7 +115,7 @@ func (o *pollCall) addRecord(p topicPartition, record *kgo.Record, of recordID) 
 	})
 }
 
-// appendRun adds a record to runs.
+// appendRun appends a record to runs, extending the last run if possible.
 func appendRun(runs []linearizability.Run, next linearizability.Run) []linearizability.Run {
 	if n := len(runs); n > 0 {
 		last := &runs[n-1]
@@ -126,7 +127,8 @@ func appendRun(runs []linearizability.Run, next linearizability.Run) []lineariza
 	return append(runs, next)
 }
 
-// recordListOffsets notes where logs were said to start, or to end. There is but one broker, so whoever answers leads.
+// recordListOffsets records a start or end offset. It is treated as the leader's, which always
+// holds with one broker.
 func (r *recorder) recordListOffsets(kind linearizability.Kind, call int64, p topicPartition, offset kadm.ListedOffset) {
 	r.ops.Add(linearizability.Operation{
 		Kind: kind, Client: r.reader, Partition: r.partitions[p], Epoch: linearizability.NoEpoch, Offset: offset.Offset,
@@ -134,7 +136,7 @@ func (r *recorder) recordListOffsets(kind linearizability.Kind, call int64, p to
 	})
 }
 
-// checkLinearizability judges all that was recorded.
+// checkLinearizability runs the history checker on everything recorded.
 func (h *history) checkLinearizability(t *testing.T) *linearizability.Report {
 	t.Helper()
 	h.mutex.Lock()
@@ -148,7 +150,8 @@ func (h *history) checkLinearizability(t *testing.T) *linearizability.Report {
 	return report
 }
 
-// save leaves the history behind where -kill.history says, or anywhere if something is wrong with it.
+// save writes the history to the -kill.history file, or else to a temporary file if the check
+// failed.
 func (h *history) save(t *testing.T, failed bool) {
 	t.Helper()
 	path := *killHistory

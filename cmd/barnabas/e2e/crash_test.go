@@ -16,7 +16,7 @@ import (
 	"barnabas/core/config"
 )
 
-// Continuous integration runs 20 rounds. For a longer look: just kill-loop 200, or
+// CI runs 20 rounds. To run more, use `just kill-loop 200` or:
 //
 //	go test ./cmd/barnabas/e2e -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.rounds 200
 var (
@@ -24,23 +24,25 @@ var (
 	killSeed   = flag.Uint64("kill.seed", 0, "the seed of its choices; 0 takes a new one")
 )
 
-// longLivedWriters is how many idempotent producers live through all kills, with batches on their way each time.
+// longLivedWriters is the number of idempotent producers that run through all crashes, with batches
+// in flight at each.
 const longLivedWriters = 3
 
-// fullVerifyInterval is how many rounds go by between two that read everything; the others read what is new.
+// fullVerifyInterval is the number of rounds between full verifications. The other rounds verify
+// only new records.
 const fullVerifyInterval = 10
 
-// TestRealKill kills the broker with SIGKILL at random moments under load, also while it recovers, on one data folder.
-// After each start it reads what is there and compares it with what was acknowledged. SIGKILL takes the process and leaves
-// the kernel's memory, so this looks at recovery and at what is promised before it is written; TestPowerCut takes the
-// kernel's memory too.
+// TestRealKill sends SIGKILL to a broker at random moments, under load and during recovery, always
+// on the same data directory. After each restart it compares the logs with what was acknowledged.
+// The page cache survives SIGKILL, so this tests recovery and detects acknowledgements sent before
+// the write; TestPowerCut also loses the page cache.
 func TestRealKill(t *testing.T) {
 	t.Parallel()
 	seed := *killSeed
 	if seed == 0 {
 		seed = rand.Uint64()
 	}
-	// The folder is kept when the test fails: it is what there is to look at.
+	// The directory is kept for debugging if the test fails.
 	dir, err := os.MkdirTemp("", "barnabas-kill-")
 	if err != nil {
 		t.Fatal(err)
@@ -72,25 +74,25 @@ func TestRealKill(t *testing.T) {
 		filepath.Base(journal[0]), filepath.Base(journal[len(journal)-1]), len(segments))
 }
 
-// crashLoop is a broker that dies again and again, and those who write to it.
+// crashLoop is a broker that is crashed repeatedly, and its producers.
 type crashLoop struct {
 	t                   *testing.T
 	random              *rand.Rand
 	dataDir             string
 	listen              string
-	journalSegmentBytes int      // of the journal, in bytes
-	durabilities        []string // one is taken at each start
+	journalSegmentBytes int
+	durabilities        []string // each start picks one
 	crash               func(*broker)
-	dialer              kgo.Opt // how writers find the broker, or nil
+	dialer              kgo.Opt // the writers' custom dialer, or nil
 	broker              *broker
 	history             *history
-	writers             []*writer // that last
-	nextWriterID        int       // writer number
+	writers             []*writer // the writers that outlive crashes
+	nextWriterID        int
 	recoveryCrashes     int
 	startupTimes        []time.Duration
 }
 
-// newCrashLoop is a loop with choices of its own.
+// newCrashLoop returns a loop whose random choices derive from the seed.
 func newCrashLoop(t *testing.T, seed uint64, dir string, durabilities ...string) *crashLoop {
 	random := rand.New(rand.NewPCG(seed, 0))
 	return &crashLoop{
@@ -100,7 +102,7 @@ func newCrashLoop(t *testing.T, seed uint64, dir string, durabilities ...string)
 	}
 }
 
-// setUp starts the first broker, makes the topics, and starts the producers that last.
+// setUp starts the first broker, creates the topics, and starts the long-lived producers.
 func (k *crashLoop) setUp() {
 	k.t.Helper()
 	k.startBroker()
@@ -122,7 +124,7 @@ func (k *crashLoop) setUp() {
 	k.startWriter(nonIdempotentTopic, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.AllISRAcks()))
 }
 
-// finish has the producers send what is left, and reads everything once more.
+// finish flushes the producers and verifies everything once more.
 func (k *crashLoop) finish() {
 	k.t.Helper()
 	for _, w := range k.writers {
@@ -133,7 +135,7 @@ func (k *crashLoop) finish() {
 	k.checkLinearizability()
 }
 
-// checkLinearizability has what clients saw judged.
+// checkLinearizability fails the test for each finding of the history checker.
 func (k *crashLoop) checkLinearizability() {
 	k.t.Helper()
 	report := k.history.checkLinearizability(k.t)
@@ -154,7 +156,7 @@ func (k *crashLoop) verify(whole bool) {
 	}
 }
 
-// summary is what a whole loop did.
+// summary returns the loop's statistics.
 func (k *crashLoop) summary(what string) string {
 	slices.Sort(k.startupTimes)
 	deleted := int64(0)
@@ -165,8 +167,9 @@ func (k *crashLoop) summary(what string) string {
 		len(k.startupTimes), what, k.recoveryCrashes, k.history.ackedCount(), k.history.readCount, deleted, slices.Max(k.startupTimes), k.startupTimes[len(k.startupTimes)/2])
 }
 
-// startArgs are the flags of the next start. Everything is small, so that the journal goes round, partition logs are filled
-// and rolled, and retention deletes; durability may change at any start.
+// startArgs returns random flags for the next start. All sizes are small, so that the journal
+// wraps, partition logs are written back and rolled, and retention deletes segments. The durability
+// mode may change at any start.
 func (k *crashLoop) startArgs() []string {
 	args := []string{"--listen", k.listen}
 	for _, setting := range []struct{ name, value string }{
@@ -176,12 +179,12 @@ func (k *crashLoop) startArgs() []string {
 		{"message.max.bytes", fmt.Sprint(k.journalSegmentBytes / 2)},
 		{"journal.commit.max.bytes", fmt.Sprint(k.journalSegmentBytes / 2)},
 		{"journal.checkpoint.bytes", fmt.Sprint(64 << 10 << k.random.IntN(6))},
-		{"internal.log.segment.bytes", fmt.Sprint(48 << 10 << k.random.IntN(3))}, // more than any batch
+		{"internal.log.segment.bytes", fmt.Sprint(48 << 10 << k.random.IntN(3))}, // larger than any batch
 		{"log.retention.check.interval.ms", "100"},
 		{"log.initial.task.delay.ms", "0"},
 		{"log.segment.delete.delay.ms", "50"},
 		{"open.files.max", fmt.Sprint(16 << k.random.IntN(4))},
-		{"large.append.bytes", fmt.Sprint(k.random.IntN(2))}, // every one goes to its file first, or none
+		{"large.append.bytes", fmt.Sprint(k.random.IntN(2))}, // all appends take the large-append path, or none
 	} {
 		if hasConfig(setting.name) {
 			args = append(args, "--set", setting.name+"="+setting.value)
@@ -190,7 +193,7 @@ func (k *crashLoop) startArgs() []string {
 	return args
 }
 
-// hasConfig says whether this broker has the setting.
+// hasConfig reports whether the broker defines the config.
 func hasConfig(name string) bool {
 	return slices.ContainsFunc(config.Rows(), func(r config.Row) bool { return r.Name == name })
 }
@@ -200,7 +203,6 @@ func (k *crashLoop) startBroker() {
 	k.broker = startBroker(k.t, k.dataDir, k.startArgs()...)
 }
 
-// startWriter starts a writer of the topic.
 func (k *crashLoop) startWriter(topic string, options ...kgo.Opt) *writer {
 	if k.dialer != nil {
 		options = append(options, k.dialer)
@@ -213,7 +215,8 @@ func (k *crashLoop) startWriter(topic string, options ...kgo.Opt) *writer {
 	return w
 }
 
-// applyLoad adds a producer that ends with the broker, waits until work is under way, and then for a random time.
+// applyLoad starts a producer that lives until the next crash, waits until records are being
+// acknowledged, and then sleeps for a random time.
 func (k *crashLoop) applyLoad() (fresh *writer) {
 	k.t.Helper()
 	fresh = k.startWriter(shortLivedTopic)
@@ -225,12 +228,13 @@ func (k *crashLoop) applyLoad() (fresh *writer) {
 	}
 	time.Sleep(time.Duration(k.random.Int64N(int64(200 * time.Millisecond))))
 	if k.random.IntN(2) == 0 {
-		fresh.abandon() // its last batches are on their way when the broker dies
+		fresh.abandon() // its last batches are in flight when the broker dies
 	}
 	return fresh
 }
 
-// crashDuringRecovery crashes every second broker once or more before it is ready.
+// crashDuringRecovery, with probability one half, starts and crashes the broker one or more times
+// without waiting for it to be ready.
 func (k *crashLoop) crashDuringRecovery() {
 	k.t.Helper()
 	for k.random.IntN(2) == 0 {

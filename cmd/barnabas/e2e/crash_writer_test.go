@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// writer is one producer.
+// writer is a producer that sends records continuously and records them in a history.
 type writer struct {
 	t         *testing.T
 	id        int
@@ -19,10 +19,10 @@ type writer struct {
 	topic     string
 	sent      [killPartitions]int
 	acked     atomic.Int64
-	stop      chan struct{} // closed to end it
+	stop      chan struct{} // closed to stop sending
 	done      chan struct{}
 	stopOnce  sync.Once
-	abandoned atomic.Bool // up: what comes back as failed was not promised
+	abandoned atomic.Bool // once set, produce errors are expected
 }
 
 func newWriter(t *testing.T, h *history, b *broker, number int, topic string, options ...kgo.Opt) *writer {
@@ -30,9 +30,9 @@ func newWriter(t *testing.T, h *history, b *broker, number int, topic string, op
 	w.client = newClient(t, b, append(options,
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.StopProducerOnDataLossDetected(),
 		kgo.ProducerBatchCompression(codecs[number%len(codecs)].codec), kgo.ProducerBatchMaxBytes(40_000),
-		// A batch each few records, several on their way, and soon again after the broker is back.
+		// Small batches, several in flight, and prompt retries after a restart.
 		kgo.MaxBufferedRecords(16), kgo.ProducerLinger(0), kgo.RetryBackoffFn(backoff),
-		kgo.AlwaysRetryEOF(), // a broker that dies before its first answer is not one that wants TLS
+		kgo.AlwaysRetryEOF(), // otherwise EOF before the first response is treated as a TLS mismatch
 	)...)
 	h.mutex.Lock()
 	h.addWriter(w)
@@ -69,7 +69,7 @@ func (w *writer) run() {
 	}
 }
 
-// finish sends what is left and holds every record to be acknowledged.
+// finish flushes the writer, and requires every record to be acknowledged.
 func (w *writer) finish(ctx context.Context) {
 	w.t.Helper()
 	w.stopOnce.Do(func() { close(w.stop) })
@@ -79,7 +79,7 @@ func (w *writer) finish(ctx context.Context) {
 	}
 }
 
-// abandon ends the writer with records on their way.
+// abandon stops the writer with records in flight.
 func (w *writer) abandon() {
 	w.abandoned.Store(true)
 	w.stopOnce.Do(func() { close(w.stop) })
@@ -87,5 +87,5 @@ func (w *writer) abandon() {
 	<-w.done
 }
 
-// backoff is how long a producer waits before it tries again.
+// backoff is the producers' retry delay.
 func backoff(int) time.Duration { return 20 * time.Millisecond }

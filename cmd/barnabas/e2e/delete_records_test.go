@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestRealDeleteRecords deletes as a user does, kills the broker at once, and finds the records gone.
+// TestRealDeleteRecords checks that a DeleteRecords survives a kill immediately after it.
 func TestRealDeleteRecords(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -43,7 +43,7 @@ func TestRealDeleteRecords(t *testing.T) {
 	}
 	c := newClient(t, b, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{"topic": {0: kgo.NewOffset().At(0)}}))
 	if first := c.PollRecords(testContext(t), 1).Records(); len(first) != 1 || first[0].Offset != 3 {
-		t.Errorf("a consumer that asks for offset 0 gets %+v", first) // it is sent back, and begins anew where there is something
+		t.Errorf("a consumer that asks for offset 0 gets %+v", first) // it should reset to the log start offset
 	}
 	deleteBelow(-1, 5, nil)
 	checkProduceOffset(t, b, "topic", 5)

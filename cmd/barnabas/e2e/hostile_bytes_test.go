@@ -16,8 +16,8 @@ type disconnectCounter struct{ count atomic.Int64 }
 
 func (d *disconnectCounter) OnBrokerDisconnect(kgo.BrokerMetadata, net.Conn) { d.count.Add(1) }
 
-// TestRealHostileBytes sends what no client should, while another client produces: it must lose nothing, not even its
-// connection.
+// TestRealHostileBytes sends malformed frames while another client produces. That client must lose
+// neither records nor its connection.
 func TestRealHostileBytes(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())
@@ -59,7 +59,8 @@ func TestRealHostileBytes(t *testing.T) {
 		})
 	}
 
-	// Half a frame may be a slow client: it is waited for, and completed it is answered. Nobody else waits.
+	// A partial frame may come from a slow client. The broker waits for the rest without blocking
+	// other clients, and then responds.
 	slow := dialRaw(t, b)
 	half := len(whole) / 2
 	fmt.Fprint(slow, whole[:half])
@@ -68,7 +69,7 @@ func TestRealHostileBytes(t *testing.T) {
 	slow.correlationID = 1
 	slow.receive(metadata)
 
-	// A client that goes away in the middle of a frame takes nothing with it.
+	// A client that disconnects in the middle of a frame does not affect others.
 	gone := dialRaw(t, b)
 	fmt.Fprint(gone, whole[:half])
 	if err := gone.Conn.(*net.TCPConn).CloseWrite(); err != nil {

@@ -22,8 +22,8 @@ import (
 
 var hostileAll = flag.Bool("hostile.all", false, "send the real broker the whole hostile corpus, not a part of it")
 
-// TestRealCorpus sends the broker what no client should. It answers or closes each connection, keeps its memory, and serves
-// another client meanwhile, which loses nothing.
+// TestRealCorpus sends the malformed input of package hostile. The broker must respond on or close
+// each connection, stay within a memory bound, and keep serving another client.
 func TestRealCorpus(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())
@@ -74,7 +74,7 @@ func TestRealCorpus(t *testing.T) {
 	t.Logf("%d cases", len(cases))
 }
 
-// sendHostileCase sends a case on a connection of its own: something whole comes back, or the connection ends.
+// sendHostileCase sends a case on a new connection, and expects a complete response or a close.
 func sendHostileCase(b *broker, c hostile.Case) error {
 	socket, err := net.Dial("tcp", b.address())
 	if err != nil {
@@ -83,7 +83,7 @@ func sendHostileCase(b *broker, c hostile.Case) error {
 	defer socket.Close()
 	_ = socket.SetDeadline(time.Now().Add(waitTimeout))
 	if _, err := socket.Write(c.Stream); err != nil {
-		return nil // it was closed before it had all
+		return nil // closed before it read everything
 	}
 	if c.Open {
 		return nil
@@ -108,7 +108,7 @@ func sendHostileCase(b *broker, c hostile.Case) error {
 	return nil
 }
 
-// procStatusMiB returns a figure of the process in MiB, or 0 where there is none.
+// procStatusMiB returns a field of /proc/PID/status in MiB, or 0 if it is unavailable.
 func procStatusMiB(b *broker, name string) int {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", b.cmd.Process.Pid))
 	if err != nil {
@@ -123,8 +123,8 @@ func procStatusMiB(b *broker, name string) int {
 	return 0
 }
 
-// BenchmarkRealHostile measures what the heaviest requests cost: memory beyond what the broker takes anyway, and how long
-// another client waits for an acknowledgement meanwhile. Run it alone (just hostile).
+// BenchmarkRealHostile measures the cost of the heaviest requests: the broker's memory growth, and
+// the produce latency of another client. Run it on an idle machine (just hostile).
 func BenchmarkRealHostile(t *testing.B) {
 	if runtime.GOOS != "linux" {
 		t.Skip("reads what Linux knows of a process")
@@ -140,7 +140,7 @@ func BenchmarkRealHostile(t *testing.B) {
 		}
 		return time.Since(start)
 	}
-	for range 200 { // what a broker in use takes
+	for range 200 { // warm up to the baseline memory use
 		produce()
 	}
 	for _, c := range hostile.Heavy("topic") {
@@ -151,7 +151,7 @@ func BenchmarkRealHostile(t *testing.B) {
 		done := make(chan error, 1)
 		go func() {
 			var err error
-			for range 5 { // again and again
+			for range 5 {
 				err = errors.Join(err, sendHostileCase(b, c))
 			}
 			done <- err

@@ -21,8 +21,8 @@ import (
 	"barnabas/cmd/barnabas/internal/bench"
 )
 
-// BenchmarkRealStrangers measures what clients cost that do not log in, or not to the end: memory, processor time, and how long another client
-// waits for an acknowledgement meanwhile. Run it alone (just hostile).
+// BenchmarkRealStrangers measures the cost of clients that never complete authentication: memory,
+// CPU time, and the produce latency of another client. Run it on an idle machine (just hostile).
 func BenchmarkRealStrangers(t *testing.B) {
 	if runtime.GOOS != "linux" {
 		t.Skip("reads what Linux knows of a process")
@@ -41,7 +41,7 @@ func BenchmarkRealStrangers(t *testing.B) {
 		}
 		return time.Since(start)
 	}
-	for range 200 { // what a broker in use takes
+	for range 200 { // warm up to the baseline memory use
 		produce()
 	}
 	sample := func() bench.ProcessUsage {
@@ -51,7 +51,7 @@ func BenchmarkRealStrangers(t *testing.B) {
 		}
 		return p
 	}
-	// measure has strangers come all at once, and says what each of them costs.
+	// measure runs count clients at once, and checks the cost of each.
 	measure := func(what string, count int, kibMax float64, cpuMax time.Duration, client func(c net.Conn) error) {
 		before, longest := sample(), time.Duration(0)
 		peak := before.RSS
@@ -124,7 +124,8 @@ func waitClosed(c net.Conn) error {
 	return nil
 }
 
-// expectAuthFailure logs in with a wrong password.
+// expectAuthFailure runs a SASL exchange with a wrong password, and returns an error unless it is
+// rejected.
 func expectAuthFailure(t testing.TB, c net.Conn, m sasl.Mechanism) error {
 	roundTrip := func(request kmsg.Request) (kmsg.Response, error) {
 		request.SetVersion(1)

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// startWithFDLimit is startBroker for a process that may have only so many descriptors.
+// startWithFDLimit is startBroker with a limit on file descriptors.
 func startWithFDLimit(t *testing.T, limit int, args ...string) *broker {
 	t.Helper()
 	path := binaryPath(t)
@@ -24,8 +24,9 @@ func startWithFDLimit(t *testing.T, limit int, args ...string) *broker {
 	return b
 }
 
-// TestRealIdleConnectionsLeaveRoomForFiles opens more connections than the process may have descriptors. Who was there before
-// goes on to store records, in new segments of the journal and of its log.
+// TestRealIdleConnectionsLeaveRoomForFiles opens more connections than the descriptor limit allows.
+// An existing connection must still be able to produce, which requires new journal and log
+// segments.
 func TestRealIdleConnectionsLeaveRoomForFiles(t *testing.T) {
 	t.Parallel()
 	const limit = 200
@@ -49,7 +50,8 @@ func TestRealIdleConnectionsLeaveRoomForFiles(t *testing.T) {
 	b.stop(t)
 }
 
-// TestRealManyTopicsNeedFewDescriptors has more logs than the process may open files. All of them are filled, and a clean stop is one.
+// TestRealManyTopicsNeedFewDescriptors writes to more logs than the broker may have open files. All
+// writes and the clean shutdown must succeed.
 func TestRealManyTopicsNeedFewDescriptors(t *testing.T) {
 	t.Parallel()
 	const topics = 100

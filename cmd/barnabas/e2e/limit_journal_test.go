@@ -13,9 +13,9 @@ import (
 
 var overloadMB = flag.Int("overload.megabytes", 192, "how much TestRealOverload sends")
 
-// TestRealOverload sends more than the device takes, several requests ahead on several connections, into a journal that holds a
-// fraction of it. A journal that waits for partition logs holds producers back: nobody is answered with an error,
-// and everything is there in the end, once.
+// TestRealOverload pipelines produce requests on several connections, faster than the disk can
+// write, into a journal that holds a fraction of the data. A journal that waits for write-back must
+// apply backpressure: no request fails, and every batch is stored exactly once.
 func TestRealOverload(t *testing.T) {
 	// Not parallel: it saturates the disk.
 	if testing.Short() {
@@ -44,7 +44,8 @@ func TestRealOverload(t *testing.T) {
 				for at := range sent {
 					response := kmsg.NewPtrProduceResponse()
 					response.SetVersion(13)
-					if err := response.ReadFrom(r.readFrame()[5:]); err != nil { // correlation id, and no tags
+					// skips the correlation ID and the empty tags
+					if err := response.ReadFrom(r.readFrame()[5:]); err != nil {
 						t.Error(err)
 						return
 					}

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestRealWaitingRequestsGiveWay has clients fetch from an empty topic for an hour, with requests behind that take all the memory
-// there is for them. Producers get through all the same.
+// TestRealWaitingRequestsGiveWay starts hour-long fetches on an empty topic, and pipelines enough
+// requests behind them to exhaust queued.max.request.bytes. Producers must still make progress.
 func TestRealWaitingRequestsGiveWay(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir(), "--set", "queued.max.request.bytes=4194304")
@@ -26,7 +26,7 @@ func TestRealWaitingRequestsGiveWay(t *testing.T) {
 		fetch.SetVersion(18)
 		r.send(fetch)
 		frame := kmsg.NewRequestFormatter().AppendRequest(nil, behind, 2)
-		go func() { _, _ = r.Write(frame) }() // the last ones find no memory, and wait
+		go func() { _, _ = r.Write(frame) }() // the last writes block for lack of request memory
 	}
 	ctx := testContext(t)
 	for range 20 {

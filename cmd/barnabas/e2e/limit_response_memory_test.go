@@ -9,8 +9,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestRealUnreadAnswers has clients ask for more than all answers together may be, and read none of it. A producer beside
-// them does not wait, and a consumer does until the slowest of them are closed, with a line.
+// TestRealUnreadAnswers has clients fetch more than queued.max.response.bytes and never read it. A
+// producer must not be delayed. A consumer is delayed only until the broker closes the slowest
+// connections, which it logs.
 func TestRealUnreadAnswers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits until the broker's patience ends")
@@ -41,7 +42,7 @@ func TestRealUnreadAnswers(t *testing.T) {
 		_ = r.Conn.(*net.TCPConn).SetReadBuffer(4096)
 		request := fetchRequest("", id, 0, 0)
 		request.SetVersion(18)
-		request.MaxBytes = 8_000_000 // two of these are more than may be, and each more than sockets take
+		request.MaxBytes = 8_000_000 // two exceed the limit, and one exceeds the socket buffers
 		r.send(request)
 	}
 	for start := time.Now(); !strings.Contains(b.stderr(), "queued.max.response.bytes="+limit); pollSleep() {

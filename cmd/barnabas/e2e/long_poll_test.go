@@ -7,15 +7,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestRealLongPoll has fetches wait at the end of a topic. They must stay silent until there is something, speak as soon
-// as there is, and answer when their time is up.
+// TestRealLongPoll checks that a fetch at the end of a partition waits until enough data arrives or
+// its maximum wait expires.
 func TestRealLongPoll(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	consumer, producer := dialRaw(t, b), dialRaw(t, b)
 	id := producer.ensureTopic("topic").TopicID
 
-	forever := 10 * time.Minute // far beyond what the test may take
+	forever := 10 * time.Minute // far longer than the test
 	waiting := fetchRequest("", id, 0, forever)
 	waiting.SetVersion(18)
 	consumer.send(waiting)
@@ -27,7 +27,7 @@ func TestRealLongPoll(t *testing.T) {
 		t.Error("the fetch woke up with nothing")
 	}
 
-	// It wants more than the first batch brings, so it goes on waiting for the second.
+	// MinBytes exceeds one batch, so the fetch waits for the second.
 	waiting = fetchRequest("", id, 1, forever)
 	size := len(encodeBatch(noProducer, "again"))
 	waiting.MinBytes = int32(size + 1)
@@ -49,7 +49,7 @@ func TestRealLongPoll(t *testing.T) {
 	}
 }
 
-// fetchedRecords returns those of the answer's one partition.
+// fetchedRecords returns the record batches of a single-partition fetch response.
 func fetchedRecords(t *testing.T, resp kmsg.Response) []byte {
 	t.Helper()
 	response := resp.(*kmsg.FetchResponse)

@@ -28,10 +28,10 @@ const (
 	mutantEnv        = "MUSEUM_MUTANT"
 )
 
-// waitTimeout is how long anything may take before a test gives up on it. It decides no test that passes.
+// waitTimeout bounds every wait. It affects only tests that fail.
 const waitTimeout = 30 * time.Second
 
-// binaryDir holds what is built for all tests of the package.
+// binaryDir holds the binary that all tests share.
 var binaryDir string
 
 // minParallel is the least default for -test.parallel. The tests mostly wait for other processes,
@@ -53,13 +53,13 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// buildBinary is the program, made when the first test needs it, so that tests that don't are as fast as before. It carries
-// mutants when the tests do.
+// buildBinary builds the binary on first use and returns its path. The binary includes the mutants
+// if the tests are built with them.
 var buildBinary = sync.OnceValues(func() (string, error) {
 	if err := trackSources(); err != nil {
 		return "", err
 	}
-	path := filepath.Join(binaryDir, "barnabas.exe")     // the name has to end so in one world, and may in the others
+	path := filepath.Join(binaryDir, "barnabas.exe")     // Windows requires the suffix
 	args := []string{"build", "-ldflags=-w", "-o", path} // linking is faster without DWARF
 	if mutant.Available {
 		args = append(args, "-tags", "mutants")
@@ -90,7 +90,7 @@ func trackSources() error {
 	return nil
 }
 
-// binaryPath returns the path of the program, for tests that run it in processes of its own.
+// binaryPath returns the path of the binary. It skips the test under -short.
 func binaryPath(t testing.TB) string {
 	t.Helper()
 	if testing.Short() {

@@ -11,8 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// TestRealProduceMakesNoGarbage counts what the heap of a running broker gives for produce requests of one record each: two
-// objects each at most. Batches, and what is parked, queued and written for them, lie in memory that is used again.
+// TestRealProduceMakesNoGarbage allows at most two heap allocations per single-record produce
+// request. Batches, and the state parked, queued and written for them, must come from reused
+// memory.
 func TestRealProduceMakesNoGarbage(t *testing.T) {
 	// Not parallel: background allocations would count if requests were slow.
 	for _, durability := range []string{"fsync", "replicated"} {
@@ -20,7 +21,7 @@ func TestRealProduceMakesNoGarbage(t *testing.T) {
 		r := dialRaw(t, b)
 		id := r.ensureTopic("small").TopicID
 		request := produceRequest("small", id, encodeBatch(noProducer, "a record"))
-		const warm, counted = 200, 6000 // the runtime counts in lumps: a few thousand objects may be missing, or too many
+		const warm, counted = 200, 6000 // the runtime's counter may be off by a few thousand
 		for range warm {
 			r.roundTrip(13, request)
 		}
@@ -37,7 +38,7 @@ func TestRealProduceMakesNoGarbage(t *testing.T) {
 	}
 }
 
-// heapAllocations is how many objects the broker's heap has given so far.
+// heapAllocations returns the broker's cumulative count of heap allocations.
 func heapAllocations(t *testing.T, b *broker) float64 {
 	t.Helper()
 	text := scrapeMetrics(t, b)
@@ -52,7 +53,7 @@ func heapAllocations(t *testing.T, b *broker) float64 {
 	return n
 }
 
-// scrapeMetrics is the broker's page of metrics.
+// scrapeMetrics returns the broker's Prometheus metrics.
 func scrapeMetrics(t *testing.T, b *broker) string {
 	t.Helper()
 	response, err := http.Get(regexp.MustCompile(`http://\S+/metrics`).FindString(b.stderr()))
@@ -67,7 +68,7 @@ func scrapeMetrics(t *testing.T, b *broker) string {
 	return string(text)
 }
 
-// TestRealRequestsTakeTime: also those that are answered at once.
+// The request latency metric is nonzero even for requests that complete immediately.
 func TestRealRequestsTakeTime(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir(), "--metrics-listen", "localhost:0")

@@ -18,8 +18,8 @@ var (
 	backendsTime   = flag.Duration("backends.time", 5*time.Second, "how long each time")
 )
 
-// BenchmarkRealBackends compares the values of disk.backend under two loads, and prints the medians and their ratio. It decides the
-// default, on a machine that does nothing else:
+// BenchmarkRealBackends compares the values of disk.backend under two loads, and prints the medians
+// and their ratio. The default backend is based on it. Run it on an idle machine:
 //
 //	go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealBackends$' -benchtime 1x
 func BenchmarkRealBackends(b *testing.B) {

@@ -30,7 +30,8 @@ var (
 	figuresDir    = flag.String("figures.folder", "", "where the data folders are made (default: a temporary one)")
 )
 
-// BenchmarkRealFigures prints the figures of docs/PERFORMANCE.md (just perf-broker). The machine should do nothing else.
+// BenchmarkRealFigures measures startup time and produce latency for docs/PERFORMANCE.md (just
+// perf-broker). Run it on an idle machine.
 func BenchmarkRealFigures(b *testing.B) {
 	b.Run("ready", benchmarkStartup)
 	b.Run("latency", benchmarkLatency)
@@ -49,8 +50,9 @@ func benchDir(t testing.TB) string {
 	return dir
 }
 
-// benchmarkStartup measures from exec to the ready file after a kill -9 under load, and again after a kill as soon as it was ready,
-// and how many bytes were written for each one that was acknowledged until then.
+// benchmarkStartup measures the time from exec to the ready file after a kill -9 under load, and
+// after a second kill as soon as the broker is ready. It also reports bytes written per byte
+// acknowledged.
 func benchmarkStartup(t *testing.B) {
 	fmt.Printf("\n%8s %10s %10s %10s %12s %12s %18s %6s\n",
 		"MB", "partitions", "acked MB/s", "peak RSS", "ready", "ready again", "written per acked", "load")
@@ -82,13 +84,15 @@ func benchmarkStartup(t *testing.B) {
 	}
 }
 
-// loadAverage is the machine's load average of the last minute: a figure taken under load is another one.
+// loadAverage returns the one-minute load average, which shows whether a result was measured on a
+// busy machine.
 func loadAverage() string {
 	one, _, _ := strings.Cut(readFile("/proc/loadavg"), " ")
 	return one
 }
 
-// createRetentionTopic makes a topic. Old segments go after ten seconds, new ones begin every five.
+// createRetentionTopic creates a topic that rolls a segment every five seconds and retains ten
+// seconds.
 func createRetentionTopic(t testing.TB, b *broker, topic string, partitions int) {
 	t.Helper()
 	settings := map[string]*string{}
@@ -102,8 +106,8 @@ func createRetentionTopic(t testing.TB, b *broker, topic string, partitions int)
 	}
 }
 
-// produceBytes produces so many bytes, spread over the partitions, and goes on in the background until the broker dies. It
-// returns how many were acknowledged.
+// produceBytes produces across the partitions until the given number of bytes is acknowledged, and
+// returns that count. Buffered records are still in flight when it returns.
 func produceBytes(t testing.TB, b *broker, topic string, partitions int, bytes int64) int64 {
 	t.Helper()
 	c := newClient(t, b, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(5*time.Millisecond),
@@ -124,7 +128,7 @@ func produceBytes(t testing.TB, b *broker, topic string, partitions int, bytes i
 	return acked.Load()
 }
 
-// What the kernel knows of a process: bytes it has had written to storage, and the most memory it had, in KiB.
+// Fields in /proc/PID: bytes written to storage, and peak resident memory in KiB.
 var (
 	ioWritten = regexp.MustCompile(`(?m)^write_bytes: (\d+)$`)
 	peakRSS   = regexp.MustCompile(`(?m)^VmHWM:\s+(\d+) kB$`)
@@ -141,8 +145,9 @@ func procValue(t testing.TB, b *broker, file string, line *regexp.Regexp) int64 
 	return n
 }
 
-// benchmarkLatency measures acknowledgements of single records at the steady state of fill, checkpoints and retention, beside
-// the device's own synced writes of 4 KiB in the same seconds.
+// benchmarkLatency measures single-record produce latency while write-back, checkpoints and
+// retention are in a steady state. For comparison it measures synced 4 KiB writes to the device at
+// the same time.
 func benchmarkLatency(t *testing.B) {
 	fmt.Printf("\n%10s %10s %10s %12s %12s %12s %6s\n", "durability", "partitions", "", "p50", "p99", "p99.9", "load")
 	for _, c := range []struct {
@@ -154,7 +159,7 @@ func benchmarkLatency(t *testing.B) {
 		b := startBroker(t, dir, "--set", "durability="+c.durability, "--set", "journal.checkpoint.bytes=8388608", "--set", "journal.max.bytes=268435456",
 			"--set", "log.retention.check.interval.ms=1000", "--set", "log.initial.task.delay.ms=1000")
 		createRetentionTopic(t, b, "steady", partitions)
-		produceBytes(t, b, "steady", partitions, 256<<20) // several turns of the journal
+		produceBytes(t, b, "steady", partitions, 256<<20) // wraps the journal several times
 		stop, background := make(chan struct{}), sync.WaitGroup{}
 		background.Go(func() { produceSteadily(t, b, partitions, stop) })
 		time.Sleep(*figuresSettle)
@@ -175,7 +180,7 @@ func benchmarkLatency(t *testing.B) {
 	}
 }
 
-// checkRetention sees to it that this was measured while old segments went.
+// checkRetention verifies that retention was deleting segments during the measurement.
 func checkRetention(t testing.TB, b *broker, partitions int) {
 	t.Helper()
 	starts, err := kadm.NewClient(newClient(t, b)).ListStartOffsets(testContext(t), "steady")
@@ -193,7 +198,7 @@ func checkRetention(t testing.TB, b *broker, partitions int) {
 	}
 }
 
-// produceSteadily keeps fill and retention at work: 8 MB a second over all partitions.
+// produceSteadily sends 8 MB/s across all partitions, to keep write-back and retention busy.
 func produceSteadily(t testing.TB, b *broker, partitions int, stop chan struct{}) {
 	c := newClient(t, b, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(5*time.Millisecond),
 		kgo.ProducerBatchCompression(kgo.NoCompression()))
@@ -213,7 +218,8 @@ func produceSteadily(t testing.TB, b *broker, partitions int, stop chan struct{}
 	}
 }
 
-// measureLatencies alternates an acknowledged record with a synced write to a file of the same file system.
+// measureLatencies alternates an acknowledged record with a synced write to a file of the same file
+// system.
 func measureLatencies(t testing.TB, b *broker, dir string) (acks, device []time.Duration) {
 	t.Helper()
 	createRetentionTopic(t, b, "one", 1)
@@ -229,7 +235,7 @@ func measureLatencies(t testing.TB, b *broker, dir string) (acks, device []time.
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i := range 4096 { // written once before, as the journal is
+	for i := range 4096 { // preallocate by writing, as the journal does
 		_, errWrite := unix.Pwrite(descriptor, memory, int64(i)*4096)
 		err = errors.Join(err, errWrite)
 	}

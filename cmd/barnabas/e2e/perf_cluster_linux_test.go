@@ -18,15 +18,15 @@ var (
 	clusterPartitions = flag.Int("cluster.partitions", 5000, "how many partitions it makes in the end")
 )
 
-// benchCluster is three processes with the timeouts that a broker has when nothing is set, on one machine.
+// benchCluster is three broker processes on one machine, with default timeouts.
 type benchCluster struct {
 	configFiles []string
 	nodes       []*broker
 	admin       *kadm.Client
 }
 
-// BenchmarkRealCluster prints how long a partition has no leader when the leader's process is killed, and what thousands of partitions
-// with three replicas cost. The machine should do nothing else:
+// BenchmarkRealCluster measures the failover time after a leader is killed, and the cost of
+// thousands of partitions with three replicas. Run it on an idle machine:
 //
 //	go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 30m
 func BenchmarkRealCluster(b *testing.B) {
@@ -101,7 +101,7 @@ func (c *benchCluster) restart(b *testing.B, at int) {
 	c.nodes[at].waitReady(b, time.Now())
 }
 
-// waitFor waits until so many partitions, or more, are as they should be, and none is not.
+// waitFor waits until there are at least count partitions and all of them match.
 func (c *benchCluster) waitFor(b *testing.B, what string, count int, matches func(kadm.PartitionDetail) bool) {
 	b.Helper()
 	for start := time.Now(); time.Since(start) < 4*waitTimeout; pollSleep() {

@@ -15,8 +15,9 @@ import (
 
 var readCacheMB = flag.Int("cache.megabytes", 64, "how much BenchmarkRealReadCache reads again and again")
 
-// BenchmarkRealReadCache reads one topic again and again, and between two passes a part of a longer one that nobody reads twice. It
-// prints how many bytes the device gave for each byte that consumers got, with read.cache.bytes at 0 and with room for the first topic:
+// BenchmarkRealReadCache reads one topic repeatedly and, between passes, a part of a larger topic
+// that is read only once. It prints bytes read from the device per byte served, with
+// read.cache.bytes at 0 and with room for the first topic:
 //
 //	go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealReadCache$' -benchtime 1x
 func BenchmarkRealReadCache(b *testing.B) {
@@ -67,7 +68,7 @@ func BenchmarkRealReadCache(b *testing.B) {
 	}
 }
 
-// deviceReadBytes returns how many bytes the broker has had the device read.
+// deviceReadBytes returns the bytes that the broker has read from the device.
 func deviceReadBytes(b *testing.B, server *broker) int {
 	b.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", server.cmd.Process.Pid))

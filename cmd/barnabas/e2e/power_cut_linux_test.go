@@ -18,7 +18,7 @@ import (
 	"barnabas/core/mutant"
 )
 
-// These are for just power-cut, which needs root and a kernel with loop devices, FUSE and ext4:
+// `just power-cut` sets these flags. It needs root and a kernel with loop devices, FUSE and ext4:
 //
 //	go test ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 1h -power.cuts 50
 //	go test -tags mutants … -power.mutant ack-before-sync
@@ -28,15 +28,16 @@ var (
 	powerMutant = flag.String("power.mutant", "", "the bug its broker has, which must then lose something")
 )
 
-// powerDirEnv is the variable by which the test starts itself where its mounts are nobody else's, and end with it.
+// powerDirEnv passes the working directory to the child process that runs the test in a private
+// mount namespace.
 const powerDirEnv = "POWER_TEST_FOLDER"
 
-// TestPowerCut runs the broker on an ext4 whose disk is this test's own, and cuts that disk's power at random moments
-// under load, also while the broker recovers. What the kernel had not written to the disk is lost, and of what it had
-// written and not flushed, any part. The file system is mounted as it was left, a broker is started on it, and what is
-// there is compared with what was acknowledged.
+// TestPowerCut runs the broker on ext4 on an emulated disk, and cuts the disk's power at random
+// moments, under load and during recovery. The page cache is lost, and so is any subset of the
+// writes that the disk has not flushed. The test then remounts the file system, restarts the
+// broker, and compares the logs with what was acknowledged.
 //
-// With a mutant it looks for the opposite: that such a broker loses something shows that the test can see it.
+// With a mutant it expects data loss instead, which shows that the test can detect it.
 func TestPowerCut(t *testing.T) {
 	if *powerCuts == 0 {
 		t.Skip("-power.cuts is 0; .ci/parts/55-power-cut and just power-cut run this test")
@@ -67,7 +68,7 @@ func TestPowerCut(t *testing.T) {
 	t.Logf("%s; %d flushes", p.loop.summary("power cuts"), p.flushes)
 }
 
-// rerunInNamespace runs the test again as a process with mounts of its own.
+// rerunInNamespace runs the test in a child process with private mount and PID namespaces.
 func rerunInNamespace(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Fatal("the test mounts file systems: it must be run by root")
@@ -76,7 +77,7 @@ func rerunInNamespace(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer os.Remove(dataDir) // it is empty then, or holds what there is to look at
+	defer os.Remove(dataDir) // fails, as intended, if the child left a disk image for debugging
 	args := []string{"-test.run=^TestPowerCut$", "-test.count=1", fmt.Sprint("-test.v=", testing.Verbose())}
 	flag.Visit(func(f *flag.Flag) {
 		if f.Name == "power.cuts" || f.Name == "power.seed" || f.Name == "power.mutant" || f.Name == "test.timeout" {
@@ -86,18 +87,18 @@ func rerunInNamespace(t *testing.T) {
 	child := exec.Command(os.Args[0], args...)
 	child.Env = append(os.Environ(), powerDirEnv+"="+dataDir)
 	child.Stdout, child.Stderr = os.Stdout, os.Stderr
-	// Whatever it starts ends with it, and it ends with us.
+	// The child's processes die with it, and it dies with this process.
 	child.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags: syscall.CLONE_NEWPID, Unshareflags: syscall.CLONE_NEWNS, Pdeathsig: syscall.SIGKILL,
 	}
-	runtime.LockOSThread() // the signal comes when the thread ends that started it
+	runtime.LockOSThread() // Pdeathsig fires when the starting thread exits
 	defer runtime.UnlockOSThread()
 	if err := child.Run(); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// powerHarness is the disk and its supply.
+// powerHarness runs a crashLoop in which a crash is a power loss.
 type powerHarness struct {
 	t        *testing.T
 	loop     *crashLoop
@@ -105,7 +106,7 @@ type powerHarness struct {
 	dir      string
 	device   *device
 	mounted  *mountedDevice
-	afterCut *device // as it was found after the last cut
+	afterCut *device // the device as the last power cut left it
 	lastCut  string
 	flushes  int
 }
@@ -127,7 +128,7 @@ func newPowerHarness(t *testing.T, dataDir string) *powerHarness {
 	return p
 }
 
-// mount mounts what is on the disk, in one of the ways people mount ext4, on a disk as fast as any.
+// mount mounts the device, with random ext4 options and random latencies.
 func (p *powerHarness) mount() {
 	p.t.Helper()
 	random := p.loop.random
@@ -141,11 +142,11 @@ func (p *powerHarness) mount() {
 	}
 }
 
-// crash cuts the power, and mounts what is left.
+// crash cuts the power, and mounts what survived.
 func (p *powerHarness) crash(b *broker) {
 	p.t.Helper()
 	if p.loop.random.IntN(3) > 0 {
-		p.device.awaitWrites(1+p.loop.random.IntN(4), 20*time.Millisecond) // in the middle of something
+		p.device.awaitWrites(1+p.loop.random.IntN(4), 20*time.Millisecond) // cut during I/O
 	}
 	closeAll := p.network.disconnect()
 	left, summary := p.device.powerOff(p.loop.random)
@@ -161,7 +162,7 @@ func (p *powerHarness) crash(b *broker) {
 	p.network.reconnect()
 }
 
-// cleanup leaves the disk of the last cut behind when the test has failed.
+// cleanup unmounts the device. If the test failed, it saves the disk image of the last power cut.
 func (p *powerHarness) cleanup(seed uint64) {
 	if p.loop.broker != nil {
 		p.loop.broker.kill()
@@ -177,7 +178,7 @@ func (p *powerHarness) cleanup(seed uint64) {
 	}
 }
 
-// expectLoss cuts the power of a broker with a bug until something is lost.
+// expectLoss cuts the power of a broker with a mutant until data is lost.
 func (p *powerHarness) expectLoss() {
 	entry, found := mutant.Find(*powerMutant)
 	if !found || !mutant.Available {
@@ -186,7 +187,7 @@ func (p *powerHarness) expectLoss() {
 	p.t.Setenv(mutantEnv, entry.Name)
 	p.loop.setUp()
 	for _, w := range p.loop.writers {
-		w.abandoned.Store(true) // what a lying broker refuses later is no news
+		w.abandoned.Store(true) // produce errors are expected once data is lost
 	}
 	for cut := range *powerCuts {
 		fresh := p.loop.applyLoad()
@@ -200,7 +201,7 @@ func (p *powerHarness) expectLoss() {
 	p.t.Errorf("nothing is lost with %s in %d cuts, %d records acknowledged", entry.Name, *powerCuts, p.loop.history.ackedCount())
 }
 
-// findLoss starts a broker and says what is not there any more, or "".
+// findLoss starts the broker and describes the first loss, or returns "".
 func (p *powerHarness) findLoss() string {
 	p.loop.broker = launchBroker(p.t, p.loop.dataDir, p.loop.startArgs()...)
 	if !p.becomesReady(p.loop.broker) {
@@ -217,7 +218,7 @@ func (p *powerHarness) findLoss() string {
 	return ""
 }
 
-// becomesReady waits until the broker is ready or has ended, and says whether it is ready.
+// becomesReady waits until the broker is ready or has exited, and reports whether it is ready.
 func (p *powerHarness) becomesReady(b *broker) bool {
 	for start := time.Now(); time.Since(start) < waitTimeout; pollSleep() {
 		select {

@@ -15,14 +15,14 @@ import (
 
 const (
 	pageBytes   = 4096
-	sectorBytes = 512 // what a device writes whole
+	sectorBytes = 512 // the unit of atomic writes
 )
 
-// devicePage is never changed once it is in a map, so that copies of a device share them.
+// devicePage is immutable once it is in a map, so clones of a device can share pages.
 type devicePage [pageBytes]byte
 
-// device is a disk of the test's own: what it has written for good, and above it a cache that a power cut empties. The
-// kernel sees it as an ordinary block device with a volatile cache, and says when that is to be flushed.
+// device is an emulated disk: durable pages below a volatile write cache that a power cut empties.
+// The kernel sees an ordinary block device with a write cache, and issues the flushes.
 type device struct {
 	size int64
 
@@ -30,10 +30,10 @@ type device struct {
 
 	mutex      sync.Mutex
 	durable    map[int64]*devicePage
-	live       map[int64]*devicePage // what is read: stable, and all of the cache
-	cache      []deviceWrite         // in the order of arrival
+	live       map[int64]*devicePage // what reads see: durable, with the cache applied
+	cache      []deviceWrite         // in arrival order
 	flushes    int
-	poweredOff bool // the power is gone: whatever comes now changes nothing that counts
+	poweredOff bool // later flushes have no effect
 }
 
 type deviceWrite struct {
@@ -41,7 +41,7 @@ type deviceWrite struct {
 	bytes  []byte
 }
 
-// loadDevice is a device that holds the bytes of a file.
+// loadDevice returns a device with the contents of an image file.
 func loadDevice(path string) (*device, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -55,7 +55,7 @@ func loadDevice(path string) (*device, error) {
 	d := &device{size: info.Size(), durable: make(map[int64]*devicePage)}
 	for at := int64(0); ; at += pageBytes {
 		if at, err = file.Seek(at, unix.SEEK_DATA); errors.Is(err, unix.ENXIO) {
-			break // nothing but a hole up to the end
+			break // only a hole remains
 		}
 		at -= at % pageBytes
 		p := new(devicePage)
@@ -68,12 +68,12 @@ func loadDevice(path string) (*device, error) {
 	return d, nil
 }
 
-// clone is another device that holds the same.
+// clone returns a device with the same contents.
 func (d *device) clone() *device {
 	return &device{size: d.size, durable: maps.Clone(d.durable), live: maps.Clone(d.live)}
 }
 
-// save writes what is written for good into a file, with holes where there is nothing.
+// save writes the durable contents to a sparse image file.
 func (d *device) save(path string) error {
 	file, err := os.Create(path)
 	if err != nil {
@@ -104,7 +104,7 @@ func (d *device) read(p []byte, offset int64) {
 	}
 }
 
-// write takes bytes into the cache. Before it has ended they may be there already.
+// write adds a write to the cache. The data is visible before the call returns.
 func (d *device) write(p []byte, offset int64) {
 	d.mutex.Lock()
 	w := deviceWrite{offset, append([]byte(nil), p...)}
@@ -114,7 +114,7 @@ func (d *device) write(p []byte, offset int64) {
 	time.Sleep(d.writeLatency)
 }
 
-// apply changes pages.
+// apply writes the data into the pages, copying each page that it changes.
 func (w deviceWrite) apply(pages map[int64]*devicePage) {
 	p, offset := w.bytes, w.offset
 	for len(p) > 0 {
@@ -128,7 +128,7 @@ func (w deviceWrite) apply(pages map[int64]*devicePage) {
 	}
 }
 
-// flush writes for good what is in the cache when it begins.
+// flush makes durable the writes that are in the cache when it begins.
 func (d *device) flush() {
 	d.mutex.Lock()
 	count := len(d.cache)
@@ -140,7 +140,7 @@ func (d *device) flush() {
 		return
 	}
 	d.flushes++
-	// Another flush may have ended meanwhile, which has taken some of these away.
+	// A concurrent flush may have removed some of the writes.
 	count = min(count, len(d.cache))
 	for _, w := range d.cache[:count] {
 		w.apply(d.durable)
@@ -148,7 +148,7 @@ func (d *device) flush() {
 	d.cache = append([]deviceWrite(nil), d.cache[count:]...)
 }
 
-// awaitWrites waits until the cache holds so many writes, for a limited time.
+// awaitWrites waits, up to the limit, until the cache holds count writes.
 func (d *device) awaitWrites(count int, limit time.Duration) {
 	for start := time.Now(); time.Since(start) < limit; runtime.Gosched() {
 		d.mutex.Lock()
@@ -160,8 +160,8 @@ func (d *device) awaitWrites(count int, limit time.Duration) {
 	}
 }
 
-// powerOff is the end of the power: it returns the device as it is found afterwards. Of what the cache held, any part is there,
-// in whole sectors; what overlaps is there in the order it came.
+// powerOff cuts the power and returns the device that survives. Any subset of the cached sectors
+// may survive; overlapping writes are applied in arrival order.
 func (d *device) powerOff(random *rand.Rand) (left *device, summary string) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
@@ -202,7 +202,7 @@ var cutModes = []string{
 	"nothing of the cache", "all of the cache", "the first of the cache", "any of the cache", "any sectors of the cache",
 }
 
-// tear applies some sectors of a write and says whether any is missing.
+// tear applies a random subset of the write's sectors, and reports whether any was dropped.
 func (w deviceWrite) tear(pages map[int64]*devicePage, random *rand.Rand) (torn bool) {
 	for at := 0; at < len(w.bytes); at += sectorBytes {
 		if random.IntN(2) == 0 {

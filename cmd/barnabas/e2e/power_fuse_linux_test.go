@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The kernel's FUSE protocol, as far as one file needs it: include/uapi/linux/fuse.h.
+// The subset of the FUSE protocol needed to serve one file; see include/uapi/linux/fuse.h.
 const (
 	fuseLookup      = 1
 	fuseForget      = 2
@@ -24,23 +24,23 @@ const (
 	fuseInterrupt   = 36
 	fuseBatchForget = 42
 
-	fuseMajor, fuseMinor = 7, 31 // the version spoken here; the kernel knows older ones
+	fuseMajor, fuseMinor = 7, 31 // the kernel also accepts older versions
 	fuseBigWrites        = 1 << 5
 	fuseMaxPages         = 1 << 22
-	fuseDirectIO         = 1 << 0 // of an open file: every read and write comes here
+	fuseDirectIO         = 1 << 0 // open flag: bypass the page cache
 
 	fuseInHeader, fuseOutHeader = 40, 16
 	fuseWriteMax                = 1 << 20
-	fuseForever                 = 1 << 30 // seconds that names and attributes stay valid
+	fuseForever                 = 1 << 30 // cache lifetime of names and attributes, in seconds
 
 	fuseRoot, fuseFile = 1, 2
 )
 
-// deviceFile is what the one file is called.
+// deviceFile is the name of the only file.
 const deviceFile = "device"
 
-// fuseServer shows a device as a file, on which the kernel can put a loop device. What a file system on that writes arrives
-// here, and so does each flush of the device's cache: a loop device passes it on as a sync of its file.
+// fuseServer exposes a device as a file that can back a loop device. It receives the writes of a
+// file system on that loop device, and each cache flush as an fsync of the file.
 type fuseServer struct {
 	device     *device
 	fd         int
@@ -63,7 +63,7 @@ func serveDevice(d *device, dir string) (*fuseServer, error) {
 	return s, nil
 }
 
-// stop takes the file away. Requires: nobody uses it.
+// stop unmounts the FUSE file system. The file must not be in use.
 func (s *fuseServer) stop() error {
 	err := unix.Unmount(s.mountPoint, 0)
 	if err != nil {
@@ -73,7 +73,7 @@ func (s *fuseServer) stop() error {
 	return errors.Join(err, unix.Close(s.fd))
 }
 
-// serve answers requests until the file system is unmounted.
+// serve handles requests until the file system is unmounted.
 func (s *fuseServer) serve() {
 	var requests sync.WaitGroup
 	defer requests.Wait()
@@ -84,7 +84,7 @@ func (s *fuseServer) serve() {
 			continue
 		}
 		if err != nil {
-			return // ENODEV: it is over
+			return // ENODEV: unmounted
 		}
 		requests.Go(func() { s.respond(p[:n]) })
 	}
@@ -93,13 +93,13 @@ func (s *fuseServer) serve() {
 func (s *fuseServer) respond(p []byte) {
 	opcode, unique, node := binary.LittleEndian.Uint32(p[4:]), binary.LittleEndian.Uint64(p[8:]), binary.LittleEndian.Uint64(p[16:])
 	if opcode == fuseForget || opcode == fuseBatchForget || opcode == fuseInterrupt {
-		return // wants no answer
+		return // these have no response
 	}
 	body, number := s.handle(opcode, node, p[fuseInHeader:])
 	head := binary.LittleEndian.AppendUint32(nil, uint32(fuseOutHeader+len(body)))
 	head = binary.LittleEndian.AppendUint32(head, uint32(-int32(number)))
 	head = binary.LittleEndian.AppendUint64(head, unique)
-	_, _ = unix.Write(s.fd, append(head, body...)) // who asked may have gone
+	_, _ = unix.Write(s.fd, append(head, body...)) // the requester may have exited
 }
 
 func (s *fuseServer) handle(opcode uint32, node uint64, p []byte) (body []byte, number unix.Errno) {
@@ -142,13 +142,13 @@ func initResponse() []byte {
 	return append(p, make([]byte, 64-len(p))...)
 }
 
-// attributes says what a node is: the folder, or the file in it.
+// attributes encodes the fuse_attr of the root directory or of the file.
 func (s *fuseServer) attributes(node uint64) []byte {
 	size, mode := uint64(0), uint32(unix.S_IFDIR|0o700)
 	if node == fuseFile {
 		size, mode = uint64(s.device.size), unix.S_IFREG|0o600
 	}
-	p := encodeUint64s(node, size, size/512, 0, 0, 0, 0) // number, size, blocks, and times until half of their nanoseconds
+	p := encodeUint64s(node, size, size/512, 0, 0, 0, 0) // inode, size, blocks, three times, and the nanoseconds of two
 	for _, v := range []uint32{0, mode, 1, 0, 0, 0, pageBytes, 0} {
 		p = binary.LittleEndian.AppendUint32(p, v)
 	}

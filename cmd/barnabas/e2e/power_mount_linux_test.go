@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// deviceBytes is the size of the test's disk.
+// deviceBytes is the size of the emulated disk.
 const deviceBytes = 512 << 20
 
-// createFileSystem returns a device with an empty ext4.
+// createFileSystem returns a device with an empty ext4 file system.
 func createFileSystem(dir string) (*device, error) {
 	path := filepath.Join(dir, "empty.image")
 	defer os.Remove(path)
@@ -24,24 +24,25 @@ func createFileSystem(dir string) (*device, error) {
 	if err != nil {
 		return nil, err
 	}
-	// All at once, so that the kernel has nothing to initialise in the background.
+	// Disable lazy initialization, so that the kernel does no background writes.
 	if err := runTool("mkfs.ext4", "-q", "-F", "-E", "lazy_itable_init=0,lazy_journal_init=0,nodiscard", path); err != nil {
 		return nil, err
 	}
 	return loadDevice(path)
 }
 
-// mountedDevice is a device in use: shown as a file, and the file system in that file mounted through a loop device.
+// mountedDevice is a device that is exposed as a FUSE file, whose file system is mounted through a
+// loop device.
 //
-// The kernel waits for this process when it reads or writes there, so this process must not wait for the kernel: what
-// touches a file of either is left to other programs. Killed, it leaves them with errors, and nothing that hangs.
+// Kernel I/O on these mounts waits for this process, so this process must never access them itself
+// and leaves that to child processes. If it is killed, the children get errors and nothing hangs.
 type mountedDevice struct {
 	server *fuseServer
-	root   string // the root of the file system
+	root   string // the mount point of the ext4 file system
 }
 
-// mountDevice mounts the file system of the device below the folder, with these options. One that was not unmounted is repaired by its
-// journal here.
+// mountDevice mounts the device's file system under the given directory, with the given options.
+// After a power cut, mounting replays the ext4 journal.
 func mountDevice(d *device, below, options string) (*mountedDevice, error) {
 	shown, root := filepath.Join(below, "shown"), filepath.Join(below, "root")
 	if err := errors.Join(os.MkdirAll(shown, 0o700), os.MkdirAll(root, 0o700)); err != nil {
@@ -57,8 +58,8 @@ func mountDevice(d *device, below, options string) (*mountedDevice, error) {
 	return &mountedDevice{server, root}, nil
 }
 
-// unmount ends it all. Requires: no process uses the file system. One that was killed may have writes under way in its io_uring, and
-// until they have ended the file system is busy.
+// unmount removes both mounts. No process may be using the file system. It retries because a killed
+// process may still have io_uring writes in flight, which keep the file system busy.
 func (m *mountedDevice) unmount() error {
 	err := runTool("umount", m.root)
 	for start := time.Now(); err != nil && time.Since(start) < waitTimeout; pollSleep() {
@@ -67,7 +68,7 @@ func (m *mountedDevice) unmount() error {
 	return errors.Join(err, m.server.stop())
 }
 
-// runTool runs a program of the system.
+// runTool runs a system command.
 func runTool(name string, args ...string) error {
 	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), err, out)

@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// network is what clients reach the broker by. When the power is cut, so is the line, a moment before: what a client was told
-// has then been promised by a broker whose disk still had power.
+// network carries the clients' connections to the broker. It is disconnected just before each power
+// cut, so every acknowledgement that a client received was sent while the disk still had power.
 type network struct {
 	mutex sync.RWMutex
 	down  bool
@@ -36,7 +36,8 @@ func (l *network) dial(ctx context.Context, network, host string) (net.Conn, err
 	return end, nil
 }
 
-// disconnect has nothing reach a client any more, at once. It returns how to close the connections, which takes longer.
+// disconnect immediately stops all delivery to clients. It returns a function that closes the
+// connections, which is slower.
 func (l *network) disconnect() (closeAll func()) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
@@ -62,7 +63,7 @@ type networkConn struct {
 	network *network
 }
 
-// Read passes on what comes as long as the line is up.
+// Read fails once the network has been disconnected.
 func (e *networkConn) Read(p []byte) (int, error) {
 	n, err := e.Conn.Read(p)
 	e.network.mutex.RLock()
@@ -73,7 +74,7 @@ func (e *networkConn) Read(p []byte) (int, error) {
 	return 0, &net.OpError{Op: "read", Err: syscall.ECONNRESET}
 }
 
-// Close ends the connection.
+// Close closes the connection and unregisters it.
 func (e *networkConn) Close() error {
 	e.network.mutex.Lock()
 	delete(e.network.conns, e)

@@ -9,15 +9,15 @@ import (
 	"time"
 )
 
-// process is one run of the program.
+// process is one run of the binary.
 type process struct {
 	cmd        *exec.Cmd
-	stderrPath string // the file that has its stderr
-	stdoutPath string // the file that has its stdout
+	stderrPath string
+	stdoutPath string
 	exited     chan struct{}
 }
 
-// startCLI runs the program with these words. It is killed at the end of the test, if it still runs.
+// startCLI starts the binary with the arguments. The process is killed when the test ends.
 func startCLI(t testing.TB, args ...string) *process {
 	t.Helper()
 	path := binaryPath(t)
@@ -32,7 +32,7 @@ func runCLI(t testing.TB, args ...string) (stdout, stderr string, code int) {
 	return readFile(p.stdoutPath), p.stderr(), code
 }
 
-// startProcess is execute for a command that was made.
+// startProcess is startCLI for a prepared command.
 func startProcess(t testing.TB, command *exec.Cmd) *process {
 	t.Helper()
 	dir := t.TempDir()
@@ -49,7 +49,7 @@ func startProcess(t testing.TB, command *exec.Cmd) *process {
 	if err := p.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	_, _ = stderr.Close(), out.Close() // the process has its own
+	_, _ = stderr.Close(), out.Close() // the child has its own descriptors
 	go func() {
 		_ = p.cmd.Wait()
 		close(p.exited)
@@ -58,7 +58,7 @@ func startProcess(t testing.TB, command *exec.Cmd) *process {
 	return p
 }
 
-// stderr is its stderr so far.
+// stderr returns what the process has written to stderr so far.
 func (p *process) stderr() string { return readFile(p.stderrPath) }
 
 func readFile(path string) string {
@@ -69,13 +69,13 @@ func readFile(path string) string {
 	return string(text)
 }
 
-// kill ends the process as kill -9 does, and waits until it is gone.
+// kill sends SIGKILL and waits for the process to exit.
 func (p *process) kill() {
 	_ = p.cmd.Process.Kill()
 	<-p.exited
 }
 
-// waitExit waits for the end of the process and returns its exit code.
+// waitExit waits for the process to exit and returns its exit code.
 func (p *process) waitExit(t testing.TB) int {
 	t.Helper()
 	select {
@@ -86,7 +86,7 @@ func (p *process) waitExit(t testing.TB) int {
 	return p.cmd.ProcessState.ExitCode()
 }
 
-// pollSleep is between two looks at a condition that nothing announces.
+// pollSleep is the delay between two checks of a polled condition.
 func pollSleep() { time.Sleep(time.Millisecond) }
 
 // waitFor waits until the condition holds.

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// codecs are Kafka's names and numbers of compression.
+// codecs are Kafka's compression codecs, with their numbers in the batch attributes.
 var codecs = []struct {
 	name   string
 	codec  kgo.CompressionCodec
@@ -23,7 +23,8 @@ var codecs = []struct {
 	{"zstd", kgo.ZstdCompression(), 4},
 }
 
-// TestRealProduceAndConsume goes through acknowledgements, idempotence and compression. Topics make themselves.
+// TestRealProduceAndConsume covers the combinations of acks, idempotence and compression, on
+// auto-created topics.
 func TestRealProduceAndConsume(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())
@@ -61,7 +62,8 @@ func TestRealProduceAndConsume(t *testing.T) {
 	}
 }
 
-// TestRealConsumeFrom starts consumers at the start, an offset, a time, the end, and a little before it.
+// TestRealConsumeFrom starts consumers at the log start, at an offset, at a timestamp, at the end,
+// and relative to the end.
 func TestRealConsumeFrom(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())
@@ -88,7 +90,8 @@ func TestRealConsumeFrom(t *testing.T) {
 	}
 	t.Run("end", func(t *testing.T) {
 		consumer := newClient(t, b, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{"topic": {0: kgo.NewOffset().AtEnd()}}))
-		// What a consumer at the end sees depends on when it asks where that is: it goes on asking until it has an answer.
+		// The test cannot tell when the consumer has resolved the end offset, so it produces until
+		// the consumer receives a record.
 		ctx, found := testContext(t), make(chan *kgo.Record, 1)
 		go func() {
 			for ctx.Err() == nil {
@@ -115,7 +118,8 @@ func TestRealConsumeFrom(t *testing.T) {
 	})
 }
 
-// TestRealListOffsets asks for ends and times of batches of one record and of many, compressed and not.
+// TestRealListOffsets queries offsets by position and timestamp, in single-record and multi-record
+// batches, with and without compression.
 func TestRealListOffsets(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())
@@ -149,7 +153,7 @@ func TestRealListOffsets(t *testing.T) {
 			{"before all", after(1), 0, 1_700_000_000_000},
 			{"a time", after(1_700_000_004_000), 4, 1_700_000_004_000},
 			{"between two", after(1_700_000_004_001), 5, 1_700_000_005_000},
-			{"after all", after(1_700_000_009_001), 10, -1}, // kadm makes the end of the protocol's -1
+			{"after all", after(1_700_000_009_001), 10, -1}, // kadm maps the protocol's -1 to the end offset
 		} {
 			all, err := query.list(testContext(t), topic)
 			if err != nil {
@@ -163,7 +167,8 @@ func TestRealListOffsets(t *testing.T) {
 	}
 }
 
-// TestRealBothIPVersions goes in through either loopback address and must be sent back to the one it came in on.
+// TestRealBothIPVersions connects through each loopback address. The broker must advertise the
+// address that the client used.
 func TestRealBothIPVersions(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())

@@ -14,14 +14,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// rawConn is a connection that sends the frames it is told to, at the versions it is told to.
+// rawConn is a connection that sends requests at explicit versions, without a client library.
 type rawConn struct {
 	t *testing.T
 	net.Conn
-	correlationID int32 // correlation id
+	correlationID int32 // of the last request
 }
 
-// dialRaw connects to the broker without a client library in between.
+// dialRaw connects to the broker. The connection is closed when the test ends.
 func dialRaw(t *testing.T, b *broker) *rawConn {
 	t.Helper()
 	conn, err := net.Dial("tcp", b.address())
@@ -51,7 +51,8 @@ func (r *rawConn) send(request kmsg.Request) {
 	}
 }
 
-// receive reads the response to the last request, and holds it to be what kmsg would write, byte for byte.
+// receive reads the response to the last request, and checks that kmsg re-encodes it to the same
+// bytes.
 func (r *rawConn) receive(request kmsg.Request) kmsg.Response {
 	r.t.Helper()
 	body := r.readFrame()
@@ -60,7 +61,7 @@ func (r *rawConn) receive(request kmsg.Request) kmsg.Response {
 	}
 	body = body[4:]
 	response := request.ResponseKind()
-	if response.IsFlexible() && response.Key() != 18 { // ApiVersions: clients that know no version yet must understand it
+	if response.IsFlexible() && response.Key() != 18 { // ApiVersions always has header version 0
 		if body[0] != 0 {
 			r.t.Fatalf("%d tagged fields in the response header", body[0])
 		}
@@ -76,7 +77,7 @@ func (r *rawConn) receive(request kmsg.Request) kmsg.Response {
 	return response
 }
 
-// readFrame reads one frame.
+// readFrame reads one length-prefixed frame.
 func (r *rawConn) readFrame() []byte {
 	r.t.Helper()
 	if err := r.SetReadDeadline(time.Now().Add(waitTimeout)); err != nil {
@@ -101,7 +102,7 @@ func (r *rawConn) roundTrip(version int16, request kmsg.Request) kmsg.Response {
 	return r.receive(request)
 }
 
-// staysSilent says whether nothing arrives for so long.
+// staysSilent reports whether nothing arrives within d.
 func (r *rawConn) staysSilent(d time.Duration) bool {
 	r.t.Helper()
 	if err := r.SetReadDeadline(time.Now().Add(d)); err != nil {
@@ -111,7 +112,7 @@ func (r *rawConn) staysSilent(d time.Duration) bool {
 	return errors.Is(err, os.ErrDeadlineExceeded)
 }
 
-// expectClosed waits until the broker has closed the connection, which must not say anything before.
+// expectClosed checks that the broker closes the connection without sending anything.
 func (r *rawConn) expectClosed() {
 	r.t.Helper()
 	if err := r.SetReadDeadline(time.Now().Add(waitTimeout)); err != nil {
@@ -123,14 +124,14 @@ func (r *rawConn) expectClosed() {
 	}
 }
 
-// producerState is who a batch is from; the zero value of a fresh one is idempotent.
+// producerState is the producer ID, epoch and first sequence number of a batch.
 type producerState struct {
 	id       int64
 	epoch    int16
 	sequence int32
 }
 
-// noProducer makes batches that are not idempotent.
+// noProducer marks a batch as non-idempotent.
 var noProducer = producerState{-1, -1, -1}
 
 // encodeBatch encodes one record batch, uncompressed.
@@ -138,7 +139,7 @@ func encodeBatch(from producerState, texts ...string) []byte {
 	var records []byte
 	for i, text := range texts {
 		record := kmsg.Record{OffsetDelta: int32(i), Value: []byte(text)}
-		record.Length = int32(len(record.AppendTo(nil))) - 1 // without the length itself, one byte for short texts
+		record.Length = int32(len(record.AppendTo(nil))) - 1 // excludes the length field, whose placeholder is one byte
 		records = record.AppendTo(records)
 	}
 	b := kmsg.RecordBatch{
@@ -148,13 +149,13 @@ func encodeBatch(from producerState, texts ...string) []byte {
 		NumRecords: int32(len(texts)), Records: records,
 	}
 	encoded := b.AppendTo(nil)
-	const length, crc, attributes = 8, 17, 21 // where they stand
+	const length, crc, attributes = 8, 17, 21 // offsets in the batch header
 	binary.BigEndian.PutUint32(encoded[length:], uint32(len(encoded)-12))
 	binary.BigEndian.PutUint32(encoded[crc:], crc32.Checksum(encoded[attributes:], crc32.MakeTable(crc32.Castagnoli)))
 	return encoded
 }
 
-// produceRequest is one batch for partition 0.
+// produceRequest returns a request with one batch for partition 0.
 func produceRequest(topic string, id [16]byte, records []byte) *kmsg.ProduceRequest {
 	request := kmsg.NewPtrProduceRequest()
 	request.Acks, request.TimeoutMillis = -1, int32(waitTimeout.Milliseconds())
@@ -166,7 +167,7 @@ func produceRequest(topic string, id [16]byte, records []byte) *kmsg.ProduceRequ
 	return request
 }
 
-// fetchRequest reads partition 0 from the offset.
+// fetchRequest returns a request that reads partition 0 from the offset.
 func fetchRequest(topic string, id [16]byte, offset int64, wait time.Duration) *kmsg.FetchRequest {
 	request := kmsg.NewPtrFetchRequest()
 	request.MaxWaitMillis, request.MinBytes, request.MaxBytes = int32(wait.Milliseconds()), 1, 50<<20
@@ -178,7 +179,7 @@ func fetchRequest(topic string, id [16]byte, offset int64, wait time.Duration) *
 	return request
 }
 
-// ensureTopic asks for one topic by name, which makes it if it is not there.
+// ensureTopic returns a topic's metadata, auto-creating the topic if necessary.
 func (r *rawConn) ensureTopic(topic string) kmsg.MetadataResponseTopic {
 	r.t.Helper()
 	request := kmsg.NewPtrMetadataRequest()
@@ -195,7 +196,8 @@ func (r *rawConn) ensureTopic(topic string) kmsg.MetadataResponseTopic {
 	}
 }
 
-// storedHeaders reads partition 0 of the topic as it is stored, and returns the headers of its batches.
+// storedHeaders reads partition 0 of the topic as it is stored, and returns the headers of its
+// batches.
 func storedHeaders(t *testing.T, b *broker, topic string) (headers []kmsg.RecordBatch) {
 	t.Helper()
 	r := dialRaw(t, b)

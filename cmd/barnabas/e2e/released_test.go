@@ -6,8 +6,9 @@ import (
 	"testing"
 )
 
-// What was written against a release keeps working: its commands have their flags, and its settings and metrics are there. The pages
-// about these are written from the tables that the broker uses, which other tests check.
+// Scripts written against a release keep working: its commands, flags, configs and metrics still
+// exist. Configs and metrics are looked up in the docs, which other tests check against the
+// broker's tables.
 func TestWhatWasReleasedIsThere(t *testing.T) {
 	t.Parallel()
 	names := make(map[string][]string) // by command or page

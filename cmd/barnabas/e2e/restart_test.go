@@ -9,8 +9,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestRealRestart stops and kills a broker, and looks for everything it held: records, topics with ids and settings, the
-// cluster's id, what idempotent producers sent last, and the producer ids it gave out.
+// TestRealRestart stops and kills a broker, and checks that all state survives: records, topic IDs
+// and configs, the cluster ID, idempotent producers' last batches, and the allocation of producer
+// IDs.
 func TestRealRestart(t *testing.T) {
 	// Not parallel: it measures startup time.
 	dir := t.TempDir()

@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// TestRealSecretsStayHidden gives a broker a password in every way there is, and looks for it in all that the broker and our commands say.
+// TestRealSecretsStayHidden passes a password to a broker in every supported way, and checks that
+// it appears in no output of the broker or of the commands.
 func TestRealSecretsStayHidden(t *testing.T) {
 	t.Parallel()
 	const secret = "hunter2"

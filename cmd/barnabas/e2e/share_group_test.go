@@ -18,7 +18,9 @@ import (
 	"barnabas/net/brokertest"
 )
 
-// startShareBroker starts a broker with so many records of at least so many bytes in the topic "jobs", which has one partition, and a share group that begins with the first.
+// startShareBroker starts a broker whose single-partition topic "jobs" has the given number of
+// records, each of at least the given size. The share group "workers" starts at the earliest
+// offset.
 func startShareBroker(t *testing.T, records, bytes int) *brokertest.Broker {
 	t.Helper()
 	b := brokertest.Start(t, "offsets.topic.num.partitions=1", "share.coordinator.state.topic.num.partitions=1",
@@ -50,8 +52,9 @@ func startShareBroker(t *testing.T, records, bytes int) *brokertest.Broker {
 	return b
 }
 
-// TestRealShareGroup: members of a share group divide one partition. Each record is done once. What a member rejects is over, what it gives back
-// goes to another one, and so does what it had when its process ended.
+// Members of a share group divide one partition, and each record is processed once. A rejected
+// record is not redelivered. A released record is, and so are the records that a member held when
+// it exited.
 func TestRealShareGroup(t *testing.T) {
 	t.Parallel()
 	const records = 300
@@ -67,7 +70,7 @@ func TestRealShareGroup(t *testing.T) {
 		defer c.Close()
 		for n := 0; over.Err() == nil; n++ {
 			all := c.PollRecords(over, 20)
-			if id == 0 && n == 2 && all.NumRecords() > 0 { // it dies with what it has
+			if id == 0 && n == 2 && all.NumRecords() > 0 { // exit while holding records
 				return
 			}
 			for _, r := range all.Records() {
@@ -118,14 +121,15 @@ func TestRealShareGroup(t *testing.T) {
 	}
 }
 
-// TestRealConsumeShared: ten processes take from one queue, and what one of them has when it is killed goes to the others. Each record is done once.
+// Ten consume --share processes divide one partition. The records held by a killed process go to
+// the others, and each record is processed once.
 func TestRealConsumeShared(t *testing.T) {
 	t.Parallel()
 	const records = 100
 	b := startShareBroker(t, records, 1000)
 	args := []string{"consume", "jobs", "--share", "workers", "-b", b.Address()}
 	killed := exec.Command(binaryPath(t), args...)
-	pipe, err := killed.StdoutPipe() // which is too small for the records, so that it can't say that they are done
+	pipe, err := killed.StdoutPipe() // too small for the records, so the process blocks before acknowledging them
 	if err = errors.Join(err, killed.Start()); err != nil {
 		t.Fatal(err)
 	}
@@ -158,7 +162,8 @@ func TestRealConsumeShared(t *testing.T) {
 	}
 }
 
-// TestRealConsumeSharedToEnd: with -e a member waits until it has heard of its partitions, also at the pace of heartbeats that brokers have by default.
+// With -e, a share consumer waits for its assignment before it decides that it is done, even with
+// the default heartbeat interval.
 func TestRealConsumeSharedToEnd(t *testing.T) {
 	t.Parallel()
 	b := brokertest.Start(t, "offsets.topic.num.partitions=1", "share.coordinator.state.topic.num.partitions=1")

@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestRealStartOfThreeBrokers runs a cluster in one process. It finds its records again after a stop, also when one of its folders can't be
-// opened any more.
+// TestRealStartOfThreeBrokers runs a cluster in one process. Its records survive a restart, even if
+// one broker's data directory can no longer be opened.
 func TestRealStartOfThreeBrokers(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -54,7 +54,8 @@ func TestRealStartOfThreeBrokers(t *testing.T) {
 	}
 }
 
-// checkClusterStatus holds what barnabas cluster status says to an exit code, and to some of its parts.
+// checkClusterStatus checks the exit code of barnabas cluster status, and that its JSON output
+// contains the parts.
 func checkClusterStatus(t *testing.T, b *broker, code int, parts ...string) {
 	t.Helper()
 	p := startCLI(t, "cluster", "status", "-b", b.address(), "--output", "json")

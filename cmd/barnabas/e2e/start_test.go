@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// TestRealStartThatFails shows the exit code and the reason given.
+// TestRealStartThatFails checks the exit code and the error message of each failed start.
 func TestRealStartThatFails(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -25,7 +25,7 @@ func TestRealStartThatFails(t *testing.T) {
 		name string
 		args []string
 		code int
-		want []string // parts of the last line but "see: …"
+		want []string // substrings of the last line before "see: …"
 	}{
 		{"taken port", []string{"--listen", b.address(), "--data", t.TempDir()}, 1, []string{b.address(), "in use", "another program listens there"}},
 		{"folder in use", []string{"--listen", "localhost:0", "--data", dir}, 1, []string{dir, "another broker runs in"}},
@@ -57,7 +57,7 @@ func TestRealStartThatFails(t *testing.T) {
 			}
 		})
 	}
-	checkProduceOffset(t, b, createDefaultTopic(t, b), 0) // it did not suffer from the others
+	checkProduceOffset(t, b, createDefaultTopic(t, b), 0) // the running broker is unaffected
 }
 
 func createDefaultTopic(t *testing.T, b *broker) string {
@@ -66,7 +66,7 @@ func createDefaultTopic(t *testing.T, b *broker) string {
 	return "topic"
 }
 
-// TestRealStop ends brokers by both signals, also with a connection open and a fetch waiting.
+// TestRealStop stops a broker with SIGINT and with SIGTERM while a fetch is waiting.
 func TestRealStop(t *testing.T) {
 	t.Parallel()
 	for _, signal := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {
@@ -90,7 +90,7 @@ func TestRealStop(t *testing.T) {
 	}
 }
 
-// TestRealStartWhenNobodyReadsTheLog has a stderr that is a pipe without a reader.
+// The broker keeps running when its stderr is a pipe without a reader.
 func TestRealStartWhenNobodyReadsTheLog(t *testing.T) {
 	t.Parallel()
 	path := binaryPath(t)
@@ -118,8 +118,8 @@ func TestRealStartWhenNobodyReadsTheLog(t *testing.T) {
 	}
 }
 
-// TestRealReadyFile listens twice: a line each, with ports that are open when the file is there. What an earlier start
-// left goes away before.
+// TestRealReadyFile checks that the ready file has one line per listener, that the ports are open
+// once it exists, and that a start first removes a stale ready file.
 func TestRealReadyFile(t *testing.T) {
 	// Not parallel: it measures startup time.
 	dir := t.TempDir()
@@ -144,7 +144,7 @@ func TestRealReadyFile(t *testing.T) {
 			t.Errorf("it does not say %q:\n%s", word, b.stderr())
 		}
 	}
-	// This one can't start, and must not leave a file that says it did.
+	// A failed start must not leave a ready file.
 	late := startCLI(t, "start", "--data", dir, "--listen", "localhost:0", "--ready-file", b.readyFile)
 	if code := late.waitExit(t); code != 1 {
 		t.Errorf("exit %d:\n%s", code, late.stderr())
@@ -154,7 +154,8 @@ func TestRealReadyFile(t *testing.T) {
 	}
 }
 
-// TestRealWarnings: settings of Kafka without effect are named once, in one line, and nothing else is warned about.
+// Kafka configs that have no effect here are each named once, in a single warning, and there are no
+// other warnings.
 func TestRealWarnings(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "server.properties")

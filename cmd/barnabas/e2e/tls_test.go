@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestRealTLS starts a broker and a cluster as somebody who tries them out, and comes in with the file that they write.
+// TestRealTLS starts a broker and a cluster with --tls, and connects with the client config that
+// they generate.
 func TestRealTLS(t *testing.T) {
 	t.Parallel()
 	for _, brokers := range []string{"1", "3"} {

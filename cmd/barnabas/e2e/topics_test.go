@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestRealTopics makes, lists and deletes topics.
+// TestRealTopics creates, lists and deletes topics.
 func TestRealTopics(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir(), "--set", "num.partitions=4")
@@ -32,7 +32,7 @@ func TestRealTopics(t *testing.T) {
 	checkMessageTooLarge(t, b, "small")
 	checkProduceOffset(t, b, "small", 0)
 
-	// By id, and by an id that nobody has.
+	// Metadata by topic ID, known and unknown.
 	r := dialRaw(t, b)
 	request := kmsg.NewPtrMetadataRequest()
 	request.Topics = []kmsg.MetadataRequestTopic{{TopicID: created.ID}, {TopicID: [16]byte{1}}}
@@ -52,10 +52,10 @@ func TestRealTopics(t *testing.T) {
 	if err != nil || again.ID == created.ID {
 		t.Errorf("%+v, %v", again, err)
 	}
-	checkProduceOffset(t, b, "small", 0) // as in an empty topic
+	checkProduceOffset(t, b, "small", 0) // the recreated topic is empty
 }
 
-// TestRealTopicsRefused asks for topics that can't be, and shows the error and that its message says what is wrong.
+// TestRealTopicsRefused checks the error code and message for invalid CreateTopics requests.
 func TestRealTopicsRefused(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())
@@ -98,7 +98,7 @@ func TestRealTopicsRefused(t *testing.T) {
 	}
 }
 
-// TestRealNoAutoCreation switches it off.
+// TestRealNoAutoCreation covers auto.create.topics.enable=false.
 func TestRealNoAutoCreation(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir(), "--set", "auto.create.topics.enable=false")

@@ -17,7 +17,7 @@ import (
 
 var upgradeFrom = flag.String("upgrade.from", "", "the binary of a released version, from which TestUpgrade takes a cluster to this one and back")
 
-// upgradeLoad is what clients do while a cluster is upgraded: one writes, and a group reads what it writes.
+// upgradeLoad is the client load during an upgrade: one producer and one consumer group.
 type upgradeLoad struct {
 	t       *testing.T
 	client  *kgo.Client
@@ -26,12 +26,12 @@ type upgradeLoad struct {
 
 	mutex    sync.Mutex
 	next     int            // the value of the next record
-	acked    map[int]bool   // that were acknowledged
-	consumed map[string]int // by the group
+	acked    map[int]bool   // by value
+	consumed map[string]int // deliveries to the group, by value
 	failed   int
 }
 
-// start writes one record after the other, and commits what the group has read each time.
+// start starts the producer, and a consumer that commits after every poll.
 func (l *upgradeLoad) start(addresses []string) {
 	ctx, stop := context.WithCancel(context.Background())
 	l.stop = stop
@@ -83,8 +83,9 @@ func (l *upgradeLoad) progress() (told, read int) {
 	return len(l.acked), len(l.consumed)
 }
 
-// TestUpgrade takes a cluster of a released version to this one under load, one broker after the other, and back. Most are stopped, and one
-// dies. No acknowledged record is lost or there twice, and the group reads on all the time. .ci/parts/53-upgrade runs it.
+// TestUpgrade does a rolling upgrade under load from a release to this version, and a rolling
+// downgrade. In each, two brokers are stopped cleanly and one is killed. No acknowledged record may
+// be lost or duplicated, and the group must keep consuming. .ci/parts/53-upgrade runs it.
 func TestUpgrade(t *testing.T) {
 	if *upgradeFrom == "" {
 		t.Skip("-upgrade.from is not set; .ci/parts/53-upgrade runs this test")

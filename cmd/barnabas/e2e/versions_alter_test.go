@@ -6,11 +6,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// testAlterAPI asks for changes of a topic of its own.
+// testAlterAPI tests an API that changes state, on a topic of its own.
 func (v *versionTester) testAlterAPI(key, version int16) {
 	v.t.Helper()
 	name := fmt.Sprint("altered-", key, "-", version)
-	v.ensureTopic(name) // makes it
+	v.ensureTopic(name)
 	value := "100000"
 	switch key {
 	case 33:
@@ -55,7 +55,7 @@ func (v *versionTester) testAlterAPI(key, version int16) {
 		request.BrokerID = 7
 		response := v.rawConn.roundTrip(version, request).(*kmsg.UnregisterBrokerResponse)
 		v.checkCode(response.ErrorCode, errorBrokerIDNotRegistered, response)
-	case 80: // a single broker has kraft.version=0, and its voter stays
+	case 80: // a single broker has kraft.version=0, so its voter set is static
 		response := v.rawConn.roundTrip(version, kmsg.NewPtrAddRaftVoterRequest()).(*kmsg.AddRaftVoterResponse)
 		v.checkCode(response.ErrorCode, errorUnsupportedVersion, response)
 	case 81:

@@ -5,7 +5,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// testDescribeAPI asks what only describes, and holds the answers against the topic that is there.
+// testDescribeAPI tests a describe, list or security API, and checks the response against the test
+// topic.
 func (v *versionTester) testDescribeAPI(key, version int16) {
 	v.t.Helper()
 	switch key {
@@ -34,7 +35,7 @@ func (v *versionTester) testDescribeAPI(key, version int16) {
 	case 16:
 		response := v.rawConn.roundTrip(version, kmsg.NewPtrListGroupsRequest()).(*kmsg.ListGroupsResponse)
 		v.checkCode(response.ErrorCode, errorNone, response)
-	case 17: // nobody logs in on this listener
+	case 17: // the listener does not use SASL
 		response := v.rawConn.roundTrip(version, kmsg.NewPtrSASLHandshakeRequest()).(*kmsg.SASLHandshakeResponse)
 		v.checkCode(response.ErrorCode, kerr.IllegalSaslState.Code, response)
 	case 36:

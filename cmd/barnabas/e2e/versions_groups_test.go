@@ -7,10 +7,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// testGroupAPI asks what is about groups. None of it comes from a member, so requests of members are refused with the right code.
+// testGroupAPI tests a group API. The client is not a member, so member requests must be rejected
+// with the right error code.
 func (v *versionTester) testGroupAPI(key, version int16) {
 	v.t.Helper()
-	v.findCoordinator(4) // has the groups' topic made
+	v.findCoordinator(4) // creates __consumer_offsets
 	switch key {
 	case 8:
 		request := kmsg.NewPtrOffsetCommitRequest()
@@ -61,7 +62,7 @@ func (v *versionTester) testGroupAPI(key, version int16) {
 			request.Members = []kmsg.LeaveGroupRequestMember{{MemberID: "nobody"}}
 		}
 		response := v.rawConn.roundTrip(version, request).(*kmsg.LeaveGroupResponse)
-		if version >= 3 { // it says so of each member
+		if version >= 3 { // errors are per member
 			response.ErrorCode = response.Members[0].ErrorCode
 		}
 		v.checkCode(response.ErrorCode, kerr.UnknownMemberID.Code, nil)

@@ -2,7 +2,8 @@ package e2e
 
 import "github.com/twmb/franz-go/pkg/kmsg"
 
-// testShareAPI asks one of the requests of share groups and of streams groups. Those about states and offsets name none, and have an answer without rows.
+// testShareAPI tests a share group or streams group API. Requests about state and offsets name no
+// partitions, and get an empty response.
 func (v *versionTester) testShareAPI(key, version int16) {
 	v.t.Helper()
 	group, member := "crew", "member"
@@ -10,7 +11,7 @@ func (v *versionTester) testShareAPI(key, version int16) {
 	switch r := request.(type) {
 	case *kmsg.ShareFetchRequest:
 		r.GroupID, r.MemberID = &group, &member
-	case *kmsg.ShareAcknowledgeRequest: // in the session that the last fetch has begun
+	case *kmsg.ShareAcknowledgeRequest: // in the session that the last fetch opened
 		r.GroupID, r.MemberID, r.ShareSessionEpoch = &group, &member, int32(version)
 	}
 	switch response := v.rawConn.roundTrip(version, request).(type) {

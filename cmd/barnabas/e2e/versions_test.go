@@ -15,7 +15,8 @@ const (
 	errorBrokerIDNotRegistered = 102
 )
 
-// servedVersions are those of Kafka 4.3, for what is served. Produce is announced from 0 and served from 3.
+// servedVersions are Kafka 4.3's version ranges for the APIs that the broker serves. Produce is
+// advertised from version 0 but served from 3.
 var servedVersions = []kmsg.ApiVersionsResponseApiKey{
 	{ApiKey: 0, MinVersion: 0, MaxVersion: 13},
 	{ApiKey: 1, MinVersion: 4, MaxVersion: 18},
@@ -89,7 +90,8 @@ var servedVersions = []kmsg.ApiVersionsResponseApiKey{
 	{ApiKey: 92, MinVersion: 0, MaxVersion: 0},
 }
 
-// TestRealVersions asks for everything at every version, and holds each answer to be good and well-formed.
+// TestRealVersions sends every API at every version, and checks that each response is correct and
+// well-formed.
 func TestRealVersions(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())
@@ -116,16 +118,16 @@ func TestRealVersions(t *testing.T) {
 	}
 }
 
-// versionTester is what the requests are about.
+// versionTester holds the state that the requests of TestRealVersions share.
 type versionTester struct {
 	*rawConn
 	topic       string
 	topicID     [16]byte
 	produced    int64
-	producerIDs map[int64]bool // producer ids given
+	producerIDs map[int64]bool // allocated so far
 }
 
-// topicRef returns name and id as the version has them: one of both.
+// topicRef returns the topic's ID if byID is set, and otherwise its name.
 func (v *versionTester) topicRef(byID bool) (string, [16]byte) {
 	if byID {
 		return "", v.topicID
@@ -267,7 +269,8 @@ func (v *versionTester) createTopics(version int16) {
 	v.checkCode(response.Topics[0].ErrorCode, errorNone, response)
 }
 
-// deleteTopics removes what createTopics made at a version one above, so that there is one for each.
+// deleteTopics deletes the topic that createTopics created at the next version, so that each
+// version has one.
 func (v *versionTester) deleteTopics(version int16) {
 	name := fmt.Sprint("made-", version+1)
 	request := kmsg.NewPtrDeleteTopicsRequest()
@@ -277,7 +280,7 @@ func (v *versionTester) deleteTopics(version int16) {
 	v.checkCode(response.Topics[0].ErrorCode, errorNone, response)
 }
 
-// deleteRecords removes what lies below offset 0, which is nothing.
+// deleteRecords deletes up to offset 0, which removes nothing.
 func (v *versionTester) deleteRecords(version int16) {
 	request := kmsg.NewPtrDeleteRecordsRequest()
 	request.Topics = []kmsg.DeleteRecordsRequestTopic{{
@@ -290,7 +293,7 @@ func (v *versionTester) deleteRecords(version int16) {
 	}
 }
 
-// describeConfigs asks for one setting with all there is to say of it.
+// describeConfigs describes one config with its synonyms.
 func (v *versionTester) describeConfigs(version int16) {
 	request := kmsg.NewPtrDescribeConfigsRequest()
 	request.Resources = []kmsg.DescribeConfigsRequestResource{{
@@ -304,8 +307,8 @@ func (v *versionTester) describeConfigs(version int16) {
 	}
 }
 
-// TestRealUnknownVersions: ApiVersions of a version from the future is answered in the way every client understands
-// (KIP-511). Anything else of an unknown version or key can't be answered at all.
+// An ApiVersions request of a future version gets a version 0 response, which every client can
+// parse (KIP-511). Any other unsupported version closes the connection.
 func TestRealUnknownVersions(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())

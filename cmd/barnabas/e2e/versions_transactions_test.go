@@ -8,10 +8,10 @@ import (
 
 const errorLoadInProgress = 14
 
-// testTransactionAPI asks one of the requests of transactions, each time with a transactional id of its own.
+// testTransactionAPI tests a transaction API, with a new transactional ID each time.
 func (v *versionTester) testTransactionAPI(key, version int16) {
 	v.t.Helper()
-	const topic = "paid" // other requests count what is in the first one
+	const topic = "paid" // other tests count the records of v.topic
 	v.ensureTopic(topic)
 	id := fmt.Sprintf("id-%d-%d", key, version)
 	find := kmsg.NewPtrFindCoordinatorRequest()
@@ -20,7 +20,7 @@ func (v *versionTester) testTransactionAPI(key, version int16) {
 	begin := kmsg.NewPtrInitProducerIDRequest()
 	begin.TransactionalID, begin.TransactionTimeoutMillis = &id, 10_000
 	producer := v.rawConn.roundTrip(4, begin).(*kmsg.InitProducerIDResponse)
-	for producer.ErrorCode == errorLoadInProgress { // the topic has just been made
+	for producer.ErrorCode == errorLoadInProgress { // __transaction_state was just created
 		producer = v.rawConn.roundTrip(4, begin).(*kmsg.InitProducerIDResponse)
 	}
 	v.checkCode(producer.ErrorCode, errorNone, producer)
@@ -86,7 +86,7 @@ func (v *versionTester) testTransactionAPI(key, version int16) {
 	}
 }
 
-// updateFeatures asks for the level that the cluster has.
+// updateFeatures requests the feature level that the cluster already has.
 func (v *versionTester) updateFeatures(version int16) {
 	request := kmsg.NewPtrUpdateFeaturesRequest()
 	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "metadata.version", MaxVersionLevel: 30, UpgradeType: 1}}

@@ -11,7 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// latency produces one record after the other until the end is told, and returns the median and the 99th percentile.
+// latency produces records one at a time until end returns true, and returns the median and 99th
+// percentile latency.
 func latency(c *kgo.Client, end func() bool) (median, high time.Duration) {
 	var all []time.Duration
 	for !end() {
@@ -23,7 +24,8 @@ func latency(c *kgo.Client, end func() bool) (median, high time.Duration) {
 	return all[len(all)/2], all[len(all)*99/100]
 }
 
-// measureCompaction measures how fast a log is compacted that is all there, and what that does to producers beside it.
+// measureCompaction measures how fast an existing log is compacted, and the effect on concurrent
+// producers.
 func measureCompaction(b *broker) error {
 	const records, size, keys = 512 << 10, 1 << 10, 10_000
 	b.stop(syscall.SIGTERM)
@@ -67,7 +69,7 @@ func measureCompaction(b *broker) error {
 	}
 	began = time.Now()
 	done := make(chan time.Duration, 1)
-	go func() { // it is done when all but the last segments are small
+	go func() { // compaction is done when all but the last segments are small
 		for bytes() > full/4 {
 			time.Sleep(20 * time.Millisecond)
 		}

@@ -1,8 +1,9 @@
-// Command groups measures what consumer groups and compaction cost. It starts a broker of its own for each figure:
+// Command groups measures the cost of consumer groups and compaction. It starts a new broker for
+// each measurement:
 //
-//	groups BARNABAS FOLDER [FIGURE...]
+//	groups BARNABAS DIR [MEASUREMENT...]
 //
-// BARNABAS is the binary, and FOLDER may be made and removed. The machine should do nothing else.
+// BARNABAS is the binary. DIR is created and removed. The machine should be idle.
 package main
 
 import (
@@ -56,7 +57,7 @@ func main() {
 	}
 }
 
-// broker is the one that is measured.
+// broker is the process being measured.
 type broker struct {
 	binary, dir, address string
 	process              *exec.Cmd
@@ -87,7 +88,7 @@ func (b *broker) stop(signal os.Signal) {
 	_ = b.process.Wait()
 }
 
-// usage returns the broker's processor time so far, and its memory in MiB.
+// usage returns the broker's CPU time so far, and its resident memory in MiB.
 func (b *broker) usage() (time.Duration, int) {
 	dir := filepath.Join("/proc", strconv.Itoa(b.process.Process.Pid))
 	stat, _ := os.ReadFile(filepath.Join(dir, "stat"))
@@ -122,7 +123,7 @@ func groupOptions(group string) []kgo.Opt {
 	}
 }
 
-// runMember reads in the group until it is killed, and says when it has partitions.
+// runMember consumes in the group until it is killed, and prints the size of each assignment.
 func runMember(address, group string) {
 	c, err := kgo.NewClient(append(groupOptions(group), kgo.SeedBrokers(address), kgo.OnPartitionsAssigned(
 		func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
@@ -136,7 +137,8 @@ func runMember(address, group string) {
 	}
 }
 
-// measureMemberFailure measures how long after a member's session its partitions are read again.
+// measureMemberFailure measures the delay between a member's session expiry and the resumption of
+// its partitions.
 func measureMemberFailure(b *broker) error {
 	if err := b.createTopic("topic", 4, nil); err != nil {
 		return err
@@ -154,7 +156,7 @@ func measureMemberFailure(b *broker) error {
 		other := b.client(append(groupOptions("group"), kgo.OnPartitionsAssigned(
 			func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) { shared <- struct{}{} }))...)
 		go func() {
-			for lines.Scan() { // what the child has left
+			for lines.Scan() { // drain the child's remaining output
 			}
 		}()
 		<-shared
@@ -178,7 +180,7 @@ func measureMemberFailure(b *broker) error {
 	return nil
 }
 
-// measureLoad measures how long it takes until a million committed offsets can be asked for after kill -9.
+// measureLoad measures the time after kill -9 until a million committed offsets can be fetched.
 func measureLoad(b *broker) error {
 	const partitions, groups = 1000, 1000
 	if err := b.createTopic("topic", partitions, nil); err != nil {
@@ -205,7 +207,7 @@ func measureLoad(b *broker) error {
 	began = time.Now()
 	c = b.client()
 	defer c.Close()
-	for n := 0; n < groups; n += 10 { // of every partition of the internal topic
+	for n := 0; n < groups; n += 10 { // covers every partition of __consumer_offsets
 		all, err := kadm.NewClient(c).FetchOffsets(context.Background(), fmt.Sprint("group-", n))
 		if err != nil {
 			return err
@@ -220,7 +222,7 @@ func measureLoad(b *broker) error {
 	return nil
 }
 
-// measureLargeGroup measures what groups cost that have nothing to read.
+// measureLargeGroup measures the cost of idle groups.
 func measureLargeGroup(b *broker) error {
 	if err := b.createTopic("topic", 10, nil); err != nil {
 		return err

@@ -1,10 +1,10 @@
-// Command batchinfo prints how the batches of a topic's partition 0 are stored, one line for each way: the codec, whether an
-// idempotent producer wrote them, and how many there are.
+// Command batchinfo prints how the batches of a topic's partition 0 are stored. Each line has a
+// codec, whether the producer was idempotent, and the number of such batches.
 //
 //	go run ./cmd/barnabas/compat/clients/batchinfo ADDRESS TOPIC
 //
-// Clients decompress what they fetch and say nothing of how it was stored. This looks at the batches as they come, and
-// uses nothing of the broker's own code.
+// Clients decompress batches and hide their format. This command inspects the raw fetched batches,
+// without using any of the broker's code.
 package main
 
 import (
@@ -70,7 +70,7 @@ func run(address, topic string) error {
 	return nil
 }
 
-// fetch counts the batches from the offset on and returns the one after them.
+// fetch counts the batches of one fetch from the offset, and returns the next offset.
 func fetch(ctx context.Context, client *kgo.Client, topic string, id [16]byte, offset int64, count map[string]int) (int64, error) {
 	request := kmsg.NewPtrFetchRequest()
 	partition := kmsg.NewFetchRequestTopicPartition()

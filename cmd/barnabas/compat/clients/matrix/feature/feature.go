@@ -1,5 +1,5 @@
-// Package feature is what the Go programs of the client matrix share: they try what a client can do, one feature after the
-// other, and say how each went.
+// Package feature is shared by the Go programs of the client matrix, which test a client's features
+// in turn and print the outcome of each.
 package feature
 
 import (
@@ -7,10 +7,11 @@ import (
 	"os"
 )
 
-// Records is how many records each test of a codec sends.
+// Records is the number of records that each codec test sends.
 const Records = 100
 
-// Try prints a line with the outcome of a feature: "ok" or the error, after which the program's exit code is 1.
+// Try runs f and prints the feature's outcome: "ok", or the error. After an error, Exit exits with
+// code 1.
 func Try(name string, f func() error) {
 	err := f()
 	if err != nil {
@@ -23,7 +24,7 @@ func Try(name string, f func() error) {
 
 var failed bool
 
-// Exit ends the program.
+// Exit ends the program, with code 1 if any feature failed.
 func Exit() {
 	if failed {
 		os.Exit(1)
@@ -31,7 +32,7 @@ func Exit() {
 	os.Exit(0)
 }
 
-// Want is an error unless got is want.
+// Want returns an error unless got equals want.
 func Want[T comparable](what string, got, want T) error {
 	if got != want {
 		return fmt.Errorf("%s: %v, want %v", what, got, want)
@@ -39,5 +40,5 @@ func Want[T comparable](what string, got, want T) error {
 	return nil
 }
 
-// Value is the value of record n.
+// Value returns the value of record n.
 func Value(n int) string { return fmt.Sprintf("value %d, which compresses well, well, well", n) }

@@ -1,4 +1,4 @@
-// Command franzgo is franz-go (kgo and kadm) in the matrix.
+// Command franzgo tests franz-go (kgo and kadm) for the client matrix.
 package main
 
 import (
@@ -63,7 +63,7 @@ func receive(topic string, from int64, n int) error {
 	return nil
 }
 
-// receiveInGroup reads n records as a member of a group, which should go on at from, and commits them.
+// receiveInGroup consumes and commits n records in a group, which must resume at offset from.
 func receiveInGroup(topic string, from int64, n int, options ...kgo.Opt) error {
 	c, err := kgo.NewClient(append(options, bootstrap, kgo.ConsumerGroup(topic), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))...)
@@ -109,7 +109,7 @@ func main() {
 	feature.Try("produce acks=1", func() error { return roundTrip(admin, "franzgo-1", plain, none, kgo.RequiredAcks(kgo.LeaderAck())) })
 	feature.Try("produce acks=all", func() error { return roundTrip(admin, "franzgo-all", plain, none) })
 	feature.Try("produce idempotent", func() error { return roundTrip(admin, "franzgo-idempotent", none) })
-	for _, c := range []struct { // in this order: it is that of the table's rows
+	for _, c := range []struct { // this order determines the table's rows
 		name  string
 		codec kgo.CompressionCodec
 	}{

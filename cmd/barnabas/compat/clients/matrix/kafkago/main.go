@@ -1,4 +1,4 @@
-// Command kafkago is Segment's client in the matrix.
+// Command kafkago tests Segment's kafka-go for the client matrix.
 package main
 
 import (
@@ -70,14 +70,14 @@ func receive(topic string, from int64, n int) error {
 	return nil
 }
 
-// receiveInGroup reads n records as a member of a group, which should go on at from, and commits them.
+// receiveInGroup consumes and commits n records in a group, which must resume at offset from.
 func receiveInGroup(topic string, from int64, n int) error {
 	r := kafka.NewReader(kafka.ReaderConfig{
 		Brokers: []string{bootstrap}, GroupID: topic, Topic: topic, StartOffset: kafka.FirstOffset, MaxWait: 100 * time.Millisecond,
 	})
 	defer r.Close()
 	for i := range n {
-		m, err := r.ReadMessage(within()) // which commits
+		m, err := r.ReadMessage(within()) // also commits
 		if err != nil {
 			return fmt.Errorf("%d of %d records came: %w", i, n, err)
 		}

@@ -1,8 +1,9 @@
-// Command login has the Go clients of the matrix log in, with each mechanism, with the right password and with a wrong one.
+// Command login authenticates the Go clients of the matrix with each SASL mechanism, with a correct
+// and a wrong password.
 //
-// BOOTSTRAP is a broker that asks who its clients are, LOGIN_USER one of its users, and LOGIN_PASSWORD_FILE has the password. LOGIN_AUTHORITY is
-// the certificate of the authority that vouches for the broker. With a wrong password, clients have to learn of it at once: whoever waits for a
-// time-out looks for trouble in the network.
+// BOOTSTRAP is a broker that requires SASL, LOGIN_USER is one of its users, LOGIN_PASSWORD_FILE
+// holds the password, and LOGIN_AUTHORITY is the certificate of the broker's CA. A wrong password
+// must fail promptly, since a timeout would suggest a network problem.
 package main
 
 import (
@@ -34,7 +35,7 @@ var (
 	secured   = &tls.Config{RootCAs: x509.NewCertPool()}
 )
 
-// atOnce is how soon a client has to know that it is refused.
+// atOnce is the time within which a client must learn that it was rejected.
 const atOnce = 5 * time.Second
 
 func main() {
@@ -90,7 +91,8 @@ func franz(mechanism, password string) error {
 
 func ibm(mechanism, password string) error { return ibmWith(sarama.V3_6_0_0, mechanism, password) }
 
-// ibmOld logs in as clients did before SaslAuthenticate: its messages have no header.
+// ibmOld authenticates as clients did before SaslAuthenticate, with raw SASL messages that have no
+// request header.
 func ibmOld(mechanism, password string) error { return ibmWith(sarama.V0_11_0_0, mechanism, password) }
 
 func ibmWith(version sarama.KafkaVersion, mechanism, password string) error {
@@ -114,7 +116,7 @@ func ibmWith(version sarama.KafkaVersion, mechanism, password string) error {
 	return client.Close()
 }
 
-// ibmScram is what sarama asks its users to write.
+// ibmScram is the SCRAM client that sarama requires its users to supply.
 type ibmScram struct {
 	hash xdg.HashGeneratorFcn
 	talk *xdg.ClientConversation

@@ -1,4 +1,4 @@
-// Command sarama is IBM's client in the matrix.
+// Command sarama tests IBM's sarama for the client matrix.
 package main
 
 import (
@@ -110,7 +110,7 @@ func (g *groupReader) ConsumeClaim(s sarama.ConsumerGroupSession, claim sarama.C
 	return nil
 }
 
-// receiveInGroup reads n records as a member of a group, which should go on at from.
+// receiveInGroup consumes n records in a group, which must resume at offset from.
 func receiveInGroup(topic string, from, n int64) error {
 	c := config()
 	c.Consumer.Offsets.Initial, c.Consumer.Offsets.AutoCommit.Enable = sarama.OffsetOldest, false
