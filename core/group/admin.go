@@ -6,7 +6,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// List adds the groups that the request asks for.
+// List appends the groups that match the request's filters to rows.
 func (s *Groups) List(m *protocol.ListGroupsRequest, rows []protocol.ListedGroup) []protocol.ListedGroup {
 	for id, g := range s.groups.All {
 		row := protocol.ListedGroup{GroupId: id}
@@ -18,12 +18,13 @@ func (s *Groups) List(m *protocol.ListGroupsRequest, rows []protocol.ListedGroup
 	return rows
 }
 
-// matchesFilter says whether a filter lets the name through. Its case does not count, and an empty filter lets everything through.
+// matchesFilter reports whether name is in the filter, ignoring case. An empty filter matches
+// everything.
 func matchesFilter(filter []string, name string) bool {
 	return len(filter) == 0 || slices.ContainsFunc(filter, func(f string) bool { return equalFold(f, name) })
 }
 
-// equalFold compares names of ASCII letters without regard to case.
+// equalFold compares ASCII strings, ignoring case.
 func equalFold(a, b string) bool {
 	if len(a) != len(b) {
 		return false
@@ -36,11 +37,11 @@ func equalFold(a, b string) bool {
 	return true
 }
 
-// stateDead is what Kafka calls the state of a group that does not exist.
+// stateDead is Kafka's state name for a group that does not exist.
 const stateDead = "Dead"
 
-// Describe returns a group of the classic protocol with its members. One of another kind is not found, as in Kafka: clients ask for
-// it with a request of its own.
+// Describe handles DescribeGroups for one classic group. As in Kafka, a group of another type is
+// reported as not found, because each type has its own describe request.
 func (s *Groups) Describe(id string, version int16, reply func(*protocol.DescribeGroupsDescribedGroup, error)) {
 	row := &protocol.DescribeGroupsDescribedGroup{}
 	row.Default()
@@ -70,11 +71,12 @@ func (s *Groups) Describe(id string, version int16, reply func(*protocol.Describ
 	}
 }
 
-// describeGroupNotFoundVersion is the version of DescribeGroups from which on a group that does not exist is an error. Before, it was a dead one.
+// describeGroupNotFoundVersion is the first version of DescribeGroups that returns an error for an
+// unknown group. Earlier versions report it as Dead.
 const describeGroupNotFoundVersion = 6
 
-// Delete removes a group without members, and its offsets, including those in open transactions.
-// What others keep of a share group goes first.
+// Delete deletes an empty group and its offsets, including those in open transactions. For a share
+// group it first deletes the state held by the share coordinators.
 func (s *Groups) Delete(id string, reply func(*protocol.DeletableGroupResult, error)) {
 	row := &protocol.DeletableGroupResult{GroupId: id}
 	if c, err := s.findEmptyShareGroup(id); err == nil && !c.stateMetadata.isEmpty() {
@@ -114,7 +116,8 @@ func (s *Groups) Delete(id string, reply func(*protocol.DeletableGroupResult, er
 	s.deleteGroup(g)
 }
 
-// deleteGroup writes down that a group without members and offsets is gone. Its alarms end: they would act on the next group of that name.
+// deleteGroup writes the tombstones of a group that has no members and no offsets. It stops the
+// group's timers, which would otherwise act on a new group with the same ID.
 func (s *Groups) deleteGroup(g *group) {
 	g.classic.stopTimers()
 	g.classic.writeTombstones()
@@ -124,7 +127,7 @@ func (s *Groups) deleteGroup(g *group) {
 	s.groups.Delete(g.id)
 }
 
-// OffsetsBytes bounds what it takes to write down that all offsets of a group are gone.
+// OffsetsBytes returns an upper bound on the size of the tombstones for all offsets of a group.
 func (s *Groups) OffsetsBytes(id string) (n int) {
 	for _, key := range s.pendingOffsets(id) {
 		n += memberOverheadBytes + len(id) + len(key.Topic)
@@ -139,7 +142,7 @@ func (s *Groups) OffsetsBytes(id string) (n int) {
 	return n
 }
 
-// Offsets walks all committed offsets, by group, topic and partition.
+// Offsets iterates over all committed offsets, ordered by group, topic and partition.
 func (s *Groups) Offsets(yield func(group, topic string, partition int32, offset int64) bool) {
 	for id, g := range s.groups.All {
 		for topic, t := range g.offsets.All {

@@ -7,7 +7,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A deleted group has given out a member id. When the wait for that member is over, the next group of the name is left alone.
+// A group is deleted while it has a pending member. That member's timeout must not affect a new
+// group with the same ID.
 func TestADeletedGroupWaitsForNobody(t *testing.T) {
 	d := newFakeHost(t)
 	d.join("", "")

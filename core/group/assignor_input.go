@@ -6,20 +6,21 @@ import (
 	"barnabas/core/protocol"
 )
 
-// assignmentInput is what an assignor has to solve: who reads which topics, and had which partitions before. It is a copy.
+// assignmentInput is the input of a partition assignor: each member's subscription and previous
+// assignment. It shares no mutable state with the group.
 type assignmentInput struct {
 	assignor string
-	epoch    int32 // of the group
+	epoch    int32 // the group epoch
 	topics   []topicInput
-	members  []memberInput // by id
+	members  []memberInput // sorted by ID
 }
 
 type topicInput struct {
 	name        string
 	id          protocol.UUID
 	partitions  int32
-	subscribers []int        // places in the puzzle's members
-	initialized partitionSet // of a share group: its partitions that have a state
+	subscribers []int        // indexes into assignmentInput.members
+	initialized partitionSet // share groups only: the partitions whose state is initialized
 }
 
 type memberInput struct {
@@ -29,8 +30,8 @@ type memberInput struct {
 	topics     topicList
 }
 
-// findSubscribers fills in the readers of each topic. It takes members × topics steps, so it is part of
-// solving, which a large group does off the loop.
+// findSubscribers fills in the subscribers of each topic. It costs members × topics, so it runs as
+// part of the assignor, which for a large group is off the event loop.
 func (p *assignmentInput) findSubscribers() {
 	at := make(map[string]*topicInput, len(p.topics))
 	for i := range p.topics {
@@ -45,10 +46,11 @@ func (p *assignmentInput) findSubscribers() {
 	}
 }
 
-// topicList is the topics of a subscription. Its slices are never changed, so it may leave the loop.
+// topicList holds the topics of a subscription. Its slices are immutable, so it may be used off the
+// event loop.
 type topicList struct{ names, matched, denied []string }
 
-// forEach calls f with each topic. A topic may come twice.
+// forEach calls f for each topic, possibly more than once.
 func (l topicList) forEach(f func(name string)) {
 	for _, name := range l.names {
 		f(name)

@@ -5,16 +5,16 @@ import (
 	"slices"
 )
 
-// The assignors.
+// The server-side assignors of consumer groups.
 const (
-	AssignorUniform = "uniform" // everybody gets as many partitions as the others, and keeps what they have
-	AssignorRange   = "range"   // everybody gets the same range of each topic, so that topics can be joined
+	AssignorUniform = "uniform" // balances partition counts, and is sticky
+	AssignorRange   = "range"   // gives a member the same range of each topic, which joins need
 )
 
-// AssignorShare is the assignor of share groups, as Kafka calls it.
+// AssignorShare is Kafka's name for the assignor of share groups.
 const AssignorShare = "simple"
 
-// assignConsumer returns the partitions that each member is to have.
+// assignConsumer returns the target assignment of each member.
 func (p *assignmentInput) assignConsumer() []partitionSet {
 	p.findSubscribers()
 	var all [][]topicPartition
@@ -30,7 +30,8 @@ func (p *assignmentInput) assignConsumer() []partitionSet {
 	return targets
 }
 
-// assignRange gives the readers of a topic one range of its partitions each. Readers of the same topics get the same ranges of them.
+// assignRange gives each subscriber of a topic one contiguous range of its partitions. Topics with
+// the same subscribers are divided in the same way.
 func (p *assignmentInput) assignRange() [][]topicPartition {
 	all := make([][]topicPartition, len(p.members))
 	for i := range p.topics {
@@ -48,7 +49,8 @@ func (p *assignmentInput) assignRange() [][]topicPartition {
 	return all
 }
 
-// compareMembers orders members by what outlives a restart: by group.instance.id, and those without one behind, by member id.
+// compareMembers orders members so that static members keep their position across restarts: first
+// by group.instance.id, then the dynamic members by member ID.
 func (p *assignmentInput) compareMembers(a, b int) int {
 	x, y := &p.members[a], &p.members[b]
 	switch {
@@ -62,17 +64,17 @@ func (p *assignmentInput) compareMembers(a, b int) int {
 	return cmp.Compare(x.id, y.id)
 }
 
-// uniformAssignor is a uniform assignment in the making.
+// uniformAssignor holds the working state of a uniform assignment.
 type uniformAssignor struct {
 	input  *assignmentInput
-	load   []int   // partitions of each member
-	owners [][]int // topic → partition → member, or nobody
+	load   []int   // partition count of each member
+	owners [][]int // topic → partition → member index, if assigned
 }
 
 const noMember = -1
 
-// assignUniform gives all members as many partitions as the others, as far as they read the same topics. They keep what they have, unless others
-// have less.
+// assignUniform balances the partition counts as far as the subscriptions allow. Members keep their
+// partitions unless balance requires a move.
 func (p *assignmentInput) assignUniform() [][]topicPartition {
 	s := &uniformAssignor{input: p, load: make([]int, len(p.members)), owners: make([][]int, len(p.topics))}
 	for i := range p.topics {
@@ -107,7 +109,7 @@ func (p *assignmentInput) assignUniform() [][]topicPartition {
 	return all
 }
 
-// keepPrevious lets members have what they had before, if they still read it.
+// keepPrevious gives each member its previous partitions, if it still subscribes to their topics.
 func (s *uniformAssignor) keepPrevious() {
 	p := s.input
 	at := make(map[topicPartition]int, len(p.topics))
@@ -146,7 +148,8 @@ func (s *uniformAssignor) leastLoaded(members []int) int {
 	return best
 }
 
-// moveOne moves one partition of a topic from the member with the most partitions to the one with the fewest, if that makes them more alike.
+// moveOne moves one partition of a topic from the most loaded member to the least loaded one, if
+// that improves the balance.
 func (s *uniformAssignor) moveOne(topic int) bool {
 	to, from := s.leastLoaded(s.input.topics[topic].subscribers), noMember
 	for partition, owner := range s.owners[topic] {
@@ -161,8 +164,10 @@ func (s *uniformAssignor) moveOne(topic int) bool {
 	return true
 }
 
-// assignShare returns the partitions that each member is to have. First each partition gets one member, as if the others could not read it too. Then
-// everybody who has got none joins where the fewest are, so that no member idles, and no partition has two members more than another one.
+// assignShare returns the target assignment of each member of a share group. It first assigns each
+// partition to one member. Members left without a partition then share the partitions with the
+// fewest members, so that no member is idle and the member counts of partitions differ by at most
+// one.
 func (p *assignmentInput) assignShare() []partitionSet {
 	p.findSubscribers()
 	all := p.assignUniform()

@@ -10,7 +10,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// generateAssignmentInput draws members that read topics, and had partitions before: also such as are gone, and such as they don't read.
+// generateAssignmentInput generates members with subscriptions and previous assignments. These may
+// include deleted partitions and topics that the member does not subscribe to.
 func generateAssignmentInput(t *rapid.T) *assignmentInput {
 	p := &assignmentInput{assignor: rapid.SampledFrom([]string{AssignorUniform, AssignorRange}).Draw(t, "assignor")}
 	for i := range rapid.IntRange(1, 4).Draw(t, "topics") {
@@ -72,7 +73,8 @@ func TestAssignors(t *testing.T) {
 	})
 }
 
-// Members with the same topics get the same ranges of them. Who has a group.instance.id keeps its place whatever its member id is.
+// Members with the same subscription get the same range of each topic. A static member keeps its
+// range regardless of its member ID.
 func TestRangesCanBeJoined(t *testing.T) {
 	p := &assignmentInput{assignor: AssignorRange, members: []memberInput{{id: "a"}, {id: "b", instanceID: protocol.String("2")}, {id: "c", instanceID: protocol.String("1")}}}
 	for i := range 2 {

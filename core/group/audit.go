@@ -6,7 +6,8 @@ import (
 	"barnabas/core/assert"
 )
 
-// Audit looks whether each group finds its members, and gives up those that are silent. Requires: the log was replayed, and no decision waits.
+// Audit checks that each group's member indexes are consistent and that every member has a timer
+// that would expire it. Requires: the log has been replayed, and no decision is pending.
 func (s *Groups) Audit(a *assert.Audit) {
 	for id, g := range s.groups.All {
 		if g.id != id {
@@ -84,7 +85,8 @@ func (c *consumerGroup) audit(a *assert.Audit) {
 	}
 }
 
-// audit looks at the member's alarms. One that speaks the classic protocol has a time limit for other things, too.
+// audit checks the member's timers. A classic member also uses its rebalance timer for joins and
+// syncs.
 func (m *consumerMember) audit(a *assert.Audit, group string) {
 	revokes := m.state == memberUnrevoked
 	switch {

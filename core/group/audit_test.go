@@ -9,7 +9,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// What a coordinator reads from its log must not stay in the log's memory, which is used again.
+// Replayed state must not alias the log's buffers, which are reused.
 func TestAMemberIsNotReadIntoTheLogsMemory(t *testing.T) {
 	s, subscription := newHarness(t).groups, []byte{0, 1, 0, 0, 0, 0}
 	key, err := protocol.AppendKey(nil, &protocol.ConsumerGroupMemberMetadataKey{GroupId: "g", MemberId: "m"})

@@ -8,11 +8,11 @@ import (
 	"barnabas/core/protocol"
 )
 
-// classicState is where a classic group stands between two generations.
+// classicState is the rebalance state of a classic group.
 //
-//	Empty ──join──▶ PreparingRebalance ──all have joined──▶ CompletingRebalance ──the leader assigns──▶ Stable
-//	                      ▲                                        │                                      │
-//	                      └──────────── a member joins, leaves or changes ───────────────────────────────┘
+//	Empty ──join──▶ PreparingRebalance ──all joined──▶ CompletingRebalance ──leader syncs──▶ Stable
+//	                      ▲                                    │                               │
+//	                      └───────────── a member joins, leaves or changes ────────────────────┘
 type classicState uint8
 
 const (
@@ -22,33 +22,33 @@ const (
 	stateStable
 )
 
-// String returns Kafka's name of the state.
+// String returns Kafka's name for the state.
 func (s classicState) String() string {
 	return [...]string{"Empty", "PreparingRebalance", "CompletingRebalance", "Stable"}[s]
 }
 
-// classicGroup is a group of the classic protocol.
+// classicGroup is a group that uses the classic rebalance protocol.
 type classicGroup struct {
 	groups             *Groups
 	group              *group
 	state              classicState
-	isInitialRebalance bool                // the rebalance began with an empty group, which waits for more members
-	stateTimestamp     int64               // when it came to that state, in time of day
-	protocolType       protocol.NullString // of its members: "consumer", "connect"
-	protocol           protocol.NullString // what they chose for this generation
+	isInitialRebalance bool                // the group was empty, so the rebalance is delayed for more members
+	stateTimestamp     int64               // wall-clock time of the last state change
+	protocolType       protocol.NullString // for example "consumer" or "connect"
+	protocol           protocol.NullString // the protocol selected for this generation
 	leader             string
 	generation         int32
 	members            ordered.Map[string, *classicMember]
-	staticMembers      ordered.Map[string, string] // group.instance.id → member id
-	pendingMembers     ordered.Map[string, *timer] // ids that were given out, and whose members did not join with them yet
-	pendingSync        ordered.Map[string, bool]   // members that have not asked for their part of this generation
-	joinTimer          timer                       // when the next generation begins without those that did not join
-	syncTimer          timer                       // when members that did not sync are removed
-	hasNewMember       bool                        // a member came while the first rebalance waits for members
-	subscribedTopics   map[string]bool             // topics that members of protocol type "consumer" subscribe to; nil: not known
+	staticMembers      ordered.Map[string, string] // group.instance.id → member ID
+	pendingMembers     ordered.Map[string, *timer] // member IDs that were issued but have not joined yet
+	pendingSync        ordered.Map[string, bool]   // members that have not sent SyncGroup in this generation
+	joinTimer          timer                       // completes the join phase without the missing members
+	syncTimer          timer                       // removes the members that have not synced
+	hasNewMember       bool                        // a member joined during the initial rebalance delay
+	subscribedTopics   map[string]bool             // for protocol type "consumer"; nil if unknown
 }
 
-// classicMember is one member of a classic group.
+// classicMember is a member of a classic group.
 type classicMember struct {
 	id               string
 	instanceID       protocol.NullString
@@ -57,7 +57,7 @@ type classicMember struct {
 	sessionTimeout   time.Duration
 	protocols        []protocol.JoinGroupRequestProtocol
 	assignment       []byte
-	isNew            bool // it does not know its id yet, so it can't send heartbeats
+	isNew            bool // does not know its member ID yet, so it cannot send heartbeats
 	awaitingJoin     func(*protocol.JoinGroupResponse, error)
 	awaitingSync     func(*protocol.SyncGroupResponse, error)
 	sessionTimer     timer
@@ -66,18 +66,18 @@ type classicMember struct {
 
 func newClassicGroup(s *Groups, g *group) *classicGroup { return &classicGroup{groups: s, group: g} }
 
-// isUnused says whether there is nothing to remember of the group but its offsets.
+// isUnused reports whether the group has no state other than its offsets.
 func (c *classicGroup) isUnused() bool {
 	return c.members.Len() == 0 && c.pendingMembers.Len() == 0 && !c.protocolType.Valid
 }
 
-// transitionTo brings the group to a state.
 func (c *classicGroup) transitionTo(to classicState) {
 	c.isInitialRebalance = to == statePreparingRebalance && c.state == stateEmpty
 	c.state, c.stateTimestamp = to, int64(c.groups.host.Wall())
 }
 
-// protocolMetadata says whether the member lists the protocol, and with which metadata.
+// protocolMetadata returns the member's metadata for a protocol, and whether it supports that
+// protocol.
 func (m *classicMember) protocolMetadata(name string) ([]byte, bool) {
 	for i := range m.protocols {
 		if m.protocols[i].Name == name {
@@ -87,7 +87,7 @@ func (m *classicMember) protocolMetadata(name string) ([]byte, bool) {
 	return nil, false
 }
 
-// estimateBytes is what the member adds to its group's record.
+// estimateBytes returns an upper bound on the member's size in the group's record.
 func (m *classicMember) estimateBytes() int {
 	n := 0
 	for i := range m.protocols {
@@ -96,7 +96,8 @@ func (m *classicMember) estimateBytes() int {
 	return n + len(m.assignment) + len(m.id) + len(m.instanceID.Value) + len(m.client.ID) + len(m.client.Host) + memberOverheadBytes
 }
 
-// estimateBytes returns what the group's record may take, and notes it for Groups.BytesMax.
+// estimateBytes returns an upper bound on the size of the group's record, and includes it in
+// Groups.MaxDecisionBytes.
 func (c *classicGroup) estimateBytes() int {
 	n := len(c.group.id) + len(c.protocolType.Value) + len(c.protocol.Value) + len(c.leader)
 	for _, m := range c.members.All {
@@ -106,7 +107,8 @@ func (c *classicGroup) estimateBytes() int {
 	return n
 }
 
-// supportsProtocols says whether a member with these protocols fits in: one of them must suit every other member.
+// supportsProtocols reports whether a member with these protocols may join: every other member must
+// support one of them.
 func (c *classicGroup) supportsProtocols(protocolType string, protocols []protocol.JoinGroupRequestProtocol) bool {
 	if protocolType == "" || len(protocols) == 0 {
 		return false
@@ -128,7 +130,8 @@ func (c *classicGroup) isSupportedByAll(name string) bool {
 	return true
 }
 
-// selectProtocol returns the protocol that most members prefer among those that suit all. Of several it is the first by name.
+// selectProtocol returns the protocol with the most votes among those that all members support.
+// Ties are broken by name.
 func (c *classicGroup) selectProtocol() string {
 	var votes ordered.Map[string, int]
 	for _, m := range c.members.All {
@@ -148,7 +151,6 @@ func (c *classicGroup) selectProtocol() string {
 	return chosen
 }
 
-// addMember makes a member part of the group.
 func (c *classicGroup) addMember(m *classicMember) {
 	if c.members.Len() == 0 {
 		c.leader = m.id
@@ -161,7 +163,7 @@ func (c *classicGroup) addMember(m *classicMember) {
 	c.removePendingMember(m.id)
 }
 
-// removePendingMember ends the wait for a member that was given an id.
+// removePendingMember stops waiting for a member that was issued an ID.
 func (c *classicGroup) removePendingMember(id string) {
 	if a := c.pendingMembers.At(id); a != nil {
 		a.stop()
@@ -169,7 +171,7 @@ func (c *classicGroup) removePendingMember(id string) {
 	}
 }
 
-// removeMember takes a member out. What it waits for is answered by the caller.
+// removeMember removes a member. The caller must respond to the member's pending requests.
 func (c *classicGroup) removeMember(m *classicMember) {
 	m.sessionTimer.stop()
 	c.members.Delete(m.id)
@@ -185,8 +187,8 @@ func (c *classicGroup) removeMember(m *classicMember) {
 	}
 }
 
-// validateMember says whether a request may speak for the member. Errors: UNKNOWN_MEMBER_ID; FENCED_INSTANCE_ID when the member's
-// group.instance.id belongs to another process by now.
+// validateMember returns the member that a request identifies. Errors: UNKNOWN_MEMBER_ID;
+// FENCED_INSTANCE_ID if another member now owns the group.instance.id.
 func (c *classicGroup) validateMember(id string, instanceID protocol.NullString) (*classicMember, error) {
 	if instanceID.Valid {
 		switch at, known := c.staticMembers.Get(instanceID.Value); {
@@ -203,7 +205,7 @@ func (c *classicGroup) validateMember(id string, instanceID protocol.NullString)
 	return m, nil
 }
 
-// rebalanceTimeout is that of the most patient member.
+// rebalanceTimeout returns the largest rebalance timeout of any member.
 func (c *classicGroup) rebalanceTimeout() (highest time.Duration) {
 	for _, m := range c.members.All {
 		highest = max(highest, m.rebalanceTimeout)
@@ -211,7 +213,7 @@ func (c *classicGroup) rebalanceTimeout() (highest time.Duration) {
 	return highest
 }
 
-// haveAllJoined says whether every member has joined again, and every id that was given out has come back.
+// haveAllJoined reports whether every member has rejoined and no member is pending.
 func (c *classicGroup) haveAllJoined() bool {
 	if c.pendingMembers.Len() > 0 {
 		return false
@@ -224,7 +226,7 @@ func (c *classicGroup) haveAllJoined() bool {
 	return true
 }
 
-// stopTimers ends everything that a classic group waits for.
+// stopTimers stops all timers of the group and its members.
 func (c *classicGroup) stopTimers() {
 	c.joinTimer.stop()
 	c.syncTimer.stop()

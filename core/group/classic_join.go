@@ -12,19 +12,20 @@ import (
 	"barnabas/core/protocol"
 )
 
-// newMemberJoinTimeout is how long a client that does not know its member id yet may wait in a rebalance. It can't send heartbeats meanwhile, and
-// it may be gone and have asked again.
+// newMemberJoinTimeout limits how long a client that does not know its member ID yet may wait in a
+// rebalance. It cannot send heartbeats, and it may have abandoned the request and retried.
 const newMemberJoinTimeout = 5 * time.Minute
 
-// joinMemberIDRequiredVersion is the version of JoinGroup from which on a dynamic member is given an id first, and joins with it (KIP-394): a client
-// that asks again after a time-out is then not counted twice. joinSkipAssignmentVersion is that from which on a leader may be told that nothing is to be
-// assigned (KIP-814).
+// joinMemberIDRequiredVersion is the first version of JoinGroup in which a dynamic member is issued
+// an ID and must join again with it (KIP-394), so that a retry after a timeout does not add a
+// second member. joinSkipAssignmentVersion is the first version that can tell the leader to skip
+// the assignment (KIP-814).
 const (
 	joinMemberIDRequiredVersion = 4
 	joinSkipAssignmentVersion   = 9
 )
 
-// JoinGroup has a member take part in the next generation. The answer comes when that begins.
+// JoinGroup adds a member to the next generation. It responds when that generation starts.
 func (s *Groups) JoinGroup(from Client, version int16, m *protocol.JoinGroupRequest, reply func(*protocol.JoinGroupResponse, error)) {
 	reject := func(err protocol.Error, id string) {
 		respondOnCommit(s, reply, &protocol.JoinGroupResponse{ErrorCode: err, GenerationId: -1, MemberId: id})
@@ -69,7 +70,7 @@ func (s *Groups) JoinGroup(from Client, version int16, m *protocol.JoinGroupRequ
 	}
 }
 
-// hasCapacityFor says whether the group has room for the member.
+// hasCapacityFor reports whether the member fits within the group's size limit.
 func (c *classicGroup) hasCapacityFor(id string) bool {
 	limit := c.groups.options.Config.MaxSize
 	switch c.state {
@@ -91,7 +92,7 @@ func (c *classicGroup) hasCapacityFor(id string) bool {
 	}
 }
 
-// joinRequest is one JoinGroup request.
+// joinRequest is a JoinGroup request in progress.
 type joinRequest struct {
 	classic *classicGroup
 	from    Client
@@ -109,7 +110,7 @@ func (j *joinRequest) estimateBytes() int {
 	return n
 }
 
-// replacedBytes is what the group keeps of the same member: it is replaced.
+// replacedBytes returns the size of the existing member that this request would replace.
 func (j *joinRequest) replacedBytes() int {
 	id := j.request.MemberId
 	if id == "" && j.request.GroupInstanceId.Valid {
@@ -121,7 +122,7 @@ func (j *joinRequest) replacedBytes() int {
 	return 0
 }
 
-// joinNewMember takes in a client that has no member id.
+// joinNewMember handles a request without a member ID.
 func (j *joinRequest) joinNewMember() {
 	c, id := j.classic, j.classic.groups.newClassicMemberID(j.from, j.request)
 	instanceID := j.request.GroupInstanceId
@@ -139,7 +140,7 @@ func (j *joinRequest) joinNewMember() {
 	j.addMember(id)
 }
 
-// newClassicMemberID makes a member's id. Operators recognise the client in it.
+// newClassicMemberID generates a member ID whose prefix identifies the client to operators.
 func (s *Groups) newClassicMemberID(from Client, r *protocol.JoinGroupRequest) string {
 	id := s.options.NewID()
 	name := from.ID
@@ -148,13 +149,13 @@ func (s *Groups) newClassicMemberID(from Client, r *protocol.JoinGroupRequest) s
 	}
 	h := hex.EncodeToString(id[:])
 	suffix := "-" + h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
-	if limit := math.MaxInt16 - len(suffix); len(name) > limit { // the id must fit into a protocol string
+	if limit := math.MaxInt16 - len(suffix); len(name) > limit { // the ID must fit into a protocol string
 		name = strings.ToValidUTF8(name[:limit], "")
 	}
 	return name + suffix
 }
 
-// addPendingMember waits for a member to join with the id that it was given.
+// addPendingMember waits for a member to join with the ID that it was issued.
 func (c *classicGroup) addPendingMember(id string, wait time.Duration) {
 	a := &timer{}
 	a.set(c.groups.host, wait, func() {
@@ -167,7 +168,7 @@ func (c *classicGroup) addPendingMember(id string, wait time.Duration) {
 	c.pendingMembers.Set(id, a)
 }
 
-// addMember makes the client a member.
+// addMember adds the client to the group.
 func (j *joinRequest) addMember(id string) {
 	c, r := j.classic, j.request
 	m := &classicMember{id: id, instanceID: r.GroupInstanceId, client: j.from, isNew: true}
@@ -180,12 +181,12 @@ func (j *joinRequest) addMember(id string) {
 	c.maybeRebalance()
 }
 
-// updateMember takes over what the request says of the member, and leaves the member waiting for the next generation.
+// updateMember updates the member from the request, and leaves it waiting for the next generation.
 func (j *joinRequest) updateMember(m *classicMember) {
 	r := j.request
 	m.sessionTimeout = time.Duration(r.SessionTimeoutMs) * time.Millisecond
 	m.rebalanceTimeout = time.Duration(r.RebalanceTimeoutMs) * time.Millisecond
-	if r.RebalanceTimeoutMs < 0 { // version 0 has none
+	if r.RebalanceTimeoutMs < 0 { // version 0 has no rebalance timeout
 		m.rebalanceTimeout = m.sessionTimeout
 	}
 	m.protocols = m.protocols[:0:0]
@@ -195,7 +196,7 @@ func (j *joinRequest) updateMember(m *classicMember) {
 	m.awaitingJoin = j.reply
 }
 
-// joinExistingMember takes in a client that knows its member id.
+// joinExistingMember handles a request with a member ID.
 func (j *joinRequest) joinExistingMember() {
 	c, r := j.classic, j.request
 	if _, expected := c.pendingMembers.Get(r.MemberId); expected && !r.GroupInstanceId.Valid {
@@ -220,10 +221,11 @@ func (j *joinRequest) joinExistingMember() {
 	case c.state == stateEmpty:
 		j.reject(protocol.ErrUnknownMemberId, r.MemberId)
 	case c.state == stateCompletingRebalance && same, c.state == stateStable && same && !isLeader:
-		// The client did not get the answer to its last join, or nothing has changed: this generation goes on.
+		// The client missed the response to its last join, or nothing has changed. The generation
+		// continues.
 		respondOnCommit(c.groups, j.reply, c.joinResponse(m))
 	default:
-		if m.awaitingJoin != nil { // the client has given up its earlier request
+		if m.awaitingJoin != nil { // the client has abandoned its earlier request
 			respondOnCommit(c.groups, m.awaitingJoin, &protocol.JoinGroupResponse{ErrorCode: protocol.ErrRebalanceInProgress, GenerationId: -1, MemberId: m.id})
 		}
 		j.updateMember(m)
@@ -232,7 +234,8 @@ func (j *joinRequest) joinExistingMember() {
 	}
 }
 
-// replaceStaticMember has a new process take the place of a static member (KIP-345). Its partitions stay with it, so the others need not stop.
+// replaceStaticMember replaces a static member with a new process (KIP-345). The assignment is
+// kept, so the other members need not rebalance.
 func (j *joinRequest) replaceStaticMember(old *classicMember, id string) {
 	c := j.classic
 	leader, wasLeader := c.leader, c.leader == old.id
@@ -260,7 +263,8 @@ func (j *joinRequest) replaceStaticMember(old *classicMember, id string) {
 	c.writeMetadata()
 	response := c.joinResponse(m)
 	if wasLeader && j.version < joinSkipAssignmentVersion {
-		// This client would assign partitions anew, and nobody else would learn of it. So it is not told that it leads.
+		// An older client would compute a new assignment that no other member receives, so it is
+		// not told that it is the leader.
 		response.Leader, response.Members = leader, nil
 	}
 	response.SkipAssignment = wasLeader && j.version >= joinSkipAssignmentVersion
@@ -268,7 +272,8 @@ func (j *joinRequest) replaceStaticMember(old *classicMember, id string) {
 	respondOnCommit(c.groups, j.reply, response)
 }
 
-// joinResponse is what a member is told of the present generation. The leader learns of everybody.
+// joinResponse returns a member's response for the current generation. The leader's response lists
+// all members.
 func (c *classicGroup) joinResponse(m *classicMember) *protocol.JoinGroupResponse {
 	response := &protocol.JoinGroupResponse{
 		GenerationId: c.generation, ProtocolType: c.protocolType, ProtocolName: c.protocol, Leader: c.leader, MemberId: m.id,

@@ -6,27 +6,28 @@ import (
 	"barnabas/core/task"
 )
 
-// Members learn of a rebalance from the answer to their next heartbeat. If a rebalance timeout is shorter than the time between two
-// heartbeats, some members are not told in time. Would the next generation begin without them, they would join when their heartbeat is
-// refused, and the members of that generation would not be told in time either: so it could go on for ever. Therefore the rebalance
-// timeout of each member begins when it is told. One whose next heartbeat does not come counts as gone.
+// Members learn of a rebalance from their next heartbeat response. If the rebalance timeout is
+// shorter than the heartbeat interval, some members learn of it too late. If the next generation
+// started without them, they would rejoin after their heartbeat is rejected. That would start
+// another rebalance, which the others would miss in turn, and the group might never stabilize. A
+// member's rebalance timeout therefore starts when it is notified. A member whose next heartbeat is
+// overdue is considered dead.
 
-// defaultHeartbeatInterval is how often clients send heartbeats that are not told otherwise.
+// defaultHeartbeatInterval is the clients' default heartbeat.interval.ms.
 const defaultHeartbeatInterval = 3 * time.Second
 
-// heartbeatTracker is what is known of a member's heartbeats.
+// heartbeatTracker tracks the timing of a member's heartbeats.
 type heartbeatTracker struct {
-	last       task.Instant  // when the latest came, or when the member was told of its generation
-	isFirst    bool          // the next one is the first of a generation, which some clients send early
-	interval   time.Duration // between the latest two; 0: not known
-	isNotified bool          // of the present rebalance
+	last       task.Instant  // time of the last heartbeat, or of the start of the member's generation
+	isFirst    bool          // the next heartbeat is the generation's first, which some clients send early
+	interval   time.Duration // between the last two heartbeats; 0 if unknown
+	isNotified bool          // the member knows of the current rebalance
 	notifiedAt task.Instant
 }
 
-// startGeneration notes that the member has a new generation, and sends heartbeats in it.
+// startGeneration records that the member has entered a new generation.
 func (p *heartbeatTracker) startGeneration(now task.Instant) { p.last, p.isFirst = now, true }
 
-// onHeartbeat notes a heartbeat.
 func (p *heartbeatTracker) onHeartbeat(now task.Instant) {
 	if !p.isFirst {
 		p.interval = now.Sub(p.last)
@@ -34,14 +35,14 @@ func (p *heartbeatTracker) onHeartbeat(now task.Instant) {
 	p.last, p.isFirst = now, false
 }
 
-// markNotified notes that the member knows of the rebalance.
+// markNotified records that the member has learned of the rebalance.
 func (p *heartbeatTracker) markNotified(now task.Instant) {
 	if !p.isNotified {
 		p.isNotified, p.notifiedAt = true, now
 	}
 }
 
-// joinDeadline returns until when the next generation waits for a member that has not joined.
+// joinDeadline returns how long the rebalance waits for a member that has not rejoined.
 func (c *classicGroup) joinDeadline(m *classicMember) task.Instant {
 	if m.heartbeats.isNotified {
 		return m.heartbeats.notifiedAt.Add(c.rebalanceTimeout())
@@ -53,7 +54,7 @@ func (c *classicGroup) joinDeadline(m *classicMember) task.Instant {
 	return m.heartbeats.last.Add(interval + interval/2)
 }
 
-// onJoinTimeout begins the next generation, unless a member still has time to join.
+// onJoinTimeout starts the next generation, unless a member's join deadline has not passed yet.
 func (c *classicGroup) onJoinTimeout() {
 	now := c.groups.host.Now()
 	until := now

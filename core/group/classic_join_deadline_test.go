@@ -7,16 +7,17 @@ import (
 	"barnabas/core/protocol"
 )
 
-// heartbeatingConsumer is a consumer as most clients are: it hears of a rebalance from a heartbeat alone, and then joins at once.
+// heartbeatingConsumer models a typical client: it learns of a rebalance only from a heartbeat, and
+// then rejoins immediately.
 type heartbeatingConsumer struct {
 	d          *fakeHost
 	id         string
 	generation int32
 	interval   time.Duration
-	joins      int // how many generations it was in
+	joins      int // generations joined
 }
 
-// join joins, asks for a part when the generation begins, and sends heartbeats from then on.
+// join joins the group, syncs when the generation starts, and then sends heartbeats.
 func (b *heartbeatingConsumer) join() {
 	m := &protocol.JoinGroupRequest{
 		GroupId: "billing", MemberId: b.id, SessionTimeoutMs: 45_000, RebalanceTimeoutMs: 1000, ProtocolType: "consumer",
@@ -64,14 +65,15 @@ func (b *heartbeatingConsumer) schedule(after time.Duration, act func()) {
 	b.d.At(b.d.now.Add(after), act)
 }
 
-// Members whose rebalance timeout is shorter than the time between their heartbeats come together all the same, whenever one joins.
+// The group stabilizes even if the rebalance timeout is shorter than the heartbeat interval,
+// regardless of when a member joins.
 func TestMembersThatHearLateOfARebalanceStay(t *testing.T) {
 	for late := 100 * time.Millisecond; late < 4*time.Second; late += 200 * time.Millisecond {
 		d := newFakeHost(t)
 		all := []*heartbeatingConsumer{{d: d, interval: 3 * time.Second}, {d: d, interval: 3 * time.Second}, {d: d, interval: 3 * time.Second}}
 		all[0].schedule(0, all[0].join)
 		all[1].schedule(0, all[1].join)
-		all[2].schedule(time.Second+late, all[2].join) // the first generation begins after a second
+		all[2].schedule(time.Second+late, all[2].join) // the first generation starts after one second
 		d.advance(20 * time.Second)
 		before := all[0].joins + all[1].joins + all[2].joins
 		d.advance(20 * time.Second)
@@ -83,14 +85,14 @@ func TestMembersThatHearLateOfARebalanceStay(t *testing.T) {
 	}
 }
 
-// A member that dies is waited for no longer than until its next heartbeat is late.
+// A rebalance waits for a dead member only until its next heartbeat is overdue.
 func TestADeadMemberIsNotWaitedForLong(t *testing.T) {
 	d := newFakeHost(t)
 	live, dead := &heartbeatingConsumer{d: d, interval: 500 * time.Millisecond}, &heartbeatingConsumer{d: d, interval: 500 * time.Millisecond}
 	live.schedule(0, live.join)
 	dead.schedule(0, dead.join)
 	d.advance(5 * time.Second)
-	dead.interval = time.Hour // after the heartbeat that is on its way
+	dead.interval = time.Hour // takes effect after the heartbeat that is already scheduled
 	third := &heartbeatingConsumer{d: d, interval: 500 * time.Millisecond}
 	third.schedule(600*time.Millisecond, third.join)
 	d.advance(600*time.Millisecond + 1100*time.Millisecond)

@@ -8,8 +8,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// maybeRebalance is told that members came, left or changed: either the group needs another generation, or the one that is being prepared may
-// begin now.
+// maybeRebalance is called after members joined, left or changed. It starts a rebalance, or
+// completes the join phase of the current one if possible.
 func (c *classicGroup) maybeRebalance() {
 	if c.state != statePreparingRebalance {
 		c.prepareRebalance()
@@ -18,8 +18,8 @@ func (c *classicGroup) maybeRebalance() {
 	}
 }
 
-// prepareRebalance asks all members to join again. A group that was empty waits a while first, so that the members of a service that starts come
-// in together.
+// prepareRebalance asks all members to rejoin. If the group was empty, the rebalance is delayed so
+// that members that start together join the same generation.
 func (c *classicGroup) prepareRebalance() {
 	for _, m := range c.members.All {
 		m.heartbeats.isNotified = false
@@ -45,7 +45,8 @@ func (c *classicGroup) prepareRebalance() {
 	}
 }
 
-// delayInitialRebalance begins the first generation after the delay. While members keep coming it waits on, for left at most.
+// delayInitialRebalance starts the first generation after the delay. The delay is extended while
+// members keep joining, by at most left in total.
 func (c *classicGroup) delayInitialRebalance(delay, left time.Duration) {
 	c.joinTimer.set(c.groups.host, delay, func() {
 		if !c.hasNewMember || left <= 0 {
@@ -57,8 +58,8 @@ func (c *classicGroup) delayInitialRebalance(delay, left time.Duration) {
 	})
 }
 
-// completeJoin begins a generation with the members that have joined. Dynamic members that have not are removed. Static ones stay, since they
-// may be restarting.
+// completeJoin starts a generation with the members that have rejoined. Dynamic members that have
+// not are removed. Static members stay, because they may be restarting.
 func (c *classicGroup) completeJoin() {
 	c.joinTimer.stop()
 	first := ""
@@ -71,7 +72,8 @@ func (c *classicGroup) completeJoin() {
 		}
 	}
 	if first == "" && c.members.Len() > 0 {
-		c.joinTimer.set(c.groups.host, c.rebalanceTimeout(), c.completeJoin) // the sessions of the static members decide meanwhile
+		// meanwhile the static members' sessions may expire
+		c.joinTimer.set(c.groups.host, c.rebalanceTimeout(), c.completeJoin)
 		return
 	}
 	c.generation++
@@ -107,7 +109,7 @@ func (c *classicGroup) completeJoin() {
 	c.syncTimer.set(c.groups.host, c.rebalanceTimeout(), c.onSyncTimeout)
 }
 
-// onSyncTimeout removes the members that never asked for their part of this generation.
+// onSyncTimeout removes the members that have not sent SyncGroup in this generation.
 func (c *classicGroup) onSyncTimeout() {
 	if c.pendingSync.Len() == 0 {
 		return
@@ -118,8 +120,8 @@ func (c *classicGroup) onSyncTimeout() {
 	c.prepareRebalance()
 }
 
-// computeSubscribedTopics returns the topics that members subscribe to, or nil when that can't be told: of other protocol types, or of a
-// subscription that is not in Kafka's format.
+// computeSubscribedTopics returns the topics that the members subscribe to. It returns nil if they
+// are unknown, because of another protocol type or a subscription that cannot be parsed.
 func (c *classicGroup) computeSubscribedTopics() map[string]bool {
 	if c.protocolType.Value != consumerProtocolType {
 		return nil
@@ -138,7 +140,8 @@ func (c *classicGroup) computeSubscribedTopics() map[string]bool {
 	return topics
 }
 
-// parseSubscribedTopics returns the topics of a subscription. Every version of it begins as version 0 does, so later ones can be read too.
+// parseSubscribedTopics returns the topics of a subscription. Every version starts with the fields
+// of version 0, so unknown versions can be parsed too.
 func parseSubscribedTopics(metadata []byte) (topics []string, ok bool) {
 	const versionBytes = 2
 	if len(metadata) < versionBytes {
@@ -150,8 +153,9 @@ func parseSubscribedTopics(metadata []byte) (topics []string, ok bool) {
 	return subscription.Topics, r.Err() == nil
 }
 
-// maxSubscriptionDecodeBytes bounds the memory that decoding a subscription takes.
+// maxSubscriptionDecodeBytes limits the memory used to decode a subscription.
 const maxSubscriptionDecodeBytes = 16 << 20
 
-// consumerProtocolType is the protocol type of consumers. Kafka Connect has one of its own.
+// consumerProtocolType is the protocol type of consumers, as opposed to Kafka Connect's, for
+// example.
 const consumerProtocolType = "consumer"

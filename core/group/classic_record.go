@@ -7,10 +7,10 @@ import (
 	"barnabas/core/protocol"
 )
 
-// groupValueVersion is the version of a classic group's record that Kafka writes.
+// groupValueVersion is the version of GroupMetadataValue that Kafka writes.
 const groupValueVersion = 3
 
-// writeMetadata writes the group down: its generation, its members, and what each was assigned.
+// writeMetadata writes the group's record: its generation, members and assignments.
 func (c *classicGroup) writeMetadata() {
 	v := &protocol.GroupMetadataValue{
 		ProtocolType: c.protocolType.Value, Generation: c.generation, Protocol: c.protocol, CurrentStateTimestamp: c.stateTimestamp,
@@ -29,7 +29,7 @@ func (c *classicGroup) writeMetadata() {
 	c.groups.appendRecord(&protocol.GroupMetadataKey{Group: c.group.id}, v, groupValueVersion)
 }
 
-// restore makes the group what its record says. Members' sessions begin when the whole log is read.
+// restore sets the group's state from its record. Session timers start later, in onLoaded.
 func (c *classicGroup) restore(v *protocol.GroupMetadataValue) {
 	c.generation, c.protocol, c.leader, c.stateTimestamp = v.Generation, v.Protocol, v.Leader.Value, v.CurrentStateTimestamp
 	if mutant.On(mutant.GenerationsCountedAnew) {
@@ -61,7 +61,7 @@ func (c *classicGroup) restore(v *protocol.GroupMetadataValue) {
 	c.estimateBytes()
 }
 
-// onLoaded begins the members' sessions: each has its whole timeout to find this coordinator.
+// onLoaded starts the session timers. Each member gets a full timeout to find this coordinator.
 func (c *classicGroup) onLoaded() {
 	for _, m := range c.members.All {
 		m.heartbeats.startGeneration(c.groups.host.Now())

@@ -8,13 +8,14 @@ import (
 	"barnabas/core/protocol"
 )
 
-// resetSessionTimer removes the member if it does not show itself for so long.
+// resetSessionTimer restarts the member's session timer with duration d.
 func (c *classicGroup) resetSessionTimer(m *classicMember, d time.Duration) {
 	m.sessionTimer.set(c.groups.host, d, func() { c.onSessionTimeout(m) })
 }
 
-// onSessionTimeout is told that a member's session is over. A member that waits for an answer of ours is not to blame, unless it is new: a client
-// without an id may be gone, and have joined again as somebody else.
+// onSessionTimeout removes a member whose session has expired. A member that is waiting for a
+// response is kept, unless it is new: a client without an ID may have abandoned the request and
+// joined as another member.
 func (c *classicGroup) onSessionTimeout(m *classicMember) {
 	awaitsResponse := m.awaitingJoin != nil && !m.isNew || m.awaitingSync != nil
 	if mutant.On(mutant.WaitingIsSilent) {
@@ -32,7 +33,8 @@ func (c *classicGroup) onSessionTimeout(m *classicMember) {
 	c.maybeRebalance()
 }
 
-// SyncGroup gives a member its part of the present generation. The leader brings everybody's along; until it has, the others wait.
+// SyncGroup returns a member's assignment for the current generation. The leader's request carries
+// all assignments, and the other members wait for it.
 func (s *Groups) SyncGroup(m *protocol.SyncGroupRequest, reply func(*protocol.SyncGroupResponse, error)) {
 	reject := func(err error) {
 		code, _ := err.(protocol.Error)
@@ -65,7 +67,7 @@ func (s *Groups) SyncGroup(m *protocol.SyncGroupRequest, reply func(*protocol.Sy
 		c.respondToSync(member, protocol.ErrNone)
 	default:
 		c.pendingSync.Delete(member.id)
-		if member.awaitingSync != nil { // the client has given up its earlier request
+		if member.awaitingSync != nil { // the client has abandoned its earlier request
 			c.respondToSync(member, protocol.ErrRebalanceInProgress)
 		}
 		member.awaitingSync = reply
@@ -75,7 +77,7 @@ func (s *Groups) SyncGroup(m *protocol.SyncGroupRequest, reply func(*protocol.Sy
 	}
 }
 
-// applyAssignment takes the leader's assignment, and gives every member that waits its part.
+// applyAssignment stores the leader's assignment and responds to the members that are waiting.
 func (c *classicGroup) applyAssignment(parts []protocol.SyncGroupRequestAssignment) {
 	for _, m := range c.members.All {
 		m.assignment = nil
@@ -102,7 +104,7 @@ func (c *classicGroup) applyAssignment(parts []protocol.SyncGroupRequestAssignme
 	}
 }
 
-// respondToSync answers the member's SyncGroup, if it waits for one, and begins its session anew.
+// respondToSync responds to the member's pending SyncGroup, if any, and restarts its session timer.
 func (c *classicGroup) respondToSync(m *classicMember, code protocol.Error) {
 	if m.awaitingSync == nil {
 		return
@@ -119,8 +121,9 @@ func (c *classicGroup) respondToSync(m *classicMember, code protocol.Error) {
 	c.resetSessionTimer(m, m.sessionTimeout)
 }
 
-// Heartbeat keeps a member's session alive, and tells it of a rebalance. It appends nothing. What lets the member go on is answered at
-// once. What ends its membership may rest on a record that is not committed yet, so that answer waits.
+// Heartbeat keeps a member's session alive and notifies it of a rebalance. It appends nothing.
+// Responses that keep the membership are sent immediately. A response that ends it may depend on an
+// uncommitted record, so it waits for the commit.
 func (s *Groups) Heartbeat(m *protocol.HeartbeatRequest, reply func(*protocol.HeartbeatResponse, error)) {
 	reject := func(err error) {
 		code, _ := err.(protocol.Error)
@@ -154,7 +157,8 @@ func (s *Groups) Heartbeat(m *protocol.HeartbeatRequest, reply func(*protocol.He
 	}
 }
 
-// LeaveGroup takes members out at once, so that their partitions need not wait for their sessions to end.
+// LeaveGroup removes members immediately, so that their partitions are reassigned without waiting
+// for a session timeout.
 func (s *Groups) LeaveGroup(m *protocol.LeaveGroupRequest, reply func(*protocol.LeaveGroupResponse, error)) {
 	response := &protocol.LeaveGroupResponse{}
 	g := s.groups.At(m.GroupId)
@@ -188,7 +192,8 @@ func (s *Groups) LeaveGroup(m *protocol.LeaveGroupRequest, reply func(*protocol.
 	s.removeIfUnused(g)
 }
 
-// leave takes one member out. An operator may name a static member by its group.instance.id alone.
+// leave removes one member. An admin client may identify a static member by its group.instance.id
+// alone.
 func (c *classicGroup) leave(identity protocol.MemberIdentity) error {
 	if _, expected := c.pendingMembers.Get(identity.MemberId); expected {
 		c.removePendingMember(identity.MemberId)

@@ -13,7 +13,7 @@ import (
 	"barnabas/core/task"
 )
 
-// fakeHost is a host without a log: it keeps records, commits every decision at once, and lets time pass as a test says.
+// fakeHost is an in-memory Host that commits every decision immediately and has a manual clock.
 type fakeHost struct {
 	t         *testing.T
 	loop      *task.Loop
@@ -26,7 +26,7 @@ type fakeHost struct {
 	topics    fakeTopics
 }
 
-// fakeTopics are the topics there are, by name.
+// fakeTopics maps topic names to IDs.
 type fakeTopics map[string]protocol.UUID
 
 func (n fakeTopics) ID(name string) protocol.UUID { return n[name] }
@@ -86,13 +86,13 @@ func (d *fakeHost) commit() {
 	}
 }
 
-// decide makes one decision.
+// decide runs one decision.
 func (d *fakeHost) decide(decide func()) {
 	decide()
 	d.commit()
 }
 
-// advance lets time pass, in which timers fire at their instants.
+// advance moves the clock forward and fires the timers that become due.
 func (d *fakeHost) advance(span time.Duration) {
 	for end := d.now.Add(span); d.now < end; {
 		next := min(d.loop.NextDeadline(), end)
@@ -102,7 +102,7 @@ func (d *fakeHost) advance(span time.Duration) {
 	}
 }
 
-// reload builds the groups from the records alone.
+// reload rebuilds the groups by replaying the records.
 func (d *fakeHost) reload() *Groups {
 	g := New(d, d.options())
 	for _, w := range d.records {
@@ -203,13 +203,13 @@ func TestTheRecordsAreTheGroup(t *testing.T) {
 			t.Errorf("%s the group is %q at %d, want %q at 5", name, got, committedOffsetIn(s), want)
 		}
 	}
-	d.advance(11 * time.Second) // no heartbeat comes
+	d.advance(11 * time.Second) // without heartbeats
 	if got, again := describe(d.groups), describe(d.reload()); got != "Empty 2  " || again != got {
 		t.Errorf("after its session the group is %q, and %q from the records", got, again)
 	}
 }
 
-// A member that never asks for its part holds the others up for the rebalance timeout, and no longer.
+// A member that never sends SyncGroup blocks the group for the rebalance timeout at most.
 func TestAMemberThatNeverSyncsIsRemoved(t *testing.T) {
 	d := newFakeHost(t)
 	one, a := d.joinNewMember()
@@ -228,7 +228,7 @@ func TestAMemberThatNeverSyncsIsRemoved(t *testing.T) {
 		if code := d.heartbeat(leader, 1); code != protocol.ErrNone {
 			t.Fatalf("a heartbeat got %s before the rebalance timeout", code)
 		}
-		d.heartbeat(other, 1) // it lives, and asks for nothing
+		d.heartbeat(other, 1) // alive, but never syncs
 	}
 	d.advance(4 * time.Second)
 	if code := d.heartbeat(leader, 1); code != protocol.ErrRebalanceInProgress {
@@ -239,7 +239,8 @@ func TestAMemberThatNeverSyncsIsRemoved(t *testing.T) {
 	}
 }
 
-// A static member that comes back takes its place, and nobody has to stop. Its former process is fenced.
+// A restarted static member replaces its old instance without a rebalance. The old instance is
+// fenced.
 func TestAStaticMemberTakesItsPlace(t *testing.T) {
 	d := newFakeHost(t)
 	j := d.join("", "instance-1")
@@ -271,7 +272,7 @@ func TestOffsetsExpireWithTheirGroup(t *testing.T) {
 	if code := d.commitOffset("", -1, 7); code != protocol.ErrNone {
 		t.Fatal(code)
 	}
-	d.wall += env.Timestamp(10 * 365 * 24 * time.Hour / time.Millisecond) // somebody sets the clock
+	d.wall += env.Timestamp(10 * 365 * 24 * time.Hour / time.Millisecond) // the wall clock jumps
 	d.advance(11 * time.Minute)
 	if at := committedOffsetIn(d.groups); at != 7 {
 		t.Fatalf("when the clock was set the offset went: %d", at)
@@ -287,7 +288,7 @@ func TestOffsetsExpireWithTheirGroup(t *testing.T) {
 	}
 }
 
-// An offset of a topic that was deleted says nothing of the topic that has its name now.
+// An offset of a deleted topic does not apply to a new topic with the same name.
 func TestATopicMadeAnewBeginsAnew(t *testing.T) {
 	d := newFakeHost(t)
 	d.commitOffset("", -1, 7)
@@ -317,7 +318,7 @@ func TestATopicMadeAnewBeginsAnew(t *testing.T) {
 	}
 }
 
-// Offsets in a transaction count when its marker commits them, and then the later record counts.
+// Transactional offsets take effect at the commit marker. Of two offsets, the later record wins.
 func TestTransactionalOffsetsCountWhenTheyAreCommitted(t *testing.T) {
 	d := newFakeHost(t)
 	offset := func(at int64) (key, value []byte) {

@@ -5,7 +5,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// What a classic group is among the kinds of groups.
+// This file implements typedGroup for classic groups.
 
 func (c *classicGroup) listing() (kind, protocolType, state string) {
 	return typeClassic, c.protocolType.Value, c.state.String()
@@ -17,7 +17,7 @@ func (c *classicGroup) isDeletable() bool {
 	return c.members.Len() == 0 && c.state == stateEmpty && c.pendingMembers.Len() == 0
 }
 
-// isSubscribedTo says whether members may subscribe to the topic.
+// isSubscribedTo reports whether any member may be subscribed to the topic.
 func (c *classicGroup) isSubscribedTo(topic string) bool {
 	if c.members.Len() == 0 {
 		return false
@@ -25,10 +25,11 @@ func (c *classicGroup) isSubscribedTo(topic string) bool {
 	return c.subscribedTopics == nil || c.subscribedTopics[topic]
 }
 
-// retentionStart: offsets of a group in a rebalance stay. Those of a group with members go when nobody subscribes to their topic any more.
+// retentionStart implements typedGroup. Offsets do not expire during a rebalance. In a group with
+// members, only offsets of unsubscribed topics expire.
 func (c *classicGroup) retentionStart(topic string, committed int64) (since int64, canExpire bool) {
 	switch {
-	case !c.protocolType.Valid: // nobody was ever a member
+	case !c.protocolType.Valid: // the group never had a member
 	case c.state == stateEmpty:
 		if c.stateTimestamp > 0 {
 			return c.stateTimestamp, true

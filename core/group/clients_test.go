@@ -7,34 +7,35 @@ import (
 	"barnabas/core/protocol"
 )
 
-// testClient is a consumer that takes part in a group, as real ones do.
+// testClient models a consumer in a group.
 type testClient interface {
-	// poll has the client send what is due: to join, a heartbeat, to join again. Lost: the answer does not reach it.
+	// poll sends the request that is due: a join, a heartbeat or a rejoin. If lost is set, the
+	// response is dropped.
 	poll(lost bool)
-	// leave ends it in good order.
+	// leave shuts the client down cleanly.
 	leave()
-	// owned returns the partitions that it may be reading now.
+	// owned returns the partitions that the client may be consuming.
 	owned() partitionSet
-	// isStable says whether it waits for nothing.
+	// isStable reports whether the client has nothing pending.
 	isStable() bool
 }
 
 const groupID = "g"
 
-// consumerClient is a client of the new protocol.
+// consumerClient uses the consumer protocol (KIP-848).
 type consumerClient struct {
 	h                *harness
 	id               string
-	instanceID       string // its group.instance.id
+	instanceID       string // group.instance.id
 	topics           []string
 	regex            string
-	assignor         string // the assignor that it wants
+	assignor         string // the preferred server-side assignor
 	epoch            int32
 	assigned         partitionSet
-	target           partitionSet // what it was last told to have
-	slow             bool         // it takes its time to give up partitions
-	sendsFullRequest bool         // it says everything anew, since an answer was lost
-	reported         partitionSet // what it last said it has
+	target           partitionSet // the last assignment received
+	slow             bool         // delays revocations
+	sendsFullRequest bool         // sends all fields, because a response was lost
+	reported         partitionSet // the owned partitions last reported
 }
 
 func (m *consumerClient) owned() partitionSet { return m.assigned }
@@ -86,7 +87,7 @@ func (m *consumerClient) poll(lost bool) {
 	})
 }
 
-// send sends a heartbeat the way core/api does.
+// send sends a heartbeat as core/api does.
 func (m *consumerClient) send(r *protocol.ConsumerGroupHeartbeatRequest, then func(*protocol.ConsumerGroupHeartbeatResponse)) {
 	w := m.h
 	r.GroupId, r.MemberId, r.MemberEpoch = groupID, m.id, m.epoch
@@ -105,7 +106,7 @@ func (m *consumerClient) send(r *protocol.ConsumerGroupHeartbeatRequest, then fu
 			w.decide(w.groups.ConsumerHeartbeatBytes(Client{}, r), func() { w.groups.ConsumerHeartbeat(Client{}, r, reply) })
 		})
 	})
-	for len(w.work) > 0 { // the connection waits until expressions are matched
+	for len(w.work) > 0 { // the request waits until its regular expressions are resolved
 		w.advance(0)
 	}
 }
@@ -115,14 +116,14 @@ func (m *consumerClient) leave() {
 	m.send(protocol.NewConsumerGroupHeartbeatRequest(), func(*protocol.ConsumerGroupHeartbeatResponse) {})
 }
 
-// leaveTemporarily has a static client leave for a while.
+// leaveTemporarily makes a static member leave with the intent to return.
 func (m *consumerClient) leaveTemporarily() {
 	m.epoch, m.assigned, m.target = staticLeaveEpoch, nil, nil
 	m.send(protocol.NewConsumerGroupHeartbeatRequest(), func(*protocol.ConsumerGroupHeartbeatResponse) {})
 }
 
-// classicClient is a client of the classic protocol. One that cooperates keeps its partitions when it joins again, and gives up what it is told to;
-// another one gives up everything first.
+// classicClient uses the classic protocol. A cooperative client keeps its partitions when it
+// rejoins and revokes only those that it loses. An eager client revokes all of them first.
 type classicClient struct {
 	h              *harness
 	id             string
@@ -131,9 +132,9 @@ type classicClient struct {
 	topics         []string
 	generation     int32
 	joined         bool
-	awaitsResponse bool // for an answer
+	awaitsResponse bool
 	assigned       partitionSet
-	leaderMetadata map[string]int32 // the partitions of each topic when it joined as the group's leader; nil: another one leads
+	leaderMetadata map[string]int32 // partition counts when it joined as the leader; nil if it is not the leader
 }
 
 func (m *classicClient) owned() partitionSet { return m.assigned }
@@ -142,7 +143,8 @@ func (m *classicClient) isStable() bool      { return m.joined && !m.awaitsRespo
 func (m *classicClient) poll(bool) {
 	switch {
 	case m.awaitsResponse:
-	case m.joined && m.leaderMetadata != nil && !maps.Equal(m.leaderMetadata, maps.Collect(m.h.topics.All)): // only the leader looks for topics that change
+	// only the leader watches for topic changes
+	case m.joined && m.leaderMetadata != nil && !maps.Equal(m.leaderMetadata, maps.Collect(m.h.topics.All)):
 		m.handleError(protocol.ErrRebalanceInProgress)
 		m.join()
 	case m.joined:
@@ -157,7 +159,7 @@ func (m *classicClient) poll(bool) {
 	}
 }
 
-// handleError has the client begin anew when it is told to.
+// handleError resets the client if the error requires it.
 func (m *classicClient) handleError(code protocol.Error) bool {
 	if code == protocol.ErrNone {
 		return true
@@ -176,7 +178,7 @@ func (m *classicClient) instance() protocol.NullString {
 	return protocol.NullString{Value: m.instanceID, Valid: m.instanceID != ""}
 }
 
-// subscription is what the client says of itself when it joins.
+// subscription returns the subscription that the client joins with.
 func (m *classicClient) subscription() *protocol.ConsumerProtocolSubscription {
 	v := &protocol.ConsumerProtocolSubscription{Topics: m.topics}
 	forEachTopic(m.assigned, func(topic protocol.UUID, partitions partitionSet) {
@@ -211,8 +213,8 @@ func (m *classicClient) join() {
 	})
 }
 
-// sync asks for the client's partitions. If it leads, it assigns them first: the n-th member gets every n-th partition, unless another one
-// has yet to give it up.
+// sync requests the client's assignment. The leader computes it first: round robin, skipping
+// partitions that another member has yet to revoke.
 func (m *classicClient) sync(joined *protocol.JoinGroupResponse) {
 	r := &protocol.SyncGroupRequest{GroupId: groupID, MemberId: m.id, GroupInstanceId: m.instance(), GenerationId: m.generation}
 	if joined.Leader == m.id && !joined.SkipAssignment {
@@ -258,7 +260,7 @@ func (m *classicClient) sync(joined *protocol.JoinGroupResponse) {
 			before := m.assigned
 			m.assigned = newSortedSet(all)
 			if both, _ := before.split(m.assigned); len(both) < len(before) {
-				m.joined = false // others wait for what it has given up
+				m.joined = false // other members are waiting for the revoked partitions
 			}
 		})
 	})

@@ -7,72 +7,78 @@ import (
 	"barnabas/core/protocol"
 )
 
-// consumerGroup is a group of the protocol of KIP-848. The coordinator assigns the partitions. Three epochs say how far that is:
+// consumerGroup is a group that uses the consumer protocol (KIP-848), in which the coordinator
+// assigns the partitions. Three epochs track the progress:
 //
-//   - The group epoch grows when members, their subscriptions or the topics change.
-//   - The target says which partitions each member is to have. It is made for a group epoch, and carries its number.
-//   - A member comes to the target's epoch when it has given up what the target takes from it. Then it gets what is new to it, as soon as
-//     the partitions' former owners have given them up.
+//   - The group epoch increases when the members, their subscriptions or the topics change.
+//   - The assignment epoch is the group epoch for which the target assignment was computed.
+//   - A member's epoch advances to the assignment epoch once the member has revoked the partitions
+//     that are not in its target. It then receives new partitions as their previous owners release
+//     them.
 //
-// So a partition never has two owners, and members that keep theirs never stop.
+// A partition therefore never has two owners, and members are not interrupted on the partitions
+// that they keep.
 //
-// Whatever the log keeps of the group is changed by Groups.appendAndApply alone, which writes a record and applies it as a replay does.
+// Persistent state changes only through Groups.appendAndApply, which writes a record and applies it
+// in the same way as a replay.
 type consumerGroup struct {
 	groups *Groups
 	group  *group
 
-	epoch                      int32 // of the group
-	metadataHash               int64 // of the topics that members read, as of that epoch
-	hasMetadataRecord          bool  // the log has a record of the group's epoch
-	hasPartitionMetadataRecord bool  // the log has a record that versions before Kafka 4.1 wrote of the group's topics
+	epoch                      int32 // the group epoch
+	metadataHash               int64 // of the subscribed topics, at that epoch
+	hasMetadataRecord          bool  // the log has the record with the group epoch
+	hasPartitionMetadataRecord bool  // the log has the subscription metadata record written before Kafka 4.1
 	assignmentEpoch            int32
 	hasTargetRecord            bool
 	members                    ordered.Map[string, *consumerMember]
-	staticMembers              ordered.Map[string, string] // group.instance.id → member id
+	staticMembers              ordered.Map[string, string] // group.instance.id → member ID
 	subscriptions              ordered.Map[string, *subscription]
-	subscribedTopics           topicCounts                   // of the subscriptions
-	resolvedRegexes            ordered.Map[string, []string] // regular expression → topics that it stands for
-	owners                     map[topicPartition]string     // partition → id of the member that has it, or is still giving it up
+	subscribedTopics           topicCounts                   // counted per subscription
+	resolvedRegexes            ordered.Map[string, []string] // regular expression → matching topics
+	// partition → ID of the member that owns it or is still revoking it
+	owners map[topicPartition]string
 
-	// What a replay does not bring back.
-	topicsVersion  int64 // the version of the topics that the group knows; 0: none
-	estimatedBytes int   // bounds a decision about the group
-	downgradeBytes int   // bounds the decision that converts it to a classic group
+	// The remaining fields are not persisted.
+	topicsVersion  int64 // the Topics.Version that the group last saw; 0 if none
+	estimatedBytes int   // upper bound on the size of a decision for this group
+	downgradeBytes int   // upper bound on the decision that converts it to a classic group
 	scheduler      assignmentScheduler[topicPartition]
 }
 
-// currentAssignment is how far a member has come.
+// currentAssignment is a member's reconciliation state.
 type currentAssignment struct {
-	epoch, previousEpoch int32 // the member epoch, and the one before it
+	epoch, previousEpoch int32 // the current and previous member epoch
 	state                memberState
-	assigned             partitionSet // what it may read
-	revoking             partitionSet // what it has yet to give up
+	assigned             partitionSet // partitions that the member may consume
+	revoking             partitionSet // partitions pending revocation
 }
 
-// consumerMember is one member of a consumer group.
+// consumerMember is a member of a consumer group.
 type consumerMember struct {
-	id           string
-	metadata     *protocol.ConsumerGroupMemberMetadataValue // as the log has it; it is replaced, never changed. nil: not known yet
+	id string
+	// as stored in the log, and immutable; nil if not replayed yet
+	metadata     *protocol.ConsumerGroupMemberMetadataValue
 	subscription *subscription
-	deniedTopics []string          // topics that its expression stands for, and that its client may not know
-	visibility   visibilityVersion // when that was found out
+	deniedTopics []string          // topics that match its regex but that its client may not describe
+	visibility   visibilityVersion // when deniedTopics was computed
 	currentAssignment
 	hasAssignmentRecord bool
 	target              partitionSet
 	hasTargetRecord     bool
 
-	sessionTimer   timer // when the member is given up
-	rebalanceTimer timer // when it should have given up its partitions, or have joined or synced in the classic protocol
+	sessionTimer   timer // fences the member when its session expires
+	rebalanceTimer timer // deadline to revoke partitions or, for a classic member, to join or sync
 }
 
-// ConsumerConfig are those of groups of the new protocol; names are Kafka's.
+// ConsumerConfig configures consumer groups. The comments give Kafka's config names.
 type ConsumerConfig struct {
 	MaxSize             int      // group.consumer.max.size
-	Assignors           []string // group.consumer.assignors; the first is that of members that name none
-	MaxInlineAssignment int      // a group with no more members and partitions together is assigned at once
+	Assignors           []string // group.consumer.assignors; the first is the default
+	MaxInlineAssignment int      // groups with at most this many members plus partitions are assigned on the event loop
 	Upgrade, Downgrade  bool     // group.consumer.migration.policy
 
-	TimeoutsOf func(group string) Timeouts // they may change at any time
+	TimeoutsOf func(group string) Timeouts // the result may change at any time
 }
 
 func (s *Groups) consumerConfig() *ConsumerConfig { return &s.options.Config.Consumer }
@@ -83,7 +89,6 @@ func newConsumerGroup(s *Groups, g *group) *consumerGroup {
 	return &consumerGroup{groups: s, group: g, owners: make(map[topicPartition]string)}
 }
 
-// getOrCreateMember returns the member, and makes it if there is none.
 func (c *consumerGroup) getOrCreateMember(id string) *consumerMember {
 	m := c.members.At(id)
 	if m == nil {
@@ -93,24 +98,24 @@ func (c *consumerGroup) getOrCreateMember(id string) *consumerMember {
 	return m
 }
 
-// hasNoRecords says whether the log keeps nothing of the group any more.
+// hasNoRecords reports whether the log has no live record of the group.
 func (c *consumerGroup) hasNoRecords() bool {
 	return !c.hasMetadataRecord && !c.hasPartitionMetadataRecord && !c.hasTargetRecord && c.members.Len() == 0 && c.resolvedRegexes.Len() == 0
 }
 
-// isCurrent says whether this is still the state of the group. What was begun earlier may end after the group was deleted, or has changed
-// to the classic protocol.
+// isCurrent reports whether c is still the live state of the group. Asynchronous work may finish
+// after the group was deleted or converted to a classic group.
 func (c *consumerGroup) isCurrent() bool {
 	g := c.groups.groups.At(c.group.id)
 	return g.asConsumer() == c
 }
 
-// isReconciled says whether the member has all that the present target gives it.
+// isReconciled reports whether the member has reached the current target assignment.
 func (c *consumerGroup) isReconciled(m *consumerMember) bool {
 	return m.state == memberStable && m.epoch == c.assignmentEpoch
 }
 
-// state returns Kafka's name of where the group stands.
+// state returns Kafka's name for the group's state.
 func (c *consumerGroup) state() string {
 	switch {
 	case c.members.Len() == 0:
@@ -126,12 +131,12 @@ func (c *consumerGroup) state() string {
 	return "Stable"
 }
 
-// resetSessionTimer gives the member up if it does not show itself for a session.
+// resetSessionTimer restarts the timer that fences the member when its session expires.
 func (c *consumerGroup) resetSessionTimer(m *consumerMember) {
 	m.sessionTimer.set(c.groups.host, c.sessionTimeout(m), func() { c.fenceMember(m) })
 }
 
-// sessionTimeout returns how long the member may be silent. Members that speak the classic protocol say that themselves.
+// sessionTimeout returns the member's session timeout. Classic members choose their own.
 func (c *consumerGroup) sessionTimeout(m *consumerMember) time.Duration {
 	if m.isClassic() {
 		return time.Duration(m.metadata.ClassicMemberMetadata.SessionTimeoutMs) * time.Millisecond
@@ -139,7 +144,8 @@ func (c *consumerGroup) sessionTimeout(m *consumerMember) time.Duration {
 	return c.timeouts().Session
 }
 
-// isClassic says whether the member speaks the classic protocol. A record without that field reads as if it had an empty one.
+// isClassic reports whether the member uses the classic protocol. A record without classic metadata
+// decodes as if the metadata were empty.
 func (m *consumerMember) isClassic() bool {
 	return m.metadata != nil && m.metadata.ClassicMemberMetadata != nil && len(m.metadata.ClassicMemberMetadata.SupportedProtocols) > 0
 }
@@ -152,7 +158,7 @@ func (m *consumerMember) instanceID() protocol.NullString {
 	return m.metadata.InstanceId
 }
 
-// rebalanceTimeout is how long the member may take to give up partitions.
+// rebalanceTimeout returns how long the member may take to revoke partitions.
 func (m *consumerMember) rebalanceTimeout() time.Duration {
 	if m.metadata == nil {
 		return 0
@@ -160,7 +166,7 @@ func (m *consumerMember) rebalanceTimeout() time.Duration {
 	return time.Duration(m.metadata.RebalanceTimeoutMs) * time.Millisecond
 }
 
-// onLoaded begins the members' sessions: each has its whole timeout to find this coordinator.
+// onLoaded starts the session timers. Each member gets a full timeout to find this coordinator.
 func (c *consumerGroup) onLoaded() {
 	for _, m := range c.members.All {
 		c.resetSessionTimer(m)
@@ -171,7 +177,7 @@ func (c *consumerGroup) onLoaded() {
 	c.estimateBytes()
 }
 
-// stopTimers ends everything that the group waits for.
+// stopTimers stops all timers of the group and its members.
 func (c *consumerGroup) stopTimers() {
 	c.scheduler.timer.stop()
 	for _, m := range c.members.All {

@@ -7,11 +7,12 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Members that speak the classic protocol live in a consumer group too. To them, a member epoch is a generation. They learn by
-// REBALANCE_IN_PROGRESS that there is something new for them, join again, and get their partitions from SyncGroup. None of them leads: the
-// coordinator has assigned the partitions before.
+// A consumer group also serves members that use the classic protocol. They see their member epoch
+// as the generation. REBALANCE_IN_PROGRESS tells them of a new assignment; they then rejoin and
+// receive it from SyncGroup. None of them is the leader, because the coordinator assigns the
+// partitions.
 
-// joinConsumerGroup is JoinGroup in a group that has members and speaks the new protocol.
+// joinConsumerGroup handles JoinGroup for a non-empty consumer group.
 func (s *Groups) joinConsumerGroup(c *consumerGroup, from Client, version int16, r *protocol.JoinGroupRequest, reply func(*protocol.JoinGroupResponse, error)) {
 	reject := func(err protocol.Error, id string) {
 		respondOnCommit(s, reply, &protocol.JoinGroupResponse{ErrorCode: err, GenerationId: -1, MemberId: id})
@@ -40,7 +41,7 @@ func (s *Groups) joinConsumerGroup(c *consumerGroup, from Client, version int16,
 		id = s.newClassicMemberID(from, r)
 		if held {
 			old := c.members.At(c.staticMembers.At(r.GroupInstanceId.Value))
-			if c.shouldDowngrade(old) { // the last member of the new protocol comes back with the classic one
+			if c.shouldDowngrade(old) { // the last consumer-protocol member rejoins with the classic protocol
 				c.removeMembers(old)
 				s.JoinGroup(from, version, r, reply)
 				return
@@ -57,14 +58,15 @@ func (s *Groups) joinConsumerGroup(c *consumerGroup, from Client, version int16,
 	m := c.members.At(id)
 	c.reconcile(m, ownedPartitions{isReported: true, partitions: partitionsFromNames(s.options.Topics, subscription.OwnedPartitions)})
 	c.resetSessionTimer(m)
-	m.rebalanceTimer.set(s.host, m.rebalanceTimeout(), func() { c.fenceMember(m) }) // it has to ask for its partitions
+	m.rebalanceTimer.set(s.host, m.rebalanceTimeout(), func() { c.fenceMember(m) }) // deadline for its SyncGroup
 	respondOnCommit(s, reply, &protocol.JoinGroupResponse{
 		GenerationId: m.epoch, ProtocolType: protocol.String(consumerProtocolType), ProtocolName: protocol.String(r.Protocols[0].Name), MemberId: id,
 	})
 }
 
-// parseProtocols reads a member's subscription. It says no if that can't be read, or if the member has no protocol that all members of
-// the classic kind have, including itself if it rejoins.
+// parseProtocols parses a joining member's subscription. It fails if the subscription is malformed,
+// or if the member has no protocol in common with all classic members, including its own previous
+// incarnation.
 func (c *consumerGroup) parseProtocols(r *protocol.JoinGroupRequest) (*protocol.ConsumerProtocolSubscription, bool) {
 	if r.ProtocolType != consumerProtocolType || len(r.Protocols) == 0 {
 		return nil, false
@@ -85,7 +87,8 @@ func (m *consumerMember) supportsProtocol(name string) bool {
 	return slices.ContainsFunc(m.metadata.ClassicMemberMetadata.SupportedProtocols, func(p protocol.ClassicProtocol) bool { return p.Name == name })
 }
 
-// The newest versions that are known of what clients of the classic protocol send each other. Later ones begin like them.
+// The highest known versions of the embedded consumer protocol. Later versions start with the same
+// fields.
 const (
 	maxSubscriptionVersion = 3
 	maxAssignmentVersion   = 3
@@ -102,13 +105,13 @@ func parseSubscription(metadata []byte) (*protocol.ConsumerProtocolSubscription,
 	return subscription, r.Err() == nil
 }
 
-// classicMemberMetadata returns what the log keeps of a member of the classic protocol.
+// classicMemberMetadata returns the member record of a classic member.
 func classicMemberMetadata(from Client, r *protocol.JoinGroupRequest, s *protocol.ConsumerProtocolSubscription) *protocol.ConsumerGroupMemberMetadataValue {
 	v := &protocol.ConsumerGroupMemberMetadataValue{
 		InstanceId: r.GroupInstanceId, RackId: s.RackId, ClientId: from.ID, ClientHost: from.Host, SubscribedTopicNames: sortedUnique(s.Topics),
 		RebalanceTimeoutMs: r.RebalanceTimeoutMs, ClassicMemberMetadata: &protocol.ClassicMemberMetadata{SessionTimeoutMs: r.SessionTimeoutMs},
 	}
-	if r.RebalanceTimeoutMs < 0 { // version 0 has none
+	if r.RebalanceTimeoutMs < 0 { // version 0 has no rebalance timeout
 		v.RebalanceTimeoutMs = r.SessionTimeoutMs
 	}
 	for _, p := range r.Protocols {
@@ -118,7 +121,7 @@ func classicMemberMetadata(from Client, r *protocol.JoinGroupRequest, s *protoco
 	return v
 }
 
-// partitionsFromNames returns partitions that a client of the classic protocol names. Topics that are gone are left out.
+// partitionsFromNames converts a classic client's partitions to topic IDs, omitting deleted topics.
 func partitionsFromNames(topics Topics, rows []protocol.ConsumerProtocolSubscriptionTopicPartition) partitionSet {
 	var all []topicPartition
 	for i := range rows {
@@ -131,7 +134,7 @@ func partitionsFromNames(topics Topics, rows []protocol.ConsumerProtocolSubscrip
 	return newSortedSet(all)
 }
 
-// validateClassicMember returns a member that speaks the classic protocol, for a request of that.
+// validateClassicMember returns the classic member that a classic request identifies.
 func (c *consumerGroup) validateClassicMember(id string, instanceID protocol.NullString, generation int32) (*consumerMember, protocol.Error) {
 	m, err := c.validateMember(id, instanceID)
 	switch {
@@ -146,7 +149,7 @@ func (c *consumerGroup) validateClassicMember(id string, instanceID protocol.Nul
 	return m, protocol.ErrNone
 }
 
-// syncConsumerGroup is SyncGroup in a group that speaks the new protocol.
+// syncConsumerGroup handles SyncGroup for a consumer group.
 func (s *Groups) syncConsumerGroup(c *consumerGroup, r *protocol.SyncGroupRequest, reply func(*protocol.SyncGroupResponse, error)) {
 	response := &protocol.SyncGroupResponse{}
 	defer respondOnCommit(s, reply, response)
@@ -167,14 +170,14 @@ func (s *Groups) syncConsumerGroup(c *consumerGroup, r *protocol.SyncGroupReques
 	}
 }
 
-// topicNames returns the names of the topics that members read, by id.
+// topicNames returns the names of the subscribed topics by ID.
 func (c *consumerGroup) topicNames() map[protocol.UUID]string {
 	names := make(map[protocol.UUID]string)
 	c.forEachSubscribedTopic(func(name string) { names[c.groups.options.Topics.ID(name)] = name })
 	return names
 }
 
-// classicAssignment returns partitions as clients of the classic protocol know them, in the version that the member speaks.
+// classicAssignment encodes partitions as a classic assignment, in the member's version.
 func (c *consumerGroup) classicAssignment(m *consumerMember, all partitionSet, names map[protocol.UUID]string) []byte {
 	v := &protocol.ConsumerProtocolAssignment{}
 	forEachTopic(all, func(topic protocol.UUID, partitions partitionSet) {
@@ -186,14 +189,15 @@ func (c *consumerGroup) classicAssignment(m *consumerMember, all partitionSet, n
 	return encodeVersioned(v, min(max(version, 0), maxAssignmentVersion))
 }
 
-// startJoinTimer gives a member of the classic protocol up if it does not join again within its rebalance timeout.
+// startJoinTimer fences a classic member unless it rejoins within its rebalance timeout.
 func (c *consumerGroup) startJoinTimer(m *consumerMember) {
 	if !m.rebalanceTimer.isSet() {
 		m.rebalanceTimer.set(c.groups.host, m.rebalanceTimeout(), func() { c.fenceMember(m) })
 	}
 }
 
-// classicHeartbeatInConsumerGroup is Heartbeat in a group that speaks the new protocol. It tells the member to join again when there is something new for it.
+// classicHeartbeatInConsumerGroup handles Heartbeat for a consumer group. It tells the member to
+// rejoin when its assignment has to change.
 func (s *Groups) classicHeartbeatInConsumerGroup(c *consumerGroup, r *protocol.HeartbeatRequest, reply func(*protocol.HeartbeatResponse, error)) {
 	m, code := c.validateClassicMember(r.MemberId, r.GroupInstanceId, r.GenerationId)
 	if code != protocol.ErrNone {
@@ -209,14 +213,15 @@ func (s *Groups) classicHeartbeatInConsumerGroup(c *consumerGroup, r *protocol.H
 	reply(response, nil)
 }
 
-// canAssignUnreleased says whether a member can have partitions now that others had to give up first.
+// canAssignUnreleased reports whether partitions that the member was waiting for have been
+// released.
 func (c *consumerGroup) canAssignUnreleased(m *consumerMember) bool {
 	_, toAssign := m.target.split(m.assigned)
 	return len(c.unownedPartitions(m, toAssign)) == len(toAssign)
 }
 
-// leaveConsumerGroup is LeaveGroup in a group that speaks the new protocol. An operator may name a static member by its
-// group.instance.id alone, whichever protocol that speaks.
+// leaveConsumerGroup handles LeaveGroup for a consumer group. An admin client may identify a static
+// member of either protocol by its group.instance.id alone.
 func (s *Groups) leaveConsumerGroup(c *consumerGroup, r *protocol.LeaveGroupRequest, reply func(*protocol.LeaveGroupResponse, error)) {
 	response := &protocol.LeaveGroupResponse{}
 	var removed []*consumerMember
@@ -238,7 +243,7 @@ func (s *Groups) leaveConsumerGroup(c *consumerGroup, r *protocol.LeaveGroupRequ
 	c.removeMembers(removed...)
 }
 
-// JoinBytes bounds what a JoinGroup brings along to a group that speaks the new protocol.
+// JoinBytes returns an upper bound on what a JoinGroup adds to a decision of a consumer group.
 func (s *Groups) JoinBytes(r *protocol.JoinGroupRequest) int {
 	if g := s.groups.At(r.GroupId); g.asConsumer() == nil {
 		return 0

@@ -7,13 +7,13 @@ import (
 	"barnabas/core/protocol"
 )
 
-// What ConsumerGroupDescribe calls the protocol that a member speaks.
+// Values of MemberType in ConsumerGroupDescribe.
 const (
 	memberTypeClassic  int8 = 0
 	memberTypeConsumer int8 = 1
 )
 
-// DescribeConsumer returns a group of the new protocol with its members.
+// DescribeConsumer handles ConsumerGroupDescribe for one group.
 func (s *Groups) DescribeConsumer(id string, reply func(*protocol.ConsumerGroupDescribeDescribedGroup, error)) {
 	row := &protocol.ConsumerGroupDescribeDescribedGroup{}
 	row.Default()
@@ -28,7 +28,7 @@ func (s *Groups) DescribeConsumer(id string, reply func(*protocol.ConsumerGroupD
 	row.GroupState, row.GroupEpoch, row.AssignmentEpoch, row.AssignorName = c.state(), c.epoch, c.assignmentEpoch, c.preferredAssignor()
 	names := c.describedTopicNames()
 	for _, m := range c.members.All {
-		// Partitions that the member has yet to give up are still its own.
+		// Partitions pending revocation still belong to the member.
 		member := protocol.ConsumerGroupDescribeMember{
 			MemberId: m.id, InstanceId: m.instanceID(), MemberEpoch: m.epoch, MemberType: memberTypeConsumer,
 			Assignment: describedAssignment(m.assigned.union(m.revoking), names), TargetAssignment: describedAssignment(m.target, names),
@@ -60,7 +60,8 @@ func (c *consumerGroup) describedTopicNames() map[protocol.UUID]string {
 	return names
 }
 
-// describedAssignment returns partitions with the names of their topics. Deleted topics are left out.
+// describedAssignment returns partitions with the names of their topics. Deleted topics are left
+// out.
 func describedAssignment(all partitionSet, names map[protocol.UUID]string) (a protocol.ConsumerGroupDescribeAssignment) {
 	forEachTopic(all, func(topic protocol.UUID, partitions partitionSet) {
 		if name, known := names[topic]; known {

@@ -10,10 +10,11 @@ import (
 	"barnabas/core/protocol"
 )
 
-// clientMemberIDVersion is the version of ConsumerGroupHeartbeat from which on clients make their member ids themselves (KIP-1082).
+// clientMemberIDVersion is the first version of ConsumerGroupHeartbeat in which clients generate
+// their own member IDs (KIP-1082).
 const clientMemberIDVersion = 1
 
-// CheckConsumerHeartbeat says whether a request makes sense in itself.
+// CheckConsumerHeartbeat validates a request without looking at the group's state.
 func (s *Groups) CheckConsumerHeartbeat(version int16, m *protocol.ConsumerGroupHeartbeatRequest) error {
 	invalid := func(text string) error { return fmt.Errorf("%w: %s", protocol.ErrInvalidRequest, text) }
 	isJoin := m.MemberEpoch == 0
@@ -51,8 +52,9 @@ func (s *Groups) CheckConsumerHeartbeat(version int16, m *protocol.ConsumerGroup
 // isBlank reports whether Kafka treats an id as empty: it has only spaces and control characters.
 func isBlank(id string) bool { return !strings.ContainsFunc(id, func(r rune) bool { return r > ' ' }) }
 
-// TryFastConsumerHeartbeat answers a heartbeat that neither brings nor gets anything new, which most are. It appends nothing, and the client knows
-// already what it is told, so the answer need not wait. False: the request has to be decided on.
+// TryFastConsumerHeartbeat handles the common heartbeat that changes nothing and needs no update.
+// It appends nothing, and the response repeats what the client knows, so it need not wait for a
+// commit. If it returns false, the caller must run ConsumerHeartbeat.
 func (s *Groups) TryFastConsumerHeartbeat(from Client, m *protocol.ConsumerGroupHeartbeatRequest, reply func(*protocol.ConsumerGroupHeartbeatResponse, error)) bool {
 	c := s.groups.At(m.GroupId).asConsumer()
 	if c == nil || m.MemberEpoch <= 0 || m.SubscribedTopicNames != nil || m.SubscribedTopicRegex.Valid ||
@@ -74,7 +76,8 @@ func (s *Groups) TryFastConsumerHeartbeat(from Client, m *protocol.ConsumerGroup
 	return true
 }
 
-// ConsumerHeartbeat has a member join, go on or leave. It tells the client of its member epoch, and of its partitions when they change.
+// ConsumerHeartbeat handles ConsumerGroupHeartbeat, with which a member joins, stays or leaves. The
+// response carries the member epoch, and the assignment if it has changed.
 func (s *Groups) ConsumerHeartbeat(from Client, m *protocol.ConsumerGroupHeartbeatRequest, reply func(*protocol.ConsumerGroupHeartbeatResponse, error)) {
 	decide := s.consumerHeartbeat
 	if m.MemberEpoch < 0 {
@@ -121,14 +124,15 @@ func (s *Groups) consumerHeartbeat(from Client, m *protocol.ConsumerGroupHeartbe
 	return response, nil
 }
 
-// resolveConsumerMember finds the group, and the member that the request speaks for. Both may be missing when a member joins. Nothing has changed when it
-// returns an error.
+// resolveConsumerMember returns the group and the member that the request identifies. Either may be
+// nil for a join. It changes nothing if it returns an error.
 func (s *Groups) resolveConsumerMember(from Client, m *protocol.ConsumerGroupHeartbeatRequest) (*consumerGroup, *consumerMember, error) {
 	g := s.groups.At(m.GroupId)
 	c, isJoin := g.asConsumer(), m.MemberEpoch == 0
 	if c == nil {
 		if !isJoin {
-			// Kafka says that there is no such group, for which clients give up. This way they join again.
+			// Kafka returns GROUP_ID_NOT_FOUND, which clients treat as fatal. This error makes them
+			// rejoin.
 			return nil, nil, fmt.Errorf("%w: the group has no members of this protocol", protocol.ErrUnknownMemberId)
 		}
 		return nil, nil, s.checkUpgrade(g, s.consumerJoinBytes(from, m))
@@ -163,8 +167,9 @@ func (s *Groups) resolveConsumerMember(from Client, m *protocol.ConsumerGroupHea
 	return c, member, nil
 }
 
-// checkEpoch says whether a member is as far as it says. It may be one epoch behind: the answer that told it of the present one got lost.
-// Then it has nothing but what it may have.
+// checkEpoch validates the member epoch of a request. The previous epoch is accepted too, because
+// the response with the current one may have been lost, but only if the member owns a subset of its
+// assignment.
 func (m *consumerMember) checkEpoch(r *protocol.ConsumerGroupHeartbeatRequest) error {
 	if r.MemberEpoch == m.epoch {
 		return nil
@@ -178,7 +183,7 @@ func (m *consumerMember) checkEpoch(r *protocol.ConsumerGroupHeartbeatRequest) e
 		m.epoch, r.MemberEpoch)
 }
 
-// replaceStaticMember writes down that a static member has another id.
+// replaceStaticMember moves a static member's records to a new member ID.
 func (c *consumerGroup) replaceStaticMember(old *consumerMember, id string) {
 	metadata, target, had := old.metadata, old.target, old.currentAssignment
 	c.writeMemberTombstones(old.id)
@@ -187,7 +192,7 @@ func (c *consumerGroup) replaceStaticMember(old *consumerMember, id string) {
 	c.putCurrentAssignment(c.members.At(id), currentAssignment{assigned: had.assigned.withEpoch(0)})
 }
 
-// updateMember takes over what the request says of the member, and says whether the member reads something else from now on.
+// updateMember updates the member from the request, and reports whether its subscription changed.
 func (c *consumerGroup) updateMember(id string, from Client, r *protocol.ConsumerGroupHeartbeatRequest) (changed bool) {
 	v := protocol.ConsumerGroupMemberMetadataValue{}
 	if m := c.members.At(id); m != nil && m.metadata != nil {
@@ -215,7 +220,8 @@ func (c *consumerGroup) updateMember(id string, from Client, r *protocol.Consume
 	return c.updateMemberMetadata(id, &v)
 }
 
-// updateMemberMetadata writes down who a member is, if that has changed, and says whether it reads something else from now on.
+// updateMemberMetadata writes the member's record if it differs, and reports whether the
+// subscription changed.
 func (c *consumerGroup) updateMemberMetadata(id string, v *protocol.ConsumerGroupMemberMetadataValue) (changed bool) {
 	var old *subscription
 	if m := c.members.At(id); m != nil && m.metadata != nil {
@@ -228,7 +234,7 @@ func (c *consumerGroup) updateMemberMetadata(id string, v *protocol.ConsumerGrou
 	return old == nil || old.key != c.members.At(id).subscription.key
 }
 
-// heartbeatResponse tells a member how far it is.
+// heartbeatResponse returns a response with the member's current epoch.
 func (c *consumerGroup) heartbeatResponse(m *consumerMember) *protocol.ConsumerGroupHeartbeatResponse {
 	return &protocol.ConsumerGroupHeartbeatResponse{
 		MemberId: protocol.String(m.id), MemberEpoch: m.epoch,
@@ -244,13 +250,13 @@ func heartbeatAssignment(all partitionSet) *protocol.ConsumerGroupHeartbeatAssig
 	return a
 }
 
-// newConsumerMemberID makes the id of a member whose client makes none.
+// newConsumerMemberID generates a member ID for a client that does not provide one.
 func (s *Groups) newConsumerMemberID() string {
 	id := s.options.NewID()
 	return protocol.UUID(id).String()
 }
 
-// consumerLeave has a member leave, for good or, if it is a static one, for a while.
+// consumerLeave removes a member. A static member may instead leave temporarily.
 func (s *Groups) consumerLeave(_ Client, m *protocol.ConsumerGroupHeartbeatRequest) (*protocol.ConsumerGroupHeartbeatResponse, error) {
 	c := s.groups.At(m.GroupId).asConsumer()
 	if c == nil {
@@ -269,8 +275,8 @@ func (s *Groups) consumerLeave(_ Client, m *protocol.ConsumerGroupHeartbeatReque
 	return &protocol.ConsumerGroupHeartbeatResponse{MemberId: protocol.String(m.MemberId), MemberEpoch: m.MemberEpoch}, nil
 }
 
-// validateMember says whether a request may speak for the member. Errors: UNKNOWN_MEMBER_ID; FENCED_INSTANCE_ID when the member's
-// group.instance.id belongs to another one by now.
+// validateMember returns the member that a request identifies. Errors: UNKNOWN_MEMBER_ID;
+// FENCED_INSTANCE_ID if another member now owns the group.instance.id.
 func (c *consumerGroup) validateMember(id string, instanceID protocol.NullString) (*consumerMember, error) {
 	if instanceID.Valid {
 		switch at, known := c.staticMembers.Get(instanceID.Value); {
@@ -287,7 +293,7 @@ func (c *consumerGroup) validateMember(id string, instanceID protocol.NullString
 	return m, nil
 }
 
-// ownedPartitionsOf returns the partitions that a member says it has.
+// ownedPartitionsOf converts the owned partitions of a heartbeat to a set.
 func ownedPartitionsOf(rows []protocol.ConsumerGroupHeartbeatRequestTopicPartitions) partitionSet {
 	var all []topicPartition
 	for i := range rows {

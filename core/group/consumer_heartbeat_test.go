@@ -44,7 +44,8 @@ func TestHeartbeatsThatMakeNoSenseAreRefused(t *testing.T) {
 	}
 }
 
-// The errors that end a membership: of an epoch that is over, of an instance id that is in use, and of one that went to somebody else.
+// Covers the errors that end a membership: a stale epoch, an instance ID that is in use, and an
+// instance ID that another member has taken over.
 func TestFencing(t *testing.T) {
 	w := newHarness(t)
 	w.setPartitions("a", 2)
@@ -102,7 +103,8 @@ func TestAMemberThatKeepsWhatItShouldGiveUpIsGivenUp(t *testing.T) {
 	}
 }
 
-// A member may commit in an earlier epoch what it has had ever since. Offsets of topics that somebody reads never expire.
+// A member may commit with an earlier epoch for partitions that it has owned since then. Offsets of
+// subscribed topics never expire.
 func TestOffsetsOfAConsumerGroup(t *testing.T) {
 	w := newHarness(t)
 	w.setPartitions("a", 2)
@@ -162,7 +164,8 @@ func TestOffsetsOfAConsumerGroup(t *testing.T) {
 	}
 }
 
-// A log from which compaction took the group's first records, and one that has a member's records alone, can be read.
+// Replay handles a log in which compaction removed the group's first records, and one that has only
+// a member's records.
 func TestRecordsInAnyOrderMakeTheSameGroup(t *testing.T) {
 	w := newHarness(t)
 	w.setPartitions("a", 3)
@@ -192,7 +195,8 @@ func TestRecordsInAnyOrderMakeTheSameGroup(t *testing.T) {
 	}
 }
 
-// A static member comes back with the new protocol, and reads the same topics. Partitions that came while it was away are read too.
+// A static member rejoins with the consumer protocol and the same subscription. Partitions that
+// were added in the meantime are assigned too.
 func TestAGroupThatChangesProtocolReadsNewPartitions(t *testing.T) {
 	w := newHarness(t)
 	w.setPartitions("a", 1)

@@ -8,8 +8,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// checkUpgrade says whether a group may come to speak the new protocol. There is none yet, or one of the classic protocol. Its members must be
-// consumers whose subscriptions and partitions can be read. joiner bounds the bytes of the member that asks.
+// checkUpgrade returns an error unless g, which is nil or a classic group, can become a consumer
+// group. Its members must be consumers with parsable subscriptions and assignments. joinBytes
+// bounds the size of the joining member.
 func (s *Groups) checkUpgrade(g *group, joinBytes int) error {
 	if joinBytes > s.maxGroupBytes() {
 		return errGroupTooLarge
@@ -39,13 +40,14 @@ func (s *Groups) checkUpgrade(g *group, joinBytes int) error {
 	return nil
 }
 
-// convertedMember is what becomes of a member of a classic group in one of the new protocol.
+// convertedMember is a classic group's member, converted for a consumer group.
 type convertedMember struct {
 	metadata *protocol.ConsumerGroupMemberMetadataValue
 	assigned partitionSet
 }
 
-// convertMember reads what a classic group knows of a member. User data in its assignment would be lost, so there must be none.
+// convertMember converts a member of a classic group. It fails if the assignment has user data,
+// which would be lost.
 func (c *classicGroup) convertMember(m *classicMember) (u convertedMember, ok bool) {
 	metadata, _ := m.protocolMetadata(c.protocol.Value)
 	if metadata == nil {
@@ -59,7 +61,7 @@ func (c *classicGroup) convertMember(m *classicMember) (u convertedMember, ok bo
 		GroupInstanceId: m.instanceID, SessionTimeoutMs: milliseconds(m.sessionTimeout), RebalanceTimeoutMs: milliseconds(m.rebalanceTimeout),
 		Protocols: m.protocols,
 	}, subscription)
-	if len(m.assignment) == 0 { // a generation has begun, and it was not assigned anything yet
+	if len(m.assignment) == 0 { // the generation has started, but the member has no assignment yet
 		u.assigned = partitionsFromNames(c.groups.options.Topics, subscription.OwnedPartitions).withEpoch(c.generation)
 		return u, true
 	}
@@ -83,8 +85,8 @@ func (c *classicGroup) convertMember(m *classicMember) (u convertedMember, ok bo
 	return u, r.Err() == nil && len(assignment.UserData) == 0
 }
 
-// upgradeToConsumer has a group speak the new protocol from now on. Its epochs go on where its generations were. Members of the classic protocol keep
-// what they have, and those that wait for a generation are told to join again.
+// upgradeToConsumer converts a group to a consumer group. Its epochs continue from the generation.
+// Classic members keep their assignments, and those waiting for a generation are told to rejoin.
 func (s *Groups) upgradeToConsumer(id string) *consumerGroup {
 	s.resetToClassic(s.groups.At(id))
 	g := s.getOrCreate(id)
@@ -113,7 +115,8 @@ func (s *Groups) upgradeToConsumer(id string) *consumerGroup {
 	for i, member := range members {
 		c.putMember(member, upgrades[i].metadata)
 	}
-	// The leader assigned the topics as it knew them then. A hash that is not theirs has the next update begin an epoch with those of today.
+	// The leader's assignment may be based on stale topic metadata. A hash that cannot match forces
+	// a new epoch at the next update.
 	c.putGroupEpoch(old.generation, ^c.computeMetadataHash())
 	owned := make(map[topicPartition]bool)
 	for i, member := range members {
@@ -131,7 +134,8 @@ func (s *Groups) upgradeToConsumer(id string) *consumerGroup {
 	return c
 }
 
-// shouldDowngrade says whether the group goes back to the classic protocol without these members: the others all speak it.
+// shouldDowngrade reports whether removing these members converts the group to a classic group,
+// because all remaining members use the classic protocol.
 func (c *consumerGroup) shouldDowngrade(removed ...*consumerMember) bool {
 	remaining := 0
 	for _, m := range c.members.All {
@@ -148,8 +152,8 @@ func (c *consumerGroup) shouldDowngrade(removed ...*consumerMember) bool {
 		c.downgradeFits()
 }
 
-// downgrade has the group speak the classic protocol again, with all members but those that are gone. They keep what they have until they
-// have joined for the next generation.
+// downgrade converts the group to a classic group, without the removed members. The others keep
+// their assignments until they rejoin for the next generation.
 func (c *consumerGroup) downgrade(removed ...*consumerMember) {
 	s, id, epoch, names := c.groups, c.group.id, c.epoch, c.topicNames()
 	var members []*classicMember

@@ -6,8 +6,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// validateOffsetCommit returns the member that an OffsetCommit speaks for. Errors: UNKNOWN_MEMBER_ID, UNSUPPORTED_VERSION, and where the epoch is
-// none that the member has come to, STALE_MEMBER_EPOCH or, in the classic protocol, ILLEGAL_GENERATION.
+// validateOffsetCommit returns the member that an OffsetCommit identifies. Errors:
+// UNKNOWN_MEMBER_ID; UNSUPPORTED_VERSION; for an epoch that the member has not reached,
+// STALE_MEMBER_EPOCH, or ILLEGAL_GENERATION for a classic member.
 func (c *consumerGroup) validateOffsetCommit(version int16, m *protocol.OffsetCommitRequest) (commitValidator, error) {
 	if m.GenerationIdOrMemberEpoch < 0 && c.members.Len() == 0 {
 		return nil, nil
@@ -24,7 +25,7 @@ func (c *consumerGroup) validateOffsetCommit(version int16, m *protocol.OffsetCo
 	return member, nil
 }
 
-// staleEpochError returns the error of a request that speaks for another epoch of the member.
+// staleEpochError returns the error for a request with the wrong member epoch.
 func (m *consumerMember) staleEpochError() protocol.Error {
 	if m.isClassic() {
 		return protocol.ErrIllegalGeneration
@@ -32,8 +33,9 @@ func (m *consumerMember) staleEpochError() protocol.Error {
 	return protocol.ErrStaleMemberEpoch
 }
 
-// validateCommit says whether the member may commit an offset of the partition. In an earlier epoch it may too, if it has had the partition
-// ever since (KIP-1251): nobody else can have committed meanwhile.
+// validateCommit checks that the member may commit an offset for the partition. An earlier epoch is
+// valid if the member has owned the partition since then (KIP-1251), because no other member can
+// have committed in between.
 func (m *consumerMember) validateCommit(epoch int32, topic protocol.UUID, partition int32) protocol.Error {
 	if epoch == m.epoch {
 		return protocol.ErrNone
@@ -46,7 +48,8 @@ func (m *consumerMember) validateCommit(epoch int32, topic protocol.UUID, partit
 	return m.staleEpochError()
 }
 
-// validateOffsetFetch says whether an OffsetFetch may be answered. Who names no member may always ask.
+// validateOffsetFetch checks the member of an OffsetFetch. A request without a member is always
+// allowed.
 func (c *consumerGroup) validateOffsetFetch(m *protocol.OffsetFetchRequestGroup) protocol.Error {
 	if !m.MemberId.Valid && m.MemberEpoch < 0 {
 		return protocol.ErrNone

@@ -2,27 +2,30 @@ package group
 
 import "barnabas/core/mutant"
 
-// ownedPartitions is what a member says of its partitions. Heartbeats that bring nothing new leave it out.
+// ownedPartitions holds the partitions that a member reports as owned. Heartbeats omit them when
+// they are unchanged.
 type ownedPartitions struct {
 	isReported bool
 	partitions partitionSet
 }
 
-// hasRevoked says whether the member has given up all of these partitions.
+// hasRevoked reports whether the member has released all of these partitions.
 func (r ownedPartitions) hasRevoked(revoking partitionSet) bool {
 	return r.isReported && !r.partitions.intersects(revoking)
 }
 
-// reconcile brings a member as far towards the target as its partitions allow. It first gives up what the target takes from it, and stays
-// in its epoch until it has. Then it comes to the target's epoch, and gets what no other member has any more.
+// reconcile moves a member as far toward its target assignment as possible. The member first
+// revokes the partitions that are not in its target, and stays in its epoch until it has done so.
+// It then advances to the assignment epoch and receives the target partitions that no other member
+// owns.
 func (c *consumerGroup) reconcile(m *consumerMember, r ownedPartitions) {
 	next := m.currentAssignment
 	kept, toRevoke := m.assigned.split(c.effectiveTarget(m))
 	awaitsRevocation := m.state == memberUnrevoked && !r.hasRevoked(m.revoking)
 	switch {
 	case awaitsRevocation:
-		// A newer target waits for the acknowledgement, so that each revocation gets a whole rebalance
-		// timeout. Only partitions of unsubscribed topics are added to the pending one.
+		// A newer target waits for the acknowledgement, so that each revocation gets a whole
+		// rebalance timeout. Only partitions of unsubscribed topics are added to the pending one.
 		_, unsubscribed := toRevoke.split(c.subscribedOnly(m, toRevoke))
 		_, next.assigned = m.assigned.split(unsubscribed)
 		next.revoking = m.revoking.union(unsubscribed)
@@ -58,12 +61,12 @@ func (c *consumerGroup) reconcile(m *consumerMember, r ownedPartitions) {
 	}
 }
 
-// equal says whether nothing has changed.
 func (p currentAssignment) equal(q currentAssignment) bool {
 	return p.epoch == q.epoch && p.previousEpoch == q.previousEpoch && p.state == q.state && p.assigned.equal(q.assigned) && p.revoking.equal(q.revoking)
 }
 
-// effectiveTarget returns what the target gives the member, without topics that the member has stopped reading since.
+// effectiveTarget returns the member's target assignment without the topics that it has since
+// unsubscribed from.
 func (c *consumerGroup) effectiveTarget(m *consumerMember) partitionSet {
 	if c.assignmentEpoch == c.epoch || len(m.target) == 0 {
 		return m.target
@@ -71,7 +74,7 @@ func (c *consumerGroup) effectiveTarget(m *consumerMember) partitionSet {
 	return c.subscribedOnly(m, m.target)
 }
 
-// subscribedOnly returns those of the partitions whose topics the member subscribes to.
+// subscribedOnly returns the partitions whose topics the member subscribes to.
 func (c *consumerGroup) subscribedOnly(m *consumerMember, partitions partitionSet) partitionSet {
 	if len(partitions) == 0 {
 		return nil
@@ -90,7 +93,7 @@ func (c *consumerGroup) subscribedOnly(m *consumerMember, partitions partitionSe
 	return all
 }
 
-// unownedPartitions returns those of the partitions that no other member has.
+// unownedPartitions returns the partitions in toAssign that no other member owns.
 func (c *consumerGroup) unownedPartitions(m *consumerMember, toAssign partitionSet) partitionSet {
 	var all partitionSet
 	for _, p := range toAssign {
@@ -105,16 +108,17 @@ func (c *consumerGroup) unownedPartitions(m *consumerMember, toAssign partitionS
 	return all
 }
 
-// startRevocationTimer gives the member up if it does not give up its partitions within its rebalance timeout.
+// startRevocationTimer fences the member unless it revokes its partitions within its rebalance
+// timeout.
 func (c *consumerGroup) startRevocationTimer(m *consumerMember) {
 	m.rebalanceTimer.set(c.groups.host, m.rebalanceTimeout(), func() { c.fenceMember(m) })
 }
 
-// fenceMember takes a member out that did not show itself, or did not give up its partitions, in time.
+// fenceMember removes a member whose session or rebalance timeout has expired.
 func (c *consumerGroup) fenceMember(m *consumerMember) { c.removeMembers(m) }
 
-// removeMembers takes members out. What they had is free at once. If they were the last ones that speak the new protocol, the group goes back to
-// the classic one.
+// removeMembers removes members and releases their partitions immediately. If only classic members
+// remain, the group is converted to a classic group.
 func (c *consumerGroup) removeMembers(members ...*consumerMember) {
 	switch {
 	case len(members) == 0:

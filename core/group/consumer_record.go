@@ -6,7 +6,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// applyConsumer is Groups.applyServerSide for records of groups of the protocol of KIP-848.
+// applyConsumer implements Groups.applyServerSide for the records of consumer groups.
 func (s *Groups) applyConsumer(key, value protocol.Message) {
 	switch k := key.(type) {
 	case *protocol.ConsumerGroupMetadataKey:
@@ -114,7 +114,7 @@ func (c *consumerGroup) applyCurrentAssignment(id string, v *protocol.ConsumerGr
 	c.removeMemberIfUnused(m)
 }
 
-// removeMemberIfUnused removes a member of which the log keeps nothing.
+// removeMemberIfUnused removes a member that has no live record.
 func (c *consumerGroup) removeMemberIfUnused(m *consumerMember) {
 	if m.metadata == nil && !m.hasTargetRecord && !m.hasAssignmentRecord {
 		m.sessionTimer.stop()
@@ -123,7 +123,8 @@ func (c *consumerGroup) removeMemberIfUnused(m *consumerMember) {
 	}
 }
 
-// partitionsFromRecord reads partitions from a record. Records of versions before Kafka 4.3 do not tell since when a member has them.
+// partitionsFromRecord decodes the partitions of a record. Records written before Kafka 4.3 have no
+// assignment epochs; epoch is used instead.
 func partitionsFromRecord(rows []protocol.ConsumerGroupCurrentMemberAssignmentTopicPartitions, epoch int32) partitionSet {
 	var all []topicPartition
 	for i := range rows {
@@ -150,7 +151,7 @@ func partitionsToRecord(all partitionSet) (rows []protocol.ConsumerGroupCurrentM
 	return rows
 }
 
-// putCurrentAssignment writes down how far a member has come.
+// putCurrentAssignment writes a member's current assignment.
 func (c *consumerGroup) putCurrentAssignment(m *consumerMember, p currentAssignment) {
 	c.groups.appendAndApply(&protocol.ConsumerGroupCurrentMemberAssignmentKey{GroupId: c.group.id, MemberId: m.id},
 		&protocol.ConsumerGroupCurrentMemberAssignmentValue{
@@ -159,7 +160,7 @@ func (c *consumerGroup) putCurrentAssignment(m *consumerMember, p currentAssignm
 		})
 }
 
-// putTarget writes down which partitions a member is to have.
+// putTarget writes a member's target assignment.
 func (c *consumerGroup) putTarget(id string, target partitionSet) {
 	v := &protocol.ConsumerGroupTargetAssignmentMemberValue{}
 	forEachTopic(target, func(topic protocol.UUID, partitions partitionSet) {
@@ -170,13 +171,13 @@ func (c *consumerGroup) putTarget(id string, target partitionSet) {
 	c.groups.appendAndApply(&protocol.ConsumerGroupTargetAssignmentMemberKey{GroupId: c.group.id, MemberId: id}, v)
 }
 
-// putAssignmentEpoch writes down for which group epoch the target was made.
+// putAssignmentEpoch writes the group epoch for which the target assignment was computed.
 func (c *consumerGroup) putAssignmentEpoch(epoch int32) {
 	c.groups.appendAndApply(&protocol.ConsumerGroupTargetAssignmentMetadataKey{GroupId: c.group.id},
 		&protocol.ConsumerGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch, AssignmentTimestamp: int64(c.groups.host.Wall())})
 }
 
-// putGroupEpoch begins a group epoch.
+// putGroupEpoch writes a new group epoch.
 func (c *consumerGroup) putGroupEpoch(epoch int32, hash int64) {
 	c.groups.appendAndApply(&protocol.ConsumerGroupMetadataKey{GroupId: c.group.id}, &protocol.ConsumerGroupMetadataValue{Epoch: epoch, MetadataHash: hash})
 	if c.hasPartitionMetadataRecord {
@@ -184,19 +185,19 @@ func (c *consumerGroup) putGroupEpoch(epoch int32, hash int64) {
 	}
 }
 
-// putMember writes down who a member is and what it reads.
+// putMember writes a member's metadata and subscription.
 func (c *consumerGroup) putMember(id string, v *protocol.ConsumerGroupMemberMetadataValue) {
 	c.groups.appendAndApply(&protocol.ConsumerGroupMemberMetadataKey{GroupId: c.group.id, MemberId: id}, v)
 }
 
-// writeMemberTombstones writes down that a member is gone.
+// writeMemberTombstones deletes a member's records.
 func (c *consumerGroup) writeMemberTombstones(id string) {
 	c.groups.appendAndApply(&protocol.ConsumerGroupCurrentMemberAssignmentKey{GroupId: c.group.id, MemberId: id}, nil)
 	c.groups.appendAndApply(&protocol.ConsumerGroupTargetAssignmentMemberKey{GroupId: c.group.id, MemberId: id}, nil)
 	c.groups.appendAndApply(&protocol.ConsumerGroupMemberMetadataKey{GroupId: c.group.id, MemberId: id}, nil)
 }
 
-// writeTombstones writes down that the whole group is gone, but for its offsets.
+// writeTombstones deletes all records of the group except its offsets.
 func (c *consumerGroup) writeTombstones() {
 	id := c.group.id
 	for _, member := range slices.Clone(c.members.Keys()) {

@@ -10,28 +10,30 @@ import (
 	"barnabas/core/task"
 )
 
-// regexCache is which topics regular expressions stand for. It spares the loop from matching them: that may take long where there are many
-// topics.
+// regexCache caches the topics that regular expressions match. Matching can be slow with many
+// topics, so it does not run on the event loop.
 type regexCache struct {
 	entries ordered.Map[string, regexMatch]
 }
 
 type regexMatch struct {
-	topicsVersion int64 // of the topics
+	topicsVersion int64 // the Topics.Version that the entries are valid for
 	topics        []string
 }
 
-// maxCachedRegexes is how many expressions are remembered. Groups keep what theirs stand for themselves.
+// maxCachedRegexes limits the size of the cache. Each group also stores the results for its own
+// expressions.
 const maxCachedRegexes = 100
 
-// lookup returns what an expression stands for, if that is known of the topics that there are now.
+// lookup returns the topics that an expression matches, if a result for the current topics is
+// cached.
 func (m *regexCache) lookup(regex string, topics Topics) ([]string, bool) {
 	found, known := m.entries.Get(regex)
 	return found.topics, known && found.topicsVersion == topics.Version()
 }
 
-// ResolveRegexes finds out, apart from the loop, which topics the expressions stand for that a heartbeat's group has or is about to get. Then it
-// calls next.
+// ResolveRegexes evaluates, off the event loop, the regular expressions of the heartbeat and of its
+// group, and then calls next.
 func (s *Groups) ResolveRegexes(m *protocol.ConsumerGroupHeartbeatRequest, next func()) {
 	var wanted []string
 	if c := s.groups.At(m.GroupId).asConsumer(); c != nil {
@@ -66,7 +68,8 @@ func (s *Groups) ResolveRegexes(m *protocol.ConsumerGroupHeartbeatRequest, next 
 	})
 }
 
-// compileRegex reads a regular expression that stands for whole names. Its syntax is that of RE2, as in Kafka.
+// compileRegex compiles an expression that must match a whole topic name. The syntax is RE2, as in
+// Kafka.
 func compileRegex(regex string) (*regexp.Regexp, error) {
 	if _, err := regexp.Compile(regex); err != nil {
 		return nil, fmt.Errorf("%w: %v", protocol.ErrInvalidRegularExpression, err)
@@ -74,8 +77,8 @@ func compileRegex(regex string) (*regexp.Regexp, error) {
 	return regexp.Compile("^(?:" + regex + ")$")
 }
 
-// matchTopics returns the names that the expression stands for. One that can't be read stands for none; only another program's record can
-// hold it.
+// matchTopics returns the names that match the expression. An invalid expression, which can only
+// come from a record written by another implementation, matches nothing.
 func matchTopics(regex string, names []string) (found []string) {
 	compiled, err := compileRegex(regex)
 	if err != nil {

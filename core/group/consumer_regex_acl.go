@@ -2,23 +2,26 @@ package group
 
 import "slices"
 
-// This file is about members that may not know all topics that their regular expression stands for. What it stands for is found out once for all
-// groups, and is the same for everybody. So each member leaves out what is hidden from it.
+// This file applies ACLs to regex subscriptions. An expression is resolved once, for all groups and
+// regardless of the principal. Each member then excludes the topics that its client may not
+// describe.
 
-// visibilityVersion is what decides which topics a member may know: those that there are, and the rules.
+// visibilityVersion identifies the state that determines a member's denied topics: the topics and
+// the ACLs.
 type visibilityVersion struct{ topics, acls int64 }
 
 func (s *Groups) currentVisibility(from Client) visibilityVersion {
 	return visibilityVersion{s.options.Topics.Version(), from.ACLVersion}
 }
 
-// hasStaleVisibility says whether topics or rules have changed since somebody looked for what is hidden from the member.
+// hasStaleVisibility reports whether topics or ACLs have changed since the member's denied topics
+// were computed.
 func (m *consumerMember) hasStaleVisibility(s *Groups, from Client) bool {
 	return from.CanDescribe != nil && m.subscription != nil && m.subscription.regex != "" && m.visibility != s.currentVisibility(from)
 }
 
-// updateDeniedTopics finds out which topics are hidden from the client that speaks for the member, and says whether these are others than before. The expression
-// was matched by Groups.Match.
+// updateDeniedTopics recomputes which matching topics the member's client may not describe, and
+// reports whether they changed. Requires: Groups.ResolveRegexes has evaluated the expression.
 func (c *consumerGroup) updateDeniedTopics(m *consumerMember, from Client) (changed bool) {
 	var hidden []string
 	if from.CanDescribe != nil && m.subscription != nil && m.subscription.regex != "" {

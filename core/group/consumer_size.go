@@ -2,8 +2,9 @@ package group
 
 import "barnabas/core/protocol"
 
-// estimateBytes bounds the largest decision about the group, and reserves room for it. That decision
-// rewrites a static member under a new id, all regular expressions and all target assignments.
+// estimateBytes bounds the largest decision about the group, and reserves room for it. That
+// decision rewrites a static member under a new id, all regular expressions and all target
+// assignments.
 func (c *consumerGroup) estimateBytes() {
 	n, largestMember, classicRecord := 0, 0, 0
 	for _, m := range c.members.All {
@@ -30,8 +31,8 @@ func (c *consumerGroup) estimateBytes() {
 	c.groups.reserveBytes(c.downgradeBytes)
 }
 
-// downgradeFits reports whether the group fits into the single record of a classic group. If not, it
-// remains a consumer group, which serves classic members too.
+// downgradeFits reports whether the group fits into the single record of a classic group. If not,
+// it remains a consumer group, which serves classic members too.
 func (c *consumerGroup) downgradeFits() bool {
 	c.estimateBytes()
 	return c.downgradeBytes <= c.groups.maxGroupBytes()
@@ -53,7 +54,7 @@ func metadataBytes(v *protocol.ConsumerGroupMemberMetadataValue) int {
 	return n
 }
 
-// classicBytes bounds what a classic member brings to the record of a classic group.
+// classicBytes bounds the size of a classic member in the record of a classic group.
 func (m *consumerMember) classicBytes() (n int) {
 	for _, p := range m.metadata.ClassicMemberMetadata.SupportedProtocols {
 		n = max(n, len(p.Metadata))
@@ -61,8 +62,9 @@ func (m *consumerMember) classicBytes() (n int) {
 	return n + len(m.metadata.ClientId) + len(m.metadata.ClientHost) + len(m.metadata.InstanceId.Value)
 }
 
-// ConsumerHeartbeatBytes bounds what a heartbeat adds to its decision: the member, the partitions of its
-// topics, and all members of a classic group that it converts. A larger heartbeat is rejected.
+// ConsumerHeartbeatBytes bounds what a heartbeat adds to its decision: the member, the partitions
+// of its topics, and all members of a classic group that it converts. A larger heartbeat is
+// rejected.
 func (s *Groups) ConsumerHeartbeatBytes(from Client, m *protocol.ConsumerGroupHeartbeatRequest) int {
 	n := s.consumerJoinBytes(from, m)
 	switch g := s.groups.At(m.GroupId); {
@@ -70,7 +72,7 @@ func (s *Groups) ConsumerHeartbeatBytes(from Client, m *protocol.ConsumerGroupHe
 	case g.asConsumer() == nil:
 		n += g.classic.upgradeBytes()
 	case g.asConsumer().topicsVersion != s.options.Topics.Version():
-		g.serverSide.estimateBytes() // topics may have more partitions by now
+		g.serverSide.estimateBytes() // the topics may have gained partitions
 	}
 	return min(n, s.maxGroupBytes())
 }

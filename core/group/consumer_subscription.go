@@ -8,15 +8,15 @@ import (
 	"barnabas/core/protocol"
 )
 
-// subscription is what members read: topics by name, and those that a regular expression stands for. Members that read the same share
-// one, since the members of a service mostly do.
+// subscription is a list of topic names and an optional regular expression. Members with equal
+// subscriptions share one value, since most members of a group subscribe alike.
 type subscription struct {
 	key          string
 	names        []string
-	regex        string // "": none
+	regex        string // empty if none
 	deniedTopics []string
 	members      int
-	bytes        int // of the names in a record
+	bytes        int // encoded size of the names
 }
 
 func (c *consumerGroup) subscribe(m *consumerMember) {
@@ -60,7 +60,7 @@ func (c *consumerGroup) topicsOf(s *subscription) topicList {
 	return topicList{s.names, c.resolvedRegexes.At(s.regex), s.deniedTopics}
 }
 
-// forEachSubscribedTopic calls f with each topic that members read, once.
+// forEachSubscribedTopic calls f once for each subscribed topic.
 func (c *consumerGroup) forEachSubscribedTopic(f func(name string)) {
 	for _, name := range c.subscribedTopics.Keys() {
 		f(name)
@@ -76,7 +76,7 @@ func (c *consumerGroup) forEachSubscribedTopic(f func(name string)) {
 	}
 }
 
-// isSubscribedTo says whether members read the topic.
+// isSubscribedTo reports whether any member subscribes to the topic.
 func (c *consumerGroup) isSubscribedTo(topic string) bool {
 	for _, s := range c.subscriptions.All {
 		if slices.Contains(c.resolvedRegexes.At(s.regex), topic) {
@@ -90,7 +90,8 @@ func (c *consumerGroup) computeMetadataHash() int64 {
 	return metadataHash(c.groups.options.Topics, c.forEachSubscribedTopic)
 }
 
-// updateGroupEpoch begins a new group epoch if members have changed, or topics that they read, and sees to it that there is a target for it.
+// updateGroupEpoch bumps the group epoch if the members or their subscribed topics have changed,
+// and ensures that a target assignment is computed for it.
 func (c *consumerGroup) updateGroupEpoch(changed bool) {
 	version := c.groups.options.Topics.Version()
 	if changed {
@@ -111,7 +112,7 @@ func (c *consumerGroup) updateGroupEpoch(changed bool) {
 	}
 }
 
-// deleteUnusedRegexes forgets what expressions stood for that no member has any more.
+// deleteUnusedRegexes deletes the resolved expressions that no member subscribes to.
 func (c *consumerGroup) deleteUnusedRegexes() {
 	wanted := c.subscribedRegexes()
 	for _, regex := range slices.Clone(c.resolvedRegexes.Keys()) {
@@ -131,12 +132,14 @@ func (c *consumerGroup) subscribedRegexes() (all []string) {
 	return all
 }
 
-// regexBudgetDivisor is the part of MaxGroupBytes that the regular expressions of one decision may take.
+// regexBudgetDivisor limits the resolved expressions in one decision to this fraction of
+// MaxGroupBytes.
 const regexBudgetDivisor = 4
 
-// refreshRegexes records the topics that the members' regular expressions match, and reports whether they
-// changed. It is complete if Groups.Match has evaluated every expression against the current topics.
-// Expressions that do not fit into this decision are left to the next heartbeat.
+// refreshRegexes records the topics that the members' regular expressions match, and reports
+// whether they changed. The result is complete if Groups.ResolveRegexes has evaluated every
+// expression against the current topics. Expressions that do not fit into this decision are left to
+// the next heartbeat.
 func (c *consumerGroup) refreshRegexes() (changed, complete bool) {
 	s, complete := c.groups, true
 	limit := s.maxGroupBytes() / regexBudgetDivisor

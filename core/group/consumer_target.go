@@ -7,7 +7,8 @@ import (
 	"barnabas/core/ordered"
 )
 
-// computeTarget makes a target for the present group epoch. A large group computes it in the background.
+// computeTarget computes the target assignment for the current group epoch, in the background if
+// the group is large.
 func (c *consumerGroup) computeTarget() {
 	if !c.groups.assignmentFits(c.group.id, c.estimatedBytes) {
 		return
@@ -28,7 +29,8 @@ func (c *consumerGroup) newAssignmentJob() assignmentJob[topicPartition] {
 	return c.newAssignmentInput().job((*assignmentInput).assignConsumer)
 }
 
-// isUpToDate also checks the member IDs, because a static member is replaced without a new group epoch.
+// isUpToDate also checks the member IDs, because a static member is replaced without a new group
+// epoch.
 func (c *consumerGroup) isUpToDate(job assignmentJob[topicPartition]) bool {
 	isGone := func(member string) bool { return c.members.At(member) == nil }
 	return job.epoch > c.assignmentEpoch && job.epoch == c.epoch && !slices.ContainsFunc(job.members, isGone)
@@ -39,7 +41,7 @@ func (c *consumerGroup) hasTarget(member string, target partitionSet) bool {
 	return m.hasTargetRecord && m.target.equal(target)
 }
 
-// newAssignmentInput returns what has to be assigned now.
+// newAssignmentInput returns a snapshot of the group for the assignor.
 func (c *consumerGroup) newAssignmentInput() *assignmentInput {
 	p := &assignmentInput{assignor: c.preferredAssignor(), epoch: c.epoch}
 	c.forEachSubscribedTopic(func(name string) {
@@ -55,7 +57,8 @@ func (c *consumerGroup) newAssignmentInput() *assignmentInput {
 	return p
 }
 
-// preferredAssignor returns the name of the assignor that most members want. Those that name none want the first of the setting.
+// preferredAssignor returns the assignor with the most votes. Members without a preference vote for
+// the first configured assignor.
 func (c *consumerGroup) preferredAssignor() string {
 	var votes ordered.Map[string, int]
 	for _, m := range c.members.All {

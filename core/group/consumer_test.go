@@ -10,8 +10,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Whatever clients and topics do: a partition never has two readers, epochs only rise, and a replay of the log, compacted or not, gives the
-// state that memory has. When all is quiet, the group is stable and reads everything.
+// Under random client actions and topic changes, a partition never has two owners, epochs never
+// decrease, and replaying the log, compacted or not, reproduces the in-memory state. Afterwards the
+// group becomes stable with every partition assigned.
 func TestAPartitionNeverHasTwoReaders(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		atOnce := rapid.SampledFrom([]int{0, 1000}).Draw(t, "assigned at once")
@@ -26,7 +27,7 @@ func TestAPartitionNeverHasTwoReaders(t *testing.T) {
 	})
 }
 
-// mixedGroup is clients of both protocols in one group.
+// mixedGroup is a group with clients of both protocols.
 type mixedGroup struct {
 	*harness
 	clients []testClient
@@ -59,7 +60,7 @@ func (p *mixedGroup) step(t *rapid.T) {
 			m.instanceID = fmt.Sprintf("m%d", p.created)
 		}
 		p.clients = append(p.clients, m)
-	case kind == 2: // it dies
+	case kind == 2: // the client crashes
 		i := any()
 		p.clients = slices.Delete(p.clients, i, i+1)
 	case kind == 3:
@@ -71,7 +72,7 @@ func (p *mixedGroup) step(t *rapid.T) {
 		p.clients = slices.Delete(p.clients, i, i+1)
 	case kind == 4:
 		p.setPartitions(rapid.SampledFrom([]string{"a", "b"}).Draw(t, "topic"), rapid.Int32Range(0, 6).Draw(t, "partitions"))
-	case kind == 5: // a static client restarts, maybe with the other protocol
+	case kind == 5: // a static member restarts, possibly with the other protocol
 		i := any()
 		static := ""
 		switch m := p.clients[i].(type) {
@@ -118,7 +119,7 @@ func (p *mixedGroup) check() {
 		}
 	}
 	if p.load(p.log).groups.At(groupID) == nil {
-		p.epoch = 0 // the log keeps nothing of the group, so it may begin anew
+		p.epoch = 0 // the log has no record of the group, so its epoch may restart
 	}
 	if g := p.groups.groups.At(groupID); g != nil {
 		epoch := g.classic.generation
@@ -130,7 +131,7 @@ func (p *mixedGroup) check() {
 		}
 		p.epoch = epoch
 		if g.asConsumer() == nil {
-			return // what a classic group does between two generations is not in the log
+			return // a classic group's state during a rebalance is not persisted
 		}
 	}
 	want := dump(p.groups)
@@ -141,7 +142,7 @@ func (p *mixedGroup) check() {
 	}
 }
 
-// converge gives the clients time, and wants the group to come to rest.
+// converge runs the clients and expects the group to stabilize.
 func (p *mixedGroup) converge() {
 	for range 60 {
 		for _, c := range p.clients {

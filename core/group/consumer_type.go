@@ -2,7 +2,7 @@ package group
 
 import "barnabas/core/protocol"
 
-// What a group of the protocol of KIP-848 is among the kinds of groups.
+// This file implements serverSideGroup for consumer groups.
 
 func (c *consumerGroup) listing() (kind, protocolType, state string) {
 	return typeConsumer, consumerProtocolType, c.state()
@@ -16,7 +16,7 @@ func (c *consumerGroup) groupEpoch() int32 { return c.epoch }
 
 func (c *consumerGroup) canChangeType() bool { return true }
 
-// retentionStart: whether members read the topic counts alone.
+// retentionStart implements typedGroup. Only offsets of unsubscribed topics expire.
 func (c *consumerGroup) retentionStart(topic string, committed int64) (since int64, canExpire bool) {
 	return committed, !c.isSubscribedTo(topic)
 }

@@ -1,9 +1,11 @@
-// Package group implements the group coordinator for one partition of __consumer_offsets: the groups
-// that map to it, and their committed offsets.
+// Package group implements the group coordinator for one partition of __consumer_offsets: the
+// groups that map to it, and their committed offsets.
 //
 // It is a state machine and does no I/O. Requests arrive as calls on Groups; records and responses
-// leave through Host. The records use Kafka's format, so a data directory keeps its groups when it
-// moves from Kafka to Barnabas and back.
+// leave through Host. Each request or timer runs as one decision: its records are appended as one
+// atomic batch, and its responses are sent when that batch is committed (see package coordinator).
+// The records use Kafka's format, so a data directory keeps its groups when it moves from Kafka to
+// Barnabas and back.
 //
 // There are four group types, each in the files with its prefix:
 //
@@ -15,5 +17,6 @@
 //     group commits no offsets. Delivery state is kept by package share.
 //   - streams (KIP-1071): the coordinator assigns the tasks of a Kafka Streams topology.
 //
-// group_type.go has the interfaces that the types implement, and the conversions between them.
+// group_type.go has the interfaces that the types implement, and the conversions between them. The
+// offsets*.go files handle committed offsets for all types.
 package group

@@ -15,54 +15,59 @@ const (
 	typeStreams  = "streams"
 )
 
-// typedGroup is what a group is besides its offsets: who is in it, and under which protocol. A group is of one kind at a time.
+// typedGroup is the part of a group that depends on its type: its members and their protocol, but
+// not its offsets. A group has one type at a time.
 type typedGroup interface {
-	// listing returns Kafka's names of the kind, of the protocol type of its members, and of where the group stands.
+	// listing returns the group type, protocol type and state, as ListGroups reports them.
 	listing() (kind, protocolType, state string)
-	// numMembers returns how many members there are.
+	// numMembers returns the number of members.
 	numMembers() int
-	// isDeletable says whether a group without offsets may be forgotten.
+	// isDeletable reports whether the group may be removed once it has no offsets.
 	isDeletable() bool
-	// isSubscribedTo says whether members may read the topic.
+	// isSubscribedTo reports whether any member may be subscribed to the topic.
 	isSubscribedTo(topic string) bool
-	// retentionStart returns since when nobody needs an offset of the topic that was committed then, or false if somebody may.
+	// retentionStart returns when the retention period starts for an offset of the topic with the
+	// given commit time, or false if the offset must not expire.
 	retentionStart(topic string, committed int64) (since int64, unread bool)
-	// validateOffsetCommit returns the member that commits offsets, or nil if the group has none and takes offsets from anybody.
+	// validateOffsetCommit returns the committing member, or nil if the group is empty and accepts
+	// commits from any client.
 	validateOffsetCommit(version int16, m *protocol.OffsetCommitRequest) (commitValidator, error)
-	// validateTxnOffsetCommit says whether the member may commit offsets in a producer's transaction. Its partitions are looked at after that.
+	// validateTxnOffsetCommit checks that the member may commit offsets in a transaction. The
+	// caller then validates each partition with the result.
 	validateTxnOffsetCommit(m *protocol.TxnOffsetCommitRequest) (commitValidator, error)
-	// validateOffsetFetch says whether the member may ask for offsets.
+	// validateOffsetFetch checks that the member may fetch offsets.
 	validateOffsetFetch(m *protocol.OffsetFetchRequestGroup) protocol.Error
-	// validateOffsetDelete says whether an operator may delete offsets of topics that no member reads.
+	// validateOffsetDelete checks that offsets of unsubscribed topics may be deleted.
 	validateOffsetDelete() protocol.Error
-	// onLoaded begins the members' sessions, when the whole log was replayed.
+	// onLoaded starts the session timers after the log has been replayed.
 	onLoaded()
-	// writeTombstones writes down that the group is gone, but for its offsets. It has no members.
+	// writeTombstones deletes all records of the group except its offsets. The group must be empty.
 	writeTombstones()
 }
 
-// serverSideGroup is a kind of which the log keeps several records: all but the classic one. Their coordinator assigns the partitions.
+// serverSideGroup is a consumer, share or streams group. Unlike a classic group, it is stored as
+// several records, and the coordinator computes its assignment.
 type serverSideGroup interface {
 	typedGroup
-	// groupEpoch returns the group's epoch. The next kind counts on from there.
+	// groupEpoch returns the group epoch. It carries over when the group changes type.
 	groupEpoch() int32
-	// canChangeType says whether a group without members may become one of another kind, and loses nothing by that.
+	// canChangeType reports whether the group, once empty, can change type without losing state.
 	canChangeType() bool
-	// hasNoRecords says whether the log keeps nothing of it any more.
+	// hasNoRecords reports whether the log has no live record of the group.
 	hasNoRecords() bool
-	// estimateBytes notes what it may take to write all of it, for Groups.BytesMax.
+	// estimateBytes includes the group's largest decision in Groups.MaxDecisionBytes.
 	estimateBytes()
-	// stopTimers ends everything that it waits for.
+	// stopTimers stops all timers of the group and its members.
 	stopTimers()
 }
 
-// commitValidator is a member that commits offsets. As in Kafka, one partition that it may not commit
-// fails the whole request.
+// commitValidator validates a member's offset commit, partition by partition. As in Kafka, one
+// invalid partition fails the whole request.
 type commitValidator interface {
 	validateCommit(epoch int32, topic protocol.UUID, partition int32) protocol.Error
 }
 
-// typed returns what the group is.
+// typed returns the type-specific part of the group.
 func (g *group) typed() typedGroup {
 	if g.serverSide != nil {
 		return g.serverSide
@@ -70,7 +75,7 @@ func (g *group) typed() typedGroup {
 	return g.classic
 }
 
-// asConsumer returns the group as one of the protocol of KIP-848, or nil if it is not. There may be no group.
+// asConsumer returns the consumer group, or nil if g is nil or has another type.
 func (g *group) asConsumer() *consumerGroup {
 	c, _ := groupAs[*consumerGroup](g)
 	return c
@@ -83,7 +88,8 @@ func groupAs[K serverSideGroup](g *group) (k K, is bool) {
 	return k, is
 }
 
-// setType makes the group another kind. Of the former one the log may still have records: see Groups.removeObsoleteTypes.
+// setType changes the group's type. The log may still have records of the previous type; see
+// Groups.removeObsoleteTypes.
 func (g *group) setType(k serverSideGroup) {
 	g.obsolete = slices.DeleteFunc(g.obsolete, func(old serverSideGroup) bool { return old == k })
 	if g.serverSide != nil && g.serverSide != k {
@@ -92,22 +98,24 @@ func (g *group) setType(k serverSideGroup) {
 	g.serverSide = k
 }
 
-// appendAndApply writes a record of a modern group, and makes the state what it says. No value removes what the key names.
+// appendAndApply appends a record of a server-side group and applies it to the state. A nil value
+// is a tombstone.
 func (s *Groups) appendAndApply(key, value protocol.Message) {
 	s.appendRecord(key, value, 0)
 	s.applyServerSide(key, value)
 }
 
-// applyServerSide makes the state what a record of a modern group says. The records are independent of each other, so it does not matter which
-// of them compaction has left, and in which order.
+// applyServerSide applies a record of a server-side group. The records are independent of each
+// other, so neither their order nor the effect of compaction matters.
 func (s *Groups) applyServerSide(key, value protocol.Message) {
 	s.applyConsumer(key, value)
 	s.applyShare(key, value)
 	s.applyStreams(key, value)
 }
 
-// applyToGroup has f change a group as one of its kinds. It may be of another kind: what makes it one makes it that kind then, since the newest
-// record counts. What removes a part of it has nothing to do if there is none.
+// applyToGroup calls f with the group's state of type K. If the group has another type, a record
+// that creates state switches it to K, because the newest record wins. A tombstone for state that
+// does not exist is ignored.
 func applyToGroup[K serverSideGroup](s *Groups, id string, creates bool, create func(*Groups, *group) K, f func(K)) {
 	g := s.groups.At(id)
 	k, is := groupAs[K](g)
@@ -140,8 +148,8 @@ func applyToGroup[K serverSideGroup](s *Groups, id string, creates bool, create 
 	s.removeIfUnused(g)
 }
 
-// removeObsoleteTypes removes what the log has of kinds that groups were before. A version that did not know a kind has passed over its records, and may have
-// given the group's name to another one meanwhile.
+// removeObsoleteTypes deletes the records of types that groups no longer have. An older release
+// that did not know a type skipped its records, and may have reused the group ID for another type.
 func (s *Groups) removeObsoleteTypes() {
 	for _, g := range s.groups.All {
 		isMixed := len(g.obsolete) > 0 || g.serverSide != nil && g.classic.protocolType.Valid
@@ -163,8 +171,8 @@ func (s *Groups) removeObsoleteTypes() {
 	}
 }
 
-// checkTypeChange says whether the group can change its kind: it has no members, and nothing that another kind would lose. Errors:
-// GROUP_ID_NOT_FOUND, as Kafka says it.
+// checkTypeChange returns an error unless the group is empty and has no state that the new type
+// would lose. Errors: GROUP_ID_NOT_FOUND, as in Kafka.
 func (g *group) checkTypeChange(newType string) error {
 	if g == nil || g.serverSide == nil || g.serverSide.numMembers() == 0 && g.serverSide.canChangeType() {
 		return nil
@@ -173,7 +181,8 @@ func (g *group) checkTypeChange(newType string) error {
 	return fmt.Errorf("%w: %s is a %s group, and no %s group", protocol.ErrGroupIdNotFound, g.id, oldType, newType)
 }
 
-// resetToClassic has a group that may change its kind become a classic one first. Its generations go on where its epochs were.
+// resetToClassic converts a group that may change type to a classic group. Its generation continues
+// from the group epoch.
 func (s *Groups) resetToClassic(g *group) {
 	if g == nil || g.serverSide == nil {
 		return
@@ -183,7 +192,8 @@ func (s *Groups) resetToClassic(g *group) {
 	s.getOrCreate(id).classic.generation = epoch
 }
 
-// clearForNewType ends what a group is that may change its kind, but for its offsets. It returns the epoch from which the next kind counts on.
+// clearForNewType deletes the type-specific state of a group that may change type, and keeps its
+// offsets. It returns the epoch from which the new type continues.
 func (s *Groups) clearForNewType(id string) (g *group, epoch int32) {
 	s.resetToClassic(s.groups.At(id))
 	g = s.getOrCreate(id)

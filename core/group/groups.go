@@ -11,26 +11,28 @@ import (
 	"barnabas/core/task"
 )
 
-// Host is where groups live. What Append and Answer are told during a call belongs to one decision: the records are appended together,
-// and the answers leave when they are committed.
+// Host is the coordinator runtime that Groups runs on. All calls to Append and Respond during one
+// call into Groups form one decision: the records are appended atomically, and the responses are
+// sent when they are committed.
 type Host interface {
 	Now() task.Instant
 	Wall() env.Timestamp
-	// Epoch returns the leader epoch in which the groups are coordinated.
+	// Epoch returns the coordinator epoch, which is the leader epoch of the partition.
 	Epoch() int32
-	// At has decide called as a decision of its own.
+	// At schedules decide to run as a separate decision.
 	At(when task.Instant, decide func()) *task.Timer
-	// Append adds a record. A nil value removes the key.
+	// Append adds a record to the decision. A nil value is a tombstone.
 	Append(key, value []byte)
-	// NextOffset returns the offset of the next record that is added.
+	// NextOffset returns the offset that the next appended record will get.
 	NextOffset() record.Offset
-	// SetProducer has what the decision appends belong to a producer's transaction. It comes before the first record.
+	// SetProducer makes the decision's records part of a producer's transaction. It must be called
+	// before the first Append.
 	SetProducer(producer int64, epoch int16)
-	// Respond has f called when the decision is committed, or with an error when that is not known.
+	// Respond calls f when the decision is committed, or with an error if the outcome is unknown.
 	Respond(f func(error))
 }
 
-// Config are those of the broker; names are Kafka's.
+// Config holds the broker configs for groups. The comments give Kafka's names.
 type Config struct {
 	MinSessionTimeout, MaxSessionTimeout time.Duration // group.min.session.timeout.ms, group.max.session.timeout.ms
 	InitialRebalanceDelay                time.Duration // group.initial.rebalance.delay.ms
@@ -38,71 +40,76 @@ type Config struct {
 	MaxMetadataBytes                     int           // offset.metadata.max.bytes
 	Retention                            time.Duration // offsets.retention.minutes
 	RetentionInterval                    time.Duration // offsets.retention.check.interval.ms
-	// MaxGroupBytes bounds what one decision about a group appends: it has to fit into one batch.
+	// MaxGroupBytes limits the size of one decision for a group, which must fit into one batch.
 	MaxGroupBytes func() int
-	// MaxMemberBytes bounds one member's subscription or assignment. It may change at any time.
+	// MaxMemberBytes limits the size of one member's subscription or assignment. It may change at
+	// any time.
 	MaxMemberBytes func() int
 	Consumer       ConsumerConfig
 	Share          ShareConfig
 	Streams        StreamsConfig
 }
 
-// Topics is what groups know of the cluster's topics.
+// Topics is the view of the cluster's topics that groups need.
 type Topics interface {
-	// ID returns the id of the topic that has the name now, or a zero id.
+	// ID returns the ID of the topic with this name, or zero if there is none.
 	ID(name string) protocol.UUID
-	// Topic returns the id of the topic that has the name now, and how many partitions it has; 0: there is none.
+	// Topic returns the ID and partition count of the topic with this name. The count is 0 if there
+	// is none.
 	Topic(name string) (id protocol.UUID, partitions int32)
-	// Names returns the names of all topics in ascending order. They must not be changed.
+	// Names returns all topic names, sorted. The caller must not modify the slice.
 	Names() []string
-	// Version returns a number above 0 that is another one after topics or partitions came or went.
+	// Version returns a positive number that changes when topics or partitions are added or
+	// removed.
 	Version() int64
 }
 
-// Options are what groups need besides their host.
+// Options holds the configuration and dependencies of Groups.
 type Options struct {
 	Config Config
 	Topics Topics
-	Work   env.Workers     // for what takes long
-	NewID  func() [16]byte // for members; never the same twice
-	Log    func(string)    // tells the operator
+	Work   env.Workers     // runs slow computations off the event loop
+	NewID  func() [16]byte // returns a unique ID for a member
+	Log    func(string)    // writes to the broker's log
 }
 
-// Groups is the groups of one partition of __consumer_offsets.
+// Groups holds the groups of one partition of __consumer_offsets.
 type Groups struct {
 	host             Host
 	options          Options
 	groups           ordered.Map[string, *group]
-	openTxns         ordered.Map[int64, *openTxn] // offsets of transactions that did not end yet, by producer id
-	maxDecisionBytes int                          // bound on the bytes of any group's decision
+	openTxns         ordered.Map[int64, *openTxn] // offsets of open transactions, by producer ID
+	maxDecisionBytes int                          // upper bound on the size of any group's decision
 	expiry           offsetExpiry
 	regexCache       regexCache
 
-	remoteRequests ordered.Map[uint64, func(error)] // requests that wait for other brokers, see trackRemoteRequest
+	remoteRequests ordered.Map[uint64, func(error)] // requests waiting for other brokers; see trackRemoteRequest
 	lastRemoteID   uint64
 }
 
-// group is one group. It is a classic one unless modern says what else.
+// group is a group of any type. It is a classic group unless serverSide is set.
 type group struct {
 	id         string
 	classic    *classicGroup
 	serverSide serverSideGroup
-	obsolete   []serverSideGroup                  // what the group was before, and the log still tells of; see Groups.removeObsoleteTypes
-	offsets    ordered.Map[string, *topicOffsets] // by topic
+	// previous types that still have records in the log; see Groups.removeObsoleteTypes
+	obsolete []serverSideGroup
+	offsets  ordered.Map[string, *topicOffsets] // by topic
 }
 
-// Client is who sends a request.
+// Client identifies the sender of a request.
 type Client struct {
 	ID, Host string
-	// CanDescribe says whether the client may know that there is a topic; nil: it may know all. Rules is another number when that may have changed.
+	// CanDescribe reports whether the client may describe a topic; nil allows all topics.
+	// ACLVersion changes whenever the results may have changed.
 	CanDescribe func(topic string) bool
 	ACLVersion  int64
 }
 
-// New returns the groups of an empty log.
+// New returns the state for an empty log.
 func New(host Host, o Options) *Groups { return &Groups{host: host, options: o} }
 
-// Loaded begins the groups' sessions, and lets offsets expire.
+// Loaded is called after the replay. It starts the session timers and offset expiration.
 func (s *Groups) Loaded() {
 	for _, g := range s.groups.All {
 		g.typed().onLoaded()
@@ -112,7 +119,8 @@ func (s *Groups) Loaded() {
 	s.scheduleExpiry()
 }
 
-// Resigned answers members that wait for the next generation, or for their part of it: another coordinator will know them by the log.
+// Resigned fails the pending requests, such as JoinGroup and SyncGroup, with err. The next
+// coordinator restores the members from the log.
 func (s *Groups) Resigned(err error) {
 	s.failRemoteRequests(err)
 	for _, g := range s.groups.All {
@@ -129,13 +137,14 @@ func (s *Groups) Resigned(err error) {
 	}
 }
 
-// MaxDecisionBytes bounds what one decision appends besides what its request brings along: a group's record.
+// MaxDecisionBytes returns an upper bound on what one decision appends in addition to the data of
+// its request, such as a group's record.
 func (s *Groups) MaxDecisionBytes() int { return s.maxDecisionBytes + recordOverheadBytes }
 
-// recordOverheadBytes is more than what a record takes besides the bytes that members bring along, and enough for maxExpiryBatchBytes.
+// recordOverheadBytes exceeds the size of a record without the members' data, and also covers
+// maxExpiryBatchBytes.
 const recordOverheadBytes = 6 << 10
 
-// getOrCreate returns the group, and makes it if there is none.
 func (s *Groups) getOrCreate(id string) *group {
 	g := s.groups.At(id)
 	if g == nil {
@@ -147,7 +156,7 @@ func (s *Groups) getOrCreate(id string) *group {
 	return g
 }
 
-// appendRecord adds a record to the decision, and returns it.
+// appendRecord adds a record to the decision, and returns its encoded key and value.
 func (s *Groups) appendRecord(key, value protocol.Message, version int16) (k, v []byte) {
 	k, err := protocol.AppendKey(nil, key)
 	assert.That(err == nil, "a key can be encoded")
@@ -161,12 +170,13 @@ func (s *Groups) appendRecord(key, value protocol.Message, version int16) (k, v 
 	return k, v
 }
 
-// respondOnCommit sends an answer when the decision is committed. err replaces it when that is not known.
+// respondOnCommit sends the response when the decision is committed, or an error if the outcome is
+// unknown.
 func respondOnCommit[A any](s *Groups, reply func(*A, error), response *A) {
 	s.host.Respond(func(err error) { reply(response, err) })
 }
 
-// Replay applies a batch of the log.
+// Replay applies a batch from the log.
 func (s *Groups) Replay(batch []byte) error {
 	h, err := record.Check(batch)
 	if err != nil {

@@ -13,13 +13,13 @@ import (
 	"barnabas/core/task"
 )
 
-// testingT is a test that can fail.
+// testingT is the part of testing.T and rapid.T that the harness uses.
 type testingT interface {
 	Helper()
 	Fatalf(format string, args ...any)
 }
 
-// harness is one partition of __consumer_offsets in memory, its groups, and the topics that they read.
+// harness is an in-memory partition of __consumer_offsets, with its groups and their topics.
 type harness struct {
 	t         testingT
 	loop      *task.Loop
@@ -30,11 +30,11 @@ type harness struct {
 	responses []func(error)
 	topics    ordered.Map[string, int32]
 	version   int64
-	work      []func() // begun, and not done yet
+	work      []func() // pending background work
 	ids       byte
 	logLines  []string
-	timeouts  map[string]Timeouts // of groups with their own
-	epoch     int32               // of the coordinator
+	timeouts  map[string]Timeouts // per-group overrides
+	epoch     int32               // the coordinator epoch
 }
 
 func newHarness(t testingT, change ...func(*Config)) *harness {
@@ -43,7 +43,7 @@ func newHarness(t testingT, change ...func(*Config)) *harness {
 	return w
 }
 
-// load makes the groups that a log adds up to.
+// load replays a log into new Groups.
 func (w *harness) load(log [][]byte, change ...func(*Config)) *Groups {
 	s := Config{
 		MinSessionTimeout: time.Second, MaxSessionTimeout: time.Hour, InitialRebalanceDelay: time.Second, MaxSize: 1000, MaxMetadataBytes: 100,
@@ -80,7 +80,7 @@ func (w *harness) load(log [][]byte, change ...func(*Config)) *Groups {
 	return g
 }
 
-// The world is the groups' Host.
+// The following methods implement Host.
 
 func (w *harness) Now() task.Instant { return w.loop.Now() }
 
@@ -117,7 +117,7 @@ func (w *harness) Append(key, value []byte) {
 	w.bytes += len(key) + len(value)
 }
 
-// decide has the groups decide. What they append has to fit into the room that was there before.
+// decide runs f as one decision. Its records must fit into the space that was reserved beforehand.
 func (w *harness) decide(requestBytes int, f func()) {
 	room := w.groups.MaxDecisionBytes() + requestBytes
 	f()
@@ -135,7 +135,7 @@ func (w *harness) decide(requestBytes int, f func()) {
 	}
 }
 
-// The world is Work: what is done apart from the loop is done as late as possible.
+// The following methods implement env.Workers. Background work runs as late as possible.
 
 func (w *harness) Places() int { return 1 }
 func (w *harness) Enter() int  { return 0 }
@@ -150,7 +150,7 @@ func (w *harness) Do(f func(int)) *task.Pending[task.Done] {
 	return p
 }
 
-// The world is Topics.
+// The following methods implement Topics.
 
 func (w *harness) ID(name string) protocol.UUID {
 	id, _ := w.Topic(name)
@@ -167,7 +167,7 @@ func (w *harness) Topic(name string) (id protocol.UUID, partitions int32) {
 func (w *harness) Names() []string { return w.topics.Keys() }
 func (w *harness) Version() int64  { return w.version }
 
-// setPartitions gives a topic so many partitions. With none it is deleted.
+// setPartitions sets a topic's partition count. A count of 0 deletes the topic.
 func (w *harness) setPartitions(topic string, partitions int32) {
 	w.topics.Set(topic, partitions)
 	if partitions == 0 {
@@ -180,7 +180,7 @@ type eventFunc func()
 
 func (f eventFunc) Happen() { f() }
 
-// runStep runs f within a step, and then what came of it.
+// runStep runs f in an event loop step, followed by the tasks that it schedules.
 func (w *harness) runStep(f func()) {
 	w.loop.Step(w.loop.Now(), nil, []task.Input{eventFunc(f)})
 	for w.loop.Busy() {
@@ -188,7 +188,7 @@ func (w *harness) runStep(f func()) {
 	}
 }
 
-// advance lets time pass, and what was begun apart from the loop be done.
+// advance moves the clock forward and completes background work.
 func (w *harness) advance(d time.Duration) {
 	for end := w.loop.Now().Add(d); ; {
 		work := w.work
@@ -204,7 +204,7 @@ func (w *harness) advance(d time.Duration) {
 	}
 }
 
-// compacted returns what compaction may leave of the log: the last record of each key, in their order.
+// compacted returns the fully compacted log: the last record of each key, in log order.
 func (w *harness) compacted() [][]byte {
 	last := make(map[string]int)
 	var all []record.Record
@@ -231,7 +231,7 @@ func (w *harness) compacted() [][]byte {
 	return [][]byte{b.Finish(0)}
 }
 
-// dump writes out what the log should keep of all consumer groups.
+// dump formats the persistent state of all consumer groups.
 func dump(s *Groups) string {
 	var b strings.Builder
 	for id, g := range s.groups.All {

@@ -10,7 +10,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// joinWithMetadata joins with so much metadata.
+// joinWithMetadata joins with metadata of the given size.
 func (d *fakeHost) joinWithMetadata(id string, bytes int) *joinResult {
 	j := &joinResult{}
 	m := &protocol.JoinGroupRequest{
@@ -23,7 +23,8 @@ func (d *fakeHost) joinWithMetadata(id string, bytes int) *joinResult {
 	return j
 }
 
-// What a member has already does not count when it joins again, and how much a group may have is the topic's to say.
+// A member that rejoins is not counted twice against the size limit, which comes from the topic's
+// config.
 func TestALargeMemberJoinsAgain(t *testing.T) {
 	d := newFakeHost(t)
 	id := d.joinWithMetadata("", 600_000).response.MemberId
@@ -44,7 +45,7 @@ func TestALargeMemberJoinsAgain(t *testing.T) {
 	}
 }
 
-// Java counts what is in a text, and not the bytes it takes.
+// Kafka measures offset metadata in Java characters, not in bytes.
 func TestMetadataOfOffsetsIsCountedInCharacters(t *testing.T) {
 	d := newFakeHost(t)
 	for _, c := range []struct {
@@ -71,7 +72,7 @@ func TestMetadataOfOffsetsIsCountedInCharacters(t *testing.T) {
 	}
 }
 
-// A machine whose clock is wrong loses no committed offsets, however many rounds of expiry that lasts.
+// A wrong wall clock deletes no committed offsets, however many expiration rounds it lasts.
 func TestAWrongClockTakesNoOffsets(t *testing.T) {
 	d := newFakeHost(t)
 	d.commitOffset("", -1, 7)
@@ -86,7 +87,7 @@ func TestAWrongClockTakesNoOffsets(t *testing.T) {
 	}
 }
 
-// What is not there is said to be unknown, of each member and each partition.
+// Each unknown member and partition gets its own error.
 func TestUnknownMembersAndPartitionsAreNamed(t *testing.T) {
 	d := newFakeHost(t)
 	d.decide(func() {

@@ -4,28 +4,29 @@ import "time"
 
 // This file holds what the members of consumer, share and streams groups have in common.
 
-// memberState is where a member stands between two epochs. The numbers are Kafka's.
+// memberState is a member's reconciliation state. The values are Kafka's.
 type memberState int8
 
 const (
-	memberStable     memberState = 0 // it has all that the target of its epoch gives it
-	memberUnrevoked  memberState = 1 // it has yet to give up partitions
-	memberUnreleased memberState = 2 // it waits for partitions that others have yet to give up
+	memberStable     memberState = 0 // has reached the target assignment of its epoch
+	memberUnrevoked  memberState = 1 // has partitions to revoke
+	memberUnreleased memberState = 2 // waits for partitions that other members have yet to revoke
 )
 
-// The member epochs with which a client leaves.
+// The member epochs that a client sends to leave the group.
 const (
 	leaveEpoch       int32 = -1
-	staticLeaveEpoch int32 = -2 // a static member that wants its partitions kept for its return
+	staticLeaveEpoch int32 = -2 // a static member leaves temporarily and keeps its assignment
 )
 
-// Timeouts are settings that a group may have of its own: consumer.session.timeout.ms and so on, share.… or streams.….
+// Timeouts holds the timing configs that a group may override. Their names start with "consumer.",
+// "share." or "streams.".
 type Timeouts struct {
-	Session            time.Duration // ….session.timeout.ms
-	Heartbeat          time.Duration // ….heartbeat.interval.ms
-	AssignmentInterval time.Duration // ….assignment.interval.ms; of groups with more than MaxInlineAssignment members and partitions
+	Session            time.Duration // session.timeout.ms
+	Heartbeat          time.Duration // heartbeat.interval.ms
+	AssignmentInterval time.Duration // assignment.interval.ms; applies only to groups above MaxInlineAssignment
 }
 
-// offsetCommitMemberEpochVersion is the version of OffsetCommit from which on a member of the new protocol may commit: earlier ones can't tell it that
-// its epoch is over.
+// offsetCommitMemberEpochVersion is the first version of OffsetCommit that members of the consumer
+// protocol may use. Earlier versions cannot return STALE_MEMBER_EPOCH.
 const offsetCommitMemberEpochVersion = 9

@@ -6,7 +6,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// twoTopics are the topics a and b, which have so many partitions.
+// twoTopics holds the partition counts of topics a and b.
 type twoTopics struct {
 	Topics
 	id         byte
@@ -17,7 +17,7 @@ func (two twoTopics) Topic(name string) (protocol.UUID, int32) {
 	return protocol.UUID{two.id, name[0]}, two.partitions
 }
 
-// If the hash stayed, the group would never be given the new partitions.
+// If the hash did not change, the new partitions would never be assigned.
 func TestTheHashChangesWhenTwoTopicsGrowAtOnce(t *testing.T) {
 	both := func(f func(string)) { f("a"); f("b") }
 	for id := range byte(100) {

@@ -7,33 +7,34 @@ import (
 	"barnabas/core/record"
 )
 
-// offsetAndMetadata is the offset that a group committed for a partition.
+// offsetAndMetadata is a committed offset.
 type offsetAndMetadata struct {
-	recordOffset    record.Offset // of the record that says so
+	recordOffset    record.Offset // log offset of the commit record
 	offset          int64
-	leaderEpoch     int32 // leader epoch of the last record that was read; -1: not told
+	leaderEpoch     int32 // leader epoch of the last consumed record; -1 if unknown
 	metadata        string
-	commitTimestamp int64         // when, in time of day
-	expireTimestamp int64         // when it goes, in time of day; -1: the broker's settings say
-	topicID         protocol.UUID // of the topic that had the name then; zero: it is unknown
+	commitTimestamp int64         // wall-clock time of the commit
+	expireTimestamp int64         // wall-clock expiration time; -1 to use the broker's retention
+	topicID         protocol.UUID // the topic's ID at the time of the commit; zero if unknown
 }
 
-// topicOffsets is what a group committed for the partitions of a topic.
+// topicOffsets holds a group's committed offsets for one topic.
 type topicOffsets struct {
 	partitions ordered.Map[int32, offsetAndMetadata]
 }
 
-// offsetValueVersion is the version of an offset's record; those with a retention of their own have an older one.
+// offsetValueVersion is the version of offset records. Offsets with their own retention use an
+// older version.
 const (
 	offsetValueVersion         = 4
 	expiringOffsetValueVersion = 1
 )
 
-// setOffset notes a committed offset. Of two records the later one counts, also when the earlier one was part of a transaction that
-// ended after it.
+// setOffset stores a committed offset. The later of two records wins, even if the earlier one
+// belongs to a transaction that committed afterwards.
 func (s *Groups) setOffset(id, topic string, partition int32, c offsetAndMetadata) {
-	// Old record versions, and those with their own retention, have no topic id. Binding them to the
-	// present topic lets its deletion remove them even if the name is reused at once.
+	// Old record versions, and those with their own retention, have no topic id. Binding them to
+	// the present topic lets its deletion remove them even if the name is reused at once.
 	if c.topicID.IsZero() {
 		c.topicID = s.options.Topics.ID(topic)
 	}
@@ -48,7 +49,7 @@ func (s *Groups) setOffset(id, topic string, partition int32, c offsetAndMetadat
 	}
 }
 
-// removeOffset forgets a committed offset, unless a later record gave another one.
+// removeOffset removes a committed offset, unless a later record has replaced it.
 func (s *Groups) removeOffset(id, topic string, partition int32, at record.Offset) {
 	s.removePendingOffset(id, topic, partition, at)
 	g := s.groups.At(id)
@@ -68,8 +69,8 @@ func (s *Groups) removeOffset(id, topic string, partition int32, at record.Offse
 	}
 }
 
-// committedOffset returns what the group committed for the partition of the topic that has the name now. An offset of a topic that was deleted
-// says nothing about its successor.
+// committedOffset returns the group's offset for a partition. An offset of a deleted topic does not
+// apply to a new topic with the same name.
 func (g *group) committedOffset(topics Topics, topic string, partition int32) (offsetAndMetadata, bool) {
 	t := g.offsets.At(topic)
 	if t == nil {
@@ -79,7 +80,8 @@ func (g *group) committedOffset(topics Topics, topic string, partition int32) (o
 	return c, known && isSameTopic(topics, topic, c.topicID)
 }
 
-// isSameTopic says whether the name still means the topic with the id. Where one of the two is not known, it does.
+// isSameTopic reports whether the name still refers to the topic with this ID. It returns true if
+// either ID is unknown.
 func isSameTopic(topics Topics, name string, id protocol.UUID) bool {
 	now := topics.ID(name)
 	if mutant.On(mutant.OffsetsOutliveTopic) {
@@ -88,9 +90,10 @@ func isSameTopic(topics Topics, name string, id protocol.UUID) bool {
 	return now.IsZero() || id.IsZero() || now == id
 }
 
-// CommitOffsets notes how far a group has read. The answer comes when no crash takes that back. Rows of the request have names and ids of
-// topics, and all of them are partitions that existed when it arrived. It may have waited for room since: an offset of a topic that was
-// deleted meanwhile would pass for one of the next topic of that name.
+// CommitOffsets handles OffsetCommit, and responds once the offsets are durable. The request's
+// topics have both names and IDs, and its partitions existed when it arrived. The IDs are checked
+// again, because the request may have waited for log space, and an offset of a topic deleted
+// meanwhile would apply to a new topic with the same name.
 func (s *Groups) CommitOffsets(version int16, m *protocol.OffsetCommitRequest, reply func(*protocol.OffsetCommitResponse, error)) {
 	g, member, err := s.validateOffsetCommit(version, m)
 	for _, topic := range m.Topics {
@@ -132,7 +135,8 @@ func (s *Groups) CommitOffsets(version int16, m *protocol.OffsetCommitRequest, r
 	respondOnCommit(s, reply, response)
 }
 
-// validatePartitionCommit returns an error if the member, which may be nil, may not commit the partition in the epoch.
+// validatePartitionCommit returns an error if the member, which may be nil, may not commit for the
+// partition with this epoch.
 func validatePartitionCommit(member commitValidator, epoch int32, topic protocol.UUID, partition int32) error {
 	if member != nil {
 		if code := member.validateCommit(epoch, topic, partition); code != protocol.ErrNone {
@@ -147,7 +151,7 @@ func (s *Groups) isMetadataTooLarge(metadata protocol.NullString) bool {
 	return utf16Length(metadata.Value) > s.options.Config.MaxMetadataBytes
 }
 
-// utf16Length returns how long a text is to Kafka, which counts as Java does: what takes more than 16 bits counts twice.
+// utf16Length returns the length of a string in UTF-16 code units, which is how Kafka measures it.
 func utf16Length(text string) (n int) {
 	for _, r := range text {
 		if n++; r >= 0x10000 {
@@ -157,7 +161,7 @@ func utf16Length(text string) (n int) {
 	return n
 }
 
-// unknownTopicError returns what a version of OffsetCommit is told of a topic that is not there any more.
+// unknownTopicError returns the error that this version of OffsetCommit uses for a deleted topic.
 func unknownTopicError(version int16) protocol.Error {
 	if version >= offsetCommitTopicIDVersion {
 		return protocol.ErrUnknownTopicId
@@ -165,7 +169,7 @@ func unknownTopicError(version int16) protocol.Error {
 	return protocol.ErrUnknownTopicOrPartition
 }
 
-// offsetCommitTopicIDVersion is the version of OffsetCommit from which on clients name topics by their ids.
+// offsetCommitTopicIDVersion is the first version of OffsetCommit that identifies topics by ID.
 const offsetCommitTopicIDVersion = 10
 
 func (s *Groups) commitOffset(g *group, topic string, partition int32, c offsetAndMetadata) {
@@ -174,7 +178,7 @@ func (s *Groups) commitOffset(g *group, topic string, partition int32, c offsetA
 	s.setOffset(g.id, topic, partition, c)
 }
 
-// appendOffset appends the record of a committed offset, and returns it.
+// appendOffset appends an offset record, and returns its encoded key and value.
 func (s *Groups) appendOffset(id, topic string, partition int32, c *offsetAndMetadata) (key, value []byte) {
 	version := int16(offsetValueVersion)
 	if c.expireTimestamp >= 0 {
@@ -185,11 +189,13 @@ func (s *Groups) appendOffset(id, topic string, partition int32, c *offsetAndMet
 	}, version)
 }
 
-// offsetCommitGroupNotFoundVersion is the version of OffsetCommit from which on a member of a group that is gone is told so.
+// offsetCommitGroupNotFoundVersion is the first version of OffsetCommit that can return
+// GROUP_ID_NOT_FOUND.
 const offsetCommitGroupNotFoundVersion = 9
 
-// validateOffsetCommit says whether the request may speak for the group. A group without members takes offsets from anybody who claims none: an
-// operator's tool, or a consumer that was assigned its partitions. If a member is returned, each of its partitions has to be looked at.
+// validateOffsetCommit checks that the request may commit for the group. An empty group accepts
+// requests without a member, from admin tools and manually assigned consumers. If a validator is
+// returned, the caller must check each partition with it.
 func (s *Groups) validateOffsetCommit(version int16, m *protocol.OffsetCommitRequest) (*group, commitValidator, error) {
 	g := s.groups.At(m.GroupId)
 	if g == nil {
@@ -206,8 +212,8 @@ func (s *Groups) validateOffsetCommit(version int16, m *protocol.OffsetCommitReq
 	return g, member, err
 }
 
-// FetchOffsets returns how far a group has read: of the partitions asked for, or of all. stable refuses partitions for which a transaction
-// is open: its offsets may be about to count.
+// FetchOffsets returns a group's committed offsets, for the requested partitions or for all. If
+// stable is set, partitions with an offset in an open transaction return UNSTABLE_OFFSET_COMMIT.
 func (s *Groups) FetchOffsets(m *protocol.OffsetFetchRequestGroup, stable bool, reply func(*protocol.OffsetFetchResponseGroup, error)) {
 	response := &protocol.OffsetFetchResponseGroup{GroupId: m.GroupId}
 	g := s.groups.At(m.GroupId)
@@ -241,7 +247,8 @@ func (s *Groups) FetchOffsets(m *protocol.OffsetFetchRequestGroup, stable bool, 
 	respondOnCommit(s, reply, response)
 }
 
-// fetchOffset returns the row of one partition. A transaction may hold the first offsets of a group, which does not exist until then.
+// fetchOffset returns the response for one partition. The group may not exist yet, if its first
+// offsets are in an open transaction.
 func (s *Groups) fetchOffset(id, topic string, partition int32, stable bool) protocol.OffsetFetchResponsePartitions {
 	row := protocol.OffsetFetchResponsePartitions{
 		PartitionIndex: partition, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: protocol.String(""),
@@ -260,7 +267,7 @@ func (s *Groups) fetchOffset(id, topic string, partition int32, stable bool) pro
 	return row
 }
 
-// DeleteOffsets forgets how far a group has read. A topic that members subscribe to is refused.
+// DeleteOffsets handles OffsetDelete. It rejects topics that members subscribe to.
 func (s *Groups) DeleteOffsets(m *protocol.OffsetDeleteRequest, reply func(*protocol.OffsetDeleteResponse, error)) {
 	response := &protocol.OffsetDeleteResponse{}
 	defer respondOnCommit(s, reply, response)
@@ -293,7 +300,8 @@ func (s *Groups) DeleteOffsets(m *protocol.OffsetDeleteRequest, reply func(*prot
 	s.removeIfUnused(g)
 }
 
-// deleteOffset writes down that an offset is gone, if one is committed or an open transaction holds one.
+// deleteOffset writes a tombstone if the partition has an offset, committed or in an open
+// transaction.
 func (s *Groups) deleteOffset(g *group, topic string, partition int32) {
 	t, known := g.offsets.At(topic), false
 	if t != nil {

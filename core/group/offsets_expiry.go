@@ -8,21 +8,22 @@ import (
 	"barnabas/core/mutant"
 )
 
-// offsetExpiry removes offsets that nobody has committed for long, offsets of topics that were deleted, and groups that have none left.
+// offsetExpiry removes expired offsets, offsets of deleted topics, and empty groups without
+// offsets.
 type offsetExpiry struct {
 	checkTimer         timer
-	topicDeletionTimer timer // after topics were deleted
+	topicDeletionTimer timer // schedules the sweep after a topic deletion
 	ages               env.RetentionClock
 }
 
-// maxExpiryBatchBytes bounds the records of one decision that removes offsets.
+// maxExpiryBatchBytes limits the size of one decision that removes offsets.
 const maxExpiryBatchBytes = 4 << 10
 
 func (s *Groups) scheduleExpiry() {
 	s.expiry.checkTimer.set(s.host, s.options.Config.RetentionInterval, s.checkExpiry)
 }
 
-// checkExpiry begins to look at all groups.
+// checkExpiry starts a sweep over all groups.
 func (s *Groups) checkExpiry() {
 	retention := s.options.Config.Retention
 	if mutant.On(mutant.OffsetsExpireEarly) {
@@ -31,7 +32,7 @@ func (s *Groups) checkExpiry() {
 	s.expireGroups(&s.expiry.checkTimer, "", int64(s.expiry.ages.Now(s.host.Now(), s.host.Wall(), retention)), retention, s.scheduleExpiry)
 }
 
-// TopicsDeleted is told that topics are gone: the offsets that groups committed for them go too.
+// TopicsDeleted schedules the removal of the offsets of deleted topics.
 func (s *Groups) TopicsDeleted() {
 	if mutant.On(mutant.OffsetsOutliveTopic) {
 		return
@@ -39,15 +40,17 @@ func (s *Groups) TopicsDeleted() {
 	s.expiry.topicDeletionTimer.set(s.host, 0, func() { s.expireGroups(&s.expiry.topicDeletionTimer, "", 0, neverExpires, func() {}) })
 }
 
-// neverExpires is a retention that no offset outlives.
+// neverExpires is an infinite retention.
 const neverExpires = time.Duration(1<<63 - 1)
 
-// expireGroups looks at the groups from one on, and removes what has outlived the retention now. When there is much to remove, another decision goes on.
+// expireGroups removes expired offsets, starting at the group from. If the tombstones do not fit
+// into one decision, it continues in another.
 func (s *Groups) expireGroups(next *timer, from string, now int64, retention time.Duration, done func()) {
 	left := maxExpiryBatchBytes
 	for i, _ := slices.BinarySearch(s.groups.Keys(), from); i < s.groups.Len(); {
 		id := s.groups.Keys()[i]
-		if left -= s.expireGroup(s.groups.At(id), now, left, retention); left <= 0 { // this group may have more to remove
+		// this group may have more to remove
+		if left -= s.expireGroup(s.groups.At(id), now, left, retention); left <= 0 {
 			next.set(s.host, 0, func() { s.expireGroups(next, id, now, retention, done) })
 			return
 		}
@@ -58,8 +61,9 @@ func (s *Groups) expireGroups(next *timer, from string, now int64, retention tim
 	done()
 }
 
-// expireGroup removes offsets of a group as long as the records for it stay within so many bytes, and returns how many they take. A group
-// without members and offsets goes too, but as in Kafka not in the sweep for deleted topics.
+// expireGroup removes a group's expired offsets, up to limit bytes of tombstones, and returns their
+// size. It also deletes an empty group without offsets, except, as in Kafka, during the sweep for
+// deleted topics.
 func (s *Groups) expireGroup(g *group, now int64, limit int, retention time.Duration) (bytes int) {
 	for _, topic := range append([]string(nil), g.offsets.Keys()...) {
 		t := g.offsets.At(topic)
@@ -85,7 +89,7 @@ func (s *Groups) expireGroup(g *group, now int64, limit int, retention time.Dura
 	return bytes
 }
 
-// isOffsetExpired says whether an offset has outlived the retention.
+// isOffsetExpired reports whether an offset has outlived its retention.
 func (g *group) isOffsetExpired(topic string, o *offsetAndMetadata, now int64, retention time.Duration) bool {
 	since, canExpire := g.typed().retentionStart(topic, o.commitTimestamp)
 	if mutant.On(mutant.OffsetsNeverExpire) {

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// One group has more offsets to remove than one decision takes.
+// The tombstones for one group's offsets do not fit into one decision.
 func TestAllOffsetsOfADeletedTopicGo(t *testing.T) {
 	d := newFakeHost(t)
 	for partition := range int32(200) {

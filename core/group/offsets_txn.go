@@ -8,9 +8,10 @@ import (
 	"barnabas/core/record"
 )
 
-// openTxn is what a producer has written and not committed yet. Its offsets count when a marker commits them.
+// openTxn holds the records of a producer's open transaction. They take effect at the commit
+// marker.
 type openTxn struct {
-	writes  []pendingWrite                   // a write whose offset was deleted has no key
+	writes  []pendingWrite                   // a write whose offset was deleted has a nil key
 	offsets map[protocol.OffsetCommitKey]int // the index in writes of each pending offset
 }
 
@@ -18,11 +19,11 @@ type openTxn struct {
 type pendingWrite struct {
 	recordOffset record.Offset
 	key, value   []byte
-	offsetKey    *protocol.OffsetCommitKey // whose offset it is; nil: it is something else
+	offsetKey    *protocol.OffsetCommitKey // nil if the record is not an offset commit
 }
 
-// addPendingWrite keeps a record until the producer's transaction ends. It replaces the transaction's earlier
-// offset for the same partition.
+// addPendingWrite buffers a record until the producer's transaction ends. It replaces the
+// transaction's earlier offset for the same partition.
 func (s *Groups) addPendingWrite(producer int64, at record.Offset, key, value []byte) {
 	t := s.openTxns.At(producer)
 	if t == nil {
@@ -43,7 +44,8 @@ func (s *Groups) addPendingWrite(producer int64, at record.Offset, key, value []
 	t.writes = append(t.writes, w)
 }
 
-// removePendingOffset drops the offsets of open transactions for a partition, as far as they stand before a record that deletes the group's offset.
+// removePendingOffset drops the offsets of open transactions for a partition that precede the given
+// tombstone in the log.
 func (s *Groups) removePendingOffset(id, topic string, partition int32, before record.Offset) {
 	key := protocol.OffsetCommitKey{Group: id, Topic: topic, Partition: partition}
 	for _, t := range s.openTxns.All {
@@ -54,7 +56,7 @@ func (s *Groups) removePendingOffset(id, topic string, partition int32, before r
 	}
 }
 
-// hasPendingOffset says whether an open transaction holds an offset for the partition.
+// hasPendingOffset reports whether an open transaction has an offset for the partition.
 func (s *Groups) hasPendingOffset(id, topic string, partition int32) bool {
 	for _, t := range s.openTxns.All {
 		if _, known := t.offsets[protocol.OffsetCommitKey{Group: id, Topic: topic, Partition: partition}]; known {
@@ -76,8 +78,8 @@ func (s *Groups) pendingOffsets(id string) (keys []*protocol.OffsetCommitKey) {
 	return keys
 }
 
-// CommitTxnOffsets notes how far a group has read, within a producer's transaction: the offsets count when that is committed. Rows of the
-// request are partitions that exist.
+// CommitTxnOffsets handles TxnOffsetCommit. The offsets take effect when the transaction commits.
+// Requires: the request's partitions exist.
 func (s *Groups) CommitTxnOffsets(m *protocol.TxnOffsetCommitRequest, reply func(*protocol.TxnOffsetCommitResponse, error)) {
 	member, err := s.validateTxnOffsetCommit(m)
 	for _, topic := range m.Topics {
@@ -87,7 +89,7 @@ func (s *Groups) CommitTxnOffsets(m *protocol.TxnOffsetCommitRequest, reply func
 			}
 		}
 	}
-	if errors.Is(err, protocol.ErrStaleMemberEpoch) { // producers know only the classic protocol's error
+	if errors.Is(err, protocol.ErrStaleMemberEpoch) { // producers handle only the classic protocol's error
 		err = protocol.ErrIllegalGeneration
 	}
 	now := int64(s.host.Wall())
@@ -122,8 +124,8 @@ func (s *Groups) CommitTxnOffsets(m *protocol.TxnOffsetCommitRequest, reply func
 	respondOnCommit(s, reply, response)
 }
 
-// validateTxnOffsetCommit says whether a producer may commit offsets for the group in its transaction. One that names neither member nor generation
-// always may, as in Kafka: older clients do not.
+// validateTxnOffsetCommit checks that a producer may commit offsets for the group. As in Kafka, a
+// request without member ID and generation is always allowed, because older clients send neither.
 func (s *Groups) validateTxnOffsetCommit(m *protocol.TxnOffsetCommitRequest) (commitValidator, error) {
 	if m.GenerationId < 0 && m.MemberId == "" && !m.GroupInstanceId.Valid {
 		return nil, nil
@@ -135,7 +137,8 @@ func (s *Groups) validateTxnOffsetCommit(m *protocol.TxnOffsetCommitRequest) (co
 	return g.typed().validateTxnOffsetCommit(m)
 }
 
-// EndTransaction has what the producer has staged count, or be forgotten. The decision appends the marker that says so.
+// EndTransaction applies or discards the producer's pending offsets. The same decision appends the
+// transaction marker.
 func (s *Groups) EndTransaction(producer int64, isCommitted bool) error {
 	t := s.openTxns.At(producer)
 	if t == nil {

@@ -6,7 +6,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// commitTxnOffset has producer 5 commit an offset of the group in its transaction.
+// commitTxnOffset commits an offset in a transaction of producer 5.
 func (d *fakeHost) commitTxnOffset(topic string) {
 	d.decide(func() {
 		d.groups.CommitTxnOffsets(&protocol.TxnOffsetCommitRequest{

@@ -8,8 +8,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// topicPartition identifies a partition by topic ID. If a member owns the partition, since is the member
-// epoch in which it was assigned. Comparisons ignore that epoch.
+// topicPartition identifies a partition by topic ID. If a member owns the partition,
+// assignmentEpoch is the member epoch in which it was assigned. Comparisons ignore that epoch.
 type topicPartition struct {
 	topic           protocol.UUID
 	partition       int32
@@ -48,7 +48,7 @@ func forEachTopic(a partitionSet, f func(topic protocol.UUID, partitions partiti
 	}
 }
 
-// partitionIndexes returns the partitions' numbers.
+// partitionIndexes returns the partition numbers of a set.
 func partitionIndexes(a partitionSet) []int32 {
 	all := make([]int32, len(a))
 	for i := range a {
@@ -57,7 +57,7 @@ func partitionIndexes(a partitionSet) []int32 {
 	return all
 }
 
-// filterByTopic returns the part of a set that belongs to a topic.
+// filterByTopic returns the partitions of one topic.
 func filterByTopic(a partitionSet, topic protocol.UUID) partitionSet {
 	from, _ := slices.BinarySearchFunc(a, topicPartition{topic: topic}, topicPartition.compare)
 	to := from

@@ -1,7 +1,8 @@
 package group
 
-// trackRemoteRequest has a request wait for what other brokers say. refuse is called if this broker stops coordinating the group meanwhile. Otherwise back
-// has to be called when they have answered; it says no if the request was refused.
+// trackRemoteRequest registers a request that waits for other brokers. If this broker resigns as
+// coordinator meanwhile, reject is called. The caller must call finish when the brokers have
+// responded; it returns false if the request was already rejected.
 func (s *Groups) trackRemoteRequest(reject func(error)) (finish func() bool) {
 	s.lastRemoteID++
 	number := s.lastRemoteID
@@ -13,7 +14,7 @@ func (s *Groups) trackRemoteRequest(reject func(error)) (finish func() bool) {
 	}
 }
 
-// failRemoteRequests refuses all that are away.
+// failRemoteRequests rejects all requests that are waiting for other brokers.
 func (s *Groups) failRemoteRequests(err error) {
 	for s.remoteRequests.Len() > 0 {
 		number := s.remoteRequests.Keys()[0]

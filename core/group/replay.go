@@ -10,10 +10,11 @@ import (
 	"barnabas/core/record"
 )
 
-// maxDecompressedBytes bounds what a compressed batch of the internal topic may hold.
+// maxDecompressedBytes limits the decompressed size of a batch of the internal topic.
 const maxDecompressedBytes = 64 << 20
 
-// decompressRecords returns the records of a batch, uncompressed. Kafka compresses them if offsets.topic.compression.codec says so.
+// decompressRecords returns the uncompressed records of a batch. Kafka compresses them if
+// offsets.topic.compression.codec is set.
 func decompressRecords(batch []byte, h *record.Header) ([]byte, error) {
 	records := batch[record.HeaderBytes:h.Length]
 	if h.Attributes.Codec() == 0 {
@@ -28,7 +29,7 @@ func decompressRecords(batch []byte, h *record.Header) ([]byte, error) {
 	return io.ReadAll(stream)
 }
 
-// replayRecord applies one record of the log, or keeps it until its transaction ends.
+// replayRecord applies a record, or buffers it until its transaction ends.
 func (s *Groups) replayRecord(h *record.Header, at record.Offset, key, value []byte) error {
 	if !h.Attributes.IsTransactional() {
 		return s.apply(at, key, value)
@@ -37,7 +38,7 @@ func (s *Groups) replayRecord(h *record.Header, at record.Offset, key, value []b
 	return nil
 }
 
-// replayMarker ends a producer's transaction.
+// replayMarker applies a transaction marker.
 func (s *Groups) replayMarker(batch []byte, h *record.Header) error {
 	if !h.Attributes.IsMarker() {
 		return nil
@@ -49,8 +50,9 @@ func (s *Groups) replayMarker(batch []byte, h *record.Header) error {
 	return s.EndTransaction(h.ProducerID, m.Committed)
 }
 
-// apply makes the state what a record says. A record of a type that is not known is passed over: a later version wrote it.
-// Compaction may have removed any record before it, so nothing that it refers to has to be there.
+// apply applies a record to the state. Unknown record types, which a later version wrote, are
+// skipped. Compaction may have removed any earlier record, so the state that this one refers to may
+// not exist.
 func (s *Groups) apply(at record.Offset, key, value []byte) error {
 	k, err := protocol.ConsumerOffsets.DecodeKey(key)
 	var unknown *protocol.UnknownTypeError
@@ -96,7 +98,8 @@ func (s *Groups) apply(at record.Offset, key, value []byte) error {
 	return nil
 }
 
-// cloneProtocolMetadata copies what a member of the classic protocol says of itself out of the log's memory, which is used again.
+// cloneProtocolMetadata copies a classic member's protocol metadata out of the log's buffer, which
+// is reused.
 func cloneProtocolMetadata(m *protocol.ConsumerGroupMemberMetadataValue) {
 	if m.ClassicMemberMetadata != nil {
 		for i := range m.ClassicMemberMetadata.SupportedProtocols {
@@ -106,7 +109,7 @@ func cloneProtocolMetadata(m *protocol.ConsumerGroupMemberMetadataValue) {
 	}
 }
 
-// replayClassic makes the group what its record says. Its offsets stay.
+// replayClassic applies the record of a classic group. The group's offsets are unaffected.
 func (s *Groups) replayClassic(id string, v *protocol.GroupMetadataValue) {
 	if v == nil {
 		if g := s.groups.At(id); g != nil {

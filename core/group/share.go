@@ -7,54 +7,59 @@ import (
 	"barnabas/core/protocol"
 )
 
-// shareGroup is a share group (KIP-932). Its members take records of the same partitions, and confirm each record by itself. So a partition may be
-// assigned to several members, and nobody has to give one up before another one gets it. What became of the records is kept elsewhere: in a
-// state for each partition, which the coordinator has begun before it assigns the partition. See share_state_metadata.go.
+// shareGroup is a share group (KIP-932). Its members consume the same partitions and acknowledge
+// records individually. A partition may therefore be assigned to several members, and needs no
+// revocation before it is reassigned. The share coordinator keeps the delivery state of each
+// partition, which must be initialized before the partition is assigned; see
+// share_state_metadata.go.
 //
-// Whatever the log keeps of the group is changed by Groups.appendAndApply alone, which writes a record and applies it as a replay does.
+// Persistent state changes only through Groups.appendAndApply, which writes a record and applies it
+// in the same way as a replay.
 type shareGroup struct {
 	groups *Groups
 	group  *group
 
-	epoch                  int32 // grows when members, their subscriptions, the topics or the states change
-	metadataHash           int64 // of the topics that members read, as of that epoch
-	hasMetadataRecord      bool  // the log has a record of the group's epoch
+	epoch                  int32 // increases when members, subscriptions, topics or initialized partitions change
+	metadataHash           int64 // of the subscribed topics, at that epoch
+	hasMetadataRecord      bool  // the log has the record with the group epoch
 	assignmentEpoch        int32
 	hasTargetRecord        bool
 	members                ordered.Map[string, *shareMember]
-	subscribedTopics       topicCounts // of the members' subscriptions
+	subscribedTopics       topicCounts // counted per member
 	stateMetadata          statePartitionMetadata
 	hasStateMetadataRecord bool
 
-	// What a replay does not bring back.
-	topicsVersion      int64 // the version of the topics that the group knows; 0: none
-	estimatedBytes     int   // bounds a decision about the group
+	// The remaining fields are not persisted.
+	topicsVersion      int64 // the Topics.Version that the group last saw; 0 if none
+	estimatedBytes     int   // upper bound on the size of a decision for this group
 	scheduler          assignmentScheduler[topicPartition]
-	hasRequestInFlight bool     // the states' coordinators are being asked
-	pendingAlterations int      // AlterShareGroupOffsets requests in progress: the group must not expire under them
-	retryTimer         timer    // when they are asked once more
-	waiters            []func() // are told when they have answered
+	hasRequestInFlight bool     // a request to the share coordinators is in flight
+	pendingAlterations int      // AlterShareGroupOffsets requests in progress, during which the group must not expire
+	retryTimer         timer    // retries the requests to the share coordinators
+	waiters            []func() // called when the share coordinators have responded
 }
 
-// shareMember is one member of a share group.
+// shareMember is a member of a share group.
 type shareMember struct {
-	id                   string
-	metadata             *protocol.ShareGroupMemberMetadataValue // as the log has it; it is replaced, never changed. nil: not known yet
-	topicsBytes          int                                     // of the subscribed topics' names in that record
-	epoch, previousEpoch int32                                   // the member epoch, and the one before it
-	assigned             partitionSet                            // what it may read
+	id string
+	// as stored in the log, and immutable; nil if not replayed yet
+	metadata             *protocol.ShareGroupMemberMetadataValue
+	topicsBytes          int          // encoded size of the subscribed topic names
+	epoch, previousEpoch int32        // the current and previous member epoch
+	assigned             partitionSet // partitions that the member may consume
 	hasAssignmentRecord  bool
 	target               partitionSet
 	hasTargetRecord      bool
 
-	sessionTimer timer // when the member is given up
+	sessionTimer timer // removes the member when its session expires
 }
 
-// ShareConfig are those of share groups.
+// ShareConfig configures share groups.
 type ShareConfig struct {
-	MaxSize             int                                            // group.share.max.size
-	MaxInlineAssignment int                                            // a group with no more members and partitions together is assigned at once
-	TimeoutsOf          func(group string) Timeouts                    // they may change at any time
+	MaxSize int // group.share.max.size
+	// groups with at most this many members plus partitions are assigned on the event loop
+	MaxInlineAssignment int
+	TimeoutsOf          func(group string) Timeouts                    // the result may change at any time
 	SendStateRequest    func(protocol.Message, func(protocol.Message)) // see share_state_metadata.go
 }
 
@@ -73,13 +78,13 @@ func (c *shareGroup) config() *ShareConfig { return &c.groups.options.Config.Sha
 
 func (c *shareGroup) timeouts() Timeouts { return c.config().TimeoutsOf(c.group.id) }
 
-// isCurrent says whether this is still the state of the group: what was begun earlier may end after the group was deleted.
+// isCurrent reports whether c is still the live state of the group. Asynchronous work may finish
+// after the group was deleted.
 func (c *shareGroup) isCurrent() bool {
 	now, is := groupAs[*shareGroup](c.groups.groups.At(c.group.id))
 	return is && now == c
 }
 
-// getOrCreateMember returns the member, and makes it if there is none.
 func (c *shareGroup) getOrCreateMember(id string) *shareMember {
 	m := c.members.At(id)
 	if m == nil {
@@ -89,12 +94,11 @@ func (c *shareGroup) getOrCreateMember(id string) *shareMember {
 	return m
 }
 
-// resetSessionTimer gives the member up if it does not show itself for a session.
+// resetSessionTimer restarts the timer that removes the member when its session expires.
 func (c *shareGroup) resetSessionTimer(m *shareMember) {
 	m.sessionTimer.set(c.groups.host, c.timeouts().Session, func() { c.removeMember(m) })
 }
 
-// removeMember takes a member out.
 func (c *shareGroup) removeMember(m *shareMember) {
 	c.writeMemberTombstones(m.id)
 	c.updateGroupEpoch(true)
@@ -108,15 +112,16 @@ func (m *shareMember) topics() []string {
 	return m.metadata.SubscribedTopicNames
 }
 
-// forEachSubscribedTopic calls f with each topic that members read, once.
+// forEachSubscribedTopic calls f once for each subscribed topic.
 func (c *shareGroup) forEachSubscribedTopic(f func(name string)) {
 	for _, name := range c.subscribedTopics.Keys() {
 		f(name)
 	}
 }
 
-// updateGroupEpoch begins a new group epoch if something has changed: members, what they read, topics, or the states of partitions. It sees to it that
-// all partitions get a state, and those that have one are assigned.
+// updateGroupEpoch bumps the group epoch if the members, subscriptions, topics or initialized
+// partitions have changed. It ensures that all subscribed partitions get initialized, and that the
+// initialized ones are assigned.
 func (c *shareGroup) updateGroupEpoch(changed bool) {
 	version := c.groups.options.Topics.Version()
 	if changed || c.topicsVersion != version {
@@ -134,12 +139,12 @@ func (c *shareGroup) updateGroupEpoch(changed bool) {
 	}
 }
 
-// estimateBytes bounds the largest decision about the group, and reserves room for it. That decision rewrites
-// one member, all target assignments, and up to twice the list of partitions that have a state.
+// estimateBytes bounds the largest decision for the group, and reserves space for it. That decision
+// rewrites one member, all target assignments, and the list of initialized partitions up to twice.
 func (c *shareGroup) estimateBytes() {
 	n, largestMember := 0, 0
 	for _, m := range c.members.All {
-		n += memberKeysBytes(c.group.id, m.id) + assignedTopicBytes // it may share a partition with others
+		n += memberKeysBytes(c.group.id, m.id) + assignedTopicBytes // a member may share a partition with others
 		if v := m.metadata; v != nil {
 			largestMember = max(largestMember, len(v.ClientId)+len(v.ClientHost)+len(v.RackId.Value)+m.topicsBytes)
 		}
@@ -165,7 +170,8 @@ func (c *shareGroup) estimateBytes() {
 	c.groups.reserveBytes(c.estimatedBytes)
 }
 
-// onLoaded begins the members' sessions: each has its whole timeout to find this coordinator. What the former one asked for may be lost.
+// onLoaded starts the session timers; each member gets a full timeout to find this coordinator. It
+// also resends the previous coordinator's state requests, which may have been lost.
 func (c *shareGroup) onLoaded() {
 	for _, m := range c.members.All {
 		c.resetSessionTimer(m)
@@ -176,7 +182,7 @@ func (c *shareGroup) onLoaded() {
 	}
 }
 
-// stopTimers ends everything that the group waits for.
+// stopTimers stops all timers of the group and its members.
 func (c *shareGroup) stopTimers() {
 	c.scheduler.timer.stop()
 	c.retryTimer.stop()
@@ -185,7 +191,7 @@ func (c *shareGroup) stopTimers() {
 	}
 }
 
-// scheduleStateRequests has the states' coordinators asked after a while.
+// scheduleStateRequests sends the pending requests to the share coordinators after d.
 func (c *shareGroup) scheduleStateRequests(d time.Duration) {
 	c.retryTimer.set(c.groups.host, d, c.sendStateRequests)
 }

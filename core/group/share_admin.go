@@ -17,7 +17,8 @@ func (s *Groups) findShareGroup(id string) (*shareGroup, error) {
 	return c, nil
 }
 
-// findEmptyShareGroup returns a share group that has no members. Errors: GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP.
+// findEmptyShareGroup returns a share group without members. Errors: GROUP_ID_NOT_FOUND,
+// NON_EMPTY_GROUP.
 func (s *Groups) findEmptyShareGroup(id string) (*shareGroup, error) {
 	c, err := s.findShareGroup(id)
 	if err == nil && c.members.Len() > 0 {
@@ -26,7 +27,8 @@ func (s *Groups) findEmptyShareGroup(id string) (*shareGroup, error) {
 	return c, err
 }
 
-// InitializedSharePartitions returns the partitions for which a share group has a state: none if there is no such group.
+// InitializedSharePartitions returns the initialized partitions of a share group, or nil if the
+// group does not exist.
 func (s *Groups) InitializedSharePartitions(id string) (rows []protocol.TopicPartitionsInfo) {
 	c, exists := groupAs[*shareGroup](s.groups.At(id))
 	if !exists {
@@ -38,9 +40,9 @@ func (s *Groups) InitializedSharePartitions(id string) (rows []protocol.TopicPar
 	return rows
 }
 
-// shareGroupToAlter returns the empty share group whose offsets a request sets, and creates it if needed.
-// It reserves room to record the topics that are new to the group.
-// Errors: GROUP_ID_NOT_FOUND for a group of another type, NON_EMPTY_GROUP, GROUP_MAX_SIZE_REACHED.
+// shareGroupToAlter returns the empty share group whose offsets a request sets, and creates it if
+// needed. It reserves room to record the topics that are new to the group. Errors:
+// GROUP_ID_NOT_FOUND for a group of another type, NON_EMPTY_GROUP, GROUP_MAX_SIZE_REACHED.
 func (s *Groups) shareGroupToAlter(m *protocol.AlterShareGroupOffsetsRequest) (c *shareGroup, err error) {
 	g, bytes := s.groups.At(m.GroupId), memberKeysBytes(m.GroupId, "")
 	if _, exists := groupAs[*shareGroup](g); exists {
@@ -70,8 +72,9 @@ func (s *Groups) shareGroupToAlter(m *protocol.AlterShareGroupOffsetsRequest) (c
 	return c, nil
 }
 
-// AlterShareOffsets has a share group without members begin elsewhere. Each call begins an epoch of the states, so that no leader goes on with
-// what it remembers, and no request that comes late takes the new beginning back.
+// AlterShareOffsets sets the start offsets of an empty share group. Each call uses a new state
+// epoch, so that no partition leader continues from its cached state and no delayed request undoes
+// the reset.
 func (s *Groups) AlterShareOffsets(m *protocol.AlterShareGroupOffsetsRequest, reply func(*protocol.AlterShareGroupOffsetsResponse, error)) {
 	response := protocol.NewAlterShareGroupOffsetsResponse()
 	c, err := s.shareGroupToAlter(m)
@@ -123,8 +126,8 @@ func (s *Groups) AlterShareOffsets(m *protocol.AlterShareGroupOffsetsRequest, re
 	})
 }
 
-// defaultInitializations returns the partitions of a topic that are not asked for. They begin where the group's settings say: the first states of a topic
-// begin together.
+// defaultInitializations returns the partitions of a topic that the request omits. They start
+// according to the group's config, because all partitions of a new topic are initialized together.
 func (c *shareGroup) defaultInitializations(requested []protocol.InitializeShareGroupStatePartitionData, partitions int32) (rest []protocol.InitializeShareGroupStatePartitionData) {
 	for p := range partitions {
 		if !slices.ContainsFunc(requested, func(a protocol.InitializeShareGroupStatePartitionData) bool { return a.Partition == p }) {
@@ -134,7 +137,7 @@ func (c *shareGroup) defaultInitializations(requested []protocol.InitializeShare
 	return rest
 }
 
-// onOffsetsAltered notes the partitions that have a state now.
+// onOffsetsAltered records the partitions that are now initialized.
 func (c *shareGroup) onOffsetsAltered(requested *protocol.InitializeShareGroupStateRequest, result protocol.Message, names statePartitionMetadata) {
 	var all []topicPartition
 	for _, t := range requested.Topics {
@@ -155,7 +158,7 @@ func (c *shareGroup) onOffsetsAltered(requested *protocol.InitializeShareGroupSt
 	}
 }
 
-// fillAlterResults fills in what became of the partitions that were asked for.
+// fillAlterResults copies the share coordinators' per-partition results into the response.
 func fillAlterResults(response *protocol.AlterShareGroupOffsetsResponse, initialized protocol.Message) {
 	codes := make(map[topicPartition]protocol.InitializeShareGroupStatePartitionResult)
 	if m, _ := initialized.(*protocol.InitializeShareGroupStateResponse); m != nil {
@@ -181,7 +184,7 @@ func fillAlterResults(response *protocol.AlterShareGroupOffsetsResponse, initial
 	}
 }
 
-// DeleteShareOffsets has a share group without members forget where it is in some topics.
+// DeleteShareOffsets deletes the state of an empty share group for some topics.
 func (s *Groups) DeleteShareOffsets(m *protocol.DeleteShareGroupOffsetsRequest, reply func(*protocol.DeleteShareGroupOffsetsResponse, error)) {
 	response := protocol.NewDeleteShareGroupOffsetsResponse()
 	c, err := s.findEmptyShareGroup(m.GroupId)
@@ -216,8 +219,9 @@ func (s *Groups) DeleteShareOffsets(m *protocol.DeleteShareGroupOffsetsRequest, 
 	})
 }
 
-// deleteStates has the states of topics deleted. done is called as a decision of its own when those who keep them have answered, or with an error
-// when this broker stops coordinating the group. What is still ending then goes on to be asked for.
+// deleteStates deletes the share state of topics. done runs as a separate decision once the share
+// coordinators have responded, or with an error if this broker resigns. Deletions that are still
+// pending at that point continue to be retried.
 func (c *shareGroup) deleteStates(topics []protocol.UUID, done func(error)) {
 	next := c.stateMetadata
 	next.deleting = slices.Clone(next.deleting)
@@ -230,7 +234,7 @@ func (c *shareGroup) deleteStates(topics []protocol.UUID, done func(error)) {
 	if len(topics) > 0 {
 		c.putStateMetadata(next)
 	}
-	finish, rounds := c.groups.trackRemoteRequest(done), 2 // one may be on its way that does not ask for these topics
+	finish, rounds := c.groups.trackRemoteRequest(done), 2 // a request in flight may not include these topics
 	var poll func()
 	poll = func() {
 		left := slices.ContainsFunc(topics, func(id protocol.UUID) bool { return c.stateMetadata.isDeleting(id) })
@@ -246,7 +250,7 @@ func (c *shareGroup) deleteStates(topics []protocol.UUID, done func(error)) {
 	poll()
 }
 
-// deleteAllStates has all states of a group deleted that has no members.
+// deleteAllStates deletes all share state of an empty group.
 func (c *shareGroup) deleteAllStates(done func(error)) {
 	var topics []protocol.UUID
 	for _, all := range []partitionSet{c.stateMetadata.initialized, c.stateMetadata.initializing} {

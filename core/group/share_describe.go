@@ -2,7 +2,7 @@ package group
 
 import "barnabas/core/protocol"
 
-// DescribeShare returns a share group with its members.
+// DescribeShare handles ShareGroupDescribe for one group.
 func (s *Groups) DescribeShare(id string, reply func(*protocol.ShareGroupDescribeDescribedGroup, error)) {
 	row := &protocol.ShareGroupDescribeDescribedGroup{}
 	row.Default()

@@ -7,7 +7,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// CheckShareHeartbeat says whether a request makes sense in itself.
+// CheckShareHeartbeat validates a request without looking at the group's state.
 func (s *Groups) CheckShareHeartbeat(m *protocol.ShareGroupHeartbeatRequest) error {
 	invalid := func(text string) error { return fmt.Errorf("%w: %s", protocol.ErrInvalidRequest, text) }
 	switch {
@@ -25,8 +25,9 @@ func (s *Groups) CheckShareHeartbeat(m *protocol.ShareGroupHeartbeatRequest) err
 	return s.checkSubscriptionSize(m.SubscribedTopicNames)
 }
 
-// TryFastShareHeartbeat answers a heartbeat that neither brings nor gets anything new, which most are. It appends nothing, so the answer need not
-// wait. False: the request has to be decided on.
+// TryFastShareHeartbeat handles the common heartbeat that changes nothing and needs no update. It
+// appends nothing, so the response need not wait for a commit. If it returns false, the caller must
+// run ShareHeartbeat.
 func (s *Groups) TryFastShareHeartbeat(m *protocol.ShareGroupHeartbeatRequest, reply func(*protocol.ShareGroupHeartbeatResponse, error)) bool {
 	c, is := groupAs[*shareGroup](s.groups.At(m.GroupId))
 	if !is || m.MemberEpoch <= 0 || m.SubscribedTopicNames != nil || m.RackId.Valid {
@@ -41,7 +42,8 @@ func (s *Groups) TryFastShareHeartbeat(m *protocol.ShareGroupHeartbeatRequest, r
 	return true
 }
 
-// ShareHeartbeat has a member join, go on or leave. It tells the client of its member epoch, and of its partitions when they change.
+// ShareHeartbeat handles ShareGroupHeartbeat, with which a member joins, stays or leaves. The
+// response carries the member epoch, and the assignment if it has changed.
 func (s *Groups) ShareHeartbeat(from Client, m *protocol.ShareGroupHeartbeatRequest, reply func(*protocol.ShareGroupHeartbeatResponse, error)) {
 	response, err := s.shareHeartbeat(from, m)
 	if err != nil {
@@ -89,7 +91,8 @@ func (c *shareGroup) heartbeatResponse(m *shareMember) *protocol.ShareGroupHeart
 	}
 }
 
-// effectiveTarget returns what the target gives the member, without topics that the member has stopped reading since.
+// effectiveTarget returns the member's target assignment without the topics that it has since
+// unsubscribed from.
 func (c *shareGroup) effectiveTarget(m *shareMember) partitionSet {
 	if c.assignmentEpoch == c.epoch || len(m.target) == 0 {
 		return m.target
@@ -101,15 +104,16 @@ func (c *shareGroup) effectiveTarget(m *shareMember) partitionSet {
 	return newSortedSet(all)
 }
 
-// resolveShareMember finds the group, and the member that the request speaks for. Both may be missing when a member joins. Nothing has changed when
-// it returns an error.
+// resolveShareMember returns the group and the member that the request identifies. Either may be
+// nil for a join. It changes nothing if it returns an error.
 func (s *Groups) resolveShareMember(from Client, m *protocol.ShareGroupHeartbeatRequest) (*shareGroup, *shareMember, error) {
 	g := s.groups.At(m.GroupId)
 	c, is := groupAs[*shareGroup](g)
 	isJoin := m.MemberEpoch == 0
 	if !is {
 		if !isJoin {
-			// Kafka says that there is no such group, for which clients give up. This way they join again.
+			// Kafka returns GROUP_ID_NOT_FOUND, which clients treat as fatal. This error makes them
+			// rejoin.
 			return nil, nil, fmt.Errorf("%w: there is no share group %s", protocol.ErrUnknownMemberId, m.GroupId)
 		}
 		if s.shareJoinBytes(from, m) > s.maxGroupBytes() {
@@ -128,13 +132,15 @@ func (s *Groups) resolveShareMember(from Client, m *protocol.ShareGroupHeartbeat
 		return nil, nil, fmt.Errorf("%w: member %s is not in the group", protocol.ErrUnknownMemberId, m.MemberId)
 	case m.MemberEpoch == leaveEpoch:
 	case m.MemberEpoch != member.epoch && (m.MemberEpoch != member.previousEpoch || m.MemberEpoch > member.epoch):
-		// It may be one epoch behind: the answer that told it of the present one got lost.
+		// The previous epoch is accepted too, because the response with the current one may have
+		// been lost.
 		return nil, nil, fmt.Errorf("%w: the member is in epoch %d, not in %d; it has to join again", protocol.ErrFencedMemberEpoch, member.epoch, m.MemberEpoch)
 	}
 	return c, member, nil
 }
 
-// checkConversionToShare says whether the group can become a share group. One that has read by offsets can't: it would seem to go on from there.
+// checkConversionToShare returns an error unless the group can become a share group. A group with
+// committed offsets cannot, because users would expect it to resume from them.
 func (g *group) checkConversionToShare() error {
 	if err := g.checkTypeChange(typeShare); err != nil || g == nil {
 		return err
@@ -146,7 +152,8 @@ func (g *group) checkConversionToShare() error {
 	return nil
 }
 
-// updateMember takes over what the request says of the member, and says whether it joins or reads something else from now on.
+// updateMember updates the member from the request, and reports whether it is new or its
+// subscription changed.
 func (c *shareGroup) updateMember(from Client, r *protocol.ShareGroupHeartbeatRequest) (changed bool) {
 	v, m := protocol.ShareGroupMemberMetadataValue{}, c.members.At(r.MemberId)
 	if m != nil && m.metadata != nil {
@@ -168,10 +175,11 @@ func (c *shareGroup) updateMember(from Client, r *protocol.ShareGroupHeartbeatRe
 	return m == nil || !slices.Equal(topics, v.SubscribedTopicNames)
 }
 
-// ShareHeartbeatBytes bounds what a heartbeat brings along: the member, and the partitions of what it reads.
+// ShareHeartbeatBytes bounds what a heartbeat adds to its decision: the member and the partitions
+// of its topics.
 func (s *Groups) ShareHeartbeatBytes(from Client, m *protocol.ShareGroupHeartbeatRequest) int {
 	if c, is := groupAs[*shareGroup](s.groups.At(m.GroupId)); is && c.topicsVersion != s.options.Topics.Version() {
-		c.estimateBytes() // topics may have more partitions by now
+		c.estimateBytes() // the topics may have gained partitions
 	}
 	return min(s.shareJoinBytes(from, m), s.maxGroupBytes())
 }

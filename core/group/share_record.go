@@ -10,7 +10,7 @@ func (s *Groups) applyToShareGroup(id string, creates bool, f func(*shareGroup))
 	applyToGroup(s, id, creates, newShareGroup, f)
 }
 
-// applyShare is Groups.applyServerSide for records of share groups.
+// applyShare implements Groups.applyServerSide for the records of share groups.
 func (s *Groups) applyShare(key, value protocol.Message) {
 	switch k := key.(type) {
 	case *protocol.ShareGroupMemberMetadataKey:
@@ -55,7 +55,8 @@ func (s *Groups) applyShare(key, value protocol.Message) {
 	}
 }
 
-// applyToMember has f change a member. What makes a part of it makes the member, too. One of which the log keeps nothing is removed.
+// applyToMember calls f with a member, creating it first if creates is set. A member that is left
+// without a live record is removed.
 func (c *shareGroup) applyToMember(id string, creates bool, f func(*shareMember)) {
 	if !creates && c.members.At(id) == nil {
 		return
@@ -113,7 +114,7 @@ func (c *shareGroup) putAssignmentEpoch(epoch int32) {
 		&protocol.ShareGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch, AssignmentTimestamp: int64(c.groups.host.Wall())})
 }
 
-// putCurrentAssignment writes down which partitions a member may read, and since which epoch.
+// putCurrentAssignment writes a member's epoch and current assignment.
 func (c *shareGroup) putCurrentAssignment(m *shareMember, epoch int32, assigned partitionSet) {
 	v := &protocol.ShareGroupCurrentMemberAssignmentValue{MemberEpoch: epoch, PreviousMemberEpoch: m.previousEpoch}
 	if epoch != m.epoch {
@@ -125,14 +126,14 @@ func (c *shareGroup) putCurrentAssignment(m *shareMember, epoch int32, assigned 
 	c.groups.appendAndApply(&protocol.ShareGroupCurrentMemberAssignmentKey{GroupId: c.group.id, MemberId: m.id}, v)
 }
 
-// writeMemberTombstones writes down that a member is gone.
+// writeMemberTombstones deletes a member's records.
 func (c *shareGroup) writeMemberTombstones(id string) {
 	c.groups.appendAndApply(&protocol.ShareGroupCurrentMemberAssignmentKey{GroupId: c.group.id, MemberId: id}, nil)
 	c.groups.appendAndApply(&protocol.ShareGroupTargetAssignmentMemberKey{GroupId: c.group.id, MemberId: id}, nil)
 	c.groups.appendAndApply(&protocol.ShareGroupMemberMetadataKey{GroupId: c.group.id, MemberId: id}, nil)
 }
 
-// writeTombstones writes down that the whole group is gone.
+// writeTombstones deletes all records of the group.
 func (c *shareGroup) writeTombstones() {
 	id := c.group.id
 	for _, member := range slices.Clone(c.members.Keys()) {

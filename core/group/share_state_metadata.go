@@ -8,19 +8,21 @@ import (
 	"barnabas/core/protocol"
 )
 
-// statePartitionMetadata says for which partitions a share group has a state: where it has begun to read, and what became of the records since. The states
-// themselves are kept in __share_group_state, mostly by other brokers. They are asked to begin one before any member is assigned the
-// partition, and to delete it before the group forgets the topic.
+// statePartitionMetadata tracks the partitions for which a share group has share state, which is a
+// start offset and the delivery state of the records after it. That state is stored in
+// __share_group_state, usually on other brokers. It is initialized before the partition is assigned
+// to any member, and deleted before the group forgets the topic.
 //
-// The first states of a topic count when all of them have begun. So if some partitions of a topic have a state and another one has none, that
-// partition is new, and the group reads it from its first record on.
+// A topic's initial partitions become initialized only when all of them are. So if a topic has both
+// initialized and uninitialized partitions, the latter were added later, and the group consumes
+// them from their first record.
 type statePartitionMetadata struct {
 	initializing, initialized partitionSet
-	deleting                  []protocol.ShareGroupStatePartitionMetadataTopicInfo // by topic id
-	topicNames                map[protocol.UUID]string                             // of the topics
+	deleting                  []protocol.ShareGroupStatePartitionMetadataTopicInfo // sorted by topic ID
+	topicNames                map[protocol.UUID]string                             // by topic ID
 }
 
-// stateRetryBackoff is how long a group waits before it asks once more for what it was refused.
+// stateRetryBackoff is the delay before a failed request to a share coordinator is retried.
 const stateRetryBackoff = time.Second
 
 func stateMetadataFromRecord(v *protocol.ShareGroupStatePartitionMetadataValue) (s statePartitionMetadata) {
@@ -48,7 +50,7 @@ func (s *statePartitionMetadata) isDeleting(topic protocol.UUID) bool {
 	return slices.ContainsFunc(s.deleting, func(t protocol.ShareGroupStatePartitionMetadataTopicInfo) bool { return t.TopicId == topic })
 }
 
-// putStateMetadata writes down which partitions have a state.
+// putStateMetadata writes the group's state partition metadata.
 func (c *shareGroup) putStateMetadata(s statePartitionMetadata) {
 	rows := func(all partitionSet) (rows []protocol.TopicPartitionsInfo) {
 		forEachTopic(all, func(topic protocol.UUID, partitions partitionSet) {
@@ -61,16 +63,16 @@ func (c *shareGroup) putStateMetadata(s statePartitionMetadata) {
 	})
 }
 
-// withTopicName returns a copy of the states with the name of another topic.
+// withTopicName returns a copy that includes the topic's name.
 func (s statePartitionMetadata) withTopicName(topic protocol.UUID, name string) statePartitionMetadata {
 	if s.topicNames == nil {
 		s.topicNames = make(map[protocol.UUID]string)
 	}
-	s.topicNames[topic] = name // names of ids never change
+	s.topicNames[topic] = name // the name of a topic ID never changes
 	return s
 }
 
-// initializeStates notes the partitions that members read and that have no state yet.
+// initializeStates marks the subscribed partitions that have no share state as initializing.
 func (c *shareGroup) initializeStates() {
 	next, found := c.stateMetadata, false
 	c.forEachSubscribedTopic(func(name string) {
@@ -95,7 +97,8 @@ func (c *shareGroup) initializeStates() {
 	}
 }
 
-// removeDeletedTopics forgets the states of topics that are gone: who keeps them does so, too.
+// removeDeletedTopics forgets deleted topics. The share coordinators remove their state on their
+// own.
 func (c *shareGroup) removeDeletedTopics() {
 	next := c.stateMetadata
 	kept := func(all partitionSet) partitionSet {
@@ -113,7 +116,8 @@ func (c *shareGroup) removeDeletedTopics() {
 	}
 }
 
-// initialStartOffset is where a state begins: -1 leaves that to the partition's leader, who knows share.auto.offset.reset.
+// initialStartOffset returns the start offset for new share state. -1 leaves the choice to the
+// partition leader, which applies share.auto.offset.reset.
 func (s *statePartitionMetadata) initialStartOffset(topic protocol.UUID) int64 {
 	if mutant.On(mutant.QueueGrownAtLatest) {
 		return -1
@@ -124,7 +128,8 @@ func (s *statePartitionMetadata) initialStartOffset(topic protocol.UUID) int64 {
 	return -1
 }
 
-// sendStateRequests asks for all states that are to begin or to end, when that is committed.
+// sendStateRequests requests all pending initializations and deletions, once the current decision
+// is committed.
 func (c *shareGroup) sendStateRequests() {
 	if c.hasRequestInFlight || !c.isCurrent() {
 		return
@@ -165,7 +170,7 @@ func (c *shareGroup) sendStateRequests() {
 	})
 }
 
-// isEmptyStateRequest says whether a request asks for no state.
+// isEmptyStateRequest reports whether a request names no partitions.
 func isEmptyStateRequest(m protocol.Message) bool {
 	switch m := m.(type) {
 	case *protocol.InitializeShareGroupStateRequest:
@@ -176,8 +181,9 @@ func isEmptyStateRequest(m protocol.Message) bool {
 	return false
 }
 
-// sendStateRequest asks for states as soon as the present decision is committed, and calls done as a decision of its own. An answer of nil says that nobody
-// was asked. Who coordinates the group next asks again, if this broker does not any more.
+// sendStateRequest sends a request to the share coordinators once the current decision is
+// committed, and runs done as a separate decision. The response is nil if nothing was sent. If this
+// broker resigns, the next group coordinator resends the request.
 func (s *Groups) sendStateRequest(m protocol.Message, done func(response protocol.Message)) {
 	if isEmptyStateRequest(m) {
 		done(nil)
@@ -194,7 +200,8 @@ func (s *Groups) sendStateRequest(m protocol.Message, done func(response protoco
 	})
 }
 
-// initializedPartitions returns the partitions that have a state now. One of a later epoch counts, too.
+// initializedPartitions returns the partitions that a response shows to be initialized, including
+// those that already have a later state epoch.
 func initializedPartitions(response protocol.Message) partitionSet {
 	m, _ := response.(*protocol.InitializeShareGroupStateResponse)
 	if m == nil {
@@ -211,7 +218,7 @@ func initializedPartitions(response protocol.Message) partitionSet {
 	return newSortedSet(all)
 }
 
-// deletedTopics returns the topics of which no state is left.
+// deletedTopics returns the topics whose state a response shows to be fully deleted.
 func deletedTopics(response protocol.Message) map[protocol.UUID]bool {
 	all := make(map[protocol.UUID]bool)
 	m, _ := response.(*protocol.DeleteShareGroupStateResponse)
@@ -224,7 +231,8 @@ func deletedTopics(response protocol.Message) map[protocol.UUID]bool {
 	return all
 }
 
-// onStateResponses notes which states have begun and ended. What has begun can be assigned.
+// onStateResponses records the completed initializations and deletions. Initialized partitions
+// become assignable.
 func (c *shareGroup) onStateResponses(initialized partitionSet, deleted map[protocol.UUID]bool) {
 	next := c.stateMetadata
 	next.initialized = next.initialized.union(next.newlyInitialized(initialized))
@@ -245,7 +253,8 @@ func (c *shareGroup) onStateResponses(initialized partitionSet, deleted map[prot
 	}
 }
 
-// newlyInitialized returns those of the partitions whose states count: the first ones of a topic only when all of them have begun.
+// newlyInitialized returns the partitions that may be marked initialized. A topic's initial
+// partitions qualify only when all of them have succeeded.
 func (s *statePartitionMetadata) newlyInitialized(initialized partitionSet) (complete partitionSet) {
 	initialized, _ = initialized.split(s.initializing)
 	forEachTopic(initialized, func(topic protocol.UUID, partitions partitionSet) {

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// computeTarget makes a target for the present group epoch, of the partitions that have a state. A large group computes it in the background.
+// computeTarget computes the target assignment of the initialized partitions for the current group
+// epoch, in the background if the group is large.
 func (c *shareGroup) computeTarget() {
 	size := c.members.Len()
 	c.forEachSubscribedTopic(func(name string) {
@@ -31,7 +32,7 @@ func (c *shareGroup) hasTarget(member string, target partitionSet) bool {
 	return m.hasTargetRecord && m.target.equal(target)
 }
 
-// newAssignmentInput returns what has to be assigned now.
+// newAssignmentInput returns a snapshot of the group for the assignor.
 func (c *shareGroup) newAssignmentInput() *assignmentInput {
 	p := &assignmentInput{epoch: c.epoch}
 	c.forEachSubscribedTopic(func(name string) {

@@ -11,13 +11,13 @@ import (
 	"barnabas/core/protocol"
 )
 
-// fakeShareCoordinator is who keeps the states of share groups, as core/share does.
+// fakeShareCoordinator stands in for the share coordinator of core/share.
 type fakeShareCoordinator struct {
 	h        *harness
 	epochs   map[topicPartition]int32
 	starts   map[topicPartition]int64
 	rejects  bool
-	inFlight []func() // answers that are on their way
+	inFlight []func() // undelivered responses
 }
 
 func (k *fakeShareCoordinator) send(m protocol.Message, done func(protocol.Message)) {
@@ -60,7 +60,7 @@ func (k *fakeShareCoordinator) respond(m protocol.Message) protocol.Message {
 	return nil
 }
 
-// deliverResponses has the answers arrive that are on their way.
+// deliverResponses delivers the responses in flight.
 func (k *fakeShareCoordinator) deliverResponses() {
 	waits := k.inFlight
 	k.inFlight = nil
@@ -112,7 +112,7 @@ func (c *shareConsumer) poll(lost bool) {
 	})
 }
 
-// send sends a heartbeat the way core/api does.
+// send sends a heartbeat as core/api does.
 func (c *shareConsumer) send(r *protocol.ShareGroupHeartbeatRequest, then func(*protocol.ShareGroupHeartbeatResponse)) {
 	w := c.h
 	r.GroupId, r.MemberId, r.MemberEpoch = groupID, c.id, c.epoch
@@ -132,8 +132,9 @@ func (c *shareConsumer) leave() {
 	c.send(protocol.NewShareGroupHeartbeatRequest(), func(*protocol.ShareGroupHeartbeatResponse) {})
 }
 
-// Whatever members, topics and the keepers of states do: nobody is assigned a partition without a state, and a replay of the log, compacted or
-// not, gives the state that memory has. When all is quiet, every partition has a member, and every member a partition.
+// Under random member actions, topic changes and share coordinator failures, no uninitialized
+// partition is assigned, and replaying the log, compacted or not, reproduces the in-memory state.
+// Afterwards every partition has a member and every member has a partition.
 func TestSharingPartitions(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w, k := newShareHarness(t)
@@ -161,7 +162,7 @@ func TestSharingPartitions(t *testing.T) {
 			case n == 0 || kind == 0 && n < 6:
 				made++
 				all = append(all, &shareConsumer{h: w, id: fmt.Sprintf("m%d", made), topics: rapid.SampledFrom(subscriptions).Draw(t, "topics")})
-			case kind == 1: // it dies
+			case kind == 1: // the client crashes
 				i := rapid.IntRange(0, n-1).Draw(t, "member")
 				all = slices.Delete(all, i, i+1)
 			case kind == 2:
@@ -214,8 +215,8 @@ func TestSharingPartitions(t *testing.T) {
 	})
 }
 
-// Where a group begins: where its settings say with a topic that is new to it, and at the first record of a partition that is new to a topic it
-// knows. A reset begins another epoch each time, and what is said of a state then counts, not what came before.
+// A share group starts a new topic where its config says, and a new partition of a known topic at
+// the first record. Each reset uses a new state epoch and supersedes earlier requests.
 func TestWhereAShareGroupBegins(t *testing.T) {
 	w, k := newShareHarness(t)
 	w.setPartitions("a", 2)

@@ -2,7 +2,7 @@ package group
 
 import "barnabas/core/protocol"
 
-// What a share group is among the kinds of groups. It commits no offsets.
+// This file implements serverSideGroup for share groups, which commit no offsets.
 
 func (c *shareGroup) listing() (kind, protocolType, state string) {
 	state = "Stable"
@@ -14,7 +14,8 @@ func (c *shareGroup) listing() (kind, protocolType, state string) {
 
 func (c *shareGroup) numMembers() int { return c.members.Len() }
 
-// isDeletable: where a group has begun to read stays until somebody deletes it.
+// isDeletable implements typedGroup. A group with share state remains until it is deleted
+// explicitly.
 func (c *shareGroup) isDeletable() bool {
 	return c.members.Len() == 0 && c.stateMetadata.isEmpty() && c.pendingAlterations == 0
 }
@@ -43,7 +44,7 @@ func (c *shareGroup) validateOffsetFetch(*protocol.OffsetFetchRequestGroup) prot
 
 func (c *shareGroup) validateOffsetDelete() protocol.Error { return protocol.ErrGroupIdNotFound }
 
-// hasNoRecords says whether the log keeps nothing of the group any more.
+// hasNoRecords reports whether the log has no live record of the group.
 func (c *shareGroup) hasNoRecords() bool {
 	return !c.hasMetadataRecord && !c.hasTargetRecord && !c.hasStateMetadataRecord && c.members.Len() == 0
 }

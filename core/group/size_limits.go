@@ -6,34 +6,34 @@ import (
 	"barnabas/core/protocol"
 )
 
-// The records of one decision are one batch, so that a failover sees all of them or none. A group
-// is therefore limited by the largest decision that it can make, not by all that the log keeps of
-// it. Each member's subscription is a record of its own, written only by that member's request.
+// The records of one decision form one batch, so that a failover sees all of them or none. A
+// group's size is therefore limited by its largest possible decision, not by the total size of its
+// records. Each member's subscription is a separate record, written only by that member's request.
 
-// memberOverheadBytes is more than the lengths and numbers of a member take in a record.
+// memberOverheadBytes is an upper bound on a member's length prefixes and fixed fields in a record.
 const memberOverheadBytes = 64
 
 // Upper bounds on the parts of a group's records, in bytes.
 const (
 	memberRecordBytes      = 8 * memberOverheadBytes // keys and fixed fields of a member's records and tombstones
 	assignedTopicBytes     = 64                      // one topic in the assignments of one member
-	assignedPartitionBytes = 16                      // one partition in them
+	assignedPartitionBytes = 16                      // one partition in those assignments
 )
 
-// errGroupTooLarge rejects a member with which a decision would not fit into a batch.
+// errGroupTooLarge rejects a member that would make a decision too large for a batch.
 var errGroupTooLarge = fmt.Errorf("%w: the group's members and partitions would not fit into one batch of %s",
 	protocol.ErrGroupMaxSizeReached, protocol.ConsumerOffsets)
 
 func (s *Groups) maxGroupBytes() int { return s.options.Config.MaxGroupBytes() }
 
-// reserveBytes raises the room that every decision of the shard asks for. A group that has outgrown its
-// limit writes no assignment, so it needs no more than the limit.
+// reserveBytes raises the log space that every decision of the shard reserves. A group that has
+// outgrown its limit writes no assignment, so it never needs more than the limit.
 func (s *Groups) reserveBytes(bytes int) {
 	s.maxDecisionBytes = max(s.maxDecisionBytes, min(bytes, s.maxGroupBytes()))
 }
 
-// assignmentFits reports whether an assignment of this size fits into a batch, and logs it if not. Joins
-// are checked, but topics can gain partitions at any time.
+// assignmentFits reports whether an assignment of this size fits into a batch, and logs it if not.
+// Joins are checked, but topics can gain partitions at any time.
 func (s *Groups) assignmentFits(id string, bytes int) bool {
 	if bytes > s.maxGroupBytes() {
 		s.options.Log(fmt.Sprintf("group %.100q keeps its assignment: a new one takes up to %d bytes, and the limit is %d",
@@ -71,7 +71,7 @@ func assignmentBytes(partitions int32, members int) int {
 	return min(int(partitions), members)*assignedTopicBytes + int(partitions)*assignedPartitionBytes
 }
 
-// topicsBytes bounds what it takes to assign the topics to one member.
+// topicsBytes bounds the size of an assignment of these topics to one member.
 func (s *Groups) topicsBytes(names []string) (n int) {
 	for _, name := range names {
 		_, partitions := s.options.Topics.Topic(name)

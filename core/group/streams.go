@@ -7,62 +7,66 @@ import (
 	"barnabas/core/protocol"
 )
 
-// streamsGroup is a group of Kafka Streams' own protocol (KIP-1071). The application says what it computes: its topology consists of subtopologies,
-// and each of them has a task for each partition of what it reads. The coordinator has the topics made that the application needs between its
-// subtopologies, and assigns the tasks. Members go through epochs as those of a consumer group do.
+// streamsGroup is a group that uses the Kafka Streams protocol (KIP-1071). The application submits
+// its topology, which consists of subtopologies with one task per input partition. The coordinator
+// has the application's internal topics created, and assigns the tasks. Epochs and reconciliation
+// work as in a consumer group.
 //
-// Whatever the log keeps of the group is changed by Groups.appendAndApply alone, which writes a record and applies it as a replay does.
+// Persistent state changes only through Groups.appendAndApply, which writes a record and applies it
+// in the same way as a replay.
 type streamsGroup struct {
 	groups *Groups
 	group  *group
 
 	epoch                  int32
-	metadataHash           int64 // of the topics that the topology reads, as of that epoch
-	validatedTopologyEpoch int32 // the epoch of the topology whose topics were all there then; -1: they were not
-	standbyReplicas        int   // how many members keep a copy of a task, as of that epoch
+	metadataHash           int64 // of the topology's topics, at that epoch
+	validatedTopologyEpoch int32 // the topology epoch if its topics were valid at that epoch, or else -1
+	standbyReplicas        int   // standby replicas per task, at that epoch
 	hasMetadataRecord      bool
 	assignmentEpoch        int32
 	hasTargetRecord        bool
-	topology               *protocol.StreamsGroupTopologyValue // nil: not known yet
+	topology               *protocol.StreamsGroupTopologyValue // nil if unknown
 	members                ordered.Map[string, *streamsMember]
-	owners                 map[taskID][]taskOwner // who has a task, or is still giving it up
+	owners                 map[taskID][]taskOwner // the members that own a task or are still revoking it
 
-	// What a replay does not bring back.
-	configured        *configuredTopology // of the topology, with the topics as they were last
-	estimatedBytes    int                 // bounds what the log may keep of the group
+	// The remaining fields are not persisted.
+	configured        *configuredTopology // cached result of configureTopology
+	estimatedBytes    int                 // upper bound on the size of the group's records
 	scheduler         assignmentScheduler[assignedTask]
-	initialDelayTimer timer  // until it is over, the group waits for more members
-	endpointChanges   int32  // counts changes of who has which tasks, see endpointEpoch
-	shutdownRequester string // the member that wants the whole application to end
+	initialDelayTimer timer  // delays the first assignment, to wait for more members
+	endpointChanges   int32  // counts changes of task ownership; see endpointEpoch
+	shutdownRequester string // the member that requested an application shutdown
 }
 
-// taskOwner is a member that has a task in a role.
+// taskOwner is a member that owns a task in some role.
 type taskOwner struct {
 	member string
 	role   taskRole
 }
 
-// streamsMember is one member of a streams group: a thread of an application.
+// streamsMember is a member of a streams group, that is, one stream thread.
 type streamsMember struct {
-	id                   string
-	metadata             *protocol.StreamsGroupMemberMetadataValue // as the log has it; it is replaced, never changed. nil: not known yet
-	epoch, previousEpoch int32                                     // the member epoch, and the one before it
+	id string
+	// as stored in the log, and immutable; nil if not replayed yet
+	metadata             *protocol.StreamsGroupMemberMetadataValue
+	epoch, previousEpoch int32 // the current and previous member epoch
 	state                memberState
-	assigned             taskSet // what it has
-	revoking             taskSet // what it has yet to give up
+	assigned             taskSet // tasks that the member owns
+	revoking             taskSet // tasks pending revocation
 	hasAssignmentRecord  bool
 	target               taskSet
 	hasTargetRecord      bool
 
-	sessionTimer   timer // when the member is given up
-	rebalanceTimer timer // when it should have given up its tasks
+	sessionTimer   timer // removes the member when its session expires
+	rebalanceTimer timer // deadline to revoke tasks
 }
 
-// StreamsConfig are those of streams groups.
+// StreamsConfig configures streams groups.
 type StreamsConfig struct {
-	MaxSize             int                              // group.streams.max.size
-	MaxInlineAssignment int                              // a group with no more members and tasks together is assigned at once
-	TimeoutsOf          func(group string) Timeouts      // these may change at any time
+	MaxSize int // group.streams.max.size
+	// groups with at most this many members plus tasks are assigned on the event loop
+	MaxInlineAssignment int
+	TimeoutsOf          func(group string) Timeouts      // the results of these functions may change at any time
 	InitialDelayOf      func(group string) time.Duration // streams.initial.rebalance.delay.ms
 	StandbyReplicasOf   func(group string) int           // streams.num.standby.replicas
 }
@@ -75,13 +79,13 @@ func (c *streamsGroup) config() *StreamsConfig { return &c.groups.options.Config
 
 func (c *streamsGroup) timeouts() Timeouts { return c.config().TimeoutsOf(c.group.id) }
 
-// isCurrent says whether this is still the state of the group: what was begun earlier may end after the group was deleted.
+// isCurrent reports whether c is still the live state of the group. Asynchronous work may finish
+// after the group was deleted.
 func (c *streamsGroup) isCurrent() bool {
 	now, is := groupAs[*streamsGroup](c.groups.groups.At(c.group.id))
 	return is && now == c
 }
 
-// getOrCreateMember returns the member, and makes it if there is none.
 func (c *streamsGroup) getOrCreateMember(id string) *streamsMember {
 	m := c.members.At(id)
 	if m == nil {
@@ -91,7 +95,8 @@ func (c *streamsGroup) getOrCreateMember(id string) *streamsMember {
 	return m
 }
 
-// processID returns the id of the process that the member belongs to. The threads of a process share a folder for the states of their tasks.
+// processID returns the ID of the member's process. The threads of a process share one state
+// directory.
 func (m *streamsMember) processID() string {
 	if m == nil || m.metadata == nil {
 		return ""
@@ -106,23 +111,23 @@ func (m *streamsMember) rebalanceTimeout() time.Duration {
 	return time.Duration(m.metadata.RebalanceTimeoutMs) * time.Millisecond
 }
 
-// isReconciled says whether the member has all that the present target gives it.
+// isReconciled reports whether the member has reached the current target assignment.
 func (c *streamsGroup) isReconciled(m *streamsMember) bool {
 	return m.state == memberStable && m.epoch == c.assignmentEpoch
 }
 
-// resetSessionTimer gives the member up if it does not show itself for a session.
+// resetSessionTimer restarts the timer that removes the member when its session expires.
 func (c *streamsGroup) resetSessionTimer(m *streamsMember) {
 	m.sessionTimer.set(c.groups.host, c.timeouts().Session, func() { c.removeMember(m) })
 }
 
-// startRevocationTimer gives the member up if it does not give up its tasks within its rebalance timeout.
+// startRevocationTimer removes the member unless it revokes its tasks within its rebalance timeout.
 func (c *streamsGroup) startRevocationTimer(m *streamsMember) {
 	m.rebalanceTimer.set(c.groups.host, m.rebalanceTimeout(), func() { c.removeMember(m) })
 }
 
-// removeMember takes a member out. What it had is free at once. As in Kafka, the next heartbeat computes
-// the new target.
+// removeMember removes a member and releases its tasks immediately. As in Kafka, the next heartbeat
+// computes the new target assignment.
 func (c *streamsGroup) removeMember(m *streamsMember) {
 	c.writeMemberTombstones(m.id)
 	if c.members.Len() == 0 {
@@ -134,8 +139,9 @@ func (c *streamsGroup) removeMember(m *streamsMember) {
 	c.estimateBytes()
 }
 
-// updateGroupEpoch begins a new group epoch if something has changed: members, the topology, its topics, or how many copies of a task there are to be.
-// It sees to it that there is a target for the epoch, unless the group waits for more members.
+// updateGroupEpoch bumps the group epoch if the members, the topology, its topics or the number of
+// standby replicas have changed. It ensures that a target assignment is computed, except during the
+// initial rebalance delay.
 func (c *streamsGroup) updateGroupEpoch(changed bool) {
 	if c.topology == nil {
 		return
@@ -145,10 +151,11 @@ func (c *streamsGroup) updateGroupEpoch(changed bool) {
 		validated = c.topology.Epoch
 	}
 	if l.metadataHash != c.metadataHash {
-		c.endpointChanges++ // the same tasks may read other partitions now
+		c.endpointChanges++ // the same tasks may now cover other partitions
 	}
 	if changed || l.metadataHash != c.metadataHash || validated != c.validatedTopologyEpoch || standbys != c.standbyReplicas {
-		c.putGroupEpoch(max(c.epoch+1, 2), l.metadataHash, validated, standbys) // members that wait for the first target are in epoch 1
+		// members waiting for the first assignment are in epoch 1
+		c.putGroupEpoch(max(c.epoch+1, 2), l.metadataHash, validated, standbys)
 		c.estimateBytes()
 	}
 	if c.epoch > c.assignmentEpoch && c.members.Len() > 0 && !c.initialDelayTimer.isSet() && c.groups.assignmentFits(c.group.id, c.estimatedBytes) {
@@ -156,7 +163,7 @@ func (c *streamsGroup) updateGroupEpoch(changed bool) {
 	}
 }
 
-// configureTopology returns what the topology comes to with the topics that there are now.
+// configureTopology evaluates the topology against the current topics.
 func (c *streamsGroup) configureTopology() *configuredTopology {
 	if version := c.groups.options.Topics.Version(); c.configured == nil || c.configured.topicsVersion != version {
 		c.configured = newConfiguredTopology(c.topology, c.groups.options.Topics)
@@ -164,7 +171,7 @@ func (c *streamsGroup) configureTopology() *configuredTopology {
 	return c.configured
 }
 
-// estimateBytes bounds what the log may keep of the group, and notes it for Groups.BytesMax.
+// estimateBytes bounds the size of the group's records, and includes it in Groups.MaxDecisionBytes.
 func (c *streamsGroup) estimateBytes() {
 	n := 0
 	if c.topology != nil {
@@ -183,7 +190,7 @@ func (c *streamsGroup) estimateBytes() {
 	c.groups.reserveBytes(c.estimatedBytes)
 }
 
-// onLoaded begins the members' sessions: each has its whole timeout to find this coordinator.
+// onLoaded starts the session timers. Each member gets a full timeout to find this coordinator.
 func (c *streamsGroup) onLoaded() {
 	for _, m := range c.members.All {
 		c.resetSessionTimer(m)
@@ -194,7 +201,7 @@ func (c *streamsGroup) onLoaded() {
 	c.estimateBytes()
 }
 
-// stopTimers ends everything that the group waits for.
+// stopTimers stops all timers of the group and its members.
 func (c *streamsGroup) stopTimers() {
 	c.scheduler.timer.stop()
 	c.initialDelayTimer.stop()

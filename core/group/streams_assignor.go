@@ -5,21 +5,21 @@ import (
 	"slices"
 )
 
-// taskInput is what has to be divided among the members of a streams group. It is a copy.
+// taskInput is the input of the task assignor. It shares no mutable state with the group.
 type taskInput struct {
 	epoch    int32
 	tasks    []taskID
 	stateful []taskID // the tasks that get standbys
 	standbys int
-	members  []taskMemberInput // by id
+	members  []taskMemberInput // sorted by ID
 }
 
 type taskMemberInput struct {
 	id       string
-	process  int // the place of the first member of its process
+	process  int // index of the first member of the same process
 	previous taskSet
 	assigned []assignedTask
-	load     int // active tasks
+	load     int // number of active tasks
 }
 
 // job returns the job that runs the assignor on the input.
@@ -31,10 +31,11 @@ func (d *taskInput) job() assignmentJob[assignedTask] {
 	return job
 }
 
-// assign returns the tasks that each member is to have. All members work on as many tasks as the others, or one more. They keep what they have
-// as far as that allows, and what moves goes to who has a copy of its state, if possible.
+// assign returns the target assignment of each member. The numbers of active tasks differ by at
+// most one. Members keep their tasks as far as that allows, and a task that moves goes to a member
+// with a standby of it, if possible.
 func (d *taskInput) assign() []taskSet {
-	if len(d.members) == 0 { // all have left meanwhile
+	if len(d.members) == 0 { // all members have left in the meantime
 		return nil
 	}
 	owner := make(map[taskID]int, len(d.tasks))
@@ -75,7 +76,7 @@ func (d *taskInput) assign() []taskSet {
 		}
 	}
 	next := d.membersByLoad()
-	for i, at := range unassigned { // in turns, so that nobody gets the heavy subtopology alone
+	for i, at := range unassigned { // round robin, so that no member gets all tasks of an expensive subtopology
 		for !tryAssign(at, next[i%len(next)]) {
 			next = slices.Delete(next, i%len(next), i%len(next)+1)
 		}
@@ -92,7 +93,7 @@ func (d *taskInput) assign() []taskSet {
 	return all
 }
 
-// membersByLoad returns the places of the members, those with the fewest tasks first.
+// membersByLoad returns the member indexes, least loaded first.
 func (d *taskInput) membersByLoad() []int {
 	all := make([]int, len(d.members))
 	for i := range all {
@@ -102,12 +103,13 @@ func (d *taskInput) membersByLoad() []int {
 	return all
 }
 
-// assignStandbys has other processes than that of the owner keep copies of a task's state: those that have one, and then those with the fewest.
+// assignStandbys places standby tasks in processes other than the active task's. It prefers members
+// that already have the standby, and then those with the fewest standbys.
 func (d *taskInput) assignStandbys(owner map[taskID]int, standbyOwners map[taskID][]int) {
 	if d.standbys == 0 {
 		return
 	}
-	standbyCount := make([]int, len(d.members)) // copies that each member keeps
+	standbyCount := make([]int, len(d.members)) // standby tasks per member
 	for _, at := range d.stateful {
 		taken := map[int]bool{d.members[owner[at]].process: true}
 		for range d.standbys {

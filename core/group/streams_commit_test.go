@@ -6,8 +6,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// commitWithOldEpoch has a thread commit in the epoch in which it had all tasks, when another thread has one of them. It returns what it is told of the
-// task that it still has, and of the one that it gave up.
+// commitWithOldEpoch commits with the epoch in which a thread owned all tasks, after one task has
+// moved to another thread. It returns the errors for a task that the thread kept and for the
+// revoked one.
 func commitWithOldEpoch(t *testing.T) (kept, revoked protocol.Error) {
 	w := newHarness(t)
 	w.setPartitions("lines", 1)
@@ -40,7 +41,8 @@ func commitWithOldEpoch(t *testing.T) (kept, revoked protocol.Error) {
 	return commit(topics[0]), commit(topics[1])
 }
 
-// A thread may commit in an earlier epoch for a task that it has had ever since, and for no other: its next owner has begun where the last commit was.
+// A thread may commit with an earlier epoch only for tasks that it has owned since then. The new
+// owner of a moved task has already resumed from the last commit.
 func TestAThreadCommitsOnlyForItsTasks(t *testing.T) {
 	if kept, revoked := commitWithOldEpoch(t); kept != protocol.ErrNone || revoked != protocol.ErrStaleMemberEpoch {
 		t.Errorf("for the task that it has it is told %v, and for the other %v", kept, revoked)

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// What members are told of the state of a streams group. The numbers are Kafka's.
+// Status codes of StreamsGroupHeartbeat. The values are Kafka's.
 const (
 	statusStaleTopology                int8 = 0
 	statusMissingSourceTopics          int8 = 1
@@ -18,22 +18,23 @@ const (
 	statusAssignmentDelayed            int8 = 5
 )
 
-// configuredTopology is what a topology comes to with the topics that there are: how many tasks each subtopology has, and which topics are missing.
+// configuredTopology is a topology evaluated against the cluster's topics: the task count of each
+// subtopology, and the topics that are missing.
 type configuredTopology struct {
-	topicsVersion  int64 // of the topics
-	metadataHash   int64 // changes when topics that the topology reads come, go, or get partitions
+	topicsVersion  int64 // the Topics.Version that it was evaluated for
+	metadataHash   int64 // changes when the topology's topics are created, deleted or gain partitions
 	subtopologies  []configuredSubtopology
 	byID           map[string]*configuredSubtopology
-	sourceTopics   map[string]bool           // the topics that the subtopologies read
+	sourceTopics   map[string]bool           // the topics that the subtopologies consume
 	internalTopics map[string]int32          // the partition count of each repartition and changelog topic
-	topicsToCreate []protocol.CreatableTopic // topics between subtopologies, and changelogs, that have to be made
-	status         *protocol.Status          // why there can be no tasks; nil: there can
+	topicsToCreate []protocol.CreatableTopic // missing repartition and changelog topics
+	status         *protocol.Status          // why no tasks can be assigned; nil if they can
 }
 
-// configuredSubtopology is one subtopology.
+// configuredSubtopology is one subtopology of a configuredTopology.
 type configuredSubtopology struct {
 	id         string
-	numTasks   int32 // as many as the largest of its topics has partitions
+	numTasks   int32 // the largest partition count of its source topics
 	topics     []sourceTopic
 	isStateful bool // it has a changelog topic, from which standby tasks are restored
 }
@@ -46,18 +47,18 @@ type sourceTopic struct {
 
 func (l *configuredTopology) isReady() bool { return l.status == nil }
 
-// subtopology returns a subtopology, or nil.
+// subtopology returns the subtopology with this ID, or nil.
 func (l *configuredTopology) subtopology(subtopology string) *configuredSubtopology {
 	return l.byID[subtopology]
 }
 
-// hasSourceTopic says whether the subtopology reads the topic.
+// hasSourceTopic reports whether the subtopology consumes the topic.
 func (l *configuredTopology) hasSourceTopic(subtopology string, topic protocol.UUID) bool {
 	s := l.subtopology(subtopology)
 	return s != nil && slices.ContainsFunc(s.topics, func(t sourceTopic) bool { return t.id == topic })
 }
 
-// newConfiguredTopology works the topology out. All numbers come from the same topics.
+// newConfiguredTopology evaluates a topology. All counts come from one version of the topics.
 func newConfiguredTopology(topology *protocol.StreamsGroupTopologyValue, topics Topics) *configuredTopology {
 	l := &configuredTopology{
 		topicsVersion: topics.Version(), metadataHash: hashTopology(topology, topics), subtopologies: make([]configuredSubtopology, len(topology.Subtopologies)),
@@ -67,7 +68,7 @@ func newConfiguredTopology(topology *protocol.StreamsGroupTopologyValue, topics 
 		_, partitions := topics.Topic(name)
 		return partitions
 	})
-	err := r.checkDerived() // only a topology that an older release has stored can fail here with all its sources
+	err := r.checkDerived() // with all source topics present, this fails only for a topology stored by an older release
 	if err == nil {
 		err = r.copartition()
 	}
@@ -110,7 +111,8 @@ func (l *configuredTopology) withStatus(code int8, format string, args ...any) *
 	return l
 }
 
-// maxSummarizedTopics bounds the topics that a status names, so that it fits into a protocol string.
+// maxSummarizedTopics bounds the topics that a status names, so that it fits into a protocol
+// string.
 const maxSummarizedTopics = 10
 
 func summarizeTopics(topics []string) string {
@@ -135,7 +137,7 @@ func hashTopology(topology *protocol.StreamsGroupTopologyValue, topics Topics) i
 	})
 }
 
-// sourceTopicsOf returns all topics that a subtopology reads, each once.
+// sourceTopicsOf returns the topics that a subtopology consumes, without duplicates.
 func sourceTopicsOf(s *protocol.StreamsGroupTopologySubtopology) []string {
 	names := slices.Clone(s.SourceTopics)
 	for i := range s.RepartitionSourceTopics {

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// DescribeStreams returns a streams group with its topology and its members.
+// DescribeStreams handles StreamsGroupDescribe for one group.
 func (s *Groups) DescribeStreams(id string, reply func(*protocol.StreamsGroupDescribeDescribedGroup, error)) {
 	row := &protocol.StreamsGroupDescribeDescribedGroup{}
 	row.Default()

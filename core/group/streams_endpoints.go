@@ -5,10 +5,12 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Members may tell an address at which others can ask them for what their tasks know. Everybody learns who has which partitions.
+// Members may advertise an endpoint for interactive queries. Heartbeat responses tell every member
+// which endpoint serves which partitions.
 
-// endpointEpoch returns a number that changes when that changes. Only memory knows it. The leader epoch is part of it, so that a client never
-// takes the number of a new coordinator for the one that it has from the last.
+// endpointEpoch returns a number that changes when the mapping of endpoints to partitions changes.
+// It is not persisted. It includes the coordinator epoch, so that a client never mistakes a new
+// coordinator's value for the one that it has cached.
 func (c *streamsGroup) endpointEpoch() int32 {
 	if mutant.On(mutant.EndpointsCountedAnew) {
 		return c.endpointChanges
@@ -17,7 +19,7 @@ func (c *streamsGroup) endpointEpoch() int32 {
 	return (c.groups.host.Epoch()<<counterBits | c.endpointChanges&(1<<counterBits-1)) & epochMask
 }
 
-// partitionsByEndpoint returns the partitions that the members with an address have.
+// partitionsByEndpoint returns the partitions of the members that have an endpoint.
 func (c *streamsGroup) partitionsByEndpoint() []protocol.EndpointToPartitions {
 	all := []protocol.EndpointToPartitions{}
 	for _, m := range c.members.All {
@@ -33,7 +35,7 @@ func (c *streamsGroup) partitionsByEndpoint() []protocol.EndpointToPartitions {
 	return all
 }
 
-// partitionsOf returns which partitions tasks read.
+// partitionsOf returns the partitions that the tasks with role r consume.
 func (c *streamsGroup) partitionsOf(all taskSet, r taskRole) (rows []protocol.StreamsGroupHeartbeatTopicPartition) {
 	forEachSubtopology(all, r, func(subtopology string, partitions, _ []int32) {
 		s := c.configureTopology().subtopology(subtopology)

@@ -6,7 +6,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// endpointEpochsAcrossFailover returns the numbers that two coordinators, one after the other, give to who has which tasks, after as many changes.
+// endpointEpochsAcrossFailover returns the endpoint epochs of two successive coordinators after the
+// same number of changes.
 func endpointEpochsAcrossFailover(t *testing.T) (first, next int32) {
 	w := newHarness(t)
 	c := newStreamsGroup(w.groups, &group{id: "app"})
@@ -16,14 +17,14 @@ func endpointEpochsAcrossFailover(t *testing.T) (first, next int32) {
 	return first, c.endpointEpoch()
 }
 
-// A thread keeps what it knows of the others until the number changes.
+// A thread caches the endpoint information until the epoch changes.
 func TestEndpointsAreNewWithANewCoordinator(t *testing.T) {
 	if first, next := endpointEpochsAcrossFailover(t); first == next {
 		t.Errorf("two coordinators tell number %d", next)
 	}
 }
 
-// The smaller of two topics grows. The tasks stay the same, and one of them reads another partition.
+// The smaller of two topics grows. The tasks stay the same, but one of them gains a partition.
 func TestEndpointsAreNewWhenATopicGrows(t *testing.T) {
 	w := newHarness(t)
 	w.setPartitions("large", 2)
@@ -38,7 +39,7 @@ func TestEndpointsAreNewWhenATopicGrows(t *testing.T) {
 	})
 }
 
-// joinWithSources has the thread join with one subtopology, and returns the answer.
+// joinWithSources joins with one subtopology, and returns the response.
 func (c *streamThread) joinWithSources(topics ...string) (response *protocol.StreamsGroupHeartbeatResponse) {
 	none := []protocol.StreamsGroupHeartbeatRequestTaskIds{}
 	c.send(&protocol.StreamsGroupHeartbeatRequest{

@@ -8,7 +8,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// CheckStreamsHeartbeat says whether a request makes sense in itself. Every error ends the application.
+// CheckStreamsHeartbeat validates a request without looking at the group's state. All of its errors
+// are fatal to the application.
 func (s *Groups) CheckStreamsHeartbeat(m *protocol.StreamsGroupHeartbeatRequest) error {
 	invalid := func(text string) error { return fmt.Errorf("%w: %s", protocol.ErrInvalidRequest, text) }
 	isJoin := m.MemberEpoch == 0
@@ -48,8 +49,9 @@ func (s *Groups) CheckStreamsHeartbeat(m *protocol.StreamsGroupHeartbeatRequest)
 	return nil
 }
 
-// TryFastStreamsHeartbeat answers a heartbeat that neither brings nor gets anything new, which most are. It appends nothing, so the answer need not
-// wait. False: the request has to be decided on.
+// TryFastStreamsHeartbeat handles the common heartbeat that changes nothing and needs no update. It
+// appends nothing, so the response need not wait for a commit. If it returns false, the caller must
+// run StreamsHeartbeat.
 func (s *Groups) TryFastStreamsHeartbeat(m *protocol.StreamsGroupHeartbeatRequest, reply func(*protocol.StreamsGroupHeartbeatResponse, error)) bool {
 	c, is := groupAs[*streamsGroup](s.groups.At(m.GroupId))
 	if !is || m.MemberEpoch <= 0 || m.RackId.Valid || m.RebalanceTimeoutMs >= 0 || m.Topology != nil || m.ActiveTasks != nil || m.StandbyTasks != nil ||
@@ -66,8 +68,9 @@ func (s *Groups) TryFastStreamsHeartbeat(m *protocol.StreamsGroupHeartbeatReques
 	return true
 }
 
-// StreamsHeartbeat has a member join, go on or leave. It tells the client of its member epoch, of its tasks when they change, and of what keeps
-// the application from running. wanted are the topics that have to be made first.
+// StreamsHeartbeat handles StreamsGroupHeartbeat, with which a member joins, stays or leaves. The
+// response carries the member epoch, the tasks if they have changed, and any status that blocks the
+// application. The reply also receives the internal topics that the caller must create.
 func (s *Groups) StreamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeatRequest,
 	reply func(response *protocol.StreamsGroupHeartbeatResponse, topicsToCreate []protocol.CreatableTopic, err error),
 ) {
@@ -93,7 +96,7 @@ func (s *Groups) streamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeat
 	}
 	report := ownedTasks{isReported: true}
 	if c == nil {
-		g, epoch := s.clearForNewType(m.GroupId) // an application that has spoken the classic protocol goes on at its offsets
+		g, epoch := s.clearForNewType(m.GroupId) // an application that used the classic protocol keeps its offsets
 		c = newStreamsGroup(s, g)
 		c.epoch = epoch
 		g.setType(c)
@@ -123,7 +126,8 @@ func (s *Groups) streamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeat
 	return response, c.configureTopology().topicsToCreate, nil
 }
 
-// heartbeatTaskIDs returns tasks as a client is told of them. No tasks are an empty list: null means that nothing has changed.
+// heartbeatTaskIDs converts tasks for a response. It returns an empty list if there are none,
+// because null means unchanged.
 func heartbeatTaskIDs(all taskSet, r taskRole) []protocol.StreamsGroupHeartbeatResponseTaskIds {
 	rows := []protocol.StreamsGroupHeartbeatResponseTaskIds{}
 	forEachSubtopology(all, r, func(subtopology string, partitions, _ []int32) {
@@ -132,7 +136,8 @@ func heartbeatTaskIDs(all taskSet, r taskRole) []protocol.StreamsGroupHeartbeatR
 	return rows
 }
 
-// ownedTasksOf reads which tasks the member says it has. Errors: INVALID_REQUEST for tasks that the topology does not have.
+// ownedTasksOf returns the tasks that the member reports as owned. Errors: INVALID_REQUEST for
+// tasks that are not in the topology.
 func (c *streamsGroup) ownedTasksOf(m *protocol.StreamsGroupHeartbeatRequest) (ownedTasks, error) {
 	var all []assignedTask
 	if c.topology == nil {
@@ -150,8 +155,8 @@ func (c *streamsGroup) ownedTasksOf(m *protocol.StreamsGroupHeartbeatRequest) (o
 	return ownedTasks{isReported: m.ActiveTasks != nil, tasks: newSortedSet(all)}, nil
 }
 
-// heartbeatResponse tells a member how far it is, and what keeps the application from running. The list is always there, also when it is empty:
-// to clients, null means that what they were told before still holds.
+// heartbeatResponse returns a response with the member's epoch and the group's status. The status
+// list is never null, which clients would take to mean unchanged.
 func (c *streamsGroup) heartbeatResponse(m *streamsMember, endpoints int32) *protocol.StreamsGroupHeartbeatResponse {
 	response := &protocol.StreamsGroupHeartbeatResponse{
 		MemberId: m.id, MemberEpoch: m.epoch, HeartbeatIntervalMs: milliseconds(c.timeouts().Heartbeat), Status: []protocol.Status{},
@@ -178,8 +183,8 @@ func (c *streamsGroup) heartbeatResponse(m *streamsMember, endpoints int32) *pro
 	return response
 }
 
-// resolveStreamsMember finds the group, and the member that the request speaks for. Both may be missing when a member joins. Nothing has changed when
-// it returns an error.
+// resolveStreamsMember returns the group and the member that the request identifies. Either may be
+// nil for a join. It changes nothing if it returns an error.
 func (s *Groups) resolveStreamsMember(m *protocol.StreamsGroupHeartbeatRequest) (*streamsGroup, *streamsMember, error) {
 	g := s.groups.At(m.GroupId)
 	c, is := groupAs[*streamsGroup](g)
@@ -189,7 +194,8 @@ func (s *Groups) resolveStreamsMember(m *protocol.StreamsGroupHeartbeatRequest) 
 		case m.MemberEpoch == leaveEpoch:
 			return nil, nil, fmt.Errorf("%w: there is no streams group %s", protocol.ErrGroupIdNotFound, m.GroupId)
 		case !isJoin:
-			// Kafka says that there is no such group, which ends the application. This way its members join again.
+			// Kafka returns GROUP_ID_NOT_FOUND, which is fatal to the application. This error makes
+			// its members rejoin.
 			return nil, nil, fmt.Errorf("%w: there is no streams group %s", protocol.ErrUnknownMemberId, m.GroupId)
 		case g != nil && g.classic.members.Len() > 0:
 			return nil, nil, fmt.Errorf("%w: group %s has members that speak the classic protocol: end them first", protocol.ErrGroupIdNotFound, m.GroupId)
@@ -210,7 +216,8 @@ func (s *Groups) resolveStreamsMember(m *protocol.StreamsGroupHeartbeatRequest) 
 	return c, member, c.checkEpoch(member, m)
 }
 
-// validateJoin says whether a member fits into the group. While others are there, the topology can't change.
+// validateJoin checks that a member may join. The topology cannot change while the group has other
+// members.
 func (c *streamsGroup) validateJoin(member *streamsMember, m *protocol.StreamsGroupHeartbeatRequest) error {
 	others := c.members.Len()
 	if member != nil {
@@ -230,8 +237,9 @@ func (c *streamsGroup) validateJoin(member *streamsMember, m *protocol.StreamsGr
 	return nil
 }
 
-// checkEpoch says whether a member is as far as it says. It may be one epoch behind: the answer that told it of the present one got lost. Then it
-// has nothing but what it may have.
+// checkEpoch validates the member epoch of a request. The previous epoch is accepted too, because
+// the response with the current one may have been lost, but only if the member owns a subset of its
+// assignment.
 func (c *streamsGroup) checkEpoch(member *streamsMember, m *protocol.StreamsGroupHeartbeatRequest) error {
 	if m.MemberEpoch == member.epoch {
 		return nil
@@ -251,8 +259,8 @@ func isSameTopology(a, b *protocol.StreamsGroupTopologyValue) bool {
 	return bytes.Equal(encodeVersioned(a, 0), encodeVersioned(b, 0))
 }
 
-// updateTopology writes down the topology of a member that joins, if it is another one. It may come from the first member of a new version of the
-// application. One that is older than the group's changes nothing.
+// updateTopology stores a joining member's topology if it differs, as it does for the first member
+// of a new version of the application. A topology older than the group's is ignored.
 func (c *streamsGroup) updateTopology(m *protocol.StreamsGroupHeartbeatTopology) (changed bool) {
 	if m == nil || c.topology != nil && m.Epoch < c.topology.Epoch && c.members.Len() > 0 {
 		return false
@@ -265,7 +273,7 @@ func (c *streamsGroup) updateTopology(m *protocol.StreamsGroupHeartbeatTopology)
 	return true
 }
 
-// updateMember takes over what the request says of the member, and says whether anything has changed.
+// updateMember updates the member from the request, and reports whether anything changed.
 func (c *streamsGroup) updateMember(from Client, r *protocol.StreamsGroupHeartbeatRequest) (changed bool) {
 	v, m := protocol.StreamsGroupMemberMetadataValue{}, c.members.At(r.MemberId)
 	if m != nil && m.metadata != nil {
@@ -300,10 +308,11 @@ func (c *streamsGroup) updateMember(from Client, r *protocol.StreamsGroupHeartbe
 	return true
 }
 
-// StreamsHeartbeatBytes bounds what a heartbeat brings along: the member, and the topology with its tasks.
+// StreamsHeartbeatBytes bounds what a heartbeat adds to its decision: the member, and the topology
+// with its tasks.
 func (s *Groups) StreamsHeartbeatBytes(m *protocol.StreamsGroupHeartbeatRequest) int {
 	if c, is := groupAs[*streamsGroup](s.groups.At(m.GroupId)); is && c.configured != nil && c.configured.topicsVersion != s.options.Topics.Version() {
-		c.estimateBytes() // topics may have more partitions by now
+		c.estimateBytes() // the topics may have gained partitions
 	}
 	return min(s.streamsJoinBytes(m), s.maxGroupBytes())
 }

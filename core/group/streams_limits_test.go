@@ -62,8 +62,8 @@ func TestOversizedStreamsHeartbeatIsNotStored(t *testing.T) {
 	}
 }
 
-// Older releases stored topologies that are rejected now. Such a group must not hold the room of
-// its coordinator, and a corrected application must be able to take it over.
+// Older releases stored topologies that are rejected now. Such a group must not inflate its
+// coordinator's space reservation, and a corrected application must be able to take it over.
 func TestStoredInvalidTopologyIsReplaced(t *testing.T) {
 	for name, stored := range map[string]*protocol.StreamsGroupHeartbeatTopology{
 		"too many tasks":  withRepartitionCount(math.MaxInt32),

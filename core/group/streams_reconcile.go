@@ -6,7 +6,8 @@ import (
 	"barnabas/core/mutant"
 )
 
-// ownedTasks is what a member says of its tasks. Heartbeats that bring nothing new leave it out.
+// ownedTasks holds the tasks that a member reports as owned. Heartbeats omit them when they are
+// unchanged.
 type ownedTasks struct {
 	isReported bool
 	tasks      taskSet
@@ -17,8 +18,9 @@ func (r ownedTasks) hasRevoked(revoking taskSet) bool {
 	return r.isReported && !r.tasks.intersects(revoking)
 }
 
-// reconcile brings a member as far towards the target as its tasks allow. It first gives up what the target takes from it, and stays in its
-// epoch until it has. Then it comes to the target's epoch, and gets what is free.
+// reconcile moves a member as far toward its target assignment as possible. The member first
+// revokes the tasks that are not in its target, and stays in its epoch until it has done so. It
+// then advances to the assignment epoch and receives the target tasks that are released.
 func (c *streamsGroup) reconcile(m *streamsMember, r ownedTasks) {
 	epoch, previous, state := m.epoch, m.epoch, memberStable
 	if r.isRetry { // the response may be lost again
@@ -58,11 +60,12 @@ func (c *streamsGroup) reconcile(m *streamsMember, r ownedTasks) {
 	}
 }
 
-// isReleased says whether the member may get a task: nobody works on it, if it is to, and nobody of its process has it at all. Threads of a process
-// share one folder for a task's state, and who has the task locks it.
+// isReleased reports whether the member may take a task. An active task must have no other active
+// owner, and no thread of the same process may own the task in any role: the threads share the
+// task's state directory, which its owner locks.
 func (c *streamsGroup) isReleased(m *streamsMember, t assignedTask) bool {
 	for _, h := range c.owners[t.taskID] {
-		if h.member == m.id { // it has given up what it should
+		if h.member == m.id { // the member has completed its own revocations
 			continue
 		}
 		bothActive := t.role == roleActive && h.role == roleActive

@@ -11,7 +11,7 @@ func (s *Groups) applyToStreamsGroup(id string, creates bool, f func(*streamsGro
 	applyToGroup(s, id, creates, newStreamsGroup, f)
 }
 
-// applyStreams is Groups.applyServerSide for records of streams groups.
+// applyStreams implements Groups.applyServerSide for the records of streams groups.
 func (s *Groups) applyStreams(key, value protocol.Message) {
 	switch k := key.(type) {
 	case *protocol.StreamsGroupMetadataKey:
@@ -49,7 +49,8 @@ func (s *Groups) applyStreams(key, value protocol.Message) {
 	}
 }
 
-// applyToMember has f change a member. What makes a part of it makes the member, too. One of which the log keeps nothing is removed.
+// applyToMember calls f with a member, creating it first if creates is set. A member that is left
+// without a live record is removed.
 func (c *streamsGroup) applyToMember(id string, creates bool, f func(*streamsMember)) {
 	if !creates && c.members.At(id) == nil {
 		return
@@ -77,7 +78,7 @@ func (m *streamsMember) applyTarget(v *protocol.StreamsGroupTargetAssignmentMemb
 	m.target = newSortedSet(all)
 }
 
-// appendTasks adds tasks. Where the record does not tell since when a member has them, it is since the epoch.
+// appendTasks appends tasks from a record. If the record has no assignment epochs, epoch is used.
 func appendTasks(all []assignedTask, r taskRole, subtopology string, partitions, since []int32, epoch int32) []assignedTask {
 	for i, partition := range partitions {
 		t := assignedTask{role: r, taskID: taskID{subtopology, partition}, assignmentEpoch: epoch}
@@ -89,7 +90,8 @@ func appendTasks(all []assignedTask, r taskRole, subtopology string, partitions,
 	return all
 }
 
-// The numbers by which Kafka's records tell where a member of a streams group stands. They are not those of consumer groups.
+// streamsMemberStateBase is the offset between memberState and the values in Kafka's streams group
+// records, which differ from those of consumer groups.
 const streamsMemberStateBase = 1
 
 func (c *streamsGroup) applyCurrentAssignment(m *streamsMember, v *protocol.StreamsGroupCurrentMemberAssignmentValue) {
@@ -137,7 +139,7 @@ func tasksToRecord(all taskSet, r taskRole) (rows []protocol.StreamsGroupCurrent
 	return rows
 }
 
-// putCurrentAssignment writes down how far a member has come.
+// putCurrentAssignment writes a member's current assignment.
 func (c *streamsGroup) putCurrentAssignment(m *streamsMember, epoch, previous int32, state memberState, assigned, revoking taskSet) {
 	c.groups.appendAndApply(&protocol.StreamsGroupCurrentMemberAssignmentKey{GroupId: c.group.id, MemberId: m.id}, &protocol.StreamsGroupCurrentMemberAssignmentValue{
 		MemberEpoch: epoch, PreviousMemberEpoch: previous, State: int8(state) + streamsMemberStateBase,
@@ -147,7 +149,7 @@ func (c *streamsGroup) putCurrentAssignment(m *streamsMember, epoch, previous in
 	})
 }
 
-// putTarget writes down which tasks a member is to have.
+// putTarget writes a member's target assignment.
 func (c *streamsGroup) putTarget(id string, target taskSet) {
 	rows := func(r taskRole) (rows []protocol.StreamsGroupTargetAssignmentMemberTaskIds) {
 		forEachSubtopology(target, r, func(subtopology string, partitions, _ []int32) {
@@ -165,7 +167,8 @@ func (c *streamsGroup) putAssignmentEpoch(epoch int32) {
 		&protocol.StreamsGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch, AssignmentTimestamp: int64(c.groups.host.Wall())})
 }
 
-// standbyReplicasConfig is how Kafka's record calls the number of copies that the last assignment went by.
+// standbyReplicasConfig is the key under which Kafka records the number of standby replicas of the
+// last assignment.
 const standbyReplicasConfig = "num.standby.replicas"
 
 func standbyReplicasOf(configs []protocol.LastAssignmentConfig) int {
@@ -178,7 +181,7 @@ func standbyReplicasOf(configs []protocol.LastAssignmentConfig) int {
 	return 0
 }
 
-// putGroupEpoch begins a group epoch.
+// putGroupEpoch writes a new group epoch.
 func (c *streamsGroup) putGroupEpoch(epoch int32, hash int64, validated int32, standbys int) {
 	c.groups.appendAndApply(&protocol.StreamsGroupMetadataKey{GroupId: c.group.id}, &protocol.StreamsGroupMetadataValue{
 		Epoch: epoch, MetadataHash: hash, ValidatedTopologyEpoch: validated,
@@ -194,14 +197,14 @@ func (c *streamsGroup) putMember(id string, v *protocol.StreamsGroupMemberMetada
 	c.groups.appendAndApply(&protocol.StreamsGroupMemberMetadataKey{GroupId: c.group.id, MemberId: id}, v)
 }
 
-// writeMemberTombstones writes down that a member is gone.
+// writeMemberTombstones deletes a member's records.
 func (c *streamsGroup) writeMemberTombstones(id string) {
 	c.groups.appendAndApply(&protocol.StreamsGroupCurrentMemberAssignmentKey{GroupId: c.group.id, MemberId: id}, nil)
 	c.groups.appendAndApply(&protocol.StreamsGroupTargetAssignmentMemberKey{GroupId: c.group.id, MemberId: id}, nil)
 	c.groups.appendAndApply(&protocol.StreamsGroupMemberMetadataKey{GroupId: c.group.id, MemberId: id}, nil)
 }
 
-// writeTombstones writes down that the whole group is gone, but for its offsets.
+// writeTombstones deletes all records of the group except its offsets.
 func (c *streamsGroup) writeTombstones() {
 	id := c.group.id
 	for _, member := range slices.Clone(c.members.Keys()) {

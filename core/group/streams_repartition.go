@@ -12,11 +12,11 @@ import (
 // A topology comes from a client and is evaluated on the event loop, so nothing in this file may
 // take quadratic time in its size.
 
-// repartitionTopic is a topic that subtopologies write to and others read.
+// repartitionTopic is an internal topic that connects subtopologies.
 type repartitionTopic struct {
 	info    protocol.StreamsGroupTopologyTopicInfo
 	readers []int // indexes of subtopologies
-	count   int32 // of partitions; 0 if unknown
+	count   int32 // the partition count; 0 if unknown
 
 	// Co-partitioned topics form a union-find set, whose root holds the set's constraints.
 	parent     *repartitionTopic

@@ -2,8 +2,9 @@ package group
 
 import "testing"
 
-// sharesStateDir has a task move to a process whose other thread keeps a copy of the task's state, and takes its time to close it. It says whether
-// both threads have the task at once: the process has one folder for it.
+// sharesStateDir moves a task to a process in which another thread has its standby and is slow to
+// close it. It reports whether both threads owned the task at once, although they share its state
+// directory.
 func sharesStateDir(t *testing.T) bool {
 	w := newHarness(t, func(s *Config) { s.Streams.StandbyReplicasOf = func(string) int { return 1 } })
 	w.setPartitions("lines", 1)

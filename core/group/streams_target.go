@@ -1,7 +1,7 @@
 package group
 
-// computeTarget makes a target for the present group epoch. A large group computes it in the background. An application whose topics are not all there has
-// no tasks.
+// computeTarget computes the target assignment for the current group epoch, in the background if
+// the group is large. While topics are missing, the assignment is empty.
 func (c *streamsGroup) computeTarget() {
 	if d := c.newTaskInput(); c.assignmentEpoch == 0 || len(d.members)+len(d.tasks) <= c.config().MaxInlineAssignment {
 		c.scheduler.assignNow(c.groups, c, d.job())

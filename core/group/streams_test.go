@@ -12,18 +12,18 @@ import (
 	"barnabas/core/protocol"
 )
 
-// streamThread is a thread of a Kafka Streams application. It counts words: subtopology 0 writes to a topic that subtopology 1 reads, and that has a
-// state.
+// streamThread is a thread of a word count application: subtopology 0 writes to a repartition
+// topic, which the stateful subtopology 1 consumes.
 type streamThread struct {
 	h                *harness
 	id               string
 	process          string
 	epoch            int32
-	topologyEpoch    int32 // of the topology
+	topologyEpoch    int32
 	assigned         taskSet
 	target           taskSet
-	slow             bool // it takes its time to give up tasks
-	sendsFullRequest bool // it says everything anew, since an answer was lost
+	slow             bool // delays revocations
+	sendsFullRequest bool // sends all fields, because a response was lost
 	reported         taskSet
 	status           []int8
 	isTable          bool // subtopology 0 is stateful too
@@ -90,7 +90,7 @@ func (c *streamThread) poll(lost bool) {
 	})
 }
 
-// send sends a heartbeat the way core/api does, and has the topics made that are wanted.
+// send sends a heartbeat as core/api does, and creates the missing internal topics.
 func (c *streamThread) send(r *protocol.StreamsGroupHeartbeatRequest, then func(*protocol.StreamsGroupHeartbeatResponse)) {
 	w := c.h
 	r.GroupId, r.MemberId, r.MemberEpoch = groupID, c.id, c.epoch
@@ -117,8 +117,9 @@ func (c *streamThread) leave() {
 	c.send(protocol.NewStreamsGroupHeartbeatRequest(), func(*protocol.StreamsGroupHeartbeatResponse) {})
 }
 
-// Whatever members and topics do: nobody works on a task that another one works on, no process has a task twice, and a replay of the log,
-// compacted or not, gives the state that memory has. When all is quiet, everybody works on as many tasks as the others, or one more.
+// Under random member actions and topic changes, no task is active on two members, no process has a
+// task twice, and replaying the log, compacted or not, reproduces the in-memory state. Afterwards
+// the members' numbers of active tasks differ by at most one.
 func TestATaskNeverHasTwoOwners(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		atOnce, standbys := rapid.SampledFrom([]int{0, 1000}).Draw(t, "assigned at once"), rapid.IntRange(0, 2).Draw(t, "standbys")
@@ -134,7 +135,7 @@ func TestATaskNeverHasTwoOwners(t *testing.T) {
 			case n == 0 || kind == 0 && n < 6:
 				made++
 				all = append(all, &streamThread{h: w, id: fmt.Sprintf("t%d", made), process: rapid.SampledFrom([]string{"p", "q", "r"}).Draw(t, "process")})
-			case kind == 1: // it dies
+			case kind == 1: // the thread crashes
 				i := rapid.IntRange(0, n-1).Draw(t, "thread")
 				all = slices.Delete(all, i, i+1)
 			case kind == 2:
@@ -211,7 +212,8 @@ func checkConvergedTasks(w *harness, all []*streamThread, standbys int) {
 	}
 }
 
-// The first members wait for more, and learn why. Topics between subtopologies are made with the partitions that they need.
+// The first members get a status that explains the initial delay. Internal topics are created with
+// the right partition counts.
 func TestAnApplicationStarts(t *testing.T) {
 	w := newHarness(t, func(s *Config) { s.Streams.InitialDelayOf = func(string) time.Duration { return 3 * time.Second } })
 	one, two := &streamThread{h: w, id: "one", process: "p"}, &streamThread{h: w, id: "two", process: "q"}
@@ -241,7 +243,8 @@ func TestAnApplicationStarts(t *testing.T) {
 	}
 }
 
-// A new version of an application takes the place of the last one when that has ended, and goes on at its offsets. Before, it is refused.
+// A new topology is rejected while the old version of the application runs. Afterwards it is
+// accepted, and the group keeps its offsets.
 func TestANewTopology(t *testing.T) {
 	w := newHarness(t)
 	w.setPartitions("lines", 1)

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// topologyRecord returns a topology as the log keeps it.
+// topologyRecord converts a topology to its record.
 func topologyRecord(m *protocol.StreamsGroupHeartbeatTopology) *protocol.StreamsGroupTopologyValue {
 	infos := func(rows []protocol.StreamsGroupHeartbeatTopicInfo) (all []protocol.StreamsGroupTopologyTopicInfo) {
 		for i := range rows {
@@ -45,7 +45,7 @@ func topologyRecord(m *protocol.StreamsGroupHeartbeatTopology) *protocol.Streams
 	return v
 }
 
-// checkTopology says whether the topology can be served. Errors: STREAMS_INVALID_TOPOLOGY, INVALID_REQUEST.
+// checkTopology validates a topology. Errors: STREAMS_INVALID_TOPOLOGY, INVALID_REQUEST.
 func checkTopology(v *protocol.StreamsGroupTopologyValue) error {
 	invalid := func(text string, args ...any) error {
 		return fmt.Errorf("%w: "+text, append([]any{protocol.ErrStreamsInvalidTopology}, args...)...)

@@ -5,13 +5,13 @@ import (
 	"barnabas/core/protocol"
 )
 
-// What a streams group is among the kinds of groups.
+// This file implements serverSideGroup for streams groups.
 
 func (c *streamsGroup) listing() (kind, protocolType, state string) {
 	return typeStreams, typeStreams, c.state()
 }
 
-// state returns Kafka's name of where the group stands.
+// state returns Kafka's name for the group's state.
 func (c *streamsGroup) state() string {
 	switch {
 	case c.members.Len() == 0:
@@ -29,7 +29,7 @@ func (c *streamsGroup) state() string {
 	return "Stable"
 }
 
-// isValidated reports whether all topics of the topology were in order at the last heartbeat.
+// isValidated reports whether all topics of the topology were valid at the last heartbeat.
 func (c *streamsGroup) isValidated() bool {
 	return c.topology != nil && c.validatedTopologyEpoch == c.topology.Epoch
 }
@@ -42,12 +42,13 @@ func (c *streamsGroup) canChangeType() bool { return true }
 
 func (c *streamsGroup) groupEpoch() int32 { return c.epoch }
 
-// hasNoRecords says whether the log keeps nothing of the group any more.
+// hasNoRecords reports whether the log has no live record of the group.
 func (c *streamsGroup) hasNoRecords() bool {
 	return !c.hasMetadataRecord && !c.hasTargetRecord && c.topology == nil && c.members.Len() == 0
 }
 
-// retentionStart: while the application runs, all that its topology reads counts as read.
+// retentionStart implements typedGroup. While the application runs, offsets of its source topics do
+// not expire.
 func (c *streamsGroup) retentionStart(topic string, committed int64) (since int64, canExpire bool) {
 	return committed, !c.isSubscribedTo(topic)
 }
@@ -66,7 +67,8 @@ func (c *streamsGroup) validateTxnOffsetCommit(m *protocol.TxnOffsetCommitReques
 	return c.commitValidatorFor(m.MemberId, m.GenerationId)
 }
 
-// commitValidatorFor returns the member, for what it commits in an epoch that it has come to.
+// commitValidatorFor returns the validator for a member's commit with an epoch that the member has
+// reached.
 func (c *streamsGroup) commitValidatorFor(id string, epoch int32) (commitValidator, error) {
 	m := c.members.At(id)
 	switch {
@@ -78,13 +80,14 @@ func (c *streamsGroup) commitValidatorFor(id string, epoch int32) (commitValidat
 	return &streamsCommitValidator{c, m}, nil
 }
 
-// streamsCommitValidator is a member that commits offsets.
+// streamsCommitValidator is the commitValidator for a member of a streams group.
 type streamsCommitValidator struct {
 	group  *streamsGroup
 	member *streamsMember
 }
 
-// validateCommit: in an earlier epoch a member may commit what it has worked on ever since. Nobody else can have committed meanwhile.
+// validateCommit accepts an earlier epoch if the member has owned the task since then, because no
+// other member can have committed in between.
 func (s *streamsCommitValidator) validateCommit(epoch int32, topic protocol.UUID, partition int32) protocol.Error {
 	if mutant.On(mutant.FormerOwnerCommits) {
 		return protocol.ErrNone

@@ -5,24 +5,24 @@ import (
 	"strings"
 )
 
-// taskRole is what a member does with a task.
+// taskRole is the role in which a member owns a task.
 type taskRole int8
 
 const (
-	roleActive  taskRole = iota // it works on the task
-	roleStandby                 // it keeps a copy of the task's state
-	roleWarmup                  // it is about to have one; only Kafka's records hold such
+	roleActive  taskRole = iota // processes the task
+	roleStandby                 // keeps a replica of the task's state
+	roleWarmup                  // is restoring the task's state; occurs only in records written by Kafka
 	numRoles
 )
 
-// taskID names a task: a subtopology, and a partition of its source topics.
+// taskID identifies a task by its subtopology and input partition.
 type taskID struct {
 	subtopology string
 	partition   int32
 }
 
-// assignedTask is a task that a member has, or is to have. Since is the member epoch in which it got the task. Two tasks are the same when all but that
-// is.
+// assignedTask is a task in a current or target assignment. assignmentEpoch is the member epoch in
+// which it was assigned. Comparisons ignore that epoch.
 type assignedTask struct {
 	role taskRole
 	taskID
@@ -43,7 +43,7 @@ func (t assignedTask) withEpoch(epoch int32) assignedTask {
 	return t
 }
 
-// forEachSubtopology calls f for each subtopology of which the set has tasks in a role.
+// forEachSubtopology calls f for each subtopology that has tasks with role r in the set.
 func forEachSubtopology(a taskSet, r taskRole, f func(subtopology string, partitions, since []int32)) {
 	for len(a) > 0 {
 		n := 1

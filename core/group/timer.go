@@ -6,11 +6,11 @@ import (
 	"barnabas/core/task"
 )
 
-// timer calls a function once, after a while, as a decision of its own. A decision may have to wait for room in the journal. An alarm
-// that was set anew or stopped meanwhile does nothing then.
+// timer runs a function once, after a delay, as a separate decision. That decision may have to wait
+// for log space. If the timer is reset or stopped meanwhile, the function does not run.
 type timer struct{ pending *task.Timer }
 
-// set has f called after d. What the alarm was set for before is forgotten.
+// set schedules f to run after d, replacing any earlier schedule.
 func (a *timer) set(host Host, d time.Duration, f func()) {
 	a.stop()
 	var armed *task.Timer
@@ -23,10 +23,10 @@ func (a *timer) set(host Host, d time.Duration, f func()) {
 	a.pending = armed
 }
 
-// isSet says whether the alarm waits.
+// isSet reports whether the timer is pending.
 func (a *timer) isSet() bool { return a.pending != nil }
 
-// stop forgets what the alarm was set for.
+// stop cancels the timer.
 func (a *timer) stop() {
 	a.pending.Stop()
 	a.pending = nil

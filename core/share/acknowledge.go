@@ -9,32 +9,34 @@ import (
 	"barnabas/core/task"
 )
 
-// AckType is what a member says of records. The numbers are Kafka's.
+// AckType is the type of an acknowledgement. The values are Kafka's.
 type AckType int8
 
-// What a member may say.
+// The acknowledgement types.
 const (
 	Gap     AckType = iota // there is no record at this offset
-	Accept                 // it is done
-	Release                // somebody should try again
-	Reject                 // nobody should
-	Renew                  // it takes longer
+	Accept                 // the record was processed
+	Release                // the record should be redelivered
+	Reject                 // the record must not be redelivered
+	Renew                  // the acquisition lock should be extended
 )
 
-// AckBatch is what a member says of a range of records: the same of all, or of each what stands at its place.
+// AckBatch acknowledges a range of offsets, with one type for all of them or one type per offset.
 type AckBatch struct {
 	First, Last record.Offset
 	Types       []int8
 }
 
-// ackRange is records of which a member says the same.
+// ackRange is a range of offsets with the same acknowledgement type.
 type ackRange struct {
 	first, last record.Offset
 	ack         AckType
 }
 
-// Acknowledge does what a member says, or nothing. It counts when so many changes are written as it returns. What lies below the start is done,
-// and may be said again. Errors: INVALID_REQUEST; INVALID_RECORD_STATE if a record is not locked for the member.
+// Acknowledge applies a member's acknowledgements atomically. They are durable once IsPersisted
+// reports true for the returned count. Offsets below the start offset are already complete and may
+// be acknowledged again. Errors: INVALID_REQUEST; INVALID_RECORD_STATE if the member does not hold
+// a record's lock.
 func (p *Partition) Acknowledge(h *Holder, now task.Instant, o *Config, all []AckBatch) (changes uint64, err error) {
 	runs, err := p.ackRanges(all)
 	if err != nil {
@@ -102,14 +104,15 @@ func CheckAcks(all []AckBatch) error {
 	return nil
 }
 
-// ackRanges checks what a member says, and leaves out what lies below the start.
+// ackRanges validates acknowledgements and splits them into ranges, omitting offsets below the
+// start offset.
 func (p *Partition) ackRanges(all []AckBatch) (runs []ackRange, err error) {
 	if err := CheckAcks(all); err != nil {
 		return nil, err
 	}
 	for _, a := range all {
 		switch {
-		case a.Last >= p.end && len(p.spans) == 0: // as after a leader change
+		case a.Last >= p.end && len(p.spans) == 0: // for example after a leader change
 			return nil, fmt.Errorf("%w: no records are in flight", protocol.ErrInvalidRecordState)
 		case a.Last >= p.end:
 			return nil, fmt.Errorf("%w: offset %d was not given out", protocol.ErrInvalidRequest, a.Last)

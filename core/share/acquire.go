@@ -6,27 +6,28 @@ import (
 	"barnabas/core/task"
 )
 
-// LogBatch is a batch of the log.
+// LogBatch describes a record batch that was read from the log.
 type LogBatch struct {
 	First, Last record.Offset
-	Skip        bool // there is nothing in it for consumers
+	Skip        bool // the batch has no records for consumers
 }
 
-// AcquiredRange is records that a member has got.
+// AcquiredRange is a range of records that a member has acquired.
 type AcquiredRange struct {
 	First, Last   record.Offset
-	DeliveryCount int16 // how often they were given out, with this time
+	DeliveryCount int16 // including this delivery
 }
 
-// NextFetchOffset returns the offset from which on records should be read: of the first that came back, or else of the first that was never given out.
-// There is none while members have as many records as the group allows, or while nobody knows whether the last write counts: the work would
-// be done again by others.
+// NextFetchOffset returns the offset to read from: the first record that is available for
+// redelivery, or else the first that was never delivered. It returns false while the record lock
+// limit is reached, or while the outcome of the last state write is unknown, because another leader
+// might redeliver the records.
 func (p *Partition) NextFetchOffset(now task.Instant, o *Config) (at record.Offset, has bool) {
 	if p.persistedVersion < p.startVersion || p.pendingWrite != nil && now.Sub(p.pendingWrite.Since) > writeOverdueAfter {
 		return 0, false
 	}
 	p.archiveExhausted(o)
-	waiting := -1 // the one that has to wait the least
+	waiting := -1 // the span with the shortest remaining backoff
 	for i := range p.spans {
 		s := &p.spans[i]
 		if s.State != Available {
@@ -45,11 +46,12 @@ func (p *Partition) NextFetchOffset(now task.Instant, o *Config) (at record.Offs
 	if waiting < 0 {
 		return 0, false
 	}
-	p.spans[waiting].deadline = 0 // there is no room for anything else
+	p.spans[waiting].deadline = 0 // the limit allows no other records, so skip the backoff
 	return p.spans[waiting].First, true
 }
 
-// archiveExhausted gives up the available records that have no try left: the last leader had given them up, or the group has allowed more tries.
+// archiveExhausted archives available records that have reached the delivery limit, either because
+// the previous leader had given up on them or because the limit was lowered.
 func (p *Partition) archiveExhausted(o *Config) {
 	before := p.Exhausted
 	for i := range p.spans {
@@ -63,8 +65,10 @@ func (p *Partition) archiveExhausted(o *Config) {
 	}
 }
 
-// Acquire locks records for a member that are available and were read, which begin at an offset that Next returned in this step. The member gets
-// most of them at most, and leaves their part to others that wait. Offsets that the log does not have any more are done.
+// Acquire locks available records of the batches for a member. The batches must start at an offset
+// that NextFetchOffset returned in the same event loop step. The member gets at most maxRecords,
+// and leaves a fair share for the other waiting members. Offsets that are missing from the log are
+// archived.
 func (p *Partition) Acquire(h *Holder, now task.Instant, o *Config, from record.Offset, batches []LogBatch, maxRecords, waiting int) []AcquiredRange {
 	t := acquisition{Partition: p, holder: h, now: now, config: o, maxRecords: maxRecords}
 	if waiting > 0 {
@@ -88,7 +92,7 @@ func (p *Partition) Acquire(h *Holder, now task.Instant, o *Config, from record.
 	return t.acquired
 }
 
-// countAvailable counts what could be acquired of the batches.
+// countAvailable counts the records of the batches that could be acquired.
 func (p *Partition) countAvailable(now task.Instant, o *Config, from record.Offset, batches []LogBatch) (n int) {
 	fresh := record.Offset(0)
 	for _, r := range batches {
@@ -106,7 +110,7 @@ func (p *Partition) countAvailable(now task.Instant, o *Config, from record.Offs
 	return n + int(min(int64(fresh), int64(o.MaxRecordLocks)-p.inFlight))
 }
 
-// archiveGap has offsets be done that the log does not have, or that hold nothing for consumers.
+// archiveGap archives offsets that are missing from the log or have no records for consumers.
 func (p *Partition) archiveGap(first, last record.Offset) {
 	for i := p.splitAt(first); i < len(p.spans) && p.spans[i].First <= last; i++ {
 		if p.spans[i].State == Available {
@@ -120,19 +124,20 @@ func (p *Partition) archiveGap(first, last record.Offset) {
 	}
 }
 
-// acquisition is one member's part of what was read.
+// acquisition is the state of one call to Acquire.
 type acquisition struct {
 	*Partition
 	holder     *Holder
 	now        task.Instant
 	config     *Config
 	maxRecords int
-	limit      int // as of the records so far: with one that has failed fewer go together
+	limit      int // the current record limit, which shrinks when redelivered records are included
 	count      int
 	acquired   []AcquiredRange
 }
 
-// acquireRange locks what is available of a batch, and says whether there may be more.
+// acquireRange locks the available records in a range, and reports whether the member may acquire
+// more.
 func (t *acquisition) acquireRange(first, last record.Offset) bool {
 	for i := t.splitAt(first); i < len(t.spans) && t.spans[i].First <= last; i++ {
 		s := &t.spans[i]

@@ -2,7 +2,7 @@ package share
 
 import "barnabas/core/assert"
 
-// Audit counts the open records anew, and looks whether the spans are in order.
+// Audit recounts the in-flight records and checks that the spans are ordered.
 func (p *Partition) Audit(a *assert.Audit) {
 	open, at := int64(0), p.start
 	for i := range p.spans {

@@ -2,20 +2,23 @@ package share
 
 import "time"
 
-// Config are those of a group that matter to its records.
+// Config holds the group configs that affect record delivery.
 type Config struct {
 	LockDuration   time.Duration // share.record.lock.duration.ms
 	DeliveryLimit  int16         // share.delivery.count.limit
 	MaxRecordLocks int           // share.partition.max.record.locks
 	RenewEnabled   bool          // share.renew.acknowledge.enable
-	// RetryBackoff is how long a record waits that comes back for the first time. It doubles with each try, up to MaxRetryBackoff. 0: records do not wait.
+	// RetryBackoff is the delay before a record's first redelivery. It doubles with each delivery,
+	// up to MaxRetryBackoff. Zero disables the backoff.
 	RetryBackoff, MaxRetryBackoff time.Duration
-	// DeadLetters says that a record is copied elsewhere before it is given up.
+	// DeadLetters enables copying records to a dead-letter topic before they are archived.
 	DeadLetters bool
 }
 
-// batchLimit returns how many records may be given out with one that was given out so often before. The more often a record has failed, the
-// fewer others go with it: one that ends its consumers would take all of them to the limit. The last try is for the record alone.
+// batchLimit returns how many records may be delivered together with one that has this delivery
+// count. The limit shrinks with each failure, because a poison record that crashes its consumers
+// would otherwise drive the others to the delivery limit too. On its last attempt a record is
+// delivered alone.
 func (s *Config) batchLimit(deliveryCount int16, maxRecords int) int {
 	half := (s.DeliveryLimit + 1) / 2
 	switch {
@@ -27,7 +30,7 @@ func (s *Config) batchLimit(deliveryCount int16, maxRecords int) int {
 	return max(1, maxRecords>>(deliveryCount-half+1))
 }
 
-// retryBackoff returns how long a record waits that was given out so often.
+// retryBackoff returns the redelivery delay for a record with this delivery count.
 func (s *Config) retryBackoff(deliveryCount int16) time.Duration {
 	d := s.RetryBackoff
 	for ; deliveryCount > 1 && d < s.MaxRetryBackoff; deliveryCount-- {

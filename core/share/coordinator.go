@@ -11,108 +11,115 @@ import (
 	"barnabas/core/task"
 )
 
-// Host is where states live. What Append, Answer and Committed are told during a call belongs to one decision: the records are appended
-// together, and the answers leave when they are committed.
+// Host is the coordinator runtime that Coordinator runs on. All calls to Append, Respond and
+// OnCommit during one call into Coordinator form one decision: the records are appended atomically,
+// and the responses are sent when they are committed.
 type Host interface {
 	Now() task.Instant
 	Wall() env.Timestamp
-	// At has decide called as a decision of its own.
+	// At schedules decide to run as a separate decision.
 	At(when task.Instant, decide func()) *task.Timer
-	// Append adds a record. A nil value removes the key.
+	// Append adds a record to the decision. A nil value is a tombstone.
 	Append(key, value []byte)
-	// NextOffset returns the offset of the next record that is added.
+	// NextOffset returns the offset that the next appended record will get.
 	NextOffset() record.Offset
-	// Respond has f called when the decision is committed, or with an error when that is not known.
+	// Respond calls f when the decision is committed, or with an error if the outcome is unknown.
 	Respond(f func(error))
-	// OnCommit has f called when the decision is committed, however long that takes. If this broker stops leading before, it is not called.
+	// OnCommit calls f when the decision is committed, without a timeout. If this broker loses
+	// leadership first, f is not called.
 	OnCommit(f func())
-	// Prune deletes the records before the offset. They are committed, and nobody needs them.
+	// Prune deletes the records before the offset, which must be committed and obsolete.
 	Prune(before record.Offset)
 }
 
-// Options are what states need besides their host.
+// Options holds the configuration and dependencies of a Coordinator.
 type Options struct {
 	UpdatesPerSnapshot   int           // share.coordinator.snapshot.update.records.per.snapshot
 	ColdSnapshotInterval time.Duration // share.coordinator.cold.partition.snapshot.interval.ms
 	PruneInterval        time.Duration // share.coordinator.state.topic.prune.interval.ms
-	// TopicExists says whether the cluster has the topic.
+	// TopicExists reports whether the topic exists.
 	TopicExists func(topic protocol.UUID) bool
-	// LeaderEpoch returns the present leader epoch of the key's partition.
+	// LeaderEpoch returns the current leader epoch of the key's partition.
 	LeaderEpoch func(Key) int32
 }
 
-// State is what is kept of one group in one partition.
+// State is the persistent state of a share partition, which is one group's progress in one
+// partition.
 type State struct {
-	Epoch         int32         // it began anew so often: by whoever resets the group's offsets
-	LeaderEpoch   int32         // of the newest leader that has read it
-	Start         record.Offset // everything below is done; -1: the partition's leader has to decide that yet
-	CompleteCount int32         // how many offsets behind the start are done; -1: not known
+	Epoch         int32         // the state epoch, which increases with each reset of the group's offsets
+	LeaderEpoch   int32         // of the newest partition leader that has read the state
+	Start         record.Offset // all records below are complete; -1 if the partition leader has yet to choose it
+	CompleteCount int32         // the number of complete offsets above Start; -1 if unknown
 	Batches       []StateBatch
 }
 
-// stateEntry is a state with what its records need.
+// stateEntry is a State with the bookkeeping for its records.
 type stateEntry struct {
 	State
 	key                  Key
-	snapshotEpoch        int32         // the number of its newest snapshot; -1: there is none yet
-	updatesSinceSnapshot int           // since then
-	changesAtSnapshot    uint64        // States.changes at its newest snapshot
-	createTimestamp      int64         // by the wall clock, in milliseconds
-	writeTimestamp       int64         // the newest snapshot
-	snapshotOffset       record.Offset // where its newest snapshot is that is committed; -1: none is yet
+	snapshotEpoch        int32 // the epoch of its newest snapshot; -1 if there is none
+	updatesSinceSnapshot int
+	changesAtSnapshot    uint64        // Coordinator.changes at its newest snapshot
+	createTimestamp      int64         // wall-clock time in milliseconds
+	writeTimestamp       int64         // of the newest snapshot
+	snapshotOffset       record.Offset // the offset of its newest committed snapshot; -1 if there is none
 }
 
-// Coordinator is the states of one partition of __share_group_state.
+// Coordinator is the share coordinator for one partition of __share_group_state.
 type Coordinator struct {
 	host             Host
 	options          Options
 	byKey            ordered.Map[string, *stateEntry]
-	maxSnapshotBytes int    // the bytes of the largest snapshot so far
-	changes          uint64 // records in the log, not counting the snapshots that tidy writes
-	isLogCommitted   bool   // everything is committed that was read from the log
+	maxSnapshotBytes int    // the size of the largest snapshot so far
+	changes          uint64 // records in the log, excluding the snapshots that cleanUp causes
+	isLogCommitted   bool   // all replayed records are known to be committed
 }
 
-// NewCoordinator returns the states of an empty log.
+// NewCoordinator returns the coordinator for an empty log.
 func NewCoordinator(host Host, o Options) *Coordinator { return &Coordinator{host: host, options: o} }
 
 const (
-	// stateBatchBytes is what a batch takes in a record, and recordHeaderBytes more than the rest of the record besides the group's name.
+	// stateBatchBytes is the size of a state batch in a record. recordHeaderBytes is an upper bound
+	// on the rest of the record, excluding the group ID.
 	stateBatchBytes   = 20
 	recordHeaderBytes = 200
-	// maxCleanupBytes bounds what one decision removes or writes anew, apart from its last record.
+	// maxCleanupBytes limits the tombstones and snapshots of one cleanup decision, excluding its
+	// last record.
 	maxCleanupBytes = 4 << 10
 )
 
-// MaxDecisionBytes bounds what one decision appends besides what its request brings along: a snapshot.
+// MaxDecisionBytes returns an upper bound on what one decision appends in addition to the data of
+// its request, which is one snapshot.
 func (s *Coordinator) MaxDecisionBytes() int {
 	return s.maxSnapshotBytes + maxCleanupBytes + recordHeaderBytes
 }
 
-// RequestBytes bounds what a request about one state brings along.
+// RequestBytes bounds what a request for one share partition adds to its decision.
 func RequestBytes(k Key, batches int) int {
 	return recordHeaderBytes + 2*len(k.Group) + 2*batches*stateBatchBytes
 }
 
-// Len returns how many states there are.
+// Len returns the number of share partitions.
 func (s *Coordinator) Len() int { return s.byKey.Len() }
 
-// Resigned has nothing to do: nobody waits here for a later decision.
+// Resigned does nothing, because no request waits for a later decision.
 func (s *Coordinator) Resigned(error) {}
 
-// Loaded begins to look after the log.
+// Loaded is called after the replay. It starts the periodic cleanup of the log.
 func (s *Coordinator) Loaded() {
 	s.host.OnCommit(func() { s.isLogCommitted = true })
 	s.DropDeleted()
 	s.scheduleCleanup(s.options.PruneInterval)
 }
 
-// writeSnapshot writes the whole state.
+// writeSnapshot writes the full state.
 func (s *Coordinator) writeSnapshot(k *stateEntry) {
 	s.changes++
 	s.rewriteSnapshot(k)
 }
 
-// rewriteSnapshot writes a snapshot that changes nothing, so that the records before it can be pruned.
+// rewriteSnapshot writes a snapshot that changes nothing, so that the records before it can be
+// pruned.
 func (s *Coordinator) rewriteSnapshot(k *stateEntry) {
 	k.changesAtSnapshot = s.changes
 	k.snapshotEpoch, k.updatesSinceSnapshot, k.writeTimestamp = k.snapshotEpoch+1, 0, int64(s.host.Wall())
@@ -131,7 +138,7 @@ func (s *Coordinator) rewriteSnapshot(k *stateEntry) {
 	s.host.OnCommit(func() { k.snapshotOffset = at })
 }
 
-// trackSnapshotSize notes how much the snapshot of a state takes.
+// trackSnapshotSize includes the state's snapshot in maxSnapshotBytes.
 func (s *Coordinator) trackSnapshotSize(k *stateEntry) {
 	s.maxSnapshotBytes = max(s.maxSnapshotBytes, recordHeaderBytes+len(k.key.Group)+len(k.Batches)*stateBatchBytes)
 }

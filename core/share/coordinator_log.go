@@ -10,7 +10,8 @@ import (
 	"barnabas/core/record"
 )
 
-// Replay applies a batch of the log. Kafka compresses them if share.coordinator.state.topic.compression.codec says so.
+// Replay applies a batch from the log. Kafka compresses these batches if
+// share.coordinator.state.topic.compression.codec is set.
 func (s *Coordinator) Replay(batch []byte) error {
 	h, err := record.Check(batch)
 	if err != nil {
@@ -37,7 +38,7 @@ func (s *Coordinator) Replay(batch []byte) error {
 	return failed
 }
 
-// apply makes the state what a record says.
+// apply applies a record to the state.
 func (s *Coordinator) apply(at record.Offset, key, value []byte) error {
 	decoded, err := protocol.ShareGroupState.DecodeKey(key)
 	if err != nil {
@@ -68,7 +69,8 @@ func (s *Coordinator) apply(at record.Offset, key, value []byte) error {
 	return nil
 }
 
-// storedArchiving is what newer versions of Kafka call a record that is on its way to a dead-letter topic. It goes there again, or nowhere.
+// storedArchiving is the delivery state that newer Kafka versions store for a record on its way to
+// a dead-letter topic. Such a record is dead-lettered again or archived, never redelivered.
 const storedArchiving = 3
 
 func batchFromRecord(first, last int64, state int8, count int16) StateBatch {
@@ -95,7 +97,8 @@ func (s *Coordinator) applySnapshot(at record.Offset, key Key, v *protocol.Share
 	return nil
 }
 
-// applyUpdate applies a change. Those before the state's first snapshot, which may have been pruned, are part of that.
+// applyUpdate applies an update record. Updates that precede the state's first remaining snapshot
+// are already included in it.
 func (s *Coordinator) applyUpdate(key Key, v *protocol.ShareUpdateValue) error {
 	k := s.byKey.At(key.String())
 	if k == nil {
@@ -114,7 +117,7 @@ func (s *Coordinator) applyUpdate(key Key, v *protocol.ShareUpdateValue) error {
 	return nil
 }
 
-// DropDeleted has the states go whose topics are gone: they would keep the log from being pruned for ever.
+// DropDeleted removes the state of deleted topics, which would otherwise block pruning forever.
 func (s *Coordinator) DropDeleted() { s.host.At(s.host.Now(), s.removeDeletedTopics) }
 
 func (s *Coordinator) removeDeletedTopics() {
@@ -142,9 +145,9 @@ func (s *Coordinator) cleanUp() {
 	s.snapshotColdStates(int64(s.host.Wall()) - s.options.ColdSnapshotInterval.Milliseconds())
 }
 
-// snapshotColdStates writes a new snapshot of each state whose last one is from the cutoff time or before,
-// and then prunes. An idle state would otherwise retain the records of all busy ones. While all
-// states are idle, nothing is written.
+// snapshotColdStates writes a new snapshot of each state whose last one is from the cutoff time or
+// before, and then prunes. An idle state would otherwise retain the records of all busy ones. While
+// all states are idle, nothing is written.
 func (s *Coordinator) snapshotColdStates(cutoff int64) {
 	left := maxCleanupBytes
 	for _, k := range s.byKey.All {

@@ -9,10 +9,11 @@ import (
 	"barnabas/core/record"
 )
 
-// Initialize has the state begin at an offset; -1: the partition's leader decides where. Whoever resets a group gives each reset a greater
-// epoch than the one before. A request that comes once more, or late, changes nothing: records may have been confirmed since.
-// A start offset refers to the log of the partition's present leader epoch, which is stored with it.
-// Errors: FENCED_STATE_EPOCH, INVALID_REQUEST.
+// Initialize creates or resets the state with a start offset; -1 leaves the choice to the partition
+// leader. Each reset must use a higher state epoch. A duplicate or delayed request changes nothing,
+// because records may have been acknowledged since. The start offset refers to the log in the
+// partition's current leader epoch, which is stored with it. Errors: FENCED_STATE_EPOCH,
+// INVALID_REQUEST.
 func (s *Coordinator) Initialize(key Key, epoch int32, start record.Offset, reply func(error)) {
 	k := s.byKey.At(key.String())
 	isDuplicate := k != nil && epoch == k.Epoch
@@ -44,8 +45,8 @@ func (s *Coordinator) Initialize(key Key, epoch int32, start record.Offset, repl
 	s.host.Respond(reply)
 }
 
-// Read returns the state to a new leader of the partition. From then on no leader before it can write. Errors: FENCED_LEADER_EPOCH;
-// INVALID_REQUEST for a state that nobody has initialized.
+// Read returns the state to a new partition leader, and fences the writes of earlier leaders.
+// Errors: FENCED_LEADER_EPOCH; INVALID_REQUEST if the state is not initialized.
 func (s *Coordinator) Read(key Key, leaderEpoch int32, reply func(State, error)) {
 	k, err := s.find(key, leaderEpoch)
 	if err != nil {
@@ -59,7 +60,7 @@ func (s *Coordinator) Read(key Key, leaderEpoch int32, reply func(State, error))
 	s.host.Respond(func(err error) { reply(read, err) })
 }
 
-// find returns the state for a leader of the partition. An epoch of -1 is of nobody in particular.
+// find returns the state for a partition leader. A leader epoch of -1 skips the fencing check.
 func (s *Coordinator) find(key Key, leaderEpoch int32) (*stateEntry, error) {
 	k := s.byKey.At(key.String())
 	if mutant.On(mutant.FormerQueueWrites) {
@@ -74,8 +75,8 @@ func (s *Coordinator) find(key Key, leaderEpoch int32) (*stateEntry, error) {
 	return k, nil
 }
 
-// Write adds what a leader has decided since its last write. The same may come twice. Errors: FENCED_LEADER_EPOCH, FENCED_STATE_EPOCH,
-// INVALID_REQUEST.
+// Write merges a leader's changes since its last write. It is idempotent. Errors:
+// FENCED_LEADER_EPOCH, FENCED_STATE_EPOCH, INVALID_REQUEST.
 func (s *Coordinator) Write(key Key, update *State, reply func(error)) {
 	k, err := s.find(key, update.LeaderEpoch)
 	isFenced := err == nil && update.Epoch >= 0 && update.Epoch < k.Epoch
@@ -100,7 +101,7 @@ func (s *Coordinator) Write(key Key, update *State, reply func(error)) {
 	s.host.Respond(reply)
 }
 
-// writeUpdate changes the state, and writes the change, or the whole state when it was changed often.
+// writeUpdate applies an update and writes it, or writes a snapshot after enough updates.
 func (s *Coordinator) writeUpdate(k *stateEntry, update *State) {
 	k.mergeUpdate(update)
 	if k.updatesSinceSnapshot+1 > s.options.UpdatesPerSnapshot {
@@ -121,7 +122,7 @@ func (s *Coordinator) writeUpdate(k *stateEntry, update *State) {
 	s.trackSnapshotSize(k)
 }
 
-// mergeUpdate merges what a leader has decided into the state.
+// mergeUpdate merges a leader's changes into the state.
 func (k *stateEntry) mergeUpdate(update *State) {
 	k.LeaderEpoch, k.Start = max(k.LeaderEpoch, update.LeaderEpoch), max(k.Start, update.Start)
 	if mutant.On(mutant.QueueWritesOvertake) && update.Start >= 0 {
@@ -133,7 +134,7 @@ func (k *stateEntry) mergeUpdate(update *State) {
 	k.Batches = mergeBatches(k.Batches, update.Batches, k.Start)
 }
 
-// Delete removes the state. It is no error when there is none.
+// Delete removes the state. It succeeds if there is none.
 func (s *Coordinator) Delete(key Key, reply func(error)) {
 	if k := s.byKey.At(key.String()); k != nil {
 		s.remove(k)
@@ -147,7 +148,8 @@ func (s *Coordinator) remove(k *stateEntry) {
 	s.byKey.Delete(k.key.String())
 }
 
-// ReadSummary returns the state to whoever asks where a group is. Errors: INVALID_REQUEST for one that nobody has initialized.
+// ReadSummary returns the state without fencing any leader, for describing a group's offsets.
+// Errors: INVALID_REQUEST if the state is not initialized.
 func (s *Coordinator) ReadSummary(key Key, leaderEpoch int32, reply func(State, error)) {
 	k, err := s.find(key, leaderEpoch)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// fakeHost is a Host whose decisions are committed at once.
+// fakeHost is a Host that commits every decision immediately.
 type fakeHost struct {
 	t         testing.TB
 	loop      *task.Loop
@@ -45,7 +45,7 @@ func newFakeHost(t testing.TB) *fakeHost {
 	return s
 }
 
-// reload has another broker read the log.
+// reload replays the log into a new coordinator, as after a failover.
 func (s *fakeHost) reload() {
 	s.states = NewCoordinator(s, s.options)
 	for _, p := range s.log {
@@ -111,7 +111,7 @@ func (s *fakeHost) decide(f func()) {
 	}
 }
 
-// advance lets time go by.
+// advance moves the clock forward.
 func (s *fakeHost) advance(d time.Duration) {
 	for end := s.now.Add(d); s.now < end; {
 		s.now = min(end, max(s.now+1, s.loop.NextDeadline()))
@@ -151,7 +151,7 @@ func TestAStateOutlivesItsLeaders(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.expectState(orders, 1, "epoch 4 from 10 []")
-	for i := range 10 { // more than fit between two snapshots
+	for i := range 10 { // more updates than UpdatesPerSnapshot
 		at := record.Offset(11 + 2*i)
 		if err := s.write(orders, State{Epoch: 4, LeaderEpoch: 1, Start: 10, Batches: []StateBatch{{at, at, Acknowledged, 1}}}); err != nil {
 			t.Fatal(err)
@@ -176,8 +176,8 @@ func TestAStateOutlivesItsLeaders(t *testing.T) {
 	}
 }
 
-// An Initialize that comes late must not wipe out what was confirmed since, and a reset begins a new epoch, in which nobody writes who has not
-// read it.
+// A delayed Initialize must not erase later acknowledgements. A reset starts a new state epoch, in
+// which a leader must read the state before it can write.
 func TestEachEpochBeginsOnce(t *testing.T) {
 	s := newFakeHost(t)
 	for _, begin := range []int32{4, 4} {
@@ -233,7 +233,7 @@ func TestTheLogIsPruned(t *testing.T) {
 	s.expectState(orders, 1, "epoch 1 from 20 []")
 }
 
-// The order in which states arrive does not matter, nor whether one comes twice.
+// Merging state batches is commutative and idempotent.
 func TestMergedBatchesAreWhatIsLatest(t *testing.T) {
 	batches := rapid.Custom(func(t *rapid.T) (all []StateBatch) {
 		at := record.Offset(0)
@@ -284,7 +284,7 @@ func TestKeys(t *testing.T) {
 	}
 }
 
-// The records are those of Kafka: type and version, and then the message.
+// Records use Kafka's format: the type or version, followed by the message.
 func TestRecordsAreKafkas(t *testing.T) {
 	s := newFakeHost(t)
 	if err := s.initialize(orders, 4, 10); err != nil {

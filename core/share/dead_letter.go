@@ -4,19 +4,21 @@ import (
 	"barnabas/core/record"
 )
 
-// pendingDeadLetter is the state of a record that is given up, and whose copy is not made yet. It is written as one that is available and was tried as often
-// as it may be: another leader gives that to nobody, and makes the copy.
+// pendingDeadLetter is the state of a record that will not be redelivered and has not been copied
+// to the dead-letter topic yet. It is persisted as available with the maximum delivery count, so
+// that a new leader copies it instead of delivering it.
 const pendingDeadLetter DeliveryState = 3
 
-// DeadLetter is records that are given up, and of which somebody wants a copy.
+// DeadLetter is a range of records to copy to the dead-letter topic.
 type DeadLetter struct {
 	First, Last   record.Offset
 	DeliveryCount int16
 	Reason        ReleaseReason
-	Member        string // who had them last
+	Member        string // the last member that acquired them
 }
 
-// archive has nobody get the records any more.
+// archive stops delivery of the span's records, and queues them for the dead-letter topic if there
+// is one.
 func (p *Partition) archive(s *span, o *Config) {
 	if !o.DeadLetters {
 		p.setState(s, Archived)
@@ -26,7 +28,7 @@ func (p *Partition) archive(s *span, o *Config) {
 	p.setState(s, pendingDeadLetter)
 }
 
-// NextDeadLetter returns the first records that are to be copied.
+// NextDeadLetter returns the first range that is waiting to be copied.
 func (p *Partition) NextDeadLetter() (d DeadLetter, has bool) {
 	for i := range p.spans {
 		if s := &p.spans[i]; s.State == pendingDeadLetter {
@@ -40,7 +42,7 @@ func (p *Partition) NextDeadLetter() (d DeadLetter, has bool) {
 	return d, false
 }
 
-// DeadLettersWritten is told that there is a copy of these records, or that the log does not have them any more.
+// DeadLettersWritten archives records that have been copied or are no longer in the log.
 func (p *Partition) DeadLettersWritten(first, last record.Offset) {
 	spans := p.spansBetween(max(first, p.start), min(last, p.end-1))
 	for i := range spans {
