@@ -8,11 +8,12 @@ import (
 	"time"
 )
 
-// A small history is judged by Porcupine in microseconds; what takes longer than this is a fault of the model.
+// patience is Porcupine's timeout. It checks a small history in microseconds, so a timeout
+// indicates a bug in the model.
 const patience = 20 * time.Second
 
 const (
-	histories     = 24_000 // at least 20,000 make sense
+	histories     = 24_000 // at least 20,000 are well-formed
 	ofEachAtLeast = 200
 )
 
@@ -23,7 +24,8 @@ type trial struct {
 	verdict Verdict
 }
 
-// trials makes the histories and has them judged. Three quarters are lied about, up to three times.
+// trials generates histories with their verdicts. Three quarters of them are corrupted, up to three
+// times each.
 func trials(t *testing.T, count uint64) (all []trial) {
 	t.Helper()
 	for seed := range count {
@@ -38,7 +40,7 @@ func trials(t *testing.T, count uint64) (all []trial) {
 			if !errors.As(err, new(*InvalidError)) {
 				t.Fatalf("seed %d: %v", seed, err)
 			}
-			continue // a lie made it senseless
+			continue // a corruption made it malformed
 		}
 		v := Judge(h, patience)
 		if v == Undecided {
@@ -49,7 +51,7 @@ func trials(t *testing.T, count uint64) (all []trial) {
 	return all
 }
 
-// disagrees says whether Check and Porcupine do.
+// disagrees reports whether Check and Porcupine reach different verdicts.
 func (t *trial) disagrees() bool {
 	report, err := Check(t.history)
 	return err != nil || report.cleanBut(RegisterStale) != (t.verdict == Linearizable)

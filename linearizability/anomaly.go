@@ -6,69 +6,79 @@ import (
 	"strings"
 )
 
-// Anomaly is a way in which a history can be wrong. Names are Jepsen's where Jepsen has one.
+// Anomaly is a kind of violation in a history. The names are Jepsen's where Jepsen has one.
 type Anomaly uint8
 
-// The anomalies. What proves each is named in the finding.
+// The anomalies. A Finding names the operations that prove one.
 const (
-	// InconsistentOffsets: two different records were told to stand at one offset.
+	// InconsistentOffsets: two different records were observed at one offset.
 	InconsistentOffsets Anomaly = iota
-	// Duplicate: one record stands at two offsets, though its client sent it once, or idempotently.
+	// Duplicate: one record is at two offsets, although its client sent it only once or
+	// idempotently.
 	Duplicate
-	// LostWrite: a record was acknowledged and never read by anybody, though behind it others were read by somebody who
-	// should have read it too; or a record that was there is gone.
+	// LostWrite: an acknowledged record was never read, although a consumer read past its offset;
+	// or an observed record has disappeared.
 	LostWrite
-	// Unseen: a record was acknowledged and never read, and the log ends before it.
+	// Unseen: an acknowledged record was never read, and the log ends before it.
 	Unseen
-	// AbortedRead (G1a): a record was read whose send had certainly failed.
+	// AbortedRead (G1a): a record was read although its send definitely failed.
 	AbortedRead
-	// Unwritten: a record was read that nobody sent to this partition.
+	// Unwritten: a record was read that no client sent to this partition.
 	Unwritten
-	// NonmonotonicPoll: a poll began before where its client's last one had ended.
+	// NonmonotonicPoll: a poll started before the end of its client's previous poll.
 	NonmonotonicPoll
-	// PollSkip: a poll began behind records that are there, where its client had not been yet.
+	// PollSkip: a poll skipped existing records after the end of its client's previous poll.
 	PollSkip
-	// IntNonmonotonicPoll: within one poll, offsets go back or repeat.
+	// IntNonmonotonicPoll: offsets decrease or repeat within one poll.
 	IntNonmonotonicPoll
-	// IntPollSkip: within one poll, records that are there were left out.
+	// IntPollSkip: existing records were skipped within one poll.
 	IntPollSkip
-	// NonmonotonicSend: a client's later batch stands before its earlier one; for clients that are not idempotent only if
-	// the earlier one had been acknowledged before the later one was sent.
+	// NonmonotonicSend: a client's later batch precedes its earlier one in the log. For a
+	// non-idempotent client this applies only if the earlier batch was acknowledged before the
+	// later one was sent.
 	NonmonotonicSend
-	// IntNonmonotonicSend: within one batch, a later record stands before an earlier one.
+	// IntNonmonotonicSend: the records of one batch are out of order.
 	IntNonmonotonicSend
-	// IntSendSkip: within one batch, records stand apart. (Jepsen allows this; a batch of Kafka's is one piece.)
+	// IntSendSkip: the records of one batch are not contiguous. (Jepsen allows this, but Kafka
+	// appends a batch atomically.)
 	IntSendSkip
-	// TornBatch: of one batch a part is there, and the log ends or another record stands where the rest belongs.
+	// TornBatch: only part of a batch is present; the log ends, or has another record, where the
+	// rest belongs.
 	TornBatch
-	// RealTimeOrder (G0-realtime): a batch stands before another which was there before it was sent.
+	// RealTimeOrder (G0-realtime): a batch precedes another that was already in the log when it was
+	// sent.
 	RealTimeOrder
 	// ReadBeforeWrite (G1c-realtime): a record was read before it was sent.
 	ReadBeforeWrite
-	// StaleEnd: a leader gave as its log's end one before records which had been acknowledged before, in its epoch or an
-	// earlier one.
+	// StaleEnd: a leader reported an end offset that excludes records already acknowledged in its
+	// epoch or an earlier one.
 	StaleEnd
-	// RegisterOrder: changes of a register took effect in another order than in real time, or two at one metadata offset.
+	// RegisterOrder: a register's changes took effect in an order that contradicts real time, or
+	// two have the same metadata offset.
 	RegisterOrder
-	// RegisterState: a change succeeded that the register's state forbade.
+	// RegisterState: a change succeeded although the register's state did not allow it.
 	RegisterState
-	// RegisterRead: a value was read that the register did not have at that metadata offset.
+	// RegisterRead: a read returned a value that the register did not have at that metadata offset.
 	RegisterRead
-	// RegisterStale: one client read from an image older than one it had read from before.
+	// RegisterStale: a client read from an older metadata image than in its previous read.
 	RegisterStale
-	// RegisterLost: a register that is only set was read with a value that another had replaced, or that it did not have yet.
+	// RegisterLost: a read of a set-only register returned a value that had been overwritten, or
+	// that had not been written yet.
 	RegisterLost
-	// TornTransaction: of one transaction some records are there, and others are not.
+	// TornTransaction: only some of a transaction's records are visible.
 	TornTransaction
-	// ZombieCommit: a transaction was committed for a process, though another one had its transactional id before that was asked for.
+	// ZombieCommit: a commit succeeded although another producer had taken over the transactional
+	// ID before it was requested.
 	ZombieCommit
-	// InputTwice: a chain that reads, works and writes in transactions has two results of one record.
+	// InputTwice: a transactional consume-transform-produce loop has two outputs for one input
+	// record.
 	InputTwice
-	// InputSkipped: such a chain went past a record without a result.
+	// InputSkipped: such a loop passed an input record without an output.
 	InputSkipped
-	// NotLinearizable: Porcupine finds no order of operations that explains a history, or a window of one.
+	// NotLinearizable: Porcupine finds no order of operations that explains a history or one of its
+	// windows.
 	NotLinearizable
-	// LinearizabilityUnknown: Porcupine ran out of time. That is no pass.
+	// LinearizabilityUnknown: Porcupine timed out, which does not count as a pass.
 	LinearizabilityUnknown
 
 	anomalies
@@ -84,7 +94,7 @@ var anomalyNames = [anomalies]string{
 
 func (a Anomaly) String() string { return anomalyNames[a] }
 
-// Anomalies returns all of them.
+// Anomalies returns all anomalies.
 func Anomalies() []Anomaly {
 	all := make([]Anomaly, anomalies)
 	for i := range all {
@@ -93,18 +103,19 @@ func Anomalies() []Anomaly {
 	return all
 }
 
-// Finding is one anomaly and what proves it.
+// Finding is one occurrence of an anomaly, with its proof.
 type Finding struct {
 	Anomaly    Anomaly
 	Where      string // the partition, or the register's key
-	Offset     int64  // at which it shows, or -1
+	Offset     int64  // where the anomaly shows, or -1
 	Detail     string
-	Operations []int // which prove it, by their places, in the order of the parts they play
+	Operations []int // indexes of the operations that prove it, one per role in the proof
 
 	partition int32 // -1 for a register
 }
 
-// Proof returns the operations that prove it, each once: one may play several parts.
+// Proof returns the operations that prove the finding, without duplicates: one operation may have
+// several roles.
 func (f *Finding) Proof() (all []int) {
 	for _, at := range f.Operations {
 		if !slices.Contains(all, at) {
@@ -114,19 +125,19 @@ func (f *Finding) Proof() (all []int) {
 	return all
 }
 
-// Report is what was found.
+// Report is the result of a check.
 type Report struct {
-	Findings []Finding // of each anomaly and partition the first few
+	Findings []Finding // the first few per anomaly and partition
 	Counts   [anomalies]int
 }
 
-// Clean says whether nothing was found.
+// Clean reports whether no anomaly was found.
 func (r *Report) Clean() bool { return r.Counts == [anomalies]int{} }
 
-// Has says whether the anomaly was found.
+// Has reports whether the anomaly was found.
 func (r *Report) Has(a Anomaly) bool { return r.Counts[a] > 0 }
 
-// Describe writes a finding with the operations that prove it, one a line.
+// Describe formats a finding, with one line per operation of its proof.
 func (h *History) Describe(f *Finding) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s: %s", f.Anomaly, f.Where, f.Detail)
@@ -136,7 +147,7 @@ func (h *History) Describe(f *Finding) string {
 	return b.String()
 }
 
-// short cuts what would fill a screen: polls may be long.
+// short truncates a line, since polls can be very long.
 func short(line string) string {
 	const most = 200
 	if len(line) <= most {
@@ -145,24 +156,24 @@ func short(line string) string {
 	return line[:most] + "…"
 }
 
-// findingsMax is how many findings of one anomaly are kept for one partition; all are counted.
+// findingsMax is the number of findings kept per anomaly and partition. All are counted.
 const findingsMax = 3
 
 // book collects findings.
 type book struct {
 	h      *History
 	report Report
-	here   [anomalies]int // in the present partition or register
+	here   [anomalies]int // counts in the current partition or register
 	where  string
 	part   int32
 }
 
-// open begins a partition, or a register with number -1.
+// open starts a new partition, or a register if part is -1.
 func (b *book) open(where string, part int32) {
 	b.here, b.where, b.part = [anomalies]int{}, where, part
 }
 
-// find notes an anomaly; the detail is written only for those that are kept.
+// find records an anomaly. The detail is formatted only if the finding is kept.
 func (b *book) find(a Anomaly, offset int64, proof []int32, format string, arguments ...any) {
 	b.report.Counts[a]++
 	b.here[a]++

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// benchOperations is how many operations the benchmarks judge at once.
+// benchOperations is the length of the benchmarks' history.
 const benchOperations = 1_000_000
 
 func BenchmarkCheck(b *testing.B) {
@@ -25,8 +25,8 @@ func BenchmarkCheck(b *testing.B) {
 	b.ReportMetric(float64(b.N)*benchOperations/(processorTime()-begun).Seconds(), "operations/core-s")
 }
 
-// processorTime is how much of it the process has used, the garbage collector included: what other processes do to a
-// machine shows less in it.
+// processorTime returns the CPU time of the process, including garbage collection. It is less
+// sensitive to other load than wall time.
 func processorTime() time.Duration {
 	var used syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {

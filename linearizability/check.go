@@ -2,7 +2,8 @@ package linearizability
 
 import "math"
 
-// Check judges the history with offsets as witnesses. The error is about a history that makes no sense in itself.
+// Check checks a history, using offsets as witnesses of the order of appends. It returns an error
+// only if the history is malformed.
 func Check(h *History) (*Report, error) {
 	c := &checker{book: book{h: h}, senders: make([]sender, len(h.Clients))}
 	starts, places := c.byPartition()
@@ -18,22 +19,23 @@ func Check(h *History) (*Report, error) {
 	return &c.report, nil
 }
 
-// checker checks one partition after another.
+// checker checks one partition at a time.
 type checker struct {
 	book
 	partition *Partition
-	places    []int32 // the partition's operations
+	places    []int32 // indexes of the partition's operations
 	senders   []sender
-	used      []uint32 // senders in use
+	used      []uint32 // the clients that are active in the partition
 	instances []instance
-	order     []place       // instances by offset
-	ends      []end         // where the log was said to end …
-	begins    []end         // … and to start
-	bound     []int32       // see bounds
-	strangers map[Run]int32 // records nobody sent, by offset and value
+	order     []place       // instances, sorted by offset
+	ends      []end         // observed end offsets
+	begins    []end         // observed start offsets
+	bound     []int32       // scratch space for bounds
+	strangers map[Run]int32 // instances of records that no client sent, by offset and value
 }
 
-// byPartition sorts the places of operations by their partitions.
+// byPartition groups the operation indexes by partition. Those of partition n are
+// places[starts[n]:starts[n+1]].
 func (c *checker) byPartition() (starts, places []int32) {
 	starts = make([]int32, len(c.h.Partitions)+1)
 	total := int32(0)
@@ -75,7 +77,7 @@ func (c *checker) checkPartition(number int, places []int32) error {
 	return nil
 }
 
-// gather makes ready for a partition.
+// gather resets the checker for a partition.
 func (c *checker) gather(number int, places []int32) {
 	for _, client := range c.used {
 		c.senders[client] = sender{sends: c.senders[client].sends[:0]}
@@ -86,45 +88,45 @@ func (c *checker) gather(number int, places []int32) {
 	c.strangers = nil
 }
 
-// sender is a client in this partition: what it sent, and how far it read.
+// sender is a client's state in the current partition: its sends and its read position.
 type sender struct {
 	inUse    bool
-	reads    bool   // its position is known
-	sends    []sent // by first value
-	hint     int32  // where the last value was found
-	last     int32  // place in order of its newest batch so far, plus one
-	lastPoll int64  // when its last poll returned
-	position int64  // what it reads next
+	reads    bool   // position is known
+	sends    []sent // sorted by first value
+	hint     int32  // index in sends of the last lookup
+	last     int32  // 1 + the index in checker.order of its newest batch so far
+	lastPoll int64  // return time of its last poll
+	position int64  // the next offset to read
 }
 
-// sent is one send.
+// sent is the batch of one send operation.
 type sent struct {
 	first Value
 	count int32
 	op    int32
-	inst  int32 // its first instance plus one, or 0
+	inst  int32 // 1 + the index of its first instance, or 0
 }
 
-// instance is a batch at an offset: where a send took effect, as far as anybody saw.
+// instance is one occurrence of a batch at an offset, as far as clients observed it.
 type instance struct {
 	base  int64
-	call  int64 // it was not there before
-	ret   int64 // it was there then
+	call  int64 // it cannot have been appended before this time
+	ret   int64 // it had been appended by this time
 	first Value
-	op    int32 // the send, or -1 for a record nobody sent
+	op    int32 // the send, or -1 for a record that no client sent
 	count int32
-	by    int32 // the operation that shows that it was there by ret, or -1
-	next  int32 // another instance of the same send, or 0: the first of all is no other
-	from  int32 // of its records those from here …
-	to    int32 // … to here were told by somebody
+	by    int32 // the operation that establishes ret, or -1
+	next  int32 // the next instance of the same send, or 0 (instance 0 is never a successor)
+	from  int32 // the records [from, to) of the batch were observed
+	to    int32
 	epoch int32
 	acked bool
-	read  int32 // a poll that read some of it, or -1
+	read  int32 // a poll that returned part of it, or -1
 }
 
 func (i *instance) end() int64 { return i.base + int64(i.count) }
 
-// sender returns the client's place in this partition.
+// sender returns the client's state in the current partition.
 func (c *checker) sender(client uint32) *sender {
 	s := &c.senders[client]
 	if !s.inUse {

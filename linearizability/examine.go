@@ -2,8 +2,9 @@ package linearizability
 
 import "cmp"
 
-// Examine is Check, then Porcupine on windows of each partition and on each register. What Porcupine adds to a history that
-// Check passes is a disagreement of the two, or that it ran out of time; neither is a pass.
+// Examine runs Check, and then Porcupine on windows of each partition and on each register. If
+// Check passes, a finding from Porcupine means that the two disagree or that Porcupine timed out;
+// neither is a pass.
 func Examine(h *History, w Windows) (*Report, error) {
 	report, err := Check(h)
 	if err != nil {

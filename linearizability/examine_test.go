@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Examine finds what Check finds, first, and then says that Porcupine agrees.
+// Examine reports the findings of Check first, and then Porcupine's.
 func TestExamineAsksBoth(t *testing.T) {
 	for _, c := range []struct {
 		text string

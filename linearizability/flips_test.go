@@ -14,23 +14,24 @@ import (
 	"testing"
 )
 
-// What decides in Check stands in these files. Every comparison and every condition in them is flipped, one at a time, and
-// every flip must be noticed by the stories or by the agreement with Porcupine.
+// decisive lists the files that hold the logic of Check. This mutation test flips every comparison
+// and condition in them, one at a time. The scripted cases or the cross-check with Porcupine must
+// detect each flip.
 var decisive = []string{"check.go", "observe.go", "places.go", "polls.go", "times.go", "registers.go", "plain.go"}
 
-// harmless are the flips that change no verdict and no proof, each for a reason, by the code and what becomes of it.
+// harmless maps the description of each flip that changes no verdict or proof to the reason why.
 var harmless = map[string]string{
 	"b.from < a.from with the other border, in: if b.from < a.from {": "two copies told from the same record on have that one in common",
 }
 
-// flipper is set in the copy of the package whose comparisons can be flipped.
+// flipper is set only in the instrumented build of the package.
 var flipper struct {
 	flips []string // descriptions
 	flip  func(n int)
 }
 
-// TestEveryFlipOfACheckIsNoticed writes a copy of the decisive files in which a variable says which comparison is flipped,
-// builds the tests with it, and has them try one flip after another (TestFlips).
+// TestEveryFlipOfACheckIsNoticed instruments the decisive files so that a variable selects which
+// comparison is flipped, and runs TestFlips in that build.
 func TestEveryFlipOfACheckIsNoticed(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: a run of the checker for each of its conditions, flipped")
@@ -72,7 +73,7 @@ func TestEveryFlipOfACheckIsNoticed(t *testing.T) {
 	t.Logf("%s", out)
 }
 
-// TestFlips runs in the copy.
+// TestFlips tries each flip. It runs only in the instrumented build.
 func TestFlips(t *testing.T) {
 	if flipper.flip == nil {
 		t.Skip("TestEveryFlipOfACheckIsNoticed runs it")
@@ -100,12 +101,12 @@ func TestFlips(t *testing.T) {
 	t.Logf("%d flips, %d of them harmless", len(flipper.flips), len(harm))
 }
 
-// noticed says what notices the flip, or "".
+// noticed returns the name of a case that detects the flip, or "".
 func noticed(n int, stories []story, all []trial) (by string) {
 	flipper.flip(n)
 	defer flipper.flip(-1)
 	defer func() {
-		if cause := recover(); cause != nil { // it would fail any test
+		if cause := recover(); cause != nil { // a panic would fail any test
 			by = fmt.Sprint("a panic: ", cause)
 		}
 	}()
@@ -122,7 +123,7 @@ func noticed(n int, stories []story, all []trial) (by string) {
 	return ""
 }
 
-// flips are the places where something can be flipped.
+// flips lists the possible flips.
 type flips struct {
 	descriptions []string
 }
@@ -167,7 +168,7 @@ func (f *flips) rewrite(t *testing.T, name string) string {
 	return w.text()
 }
 
-// rewriter rewrites one file by insertions.
+// rewriter instruments one file by inserting text.
 type rewriter struct {
 	*flips
 	source     []byte
@@ -178,7 +179,7 @@ type rewriter struct {
 
 type insertion struct {
 	at   int
-	cut  int // bytes that are replaced
+	cut  int // number of bytes replaced
 	text string
 }
 
@@ -191,7 +192,7 @@ func isNil(e ast.Expr) bool {
 	return ok && name.Name == "nil"
 }
 
-// condition wraps the comparisons a condition is made of, and its other parts as a whole.
+// condition wraps each comparison of a condition, and each of its other operands as a whole.
 func (w *rewriter) condition(e ast.Expr) {
 	if w.done[e] {
 		return
@@ -223,7 +224,8 @@ func (w *rewriter) condition(e ast.Expr) {
 	}
 }
 
-// wrap puts the expression into a call of the helper. Comparisons of order have two flips: another border, and the opposite.
+// wrap wraps the expression in a call of the helper. An ordering comparison has two flips:
+// negation, and the other boundary (< for <=).
 func (w *rewriter) wrap(e ast.Expr, helper string) {
 	code := string(w.source[w.offset(e.Pos()):w.offset(e.End())])
 	w.insertions = append(w.insertions,
@@ -249,7 +251,7 @@ func (w *rewriter) text() string {
 	return b.String()
 }
 
-// list is a file of the copy with all flips.
+// list returns a source file that registers all flips in the instrumented build.
 func (f *flips) list() string {
 	var b strings.Builder
 	b.WriteString("package linearizability\n\nfunc init() {\n\tflipper.flip = func(n int) { flipped, flipCalls = n, 0 }\n\tflipper.flips = []string{\n")
@@ -260,7 +262,8 @@ func (f *flips) list() string {
 	return b.String()
 }
 
-// flipHelpers compare as the code does, but for the flip that is on. A loop that does not end any more panics.
+// flipHelpers is the source of the comparison helpers, which behave normally except for the active
+// flip. They panic if a flip makes a loop endless.
 const flipHelpers = `package linearizability
 
 import "cmp"

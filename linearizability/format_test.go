@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// plain returns the history as it would be without a file.
+// plain returns the history without its line numbers.
 func (h *History) plain() History {
 	return History{Clients: h.Clients, Partitions: h.Partitions, Operations: h.Operations}
 }
@@ -41,7 +41,7 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 	}
 }
 
-// sameHistory compares, with no difference between no runs and none of any.
+// sameHistory compares histories, treating nil and empty runs as equal.
 func sameHistory(a, b *History) bool {
 	if !reflect.DeepEqual(a.Clients, b.Clients) || !reflect.DeepEqual(a.Partitions, b.Partitions) || len(a.Operations) != len(b.Operations) {
 		return false
@@ -50,7 +50,7 @@ func sameHistory(a, b *History) bool {
 		x, y := a.Operations[i], b.Operations[i]
 		for _, o := range []*Operation{&x, &y} {
 			if o.Outcome != OK || o.Kind == Earliest || o.Kind == Poll {
-				o.Epoch = NoEpoch // it means nothing there, and is not written
+				o.Epoch = NoEpoch // meaningless here, and not written
 			}
 			if len(o.Runs) == 0 {
 				o.Runs = nil
@@ -117,7 +117,7 @@ type broken struct{}
 func (broken) Read([]byte) (int, error)  { return 0, errors.New("no disk") }
 func (broken) Write([]byte) (int, error) { return 0, errors.New("no disk") }
 
-// TestAHistoryMayBeginWithAByteOrderMark, which some editors write.
+// Some editors write a byte order mark.
 func TestAHistoryMayBeginWithAByteOrderMark(t *testing.T) {
 	if _, err := Read(strings.NewReader("\uFEFF" + header + "\r\n")); err != nil {
 		t.Error(err)
@@ -134,7 +134,8 @@ func TestFilesFail(t *testing.T) {
 	}
 }
 
-// Whatever is read is judged without a panic, and comes back the same when it is written and read again.
+// Any history that parses can be checked without a panic, and survives a round trip through WriteTo
+// and Read.
 func FuzzRead(f *testing.F) {
 	for _, file := range storyFiles {
 		for _, s := range readStories(f, file) {

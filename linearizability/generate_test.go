@@ -5,21 +5,22 @@ import (
 	"slices"
 )
 
-// world makes small histories of one partition: first a true one, with every operation's moment known, then maybe a lie.
+// world generates small, legal histories of one partition, by executing each operation at a known
+// instant. lie may then corrupt them.
 type world struct {
 	*rand.Rand
 	h       *History
-	log     []Run        // what is there, a record each, with its epoch
-	numbers []uint32     // the next one of each client
-	open    []*Operation // sends which may take effect later
+	log     []Run        // one entry per record, with its epoch
+	numbers []uint32     // each client's next value number
+	open    []*Operation // sends that may take effect later
 	poll    []int        // each client's last poll
 	at      []int64      // positions, -1 before the first poll
-	ends    []int64      // of the log when each epoch ended
+	ends    []int64      // the end offset of each finished epoch
 	now     int64
 	start   int64
 }
 
-// randomHistory returns a history of 2 to 6 clients, legal unless lied about.
+// randomHistory returns a legal history of 2 to 6 clients.
 func randomHistory(r *rand.Rand) *History {
 	w := &world{Rand: r, h: &History{}, now: 1000}
 	w.h.AddPartition(Partition{Name: "p", Expires: r.IntN(4) == 0})
@@ -66,7 +67,7 @@ func (w *world) end() int64 { return w.start + int64(len(w.log)) }
 
 func (w *world) epoch() int32 { return int32(len(w.ends)) }
 
-// around gives an operation times around now.
+// around sets the call and return times to an interval around now.
 func (w *world) around(o *Operation) {
 	o.Call, o.Return = w.now-int64(w.IntN(26)), w.now+int64(w.IntN(26))
 }
@@ -96,7 +97,7 @@ func (w *world) sends(client uint32) {
 		}
 	}
 	if c := w.h.Clients[client]; o.Outcome == OK && c.Lossy && w.IntN(3) == 0 {
-		o.Offset += int64(w.IntN(3)) // such an answer means nothing
+		o.Offset += int64(w.IntN(3)) // a lossy client's offset is not reliable
 	}
 	if w.h.Clients[client].Class == Retrying && o.Outcome != Failed && w.IntN(2) == 0 {
 		w.open = append(w.open, &o)
@@ -104,7 +105,7 @@ func (w *world) sends(client uint32) {
 	w.h.Add(o)
 }
 
-// append has the batch take effect now.
+// append appends the batch now.
 func (w *world) append(o *Operation) (base int64) {
 	base = w.end()
 	for i := range o.Count {
@@ -113,7 +114,7 @@ func (w *world) append(o *Operation) (base int64) {
 	return base
 }
 
-// lands has a send take effect whose client knows nothing of it.
+// lands applies a pending send, without its client's knowledge.
 func (w *world) lands() {
 	n := w.IntN(len(w.open))
 	w.append(w.open[n])
@@ -127,7 +128,7 @@ func (w *world) latest(client uint32) {
 		if w.IntN(2) == 0 {
 			o.Epoch = NoEpoch
 		}
-	} else if len(w.ends) > 0 && w.IntN(2) == 0 { // a leader of before, who does not know yet
+	} else if len(w.ends) > 0 && w.IntN(2) == 0 { // a stale leader of an earlier epoch
 		o.Epoch = int32(w.IntN(len(w.ends)))
 		o.Offset = w.ends[o.Epoch]
 	}
@@ -138,7 +139,7 @@ func (w *world) latest(client uint32) {
 	w.h.Add(o)
 }
 
-// polls reads some of what is there, or all of it.
+// polls reads some of the log, or all of it if final.
 func (w *world) polls(client uint32, final bool) {
 	o := Operation{Kind: Poll, Client: client, Offset: -1, Final: final, Epoch: NoEpoch}
 	if w.h.Partitions[0].Expires && w.IntN(6) == 0 && len(w.log) > 0 {
@@ -168,7 +169,7 @@ func (w *world) polls(client uint32, final bool) {
 	}
 	w.at[client] = at
 	w.around(&o)
-	if before := w.poll[client]; before >= 0 { // a client polls once at a time
+	if before := w.poll[client]; before >= 0 { // a client's polls do not overlap
 		p := &w.h.Operations[before]
 		p.Return = min(p.Return, w.now-1)
 		o.Call = max(o.Call, p.Return+1)
@@ -176,7 +177,7 @@ func (w *world) polls(client uint32, final bool) {
 	w.poll[client] = w.h.Add(o)
 }
 
-// lie changes the history in some way, and may leave it legal all the same.
+// lie applies one random corruption to the history, which may remain legal.
 func lie(r *rand.Rand, h *History) {
 	pick := func(fits func(o *Operation) bool) *Operation {
 		var all []*Operation
@@ -196,13 +197,13 @@ func lie(r *rand.Rand, h *History) {
 	reading := func(o *Operation) bool { return o.Kind == Poll && len(o.Runs) > 0 }
 	final := func(o *Operation) bool { return o.Final && len(o.Runs) > 0 }
 	lies := []func(){
-		func() { // a poll leaves out a record
+		func() { // a poll omits a record
 			if o := pick(reading); o != nil {
 				n := r.IntN(len(o.Runs))
 				o.Runs = slices.Delete(slices.Clone(o.Runs), n, n+1)
 			}
 		},
-		func() { // a poll changes the place of two records
+		func() { // a poll swaps two records
 			if o := pick(reading); o != nil {
 				o.Runs = slices.Clone(o.Runs)
 				a, b := r.IntN(len(o.Runs)), r.IntN(len(o.Runs))
@@ -220,14 +221,14 @@ func lie(r *rand.Rand, h *History) {
 				o.Runs[r.IntN(len(o.Runs))].First = MakeValue(client, uint32(r.IntN(8)))
 			}
 		},
-		func() { // a poll returns a record from elsewhere
+		func() { // a poll returns a record at another offset
 			if o := pick(reading); o != nil {
 				o.Runs = slices.Clone(o.Runs)
 				n := r.IntN(len(o.Runs))
 				o.Runs[n].Offset = max(0, o.Runs[n].Offset+int64(r.IntN(5))-2)
 			}
 		},
-		func() { // records from somewhere on stand further behind, for everybody
+		func() { // all clients see the records from some offset on shifted up
 			from, by := int64(r.IntN(12)), int64(1+r.IntN(2))
 			for i := range h.Operations {
 				o := &h.Operations[i]
@@ -242,17 +243,17 @@ func lie(r *rand.Rand, h *History) {
 				}
 			}
 		},
-		func() { // a poll begins elsewhere
+		func() { // a poll starts at another offset
 			if o := pick(of(Poll)); o != nil {
 				o.Offset = max(-1, o.Offset+int64(r.IntN(5))-2)
 			}
 		},
-		func() { // the last reading ends too soon
+		func() { // the final poll ends too early
 			if o := pick(final); o != nil {
 				o.Runs = o.Runs[:r.IntN(len(o.Runs))]
 			}
 		},
-		func() { // the last reading begins too late
+		func() { // the final poll starts too late
 			if o := pick(final); o != nil {
 				n := r.IntN(len(o.Runs))
 				o.Offset, o.Runs = o.Runs[n].Offset, o.Runs[n:]
@@ -263,17 +264,17 @@ func lie(r *rand.Rand, h *History) {
 				o.Offset = max(0, o.Offset+int64(r.IntN(7))-3)
 			}
 		},
-		func() { // two acknowledgements are given to each other
+		func() { // two acknowledgements swap offsets
 			if a, b := pick(of(Send)), pick(of(Send)); a != nil {
 				a.Offset, b.Offset = b.Offset, a.Offset
 			}
 		},
-		func() { // an open send has failed
+		func() { // a send is reported as failed
 			if o := pick(func(o *Operation) bool { return o.Kind == Send && o.Outcome != Failed }); o != nil {
 				o.Outcome, o.Offset, o.Epoch = Failed, -1, NoEpoch
 			}
 		},
-		func() { // an operation happened some time sooner or later
+		func() { // an operation is shifted in time
 			if o := pick(func(o *Operation) bool { return o.Kind != Poll }); o != nil {
 				by := int64(r.IntN(201)) - 100
 				o.Call += by
@@ -289,7 +290,7 @@ func lie(r *rand.Rand, h *History) {
 				o.Return += by
 			}
 		},
-		func() { // two records are told in each other's place, by everybody
+		func() { // all polls swap two values
 			var values []Value
 			for i := range h.Operations {
 				for _, run := range h.Operations[i].Runs {
@@ -312,17 +313,17 @@ func lie(r *rand.Rand, h *History) {
 				}
 			}
 		},
-		func() { // a leader gives another end, or another start
+		func() { // a leader reports another end or start offset
 			if o := pick(func(o *Operation) bool { return o.Kind == Latest || o.Kind == Earliest }); o != nil {
 				o.Offset = max(0, o.Offset+int64(r.IntN(9))-4)
 			}
 		},
-		func() { // a leader knows less
+		func() { // a leader reports a lower end offset
 			if o := pick(func(o *Operation) bool { return o.Kind == Latest && !o.Final }); o != nil {
 				o.Offset = max(0, o.Offset-1-int64(r.IntN(4)))
 			}
 		},
-		func() { // a client promises more
+		func() { // a client claims a stronger class
 			c := &h.Clients[r.IntN(len(h.Clients))]
 			if c.Class != Consumer {
 				*c = Client{Class: []Class{Plain, Idempotent}[r.IntN(2)]}

@@ -5,21 +5,22 @@ import (
 	"math"
 )
 
-// Value is a record as a client made it: which client, and its number among that client's records. In one partition each
-// value is sent by one operation only, and the numbers of a client's values ascend in the order in which it sent them.
+// Value identifies a record by its client and its number among that client's records. Within a
+// partition each value is sent by only one operation, and a client's numbers ascend in the order of
+// sending.
 type Value uint64
 
-// MakeValue returns the client's value of that number.
+// MakeValue returns the client's value with the given number.
 func MakeValue(client, number uint32) Value { return Value(uint64(client)<<32 | uint64(number)) }
 
-// Client returns who made it.
+// Client returns the client that created the value.
 func (v Value) Client() uint32 { return uint32(v >> 32) }
 
-// Number returns its number among the client's.
+// Number returns the value's number among its client's values.
 func (v Value) Number() uint32 { return uint32(v) }
 
-// Refused stands in a poll for records that the broker refuses to give for good, with an error that says so: nobody knows
-// what they are, and they are not lost in silence.
+// Refused marks records in a poll that the broker permanently declines to serve, with an explicit
+// error. Their values are unknown, but they are not silently lost.
 const Refused Value = math.MaxUint64
 
 func (v Value) String() string {
@@ -29,18 +30,21 @@ func (v Value) String() string {
 	return fmt.Sprintf("%d.%d", v.Client(), v.Number())
 }
 
-// Class is what a client promises about its sends, on which depends what it is owed.
+// Class is how a client sends, which determines the guarantees that it gets.
 type Class uint8
 
 // The classes of clients.
 const (
-	// Consumer sends nothing. (Administrators too.)
+	// Consumer sends nothing. Admin clients also have this class.
 	Consumer Class = iota
-	// Plain sends each batch once and never again, several at a time or not: each stands at most once.
+	// Plain never retries, so each batch is stored at most once. It may have several batches in
+	// flight.
 	Plain
-	// Retrying sends a batch again when it does not know: it may stand several times, each time whole.
+	// Retrying resends a batch after an unknown outcome, so the batch may be stored several times,
+	// each time whole.
 	Retrying
-	// Idempotent sends with a producer id and sequence numbers: each batch stands at most once, in the order of numbers.
+	// Idempotent sends with a producer ID and sequence numbers, so each batch is stored at most
+	// once, in order.
 	Idempotent
 )
 
@@ -48,51 +52,53 @@ var classNames = [...]string{"consumer", "plain", "retrying", "idempotent"}
 
 func (c Class) String() string { return classNames[c] }
 
-// Client is one client.
+// Client describes one client of a history.
 type Client struct {
 	Class Class
-	// Lossy: its acknowledgements are not for good. So it is with acks=0, and with acks=1 where another replica may lead.
+	// Lossy means that acknowledged records may be lost, as with acks=0, or with acks=1 if another
+	// replica can become leader.
 	Lossy bool
 }
 
-// Partition is one log. A topic that is deleted and made again has new ones.
+// Partition is one log. A topic that is deleted and recreated has new partitions.
 type Partition struct {
 	Name string
-	// Expires: its oldest records may be deleted, by retention or because somebody asked for it.
+	// Expires means that the oldest records may be deleted, by retention or by DeleteRecords.
 	Expires bool
 }
 
-// Kind is what an operation does.
+// Kind is the type of an operation.
 type Kind uint8
 
 // The kinds of operations.
 const (
-	Send     Kind = iota // puts a batch into a partition
-	Poll                 // reads from it
-	Latest               // asks for its end, as consumers see it
-	Earliest             // asks for its start
-	Create               // makes a register: a topic, or anything else that is there or not
-	Delete               // removes it
-	Set                  // gives it a value, whether it is there or not
-	Get                  // looks at it
+	Send     Kind = iota // appends a batch to a partition
+	Poll                 // reads from a partition
+	Latest               // queries the end offset that consumers see
+	Earliest             // queries the start offset
+	Create               // creates a register: a topic, or anything else that may or may not exist
+	Delete               // deletes a register
+	Set                  // sets a register, whether or not it exists
+	Get                  // reads a register
 )
 
 var kindNames = [...]string{"send", "poll", "latest", "earliest", "create", "delete", "set", "get"}
 
 func (k Kind) String() string { return kindNames[k] }
 
-// OfRegister says whether the operation is one on a register.
+// OfRegister reports whether the operation is on a register.
 func (k Kind) OfRegister() bool { return k >= Create }
 
-// Outcome is what the client knows of how the operation ended.
+// Outcome is what a client knows about the result of an operation.
 type Outcome uint8
 
 // The outcomes.
 const (
 	OK      Outcome = iota
-	Failed          // it certainly had no effect
-	Unknown         // it may have had one, or may have one yet
-	// Conflict is the definite answer that the register's state forbids it: Create of what is there, Delete of what is not.
+	Failed          // definitely had no effect
+	Unknown         // may have taken effect, or may do so later
+	// Conflict is a definite rejection because of the register's state: a Create of one that
+	// exists, or a Delete of one that does not.
 	Conflict
 )
 
@@ -100,59 +106,64 @@ var outcomeNames = [...]string{"ok", "failed", "unknown", "conflict"}
 
 func (o Outcome) String() string { return outcomeNames[o] }
 
-// Never is the return of an operation that has none.
+// Never is the return time of an operation that did not return.
 const Never = math.MaxInt64
 
-// NoEpoch stands for a leader epoch that is not known.
+// NoEpoch is an unknown leader epoch.
 const NoEpoch = -1
 
-// Operation is one operation of a client. Times are nanoseconds of one clock, from anywhere; equal times overlap.
+// Operation is one operation of a client. Times are nanoseconds on one clock with an arbitrary
+// origin. Operations with equal times are concurrent.
 type Operation struct {
 	Kind    Kind
 	Outcome Outcome
-	// Final: this Poll reached the end of the log, and its client knows by other means that nothing more had been
-	// acknowledged; or this Latest was answered by who is known to be the leader.
+	// Final means, for a Poll, that it reached the end of the log and that its client knows
+	// independently that nothing more had been acknowledged. For a Latest it means that the
+	// response came from a broker known to be the leader.
 	Final     bool
 	Client    uint32
-	Partition uint32 // not of a register
-	// Epoch is the leader epoch: of an OK Send the one it was appended in, of an OK Latest that of the leader who answered.
+	Partition uint32 // unused for registers
+	// Epoch is a leader epoch: that of the append for an OK Send, and that of the responding leader
+	// for an OK Latest.
 	Epoch int32
-	Count int32 // of a Send: records in the batch
+	Count int32 // Send: the number of records in the batch
 	Call  int64
-	// Return is Never for an operation whose end was not seen.
+	// Return is Never if the operation was not seen to end.
 	Return int64
-	First  Value // of a Send: the first value of the batch; the others follow
-	// Offset is of an OK Send the base offset, of an OK Latest or Earliest the answer, of a Poll the position that the client
-	// chose, or -1 when it went on where its last poll of the partition ended.
+	First  Value // Send: the first of the batch's consecutive values
+	// Offset is the base offset of an OK Send, or the result of an OK Latest or Earliest. For a
+	// Poll it is the offset that the client sought to, or -1 if it continued from its last poll of
+	// the partition.
 	Offset   int64
-	Runs     []Run // of a Poll: what it returned, in order
+	Runs     []Run // Poll: the records returned, in order
 	Register *Register
 }
 
-// Run is records with consecutive offsets and consecutive values.
+// Run is a sequence of records with consecutive offsets and consecutive values.
 type Run struct {
 	Offset int64
 	First  Value // or Refused
 	Count  int32
-	Epoch  int32 // of the leader who showed them, or NoEpoch; that of their batch will do where no leader outlives its epoch
+	Epoch  int32 // of the serving leader, or NoEpoch; the batch's epoch suffices if no leader outlives its epoch
 }
 
-// Register is what an operation did to a register.
+// Register holds the operands of an operation on a register.
 type Register struct {
 	Key   string
-	Value string // of a Get: "" when it is not there
-	// Metadata is the offset of the metadata log: of a change its record's, of a Get the end of the image it was read from,
-	// exclusive. -1 when it is not known.
+	Value string // Get: "" if the register does not exist
+	// Metadata is an offset in the metadata log, or -1 if unknown. For a change it is the offset of
+	// its record. For a Get it is the exclusive end of the image that served the read.
 	Metadata int64
 }
 
-// History is what clients did and saw. Clients and partitions are named by their places.
+// History is the operations of a set of clients. Clients and partitions are identified by their
+// indexes.
 type History struct {
 	Clients    []Client
 	Partitions []Partition
-	Operations []Operation // those of one client in the order of its calls, otherwise in any
+	Operations []Operation // in call order for each client; otherwise in any order
 
-	lines []int32 // where operations stand in the file they were read from
+	lines []int32 // each operation's line in the file, if it was read from one
 }
 
 // AddClient adds a client and returns its number.
@@ -167,13 +178,13 @@ func (h *History) AddPartition(p Partition) uint32 {
 	return uint32(len(h.Partitions) - 1)
 }
 
-// Add adds an operation and returns its place.
+// Add adds an operation and returns its index.
 func (h *History) Add(o Operation) int {
 	h.Operations = append(h.Operations, o)
 	return len(h.Operations) - 1
 }
 
-// Line returns the line of the file on which the operation stands, or 0 if the history was not read from a file.
+// Line returns the operation's line number, or 0 if the history was not read from a file.
 func (h *History) Line(operation int) int {
 	if operation >= len(h.lines) {
 		return 0
@@ -189,9 +200,9 @@ func (h *History) where(operation int32) string {
 	return fmt.Sprintf("operation %d", operation)
 }
 
-// InvalidError is a history that makes no sense, whatever the broker did.
+// InvalidError reports a malformed history, as opposed to one that shows a broker bug.
 type InvalidError struct {
-	Line int // of the file, or 0
+	Line int // in the file, or 0
 	Text string
 }
 
@@ -202,7 +213,7 @@ func (e *InvalidError) Error() string {
 	return e.Text
 }
 
-// invalid returns the error about an operation.
+// invalid returns an InvalidError about an operation.
 func (h *History) invalid(operation int32, format string, arguments ...any) error {
 	text := fmt.Sprintf(format, arguments...)
 	if line := h.Line(int(operation)); line > 0 {

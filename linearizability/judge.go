@@ -7,10 +7,10 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Verdict is what Porcupine says.
+// Verdict is the result of a Porcupine check.
 type Verdict uint8
 
-// The verdicts. Undecided is no pass.
+// The verdicts. Undecided means a timeout, and is not a pass.
 const (
 	Linearizable Verdict = iota
 	Illegal
@@ -32,10 +32,11 @@ func verdictOf(r porcupine.CheckResult) Verdict {
 	}
 }
 
-// Judge has Porcupine judge a small history: the whole of it, positions of clients and promises about sends included, and
-// with no order taken for granted. Some dozens of operations are small. It gives up after the time.
+// Judge checks a small history, of up to a few dozen operations, with Porcupine. It checks the
+// whole history, including client positions and the guarantees of each Class, and assumes no order
+// of operations. It gives up after the timeout patience.
 //
-// It shares no code with Check but the types. The history must make sense to Check.
+// It shares only types with Check. The history must be well-formed, which Check verifies.
 func Judge(h *History, patience time.Duration) Verdict {
 	for p := range h.Partitions {
 		operations, possible := wholeOf(h, uint32(p))
@@ -49,8 +50,8 @@ func Judge(h *History, patience time.Duration) Verdict {
 	return JudgeRegisters(h, patience)
 }
 
-// wholeOf translates a partition's part of a history. What no order can explain, like a record nobody sent, leaves
-// operations that no state allows.
+// wholeOf translates one partition's operations for Porcupine. An observation that no order can
+// explain, such as a record that was never sent, becomes an operation that no state allows.
 func wholeOf(h *History, partition uint32) (operations []porcupine.Operation, possible bool) {
 	var batches []*batch
 	for at := range h.Operations {
@@ -108,7 +109,8 @@ func wholeOf(h *History, partition uint32) (operations []porcupine.Operation, po
 	return operations, true
 }
 
-// copiesOf returns where the batch of a send stands, as its acknowledgement or any poll tells.
+// copiesOf returns every position of a send's batch, according to its acknowledgement and to the
+// polls.
 func copiesOf(h *History, at int32) (copies []*batch) {
 	send := &h.Operations[at]
 	seen := func(base int64, epoch int32) {
@@ -138,7 +140,7 @@ func copiesOf(h *History, at int32) (copies []*batch) {
 	return copies
 }
 
-// apart takes runs apart into records.
+// apart splits runs into single records.
 func apart(runs []Run) (records []Run) {
 	for _, r := range runs {
 		for i := range r.Count {

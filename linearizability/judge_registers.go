@@ -9,23 +9,25 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// anyValue is the value of something that is there and that nobody was told the value of.
+// anyValue is the value of a register that exists but whose value no client learned. It matches any
+// value.
 const anyValue = "?"
 
 // entry is one change of a register.
 type entry struct {
-	metadata int64 // -1 when it is not known
+	metadata int64 // -1 if unknown
 	value    string
 }
 
-// request is an operation on a register, and how many changes are known below its metadata offset.
+// request is an operation on a register, with the number of known changes below its metadata
+// offset.
 type request struct {
 	*Operation
 	known int
-	plain bool // of the changes before only the last one counts
+	plain bool // the state keeps only the last change
 }
 
-// registerModel is the model of one register: all its changes, in order.
+// registerModel returns the model of one register. Its state is the list of changes.
 func registerModel() porcupine.Model {
 	model := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{[]entry(nil)} },
@@ -83,7 +85,7 @@ func changeRegister(log []entry, r *request) (next []any) {
 
 func readRegister(log []entry, r *request) []any {
 	end, known := r.Register.Metadata, 0
-	values := []string{""} // that it may have at the end of the image
+	values := []string{""} // the possible values at the end of the image
 	for _, e := range log {
 		switch {
 		case end >= 0 && e.metadata >= end:
@@ -111,8 +113,8 @@ func readOf(values []string, log []entry, r *request) []any {
 	return nil
 }
 
-// JudgeRegisters has Porcupine judge the history of each register. Reads of an image are held against its metadata offset,
-// other reads are a controller's.
+// JudgeRegisters checks the history of each register with Porcupine. A read with a metadata offset
+// is checked against that offset. Any other read must be linearizable, like a controller's.
 func JudgeRegisters(h *History, patience time.Duration) Verdict {
 	worst := Linearizable
 	for _, v := range judgeRegisters(h, patience) {
@@ -121,7 +123,7 @@ func JudgeRegisters(h *History, patience time.Duration) Verdict {
 	return worst
 }
 
-// verdictOn is what Porcupine says of one register.
+// verdictOn is the verdict on one register.
 type verdictOn struct {
 	key     string
 	verdict Verdict
@@ -136,7 +138,7 @@ func judgeRegisters(h *History, patience time.Duration) (all []verdictOn) {
 	return all
 }
 
-// registersOf translates the operations on each register.
+// registersOf translates the operations on each register for Porcupine.
 func registersOf(h *History) map[string][]porcupine.Operation {
 	changes, registers := changesOf(h), plainOf(h)
 	open := shown(h, registers)
@@ -153,7 +155,7 @@ func registersOf(h *History) map[string][]porcupine.Operation {
 		if o.Outcome == Unknown {
 			if at, plain := open[int32(at)]; plain {
 				if ret = at; ret == Never {
-					continue // it had no effect, as far as anybody can tell
+					continue // never observed, so assume that it had no effect
 				}
 			}
 		}
@@ -165,8 +167,9 @@ func registersOf(h *History) map[string][]porcupine.Operation {
 	return operations
 }
 
-// shown returns the changes of plain registers whose outcome nobody knows, and when each was first seen to have happened, or Never. Porcupine
-// would try all of them at any time.
+// shown returns, for each change of a set-only register with an unknown outcome, the time by which
+// it was first observed, or Never. Without this bound Porcupine would try every such change at
+// every point.
 func shown(h *History, registers map[string]*plain) map[int32]int64 {
 	at := make(map[int32]int64)
 	for i := range h.Operations {

@@ -5,8 +5,9 @@ import (
 	"testing"
 )
 
-// longHistory is a legal history of 64 clients, half of them producers, and 4 partitions: batches of one to three records,
-// every fiftieth with an open outcome, half of those lost; consumers read everything some batches at a time.
+// longHistory returns a legal history of 64 clients, half of them producers, on 4 partitions.
+// Batches have one to three records. One send in fifty has an unknown outcome, and half of those
+// are lost. Consumers read everything, a few batches at a time.
 func longHistory(operations int) *History {
 	const clients, partitions = 64, 4
 	r := rand.New(rand.NewPCG(1, 8))
@@ -18,13 +19,13 @@ func longHistory(operations int) *History {
 		h.AddClient(Client{Class: []Class{Consumer, Idempotent, Consumer, Retrying}[c%4]})
 	}
 	var logs [partitions][]Run
-	var positions [clients]int64 // within runs
+	var positions [clients]int64 // indexes into logs
 	var numbers [clients]uint32
 	var begun [clients]bool
 	ends := [partitions]int64{}
 	for now := int64(1000); len(h.Operations) < operations; now += 10 {
 		c := uint32(r.IntN(clients))
-		p := c / 4 % partitions // each client keeps to one partition
+		p := c / 4 % partitions // each client uses one partition
 		o := Operation{Client: c, Partition: p, Epoch: NoEpoch, Offset: -1, Call: now - int64(r.IntN(300)), Return: now + int64(r.IntN(300))}
 		if c%2 == 1 {
 			o.Count = int32(1 + r.IntN(3))
@@ -43,7 +44,7 @@ func longHistory(operations int) *History {
 			}
 		} else {
 			o.Kind = Poll
-			o.Call, o.Return = now, now+9 // one at a time
+			o.Call, o.Return = now, now+9 // polls do not overlap
 			if !begun[c] {
 				begun[c], o.Offset = true, 0
 			}

@@ -8,49 +8,49 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// batch is an append of the model: one send at one offset.
+// batch is the model's append operation: one send at one offset.
 type batch struct {
-	send  int32 // the operation
-	owner int   // its client, by its place in the state
+	send  int32 // the operation's index
+	owner int   // its client's index in the state
 	first Value
 	count int32
 	base  int64
 	epoch int32
 	class Class
-	next  bool // nothing stands between it and what ends at after
+	next  bool // the log must end at after when the batch is appended
 	after int64
 }
 
-// look is an operation that changes nothing but its client's position.
+// look is the model's read operation. It changes only its client's position.
 type look struct {
 	kind    Kind
-	client  int32 // -1: one without a position
-	from    int64 // or -1
-	records []Run // each of one record
-	final   bool  // nothing lies behind
-	end     int64 // of a Latest; of a Poll the offset before which the log can't have ended
-	epoch   int32 // of a Latest
-	known   int   // how many batches begin before the end
-	wrong   bool  // the log starts before the start that was told
+	client  int32 // -1 if no position is tracked
+	from    int64 // the start offset, or -1 to continue
+	records []Run // one record each
+	final   bool  // the log has no later records
+	end     int64 // Latest: the result. Poll: a lower bound on the log's end.
+	epoch   int32 // Latest: the leader's epoch
+	known   int   // the number of batches that begin before end
+	wrong   bool  // the reported start offset skips existing records
 }
 
-// logState is a log with all its clients' positions. It is never changed.
+// logState is an immutable log with its clients' positions.
 type logState struct {
 	top       *layer
 	batches   int
 	end       int64
 	hash      uint64
-	positions []int64 // of clients; -1 while not known
-	newest    []Value // of idempotent clients, the last value appended, plus one
+	positions []int64 // by client; -1 while unknown
+	newest    []Value // by idempotent client: 1 + the last value appended
 }
 
-// layer is one batch above those before it.
+// layer is a node in the linked list of batches, newest first.
 type layer struct {
 	*batch
 	below *layer
 }
 
-// emptyLog is a log of so many clients.
+// emptyLog returns an empty log with the given number of clients.
 func emptyLog(clients int) *logState {
 	s := &logState{positions: make([]int64, clients), newest: make([]Value, clients)}
 	for i := range s.positions {
@@ -59,7 +59,7 @@ func emptyLog(clients int) *logState {
 	return s
 }
 
-// logModel is the model of a partition's log that is as given at first.
+// logModel returns the model of a partition's log, with the given initial state.
 func logModel(start *logState) porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return start },
@@ -77,19 +77,20 @@ func logModel(start *logState) porcupine.Model {
 	}
 }
 
-// append appends the batch, if the log ends where it stands and its client may.
+// append appends the batch, if its offset is not below the log's end and its client's class allows
+// it.
 func (s *logState) append(b *batch) (bool, any) {
 	if b.base < s.end || b.next && s.end != b.after {
 		return false, s
 	}
 	next := *s
 	switch b.class {
-	case Idempotent: // in order, and so once
+	case Idempotent: // in order, and therefore at most once
 		if b.first < s.newest[b.owner] {
 			return false, s
 		}
 		next.newest = replaced(s.newest, b.owner, b.first+1)
-	case Plain: // once
+	case Plain: // at most once
 		for l := s.top; l != nil; l = l.below {
 			if l.send == b.send {
 				return false, s
@@ -103,7 +104,7 @@ func (s *logState) append(b *batch) (bool, any) {
 	return true, &next
 }
 
-// look says whether the log and the client's position allow what was seen.
+// look reports whether the log and the client's position allow the observation.
 func (s *logState) look(l *look) (bool, any) {
 	switch {
 	case l.wrong:
@@ -113,7 +114,9 @@ func (s *logState) look(l *look) (bool, any) {
 	case l.kind == Latest:
 		return s.endsAt(l), s
 	}
-	if s.begin(l.end) != l.known { // a record that is refused is there, and so is all before it; likewise before the end that was reached
+	// all batches before a refused record, or before the end that a final poll reached, must be
+	// present
+	if s.begin(l.end) != l.known {
 		return false, s
 	}
 	at := l.from
@@ -138,14 +141,14 @@ func (s *logState) look(l *look) (bool, any) {
 	return true, &next
 }
 
-// reads says whether from the offset on, the record is the first there is.
+// reads reports whether r is the first record at or after the offset.
 func (s *logState) reads(at int64, r *Run) bool {
 	if r.Offset < at {
 		return false
 	}
 	found := false
 	for l := s.top; l != nil && l.base+int64(l.count) > at; l = l.below {
-		from := max(at, l.base) // its first record from there on
+		from := max(at, l.base) // the batch's first offset in the range
 		if from < r.Offset {
 			return false
 		}
@@ -156,8 +159,8 @@ func (s *logState) reads(at int64, r *Run) bool {
 	return found || r.First == Refused
 }
 
-// endsAt says whether a leader of that epoch may say so: all before the end is there, and nothing behind it of its epoch
-// or an earlier one.
+// endsAt reports whether a leader of the observation's epoch may report that end: all batches
+// before the end are present, and no batch of that epoch or an earlier one lies beyond it.
 func (s *logState) endsAt(l *look) bool {
 	for at := s.top; at != nil; at = at.below {
 		if at.base >= l.end && at.send >= 0 && (l.final || at.epoch >= 0 && at.epoch <= l.epoch) {
@@ -167,7 +170,7 @@ func (s *logState) endsAt(l *look) bool {
 	return s.begin(l.end) == l.known
 }
 
-// begin returns how many batches begin before the offset.
+// begin returns the number of batches that begin before the offset.
 func (s *logState) begin(before int64) (count int) {
 	for at := s.top; at != nil; at = at.below {
 		if at.base < before {
@@ -200,7 +203,7 @@ func replaced[T any](old []T, at int, v T) []T {
 	return row
 }
 
-// mix is a step of a hash.
+// mix adds a value to a hash.
 func mix(h, v uint64) uint64 {
 	h ^= v + 0x9e3779b97f4a7c15
 	h *= 0xbf58476d1ce4e5b9

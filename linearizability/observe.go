@@ -6,7 +6,7 @@ import (
 	"sort"
 )
 
-// observe finds out from acknowledgements and polls where each batch stands.
+// observe derives the offsets of each batch from acknowledgements and polls.
 func (c *checker) observe() error {
 	for _, at := range c.places {
 		if o := &c.h.Operations[at]; o.Kind == Send {
@@ -33,7 +33,7 @@ func (c *checker) observe() error {
 	return nil
 }
 
-// sortSends sorts a client's sends by value, and refuses the same value twice.
+// sortSends sorts a client's sends by value, and returns an error if a value is sent twice.
 func (c *checker) sortSends(sends []sent) error {
 	byValue := func(a, b sent) int { return compare(a.first, b.first) }
 	if !slices.IsSortedFunc(sends, byValue) {
@@ -47,7 +47,8 @@ func (c *checker) sortSends(sends []sent) error {
 	return nil
 }
 
-// find returns the send of the value, or nil and the next value above it that was sent.
+// find returns the send that holds the value. If there is none, it returns nil and the next higher
+// value that was sent.
 func (c *checker) find(v Value) (s *sent, next Value) {
 	if uint64(v.Client()) >= uint64(len(c.senders)) {
 		return nil, Refused
@@ -56,7 +57,7 @@ func (c *checker) find(v Value) (s *sent, next Value) {
 }
 
 func (s *sender) find(v Value) (*sent, Value) {
-	for range 2 { // mostly the same batch as last time, or the next one
+	for range 2 { // usually the same batch as last time, or the next one
 		if uint64(s.hint) >= uint64(len(s.sends)) {
 			break
 		}
@@ -77,8 +78,8 @@ func (s *sender) find(v Value) (*sent, Value) {
 	}
 }
 
-// holds says whether the send has the value in its batch.
-func (s *sent) holds(v Value) bool { return v-s.first < Value(s.count) } // below the first it wraps around
+// holds reports whether the send's batch contains the value.
+func (s *sent) holds(v Value) bool { return v-s.first < Value(s.count) } // wraps around if v < first
 
 func (c *checker) acknowledged(at int32, o *Operation) {
 	s, _ := c.find(o.First)
@@ -89,7 +90,7 @@ func (c *checker) acknowledged(at int32, o *Operation) {
 	i.epoch = max(i.epoch, o.Epoch)
 }
 
-// polled takes note of a run, piece by piece: each piece is of one batch.
+// polled records a run of a poll, split at batch boundaries.
 func (c *checker) polled(at int32, o *Operation, r *Run) {
 	if r.First == Refused {
 		return
@@ -114,7 +115,7 @@ func (c *checker) polled(at int32, o *Operation, r *Run) {
 	}
 }
 
-// at returns the instance of the send at the base offset, a new one if it is not known yet.
+// at returns the send's instance at the base offset, creating it if necessary.
 func (c *checker) at(s *sent, base int64) *instance {
 	n := int32(len(c.instances))
 	if s.inst == 0 {
@@ -136,7 +137,7 @@ func (c *checker) at(s *sent, base int64) *instance {
 	return &c.instances[n]
 }
 
-// stranger takes note of records that nobody sent.
+// stranger records a run of records that no client sent.
 func (c *checker) stranger(at int32, o *Operation, r Run) {
 	n, known := c.strangers[r]
 	if !known {
@@ -154,14 +155,14 @@ func (c *checker) stranger(at int32, o *Operation, r Run) {
 	c.instances[n].readBy(at)
 }
 
-// there notes that the operation, which returned then, shows that the batch was there.
+// there records that operation by, which returned at ret, proves that the batch had been appended.
 func (i *instance) there(ret int64, by int32) {
 	if ret < i.ret {
 		i.ret, i.by = ret, by
 	}
 }
 
-// tell notes that somebody was told that these of its records stand there.
+// tell records that the batch's records [from, to) were observed.
 func (i *instance) tell(from, to int32) {
 	if i.to == 0 {
 		i.from = from
@@ -175,7 +176,7 @@ func (i *instance) readBy(at int32) {
 	}
 }
 
-// place is an instance by its offset.
+// place is an entry in the index of instances by offset.
 type place struct {
 	base int64
 	inst int32
@@ -194,7 +195,7 @@ func (c *checker) sortInstances() {
 // sorted returns the n-th instance by offset.
 func (c *checker) sorted(n int) *instance { return &c.instances[c.order[n].inst] }
 
-// below returns how many instances begin before the offset.
+// below returns the number of instances that begin before the offset.
 func (c *checker) below(offset int64) int {
 	return sort.Search(len(c.order), func(n int) bool { return c.order[n].base >= offset })
 }

@@ -1,15 +1,16 @@
 package linearizability
 
-// The errors of the protocol that answer a produce request and say for certain that nothing was appended, by this request
-// or by an earlier one with the same batch of a client that sends it once. Everything else is open: a broker may have
-// appended before it found out (NOT_LEADER_OR_FOLLOWER from a parked request, REQUEST_TIMED_OUT,
-// NOT_ENOUGH_REPLICAS_AFTER_APPEND), and a repeat of a batch that is there may be refused for another reason.
+// definite holds the produce errors that guarantee that the batch was not appended, by this request
+// or, for a client that does not retry, by an earlier one. Every other error is ambiguous. A broker
+// may have appended before it detected the problem (NOT_LEADER_OR_FOLLOWER for a parked request,
+// REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS_AFTER_APPEND), and the retry of a stored batch may be
+// rejected for another reason.
 var definite = map[int16]bool{
 	2:  true, // CORRUPT_MESSAGE
 	10: true, // MESSAGE_TOO_LARGE
 	17: true, // INVALID_TOPIC_EXCEPTION
 	18: true, // RECORD_LIST_TOO_LARGE
-	19: true, // NOT_ENOUGH_REPLICAS: before the append; after it there is another error
+	19: true, // NOT_ENOUGH_REPLICAS, which is returned only before the append
 	21: true, // INVALID_REQUIRED_ACKS
 	29: true, // TOPIC_AUTHORIZATION_FAILED
 	35: true, // UNSUPPORTED_VERSION
@@ -19,8 +20,8 @@ var definite = map[int16]bool{
 	87: true, // INVALID_RECORD
 }
 
-// OutcomeOf returns what an answer to a produce request with this error code says of it. The send as a whole has Failed
-// only if every request that carried it has.
+// OutcomeOf returns the outcome of a produce request with this error code. A send has Failed only
+// if every request that carried it has.
 func OutcomeOf(code int16) Outcome {
 	switch {
 	case code == 0:

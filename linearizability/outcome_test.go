@@ -2,7 +2,7 @@ package linearizability
 
 import "testing"
 
-// What a request that was parked may be answered leaves open whether its batch is there.
+// The errors that a parked request can get do not tell whether its batch was appended.
 func TestAnswersToParkedRequestsAreOpen(t *testing.T) {
 	for code, want := range map[int16]Outcome{
 		0: OK, 6: Unknown /* NOT_LEADER_OR_FOLLOWER */, 7: Unknown /* REQUEST_TIMED_OUT */, 3: Unknown, /* UNKNOWN_TOPIC_OR_PARTITION */

@@ -4,7 +4,8 @@ import "cmp"
 
 func compare[T cmp.Ordered](a, b T) int { return cmp.Compare(a, b) }
 
-// checkCopies judges batches which were seen in several places.
+// checkCopies checks for batches that were read although their send failed, or that were observed
+// at several offsets.
 func (c *checker) checkCopies() {
 	for n := range c.instances {
 		i := &c.instances[n]
@@ -22,7 +23,7 @@ func (c *checker) checkCopies() {
 	}
 }
 
-// judgeCopies: a batch that was sent once, or idempotently, stands in one place.
+// judgeCopies reports two instances of a batch that was sent only once or idempotently.
 func (c *checker) judgeCopies(a, b *instance) {
 	proof := []int32{a.op, a.by, b.by}
 	if from, to := max(a.from, b.from), min(a.to, b.to); from < to {
@@ -43,10 +44,10 @@ func (c *checker) judgeCopies(a, b *instance) {
 		a.first+Value(a.from), first, b.first+Value(b.from), second)
 }
 
-// checkPlaces goes through the log by offset: where one batch ends, the next begins or nobody knows; and the batches of an
-// idempotent client stand in its order.
+// checkPlaces scans the log in offset order. Batches must not overlap, and those of an idempotent
+// client must be in the order of sending.
 func (c *checker) checkPlaces() {
-	var before *instance // the one that reaches furthest
+	var before *instance // the instance with the highest end so far
 	for n := range c.order {
 		i := c.sorted(n)
 		if i.base < 0 {
@@ -63,10 +64,10 @@ func (c *checker) checkPlaces() {
 	}
 }
 
-// judgeOverlap judges two batches which claim the same offset.
+// judgeOverlap reports two batches that claim the same offset.
 func (c *checker) judgeOverlap(a, b *instance) {
 	if a.op == b.op && a.op >= 0 && c.h.Clients[a.first.Client()].Class != Retrying {
-		return // judgeCopies says it better
+		return // already reported, more precisely, as copies
 	}
 	proof := []int32{a.op, a.by, b.op, b.by}
 	from := max(a.base+int64(a.from), b.base+int64(b.from))
@@ -80,7 +81,7 @@ func (c *checker) judgeOverlap(a, b *instance) {
 		a.first+Value(a.from), a.base+int64(a.from), b.first+Value(b.from), b.base+int64(b.from))
 }
 
-// judgeOrder: an idempotent client's batches stand in the order of their numbers.
+// judgeOrder checks that an idempotent client's batches are in the order of their numbers.
 func (c *checker) judgeOrder(n int, i *instance) {
 	if i.op < 0 || c.h.Clients[i.first.Client()].Class != Idempotent {
 		return

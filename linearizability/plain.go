@@ -6,28 +6,30 @@ import (
 	"slices"
 )
 
-// A register is plain when it is only ever set, each time to another value, and no metadata offsets of it are known. What a consumer group
-// has committed for a partition is one. A value then tells which change it was read from, and sorting is enough to judge (Gibbons and
-// Korach, "Testing Shared Memories", 1997): the register had each value in one stretch of time, and of two values it had one first.
+// A set-only register is one that is only ever set, each time to a new value, and has no known
+// metadata offsets. A group's committed offset for a partition is an example. A value then
+// identifies the write that a read saw, so sorting suffices to check it (Gibbons and Korach,
+// "Testing Shared Memories", 1997): the register holds each value for one interval, and the
+// intervals must not interleave.
 
-// stretch is what is known of the time in which a register had one value.
+// stretch bounds the interval during which a register held one value.
 type stretch struct {
-	set   int32 // the change, or -1 where there is none
-	had   int64 // by then the register had had the value: the first operation that set or read it was over
-	still int64 // the last of them began then, so the value was there later than this
-	early int32 // the operation that shows the one …
-	late  int32 // … and that which shows the other
+	set   int32 // the Set operation, or -1 if there is none
+	had   int64 // the earliest return of an operation that set or read the value
+	still int64 // the latest call of such an operation; the value was still there after it
+	early int32 // the operation that establishes the earliest return
+	late  int32 // the operation that establishes the latest call
 	read  bool
 }
 
-// plain is a register that may be plain.
+// plain is a candidate for a set-only register.
 type plain struct {
 	stretches []stretch
-	places    map[string]int // of stretches, by value
-	not       bool           // it is not plain after all
+	places    map[string]int // index of each value's interval
+	not       bool           // it turned out not to be set-only
 }
 
-// checkPlain judges the plain registers.
+// checkPlain checks the set-only registers.
 func (c *checker) checkPlain() {
 	registers := plainOf(c.h)
 	for _, key := range slices.Sorted(maps.Keys(registers)) {
@@ -36,9 +38,9 @@ func (c *checker) checkPlain() {
 	}
 }
 
-// checkStretches judges stretches in the order in which the values had been there.
+// checkStretches checks a register's intervals, which are sorted by earliest return.
 func (c *checker) checkStretches(all []stretch) {
-	long := 0 // of those before, the one that lasted longest
+	long := 0 // the preceding interval with the latest call
 	for i := range all {
 		s, before := &all[i], &all[long]
 		value := c.h.Operations[s.early].Register.Value
@@ -57,8 +59,8 @@ func (c *checker) checkStretches(all []stretch) {
 	}
 }
 
-// plainOf returns the plain registers. Changes whose outcome nobody knows are left out if nobody read their values: each can be explained
-// by having had no effect.
+// plainOf returns the set-only registers. A Set with an unknown outcome is dropped if its value was
+// never read, since it can be assumed to have had no effect.
 func plainOf(h *History) map[string]*plain {
 	registers := make(map[string]*plain)
 	for at := range h.Operations {
@@ -87,7 +89,7 @@ func plainOf(h *History) map[string]*plain {
 	return registers
 }
 
-// change takes a change over, and notes whether the register is plain.
+// change adds a write, and tracks whether the register is still set-only.
 func (r *plain) change(at int32, o *Operation) {
 	_, again := r.places[o.Register.Value]
 	r.not = r.not || o.Register.Metadata >= 0 || o.Kind != Get && (o.Kind != Set || o.Register.Value == "" || again)
@@ -102,7 +104,7 @@ func (r *plain) change(at int32, o *Operation) {
 	r.stretches = append(r.stretches, stretch{set: at, had: had, still: o.Call, early: at, late: at})
 }
 
-// look takes a read over. The register was empty before all changes.
+// look adds a read. The register is initially empty.
 func (r *plain) look(at int32, o *Operation) {
 	place, known := r.places[o.Register.Value]
 	if !known {

@@ -9,7 +9,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// randomPlain makes a small history of one plain register, true or lied about.
+// randomPlain generates a small history of one set-only register, which may be corrupted.
 func randomPlain(r *rand.Rand) *History {
 	h := &History{}
 	clients := 2 + r.IntN(4)
@@ -43,7 +43,8 @@ func randomPlain(r *rand.Rand) *History {
 	return h
 }
 
-// rawVerdict is Porcupine's with no change left out and no moment narrowed.
+// rawVerdict returns Porcupine's verdict without dropping or bounding the writes with unknown
+// outcomes.
 func rawVerdict(h *History) Verdict {
 	var operations []porcupine.Operation
 	for at := range h.Operations {
@@ -57,7 +58,7 @@ func rawVerdict(h *History) Verdict {
 	return verdictOf(porcupine.CheckOperationsTimeout(registerModel(), operations, patience))
 }
 
-// plainTrials are histories on which Check and Porcupine must agree.
+// plainTrials returns histories on which Check and Porcupine must agree.
 func plainTrials(t *testing.T, count uint64) (all []trial) {
 	t.Helper()
 	for seed := range count {

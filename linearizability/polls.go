@@ -1,6 +1,6 @@
 package linearizability
 
-// checkPolls follows each client's position.
+// checkPolls follows each client's position, and collects the observed start and end offsets.
 func (c *checker) checkPolls() error {
 	for _, at := range c.places {
 		switch o := &c.h.Operations[at]; {
@@ -37,7 +37,7 @@ func (c *checker) checkPoll(at int32, o *Operation) error {
 	for n := range o.Runs {
 		c.checkRun(at, o, n, s)
 		s.position = o.Runs[n].Offset + int64(o.Runs[n].Count)
-		if o.Runs[n].First == Refused { // it is there, and so is all before it
+		if o.Runs[n].First == Refused { // a refused record exists, and so do all before it
 			c.ends = append(c.ends, end{offset: s.position, epoch: NoEpoch, op: at})
 		}
 	}
@@ -52,7 +52,7 @@ func (c *checker) checkPoll(at int32, o *Operation) error {
 	return nil
 }
 
-// checkRun: the run begins where the client had got to.
+// checkRun checks that a run starts at the client's position.
 func (c *checker) checkRun(at int32, o *Operation, n int, s *sender) {
 	r := &o.Runs[n]
 	switch {
@@ -91,12 +91,12 @@ func (c *checker) skipped(at int32, n int, from, to int64, i *instance) {
 	}
 }
 
-// starts notes that somebody saw the log start at the offset.
+// starts records an observed start offset.
 func (c *checker) starts(at int32, offset int64) {
 	c.begins = append(c.begins, end{offset: offset, op: at})
 }
 
-// checkStarts: a log that keeps everything starts before everything that is known.
+// checkStarts checks that a log without expiry starts at or before every observed record.
 func (c *checker) checkStarts() {
 	if c.partition.Expires || len(c.order) == 0 {
 		return

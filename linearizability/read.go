@@ -10,11 +10,12 @@ import (
 	"slices"
 )
 
-// lineBytesMax bounds one line: a poll of a million runs is shorter.
+// lineBytesMax limits the length of a line. It leaves room for a poll of a million runs.
 const lineBytesMax = 64 << 20
 
-// Read reads a history. Its format is text, a line each for what there is, in any order but for this: what a line names
-// stands above it, and the lines of one client are in the order of its calls.
+// Read parses a history. The format is text, with one item per line. The order is free, except that
+// partitions and clients must be declared before use, and each client's operations must be in call
+// order.
 //
 //	barnabas-history 1
 //	partition NUMBER NAME [expires]
@@ -26,12 +27,13 @@ const lineBytesMax = 64 << 20
 //	earliest CLIENT PARTITION CALL RETURN ok OFFSET
 //	create|delete|set|get CLIENT CALL RETURN ok|failed|unknown|conflict KEY=VALUE [mOFFSET]
 //
-// Numbers count from 0. CALL and RETURN are nanoseconds of one clock; RETURN is - when the end was not seen. VALUES are
-// CLIENT.NUMBER, the record of that number which that client made, or CLIENT.NUMBER+COUNT for several in a row; in a poll
-// also ! and !+COUNT for records the broker refuses to give. eEPOCH is the leader epoch, mOFFSET an offset of the metadata
-// log, where they are known. Lines that begin with # and empty ones do not count.
+// Numbers start at 0. CALL and RETURN are nanoseconds on one clock; RETURN is - if the operation
+// was not seen to end. VALUES is CLIENT.NUMBER for one record of that client, or
+// CLIENT.NUMBER+COUNT for consecutive ones. A poll may also have ! or !+COUNT for records that the
+// broker declines to serve. eEPOCH is the leader epoch and mOFFSET an offset in the metadata log,
+// if known. Empty lines and lines that start with # are ignored.
 //
-// A history that can't be read, or makes no sense in itself, is an *InvalidError with the number of the line.
+// A malformed history yields an *InvalidError with the line number.
 func Read(r io.Reader) (*History, error) {
 	in := bufio.NewScanner(r)
 	in.Buffer(make([]byte, 64<<10), lineBytesMax)
@@ -41,7 +43,7 @@ func Read(r io.Reader) (*History, error) {
 		line := bytes.TrimRight(in.Bytes(), " \r")
 		switch {
 		case p.line == 1:
-			if line = bytes.TrimPrefix(line, []byte("\uFEFF")); string(line) != header { // some editors begin a file with it
+			if line = bytes.TrimPrefix(line, []byte("\uFEFF")); string(line) != header { // a byte order mark
 				p.fail("a history begins with %q, and this with %q", header, line[:min(len(line), 40)])
 			}
 		case len(line) > 0 && line[0] != '#':
@@ -63,14 +65,14 @@ func Read(r io.Reader) (*History, error) {
 	return p.h, nil
 }
 
-// lineReader reads lines. After the first error it reads nothing.
+// lineReader parses the lines of a history. It keeps only the first error.
 type lineReader struct {
 	h    *History
 	line int
-	rest []byte // of the line
+	rest []byte // the unparsed part of the line
 	err  error
-	runs []Run // of one poll
-	slab []Run // from which polls take theirs
+	runs []Run // scratch space for one poll
+	slab []Run // backing storage for the polls' runs
 }
 
 func (p *lineReader) fail(format string, arguments ...any) {
@@ -225,7 +227,7 @@ func (p *lineReader) readRegister(o *Operation) {
 	}
 }
 
-// word takes the next word.
+// word consumes the next word.
 func (p *lineReader) word() []byte {
 	end := bytes.IndexByte(p.rest, ' ')
 	if end < 0 {
@@ -236,7 +238,7 @@ func (p *lineReader) word() []byte {
 	return word
 }
 
-// isNext takes the word if it is next.
+// isNext consumes the word if it is next, and reports whether it was.
 func (p *lineReader) isNext(word string) bool {
 	rest, ok := bytes.CutPrefix(p.rest, []byte(word))
 	if !ok || len(rest) > 0 && rest[0] != ' ' {
@@ -246,7 +248,7 @@ func (p *lineReader) isNext(word string) bool {
 	return true
 }
 
-// number takes a whole word that is a number.
+// number consumes a word that is a number.
 func (p *lineReader) number(most int64) int64 {
 	n := p.digits(most)
 	if len(p.rest) > 0 && p.rest[0] != ' ' {
@@ -256,7 +258,7 @@ func (p *lineReader) number(most int64) int64 {
 	return n
 }
 
-// digits takes a number, up to whatever follows it.
+// digits consumes the digits at the start of a word.
 func (p *lineReader) digits(most int64) int64 {
 	n, i := int64(0), 0
 	for ; i < len(p.rest) && p.rest[i] >= '0' && p.rest[i] <= '9'; i++ {
@@ -276,7 +278,7 @@ func (p *lineReader) digits(most int64) int64 {
 	return n
 }
 
-// take takes one byte if it is next.
+// take consumes the byte if it is next.
 func (p *lineReader) take(c byte) bool {
 	if len(p.rest) == 0 || p.rest[0] != c {
 		return false
@@ -285,7 +287,7 @@ func (p *lineReader) take(c byte) bool {
 	return true
 }
 
-// run takes a word of values, with their offset if they have one.
+// run consumes a VALUES word, with @OFFSET if placed is set.
 func (p *lineReader) run(placed bool) (r Run) {
 	r.Epoch, r.Count, r.First = NoEpoch, 1, Refused
 	if !p.take('!') {
@@ -317,7 +319,7 @@ func (p *lineReader) run(placed bool) (r Run) {
 	return r
 }
 
-// epoch takes a word that is a leader epoch, if there is one.
+// epoch consumes an optional eEPOCH word.
 func (p *lineReader) epoch() int32 {
 	if !p.take('e') {
 		return NoEpoch

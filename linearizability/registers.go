@@ -2,26 +2,27 @@ package linearizability
 
 import "slices"
 
-// register is what is known of one register.
+// register holds the operations on one register.
 type register struct {
 	changes []change // with known metadata offsets
 	reads   []int32  // with known metadata offsets
-	open    []int32  // changes that may have happened anywhere
+	open    []int32  // changes with an unknown outcome or metadata offset
 }
 
-// change is one change at its place in the metadata log.
+// change is a change with a known offset in the metadata log.
 type change struct {
 	metadata int64
-	ret      int64 // it had happened then
+	ret      int64 // it had taken effect by this time
 	op       int32
-	by       int32 // the operation that shows it
+	by       int32 // the operation that establishes ret
 }
 
-// checkRegisters judges registers with metadata offsets as witnesses. What has none is left to Porcupine.
+// checkRegisters checks registers, using metadata offsets as witnesses. Operations without one are
+// left to Porcupine.
 func (c *checker) checkRegisters() error {
 	registers := make(map[string]*register)
 	var keys []string
-	images := make([]int32, len(c.h.Clients)) // each client's newest read with a metadata offset, plus one
+	images := make([]int32, len(c.h.Clients)) // by client: 1 + the index of its newest read with a metadata offset
 	c.open("", -1)
 	for at := range c.h.Operations {
 		o := &c.h.Operations[at]
@@ -46,7 +47,7 @@ func (c *checker) checkRegisters() error {
 	return nil
 }
 
-// file puts the operation where it belongs.
+// file adds the operation to the register's matching list.
 func (c *checker) file(r *register, at int32, o *Operation) {
 	known := o.Register.Metadata >= 0
 	switch {
@@ -62,7 +63,7 @@ func (c *checker) file(r *register, at int32, o *Operation) {
 	}
 }
 
-// judgeImage: one client reads from images that grow.
+// judgeImage checks that a client's reads come from ever newer metadata images.
 func (c *checker) judgeImage(newest *int32, at int32, o *Operation) {
 	if *newest > 0 {
 		before := &c.h.Operations[*newest-1]
@@ -107,13 +108,13 @@ func (c *checker) checkRegister(r *register) {
 	}
 }
 
-// before returns how many changes are below the metadata offset.
+// before returns the number of changes below the metadata offset.
 func (r *register) before(metadata int64) int {
 	n, _ := slices.BinarySearchFunc(r.changes, metadata, func(c change, m int64) int { return compare(c.metadata, m) })
 	return n
 }
 
-// judgeStates: each change was allowed by the one before.
+// judgeStates checks that each change was allowed in the state that the previous one left.
 func (c *checker) judgeStates(r *register) {
 	value, last := "", int32(-1)
 	for _, change := range r.changes {
@@ -140,7 +141,8 @@ func (o *Operation) after() string {
 	return o.Register.Value
 }
 
-// judgeRead: what was read is the last change before the end of the image, or one whose place is not known.
+// judgeRead checks that a read returned the last change before the end of its image, or a change
+// whose offset is unknown.
 func (c *checker) judgeRead(r *register, at int32) {
 	o := &c.h.Operations[at]
 	value, last := "", int32(-1)
@@ -153,7 +155,7 @@ func (c *checker) judgeRead(r *register, at int32) {
 	}
 	for _, open := range r.open {
 		if made := c.h.Operations[open].after(); o.Register.Value == made || made == "" && c.h.Operations[open].Kind == Create {
-			return // a topic whose id nobody was told has any id
+			return // a topic whose ID no client learned may have any ID
 		}
 	}
 	c.book.find(RegisterRead, -1, []int32{last, at}, "it was %q before metadata offset %d, and %q was read", value, o.Register.Metadata, o.Register.Value)

@@ -6,15 +6,15 @@ import (
 	"testing"
 )
 
-// randomRegister makes a small history of one register, true or lied about. Its operations are changes and reads of images,
-// and with openToo some whose outcome nobody knows.
+// randomRegister generates a small history of one register, which may be corrupted. It has changes
+// and reads of metadata images, and with openToo also changes with unknown outcomes.
 func randomRegister(r *rand.Rand, openToo bool) *History {
 	h := &History{}
 	clients := 2 + r.IntN(5)
 	for range clients {
 		h.AddClient(Client{Class: Consumer})
 	}
-	values := []string{""} // after so many changes
+	values := []string{""} // by number of changes applied
 	metadata := []int64{}
 	for now, end := int64(1000), int64(1030+r.IntN(150)); now < end; now += 10 {
 		o := Operation{Kind: Create, Client: uint32(r.IntN(clients)), Epoch: NoEpoch, Offset: -1, Register: &Register{"k", "", -1}}
@@ -87,7 +87,8 @@ func lieOfRegister(r *rand.Rand, h *History) {
 	}
 }
 
-// registerTrials are histories without open outcomes, on which Check and Porcupine must agree.
+// registerTrials returns histories without unknown outcomes, on which Check and Porcupine must
+// agree.
 func registerTrials(t *testing.T, count uint64) (all []trial) {
 	t.Helper()
 	for seed := range count {
@@ -101,7 +102,8 @@ func registerTrials(t *testing.T, count uint64) (all []trial) {
 	return all
 }
 
-// cleanBut says whether the report is clean but for one anomaly, of which Porcupine knows nothing.
+// cleanBut reports whether the report is clean apart from one anomaly, which Porcupine does not
+// model.
 func (r *Report) cleanBut(a Anomaly) bool {
 	rest := r.Counts
 	rest[a] = 0
@@ -140,7 +142,7 @@ func TestCheckAgreesWithPorcupineOnRegisters(t *testing.T) {
 	}
 }
 
-// Where outcomes are open Check finds less than Porcupine, and nothing that is none.
+// With unknown outcomes, Check finds fewer violations than Porcupine, but no false ones.
 func TestCheckFindsNothingThatIsLegalForARegister(t *testing.T) {
 	illegal, found := 0, 0
 	for seed := range uint64(5000) {

@@ -9,20 +9,21 @@ import (
 	"testing"
 )
 
-// story is a history as text with what must be found in it. In testdata/stories.txt stories stand one after another:
+// story is a scripted case: a history with its expected findings. A file in testdata holds a
+// sequence of them:
 //
-//	== what happens
-//	lines of a history, without the first
-//	-- ANOMALY LINES: of each finding the lines that prove it, by their numbers within the story
+//	== name
+//	the lines of a history, without the header
+//	-- ANOMALY LINES: one per finding, with the numbers of the lines in the case that prove it
 //
-// A story without findings is clean. A history that makes no sense has the line "-- error TEXT".
+// A case without findings must be clean. A malformed history has the line "-- error TEXT".
 type story struct {
 	name string
 	text string
 	want []string
 }
 
-// storyFiles hold stories. On those of the first two Porcupine must say the same.
+// storyFiles are the files of scripted cases. Porcupine must agree on those in the first two.
 var storyFiles = []string{"stories.txt", "registers.txt", "stale.txt", "senseless.txt"}
 
 func readStories(t testing.TB, file string) (all []story) {
@@ -46,7 +47,7 @@ func readStories(t testing.TB, file string) (all []story) {
 	return all
 }
 
-// findings returns what Check finds, in the form of stories.
+// findings returns the findings of Check, in the format of the case files.
 func (s *story) findings() (h *History, got []string, err error) {
 	if h, err = Read(strings.NewReader(s.text)); err != nil {
 		return nil, nil, err
@@ -65,7 +66,7 @@ func (s *story) findings() (h *History, got []string, err error) {
 	return h, got, nil
 }
 
-// told says whether the findings are those of the story.
+// told reports whether the findings are the expected ones.
 func (s *story) told(got []string) bool { return strings.Join(got, "\n") == strings.Join(s.want, "\n") }
 
 func TestStories(t *testing.T) {

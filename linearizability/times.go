@@ -5,28 +5,29 @@ import (
 	"slices"
 )
 
-// end is an answer to where the log ends (or starts).
+// end is an observed end offset, or start offset, of the log.
 type end struct {
 	offset int64
-	epoch  int64 // of the leader who said so, or anyEpoch
+	epoch  int64 // of the responding leader, or anyEpoch
 	op     int32
 }
 
-// anyEpoch is for an end that holds for records of every epoch.
+// anyEpoch marks an end offset that applies to records of every epoch.
 const anyEpoch = math.MaxInt64
 
-// checkTimes holds the order of the log against real time.
+// checkTimes checks the order of the log against real time.
 //
-// Batches took effect in the order of offsets, each between its call and the first moment that shows it there. There are
-// such moments exactly when no batch was there before an earlier one was called; so it takes one look at each, backwards.
-// A log that was said to end at an offset has the batches behind it called no sooner than the question, as it were, and
-// those before it there by the answer.
+// Batches took effect in offset order, each between its call and the first time at which it is
+// known to be in the log. Such instants exist exactly if no batch was in the log before an earlier
+// batch was called, which one backward scan verifies. An observed end offset adds two constraints:
+// the batches beyond it took effect after the query's call, and those before it by the query's
+// return.
 func (c *checker) checkTimes() {
 	for _, e := range c.ends {
 		c.reaches(e.offset, e.op)
 	}
 	bounds := c.bounds()
-	earliest := len(c.order) - 1 // of this one and those behind it, the one which was there first
+	earliest := len(c.order) - 1 // among this instance and later ones, the first known to be in the log
 	for n := len(c.order) - 1; n >= 0; n-- {
 		i := c.sorted(n)
 		if i.ret <= c.sorted(earliest).ret {
@@ -41,14 +42,15 @@ func (c *checker) checkTimes() {
 	}
 }
 
-// reaches notes that the operation shows that the log reached the offset.
+// reaches records that the operation proves that the log had reached the offset.
 func (c *checker) reaches(offset int64, op int32) {
 	if n := c.below(offset) - 1; n >= 0 {
 		c.sorted(n).there(c.h.Operations[op].Return, op)
 	}
 }
 
-// judgeCall names the fault: the batch was called after this one, at the same place or behind it, was there.
+// judgeCall reports batch i, which was sent after shown, at the same or a higher offset, was
+// already in the log.
 func (c *checker) judgeCall(i, shown *instance) {
 	by := &c.h.Operations[shown.by]
 	proof := []int32{i.op, i.by, shown.op, shown.by}
@@ -64,7 +66,8 @@ func (c *checker) judgeCall(i, shown *instance) {
 	}
 }
 
-// judgeEnd names the fault: the batch, or one behind it, was there before somebody asked, who was told of an end before it.
+// judgeEnd reports a query that returned an end offset at or before batch i, although i or a later
+// batch was in the log before the query began.
 func (c *checker) judgeEnd(i, shown *instance, question int32) {
 	asked := &c.h.Operations[question]
 	proof := []int32{i.op, i.by, shown.by, question}
@@ -79,8 +82,8 @@ func (c *checker) judgeEnd(i, shown *instance, question int32) {
 	}
 }
 
-// bounds returns for each instance by offset the latest question that was answered with an end before it, by a leader who
-// must have known it: one of its epoch or a later one. -1: none.
+// bounds returns, for each instance in offset order, the latest query that excluded it although the
+// leader must have had it, being of the same or a later epoch. The entry is -1 if there is none.
 func (c *checker) bounds() []int32 {
 	bounds := slices.Grow(c.bound[:0], len(c.order))[:len(c.order)]
 	c.bound = bounds
@@ -102,7 +105,7 @@ func (c *checker) bounds() []int32 {
 				latest.add(rank, c.h.Operations[e.op].Call, e.op)
 			}
 		}
-		least := int64(i.epoch) // of the leaders who must have known it
+		least := int64(i.epoch) // the lowest leader epoch that must have the batch
 		if i.epoch == NoEpoch {
 			least = anyEpoch
 		}
@@ -112,7 +115,7 @@ func (c *checker) bounds() []int32 {
 	return bounds
 }
 
-// latest answers which question was the latest among those of the first few ranks. It is a Fenwick tree.
+// latest is a Fenwick tree that finds the latest query within a prefix of the epoch ranks.
 type latest struct {
 	calls []int64
 	ops   []int32
@@ -126,7 +129,7 @@ func newLatest(ranks int) *latest {
 	return l
 }
 
-// add adds a question.
+// add adds a query.
 func (l *latest) add(rank int, call int64, op int32) {
 	for i := rank + 1; i < len(l.ops); i += i & -i {
 		if call > l.calls[i] {
@@ -135,7 +138,7 @@ func (l *latest) add(rank int, call int64, op int32) {
 	}
 }
 
-// of returns the latest of the ranks below.
+// of returns the latest query with a rank below ranks, or -1.
 func (l *latest) of(ranks int) (op int32) {
 	call := int64(math.MinInt64)
 	op = -1

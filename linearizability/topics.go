@@ -8,38 +8,41 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// TopicState is all that a client can know of a topic but its records. Without an id there is no such topic.
+// TopicState is a topic's state as clients can observe it, apart from its records. An empty ID
+// means that the topic does not exist.
 type TopicState struct {
 	ID         string
 	Partitions int32
-	Setting    string // the value of the one setting that clients change; "": the default
+	Setting    string // the value of the one config that clients change; "" for the default
 }
 
-// TopicRequest is what a client asked of a topic by its name, and what came of it. Several clients may ask at once.
+// TopicRequest is a request about a topic name, with its result. The requests of different clients
+// may be concurrent.
 type TopicRequest struct {
 	Client uint32
 	Call   int64
-	Return int64 // Never where there was no good answer
+	Return int64 // Never if there was no definite response
 	What   TopicDeed
-	// Outcome is Conflict where the state of the topic forbade what was asked: Gone says that there was none.
+	// Outcome is Conflict if the topic's state did not allow the request. Gone then means that the
+	// topic did not exist.
 	Outcome Outcome
 	Gone    bool
-	// Told is what the request asks for, or what the answer tells: for a topic that is made all of it, for one that is deleted by its id the
-	// id, and so on.
+	// Told holds the request's arguments or the response's values: the whole state for a creation,
+	// the ID for a deletion by ID, and so on.
 	Told TopicState
 }
 
-// TopicDeed is what a client does to a topic, or wants to know of it.
+// TopicDeed is the kind of a TopicRequest.
 type TopicDeed uint8
 
-// The deeds.
+// The kinds of topic requests.
 const (
 	MakeTopic     TopicDeed = iota
-	DeleteTopic             // by its name, or by Told.ID
+	DeleteTopic             // by name, or by Told.ID
 	GrowTopic               // to Told.Partitions
-	AlterTopic              // gives it Told.Setting
-	CountTopic              // tells id and partitions
-	DescribeTopic           // tells the setting
+	AlterTopic              // sets the config to Told.Setting
+	CountTopic              // returns the ID and the partition count
+	DescribeTopic           // returns the config
 )
 
 func (d TopicDeed) String() string {
@@ -54,7 +57,8 @@ func (r *TopicRequest) String() string {
 	return text
 }
 
-// topicModel is the model of a topic. A request with an unknown outcome may have had its effect at any time, or never.
+// topicModel returns the model of a topic. A request with an unknown outcome may take effect at any
+// time, or never.
 func topicModel() porcupine.Model {
 	model := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{TopicState{}} },
@@ -78,7 +82,7 @@ func topicModel() porcupine.Model {
 	return model.ToModel()
 }
 
-// step returns the state after the request, and says whether it can have ended as it did.
+// step returns the state after the request, and whether its outcome is possible in state s.
 func (r *TopicRequest) step(s TopicState) (after TopicState, possible bool) {
 	there := s.ID != ""
 	sameID := r.Told.ID == "" || s.ID == r.Told.ID || s.ID == anyValue
@@ -98,7 +102,7 @@ func (r *TopicRequest) step(s TopicState) (after TopicState, possible bool) {
 	case MakeTopic:
 		after = r.Told
 		if after.ID == "" {
-			after.ID = anyValue // nobody was told
+			after.ID = anyValue // no client learned the ID
 		}
 		return after, !there
 	case DeleteTopic:
@@ -120,7 +124,7 @@ func (r *TopicRequest) step(s TopicState) (after TopicState, possible bool) {
 	}
 }
 
-// JudgeTopic has Porcupine judge the history of one name of a topic: whether all answers fit one order of the requests.
+// JudgeTopic checks with Porcupine whether the requests about one topic name are linearizable.
 func JudgeTopic(requests []TopicRequest, patience time.Duration) Verdict {
 	var operations []porcupine.Operation
 	for i := range requests {
@@ -133,8 +137,9 @@ func JudgeTopic(requests []TopicRequest, patience time.Duration) Verdict {
 	return verdictOf(porcupine.CheckOperationsTimeout(topicModel(), operations, patience))
 }
 
-// DescribeTopicHistory writes the shortest beginning of the history that is not linearizable: its last request is what does not fit. The
-// requests must be in the order of their returns.
+// DescribeTopicHistory formats the end of the shortest prefix of the history that is not
+// linearizable; its last request is the one that does not fit. The requests must be sorted by
+// return time.
 func DescribeTopicHistory(requests []TopicRequest, patience time.Duration) string {
 	end := 1
 	for end < len(requests) && JudgeTopic(cutOff(requests, end), patience) == Linearizable {
@@ -147,7 +152,8 @@ func DescribeTopicHistory(requests []TopicRequest, patience time.Duration) strin
 	return b.String()
 }
 
-// cutOff returns the history as it was when so many requests had returned: the others may have had their effect already.
+// cutOff returns the history as of the moment when end requests had returned. Changes still in
+// flight have an unknown outcome.
 func cutOff(requests []TopicRequest, end int) (known []TopicRequest) {
 	known = append(known, requests[:end]...)
 	now := requests[end-1].Return

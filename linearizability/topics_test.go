@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// asked is a request that one client after the other sends, each after the last was answered.
+// asked returns a request. The tests assign times that make the requests sequential.
 func asked(what TopicDeed, outcome Outcome, told TopicState) TopicRequest {
 	return TopicRequest{What: what, Outcome: outcome, Told: told}
 }

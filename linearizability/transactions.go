@@ -8,56 +8,61 @@ import (
 	"sort"
 )
 
-// TransactionHistory is what clients saw who write in transactions, and clients who read what was committed. Its times are of one clock.
+// TransactionHistory is what transactional producers and their consumers observed. All times are on
+// one clock.
 type TransactionHistory struct {
 	Producers    []TransactionalProducer
 	Transactions []Transaction
 	Readers      []CommittedReader
-	// Reads are what consumers of committed records were given while others wrote, in the order of each consumer.
+	// Reads are the records that consumers received while producers were running, in each
+	// consumer's order.
 	Reads []CommittedRead
-	// Left is all that was committed, read from the start of each partition when nobody wrote any more, and Written all that was written there,
-	// by a consumer of uncommitted records. They count if IsRead.
+	// Left is everything committed, read from the start of each partition after all writes had
+	// ended. Written is everything written, read by a read_uncommitted consumer. Both are complete
+	// only if IsRead is set.
 	Left, Written []CommittedRead
 	IsRead        bool
 }
 
-// TransactionalProducer is a process that has made itself the only one with its transactional id.
+// TransactionalProducer is a producer instance that has initialized its transactional ID, fencing
+// its predecessors.
 type TransactionalProducer struct {
 	ID    string
-	Ready int64 // when it was told so
+	Ready int64 // when InitProducerId returned
 }
 
-// Transaction is one that a producer began, as far as the producer knows.
+// Transaction is a transaction as its producer observed it.
 type Transaction struct {
 	Producer uint32
 	Writes   []TransactionalWrite
-	Commits  bool  // it asked for a commit, after each record was acknowledged
-	Ends     int64 // when it asked for that first
-	// Outcome is OK if it was told that the transaction is committed, and Failed if certainly none of its requests had that effect.
+	Commits  bool  // a commit was requested, after every record had been acknowledged
+	Ends     int64 // when the end was first requested
+	// Outcome is OK if the commit was confirmed, and Failed if definitely no request committed it.
 	Outcome Outcome
 }
 
 // TransactionalWrite is a record that was written in a transaction.
 type TransactionalWrite struct {
 	Partition string
-	Offset    int64 // as the broker said; -1: it did not say
-	// Input is the record that this one was made of, if HasInput: the two belong to a chain of reading, working and writing.
+	Offset    int64 // as acknowledged, or -1 if it was not
+	// Input, if HasInput is set, is the record from which a consume-transform-produce loop derived
+	// this one.
 	Input    TransactionalValue
 	HasInput bool
 }
 
-// TransactionalValue names a record by the transaction that wrote it, and its place there.
+// TransactionalValue identifies a record by its transaction and its index in that transaction.
 type TransactionalValue struct{ Transaction, Write uint32 }
 
-// CommittedReader is a consumer of committed records, which reads one partition from an offset on. One that is Uncommitted is given those of open
-// and aborted transactions, too.
+// CommittedReader is a read_committed consumer of one partition, starting at From. If Uncommitted
+// is set, it also receives the records of open and aborted transactions.
 type CommittedReader struct {
 	Partition   string
 	From        int64
 	Uncommitted bool
 }
 
-// CommittedRead is a record that such a consumer was given.
+// CommittedRead is a record that a CommittedReader received.
 type CommittedRead struct {
 	Reader uint32
 	Offset int64
@@ -65,28 +70,28 @@ type CommittedRead struct {
 	Return int64
 }
 
-// TransactionFinding is an anomaly of a history of transactions.
+// TransactionFinding is an anomaly in a TransactionHistory.
 type TransactionFinding struct {
 	Anomaly Anomaly
 	Detail  string
 }
 
-// spot is an offset of a partition.
+// spot is an offset in a partition.
 type spot struct {
 	partition string
 	offset    int64
 }
 
-// transactionJudge judges one history.
+// transactionJudge checks one TransactionHistory.
 type transactionJudge struct {
 	*TransactionHistory
 	counts [anomalies]int
 	found  []TransactionFinding
 	at     map[spot]TransactionalValue
-	left   map[TransactionalValue]int64 // offsets, of what is there at the end
+	left   map[TransactionalValue]int64 // the offsets of the records in Left
 }
 
-// JudgeTransactions judges what clients saw of transactions. Offsets are witnesses, as in Check.
+// JudgeTransactions checks a history of transactions. Offsets are witnesses, as in Check.
 func JudgeTransactions(h *TransactionHistory) []TransactionFinding {
 	j := &transactionJudge{TransactionHistory: h, at: make(map[spot]TransactionalValue), left: make(map[TransactionalValue]int64)}
 	for i := range h.Transactions {
@@ -132,7 +137,7 @@ func (j *transactionJudge) describe(v TransactionalValue) string {
 	return fmt.Sprintf("record %d of transaction %d of %s (process %d), %s", v.Write, v.Transaction, j.Producers[t.Producer].ID, t.Producer, end)
 }
 
-// stands notes that a record stands at an offset. No other may.
+// stands records that a record is at an offset, and reports a conflict with any other record there.
 func (j *transactionJudge) stands(p spot, v TransactionalValue) {
 	if other, known := j.at[p]; known && other != v {
 		j.find(InconsistentOffsets, "%s at %d holds %s, and also %s", p.partition, p.offset, j.describe(other), j.describe(v))
@@ -158,7 +163,8 @@ func (j *transactionJudge) judgeRead(r *CommittedRead) {
 	}
 }
 
-// judgeWritten sees to it that whatever was acknowledged is there, also of transactions that were aborted.
+// judgeWritten checks that every acknowledged record is in the log, including those of aborted
+// transactions.
 func (j *transactionJudge) judgeWritten() {
 	there := make(map[TransactionalValue]bool)
 	for i := range j.Written {
@@ -173,14 +179,15 @@ func (j *transactionJudge) judgeWritten() {
 	}
 }
 
-// judgeReaders holds against each other what consumers of one partition were given: from where each begins on, all get the same.
+// judgeReaders checks that all consumers of a partition receive the same records, from their start
+// offsets on.
 func (j *transactionJudge) judgeReaders() {
 	left := make(map[string][]*CommittedRead)
 	for i := range j.Left {
 		part := j.partition(&j.Left[i])
 		left[part] = append(left[part], &j.Left[i])
 	}
-	next := make([]int64, len(j.Readers)) // which offset each reads next, at the least
+	next := make([]int64, len(j.Readers)) // a lower bound on each reader's next offset
 	for i := range next {
 		next[i] = j.Readers[i].From
 	}
@@ -202,7 +209,8 @@ func (j *transactionJudge) judgeReaders() {
 
 func (j *transactionJudge) partition(r *CommittedRead) string { return j.Readers[r.Reader].Partition }
 
-// judgeLeft judges what is there at the end: each transaction whole or not at all, once, and in its producer's order.
+// judgeLeft checks the final committed records: each transaction is atomic, appears once, and is in
+// its producer's order.
 func (j *transactionJudge) judgeLeft() {
 	type writer struct {
 		producer  uint32
@@ -248,7 +256,8 @@ func (j *transactionJudge) judgeLeft() {
 	}
 }
 
-// replacedAt returns for each producer when another one was first told that it has the transactional id now.
+// replacedAt returns, for each producer, when its successor with the same transactional ID became
+// ready.
 func (j *transactionJudge) replacedAt() []int64 {
 	at, next := make([]int64, len(j.Producers)), make(map[string]int64)
 	for i := len(j.Producers) - 1; i >= 0; i-- {
@@ -262,7 +271,9 @@ func (j *transactionJudge) replacedAt() []int64 {
 	return at
 }
 
-// judgeChains sees to it that each record that a chain read is worked on once: up to where it came, since it commits that with its results.
+// judgeChains checks that a consume-transform-produce loop processed each input exactly once, up to
+// the last one that it processed. That holds because the loop commits its input offsets with its
+// outputs.
 func (j *transactionJudge) judgeChains() {
 	type chain struct{ from, id string }
 	outputs := make(map[string]map[TransactionalValue]int) // by the chain's transactional id

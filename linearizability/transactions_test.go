@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// history returns what clients saw of two producers: the first commits two records and aborts one, and is replaced by the second, a chain, which
-// works on both.
+// transactionHistory returns a legal history of two producers. The first commits two records and
+// aborts a third. The second transforms the two committed records.
 func transactionHistory() *TransactionHistory {
 	value := func(transaction, write uint32) TransactionalValue { return TransactionalValue{transaction, write} }
 	in, out := "in-0", "out-0"
@@ -30,7 +30,7 @@ func transactionHistory() *TransactionHistory {
 
 func TestTransactionsAreJudgedByWhatClientsSaw(t *testing.T) {
 	for _, c := range []struct {
-		want string // the anomalies that are found
+		want string // the expected anomalies
 		flip func(h *TransactionHistory)
 	}{
 		{"", func(*TransactionHistory) {}},

@@ -9,11 +9,11 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Windows says how JudgeWindows looks at a history.
+// Windows configures JudgeWindows.
 type Windows struct {
-	Size     int           // batches in a window; 0: 64
-	Most     int           // windows of each partition, evenly spread; 0: all
-	Patience time.Duration // for one window; 0: 10 seconds
+	Size     int           // batches per window; 0 means 64
+	Most     int           // windows per partition, evenly spaced; 0 means all
+	Patience time.Duration // timeout per window; 0 means 10 seconds
 }
 
 const (
@@ -21,11 +21,13 @@ const (
 	defaultPatience = 10 * time.Second
 )
 
-// JudgeWindows has Porcupine judge each partition window by window: the batches that stand in it, and what polls and
-// leaders said of it. Where batches stand is taken from acknowledgements and polls, as Check does. The log before a window
-// is its first state; that it was all sent before, and that what stands behind was not there yet, are one operation each.
+// JudgeWindows checks each partition with Porcupine, one window of batches at a time, together with
+// the polls and end offset queries that touch the window. Batch offsets come from acknowledgements
+// and polls, as in Check. The log before a window forms its initial state. Two extra operations
+// stand for the batches before the window and for those after it.
 //
-// It finds NotLinearizable, and LinearizabilityUnknown when time runs out. Positions of clients are Check's alone.
+// It reports NotLinearizable, or LinearizabilityUnknown on a timeout. Only Check verifies client
+// positions.
 func JudgeWindows(h *History, o Windows) (*Report, error) {
 	o.Size, o.Patience = cmp.Or(o.Size, defaultSize), cmp.Or(o.Patience, defaultPatience)
 	c := &checker{book: book{h: h}, senders: make([]sender, len(h.Clients))}
@@ -47,7 +49,7 @@ func JudgeWindows(h *History, o Windows) (*Report, error) {
 	return &c.report, nil
 }
 
-// place finds out where the batches of a partition stand.
+// place determines the offsets of a partition's batches.
 func (c *checker) place(number int, places []int32) error {
 	c.open(c.h.Partitions[number].Name, int32(number))
 	c.gather(number, places)
@@ -58,18 +60,18 @@ func (c *checker) place(number int, places []int32) error {
 	return nil
 }
 
-// windower cuts windows out of one partition.
+// windower builds the windows of one partition.
 type windower struct {
 	*checker
-	ends    []int64 // before each batch by offset, where those before it end
-	calls   []int64 // before each, the latest call of those before it
-	returns []int64 // from each on, the earliest moment that shows one of them there
+	ends    []int64 // [n]: the end offset of the first n batches
+	calls   []int64 // [n]: the latest call among the first n batches
+	returns []int64 // [n]: the earliest time at which batch n or a later one is known to be in the log
 	polls   []span
 }
 
-// span is a poll, or an answer about the log's end, with the batches it touches.
+// span is a poll or an end offset query, with the batches that it touches.
 type span struct {
-	from, to int // batches by offset
+	from, to int // indexes of batches, in offset order
 	op       int32
 }
 
@@ -91,7 +93,7 @@ func newWindower(c *checker) *windower {
 	return w
 }
 
-// addSpan notes which batches a poll or an answer about the log's end touches.
+// addSpan records which batches a poll or an end offset query touches.
 func (w *windower) addSpan(at int32, o *Operation) {
 	switch {
 	case o.Outcome != OK:
@@ -111,7 +113,7 @@ func (w *windower) addSpan(at int32, o *Operation) {
 	}
 }
 
-// window is what Porcupine is given.
+// window is the input of one Porcupine check.
 type window struct {
 	start      *logState
 	operations []porcupine.Operation
@@ -119,7 +121,7 @@ type window struct {
 	begin, end int64 // offsets
 }
 
-// judge judges the batches [from, to) by offset.
+// judge checks the batches [from, to), in offset order.
 func (w *windower) judge(from, to int, patience time.Duration) {
 	cut := w.cut(from, to)
 	v := verdictOf(porcupine.CheckOperationsTimeout(logModel(cut.start), cut.operations, patience))
@@ -131,12 +133,12 @@ func (w *windower) judge(from, to int, patience time.Duration) {
 	}
 }
 
-// find hides that of checker, which looks for values.
+// find reports an anomaly. It shadows checker.find, which looks up values.
 func (w *windower) find(a Anomaly, offset int64, proof []int32, format string, arguments ...any) {
 	w.book.find(a, offset, proof, format, arguments...)
 }
 
-// proofMax bounds how many sends of a window are named: what is wrong with it is in the picture.
+// proofMax limits how many sends of a window a finding names. The failure report shows the rest.
 const proofMax = 8
 
 func (w *window) sends() (ops []int32) {
@@ -157,7 +159,7 @@ func (w *windower) cut(from, to int) *window {
 		w.addBatch(cut, from, i)
 	}
 	cut.start = emptyLog(len(cut.clients))
-	cut.start.end = -1 // nothing comes before the log up to here
+	cut.start.end = -1 // so that the head operation must come first
 	for i := range from {
 		at := w.sorted(i)
 		if local, ok := cut.clients[at.first.Client()]; ok && at.op >= 0 {
@@ -177,7 +179,7 @@ func (w *windower) cut(from, to int) *window {
 func (w *windower) addBatch(cut *window, from, n int) {
 	i := w.sorted(n)
 	if i.op < 0 || w.h.Operations[i.op].Outcome == Failed {
-		return // nothing explains it, and so nothing explains who read it
+		return // an inexplicable batch is omitted, which makes its readers illegal
 	}
 	o := &w.h.Operations[i.op]
 	local, ok := cut.clients[o.Client]
@@ -192,9 +194,9 @@ func (w *windower) addBatch(cut *window, from, n int) {
 	cut.operations = append(cut.operations, porcupine.Operation{ClientId: int(o.Client), Input: b, Call: i.call, Return: i.ret})
 }
 
-// addLooks adds what polls and leaders said of the window.
+// addLooks adds the polls and end offset queries that touch the window.
 func (w *windower) addLooks(cut *window, from, to int) {
-	seen := make(map[int64][]int) // polls by where they end, as places among operations
+	seen := make(map[int64][]int) // indexes in operations of the polls, by last offset
 	for _, s := range w.polls {
 		if s.from >= to {
 			break
@@ -211,8 +213,9 @@ func (w *windower) addLooks(cut *window, from, to int) {
 	}
 }
 
-// addPoll adds a poll, unless there is one that says the same: then the sooner return of the two counts, and what the
-// longer one read. A log is read again and again, and Porcupine pays for each that overlaps others.
+// addPoll adds a poll, or merges it with an earlier one that returned the same suffix, keeping the
+// earlier return and the longer result. A log is read many times, and each concurrent operation
+// multiplies Porcupine's work.
 func (w *windower) addPoll(cut *window, seen map[int64][]int, records []Run, o *Operation) {
 	end := records[len(records)-1].Offset
 	for _, at := range seen[end] {
@@ -234,7 +237,7 @@ func (w *windower) addPoll(cut *window, seen map[int64][]int, records []Run, o *
 	cut.operations = append(cut.operations, porcupine.Operation{ClientId: int(o.Client), Input: l, Call: o.Call, Return: o.Return})
 }
 
-// agree says whether the shorter row of records is the end of the longer one.
+// agree reports whether the shorter sequence of records is a suffix of the longer one.
 func agree(a, b []Run) bool {
 	n := min(len(a), len(b))
 	a, b = a[len(a)-n:], b[len(b)-n:]
@@ -249,7 +252,7 @@ func agree(a, b []Run) bool {
 func (w *windower) addLatest(cut *window, from, to int, o *Operation) {
 	l := &look{kind: Latest, client: -1, end: o.Offset, epoch: o.Epoch, final: o.Final}
 	if w.ends[from] < o.Offset {
-		l.known = 1 // what is before the window
+		l.known = 1 // the head operation
 	}
 	for n := from; n < to; n++ {
 		if i := w.sorted(n); i.base < o.Offset {
@@ -259,7 +262,7 @@ func (w *windower) addLatest(cut *window, from, to int, o *Operation) {
 	cut.operations = append(cut.operations, porcupine.Operation{ClientId: int(o.Client), Input: l, Call: o.Call, Return: o.Return})
 }
 
-// between returns the records of the runs within [from, to), each apart.
+// between returns the single records of the runs that lie in [from, to).
 func between(runs []Run, from, to int64) (records []Run) {
 	for _, r := range runs {
 		skip := max(0, from-r.Offset)

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// What windows of Porcupine find, Check finds too; and of what does not lie in positions of clients, copies far apart or the
-// end of the log, they find all.
+// Check finds every violation that JudgeWindows finds. JudgeWindows finds all violations except
+// those that involve client positions, distant copies or the end of the log.
 func TestCheckAgreesWithWindows(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: thousands of histories that Porcupine judges, too")
@@ -54,7 +54,7 @@ func TestWindowsOfALongHistory(t *testing.T) {
 	if err != nil || !report.Clean() {
 		t.Fatal(report, err)
 	}
-	// One late send far behind is enough, whichever window it is in.
+	// One delayed send must be detected, whichever window it is in.
 	for at := range h.Operations {
 		if o := &h.Operations[at]; at > 10_000 && o.Kind == Send && o.Outcome == OK {
 			o.Call, o.Return = o.Call+100_000, o.Return+100_000

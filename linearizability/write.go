@@ -6,7 +6,7 @@ import (
 	"strconv"
 )
 
-// header is the first line of a history: what it is, and the version of the format.
+// header is the first line of a history file, with the format version.
 const header = "barnabas-history 1"
 
 // WriteTo writes the history in the format that Read reads.
@@ -56,7 +56,7 @@ func (c *counter) write(p []byte) {
 	}
 }
 
-// String returns the operation's line.
+// String returns the operation in the file format.
 func (o *Operation) String() string { return string(o.append(nil)) }
 
 func (o *Operation) append(b []byte) []byte {
