@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// patience is Porcupine's timeout. It checks a small history in microseconds, so a timeout
+// porcupineTimeout is Porcupine's timeout. It checks a small history in microseconds, so a timeout
 // indicates a bug in the model.
-const patience = 20 * time.Second
+const porcupineTimeout = 20 * time.Second
 
 const (
 	histories     = 24_000 // at least 20,000 are well-formed
-	ofEachAtLeast = 200
+	minPerAnomaly = 200
 )
 
 // trial is a history with Porcupine's verdict.
@@ -33,7 +33,7 @@ func trials(t *testing.T, count uint64) (all []trial) {
 		h := randomHistory(r)
 		if r.IntN(4) > 0 {
 			for range 1 + r.IntN(3) {
-				lie(r, h)
+				corruptHistory(r, h)
 			}
 		}
 		if _, err := Check(h); err != nil {
@@ -42,7 +42,7 @@ func trials(t *testing.T, count uint64) (all []trial) {
 			}
 			continue // a corruption made it malformed
 		}
-		v := Judge(h, patience)
+		v := Judge(h, porcupineTimeout)
 		if v == Undecided {
 			t.Fatalf("seed %d: Porcupine ran out of time", seed)
 		}
@@ -96,8 +96,8 @@ func TestCheckAgreesWithPorcupine(t *testing.T) {
 	}
 	for a := InconsistentOffsets; a <= StaleEnd; a++ {
 		t.Logf("%6d %v", found[a], a)
-		if found[a] < ofEachAtLeast {
-			t.Errorf("%v was found in %d histories, want %d", a, found[a], ofEachAtLeast)
+		if found[a] < minPerAnomaly {
+			t.Errorf("%v was found in %d histories, want %d", a, found[a], minPerAnomaly)
 		}
 	}
 }

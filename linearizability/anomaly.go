@@ -142,13 +142,13 @@ func (h *History) Describe(f *Finding) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s: %s", f.Anomaly, f.Where, f.Detail)
 	for _, at := range f.Proof() {
-		fmt.Fprintf(&b, "\n    %s: %s", h.where(int32(at)), short(h.Operations[at].String()))
+		fmt.Fprintf(&b, "\n    %s: %s", h.where(int32(at)), truncateLine(h.Operations[at].String()))
 	}
 	return b.String()
 }
 
-// short truncates a line, since polls can be very long.
-func short(line string) string {
+// truncateLine truncates a line, since polls can be very long.
+func truncateLine(line string) string {
 	const most = 200
 	if len(line) <= most {
 		return line
@@ -159,28 +159,28 @@ func short(line string) string {
 // findingsMax is the number of findings kept per anomaly and partition. All are counted.
 const findingsMax = 3
 
-// book collects findings.
-type book struct {
-	h      *History
-	report Report
-	here   [anomalies]int // counts in the current partition or register
-	where  string
-	part   int32
+// reporter collects findings.
+type reporter struct {
+	h              *History
+	report         Report
+	currentCounts  [anomalies]int // counts in the current partition or register
+	where          string
+	partitionIndex int32
 }
 
 // open starts a new partition, or a register if part is -1.
-func (b *book) open(where string, part int32) {
-	b.here, b.where, b.part = [anomalies]int{}, where, part
+func (b *reporter) open(where string, part int32) {
+	b.currentCounts, b.where, b.partitionIndex = [anomalies]int{}, where, part
 }
 
-// find records an anomaly. The detail is formatted only if the finding is kept.
-func (b *book) find(a Anomaly, offset int64, proof []int32, format string, arguments ...any) {
+// addFinding records an anomaly. The detail is formatted only if the finding is kept.
+func (b *reporter) addFinding(a Anomaly, offset int64, proof []int32, format string, arguments ...any) {
 	b.report.Counts[a]++
-	b.here[a]++
-	if b.here[a] > findingsMax {
+	b.currentCounts[a]++
+	if b.currentCounts[a] > findingsMax {
 		return
 	}
-	f := Finding{Anomaly: a, Where: b.where, Offset: offset, Detail: fmt.Sprintf(format, arguments...), partition: b.part}
+	f := Finding{Anomaly: a, Where: b.where, Offset: offset, Detail: fmt.Sprintf(format, arguments...), partition: b.partitionIndex}
 	for _, at := range proof {
 		if at >= 0 {
 			f.Operations = append(f.Operations, int(at))

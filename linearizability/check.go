@@ -5,7 +5,7 @@ import "math"
 // Check checks a history, using offsets as witnesses of the order of appends. It returns an error
 // only if the history is malformed.
 func Check(h *History) (*Report, error) {
-	c := &checker{book: book{h: h}, senders: make([]sender, len(h.Clients))}
+	c := &checker{reporter: reporter{h: h}, senders: make([]clientState, len(h.Clients))}
 	starts, places := c.byPartition()
 	for number := range h.Partitions {
 		if err := c.checkPartition(number, places[starts[number]:starts[number+1]]); err != nil {
@@ -15,23 +15,23 @@ func Check(h *History) (*Report, error) {
 	if err := c.checkRegisters(); err != nil {
 		return nil, err
 	}
-	c.checkPlain()
+	c.checkSetRegisters()
 	return &c.report, nil
 }
 
 // checker checks one partition at a time.
 type checker struct {
-	book
-	partition *Partition
-	places    []int32 // indexes of the partition's operations
-	senders   []sender
-	used      []uint32 // the clients that are active in the partition
-	instances []instance
-	order     []place       // instances, sorted by offset
-	ends      []end         // observed end offsets
-	begins    []end         // observed start offsets
-	bound     []int32       // scratch space for bounds
-	strangers map[Run]int32 // instances of records that no client sent, by offset and value
+	reporter
+	partition      *Partition
+	opIndexes      []int32 // indexes of the partition's operations
+	senders        []clientState
+	used           []uint32 // the clients that are active in the partition
+	instances      []instance
+	order          []offsetEntry    // instances, sorted by offset
+	observedEnds   []observedOffset // observed end offsets
+	observedStarts []observedOffset // observed start offsets
+	bound          []int32          // scratch space for bounds
+	unwritten      map[Run]int32    // instances of records that no client sent, by offset and value
 }
 
 // byPartition groups the operation indexes by partition. Those of partition n are
@@ -62,13 +62,13 @@ func (c *checker) byPartition() (starts, places []int32) {
 
 func (c *checker) checkPartition(number int, places []int32) error {
 	c.open(c.h.Partitions[number].Name, int32(number))
-	c.gather(number, places)
+	c.reset(number, places)
 	if err := c.observe(); err != nil {
 		return err
 	}
 	c.sortInstances()
 	c.checkCopies()
-	c.checkPlaces()
+	c.checkOffsets()
 	if err := c.checkPolls(); err != nil {
 		return err
 	}
@@ -77,26 +77,26 @@ func (c *checker) checkPartition(number int, places []int32) error {
 	return nil
 }
 
-// gather resets the checker for a partition.
-func (c *checker) gather(number int, places []int32) {
+// reset resets the checker for a partition.
+func (c *checker) reset(number int, places []int32) {
 	for _, client := range c.used {
-		c.senders[client] = sender{sends: c.senders[client].sends[:0]}
+		c.senders[client] = clientState{sends: c.senders[client].sends[:0]}
 	}
-	c.partition, c.places, c.used = &c.h.Partitions[number], places, c.used[:0]
+	c.partition, c.opIndexes, c.used = &c.h.Partitions[number], places, c.used[:0]
 	c.instances, c.order = c.instances[:0], c.order[:0]
-	c.ends, c.begins = c.ends[:0], c.begins[:0]
-	c.strangers = nil
+	c.observedEnds, c.observedStarts = c.observedEnds[:0], c.observedStarts[:0]
+	c.unwritten = nil
 }
 
-// sender is a client's state in the current partition: its sends and its read position.
-type sender struct {
-	inUse    bool
-	reads    bool   // position is known
-	sends    []sent // sorted by first value
-	hint     int32  // index in sends of the last lookup
-	last     int32  // 1 + the index in checker.order of its newest batch so far
-	lastPoll int64  // return time of its last poll
-	position int64  // the next offset to read
+// clientState is a client's state in the current partition: its sends and its read position.
+type clientState struct {
+	inUse       bool
+	hasPosition bool   // position is known
+	sends       []sent // sorted by first value
+	hint        int32  // index in sends of the last lookup
+	last        int32  // 1 + the index in checker.order of its newest batch so far
+	lastPoll    int64  // return time of its last poll
+	position    int64  // the next offset to read
 }
 
 // sent is the batch of one send operation.
@@ -127,7 +127,7 @@ type instance struct {
 func (i *instance) end() int64 { return i.base + int64(i.count) }
 
 // sender returns the client's state in the current partition.
-func (c *checker) sender(client uint32) *sender {
+func (c *checker) sender(client uint32) *clientState {
 	s := &c.senders[client]
 	if !s.inUse {
 		s.inUse, s.lastPoll = true, math.MinInt64

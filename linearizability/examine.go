@@ -15,14 +15,14 @@ func Examine(h *History, w Windows) (*Report, error) {
 		return nil, err
 	}
 	report.add(windows)
-	b := book{h: h}
-	for _, v := range judgeRegisters(h, cmp.Or(w.Patience, defaultPatience)) {
+	b := reporter{h: h}
+	for _, v := range registerVerdicts(h, cmp.Or(w.Patience, defaultTimeout)) {
 		b.open(v.key, -1)
 		switch v.verdict {
 		case Illegal:
-			b.find(NotLinearizable, -1, nil, "no order of operations explains it")
+			b.addFinding(NotLinearizable, -1, nil, "no order of operations explains it")
 		case Undecided:
-			b.find(LinearizabilityUnknown, -1, nil, "Porcupine could not decide")
+			b.addFinding(LinearizabilityUnknown, -1, nil, "Porcupine could not decide")
 		}
 	}
 	report.add(&b.report)

@@ -14,10 +14,10 @@ import (
 	"testing"
 )
 
-// decisive lists the files that hold the logic of Check. This mutation test flips every comparison
+// instrumentedFiles lists the files that hold the logic of Check. This mutation test flips every comparison
 // and condition in them, one at a time. The scripted cases or the cross-check with Porcupine must
 // detect each flip.
-var decisive = []string{"check.go", "observe.go", "places.go", "polls.go", "times.go", "registers.go", "plain.go"}
+var instrumentedFiles = []string{"check.go", "observe.go", "offsets.go", "polls.go", "real_time.go", "registers.go", "set_registers.go"}
 
 // harmless maps the description of each flip that changes no verdict or proof to the reason why.
 var harmless = map[string]string{
@@ -52,7 +52,7 @@ func TestEveryFlipOfACheckIsNoticed(t *testing.T) {
 		}
 	}
 	var f flips
-	for _, name := range decisive {
+	for _, name := range instrumentedFiles {
 		put(name, f.rewrite(t, name))
 	}
 	put("flips_helpers.go", flipHelpers)
@@ -111,7 +111,7 @@ func noticed(n int, stories []story, all []trial) (by string) {
 		}
 	}()
 	for i := range stories {
-		if _, got, err := stories[i].findings(); err != nil || !stories[i].told(got) {
+		if _, got, err := stories[i].findings(); err != nil || !stories[i].matches(got) {
 			return "story " + stories[i].name
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// plain returns the history without its line numbers.
-func (h *History) plain() History {
+// withoutLines returns the history without its line numbers.
+func (h *History) withoutLines() History {
 	return History{Clients: h.Clients, Partitions: h.Partitions, Operations: h.Operations}
 }
 
@@ -21,7 +21,7 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 		if seed%2 == 0 {
 			h = randomRegister(r, true)
 		}
-		lieFree := h.plain()
+		lieFree := h.withoutLines()
 		var text bytes.Buffer
 		if n, err := h.WriteTo(&text); err != nil || n != int64(text.Len()) {
 			t.Fatalf("%d of %d bytes: %v", n, text.Len(), err)
@@ -30,7 +30,7 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 		if err != nil {
 			t.Fatalf("seed %d: %v in\n%s", seed, err, &text)
 		}
-		if got := again.plain(); !sameHistory(&got, &lieFree) {
+		if got := again.withoutLines(); !sameHistory(&got, &lieFree) {
 			t.Fatalf("seed %d: read\n%+v\nwant\n%+v\n%s", seed, got, lieFree, &text)
 		}
 		for at := range again.Operations {
@@ -155,7 +155,7 @@ func FuzzRead(f *testing.F) {
 		if err != nil {
 			t.Fatalf("%v of what was written of %q", err, text)
 		}
-		a, b := h.plain(), again.plain()
+		a, b := h.withoutLines(), again.withoutLines()
 		if !sameHistory(&a, &b) {
 			t.Fatalf("%q is read otherwise the second time", text)
 		}

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// world generates small, legal histories of one partition, by executing each operation at a known
+// generator generates small, legal histories of one partition, by executing each operation at a known
 // instant. lie may then corrupt them.
-type world struct {
+type generator struct {
 	*rand.Rand
 	h       *History
 	log     []Run        // one entry per record, with its epoch
@@ -22,7 +22,7 @@ type world struct {
 
 // randomHistory returns a legal history of 2 to 6 clients.
 func randomHistory(r *rand.Rand) *History {
-	w := &world{Rand: r, h: &History{}, now: 1000}
+	w := &generator{Rand: r, h: &History{}, now: 1000}
 	w.h.AddPartition(Partition{Name: "p", Expires: r.IntN(4) == 0})
 	clients := 2 + r.IntN(5)
 	for i := range clients {
@@ -47,7 +47,7 @@ func randomHistory(r *rand.Rand) *History {
 	return w.h
 }
 
-func (w *world) step() {
+func (w *generator) step() {
 	client := uint32(w.IntN(len(w.h.Clients)))
 	switch n := w.IntN(20); {
 	case n == 0 && len(w.ends) < 3:
@@ -55,7 +55,7 @@ func (w *world) step() {
 	case n <= 3:
 		w.latest(client)
 	case n < 7 && len(w.open) > 0:
-		w.lands()
+		w.applyPending()
 	case w.h.Clients[client].Class == Consumer || n > 15:
 		w.polls(client, false)
 	default:
@@ -63,20 +63,20 @@ func (w *world) step() {
 	}
 }
 
-func (w *world) end() int64 { return w.start + int64(len(w.log)) }
+func (w *generator) end() int64 { return w.start + int64(len(w.log)) }
 
-func (w *world) epoch() int32 { return int32(len(w.ends)) }
+func (w *generator) epoch() int32 { return int32(len(w.ends)) }
 
-// around sets the call and return times to an interval around now.
-func (w *world) around(o *Operation) {
+// setTimes sets the call and return times to an interval around now.
+func (w *generator) setTimes(o *Operation) {
 	o.Call, o.Return = w.now-int64(w.IntN(26)), w.now+int64(w.IntN(26))
 }
 
-func (w *world) sends(client uint32) {
+func (w *generator) sends(client uint32) {
 	count := int32(1 + w.IntN(3))
 	o := Operation{Kind: Send, Client: client, Count: count, First: MakeValue(client, w.numbers[client]), Epoch: NoEpoch, Offset: -1}
 	w.numbers[client] += uint32(count)
-	w.around(&o)
+	w.setTimes(&o)
 	switch n := w.IntN(10); {
 	case n < 6:
 		o.Outcome, o.Offset = OK, w.append(&o)
@@ -106,7 +106,7 @@ func (w *world) sends(client uint32) {
 }
 
 // append appends the batch now.
-func (w *world) append(o *Operation) (base int64) {
+func (w *generator) append(o *Operation) (base int64) {
 	base = w.end()
 	for i := range o.Count {
 		w.log = append(w.log, Run{Offset: base + int64(i), First: o.First + Value(i), Count: 1, Epoch: w.epoch()})
@@ -114,14 +114,14 @@ func (w *world) append(o *Operation) (base int64) {
 	return base
 }
 
-// lands applies a pending send, without its client's knowledge.
-func (w *world) lands() {
+// applyPending applies a pending send, without its client's knowledge.
+func (w *generator) applyPending() {
 	n := w.IntN(len(w.open))
 	w.append(w.open[n])
 	w.open = slices.Delete(w.open, n, n+1)
 }
 
-func (w *world) latest(client uint32) {
+func (w *generator) latest(client uint32) {
 	o := Operation{Kind: Latest, Client: client, Offset: w.end(), Epoch: w.epoch()}
 	if w.IntN(3) == 0 {
 		o.Final = true
@@ -135,12 +135,12 @@ func (w *world) latest(client uint32) {
 	if w.IntN(6) == 0 {
 		o.Kind, o.Offset, o.Epoch, o.Final = Earliest, w.start, NoEpoch, false
 	}
-	w.around(&o)
+	w.setTimes(&o)
 	w.h.Add(o)
 }
 
 // polls reads some of the log, or all of it if final.
-func (w *world) polls(client uint32, final bool) {
+func (w *generator) polls(client uint32, final bool) {
 	o := Operation{Kind: Poll, Client: client, Offset: -1, Final: final, Epoch: NoEpoch}
 	if w.h.Partitions[0].Expires && w.IntN(6) == 0 && len(w.log) > 0 {
 		w.log, w.start = w.log[1:], w.start+1
@@ -168,7 +168,7 @@ func (w *world) polls(client uint32, final bool) {
 		o.Runs = append(o.Runs, r)
 	}
 	w.at[client] = at
-	w.around(&o)
+	w.setTimes(&o)
 	if before := w.poll[client]; before >= 0 { // a client's polls do not overlap
 		p := &w.h.Operations[before]
 		p.Return = min(p.Return, w.now-1)
@@ -177,8 +177,8 @@ func (w *world) polls(client uint32, final bool) {
 	w.poll[client] = w.h.Add(o)
 }
 
-// lie applies one random corruption to the history, which may remain legal.
-func lie(r *rand.Rand, h *History) {
+// corruptHistory applies one random corruption to the history, which may remain legal.
+func corruptHistory(r *rand.Rand, h *History) {
 	pick := func(fits func(o *Operation) bool) *Operation {
 		var all []*Operation
 		for i := range h.Operations {

@@ -8,7 +8,7 @@ import (
 
 // observe derives the offsets of each batch from acknowledgements and polls.
 func (c *checker) observe() error {
-	for _, at := range c.places {
+	for _, at := range c.opIndexes {
 		if o := &c.h.Operations[at]; o.Kind == Send {
 			s := c.sender(o.Client)
 			s.sends = append(s.sends, sent{first: o.First, count: o.Count, op: at})
@@ -19,7 +19,7 @@ func (c *checker) observe() error {
 			return err
 		}
 	}
-	for _, at := range c.places {
+	for _, at := range c.opIndexes {
 		switch o := &c.h.Operations[at]; {
 		case o.Outcome != OK:
 		case o.Kind == Send && !c.h.Clients[o.Client].Lossy:
@@ -47,16 +47,16 @@ func (c *checker) sortSends(sends []sent) error {
 	return nil
 }
 
-// find returns the send that holds the value. If there is none, it returns nil and the next higher
+// findSend returns the send that holds the value. If there is none, it returns nil and the next higher
 // value that was sent.
-func (c *checker) find(v Value) (s *sent, next Value) {
+func (c *checker) findSend(v Value) (s *sent, next Value) {
 	if uint64(v.Client()) >= uint64(len(c.senders)) {
 		return nil, Refused
 	}
 	return c.senders[v.Client()].find(v)
 }
 
-func (s *sender) find(v Value) (*sent, Value) {
+func (s *clientState) find(v Value) (*sent, Value) {
 	for range 2 { // usually the same batch as last time, or the next one
 		if uint64(s.hint) >= uint64(len(s.sends)) {
 			break
@@ -82,11 +82,11 @@ func (s *sender) find(v Value) (*sent, Value) {
 func (s *sent) holds(v Value) bool { return v-s.first < Value(s.count) } // wraps around if v < first
 
 func (c *checker) acknowledged(at int32, o *Operation) {
-	s, _ := c.find(o.First)
-	i := c.at(s, o.Offset)
+	s, _ := c.findSend(o.First)
+	i := c.instanceAt(s, o.Offset)
 	i.acked = true
 	i.from, i.to = 0, i.count
-	i.there(o.Return, at)
+	i.appendedBy(o.Return, at)
 	i.epoch = max(i.epoch, o.Epoch)
 }
 
@@ -97,26 +97,26 @@ func (c *checker) polled(at int32, o *Operation, r *Run) {
 	}
 	for done := int32(0); done < r.Count; {
 		v, offset := r.First+Value(done), r.Offset+int64(done)
-		s, next := c.find(v)
+		s, next := c.findSend(v)
 		if s == nil {
 			count := int32(min(Value(r.Count-done), next-v))
-			c.stranger(at, o, Run{Offset: offset, First: v, Count: count})
+			c.addUnwritten(at, o, Run{Offset: offset, First: v, Count: count})
 			done += count
 			continue
 		}
 		from := int32(v - s.first)
 		to := min(from+r.Count-done, s.count)
 		done += to - from
-		i := c.at(s, offset-int64(from))
-		i.tell(from, to)
-		i.there(o.Return, at)
+		i := c.instanceAt(s, offset-int64(from))
+		i.markObserved(from, to)
+		i.appendedBy(o.Return, at)
 		i.epoch = max(i.epoch, r.Epoch)
 		i.readBy(at)
 	}
 }
 
-// at returns the send's instance at the base offset, creating it if necessary.
-func (c *checker) at(s *sent, base int64) *instance {
+// instanceAt returns the send's instance at the base offset, creating it if necessary.
+func (c *checker) instanceAt(s *sent, base int64) *instance {
 	n := int32(len(c.instances))
 	if s.inst == 0 {
 		s.inst = n + 1
@@ -137,33 +137,33 @@ func (c *checker) at(s *sent, base int64) *instance {
 	return &c.instances[n]
 }
 
-// stranger records a run of records that no client sent.
-func (c *checker) stranger(at int32, o *Operation, r Run) {
-	n, known := c.strangers[r]
+// addUnwritten records a run of records that no client sent.
+func (c *checker) addUnwritten(at int32, o *Operation, r Run) {
+	n, known := c.unwritten[r]
 	if !known {
 		n = int32(len(c.instances))
 		c.instances = append(c.instances, instance{
 			base: r.Offset, call: math.MinInt64, ret: Never, first: r.First, op: -1, count: r.Count, by: -1, to: r.Count, epoch: NoEpoch, read: -1,
 		})
-		if c.strangers == nil {
-			c.strangers = make(map[Run]int32)
+		if c.unwritten == nil {
+			c.unwritten = make(map[Run]int32)
 		}
-		c.strangers[r] = n
-		c.book.find(Unwritten, r.Offset, []int32{at}, "value %v was read at offset %d, and nobody sent it there", r.First, r.Offset)
+		c.unwritten[r] = n
+		c.reporter.addFinding(Unwritten, r.Offset, []int32{at}, "value %v was read at offset %d, and nobody sent it there", r.First, r.Offset)
 	}
-	c.instances[n].there(o.Return, at)
+	c.instances[n].appendedBy(o.Return, at)
 	c.instances[n].readBy(at)
 }
 
-// there records that operation by, which returned at ret, proves that the batch had been appended.
-func (i *instance) there(ret int64, by int32) {
+// appendedBy records that operation by, which returned at ret, proves that the batch had been appended.
+func (i *instance) appendedBy(ret int64, by int32) {
 	if ret < i.ret {
 		i.ret, i.by = ret, by
 	}
 }
 
-// tell records that the batch's records [from, to) were observed.
-func (i *instance) tell(from, to int32) {
+// markObserved records that the batch's records [from, to) were observed.
+func (i *instance) markObserved(from, to int32) {
 	if i.to == 0 {
 		i.from = from
 	}
@@ -176,17 +176,17 @@ func (i *instance) readBy(at int32) {
 	}
 }
 
-// place is an entry in the index of instances by offset.
-type place struct {
+// offsetEntry is an entry in the index of instances by offset.
+type offsetEntry struct {
 	base int64
 	inst int32
 }
 
 func (c *checker) sortInstances() {
 	for n := range c.instances {
-		c.order = append(c.order, place{c.instances[n].base, int32(n)})
+		c.order = append(c.order, offsetEntry{c.instances[n].base, int32(n)})
 	}
-	byBase := func(a, b place) int { return compare(a.base, b.base) }
+	byBase := func(a, b offsetEntry) int { return compare(a.base, b.base) }
 	if !slices.IsSortedFunc(c.order, byBase) {
 		slices.SortStableFunc(c.order, byBase)
 	}

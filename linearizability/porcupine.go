@@ -39,7 +39,7 @@ func verdictOf(r porcupine.CheckResult) Verdict {
 // It shares only types with Check. The history must be well-formed, which Check verifies.
 func Judge(h *History, patience time.Duration) Verdict {
 	for p := range h.Partitions {
-		operations, possible := wholeOf(h, uint32(p))
+		operations, possible := translatePartition(h, uint32(p))
 		if !possible {
 			return Illegal
 		}
@@ -50,9 +50,9 @@ func Judge(h *History, patience time.Duration) Verdict {
 	return JudgeRegisters(h, patience)
 }
 
-// wholeOf translates one partition's operations for Porcupine. An observation that no order can
+// translatePartition translates one partition's operations for Porcupine. An observation that no order can
 // explain, such as a record that was never sent, becomes an operation that no state allows.
-func wholeOf(h *History, partition uint32) (operations []porcupine.Operation, possible bool) {
+func translatePartition(h *History, partition uint32) (operations []porcupine.Operation, possible bool) {
 	var batches []*batch
 	for at := range h.Operations {
 		o := &h.Operations[at]
@@ -77,9 +77,9 @@ func wholeOf(h *History, partition uint32) (operations []porcupine.Operation, po
 		if o.Partition != partition || o.Outcome != OK || o.Kind == Send || o.Kind.OfRegister() {
 			continue
 		}
-		l := &look{kind: o.Kind, client: int32(o.Client), from: -1, final: o.Final, end: o.Offset, epoch: o.Epoch}
+		l := &observation{kind: o.Kind, client: int32(o.Client), from: -1, final: o.Final, end: o.Offset, epoch: o.Epoch}
 		if o.Kind == Poll {
-			l.from, l.records = o.Offset, apart(o.Runs)
+			l.from, l.records = o.Offset, splitRuns(o.Runs)
 			if o.Offset >= 0 {
 				positions[o.Client] = o.Offset
 			}
@@ -98,10 +98,10 @@ func wholeOf(h *History, partition uint32) (operations []porcupine.Operation, po
 		}
 		for _, b := range batches {
 			if b.base < l.end {
-				l.known++
+				l.batchesBefore++
 			}
 			if o.Kind == Earliest && b.base < o.Offset && !h.Partitions[partition].Expires {
-				l.wrong = true
+				l.impossible = true
 			}
 		}
 		operations = append(operations, porcupine.Operation{ClientId: int(o.Client), Input: l, Call: o.Call, Return: o.Return})
@@ -131,7 +131,7 @@ func copiesOf(h *History, at int32) (copies []*batch) {
 		if o.Kind != Poll || o.Outcome != OK || o.Partition != send.Partition {
 			continue
 		}
-		for _, r := range apart(o.Runs) {
+		for _, r := range splitRuns(o.Runs) {
 			if r.First != Refused && r.First >= send.First && r.First < send.First+Value(send.Count) {
 				seen(r.Offset-int64(r.First-send.First), r.Epoch)
 			}
@@ -140,8 +140,8 @@ func copiesOf(h *History, at int32) (copies []*batch) {
 	return copies
 }
 
-// apart splits runs into single records.
-func apart(runs []Run) (records []Run) {
+// splitRuns splits runs into single records.
+func splitRuns(runs []Run) (records []Run) {
 	for _, r := range runs {
 		for i := range r.Count {
 			one := Run{Offset: r.Offset + int64(i), First: r.First, Count: 1, Epoch: r.Epoch}

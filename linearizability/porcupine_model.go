@@ -21,22 +21,22 @@ type batch struct {
 	after int64
 }
 
-// look is the model's read operation. It changes only its client's position.
-type look struct {
-	kind    Kind
-	client  int32 // -1 if no position is tracked
-	from    int64 // the start offset, or -1 to continue
-	records []Run // one record each
-	final   bool  // the log has no later records
-	end     int64 // Latest: the result. Poll: a lower bound on the log's end.
-	epoch   int32 // Latest: the leader's epoch
-	known   int   // the number of batches that begin before end
-	wrong   bool  // the reported start offset skips existing records
+// observation is the model's read operation. It changes only its client's position.
+type observation struct {
+	kind          Kind
+	client        int32 // -1 if no position is tracked
+	from          int64 // the start offset, or -1 to continue
+	records       []Run // one record each
+	final         bool  // the log has no later records
+	end           int64 // Latest: the result. Poll: a lower bound on the log's end.
+	epoch         int32 // Latest: the leader's epoch
+	batchesBefore int   // the number of batches that begin before end
+	impossible    bool  // the reported start offset skips existing records
 }
 
 // logState is an immutable log with its clients' positions.
 type logState struct {
-	top       *layer
+	top       *batchNode
 	batches   int
 	end       int64
 	hash      uint64
@@ -44,10 +44,10 @@ type logState struct {
 	newest    []Value // by idempotent client: 1 + the last value appended
 }
 
-// layer is a node in the linked list of batches, newest first.
-type layer struct {
+// batchNode is a node in the linked list of batches, newest first.
+type batchNode struct {
 	*batch
-	below *layer
+	below *batchNode
 }
 
 // emptyLog returns an empty log with the given number of clients.
@@ -68,7 +68,7 @@ func logModel(start *logState) porcupine.Model {
 			if b, ok := input.(*batch); ok {
 				return s.append(b)
 			}
-			return s.look(input.(*look))
+			return s.observe(input.(*observation))
 		},
 		Equal:             func(a, b any) bool { return a.(*logState).equals(b.(*logState)) },
 		Hash:              func(s any) uint64 { return s.(*logState).hash },
@@ -97,17 +97,17 @@ func (s *logState) append(b *batch) (bool, any) {
 			}
 		}
 	}
-	next.top = &layer{b, s.top}
+	next.top = &batchNode{b, s.top}
 	next.batches++
 	next.end = b.base + int64(b.count)
 	next.hash = mix(s.hash, uint64(b.base)<<20^uint64(b.first))
 	return true, &next
 }
 
-// look reports whether the log and the client's position allow the observation.
-func (s *logState) look(l *look) (bool, any) {
+// observe reports whether the log and the client's position allow the observation.
+func (s *logState) observe(l *observation) (bool, any) {
 	switch {
-	case l.wrong:
+	case l.impossible:
 		return false, s
 	case l.kind == Earliest:
 		return true, s
@@ -116,7 +116,7 @@ func (s *logState) look(l *look) (bool, any) {
 	}
 	// all batches before a refused record, or before the end that a final poll reached, must be
 	// present
-	if s.begin(l.end) != l.known {
+	if s.countBefore(l.end) != l.batchesBefore {
 		return false, s
 	}
 	at := l.from
@@ -161,17 +161,17 @@ func (s *logState) reads(at int64, r *Run) bool {
 
 // endsAt reports whether a leader of the observation's epoch may report that end: all batches
 // before the end are present, and no batch of that epoch or an earlier one lies beyond it.
-func (s *logState) endsAt(l *look) bool {
+func (s *logState) endsAt(l *observation) bool {
 	for at := s.top; at != nil; at = at.below {
 		if at.base >= l.end && at.send >= 0 && (l.final || at.epoch >= 0 && at.epoch <= l.epoch) {
 			return false
 		}
 	}
-	return s.begin(l.end) == l.known
+	return s.countBefore(l.end) == l.batchesBefore
 }
 
-// begin returns the number of batches that begin before the offset.
-func (s *logState) begin(before int64) (count int) {
+// countBefore returns the number of batches that begin before the offset.
+func (s *logState) countBefore(before int64) (count int) {
 	for at := s.top; at != nil; at = at.below {
 		if at.base < before {
 			count++
@@ -222,7 +222,7 @@ func (b *batch) String() string {
 	return fmt.Sprintf("send %s@%d", appendValues(nil, b.first, b.count), b.base)
 }
 
-func (l *look) String() string {
+func (l *observation) String() string {
 	var b strings.Builder
 	b.WriteString(l.kind.String())
 	switch {

@@ -23,8 +23,8 @@ type entry struct {
 // offset.
 type request struct {
 	*Operation
-	known int
-	plain bool // the state keeps only the last change
+	known   int
+	setOnly bool // the state keeps only the last change
 }
 
 // registerModel returns the model of one register. Its state is the list of changes.
@@ -75,7 +75,7 @@ func changeRegister(log []entry, r *request) (next []any) {
 		e.metadata = -1
 	}
 	if allowed && (e.metadata < 0 || e.metadata > above) {
-		if r.plain {
+		if r.setOnly {
 			log = nil
 		}
 		next = append(next, append(slices.Clone(log), e))
@@ -117,31 +117,31 @@ func readOf(values []string, log []entry, r *request) []any {
 // is checked against that offset. Any other read must be linearizable, like a controller's.
 func JudgeRegisters(h *History, patience time.Duration) Verdict {
 	worst := Linearizable
-	for _, v := range judgeRegisters(h, patience) {
+	for _, v := range registerVerdicts(h, patience) {
 		worst = max(worst, v.verdict)
 	}
 	return worst
 }
 
-// verdictOn is the verdict on one register.
-type verdictOn struct {
+// registerVerdict is the verdict on one register.
+type registerVerdict struct {
 	key     string
 	verdict Verdict
 }
 
-func judgeRegisters(h *History, patience time.Duration) (all []verdictOn) {
+func registerVerdicts(h *History, patience time.Duration) (all []registerVerdict) {
 	registers := registersOf(h)
 	for _, key := range slices.Sorted(maps.Keys(registers)) {
 		r := porcupine.CheckOperationsTimeout(registerModel(), registers[key], patience)
-		all = append(all, verdictOn{key, verdictOf(r)})
+		all = append(all, registerVerdict{key, verdictOf(r)})
 	}
 	return all
 }
 
 // registersOf translates the operations on each register for Porcupine.
 func registersOf(h *History) map[string][]porcupine.Operation {
-	changes, registers := changesOf(h), plainOf(h)
-	open := shown(h, registers)
+	changes, registers := changesOf(h), setRegistersOf(h)
+	open := firstObserved(h, registers)
 	operations := make(map[string][]porcupine.Operation)
 	for at := range h.Operations {
 		o := &h.Operations[at]
@@ -167,10 +167,10 @@ func registersOf(h *History) map[string][]porcupine.Operation {
 	return operations
 }
 
-// shown returns, for each change of a set-only register with an unknown outcome, the time by which
+// firstObserved returns, for each change of a set-only register with an unknown outcome, the time by which
 // it was first observed, or Never. Without this bound Porcupine would try every such change at
 // every point.
-func shown(h *History, registers map[string]*plain) map[int32]int64 {
+func firstObserved(h *History, registers map[string]*setRegister) map[int32]int64 {
 	at := make(map[int32]int64)
 	for i := range h.Operations {
 		if o := &h.Operations[i]; o.Kind == Set && o.Outcome == Unknown && registers[o.Register.Key] != nil {
@@ -178,9 +178,9 @@ func shown(h *History, registers map[string]*plain) map[int32]int64 {
 		}
 	}
 	for _, r := range registers {
-		for _, s := range r.stretches {
+		for _, s := range r.intervals {
 			if _, open := at[s.set]; open {
-				at[s.set] = s.had
+				at[s.set] = s.firstReturn
 			}
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// end is an observed end offset, or start offset, of the log.
-type end struct {
+// observedOffset is an observed end offset, or start offset, of the log.
+type observedOffset struct {
 	offset int64
 	epoch  int64 // of the responding leader, or anyEpoch
 	op     int32
@@ -23,7 +23,7 @@ const anyEpoch = math.MaxInt64
 // the batches beyond it took effect after the query's call, and those before it by the query's
 // return.
 func (c *checker) checkTimes() {
-	for _, e := range c.ends {
+	for _, e := range c.observedEnds {
 		c.reaches(e.offset, e.op)
 	}
 	bounds := c.bounds()
@@ -35,9 +35,9 @@ func (c *checker) checkTimes() {
 		}
 		switch shown := c.sorted(earliest); {
 		case shown.ret < i.call:
-			c.judgeCall(i, shown)
+			c.reportLateCall(i, shown)
 		case bounds[n] >= 0 && shown.ret < c.h.Operations[bounds[n]].Call:
-			c.judgeEnd(i, shown, bounds[n])
+			c.reportStaleEnd(i, shown, bounds[n])
 		}
 	}
 }
@@ -45,40 +45,40 @@ func (c *checker) checkTimes() {
 // reaches records that the operation proves that the log had reached the offset.
 func (c *checker) reaches(offset int64, op int32) {
 	if n := c.below(offset) - 1; n >= 0 {
-		c.sorted(n).there(c.h.Operations[op].Return, op)
+		c.sorted(n).appendedBy(c.h.Operations[op].Return, op)
 	}
 }
 
-// judgeCall reports batch i, which was sent after shown, at the same or a higher offset, was
+// reportLateCall reports batch i, which was sent after shown, at the same or a higher offset, was
 // already in the log.
-func (c *checker) judgeCall(i, shown *instance) {
+func (c *checker) reportLateCall(i, shown *instance) {
 	by := &c.h.Operations[shown.by]
 	proof := []int32{i.op, i.by, shown.op, shown.by}
 	switch {
 	case shown == i:
-		c.book.find(ReadBeforeWrite, i.base, proof, "value %v at offset %d was there at %d, and was sent at %d", i.first, i.base, i.ret, i.call)
+		c.reporter.addFinding(ReadBeforeWrite, i.base, proof, "value %v at offset %d was there at %d, and was sent at %d", i.first, i.base, i.ret, i.call)
 	case by.Kind == Send && by.Client == i.first.Client():
-		c.book.find(NonmonotonicSend, i.base, proof, "value %v stands at offset %d, before %v at %d, which its client had sent before it and seen acknowledged",
+		c.reporter.addFinding(NonmonotonicSend, i.base, proof, "value %v stands at offset %d, before %v at %d, which its client had sent before it and seen acknowledged",
 			i.first, i.base, shown.first, shown.base)
 	default:
-		c.book.find(RealTimeOrder, i.base, proof, "value %v stands at offset %d, before %v at %d, which was there at %d, before that one was sent at %d",
+		c.reporter.addFinding(RealTimeOrder, i.base, proof, "value %v stands at offset %d, before %v at %d, which was there at %d, before that one was sent at %d",
 			i.first, i.base, shown.first, shown.base, shown.ret, i.call)
 	}
 }
 
-// judgeEnd reports a query that returned an end offset at or before batch i, although i or a later
+// reportStaleEnd reports a query that returned an end offset at or before batch i, although i or a later
 // batch was in the log before the query began.
-func (c *checker) judgeEnd(i, shown *instance, question int32) {
+func (c *checker) reportStaleEnd(i, shown *instance, question int32) {
 	asked := &c.h.Operations[question]
 	proof := []int32{i.op, i.by, shown.by, question}
 	switch {
 	case asked.Kind == Latest && !asked.Final:
-		c.book.find(StaleEnd, i.base, proof, "value %v at offset %d was there at %d, and at %d the leader of epoch %d said that the log ends at %d",
+		c.reporter.addFinding(StaleEnd, i.base, proof, "value %v at offset %d was there at %d, and at %d the leader of epoch %d said that the log ends at %d",
 			i.first, i.base, shown.ret, asked.Call, asked.Epoch, asked.Offset)
 	case i.acked && i.read < 0:
-		c.book.find(Unseen, i.base, proof, "value %v was acknowledged at offset %d, and never read: the log ends before it", i.first, i.base)
+		c.reporter.addFinding(Unseen, i.base, proof, "value %v was acknowledged at offset %d, and never read: the log ends before it", i.first, i.base)
 	default:
-		c.book.find(LostWrite, i.base, proof, "value %v was at offset %d, and the log ends before it", i.first, i.base)
+		c.reporter.addFinding(LostWrite, i.base, proof, "value %v was at offset %d, and the log ends before it", i.first, i.base)
 	}
 }
 
@@ -87,19 +87,19 @@ func (c *checker) judgeEnd(i, shown *instance, question int32) {
 func (c *checker) bounds() []int32 {
 	bounds := slices.Grow(c.bound[:0], len(c.order))[:len(c.order)]
 	c.bound = bounds
-	slices.SortStableFunc(c.ends, func(a, b end) int { return compare(a.offset, b.offset) })
+	slices.SortStableFunc(c.observedEnds, func(a, b observedOffset) int { return compare(a.offset, b.offset) })
 	var epochs []int64
-	for _, e := range c.ends {
+	for _, e := range c.observedEnds {
 		epochs = append(epochs, -e.epoch)
 	}
 	slices.Sort(epochs)
 	epochs = slices.Compact(epochs)
-	latest := newLatest(len(epochs))
+	latest := newLatestQueryTree(len(epochs))
 	next := 0
 	for n := range c.order {
 		i := c.sorted(n)
-		for ; next < len(c.ends) && c.ends[next].offset <= i.base; next++ {
-			e := &c.ends[next]
+		for ; next < len(c.observedEnds) && c.observedEnds[next].offset <= i.base; next++ {
+			e := &c.observedEnds[next]
 			if e.epoch != NoEpoch {
 				rank, _ := slices.BinarySearch(epochs, -e.epoch)
 				latest.add(rank, c.h.Operations[e.op].Call, e.op)
@@ -115,14 +115,14 @@ func (c *checker) bounds() []int32 {
 	return bounds
 }
 
-// latest is a Fenwick tree that finds the latest query within a prefix of the epoch ranks.
-type latest struct {
+// latestQueryTree is a Fenwick tree that finds the latest query within a prefix of the epoch ranks.
+type latestQueryTree struct {
 	calls []int64
 	ops   []int32
 }
 
-func newLatest(ranks int) *latest {
-	l := &latest{make([]int64, ranks+1), make([]int32, ranks+1)}
+func newLatestQueryTree(ranks int) *latestQueryTree {
+	l := &latestQueryTree{make([]int64, ranks+1), make([]int32, ranks+1)}
 	for i := range l.ops {
 		l.calls[i], l.ops[i] = math.MinInt64, -1
 	}
@@ -130,7 +130,7 @@ func newLatest(ranks int) *latest {
 }
 
 // add adds a query.
-func (l *latest) add(rank int, call int64, op int32) {
+func (l *latestQueryTree) add(rank int, call int64, op int32) {
 	for i := rank + 1; i < len(l.ops); i += i & -i {
 		if call > l.calls[i] {
 			l.calls[i], l.ops[i] = call, op
@@ -139,7 +139,7 @@ func (l *latest) add(rank int, call int64, op int32) {
 }
 
 // of returns the latest query with a rank below ranks, or -1.
-func (l *latest) of(ranks int) (op int32) {
+func (l *latestQueryTree) of(ranks int) (op int32) {
 	call := int64(math.MinInt64)
 	op = -1
 	for i := ranks; i > 0; i -= i & -i {

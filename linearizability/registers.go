@@ -35,9 +35,9 @@ func (c *checker) checkRegisters() error {
 			registers[o.Register.Key] = r
 			keys = append(keys, o.Register.Key)
 		}
-		c.file(r, int32(at), o)
+		c.addToRegister(r, int32(at), o)
 		if o.Kind == Get && o.Outcome == OK && o.Register.Metadata >= 0 {
-			c.judgeImage(&images[o.Client], int32(at), o)
+			c.checkImageOrder(&images[o.Client], int32(at), o)
 		}
 	}
 	for _, key := range keys {
@@ -47,8 +47,8 @@ func (c *checker) checkRegisters() error {
 	return nil
 }
 
-// file adds the operation to the register's matching list.
-func (c *checker) file(r *register, at int32, o *Operation) {
+// addToRegister adds the operation to the register's matching list.
+func (c *checker) addToRegister(r *register, at int32, o *Operation) {
 	known := o.Register.Metadata >= 0
 	switch {
 	case o.Outcome == Failed || o.Outcome == Conflict:
@@ -63,12 +63,12 @@ func (c *checker) file(r *register, at int32, o *Operation) {
 	}
 }
 
-// judgeImage checks that a client's reads come from ever newer metadata images.
-func (c *checker) judgeImage(newest *int32, at int32, o *Operation) {
+// checkImageOrder checks that a client's reads come from ever newer metadata images.
+func (c *checker) checkImageOrder(newest *int32, at int32, o *Operation) {
 	if *newest > 0 {
 		before := &c.h.Operations[*newest-1]
 		if o.Register.Metadata < before.Register.Metadata && o.Call > before.Return {
-			c.book.find(RegisterStale, -1, []int32{*newest - 1, at}, "it was read from an image that ends at %d, after one that ends at %d",
+			c.reporter.addFinding(RegisterStale, -1, []int32{*newest - 1, at}, "it was read from an image that ends at %d, after one that ends at %d",
 				o.Register.Metadata, before.Register.Metadata)
 			return
 		}
@@ -93,18 +93,18 @@ func (c *checker) checkRegister(r *register) {
 			earliest = n
 		}
 		if shown := &r.changes[earliest]; shown.ret < c.h.Operations[change.op].Call {
-			c.book.find(RegisterOrder, -1, []int32{change.op, shown.op, shown.by}, "the change at metadata offset %d was asked for after that at %d had happened",
+			c.reporter.addFinding(RegisterOrder, -1, []int32{change.op, shown.op, shown.by}, "the change at metadata offset %d was asked for after that at %d had happened",
 				change.metadata, shown.metadata)
 		}
 		if n > 0 && r.changes[n-1].metadata == change.metadata {
-			c.book.find(RegisterOrder, -1, []int32{r.changes[n-1].op, change.op}, "two changes have the metadata offset %d", change.metadata)
+			c.reporter.addFinding(RegisterOrder, -1, []int32{r.changes[n-1].op, change.op}, "two changes have the metadata offset %d", change.metadata)
 		}
 	}
 	if len(r.open) == 0 {
-		c.judgeStates(r)
+		c.checkTransitions(r)
 	}
 	for _, at := range r.reads {
-		c.judgeRead(r, at)
+		c.checkRegisterRead(r, at)
 	}
 }
 
@@ -114,8 +114,8 @@ func (r *register) before(metadata int64) int {
 	return n
 }
 
-// judgeStates checks that each change was allowed in the state that the previous one left.
-func (c *checker) judgeStates(r *register) {
+// checkTransitions checks that each change was allowed in the state that the previous one left.
+func (c *checker) checkTransitions(r *register) {
 	value, last := "", int32(-1)
 	for _, change := range r.changes {
 		o := &c.h.Operations[change.op]
@@ -127,7 +127,7 @@ func (c *checker) judgeStates(r *register) {
 			allowed = value != "" && (o.Register.Value == "" || o.Register.Value == value)
 		}
 		if !allowed {
-			c.book.find(RegisterState, -1, []int32{last, change.op}, "it was %q, and the %s succeeded", value, o.Kind)
+			c.reporter.addFinding(RegisterState, -1, []int32{last, change.op}, "it was %q, and the %s succeeded", value, o.Kind)
 		}
 		value, last = o.after(), change.op
 	}
@@ -141,9 +141,9 @@ func (o *Operation) after() string {
 	return o.Register.Value
 }
 
-// judgeRead checks that a read returned the last change before the end of its image, or a change
+// checkRegisterRead checks that a read returned the last change before the end of its image, or a change
 // whose offset is unknown.
-func (c *checker) judgeRead(r *register, at int32) {
+func (c *checker) checkRegisterRead(r *register, at int32) {
 	o := &c.h.Operations[at]
 	value, last := "", int32(-1)
 	if n := r.before(o.Register.Metadata); n > 0 {
@@ -158,5 +158,5 @@ func (c *checker) judgeRead(r *register, at int32) {
 			return // a topic whose ID no client learned may have any ID
 		}
 	}
-	c.book.find(RegisterRead, -1, []int32{last, at}, "it was %q before metadata offset %d, and %q was read", value, o.Register.Metadata, o.Register.Value)
+	c.reporter.addFinding(RegisterRead, -1, []int32{last, at}, "it was %q before metadata offset %d, and %q was read", value, o.Register.Metadata, o.Register.Value)
 }

@@ -59,12 +59,12 @@ func randomRegister(r *rand.Rand, openToo bool) *History {
 		h.Add(o)
 	}
 	if r.IntN(2) == 0 {
-		lieOfRegister(r, h)
+		corruptRegisterHistory(r, h)
 	}
 	return h
 }
 
-func lieOfRegister(r *rand.Rand, h *History) {
+func corruptRegisterHistory(r *rand.Rand, h *History) {
 	o := &h.Operations[r.IntN(len(h.Operations))]
 	switch r.IntN(5) {
 	case 0:
@@ -93,7 +93,7 @@ func registerTrials(t *testing.T, count uint64) (all []trial) {
 	t.Helper()
 	for seed := range count {
 		h := randomRegister(rand.New(rand.NewPCG(seed, 5)), false)
-		v := Judge(h, patience)
+		v := Judge(h, porcupineTimeout)
 		if v == Undecided {
 			t.Fatalf("seed %d: Porcupine ran out of time", seed)
 		}
@@ -136,8 +136,8 @@ func TestCheckAgreesWithPorcupineOnRegisters(t *testing.T) {
 		t.Errorf("too few: %d of %d illegal", illegal, count)
 	}
 	for a := RegisterOrder; a <= RegisterStale; a++ {
-		if t.Logf("%6d %v", found[a], a); found[a] < ofEachAtLeast {
-			t.Errorf("%v was found in %d histories, want %d", a, found[a], ofEachAtLeast)
+		if t.Logf("%6d %v", found[a], a); found[a] < minPerAnomaly {
+			t.Errorf("%v was found in %d histories, want %d", a, found[a], minPerAnomaly)
 		}
 	}
 }
@@ -151,7 +151,7 @@ func TestCheckFindsNothingThatIsLegalForARegister(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v := Judge(h, patience)
+		v := Judge(h, porcupineTimeout)
 		if v == Illegal {
 			illegal++
 		}

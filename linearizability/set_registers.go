@@ -12,87 +12,87 @@ import (
 // "Testing Shared Memories", 1997): the register holds each value for one interval, and the
 // intervals must not interleave.
 
-// stretch bounds the interval during which a register held one value.
-type stretch struct {
-	set   int32 // the Set operation, or -1 if there is none
-	had   int64 // the earliest return of an operation that set or read the value
-	still int64 // the latest call of such an operation; the value was still there after it
-	early int32 // the operation that establishes the earliest return
-	late  int32 // the operation that establishes the latest call
-	read  bool
+// valueInterval bounds the interval during which a register held one value.
+type valueInterval struct {
+	set         int32 // the Set operation, or -1 if there is none
+	firstReturn int64 // the earliest return of an operation that set or read the value
+	lastCall    int64 // the latest call of such an operation; the value was still there after it
+	firstOp     int32 // the operation that establishes the earliest return
+	lastOp      int32 // the operation that establishes the latest call
+	read        bool
 }
 
-// plain is a candidate for a set-only register.
-type plain struct {
-	stretches []stretch
-	places    map[string]int // index of each value's interval
-	not       bool           // it turned out not to be set-only
+// setRegister is a candidate for a set-only register.
+type setRegister struct {
+	intervals    []valueInterval
+	indexByValue map[string]int // index of each value's interval
+	disqualified bool           // it turned out not to be set-only
 }
 
-// checkPlain checks the set-only registers.
-func (c *checker) checkPlain() {
-	registers := plainOf(c.h)
+// checkSetRegisters checks the set-only registers.
+func (c *checker) checkSetRegisters() {
+	registers := setRegistersOf(c.h)
 	for _, key := range slices.Sorted(maps.Keys(registers)) {
 		c.open(key, -1)
-		c.checkStretches(registers[key].stretches)
+		c.checkIntervals(registers[key].intervals)
 	}
 }
 
-// checkStretches checks a register's intervals, which are sorted by earliest return.
-func (c *checker) checkStretches(all []stretch) {
+// checkIntervals checks a register's intervals, which are sorted by earliest return.
+func (c *checker) checkIntervals(all []valueInterval) {
 	long := 0 // the preceding interval with the latest call
 	for i := range all {
 		s, before := &all[i], &all[long]
-		value := c.h.Operations[s.early].Register.Value
+		value := c.h.Operations[s.firstOp].Register.Value
 		switch {
 		case s.set < 0 && value != "":
-			c.book.find(RegisterLost, -1, []int32{s.early}, "%q was read, and nobody had set that", value)
-		case s.set >= 0 && s.had < c.h.Operations[s.set].Call:
-			c.book.find(RegisterLost, -1, []int32{s.set, s.early}, "%q was read before it was set", value)
-		case i > 0 && s.had < before.still && before.had < s.still:
-			c.book.find(RegisterLost, -1, []int32{before.early, s.early, before.late, s.late}, "%q was there after %q, and before it",
-				c.h.Operations[before.early].Register.Value, value)
+			c.reporter.addFinding(RegisterLost, -1, []int32{s.firstOp}, "%q was read, and nobody had set that", value)
+		case s.set >= 0 && s.firstReturn < c.h.Operations[s.set].Call:
+			c.reporter.addFinding(RegisterLost, -1, []int32{s.set, s.firstOp}, "%q was read before it was set", value)
+		case i > 0 && s.firstReturn < before.lastCall && before.firstReturn < s.lastCall:
+			c.reporter.addFinding(RegisterLost, -1, []int32{before.firstOp, s.firstOp, before.lastOp, s.lastOp}, "%q was there after %q, and before it",
+				c.h.Operations[before.firstOp].Register.Value, value)
 		}
-		if s.still > before.still {
+		if s.lastCall > before.lastCall {
 			long = i
 		}
 	}
 }
 
-// plainOf returns the set-only registers. A Set with an unknown outcome is dropped if its value was
+// setRegistersOf returns the set-only registers. A Set with an unknown outcome is dropped if its value was
 // never read, since it can be assumed to have had no effect.
-func plainOf(h *History) map[string]*plain {
-	registers := make(map[string]*plain)
+func setRegistersOf(h *History) map[string]*setRegister {
+	registers := make(map[string]*setRegister)
 	for at := range h.Operations {
 		if o := &h.Operations[at]; o.Kind.OfRegister() {
 			r := registers[o.Register.Key]
 			if r == nil {
-				r = &plain{places: make(map[string]int)}
+				r = &setRegister{indexByValue: make(map[string]int)}
 				registers[o.Register.Key] = r
 			}
-			r.change(int32(at), o)
+			r.addWrite(int32(at), o)
 		}
 	}
 	for at := range h.Operations {
 		if o := &h.Operations[at]; o.Kind == Get && o.Outcome == OK {
-			registers[o.Register.Key].look(int32(at), o)
+			registers[o.Register.Key].addRead(int32(at), o)
 		}
 	}
 	for key, r := range registers {
-		if r.not {
+		if r.disqualified {
 			delete(registers, key)
 			continue
 		}
-		r.stretches = slices.DeleteFunc(r.stretches, func(s stretch) bool { return !s.read && h.Operations[s.set].Outcome == Unknown })
-		slices.SortStableFunc(r.stretches, func(a, b stretch) int { return compare(a.had, b.had) })
+		r.intervals = slices.DeleteFunc(r.intervals, func(s valueInterval) bool { return !s.read && h.Operations[s.set].Outcome == Unknown })
+		slices.SortStableFunc(r.intervals, func(a, b valueInterval) int { return compare(a.firstReturn, b.firstReturn) })
 	}
 	return registers
 }
 
-// change adds a write, and tracks whether the register is still set-only.
-func (r *plain) change(at int32, o *Operation) {
-	_, again := r.places[o.Register.Value]
-	r.not = r.not || o.Register.Metadata >= 0 || o.Kind != Get && (o.Kind != Set || o.Register.Value == "" || again)
+// addWrite adds a write, and tracks whether the register is still set-only.
+func (r *setRegister) addWrite(at int32, o *Operation) {
+	_, again := r.indexByValue[o.Register.Value]
+	r.disqualified = r.disqualified || o.Register.Metadata >= 0 || o.Kind != Get && (o.Kind != Set || o.Register.Value == "" || again)
 	if o.Kind == Get || o.Outcome == Failed {
 		return
 	}
@@ -100,27 +100,27 @@ func (r *plain) change(at int32, o *Operation) {
 	if o.Outcome == Unknown {
 		had = Never
 	}
-	r.places[o.Register.Value] = len(r.stretches)
-	r.stretches = append(r.stretches, stretch{set: at, had: had, still: o.Call, early: at, late: at})
+	r.indexByValue[o.Register.Value] = len(r.intervals)
+	r.intervals = append(r.intervals, valueInterval{set: at, firstReturn: had, lastCall: o.Call, firstOp: at, lastOp: at})
 }
 
-// look adds a read. The register is initially empty.
-func (r *plain) look(at int32, o *Operation) {
-	place, known := r.places[o.Register.Value]
+// addRead adds a read. The register is initially empty.
+func (r *setRegister) addRead(at int32, o *Operation) {
+	place, known := r.indexByValue[o.Register.Value]
 	if !known {
-		place = len(r.stretches)
-		r.places[o.Register.Value] = place
-		r.stretches = append(r.stretches, stretch{set: -1, had: Never, still: o.Call, early: at, late: at})
+		place = len(r.intervals)
+		r.indexByValue[o.Register.Value] = place
+		r.intervals = append(r.intervals, valueInterval{set: -1, firstReturn: Never, lastCall: o.Call, firstOp: at, lastOp: at})
 		if o.Register.Value == "" {
-			r.stretches[place].had = math.MinInt64
+			r.intervals[place].firstReturn = math.MinInt64
 		}
 	}
-	s := &r.stretches[place]
+	s := &r.intervals[place]
 	s.read = true
-	if o.Return < s.had {
-		s.had, s.early = o.Return, at
+	if o.Return < s.firstReturn {
+		s.firstReturn, s.firstOp = o.Return, at
 	}
-	if o.Call > s.still {
-		s.still, s.late = o.Call, at
+	if o.Call > s.lastCall {
+		s.lastCall, s.lastOp = o.Call, at
 	}
 }

@@ -55,7 +55,7 @@ func rawVerdict(h *History) Verdict {
 		}
 		operations = append(operations, porcupine.Operation{ClientId: int(o.Client), Input: &request{o, 0, true}, Call: o.Call, Return: ret})
 	}
-	return verdictOf(porcupine.CheckOperationsTimeout(registerModel(), operations, patience))
+	return verdictOf(porcupine.CheckOperationsTimeout(registerModel(), operations, porcupineTimeout))
 }
 
 // plainTrials returns histories on which Check and Porcupine must agree.
@@ -74,7 +74,7 @@ func TestCheckAgreesWithPorcupineOnPlainRegisters(t *testing.T) {
 	for _, trial := range all {
 		var text bytes.Buffer
 		trial.history.WriteTo(&text)
-		if v := Judge(trial.history, patience); v != trial.verdict {
+		if v := Judge(trial.history, porcupineTimeout); v != trial.verdict {
 			t.Fatalf("seed %d: Porcupine says it is %v, and %v of all of it, in\n%s", trial.seed, v, trial.verdict, &text)
 		}
 		if trial.disagrees() {

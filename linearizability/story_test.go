@@ -66,8 +66,10 @@ func (s *story) findings() (h *History, got []string, err error) {
 	return h, got, nil
 }
 
-// told reports whether the findings are the expected ones.
-func (s *story) told(got []string) bool { return strings.Join(got, "\n") == strings.Join(s.want, "\n") }
+// matches reports whether the findings are the expected ones.
+func (s *story) matches(got []string) bool {
+	return strings.Join(got, "\n") == strings.Join(s.want, "\n")
+}
 
 func TestStories(t *testing.T) {
 	for _, file := range storyFiles {
@@ -77,13 +79,13 @@ func TestStories(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if !s.told(got) {
+				if !s.matches(got) {
 					t.Errorf("found\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(s.want, "\n"))
 				}
 				if !slices.Contains([]string{"stories.txt", "registers.txt"}, file) {
 					return
 				}
-				if v := Judge(h, patience); (v == Linearizable) != (len(s.want) == 0) {
+				if v := Judge(h, porcupineTimeout); (v == Linearizable) != (len(s.want) == 0) {
 					t.Errorf("Porcupine says it is %v", v)
 				}
 			})

@@ -142,7 +142,7 @@ func JudgeTopic(requests []TopicRequest, patience time.Duration) Verdict {
 // return time.
 func DescribeTopicHistory(requests []TopicRequest, patience time.Duration) string {
 	end := 1
-	for end < len(requests) && JudgeTopic(cutOff(requests, end), patience) == Linearizable {
+	for end < len(requests) && JudgeTopic(prefixAsOf(requests, end), patience) == Linearizable {
 		end++
 	}
 	var b strings.Builder
@@ -152,9 +152,9 @@ func DescribeTopicHistory(requests []TopicRequest, patience time.Duration) strin
 	return b.String()
 }
 
-// cutOff returns the history as of the moment when end requests had returned. Changes still in
+// prefixAsOf returns the history as of the moment when end requests had returned. Changes still in
 // flight have an unknown outcome.
-func cutOff(requests []TopicRequest, end int) (known []TopicRequest) {
+func prefixAsOf(requests []TopicRequest, end int) (known []TopicRequest) {
 	known = append(known, requests[:end]...)
 	now := requests[end-1].Return
 	for _, r := range requests[end:] {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// asked returns a request. The tests assign times that make the requests sequential.
-func asked(what TopicDeed, outcome Outcome, told TopicState) TopicRequest {
+// topicRequest returns a request. The tests assign times that make the requests sequential.
+func topicRequest(what TopicDeed, outcome Outcome, told TopicState) TopicRequest {
 	return TopicRequest{What: what, Outcome: outcome, Told: told}
 }
 
@@ -19,21 +19,21 @@ func TestTopicsAreJudged(t *testing.T) {
 		history []TopicRequest
 	}{
 		"made, seen, deleted, made anew": {Linearizable, []TopicRequest{
-			asked(MakeTopic, OK, a), asked(CountTopic, OK, a), asked(MakeTopic, Conflict, b), asked(DeleteTopic, OK, TopicState{ID: "a"}),
-			gone(asked(CountTopic, Conflict, TopicState{})), asked(MakeTopic, OK, b), asked(DescribeTopic, OK, b), asked(DeleteTopic, Conflict, TopicState{ID: "a"}),
+			topicRequest(MakeTopic, OK, a), topicRequest(CountTopic, OK, a), topicRequest(MakeTopic, Conflict, b), topicRequest(DeleteTopic, OK, TopicState{ID: "a"}),
+			gone(topicRequest(CountTopic, Conflict, TopicState{})), topicRequest(MakeTopic, OK, b), topicRequest(DescribeTopic, OK, b), topicRequest(DeleteTopic, Conflict, TopicState{ID: "a"}),
 		}},
-		"made twice":               {Illegal, []TopicRequest{asked(MakeTopic, OK, a), asked(MakeTopic, OK, b)}},
-		"there though deleted":     {Illegal, []TopicRequest{asked(MakeTopic, OK, a), asked(DeleteTopic, OK, TopicState{}), asked(CountTopic, OK, a)}},
-		"not there though made":    {Illegal, []TopicRequest{asked(MakeTopic, OK, a), gone(asked(CountTopic, Conflict, TopicState{}))}},
-		"the setting of the last":  {Illegal, []TopicRequest{asked(MakeTopic, OK, b), asked(DeleteTopic, OK, TopicState{}), asked(MakeTopic, OK, a), asked(DescribeTopic, OK, b)}},
-		"grown":                    {Linearizable, []TopicRequest{asked(MakeTopic, OK, a), asked(GrowTopic, OK, TopicState{Partitions: 3}), asked(GrowTopic, Conflict, TopicState{Partitions: 3}), asked(CountTopic, OK, TopicState{ID: "a", Partitions: 3})}},
-		"grown to fewer":           {Illegal, []TopicRequest{asked(MakeTopic, OK, a), asked(GrowTopic, OK, TopicState{Partitions: 1})}},
-		"not grown, without need":  {Illegal, []TopicRequest{asked(MakeTopic, OK, a), asked(GrowTopic, Conflict, TopicState{Partitions: 3})}},
-		"altered":                  {Linearizable, []TopicRequest{asked(MakeTopic, OK, a), asked(AlterTopic, OK, TopicState{Setting: "7"}), asked(DescribeTopic, OK, TopicState{Setting: "7"})}},
-		"altered to no effect":     {Illegal, []TopicRequest{asked(MakeTopic, OK, a), asked(AlterTopic, OK, TopicState{Setting: "7"}), asked(DescribeTopic, OK, TopicState{})}},
-		"maybe made, and it was":   {Linearizable, []TopicRequest{asked(MakeTopic, Unknown, TopicState{Partitions: 2}), asked(CountTopic, OK, a), asked(DeleteTopic, OK, TopicState{ID: "a"})}},
-		"maybe made, and not yet":  {Linearizable, []TopicRequest{asked(MakeTopic, Unknown, TopicState{Partitions: 2}), gone(asked(CountTopic, Conflict, TopicState{})), asked(CountTopic, OK, a)}},
-		"maybe made, another size": {Illegal, []TopicRequest{asked(MakeTopic, Unknown, TopicState{Partitions: 1}), asked(CountTopic, OK, a)}},
+		"made twice":               {Illegal, []TopicRequest{topicRequest(MakeTopic, OK, a), topicRequest(MakeTopic, OK, b)}},
+		"there though deleted":     {Illegal, []TopicRequest{topicRequest(MakeTopic, OK, a), topicRequest(DeleteTopic, OK, TopicState{}), topicRequest(CountTopic, OK, a)}},
+		"not there though made":    {Illegal, []TopicRequest{topicRequest(MakeTopic, OK, a), gone(topicRequest(CountTopic, Conflict, TopicState{}))}},
+		"the setting of the last":  {Illegal, []TopicRequest{topicRequest(MakeTopic, OK, b), topicRequest(DeleteTopic, OK, TopicState{}), topicRequest(MakeTopic, OK, a), topicRequest(DescribeTopic, OK, b)}},
+		"grown":                    {Linearizable, []TopicRequest{topicRequest(MakeTopic, OK, a), topicRequest(GrowTopic, OK, TopicState{Partitions: 3}), topicRequest(GrowTopic, Conflict, TopicState{Partitions: 3}), topicRequest(CountTopic, OK, TopicState{ID: "a", Partitions: 3})}},
+		"grown to fewer":           {Illegal, []TopicRequest{topicRequest(MakeTopic, OK, a), topicRequest(GrowTopic, OK, TopicState{Partitions: 1})}},
+		"not grown, without need":  {Illegal, []TopicRequest{topicRequest(MakeTopic, OK, a), topicRequest(GrowTopic, Conflict, TopicState{Partitions: 3})}},
+		"altered":                  {Linearizable, []TopicRequest{topicRequest(MakeTopic, OK, a), topicRequest(AlterTopic, OK, TopicState{Setting: "7"}), topicRequest(DescribeTopic, OK, TopicState{Setting: "7"})}},
+		"altered to no effect":     {Illegal, []TopicRequest{topicRequest(MakeTopic, OK, a), topicRequest(AlterTopic, OK, TopicState{Setting: "7"}), topicRequest(DescribeTopic, OK, TopicState{})}},
+		"maybe made, and it was":   {Linearizable, []TopicRequest{topicRequest(MakeTopic, Unknown, TopicState{Partitions: 2}), topicRequest(CountTopic, OK, a), topicRequest(DeleteTopic, OK, TopicState{ID: "a"})}},
+		"maybe made, and not yet":  {Linearizable, []TopicRequest{topicRequest(MakeTopic, Unknown, TopicState{Partitions: 2}), gone(topicRequest(CountTopic, Conflict, TopicState{})), topicRequest(CountTopic, OK, a)}},
+		"maybe made, another size": {Illegal, []TopicRequest{topicRequest(MakeTopic, Unknown, TopicState{Partitions: 1}), topicRequest(CountTopic, OK, a)}},
 	} {
 		for i := range c.history {
 			r := &c.history[i]
@@ -50,7 +50,7 @@ func TestTopicsAreJudged(t *testing.T) {
 
 func TestATopicsHistoryEndsWithWhatDoesNotFit(t *testing.T) {
 	a := TopicState{ID: "a", Partitions: 2}
-	history := []TopicRequest{asked(MakeTopic, OK, a), asked(CountTopic, OK, a), asked(MakeTopic, OK, TopicState{ID: "b"}), asked(DeleteTopic, OK, TopicState{})}
+	history := []TopicRequest{topicRequest(MakeTopic, OK, a), topicRequest(CountTopic, OK, a), topicRequest(MakeTopic, OK, TopicState{ID: "b"}), topicRequest(DeleteTopic, OK, TopicState{})}
 	for i := range history {
 		history[i].Call, history[i].Return = int64(10*i), int64(10*i+5)
 	}

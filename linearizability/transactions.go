@@ -76,56 +76,56 @@ type TransactionFinding struct {
 	Detail  string
 }
 
-// spot is an offset in a partition.
-type spot struct {
+// partitionOffset is an offset in a partition.
+type partitionOffset struct {
 	partition string
 	offset    int64
 }
 
-// transactionJudge checks one TransactionHistory.
-type transactionJudge struct {
+// transactionChecker checks one TransactionHistory.
+type transactionChecker struct {
 	*TransactionHistory
 	counts [anomalies]int
 	found  []TransactionFinding
-	at     map[spot]TransactionalValue
+	at     map[partitionOffset]TransactionalValue
 	left   map[TransactionalValue]int64 // the offsets of the records in Left
 }
 
 // JudgeTransactions checks a history of transactions. Offsets are witnesses, as in Check.
 func JudgeTransactions(h *TransactionHistory) []TransactionFinding {
-	j := &transactionJudge{TransactionHistory: h, at: make(map[spot]TransactionalValue), left: make(map[TransactionalValue]int64)}
+	j := &transactionChecker{TransactionHistory: h, at: make(map[partitionOffset]TransactionalValue), left: make(map[TransactionalValue]int64)}
 	for i := range h.Transactions {
 		for k, w := range h.Transactions[i].Writes {
 			if w.Offset >= 0 {
-				j.stands(spot{w.Partition, w.Offset}, TransactionalValue{uint32(i), uint32(k)})
+				j.observe(partitionOffset{w.Partition, w.Offset}, TransactionalValue{uint32(i), uint32(k)})
 			}
 		}
 	}
 	for i := range h.Reads {
-		j.judgeRead(&h.Reads[i])
+		j.checkRead(&h.Reads[i])
 	}
 	for i := range h.Left {
-		j.judgeRead(&h.Left[i])
+		j.checkRead(&h.Left[i])
 	}
 	for i := range h.Written {
-		j.judgeRead(&h.Written[i])
+		j.checkRead(&h.Written[i])
 	}
-	j.judgeReaders()
+	j.checkReaders()
 	if h.IsRead {
-		j.judgeWritten()
-		j.judgeLeft()
-		j.judgeChains()
+		j.checkWritten()
+		j.checkCommitted()
+		j.checkExactlyOnce()
 	}
 	return j.found
 }
 
-func (j *transactionJudge) find(a Anomaly, format string, arguments ...any) {
+func (j *transactionChecker) addFinding(a Anomaly, format string, arguments ...any) {
 	if j.counts[a]++; j.counts[a] <= findingsMax {
 		j.found = append(j.found, TransactionFinding{a, fmt.Sprintf(format, arguments...)})
 	}
 }
 
-func (j *transactionJudge) describe(v TransactionalValue) string {
+func (j *transactionChecker) describe(v TransactionalValue) string {
 	t := &j.Transactions[v.Transaction]
 	end := "that was left open"
 	switch {
@@ -137,35 +137,35 @@ func (j *transactionJudge) describe(v TransactionalValue) string {
 	return fmt.Sprintf("record %d of transaction %d of %s (process %d), %s", v.Write, v.Transaction, j.Producers[t.Producer].ID, t.Producer, end)
 }
 
-// stands records that a record is at an offset, and reports a conflict with any other record there.
-func (j *transactionJudge) stands(p spot, v TransactionalValue) {
+// observe records that a record is at an offset, and reports a conflict with any other record there.
+func (j *transactionChecker) observe(p partitionOffset, v TransactionalValue) {
 	if other, known := j.at[p]; known && other != v {
-		j.find(InconsistentOffsets, "%s at %d holds %s, and also %s", p.partition, p.offset, j.describe(other), j.describe(v))
+		j.addFinding(InconsistentOffsets, "%s at %d holds %s, and also %s", p.partition, p.offset, j.describe(other), j.describe(v))
 		return
 	}
 	j.at[p] = v
 }
 
-func (j *transactionJudge) judgeRead(r *CommittedRead) {
+func (j *transactionChecker) checkRead(r *CommittedRead) {
 	part := j.partition(r)
 	if int(r.Value.Transaction) >= len(j.Transactions) || int(r.Value.Write) >= len(j.Transactions[r.Value.Transaction].Writes) ||
 		j.Transactions[r.Value.Transaction].Writes[r.Value.Write].Partition != part {
-		j.find(Unwritten, "%s at %d: a record that nobody wrote there, %v", part, r.Offset, r.Value)
+		j.addFinding(Unwritten, "%s at %d: a record that nobody wrote there, %v", part, r.Offset, r.Value)
 		return
 	}
-	j.stands(spot{part, r.Offset}, r.Value)
+	j.observe(partitionOffset{part, r.Offset}, r.Value)
 	switch t := &j.Transactions[r.Value.Transaction]; {
 	case j.Readers[r.Reader].Uncommitted:
 	case !t.Commits || t.Outcome == Failed:
-		j.find(AbortedRead, "%s at %d: consumers of committed records were given %s", part, r.Offset, j.describe(r.Value))
+		j.addFinding(AbortedRead, "%s at %d: consumers of committed records were given %s", part, r.Offset, j.describe(r.Value))
 	case r.Return < t.Ends:
-		j.find(AbortedRead, "%s at %d: consumers of committed records were given, at %d, %s", part, r.Offset, r.Return, j.describe(r.Value))
+		j.addFinding(AbortedRead, "%s at %d: consumers of committed records were given, at %d, %s", part, r.Offset, r.Return, j.describe(r.Value))
 	}
 }
 
-// judgeWritten checks that every acknowledged record is in the log, including those of aborted
+// checkWritten checks that every acknowledged record is in the log, including those of aborted
 // transactions.
-func (j *transactionJudge) judgeWritten() {
+func (j *transactionChecker) checkWritten() {
 	there := make(map[TransactionalValue]bool)
 	for i := range j.Written {
 		there[j.Written[i].Value] = true
@@ -173,15 +173,15 @@ func (j *transactionJudge) judgeWritten() {
 	for i := range j.Transactions {
 		for k, w := range j.Transactions[i].Writes {
 			if v := (TransactionalValue{uint32(i), uint32(k)}); w.Offset >= 0 && !there[v] {
-				j.find(LostWrite, "%s lacks at %d, where it was acknowledged, %s", w.Partition, w.Offset, j.describe(v))
+				j.addFinding(LostWrite, "%s lacks at %d, where it was acknowledged, %s", w.Partition, w.Offset, j.describe(v))
 			}
 		}
 	}
 }
 
-// judgeReaders checks that all consumers of a partition receive the same records, from their start
+// checkReaders checks that all consumers of a partition receive the same records, from their start
 // offsets on.
-func (j *transactionJudge) judgeReaders() {
+func (j *transactionChecker) checkReaders() {
 	left := make(map[string][]*CommittedRead)
 	for i := range j.Left {
 		part := j.partition(&j.Left[i])
@@ -195,23 +195,23 @@ func (j *transactionJudge) judgeReaders() {
 		r := &j.Reads[i]
 		part := j.partition(r)
 		if r.Offset < next[r.Reader] {
-			j.find(NonmonotonicPoll, "%s: reader %d was given offset %d, and had come to %d", part, r.Reader, r.Offset, next[r.Reader])
+			j.addFinding(NonmonotonicPoll, "%s: reader %d was given offset %d, and had come to %d", part, r.Reader, r.Offset, next[r.Reader])
 			continue
 		}
 		all := left[part]
 		at := sort.Search(len(all), func(k int) bool { return all[k].Offset >= next[r.Reader] })
 		if j.IsRead && !j.Readers[r.Reader].Uncommitted && at < len(all) && all[at].Offset < r.Offset {
-			j.find(PollSkip, "%s: reader %d was given offset %d, and not %d: %s", part, r.Reader, r.Offset, all[at].Offset, j.describe(all[at].Value))
+			j.addFinding(PollSkip, "%s: reader %d was given offset %d, and not %d: %s", part, r.Reader, r.Offset, all[at].Offset, j.describe(all[at].Value))
 		}
 		next[r.Reader] = r.Offset + 1
 	}
 }
 
-func (j *transactionJudge) partition(r *CommittedRead) string { return j.Readers[r.Reader].Partition }
+func (j *transactionChecker) partition(r *CommittedRead) string { return j.Readers[r.Reader].Partition }
 
-// judgeLeft checks the final committed records: each transaction is atomic, appears once, and is in
+// checkCommitted checks the final committed records: each transaction is atomic, appears once, and is in
 // its producer's order.
-func (j *transactionJudge) judgeLeft() {
+func (j *transactionChecker) checkCommitted() {
 	type writer struct {
 		producer  uint32
 		partition string
@@ -223,12 +223,12 @@ func (j *transactionJudge) judgeLeft() {
 			continue
 		}
 		if before, twice := j.left[r.Value]; twice {
-			j.find(Duplicate, "%s holds at %d and at %d: %s", j.partition(r), before, r.Offset, j.describe(r.Value))
+			j.addFinding(Duplicate, "%s holds at %d and at %d: %s", j.partition(r), before, r.Offset, j.describe(r.Value))
 		}
 		j.left[r.Value] = r.Offset
 		key := writer{j.Transactions[r.Value.Transaction].Producer, j.partition(r)}
 		if before, any := last[key]; any && (r.Value.Transaction < before.Transaction || r.Value.Transaction == before.Transaction && r.Value.Write < before.Write) {
-			j.find(NonmonotonicSend, "%s at %d: %s, stands behind %s", j.partition(r), r.Offset, j.describe(r.Value), j.describe(before))
+			j.addFinding(NonmonotonicSend, "%s at %d: %s, stands behind %s", j.partition(r), r.Offset, j.describe(r.Value), j.describe(before))
 		}
 		last[key] = r.Value
 	}
@@ -245,12 +245,12 @@ func (j *transactionJudge) judgeLeft() {
 		}
 		switch {
 		case t.Commits && t.Outcome == OK && missing >= 0:
-			j.find(LostWrite, "%s lacks %s; of its %d records %d are there", t.Writes[missing].Partition, j.describe(TransactionalValue{uint32(i), uint32(missing)}), len(t.Writes), there)
+			j.addFinding(LostWrite, "%s lacks %s; of its %d records %d are there", t.Writes[missing].Partition, j.describe(TransactionalValue{uint32(i), uint32(missing)}), len(t.Writes), there)
 		case there > 0 && missing >= 0:
-			j.find(TornTransaction, "%s lacks %s; of its %d records %d are there", t.Writes[missing].Partition, j.describe(TransactionalValue{uint32(i), uint32(missing)}), len(t.Writes), there)
+			j.addFinding(TornTransaction, "%s lacks %s; of its %d records %d are there", t.Writes[missing].Partition, j.describe(TransactionalValue{uint32(i), uint32(missing)}), len(t.Writes), there)
 		}
 		if (there > 0 || t.Outcome == OK) && t.Commits && t.Ends > replaced[t.Producer] {
-			j.find(ZombieCommit, "transaction %d of %s (process %d) is committed, which was asked for at %d; another process had its id since %d",
+			j.addFinding(ZombieCommit, "transaction %d of %s (process %d) is committed, which was asked for at %d; another process had its id since %d",
 				i, j.Producers[t.Producer].ID, t.Producer, t.Ends, replaced[t.Producer])
 		}
 	}
@@ -258,7 +258,7 @@ func (j *transactionJudge) judgeLeft() {
 
 // replacedAt returns, for each producer, when its successor with the same transactional ID became
 // ready.
-func (j *transactionJudge) replacedAt() []int64 {
+func (j *transactionChecker) replacedAt() []int64 {
 	at, next := make([]int64, len(j.Producers)), make(map[string]int64)
 	for i := len(j.Producers) - 1; i >= 0; i-- {
 		p := &j.Producers[i]
@@ -271,10 +271,10 @@ func (j *transactionJudge) replacedAt() []int64 {
 	return at
 }
 
-// judgeChains checks that a consume-transform-produce loop processed each input exactly once, up to
+// checkExactlyOnce checks that a consume-transform-produce loop processed each input exactly once, up to
 // the last one that it processed. That holds because the loop commits its input offsets with its
 // outputs.
-func (j *transactionJudge) judgeChains() {
+func (j *transactionChecker) checkExactlyOnce() {
 	type chain struct{ from, id string }
 	outputs := make(map[string]map[TransactionalValue]int) // by the chain's transactional id
 	upTo := make(map[chain]int64)
@@ -297,9 +297,9 @@ func (j *transactionJudge) judgeChains() {
 			r := &j.Left[i]
 			switch n := outputs[id][r.Value]; {
 			case n > 1:
-				j.find(InputTwice, "%s worked %d times on offset %d of %s", id, n, r.Offset, j.partition(r))
+				j.addFinding(InputTwice, "%s worked %d times on offset %d of %s", id, n, r.Offset, j.partition(r))
 			case n == 0 && r.Offset < upTo[chain{j.partition(r), id}]:
-				j.find(InputSkipped, "%s came to offset %d of %s, and left out %d", id, upTo[chain{j.partition(r), id}], j.partition(r), r.Offset)
+				j.addFinding(InputSkipped, "%s came to offset %d of %s, and left out %d", id, upTo[chain{j.partition(r), id}], j.partition(r), r.Offset)
 			}
 		}
 	}

@@ -17,8 +17,8 @@ type Windows struct {
 }
 
 const (
-	defaultSize     = 64
-	defaultPatience = 10 * time.Second
+	defaultSize    = 64
+	defaultTimeout = 10 * time.Second
 )
 
 // JudgeWindows checks each partition with Porcupine, one window of batches at a time, together with
@@ -29,11 +29,11 @@ const (
 // It reports NotLinearizable, or LinearizabilityUnknown on a timeout. Only Check verifies client
 // positions.
 func JudgeWindows(h *History, o Windows) (*Report, error) {
-	o.Size, o.Patience = cmp.Or(o.Size, defaultSize), cmp.Or(o.Patience, defaultPatience)
-	c := &checker{book: book{h: h}, senders: make([]sender, len(h.Clients))}
+	o.Size, o.Patience = cmp.Or(o.Size, defaultSize), cmp.Or(o.Patience, defaultTimeout)
+	c := &checker{reporter: reporter{h: h}, senders: make([]clientState, len(h.Clients))}
 	starts, places := c.byPartition()
 	for number := range h.Partitions {
-		if err := c.place(number, places[starts[number]:starts[number+1]]); err != nil {
+		if err := c.locateBatches(number, places[starts[number]:starts[number+1]]); err != nil {
 			return nil, err
 		}
 		all := (len(c.order) + o.Size - 1) / o.Size
@@ -43,16 +43,16 @@ func JudgeWindows(h *History, o Windows) (*Report, error) {
 		}
 		w := newWindower(c)
 		for n := 0; n < all; n += step {
-			w.judge(n*o.Size, min((n+1)*o.Size, len(c.order)), o.Patience)
+			w.check(n*o.Size, min((n+1)*o.Size, len(c.order)), o.Patience)
 		}
 	}
 	return &c.report, nil
 }
 
-// place determines the offsets of a partition's batches.
-func (c *checker) place(number int, places []int32) error {
+// locateBatches determines the offsets of a partition's batches.
+func (c *checker) locateBatches(number int, places []int32) error {
 	c.open(c.h.Partitions[number].Name, int32(number))
-	c.gather(number, places)
+	c.reset(number, places)
 	if err := c.observe(); err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ func newWindower(c *checker) *windower {
 	n := len(c.order)
 	w := &windower{checker: c, ends: make([]int64, n+1), calls: make([]int64, n+1), returns: make([]int64, n+1)}
 	w.calls[0], w.returns[n] = math.MinInt64, Never
-	for _, at := range c.places {
+	for _, at := range c.opIndexes {
 		w.addSpan(at, &c.h.Operations[at])
 	}
 	slices.SortStableFunc(w.polls, func(a, b span) int { return compare(a.from, b.from) })
@@ -121,21 +121,16 @@ type window struct {
 	begin, end int64 // offsets
 }
 
-// judge checks the batches [from, to), in offset order.
-func (w *windower) judge(from, to int, patience time.Duration) {
-	cut := w.cut(from, to)
+// check checks the batches [from, to), in offset order.
+func (w *windower) check(from, to int, patience time.Duration) {
+	cut := w.build(from, to)
 	v := verdictOf(porcupine.CheckOperationsTimeout(logModel(cut.start), cut.operations, patience))
 	switch v {
 	case Illegal:
-		w.find(NotLinearizable, cut.begin, cut.sends(), "no order of operations explains offsets %d to %d", cut.begin, cut.end)
+		w.addFinding(NotLinearizable, cut.begin, cut.sends(), "no order of operations explains offsets %d to %d", cut.begin, cut.end)
 	case Undecided:
-		w.find(LinearizabilityUnknown, cut.begin, nil, "Porcupine could not decide about offsets %d to %d in %v", cut.begin, cut.end, patience)
+		w.addFinding(LinearizabilityUnknown, cut.begin, nil, "Porcupine could not decide about offsets %d to %d in %v", cut.begin, cut.end, patience)
 	}
-}
-
-// find reports an anomaly. It shadows checker.find, which looks up values.
-func (w *windower) find(a Anomaly, offset int64, proof []int32, format string, arguments ...any) {
-	w.book.find(a, offset, proof, format, arguments...)
 }
 
 // proofMax limits how many sends of a window a finding names. The failure report shows the rest.
@@ -150,7 +145,7 @@ func (w *window) sends() (ops []int32) {
 	return ops
 }
 
-func (w *windower) cut(from, to int) *window {
+func (w *windower) build(from, to int) *window {
 	cut := &window{clients: make(map[uint32]int), begin: w.ends[from]}
 	if from < to {
 		cut.begin, cut.end = w.sorted(from).base, w.ends[to]
@@ -172,7 +167,7 @@ func (w *windower) cut(from, to int) *window {
 		tail := &batch{send: -1, base: w.sorted(to).base, count: 1, epoch: NoEpoch, class: Retrying, next: true, after: w.ends[to]}
 		cut.operations = append(cut.operations, porcupine.Operation{Input: tail, Call: math.MinInt64, Return: w.returns[to]})
 	}
-	w.addLooks(cut, from, to)
+	w.addObservations(cut, from, to)
 	return cut
 }
 
@@ -194,8 +189,8 @@ func (w *windower) addBatch(cut *window, from, n int) {
 	cut.operations = append(cut.operations, porcupine.Operation{ClientId: int(o.Client), Input: b, Call: i.call, Return: i.ret})
 }
 
-// addLooks adds the polls and end offset queries that touch the window.
-func (w *windower) addLooks(cut *window, from, to int) {
+// addObservations adds the polls and end offset queries that touch the window.
+func (w *windower) addObservations(cut *window, from, to int) {
 	seen := make(map[int64][]int) // indexes in operations of the polls, by last offset
 	for _, s := range w.polls {
 		if s.from >= to {
@@ -220,7 +215,7 @@ func (w *windower) addPoll(cut *window, seen map[int64][]int, records []Run, o *
 	end := records[len(records)-1].Offset
 	for _, at := range seen[end] {
 		known := &cut.operations[at]
-		l := known.Input.(*look)
+		l := known.Input.(*observation)
 		if !agree(l.records, records) {
 			continue
 		}
@@ -233,7 +228,7 @@ func (w *windower) addPoll(cut *window, seen map[int64][]int, records []Run, o *
 		return
 	}
 	seen[end] = append(seen[end], len(cut.operations))
-	l := &look{kind: Poll, client: -1, from: records[0].Offset, epoch: NoEpoch, records: records}
+	l := &observation{kind: Poll, client: -1, from: records[0].Offset, epoch: NoEpoch, records: records}
 	cut.operations = append(cut.operations, porcupine.Operation{ClientId: int(o.Client), Input: l, Call: o.Call, Return: o.Return})
 }
 
@@ -250,13 +245,13 @@ func agree(a, b []Run) bool {
 }
 
 func (w *windower) addLatest(cut *window, from, to int, o *Operation) {
-	l := &look{kind: Latest, client: -1, end: o.Offset, epoch: o.Epoch, final: o.Final}
+	l := &observation{kind: Latest, client: -1, end: o.Offset, epoch: o.Epoch, final: o.Final}
 	if w.ends[from] < o.Offset {
-		l.known = 1 // the head operation
+		l.batchesBefore = 1 // the head operation
 	}
 	for n := from; n < to; n++ {
 		if i := w.sorted(n); i.base < o.Offset {
-			l.known++
+			l.batchesBefore++
 		}
 	}
 	cut.operations = append(cut.operations, porcupine.Operation{ClientId: int(o.Client), Input: l, Call: o.Call, Return: o.Return})

@@ -19,7 +19,7 @@ func TestCheckAgreesWithWindows(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		windows, err := JudgeWindows(trial.history, Windows{Size: 3, Patience: patience})
+		windows, err := JudgeWindows(trial.history, Windows{Size: 3, Patience: porcupineTimeout})
 		if err != nil {
 			t.Fatal(err)
 		}
