@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestArchitecture holds the whole module to the rules.
+// TestArchitecture checks the whole module against the rules.
 func TestArchitecture(t *testing.T) {
 	root, err := findRoot()
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// checkConstructs forbids what would let anything but the seed decide what happens next.
+// checkConstructs forbids language constructs that make execution depend on anything but the seed.
 func (r *report) checkConstructs(u *unit) {
 	room, _ := u.room()
 	for _, file := range u.files {
@@ -60,7 +60,8 @@ func forbiddenSyntax(u *unit, n ast.Node) string {
 
 var pointerVerb = regexp.MustCompile(`%[-+# 0]*[0-9]*p`)
 
-// anyOf says whether a type, or one of the types a type parameter stands for, is of a kind.
+// anyOf reports whether the predicate holds for a type or, for a type parameter, for any type in
+// its constraint.
 func anyOf(t types.Type, is func(types.Type) bool) bool {
 	if t == nil {
 		return false
@@ -86,7 +87,7 @@ func anyOf(t types.Type, is func(types.Type) bool) bool {
 	return false
 }
 
-// checkName looks at what is used of the packages that core may use in part, and at recover.
+// checkName checks uses of restricted builtins, and of packages that core may use only in part.
 func (r *report) checkName(u *unit, room string, id *ast.Ident) {
 	object := u.info.Uses[id]
 	if object == nil {
@@ -103,7 +104,7 @@ func (r *report) checkName(u *unit, room string, id *ast.Ident) {
 		return
 	}
 	if object.Pkg() == nil || object.Parent() != object.Pkg().Scope() {
-		return // a method or field, or a name of the language
+		return // a method, a field or a predeclared name
 	}
 	path := object.Pkg().Path()
 	rule, ok := names[path]
@@ -115,7 +116,7 @@ func (r *report) checkName(u *unit, room string, id *ast.Ident) {
 	}
 }
 
-// checkMaps forbids to walk a map in its random order.
+// checkMaps forbids iterating over a map in its random order.
 func (r *report) checkMaps(u *unit) {
 	for _, file := range u.files {
 		sorted := map[*ast.Ident]bool{} // Keys and Values directly inside slices.Sorted
@@ -153,7 +154,7 @@ func (r *report) checkMapName(u *unit, id *ast.Ident, sorted map[*ast.Ident]bool
 	}
 }
 
-// callee is the name a call calls, or nil.
+// callee returns the identifier that a call invokes, or nil.
 func callee(call *ast.CallExpr) *ast.Ident {
 	fun := ast.Unparen(call.Fun)
 	for {
@@ -172,7 +173,7 @@ func callee(call *ast.CallExpr) *ast.Ident {
 	}
 }
 
-// isStd says whether a name means one of these of a package.
+// isStd reports whether the identifier refers to one of the given names in the package.
 func isStd(u *unit, id *ast.Ident, path string, of ...string) bool {
 	if id == nil {
 		return false

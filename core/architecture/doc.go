@@ -1,37 +1,39 @@
-// Package architecture holds no code, only the test that keeps the shape of this house: which package may import
-// which, and what code in core may not do.
+// Package architecture contains only tests. They enforce the module's structure: which packages may
+// import which, and what code in core may not do.
 //
-// The test lists the module's packages with the go command, parses and type-checks everything under core with the
-// standard library alone, and reports each breach with its file, its line and what to do instead. It does so once for
-// each build variant (see variants in tables_test.go), so code behind a build tag is held to the same rules.
+// The test lists the module's packages with the go command, and parses and type-checks everything
+// under core using only the standard library. It reports each violation with its file, its line and
+// the alternative. It runs once per build variant (see variants in tables_test.go), so code behind
+// a build tag obeys the same rules.
 //
-// Where to look:
+// The files are:
 //
-//   - tables_test.go: the floors, the allowed imports and every other list, as data. Most changes to the shape of the
-//     house are a row there.
-//   - imports_test.go, constructs_test.go, variables_test.go, tasks_test.go, mutants_test.go, layout_test.go,
-//     limits_test.go: the rules.
-//   - violations_test.go: for every rule a text that breaks it, and the exact message it must give. A new rule starts
-//     there.
-//   - testdata/exceptions.txt: how many excuses each package holds.
-//   - testdata/limits.txt: for each size or count constant, the test that crosses it or its exemption.
+//   - tables_test.go: the layers, the allowed imports and all other lists, as data. Most structural
+//     changes are one row there.
+//   - imports_test.go, constructs_test.go, floats_test.go, variables_test.go, tasks_test.go,
+//     mutants_test.go, layout_test.go, limits_test.go: the rules.
+//   - violations_test.go and planted_*_test.go: for every rule, source that breaks it and the exact
+//     expected message. Start a new rule there.
+//   - testdata/exceptions.txt: the number of waivers in each package.
+//   - testdata/limits.txt: for each size or count constant, the test that crosses it or its
+//     exemption.
 //
-// # Excuses
+// # Waivers
 //
-// A few rules can be excused at the spot, in a comment at the end of the line or alone on the line above, which says
-// why:
+// A few rules can be waived by a comment that gives the reason, at the end of the line or alone on
+// the line above:
 //
 //	//core:unordered the sum does not depend on the order
-//	//core:float     only shown to people, decides nothing
+//	//core:float     only displayed, affects no decision
 //	//core:variable  set by tests before the loop starts
 //	//core:task      an iterator; its body runs inside the caller's task
 //
-// An excuse that excuses nothing fails, and so does a number of excuses other than the one in testdata/exceptions.txt:
-// each new one is seen in review.
+// An unused waiver fails the test. So does a count that differs from testdata/exceptions.txt, which
+// makes every new waiver visible in review.
 //
 // # The test cache
 //
-// What the go command finds, the test cache cannot see. The test therefore reads every directory and every Go file of
-// the module itself, which the cache does see, so a cached pass is still true. Continuous integration runs it with
-// -count=1 all the same.
+// The test cache does not track the output of the go command. The test therefore reads every
+// directory and Go file of the module itself, which the cache does track, so a cached pass stays
+// valid. CI runs it with -count=1 regardless.
 package architecture

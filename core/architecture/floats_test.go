@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// checkFloats forbids floats to decide anything: machines may fuse multiply and add, and then round differently.
-// Carrying a float from one place to another is fine, as are constants.
+// checkFloats forbids floating-point arithmetic and comparisons, because some CPUs fuse multiply
+// and add and so round differently. Copying a float is allowed, as are constants.
 func (r *report) checkFloats(u *unit) {
 	for _, file := range u.files {
 		ast.Inspect(file, func(n ast.Node) bool {
@@ -70,7 +70,7 @@ func floatCall(u *unit, call *ast.CallExpr, float func(ast.Expr) bool) (string, 
 	if id == nil || u.info.Uses[id] == nil || u.info.Uses[id].Pkg() == nil || u.info.Uses[id].Pkg().Path() != "math" {
 		return "", token.NoPos
 	}
-	if strings.HasSuffix(id.Name, "bits") { // Float64bits and Float64frombits carry, and change nothing
+	if strings.HasSuffix(id.Name, "bits") { // Float64bits and Float64frombits are exact
 		return "", token.NoPos
 	}
 	return "math." + id.Name, call.Pos()

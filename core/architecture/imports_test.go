@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// checkImports holds a package's imports, or its tests' imports, against the tables.
+// checkImports checks the imports of a package, or of its tests, against the tables.
 func (r *report) checkImports(u *unit, tests bool) {
 	for _, file := range u.files {
 		for _, spec := range file.Imports {
@@ -28,7 +28,7 @@ func (r *report) checkImports(u *unit, tests bool) {
 	}
 }
 
-// checkRoom makes sure the tables know the package.
+// checkRoom checks that a package of core is listed in the tables.
 func (r *report) checkRoom(at place, room string) {
 	_, known := floors[room]
 	if known || inner[room] != "" || outside[room] != "" {
@@ -62,7 +62,7 @@ func (r *report) checkImport(u *unit, spec *ast.ImportSpec, tests bool) {
 	r.checkForeign(at, room, to)
 }
 
-// tree is the top-level name a package of ours is under.
+// tree returns the top-level directory of one of the module's packages.
 func tree(importPath string) string {
 	mine, ok := ours(importPath)
 	if !ok {
@@ -72,7 +72,8 @@ func tree(importPath string) string {
 	return name
 }
 
-// checkTop holds an import of ours against the rules for whole trees. It says whether the import may still be right.
+// checkTop checks an import within the module against the rules for top-level directories, and
+// reports whether it passed.
 func (r *report) checkTop(u *unit, at place, mine string, tests bool) bool {
 	from, to := tree(u.path), tree(module+"/"+mine)
 	self, _ := ours(u.path)
@@ -96,7 +97,7 @@ func (r *report) checkTop(u *unit, at place, mine string, tests bool) bool {
 	}
 	allowed, known := top[from]
 	if !known || tests && !slices.Contains(testsToo, from) {
-		return true // an unknown tree is told of once, by its name
+		return true // an unknown directory is reported once, by checkImports
 	}
 	if own, has := top[self]; has {
 		from, allowed = self, own
@@ -114,11 +115,11 @@ func (r *report) checkTop(u *unit, at place, mine string, tests bool) bool {
 	return false
 }
 
-// checkFloor is the rule of the house: a package of core imports only lower floors.
+// checkFloor enforces the layering: a package of core imports only lower layers.
 func (r *report) checkFloor(at place, room, to string) {
 	target, ok := roomOf(to)
 	if !ok {
-		return // told by checkTop
+		return // reported by the top-level check
 	}
 	if sameFloor[[2]string{room, target}] != "" {
 		return
@@ -130,9 +131,9 @@ func (r *report) checkFloor(at place, room, to string) {
 	case outside[target] != "":
 		r.add(at, "%s imports core/%s, which is no part of the broker: %s", name, target, outside[target])
 	case !okFrom || !okTo:
-		// The package without a floor is told of by checkRoom, once it is listed.
+		// A package without a layer is reported when it is checked itself.
 	case parentOf(target) == room && inner[target] != "":
-		// A room stands on its own inner packages.
+		// A package may import its own inner packages.
 	case isInner("core/"+room) && isInner("core/"+target):
 		r.add(at, "%s imports core/%s: inner packages of a room do not import each other; move what both need below, "+
 			"or add the pair to sameFloor in tables_test.go", name, target)
@@ -145,14 +146,14 @@ func (r *report) checkFloor(at place, room, to string) {
 	}
 }
 
-// floorOf is a room's floor; an inner package has its room's.
+// floorOf returns the layer of a package of core. An inner package has its parent's.
 func floorOf(room string) (floor int, ok bool) {
 	first, _, _ := strings.Cut(room, "/")
 	floor, ok = floors[first]
 	return floor, ok
 }
 
-// checkForeign holds imports of the standard library and of other modules against the lists.
+// checkForeign checks imports of the standard library and of other modules against the allowlists.
 func (r *report) checkForeign(at place, room, to string) {
 	name := strings.TrimSuffix("core/"+room, "/")
 	if first, _, _ := strings.Cut(to, "/"); strings.Contains(first, ".") {
@@ -187,16 +188,17 @@ func importHint(to string) string {
 	return ""
 }
 
-// isInner tells an inner package of a room of core, listed or not.
+// isInner reports whether the path is an inner package of core, listed or not.
 func isInner(mine string) bool {
 	room, ok := strings.CutPrefix(mine, "core/")
 	return ok && strings.Contains(room, "/") && outside[room] == ""
 }
 
-// parentOf returns the package that an inner package belongs to, skipping a directory named internal.
+// parentOf returns the package that an inner package belongs to, skipping a directory named
+// internal.
 func parentOf(inner string) string { return strings.TrimSuffix(path.Dir(inner), "/internal") }
 
-// under says whether a path is a tree's root or inside it.
+// under reports whether p is root or below it.
 func under(p, root string) bool {
 	return p == root || strings.HasPrefix(p, root+"/")
 }

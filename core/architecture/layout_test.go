@@ -14,10 +14,10 @@ import (
 	"strings"
 )
 
-// checkLayout walks the module's tree for rules about files: their length, names, tags and package comments.
-// It reads every directory and every Go file, so the test cache knows all of them.
+// checkLayout walks the module and checks file lengths, names, build tags and package comments. It
+// reads every directory and Go file, so that the test cache tracks them all.
 func (r *report) checkLayout() error {
-	documented := map[string]bool{} // directories of core with Go code, and whether a comment tells what they are
+	documented := map[string]bool{} // for each package directory in core, whether it has a package comment
 	err := filepath.WalkDir(r.root, func(full string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -78,7 +78,8 @@ func (r *report) checkFile(full string, documented map[string]bool) error {
 	return nil
 }
 
-// checkBuilt makes sure a file of core is the same on every machine, and that some variant showed it to the rules.
+// checkBuilt checks that a file of core is platform-independent, and that some build variant
+// compiled it.
 func (r *report) checkBuilt(at place, name string, file *ast.File) {
 	for _, group := range file.Comments {
 		for _, c := range group.List {

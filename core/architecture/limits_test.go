@@ -14,9 +14,9 @@ import (
 	"strings"
 )
 
-// Code beyond a size or count limit runs only in production unless something crosses the limit on
-// purpose. So each such constant in core and disk is either a knob (env.Limit), and then no constant
-// at all, or has a row in limitsFile. docs/SIMULATOR.md describes the rows.
+// Code beyond a size or count limit runs only in production unless a test crosses the limit on
+// purpose. So each such limit in core and disk must either be a randomized knob (env.Limit) or have
+// a row in limitsFile. docs/SIMULATOR.md describes the rows.
 
 const limitsFile = "core/architecture/testdata/limits.txt"
 
@@ -224,9 +224,9 @@ func (r *report) isForOtherSystem(key limitKey) bool {
 		func(file *ast.File) bool { return declares(file, key.name) })
 }
 
-// checkLimitTest returns what is wrong with the claim that the test crosses the limit, or "". The
-// test's own body must compute with the constant. A test in another package may repeat its value
-// instead, so that a change of the constant fails here until the test follows.
+// checkLimitTest verifies the claim that the test crosses the limit, and returns a problem or "".
+// The test's own body must compute with the constant. A test in another package may repeat its
+// value instead; changing the constant then fails this check until the test is updated.
 func (r *report) checkLimitTest(key limitKey, claim string) string {
 	dir, test, isElsewhere := strings.Cut(claim, ":")
 	if !isElsewhere {
@@ -256,7 +256,8 @@ func (r *report) checkLimitTest(key limitKey, claim string) string {
 	return fmt.Sprintf("%s has no test %q", dir, test)
 }
 
-// scenarioUses reports whether a package of simulator scenarios computes with the exported constant.
+// scenarioUses reports whether a package of simulator scenarios computes with the exported
+// constant.
 func (r *report) scenarioUses(dir string, key limitKey) bool {
 	isLimit := func(e ast.Expr) bool { return types.ExprString(e) == path.Base(key.dir)+"."+key.name }
 	return strings.HasPrefix(dir, "sim/scenario/") && slices.ContainsFunc(r.parseAll(path.Join(dir, "*.go")),

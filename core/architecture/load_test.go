@@ -16,14 +16,15 @@ import (
 	"strings"
 )
 
-// listed is what we ask of `go list -json`.
+// listed holds the requested fields of `go list -json`.
 type listed struct {
 	ImportPath, Dir, Export                                      string
 	GoFiles, CgoFiles, SFiles, CFiles, TestGoFiles, XTestGoFiles []string
 	Error                                                        *struct{ Err string }
 }
 
-// unit is one parsed package of ours; pkg and info are set for those under core, and for disk.
+// unit is one parsed package of the module. pkg and info are set only for packages under core, and
+// for disk.
 type unit struct {
 	path  string // import path
 	fset  *token.FileSet
@@ -32,12 +33,12 @@ type unit struct {
 	info  *types.Info
 }
 
-// ours cuts the module off an import path: barnabas/core/task is core/task.
+// ours strips the module prefix from an import path: barnabas/core/task becomes core/task.
 func ours(path string) (string, bool) {
 	return strings.CutPrefix(path, module+"/")
 }
 
-// room is the name a package of core has in the tables.
+// room returns the package's path relative to core, which is its key in the tables.
 func (u *unit) room() (string, bool) {
 	return roomOf(u.path)
 }
@@ -49,7 +50,7 @@ func roomOf(path string) (string, bool) {
 	return strings.CutPrefix(path, module+"/core/")
 }
 
-// findRoot walks up to the module's root.
+// findRoot returns the module's root directory.
 func findRoot() (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {
@@ -66,7 +67,7 @@ func findRoot() (string, error) {
 	}
 }
 
-// list runs the go command. -e lets one broken package not hide the others; its error becomes a finding.
+// list runs go list. With -e, a broken package becomes a finding and does not hide the others.
 func list(root string, args ...string) ([]listed, error) {
 	args = append([]string{
 		"list", "-e", "-export", "-deps",
@@ -106,7 +107,7 @@ func exportImporter(fset *token.FileSet, all []listed) types.Importer {
 	})
 }
 
-// checkVariant loads the module under one set of build tags and applies every rule that looks at a package.
+// checkVariant loads the module with one set of build tags and applies every per-package rule.
 func (r *report) checkVariant(tags string) error {
 	all, err := list(r.root, "-tags="+tags, "./...")
 	if err != nil {
@@ -176,7 +177,7 @@ func (r *report) checkListed(fset *token.FileSet, imports types.Importer, l list
 	return nil
 }
 
-// parse reads through os, so that the test cache knows the file matters.
+// parse reads the file through package os, so that the test cache tracks it.
 func parse(fset *token.FileSet, path string) (*ast.File, []byte, error) {
 	source, err := os.ReadFile(path)
 	if err != nil {
@@ -198,7 +199,7 @@ func (u *unit) typeCheck(imports types.Importer) error {
 	return err
 }
 
-// checkCode applies the rules that need types.
+// checkCode applies the rules that need type information.
 func (r *report) checkCode(u *unit) {
 	r.checkConstructs(u)
 	r.checkFloats(u)

@@ -1,6 +1,6 @@
 package architecture
 
-// What several findings end in.
+// Suffixes that several expected messages share.
 const (
 	floatWant    = ": rounding differs between machines; use integers (parts per million, nanoseconds), or say //core:float and why"
 	mapWant      = ": its order is random; use core/ordered or slices.Sorted(maps.Keys(m)), or say //core:unordered and why"

@@ -7,11 +7,11 @@ import (
 	"testing"
 )
 
-// layoutViolation is a tree of files that breaks a rule about files.
+// layoutViolation is a tree of files that breaks a layout rule.
 type layoutViolation struct {
 	name    string
 	files   map[string]string
-	checked []string // files some build variant compiled
+	checked []string // files that some build variant compiled
 	want    []string
 }
 

@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// limitViolation is a package, its tests and the rows of limitsFile, with the findings they must give.
+// limitViolation is a package, its tests and the rows of limitsFile, with the findings they must
+// give.
 type limitViolation struct {
 	name       string
 	dir        string // default: disk

@@ -12,13 +12,14 @@ import (
 	"strings"
 )
 
-// report gathers what breaks a rule, and the excuses. Build variants share one, so each breach is told once.
+// report collects violations and waivers. All build variants share one report, so each violation
+// appears once.
 type report struct {
 	root     string
 	findings map[string]bool
 	excuses  map[place]*excuse
 	checked  map[string]bool // files of core that some variant compiles
-	broken   map[string]bool // directories already told of as a whole
+	broken   map[string]bool // directories already reported as not building
 	limits   limitFacts
 }
 
@@ -28,12 +29,12 @@ type place struct {
 	line int
 }
 
-// excuse is one //core:kind comment.
+// excuse is one //core:KIND comment.
 type excuse struct {
 	at           place
 	room         string
 	kind, reason string
-	alone        bool // on a line of its own: it covers the next line
+	alone        bool // on its own line, so it covers the next line
 	used         bool
 }
 
@@ -52,7 +53,7 @@ func (r *report) place(p token.Position) place {
 	return place{name, p.Line}
 }
 
-// add tells a breach that nothing excuses.
+// add records a violation that is not waived.
 func (r *report) add(at place, format string, args ...any) {
 	where := at.file
 	if at.line > 0 {
@@ -61,7 +62,7 @@ func (r *report) add(at place, format string, args ...any) {
 	r.findings[where+": "+fmt.Sprintf(format, args...)] = true
 }
 
-// excused says whether an excuse of this kind covers the place, and remembers that it was needed.
+// excused reports whether a waiver of this kind covers the position, and marks the waiver as used.
 func (r *report) excused(kind string, at place) bool {
 	for _, above := range []bool{false, true} {
 		from := at
@@ -77,7 +78,8 @@ func (r *report) excused(kind string, at place) bool {
 	return false
 }
 
-// readExcuses finds the excuses of a file. Its source tells a comment at a line's end from one alone on its line.
+// readExcuses collects the waivers of a file. The source distinguishes a trailing comment from one
+// on its own line.
 func (r *report) readExcuses(fset *token.FileSet, room string, file *ast.File, source []byte) {
 	lines := bytes.Split(source, []byte("\n"))
 	for _, group := range file.Comments {
@@ -95,14 +97,14 @@ func (r *report) readExcuses(fset *token.FileSet, room string, file *ast.File, s
 				r.add(e.at, "no excuse is called //core:%s; there are %s", kind, strings.Join(excuseKinds, ", "))
 			case e.reason == "":
 				r.add(e.at, "//core:%s needs a reason: say why it is harmless here", kind)
-			case r.excuses[e.at] == nil: // else another variant brought it
+			case r.excuses[e.at] == nil: // otherwise another variant already added it
 				r.excuses[e.at] = e
 			}
 		}
 	}
 }
 
-// addUnused tells of excuses that no variant needed.
+// addUnused reports the waivers that no build variant used.
 func (r *report) addUnused() {
 	for _, e := range r.excuses { // findings are sorted later
 		if !e.used && !r.broken[path.Dir(e.at.file)] {
@@ -111,7 +113,7 @@ func (r *report) addUnused() {
 	}
 }
 
-// counts is the text of testdata/exceptions.txt.
+// counts returns the expected contents of testdata/exceptions.txt.
 func (r *report) counts() string {
 	number := map[string]int{"core same-floor": len(sameFloor)}
 	for _, e := range r.excuses {
@@ -125,7 +127,7 @@ func (r *report) counts() string {
 	return strings.Join(lines, "")
 }
 
-// checkCounts compares the excuses with the golden file, in which comments and empty lines do not count.
+// checkCounts compares the waiver counts with the golden file, ignoring comments and empty lines.
 func (r *report) checkCounts(golden string) {
 	text, err := os.ReadFile(golden)
 	if err != nil {
@@ -151,7 +153,7 @@ func (r *report) checkCounts(golden string) {
 	}
 }
 
-// sorted lists the findings by file and line.
+// sorted returns the findings, sorted by file and line.
 func (r *report) sorted() []string {
 	var all []string
 	for f := range r.findings {
@@ -173,6 +175,6 @@ func (r *report) sorted() []string {
 
 func split(finding string) (file string, line int) {
 	file, rest, _ := strings.Cut(finding, ":")
-	_, _ = fmt.Sscanf(rest, "%d:", &line) // no line: 0
+	_, _ = fmt.Sscanf(rest, "%d:", &line) // 0 if there is no line number
 	return file, line
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestTables keeps the tables from contradicting themselves.
+// TestTables checks that the tables are consistent.
 func TestTables(t *testing.T) {
 	for pair, reason := range sameFloor {
 		from, okFrom := floorOf(pair[0])
@@ -41,7 +41,7 @@ func TestTables(t *testing.T) {
 	}
 }
 
-// TestCounts shows that an excuse more, or less, than the golden file says is seen.
+// TestCounts checks that a waiver count that differs from the golden file is reported.
 func TestCounts(t *testing.T) {
 	r := newReport("/")
 	at := place{"core/raft/log.go", 7}
@@ -74,7 +74,7 @@ func TestCounts(t *testing.T) {
 	}
 }
 
-// TestUnchecked shows that a package the rules cannot read is told of, not passed over.
+// TestUnchecked checks that a package that cannot be analyzed is reported, not skipped.
 func TestUnchecked(t *testing.T) {
 	try := func(l listed, want string) {
 		t.Helper()

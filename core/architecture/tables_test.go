@@ -1,14 +1,14 @@
 package architecture
 
-// module is the import path all of ours starts with.
+// module is the module's import path.
 const module = "barnabas"
 
-// variants are the build tags the rules are checked under. A file of core that none of them compiles fails the test,
-// since no rule would have looked at it.
+// variants are the build tag sets under which the rules are checked. A file of core that no variant
+// compiles fails the test, since no rule would have checked it.
 var variants = []string{"", "mutants"}
 
-// floors are the storeys of core. A package imports only lower ones: never its own, never a higher.
-// The room "" is the package core itself.
+// floors assigns each package of core to a layer. A package may import only lower layers, not its
+// own. The key "" is package core itself.
 var floors = map[string]int{
 	"": 7,
 
@@ -27,8 +27,8 @@ var floors = map[string]int{
 	"assert": 0, "ordered": 0, "task": 0, "record": 0, "protocol": 0, "compress": 0, "metric": 0, "mutant": 0,
 }
 
-// inner are packages inside a room. They stand below it: they import what lies under the room's floor, and the room
-// alone imports them (tests and fuzz targets may too).
+// inner lists the packages nested in a package of core. They may import only layers below their
+// parent's, and only the parent may import them (apart from tests and fuzz targets).
 var inner = map[string]string{
 	"storage/journal": "the journal has one user, the log directory, and its own exhaustive crash tests",
 	"storage/segment": "Kafka's files have one user, the log directory, and are checked against Kafka's own programs",
@@ -37,8 +37,8 @@ var inner = map[string]string{
 	"storage/internal/producers": "a log's producer and transaction state depends on nothing else in the log",
 }
 
-// sameFloor are the imports allowed between packages of one floor, or between inner packages of one room, each for a
-// reason. Their number is in testdata/exceptions.txt.
+// sameFloor lists the allowed imports within one layer, or between inner packages of one parent,
+// each with its reason. testdata/exceptions.txt pins their number.
 var sameFloor = map[[2]string]string{
 	{"record", "assert"}:   "assertions stand below everything",
 	{"task", "assert"}:     "assertions stand below everything",
@@ -48,21 +48,22 @@ var sameFloor = map[[2]string]string{
 	{"storage/internal/producers", "storage/segment"}: "producer state uses the entries of Kafka's snapshots and transaction indexes",
 }
 
-// outside are packages under core which are no part of the broker, and so are free of core's rules.
+// outside lists the packages under core that are not part of the broker, and so are exempt from
+// core's rules.
 var outside = map[string]string{
 	"architecture":      "holds only this test",
 	"env/envtest":       "the conformance suite of the worlds; only tests import it",
 	"protocol/generate": "a program that writes source code",
 }
 
-// suite is imported by tests alone, and by the tests of these trees alone.
+// suite is the conformance suite, which only the tests of suiteUsers may import.
 const suite = "env/envtest"
 
 var suiteUsers = []string{"sim", "net", "disk", "core/env"}
 
-// top are the names at the top of the module, and what of ours each may import. An entry ending in /... means the tree;
-// a tree may always import itself. Core's own imports are the business of floors. A package may have a row of its own,
-// which then holds instead of its tree's.
+// top lists the module's top-level directories and the module packages that each may import. An
+// entry ending in /... covers a subtree. A directory may always import itself, except core, which
+// is subject to the layers. A row for a single package overrides that of its directory.
 var top = map[string][]string{
 	"core":            {"core/..."},
 	"net":             worldImports,
@@ -72,23 +73,26 @@ var top = map[string][]string{
 	"fuzz":            {"core/...", "sim/...", "linearizability/...", "net/...", "disk/..."},
 	"cmd":             {"core/...", "net/...", "disk/...", "sim/...", "linearizability/...", "fuzz/..."},
 
-	// A whole broker in the real world: the command runs it, and so do the Go tests of others, who can't import a command.
+	// A complete broker on the real OS. The command runs it, and so do users' Go tests, which
+	// cannot import a command.
 	"net/server":     {"core/...", "disk/..."},
 	"net/brokertest": {"core/..."},
-	"net/fault":      {"core/..."}, // the words in which a request is told to fail
+	"net/fault":      {"core/..."}, // the fault injection rules
 
-	// A simulated cluster for the Go tests of others. One of its own tests runs against a real broker as well.
+	// A simulated cluster for users' Go tests. One of its tests also runs against a real broker.
 	"sim/clustertest": {"core/...", "net/fault", "net/brokertest"},
 }
 
-// worldImports is what the real adapters see of the broker: the interfaces they implement and the loop they feed.
+// worldImports is what the OS adapters may import from the broker: the interfaces that they
+// implement and the event loop that they feed.
 var worldImports = []string{"core/env", "core/task", "core/assert", "core/mutant", "core/metric"}
 
-// testsToo are the trees whose tests are held to the same list (plus the suite, for suiteUsers). Other trees' tests may
-// import all but cmd.
+// testsToo lists the directories whose tests obey the same import rules (plus suite, for
+// suiteUsers). Other tests may import anything but cmd.
 var testsToo = []string{"net", "disk", "sim", "linearizability"}
 
-// stdlib is what core may import of the standard library: everywhere (nil), or only in the rooms named.
+// stdlib lists the standard packages that core may import: anywhere (nil), or only in the named
+// packages.
 var stdlib = map[string][]string{
 	"bufio":           nil,
 	"bytes":           nil,
@@ -107,33 +111,35 @@ var stdlib = map[string][]string{
 	"sort":            nil,
 	"strconv":         nil,
 	"strings":         nil,
-	"time":            nil, // only what names allows
+	"time":            nil, // restricted further below
 	"unicode/utf8":    nil,
 
-	"net/netip": {"security"}, // it reads and compares addresses, and opens none
+	"net/netip": {"security"}, // parses and compares addresses; does no I/O
 
-	"iter":          {"task"}, // coroutines are how tasks are made, and nowhere else
+	"iter":          {"task"}, // coroutines, which implement tasks
 	"runtime/debug": {"task"}, // the stack of a panic in a task
 
-	"regexp":        {"group", "txn", "security"}, // clients send regular expressions of RE2, which is the standard library's syntax too; settings have some
-	"regexp/syntax": {"config"},                   // it says whether a setting is a regular expression
+	// client patterns and some configs use RE2 syntax, as this package does
+	"regexp":        {"group", "txn", "security"},
+	"regexp/syntax": {"config"}, // validates configs that are regular expressions
 
 	"crypto/hmac":   {"security"},
 	"crypto/pbkdf2": {"security"},
 	"crypto/sha256": {"security"},
 	"crypto/sha512": {"security"},
 	"crypto/subtle": {"security"},
-	"hash":          {"security"}, // what hmac and pbkdf2 take
+	"hash":          {"security"}, // the interface that hmac and pbkdf2 take
 
 	"compress/flate": {"compress"},
 	"compress/gzip":  {"compress"},
 	"compress/zlib":  {"compress"},
 }
 
-// thirdParty are the rooms which may import modules of others.
+// thirdParty lists the packages of core that may import other modules.
 var thirdParty = []string{"compress"}
 
-// importHints say what to use instead of the imports people reach for. A path stands for the tree below it too.
+// importHints gives the alternative to each commonly attempted import. A path also covers the
+// packages below it.
 var importHints = map[string]string{
 	"sync":        "core runs on one loop and needs no locks",
 	"context":     "a task is stopped by its loop",
@@ -152,7 +158,8 @@ var importHints = map[string]string{
 	"testing": "test helpers belong in _test.go files",
 }
 
-// names restricts packages by what is used of them: only allow when it is given, else all but deny.
+// names restricts which names of a package core may use: only those in allow if it is set, and
+// otherwise all but those in deny.
 var names = map[string]struct {
 	allow, deny []string
 	hint        string
@@ -171,16 +178,18 @@ var names = map[string]struct {
 	"io": {deny: []string{"Pipe"}, hint: "it blocks the loop"},
 }
 
-// excuseKinds are the rules that can be excused at the spot.
+// excuseKinds are the rules that a comment can waive.
 var excuseKinds = []string{"float", "task", "unordered", "variable"}
 
-// taskRoom makes the tasks: it may recover, and hand tasks to closures and deferred calls.
+// taskRoom is the package that implements tasks. It may call recover, and pass tasks to closures
+// and deferred calls.
 const taskRoom = "task"
 
-// buildTags are the only constraints a file of core may carry: behaviour depends on no machine and no other tag.
+// buildTags are the only build constraints allowed in core, so that its behavior depends on no
+// platform and no other tag.
 var buildTags = []string{"mutants", "!mutants"}
 
-// machineSuffixes would make a file depend on a machine by its name alone.
+// machineSuffixes are the file name suffixes that imply a build constraint.
 var machineSuffixes = []string{
 	"linux", "darwin", "windows", "freebsd", "netbsd", "openbsd", "unix", "js", "wasip1", "android", "ios", "solaris",
 	"plan9", "aix", "dragonfly", "illumos",
@@ -192,10 +201,10 @@ var machineSuffixes = []string{
 // neither a knob nor a test. It may only decrease.
 const untestedLimits = 50
 
-// linesMax is the wall for a file written by hand.
+// linesMax is the maximum length of a handwritten file.
 const linesMax = 800
 
-// emptyNames say nothing of what a package holds.
+// emptyNames are package names that say nothing about the contents.
 var emptyNames = []string{
 	"util", "utils", "common", "misc", "helper", "helpers", "types", "shared", "base", "lib",
 }

@@ -6,8 +6,8 @@ import (
 	"go/types"
 )
 
-// checkTasks keeps waiting visible: whatever may wait has a *task.Task as its first parameter, hands on its own, and
-// never waits while it is deferred.
+// checkTasks keeps blocking visible. A function that may block takes a *task.Task as its first
+// parameter, passes on only that task, and does not block in a deferred call.
 func (r *report) checkTasks(u *unit) {
 	room, _ := u.room()
 	for _, file := range u.files {
@@ -42,14 +42,15 @@ func inside(n ast.Node, spans []span) bool {
 	return false
 }
 
-// checkTaskFirst looks at every signature: of functions, methods, literals, interface methods and function types.
+// checkTaskFirst checks one signature, of a function, method, literal, interface method or function
+// type.
 func (r *report) checkTaskFirst(u *unit, signature *ast.FuncType) {
 	index := 0
 	for _, field := range signature.Params.List {
 		t := u.info.TypeOf(field.Type)
 		if dots, ok := field.Type.(*ast.Ellipsis); ok {
 			t = u.info.TypeOf(dots.Elt)
-			index++ // several tasks are not one task first
+			index++ // a variadic parameter does not count as first
 		}
 		if isTask(t) && (index > 0 || len(field.Names) > 1) {
 			r.add(r.place(u.fset.Position(field.Pos())), "*task.Task is not the first and only one of the parameters: "+
@@ -60,7 +61,8 @@ func (r *report) checkTaskFirst(u *unit, signature *ast.FuncType) {
 	}
 }
 
-// checkDeferred finds tasks inside a deferred call, its arguments and the body of its literal.
+// checkDeferred reports tasks used in a deferred call, including its arguments and the body of its
+// literal.
 func (r *report) checkDeferred(u *unit, n *ast.DeferStmt) {
 	for _, id := range tasksUsed(u, n) {
 		r.add(r.place(u.fset.Position(id.Pos())), "task %s in a deferred call: deferred functions never wait, they run "+
@@ -68,12 +70,12 @@ func (r *report) checkDeferred(u *unit, n *ast.DeferStmt) {
 	}
 }
 
-// checkCapture finds literals that use the task of the function around them. A literal may run after that function has
-// returned, in another task's time.
+// checkCapture reports function literals that capture the enclosing function's task. A literal may
+// run after that function has returned, in another task.
 func (r *report) checkCapture(u *unit, literal *ast.FuncLit) {
 	for _, id := range tasksUsed(u, literal.Body) {
 		if o := u.info.Uses[id]; literal.Pos() <= o.Pos() && o.Pos() < literal.End() {
-			continue // its own, or of a literal within
+			continue // declared in this literal or a nested one
 		}
 		at := r.place(u.fset.Position(id.Pos()))
 		if r.excused("task", at) || r.excused("task", r.place(u.fset.Position(literal.Pos()))) {

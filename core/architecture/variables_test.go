@@ -6,8 +6,9 @@ import (
 	"go/types"
 )
 
-// checkVariables forbids writes to package variables: two brokers in one process, as in a simulated cluster, would
-// share them. What a pointer, map or slice kept in one hands out cannot be followed here; review must.
+// checkVariables forbids writes to package variables, which brokers in one process, as in a
+// simulated cluster, would share. Writes through a copied pointer, map or slice are not detected,
+// and are left to review.
 func (r *report) checkVariables(u *unit) {
 	declared := declarations(u)
 	told := func(e ast.Expr, how string, pos token.Pos) {
@@ -66,7 +67,7 @@ func (r *report) checkVariables(u *unit) {
 // writes are the builtins that change their first argument.
 var writes = map[string]bool{"clear": true, "copy": true, "delete": true}
 
-// addressesReceiver tells the hidden & of v.Method() where v is a value and the method's receiver a pointer.
+// addressesReceiver reports whether v.Method() implicitly takes the address of v.
 func addressesReceiver(u *unit, sel *ast.SelectorExpr) bool {
 	s := u.info.Selections[sel]
 	if s == nil || s.Kind() != types.MethodVal {
@@ -79,7 +80,8 @@ func addressesReceiver(u *unit, sel *ast.SelectorExpr) bool {
 	return wants && !has && !abstract && !s.Indirect()
 }
 
-// packageVariable is the package variable that writing to e, or taking its address, reaches; nil if there is none.
+// packageVariable returns the package variable that is reached by writing to e or taking its
+// address, or nil.
 func packageVariable(u *unit, e ast.Expr) *types.Var {
 	for e != nil {
 		switch x := e.(type) {
@@ -92,7 +94,7 @@ func packageVariable(u *unit, e ast.Expr) *types.Var {
 		case *ast.SliceExpr:
 			e = x.X
 		case *ast.SelectorExpr:
-			if u.info.Selections[x] == nil { // a name of another package
+			if u.info.Selections[x] == nil { // a qualified identifier
 				return packageLevel(u.info.Uses[x.Sel])
 			}
 			e = x.X

@@ -11,17 +11,17 @@ import (
 	"testing"
 )
 
-// violation is a text that breaks one rule. It is checked as if it were the package path, and must give exactly these
-// findings, in order.
+// violation is source that breaks one rule. It is checked as the package at path, and must give
+// exactly the findings in want, in order.
 type violation struct {
 	name  string
 	path  string // default: barnabas/core/storage
-	tests bool   // checked as the package's test
+	tests bool   // checked as a test file
 	text  string
 	want  []string
 }
 
-// TestViolations proves that every rule bites, and that the clean text below breaks none.
+// TestViolations checks that every rule detects a violation, and that the clean cases pass.
 func TestViolations(t *testing.T) {
 	var all []violation
 	all = append(all, importViolations...)
@@ -65,8 +65,9 @@ func (v violation) run(t *testing.T) {
 	}
 }
 
-// planted imports for planted texts: the standard library that they use by name is real, core/task is taskText,
-// core/mutant is mutantText, and anything else is an empty package, good enough for a blank import.
+// planted is the importer for planted source. The packages in realStd are real, core/task is
+// taskText, core/mutant is mutantText, and any other package is empty, which suffices for a blank
+// import.
 type planted struct {
 	fset  *token.FileSet
 	std   types.Importer
@@ -129,7 +130,7 @@ func (p *Pending[T]) Wait(t *Task) (T, error) { panic("planted") }
 var Limit int
 `
 
-// TestLayoutViolations plants whole trees.
+// TestLayoutViolations checks the layout rules on planted directory trees.
 func TestLayoutViolations(t *testing.T) {
 	for _, v := range layoutViolations {
 		t.Run(v.name, func(t *testing.T) {
