@@ -11,14 +11,14 @@ import (
 
 // checkConstructs forbids language constructs that make execution depend on anything but the seed.
 func (r *report) checkConstructs(u *unit) {
-	room, _ := u.room()
+	room, _ := u.coreName()
 	for _, file := range u.files {
 		ast.Inspect(file, func(n ast.Node) bool {
 			if n == nil {
 				return false
 			}
 			if message := forbiddenSyntax(u, n); message != "" {
-				r.add(r.place(u.fset.Position(n.Pos())), "%s", message)
+				r.add(r.position(u.fset.Position(n.Pos())), "%s", message)
 			}
 			if id, ok := n.(*ast.Ident); ok {
 				r.checkName(u, room, id)
@@ -93,10 +93,10 @@ func (r *report) checkName(u *unit, room string, id *ast.Ident) {
 	if object == nil {
 		return
 	}
-	at := r.place(u.fset.Position(id.Pos()))
+	at := r.position(u.fset.Position(id.Pos()))
 	if builtin, ok := object.(*types.Builtin); ok {
 		switch {
-		case builtin.Name() == "recover" && room != taskRoom:
+		case builtin.Name() == "recover" && room != taskPackage:
 			r.add(at, "recover: a panic is our own mistake and stops the broker; only core/task recovers")
 		case builtin.Name() == "print" || builtin.Name() == "println":
 			r.add(at, "%s: core has no terminal; return the text", builtin.Name())
@@ -107,7 +107,7 @@ func (r *report) checkName(u *unit, room string, id *ast.Ident) {
 		return // a method, a field or a predeclared name
 	}
 	path := object.Pkg().Path()
-	rule, ok := names[path]
+	rule, ok := restrictedNames[path]
 	if !ok {
 		return
 	}
@@ -124,8 +124,8 @@ func (r *report) checkMaps(u *unit) {
 			switch n := n.(type) {
 			case *ast.RangeStmt:
 				isMap := anyOf(u.info.TypeOf(n.X), func(t types.Type) bool { _, is := t.(*types.Map); return is })
-				at := r.place(u.fset.Position(n.Pos()))
-				if isMap && !r.excused("unordered", at) {
+				at := r.position(u.fset.Position(n.Pos()))
+				if isMap && !r.waived("unordered", at) {
 					r.add(at, "range over a map: its order is random; use core/ordered or slices.Sorted(maps.Keys(m)), or say "+
 						"//core:unordered and why")
 				}
@@ -148,7 +148,7 @@ func (r *report) checkMapName(u *unit, id *ast.Ident, sorted map[*ast.Ident]bool
 	if !keys && !isStd(u, id, "maps", "All", "DeleteFunc", "EqualFunc") || keys && sorted[id] {
 		return
 	}
-	if at := r.place(u.fset.Position(id.Pos())); !r.excused("unordered", at) {
+	if at := r.position(u.fset.Position(id.Pos())); !r.waived("unordered", at) {
 		r.add(at, "maps.%s: its order is random; use core/ordered or slices.Sorted(maps.Keys(m)), or say "+
 			"//core:unordered and why", id.Name)
 	}

@@ -16,7 +16,7 @@ func (r *report) checkFloats(u *unit) {
 			if what == "" {
 				return true
 			}
-			if at := r.place(u.fset.Position(pos)); !r.excused("float", at) {
+			if at := r.position(u.fset.Position(pos)); !r.waived("float", at) {
 				r.add(at, "%s: rounding differs between machines; use integers (parts per million, nanoseconds), or say "+
 					"//core:float and why", what)
 			}

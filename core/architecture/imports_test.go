@@ -18,19 +18,19 @@ func (r *report) checkImports(u *unit, tests bool) {
 	if tests || len(u.files) == 0 {
 		return
 	}
-	at := r.place(u.fset.Position(u.files[0].Package))
+	at := r.position(u.fset.Position(u.files[0].Package))
 	at.line = 0
 	at.file = path.Dir(at.file)
-	if room, ok := u.room(); ok {
-		r.checkRoom(at, room)
-	} else if _, known := top[tree(u.path)]; !known {
+	if room, ok := u.coreName(); ok {
+		r.checkListedInTables(at, room)
+	} else if _, known := top[topLevelDir(u.path)]; !known {
 		r.add(at, "%s is not one of the module's top-level names; add it to top in tables_test.go if it must be", u.path)
 	}
 }
 
-// checkRoom checks that a package of core is listed in the tables.
-func (r *report) checkRoom(at place, room string) {
-	_, known := floors[room]
+// checkListedInTables checks that a package of core is listed in the tables.
+func (r *report) checkListedInTables(at position, room string) {
+	_, known := layers[room]
 	if known || inner[room] != "" || outside[room] != "" {
 		return
 	}
@@ -43,28 +43,28 @@ func (r *report) checkRoom(at place, room string) {
 }
 
 func (r *report) checkImport(u *unit, spec *ast.ImportSpec, tests bool) {
-	at := r.place(u.fset.Position(spec.Pos()))
+	at := r.position(u.fset.Position(spec.Pos()))
 	to, _ := strconv.Unquote(spec.Path.Value)
-	mine, ok := ours(to)
+	mine, ok := relativePath(to)
 	if ok {
 		if !r.checkTop(u, at, mine, tests) {
 			return
 		}
 	}
-	room, inCore := u.room()
+	room, inCore := u.coreName()
 	if tests || !inCore || outside[room] != "" {
 		return
 	}
 	if ok {
-		r.checkFloor(at, room, to)
+		r.checkLayer(at, room, to)
 		return
 	}
 	r.checkForeign(at, room, to)
 }
 
-// tree returns the top-level directory of one of the module's packages.
-func tree(importPath string) string {
-	mine, ok := ours(importPath)
+// topLevelDir returns the top-level directory of one of the module's packages.
+func topLevelDir(importPath string) string {
+	mine, ok := relativePath(importPath)
 	if !ok {
 		return ""
 	}
@@ -74,9 +74,9 @@ func tree(importPath string) string {
 
 // checkTop checks an import within the module against the rules for top-level directories, and
 // reports whether it passed.
-func (r *report) checkTop(u *unit, at place, mine string, tests bool) bool {
-	from, to := tree(u.path), tree(module+"/"+mine)
-	self, _ := ours(u.path)
+func (r *report) checkTop(u *unit, at position, mine string, tests bool) bool {
+	from, to := topLevelDir(u.path), topLevelDir(module+"/"+mine)
+	self, _ := relativePath(u.path)
 	switch {
 	case to == "cmd" && from != "cmd":
 		r.add(at, "%s imports %s: nothing imports a command", self, mine)
@@ -96,7 +96,7 @@ func (r *report) checkTop(u *unit, at place, mine string, tests bool) bool {
 		return false
 	}
 	allowed, known := top[from]
-	if !known || tests && !slices.Contains(testsToo, from) {
+	if !known || tests && !slices.Contains(restrictedTests, from) {
 		return true // an unknown directory is reported once, by checkImports
 	}
 	if own, has := top[self]; has {
@@ -115,17 +115,17 @@ func (r *report) checkTop(u *unit, at place, mine string, tests bool) bool {
 	return false
 }
 
-// checkFloor enforces the layering: a package of core imports only lower layers.
-func (r *report) checkFloor(at place, room, to string) {
-	target, ok := roomOf(to)
+// checkLayer enforces the layering: a package of core imports only lower layers.
+func (r *report) checkLayer(at position, room, to string) {
+	target, ok := coreNameOf(to)
 	if !ok {
 		return // reported by the top-level check
 	}
-	if sameFloor[[2]string{room, target}] != "" {
+	if sameLayer[[2]string{room, target}] != "" {
 		return
 	}
-	from, okFrom := floorOf(room)
-	floor, okTo := floorOf(target)
+	from, okFrom := layerOf(room)
+	floor, okTo := layerOf(target)
 	name := strings.TrimSuffix("core/"+room, "/")
 	switch {
 	case outside[target] != "":
@@ -146,15 +146,15 @@ func (r *report) checkFloor(at place, room, to string) {
 	}
 }
 
-// floorOf returns the layer of a package of core. An inner package has its parent's.
-func floorOf(room string) (floor int, ok bool) {
+// layerOf returns the layer of a package of core. An inner package has its parent's.
+func layerOf(room string) (floor int, ok bool) {
 	first, _, _ := strings.Cut(room, "/")
-	floor, ok = floors[first]
+	floor, ok = layers[first]
 	return floor, ok
 }
 
 // checkForeign checks imports of the standard library and of other modules against the allowlists.
-func (r *report) checkForeign(at place, room, to string) {
+func (r *report) checkForeign(at position, room, to string) {
 	name := strings.TrimSuffix("core/"+room, "/")
 	if first, _, _ := strings.Cut(to, "/"); strings.Contains(first, ".") {
 		if !slices.Contains(thirdParty, room) {

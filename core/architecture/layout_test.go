@@ -39,7 +39,7 @@ func (r *report) checkLayout() error {
 	}
 	for dir, has := range documented {
 		if !has {
-			r.add(place{file: dir}, "no package comment: say in one file what the package is for, and what it does not do")
+			r.add(position{file: dir}, "no package comment: say in one file what the package is for, and what it does not do")
 		}
 	}
 	return nil
@@ -53,18 +53,18 @@ func (r *report) checkFile(full string, documented map[string]bool) error {
 	fset := token.NewFileSet()
 	file, err := parser.ParseFile(fset, full, source, parser.PackageClauseOnly|parser.ParseComments)
 	if err != nil {
-		r.add(r.place(token.Position{Filename: full}), "does not parse: %s", strings.TrimPrefix(err.Error(), full+":"))
+		r.add(r.position(token.Position{Filename: full}), "does not parse: %s", strings.TrimPrefix(err.Error(), full+":"))
 		return nil
 	}
-	at := r.place(fset.Position(file.Package))
+	at := r.position(fset.Position(file.Package))
 	dir, name := path.Dir(at.file), path.Base(at.file)
 	if lines := bytes.Count(source, []byte("\n")); lines > linesMax && !ast.IsGenerated(file) {
-		r.add(place{file: at.file}, "%d lines: %d is the wall for a file written by hand; split it", lines, linesMax)
+		r.add(position{file: at.file}, "%d lines: %d is the wall for a file written by hand; split it", lines, linesMax)
 	}
 	pkg := strings.TrimSuffix(file.Name.Name, "_test")
 	for _, n := range []string{pkg, path.Base(dir)} {
-		if slices.Contains(emptyNames, n) {
-			r.add(place{file: dir}, "a package named %s says nothing of what it holds: name it for what it is about", n)
+		if slices.Contains(vaguePackageNames, n) {
+			r.add(position{file: dir}, "a package named %s says nothing of what it holds: name it for what it is about", n)
 		}
 	}
 	if !under(dir, "core") || strings.HasSuffix(name, "_test.go") {
@@ -80,7 +80,7 @@ func (r *report) checkFile(full string, documented map[string]bool) error {
 
 // checkBuilt checks that a file of core is platform-independent, and that some build variant
 // compiled it.
-func (r *report) checkBuilt(at place, name string, file *ast.File) {
+func (r *report) checkBuilt(at position, name string, file *ast.File) {
 	for _, group := range file.Comments {
 		for _, c := range group.List {
 			if c.Pos() > file.Package || !constraint.IsGoBuild(c.Text) {
@@ -88,18 +88,18 @@ func (r *report) checkBuilt(at place, name string, file *ast.File) {
 			}
 			e, err := constraint.Parse(c.Text)
 			if err != nil || !slices.Contains(buildTags, e.String()) {
-				r.add(place{file: at.file}, "%s: core behaves the same in every build; only %s may be asked for",
+				r.add(position{file: at.file}, "%s: core behaves the same in every build; only %s may be asked for",
 					c.Text, strings.Join(buildTags, " or "))
 				return
 			}
 		}
 	}
 	parts := strings.Split(strings.TrimSuffix(name, ".go"), "_")
-	if len(parts) > 1 && slices.Contains(machineSuffixes, parts[len(parts)-1]) {
-		r.add(place{file: at.file}, "its name makes it depend on the machine: core is the same on all; rename it")
+	if len(parts) > 1 && slices.Contains(platformSuffixes, parts[len(parts)-1]) {
+		r.add(position{file: at.file}, "its name makes it depend on the machine: core is the same on all; rename it")
 		return
 	}
 	if !r.checked[at.file] && !r.broken[path.Dir(at.file)] {
-		r.add(place{file: at.file}, "no build variant compiles it, so no rule looked at it")
+		r.add(position{file: at.file}, "no build variant compiles it, so no rule looked at it")
 	}
 }

@@ -20,8 +20,8 @@ import (
 
 const limitsFile = "core/architecture/testdata/limits.txt"
 
-// limitLeast is the smallest value that counts as a limit. Ordinary runs cross smaller ones.
-const limitLeast = 8
+// minLimit is the smallest value that counts as a limit. Ordinary runs cross smaller ones.
+const minLimit = 8
 
 // exemptions are the kinds of rows that need a reason instead of a test.
 var exemptions = []string{"format", "pool", "message", "factor"}
@@ -30,24 +30,24 @@ var exemptions = []string{"format", "pool", "message", "factor"}
 type limitKey struct{ dir, name string }
 
 type size struct {
-	at    place
+	at    position
 	value constant.Value
 }
 
 // limitFacts is what the packages of all build variants declare and use.
 type limitFacts struct {
 	sizes     map[limitKey]size
-	knobs     map[string]place // the constants of type env.Limit
-	usedKnobs map[string]bool  // those that code outside core/env refers to
+	knobs     map[string]position // the constants of type env.Limit
+	usedKnobs map[string]bool     // those that code outside core/env refers to
 }
 
 func newLimitFacts() limitFacts {
-	return limitFacts{sizes: map[limitKey]size{}, knobs: map[string]place{}, usedKnobs: map[string]bool{}}
+	return limitFacts{sizes: map[limitKey]size{}, knobs: map[string]position{}, usedKnobs: map[string]bool{}}
 }
 
 // collectLimits records the limits and knobs of a type-checked package.
 func (r *report) collectLimits(u *unit) {
-	dir, _ := ours(u.path)
+	dir, _ := relativePath(u.path)
 	for _, file := range u.files {
 		if ast.IsGenerated(file) {
 			continue
@@ -66,7 +66,7 @@ func (r *report) collectLimits(u *unit) {
 			if e := literalLimit(u, n); e != nil && !isTable {
 				text := strings.ReplaceAll(types.ExprString(e), " ", "")
 				key := limitKey{dir, fmt.Sprintf("%s(%s)", name, text)}
-				r.limits.sizes[key] = size{r.place(u.fset.Position(e.Pos())), u.info.Types[e].Value}
+				r.limits.sizes[key] = size{r.position(u.fset.Position(e.Pos())), u.info.Types[e].Value}
 				return false
 			}
 			return true
@@ -79,7 +79,7 @@ func (r *report) collectConstants(u *unit, dir string, d *ast.GenDecl) {
 		spec := spec.(*ast.ValueSpec)
 		for i, name := range spec.Names {
 			c, _ := u.info.Defs[name].(*types.Const)
-			at := r.place(u.fset.Position(name.Pos()))
+			at := r.position(u.fset.Position(name.Pos()))
 			switch {
 			case c == nil:
 			case isKnob(c):
@@ -123,7 +123,7 @@ func isLarge(v constant.Value) bool {
 		return false
 	}
 	v = constant.ToInt(v)
-	return v.Kind() == constant.Int && constant.Compare(v, token.GEQ, constant.MakeInt64(limitLeast))
+	return v.Kind() == constant.Int && constant.Compare(v, token.GEQ, constant.MakeInt64(minLimit))
 }
 
 // literalLimit returns the expression if n is an unnamed limit: a size in KiB, MiB or GiB such as
@@ -155,7 +155,7 @@ func (r *report) checkLimits(untested int) error {
 	}
 	listed, gotUntested := map[limitKey]bool{}, 0
 	for i, line := range strings.Split(string(text), "\n") {
-		at, fields := place{limitsFile, i + 1}, strings.Fields(line)
+		at, fields := position{limitsFile, i + 1}, strings.Fields(line)
 		if len(fields) == 0 || strings.HasPrefix(line, "#") {
 			continue
 		}
@@ -188,7 +188,7 @@ func (r *report) checkLimits(untested int) error {
 		listed[key] = true
 	}
 	if gotUntested != untested {
-		r.add(place{file: limitsFile}, "untested rows: got %d, want %d: a new limit needs a knob or a test; "+
+		r.add(position{file: limitsFile}, "untested rows: got %d, want %d: a new limit needs a knob or a test; "+
 			"after removing a row, lower untestedLimits", gotUntested, untested)
 	}
 	for key, s := range r.limits.sizes {

@@ -33,17 +33,17 @@ type unit struct {
 	info  *types.Info
 }
 
-// ours strips the module prefix from an import path: barnabas/core/task becomes core/task.
-func ours(path string) (string, bool) {
+// relativePath strips the module prefix from an import path: barnabas/core/task becomes core/task.
+func relativePath(path string) (string, bool) {
 	return strings.CutPrefix(path, module+"/")
 }
 
-// room returns the package's path relative to core, which is its key in the tables.
-func (u *unit) room() (string, bool) {
-	return roomOf(u.path)
+// coreName returns the package's path relative to core, which is its key in the tables.
+func (u *unit) coreName() (string, bool) {
+	return coreNameOf(u.path)
 }
 
-func roomOf(path string) (string, bool) {
+func coreNameOf(path string) (string, bool) {
 	if path == module+"/core" {
 		return "", true
 	}
@@ -116,7 +116,7 @@ func (r *report) checkVariant(tags string) error {
 	fset := token.NewFileSet()
 	imports := exportImporter(fset, all)
 	for _, l := range all {
-		if _, mine := ours(l.ImportPath); mine || l.ImportPath == module {
+		if _, mine := relativePath(l.ImportPath); mine || l.ImportPath == module {
 			if err := r.checkListed(fset, imports, l); err != nil {
 				return err
 			}
@@ -126,14 +126,14 @@ func (r *report) checkVariant(tags string) error {
 }
 
 func (r *report) checkListed(fset *token.FileSet, imports types.Importer, l listed) error {
-	dir := r.place(token.Position{Filename: l.Dir})
+	dir := r.position(token.Position{Filename: l.Dir})
 	if l.Error != nil {
 		r.broken[dir.file] = true
 		r.add(dir, "does not build, so nobody can check it: %s", strings.TrimSpace(l.Error.Err))
 		return nil
 	}
 	u := &unit{path: l.ImportPath, fset: fset}
-	room, inCore := u.room()
+	room, inCore := u.coreName()
 	ruled := inCore && outside[room] == ""
 	if ruled && len(l.CgoFiles)+len(l.SFiles)+len(l.CFiles) > 0 {
 		r.add(dir, "core is Go alone: no cgo, no C, no assembly")
@@ -145,8 +145,8 @@ func (r *report) checkListed(fset *token.FileSet, imports types.Importer, l list
 		}
 		u.files = append(u.files, file)
 		if ruled {
-			r.checked[r.place(fset.Position(file.Package)).file] = true
-			r.readExcuses(fset, room, file, source)
+			r.checked[r.position(fset.Position(file.Package)).file] = true
+			r.readWaivers(fset, room, file, source)
 		}
 	}
 	r.checkImports(u, false)

@@ -26,7 +26,7 @@ func (r *report) checkMutants(u *unit) {
 			case spec.Name == nil:
 				r.checkMutantUses(u, file, path.Base(mutantPackage))
 			case spec.Name.Name == ".":
-				r.add(r.place(u.fset.Position(spec.Pos())), "dot import of core/mutant: it hides mutants from this check")
+				r.add(r.position(u.fset.Position(spec.Pos())), "dot import of core/mutant: it hides mutants from this check")
 			default:
 				r.checkMutantUses(u, file, spec.Name.Name)
 			}
@@ -51,7 +51,7 @@ func (r *report) checkMutantUses(u *unit, file *ast.File, pkg string) {
 				guards[call.Fun] = true
 			}
 		case *ast.SelectorExpr:
-			at := r.place(u.fset.Position(n.Pos()))
+			at := r.position(u.fset.Position(n.Pos()))
 			switch name := selectedName(n, pkg); {
 			case name == "One":
 				r.add(at, "mutant.One is deprecated: %s", mutantHint)

@@ -292,7 +292,7 @@ func f(t *Task) func() {
 }`},
 }
 
-var excuseViolations = []violation{
+var waiverViolations = []violation{
 	{name: "excused", text: `
 func f(m map[int]int, a float64) (sum int) {
 	//core:unordered a sum

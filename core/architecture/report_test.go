@@ -17,22 +17,22 @@ import (
 type report struct {
 	root     string
 	findings map[string]bool
-	excuses  map[place]*excuse
+	waivers  map[position]*waiver
 	checked  map[string]bool // files of core that some variant compiles
 	broken   map[string]bool // directories already reported as not building
 	limits   limitFacts
 }
 
-// place is a line of a file, relative to the module's root.
-type place struct {
+// position is a line of a file, relative to the module's root.
+type position struct {
 	file string
 	line int
 }
 
-// excuse is one //core:KIND comment.
-type excuse struct {
-	at           place
-	room         string
+// waiver is one //core:KIND comment.
+type waiver struct {
+	at           position
+	pkg          string
 	kind, reason string
 	alone        bool // on its own line, so it covers the next line
 	used         bool
@@ -40,21 +40,21 @@ type excuse struct {
 
 func newReport(root string) *report {
 	return &report{
-		root: root, findings: map[string]bool{}, excuses: map[place]*excuse{}, checked: map[string]bool{},
+		root: root, findings: map[string]bool{}, waivers: map[position]*waiver{}, checked: map[string]bool{},
 		broken: map[string]bool{}, limits: newLimitFacts(),
 	}
 }
 
-func (r *report) place(p token.Position) place {
+func (r *report) position(p token.Position) position {
 	name := p.Filename
 	if rel, err := filepath.Rel(r.root, name); err == nil && !strings.HasPrefix(rel, "..") {
 		name = filepath.ToSlash(rel)
 	}
-	return place{name, p.Line}
+	return position{name, p.Line}
 }
 
 // add records a violation that is not waived.
-func (r *report) add(at place, format string, args ...any) {
+func (r *report) add(at position, format string, args ...any) {
 	where := at.file
 	if at.line > 0 {
 		where = fmt.Sprintf("%s:%d", at.file, at.line)
@@ -62,14 +62,14 @@ func (r *report) add(at place, format string, args ...any) {
 	r.findings[where+": "+fmt.Sprintf(format, args...)] = true
 }
 
-// excused reports whether a waiver of this kind covers the position, and marks the waiver as used.
-func (r *report) excused(kind string, at place) bool {
+// waived reports whether a waiver of this kind covers the position, and marks the waiver as used.
+func (r *report) waived(kind string, at position) bool {
 	for _, above := range []bool{false, true} {
 		from := at
 		if above {
 			from.line--
 		}
-		e := r.excuses[from]
+		e := r.waivers[from]
 		if e != nil && e.kind == kind && e.alone == above {
 			e.used = true
 			return true
@@ -78,9 +78,9 @@ func (r *report) excused(kind string, at place) bool {
 	return false
 }
 
-// readExcuses collects the waivers of a file. The source distinguishes a trailing comment from one
+// readWaivers collects the waivers of a file. The source distinguishes a trailing comment from one
 // on its own line.
-func (r *report) readExcuses(fset *token.FileSet, room string, file *ast.File, source []byte) {
+func (r *report) readWaivers(fset *token.FileSet, room string, file *ast.File, source []byte) {
 	lines := bytes.Split(source, []byte("\n"))
 	for _, group := range file.Comments {
 		for _, c := range group.List {
@@ -90,15 +90,15 @@ func (r *report) readExcuses(fset *token.FileSet, room string, file *ast.File, s
 			}
 			p := fset.Position(c.Pos())
 			kind, reason, _ := strings.Cut(text, " ")
-			e := &excuse{at: r.place(p), room: room, kind: kind, reason: strings.TrimSpace(reason)}
+			e := &waiver{at: r.position(p), pkg: room, kind: kind, reason: strings.TrimSpace(reason)}
 			e.alone = len(bytes.TrimSpace(lines[p.Line-1][:p.Column-1])) == 0
 			switch {
-			case !slices.Contains(excuseKinds, kind):
-				r.add(e.at, "no excuse is called //core:%s; there are %s", kind, strings.Join(excuseKinds, ", "))
+			case !slices.Contains(waiverKinds, kind):
+				r.add(e.at, "no excuse is called //core:%s; there are %s", kind, strings.Join(waiverKinds, ", "))
 			case e.reason == "":
 				r.add(e.at, "//core:%s needs a reason: say why it is harmless here", kind)
-			case r.excuses[e.at] == nil: // otherwise another variant already added it
-				r.excuses[e.at] = e
+			case r.waivers[e.at] == nil: // otherwise another variant already added it
+				r.waivers[e.at] = e
 			}
 		}
 	}
@@ -106,7 +106,7 @@ func (r *report) readExcuses(fset *token.FileSet, room string, file *ast.File, s
 
 // addUnused reports the waivers that no build variant used.
 func (r *report) addUnused() {
-	for _, e := range r.excuses { // findings are sorted later
+	for _, e := range r.waivers { // findings are sorted later
 		if !e.used && !r.broken[path.Dir(e.at.file)] {
 			r.add(e.at, "//core:%s excuses nothing: remove it", e.kind)
 		}
@@ -115,9 +115,9 @@ func (r *report) addUnused() {
 
 // counts returns the expected contents of testdata/exceptions.txt.
 func (r *report) counts() string {
-	number := map[string]int{"core same-floor": len(sameFloor)}
-	for _, e := range r.excuses {
-		number[strings.TrimSuffix("core/"+e.room, "/")+" "+e.kind]++
+	number := map[string]int{"core same-floor": len(sameLayer)}
+	for _, e := range r.waivers {
+		number[strings.TrimSuffix("core/"+e.pkg, "/")+" "+e.kind]++
 	}
 	var lines []string
 	for what, n := range number {
@@ -131,7 +131,7 @@ func (r *report) counts() string {
 func (r *report) checkCounts(golden string) {
 	text, err := os.ReadFile(golden)
 	if err != nil {
-		r.add(place{file: golden}, "%v", err)
+		r.add(position{file: golden}, "%v", err)
 		return
 	}
 	var want strings.Builder
@@ -142,12 +142,12 @@ func (r *report) checkCounts(golden string) {
 	}
 	if got := r.counts(); got != want.String() {
 		var list []string
-		for _, e := range r.excuses {
+		for _, e := range r.waivers {
 			list = append(list, fmt.Sprintf("\t%s:%d: %s: %s\n", e.at.file, e.at.line, e.kind, e.reason))
 		}
 		slices.Sort(list)
 		r.add(
-			place{file: "core/architecture/testdata/exceptions.txt"},
+			position{file: "core/architecture/testdata/exceptions.txt"},
 			"the exceptions changed. If each is right, make the file's lines:\n%sThey are:\n%s", got, strings.Join(list, ""),
 		)
 	}

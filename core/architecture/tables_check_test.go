@@ -11,30 +11,30 @@ import (
 
 // TestTables checks that the tables are consistent.
 func TestTables(t *testing.T) {
-	for pair, reason := range sameFloor {
-		from, okFrom := floorOf(pair[0])
-		to, okTo := floorOf(pair[1])
+	for pair, reason := range sameLayer {
+		from, okFrom := layerOf(pair[0])
+		to, okTo := layerOf(pair[1])
 		siblings := parentOf(pair[0]) == parentOf(pair[1])
 		if !okFrom || !okTo || from != to || !siblings || reason == "" {
 			t.Errorf("sameFloor %v: takes two packages side by side on one floor, and a reason", pair)
 		}
-		if sameFloor[[2]string{pair[1], pair[0]}] != "" {
+		if sameLayer[[2]string{pair[1], pair[0]}] != "" {
 			t.Errorf("sameFloor %v: goes both ways", pair)
 		}
 	}
 	for room, reason := range inner {
-		if _, ok := floorOf(room); !ok || !strings.Contains(room, "/") || reason == "" {
+		if _, ok := layerOf(room); !ok || !strings.Contains(room, "/") || reason == "" {
 			t.Errorf("inner %s: takes a package inside a room that has a floor, and a reason", room)
 		}
 	}
-	for room := range floors {
+	for room := range layers {
 		if strings.Contains(room, "/") {
 			t.Errorf("floors %s: inner packages have their own table", room)
 		}
 	}
 	for from, to := range stdlib {
 		for _, room := range to {
-			if _, ok := floorOf(room); !ok {
+			if _, ok := layerOf(room); !ok {
 				t.Errorf("stdlib %s: there is no core/%s", from, room)
 			}
 		}
@@ -44,8 +44,8 @@ func TestTables(t *testing.T) {
 // TestCounts checks that a waiver count that differs from the golden file is reported.
 func TestCounts(t *testing.T) {
 	r := newReport("/")
-	at := place{"core/raft/log.go", 7}
-	r.excuses[at] = &excuse{at: at, room: "raft", kind: "float", reason: "only shown"}
+	at := position{"core/raft/log.go", 7}
+	r.waivers[at] = &waiver{at: at, pkg: "raft", kind: "float", reason: "only shown"}
 	golden := filepath.Join(t.TempDir(), "exceptions.txt")
 	try := func(text string) []string {
 		if err := os.WriteFile(golden, []byte(text), 0o600); err != nil {

@@ -7,9 +7,9 @@ const module = "barnabas"
 // compiles fails the test, since no rule would have checked it.
 var variants = []string{"", "mutants"}
 
-// floors assigns each package of core to a layer. A package may import only lower layers, not its
+// layers assigns each package of core to a layer. A package may import only lower layers, not its
 // own. The key "" is package core itself.
-var floors = map[string]int{
+var layers = map[string]int{
 	"": 7,
 
 	"api": 6,
@@ -37,9 +37,9 @@ var inner = map[string]string{
 	"storage/internal/producers": "a log's producer and transaction state depends on nothing else in the log",
 }
 
-// sameFloor lists the allowed imports within one layer, or between inner packages of one parent,
+// sameLayer lists the allowed imports within one layer, or between inner packages of one parent,
 // each with its reason. testdata/exceptions.txt pins their number.
-var sameFloor = map[[2]string]string{
+var sameLayer = map[[2]string]string{
 	{"record", "assert"}:   "assertions stand below everything",
 	{"task", "assert"}:     "assertions stand below everything",
 	{"protocol", "assert"}: "assertions stand below everything",
@@ -66,8 +66,8 @@ var suiteUsers = []string{"sim", "net", "disk", "core/env"}
 // is subject to the layers. A row for a single package overrides that of its directory.
 var top = map[string][]string{
 	"core":            {"core/..."},
-	"net":             worldImports,
-	"disk":            worldImports,
+	"net":             adapterImports,
+	"disk":            adapterImports,
 	"sim":             {"core/...", "linearizability/...", "fuzz/...", "net/fault"},
 	"linearizability": {},
 	"fuzz":            {"core/...", "sim/...", "linearizability/...", "net/...", "disk/..."},
@@ -83,13 +83,13 @@ var top = map[string][]string{
 	"sim/clustertest": {"core/...", "net/fault", "net/brokertest"},
 }
 
-// worldImports is what the OS adapters may import from the broker: the interfaces that they
+// adapterImports is what the OS adapters may import from the broker: the interfaces that they
 // implement and the event loop that they feed.
-var worldImports = []string{"core/env", "core/task", "core/assert", "core/mutant", "core/metric"}
+var adapterImports = []string{"core/env", "core/task", "core/assert", "core/mutant", "core/metric"}
 
-// testsToo lists the directories whose tests obey the same import rules (plus suite, for
+// restrictedTests lists the directories whose tests obey the same import rules (plus suite, for
 // suiteUsers). Other tests may import anything but cmd.
-var testsToo = []string{"net", "disk", "sim", "linearizability"}
+var restrictedTests = []string{"net", "disk", "sim", "linearizability"}
 
 // stdlib lists the standard packages that core may import: anywhere (nil), or only in the named
 // packages.
@@ -158,9 +158,9 @@ var importHints = map[string]string{
 	"testing": "test helpers belong in _test.go files",
 }
 
-// names restricts which names of a package core may use: only those in allow if it is set, and
+// restrictedNames restricts which names of a package core may use: only those in allow if it is set, and
 // otherwise all but those in deny.
-var names = map[string]struct {
+var restrictedNames = map[string]struct {
 	allow, deny []string
 	hint        string
 }{
@@ -178,19 +178,19 @@ var names = map[string]struct {
 	"io": {deny: []string{"Pipe"}, hint: "it blocks the loop"},
 }
 
-// excuseKinds are the rules that a comment can waive.
-var excuseKinds = []string{"float", "task", "unordered", "variable"}
+// waiverKinds are the rules that a comment can waive.
+var waiverKinds = []string{"float", "task", "unordered", "variable"}
 
-// taskRoom is the package that implements tasks. It may call recover, and pass tasks to closures
+// taskPackage is the package that implements tasks. It may call recover, and pass tasks to closures
 // and deferred calls.
-const taskRoom = "task"
+const taskPackage = "task"
 
 // buildTags are the only build constraints allowed in core, so that its behavior depends on no
 // platform and no other tag.
 var buildTags = []string{"mutants", "!mutants"}
 
-// machineSuffixes are the file name suffixes that imply a build constraint.
-var machineSuffixes = []string{
+// platformSuffixes are the file name suffixes that imply a build constraint.
+var platformSuffixes = []string{
 	"linux", "darwin", "windows", "freebsd", "netbsd", "openbsd", "unix", "js", "wasip1", "android", "ios", "solaris",
 	"plan9", "aix", "dragonfly", "illumos",
 	"amd64", "arm64", "386", "arm", "riscv64", "wasm", "loong64", "ppc64", "ppc64le", "s390x", "mips", "mipsle",
@@ -204,7 +204,7 @@ const untestedLimits = 50
 // linesMax is the maximum length of a handwritten file.
 const linesMax = 800
 
-// emptyNames are package names that say nothing about the contents.
-var emptyNames = []string{
+// vaguePackageNames are package names that say nothing about the contents.
+var vaguePackageNames = []string{
 	"util", "utils", "common", "misc", "helper", "helpers", "types", "shared", "base", "lib",
 }

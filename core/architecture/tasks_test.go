@@ -9,7 +9,7 @@ import (
 // checkTasks keeps blocking visible. A function that may block takes a *task.Task as its first
 // parameter, passes on only that task, and does not block in a deferred call.
 func (r *report) checkTasks(u *unit) {
-	room, _ := u.room()
+	room, _ := u.coreName()
 	for _, file := range u.files {
 		var deferred []span
 		ast.Inspect(file, func(n ast.Node) bool {
@@ -17,12 +17,12 @@ func (r *report) checkTasks(u *unit) {
 			case *ast.FuncType:
 				r.checkTaskFirst(u, n)
 			case *ast.DeferStmt:
-				if room != taskRoom {
+				if room != taskPackage {
 					deferred = append(deferred, span{n.Pos(), n.End()})
 					r.checkDeferred(u, n)
 				}
 			case *ast.FuncLit:
-				if room != taskRoom && !inside(n, deferred) {
+				if room != taskPackage && !inside(n, deferred) {
 					r.checkCapture(u, n)
 				}
 			}
@@ -53,7 +53,7 @@ func (r *report) checkTaskFirst(u *unit, signature *ast.FuncType) {
 			index++ // a variadic parameter does not count as first
 		}
 		if isTask(t) && (index > 0 || len(field.Names) > 1) {
-			r.add(r.place(u.fset.Position(field.Pos())), "*task.Task is not the first and only one of the parameters: "+
+			r.add(r.position(u.fset.Position(field.Pos())), "*task.Task is not the first and only one of the parameters: "+
 				"a function that may wait takes t *task.Task first")
 			return
 		}
@@ -65,7 +65,7 @@ func (r *report) checkTaskFirst(u *unit, signature *ast.FuncType) {
 // literal.
 func (r *report) checkDeferred(u *unit, n *ast.DeferStmt) {
 	for _, id := range tasksUsed(u, n) {
-		r.add(r.place(u.fset.Position(id.Pos())), "task %s in a deferred call: deferred functions never wait, they run "+
+		r.add(r.position(u.fset.Position(id.Pos())), "task %s in a deferred call: deferred functions never wait, they run "+
 			"while a task is being killed too", id.Name)
 	}
 }
@@ -77,8 +77,8 @@ func (r *report) checkCapture(u *unit, literal *ast.FuncLit) {
 		if o := u.info.Uses[id]; literal.Pos() <= o.Pos() && o.Pos() < literal.End() {
 			continue // declared in this literal or a nested one
 		}
-		at := r.place(u.fset.Position(id.Pos()))
-		if r.excused("task", at) || r.excused("task", r.place(u.fset.Position(literal.Pos()))) {
+		at := r.position(u.fset.Position(id.Pos()))
+		if r.waived("task", at) || r.waived("task", r.position(u.fset.Position(literal.Pos()))) {
 			continue
 		}
 		r.add(at, "task %s of the function around this literal: give the literal its own t *task.Task as first parameter, "+
@@ -112,5 +112,5 @@ func isTask(t types.Type) bool {
 		return false
 	}
 	o := named.Obj()
-	return o.Name() == "Task" && o.Pkg() != nil && o.Pkg().Path() == module+"/core/"+taskRoom
+	return o.Name() == "Task" && o.Pkg() != nil && o.Pkg().Path() == module+"/core/"+taskPackage
 }

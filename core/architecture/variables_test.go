@@ -16,11 +16,11 @@ func (r *report) checkVariables(u *unit) {
 		if variable == nil {
 			return
 		}
-		at := r.place(u.fset.Position(pos))
-		if r.excused("variable", at) {
+		at := r.position(u.fset.Position(pos))
+		if r.waived("variable", at) {
 			return
 		}
-		if d, ok := declared[variable]; ok && r.excused("variable", r.place(u.fset.Position(d))) {
+		if d, ok := declared[variable]; ok && r.waived("variable", r.position(u.fset.Position(d))) {
 			return
 		}
 		r.add(at, "package variable %s is %s: keep state in a struct, or say //core:variable and why here or where it is "+

@@ -29,7 +29,7 @@ func TestViolations(t *testing.T) {
 	all = append(all, variableViolations...)
 	all = append(all, taskViolations...)
 	all = append(all, mutantViolations...)
-	all = append(all, excuseViolations...)
+	all = append(all, waiverViolations...)
 	for _, v := range all {
 		t.Run(v.name, func(t *testing.T) { v.run(t) })
 	}
@@ -52,8 +52,8 @@ func (v violation) run(t *testing.T) {
 	if !v.tests {
 		r.checkMutants(u)
 	}
-	if room, ok := u.room(); ok && !v.tests && outside[room] == "" {
-		r.readExcuses(u.fset, room, file, []byte(source))
+	if room, ok := u.coreName(); ok && !v.tests && outside[room] == "" {
+		r.readWaivers(u.fset, room, file, []byte(source))
 		if err := u.typeCheck(newPlanted(t, u.fset)); err != nil {
 			t.Fatal(err)
 		}
