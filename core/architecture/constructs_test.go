@@ -11,7 +11,7 @@ import (
 
 // checkConstructs forbids language constructs that make execution depend on anything but the seed.
 func (r *report) checkConstructs(u *unit) {
-	room, _ := u.coreName()
+	pkgName, _ := u.coreName()
 	for _, file := range u.files {
 		ast.Inspect(file, func(n ast.Node) bool {
 			if n == nil {
@@ -21,7 +21,7 @@ func (r *report) checkConstructs(u *unit) {
 				r.add(r.position(u.fset.Position(n.Pos())), "%s", message)
 			}
 			if id, ok := n.(*ast.Ident); ok {
-				r.checkName(u, room, id)
+				r.checkName(u, pkgName, id)
 			}
 			return true
 		})
@@ -33,11 +33,11 @@ func forbiddenSyntax(u *unit, n ast.Node) string {
 	case *ast.GoStmt:
 		return "go statement: core runs on one loop; start a task"
 	case *ast.ChanType:
-		return "channel: core runs on one loop; use what core/task offers to wait"
+		return "channel: core runs on one loop; wait with the primitives of core/task"
 	case *ast.SendStmt:
 		return "channel send: core runs on one loop; complete a task.Pending"
 	case *ast.SelectStmt:
-		return "select: core runs on one loop; use what core/task offers to wait"
+		return "select: core runs on one loop; wait with the primitives of core/task"
 	case *ast.UnaryExpr:
 		if n.Op == token.ARROW {
 			return "channel receive: core runs on one loop; wait for a task.Pending"
@@ -48,7 +48,7 @@ func forbiddenSyntax(u *unit, n ast.Node) string {
 		}
 	case *ast.FuncDecl:
 		if n.Recv == nil && n.Name.Name == "init" {
-			return "func init: nothing happens before the loop starts; write the value out, or make it in a constructor"
+			return "func init: nothing may run before the loop starts; use a literal or a constructor"
 		}
 	case *ast.BasicLit:
 		if n.Kind == token.STRING && pointerVerb.MatchString(strings.ReplaceAll(n.Value, "%%", "")) {
@@ -88,7 +88,7 @@ func anyOf(t types.Type, is func(types.Type) bool) bool {
 }
 
 // checkName checks uses of restricted builtins, and of packages that core may use only in part.
-func (r *report) checkName(u *unit, room string, id *ast.Ident) {
+func (r *report) checkName(u *unit, pkgName string, id *ast.Ident) {
 	object := u.info.Uses[id]
 	if object == nil {
 		return
@@ -96,8 +96,8 @@ func (r *report) checkName(u *unit, room string, id *ast.Ident) {
 	at := r.position(u.fset.Position(id.Pos()))
 	if builtin, ok := object.(*types.Builtin); ok {
 		switch {
-		case builtin.Name() == "recover" && room != taskPackage:
-			r.add(at, "recover: a panic is our own mistake and stops the broker; only core/task recovers")
+		case builtin.Name() == "recover" && pkgName != taskPackage:
+			r.add(at, "recover: a panic is a bug and must stop the broker; only core/task recovers")
 		case builtin.Name() == "print" || builtin.Name() == "println":
 			r.add(at, "%s: core has no terminal; return the text", builtin.Name())
 		}

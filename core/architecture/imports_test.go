@@ -21,25 +21,25 @@ func (r *report) checkImports(u *unit, tests bool) {
 	at := r.position(u.fset.Position(u.files[0].Package))
 	at.line = 0
 	at.file = path.Dir(at.file)
-	if room, ok := u.coreName(); ok {
-		r.checkListedInTables(at, room)
+	if pkgName, ok := u.coreName(); ok {
+		r.checkListedInTables(at, pkgName)
 	} else if _, known := top[topLevelDir(u.path)]; !known {
 		r.add(at, "%s is not one of the module's top-level names; add it to top in tables_test.go if it must be", u.path)
 	}
 }
 
 // checkListedInTables checks that a package of core is listed in the tables.
-func (r *report) checkListedInTables(at position, room string) {
-	_, known := layers[room]
-	if known || inner[room] != "" || outside[room] != "" {
+func (r *report) checkListedInTables(at position, pkgName string) {
+	_, known := layers[pkgName]
+	if known || inner[pkgName] != "" || outside[pkgName] != "" {
 		return
 	}
-	if parent := parentOf(room); parent != "." {
+	if parent := parentOf(pkgName); parent != "." {
 		r.add(at, "core/%s is not in the table of inner packages: add it to inner in tables_test.go, and say why "+
-			"core/%s needs it", room, parent)
+			"core/%s needs it", pkgName, parent)
 		return
 	}
-	r.add(at, "core/%s has no floor: give it one in floors in tables_test.go", room)
+	r.add(at, "core/%s has no layer: add it to layers in tables_test.go", pkgName)
 }
 
 func (r *report) checkImport(u *unit, spec *ast.ImportSpec, tests bool) {
@@ -51,15 +51,15 @@ func (r *report) checkImport(u *unit, spec *ast.ImportSpec, tests bool) {
 			return
 		}
 	}
-	room, inCore := u.coreName()
-	if tests || !inCore || outside[room] != "" {
+	pkgName, inCore := u.coreName()
+	if tests || !inCore || outside[pkgName] != "" {
 		return
 	}
 	if ok {
-		r.checkLayer(at, room, to)
+		r.checkLayer(at, pkgName, to)
 		return
 	}
-	r.checkForeign(at, room, to)
+	r.checkForeign(at, pkgName, to)
 }
 
 // topLevelDir returns the top-level directory of one of the module's packages.
@@ -91,7 +91,7 @@ func (r *report) checkTop(u *unit, at position, mine string, tests bool) bool {
 		return true
 	}
 	if !tests && isInner(mine) && !underAny(self, []string{parentOf(mine), "fuzz"}) {
-		r.add(at, "%s imports %s: only core/%s may, an inner package serves its room alone",
+		r.add(at, "%s imports %s: only core/%s may, since an inner package is private to its parent",
 			self, mine, parentOf(strings.TrimPrefix(mine, "core/")))
 		return false
 	}
@@ -108,63 +108,63 @@ func (r *report) checkTop(u *unit, at position, mine string, tests bool) bool {
 		}
 	}
 	if len(allowed) == 0 {
-		r.add(at, "%s imports %s: %s imports nothing of ours", self, mine, from)
+		r.add(at, "%s imports %s: %s imports nothing from the module", self, mine, from)
 		return false
 	}
-	r.add(at, "%s imports %s: of ours, %s imports only %s", self, mine, from, strings.Join(allowed, ", "))
+	r.add(at, "%s imports %s: within the module, %s imports only %s", self, mine, from, strings.Join(allowed, ", "))
 	return false
 }
 
 // checkLayer enforces the layering: a package of core imports only lower layers.
-func (r *report) checkLayer(at position, room, to string) {
+func (r *report) checkLayer(at position, pkgName, to string) {
 	target, ok := coreNameOf(to)
 	if !ok {
 		return // reported by the top-level check
 	}
-	if sameLayer[[2]string{room, target}] != "" {
+	if sameLayer[[2]string{pkgName, target}] != "" {
 		return
 	}
-	from, okFrom := layerOf(room)
-	floor, okTo := layerOf(target)
-	name := strings.TrimSuffix("core/"+room, "/")
+	from, okFrom := layerOf(pkgName)
+	layer, okTo := layerOf(target)
+	name := strings.TrimSuffix("core/"+pkgName, "/")
 	switch {
 	case outside[target] != "":
-		r.add(at, "%s imports core/%s, which is no part of the broker: %s", name, target, outside[target])
+		r.add(at, "%s imports core/%s, which is not part of the broker: %s", name, target, outside[target])
 	case !okFrom || !okTo:
 		// A package without a layer is reported when it is checked itself.
-	case parentOf(target) == room && inner[target] != "":
+	case parentOf(target) == pkgName && inner[target] != "":
 		// A package may import its own inner packages.
-	case isInner("core/"+room) && isInner("core/"+target):
-		r.add(at, "%s imports core/%s: inner packages of a room do not import each other; move what both need below, "+
-			"or add the pair to sameFloor in tables_test.go", name, target)
-	case floor == from:
-		r.add(at, "%s imports core/%s: both are on floor %d; move what both need below, or add the pair to sameFloor "+
+	case isInner("core/"+pkgName) && isInner("core/"+target):
+		r.add(at, "%s imports core/%s: inner packages of one parent do not import each other; move the shared code down, "+
+			"or add the pair to sameLayer in tables_test.go", name, target)
+	case layer == from:
+		r.add(at, "%s imports core/%s: both are in layer %d; move the shared code down, or add the pair to sameLayer "+
 			"in tables_test.go with a reason", name, target, from)
-	case floor > from:
-		r.add(at, "%s (floor %d) imports %s (floor %d): a package imports only lower floors",
-			name, from, strings.TrimSuffix("core/"+target, "/"), floor)
+	case layer > from:
+		r.add(at, "%s (layer %d) imports %s (layer %d): a package imports only lower layers",
+			name, from, strings.TrimSuffix("core/"+target, "/"), layer)
 	}
 }
 
 // layerOf returns the layer of a package of core. An inner package has its parent's.
-func layerOf(room string) (floor int, ok bool) {
-	first, _, _ := strings.Cut(room, "/")
-	floor, ok = layers[first]
-	return floor, ok
+func layerOf(pkgName string) (layer int, ok bool) {
+	first, _, _ := strings.Cut(pkgName, "/")
+	layer, ok = layers[first]
+	return layer, ok
 }
 
 // checkForeign checks imports of the standard library and of other modules against the allowlists.
-func (r *report) checkForeign(at position, room, to string) {
-	name := strings.TrimSuffix("core/"+room, "/")
+func (r *report) checkForeign(at position, pkgName, to string) {
+	name := strings.TrimSuffix("core/"+pkgName, "/")
 	if first, _, _ := strings.Cut(to, "/"); strings.Contains(first, ".") {
-		if !slices.Contains(thirdParty, room) {
+		if !slices.Contains(thirdParty, pkgName) {
 			r.add(at, "%s imports %s: of core, only core/%s imports other modules",
 				name, to, strings.Join(thirdParty, ", core/"))
 		}
 		return
 	}
-	rooms, listed := stdlib[to]
-	if listed && (rooms == nil || slices.Contains(rooms, room)) {
+	allowedIn, listed := stdlib[to]
+	if listed && (allowedIn == nil || slices.Contains(allowedIn, pkgName)) {
 		return
 	}
 	if hint := importHint(to); hint != "" {
@@ -172,7 +172,7 @@ func (r *report) checkForeign(at position, room, to string) {
 		return
 	}
 	if listed {
-		r.add(at, "%s imports %s: of core, only core/%s may", name, to, strings.Join(rooms, ", core/"))
+		r.add(at, "%s imports %s: of core, only core/%s may", name, to, strings.Join(allowedIn, ", core/"))
 		return
 	}
 	r.add(at, "%s imports %s: core may not; if it is pure and the same on every machine, add it to stdlib in "+
@@ -190,8 +190,8 @@ func importHint(to string) string {
 
 // isInner reports whether the path is an inner package of core, listed or not.
 func isInner(mine string) bool {
-	room, ok := strings.CutPrefix(mine, "core/")
-	return ok && strings.Contains(room, "/") && outside[room] == ""
+	pkgName, ok := strings.CutPrefix(mine, "core/")
+	return ok && strings.Contains(pkgName, "/") && outside[pkgName] == ""
 }
 
 // parentOf returns the package that an inner package belongs to, skipping a directory named

@@ -59,20 +59,20 @@ func (r *report) checkFile(full string, documented map[string]bool) error {
 	at := r.position(fset.Position(file.Package))
 	dir, name := path.Dir(at.file), path.Base(at.file)
 	if lines := bytes.Count(source, []byte("\n")); lines > linesMax && !ast.IsGenerated(file) {
-		r.add(position{file: at.file}, "%d lines: %d is the wall for a file written by hand; split it", lines, linesMax)
+		r.add(position{file: at.file}, "%d lines: %d is the limit for a handwritten file; split it", lines, linesMax)
 	}
 	pkg := strings.TrimSuffix(file.Name.Name, "_test")
 	for _, n := range []string{pkg, path.Base(dir)} {
 		if slices.Contains(vaguePackageNames, n) {
-			r.add(position{file: dir}, "a package named %s says nothing of what it holds: name it for what it is about", n)
+			r.add(position{file: dir}, "a package named %s does not describe its contents: name it after its purpose", n)
 		}
 	}
 	if !under(dir, "core") || strings.HasSuffix(name, "_test.go") {
 		return nil
 	}
 	documented[dir] = documented[dir] || file.Doc != nil && strings.TrimSpace(file.Doc.Text()) != ""
-	room := strings.TrimPrefix(strings.TrimPrefix(dir, "core"), "/")
-	if outside[room] == "" {
+	pkgName := strings.TrimPrefix(strings.TrimPrefix(dir, "core"), "/")
+	if outside[pkgName] == "" {
 		r.checkBuilt(at, name, file)
 	}
 	return nil
@@ -88,7 +88,7 @@ func (r *report) checkBuilt(at position, name string, file *ast.File) {
 			}
 			e, err := constraint.Parse(c.Text)
 			if err != nil || !slices.Contains(buildTags, e.String()) {
-				r.add(position{file: at.file}, "%s: core behaves the same in every build; only %s may be asked for",
+				r.add(position{file: at.file}, "%s: core behaves the same in every build; the only allowed constraints are %s",
 					c.Text, strings.Join(buildTags, " or "))
 				return
 			}
@@ -96,10 +96,10 @@ func (r *report) checkBuilt(at position, name string, file *ast.File) {
 	}
 	parts := strings.Split(strings.TrimSuffix(name, ".go"), "_")
 	if len(parts) > 1 && slices.Contains(platformSuffixes, parts[len(parts)-1]) {
-		r.add(position{file: at.file}, "its name makes it depend on the machine: core is the same on all; rename it")
+		r.add(position{file: at.file}, "its name implies a platform constraint, which core does not allow; rename it")
 		return
 	}
 	if !r.checked[at.file] && !r.broken[path.Dir(at.file)] {
-		r.add(position{file: at.file}, "no build variant compiles it, so no rule looked at it")
+		r.add(position{file: at.file}, "no build variant compiles it, so no rule checked it")
 	}
 }

@@ -75,11 +75,11 @@ func list(root string, args ...string) ([]listed, error) {
 	}, args...)
 	cmd := exec.Command("go", args...)
 	cmd.Dir = root
-	var talk strings.Builder
-	cmd.Stderr = &talk
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("go %s: %w\n%s", strings.Join(args, " "), err, talk.String())
+		return nil, fmt.Errorf("go %s: %w\n%s", strings.Join(args, " "), err, stderr.String())
 	}
 	var all []listed
 	for d := json.NewDecoder(strings.NewReader(string(out))); ; {
@@ -129,14 +129,14 @@ func (r *report) checkListed(fset *token.FileSet, imports types.Importer, l list
 	dir := r.position(token.Position{Filename: l.Dir})
 	if l.Error != nil {
 		r.broken[dir.file] = true
-		r.add(dir, "does not build, so nobody can check it: %s", strings.TrimSpace(l.Error.Err))
+		r.add(dir, "does not build, so it cannot be checked: %s", strings.TrimSpace(l.Error.Err))
 		return nil
 	}
 	u := &unit{path: l.ImportPath, fset: fset}
-	room, inCore := u.coreName()
-	ruled := inCore && outside[room] == ""
+	pkgName, inCore := u.coreName()
+	ruled := inCore && outside[pkgName] == ""
 	if ruled && len(l.CgoFiles)+len(l.SFiles)+len(l.CFiles) > 0 {
-		r.add(dir, "core is Go alone: no cgo, no C, no assembly")
+		r.add(dir, "core is pure Go: no cgo, no C, no assembly")
 	}
 	for _, name := range l.GoFiles {
 		file, source, err := parse(fset, filepath.Join(l.Dir, name))
@@ -146,7 +146,7 @@ func (r *report) checkListed(fset *token.FileSet, imports types.Importer, l list
 		u.files = append(u.files, file)
 		if ruled {
 			r.checked[r.position(fset.Position(file.Package)).file] = true
-			r.readWaivers(fset, room, file, source)
+			r.readWaivers(fset, pkgName, file, source)
 		}
 	}
 	r.checkImports(u, false)
@@ -166,7 +166,7 @@ func (r *report) checkListed(fset *token.FileSet, imports types.Importer, l list
 	if ruled || isDisk {
 		if err := u.typeCheck(imports); err != nil {
 			r.broken[dir.file] = true
-			r.add(dir, "does not type-check, so nobody can check it: %v", err)
+			r.add(dir, "does not type-check, so it cannot be checked: %v", err)
 			return nil
 		}
 		r.collectLimits(u)

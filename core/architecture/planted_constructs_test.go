@@ -6,7 +6,7 @@ const (
 	mapWant      = ": its order is random; use core/ordered or slices.Sorted(maps.Keys(m)), or say //core:unordered and why"
 	timeWant     = ": only time.Duration and its constants; ask the Clock of core/env for time, the loop for timers"
 	variableWant = ": keep state in a struct, or say //core:variable and why here or where it is declared"
-	firstWant    = ": *task.Task is not the first and only one of the parameters: a function that may wait takes t *task.Task first"
+	firstWant    = ": *task.Task must be the first parameter, and the only task: a function that may wait takes t *task.Task first"
 )
 
 var constructViolations = []violation{
@@ -67,18 +67,18 @@ func g[C chan int](c C) {
 	for range c {
 	}
 }`, want: []string{
-		"x.go:3: channel: core runs on one loop; use what core/task offers to wait",
+		"x.go:3: channel: core runs on one loop; wait with the primitives of core/task",
 		"x.go:4: channel send: core runs on one loop; complete a task.Pending",
 		"x.go:5: channel receive: core runs on one loop; wait for a task.Pending",
-		"x.go:6: select: core runs on one loop; use what core/task offers to wait",
-		"x.go:8: channel: core runs on one loop; use what core/task offers to wait",
+		"x.go:6: select: core runs on one loop; wait with the primitives of core/task",
+		"x.go:8: channel: core runs on one loop; wait with the primitives of core/task",
 		"x.go:9: range over a channel: core runs on one loop; wait for a task.Pending",
 	}},
 	{name: "init", text: `func init() {}`, want: []string{
-		"x.go:2: func init: nothing happens before the loop starts; write the value out, or make it in a constructor",
+		"x.go:2: func init: nothing may run before the loop starts; use a literal or a constructor",
 	}},
 	{name: "recover", text: `func f() { defer func() { _ = recover() }() }`, want: []string{
-		"x.go:2: recover: a panic is our own mistake and stops the broker; only core/task recovers",
+		"x.go:2: recover: a panic is a bug and must stop the broker; only core/task recovers",
 	}},
 	{name: "recover in task", path: "barnabas/core/task", text: `func f() { defer func() { _ = recover() }() }`},
 	{name: "pointer verb", text: `
@@ -281,7 +281,7 @@ func f(t *task.Task, p *task.Pending[int]) (func(), func()) {
 		p.Wait(t)
 	}
 }`, want: []string{
-		"x.go:9: task t of the function around this literal: give the literal its own t *task.Task as first parameter, or say //core:task and why",
+		"x.go:9: task t is captured from the enclosing function: give the literal its own t *task.Task as first parameter, or say //core:task and why",
 	}},
 	{name: "the loop itself", path: "barnabas/core/task", text: `
 type Task struct{}
@@ -310,7 +310,7 @@ func f(m map[int]int) {
 	for range m { //core:float a count
 	}
 }`, want: []string{
-		"x.go:4: //core:float excuses nothing: remove it",
+		"x.go:4: //core:float waives nothing: remove it",
 		"x.go:4: range over a map" + mapWant,
 	}},
 	{name: "excuse too far", text: `
@@ -323,9 +323,9 @@ func f(m map[int]int) {
 	for range m {
 	}
 }`, want: []string{
-		"x.go:4: //core:unordered excuses nothing: remove it",
+		"x.go:4: //core:unordered waives nothing: remove it",
 		"x.go:6: range over a map" + mapWant,
-		"x.go:8: //core:unordered excuses nothing: remove it",
+		"x.go:8: //core:unordered waives nothing: remove it",
 		"x.go:9: range over a map" + mapWant,
 	}},
 	{name: "excuse without a reason", text: `
@@ -340,6 +340,6 @@ func f(m map[int]int) {
 	{name: "excuse of no kind", text: `
 //core:whatever because
 func f() {}`, want: []string{
-		"x.go:3: no excuse is called //core:whatever; there are float, task, unordered, variable",
+		"x.go:3: unknown waiver //core:whatever; the kinds are float, task, unordered, variable",
 	}},
 }

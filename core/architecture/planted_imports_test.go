@@ -13,68 +13,68 @@ var importViolations = []violation{
 )`,
 	},
 	{
-		name: "higher floor",
+		name: "higher layer",
 		text: `import _ "barnabas/core/replica"`,
 		want: []string{
-			"x.go:2: core/storage (floor 2) imports core/replica (floor 3): a package imports only lower floors",
+			"x.go:2: core/storage (layer 2) imports core/replica (layer 3): a package imports only lower layers",
 		},
 	},
 	{
-		name: "same floor",
+		name: "same layer",
 		text: `import _ "barnabas/core/raft"`,
 		want: []string{
-			"x.go:2: core/storage imports core/raft: both are on floor 2; move what both need below, or add the pair to " +
-				"sameFloor in tables_test.go with a reason",
+			"x.go:2: core/storage imports core/raft: both are in layer 2; move the shared code down, or add the pair to " +
+				"sameLayer in tables_test.go with a reason",
 		},
 	},
 	{
-		name: "same floor, allowed",
+		name: "same layer, allowed",
 		path: "barnabas/core/record",
 		text: `import _ "barnabas/core/assert"`,
 	},
 	{
 		name: "core itself from below",
 		text: `import _ "barnabas/core"`,
-		want: []string{"x.go:2: core/storage (floor 2) imports core (floor 7): a package imports only lower floors"},
+		want: []string{"x.go:2: core/storage (layer 2) imports core (layer 7): a package imports only lower layers"},
 	},
 	{
-		name: "inner package of another room",
+		name: "inner package of another parent",
 		path: "barnabas/core/replica",
 		text: `import _ "barnabas/core/storage/journal"`,
 		want: []string{
-			"x.go:2: core/replica imports core/storage/journal: only core/storage may, an inner package serves its room alone",
+			"x.go:2: core/replica imports core/storage/journal: only core/storage may, since an inner package is private to its parent",
 		},
 	},
 	{
-		name: "inner package of a room, from another tree",
+		name: "inner package, from another directory",
 		path: "barnabas/sim",
 		text: `import _ "barnabas/core/storage/journal"`,
 		want: []string{
-			"x.go:2: sim imports core/storage/journal: only core/storage may, an inner package serves its room alone",
+			"x.go:2: sim imports core/storage/journal: only core/storage may, since an inner package is private to its parent",
 		},
 	},
 	{
-		name: "inner package imports its room",
+		name: "inner package imports its parent",
 		path: "barnabas/core/storage/journal",
 		text: `import _ "barnabas/core/storage"`,
 		want: []string{
-			"x.go:2: core/storage/journal imports core/storage: both are on floor 2; move what both need below, or add the " +
-				"pair to sameFloor in tables_test.go with a reason",
+			"x.go:2: core/storage/journal imports core/storage: both are in layer 2; move the shared code down, or add the " +
+				"pair to sameLayer in tables_test.go with a reason",
 		},
 	},
 	{
-		name: "inner packages of one room",
+		name: "inner packages of one parent",
 		path: "barnabas/core/storage/journal",
 		text: `import _ "barnabas/core/storage/segment"`,
 		want: []string{
-			"x.go:2: core/storage/journal imports core/storage/segment: inner packages of a room do not import each other; " +
-				"move what both need below, or add the pair to sameFloor in tables_test.go",
+			"x.go:2: core/storage/journal imports core/storage/segment: inner packages of one parent do not import each other; " +
+				"move the shared code down, or add the pair to sameLayer in tables_test.go",
 		},
 	},
 	{
-		name: "no floor",
+		name: "no layer",
 		path: "barnabas/core/attic",
-		want: []string{".: core/attic has no floor: give it one in floors in tables_test.go"},
+		want: []string{".: core/attic has no layer: add it to layers in tables_test.go"},
 	},
 	{
 		name: "inner package without a row",
@@ -88,13 +88,13 @@ var importViolations = []violation{
 		name: "part of core that is not the broker",
 		text: `import _ "barnabas/core/architecture"`,
 		want: []string{
-			"x.go:2: core/storage imports core/architecture, which is no part of the broker: holds only this test",
+			"x.go:2: core/storage imports core/architecture, which is not part of the broker: holds only this test",
 		},
 	},
 	{
 		name: "core imports a world",
 		text: `import _ "barnabas/net"`,
-		want: []string{"x.go:2: core/storage imports net: of ours, core imports only core/..."},
+		want: []string{"x.go:2: core/storage imports net: within the module, core imports only core/..."},
 	},
 	{
 		name: "standard library, not listed",
@@ -118,7 +118,7 @@ var importViolations = []violation{
 			"x.go:6: core/storage imports hash/maphash: its seed differs from run to run; use hash/crc32 or write the hash out",
 			"x.go:7: core/storage imports math/rand/v2: take randomness from core/env, keyed",
 			"x.go:8: core/storage imports net/netip: take connections from core/env",
-			"x.go:9: core/storage imports os: take files and settings from core/env",
+			"x.go:9: core/storage imports os: take files and configs from core/env",
 			"x.go:10: core/storage imports reflect: it walks maps in random order and hides what code does",
 			"x.go:11: core/storage imports sync: core runs on one loop and needs no locks",
 			"x.go:12: core/storage imports sync/atomic: core runs on one loop and needs no locks",
@@ -126,7 +126,7 @@ var importViolations = []violation{
 		},
 	},
 	{
-		name: "standard library, in one room only",
+		name: "standard library, in one package only",
 		text: `import (
 	_ "compress/gzip"
 	_ "iter"
@@ -134,12 +134,12 @@ var importViolations = []violation{
 )`,
 		want: []string{
 			"x.go:3: core/storage imports compress/gzip: of core, only core/compress may",
-			"x.go:4: core/storage imports iter: only core/task makes coroutines; write the function type out",
+			"x.go:4: core/storage imports iter: only core/task creates coroutines; write the function type out",
 			"x.go:5: core/storage imports runtime/debug: only core/task needs the runtime, for a panic's stack",
 		},
 	},
 	{
-		name: "standard library, in its room",
+		name: "standard library, in an allowed package",
 		path: "barnabas/core/task",
 		text: `import (
 	_ "iter"
@@ -154,7 +154,7 @@ var importViolations = []violation{
 		},
 	},
 	{
-		name: "another module, in its room",
+		name: "another module, in an allowed package",
 		path: "barnabas/core/compress",
 		text: `import _ "github.com/klauspost/compress/zstd"`,
 	},
@@ -167,7 +167,7 @@ var importViolations = []violation{
 	_ "barnabas/net"
 )`,
 		want: []string{
-			"x.go:4: net/host imports core/storage: of ours, net imports only core/env, core/task, core/assert, core/mutant, core/metric",
+			"x.go:4: net/host imports core/storage: within the module, net imports only core/env, core/task, core/assert, core/mutant, core/metric",
 		},
 	},
 	{
@@ -178,14 +178,14 @@ var importViolations = []violation{
 	_ "barnabas/net/server"
 	_ "barnabas/sim"
 )`,
-		want: []string{"x.go:5: net/brokertest imports sim: of ours, net/brokertest imports only core/..."},
+		want: []string{"x.go:5: net/brokertest imports sim: within the module, net/brokertest imports only core/..."},
 	},
 	{
 		name: "a world imports the other",
 		path: "barnabas/disk",
 		text: `import _ "barnabas/net"`,
 		want: []string{
-			"x.go:2: disk imports net: of ours, disk imports only core/env, core/task, core/assert, core/mutant, core/metric",
+			"x.go:2: disk imports net: within the module, disk imports only core/env, core/task, core/assert, core/mutant, core/metric",
 		},
 	},
 	{
@@ -197,8 +197,8 @@ var importViolations = []violation{
 	_ "barnabas/net/host"
 )`,
 		want: []string{
-			"x.go:4: sim imports disk: of ours, sim imports only core/..., linearizability/..., fuzz/..., net/fault",
-			"x.go:5: sim imports net/host: of ours, sim imports only core/..., linearizability/..., fuzz/..., net/fault",
+			"x.go:4: sim imports disk: within the module, sim imports only core/..., linearizability/..., fuzz/..., net/fault",
+			"x.go:5: sim imports net/host: within the module, sim imports only core/..., linearizability/..., fuzz/..., net/fault",
 		},
 	},
 	{
@@ -207,7 +207,7 @@ var importViolations = []violation{
 		tests: true,
 		text:  `import _ "barnabas/disk"`,
 		want: []string{
-			"x.go:2: sim imports disk: of ours, sim imports only core/..., linearizability/..., fuzz/..., net/fault",
+			"x.go:2: sim imports disk: within the module, sim imports only core/..., linearizability/..., fuzz/..., net/fault",
 		},
 	},
 	{
@@ -215,7 +215,7 @@ var importViolations = []violation{
 		path: "barnabas/linearizability",
 		text: `import _ "barnabas/core/record"`,
 		want: []string{
-			"x.go:2: linearizability imports core/record: linearizability imports nothing of ours",
+			"x.go:2: linearizability imports core/record: linearizability imports nothing from the module",
 		},
 	},
 	{
@@ -270,7 +270,7 @@ var importViolations = []violation{
 		},
 	},
 	{
-		name: "the generator is no part of the broker",
+		name: "the generator is not part of the broker",
 		path: "barnabas/core/protocol/generate",
 		text: `import _ "os"
 func init() { go println() }`,

@@ -45,7 +45,7 @@ var layoutViolations = []layoutViolation{
 		name:  "too long",
 		files: map[string]string{"disk/x_test.go": "package disk\n" + strings.Repeat("\n", 800)},
 		want: []string{
-			"disk/x_test.go: 801 lines: 800 is the wall for a file written by hand; split it",
+			"disk/x_test.go: 801 lines: 800 is the limit for a handwritten file; split it",
 		},
 	},
 	{
@@ -55,8 +55,8 @@ var layoutViolations = []layoutViolation{
 			"sim/clock/x.go": "package helpers\n",
 		},
 		want: []string{
-			"sim/clock: a package named helpers says nothing of what it holds: name it for what it is about",
-			"sim/util: a package named util says nothing of what it holds: name it for what it is about",
+			"sim/clock: a package named helpers does not describe its contents: name it after its purpose",
+			"sim/util: a package named util does not describe its contents: name it after its purpose",
 		},
 	},
 	{
@@ -79,10 +79,10 @@ var layoutViolations = []layoutViolation{
 		},
 		checked: []string{"core/raft/doc.go", "core/raft/c.go"},
 		want: []string{
-			"core/raft/a.go: //go:build linux: core behaves the same in every build; only mutants or !mutants may be asked for",
-			"core/raft/b.go: //go:build mutants && race: core behaves the same in every build; only mutants or !mutants may be asked for",
-			"core/raft/d_windows.go: its name makes it depend on the machine: core is the same on all; rename it",
-			"core/raft/e.go: no build variant compiles it, so no rule looked at it",
+			"core/raft/a.go: //go:build linux: core behaves the same in every build; the only allowed constraints are mutants or !mutants",
+			"core/raft/b.go: //go:build mutants && race: core behaves the same in every build; the only allowed constraints are mutants or !mutants",
+			"core/raft/d_windows.go: its name implies a platform constraint, which core does not allow; rename it",
+			"core/raft/e.go: no build variant compiles it, so no rule checked it",
 		},
 	},
 	{

@@ -80,7 +80,7 @@ func (r *report) waived(kind string, at position) bool {
 
 // readWaivers collects the waivers of a file. The source distinguishes a trailing comment from one
 // on its own line.
-func (r *report) readWaivers(fset *token.FileSet, room string, file *ast.File, source []byte) {
+func (r *report) readWaivers(fset *token.FileSet, pkgName string, file *ast.File, source []byte) {
 	lines := bytes.Split(source, []byte("\n"))
 	for _, group := range file.Comments {
 		for _, c := range group.List {
@@ -90,11 +90,11 @@ func (r *report) readWaivers(fset *token.FileSet, room string, file *ast.File, s
 			}
 			p := fset.Position(c.Pos())
 			kind, reason, _ := strings.Cut(text, " ")
-			e := &waiver{at: r.position(p), pkg: room, kind: kind, reason: strings.TrimSpace(reason)}
+			e := &waiver{at: r.position(p), pkg: pkgName, kind: kind, reason: strings.TrimSpace(reason)}
 			e.alone = len(bytes.TrimSpace(lines[p.Line-1][:p.Column-1])) == 0
 			switch {
 			case !slices.Contains(waiverKinds, kind):
-				r.add(e.at, "no excuse is called //core:%s; there are %s", kind, strings.Join(waiverKinds, ", "))
+				r.add(e.at, "unknown waiver //core:%s; the kinds are %s", kind, strings.Join(waiverKinds, ", "))
 			case e.reason == "":
 				r.add(e.at, "//core:%s needs a reason: say why it is harmless here", kind)
 			case r.waivers[e.at] == nil: // otherwise another variant already added it
@@ -108,14 +108,14 @@ func (r *report) readWaivers(fset *token.FileSet, room string, file *ast.File, s
 func (r *report) addUnused() {
 	for _, e := range r.waivers { // findings are sorted later
 		if !e.used && !r.broken[path.Dir(e.at.file)] {
-			r.add(e.at, "//core:%s excuses nothing: remove it", e.kind)
+			r.add(e.at, "//core:%s waives nothing: remove it", e.kind)
 		}
 	}
 }
 
 // counts returns the expected contents of testdata/exceptions.txt.
 func (r *report) counts() string {
-	number := map[string]int{"core same-floor": len(sameLayer)}
+	number := map[string]int{"core same-layer": len(sameLayer)}
 	for _, e := range r.waivers {
 		number[strings.TrimSuffix("core/"+e.pkg, "/")+" "+e.kind]++
 	}
@@ -148,7 +148,7 @@ func (r *report) checkCounts(golden string) {
 		slices.Sort(list)
 		r.add(
 			position{file: "core/architecture/testdata/exceptions.txt"},
-			"the exceptions changed. If each is right, make the file's lines:\n%sThey are:\n%s", got, strings.Join(list, ""),
+			"the waiver counts changed. If that is intended, replace the file's lines with:\n%sThe waivers are:\n%s", got, strings.Join(list, ""),
 		)
 	}
 }

@@ -16,26 +16,26 @@ func TestTables(t *testing.T) {
 		to, okTo := layerOf(pair[1])
 		siblings := parentOf(pair[0]) == parentOf(pair[1])
 		if !okFrom || !okTo || from != to || !siblings || reason == "" {
-			t.Errorf("sameFloor %v: takes two packages side by side on one floor, and a reason", pair)
+			t.Errorf("sameLayer %v: takes two packages in the same layer, and a reason", pair)
 		}
 		if sameLayer[[2]string{pair[1], pair[0]}] != "" {
-			t.Errorf("sameFloor %v: goes both ways", pair)
+			t.Errorf("sameLayer %v: goes both ways", pair)
 		}
 	}
-	for room, reason := range inner {
-		if _, ok := layerOf(room); !ok || !strings.Contains(room, "/") || reason == "" {
-			t.Errorf("inner %s: takes a package inside a room that has a floor, and a reason", room)
+	for pkgName, reason := range inner {
+		if _, ok := layerOf(pkgName); !ok || !strings.Contains(pkgName, "/") || reason == "" {
+			t.Errorf("inner %s: takes a package inside a package that has a layer, and a reason", pkgName)
 		}
 	}
-	for room := range layers {
-		if strings.Contains(room, "/") {
-			t.Errorf("floors %s: inner packages have their own table", room)
+	for pkgName := range layers {
+		if strings.Contains(pkgName, "/") {
+			t.Errorf("layers %s: inner packages have their own table", pkgName)
 		}
 	}
 	for from, to := range stdlib {
-		for _, room := range to {
-			if _, ok := layerOf(room); !ok {
-				t.Errorf("stdlib %s: there is no core/%s", from, room)
+		for _, pkgName := range to {
+			if _, ok := layerOf(pkgName); !ok {
+				t.Errorf("stdlib %s: there is no core/%s", from, pkgName)
 			}
 		}
 	}
@@ -57,10 +57,10 @@ func TestCounts(t *testing.T) {
 	}
 	right := r.counts()
 	if !strings.Contains(right, "core/raft float 1\n") {
-		t.Fatalf("counts do not know the excuse:\n%s", right)
+		t.Fatalf("the counts lack the waiver:\n%s", right)
 	}
 	if got := try("# why\n\n" + right); len(got) != 0 {
-		t.Errorf("the right file is refused: %v", got)
+		t.Errorf("the correct file is rejected: %v", got)
 	}
 	for _, wrong := range []string{
 		strings.ReplaceAll(right, "float 1", "float 2"),
@@ -88,7 +88,7 @@ func TestUnchecked(t *testing.T) {
 		}
 	}
 	try(listed{Error: &struct{ Err string }{"x.go:1: oops"}},
-		"core/raft: does not build, so nobody can check it: x.go:1: oops")
-	try(listed{SFiles: []string{"x.s"}}, "core/raft: core is Go alone: no cgo, no C, no assembly")
-	try(listed{CgoFiles: []string{"x.go"}}, "core/raft: core is Go alone: no cgo, no C, no assembly")
+		"core/raft: does not build, so it cannot be checked: x.go:1: oops")
+	try(listed{SFiles: []string{"x.s"}}, "core/raft: core is pure Go: no cgo, no C, no assembly")
+	try(listed{CgoFiles: []string{"x.go"}}, "core/raft: core is pure Go: no cgo, no C, no assembly")
 }

@@ -40,10 +40,10 @@ var inner = map[string]string{
 // sameLayer lists the allowed imports within one layer, or between inner packages of one parent,
 // each with its reason. testdata/exceptions.txt pins their number.
 var sameLayer = map[[2]string]string{
-	{"record", "assert"}:   "assertions stand below everything",
-	{"task", "assert"}:     "assertions stand below everything",
-	{"protocol", "assert"}: "assertions stand below everything",
-	{"compress", "assert"}: "assertions stand below everything",
+	{"record", "assert"}:   "every package may assert",
+	{"task", "assert"}:     "every package may assert",
+	{"protocol", "assert"}: "every package may assert",
+	{"compress", "assert"}: "every package may assert",
 
 	{"storage/internal/producers", "storage/segment"}: "producer state uses the entries of Kafka's snapshots and transaction indexes",
 }
@@ -52,7 +52,7 @@ var sameLayer = map[[2]string]string{
 // core's rules.
 var outside = map[string]string{
 	"architecture":      "holds only this test",
-	"env/envtest":       "the conformance suite of the worlds; only tests import it",
+	"env/envtest":       "the conformance suite for implementations of core/env; only tests import it",
 	"protocol/generate": "a program that writes source code",
 }
 
@@ -143,14 +143,14 @@ var thirdParty = []string{"compress"}
 var importHints = map[string]string{
 	"sync":        "core runs on one loop and needs no locks",
 	"context":     "a task is stopped by its loop",
-	"os":          "take files and settings from core/env",
+	"os":          "take files and configs from core/env",
 	"net":         "take connections from core/env",
-	"syscall":     "core knows no operating system",
+	"syscall":     "core makes no system calls",
 	"math/rand":   "take randomness from core/env, keyed",
 	"crypto/rand": "take randomness from core/env, keyed",
 	"hash/maphash": "its seed differs from run to run; use hash/crc32 or " +
 		"write the hash out",
-	"iter":    "only core/task makes coroutines; write the function type out",
+	"iter":    "only core/task creates coroutines; write the function type out",
 	"reflect": "it walks maps in random order and hides what code does",
 	"unsafe":  "memory tricks belong outside core",
 	"runtime": "only core/task needs the runtime, for a panic's stack",

@@ -9,7 +9,7 @@ import (
 // checkTasks keeps blocking visible. A function that may block takes a *task.Task as its first
 // parameter, passes on only that task, and does not block in a deferred call.
 func (r *report) checkTasks(u *unit) {
-	room, _ := u.coreName()
+	pkgName, _ := u.coreName()
 	for _, file := range u.files {
 		var deferred []span
 		ast.Inspect(file, func(n ast.Node) bool {
@@ -17,12 +17,12 @@ func (r *report) checkTasks(u *unit) {
 			case *ast.FuncType:
 				r.checkTaskFirst(u, n)
 			case *ast.DeferStmt:
-				if room != taskPackage {
+				if pkgName != taskPackage {
 					deferred = append(deferred, span{n.Pos(), n.End()})
 					r.checkDeferred(u, n)
 				}
 			case *ast.FuncLit:
-				if room != taskPackage && !inside(n, deferred) {
+				if pkgName != taskPackage && !inside(n, deferred) {
 					r.checkCapture(u, n)
 				}
 			}
@@ -53,7 +53,7 @@ func (r *report) checkTaskFirst(u *unit, signature *ast.FuncType) {
 			index++ // a variadic parameter does not count as first
 		}
 		if isTask(t) && (index > 0 || len(field.Names) > 1) {
-			r.add(r.position(u.fset.Position(field.Pos())), "*task.Task is not the first and only one of the parameters: "+
+			r.add(r.position(u.fset.Position(field.Pos())), "*task.Task must be the first parameter, and the only task: "+
 				"a function that may wait takes t *task.Task first")
 			return
 		}
@@ -81,7 +81,7 @@ func (r *report) checkCapture(u *unit, literal *ast.FuncLit) {
 		if r.waived("task", at) || r.waived("task", r.position(u.fset.Position(literal.Pos()))) {
 			continue
 		}
-		r.add(at, "task %s of the function around this literal: give the literal its own t *task.Task as first parameter, "+
+		r.add(at, "task %s is captured from the enclosing function: give the literal its own t *task.Task as first parameter, "+
 			"or say //core:task and why", id.Name)
 	}
 }

@@ -11,7 +11,7 @@ import (
 // and are left to review.
 func (r *report) checkVariables(u *unit) {
 	declared := declarations(u)
-	told := func(e ast.Expr, how string, pos token.Pos) {
+	check := func(e ast.Expr, how string, pos token.Pos) {
 		variable := packageVariable(u, e)
 		if variable == nil {
 			return
@@ -31,32 +31,32 @@ func (r *report) checkVariables(u *unit) {
 			switch n := n.(type) {
 			case *ast.AssignStmt:
 				for _, left := range n.Lhs {
-					told(left, "written", left.Pos())
+					check(left, "written", left.Pos())
 				}
 			case *ast.IncDecStmt:
-				told(n.X, "written", n.Pos())
+				check(n.X, "written", n.Pos())
 			case *ast.RangeStmt:
-				told(n.Key, "written", n.Pos())
-				told(n.Value, "written", n.Pos())
+				check(n.Key, "written", n.Pos())
+				check(n.Value, "written", n.Pos())
 			case *ast.UnaryExpr:
 				if n.Op == token.AND {
-					told(n.X, "addressed", n.Pos())
+					check(n.X, "addressed", n.Pos())
 				}
 			case *ast.SliceExpr:
 				if t := u.info.TypeOf(n.X); t != nil {
 					if _, array := t.Underlying().(*types.Array); array {
-						told(n.X, "addressed", n.Pos())
+						check(n.X, "addressed", n.Pos())
 					}
 				}
 			case *ast.CallExpr:
 				if id := callee(n); id != nil && len(n.Args) > 0 {
 					if b, ok := u.info.Uses[id].(*types.Builtin); ok && writes[b.Name()] {
-						told(n.Args[0], "written", n.Pos())
+						check(n.Args[0], "written", n.Pos())
 					}
 				}
 			case *ast.SelectorExpr:
 				if addressesReceiver(u, n) {
-					told(n.X, "addressed", n.Pos())
+					check(n.X, "addressed", n.Pos())
 				}
 			}
 			return true

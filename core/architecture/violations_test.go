@@ -52,8 +52,8 @@ func (v violation) run(t *testing.T) {
 	if !v.tests {
 		r.checkMutants(u)
 	}
-	if room, ok := u.coreName(); ok && !v.tests && outside[room] == "" {
-		r.readWaivers(u.fset, room, file, []byte(source))
+	if pkgName, ok := u.coreName(); ok && !v.tests && outside[pkgName] == "" {
+		r.readWaivers(u.fset, pkgName, file, []byte(source))
 		if err := u.typeCheck(newPlanted(t, u.fset)); err != nil {
 			t.Fatal(err)
 		}
