@@ -59,7 +59,7 @@ func (t *trial) disagrees() bool {
 
 func TestCheckAgreesWithPorcupine(t *testing.T) {
 	if testing.Short() {
-		t.Skip("-short: thousands of histories that Porcupine judges, too")
+		t.Skip("-short: thousands of histories that are cross-checked with Porcupine")
 	}
 	all := trials(t, histories)
 	var found [anomalies]int

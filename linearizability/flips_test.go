@@ -21,7 +21,7 @@ var instrumentedFiles = []string{"check.go", "observe.go", "offsets.go", "polls.
 
 // harmless maps the description of each flip that changes no verdict or proof to the reason why.
 var harmless = map[string]string{
-	"b.from < a.from with the other border, in: if b.from < a.from {": "two copies told from the same record on have that one in common",
+	"b.from < a.from with the other border, in: if b.from < a.from {": "two copies observed from the same record on share that record",
 }
 
 // flipper is set only in the instrumented build of the package.
@@ -89,13 +89,13 @@ func TestFlips(t *testing.T) {
 		if by == "" {
 			harm[what] = true
 			if harmless[what] == "" {
-				t.Errorf("nobody notices %q", what)
+				t.Errorf("no test detects the flip %q", what)
 			}
 		}
 	}
 	for what := range harmless {
 		if !harm[what] {
-			t.Errorf("%q is said to be harmless, and is noticed or gone", what)
+			t.Errorf("%q is listed as harmless, but is detected or no longer exists", what)
 		}
 	}
 	t.Logf("%d flips, %d of them harmless", len(flipper.flips), len(harm))

@@ -35,7 +35,7 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 		}
 		for at := range again.Operations {
 			if line := again.Line(at); line != 2+len(h.Partitions)+len(h.Clients)+at {
-				t.Fatalf("seed %d: operation %d is said to stand on line %d", seed, at, line)
+				t.Fatalf("seed %d: operation %d is reported on line %d", seed, at, line)
 			}
 		}
 	}
@@ -70,38 +70,38 @@ func TestWhatCannotBeReadIsRefusedWithItsLine(t *testing.T) {
 		line int
 		want string
 	}{
-		{"", 1, `a history begins with "barnabas-history 1", and here is nothing`},
-		{"barnabas-history 2\n", 1, `a history begins with "barnabas-history 1", and this with "barnabas-history 2"`},
-		{head + "\n# talk\nsand 1 0 1 2 ok 1.0@0", 7, `"sand" is no operation: take one of [send poll`},
+		{"", 1, `empty input: want the header "barnabas-history 1"`},
+		{"barnabas-history 2\n", 1, `invalid header: want "barnabas-history 1", got "barnabas-history 2"`},
+		{head + "\n# talk\nsand 1 0 1 2 ok 1.0@0", 7, `unknown operation "sand": want one of [send poll`},
 		{head + "partition 2 t-2", 5, "partition 2 follows 1 others"},
 		{head + "partition 1", 5, "partition 1 has no name"},
 		{head + "client 3 plain", 5, "client 3 follows 2 others"},
-		{head + "client 2 pushy", 5, `"pushy" is no class of clients: take one of [consumer plain retrying idempotent]`},
-		{head + "client 2 plain lossy twice", 5, `"twice" is too much`},
+		{head + "client 2 pushy", 5, `unknown client class "pushy": want one of [consumer plain retrying idempotent]`},
+		{head + "client 2 plain lossy twice", 5, `unexpected "twice"`},
 		{head + "send 2 0 1 2 ok 2.0@0", 5, "there is no client 2"},
 		{head + "send 1 1 1 2 ok 1.0@0", 5, "there is no partition 1"},
-		{head + "send 1 0 3 2 ok 1.0@0", 5, "it returns at 2, before its call at 3"},
-		{head + "send 1 0 1 2 fine 1.0@0", 5, `"fine" is no outcome: take one of [ok failed unknown conflict]`},
+		{head + "send 1 0 3 2 ok 1.0@0", 5, "the operation returns at 2, before its call at 3"},
+		{head + "send 1 0 1 2 fine 1.0@0", 5, `unknown outcome "fine": want one of [ok failed unknown conflict]`},
 		{head + "send 1 0 1 2 conflict 1.0", 5, `a send has no outcome "conflict"`},
 		{head + "send 1 0 1 2 ok 1.0", 5, "values are written VALUES@OFFSET"},
 		{head + "send 1 0 1 2 ok 1.0@-1", 5, `a number is missing at "-1"`},
 		{head + "send 1 0 1 2 ok 10", 5, "a value is written CLIENT.NUMBER"},
 		{head + "send 1 0 1 2 ok 0.1@0", 5, "client 1 sends value 0.1, which is not its own"},
 		{head + "send 1 0 1 2 ok !@0", 5, "client 1 sends value !, which is not its own"},
-		{head + "send 0 0 1 2 ok 0.1@0", 5, "client 0 is a consumer, and sends"},
-		{head + "send 1 0 1 2 ok 1.1+0@0", 5, "0 values from 1.1: too few or too many"},
-		{head + "send 1 0 1 2 ok 1.4294967295+2@0", 5, "2 values from 1.4294967295: too few or too many"},
+		{head + "send 0 0 1 2 ok 0.1@0", 5, "client 0 is a consumer and cannot send"},
+		{head + "send 1 0 1 2 ok 1.1+0@0", 5, "0 values from 1.1: the count is out of range"},
+		{head + "send 1 0 1 2 ok 1.4294967295+2@0", 5, "2 values from 1.4294967295: the count is out of range"},
 		{head + "send 1 0 1 2 ok 1.4294967296@0", 5, "4294967296 is too large: at most 4294967295"},
 		{head + "send 1 0 1 99999999999999999999 ok 1.0@0", 5, "a number is too large"},
 		{head + "send 1 0 1x 2 ok 1.0@0", 5, `"x" after a number`},
 		{head + "send 1 0 1 2 ok 1.0@0x e1", 5, `"x" after values`},
 		{head + "send 1 0 1 2 failed 1.0@0", 5, `"@0" after values`},
-		{head + "send 1 0 1 2 ok 1.0@0 e1 e2", 5, `"e2" is too much`},
-		{head + "poll 0 0 1 2 unknown from=0 1.0@0", 5, "a poll that is not ok returns nothing"},
-		{head + "poll 0 0 1 2 ok from=0 final 1.0@0", 5, `"1.0@0" is too much`},
+		{head + "send 1 0 1 2 ok 1.0@0 e1 e2", 5, `unexpected "e2"`},
+		{head + "poll 0 0 1 2 unknown from=0 1.0@0", 5, "a poll that is not ok cannot return records"},
+		{head + "poll 0 0 1 2 ok from=0 final 1.0@0", 5, `unexpected "1.0@0"`},
 		{head + "latest 0 0 1 2 ok", 5, "a number is missing"},
 		{head + "create 0 1 2 ok", 5, "a register is written KEY=VALUE"},
-		{head + "create 0 1 2 ok t=A n5", 5, `"n5" is too much`},
+		{head + "create 0 1 2 ok t=A n5", 5, `unexpected "n5"`},
 		{head + "set 0 1 2 conflict t=A m5", 5, `a set has no outcome "conflict"`},
 	} {
 		h, err := Read(strings.NewReader(c.text))
@@ -157,7 +157,7 @@ func FuzzRead(f *testing.F) {
 		}
 		a, b := h.withoutLines(), again.withoutLines()
 		if !sameHistory(&a, &b) {
-			t.Fatalf("%q is read otherwise the second time", text)
+			t.Fatalf("%q parses differently the second time", text)
 		}
 		_, _ = Check(h)
 	})

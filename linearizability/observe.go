@@ -41,7 +41,7 @@ func (c *checker) sortSends(sends []sent) error {
 	}
 	for i := 1; i < len(sends); i++ {
 		if before := &sends[i-1]; before.first+Value(before.count) > sends[i].first {
-			return c.h.invalid(sends[i].op, "it sends value %v, as does %s", sends[i].first, c.h.where(before.op))
+			return c.h.invalid(sends[i].op, "value %v is also sent by %s", sends[i].first, c.h.where(before.op))
 		}
 	}
 	return nil
@@ -149,7 +149,7 @@ func (c *checker) addUnwritten(at int32, o *Operation, r Run) {
 			c.unwritten = make(map[Run]int32)
 		}
 		c.unwritten[r] = n
-		c.reporter.addFinding(Unwritten, r.Offset, []int32{at}, "value %v was read at offset %d, and nobody sent it there", r.First, r.Offset)
+		c.reporter.addFinding(Unwritten, r.Offset, []int32{at}, "value %v was read at offset %d, but no client sent it to this partition", r.First, r.Offset)
 	}
 	c.instances[n].appendedBy(o.Return, at)
 	c.instances[n].readBy(at)

@@ -14,7 +14,7 @@ func (c *checker) checkCopies() {
 		}
 		send := &c.h.Operations[i.op]
 		if send.Outcome == Failed {
-			c.reporter.addFinding(AbortedRead, i.base, []int32{i.op, i.read}, "value %v was read at offset %d, and its send had failed",
+			c.reporter.addFinding(AbortedRead, i.base, []int32{i.op, i.read}, "value %v was read at offset %d, but its send failed",
 				i.first+Value(i.from), i.base+int64(i.from))
 		}
 		if i.next != 0 && c.h.Clients[send.Client].Class != Retrying {
@@ -27,7 +27,7 @@ func (c *checker) checkCopies() {
 func (c *checker) reportCopies(a, b *instance) {
 	proof := []int32{a.op, a.by, b.by}
 	if from, to := max(a.from, b.from), min(a.to, b.to); from < to {
-		c.reporter.addFinding(Duplicate, a.base+int64(from), proof, "value %v stands at offset %d and at %d",
+		c.reporter.addFinding(Duplicate, a.base+int64(from), proof, "value %v is at both offset %d and offset %d",
 			a.first+Value(from), a.base+int64(from), b.base+int64(from))
 		return
 	}
@@ -36,11 +36,11 @@ func (c *checker) reportCopies(a, b *instance) {
 	}
 	first, second := a.base+int64(a.from), b.base+int64(b.from)
 	if first < second {
-		c.reporter.addFinding(IntSendSkip, first, proof, "of one batch, value %v stands at offset %d, and %v apart at %d",
+		c.reporter.addFinding(IntSendSkip, first, proof, "a batch is not contiguous: value %v is at offset %d, and value %v at offset %d",
 			a.first+Value(a.from), first, b.first+Value(b.from), second)
 		return
 	}
-	c.reporter.addFinding(IntNonmonotonicSend, second, proof, "of one batch, value %v stands at offset %d, and %v before it at %d",
+	c.reporter.addFinding(IntNonmonotonicSend, second, proof, "a batch is reordered: value %v is at offset %d, and the later value %v at offset %d",
 		a.first+Value(a.from), first, b.first+Value(b.from), second)
 }
 
@@ -51,7 +51,7 @@ func (c *checker) checkOffsets() {
 	for n := range c.order {
 		i := c.sorted(n)
 		if i.base < 0 {
-			c.reporter.addFinding(TornBatch, 0, []int32{i.op, i.by}, "value %v stands at offset %d, and its batch would begin before the log does",
+			c.reporter.addFinding(TornBatch, 0, []int32{i.op, i.by}, "value %v is at offset %d, so its batch would begin at a negative offset",
 				i.first+Value(i.from), i.base+int64(i.from))
 		}
 		if before != nil && i.base < before.end() {
@@ -73,11 +73,11 @@ func (c *checker) reportOverlap(a, b *instance) {
 	from := max(a.base+int64(a.from), b.base+int64(b.from))
 	to := min(a.base+int64(a.to), b.base+int64(b.to))
 	if from < to {
-		c.reporter.addFinding(InconsistentOffsets, from, proof, "value %v stands at offset %d, and so does %v",
+		c.reporter.addFinding(InconsistentOffsets, from, proof, "value %v is at offset %d, and so is value %v",
 			a.first+Value(from-a.base), from, b.first+Value(from-b.base))
 		return
 	}
-	c.reporter.addFinding(TornBatch, b.base, proof, "the batch of value %v at offset %d and the batch of %v at %d are not both whole",
+	c.reporter.addFinding(TornBatch, b.base, proof, "the batch of value %v at offset %d overlaps the batch of value %v at offset %d",
 		a.first+Value(a.from), a.base+int64(a.from), b.first+Value(b.from), b.base+int64(b.from))
 }
 
@@ -90,7 +90,7 @@ func (c *checker) checkSendOrder(n int, i *instance) {
 	if s.last > 0 {
 		if before := c.sorted(int(s.last - 1)); i.first < before.first {
 			c.reporter.addFinding(NonmonotonicSend, i.base, []int32{i.op, i.by, before.op, before.by},
-				"value %v was sent before %v, and stands at offset %d behind %d", i.first, before.first, i.base, before.base)
+				"value %v was sent before value %v, but its offset %d is after %d", i.first, before.first, i.base, before.base)
 		}
 	}
 	s.last = int32(n) + 1

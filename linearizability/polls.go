@@ -32,7 +32,7 @@ func (c *checker) checkPoll(at int32, o *Operation) error {
 		s.position, s.hasPosition = o.Offset, true
 	}
 	if !s.hasPosition {
-		return c.h.invalid(at, "client %d polls partition %d for the first time, and nobody knows from where", o.Client, o.Partition)
+		return c.h.invalid(at, "client %d polls partition %d for the first time, without a start offset", o.Client, o.Partition)
 	}
 	for n := range o.Runs {
 		c.checkRun(at, o, n, s)
@@ -61,7 +61,7 @@ func (c *checker) checkRun(at int32, o *Operation, n int, s *clientState) {
 		if n == 0 {
 			anomaly = NonmonotonicPoll
 		}
-		c.reporter.addFinding(anomaly, r.Offset, []int32{at}, "offset %d was read where %d was next", r.Offset, s.position)
+		c.reporter.addFinding(anomaly, r.Offset, []int32{at}, "a poll returned offset %d instead of %d", r.Offset, s.position)
 	case r.Offset > s.position:
 		if i := c.lastInstanceIn(s.position, r.Offset); i != nil {
 			c.reportSkip(at, n, s.position, r.Offset, i)
@@ -83,10 +83,10 @@ func (c *checker) reportSkip(at int32, n int, from, to int64, i *instance) {
 	if n == 0 {
 		anomaly = PollSkip
 	}
-	c.reporter.addFinding(anomaly, from, []int32{at, i.op, i.by}, "offset %d was read where %d was next, past value %v at offset %d",
+	c.reporter.addFinding(anomaly, from, []int32{at, i.op, i.by}, "a poll returned offset %d instead of %d, skipping value %v at offset %d",
 		to, from, i.first, i.base)
 	if i.acked && i.read < 0 {
-		c.reporter.addFinding(LostWrite, i.base, []int32{i.op, at}, "value %v was acknowledged at offset %d, and reading went past it to %d",
+		c.reporter.addFinding(LostWrite, i.base, []int32{i.op, at}, "value %v was acknowledged at offset %d, but a poll skipped it and continued at offset %d",
 			i.first, i.base, to)
 	}
 }
@@ -103,7 +103,7 @@ func (c *checker) checkStarts() {
 	}
 	for _, b := range c.observedStarts {
 		if i := c.sorted(0); i.base < b.offset {
-			c.reporter.addFinding(LostWrite, i.base, []int32{i.op, i.by, b.op}, "value %v was at offset %d, and the log starts at %d",
+			c.reporter.addFinding(LostWrite, i.base, []int32{i.op, i.by, b.op}, "value %v was at offset %d, but the log starts at %d",
 				i.first, i.base, b.offset)
 		}
 	}

@@ -44,7 +44,7 @@ func Read(r io.Reader) (*History, error) {
 		switch {
 		case p.line == 1:
 			if line = bytes.TrimPrefix(line, []byte("\uFEFF")); string(line) != header { // a byte order mark
-				p.fail("a history begins with %q, and this with %q", header, line[:min(len(line), 40)])
+				p.fail("invalid header: want %q, got %q", header, line[:min(len(line), 40)])
 			}
 		case len(line) > 0 && line[0] != '#':
 			p.rest = line
@@ -60,7 +60,7 @@ func Read(r io.Reader) (*History, error) {
 	case err != nil:
 		return nil, err
 	case p.line == 0:
-		return nil, &InvalidError{1, fmt.Sprintf("a history begins with %q, and here is nothing", header)}
+		return nil, &InvalidError{1, fmt.Sprintf("empty input: want the header %q", header)}
 	}
 	return p.h, nil
 }
@@ -91,13 +91,13 @@ func (p *lineReader) read() {
 	default:
 		kind, ok := find(kindNames[:], word)
 		if !ok {
-			p.fail("%q is no operation: take one of %v", word, kindNames)
+			p.fail("unknown operation %q: want one of %v", word, kindNames)
 			return
 		}
 		p.readOperation(Kind(kind))
 	}
 	if len(p.rest) > 0 {
-		p.fail("%q is too much", p.rest)
+		p.fail("unexpected %q", p.rest)
 	}
 }
 
@@ -122,7 +122,7 @@ func (p *lineReader) readClient() {
 	word := p.word()
 	class, ok := find(classNames[:], word)
 	if !ok {
-		p.fail("%q is no class of clients: take one of %v", word, classNames)
+		p.fail("unknown client class %q: want one of %v", word, classNames)
 	}
 	p.h.AddClient(Client{Class: Class(class), Lossy: p.isNext("lossy")})
 }
@@ -142,12 +142,12 @@ func (p *lineReader) readOperation(kind Kind) {
 		o.Return = p.number(Never)
 	}
 	if o.Return < o.Call {
-		p.fail("it returns at %d, before its call at %d", o.Return, o.Call)
+		p.fail("the operation returns at %d, before its call at %d", o.Return, o.Call)
 	}
 	word := p.word()
 	outcome, ok := find(outcomeNames[:], word)
 	if !ok {
-		p.fail("%q is no outcome: take one of %v", word, outcomeNames)
+		p.fail("unknown outcome %q: want one of %v", word, outcomeNames)
 	}
 	o.Outcome = Outcome(outcome)
 	if p.err != nil {
@@ -183,7 +183,7 @@ func (p *lineReader) readSend(o *Operation) {
 	case o.First == Refused || o.First.Client() != o.Client:
 		p.fail("client %d sends value %v, which is not its own", o.Client, o.First)
 	case p.h.Clients[o.Client].Class == Consumer:
-		p.fail("client %d is a consumer, and sends", o.Client)
+		p.fail("client %d is a consumer and cannot send", o.Client)
 	}
 }
 
@@ -201,7 +201,7 @@ func (p *lineReader) readPoll(o *Operation) {
 		p.runs = append(p.runs, p.run(true))
 	}
 	if o.Outcome != OK && (len(p.runs) > 0 || o.Final) {
-		p.fail("a poll that is not ok returns nothing")
+		p.fail("a poll that is not ok cannot return records")
 	}
 	if len(p.slab)+len(p.runs) > cap(p.slab) {
 		p.slab = make([]Run, 0, max(4096, len(p.runs)))
@@ -219,7 +219,7 @@ func (p *lineReader) readRegister(o *Operation) {
 	o.Register = &Register{string(key), string(value), -1}
 	if len(p.rest) > 0 {
 		if p.rest[0] != 'm' {
-			p.fail("%q is too much", p.rest)
+			p.fail("unexpected %q", p.rest)
 			return
 		}
 		p.rest = p.rest[1:]
@@ -301,7 +301,7 @@ func (p *lineReader) run(placed bool) (r Run) {
 		r.Count = int32(p.digits(math.MaxInt32))
 	}
 	if r.Count == 0 || r.First != Refused && int64(r.First.Number())+int64(r.Count)-1 > math.MaxUint32 {
-		p.fail("%d values from %v: too few or too many", r.Count, r.First)
+		p.fail("%d values from %v: the count is out of range", r.Count, r.First)
 	}
 	if placed {
 		if !p.take('@') {

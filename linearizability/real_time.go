@@ -56,12 +56,12 @@ func (c *checker) reportLateCall(i, shown *instance) {
 	proof := []int32{i.op, i.by, shown.op, shown.by}
 	switch {
 	case shown == i:
-		c.reporter.addFinding(ReadBeforeWrite, i.base, proof, "value %v at offset %d was there at %d, and was sent at %d", i.first, i.base, i.ret, i.call)
+		c.reporter.addFinding(ReadBeforeWrite, i.base, proof, "value %v at offset %d was in the log at time %d, before it was sent at time %d", i.first, i.base, i.ret, i.call)
 	case by.Kind == Send && by.Client == i.first.Client():
-		c.reporter.addFinding(NonmonotonicSend, i.base, proof, "value %v stands at offset %d, before %v at %d, which its client had sent before it and seen acknowledged",
+		c.reporter.addFinding(NonmonotonicSend, i.base, proof, "value %v at offset %d precedes value %v at offset %d, which was acknowledged to the same client before it was sent",
 			i.first, i.base, shown.first, shown.base)
 	default:
-		c.reporter.addFinding(RealTimeOrder, i.base, proof, "value %v stands at offset %d, before %v at %d, which was there at %d, before that one was sent at %d",
+		c.reporter.addFinding(RealTimeOrder, i.base, proof, "value %v at offset %d precedes value %v at offset %d, which was in the log at time %d, before the former was sent at time %d",
 			i.first, i.base, shown.first, shown.base, shown.ret, i.call)
 	}
 }
@@ -73,12 +73,12 @@ func (c *checker) reportStaleEnd(i, shown *instance, question int32) {
 	proof := []int32{i.op, i.by, shown.by, question}
 	switch {
 	case asked.Kind == Latest && !asked.Final:
-		c.reporter.addFinding(StaleEnd, i.base, proof, "value %v at offset %d was there at %d, and at %d the leader of epoch %d said that the log ends at %d",
+		c.reporter.addFinding(StaleEnd, i.base, proof, "value %v at offset %d was in the log at time %d, but at time %d the leader of epoch %d reported end offset %d",
 			i.first, i.base, shown.ret, asked.Call, asked.Epoch, asked.Offset)
 	case i.acked && i.read < 0:
-		c.reporter.addFinding(Unseen, i.base, proof, "value %v was acknowledged at offset %d, and never read: the log ends before it", i.first, i.base)
+		c.reporter.addFinding(Unseen, i.base, proof, "value %v was acknowledged at offset %d but never read: the log ends before it", i.first, i.base)
 	default:
-		c.reporter.addFinding(LostWrite, i.base, proof, "value %v was at offset %d, and the log ends before it", i.first, i.base)
+		c.reporter.addFinding(LostWrite, i.base, proof, "value %v was at offset %d, but the log ends before it", i.first, i.base)
 	}
 }
 

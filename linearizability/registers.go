@@ -68,7 +68,7 @@ func (c *checker) checkImageOrder(newest *int32, at int32, o *Operation) {
 	if *newest > 0 {
 		before := &c.h.Operations[*newest-1]
 		if o.Register.Metadata < before.Register.Metadata && o.Call > before.Return {
-			c.reporter.addFinding(RegisterStale, -1, []int32{*newest - 1, at}, "it was read from an image that ends at %d, after one that ends at %d",
+			c.reporter.addFinding(RegisterStale, -1, []int32{*newest - 1, at}, "a read used the metadata image at offset %d, after an earlier read used the one at offset %d",
 				o.Register.Metadata, before.Register.Metadata)
 			return
 		}
@@ -93,7 +93,7 @@ func (c *checker) checkRegister(r *register) {
 			earliest = n
 		}
 		if shown := &r.changes[earliest]; shown.ret < c.h.Operations[change.op].Call {
-			c.reporter.addFinding(RegisterOrder, -1, []int32{change.op, shown.op, shown.by}, "the change at metadata offset %d was asked for after that at %d had happened",
+			c.reporter.addFinding(RegisterOrder, -1, []int32{change.op, shown.op, shown.by}, "the change at metadata offset %d was requested after the one at offset %d had completed",
 				change.metadata, shown.metadata)
 		}
 		if n > 0 && r.changes[n-1].metadata == change.metadata {
@@ -127,7 +127,7 @@ func (c *checker) checkTransitions(r *register) {
 			allowed = value != "" && (o.Register.Value == "" || o.Register.Value == value)
 		}
 		if !allowed {
-			c.reporter.addFinding(RegisterState, -1, []int32{last, change.op}, "it was %q, and the %s succeeded", value, o.Kind)
+			c.reporter.addFinding(RegisterState, -1, []int32{last, change.op}, "the value was %q, but the %s succeeded", value, o.Kind)
 		}
 		value, last = o.after(), change.op
 	}
@@ -158,5 +158,5 @@ func (c *checker) checkRegisterRead(r *register, at int32) {
 			return // a topic whose ID no client learned may have any ID
 		}
 	}
-	c.reporter.addFinding(RegisterRead, -1, []int32{last, at}, "it was %q before metadata offset %d, and %q was read", value, o.Register.Metadata, o.Register.Value)
+	c.reporter.addFinding(RegisterRead, -1, []int32{last, at}, "the value was %q before metadata offset %d, but a read returned %q", value, o.Register.Metadata, o.Register.Value)
 }

@@ -46,11 +46,11 @@ func (c *checker) checkIntervals(all []valueInterval) {
 		value := c.h.Operations[s.firstOp].Register.Value
 		switch {
 		case s.set < 0 && value != "":
-			c.reporter.addFinding(RegisterLost, -1, []int32{s.firstOp}, "%q was read, and nobody had set that", value)
+			c.reporter.addFinding(RegisterLost, -1, []int32{s.firstOp}, "%q was read, but no client set it", value)
 		case s.set >= 0 && s.firstReturn < c.h.Operations[s.set].Call:
 			c.reporter.addFinding(RegisterLost, -1, []int32{s.set, s.firstOp}, "%q was read before it was set", value)
 		case i > 0 && s.firstReturn < before.lastCall && before.firstReturn < s.lastCall:
-			c.reporter.addFinding(RegisterLost, -1, []int32{before.firstOp, s.firstOp, before.lastOp, s.lastOp}, "%q was there after %q, and before it",
+			c.reporter.addFinding(RegisterLost, -1, []int32{before.firstOp, s.firstOp, before.lastOp, s.lastOp}, "%q was observed both before and after %q",
 				c.h.Operations[before.firstOp].Register.Value, value)
 		}
 		if s.lastCall > before.lastCall {

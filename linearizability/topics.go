@@ -52,7 +52,7 @@ func (d TopicDeed) String() string {
 func (r *TopicRequest) String() string {
 	text := fmt.Sprintf("client %d: %v %+v: %v", r.Client, r.What, r.Told, r.Outcome)
 	if r.Gone {
-		text += ", there is none"
+		text += ", topic does not exist"
 	}
 	return text
 }

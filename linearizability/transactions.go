@@ -130,7 +130,7 @@ func (j *transactionChecker) describe(v TransactionalValue) string {
 	end := "that was left open"
 	switch {
 	case t.Commits:
-		end = fmt.Sprintf("whose commit was asked for at %d, and is %v", t.Ends, t.Outcome)
+		end = fmt.Sprintf("whose commit was requested at time %d with outcome %v", t.Ends, t.Outcome)
 	case t.Ends < Never:
 		end = "that was aborted"
 	}
@@ -150,16 +150,16 @@ func (j *transactionChecker) checkRead(r *CommittedRead) {
 	part := j.partition(r)
 	if int(r.Value.Transaction) >= len(j.Transactions) || int(r.Value.Write) >= len(j.Transactions[r.Value.Transaction].Writes) ||
 		j.Transactions[r.Value.Transaction].Writes[r.Value.Write].Partition != part {
-		j.addFinding(Unwritten, "%s at %d: a record that nobody wrote there, %v", part, r.Offset, r.Value)
+		j.addFinding(Unwritten, "%s at %d: a record that no producer wrote to this partition, %v", part, r.Offset, r.Value)
 		return
 	}
 	j.observe(partitionOffset{part, r.Offset}, r.Value)
 	switch t := &j.Transactions[r.Value.Transaction]; {
 	case j.Readers[r.Reader].Uncommitted:
 	case !t.Commits || t.Outcome == Failed:
-		j.addFinding(AbortedRead, "%s at %d: consumers of committed records were given %s", part, r.Offset, j.describe(r.Value))
+		j.addFinding(AbortedRead, "%s at %d: a read_committed consumer received %s", part, r.Offset, j.describe(r.Value))
 	case r.Return < t.Ends:
-		j.addFinding(AbortedRead, "%s at %d: consumers of committed records were given, at %d, %s", part, r.Offset, r.Return, j.describe(r.Value))
+		j.addFinding(AbortedRead, "%s at %d: a read_committed consumer received, at time %d, %s", part, r.Offset, r.Return, j.describe(r.Value))
 	}
 }
 
@@ -173,7 +173,7 @@ func (j *transactionChecker) checkWritten() {
 	for i := range j.Transactions {
 		for k, w := range j.Transactions[i].Writes {
 			if v := (TransactionalValue{uint32(i), uint32(k)}); w.Offset >= 0 && !there[v] {
-				j.addFinding(LostWrite, "%s lacks at %d, where it was acknowledged, %s", w.Partition, w.Offset, j.describe(v))
+				j.addFinding(LostWrite, "%s lacks the record acknowledged at offset %d: %s", w.Partition, w.Offset, j.describe(v))
 			}
 		}
 	}
@@ -195,13 +195,13 @@ func (j *transactionChecker) checkReaders() {
 		r := &j.Reads[i]
 		part := j.partition(r)
 		if r.Offset < next[r.Reader] {
-			j.addFinding(NonmonotonicPoll, "%s: reader %d was given offset %d, and had come to %d", part, r.Reader, r.Offset, next[r.Reader])
+			j.addFinding(NonmonotonicPoll, "%s: reader %d received offset %d after reaching offset %d", part, r.Reader, r.Offset, next[r.Reader])
 			continue
 		}
 		all := left[part]
 		at := sort.Search(len(all), func(k int) bool { return all[k].Offset >= next[r.Reader] })
 		if j.IsRead && !j.Readers[r.Reader].Uncommitted && at < len(all) && all[at].Offset < r.Offset {
-			j.addFinding(PollSkip, "%s: reader %d was given offset %d, and not %d: %s", part, r.Reader, r.Offset, all[at].Offset, j.describe(all[at].Value))
+			j.addFinding(PollSkip, "%s: reader %d received offset %d, skipping offset %d: %s", part, r.Reader, r.Offset, all[at].Offset, j.describe(all[at].Value))
 		}
 		next[r.Reader] = r.Offset + 1
 	}
@@ -223,12 +223,12 @@ func (j *transactionChecker) checkCommitted() {
 			continue
 		}
 		if before, twice := j.left[r.Value]; twice {
-			j.addFinding(Duplicate, "%s holds at %d and at %d: %s", j.partition(r), before, r.Offset, j.describe(r.Value))
+			j.addFinding(Duplicate, "%s has the same record at offsets %d and %d: %s", j.partition(r), before, r.Offset, j.describe(r.Value))
 		}
 		j.left[r.Value] = r.Offset
 		key := writer{j.Transactions[r.Value.Transaction].Producer, j.partition(r)}
 		if before, any := last[key]; any && (r.Value.Transaction < before.Transaction || r.Value.Transaction == before.Transaction && r.Value.Write < before.Write) {
-			j.addFinding(NonmonotonicSend, "%s at %d: %s, stands behind %s", j.partition(r), r.Offset, j.describe(r.Value), j.describe(before))
+			j.addFinding(NonmonotonicSend, "%s at %d: %s, is after %s", j.partition(r), r.Offset, j.describe(r.Value), j.describe(before))
 		}
 		last[key] = r.Value
 	}
@@ -245,12 +245,12 @@ func (j *transactionChecker) checkCommitted() {
 		}
 		switch {
 		case t.Commits && t.Outcome == OK && missing >= 0:
-			j.addFinding(LostWrite, "%s lacks %s; of its %d records %d are there", t.Writes[missing].Partition, j.describe(TransactionalValue{uint32(i), uint32(missing)}), len(t.Writes), there)
+			j.addFinding(LostWrite, "%s lacks %s; of its %d records, %d are present", t.Writes[missing].Partition, j.describe(TransactionalValue{uint32(i), uint32(missing)}), len(t.Writes), there)
 		case there > 0 && missing >= 0:
-			j.addFinding(TornTransaction, "%s lacks %s; of its %d records %d are there", t.Writes[missing].Partition, j.describe(TransactionalValue{uint32(i), uint32(missing)}), len(t.Writes), there)
+			j.addFinding(TornTransaction, "%s lacks %s; of its %d records, %d are present", t.Writes[missing].Partition, j.describe(TransactionalValue{uint32(i), uint32(missing)}), len(t.Writes), there)
 		}
 		if (there > 0 || t.Outcome == OK) && t.Commits && t.Ends > replaced[t.Producer] {
-			j.addFinding(ZombieCommit, "transaction %d of %s (process %d) is committed, which was asked for at %d; another process had its id since %d",
+			j.addFinding(ZombieCommit, "transaction %d of %s (process %d) committed at its request at time %d, but another process had taken over its transactional ID at time %d",
 				i, j.Producers[t.Producer].ID, t.Producer, t.Ends, replaced[t.Producer])
 		}
 	}
@@ -297,9 +297,9 @@ func (j *transactionChecker) checkExactlyOnce() {
 			r := &j.Left[i]
 			switch n := outputs[id][r.Value]; {
 			case n > 1:
-				j.addFinding(InputTwice, "%s worked %d times on offset %d of %s", id, n, r.Offset, j.partition(r))
+				j.addFinding(InputTwice, "%s produced %d outputs for offset %d of %s", id, n, r.Offset, j.partition(r))
 			case n == 0 && r.Offset < upTo[chain{j.partition(r), id}]:
-				j.addFinding(InputSkipped, "%s came to offset %d of %s, and left out %d", id, upTo[chain{j.partition(r), id}], j.partition(r), r.Offset)
+				j.addFinding(InputSkipped, "%s reached offset %d of %s but skipped offset %d", id, upTo[chain{j.partition(r), id}], j.partition(r), r.Offset)
 			}
 		}
 	}

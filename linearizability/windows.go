@@ -129,7 +129,7 @@ func (w *windower) check(from, to int, patience time.Duration) {
 	case Illegal:
 		w.addFinding(NotLinearizable, cut.begin, cut.sends(), "no order of operations explains offsets %d to %d", cut.begin, cut.end)
 	case Undecided:
-		w.addFinding(LinearizabilityUnknown, cut.begin, nil, "Porcupine could not decide about offsets %d to %d in %v", cut.begin, cut.end, patience)
+		w.addFinding(LinearizabilityUnknown, cut.begin, nil, "Porcupine could not decide offsets %d to %d in %v", cut.begin, cut.end, patience)
 	}
 }
 

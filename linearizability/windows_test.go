@@ -10,7 +10,7 @@ import (
 // those that involve client positions, distant copies or the end of the log.
 func TestCheckAgreesWithWindows(t *testing.T) {
 	if testing.Short() {
-		t.Skip("-short: thousands of histories that Porcupine judges, too")
+		t.Skip("-short: thousands of histories that are cross-checked with Porcupine")
 	}
 	inWindows := []Anomaly{InconsistentOffsets, RealTimeOrder, ReadBeforeWrite, NonmonotonicSend, AbortedRead, Unwritten}
 	illegal, missed := 0, 0
