@@ -22,7 +22,7 @@ import (
 var (
 	diskScripts = flag.Int("disk.scripts", 300, "how many random scripts TestDiskScripts runs")
 	diskKills   = flag.Int("disk.kills", 60, "how many scripts TestDiskScriptsKilled runs, each in a process of its own")
-	diskSeed    = flag.Uint64("disk.seed", 0, "the first script's seed; 0 takes a new one")
+	diskSeed    = flag.Uint64("disk.seed", 0, "the first script's seed; 0 picks a random one")
 )
 
 // firstSeed returns the seed of the first script.

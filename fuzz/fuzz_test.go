@@ -64,7 +64,7 @@ func FuzzStartOnDamagedFolder(f *testing.F) {
 	})
 }
 
-var errStartHung = errors.New("the broker neither started nor said why not")
+var errStartHung = errors.New("the broker neither started nor failed")
 
 // startBroker starts a broker and runs the simulation until it is ready or has failed.
 func startBroker(m *simworld.Machine) error {

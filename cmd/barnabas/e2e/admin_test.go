@@ -48,7 +48,7 @@ func TestRealAdmin(t *testing.T) {
 	small, minute := "1000", "60000"
 	altered, err := admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Name: "max.message.bytes", Value: &small}}, "topic", "absent")
 	if err != nil || len(altered) != 2 {
-		t.Fatalf("topic settings: %+v, %v", altered, err)
+		t.Fatalf("topic configs: %+v, %v", altered, err)
 	}
 	for _, row := range altered {
 		if want := map[string]error{"topic": nil, "absent": kerr.UnknownTopicOrPartition}[row.Name]; !errors.Is(row.Err, want) {
@@ -58,11 +58,11 @@ func TestRealAdmin(t *testing.T) {
 	checkMessageTooLarge(t, b, "topic")
 	altered, err = admin.AlterBrokerConfigs(ctx, []kadm.AlterConfig{{Name: "log.retention.ms", Value: &minute}})
 	if err != nil || altered[0].Err != nil {
-		t.Fatalf("settings of all brokers: %+v, %v", altered, err)
+		t.Fatalf("cluster-wide broker configs: %+v, %v", altered, err)
 	}
 	altered, err = admin.AlterBrokerConfigs(ctx, []kadm.AlterConfig{{Name: "num.partitions", Value: &small}}, self)
 	if err != nil || !errors.Is(altered[0].Err, kerr.InvalidRequest) || altered[0].ErrMessage == "" {
-		t.Errorf("a setting that does not change: %+v, %v", altered, err)
+		t.Errorf("altering a read-only config: %+v, %v", altered, err)
 	}
 	settings, err := admin.DescribeTopicConfigs(ctx, "topic")
 	if err != nil {

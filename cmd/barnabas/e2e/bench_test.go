@@ -50,10 +50,10 @@ func TestRealBenchShowsAStall(t *testing.T) {
 	// The first delayed record was due up to one send interval after the pause began, so it waited
 	// that much less.
 	if slowest := time.Duration(result.Latency.Max()) * time.Microsecond; slowest < stall*9/10 || slowest > took+waitTimeout {
-		t.Errorf("the latest took %v, with a stall of %v", slowest, took)
+		t.Errorf("the slowest record took %v, with a stall of %v", slowest, took)
 	}
 	if n := result.Latency.TotalCount(); n < rate*2-1 || n > rate*2+1 {
-		t.Errorf("%d records of a schedule of %d", n, rate*2)
+		t.Errorf("records sent: got %d, want %d", n, rate*2)
 	}
 }
 
@@ -72,7 +72,7 @@ func TestRealBenchTimesOneRecordAtATime(t *testing.T) {
 		t.Fatal(err, result.FirstError, result.Errors, result.Latency.TotalCount())
 	}
 	if all := result.Latency.Mean() * float64(result.Latency.TotalCount()); all > float64(took.Microseconds()) {
-		t.Errorf("the latencies come to %.0f µs, within %v", all, took)
+		t.Errorf("the latencies sum to %.0f µs, within %v", all, took)
 	}
 }
 
@@ -101,6 +101,6 @@ func TestRealBenchTellsWhenItEnds(t *testing.T) {
 		OnWindowStart: func() { calls = append(calls, "begin") }, OnWindowEnd: func() { calls = append(calls, "end") },
 	})
 	if got := strings.Join(calls, " "); err != nil || got != "begin end" {
-		t.Errorf("it told %q, and ended with %v", got, err)
+		t.Errorf("callbacks: got %q, want \"begin end\"; error: %v", got, err)
 	}
 }

@@ -84,12 +84,12 @@ func TestRealBrokerSettings(t *testing.T) {
 	}
 	shown("9 DYNAMIC_BROKER_CONFIG 9 30 50 2147483647")
 	if !rejects() {
-		t.Error("more connections are taken than max.connections.per.ip is now")
+		t.Error("the new max.connections.per.ip is not enforced")
 	}
 	b.stop(t)
 	b = startBroker(t, dir, "--set", "max.connections.per.ip=50", "--set", "node.id=1", "--listen", b.address())
 	if !rejects() {
-		t.Error("after a start, more connections are taken than were allowed before")
+		t.Error("max.connections.per.ip is not enforced after a restart")
 	}
 	alterCommand := startCLI(t, "config", "alter", "-b", b.address(), "--broker", "1", "--unset", name)
 	if code := alterCommand.waitExit(t); code != 0 {

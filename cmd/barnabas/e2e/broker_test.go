@@ -78,14 +78,14 @@ func (b *broker) isReady(t testing.TB) bool {
 	if err == nil {
 		// The file must appear atomically.
 		if !strings.HasSuffix(string(text), "\n") {
-			t.Fatalf("the ready file is not whole: %q", text)
+			t.Fatalf("the ready file is incomplete: %q", text)
 		}
 		b.addresses = strings.Fields(string(text))
 		return true
 	}
 	select {
 	case <-b.exited:
-		t.Fatalf("the broker ended with code %d before it was ready:\n%s", b.cmd.ProcessState.ExitCode(), b.stderr())
+		t.Fatalf("the broker exited with code %d before it was ready:\n%s", b.cmd.ProcessState.ExitCode(), b.stderr())
 	default:
 	}
 	return false

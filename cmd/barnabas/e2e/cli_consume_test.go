@@ -65,20 +65,20 @@ func TestRealConsumeLosesBroker(t *testing.T) {
 	p := startCLI(t, "consume", "topic", "-b", b.address())
 	waitFor(t, p, "the first record", func() bool { return strings.Count(readFile(p.stdoutPath), "\n") == 1 })
 	b.kill()
-	waitFor(t, p, "a word about the lost broker", func() bool { return p.stderr() != "" })
+	waitFor(t, p, "the message about the lost broker", func() bool { return p.stderr() != "" })
 	b = startBroker(t, dir, "--listen", b.address())
 	produceRecords(t, b, "topic", 1)
 	waitFor(t, p, "the second record", func() bool { return strings.Count(readFile(p.stdoutPath), "\n") == 2 })
 	want := regexp.MustCompile(`\Abarnabas consume: cannot reach \S+:` + b.port() + `: connection refused; trying again
 barnabas consume: \S+:` + b.port() + ` answers again\n\z`)
-	waitFor(t, p, "a word about its return", func() bool { return want.MatchString(p.stderr()) })
+	waitFor(t, p, "the message about its return", func() bool { return want.MatchString(p.stderr()) })
 }
 
 // TestRealConsumeToEndWithoutBroker kills the broker before consume -e has read everything. The
 // command must time out and fail.
 func TestRealConsumeToEndWithoutBroker(t *testing.T) {
 	if testing.Short() {
-		t.Skip("waits until the client's patience ends")
+		t.Skip("-short: waits for the client's timeout")
 	}
 	b := startBroker(t, t.TempDir())
 	c := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.ProducerBatchCompression(kgo.NoCompression()))

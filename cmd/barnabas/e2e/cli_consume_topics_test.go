@@ -41,7 +41,7 @@ func TestRealConsumeSeveralTopics(t *testing.T) {
 // consume --pattern follows matching topics as they are created, deleted and recreated.
 func TestRealConsumeFollowsAPattern(t *testing.T) {
 	if testing.Short() {
-		t.Skip("waits until the command looks for topics")
+		t.Skip("-short: waits for a metadata refresh")
 	}
 	t.Parallel()
 	b := startBroker(t, t.TempDir())

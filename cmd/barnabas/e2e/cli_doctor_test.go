@@ -93,7 +93,7 @@ func runReadOnly(t *testing.T, dir string, args ...string) (stdout, stderr strin
 	p := startCLI(t, args...)
 	code = p.waitExit(t)
 	if after := snapshotDir(t, dir); after != before {
-		t.Errorf("%v changed the folder:\n%s\nnow\n%s", args, before, after)
+		t.Errorf("%v modified the directory:\n%s\nnow\n%s", args, before, after)
 	}
 	return readFile(p.stdoutPath), p.stderr(), code
 }
@@ -223,11 +223,11 @@ func TestRealDoctor(t *testing.T) {
 			}
 			out, stderr, code := runReadOnly(t, dir, append([]string{"doctor", "--data", dir}, strings.Fields(c.args)...)...)
 			if code != c.code || stderr != "" {
-				t.Errorf("exit %d, want %d; said %q\n%s", code, c.code, stderr, out)
+				t.Errorf("exit %d, want %d; stderr %q\n%s", code, c.code, stderr, out)
 			}
 			for _, want := range append(c.want, `\A`+anyLine+`verdict     a start would: (`+c.last+`)\n\z`) {
 				if !regexp.MustCompile(want).MatchString(out) {
-					t.Errorf("nothing is like %s in\n%s", want, out)
+					t.Errorf("no match for %s in\n%s", want, out)
 				}
 			}
 		})

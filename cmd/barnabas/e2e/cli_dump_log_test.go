@@ -25,7 +25,7 @@ func TestRealDumpLog(t *testing.T) {
 			}
 			out, stderr, code := runCLI(t, "dump-log", path, "--entries", "--records")
 			if code != 0 || stderr != "" || !strings.HasSuffix(out, "  damaged 0\n") {
-				t.Errorf("%s: exit %d, said %q\n%s", path, code, stderr, out)
+				t.Errorf("%s: exit %d, stderr %q\n%s", path, code, stderr, out)
 			}
 			name, _ := filepath.Rel(dir, path)
 			all[name] = out
@@ -66,12 +66,12 @@ func TestRealDumpLog(t *testing.T) {
 		} {
 			for _, want := range wants {
 				if !regexp.MustCompile(want).MatchString(all[name]) {
-					t.Errorf("%s: nothing is like %s in\n%s", name, want, all[name])
+					t.Errorf("%s: no match for %s in\n%s", name, want, all[name])
 				}
 			}
 		}
 		if after := snapshotDir(t, dir); after != before {
-			t.Errorf("dump-log changed the folder:\n%s\nnow\n%s", before, after)
+			t.Errorf("dump-log modified the directory:\n%s\nnow\n%s", before, after)
 		}
 	}
 }
@@ -108,7 +108,7 @@ func TestRealDumpLogOfDamage(t *testing.T) {
 		})
 		out, stderr, code := runCLI(t, "dump-log", path)
 		if code != 6 || !strings.Contains(stderr, path+": DAMAGED in 1 places\n") || !regexp.MustCompile(c.want).MatchString(out) {
-			t.Errorf("%s: exit %d, said %s nothing is like %s in\n%s", c.name, code, stderr, c.want, out)
+			t.Errorf("%s: exit %d, stderr %s no match for %s in\n%s", c.name, code, stderr, c.want, out)
 		}
 		editFile(t, path, func([]byte) []byte { return before })
 	}

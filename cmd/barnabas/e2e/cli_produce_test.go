@@ -29,6 +29,6 @@ func TestRealProduceIntoClosedPipe(t *testing.T) {
 		t.Errorf("exit %d: %s", code, stderr.String())
 	}
 	if end := endOffset(t, b, "topic"); end != count {
-		t.Errorf("%d records of %d are there", end, count)
+		t.Errorf("stored records: got %d, want %d", end, count)
 	}
 }

@@ -58,6 +58,6 @@ func TestRealTopicCommands(t *testing.T) {
 		}
 	}
 	if listed, err := admin.ListTopics(testContext(t)); err != nil || len(listed) != 2 {
-		t.Errorf("looking made a topic: %v %v", listed, err)
+		t.Errorf("a read-only command created a topic: %v %v", listed, err)
 	}
 }

@@ -20,7 +20,7 @@ import (
 //
 //	unshare --user --map-root-user --net --mount \
 //	  go test ./cmd/barnabas/e2e -run '^TestClusterApart$' -count=1 -v -timeout 1h -cluster.rounds 20
-var clusterRounds = flag.Int("cluster.rounds", 0, "how often TestClusterApart kills, freezes and cuts off a broker; 0 leaves it out, since it takes a network of its own")
+var clusterRounds = flag.Int("cluster.rounds", 0, "how often TestClusterApart kills, pauses and isolates a broker; 0 skips it, since it needs its own network namespace")
 
 // TestClusterApart runs three brokers in separate network namespaces, as if on three machines.
 // Under load it kills a partition leader, pauses the controller, and isolates a leader from the
@@ -173,7 +173,7 @@ func (a *netnsCluster) waitProgress(without string) {
 	for _, w := range a.writers {
 		for before := w.acked.Load(); w.acked.Load() < before+100; pollSleep() {
 			if time.Since(start) > waitTimeout {
-				a.t.Fatalf("writer %d is told of nothing, without %s:\n%s", w.id, without, a.logs())
+				a.t.Fatalf("writer %d made no progress without %s:\n%s", w.id, without, a.logs())
 			}
 		}
 	}
@@ -238,7 +238,7 @@ func (a *netnsCluster) controller() int {
 	request.Topics = append(request.Topics, topic)
 	response, err := request.RequestWith(testContext(a.t), a.writers[0].client)
 	if err != nil || len(response.Topics) != 1 || response.Topics[0].Partitions[0].ErrorCode != 0 {
-		a.t.Fatalf("asking for the controller: %+v, %v", response, err)
+		a.t.Fatalf("DescribeQuorum: %+v, %v", response, err)
 	}
 	return int(response.Topics[0].Partitions[0].LeaderID) - 1
 }

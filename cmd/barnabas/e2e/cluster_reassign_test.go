@@ -96,7 +96,7 @@ func TestRealReassign(t *testing.T) {
 	}
 	for value := range acked {
 		if seen[value] != 1 {
-			t.Errorf("%s was acknowledged, and is there %d times", value, seen[value])
+			t.Errorf("%s was acknowledged, but is stored %d times", value, seen[value])
 		}
 	}
 	f(exitOK, "shop", "", "group", "describe", "shop")

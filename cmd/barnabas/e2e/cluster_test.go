@@ -118,7 +118,7 @@ func TestRealCluster(t *testing.T) {
 	}
 	for _, value := range acked {
 		if seen[value] != 1 {
-			t.Errorf("%s was acknowledged, and is there %d times", value, seen[value])
+			t.Errorf("%s was acknowledged, but is stored %d times", value, seen[value])
 		}
 	}
 	if len(acked) != next {
@@ -151,7 +151,7 @@ func TestRealCluster(t *testing.T) {
 	before := next
 	write(10).Wait()
 	if got := member(10); got[0] != fmt.Sprint("v", before) {
-		t.Errorf("the group goes on with %s", got[0])
+		t.Errorf("the group resumed at %s", got[0])
 	}
 	nodes[at] = launchNode(t, files[at])
 	nodes[at].waitReady(t, time.Now())

@@ -192,7 +192,7 @@ func (h *history) checkComplete(writers []*writer) {
 	for _, w := range writers {
 		for number, sent := range w.sent {
 			if found := h.logs[topicPartition{w.topic, int32(number)}].lastByWriter[w.id].nextSequence; found != sent {
-				h.t.Errorf("writer %d sent %d records to partition %d of %s, and %d are there", w.id, sent, number, w.topic, found)
+				h.t.Errorf("writer %d sent %d records to partition %d of %s, but %d are stored", w.id, sent, number, w.topic, found)
 			}
 		}
 	}

@@ -123,7 +123,7 @@ func (r *logReader) checkStartOffsets(starts map[topicPartition]int64) {
 	for p, start := range starts {
 		l := r.logs[p]
 		if start > 0 && p.topic != retentionTopic {
-			r.addProblem("deleted: %+v begins at offset %d, and is to keep everything", p, start)
+			r.addProblem("deleted: %+v begins at offset %d, but has no retention", p, start)
 		}
 		if r.skippedTo[p] > start {
 			r.addProblem("skipped: %+v begins at offset %d, and the first record is at %d", p, start, r.skippedTo[p])
@@ -142,7 +142,7 @@ func (r *logReader) checkStartOffsets(starts map[topicPartition]int64) {
 func parseRecordID(t *testing.T, r *kgo.Record) (of recordID) {
 	t.Helper()
 	if _, err := fmt.Sscanf(string(r.Value[:min(len(r.Value), 40)]), "%d %d", &of.writer, &of.sequence); err != nil || !bytes.Equal(r.Value, of.value()) {
-		t.Fatalf("nobody sent %q, at offset %d of partition %d of %s: %v", r.Value, r.Offset, r.Partition, r.Topic, err)
+		t.Fatalf("no writer sent %q, at offset %d of partition %d of %s: %v", r.Value, r.Offset, r.Partition, r.Topic, err)
 	}
 	return of
 }

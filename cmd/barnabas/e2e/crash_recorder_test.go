@@ -15,7 +15,7 @@ import (
 	"barnabas/linearizability"
 )
 
-var killHistory = flag.String("kill.history", "", "write what clients did and saw to this `file`, for barnabas check")
+var killHistory = flag.String("kill.history", "", "write the client history to this `file`, for barnabas check")
 
 // checkedWindows is the number of windows searched for a linearization, as in barnabas check.
 const checkedWindows = 16
@@ -146,7 +146,7 @@ func (h *history) checkLinearizability(t *testing.T) *linearizability.Report {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%d operations of clients judged in %v: %d findings", len(h.recorder.ops.Operations), time.Since(start).Round(time.Millisecond), len(report.Findings))
+	t.Logf("%d client operations checked in %v: %d findings", len(h.recorder.ops.Operations), time.Since(start).Round(time.Millisecond), len(report.Findings))
 	return report
 }
 
@@ -175,5 +175,5 @@ func (h *history) save(t *testing.T, failed bool) {
 	if err = errors.Join(err, file.Close()); err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("what clients saw is left: barnabas check %s", path)
+	t.Logf("the history was saved: barnabas check %s", path)
 }

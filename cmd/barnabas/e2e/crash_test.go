@@ -21,7 +21,7 @@ import (
 //	go test ./cmd/barnabas/e2e -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.rounds 200
 var (
 	killRounds = flag.Int("kill.rounds", 2, "how often TestRealKill kills the broker under load")
-	killSeed   = flag.Uint64("kill.seed", 0, "the seed of its choices; 0 takes a new one")
+	killSeed   = flag.Uint64("kill.seed", 0, "the random seed; 0 picks one")
 )
 
 // longLivedWriters is the number of idempotent producers that run through all crashes, with batches
@@ -242,7 +242,7 @@ func (k *crashLoop) crashDuringRecovery() {
 		time.Sleep(time.Duration(k.random.Int64N(int64(100 * time.Millisecond))))
 		select {
 		case <-b.exited:
-			k.t.Fatalf("the broker ended with code %d:\n%s", b.cmd.ProcessState.ExitCode(), b.stderr())
+			k.t.Fatalf("the broker exited with code %d:\n%s", b.cmd.ProcessState.ExitCode(), b.stderr())
 		default:
 		}
 		k.crash(b)

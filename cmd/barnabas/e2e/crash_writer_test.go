@@ -63,7 +63,7 @@ func (w *writer) run() {
 				w.history.acknowledge(at, topicPartition{w.topic, r.Partition}, r.Offset, of)
 				w.acked.Add(1)
 			case !w.abandoned.Load():
-				w.t.Errorf("record %+v of %s was refused: %v", of, w.topic, err)
+				w.t.Errorf("record %+v of %s was rejected: %v", of, w.topic, err)
 			}
 		})
 	}

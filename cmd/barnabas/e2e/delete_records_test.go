@@ -43,7 +43,7 @@ func TestRealDeleteRecords(t *testing.T) {
 	}
 	c := newClient(t, b, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{"topic": {0: kgo.NewOffset().At(0)}}))
 	if first := c.PollRecords(testContext(t), 1).Records(); len(first) != 1 || first[0].Offset != 3 {
-		t.Errorf("a consumer that asks for offset 0 gets %+v", first) // it should reset to the log start offset
+		t.Errorf("a consumer that started at offset 0 got %+v", first) // it should reset to the log start offset
 	}
 	deleteBelow(-1, 5, nil)
 	checkProduceOffset(t, b, "topic", 5)

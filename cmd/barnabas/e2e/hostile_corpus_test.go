@@ -55,7 +55,7 @@ func TestRealCorpus(t *testing.T) {
 		todo <- c
 		if i%50 == 0 {
 			if err := produce(); err != nil {
-				t.Errorf("after %s the other client says: %v", c.Name, err)
+				t.Errorf("after %s the other client failed: %v", c.Name, err)
 			}
 		}
 	}
@@ -91,7 +91,7 @@ func sendHostileCase(b *broker, c hostile.Case) error {
 	var length [4]byte
 	if _, err := io.ReadFull(socket, length[:]); err != nil {
 		if errors.Is(err, os.ErrDeadlineExceeded) {
-			return errors.New("it neither answers nor closes the connection")
+			return errors.New("the broker neither responded nor closed the connection")
 		}
 		return nil
 	}
@@ -100,10 +100,10 @@ func sendHostileCase(b *broker, c hostile.Case) error {
 	}
 	n := int32(binary.BigEndian.Uint32(length[:]))
 	if n < 4 || n > 64<<20 {
-		return fmt.Errorf("its answer has %d bytes", n)
+		return fmt.Errorf("invalid response length %d", n)
 	}
 	if got, err := io.CopyN(io.Discard, socket, int64(n)); err != nil {
-		return fmt.Errorf("its answer is cut off after %d of %d bytes: %w", got, n, err)
+		return fmt.Errorf("the response is truncated after %d of %d bytes: %w", got, n, err)
 	}
 	return nil
 }
@@ -127,7 +127,7 @@ func procStatusMiB(b *broker, name string) int {
 // the produce latency of another client. Run it on an idle machine (just hostile).
 func BenchmarkRealHostile(t *testing.B) {
 	if runtime.GOOS != "linux" {
-		t.Skip("reads what Linux knows of a process")
+		t.Skip("needs Linux's /proc")
 	}
 	fmt.Println()
 	const growthMax, waitMax = 16, 100 * time.Millisecond

@@ -25,7 +25,7 @@ import (
 // CPU time, and the produce latency of another client. Run it on an idle machine (just hostile).
 func BenchmarkRealStrangers(t *testing.B) {
 	if runtime.GOOS != "linux" {
-		t.Skip("reads what Linux knows of a process")
+		t.Skip("needs Linux's /proc")
 	}
 	fmt.Println()
 	b := &broker{readyFile: filepath.Join(t.TempDir(), "ready")}
@@ -86,7 +86,7 @@ func BenchmarkRealStrangers(t *testing.B) {
 		kib, cpu := float64(peak-before.RSS)/1024/float64(count), (sample().CPU-before.CPU)/time.Duration(count)
 		fmt.Printf("%-46s %4d at once: each %6.1f KiB, %v of a core; longest wait of another client %v\n", what, count, kib, cpu.Round(time.Microsecond), longest.Round(100*time.Microsecond))
 		if kib > kibMax || cpu > cpuMax {
-			t.Errorf("%s: a stranger costs more than %v KiB or %v", what, kibMax, cpuMax)
+			t.Errorf("%s: an unauthenticated client costs more than %v KiB or %v", what, kibMax, cpuMax)
 		}
 	}
 	measure("one, to compare with", 1, 16<<10, time.Second, waitClosed)
@@ -119,7 +119,7 @@ func waitClosed(c net.Conn) error {
 	n, err := c.Read(make([]byte, 1))
 	var isLate interface{ Timeout() bool }
 	if n > 0 || errors.As(err, &isLate) && isLate.Timeout() {
-		return fmt.Errorf("the broker keeps a stranger's connection for %v: %w", time.Since(start), err)
+		return fmt.Errorf("the broker kept an unauthenticated connection for %v: %w", time.Since(start), err)
 	}
 	return nil
 }
@@ -162,7 +162,7 @@ func expectAuthFailure(t testing.TB, c net.Conn, m sasl.Mechanism) error {
 		}
 		var done bool
 		if done, message, err = session.Challenge(result.SASLAuthBytes); done {
-			return errors.New("a wrong password is taken")
+			return errors.New("a wrong password was accepted")
 		}
 	}
 	return err

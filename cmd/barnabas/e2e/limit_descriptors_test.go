@@ -45,7 +45,7 @@ func TestRealIdleConnectionsLeaveRoomForFiles(t *testing.T) {
 		}
 	}
 	if !strings.Contains(b.stderr(), "refusing a connection: ") {
-		t.Errorf("nobody is told of refused connections:\n%s", b.stderr())
+		t.Errorf("rejected connections are not logged:\n%s", b.stderr())
 	}
 	b.stop(t)
 }
@@ -72,6 +72,6 @@ func TestRealManyTopicsNeedFewDescriptors(t *testing.T) {
 	}
 	b.stop(t)
 	if output := b.stderr(); !strings.Contains(output, "open.files.max=1024 is lowered to 16") || strings.Contains(output, "too many open files") {
-		t.Errorf("it says\n%s", output)
+		t.Errorf("unexpected log:\n%s", output)
 	}
 }

@@ -19,7 +19,7 @@ var overloadMB = flag.Int("overload.megabytes", 192, "how much TestRealOverload 
 func TestRealOverload(t *testing.T) {
 	// Not parallel: it saturates the disk.
 	if testing.Short() {
-		t.Skip("writes much")
+		t.Skip("-short: writes 192 MB")
 	}
 	const connections, ahead, batchBytes = 4, 5, 512 << 10
 	b := startBroker(t, t.TempDir(), "--set", "journal.max.bytes=33554432", "--set", "journal.segment.bytes=4194304",
@@ -70,7 +70,7 @@ func TestRealOverload(t *testing.T) {
 	}
 	work.Wait()
 	took := time.Since(start)
-	t.Logf("%d batches of %d KiB in %v, %.0f MB/s; the longest answer took %v", acked.Load(), batchBytes>>10,
+	t.Logf("%d batches of %d KiB in %v, %.0f MB/s; the slowest response took %v", acked.Load(), batchBytes>>10,
 		took.Round(time.Millisecond), float64(acked.Load())*batchBytes/1e6/took.Seconds(), held.Round(time.Millisecond))
 	if end := endOffset(t, b, "overload"); end != acked.Load() || end != int64(rounds*connections) {
 		t.Errorf("the log ends at %d, %d of %d were acknowledged", end, acked.Load(), rounds*connections)

@@ -14,7 +14,7 @@ import (
 // connections, which it logs.
 func TestRealUnreadAnswers(t *testing.T) {
 	if testing.Short() {
-		t.Skip("waits until the broker's patience ends")
+		t.Skip("-short: waits for the broker's timeout")
 	}
 	t.Parallel()
 	const limit = "12582912"
@@ -29,7 +29,7 @@ func TestRealUnreadAnswers(t *testing.T) {
 			t.Fatal(err)
 		}
 		if took := time.Since(start); took > 3*time.Second {
-			t.Errorf("a producer waited %v for those who do not read", took)
+			t.Errorf("a producer waited %v behind clients that do not read", took)
 		}
 		sent++
 	}
@@ -47,7 +47,7 @@ func TestRealUnreadAnswers(t *testing.T) {
 	}
 	for start := time.Now(); !strings.Contains(b.stderr(), "queued.max.response.bytes="+limit); pollSleep() {
 		if time.Since(start) > waitTimeout {
-			t.Fatalf("nobody is closed:\n%s", b.stderr())
+			t.Fatalf("no connection was closed:\n%s", b.stderr())
 		}
 		produce(1)
 	}

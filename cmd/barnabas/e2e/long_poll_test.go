@@ -20,7 +20,7 @@ func TestRealLongPoll(t *testing.T) {
 	waiting.SetVersion(18)
 	consumer.send(waiting)
 	if !consumer.staysSilent(50 * time.Millisecond) {
-		t.Fatal("a fetch from an empty topic is answered at once")
+		t.Fatal("a fetch from an empty topic returned immediately")
 	}
 	producer.roundTrip(13, produceRequest("", id, encodeBatch(noProducer, "first")))
 	if got := fetchedRecords(t, consumer.receive(waiting)); len(got) == 0 {
@@ -35,7 +35,7 @@ func TestRealLongPoll(t *testing.T) {
 	consumer.send(waiting)
 	producer.roundTrip(13, produceRequest("", id, encodeBatch(noProducer, "again")))
 	if !consumer.staysSilent(50 * time.Millisecond) {
-		t.Fatal("a fetch is answered with less than it wants at least")
+		t.Fatal("a fetch returned less than its MinBytes")
 	}
 	producer.roundTrip(13, produceRequest("", id, encodeBatch(noProducer, "again")))
 	if got := fetchedRecords(t, consumer.receive(waiting)); len(got) != 2*size {
@@ -45,7 +45,7 @@ func TestRealLongPoll(t *testing.T) {
 	start, wait := time.Now(), 100*time.Millisecond
 	got := fetchedRecords(t, consumer.roundTrip(18, fetchRequest("", id, 3, wait)))
 	if took := time.Since(start); took < wait || len(got) != 0 {
-		t.Errorf("answered after %v with %d bytes, want nothing after %v", took, len(got), wait)
+		t.Errorf("the fetch returned after %v with %d bytes, want nothing after %v", took, len(got), wait)
 	}
 }
 

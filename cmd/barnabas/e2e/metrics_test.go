@@ -30,9 +30,9 @@ func TestRealProduceMakesNoGarbage(t *testing.T) {
 			r.roundTrip(13, request)
 		}
 		each := (heapAllocations(t, b) - before) / counted
-		t.Logf("%s: %.2f objects a request", durability, each)
+		t.Logf("%s: %.2f allocations per request", durability, each)
 		if each > 2 {
-			t.Errorf("%s: %.2f objects a request, at most 2 are allowed", durability, each)
+			t.Errorf("%s: %.2f allocations per request, at most 2 are allowed", durability, each)
 		}
 		b.stop(t)
 	}
@@ -44,7 +44,7 @@ func heapAllocations(t *testing.T, b *broker) float64 {
 	text := scrapeMetrics(t, b)
 	found := regexp.MustCompile(`(?m)^go_memstats_mallocs_total (\S+)$`).FindStringSubmatch(text)
 	if found == nil {
-		t.Fatalf("no count of objects in %s", text)
+		t.Fatalf("no allocation count in %s", text)
 	}
 	n, err := strconv.ParseFloat(found[1], 64)
 	if err != nil {
@@ -80,7 +80,7 @@ func TestRealRequestsTakeTime(t *testing.T) {
 	seen := ""
 	for _, sum := range sums {
 		if seen += sum[1] + " "; sum[2] == "0" {
-			t.Errorf("%s took no time", sum[1])
+			t.Errorf("%s has a latency of zero", sum[1])
 		}
 	}
 	if !strings.Contains(seen, "ListOffsets Metadata ") {

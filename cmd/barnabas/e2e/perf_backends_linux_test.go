@@ -14,8 +14,8 @@ import (
 )
 
 var (
-	backendsRounds = flag.Int("backends.rounds", 5, "how often BenchmarkRealBackends measures each backend, in turns")
-	backendsTime   = flag.Duration("backends.time", 5*time.Second, "how long each time")
+	backendsRounds = flag.Int("backends.rounds", 5, "how often BenchmarkRealBackends measures each backend, alternately")
+	backendsTime   = flag.Duration("backends.time", 5*time.Second, "duration of each measurement")
 )
 
 // BenchmarkRealBackends compares the values of disk.backend under two loads, and prints the medians

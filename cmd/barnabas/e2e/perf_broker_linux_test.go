@@ -23,11 +23,11 @@ import (
 )
 
 var (
-	figuresMB     = flag.Int("figures.megabytes", 1024, "how much data the larger folders hold")
+	figuresMB     = flag.Int("figures.megabytes", 1024, "how much data the larger data directories hold")
 	figuresRounds = flag.Int("figures.rounds", 3, "how often each kind of start is measured; the median is shown")
 	figuresAcks   = flag.Int("figures.acks", 4000, "how many acknowledgements are measured in each row")
-	figuresSettle = flag.Duration("figures.settle", 25*time.Second, "how long fill and retention are at work before it is measured")
-	figuresDir    = flag.String("figures.folder", "", "where the data folders are made (default: a temporary one)")
+	figuresSettle = flag.Duration("figures.settle", 25*time.Second, "how long write-back and retention run before the measurement")
+	figuresDir    = flag.String("figures.folder", "", "where to create the data directories (default: a temporary one)")
 )
 
 // BenchmarkRealFigures measures startup time and produce latency for docs/PERFORMANCE.md (just

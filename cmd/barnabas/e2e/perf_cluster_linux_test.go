@@ -15,7 +15,7 @@ import (
 
 var (
 	clusterKills      = flag.Int("cluster.kills", 20, "how often BenchmarkRealCluster kills the leader of a partition")
-	clusterPartitions = flag.Int("cluster.partitions", 5000, "how many partitions it makes in the end")
+	clusterPartitions = flag.Int("cluster.partitions", 5000, "how many partitions BenchmarkRealCluster creates")
 )
 
 // benchCluster is three broker processes on one machine, with default timeouts.
@@ -81,7 +81,7 @@ func BenchmarkRealCluster(b *testing.B) {
 	}
 	created := time.Since(start)
 	c.waitFor(b, "all partitions are led", *clusterPartitions, func(p kadm.PartitionDetail) bool { return p.Leader > 0 && len(p.ISR) == 3 })
-	fmt.Printf("%d partitions with three replicas: made after %v, led and in sync after %v\n", *clusterPartitions, created.Round(time.Millisecond), time.Since(start).Round(time.Millisecond))
+	fmt.Printf("%d partitions with three replicas: created after %v, led and in sync after %v\n", *clusterPartitions, created.Round(time.Millisecond), time.Since(start).Round(time.Millisecond))
 	for i, n := range c.nodes {
 		fmt.Printf("broker %d: %d MiB at most\n", i+1, procValue(b, n, "status", peakRSS)>>10)
 	}
@@ -122,5 +122,5 @@ func (c *benchCluster) waitFor(b *testing.B, what string, count int, matches fun
 			return
 		}
 	}
-	b.Fatal("never: " + what)
+	b.Fatal("timed out waiting until " + what)
 }

@@ -23,9 +23,9 @@ import (
 //	go test ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 1h -power.cuts 50
 //	go test -tags mutants … -power.mutant ack-before-sync
 var (
-	powerCuts   = flag.Int("power.cuts", 0, "how often TestPowerCut cuts the power under load; 0 leaves it out")
-	powerSeed   = flag.Uint64("power.seed", 0, "the seed of its choices; 0 takes a new one")
-	powerMutant = flag.String("power.mutant", "", "the bug its broker has, which must then lose something")
+	powerCuts   = flag.Int("power.cuts", 0, "how often TestPowerCut cuts the power under load; 0 skips it")
+	powerSeed   = flag.Uint64("power.seed", 0, "the random seed; 0 picks one")
+	powerMutant = flag.String("power.mutant", "", "the mutant to enable; the broker must then lose data")
 )
 
 // powerDirEnv passes the working directory to the child process that runs the test in a private
@@ -171,7 +171,7 @@ func (p *powerHarness) cleanup(seed uint64) {
 	if p.t.Failed() && p.afterCut != nil {
 		image := filepath.Join(p.dir, "cut.image")
 		err = errors.Join(err, p.afterCut.save(image))
-		p.t.Logf("-power.seed %d; the last cut: %s\nthe disk as it was left is %s; look at it with\n\tmount -o loop %s /mnt && ls /mnt/data", seed, p.lastCut, image, image)
+		p.t.Logf("-power.seed %d; the last cut: %s\nthe disk image is %s; inspect it with\n\tmount -o loop %s /mnt && ls /mnt/data", seed, p.lastCut, image, image)
 	}
 	if err = errors.Join(err, os.Remove(filepath.Join(p.dir, "shown")), os.Remove(filepath.Join(p.dir, "root"))); err != nil {
 		p.t.Error(err)
@@ -182,7 +182,7 @@ func (p *powerHarness) cleanup(seed uint64) {
 func (p *powerHarness) expectLoss() {
 	entry, found := mutant.Find(*powerMutant)
 	if !found || !mutant.Available {
-		p.t.Fatalf("no mutant %q in this build: it takes -tags mutants", *powerMutant)
+		p.t.Fatalf("no mutant %q in this build: build with -tags mutants", *powerMutant)
 	}
 	p.t.Setenv(mutantEnv, entry.Name)
 	p.loop.setUp()
@@ -194,24 +194,24 @@ func (p *powerHarness) expectLoss() {
 		p.loop.crash(p.loop.broker)
 		fresh.abandon()
 		if lost := p.findLoss(); lost != "" {
-			p.t.Logf("cut %d of %d, %s: something is lost with %s: %s", cut+1, *powerCuts, p.lastCut, entry.Name, lost)
+			p.t.Logf("cut %d of %d, %s: data was lost with %s: %s", cut+1, *powerCuts, p.lastCut, entry.Name, lost)
 			return
 		}
 	}
-	p.t.Errorf("nothing is lost with %s in %d cuts, %d records acknowledged", entry.Name, *powerCuts, p.loop.history.ackedCount())
+	p.t.Errorf("no data was lost with %s in %d cuts, %d records acknowledged", entry.Name, *powerCuts, p.loop.history.ackedCount())
 }
 
 // findLoss starts the broker and describes the first loss, or returns "".
 func (p *powerHarness) findLoss() string {
 	p.loop.broker = launchBroker(p.t, p.loop.dataDir, p.loop.startArgs()...)
 	if !p.becomesReady(p.loop.broker) {
-		return "the broker does not start: " + p.loop.broker.stderr()
+		return "the broker did not start: " + p.loop.broker.stderr()
 	}
 	if problems := p.loop.history.verify(p.loop.broker, true); problems != nil {
 		if report := p.loop.history.checkLinearizability(p.t); report.Clean() {
-			p.t.Error("the judge of histories sees nothing of it")
+			p.t.Error("the history checker missed the loss")
 		} else {
-			p.t.Logf("the judge of histories finds %s", p.loop.history.ops.Describe(&report.Findings[0]))
+			p.t.Logf("the history checker found %s", p.loop.history.ops.Describe(&report.Findings[0]))
 		}
 		return problems[0]
 	}
@@ -230,6 +230,6 @@ func (p *powerHarness) becomesReady(b *broker) bool {
 			return b.isReady(p.t)
 		}
 	}
-	p.t.Fatalf("neither ready nor ended after %v:\n%s", waitTimeout, b.stderr())
+	p.t.Fatalf("neither ready nor exited after %v:\n%s", waitTimeout, b.stderr())
 	return false
 }

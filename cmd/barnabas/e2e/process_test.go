@@ -81,7 +81,7 @@ func (p *process) waitExit(t testing.TB) int {
 	select {
 	case <-p.exited:
 	case <-time.After(waitTimeout):
-		t.Fatalf("%v does not end:\n%s", p.cmd.Args, p.stderr())
+		t.Fatalf("%v did not exit:\n%s", p.cmd.Args, p.stderr())
 	}
 	return p.cmd.ProcessState.ExitCode()
 }

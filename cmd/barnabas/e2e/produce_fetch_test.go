@@ -28,7 +28,7 @@ var codecs = []struct {
 func TestRealProduceAndConsume(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())
-	t.Logf("ready in %v on an empty folder", b.startupTime)
+	t.Logf("ready in %v on an empty directory", b.startupTime)
 	producers := []struct {
 		name    string
 		options []kgo.Opt

@@ -69,10 +69,10 @@ func (r *rawConn) receive(request kmsg.Request) kmsg.Response {
 	}
 	name := fmt.Sprintf("%s v%d", kmsg.NameForKey(request.Key()), request.GetVersion())
 	if err := response.ReadFrom(body); err != nil {
-		r.t.Fatalf("%s: kmsg can't read the answer: %v\n%x", name, err, body)
+		r.t.Fatalf("%s: kmsg cannot parse the response: %v\n%x", name, err, body)
 	}
 	if again := response.AppendTo(nil); string(again) != string(body) {
-		r.t.Errorf("%s: the answer is not what kmsg makes of it\n got %x\nwant %x", name, body, again)
+		r.t.Errorf("%s: the response differs from kmsg's encoding\n got %x\nwant %x", name, body, again)
 	}
 	return response
 }
@@ -85,11 +85,11 @@ func (r *rawConn) readFrame() []byte {
 	}
 	var size [4]byte
 	if _, err := io.ReadFull(r, size[:]); err != nil {
-		r.t.Fatalf("no answer: %v", err)
+		r.t.Fatalf("no response: %v", err)
 	}
 	body := make([]byte, binary.BigEndian.Uint32(size[:]))
 	if _, err := io.ReadFull(r, body); err != nil {
-		r.t.Fatalf("half an answer: %v", err)
+		r.t.Fatalf("truncated response: %v", err)
 	}
 	return body
 }
@@ -120,7 +120,7 @@ func (r *rawConn) expectClosed() {
 	}
 	n, err := r.Read(make([]byte, 1))
 	if n != 0 || err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
-		r.t.Errorf("the broker answers (%d bytes) or keeps the connection: %v", n, err)
+		r.t.Errorf("the broker responded (%d bytes) or kept the connection open: %v", n, err)
 	}
 }
 

@@ -34,7 +34,7 @@ func TestWhatWasReleasedIsThere(t *testing.T) {
 		there := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" \t\n|`,", r) })
 		for _, name := range wanted {
 			if !slices.Contains(there, name) {
-				t.Errorf("%s has no %s any more", of, name)
+				t.Errorf("%s no longer has %s", of, name)
 			}
 		}
 	}

@@ -72,7 +72,7 @@ func TestRealRestart(t *testing.T) {
 		}
 		fresh := initProducer(r)
 		if given[fresh] {
-			t.Errorf("producer id %d is given twice", fresh)
+			t.Errorf("producer id %d was allocated twice", fresh)
 		}
 		given[fresh] = true
 	}

@@ -60,7 +60,7 @@ func TestRealSecretsStayHidden(t *testing.T) {
 	run(0, "doctor", "--data", dir)
 	output.WriteString(b.stderr())
 	if !stored || !strings.Contains(output.String(), "ssl.key.password=[hidden]") {
-		t.Errorf("the password was not altered, or nobody was told:\n%s", b.stderr())
+		t.Errorf("the password was not altered, or the change was not logged:\n%s", b.stderr())
 	}
 	for line := range strings.Lines(output.String()) {
 		if strings.Contains(line, secret) {

@@ -77,7 +77,7 @@ func TestRealShareGroup(t *testing.T) {
 				value := string(r.Value)
 				mu.Lock()
 				if r.DeliveryCount() <= tries[value] {
-					t.Errorf("%s is given out for the time %d, after %d", value, r.DeliveryCount(), tries[value])
+					t.Errorf("%s has delivery count %d after %d", value, r.DeliveryCount(), tries[value])
 				}
 				tries[value] = r.DeliveryCount()
 				switch {
@@ -116,7 +116,7 @@ func TestRealShareGroup(t *testing.T) {
 	all.Wait()
 	for i := range records {
 		if value := fmt.Sprintf("job-%d", i); done[value] != 1 {
-			t.Errorf("%s was done %d times", value, done[value])
+			t.Errorf("%s was processed %d times", value, done[value])
 		}
 	}
 }

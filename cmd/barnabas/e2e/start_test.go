@@ -114,7 +114,7 @@ func TestRealStartWhenNobodyReadsTheLog(t *testing.T) {
 		_ = command.Process.Signal(syscall.SIGTERM)
 	}()
 	if err := command.Wait(); err != nil {
-		t.Error("the broker ended:", err)
+		t.Error("the broker exited:", err)
 	}
 }
 
@@ -141,7 +141,7 @@ func TestRealReadyFile(t *testing.T) {
 	t.Logf("ready in %v", b.startupTime)
 	for _, word := range []string{"barnabas ", "listeners ", b.address(), "data ", dir, "file system ", "disk ", "durability ", "ready in "} {
 		if !strings.Contains(b.stderr(), word) {
-			t.Errorf("it does not say %q:\n%s", word, b.stderr())
+			t.Errorf("the log lacks %q:\n%s", word, b.stderr())
 		}
 	}
 	// A failed start must not leave a ready file.
@@ -171,7 +171,7 @@ func TestRealWarnings(t *testing.T) {
 	}
 	for _, name := range []string{"num.io.threads", "log.flush.interval.ms", "background.threads"} {
 		if strings.Count(warnings[0], name) != 1 {
-			t.Errorf("%s is not there once: %s", name, warnings[0])
+			t.Errorf("%s does not appear exactly once: %s", name, warnings[0])
 		}
 	}
 	if n := len(dialRaw(t, b).ensureTopic("topic").Partitions); n != 2 {

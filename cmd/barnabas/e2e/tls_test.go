@@ -28,7 +28,7 @@ func TestRealTLS(t *testing.T) {
 				t.Error(all)
 			}
 			if output := run(1, "topic", "list", "-b", b.address()); !strings.Contains(output, "--command-config") {
-				t.Errorf("who comes in clear is not told how to come in: %s", output)
+				t.Errorf("a plaintext client's error does not mention --command-config: %s", output)
 			}
 			if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
 				t.Errorf("%v, %v", info, err)

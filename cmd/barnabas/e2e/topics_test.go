@@ -94,7 +94,7 @@ func TestRealTopicsRefused(t *testing.T) {
 		t.Errorf("%+v, %v", validated, err)
 	}
 	if listed, err := admin.ListTopics(testContext(t)); err != nil || len(listed) != 1 {
-		t.Errorf("a refused topic is there: %+v, %v", listed, err)
+		t.Errorf("a rejected topic exists: %+v, %v", listed, err)
 	}
 }
 
@@ -104,6 +104,6 @@ func TestRealNoAutoCreation(t *testing.T) {
 	b := startBroker(t, t.TempDir(), "--set", "auto.create.topics.enable=false")
 	c := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.UnknownTopicRetries(0))
 	if err := c.ProduceSync(testContext(t), kgo.StringRecord("value")).FirstErr(); !errors.Is(err, kerr.UnknownTopicOrPartition) {
-		t.Errorf("produced to a topic that nobody made: %v", err)
+		t.Errorf("producing to a missing topic: %v", err)
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-var upgradeFrom = flag.String("upgrade.from", "", "the binary of a released version, from which TestUpgrade takes a cluster to this one and back")
+var upgradeFrom = flag.String("upgrade.from", "", "the binary of a released version, which TestUpgrade upgrades from and downgrades to")
 
 // upgradeLoad is the client load during an upgrade: one producer and one consumer group.
 type upgradeLoad struct {
@@ -149,7 +149,7 @@ func TestUpgrade(t *testing.T) {
 					break
 				}
 				if time.Since(began) > waitTimeout {
-					t.Fatalf("broker %d runs %s, and clients stand still:\n%s", i+1, to.what, nodes[i].stderr())
+					t.Fatalf("broker %d runs %s, and clients are stalled:\n%s", i+1, to.what, nodes[i].stderr())
 				}
 			}
 		}
@@ -164,7 +164,7 @@ func TestUpgrade(t *testing.T) {
 	}
 	for value := range l.next {
 		if times := seen[fmt.Sprint(value)]; l.acked[value] && times != 1 || times > 1 {
-			t.Errorf("record %d, acknowledged: %t, is there %d times", value, l.acked[value], times)
+			t.Errorf("record %d, acknowledged: %t, is stored %d times", value, l.acked[value], times)
 		}
 	}
 	if l.failed > 0 {

@@ -181,7 +181,7 @@ func (v *versionTester) testAPI(key, version int16) {
 	case 76, 77, 78, 79, 83, 84, 85, 86, 87, 88, 89, 90, 91, 92:
 		v.testShareAPI(key, version)
 	default:
-		v.t.Errorf("nothing asks for key %d", key)
+		v.t.Errorf("no test for API key %d", key)
 	}
 }
 
@@ -323,7 +323,7 @@ func TestRealUnknownVersions(t *testing.T) {
 		t.Errorf("%+v", response)
 	}
 	if response := r.roundTrip(4, request).(*kmsg.ApiVersionsResponse); response.ErrorCode != errorNone {
-		t.Errorf("the second question, of a known version: %+v", response)
+		t.Errorf("a second request, of a known version: %+v", response)
 	}
 	for _, unknown := range []struct {
 		name    string

@@ -69,7 +69,7 @@ func main() {
 	if failed {
 		os.Exit(1)
 	}
-	fmt.Printf("%d Go clients log in with 3 mechanisms, and are refused with wrong passwords\n", len(clients))
+	fmt.Printf("%d Go clients authenticate with 3 mechanisms, and wrong passwords are rejected\n", len(clients))
 }
 
 func franz(mechanism, password string) error {
