@@ -9,7 +9,8 @@ import (
 	"barnabas/cmd/barnabas/internal/cli"
 )
 
-// TestWordsOfOtherTools: who types what another tool is told is told what does the same here.
+// TestWordsOfOtherTools checks that flags and commands of other tools get a suggestion for the
+// equivalent here.
 func TestWordsOfOtherTools(t *testing.T) {
 	for _, c := range []struct{ words, want string }{
 		{"topic list --json", "topic list: there is no flag --json; write --output json"},
@@ -32,7 +33,7 @@ func TestWordsOfOtherTools(t *testing.T) {
 		{"-C -t a", `there is no command "-C"; write barnabas consume`},
 		{"-b h:1 topic list", `"-b" stands before the command; write barnabas COMMAND [flags]`},
 		{"help topics", `help: there is no command "topics"; write barnabas topic list`},
-		// What nobody knows leads nowhere.
+		// A word that no tool uses gets no suggestion.
 		{"frobnicate", `there is no command "frobnicate"`},
 		{"topic list --frobnicate", "topic list: there is no flag --frobnicate; the nearest is --help, which lists them all"},
 	} {
@@ -45,7 +46,8 @@ func TestWordsOfOtherTools(t *testing.T) {
 	}
 }
 
-// TestWordsNameWhatIsThere: every flag and command that the tables name exists, and none of theirs hides one of ours.
+// TestWordsNameWhatIsThere checks that every suggested flag and command exists, and that no alias
+// collides with a real command.
 func TestWordsNameWhatIsThere(t *testing.T) {
 	existing := make(map[string]bool)
 	for _, x := range cli.CompletionNodes(newTestProgram().Root, "") {
@@ -60,7 +62,7 @@ func TestWordsNameWhatIsThere(t *testing.T) {
 		}
 	}
 	for _, row := range cli.CommandAliases {
-		command, _, _ := strings.Cut(row.Command, " GROUP") // what follows are its arguments
+		command, _, _ := strings.Cut(row.Command, " GROUP") // the rest is the command's arguments
 		if !existing[command] || !existing[row.Parent] {
 			t.Errorf("%q: %s", row.Aliases, row.Command)
 		}

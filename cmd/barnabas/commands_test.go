@@ -34,12 +34,13 @@ func newTestProgram() *testProgram {
 	return p
 }
 
-// TestUsage gives wrong and odd words, and shows the code and the first line said.
+// TestUsage checks the exit code and the first line of output for invalid and unusual command
+// lines.
 func TestUsage(t *testing.T) {
 	for _, c := range []struct {
 		words string
 		code  int
-		want  string // beginning of what is said, on stderr unless the code is 0
+		want  string // prefix of stdout if the code is 0, otherwise of stderr
 	}{
 		{"", 2, "barnabas: a Kafka-protocol broker, and its simulator"},
 		{"--help", 0, "barnabas: a Kafka-protocol broker, and its simulator"},
@@ -175,7 +176,7 @@ func TestUnwritableOutputIsExitOne(t *testing.T) {
 	}
 }
 
-// TestStrangers gives addresses where something else answers, or nobody, though connections are taken.
+// TestStrangers points commands at a listener that accepts connections but is not a Kafka broker.
 func TestStrangers(t *testing.T) {
 	t.Parallel()
 	for name, response := range map[string]func(net.Conn){
@@ -197,7 +198,7 @@ func TestStrangers(t *testing.T) {
 				}
 				t.Cleanup(func() { _ = listener.Close() })
 				go func() {
-					var taken []net.Conn // they stay open as long as somebody has them
+					var taken []net.Conn // referenced so that finalizers do not close them
 					for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
 						taken = append(taken, conn)
 						response(conn)
@@ -216,7 +217,8 @@ func TestStrangers(t *testing.T) {
 	}
 }
 
-// TestStartClusterRefuses what can't become a cluster, before anything is made.
+// TestStartClusterRefuses checks that an invalid --brokers setup is rejected before anything is
+// created.
 func TestStartClusterRefuses(t *testing.T) {
 	single := t.TempDir()
 	if err := os.WriteFile(filepath.Join(single, "meta.properties"), []byte("version=1\n"), 0o600); err != nil {

@@ -8,7 +8,8 @@ import (
 	"barnabas/cmd/barnabas/internal/cli"
 )
 
-// TestCompletionBash has bash itself complete, where there is one. .ci/parts/42-completion does the same with zsh and fish.
+// TestCompletionBash runs the script in bash, if bash is installed. .ci/parts/42-completion does
+// the same for zsh and fish.
 func TestCompletionBash(t *testing.T) {
 	bash, err := exec.LookPath("bash")
 	if err != nil {
@@ -40,7 +41,7 @@ try barnabas -x produce
 	}
 }
 
-// TestCompletionKnowsEveryCommand: a command or a flag is in all three scripts.
+// TestCompletionKnowsEveryCommand checks that all three scripts contain every command and flag.
 func TestCompletionKnowsEveryCommand(t *testing.T) {
 	all := cli.CompletionNodes(newTestProgram().Root, "")
 	for _, name := range []string{"bash", "zsh", "fish"} {

@@ -22,7 +22,8 @@ import (
 	"barnabas/sim"
 )
 
-// The tests here hold what README.md and docs say against the program: whatever a sentence names has to be there.
+// These tests compare README.md and docs with the program: everything that the docs mention must
+// exist.
 
 const repoRoot = "../.."
 
@@ -51,10 +52,10 @@ var (
 	link    = regexp.MustCompile(`\]\(([^)#:]*)(?:#([^)]*))?\)`)
 )
 
-// prose is a page without its blocks of code.
+// prose returns a page without its fenced code blocks.
 func prose(page string) string { return fenced.ReplaceAllString(page, "") }
 
-// codeSpans are the pieces of code that stand within sentences.
+// codeSpans returns the inline code spans of a page.
 func codeSpans(page string) (all []string) {
 	for _, m := range inline.FindAllStringSubmatch(prose(page), -1) {
 		all = append(all, m[1])
@@ -62,7 +63,8 @@ func codeSpans(page string) (all []string) {
 	return all
 }
 
-// TestDocsNameFilesThatExist looks for each file, folder, test and verb of the justfile that a page names, and for each place that it links to.
+// TestDocsNameFilesThatExist checks every file, directory, test, justfile recipe and link target
+// that the docs mention.
 func TestDocsNameFilesThatExist(t *testing.T) {
 	var files []string
 	tests := make(map[string]bool)
@@ -129,7 +131,7 @@ func TestDocsNameFilesThatExist(t *testing.T) {
 	}
 }
 
-// anchors are the headings of a page as links name them.
+// anchors returns the link anchors of a page's headings.
 func anchors(page string) (all []string) {
 	for _, m := range heading.FindAllStringSubmatch(prose(page), -1) {
 		plain := regexp.MustCompile(`[^\w\- ]`).ReplaceAllString(strings.ToLower(m[1]), "")
@@ -138,7 +140,8 @@ func anchors(page string) (all []string) {
 	return all
 }
 
-// TestDocsNameCommandsAndFlagsThatExist reads every command line of ours, in sentences and in blocks.
+// TestDocsNameCommandsAndFlagsThatExist parses every barnabas command line in the docs, inline and
+// in code blocks.
 func TestDocsNameCommandsAndFlagsThatExist(t *testing.T) {
 	line := regexp.MustCompile(`(?:^|\$ |\./|[|(;&] ?|sudo -u barnabas )barnabas(?:-mutants)? ([^|;>#)]*)`)
 	seen := 0
@@ -163,7 +166,8 @@ func TestDocsNameCommandsAndFlagsThatExist(t *testing.T) {
 	}
 }
 
-// checkCommandLine says what the program does not know of a command line. Placeholders stand for any value.
+// checkCommandLine returns an error if the line has an unknown command or flag. Flag values are not
+// checked, so they may be placeholders.
 func checkCommandLine(line string) error {
 	words := regexp.MustCompile(`'[^']*'|"[^"]*"|\S+`).FindAllString(line, -1)
 	at := newTestProgram().Root
@@ -186,8 +190,8 @@ func checkCommandLine(line string) error {
 	return nil
 }
 
-// TestDocsNameDefaults compares sentences such as "`journal.max.bytes`, 1 GiB by default" and "`sim run --minutes`, 1 by default" with the
-// settings and flags that there are.
+// TestDocsNameDefaults compares phrases such as "`journal.max.bytes`, 1 GiB by default" and "`sim
+// run --minutes`, 1 by default" with the actual defaults of configs and flags.
 func TestDocsNameDefaults(t *testing.T) {
 	sentence := regexp.MustCompile("`([a-z][a-z. -]+)`,\\s+(?:which\\s+is\\s+)?([\\w`]+(?:\\s+\\w+)?)\\s+by\\s+default")
 	units := map[string]int64{
@@ -241,7 +245,8 @@ func TestDocsNameDefaults(t *testing.T) {
 	}
 }
 
-// TestClaimsNameJudges: an invariant stands in the row of the package that judges it.
+// TestClaimsNameJudges checks that docs/CLAIMS.md lists each invariant under the package that
+// checks it.
 func TestClaimsNameJudges(t *testing.T) {
 	claims := readDocs(t)["docs/CLAIMS.md"]
 	for _, m := range regexp.MustCompile("(?m)^\\| `(sim/\\w+)` \\|.*\\| (.*) \\|$").FindAllStringSubmatch(claims, -1) {
@@ -253,7 +258,7 @@ func TestClaimsNameJudges(t *testing.T) {
 	}
 }
 
-// TestGitIgnoresWhatDocsMake: a reader who types what a page says has a clean repository afterwards.
+// TestGitIgnoresWhatDocsMake checks that the commands in the docs leave the working tree clean.
 func TestGitIgnoresWhatDocsMake(t *testing.T) {
 	ignored, err := os.ReadFile(repoRoot + "/.gitignore")
 	if err != nil {

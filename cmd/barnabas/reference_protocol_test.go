@@ -9,7 +9,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// clientsTable is what clients can do, as cmd/barnabas/compat/clients/matrix/run found it; CI holds it against what they do.
+// clientsTable is the client compatibility matrix that cmd/barnabas/compat/clients/matrix/run
+// generates. CI checks that it is current.
 //
 //go:embed clients.md
 var clientsTable string
@@ -20,7 +21,7 @@ var clientsTable string
 //go:embed differences.md
 var differencesSection string
 
-// protocolReference is docs/PROTOCOL.md.
+// protocolReference generates docs/PROTOCOL.md.
 func protocolReference() string {
 	served := make(map[int16]api.Spec)
 	for _, row := range api.Table() {

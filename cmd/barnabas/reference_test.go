@@ -8,7 +8,7 @@ import (
 
 var updateReferences = flag.Bool("references.update", false, "write the generated references anew")
 
-// TestReferencesAreFresh compares docs with the tables they are made of.
+// TestReferencesAreFresh checks that the generated docs match the tables they are generated from.
 func TestReferencesAreFresh(t *testing.T) {
 	for file, want := range map[string]string{
 		"../../docs/SETTINGS.md": settingsReference(), "../../docs/METRICS.md": metricsReference(),

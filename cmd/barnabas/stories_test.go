@@ -30,13 +30,17 @@ func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){"barnabas": main})
 }
 
-// TestStories runs testdata/stories: what a user types, and what comes out. A story has a broker of its own on a free port
-// of localhost, in this process, with the settings of its file broker.properties; BARNABAS_BOOTSTRAP_SERVER names
-// it. Its requests fail on command if there is a file faults. Beyond testscript's own words there are
+// TestStories runs the testscript files in testdata/stories: command lines and their expected
+// output.
 //
-//	exits CODE WORD...   runs the words and wants this exit code
-//	get PATH             gets http://METRICS/PATH, if the properties have metrics.listen=127.0.0.1:0
-//	plain FILE           writes what came out last to FILE, with ids and ports that differ each time made equal
+// Each story gets its own in-process broker on a free localhost port, which
+// BARNABAS_BOOTSTRAP_SERVER points to. The story's broker.properties file configures the broker,
+// and a file named faults enables fault injection. Stories can use these commands in addition to
+// testscript's:
+//
+//	exits CODE WORD...   run the command and require this exit code
+//	get PATH             GET http://METRICS/PATH; needs metrics.listen=127.0.0.1:0
+//	plain FILE           write the last stdout to FILE, with IDs, timestamps and ports masked
 func TestStories(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/stories", UpdateScripts: *updateStories, Setup: startStoryBroker,

@@ -69,7 +69,7 @@ func prepareACL(p *cli.Program, flags *pflag.FlagSet, path string, permission se
 	}
 }
 
-// createACLs makes all of them, or says why one was not made.
+// createACLs creates the rules and returns the first error.
 func createACLs(s *client.Session, rules []security.ACL) error {
 	m := kmsg.NewPtrCreateACLsRequest()
 	for _, rule := range rules {
@@ -91,7 +91,8 @@ func createACLs(s *client.Session, rules []security.ACL) error {
 	return nil
 }
 
-// unprotectedResources returns what everybody may use until these rules are there: it has no rule yet, and the brokers are open then.
+// unprotectedResources returns the resources of rules that are open to all users now, because they
+// have no ACL and allow.everyone.if.no.acl.found is set. Their first ACL locks other users out.
 func unprotectedResources(s *client.Session, rules []security.ACL) (resources []string, err error) {
 	a, err := describeAuthorizer(s)
 	if err != nil || !a.AllowIfNoACL {

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/security"
 )
 
-// describeACLs returns the rules that a request finds.
+// describeACLs returns the ACLs that match a filter.
 func describeACLs(s *client.Session, m *kmsg.DescribeACLsRequest) (rules []security.ACL, err error) {
 	response, err := m.RequestWith(s.Ctx, s.Client)
 	if err != nil {
@@ -30,7 +30,7 @@ func describeACLs(s *client.Session, m *kmsg.DescribeACLsRequest) (rules []secur
 	return rules, nil
 }
 
-// matchAllACLs is a request that finds all rules.
+// matchAllACLs returns a filter that matches every ACL.
 func matchAllACLs() *kmsg.DescribeACLsRequest {
 	m := kmsg.NewPtrDescribeACLsRequest()
 	m.ResourceType, m.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
@@ -38,7 +38,7 @@ func matchAllACLs() *kmsg.DescribeACLsRequest {
 	return m
 }
 
-// describeAuthorizer asks a broker for the settings by which it decides beside its rules.
+// describeAuthorizer reads super.users and allow.everyone.if.no.acl.found from a broker.
 func describeAuthorizer(s *client.Session) (a security.Authorizer, err error) {
 	brokers, err := s.Admin.ListBrokers(s.Ctx)
 	if err != nil || len(brokers) == 0 {

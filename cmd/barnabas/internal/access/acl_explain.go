@@ -62,7 +62,7 @@ func prepareACLExplain(p *cli.Program, flags *pflag.FlagSet) func() int {
 	}
 }
 
-// formatDecision says in a line what decides.
+// formatDecision returns one line with the decision and the ACL or config that caused it.
 func formatDecision(q *security.ACL, v *security.Decision) string {
 	word := "refused"
 	if v.Allowed {
@@ -79,7 +79,7 @@ func formatDecision(q *security.ACL, v *security.Decision) string {
 	return fmt.Sprintf("%s: nothing allows it; barnabas acl allow %s\n", word, allowArguments(q))
 }
 
-// allowArguments returns the words of the command that would allow it.
+// allowArguments returns the arguments for "acl allow" that would grant q.
 func allowArguments(q *security.ACL) string {
 	action := strings.ToLower(q.Operation.String())
 	switch {

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/security"
 )
 
-// formatRules says what rules of one principal and one permission say together.
+// formatRules describes rules as one sentence. They must share a principal and a permission.
 func formatRules(rules []security.ACL) string {
 	principal := cli.SafeName(rules[0].Principal.Name)
 	if rules[0].Principal.Name == security.Wildcard {

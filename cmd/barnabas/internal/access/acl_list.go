@@ -40,7 +40,7 @@ func prepareACLList(p *cli.Program, flags *pflag.FlagSet) func() int {
 	})
 }
 
-// aclView is a rule as JSON shows it, in Kafka's words.
+// aclView is the JSON form of an ACL, with Kafka's names.
 type aclView struct {
 	Principal  string `json:"principal"`
 	Permission string `json:"permission"`

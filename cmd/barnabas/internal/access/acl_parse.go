@@ -11,7 +11,7 @@ import (
 	"barnabas/core/security"
 )
 
-// aclFlags say what rules are about, beside the topics.
+// aclFlags select the host and the resources other than topics.
 type aclFlags struct {
 	groups, transactionalIDs []string
 	cluster                  bool
@@ -25,7 +25,7 @@ func (f *aclFlags) register(flags *pflag.FlagSet) {
 	flags.StringVar(&f.host, "host", security.Wildcard, "only when it comes from this IP `address`")
 }
 
-// parsePrincipal reads who is meant: a user's name, Kafka's TYPE:NAME, or * for everybody.
+// parsePrincipal accepts a user name, User:NAME, or * for all users.
 func parsePrincipal(word string) security.Principal {
 	if strings.HasPrefix(word, security.UserType+":") {
 		return security.PrincipalOf(word)
@@ -33,7 +33,7 @@ func parsePrincipal(word string) security.Principal {
 	return security.User(word)
 }
 
-// parseRules returns the rules that the words stand for: PRINCIPAL WHAT TOPIC...
+// parseRules converts the arguments PRINCIPAL ACTION TOPIC... and the flags to ACLs.
 func (f *aclFlags) parseRules(args []string, permission security.Permission) ([]security.ACL, error) {
 	if len(args) < 2 {
 		return nil, cli.Usagef("say who may do what, as in billing consume orders")
@@ -82,7 +82,7 @@ func (f *aclFlags) parseRules(args []string, permission security.Permission) ([]
 	return rules, err
 }
 
-// parsePattern reads a name. One that ends with * stands for all names that begin so.
+// parsePattern treats a name that ends in * as a prefix.
 func parsePattern(name string) (string, security.Pattern) {
 	if beginning, found := strings.CutSuffix(name, security.Wildcard); found && beginning != "" {
 		return beginning, security.PatternPrefixed
@@ -90,7 +90,7 @@ func parsePattern(name string) (string, security.Pattern) {
 	return name, security.PatternLiteral
 }
 
-// operationsByResource are the operations that Kafka checks, for each kind of thing.
+// operationsByResource lists the operations that Kafka authorizes on each resource type.
 var operationsByResource = map[security.Resource][]security.Operation{
 	security.ResourceTopic: {
 		security.OperationAll, security.OperationRead, security.OperationWrite, security.OperationCreate, security.OperationDelete,
@@ -107,12 +107,13 @@ var operationsByResource = map[security.Resource][]security.Operation{
 	},
 }
 
-// parseOperation reads an operation as Kafka's tools write it: DescribeConfigs, describe-configs, DESCRIBE_CONFIGS.
+// parseOperation accepts the spellings of Kafka's tools: DescribeConfigs, describe-configs and
+// DESCRIBE_CONFIGS.
 func parseOperation(word string) (security.Operation, bool) {
 	return security.OperationOf(strings.NewReplacer("-", "", "_", "").Replace(word))
 }
 
-// operationNames lists what can be done to things of a kind, or to any.
+// operationNames lists the operations of a resource type, or of all types for ResourceAny.
 func operationNames(kind security.Resource) string {
 	var words []string
 	for o := security.OperationAll; o <= security.OperationTwoPhaseCommit; o++ {

@@ -55,7 +55,7 @@ func prepareACLRemove(p *cli.Program, flags *pflag.FlagSet) func() int {
 	}
 }
 
-// parseFilters finds the rules that are meant, whether they allow or deny.
+// parseFilters converts the arguments to filters that match both allow and deny ACLs.
 func (f *aclFlags) parseFilters(flags *pflag.FlagSet) ([]kmsg.DescribeACLsRequest, error) {
 	if flags.NArg() == 0 {
 		return nil, cli.Usagef("say whose ACLs")

@@ -32,7 +32,7 @@ const quotaRemoveHelp = quotaEntityHelp + `
 Exit codes: 0 done, 1 not done, 2 wrong usage.
 `
 
-// quotaEntityFlags say whom a quota is for.
+// quotaEntityFlags select the user and client ID that a quota applies to.
 type quotaEntityFlags struct{ user, clientID string }
 
 func (f *quotaEntityFlags) register(flags *pflag.FlagSet) {
@@ -40,10 +40,10 @@ func (f *quotaEntityFlags) register(flags *pflag.FlagSet) {
 	flags.StringVar(&f.clientID, "client-id", "", "clients with this `id`, or '*'")
 }
 
-// defaultEntity is what stands for all that have no quota of their own.
+// defaultEntity selects the default quota, which applies to entities without one of their own.
 const defaultEntity = "*"
 
-// entity returns whom the flags name, as requests do.
+// entity converts the flags to a quota entity.
 func (f *quotaEntityFlags) entity() (entity []kmsg.AlterClientQuotasRequestEntryEntity, err error) {
 	for _, part := range []struct{ kind, name string }{{"user", f.user}, {"client-id", f.clientID}} {
 		if part.name == "" {

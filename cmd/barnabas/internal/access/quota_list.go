@@ -32,7 +32,8 @@ func prepareQuotaList(p *cli.Program, flags *pflag.FlagSet) func() int {
 	})
 }
 
-// quotaView is what an entity may do, as JSON shows it, in Kafka's words. The name null stands for all that have no quota by their names.
+// quotaView is the JSON form of an entity's quotas, with Kafka's names. A null name is the default
+// entity.
 type quotaView struct {
 	Entity map[string]*string `json:"entity"`
 	Quotas map[string]float64 `json:"quotas"`
@@ -70,7 +71,7 @@ func formatQuotas(all []kmsg.DescribeClientQuotasResponseEntry, asJSON bool) str
 	return b.String()
 }
 
-// formatEntity says for whom the quotas are, in words.
+// formatEntity describes the entity for the table.
 func (v *quotaView) formatEntity() string {
 	var parts []string
 	for _, kind := range []string{"user", "client-id", "ip"} {

@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// quotaType is one thing that clients may do only so much of.
+// quotaType describes one of Kafka's client quotas.
 type quotaType struct {
-	key    string // Kafka's
-	flag   string // a flag of quota set, and a word of quota remove
+	key    string // Kafka's config name
+	flag   string // flag of "quota set" and argument of "quota remove"
 	usage  string
 	parse  func(string) (float64, error)
 	format func(float64) string
@@ -41,13 +41,13 @@ func findQuotaType(key string) *quotaType {
 	return nil
 }
 
-// byteUnits are what people count bytes in, the greatest first.
+// byteUnits lists the accepted units, largest first.
 var byteUnits = []struct {
 	name  string
 	bytes float64
 }{{"GiB", 1 << 30}, {"GB", 1e9}, {"MiB", 1 << 20}, {"MB", 1e6}, {"KiB", 1 << 10}, {"kB", 1e3}, {"B", 1}}
 
-// parseByteRate reads a rate in any of the units, or without one.
+// parseByteRate parses a rate with an optional unit.
 func parseByteRate(text string) (float64, error) {
 	number := strings.TrimSpace(strings.TrimSuffix(text, "/s"))
 	factor := 1.0
@@ -64,7 +64,7 @@ func parseByteRate(text string) (float64, error) {
 	return value, nil
 }
 
-// formatByteRate writes a rate in the greatest unit in which it is a whole number.
+// formatByteRate uses the largest unit that gives a whole number.
 func formatByteRate(value float64) string {
 	for _, unit := range byteUnits {
 		if n := value / unit.bytes; n >= 1 && n == math.Trunc(n) {

@@ -17,7 +17,7 @@ import (
 const userListHelp = `Shows the users that the cluster keeps, and how they may log in. User admin of the settings is not among them.
 `
 
-// userView is a user as --output json shows it.
+// userView is the JSON form of a user.
 type userView struct {
 	User       string   `json:"user"`
 	Mechanisms []string `json:"mechanisms"`
@@ -94,7 +94,7 @@ func requireUsers(names []string) error {
 	return nil
 }
 
-// describeCredentials returns the kinds of passwords that a user has; none: there is no such user.
+// describeCredentials returns a user's SCRAM credentials, or none if the user does not exist.
 func describeCredentials(s *client.Session, name string) ([]kadm.CredInfo, error) {
 	users, err := s.Admin.DescribeUserSCRAMs(s.Ctx, name)
 	if err != nil {
@@ -122,7 +122,7 @@ func deleteUser(s *client.Session, name string) error {
 	return alterUser(s, name, deletions, nil)
 }
 
-// unknownOutcomeError is why nobody knows what came of a request.
+// unknownOutcomeError marks a request that may or may not have been applied.
 type unknownOutcomeError struct{ error }
 
 func alterUser(s *client.Session, name string, deletions []kadm.DeleteSCRAM, upserts []kadm.UpsertSCRAM) error {
@@ -137,7 +137,8 @@ func alterUser(s *client.Session, name string, deletions []kadm.DeleteSCRAM, ups
 	return client.BrokerError(row.Err, row.ErrMessage)
 }
 
-// describeUserACLs returns the ACLs that name a user, in words. Where nobody is authorized there are none.
+// describeUserACLs describes the ACLs that name a user. It returns none if the cluster has no
+// authorizer.
 func describeUserACLs(s *client.Session, name string) (rules []string) {
 	filter := kadm.NewACLs().AnyResource().ResourcePatternType(kadm.ACLPatternAny).Operations(kadm.OpAny).
 		Allow("User:" + name).AllowHosts().Deny("User:" + name).DenyHosts()

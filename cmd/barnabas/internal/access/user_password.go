@@ -32,10 +32,10 @@ const userPasswordHelp = `Makes up a new password and writes it into NAME.client
 so. From then on nobody logs in with the old password.
 `
 
-// passwordFlags say which password a user gets, and where it is written.
+// passwordFlags select the source of a user's password and the client properties file to write.
 type passwordFlags struct {
 	client.ClusterFlags
-	file   string // its first line is the password
+	file   string // the password is its first line
 	prompt bool
 	out    string
 }
@@ -65,7 +65,8 @@ func prepareUserPassword(p *cli.Program, flags *pflag.FlagSet) func() int {
 	})
 }
 
-// prepareSetPassword prepares a command that gives a user a password, if may allows it, and writes the client's file.
+// prepareSetPassword prepares a command that checks precondition, sets a user's password and writes
+// the client properties file.
 func prepareSetPassword(p *cli.Program, path string, flags *pflag.FlagSet, precondition func(name string, credentials []kadm.CredInfo) error) func() int {
 	var f passwordFlags
 	f.register(p, flags)
@@ -113,7 +114,7 @@ func lacksAuthorizer(s *client.Session) bool {
 	return err == nil && response.ErrorCode == kerr.SecurityDisabled.Code
 }
 
-// fileSafeName can be a part of the name of a file.
+// fileSafeName matches user names that can be part of a file name.
 var fileSafeName = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._@-]*$`)
 
 func (f *passwordFlags) resolveOutputFile(name string) error {
@@ -130,7 +131,8 @@ func (f *passwordFlags) resolveOutputFile(name string) error {
 	return nil
 }
 
-// readPassword returns the one that is given, or makes one up. It is never an argument: others see those.
+// readPassword returns the password from the chosen source, or generates one. It is never a
+// command-line argument, which other users could see.
 func (f *passwordFlags) readPassword(p *cli.Program) (string, error) {
 	var text string
 	var err error
@@ -164,7 +166,7 @@ func (f *passwordFlags) readPassword(p *cli.Program) (string, error) {
 	return text, nil
 }
 
-// promptPassword asks the one who sits at the terminal.
+// promptPassword reads a password from the terminal without echo.
 func promptPassword(p *cli.Program) (string, error) {
 	file, isFile := p.Stdin.(*os.File)
 	if !p.Interactive || !isFile {
@@ -176,10 +178,13 @@ func promptPassword(p *cli.Program) (string, error) {
 	return string(text), err
 }
 
-// scramIterations is how often the passwords are hashed that we give. All users look alike to who does not log in.
+// scramIterations is the iteration count for new credentials. It is the same for all users, so that
+// an unauthenticated client cannot tell them apart.
 const scramIterations = 4096
 
-// setPassword writes the file first: a password that nobody has is of no use. If the user can't be had, the old file is back.
+// setPassword writes the client properties before it changes the credentials, so that the new
+// password cannot be lost. An existing file is replaced only after the broker has accepted the
+// change.
 func setPassword(p *cli.Program, s *client.Session, f *passwordFlags, name, password string) error {
 	text, err := f.clientProperties(name, password)
 	if err != nil {
@@ -212,7 +217,7 @@ func createSecretFile(path string, text []byte) error {
 	return errors.Join(err, file.Close())
 }
 
-// clientProperties is what a client of the user needs: how we are connected, with the user's name and password.
+// clientProperties returns this command's connection settings with the user's credentials.
 func (f *passwordFlags) clientProperties(name, password string) ([]byte, error) {
 	if _, err := os.Lstat(f.out); err == nil {
 		old, err := os.ReadFile(f.out)
@@ -234,10 +239,10 @@ func (f *passwordFlags) clientProperties(name, password string) ([]byte, error) 
 	return b.Bytes(), nil
 }
 
-// userFileHeader is the first line. A file that begins otherwise is somebody else's, and stays.
+// userFileHeader is the first line of a generated file. A file without it is never overwritten.
 const userFileHeader = "# Written by barnabas user.\n"
 
-// securityProtocol is how a client of the user connects: as we do, and it says who it is.
+// securityProtocol returns the SASL protocol that matches this command's use of TLS.
 func (f *passwordFlags) securityProtocol() string {
 	if f.Security.TLS != nil {
 		return string(config.SASLTLS)
@@ -245,7 +250,7 @@ func (f *passwordFlags) securityProtocol() string {
 	return string(config.SASLPlaintext)
 }
 
-// truststoreProperties returns the settings by which we know the brokers.
+// truststoreProperties returns the properties that this command uses to verify brokers.
 func (f *passwordFlags) truststoreProperties() (all [][2]string) {
 	for _, name := range []string{
 		"ssl.truststore.type", "ssl.truststore.location", "ssl.truststore.password", "ssl.truststore.certificates", "ssl.endpoint.identification.algorithm",

@@ -35,11 +35,12 @@ Exit codes: 0 done, 1 failed, or a record was not acknowledged or not read, 2 wr
 
 const commandPath = "barnabas bench"
 
-// preparedGCPercent has the garbage collector run less often. The client keeps next to nothing, and each answer to a fetch is new memory:
-// it would collect after every second one, and be slower than the broker that it measures.
+// preparedGCPercent is the GOGC value for --prepared. The live heap is tiny and every fetch
+// response is a new allocation, so by default the client would collect after every second response
+// and be slower than the broker.
 const preparedGCPercent = 400
 
-// commandFlags are what barnabas bench is given.
+// commandFlags are the flags of "barnabas bench".
 type commandFlags struct {
 	client.ClusterFlags
 	partitions, replicas, recordBytes int
@@ -203,10 +204,10 @@ func runCommand(p *cli.Program, f commandFlags, mode Mode) int {
 	return code
 }
 
-// acksValues are the requests' numbers for who has to have a record.
+// acksValues maps --acks to the value in a produce request.
 var acksValues = map[string]int16{"all": -1, "-1": -1, "1": 1, "0": 0}
 
-// deleteTopic deletes what the bench made, also when it was interrupted.
+// deleteTopic deletes the benchmark's topic, even after an interrupt.
 func deleteTopic(p *cli.Program, s *client.Session, topic string) {
 	ctx, cancel := client.CleanupContext(s.Ctx)
 	defer cancel()
@@ -215,7 +216,7 @@ func deleteTopic(p *cli.Program, s *client.Session, topic string) {
 	}
 }
 
-// describeDurability asks the first broker what an acknowledgement means there; "" when it does not say.
+// describeDurability returns the first broker's durability config, or "" if it is unknown.
 func describeDurability(f *client.ClusterFlags) string {
 	a, err := f.Connect()
 	if err != nil {

@@ -11,10 +11,11 @@ import (
 	"barnabas/cmd/barnabas/internal/configs"
 )
 
-// coordinatorRetryInterval is how long to wait until a group's coordinator is asked again.
+// coordinatorRetryInterval is the backoff between requests to an unavailable group coordinator.
 const coordinatorRetryInterval = 200 * time.Millisecond
 
-// createShareGroup has a new share group begin with the first record there is. One that is there is somebody's.
+// createShareGroup configures a new share group to start at the earliest offset. It fails if the
+// group exists, because it may be in use.
 func createShareGroup(s *client.Session, name string) error {
 	if all, err := s.Admin.DescribeGroups(s.Ctx, name); err == nil && all[name].Err == nil && all[name].State != "Dead" {
 		return errors.New("it is there already: take a name that nobody uses")
@@ -30,7 +31,8 @@ func createShareGroup(s *client.Session, name string) error {
 		if errors.Is(err, kerr.GroupIDNotFound) {
 			break
 		}
-		if !kerr.IsRetriable(err) || time.Since(startTime) > client.RetryTimeout || s.Ctx.Err() != nil { // a new cluster makes the topic of its groups first
+		// a new cluster first creates __consumer_offsets
+		if !kerr.IsRetriable(err) || time.Since(startTime) > client.RetryTimeout || s.Ctx.Err() != nil {
 			return client.BrokerError(err, "")
 		}
 		time.Sleep(coordinatorRetryInterval)
@@ -38,7 +40,7 @@ func createShareGroup(s *client.Session, name string) error {
 	return configs.SetShareAutoOffsetReset(s, name, "earliest")
 }
 
-// deleteShareGroup deletes the group and its setting.
+// deleteShareGroup deletes the group and its share.auto.offset.reset config.
 func deleteShareGroup(p *cli.Program, s *client.Session, name string) {
 	ctx, cancel := client.CleanupContext(s.Ctx)
 	defer cancel()

@@ -8,7 +8,7 @@ import (
 	"barnabas/cmd/barnabas/internal/cli/clitest"
 )
 
-// TestBenchReport shows what is printed, with the server's part and without.
+// TestBenchReport checks the report as a table and as JSON.
 func TestBenchReport(t *testing.T) {
 	f := &commandFlags{partitions: 4, recordBytes: 1024, producers: 1, consumers: 2, outstanding: 10, rate: 100, acks: "all", codec: "none", payload: "random"}
 	r := &report{Mode: "e2e", Durability: "fsync", flags: f}

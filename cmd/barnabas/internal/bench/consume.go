@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// newConsumers makes clients that share the partitions and read them from their start.
+// newConsumers creates clients that divide the partitions and read them from the start.
 func (p *Plan) newConsumers() ([]*kgo.Client, error) {
 	if p.ShareGroup != "" {
 		return p.newShareConsumers()
@@ -32,7 +32,7 @@ func (p *Plan) newConsumers() ([]*kgo.Client, error) {
 	return all, nil
 }
 
-// prefill writes what is to be read, and returns how many records that are.
+// prefill produces the records to consume and returns their number.
 func (p *Plan) prefill(ctx context.Context) (int64, error) {
 	c, err := p.NewProducer(kgo.MaxBufferedRecords(p.Outstanding))
 	if err != nil {
@@ -69,7 +69,8 @@ func (p *Plan) prefill(ctx context.Context) (int64, error) {
 	return records, err
 }
 
-// consume runs the mode consume: all that was written is read once, without a warm-up, since that would be most of it.
+// consume runs the consume mode: it reads the prefilled records once. There is no warm-up, because
+// it would use up most of them.
 func (p *Plan) consume(ctx context.Context) (Result, error) {
 	run := &consumeRun{plan: p, seen: make(map[recordID]bool)}
 	fill, read := p.prefill, run.read
@@ -110,21 +111,21 @@ func (p *Plan) consume(ctx context.Context) (Result, error) {
 	return run.result, ctx.Err()
 }
 
-// consumeRun is one run.
+// consumeRun is the state of a run in consume mode.
 type consumeRun struct {
 	plan    *Plan
-	records int64  // that were written to be read
-	stop    func() // ends it
+	records int64  // number of prefilled records
+	stop    func() // ends the run
 	done    atomic.Int64
 
 	mu     sync.Mutex
-	first  time.Time // when records came first …
-	last   time.Time // … and last
+	first  time.Time // arrival of the first records
+	last   time.Time // arrival of the latest records
 	result Result
-	seen   map[recordID]bool // of share groups, which may give records out again
+	seen   map[recordID]bool // share groups only, which may redeliver records
 }
 
-// read has a client read until all is read.
+// read polls until the run ends.
 func (r *consumeRun) read(ctx context.Context, c *kgo.Client, _ int) {
 	for ctx.Err() == nil {
 		fetches := c.PollFetches(ctx)
@@ -134,14 +135,14 @@ func (r *consumeRun) read(ctx context.Context, c *kgo.Client, _ int) {
 	}
 }
 
-// readPrepared has it ask for batches, and count what they hold. The client does nothing else.
+// readPrepared fetches batches and counts their records without decoding them.
 func (r *consumeRun) readPrepared(ctx context.Context, c *kgo.Client, number int) {
 	at, err := r.plan.awaitLeaders(ctx, c)
 	if err != nil {
 		r.recordFetch(ctx, 0, err)
 		return
 	}
-	led := make(map[int32][]int32) // partitions of this client, by leader
+	led := make(map[int32][]int32) // this client's partitions, by leader
 	for n := number; n < r.plan.Partitions; n += min(r.plan.Consumers, r.plan.Partitions) {
 		led[at.leaders[n]] = append(led[at.leaders[n]], int32(n))
 	}
@@ -155,7 +156,7 @@ func (r *consumeRun) readPrepared(ctx context.Context, c *kgo.Client, number int
 	group.Wait()
 }
 
-// recordFetch is told what came in, and ends the run with the last record, or with an error.
+// recordFetch adds a fetch to the result. It ends the run after the last record or on an error.
 func (r *consumeRun) recordFetch(ctx context.Context, records int64, err error) {
 	now := time.Now()
 	r.mu.Lock()

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// newShareConsumers makes the members of a share group.
+// newShareConsumers creates the members of the share group.
 func (p *Plan) newShareConsumers() (all []*kgo.Client, err error) {
 	for range p.Consumers {
 		c, err := p.NewConsumer(kgo.ShareGroup(p.ShareGroup), kgo.ConsumeTopics(p.Topic))
@@ -20,7 +20,8 @@ func (p *Plan) newShareConsumers() (all []*kgo.Client, err error) {
 	return all, nil
 }
 
-// readShared has a member take records and say that they are done, until all are. A record that comes once more counts once.
+// readShared polls and acknowledges records until the run ends. A redelivered record is counted
+// once.
 func (r *consumeRun) readShared(ctx context.Context, c *kgo.Client, _ int) {
 	for ctx.Err() == nil {
 		fetches := c.PollFetches(ctx)
@@ -37,7 +38,7 @@ func (r *consumeRun) readShared(ctx context.Context, c *kgo.Client, _ int) {
 	}
 }
 
-// countNew returns how many of the records come for the first time.
+// countNew returns how many of the records are delivered for the first time.
 func (r *consumeRun) countNew(records []*kgo.Record) (n int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -56,5 +57,5 @@ type recordID struct {
 	offset    int64
 }
 
-// leaveTimeout is how long a member may take to say what it has done, and to leave.
+// leaveTimeout bounds a member's final acknowledgements and its leaving the group.
 const leaveTimeout = 10 * time.Second

@@ -1,14 +1,16 @@
-// Package bench puts a known load on a broker and measures what comes back: the generator behind `barnabas bench`.
+// Package bench implements "barnabas bench", a load generator with three modes:
 //
-//	produce  producers send as fast as they may, or by a schedule; a latency is from when a record was due until it was acknowledged
-//	e2e      the same, and consumers read along; a latency is from when a record was due until a consumer had it
-//	consume  consumers read what was written before, as fast as they can
+//	produce  producers send; latency is from a record's due time to its acknowledgement
+//	e2e      consumers read as well; latency is from the due time to delivery
+//	consume  consumers read prefilled records as fast as they can
 //
-// With a rate there is one schedule for all producers, fixed when the run begins: record n is due n/rate after the start. A
-// latency begins there, not when its producer got round to it, so that a broker that stalls does not hide the records that
-// had to wait (coordinated omission). Without a rate a latency begins when the producer may send the record. With many
-// outstanding it is mostly waiting in the client's own buffer; with one it is the way there and back.
+// With a rate, all producers share one schedule that is fixed at the start: record n is due n/rate
+// later. Latency is measured from that time and not from the actual send, so a broker stall does
+// not hide the records that it delayed (coordinated omission). Without a rate, a record is due when
+// the producer is allowed to send it. Latency is then mostly time in the client's buffer, or the
+// round-trip time if only one record may be outstanding.
 //
-// What is measured begins after the warm-up. Throughput counts what was acknowledged (or read) within the window; latencies
-// are of the records due within it, all of which are waited for.
+// The measurement window starts after the warm-up. Throughput counts the records acknowledged or
+// read within the window. Latencies cover the records due within it, and the run waits for all of
+// them.
 package bench

@@ -10,63 +10,63 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Mode is what is measured.
+// Mode selects what is measured.
 type Mode string
 
-// The modes.
+// The benchmark modes.
 const (
 	Produce  Mode = "produce"
 	EndToEnd Mode = "e2e"
 	Consume  Mode = "consume"
 )
 
-// Plan is a run.
+// Plan holds the parameters of a run.
 type Plan struct {
 	Mode         Mode
-	Topic        string // there, and empty
+	Topic        string // must exist and be empty
 	Partitions   int
-	RecordBytes  int  // of each value, at least 8
-	Compressible bool // values that compress well, instead of random ones
+	RecordBytes  int  // value size, at least 8
+	Compressible bool // use text values instead of random ones
 	Producers    int
 	Consumers    int
-	Outstanding  int     // records a producer may have sent and not acknowledged
-	Rate         float64 // records a second of all producers together; 0: as fast as they may
+	Outstanding  int     // maximum unacknowledged records per producer
+	Rate         float64 // records per second over all producers; 0 for unlimited
 	Duration     time.Duration
 	Warmup       time.Duration
 	PrefillBytes int64     // value bytes to write before consuming
-	ShareGroup   string    // the share group as whose members clients consume; "": they divide the partitions
-	Prepared     *Prepared // nil: clients make batches and take them apart, as real ones do. Not in mode e2e
-	// NewProducer and Consumer make a client, with options of ours beside those that the caller knows.
+	ShareGroup   string    // consume through this share group; "" to divide the partitions
+	Prepared     *Prepared // nil to encode and decode records as an ordinary client does; not for e2e
+	// NewProducer and NewConsumer create a client with these options added to the caller's.
 	NewProducer, NewConsumer func(...kgo.Opt) (*kgo.Client, error)
-	// Progress is told now and then how many records are done, and what for.
+	// Progress is called periodically with the number of records done and the current activity.
 	Progress func(records int64, what string)
-	// OnWindowStart and End are called around what is measured.
+	// OnWindowStart and OnWindowEnd are called at the bounds of the measurement window.
 	OnWindowStart, OnWindowEnd func()
 }
 
-// Result is what came out.
+// Result holds the measurements of a run.
 type Result struct {
 	Records    int64 // acknowledged or read within the window
-	Bytes      int64 // of their values
+	Bytes      int64 // value bytes of those records
 	Window     time.Duration
 	Errors     int64 // records due in the window that were not acknowledged, or not read
 	FirstError error
-	Latency    *hdrhistogram.Histogram // in microseconds; nil in mode consume
+	Latency    *hdrhistogram.Histogram // in microseconds; nil in consume mode
 }
 
-// Latencies are kept from 1 µs to an hour, to three digits.
+// newHistogram tracks latencies from 1 µs to one hour with three significant digits.
 func newHistogram() *hdrhistogram.Histogram {
 	return hdrhistogram.New(1, int64(time.Hour/time.Microsecond), 3)
 }
 
 func observe(h *hdrhistogram.Histogram, d time.Duration, records int64) {
-	_ = h.RecordValues(min(max(d.Microseconds(), 1), h.HighestTrackableValue()), records) // bounded, so it can't fail
+	_ = h.RecordValues(min(max(d.Microseconds(), 1), h.HighestTrackableValue()), records) // clamped, so it cannot fail
 }
 
-// drainTimeout is how long records that were sent are waited for after the window.
+// drainTimeout bounds the wait for outstanding records after the window.
 const drainTimeout = 30 * time.Second
 
-// Run does it. Errors: clients can't be made, or ctx ended.
+// Run executes the plan. It fails if a client cannot be created or ctx ends.
 func Run(ctx context.Context, p Plan) (Result, error) {
 	if p.Mode == Consume {
 		return p.consume(ctx)
@@ -74,7 +74,7 @@ func Run(ctx context.Context, p Plan) (Result, error) {
 	return p.produce(ctx)
 }
 
-// window is when things count.
+// window holds the start of the run and the measurement interval [from, to).
 type window struct{ start, from, to time.Time }
 
 func (p *Plan) newWindow() window {
@@ -84,7 +84,8 @@ func (p *Plan) newWindow() window {
 
 func (w window) contains(t time.Time) bool { return !t.Before(w.from) && t.Before(w.to) }
 
-// generatePayloads are values to send in turn. They differ, so that nothing is stored or compressed as one.
+// generatePayloads returns the values to send in rotation. They differ, so that deduplication or
+// compression cannot collapse them.
 func (p *Plan) generatePayloads() [][]byte {
 	const count = 64
 	random := rand.New(rand.NewPCG(1, 2))
@@ -103,7 +104,8 @@ func (p *Plan) generatePayloads() [][]byte {
 	return all
 }
 
-// withDueTime notes in a value when it was due, for consumers to see.
+// withDueTime returns a copy of value that starts with the due time, from which consumers compute
+// latency.
 func withDueTime(value []byte, due time.Time) []byte {
 	stamped := append([]byte(nil), value...)
 	binary.BigEndian.PutUint64(stamped, uint64(due.UnixNano()))

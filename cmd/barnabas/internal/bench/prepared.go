@@ -14,7 +14,7 @@ import (
 	"barnabas/core/record"
 )
 
-// topicLayout is where a topic's partitions are.
+// topicLayout holds a topic's ID and the leader of each partition.
 type topicLayout struct {
 	topic   string
 	id      [16]byte
@@ -47,10 +47,10 @@ func (p *Plan) awaitLeaders(ctx context.Context, c *kgo.Client) (topicLayout, er
 	}
 }
 
-// retryInterval is between two tries of what a broker can't do yet.
+// retryInterval is the backoff after a retriable error.
 const retryInterval = 20 * time.Millisecond
 
-// produceBatch sends a batch to a partition until the broker takes it, or says that it never will.
+// produceBatch sends a batch to a partition and retries on retriable errors.
 func (p *Plan) produceBatch(ctx context.Context, c *kgo.Client, to *topicLayout, partition int32, b *batch) error {
 	request := kmsg.NewPtrProduceRequest()
 	request.Acks, request.TimeoutMillis = p.Prepared.Acks, int32(drainTimeout.Milliseconds())
@@ -64,7 +64,7 @@ func (p *Plan) produceBatch(ctx context.Context, c *kgo.Client, to *topicLayout,
 			return err
 		}
 		topics := response.(*kmsg.ProduceResponse).Topics
-		if len(topics) == 0 { // acks=0 has no answer
+		if len(topics) == 0 { // acks=0 has no response
 			return nil
 		}
 		err = kerr.ErrorForCode(topics[0].Partitions[0].ErrorCode)
@@ -74,7 +74,8 @@ func (p *Plan) produceBatch(ctx context.Context, c *kgo.Client, to *topicLayout,
 	}
 }
 
-// sendPrepared is send for prepared batches: so many of them are on their way that their records come to Outstanding.
+// sendPrepared is the counterpart of send for prepared batches. It keeps enough batches in flight
+// to reach Outstanding records.
 func (r *produceRun) sendPrepared(ctx context.Context, c *kgo.Client, to *topicLayout, batches []batch) {
 	var group sync.WaitGroup
 	for range max(1, r.plan.Outstanding/batches[0].records) {
@@ -86,7 +87,7 @@ func (r *produceRun) sendPrepared(ctx context.Context, c *kgo.Client, to *topicL
 	group.Wait()
 }
 
-// sendNext sends the next batch of the schedule, and says whether there may be another.
+// sendNext sends the next batch of the schedule and reports whether to continue.
 func (r *produceRun) sendNext(ctx context.Context, c *kgo.Client, to *topicLayout, batches []batch) bool {
 	n := r.next.Add(1) - 1
 	b, due := &batches[n%int64(len(batches))], time.Now()
@@ -104,7 +105,7 @@ func (r *produceRun) sendNext(ctx context.Context, c *kgo.Client, to *topicLayou
 	return err == nil
 }
 
-// prefillPrepared writes what is to be read.
+// prefillPrepared is the counterpart of prefill for prepared batches.
 func (p *Plan) prefillPrepared(ctx context.Context) (int64, error) {
 	c, err := p.NewProducer()
 	if err != nil {
@@ -139,7 +140,8 @@ func (p *Plan) prefillPrepared(ctx context.Context) (int64, error) {
 	return records, nil
 }
 
-// fetchPrepared reads partitions of one leader from their start, and tells how many records came. It looks at the headers of batches alone.
+// fetchPrepared fetches one leader's partitions from the start and passes the record count of each
+// response to onRecords. It parses only batch headers.
 func (p *Plan) fetchPrepared(ctx context.Context, c *kgo.Client, from *topicLayout, leader int32, partitions []int32, onRecords func(records int64)) error {
 	at := make(map[int32]int64)
 	for ctx.Err() == nil {
@@ -151,7 +153,7 @@ func (p *Plan) fetchPrepared(ctx context.Context, c *kgo.Client, from *topicLayo
 			row.Partition, row.FetchOffset, row.PartitionMaxBytes, row.CurrentLeaderEpoch = n, at[n], 1<<20, -1
 			topic.Partitions = append(topic.Partitions, row)
 		}
-		// Brokers begin with the first partition, so each has to be the first in turn.
+		// Brokers fill a response in request order, so rotate the partitions.
 		partitions = append(partitions[1:len(partitions):len(partitions)], partitions[0])
 		request.Topics = []kmsg.FetchRequestTopic{topic}
 		response, err := c.Broker(int(leader)).Request(ctx, request)
@@ -179,7 +181,8 @@ func (p *Plan) fetchPrepared(ctx context.Context, c *kgo.Client, from *topicLayo
 	return nil
 }
 
-// countRecords counts the records of whole batches, and returns the offset after them. The last batch of an answer may be cut off.
+// countRecords counts the records of the complete batches in p and returns the next offset. The
+// last batch of a response may be truncated.
 func countRecords(p []byte) (records, next int64, err error) {
 	for len(p) > 0 {
 		h, err := record.ParseHeader(p)

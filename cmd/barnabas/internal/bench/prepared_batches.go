@@ -10,30 +10,32 @@ import (
 	"barnabas/core/record"
 )
 
-// Prepared says that batches are made before the run, and how. They are sent and read as they are, without a look at single records. So
-// the client takes hardly any of the machine, and what is measured is the broker.
+// Prepared configures batches that are built before the run. They are sent and fetched without
+// touching individual records, so the client uses little CPU and the run measures the broker.
 type Prepared struct {
-	BatchBytes int // at most, before they are compressed
+	BatchBytes int // maximum size before compression
 	Codec      kgo.CompressionCodec
 	Acks       int16
 }
 
-// batch is one that can be sent again and again. It has no producer id, so the broker takes no copy for a repeat.
+// batch is an encoded batch that is sent repeatedly. It has no producer ID, so the broker does not
+// deduplicate it.
 type batch struct {
 	bytes   []byte
 	records int
 }
 
-// recordOverhead is more than a record takes beside its value.
+// recordOverhead is an upper bound on the size of a record without its value.
 const recordOverhead = 24
 
-// recordsPerBatch is how many records a batch has. One producer never has more than Outstanding on their way.
+// recordsPerBatch returns how many records fit in a batch, but at most Outstanding.
 func (p *Plan) recordsPerBatch() int {
 	fit := (p.Prepared.BatchBytes - record.HeaderBytes) / (p.RecordBytes + recordOverhead)
 	return max(1, min(fit, p.Outstanding))
 }
 
-// buildBatches are several, so that nothing is stored or compressed as one.
+// buildBatches returns several different batches, so that deduplication or compression cannot
+// collapse them.
 func (p *Plan) buildBatches(records int) ([]batch, error) {
 	const count = 8
 	payloads, all := p.generatePayloads(), make([]batch, count)

@@ -8,23 +8,24 @@ import (
 	"time"
 )
 
-// ProcessUsage is what another process used, as Linux tells in /proc.
+// ProcessUsage is the resource usage of a process, from Linux's /proc.
 type ProcessUsage struct {
-	CPU         time.Duration // user and system, since it began
-	RSS, MaxRSS int64         // bytes now, and at most ever
+	CPU         time.Duration // user and system time since the process started
+	RSS, MaxRSS int64         // current and peak, in bytes
 }
 
-// clockTicksPerSecond a second, in which Linux gives CPU times to user space on every architecture that Go runs on.
+// clockTicksPerSecond is USER_HZ, the unit of CPU times in /proc on every architecture that Go
+// supports.
 const clockTicksPerSecond = 100
 
-// ReadProcessUsage finds out about a process. Errors: there is none, or the system has no /proc.
+// ReadProcessUsage fails if the process does not exist or the system has no /proc.
 func ReadProcessUsage(pid int) (ProcessUsage, error) {
 	var p ProcessUsage
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return p, fmt.Errorf("nothing can be said of process %d: %w", pid, err)
 	}
-	// The name in parentheses may hold anything, so what follows its end is counted.
+	// The command name in parentheses may contain anything, so count fields from its end.
 	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
 	if len(fields) < 13 {
 		return p, fmt.Errorf("/proc/%d/stat is not as expected: %q", pid, stat)

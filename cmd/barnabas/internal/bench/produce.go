@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// produce runs the modes produce and e2e.
+// produce runs the produce and e2e modes.
 func (p *Plan) produce(ctx context.Context) (Result, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -60,7 +60,8 @@ func (p *Plan) produce(ctx context.Context) (Result, error) {
 	return run.finish(ctx)
 }
 
-// signalWindow calls Begin and End at the borders of the window. sent ends the window early, and returns when both were called.
+// signalWindow calls OnWindowStart and OnWindowEnd at the bounds of the window. The returned
+// function ends the window early and waits for both calls.
 func (p *Plan) signalWindow(ctx context.Context, w window) (sent func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var notifier sync.WaitGroup
@@ -73,27 +74,27 @@ func (p *Plan) signalWindow(ctx context.Context, w window) (sent func()) {
 	return func() { cancel(); notifier.Wait() }
 }
 
-// produceRun is one run.
+// produceRun is the state of a run in produce or e2e mode.
 type produceRun struct {
 	plan     *Plan
 	window   window
 	payloads [][]byte
-	next     atomic.Int64 // of the schedule
+	next     atomic.Int64 // next position in the schedule
 	due      atomic.Int64 // records sent that are due within the window
-	seen     atomic.Int64 // of these acknowledged; in e2e, read
-	done     atomic.Int64 // records acknowledged at all
+	seen     atomic.Int64 // those of them that were acknowledged, or read in e2e mode
+	done     atomic.Int64 // all acknowledged records
 
 	mu     sync.Mutex
 	result Result
 }
 
-// send sends until the window is over.
+// send produces records until the window ends.
 func (r *produceRun) send(ctx context.Context, c *kgo.Client) {
 	unacknowledged := make(chan struct{}, r.plan.Outstanding)
 	for {
 		n := r.next.Add(1) - 1
 		if r.plan.Rate == 0 {
-			unacknowledged <- struct{}{} // before the record is due: it is not late because the one before it is on its way
+			unacknowledged <- struct{}{} // wait before taking the due time, so that the wait is not latency
 		}
 		due := time.Now()
 		if r.plan.Rate > 0 {
@@ -121,7 +122,7 @@ func (r *produceRun) send(ctx context.Context, c *kgo.Client) {
 	}
 }
 
-// sleepUntil says whether there still is something to do then.
+// sleepUntil waits until due. It returns false if ctx ends first.
 func sleepUntil(ctx context.Context, due time.Time) bool {
 	wait := time.Until(due)
 	if wait <= 0 {
@@ -137,7 +138,7 @@ func sleepUntil(ctx context.Context, due time.Time) bool {
 	}
 }
 
-// recordAck is told how records fared that were due at once.
+// recordAck records the outcome of records that share a due time.
 func (r *produceRun) recordAck(due time.Time, records int64, err error) {
 	now := time.Now()
 	r.mu.Lock()
@@ -150,12 +151,12 @@ func (r *produceRun) recordAck(due time.Time, records int64, err error) {
 	}
 	r.done.Add(records)
 	if r.plan.Mode == EndToEnd {
-		return // who reads it counts it
+		return // counted on delivery
 	}
 	r.count(due, now, records)
 }
 
-// count counts records that have arrived where they are to be measured. Requires: the lock.
+// count adds completed records to the result. The caller must hold r.mu.
 func (r *produceRun) count(due, now time.Time, records int64) {
 	if r.window.contains(now) {
 		r.result.Records += records
@@ -167,7 +168,7 @@ func (r *produceRun) count(due, now time.Time, records int64) {
 	}
 }
 
-// read reads along until ctx ends.
+// read consumes the produced records until ctx ends.
 func (r *produceRun) read(ctx context.Context, c *kgo.Client) {
 	for ctx.Err() == nil {
 		fetches := c.PollFetches(ctx)
@@ -183,12 +184,12 @@ func (r *produceRun) read(ctx context.Context, c *kgo.Client) {
 	}
 }
 
-// drain waits until every record is acknowledged, and read, or it takes too long.
+// drain waits up to drainTimeout until every record is acknowledged, and read in e2e mode.
 func (r *produceRun) drain(ctx context.Context, clients []*kgo.Client) {
 	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()
 	for _, c := range clients {
-		_ = c.Flush(ctx) // what is left counts as an error
+		_ = c.Flush(ctx) // unflushed records are counted as errors
 	}
 	for r.plan.Mode == EndToEnd && r.seen.Load() < r.due.Load() && sleepUntil(ctx, time.Now().Add(time.Millisecond)) {
 	}
@@ -201,7 +202,7 @@ func (r *produceRun) finish(ctx context.Context) (Result, error) {
 	return r.result, ctx.Err()
 }
 
-// reportProgress tells of progress until all is sent.
+// reportProgress calls Progress periodically until group is done.
 func (p *Plan) reportProgress(group *sync.WaitGroup, done *atomic.Int64) {
 	over := make(chan struct{})
 	go func() { group.Wait(); close(over) }()
@@ -217,7 +218,8 @@ func (p *Plan) reportProgress(group *sync.WaitGroup, done *atomic.Int64) {
 	}
 }
 
-// newProducers makes the clients that send. They never wait for room in their own buffers: who sends bounds what is outstanding.
+// newProducers creates the producers. Their buffers never fill, because send limits the outstanding
+// records itself.
 func (p *Plan) newProducers() ([]*kgo.Client, error) {
 	var all []*kgo.Client
 	for range p.Producers {

@@ -8,10 +8,10 @@ import (
 	"barnabas/cmd/barnabas/internal/cli"
 )
 
-// report is what bench prints.
+// report is the output of the command.
 type report struct {
 	Mode             string         `json:"mode"`
-	Durability       string         `json:"durability"` // of the broker; "": it does not say
+	Durability       string         `json:"durability"` // the broker's config; "" if unknown
 	Settings         reportSettings `json:"settings"`
 	Records          int64          `json:"records"`
 	Bytes            int64          `json:"bytes"`
@@ -57,7 +57,7 @@ type reportServer struct {
 	MaxRSS     int64   `json:"rss_max_bytes"`
 }
 
-// serverUsage is the broker's process before and after what is measured.
+// serverUsage is the broker's resource usage at the start and end of the window.
 type serverUsage struct {
 	before, after ProcessUsage
 	known         bool
@@ -77,7 +77,7 @@ func (u *serverUsage) end(pid int) {
 	}
 }
 
-// setResult fills the report. Requires: nothing is measured any more.
+// setResult fills in the report. The run must have finished.
 func (r *report) setResult(result Result) {
 	f := r.flags
 	r.Settings = reportSettings{

@@ -8,16 +8,18 @@ import (
 	"barnabas/core/config"
 )
 
-// Words that people bring along from other tools: Kafka's own scripts, rpk, kcat, kaf and nats. The letters of such a word may be near
-// those of a flag or a command that does something else, so what does the same here is looked up before the nearest name.
+// These tables map the flags and commands of other tools (Kafka's scripts, rpk, kcat, kaf and nats)
+// to their equivalents here, for error messages. They are consulted before the spelling suggestion,
+// because the closest spelling may do something else.
 
-// FlagAlias says which flag does here what flags of other tools do.
+// FlagAlias maps flags of other tools to the equivalent flag here.
 type FlagAlias struct {
-	Aliases    string // without dashes, with blanks between
-	Flag       string // a flag; the row counts for commands that have it
-	Suggestion string // what to write instead, in full
+	Aliases    string // space-separated, without dashes
+	Flag       string // the entry applies to commands that have this flag
+	Suggestion string // the replacement to print
 }
 
+// FlagAliases is searched in order; the first applicable entry wins.
 var FlagAliases = []FlagAlias{
 	{"json J j format o", "output", "--output json"},
 	{
@@ -49,13 +51,14 @@ var FlagAliases = []FlagAlias{
 	{"override property", "set", "--set key=value"},
 }
 
-// CommandAlias says which command does here what words of other tools do.
+// CommandAlias maps commands of other tools to the equivalent command here.
 type CommandAlias struct {
-	Parent  string // the command it stands below; "": none
-	Aliases string // with blanks between
+	Parent  string // parent command; "" for the top level
+	Aliases string // space-separated
 	Command string
 }
 
+// CommandAliases is searched in order; the first applicable entry wins.
 var CommandAliases = []CommandAlias{
 	{"", "server serve run broker up dev kafka-server-start kafka-server-start.sh", "start"},
 	{"", "pub publish put send push write producer -P kafka-console-producer kafka-console-producer.sh", "produce"},
@@ -100,7 +103,7 @@ var CommandAliases = []CommandAlias{
 
 func hasWord(words, word string) bool { return strings.Contains(" "+words+" ", " "+word+" ") }
 
-// SuggestFlag returns what to write instead of another tool's flag; "": nobody knows the flag.
+// SuggestFlag returns the replacement for another tool's flag, or "" if there is none.
 func SuggestFlag(alias string, flags *pflag.FlagSet) string {
 	for _, row := range FlagAliases {
 		if hasWord(row.Aliases, alias) && flags.Lookup(row.Flag) != nil {
@@ -110,8 +113,8 @@ func SuggestFlag(alias string, flags *pflag.FlagSet) string {
 	return ""
 }
 
-// suggestCommand returns the command that was meant by a word that is none at its place; "": nobody knows. A command of ours that stands
-// elsewhere is found by its own name.
+// suggestCommand returns the command that an unknown word probably means, or "". It also finds a
+// real command that was typed under the wrong parent.
 func suggestCommand(root *Command, path, word string) string {
 	at := strings.TrimSpace(strings.TrimPrefix(path, "barnabas"))
 	for _, row := range CommandAliases {

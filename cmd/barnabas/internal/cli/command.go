@@ -12,39 +12,41 @@ import (
 	"barnabas/core/config"
 )
 
-// Command is one thing the program can be told to do. It has either commands below it or something to do.
+// Command is a node of the command tree. It has either Subcommands or Prepare.
 type Command struct {
 	Name        string
-	Short       string // one line, for the list of commands
-	Usage       string // what follows its name
-	Long        string // what help says of it beyond its flags
+	Short       string // one-line summary for the list of commands
+	Usage       string // synopsis after the command's name
+	Long        string // help text after the flags
 	Subcommands []*Command
 
-	// Prepare declares the flags and returns what to do once they are read.
+	// Prepare declares the flags and returns the function that runs the command.
 	Prepare PrepareFunc
-	// AcceptsArgs says that words which are no flags are allowed.
+	// AcceptsArgs allows positional arguments.
 	AcceptsArgs bool
-	// AcceptsNegativeArgs says that they may be negative numbers. No flag takes one then.
+	// AcceptsNegativeArgs allows negative numbers as arguments. No flag of the command can then
+	// take one as its value.
 	AcceptsNegativeArgs bool
 }
 
-// PrepareFunc declares the flags of a command. It returns the function that runs the command once the
-// flags are parsed and that returns the exit code.
+// PrepareFunc declares the flags of a command. It returns the function that runs the command once
+// the flags are parsed and that returns the exit code.
 type PrepareFunc func(p *Program, flags *pflag.FlagSet) func() int
 
-// UsageError is what the caller got wrong. Its text names the right way.
+// UsageError is an error in the command line. Its message states the correct usage.
 type UsageError struct{ message string }
 
 func (e UsageError) Error() string { return e.message }
 
+// Usagef returns a UsageError with a formatted message.
 func Usagef(format string, args ...any) error {
 	return UsageError{fmt.Sprintf(format, args...)}
 }
 
-// dispatch finds the command and does it.
+// dispatch finds the command, parses its flags and runs it.
 func (p *Program) dispatch(args []string) int {
 	c, path := p.Root, "barnabas"
-	if slices.Equal(args, []string{"--version"}) { // as most programs have it
+	if slices.Equal(args, []string{"--version"}) { // the conventional spelling
 		args = []string{"version"}
 	}
 	for len(c.Subcommands) > 0 {
@@ -77,6 +79,7 @@ func (p *Program) dispatch(args []string) int {
 	return do()
 }
 
+// Find returns the subcommand with this name, or nil.
 func (c *Command) Find(name string) *Command {
 	for _, sub := range c.Subcommands {
 		if sub.Name == name {
@@ -86,6 +89,7 @@ func (c *Command) Find(name string) *Command {
 	return nil
 }
 
+// NewFlagSet returns an empty flag set for c that prints nothing and keeps declaration order.
 func NewFlagSet(c *Command) *pflag.FlagSet {
 	flags := pflag.NewFlagSet(c.Name, pflag.ContinueOnError)
 	flags.Usage = func() {}
@@ -95,20 +99,20 @@ func NewFlagSet(c *Command) *pflag.FlagSet {
 
 func isHelpFlag(word string) bool { return word == "-h" || word == "--help" }
 
-// FailUsage reports wrong usage.
+// FailUsage prints a usage error and returns ExitUsage.
 func (p *Program) FailUsage(path string, err error) int {
 	p.Logf("%s: %v", path, err)
 	p.Logf("see: %s help%s", p.Invocation, strings.TrimPrefix(path, "barnabas"))
 	return ExitUsage
 }
 
-// Fail reports what could not be done.
+// Fail prints an error and returns ExitFailure.
 func (p *Program) Fail(path string, err error) int {
 	p.Logf("%s: %v", path, err)
 	return ExitFailure
 }
 
-// Print writes data.
+// Print writes text to stdout and returns the exit code.
 func (p *Program) Print(text string) int {
 	if _, err := fmt.Fprint(p.Stdout, text); err != nil {
 		return p.Fail("barnabas", err)
@@ -116,7 +120,7 @@ func (p *Program) Print(text string) int {
 	return ExitOK
 }
 
-// moveNegativeNumbersLast puts negative numbers behind all flags, so that none is taken for one.
+// moveNegativeNumbersLast moves negative numbers after "--", so that they are not parsed as flags.
 func moveNegativeNumbersLast(words []string) []string {
 	var others, numbers []string
 	for _, word := range words {
@@ -132,7 +136,8 @@ func moveNegativeNumbersLast(words []string) []string {
 	return append(append(others, "--"), numbers...)
 }
 
-// explainFlagError adds to the error about a flag that does not exist what to write instead, or the nearest flag, or that a topic needs none.
+// explainFlagError adds a hint to an unknown-flag error: that the topic is an argument, the
+// equivalent of another tool's flag, or the closest spelling.
 func explainFlagError(err error, flags *pflag.FlagSet, c *Command, path string) error {
 	var missing *pflag.NotExistError
 	if !errors.As(err, &missing) {
@@ -156,7 +161,7 @@ func explainFlagError(err error, flags *pflag.FlagSet, c *Command, path string) 
 	return Usagef("there is no flag %s%s; the nearest is --help, which lists them all", dashes, name)
 }
 
-// OneOf checks a flag that takes one of a few words.
+// OneOf returns a usage error unless a flag's value is one of words.
 func OneOf(flag, word string, words ...string) error {
 	for _, w := range words {
 		if word == w {

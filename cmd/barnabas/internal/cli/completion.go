@@ -28,17 +28,17 @@ func prepareCompletion(script func([]CompletionNode) string) PrepareFunc {
 	}
 }
 
-// CompletionNode is a command as completion sees it: what may come after it.
+// CompletionNode describes what can follow a command on the command line.
 type CompletionNode struct {
 	Command     *Command
-	Path        string // its words after the program's name
+	Path        string // the command's words after the program name
 	subcommands []*Command
-	Flags       []string // with their dashes
+	Flags       []string // including dashes
 	flagUsage   map[string]string
-	takesTopics bool // it takes topics
+	takesTopics bool // the arguments are existing topics
 }
 
-// CompletionNodes lists the command and all below it.
+// CompletionNodes returns the nodes of c and all its descendants.
 func CompletionNodes(c *Command, path string) []CompletionNode {
 	node := CompletionNode{Command: c, Path: path, subcommands: c.Subcommands, flagUsage: make(map[string]string), takesTopics: strings.Contains(c.Usage, "TOPIC") && c.Name != "create"}
 	all := []CompletionNode{}
@@ -59,7 +59,7 @@ func CompletionNodes(c *Command, path string) []CompletionNode {
 	return append([]CompletionNode{node}, all...)
 }
 
-// Candidates is what may come next.
+// Candidates returns the subcommands and flags that can follow the command.
 func (x CompletionNode) Candidates() []string {
 	var all []string
 	for _, c := range x.subcommands {
@@ -68,10 +68,10 @@ func (x CompletionNode) Candidates() []string {
 	return append(append(all, x.Flags...), "--help")
 }
 
-// listTopicsPipeline prints the topics there are, for a script to complete.
+// listTopicsPipeline is the shell pipeline that lists topic names for completion.
 const listTopicsPipeline = `barnabas topic list 2>/dev/null | awk 'NR > 1 { print $1 }'`
 
-// bashCases are the arms of a shell's case over the path.
+// bashCases returns the arms of a case statement on the command path.
 func bashCases(all []CompletionNode, topics string) string {
 	var b strings.Builder
 	for _, x := range all {
@@ -84,7 +84,7 @@ func bashCases(all []CompletionNode, topics string) string {
 	return b.String()
 }
 
-// quotedPaths is every place with something before it, for a shell to tell commands from other words.
+// quotedPaths lists all command paths, so that a script can tell commands from arguments.
 func quotedPaths(all []CompletionNode) string {
 	var quoted []string
 	for _, x := range all {
@@ -149,7 +149,7 @@ if [[ $zsh_eval_context[-1] == loadautofunc ]]; then _barnabas "$@"; else compde
 `
 }
 
-// zshCases describe what they complete.
+// zshCases is like bashCases, with a description for each candidate.
 func zshCases(all []CompletionNode) string {
 	var b strings.Builder
 	for _, x := range all {
@@ -210,7 +210,7 @@ complete -c barnabas -f
 	return b.String()
 }
 
-// fishValues says what may follow a flag.
+// fishValues returns the fish options that complete a flag's value.
 func fishValues(flag string) string {
 	switch {
 	case flag == "output":

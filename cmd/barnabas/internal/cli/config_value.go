@@ -8,14 +8,14 @@ import (
 	"unicode"
 )
 
-// configTimeUnits are how names of settings end that are times, and what their numbers count.
+// configTimeUnits maps the suffix of a duration config's name to its unit.
 var configTimeUnits = []struct {
 	suffix string
 	unit   time.Duration
 }{{".ms", time.Millisecond}, {".seconds", time.Second}, {".minutes", time.Minute}, {".hours", time.Hour}}
 
-// NormalizeConfigValue returns the value as Kafka has it: a time written as 7d becomes the number that the setting counts in. What is no such time
-// stays as it is, for the one who checks settings.
+// NormalizeConfigValue converts a duration such as 7d to a number in the config's unit, as Kafka
+// expects. Any other value is returned unchanged for the config parser to validate.
 func NormalizeConfigValue(name, value string) string {
 	d, err := ParseDuration(strings.TrimSpace(value))
 	for _, u := range configTimeUnits {
@@ -26,7 +26,8 @@ func NormalizeConfigValue(name, value string) string {
 	return value
 }
 
-// RedactAfterName returns the beginning of a word that may be a setting's name. Behind it may stand a password, which no message should show.
+// RedactAfterName returns the prefix of word that could be a config name. The rest may be a
+// password and must not appear in a message.
 func RedactAfterName(word string) string {
 	for i, r := range word {
 		if !strings.ContainsRune(".-_", r) && !unicode.IsLetter(r) && !unicode.IsDigit(r) {
@@ -36,7 +37,7 @@ func RedactAfterName(word string) string {
 	return word
 }
 
-// EscapeProperty writes a value as files of properties have it.
+// EscapeProperty escapes a value for a Java properties file.
 func EscapeProperty(text string) string {
 	var b strings.Builder
 	for i, r := range text {

@@ -1,7 +1,7 @@
-// Package cli is the framework that all commands share: the command tree and its dispatch, help, shell
-// completion, exit codes and output formatting.
+// Package cli is the framework that all commands share: the command tree and its dispatch, help,
+// shell completion, exit codes and output formatting.
 //
-// A command reaches the terminal, the network and signals only through a [Program], so tests can run
-// it in-process (see package clitest). Every command family imports this package, so it must not
-// import the broker (package core) or the simulator.
+// A command reaches the terminal, the network and signals only through a [Program], so tests can
+// run it in-process (see package clitest). Every command family imports this package, so it must
+// not import the broker (package core) or the simulator.
 package cli

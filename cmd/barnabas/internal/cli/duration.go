@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// ParseTime reads a time as people write it, and returns milliseconds since 1970: these themselves, a time as RFC 3339 has it, a day
-// (in UTC), or how long before now it is, as -1h.
+// ParseTime returns the Unix time in milliseconds for that number itself, an RFC 3339 time, a date
+// in UTC, or a negative duration from now such as -1h.
 func ParseTime(text string, now time.Time) (int64, error) {
 	if ms, err := strconv.ParseInt(text, 10, 64); err == nil {
 		return ms, nil
@@ -26,10 +26,10 @@ func ParseTime(text string, now time.Time) (int64, error) {
 	return t.UnixMilli(), err
 }
 
-// daysPattern are a sign, days and the rest of a duration.
+// daysPattern captures the sign, the days and the remainder of a duration.
 var daysPattern = regexp.MustCompile(`^(-?)([0-9]{1,5})d(.*)$`)
 
-// ParseDuration reads a duration as Go has it, and with days before the rest: 7d, 1d12h, -2d.
+// ParseDuration extends time.ParseDuration with leading days: 7d, 1d12h, -2d.
 func ParseDuration(text string) (time.Duration, error) {
 	invalid := errors.New("write a number and its unit, as 500ms, 10s, 5m, 2h or 7d")
 	parts := daysPattern.FindStringSubmatch(text)
@@ -56,7 +56,7 @@ func ParseDuration(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// durationValue is a flag that takes a duration with days.
+// durationValue is a pflag.Value for ParseDuration.
 type durationValue time.Duration
 
 func (v *durationValue) String() string { return time.Duration(*v).String() }
@@ -68,7 +68,7 @@ func (v *durationValue) Set(text string) error {
 	return err
 }
 
-// DurationVar declares a flag for a duration.
+// DurationVar declares a duration flag that accepts days.
 func DurationVar(flags *pflag.FlagSet, d *time.Duration, name string, defaultValue time.Duration, usage string) {
 	*d = defaultValue
 	flags.Var((*durationValue)(d), name, usage)

@@ -26,4 +26,5 @@ func EscapeControls(text string) string {
 	return b.String()
 }
 
+// IsUnprintable reports whether r is a control character, other unprintable rune, or invalid UTF-8.
 func IsUnprintable(r rune) bool { return !strconv.IsPrint(r) || r == utf8.RuneError }

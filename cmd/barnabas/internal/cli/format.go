@@ -14,7 +14,8 @@ func WriteJSON(b *strings.Builder, row any) {
 	_ = encoder.Encode(row)
 }
 
-// SafeName is a name that a client chose, safe to show on a terminal: quoted if it has anything but letters, digits and signs.
+// SafeName makes a client-chosen name safe to print: it quotes the name if it contains spaces,
+// quotes or unprintable characters.
 func SafeName(name string) string {
 	quoted := fmt.Sprintf("%q", name)
 	if quoted == `"`+name+`"` && !strings.ContainsAny(name, " \t") {
@@ -23,6 +24,7 @@ func SafeName(name string) string {
 	return quoted
 }
 
+// SafeNames applies SafeName to each name and joins them with commas.
 func SafeNames(names []string) string {
 	words := make([]string, len(names))
 	for i, name := range names {
@@ -31,7 +33,7 @@ func SafeNames(names []string) string {
 	return strings.Join(words, ", ")
 }
 
-// ShellQuoteIfNeeded protects a path from the shell, when it needs it.
+// ShellQuoteIfNeeded quotes a path for the shell if it contains special characters.
 func ShellQuoteIfNeeded(path string) string {
 	for _, r := range path {
 		plain := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("/._-+~", r)
@@ -42,10 +44,10 @@ func ShellQuoteIfNeeded(path string) string {
 	return path
 }
 
-// ShellQuote makes one word of the text in any of the shells.
+// ShellQuote quotes text as one word for a POSIX shell.
 func ShellQuote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
-// NumberOr is the number, or otherwise when it is negative.
+// NumberOr formats n, or returns otherwise if n is negative.
 func NumberOr(n int64, otherwise string) string {
 	if n < 0 {
 		return otherwise
@@ -62,7 +64,7 @@ func JoinIDs(ids []int32) string {
 	return strings.Join(words, ",")
 }
 
-// Pluralize writes a number of things.
+// Pluralize formats a count with its noun, as in "1 topic" or "2 topics".
 func Pluralize(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun

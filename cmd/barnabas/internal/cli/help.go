@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// helpText explains a command. flags may be nil.
+// helpText returns a command's help page. flags may be nil.
 func helpText(c *Command, path string, flags *pflag.FlagSet) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s\n\n", path, c.Short)

@@ -25,8 +25,8 @@ const (
 	ExitViolation = 6
 )
 
-// Program is the environment of one invocation. Commands reach the terminal, the network and signals
-// through it, so that tests can run them in-process.
+// Program is the environment of one invocation. Commands reach the terminal, the network and
+// signals through it, so that tests can run them in-process.
 type Program struct {
 	Root       *Command
 	Invocation string // how the program was invoked, for the command lines that it prints
@@ -55,7 +55,8 @@ func NewProgram(root *Command, hasMutants bool) *Program {
 	}
 }
 
-// Run runs a command and turns a panic into exit code 1: Go's own, 2, means wrong usage here.
+// Run executes a command line and returns the exit code. It turns a panic into ExitFailure, because
+// Go's exit code for a panic, 2, means a usage error here.
 func (p *Program) Run(args []string) (code int) {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -68,12 +69,12 @@ func (p *Program) Run(args []string) (code int) {
 
 func isTerminal(f *os.File) bool { return term.IsTerminal(int(f.Fd())) }
 
-// Logf writes a line of talk.
+// Logf writes a line to stderr.
 func (p *Program) Logf(format string, args ...any) {
 	fmt.Fprintf(p.Stderr, format+"\n", args...)
 }
 
-// Getenv returns a variable of the environment, or "".
+// Getenv returns the value of an environment variable, or "".
 func (p *Program) Getenv(name string) string {
 	value := ""
 	for _, v := range p.Environ {
@@ -84,7 +85,8 @@ func (p *Program) Getenv(name string) string {
 	return value
 }
 
-// Confirm asks the one who sits at the terminal. Without one, or without the right answer, the deed is not done.
+// Confirm prompts the user unless yes is set. It returns an error if there is no terminal or the
+// reply is not "yes".
 func (p *Program) Confirm(yes bool, question string) error {
 	if yes {
 		return nil
@@ -103,7 +105,8 @@ func (p *Program) Confirm(yes bool, question string) error {
 	return nil
 }
 
-// notifyOnSignal is closed at the first SIGINT or SIGTERM. A second one ends the process at once, as if it were not handled.
+// notifyOnSignal closes stopped on the first SIGINT or SIGTERM. A second signal has its default
+// effect and ends the process.
 func notifyOnSignal() (stopped <-chan struct{}, release func()) {
 	caught := make(chan os.Signal, 1)
 	done := make(chan struct{})
@@ -126,7 +129,8 @@ func DialTCP(address string, timeout time.Duration) (net.Conn, error) {
 	return net.DialTimeout("tcp", address, timeout)
 }
 
-// invocationName is how to call the program again. What go run builds is gone when it ends.
+// invocationName returns the command that runs this program again. Under "go run" that is not the
+// executable, which is temporary.
 func invocationName(argument string, mutants bool) string {
 	switch {
 	case !strings.Contains(filepath.ToSlash(argument), "/go-build"):

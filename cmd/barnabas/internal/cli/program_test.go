@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestConfirm asks for consent where there is a terminal.
+// TestConfirm checks which replies to the prompt count as confirmation.
 func TestConfirm(t *testing.T) {
 	for response, done := range map[string]bool{"yes\n": true, " yes ": true, "y\n": false, "": false, "no\n": false} {
 		var stderr strings.Builder

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Progress shows on a terminal how far long work is. Elsewhere it shows nothing.
+// Progress is a progress line on stderr. It prints nothing unless stderr is a terminal.
 type Progress struct {
 	p          *Program
 	unit       string
@@ -16,14 +16,17 @@ type Progress struct {
 	calls      int
 }
 
+// ProgressInterval is the minimum time between updates of the progress line.
 const ProgressInterval = 200 * time.Millisecond
 
+// NewProgress returns a Progress that counts the given unit. Count stays quiet for the first
+// second.
 func (p *Program) NewProgress(what string) *Progress {
 	now := time.Now()
 	return &Progress{p: p, unit: what, startTime: now, nextUpdate: now.Add(5 * ProgressInterval)}
 }
 
-// Count says how much is done.
+// Count reports that n units are done. Updates are rate-limited.
 func (m *Progress) Count(n int) {
 	m.calls++
 	if !m.p.showProgress || m.calls%256 != 0 && n%256 != 0 {
@@ -37,7 +40,7 @@ func (m *Progress) Count(n int) {
 	m.Show(fmt.Sprintf("%d %s, %.0f a second", n, m.unit, float64(n)/now.Sub(m.startTime).Seconds()))
 }
 
-// Show replaces the line shown before.
+// Show replaces the progress line.
 func (m *Progress) Show(line string) {
 	if m.p.showProgress {
 		m.visible = true
@@ -45,7 +48,7 @@ func (m *Progress) Show(line string) {
 	}
 }
 
-// Clear takes the line away.
+// Clear erases the progress line.
 func (m *Progress) Clear() {
 	if m.visible {
 		fmt.Fprintf(m.p.Stderr, "\r%s\r", strings.Repeat(" ", 60))

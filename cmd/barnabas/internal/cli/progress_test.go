@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestMeter shows progress on a terminal, and nothing elsewhere.
+// TestMeter checks that progress appears only on a terminal.
 func TestMeter(t *testing.T) {
 	for _, shows := range []bool{true, false} {
 		var stderr strings.Builder

@@ -16,12 +16,12 @@ func prepareVersion(p *Program, _ *pflag.FlagSet) func() int {
 	}
 }
 
-// Version says what was built. info may be nil: a build can leave it out.
+// Version returns the version line. info is nil if the build has no build information.
 func Version(info *debug.BuildInfo, mutants bool) string {
 	number, commit, changed := "devel", "", false
 	if info != nil {
 		module := &info.Main
-		if module.Replace != nil { // installed from a git URL, by a module that replaces ours
+		if module.Replace != nil { // installed from a git URL through a replace directive
 			module = module.Replace
 		}
 		if v := module.Version; v != "" && v != "(devel)" {

@@ -14,22 +14,25 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Conn is a connection to a broker for commands: one request at a time, in the newest version both sides know.
+// Conn is a connection to one broker. It sends one request at a time, in the highest version that
+// both sides support.
 type Conn struct {
 	conn          net.Conn
 	address       string
 	correlationID int32
-	MaxVersions   map[int16]int16 // the greatest that the broker serves
-	authenticated bool            // the broker knows who asks
+	MaxVersions   map[int16]int16 // the broker's highest version, by API key
+	authenticated bool            // SASL authentication has completed
 }
 
 const (
+	// RequestTimeout bounds a dial, and a single request on a Conn.
 	RequestTimeout     = 10 * time.Second
 	maxResponseBytes   = 100 << 20
-	apiVersionsVersion = 3 // of ApiVersions, which every broker since 2.4 serves
+	apiVersionsVersion = 3 // supported by every broker since Kafka 2.4
 )
 
-// Connect connects to the first bootstrap server that responds. If none does, it returns the first error.
+// Connect connects to the first bootstrap server that responds. If none does, it returns the first
+// error.
 func (f *ClusterFlags) Connect() (*Conn, error) {
 	var first error
 	for _, address := range f.Addresses() {
@@ -44,7 +47,7 @@ func (f *ClusterFlags) Connect() (*Conn, error) {
 	return nil, first
 }
 
-// ConnectTo connects to a broker and learns what it serves.
+// ConnectTo connects to a broker, negotiates API versions, and authenticates if SASL is configured.
 func (f *ClusterFlags) ConnectTo(address string) (*Conn, error) {
 	conn, err := f.dial(address, RequestTimeout)
 	if err != nil {
@@ -76,9 +79,10 @@ func (f *ClusterFlags) ConnectTo(address string) (*Conn, error) {
 	return a, nil
 }
 
+// Close closes the connection.
 func (a *Conn) Close() { _ = a.conn.Close() }
 
-// Request sends a request and waits for its answer.
+// Request sends a request and waits for the response.
 func (a *Conn) Request(m protocol.Message) (protocol.Message, error) {
 	api, _ := protocol.APIByKey(m.APIKey())
 	maxVersion, supported := a.MaxVersions[api.Key]
@@ -92,7 +96,8 @@ func (a *Conn) requestVersion(m protocol.Message, version int16) (protocol.Messa
 	response, err := a.roundTrip(m, version)
 	if err != nil {
 		reason := DescribeNetError(err)
-		if !a.authenticated && a.correlationID == 2 && isConnectionClosed(err) { // it has served what it serves to everybody
+		// ApiVersions works without authentication, but the next request does not
+		if !a.authenticated && a.correlationID == 2 && isConnectionClosed(err) {
 			reason += "; it may ask who clients are: add --command-config FILE"
 		}
 		return nil, fmt.Errorf("the broker at %s: %s", a.address, reason)
@@ -126,13 +131,13 @@ func (a *Conn) roundTrip(m protocol.Message, version int16) (protocol.Message, e
 	return response, err
 }
 
-// readFrame reads one frame without its size.
+// readFrame reads one size-prefixed frame and returns its body.
 func (a *Conn) readFrame() ([]byte, error) {
 	var size [4]byte
 	if _, err := io.ReadFull(a.conn, size[:]); err != nil {
 		return nil, err
 	}
-	if size[0] == 0x15 && size[1] == 3 { // an alert
+	if size[0] == 0x15 && size[1] == 3 { // a TLS alert record
 		return nil, tlsError{"it speaks TLS; add --command-config FILE, with security.protocol=SSL"}
 	}
 	n := binary.BigEndian.Uint32(size[:])
@@ -144,7 +149,7 @@ func (a *Conn) readFrame() ([]byte, error) {
 	return frame, err
 }
 
-// isConnectionClosed says whether the other side has ended the connection.
+// isConnectionClosed reports whether the peer closed the connection.
 func isConnectionClosed(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
@@ -170,7 +175,8 @@ func (a *Conn) Durability(broker int32) (value, description string, err error) {
 	return value, description, nil
 }
 
-// Metadata asks for these topics, or for all; none is made.
+// Metadata requests the metadata of the named topics, or of all topics if there are none. It never
+// creates a topic.
 func (a *Conn) Metadata(names []string) (*protocol.MetadataResponse, error) {
 	request := protocol.NewMetadataRequest()
 	request.Topics, request.AllowAutoTopicCreation = nil, false

@@ -15,7 +15,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// BrokerError is one of Kafka's error codes with what the broker said of it, in one line.
+// BrokerError formats a Kafka error code and the broker's message as one line. It returns other
+// errors, and nil, unchanged.
 func BrokerError(err error, message string) error {
 	if err == nil {
 		return nil
@@ -33,7 +34,7 @@ func BrokerError(err error, message string) error {
 	return fmt.Errorf("%s: %s", code.Name(), message)
 }
 
-// ResponseError returns the error of an answer's row, with what the broker said of it.
+// ResponseError is BrokerError for the error code and message fields of a response.
 func ResponseError(code int16, message *string) error {
 	return BrokerError(kerr.ErrorForCode(code), StringOrEmpty(message))
 }
@@ -46,7 +47,7 @@ func StringOrEmpty(text *string) string {
 	return *text
 }
 
-// ErrorCode finds the protocol's code in a client's error.
+// ErrorCode extracts the Kafka error code from a franz-go error.
 func ErrorCode(err error) (protocol.Error, bool) {
 	var coded *kerr.Error
 	if errors.As(err, &coded) {
@@ -55,7 +56,8 @@ func ErrorCode(err error) (protocol.Error, bool) {
 	return 0, false
 }
 
-// ExplainUnsupported says it in our words when a client gave up because the broker does not serve a request.
+// ExplainUnsupported rewords franz-go's errors for a request that the broker does not support, or
+// for an unknown broker.
 func ExplainUnsupported(err error, request string) error {
 	if text := err.Error(); strings.Contains(text, "broker is too old") || strings.Contains(text, "request key is unknown") {
 		return fmt.Errorf("the broker does not serve %s", request)
@@ -63,7 +65,7 @@ func ExplainUnsupported(err error, request string) error {
 	return ExplainUnknownBroker(err)
 }
 
-// ExplainUnknownBroker puts the client's error about a --broker that is not there into words for who gave it.
+// ExplainUnknownBroker rewords franz-go's error for a --broker that does not exist.
 func ExplainUnknownBroker(err error) error {
 	if strings.HasSuffix(err.Error(), "unknown broker") {
 		return errors.New("there is no such broker: barnabas cluster status shows their numbers")
@@ -71,8 +73,9 @@ func ExplainUnknownBroker(err error) error {
 	return err
 }
 
-// unreachableError says why nobody answers at an address, and what to do. It names no command that starts a broker at an address which may belong to
-// a cluster: that broker would found another one, and take records that the first one never sees.
+// unreachableError explains why an address is unreachable and what to do. It never suggests
+// starting a new broker at an address that may belong to a cluster: that broker would bootstrap a
+// second cluster and accept records that the first never sees.
 func unreachableError(p *cli.Program, address string, err error) error {
 	if errors.As(err, new(tlsError)) {
 		return fmt.Errorf("cannot reach %s: %w", address, err)
@@ -80,14 +83,14 @@ func unreachableError(p *cli.Program, address string, err error) error {
 	if errors.As(err, new(*net.DNSError)) {
 		return fmt.Errorf("cannot reach %s: %s; name a broker with -b HOST:PORT", address, DescribeNetError(err))
 	}
-	if address == config.Defaults().ListenAddresses()[0] { // of somebody who may have none yet
+	if address == config.Defaults().ListenAddresses()[0] { // the user may not have a broker yet
 		return fmt.Errorf("cannot reach %s: %s; is a broker running there? start it as before, or name another with -b; to try a first one: %s start",
 			address, DescribeNetError(err), p.Invocation)
 	}
 	return fmt.Errorf("cannot reach %s: %s; is a broker running there? start it as before, or name another with -b", address, DescribeNetError(err))
 }
 
-// DescribeNetError is the error of a connection in a few words.
+// DescribeNetError returns a short description of a connection error.
 func DescribeNetError(err error) string {
 	var lookup *net.DNSError
 	switch {

@@ -11,25 +11,29 @@ import (
 
 const (
 	defaultBootstrapServer = "localhost:9092"
-	BootstrapServerEnv     = "BARNABAS_BOOTSTRAP_SERVER"
+	// BootstrapServerEnv provides the default for --bootstrap-server.
+	BootstrapServerEnv = "BARNABAS_BOOTSTRAP_SERVER"
 )
 
-// ClusterFlags say which cluster a command speaks to, and how it shows what it got.
+// ClusterFlags are the flags that select a cluster and the output format. Call Load before
+// connecting.
 type ClusterFlags struct {
-	bootstrapServers string // HOST:PORT, with commas between
+	bootstrapServers string // comma-separated HOST:PORT
 	output           string
 
 	commandConfig      string
 	p                  *cli.Program
-	Security           Security    // loaded from --command-config by check
-	hasExplicitServers func() bool // whether somebody said which brokers
+	Security           Security    // loaded from --command-config by Load
+	hasExplicitServers func() bool // set by the flag or the environment
 }
 
+// Register declares the connection flags and --output.
 func (f *ClusterFlags) Register(p *cli.Program, flags *pflag.FlagSet) {
 	f.RegisterConnection(p, flags)
 	flags.StringVar(&f.output, "output", "table", "table or json")
 }
 
+// RegisterConnection declares --bootstrap-server and --command-config.
 func (f *ClusterFlags) RegisterConnection(p *cli.Program, flags *pflag.FlagSet) {
 	f.output = "table"
 	defaultServers := defaultBootstrapServer
@@ -43,7 +47,7 @@ func (f *ClusterFlags) RegisterConnection(p *cli.Program, flags *pflag.FlagSet) 
 	f.p, f.hasExplicitServers = p, func() bool { return defaultServers != defaultBootstrapServer || flags.Changed("bootstrap-server") }
 }
 
-// Addresses are the brokers' as HOST:PORT. A host alone has Kafka's port.
+// Addresses returns the bootstrap servers as HOST:PORT. The default port is 9092.
 func (f *ClusterFlags) Addresses() []string {
 	all := strings.Split(f.bootstrapServers, ",")
 	for i, address := range all {
@@ -54,9 +58,10 @@ func (f *ClusterFlags) Addresses() []string {
 	return all
 }
 
+// JSON reports whether --output json is set.
 func (f *ClusterFlags) JSON() bool { return f.output == "json" }
 
-// Load reads the file that the flags name, and says what is wrong with them.
+// Load reads the --command-config file and validates the flags.
 func (f *ClusterFlags) Load() (err error) {
 	if f.Security, err = LoadSecurity(f.commandConfig, f.p.Environ); err != nil {
 		return err

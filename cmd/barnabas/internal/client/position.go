@@ -7,14 +7,18 @@ import (
 	"barnabas/cmd/barnabas/internal/cli"
 )
 
-// Position is where consuming begins.
+// Position is a place in a partition: its start or end, an offset, a distance from the end, or a
+// time.
 type Position struct {
 	Kind  PositionKind
 	Value int64
 }
 
+// PositionKind selects the meaning of Position.Value.
 type PositionKind int
 
+// The kinds of positions. Value is an offset for AtOffset, a number of records for BeforeEnd, and
+// Unix milliseconds for AtTime.
 const (
 	AtStart PositionKind = iota
 	AtEnd
@@ -23,7 +27,7 @@ const (
 	AtTime
 )
 
-// ParsePosition reads the -o flag.
+// ParsePosition parses the value of --offset or --to.
 func ParsePosition(word string) (Position, error) {
 	switch word {
 	case "start", "beginning", "earliest":
@@ -55,7 +59,8 @@ func ParsePosition(word string) (Position, error) {
 	return Position{Kind: AtOffset, Value: n}, nil
 }
 
-// resolve picks the offset in a partition that holds start to end, and timed at the time asked for.
+// resolve returns the offset in a partition with the range [start, end). timed is the first offset
+// at or after the position's time.
 func (b Position) resolve(start, end, timed int64) int64 {
 	switch b.Kind {
 	case AtEnd:

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// TestBeginAtATime begins where a time ago was, with and without the @ of times.
+// TestBeginAtATime parses a relative time with and without the leading @.
 func TestBeginAtATime(t *testing.T) {
 	for _, word := range []string{"-1h", "@-1h"} {
 		before := time.Now().Add(-time.Hour).UnixMilli()

@@ -17,7 +17,7 @@ import (
 	"barnabas/net/tokens"
 )
 
-// saslMechanism returns what logs a client in.
+// saslMechanism returns the SASL mechanism for the credentials.
 func saslMechanism(l *config.Login) sasl.Mechanism {
 	switch l.Mechanism {
 	case "SCRAM-SHA-256":
@@ -25,7 +25,8 @@ func saslMechanism(l *config.Login) sasl.Mechanism {
 	case "SCRAM-SHA-512":
 		return scram.Auth{User: l.User, Pass: l.Password}.AsSha512Mechanism()
 	case security.Bearer:
-		return oauth.Oauth(func(context.Context) (oauth.Auth, error) { // anew for each login: whoever renews tokens replaces the file
+		// read on every authentication, because token renewal replaces the file
+		return oauth.Oauth(func(context.Context) (oauth.Auth, error) {
 			token, err := tokens.ReadFile(l.Token)
 			if err != nil {
 				return oauth.Auth{}, fmt.Errorf("the token can't be read: %w", err)
@@ -36,10 +37,11 @@ func saslMechanism(l *config.Login) sasl.Mechanism {
 	return saslplain.Auth{User: l.User, Pass: l.Password}.AsMechanism()
 }
 
-// errAuthentication is why a broker that is there does not serve this command.
+// errAuthentication means that the broker is reachable but rejected the credentials or the
+// mechanism.
 var errAuthentication = errors.New("it does not let us in")
 
-// authenticate says who asks.
+// authenticate performs the SASL handshake and exchange.
 func (a *Conn) authenticate(l *config.Login) error {
 	handshake := protocol.NewSaslHandshakeRequest()
 	handshake.Mechanism = l.Mechanism

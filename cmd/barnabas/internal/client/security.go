@@ -22,18 +22,20 @@ import (
 	"barnabas/net/textfile"
 )
 
-// CommandConfigEnv names the file that --command-config does.
+// CommandConfigEnv is the environment variable that provides the default for --command-config.
 const CommandConfigEnv = "BARNABAS_COMMAND_CONFIG"
 
-// Security is how a command reaches brokers. The zero value is in clear, and says not who asks.
+// Security holds a command's TLS and SASL settings. The zero value is plaintext without
+// authentication.
 type Security struct {
 	file        string
-	Properties  map[string]string // the client's, by Kafka's names
-	TLS         *secure.Reloader  // nil: nothing is encrypted
-	credentials *config.Login     // nil: nobody says who asks
+	Properties  map[string]string // all properties of the file, by Kafka's names
+	TLS         *secure.Reloader  // nil without TLS
+	credentials *config.Login     // nil without SASL
 }
 
-// LoadSecurity reads a file of properties as Java's clients have it. What is not about security is left alone.
+// LoadSecurity reads a Java client properties file. Properties unrelated to security are not
+// validated.
 func LoadSecurity(file string, environ []string) (s Security, err error) {
 	s.file = file
 	if file == "" {
@@ -99,7 +101,8 @@ var librdkafkaNames = []struct {
 	{"sasl.username", []string{"sasl.jaas.config", config.JAASFileContent}},
 }
 
-// checkLibrdkafkaNames rejects a librdkafka config that the protocol needs, unless its Java counterpart is set too.
+// checkLibrdkafkaNames rejects a librdkafka config that the protocol needs, unless its Java
+// counterpart is set too.
 func checkLibrdkafkaNames(settings map[string]string, protocol config.Protocol) error {
 	var problems []string
 	isSet := func(name string) bool { return settings[name] != "" }
@@ -115,7 +118,7 @@ func checkLibrdkafkaNames(settings map[string]string, protocol config.Protocol) 
 	return fmt.Errorf("it has librdkafka's config names, and this command reads Java's; set %s", strings.Join(problems, ", "))
 }
 
-// dial connects to a broker, and begins TLS if it speaks that.
+// dial connects to a broker and completes the TLS handshake if TLS is configured.
 func (f *ClusterFlags) dial(address string, timeout time.Duration) (net.Conn, error) {
 	s, startTime := &f.Security, time.Now()
 	conn, err := f.p.Dial(address, timeout)
@@ -133,18 +136,18 @@ func (f *ClusterFlags) dial(address string, timeout time.Duration) (net.Conn, er
 	return secured, nil
 }
 
-// tlsError is why a broker that is there could not be spoken to, and what to do.
+// tlsError is a TLS failure or mismatch with a reachable broker. The message includes the remedy.
 type tlsError struct{ message string }
 
 func (e tlsError) Error() string { return e.message }
 
-// explainTLSError says why there is no TLS with a broker.
+// explainTLSError converts a handshake error to a tlsError.
 func (s *Security) explainTLSError(err error) error {
 	var header tls.RecordHeaderError
 	switch {
 	case errors.As(err, &header), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
 		return tlsError{"it speaks no TLS there, and " + s.file + " says security.protocol=" + s.Properties["security.protocol"]}
-	case strings.Contains(err.Error(), "insecure algorithm"): // x509 has this cause only in the text
+	case strings.Contains(err.Error(), "insecure algorithm"): // x509 reports this cause only in the message
 		return tlsError{"its certificate is signed with SHA-1 or MD5, which is not accepted; reissue it with SHA-256"}
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return tlsError{"none of the authorities that " + s.file + " names vouches for its certificate"}

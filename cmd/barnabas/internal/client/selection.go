@@ -14,21 +14,22 @@ import (
 	"barnabas/cmd/barnabas/internal/cli"
 )
 
-// Selection says which partitions to read, and from where on. How they are read and printed is a consumption's.
+// Selection specifies which partitions to read and where to start.
 type Selection struct {
 	Topics        []string
-	Patterns      []*regexp.Regexp // not nil: every topic that one of them matches, instead of those
-	Partitions    []int32          // nil: all
+	Patterns      []*regexp.Regexp // if not nil, select the matching topics instead of Topics
+	Partitions    []int32          // nil for all
 	From          Position
-	ReadCommitted bool // the end is that of the last transaction that is over
+	ReadCommitted bool // end at the last stable offset
 }
 
-// OffsetRange is the part of a partition to read: from one offset on, and with -e up to another, exclusive.
+// OffsetRange is the part of a partition to read. End is exclusive.
 type OffsetRange struct{ Start, End int64 }
 
-// OffsetRanges are those of partitions, by topic.
+// OffsetRanges holds a range for each topic and partition.
 type OffsetRanges map[string]map[int32]OffsetRange
 
+// Add sets the range of a partition.
 func (x OffsetRanges) Add(topic string, partition int32, e OffsetRange) {
 	if x[topic] == nil {
 		x[topic] = make(map[int32]OffsetRange)
@@ -36,7 +37,7 @@ func (x OffsetRanges) Add(topic string, partition int32, e OffsetRange) {
 	x[topic][partition] = e
 }
 
-// StartOffsets are the offsets to begin at, as the client takes them.
+// StartOffsets returns the start offsets in the form that franz-go takes.
 func (x OffsetRanges) StartOffsets() map[string]map[int32]kgo.Offset {
 	all := make(map[string]map[int32]kgo.Offset)
 	for topic, partitions := range x {
@@ -48,7 +49,7 @@ func (x OffsetRanges) StartOffsets() map[string]map[int32]kgo.Offset {
 	return all
 }
 
-// Partitions are all of them.
+// Partitions returns the partition numbers by topic.
 func (x OffsetRanges) Partitions() map[string][]int32 {
 	all := make(map[string][]int32)
 	for topic, partitions := range x {
@@ -59,8 +60,8 @@ func (x OffsetRanges) Partitions() map[string][]int32 {
 	return all
 }
 
-// Resolve asks the cluster for the partitions, and where in them to begin. say tells of records that are gone. After an interruption
-// there is nothing to read, and no error.
+// Resolve returns the selected partitions and their offset ranges. It warns through logf if the
+// start offset has been deleted. After an interrupt it returns no ranges and no error.
 func (w *Selection) Resolve(s *Session, logf func(format string, args ...any)) (OffsetRanges, error) {
 	partitions, err := w.ListPartitions(s)
 	if err == nil {
@@ -75,7 +76,7 @@ func (w *Selection) Resolve(s *Session, logf func(format string, args ...any)) (
 	return nil, err
 }
 
-// ListPartitions returns the partitions to read.
+// ListPartitions returns the selected partitions by topic.
 func (w *Selection) ListPartitions(s *Session) (map[string][]int32, error) {
 	details, err := w.describeTopics(s)
 	if err != nil {
@@ -99,7 +100,7 @@ func (w *Selection) ListPartitions(s *Session) (map[string][]int32, error) {
 	return all, nil
 }
 
-// describeTopics asks for the topics to read.
+// describeTopics fetches the metadata of the selected topics.
 func (w *Selection) describeTopics(s *Session) (kadm.TopicDetails, error) {
 	if w.Patterns == nil {
 		details, err := s.Admin.ListTopics(s.Ctx, w.Topics...)
@@ -126,7 +127,8 @@ func (w *Selection) describeTopics(s *Session) (kadm.TopicDetails, error) {
 	return details, nil
 }
 
-// ListRanges asks for the bounds of the partitions and picks an offset in each.
+// ListRanges returns, for each partition, the range from the From position to the current end
+// offset.
 func (w *Selection) ListRanges(s *Session, partitions map[string][]int32, logf func(string, ...any)) (OffsetRanges, error) {
 	var topics []string
 	for topic := range partitions {
@@ -171,7 +173,8 @@ func (w *Selection) ListRanges(s *Session, partitions map[string][]int32, logf f
 	return found, nil
 }
 
-// ParsePartitions reads words as TOPIC or TOPIC:PARTITION. No partitions are all of them.
+// ParsePartitions parses TOPIC and TOPIC:PARTITION arguments. A nil slice in the result selects all
+// partitions of the topic.
 func ParsePartitions(words []string) (map[string][]int32, error) {
 	all := make(map[string][]int32)
 	for _, word := range words {
@@ -194,5 +197,6 @@ func ParsePartitions(words []string) (map[string][]int32, error) {
 	return all, nil
 }
 
-// LooksLikePattern says whether the word has characters that no topic's name has, but a pattern of names.
+// LooksLikePattern reports whether a name contains regular expression syntax that is illegal in
+// topic names.
 func LooksLikePattern(topic string) bool { return strings.ContainsAny(topic, "*?+^$|()[]{}\\") }

@@ -16,7 +16,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Session is a client of a cluster for the time of one command.
+// Session is a franz-go client that lasts for one command. Ctx is canceled on SIGINT or SIGTERM.
 type Session struct {
 	*kgo.Client
 	Admin   *kadm.Client
@@ -27,10 +27,11 @@ type Session struct {
 // Close cancels the context and closes the client.
 func (s *Session) Close() { s.release() }
 
-// RetryTimeout bounds what a request may take, with all its repetitions.
+// RetryTimeout bounds a request, including its retries.
 const RetryTimeout = 30 * time.Second
 
-// PrepareWithSession prepares a command that has the flags of a cluster, and asks it.
+// PrepareWithSession declares the cluster flags and returns a function that calls run with an open
+// Session.
 func PrepareWithSession(p *cli.Program, path string, flags *pflag.FlagSet, run func(s *Session, f *ClusterFlags) int) func() int {
 	f := &ClusterFlags{}
 	f.Register(p, flags)
@@ -39,7 +40,8 @@ func PrepareWithSession(p *cli.Program, path string, flags *pflag.FlagSet, run f
 	}
 }
 
-// WithSession asks the cluster that the flags name, unless something is wrong with how the command was called.
+// WithSession calls run with an open Session. If the flags are invalid or usageErr is not nil, it
+// reports a usage error instead.
 func (f *ClusterFlags) WithSession(path string, usageErr error, run func(s *Session) int) int {
 	if err := errors.Join(f.Load(), usageErr); err != nil {
 		return f.p.FailUsage(path, err)
@@ -52,15 +54,15 @@ func (f *ClusterFlags) WithSession(path string, usageErr error, run func(s *Sess
 	return run(s)
 }
 
-// OpenSession makes a client of the cluster. It ends when the operator asks for the end, and must be closed.
+// OpenSession connects to the cluster. The caller must close the Session.
 func (f *ClusterFlags) OpenSession(options ...kgo.Opt) (*Session, error) {
-	probe, err := f.Connect() // the client itself would try for long, and not say why
+	probe, err := f.Connect() // franz-go would retry for a long time without saying why
 	if err != nil {
 		return nil, err
 	}
 	request := protocol.NewMetadataRequest()
 	request.Topics, request.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{}, false
-	_, err = probe.Request(request) // that it greets everybody does not mean that it serves us
+	_, err = probe.Request(request) // ApiVersions succeeds even without authentication
 	probe.Close()
 	if err != nil {
 		return nil, err
@@ -81,14 +83,15 @@ func (f *ClusterFlags) OpenSession(options ...kgo.Opt) (*Session, error) {
 	return &Session{Client: c, Admin: kadm.NewClient(c), Ctx: ctx, release: func() {
 		cancel()
 		release()
-		runWithTimeout(closeTimeout, c.Close) // a member of a group would wait for a coordinator for long
+		runWithTimeout(closeTimeout, c.Close) // a group member could wait a long time for its coordinator
 	}}, nil
 }
 
-// closeTimeout is how long a client may say farewell. The process ends after that, and its connections with it.
+// closeTimeout bounds the client's shutdown. The process exits afterwards, which closes the
+// connections.
 const closeTimeout = time.Second
 
-// runWithTimeout does something, and waits for its end no longer than that.
+// runWithTimeout calls do and reports whether it returned within timeout.
 func runWithTimeout(timeout time.Duration, do func()) bool {
 	done := make(chan struct{})
 	go func() {
@@ -103,26 +106,27 @@ func runWithTimeout(timeout time.Duration, do func()) bool {
 	}
 }
 
-// Leader returns the broker that leads a partition, as far as the client knows; -1: it does not.
+// Leader returns a partition's leader from the client's cached metadata, or -1.
 func (s *Session) Leader(topic string, partition int32) int32 {
 	id, _, _ := s.PartitionLeader(topic, partition)
 	return id
 }
 
-// CleanupContext is a context that outlives ctx by a little, to clean up in.
+// CleanupContext returns a context for cleanup that is not canceled with ctx and expires after
+// RetryTimeout.
 func CleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), RetryTimeout)
 }
 
-// dialWarner are the addresses that a client was given, or was told by a broker.
+// dialWarner warns about advertised addresses that cannot be reached.
 type dialWarner struct {
 	p    *cli.Program
 	mu   sync.Mutex
 	seen []string
 }
 
-// observe hears how it went to connect to an address. When that fails the first time somebody is sent there by a broker, it says so:
-// the client itself tries for long, and its error names nobody who could mend it.
+// observe records the result of a dial. It warns if the first dial of an advertised address fails,
+// because franz-go retries for a long time and its error does not point to advertised.listeners.
 func (d *dialWarner) observe(address string, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -136,7 +140,7 @@ func (d *dialWarner) observe(address string, err error) {
 	}
 }
 
-// NewClient makes a client of the cluster.
+// NewClient creates a franz-go client for the cluster.
 func (f *ClusterFlags) NewClient(options ...kgo.Opt) (*kgo.Client, error) {
 	d := &dialWarner{p: f.p, seen: f.Addresses()}
 	dialer := func(ctx context.Context, _, address string) (net.Conn, error) {

@@ -61,7 +61,8 @@ func prepareElect(p *cli.Program, flags *pflag.FlagSet) func() int {
 	}
 }
 
-// parseTopicsSet reads TOPIC and TOPIC:PARTITION; a topic without partitions stands for all of its own.
+// parseTopicsSet parses TOPIC and TOPIC:PARTITION arguments. A topic without partitions selects all
+// of them.
 func parseTopicsSet(words []string) (kadm.TopicsSet, error) {
 	if len(words) == 0 {
 		return nil, nil
@@ -82,7 +83,7 @@ func parseTopicsSet(words []string) (kadm.TopicsSet, error) {
 	return wanted, nil
 }
 
-// electionResult is a partition that got a leader, or should have.
+// electionResult is the JSON form of one partition's election.
 type electionResult struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
@@ -90,7 +91,7 @@ type electionResult struct {
 	Error     string `json:"error,omitempty"`
 }
 
-// electLeaders asks for the elections, and says what came of them.
+// electLeaders requests the elections and reports their results.
 func electLeaders(p *cli.Program, s *client.Session, wanted kadm.TopicsSet, unclean, asJSON bool) error {
 	for topic, partitions := range wanted {
 		if len(partitions) > 0 {
@@ -114,7 +115,7 @@ func electLeaders(p *cli.Program, s *client.Session, wanted kadm.TopicsSet, uncl
 		return client.ExplainUnsupported(err, "ElectLeaders")
 	}
 	elected, rejected := 0, 0
-	var rows strings.Builder // for JSON; for people a few words on stderr are enough
+	var rows strings.Builder // JSON output only; otherwise a summary on stderr is enough
 	for _, topic := range slices.Sorted(maps.Keys(response)) {
 		for _, partition := range slices.Sorted(maps.Keys(response[topic])) {
 			row := response[topic][partition]

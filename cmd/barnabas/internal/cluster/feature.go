@@ -44,14 +44,14 @@ const featureDowngradeHelp = featureIntroHelp + `The cluster goes back to a lowe
 Exit codes: 0 done, 1 refused, and nothing changed, 2 wrong usage.
 `
 
-// The ways in which UpdateFeatures changes a level.
+// The upgrade types of an UpdateFeatures request.
 const (
 	featureUpgrade         int8 = 1
 	featureSafeDowngrade   int8 = 2
 	featureUnsafeDowngrade int8 = 3
 )
 
-// featureView is a feature as a broker tells it.
+// featureView is a feature's finalized level and the range that one broker supports.
 type featureView struct {
 	Feature string `json:"feature"`
 	Level   int16  `json:"level"`
@@ -59,7 +59,7 @@ type featureView struct {
 	Max     int16  `json:"known_max"`
 }
 
-// describeFeatures asks for the features of the cluster, by name.
+// describeFeatures returns the cluster's features, sorted by name.
 func describeFeatures(a *client.Conn) (all []featureView, err error) {
 	request := protocol.NewApiVersionsRequest()
 	request.ClientSoftwareName, request.ClientSoftwareVersion = "barnabas", "1"
@@ -146,7 +146,7 @@ func prepareFeatureDowngrade(p *cli.Program, flags *pflag.FlagSet) func() int {
 	})
 }
 
-// prepareFeatureChange returns a command that changes levels as wanted says.
+// prepareFeatureChange prepares a command that applies the updates that wanted returns.
 func prepareFeatureChange(
 	p *cli.Program, flags *pflag.FlagSet, path string, wanted func(words []string, a *client.Conn) ([]protocol.FeatureUpdateKey, error),
 ) func() int {
@@ -205,7 +205,7 @@ func validateFeatureUpdates(words []string) error {
 	return err
 }
 
-// parseFeatureUpdates reads FEATURE=LEVEL.
+// parseFeatureUpdates parses FEATURE=LEVEL arguments.
 func parseFeatureUpdates(words []string, upgradeType int8) (updates []protocol.FeatureUpdateKey, err error) {
 	for _, word := range words {
 		name, text, _ := strings.Cut(word, "=")

@@ -32,7 +32,7 @@ Exit codes: 0 done, 1 something could not be moved, 2 wrong usage, or not confir
 
 const reassignPath = "barnabas cluster reassign"
 
-// reassignFlags say what is to be moved, and where to.
+// reassignFlags are the flags of "barnabas cluster reassign".
 type reassignFlags struct {
 	client.ClusterFlags
 	to, drain                    []int32
@@ -82,7 +82,7 @@ func prepareReassign(p *cli.Program, flags *pflag.FlagSet) func() int {
 	}
 }
 
-// validate says what does not fit together.
+// validate rejects invalid and conflicting flags.
 func (f *reassignFlags) validate(flags *pflag.FlagSet) error {
 	if f.status && f.cancel {
 		return cli.Usagef("--status shows moves and --cancel ends them: choose one")
@@ -112,7 +112,8 @@ func (f *reassignFlags) validate(flags *pflag.FlagSet) error {
 	return err
 }
 
-// reassign plans, asks, moves, and waits.
+// reassign plans the reassignments, asks for confirmation, submits them and waits for them to
+// complete.
 func reassign(p *cli.Program, s *client.Session, f *reassignFlags) error {
 	plan, err := planReassignments(s, f, p.Logf)
 	if err != nil {
@@ -139,10 +140,10 @@ func reassign(p *cli.Program, s *client.Session, f *reassignFlags) error {
 	return errors.Join(failed, awaitReassignments(p, s, wanted))
 }
 
-// maxPartitionsPerRequest is how many partitions one request moves: brokers take only so much at once.
+// maxPartitionsPerRequest keeps a request within what brokers accept at once.
 const maxPartitionsPerRequest = 1000
 
-// alterAssignments asks for all that is wanted, and takes out what is refused.
+// alterAssignments submits the reassignments and removes the rejected ones from wanted.
 func alterAssignments(p *cli.Program, s *client.Session, wanted kadm.AlterPartitionAssignmentsReq) error {
 	rejected := 0
 	for part := range chunkAssignments(wanted, maxPartitionsPerRequest) {
@@ -167,7 +168,7 @@ func alterAssignments(p *cli.Program, s *client.Session, wanted kadm.AlterPartit
 	return nil
 }
 
-// chunkAssignments yields all that is wanted, in requests of so many partitions.
+// chunkAssignments splits wanted into requests of at most maximum partitions.
 func chunkAssignments(wanted kadm.AlterPartitionAssignmentsReq, maximum int) func(func(kadm.AlterPartitionAssignmentsReq) bool) {
 	return func(yield func(kadm.AlterPartitionAssignmentsReq) bool) {
 		part, n := make(kadm.AlterPartitionAssignmentsReq), 0

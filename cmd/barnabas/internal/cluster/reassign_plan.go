@@ -15,20 +15,20 @@ import (
 	"barnabas/core/controller"
 )
 
-// plannedReassignment is a partition that gets other replicas.
+// plannedReassignment is the new replica list for one partition.
 type plannedReassignment struct {
 	Topic       string  `json:"topic"`
 	Partition   int32   `json:"partition"`
 	Replicas    []int32 `json:"replicas"`
 	NewReplicas []int32 `json:"new_replicas"`
 	CopiedTo    []int32 `json:"copied_to"`
-	Bytes       int64   `json:"bytes"` // to copy, of all replicas together; -1: not known
+	Bytes       int64   `json:"bytes"` // total to copy to all new replicas; -1 if unknown
 }
 
-// reassignmentPlan is what shall change.
+// reassignmentPlan lists the partitions whose replicas change.
 type reassignmentPlan struct{ partitions []plannedReassignment }
 
-// matcher returns what says whether a topic is meant.
+// matcher returns a predicate for the selected topics.
 func (f *reassignFlags) matcher() (func(topic string) bool, error) {
 	if !f.pattern {
 		return func(topic string) bool { return len(f.topics) == 0 || slices.Contains(f.topics, topic) }, nil
@@ -45,7 +45,7 @@ func (f *reassignFlags) matcher() (func(topic string) bool, error) {
 	}, nil
 }
 
-// planReassignments looks at the cluster, and says which partitions should have other replicas.
+// planReassignments computes a balanced assignment for the selected topics and returns the changes.
 func planReassignments(s *client.Session, f *reassignFlags, logf func(string, ...any)) (*reassignmentPlan, error) {
 	metadata, err := s.Admin.Metadata(s.Ctx)
 	if err != nil {
@@ -59,7 +59,7 @@ func planReassignments(s *client.Session, f *reassignFlags, logf func(string, ..
 	if err != nil {
 		return nil, err
 	}
-	current := make(map[string][][]int32) // where partitions are, or will be
+	current := make(map[string][][]int32) // replicas, or the target of an ongoing reassignment
 	for _, t := range metadata.Topics.Sorted() {
 		for _, x := range t.Partitions.Sorted() {
 			replicas := x.Replicas
@@ -91,7 +91,8 @@ func planReassignments(s *client.Session, f *reassignFlags, logf func(string, ..
 	return plan, nil
 }
 
-// selectTopics returns the topics to look at, or the first that is not there.
+// selectTopics returns the selected topics. It fails if a named topic does not exist or the
+// patterns match none.
 func (f *reassignFlags) selectTopics(all kadm.TopicDetails) (selected []kadm.TopicDetail, err error) {
 	matches, err := f.matcher()
 	if err != nil {
@@ -113,7 +114,7 @@ func (f *reassignFlags) selectTopics(all kadm.TopicDetails) (selected []kadm.Top
 	return selected, nil
 }
 
-// candidateBrokers returns the brokers to choose from, with what they have.
+// candidateBrokers returns the brokers that may hold replicas, with their current load.
 func (f *reassignFlags) candidateBrokers(m kadm.Metadata, current map[string][][]int32, logf func(string, ...any)) ([]controller.BrokerLoad, error) {
 	found := make(map[int32]*controller.BrokerLoad)
 	for _, b := range m.Brokers {
@@ -160,7 +161,8 @@ func without(ids, others []int32) []int32 {
 	return slices.DeleteFunc(append([]int32{}, ids...), func(id int32) bool { return slices.Contains(others, id) })
 }
 
-// estimateBytes notes how much is to be copied: as much as the largest replica has, for each new one.
+// estimateBytes assumes that each new replica copies as many bytes as the largest existing one
+// holds.
 func (m *reassignmentPlan) estimateBytes(s *client.Session) {
 	sizes := describeReplicaSizes(s)
 	for i := range m.partitions {
@@ -196,7 +198,7 @@ func (m *reassignmentPlan) format(asJSON bool) string {
 	return b.String()
 }
 
-// formatBytes writes a number of bytes for people.
+// formatBytes formats a size with a binary unit.
 func formatBytes(n int64) string {
 	for _, unit := range []struct {
 		name  string

@@ -17,13 +17,13 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-// reassignment is a partition that is being moved.
+// reassignment is an ongoing partition reassignment.
 type reassignment struct {
 	Topic         string  `json:"topic"`
 	Partition     int32   `json:"partition"`
 	Replicas      []int32 `json:"replicas"`
 	NewReplicas   []int32 `json:"new_replicas"`
-	NotInSync     []int32 `json:"not_in_sync"` // of the new ones
+	NotInSync     []int32 `json:"not_in_sync"` // target replicas that are not in the ISR yet
 	CopiedPercent int     `json:"copied_percent"`
 }
 
@@ -41,9 +41,9 @@ func compareReassignments(a, b reassignment) int {
 	return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 }
 
-// listReassignments asks which partitions are being moved.
+// listReassignments returns the ongoing reassignments, sorted by topic and partition.
 func listReassignments(s *client.Session) (all reassignments, err error) {
-	request := kmsg.NewPtrListPartitionReassignmentsRequest() // of all topics
+	request := kmsg.NewPtrListPartitionReassignmentsRequest() // all topics
 	response, err := request.RequestWith(s.Ctx, s.Client)
 	if err == nil {
 		err = kerr.ErrorForCode(response.ErrorCode)
@@ -62,7 +62,7 @@ func listReassignments(s *client.Session) (all reassignments, err error) {
 	return all, nil
 }
 
-// listSelectedReassignments returns those of the topics that are meant.
+// listSelectedReassignments returns the ongoing reassignments of the selected topics.
 func listSelectedReassignments(s *client.Session, f *reassignFlags) (reassignments, error) {
 	all, err := listReassignments(s)
 	if err != nil {
@@ -72,7 +72,7 @@ func listSelectedReassignments(s *client.Session, f *reassignFlags) (reassignmen
 	return slices.DeleteFunc(all, func(x reassignment) bool { return !matches(x.Topic) }), err
 }
 
-// printReassignments shows what is being moved, and how far it is.
+// printReassignments prints the ongoing reassignments and their progress.
 func printReassignments(p *cli.Program, s *client.Session, f *reassignFlags) error {
 	all, err := listSelectedReassignments(s, f)
 	if err != nil {
@@ -117,7 +117,7 @@ func (m reassignments) format(asJSON bool) string {
 	return b.String()
 }
 
-// cancelReassignments has partitions that are being moved stay where they were.
+// cancelReassignments reverts the ongoing reassignments of the selected topics.
 func cancelReassignments(p *cli.Program, s *client.Session, f *reassignFlags) error {
 	all, err := listSelectedReassignments(s, f)
 	if err != nil {
@@ -145,13 +145,14 @@ const (
 	initialPollInterval        = 100 * time.Millisecond
 	maxPollInterval            = time.Second
 	progressInterval           = 5 * time.Second
-	metadataPropagationTimeout = 5 * time.Second // how long a broker may take to hear where the controller has put partitions
+	metadataPropagationTimeout = 5 * time.Second // for a broker to learn the controller's final assignment
 )
 
-// awaitReassignments returns when all that is wanted is so, and tells how far it is meanwhile.
+// awaitReassignments waits until the wanted assignments are in place, and reports progress
+// meanwhile.
 func awaitReassignments(p *cli.Program, s *client.Session, wanted kadm.AlterPartitionAssignmentsReq) error {
 	total, lastReport, interval := 0, time.Now(), initialPollInterval
-	var ended time.Time // when the controller first said that nothing of ours moves any more
+	var ended time.Time // when the controller first listed none of the wanted partitions
 	for _, partitions := range wanted {
 		total += len(partitions)
 	}
@@ -203,8 +204,8 @@ func awaitReassignments(p *cli.Program, s *client.Session, wanted kadm.AlterPart
 	}
 }
 
-// misplacedPartitions names the partitions that are not where they were to go. Either somebody has had them go elsewhere, or the broker that is asked
-// has not heard yet what the controller decided.
+// misplacedPartitions describes the partitions whose replicas differ from wanted. Either another
+// client reassigned them, or the broker's metadata is stale.
 func misplacedPartitions(s *client.Session, wanted kadm.AlterPartitionAssignmentsReq) (lines []string, err error) {
 	details, err := s.Admin.ListTopicsWithInternal(s.Ctx)
 	if err != nil {
@@ -221,10 +222,10 @@ func misplacedPartitions(s *client.Session, wanted kadm.AlterPartitionAssignment
 	return lines, nil
 }
 
-// replicaSizes are the bytes of replicas, by topic, partition and broker.
+// replicaSizes holds replica sizes in bytes, by topic, partition and broker.
 type replicaSizes map[string]map[int32]map[int32]int64
 
-// describeReplicaSizes asks all brokers. What one of them does not say is not there.
+// describeReplicaSizes queries all brokers. Replicas on a broker that does not respond are omitted.
 func describeReplicaSizes(s *client.Session) replicaSizes {
 	sizes := make(replicaSizes)
 	described, _ := s.Admin.DescribeAllLogDirs(s.Ctx, nil)
@@ -251,7 +252,7 @@ func (s replicaSizes) largest(topic string, partition int32) int64 {
 	return maximum
 }
 
-// copiedPercent returns how much of the new replicas is there, in percent.
+// copiedPercent returns the size of the added replicas as a percentage of the largest one.
 func (s replicaSizes) copiedPercent(x *reassignment) int {
 	added, largest, copied := without(x.NewReplicas, x.Replicas), s.largest(x.Topic, x.Partition), int64(0)
 	for _, id := range added {

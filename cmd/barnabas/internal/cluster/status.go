@@ -30,10 +30,10 @@ Exit codes: 0 all is well, 1 could not be asked, 2 wrong usage, 6 a broker can't
 partition is in trouble.
 `
 
-// clusterStatus is what there is to say of a cluster.
+// clusterStatus is the output of "barnabas cluster status".
 type clusterStatus struct {
 	Cluster         string `json:"cluster"`
-	Controller      int32  `json:"controller"` // -1: not known
+	Controller      int32  `json:"controller"` // -1 if unknown
 	Topics          int    `json:"topics"`
 	Partitions      int    `json:"partitions"`
 	Leaderless      int    `json:"leaderless_partitions"`
@@ -47,7 +47,7 @@ type clusterStatus struct {
 	voters    []voterStatus
 
 	suggestedReplicas int    // the replication factor to suggest
-	quorumError       string // why nobody could tell the voters
+	quorumError       string // why DescribeQuorum failed
 }
 
 type brokerStatus struct {
@@ -57,15 +57,15 @@ type brokerStatus struct {
 	Leaders  int    `json:"leads"`
 	Replicas int    `json:"replicas"`
 	InSync   int    `json:"in_sync"`
-	Error    string `json:"error,omitempty"` // why it can't be reached
+	Error    string `json:"error,omitempty"` // why the broker is unreachable
 
-	FencedSince string `json:"gone_since,omitempty"` // when a broker that is not in service was last heard of
+	FencedSince string `json:"gone_since,omitempty"` // last metadata fetch of a fenced broker
 }
 
 type unhealthyPartition struct {
 	Topic     string  `json:"topic"`
 	Partition int32   `json:"partition"`
-	Leader    int32   `json:"leader"` // -1: none
+	Leader    int32   `json:"leader"` // -1 if there is none
 	Replicas  []int32 `json:"replicas"`
 	ISR       []int32 `json:"isr"`
 }
@@ -141,7 +141,7 @@ func newClusterStatus(m kadm.Metadata) *clusterStatus {
 	return status
 }
 
-// checkPartition counts a partition that is in trouble.
+// checkPartition records a partition that is leaderless or under-replicated.
 func (v *clusterStatus) checkPartition(x kadm.PartitionDetail) {
 	leaderless, under := x.Leader < 0, len(x.ISR) < len(x.Replicas)
 	if leaderless {
@@ -207,10 +207,11 @@ func (v *clusterStatus) format(asJSON bool) string {
 	return b.String()
 }
 
-// maxListedPartitions is how many partitions are named that wait for a disk.
+// maxListedPartitions bounds the partitions in the suggested unclean election command.
 const maxListedPartitions = 10
 
-// partitionsWithEmptyISR names the partitions that wait for a disk that is gone: nobody leads them, and no replica has everything.
+// partitionsWithEmptyISR returns the leaderless partitions without an in-sync replica. They stay
+// offline until the lost disk returns or an unclean election is run.
 func (v *clusterStatus) partitionsWithEmptyISR() (names []string) {
 	for _, t := range v.unhealthy {
 		if t.Leader < 0 && len(t.ISR) == 0 {

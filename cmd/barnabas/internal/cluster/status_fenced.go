@@ -12,13 +12,13 @@ import (
 	"barnabas/core/protocol"
 )
 
-// The metadata that clients get name only brokers in service. One that is gone is known by the replicas that it has, and the controller knows
-// when it last fetched the metadata.
+// Metadata responses list only unfenced brokers. A fenced broker is inferred from the replica
+// lists, and DescribeQuorum gives the time of its last metadata fetch.
 
-// stateFenced is what is said of such a broker.
+// stateFenced is the state shown for a fenced broker.
 const stateFenced = "gone"
 
-// addFencedBrokers adds the brokers that have replicas and are not in service.
+// addFencedBrokers adds the brokers that hold replicas but are missing from the broker list.
 func addFencedBrokers(members []brokerStatus, topics kadm.TopicDetails) []brokerStatus {
 	for _, topic := range topics.Sorted() {
 		for _, x := range topic.Partitions.Sorted() {
@@ -32,7 +32,8 @@ func addFencedBrokers(members []brokerStatus, topics kadm.TopicDetails) []broker
 	return members
 }
 
-// recordFencedBrokers notes since when brokers are gone. A controller that was elected since then does not know it.
+// recordFencedBrokers records when each fenced broker last fetched metadata. A controller that was
+// elected later does not know the time.
 func (v *clusterStatus) recordFencedBrokers(row *protocol.DescribeQuorumResponsePartitionData) {
 	for i := range v.brokers {
 		m := &v.brokers[i]
@@ -48,8 +49,8 @@ func (v *clusterStatus) recordFencedBrokers(row *protocol.DescribeQuorumResponse
 	}
 }
 
-// markFencedVoter marks the voter of a fenced broker as silent once it has missed a fetch, without
-// waiting for voterFetchTimeout.
+// markFencedVoter marks the voter of a fenced broker as unresponsive once it has missed a fetch,
+// without waiting for voterFetchTimeout.
 func (v *clusterStatus) markFencedVoter(id int32) {
 	for i := range v.voters {
 		if x := &v.voters[i]; x.Voter == id && x.sinceFetch > time.Second {
@@ -58,7 +59,7 @@ func (v *clusterStatus) markFencedVoter(id int32) {
 	}
 }
 
-// state is what the table says of a broker.
+// state returns the broker's STATE column.
 func (m *brokerStatus) state() string {
 	switch {
 	case m.Error == "":

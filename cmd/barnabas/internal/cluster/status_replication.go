@@ -11,17 +11,18 @@ import (
 	"barnabas/cmd/barnabas/internal/cli"
 )
 
-// lowReplicationTopic is an internal topic that stands on fewer brokers than it should: it was made when there were fewer.
+// lowReplicationTopic is an internal topic with too few replicas, because it was created when the
+// cluster had fewer brokers.
 type lowReplicationTopic struct {
 	Topic    string `json:"topic"`
 	Replicas int    `json:"replicas"`
 	Wanted   int    `json:"wanted"`
 }
 
-// recommendedReplicas is how many replicas internal topics should have, where there are as many brokers.
+// recommendedReplicas is the replication factor for internal topics, given enough brokers.
 const recommendedReplicas = 3
 
-// findLowReplicationTopics returns the internal topics with too few replicas, in ascending order.
+// findLowReplicationTopics returns the internal topics with too few replicas, sorted by name.
 func findLowReplicationTopics(m kadm.Metadata) (topics []lowReplicationTopic) {
 	wanted := min(recommendedReplicas, len(m.Brokers))
 	for _, t := range m.Topics {
@@ -40,7 +41,7 @@ func findLowReplicationTopics(m kadm.Metadata) (topics []lowReplicationTopic) {
 	return topics
 }
 
-// writeLowReplication says what that means, and how to mend it.
+// writeLowReplication writes a warning and the reassign command for each such topic.
 func (v *clusterStatus) writeLowReplication(b *strings.Builder) {
 	for _, t := range v.LowReplication {
 		fmt.Fprintf(b, "\n%s has partitions with %s on %s, and groups depend on it: barnabas cluster reassign %s -r %d\n",
@@ -48,8 +49,8 @@ func (v *clusterStatus) writeLowReplication(b *strings.Builder) {
 	}
 }
 
-// findSingleReplicaTopics lists the topics with an unreplicated partition, if there are several
-// brokers in service. Internal topics are reported by findLowReplicationTopics.
+// findSingleReplicaTopics lists the topics with an unreplicated partition, if several brokers are
+// unfenced. Internal topics are reported by findLowReplicationTopics.
 func (v *clusterStatus) findSingleReplicaTopics(m kadm.Metadata) {
 	v.suggestedReplicas = min(recommendedReplicas, len(m.Brokers))
 	if v.suggestedReplicas < 2 {
@@ -64,7 +65,7 @@ func (v *clusterStatus) findSingleReplicaTopics(m kadm.Metadata) {
 	}
 }
 
-// maxListedTopics is how many of those topics the table output names. JSON has all of them.
+// maxListedTopics bounds the single-replica topics in the table output. JSON has all of them.
 const maxListedTopics = 10
 
 func (v *clusterStatus) writeSingleReplicaTopics(b *strings.Builder) {

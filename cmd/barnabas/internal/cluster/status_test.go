@@ -9,7 +9,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// TestShowCluster shows two brokers, one that can't be reached, with a partition without a leader and one behind.
+// TestShowCluster covers an unreachable broker, a leaderless partition and an under-replicated one.
 func TestShowCluster(t *testing.T) {
 	rack := "west"
 	detail := func(n, leader int32, replicas, isr []int32) kadm.PartitionDetail {
@@ -65,7 +65,7 @@ or go on without what is lost: barnabas cluster elect --unclean orders:2
 	}
 }
 
-// TestShowVoters shows a voter that does not fetch, and one that never did.
+// TestShowVoters covers a voter that stopped fetching and one that never fetched.
 func TestShowVoters(t *testing.T) {
 	row := protocol.DescribeQuorumResponsePartitionData{LeaderId: 3, CurrentVoters: []protocol.DescribeQuorumReplicaState{
 		{ReplicaId: 3, LogEndOffset: 9, LastFetchTimestamp: 20000},
@@ -94,7 +94,7 @@ VOTER  METADATA  BEHIND  STATE
 	}
 }
 
-// TestShowTheOnlyVoter says what it means that several brokers depend on one.
+// TestShowTheOnlyVoter checks the warning for several brokers with a single voter.
 func TestShowTheOnlyVoter(t *testing.T) {
 	view := &clusterStatus{Controller: 1, brokers: []brokerStatus{{Broker: 1}, {Broker: 2}}, voters: []voterStatus{{Voter: 1, State: voterLeader}}}
 	if got := view.format(false); !strings.Contains(got, "\nnode 1 is the only voter: while it is down, ") || !view.isHealthy() {
@@ -109,7 +109,7 @@ func TestShowTheOnlyVoter(t *testing.T) {
 	}
 }
 
-// TestShowThinTopics names an internal topic that was made when there was one broker, and how to give it replicas.
+// TestShowThinTopics checks the warning for an internal topic that was created on a single broker.
 func TestShowThinTopics(t *testing.T) {
 	on := func(replicas ...int32) kadm.PartitionDetails {
 		return kadm.PartitionDetails{0: {Topic: "x", Leader: 1, Replicas: replicas, ISR: replicas}}
@@ -136,7 +136,7 @@ func TestShowThinTopics(t *testing.T) {
 	}
 }
 
-// TestShowABrokerThatIsGone says since when.
+// TestShowABrokerThatIsGone checks that a fenced broker is shown with the time of its last fetch.
 func TestShowABrokerThatIsGone(t *testing.T) {
 	on := []int32{1, 2, 3}
 	view := newClusterStatus(kadm.Metadata{

@@ -13,12 +13,12 @@ import (
 	"barnabas/core/protocol"
 )
 
-// voterStatus is a node that takes part in electing the controller.
+// voterStatus is the state of one voter of the controller quorum.
 type voterStatus struct {
 	Voter  int32  `json:"voter"`
-	LogEnd int64  `json:"log_end"` // how far it has the metadata; -1: not known
+	LogEnd int64  `json:"log_end"` // end offset of its metadata log; -1 if unknown
 	Lag    int64  `json:"behind"`
-	State  string `json:"state"` // leads, follows, silent
+	State  string `json:"state"` // voterLeader, voterFollower or voterUnresponsive
 
 	sinceFetch time.Duration // 0 if unknown
 }
@@ -29,11 +29,14 @@ const (
 	voterUnresponsive = "silent"
 )
 
-// voterFetchTimeout is how long a voter may not have fetched before it is called silent. One that has nothing to fetch asks again twice a second.
+// voterFetchTimeout is how long after its last fetch a voter is shown as unresponsive. An idle
+// voter fetches twice a second.
 const voterFetchTimeout = 5 * time.Second
 
-// describeQuorum has a broker ask the controller who votes. The metadata that clients get name any broker as the controller, so this is the way
-// to learn which it is. A cluster without the request, or which keeps the answer to itself, is taken at its word; one without a controller is in trouble.
+// describeQuorum fills in the voters and the active controller. Metadata responses name an
+// arbitrary broker as the controller, so only DescribeQuorum identifies it. If the request is
+// unsupported or not authorized, the ID from the metadata is kept. Any other error makes the
+// cluster unhealthy.
 func (v *clusterStatus) describeQuorum(a *client.Conn) {
 	if _, served := a.MaxVersions[protocol.KeyDescribeQuorum]; !served {
 		return
@@ -62,7 +65,7 @@ func (v *clusterStatus) describeQuorum(a *client.Conn) {
 }
 
 func newVoterStatuses(row *protocol.DescribeQuorumResponsePartitionData) (all []voterStatus) {
-	end, now := int64(0), int64(0) // of the leader, which has always just fetched from itself
+	end, now := int64(0), int64(0) // the leader's values; its last fetch time is the current time
 	for _, r := range row.CurrentVoters {
 		if r.ReplicaId == row.LeaderId {
 			end, now = r.LogEndOffset, r.LastFetchTimestamp
@@ -85,18 +88,18 @@ func newVoterStatuses(row *protocol.DescribeQuorumResponsePartitionData) (all []
 	return all
 }
 
-// isQuorumHealthy says whether somebody leads the voters, and all others follow.
+// isQuorumHealthy reports whether the quorum has a leader and no unresponsive voter.
 func (v *clusterStatus) isQuorumHealthy() bool {
 	return v.quorumError == "" && !slices.ContainsFunc(v.voters, func(x voterStatus) bool { return x.State == voterUnresponsive })
 }
 
-// dependsOnSingleVoter says whether several brokers depend on one voter.
+// dependsOnSingleVoter reports whether several brokers depend on one voter.
 func (v *clusterStatus) dependsOnSingleVoter() bool { return len(v.voters) == 1 && len(v.brokers) > 1 }
 
-// recommendedVoters is how many voters a cluster has that can do without any one of them.
+// recommendedVoters is the smallest quorum that tolerates one failure.
 const recommendedVoters = 3
 
-// suggestedVoters returns the brokers to add to the voters, so that the cluster can do without any one.
+// suggestedVoters returns the brokers to add as voters to reach recommendedVoters.
 func (v *clusterStatus) suggestedVoters() (ids []int32) {
 	for _, b := range v.brokers {
 		votes := slices.ContainsFunc(v.voters, func(x voterStatus) bool { return x.Voter == b.Broker })
@@ -107,7 +110,8 @@ func (v *clusterStatus) suggestedVoters() (ids []int32) {
 	return ids
 }
 
-// writeQuorumAdvice says what one node still carries alone, and which commands change that.
+// writeQuorumAdvice warns if the quorum tolerates no failure, and lists the commands that add
+// voters.
 func (v *clusterStatus) writeQuorumAdvice(b *strings.Builder) {
 	if len(v.brokers) < 2 || len(v.voters) == 0 || len(v.voters) >= recommendedVoters {
 		return
@@ -126,7 +130,7 @@ func (v *clusterStatus) writeQuorumAdvice(b *strings.Builder) {
 	}
 }
 
-// writeVoters adds a table of them. A single one needs none: it is the broker above.
+// writeVoters writes the quorum's warnings, and a table of voters if there are several.
 func (v *clusterStatus) writeVoters(b *strings.Builder) {
 	v.writeQuorumAdvice(b)
 	if v.quorumError != "" {

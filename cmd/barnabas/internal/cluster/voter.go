@@ -49,7 +49,7 @@ func prepareVoterRemove(p *cli.Program, flags *pflag.FlagSet) func() int {
 	return prepareVoterChange(p, "barnabas cluster voter remove", &f, flags, (*quorumAdmin).removeVoter)
 }
 
-// prepareVoterChange runs what changes one voter.
+// prepareVoterChange prepares a command that adds or removes one voter.
 func prepareVoterChange(p *cli.Program, path string, f *client.ClusterFlags, flags *pflag.FlagSet, change func(*quorumAdmin, int32) error) func() int {
 	return prepareNodeCommand(p, path, f, flags, func(a *client.Conn, id int32) error {
 		v := &quorumAdmin{program: p, flags: f, conn: a}
@@ -67,7 +67,7 @@ func prepareVoterChange(p *cli.Program, path string, f *client.ClusterFlags, fla
 	})
 }
 
-// prepareNodeCommand runs a command whose only argument is a node.id.
+// prepareNodeCommand prepares a command whose only argument is a node.id.
 func prepareNodeCommand(p *cli.Program, path string, f *client.ClusterFlags, flags *pflag.FlagSet, run func(*client.Conn, int32) error) func() int {
 	return func() int {
 		err := f.Load()
@@ -95,7 +95,8 @@ func prepareNodeCommand(p *cli.Program, path string, f *client.ClusterFlags, fla
 	}
 }
 
-// quorumAdmin are the voters of a cluster, and who follows them.
+// quorumAdmin changes the voters of the controller quorum. state is the latest DescribeQuorum
+// result.
 type quorumAdmin struct {
 	program *cli.Program
 	flags   *client.ClusterFlags
@@ -103,7 +104,7 @@ type quorumAdmin struct {
 	state   protocol.DescribeQuorumResponsePartitionData
 }
 
-// refresh asks who votes.
+// refresh reloads the voters and observers.
 func (v *quorumAdmin) refresh() error {
 	request := protocol.NewDescribeQuorumRequest()
 	request.Topics = []protocol.DescribeQuorumRequestTopicData{{
@@ -135,7 +136,6 @@ func (v *quorumAdmin) voterIDs() (ids []int32) {
 	return ids
 }
 
-// findReplica returns the node among these.
 func findReplica(all []protocol.DescribeQuorumReplicaState, id int32) (protocol.DescribeQuorumReplicaState, bool) {
 	i := slices.IndexFunc(all, func(r protocol.DescribeQuorumReplicaState) bool { return r.ReplicaId == id })
 	if i < 0 {
@@ -144,10 +144,11 @@ func findReplica(all []protocol.DescribeQuorumReplicaState, id int32) (protocol.
 	return all[i], true
 }
 
-// observerTimeout is how long a node may take to follow: one that voted until now, or was just started, is about to.
+// observerTimeout is how long to wait for a node to appear as an observer. A node that was just
+// started or removed as a voter needs a moment.
 const observerTimeout = 3 * time.Second
 
-// awaitObserver returns when the node follows the metadata.
+// awaitObserver waits until the node fetches metadata as an observer.
 func (v *quorumAdmin) awaitObserver(id int32) error {
 	for until := time.Now().Add(observerTimeout); ; time.Sleep(50 * time.Millisecond) {
 		if _, follows := findReplica(v.state.Observers, id); follows {
@@ -162,7 +163,7 @@ func (v *quorumAdmin) awaitObserver(id int32) error {
 	}
 }
 
-// addVoter has a node vote that follows.
+// addVoter promotes an observer to a voter.
 func (v *quorumAdmin) addVoter(id int32, listener string) error {
 	if _, votes := findReplica(v.state.CurrentVoters, id); votes {
 		return fmt.Errorf("node %d is a voter already", id)
@@ -200,7 +201,7 @@ func (v *quorumAdmin) addVoter(id int32, listener string) error {
 	return nil
 }
 
-// removeVoter has a voter vote no more.
+// removeVoter removes a node from the voters.
 func (v *quorumAdmin) removeVoter(id int32) error {
 	if _, votes := findReplica(v.state.CurrentVoters, id); !votes {
 		return fmt.Errorf("node %d is none of the voters %s", id, cli.JoinIDs(v.voterIDs()))
@@ -224,7 +225,8 @@ func (v *quorumAdmin) removeVoter(id int32) error {
 	return nil
 }
 
-// enableDynamicQuorum raises kraft.version, if voters can't be changed yet: then they are told without their folders.
+// enableDynamicQuorum upgrades kraft.version to 1 if the quorum is static. The voters of a static
+// quorum have no directory IDs.
 func (v *quorumAdmin) enableDynamicQuorum() error {
 	if !v.state.CurrentVoters[0].ReplicaDirectoryId.IsZero() {
 		return nil
@@ -248,7 +250,8 @@ func (v *quorumAdmin) enableDynamicQuorum() error {
 	return v.refresh()
 }
 
-// controllerListener asks the broker itself where its controller listens. Its settings may leave out the host, which is then that of the broker.
+// controllerListener reads a broker's controller listener from its configs. A missing or wildcard
+// host is replaced with the broker's advertised host.
 func (v *quorumAdmin) controllerListener(id int32) (name, address string, err error) {
 	m, err := v.conn.Metadata([]string{})
 	if err != nil {
@@ -282,7 +285,7 @@ func (v *quorumAdmin) controllerListener(id int32) (name, address string, err er
 		"(controller.listener.names=CONTROLLER, and CONTROLLER://HOST:9093 in listeners)", id)
 }
 
-// describeBrokerConfigs asks a broker for some of its settings.
+// describeBrokerConfigs returns the named configs of a broker.
 func describeBrokerConfigs(a *client.Conn, id int32, names ...string) (map[string]string, error) {
 	request := protocol.NewDescribeConfigsRequest()
 	request.Resources = []protocol.DescribeConfigsResource{{

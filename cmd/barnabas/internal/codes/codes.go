@@ -1,5 +1,5 @@
-// Package codes explains Kafka's error codes to people: what usually causes each, and what to do about it. What a code
-// means in a line is said by core/protocol, where brokers take it from too.
+// Package codes implements "barnabas explain", which gives the usual cause of each Kafka error code
+// and its remedy. The one-line meaning comes from core/protocol, as in the broker's responses.
 package codes
 
 import (
@@ -11,11 +11,11 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Code is one of them, explained.
+// Code is an error code with its explanation.
 type Code struct {
 	Number    int16  `json:"code"`
 	Name      string `json:"name"`
-	Retriable bool   `json:"retriable"` // clients try again by themselves
+	Retriable bool   `json:"retriable"` // clients retry automatically
 	Meaning   string `json:"meaning"`
 	Cause     string `json:"cause"`
 	Remedy    string `json:"do"`
@@ -26,7 +26,7 @@ func explain(e protocol.Error) Code {
 	return Code{int16(e), e.Name(), e.Retriable(), e.Message(), x.cause, x.remedy}
 }
 
-// All returns every code there is, in ascending order.
+// All returns all error codes in ascending order.
 func All() []Code {
 	var all []Code
 	for e := protocol.ErrUnknownServerError; e.Known(); e++ {
@@ -35,8 +35,8 @@ func All() []Code {
 	return all
 }
 
-// Find returns the code that a number or a name stands for. Case, and what stands between words, do not matter: the Java
-// client's NotLeaderOrFollowerException is found as well. The error names the nearest.
+// Find looks up a code by number or name. It ignores case and separators, and accepts Java
+// exception names such as NotLeaderOrFollowerException. The error suggests the closest name.
 func Find(word string) (Code, error) {
 	if n, err := strconv.ParseInt(word, 10, 16); err == nil {
 		if e := protocol.Error(n); e.Known() {

@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// TestEveryCodeIsExplained also compares names with a list that is not ours.
+// TestEveryCodeIsExplained also compares the names with franz-go's.
 func TestEveryCodeIsExplained(t *testing.T) {
 	all := All()
 	if len(all) != len(adviceByCode) {
@@ -18,7 +18,7 @@ func TestEveryCodeIsExplained(t *testing.T) {
 		}
 		theirs := kerr.TypedErrorForCode(c.Number)
 		if c.Number == 0 || c.Number == 6 || theirs == nil || theirs.Code != c.Number {
-			continue // kerr knows no such code, or (6) by a name that Kafka gave up
+			continue // kerr lacks the code, or has an obsolete name for it (6)
 		}
 		if theirs.Message != c.Name {
 			t.Errorf("%d is %s, and kerr says %s", c.Number, c.Name, theirs.Message)

@@ -2,7 +2,7 @@ package codes
 
 import "barnabas/core/protocol"
 
-// advice are what there is to say of a code beyond its meaning.
+// advice is the usual cause of an error code and its remedy.
 type advice struct{ cause, remedy string }
 
 var adviceByCode = map[protocol.Error]advice{

@@ -12,12 +12,13 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-// AlterFlags is what the flags say about settings to change.
+// AlterFlags are the flags that change configs.
 type AlterFlags struct {
 	set, unset, appended, subtracted []string
 	DryRun                           bool
 }
 
+// Register declares the flags.
 func (c *AlterFlags) Register(flags *pflag.FlagSet) {
 	flags.StringArrayVarP(&c.set, "set", "s", nil, "give a setting a value, `key=value`, may be repeated")
 	flags.StringArrayVar(&c.unset, "unset", nil, "take a setting away, so that the default holds: its `key`, may be repeated")
@@ -26,7 +27,7 @@ func (c *AlterFlags) Register(flags *pflag.FlagSet) {
 	flags.BoolVar(&c.DryRun, "dry-run", false, "ask whether it could be done, and change nothing")
 }
 
-// Parse reads the flags. known says what is wrong with a name.
+// Parse converts the flags to alterations. checkName validates each config name.
 func (c *AlterFlags) Parse(checkName func(name string) error) ([]kadm.AlterConfig, error) {
 	var all []kadm.AlterConfig
 	for _, group := range []struct {
@@ -59,16 +60,18 @@ func (c *AlterFlags) Parse(checkName func(name string) error) ([]kadm.AlterConfi
 	return all, nil
 }
 
-// ResourceType is a kind of thing that has settings.
+// ResourceType is the kind of resource that a config belongs to.
 type ResourceType int
 
+// The resource types that Alter supports.
 const (
 	TopicResource ResourceType = iota
 	GroupResource
 	BrokerResource
 )
 
-// Alter changes the settings of topics, of groups, or of brokers (no name: of all of them).
+// Alter changes the configs of the named resources and returns the exit code. For brokers, no names
+// selects the cluster-wide default.
 func Alter(p *cli.Program, path string, s *client.Session, resourceType ResourceType, configs []kadm.AlterConfig, dryRun bool, names []string) int {
 	response, err := sendAlterRequest(s, resourceType, configs, dryRun, names)
 	if err != nil {
@@ -126,7 +129,7 @@ func prepareAlter(p *cli.Program, flags *pflag.FlagSet) func() int {
 	allBrokers := flags.Bool("all-brokers", false, "of all brokers")
 	change.Register(flags)
 	return func() int {
-		checkName := func(string) error { return nil } // the brokers know what they have
+		checkName := func(string) error { return nil } // brokers validate their own config names
 		switch {
 		case len(resources.topics) > 0:
 			checkName = CheckTopicConfigName

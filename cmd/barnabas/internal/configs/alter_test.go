@@ -11,12 +11,13 @@ import (
 	"barnabas/core/config"
 )
 
-// TestSettingsTakeTimesAsPeopleWriteThem in every place that takes a setting.
+// TestSettingsTakeTimesAsPeopleWriteThem checks that every command that takes a config accepts
+// durations such as 7d.
 func TestSettingsTakeTimesAsPeopleWriteThem(t *testing.T) {
 	for _, c := range []struct{ name, value, want string }{
 		{"retention.ms", "7d", "604800000"},
 		{"log.retention.hours", "7d", "168"},
-		{"log.retention.hours", "90m", "90m"}, // not whole: refused as it was written
+		{"log.retention.hours", "90m", "90m"}, // not a whole number of hours: left for validation to reject
 		{"retention.ms", "-1", "-1"},
 		{"retention.ms", "-1h", "-1h"},
 		{"log.dirs", "7d", "7d"},

@@ -36,7 +36,7 @@ func Command(show *cli.Command) *cli.Command {
 	}
 }
 
-// Help lists the table of settings.
+// Help returns the help page that lists all broker configs.
 func Help() string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)

@@ -27,7 +27,7 @@ With --output json there is an object a line, with all places the value could co
 Exit codes: 0 done, 1 could not be asked, 2 wrong usage.
 `
 
-// resourceFlags say whose settings are meant.
+// resourceFlags select the topics, groups or brokers whose configs are read or changed.
 type resourceFlags struct{ topics, groups, brokers []string }
 
 func (r *resourceFlags) register(flags *pflag.FlagSet) {
@@ -48,7 +48,6 @@ func (r *resourceFlags) validate() error {
 	return err
 }
 
-// parseBrokerIDs reads the names of brokers, which are numbers.
 func parseBrokerIDs(names []string) ([]int32, error) {
 	var ids []int32
 	for _, name := range names {
@@ -88,19 +87,19 @@ func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
 	}
 }
 
-// configEntry is a setting in force.
+// configEntry is the effective value of one config.
 type configEntry struct {
 	Topic     string          `json:"topic,omitempty"`
 	Group     string          `json:"group,omitempty"`
 	Broker    string          `json:"broker,omitempty"`
 	Name      string          `json:"setting"`
-	Value     *string         `json:"value"` // null: a secret, or none
+	Value     *string         `json:"value"` // null if sensitive or unset
 	Source    string          `json:"source"`
 	Synonyms  []configSynonym `json:"synonyms"`
 	sensitive bool
 }
 
-// configSynonym is one of the places a value could come from.
+// configSynonym is one of the sources that a config's value can come from.
 type configSynonym struct {
 	Name   string  `json:"setting"`
 	Value  *string `json:"value"`
@@ -161,7 +160,8 @@ func configEntries(described *kadm.ResourceConfig, resources *resourceFlags) []c
 	return rows
 }
 
-// filterConfigs leaves the settings of these names, and of these what is given. A name that nothing has is an error.
+// filterConfigs keeps the named configs, or all if there are no names. With given it drops
+// defaults. An unknown name is an error.
 func filterConfigs(rows []configEntry, names []string, given bool) ([]configEntry, error) {
 	existing := make(map[string]bool)
 	for _, row := range rows {

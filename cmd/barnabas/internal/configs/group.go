@@ -13,9 +13,10 @@ import (
 	"barnabas/core/config"
 )
 
-// The client's own calls know settings of topics and of brokers. Those of groups are asked for here, with the same answers.
+// kadm supports only topic and broker configs. These functions add group configs, with kadm's
+// result types.
 
-// DescribeGroups asks for the settings of groups.
+// DescribeGroups returns the configs of groups.
 func DescribeGroups(s *client.Session, groups []string) (kadm.ResourceConfigs, error) {
 	m := kmsg.NewPtrDescribeConfigsRequest()
 	m.IncludeSynonyms = true
@@ -43,7 +44,7 @@ func DescribeGroups(s *client.Session, groups []string) (kadm.ResourceConfigs, e
 	return all, nil
 }
 
-// alterGroups changes the settings of groups.
+// alterGroups changes the configs of groups.
 func alterGroups(s *client.Session, configs []kadm.AlterConfig, dryRun bool, groups []string) (kadm.AlterConfigsResponses, error) {
 	m := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	m.ValidateOnly = dryRun
@@ -52,7 +53,7 @@ func alterGroups(s *client.Session, configs []kadm.AlterConfig, dryRun bool, gro
 		resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeGroupConfig, group
 		for _, c := range configs {
 			row := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-			row.Name, row.Value, row.Op = c.Name, c.Value, kmsg.IncrementalAlterConfigOp(c.Op) // numbered alike
+			row.Name, row.Value, row.Op = c.Name, c.Value, kmsg.IncrementalAlterConfigOp(c.Op) // both use the same numbering
 			resource.Configs = append(resource.Configs, row)
 		}
 		m.Resources = append(m.Resources, resource)
@@ -79,17 +80,16 @@ func checkGroupConfigName(name string) error {
 		all = append(all, row.Name)
 	}
 	hint := config.Hint(name, all)
-	if slices.Contains(all, "consumer."+name) { // as a member's own setting is called
+	if slices.Contains(all, "consumer."+name) { // the user typed the consumer's name for the config
 		hint = "; the nearest is consumer." + name
 	}
 	return cli.Usagef("there is no setting of groups %s%s", name, hint)
 }
 
-// Members of a share group take records of the same partitions, as from a queue. A record is done when it was printed.
-
+// ShareAutoOffsetReset is the group config that selects where a new share group starts.
 const ShareAutoOffsetReset = "share.auto.offset.reset"
 
-// SetShareAutoOffsetReset has a share group begin there; "": where groups without that setting begin.
+// SetShareAutoOffsetReset sets where a share group starts. An empty start restores the default.
 func SetShareAutoOffsetReset(s *client.Session, group, start string) error {
 	change := kadm.AlterConfig{Op: kadm.SetConfig, Name: ShareAutoOffsetReset, Value: &start}
 	if start == "" {

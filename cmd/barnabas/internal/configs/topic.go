@@ -7,7 +7,8 @@ import (
 	"barnabas/core/config"
 )
 
-// ParseTopicConfigs reads --config flags and checks the names: a broker's answer comes later and knows no nearest match.
+// ParseTopicConfigs parses key=value arguments. It checks the names locally, which fails sooner
+// than the broker does and can suggest the closest name.
 func ParseTopicConfigs(words []string) (map[string]*string, error) {
 	settings := make(map[string]*string)
 	for _, word := range words {
@@ -24,6 +25,7 @@ func ParseTopicConfigs(words []string) (map[string]*string, error) {
 	return settings, nil
 }
 
+// CheckTopicConfigName returns a usage error, with the closest name, for an unknown topic config.
 func CheckTopicConfigName(name string) error {
 	if _, found := config.FindTopic(name); found {
 		return nil

@@ -32,7 +32,7 @@ Exit codes: 0 a start would go well, 1 the folder could not be looked at, 2 wron
 would be refused.
 `
 
-// doctorFlags are what barnabas doctor is given.
+// doctorFlags are the flags of "barnabas doctor".
 type doctorFlags struct {
 	dataDir string
 	output  string
@@ -80,16 +80,16 @@ func runDoctor(p *cli.Program, f doctorFlags) int {
 	return cli.ExitOK
 }
 
-// doctor is one folder being looked at.
+// doctor collects the findings about one data directory.
 type doctor struct {
 	dir      string
 	deep     bool
 	items    []storage.Item
-	problems int  // how many items are damaged
-	inUse    bool // by a broker that runs, so that nothing was looked at
+	problems int  // number of items that report corruption
+	inUse    bool // locked by a running broker, so nothing was inspected
 }
 
-// addItem notes something to say. wrong is "" or what is damaged.
+// addItem appends a finding. problem describes corruption, or is "".
 func (d *doctor) addItem(kind, problem string, fields ...storage.Field) {
 	if problem != "" {
 		d.problems++
@@ -97,10 +97,9 @@ func (d *doctor) addItem(kind, problem string, fields ...storage.Field) {
 	d.items = append(d.items, storage.Item{Kind: kind, Problem: problem, Fields: fields})
 }
 
-// field makes one of a name and a value.
 func field(name string, value any) storage.Field { return storage.Field{Name: name, Value: value} }
 
-// examine looks at everything. Errors: the folder can't be looked at.
+// examine runs all checks. It returns an error only if the directory cannot be inspected.
 func (d *doctor) examine() error {
 	info, err := os.Stat(d.dir)
 	if err != nil {
@@ -140,7 +139,7 @@ func (d *doctor) examine() error {
 	return d.reportRecovery(found)
 }
 
-// reportFileSystem says what the folder is on.
+// reportFileSystem reports the directory's file system and its durability.
 func (d *doctor) reportFileSystem(seen disk.DirInfo) {
 	guarantee := "what is synced survives a power loss"
 	if !seen.Durable {
@@ -150,25 +149,26 @@ func (d *doctor) reportFileSystem(seen disk.DirInfo) {
 		field("promise", guarantee))
 }
 
-// addVerdict is the last line.
+// addVerdict appends the last line, which states what a start would do.
 func (d *doctor) addVerdict(action string) {
 	d.items = append(d.items, storage.Item{Kind: "verdict", Fields: []storage.Field{field("a start would:", action)}})
 }
 
-// recoveryResult is what the start's own recovery made of the folder.
+// recoveryResult is the outcome of the recovery dry run.
 type recoveryResult struct {
 	*storage.Directory
 	report          storage.Report
-	logLines        []string // to the operator
-	batches, bytes  int64    // that are good, when all were read
-	batchesErr      error    // why they could not all be read
+	logLines        []string // logged during recovery
+	batches, bytes  int64    // valid batches and their size, with --deep
+	batchesErr      error    // why reading the batches stopped early
 	segmentsMissing int
 }
 
-// errDone ends the host when all is done.
+// errDone stops the host's loop when the inspection is complete.
 var errDone = errors.New("looked")
 
-// dryRunRecovery runs the start's recovery on the folder, in memory. Errors: why a start would be refused.
+// dryRunRecovery runs the broker's recovery on an in-memory overlay of the directory. An error
+// means that a start would fail.
 func (d *doctor) dryRunRecovery() (*recoveryResult, error) {
 	pairs := []config.Pair{start.FlagPair("--data", "log.dirs", d.dir)}
 	if m, err := d.nodeID(); err == nil {

@@ -14,7 +14,7 @@ import (
 	"barnabas/core/storage"
 )
 
-// inspectFile looks at one file of the folder as dump-log does, and returns its items of a kind.
+// inspectFile parses one file as dump-log does, and returns its items of the given kind.
 func (d *doctor) inspectFile(name, kind string) ([]storage.Item, error) {
 	file, err := openInspected(filepath.Join(d.dir, name))
 	if err != nil {
@@ -43,7 +43,7 @@ func fieldValue(i storage.Item, name string) any {
 
 const propertiesFile = "meta.properties"
 
-// nodeID returns the number of the node that the folder is.
+// nodeID returns the node ID from meta.properties.
 func (d *doctor) nodeID() (any, error) {
 	items, err := d.inspectFile(propertiesFile, "properties")
 	if err != nil || len(items) == 0 || items[0].Problem != "" {
@@ -52,7 +52,7 @@ func (d *doctor) nodeID() (any, error) {
 	return fieldValue(items[0], "node"), nil
 }
 
-// checkMetaProperties says whose folder it is.
+// checkMetaProperties reports the identity in meta.properties.
 func (d *doctor) checkMetaProperties() error {
 	items, err := d.inspectFile(propertiesFile, "properties")
 	if errors.Is(err, fs.ErrNotExist) {
@@ -68,8 +68,8 @@ func (d *doctor) checkMetaProperties() error {
 	return nil
 }
 
-// checkCheckpoints says of both checkpoints of the journal whether they are whole. One that is not is no damage: a crash may have
-// cut it off.
+// checkCheckpoints reports the state of both journal checkpoints. An incomplete one is not
+// corruption, because a crash can tear it.
 func (d *doctor) checkCheckpoints() error {
 	newest := uint64(0)
 	var numbers [2]uint64
@@ -105,10 +105,12 @@ func (d *doctor) checkCheckpoints() error {
 
 var checkpointNames = [2]string{"journal-0.checkpoint", "journal-1.checkpoint"}
 
-// expectedPaths is what belongs into the folder: names below it, with why.
+// expectedPaths is the set of relative paths that belong in the directory. "dir/*" covers all files
+// in dir.
 type expectedPaths map[string]bool
 
-// checkSegments compares the files of a log's segments with what they must be.
+// checkSegments checks that a log's segment files exist and have the expected sizes. It returns the
+// number that do not.
 func (d *doctor) checkSegments(l *storage.LogReport, known expectedPaths) (missing int) {
 	for _, s := range l.Segments {
 		name := l.Name + "/" + s.Name
@@ -136,7 +138,8 @@ func (d *doctor) checkSegments(l *storage.LogReport, known expectedPaths) (missi
 	return missing
 }
 
-// reportUnknownFiles tells files and folders that belong to nothing the journal knows. They are in nobody's way.
+// reportUnknownFiles lists the files and directories that belong to no log in the journal. They are
+// harmless.
 func (d *doctor) reportUnknownFiles(known expectedPaths) error {
 	return filepath.WalkDir(d.dir, func(at string, entry fs.DirEntry, err error) error {
 		if err != nil {
@@ -163,13 +166,14 @@ func (d *doctor) reportUnknownFiles(known expectedPaths) error {
 	})
 }
 
-// metadataFiles are the files that stand beside segments, or at the top of a folder that Apache Kafka may open too.
+// metadataFiles are the files other than segments that belong in a partition directory, or at the
+// top of a data directory that Apache Kafka may also use.
 var metadataFiles = []string{
 	"partition.metadata", "leader-epoch-checkpoint", "quorum-state", "recovery-point-offset-checkpoint",
 	"log-start-offset-checkpoint", "replication-offset-checkpoint", ".kafka_cleanshutdown", "last-boot", "takeover-begun", "tls.pem", "tls-authority.pem", "tls-authority-key.pem", "metrics-token", start.AdminPasswordFile, propertiesFile, propertiesFile + ".tmp",
 }
 
-// has says whether the name belongs into the folder.
+// has reports whether a path belongs in the directory.
 func (k expectedPaths) has(name string) bool {
 	base, parent := path.Base(name), path.Dir(name)
 	switch {

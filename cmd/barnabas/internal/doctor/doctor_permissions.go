@@ -8,7 +8,8 @@ import (
 	"barnabas/cmd/barnabas/internal/start"
 )
 
-// checkPermissions says whether every user of the machine can read the folder, and how to close it. Whoever closed it to all but a group meant that.
+// checkPermissions warns if the directory is world-readable. Group access is assumed to be
+// deliberate.
 func (d *doctor) checkPermissions() {
 	path, err := filepath.EvalSymlinks(start.AbsPath(d.dir))
 	if err == nil && isWorldReadable(path, "/") {
@@ -16,9 +17,9 @@ func (d *doctor) checkPermissions() {
 	}
 }
 
-// isWorldReadable says whether users who neither own the folder nor are in its group can read it, as far as the folders below root say.
+// isWorldReadable reports whether other users can access dir, considering its ancestors below root.
 func isWorldReadable(dir, root string) bool {
-	for wanted := os.FileMode(0o005); dir != root; wanted = 0o001 { // a folder above need only let them through
+	for wanted := os.FileMode(0o005); dir != root; wanted = 0o001 { // ancestors need only search permission
 		info, err := os.Stat(dir)
 		if err != nil || info.Mode()&wanted == 0 {
 			return false

@@ -13,7 +13,7 @@ func TestTheDoctorNamesAFolderThatAllCanRead(t *testing.T) {
 	}{
 		{0o755, 0o755, true},
 		{0o711, 0o755, true},
-		{0o755, 0o711, true}, // the names of the files are known
+		{0o755, 0o711, true}, // file names are predictable
 		{0o755, 0o750, false},
 		{0o700, 0o755, false},
 	} {

@@ -7,7 +7,7 @@ import (
 	"barnabas/core/storage"
 )
 
-// reportRecovery says what the recovery made of the folder, and what is beside it.
+// reportRecovery reports the recovered journal and logs, unknown files, and the verdict.
 func (d *doctor) reportRecovery(found *recoveryResult) error {
 	d.reportJournal(found)
 	known := make(expectedPaths)
@@ -31,7 +31,7 @@ func (d *doctor) reportRecovery(found *recoveryResult) error {
 	return nil
 }
 
-// reportJournal says what of the journal a start would read again.
+// reportJournal reports how much of the journal a start would replay.
 func (d *doctor) reportJournal(found *recoveryResult) {
 	r := found.Recovered
 	if r.Fresh {
@@ -57,7 +57,7 @@ func (d *doctor) reportJournal(found *recoveryResult) {
 	}
 }
 
-// reportLog says what a log is, which ranges of it are in doubt, and what is wrong with its files.
+// reportLog reports a log, its corrupt ranges, and problems with its segment files.
 func (d *doctor) reportLog(l *storage.LogReport, found *recoveryResult, known expectedPaths) {
 	known[l.Name] = true
 	d.addItem("log", "", field("name", l.Name), field("number", l.Number), field("start", l.Start), field("end", l.End),
@@ -72,7 +72,7 @@ func (d *doctor) reportLog(l *storage.LogReport, found *recoveryResult, known ex
 	}
 }
 
-// reportBatches says what reading all of them came to.
+// reportBatches reports the result of --deep.
 func (d *doctor) reportBatches(found *recoveryResult) {
 	problem := ""
 	if found.batchesErr != nil {
@@ -81,7 +81,7 @@ func (d *doctor) reportBatches(found *recoveryResult) {
 	d.addItem("batches", problem, field("good", found.batches), field("bytes", found.bytes))
 }
 
-// verdictWithoutJournal is the verdict on a folder without a journal.
+// verdictWithoutJournal returns the verdict for a directory that has no journal.
 func (d *doctor) verdictWithoutJournal(found *recoveryResult) string {
 	switch logs := len(found.report.Logs); {
 	case logs > 0 && d.problems > 0:
@@ -92,7 +92,7 @@ func (d *doctor) verdictWithoutJournal(found *recoveryResult) string {
 	return "make a new log directory here"
 }
 
-// conclude gives the verdict on a folder that a start would take.
+// conclude adds the verdict for a directory whose recovery succeeded.
 func (d *doctor) conclude(found *recoveryResult) {
 	r := found.Recovered
 	if r.Fresh {

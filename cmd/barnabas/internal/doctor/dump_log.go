@@ -27,7 +27,7 @@ With --output json there is one object a line.
 Exit codes: 0 done, 1 a file could not be read or is none of a log directory, 2 wrong usage, 6 damage was found.
 `
 
-// dumpLogFlags are what barnabas dump-log is given.
+// dumpLogFlags are the flags of "barnabas dump-log".
 type dumpLogFlags struct {
 	storage.InspectOptions
 	output string
@@ -51,7 +51,7 @@ func prepareDumpLog(p *cli.Program, flags *pflag.FlagSet) func() int {
 
 const dumpLogPath = "barnabas dump-log"
 
-// dumpLog looks at each file, also after one that can't be read.
+// dumpLog dumps each file, and continues after one that cannot be read.
 func dumpLog(p *cli.Program, f dumpLogFlags, paths []string) int {
 	code := cli.ExitOK
 	for _, path := range paths {
@@ -72,7 +72,7 @@ func dumpLog(p *cli.Program, f dumpLogFlags, paths []string) int {
 	return code
 }
 
-// outputError is an error of stdout.
+// outputError is a failure to write to stdout.
 type outputError struct{ cause error }
 
 func (e outputError) Error() string { return e.cause.Error() }
@@ -104,7 +104,7 @@ func dumpFile(p *cli.Program, f dumpLogFlags, path string) (found storage.Inspec
 	return found, err
 }
 
-// inspectedFile is a file that is open for reading, and those beside it that were opened too.
+// inspectedFile is a file opened for reading, with the sibling files that the inspection opened.
 type inspectedFile struct {
 	storage.InspectedFile
 	opened []*os.File

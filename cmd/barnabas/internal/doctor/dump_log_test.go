@@ -16,7 +16,8 @@ func runDumpLog(words ...string) (out, stderr string, code int) {
 	return p.Out.String(), p.Err.String(), code
 }
 
-// TestDumpLogOfNoSuchFile gives what can't be looked at: the rest is looked at all the same.
+// TestDumpLogOfNoSuchFile checks that an unreadable or unknown file does not stop the others from
+// being dumped.
 func TestDumpLogOfNoSuchFile(t *testing.T) {
 	dir := t.TempDir()
 	good, strange := filepath.Join(dir, "leader-epoch-checkpoint"), filepath.Join(dir, "note")

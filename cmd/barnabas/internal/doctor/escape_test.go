@@ -10,7 +10,8 @@ import (
 	"barnabas/core/storage"
 )
 
-// hostileText has a terminal escape sequence, a forged line and invalid UTF-8. escapedText is its safe form.
+// hostileText has a terminal escape sequence, a forged line and invalid UTF-8. escapedText is its
+// safe form.
 const hostileText, escapedText = "é\x1b[31m\nforged\u009b\xff", `é\x1b[31m\nforged\u009b\xff`
 
 func TestClientTextIsEscaped(t *testing.T) {

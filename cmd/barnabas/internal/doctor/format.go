@@ -14,7 +14,7 @@ import (
 	"barnabas/core/storage"
 )
 
-// writeItem writes an item in a line: its kind, and names and values. What is damaged comes last, in capitals.
+// writeItem writes an item as one line: its kind, its fields, and any corruption last.
 func writeItem(to io.Writer, i storage.Item) error {
 	var b strings.Builder
 	kind := i.Kind
@@ -32,7 +32,7 @@ func writeItem(to io.Writer, i storage.Item) error {
 	return err
 }
 
-// formatValue is a value in a line. Texts are shown as they are, but for the empty one.
+// formatValue formats a field's value. Strings are not quoted unless they are empty.
 func formatValue(value any) string {
 	switch v := value.(type) {
 	case string:
@@ -51,7 +51,8 @@ func formatValue(value any) string {
 	return strings.TrimPrefix(fmt.Sprintf("%+v", value), "&")
 }
 
-// formatBytes is a record's key or value: text as it is, anything else quoted as Go writes it, and so is a text that says null.
+// formatBytes formats a record's key or value. Printable text is unchanged. Anything else is
+// quoted, including the text "null", which would look like a null value.
 func formatBytes(p []byte) string {
 	switch {
 	case p == nil:
@@ -62,7 +63,7 @@ func formatBytes(p []byte) string {
 	return strconv.QuoteToASCII(string(p))
 }
 
-// writeItemJSON writes an item as an object in a line, its fields in their order.
+// writeItemJSON writes an item as one line of JSON, keeping the order of its fields.
 func writeItemJSON(to io.Writer, i storage.Item) error {
 	fields := append([]storage.Field{{Name: "item", Value: i.Kind}}, i.Fields...)
 	if i.Problem != "" {
@@ -80,7 +81,8 @@ func writeItemJSON(to io.Writer, i storage.Item) error {
 	return err
 }
 
-// encodeByteFields turns bytes into texts, or null. Those that are no UTF-8 are in a field _base64 behind, as consume has it.
+// encodeByteFields converts byte fields to strings or null. Invalid UTF-8 goes into an extra
+// _base64 field, as in the output of consume.
 func encodeByteFields(fields []storage.Field) (all []storage.Field) {
 	for _, f := range fields {
 		p, is := f.Value.([]byte)
@@ -92,18 +94,20 @@ func encodeByteFields(fields []storage.Field) (all []storage.Field) {
 		case utf8.Valid(p):
 			all = append(all, storage.Field{Name: f.Name, Value: string(p)})
 		default:
-			all = append(all, storage.Field{Name: f.Name}, storage.Field{Name: f.Name + "_base64", Value: p}) // the encoder's way with bytes
+			// encoding/json encodes []byte as base64
+			all = append(all, storage.Field{Name: f.Name}, storage.Field{Name: f.Name + "_base64", Value: p})
 		}
 	}
 	return all
 }
 
-// jsonName is a field's name as one word.
+// jsonName converts a field name to a JSON key.
 func jsonName(name string) string {
 	return strings.ReplaceAll(strings.TrimSuffix(name, ":"), " ", "_")
 }
 
-// appendJSON appends a value. A message is a text: its ids would be lists of numbers.
+// appendJSON appends value as JSON. A protocol message becomes a string, because its UUIDs would
+// otherwise be arrays of numbers.
 func appendJSON(p []byte, value any) []byte {
 	if m, ok := value.(protocol.Message); ok {
 		value = formatValue(m)

@@ -7,7 +7,8 @@ import (
 	"barnabas/core/storage"
 )
 
-// TestShowBytes tells null, the text "null", nothing and bytes that are no text apart.
+// TestShowBytes checks that null, the text "null", an empty value and binary data are
+// distinguishable.
 func TestShowBytes(t *testing.T) {
 	for _, c := range []struct {
 		value      []byte

@@ -13,13 +13,14 @@ import (
 	"barnabas/net/host"
 )
 
-// overlayDisk is a disk that shows the real files and changes none: what is written to it stays in memory, and is seen by those who
-// read after. Everything is done at once, on the loop; completions come as inputs of a later step, as they must.
+// overlayDisk is a copy-on-write env.Disk over the real file system: writes stay in memory and are
+// visible to later reads. Operations run synchronously on the loop, but complete in a later step,
+// as env.Disk requires.
 type overlayDisk struct {
 	loop        *task.Loop
 	post        func(task.Input)
-	files       map[string]*overlayInode // that were opened, made or renamed; nil: gone
-	createdDirs map[string]bool          // folders
+	files       map[string]*overlayInode // opened, created or renamed files; nil if removed
+	createdDirs map[string]bool
 }
 
 func newOverlayDisk(h *host.Host) *overlayDisk {
@@ -28,7 +29,7 @@ func newOverlayDisk(h *host.Host) *overlayDisk {
 	}
 }
 
-// complete is the outcome of an operation, as an input of a later step.
+// complete returns a Pending that completes with value and err in a later step.
 func complete[T any](d *overlayDisk, value T, err error) *task.Pending[T] {
 	p := task.NewPending[T](d.loop)
 	d.post(host.Call(func() { p.Complete(value, err) }))
@@ -37,7 +38,7 @@ func complete[T any](d *overlayDisk, value T, err error) *task.Pending[T] {
 
 func (d *overlayDisk) done(err error) *task.Pending[task.Done] { return complete(d, task.Done{}, err) }
 
-// toEnvError gives the system's error env's name, where core must know it.
+// toEnvError adds the env error that core tests for to an OS error.
 func toEnvError(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return errors.Join(env.ErrNotExist, err)
@@ -45,7 +46,7 @@ func toEnvError(err error) error {
 	return err
 }
 
-// find returns the file at the path. Errors: ErrNotExist, the system's.
+// find returns the file at path, or env.ErrNotExist or an OS error.
 func (d *overlayDisk) find(path string) (*overlayInode, error) {
 	path = filepath.Clean(path)
 	if f, known := d.files[path]; known {
@@ -66,7 +67,7 @@ func (d *overlayDisk) find(path string) (*overlayInode, error) {
 	return f, nil
 }
 
-// Open opens the file for reading, whatever is said; writes go to memory.
+// Open opens the real file read-only in every mode. Writes go to memory.
 func (d *overlayDisk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
 	f, err := d.find(path)
 	switch {
@@ -87,7 +88,7 @@ func (d *overlayDisk) Open(path string, mode env.OpenMode) *task.Pending[env.Fil
 	return complete[env.File](d, handle, nil)
 }
 
-// List returns the names of the real folder, with what was made and without what was removed.
+// List lists the real directory with the overlay's changes applied.
 func (d *overlayDisk) List(dir string) *task.Pending[[]string] {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !d.createdDirs[filepath.Clean(dir)] {
@@ -106,13 +107,13 @@ func (d *overlayDisk) List(dir string) *task.Pending[[]string] {
 	return complete(d, slices.Sorted(maps.Keys(names)), nil)
 }
 
-// MakeFolder makes the folder in memory: files can be made there wherever they are named.
+// MakeFolder records the directory in memory. Files can be created at any path regardless.
 func (d *overlayDisk) MakeFolder(dir string) *task.Pending[task.Done] {
 	d.createdDirs[filepath.Clean(dir)] = true
 	return d.done(nil)
 }
 
-// Rename renames files in memory. Folders it refuses: nothing that the doctor runs renames one.
+// Rename renames a file in memory. It rejects directories, which recovery never renames.
 func (d *overlayDisk) Rename(from, to string) *task.Pending[task.Done] {
 	f, err := d.find(from)
 	if err == nil {
@@ -121,7 +122,7 @@ func (d *overlayDisk) Rename(from, to string) *task.Pending[task.Done] {
 	return d.done(err)
 }
 
-// Remove has the file gone for those who look here.
+// Remove hides the file from the overlay.
 func (d *overlayDisk) Remove(path string) *task.Pending[task.Done] {
 	_, err := d.find(path)
 	if err == nil {
@@ -130,13 +131,13 @@ func (d *overlayDisk) Remove(path string) *task.Pending[task.Done] {
 	return d.done(err)
 }
 
-// SyncDir has nothing to make durable.
+// SyncDir is a no-op.
 func (d *overlayDisk) SyncDir(string) *task.Pending[task.Done] { return d.done(nil) }
 
-// Lock takes no lock: the doctor looked before whether somebody has it.
+// Lock is a no-op: the doctor has already checked that the directory is not locked.
 func (d *overlayDisk) Lock(string) *task.Pending[task.Done] { return d.done(nil) }
 
-// Buffer returns memory. It need not be aligned: nothing reaches a device.
+// Buffer allocates whole blocks. They need no alignment, because nothing reaches a device.
 func (d *overlayDisk) Buffer(size int) []byte {
 	return make([]byte, (size+env.BlockBytes-1)/env.BlockBytes*env.BlockBytes)
 }
@@ -144,7 +145,7 @@ func (d *overlayDisk) Buffer(size int) []byte {
 // FreeBuffer leaves the memory to the garbage collector.
 func (d *overlayDisk) FreeBuffer([]byte) {}
 
-// Describe says that nothing lasts here.
+// Describe reports a disk that is not durable.
 func (d *overlayDisk) Describe() env.DiskDescription {
 	return env.DiskDescription{FileSystem: "memory", Backend: "overlay", Write: "memory"}
 }

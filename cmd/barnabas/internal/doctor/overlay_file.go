@@ -9,28 +9,29 @@ import (
 	"barnabas/core/task"
 )
 
-// overlayInode is a file of an overlay: the real one's bytes below a length, and blocks that were written over them.
+// overlayInode is the content of a file in the overlay: a prefix of the real file, and the blocks
+// written over it.
 type overlayInode struct {
-	path     string // of the real file; "": there is none
+	path     string // the real file; "" if there is none
 	size     int64
-	realSize int64            // the real file counts up to here
-	blocks   map[int64][]byte // by number; never changed once they are here
+	realSize int64            // length of the real file's visible prefix
+	blocks   map[int64][]byte // by block number; immutable once stored
 }
 
-// zeroBlock stands for all blocks of zeros: a new segment of the journal is full of them.
+// zeroBlock is shared by all zero blocks, because a new journal segment is filled with them.
 var zeroBlock = make([]byte, env.BlockBytes)
 
-// overlayFile is one open file of an overlay.
+// overlayFile is an open handle to an overlayInode.
 type overlayFile struct {
 	disk *overlayDisk
 	*overlayInode
-	real *os.File // nil: there is none
+	real *os.File // nil if the file exists only in memory
 }
 
-// Size returns the length in memory.
+// Size returns the size in the overlay.
 func (f *overlayFile) Size() *task.Pending[int64] { return complete(f.disk, f.size, nil) }
 
-// Modified returns the real file's time, or 0.
+// Modified returns the real file's modification time, or 0.
 func (f *overlayFile) Modified() *task.Pending[env.Timestamp] {
 	if f.real == nil {
 		return complete(f.disk, env.Timestamp(0), nil)
@@ -42,7 +43,7 @@ func (f *overlayFile) Modified() *task.Pending[env.Timestamp] {
 	return complete(f.disk, env.Timestamp(status.ModTime().UnixMilli()), nil)
 }
 
-// ReadAt reads what was written, and the real file's bytes elsewhere.
+// ReadAt reads the written blocks, and the real file elsewhere.
 func (f *overlayFile) ReadAt(p []byte, offset int64) *task.Pending[int] {
 	n, err := f.read(p, offset)
 	return complete(f.disk, n, err)
@@ -77,7 +78,7 @@ func (f *overlayFile) read(p []byte, offset int64) (int, error) {
 	return len(p), nil
 }
 
-// View reads into memory of its own.
+// View returns a copy of the range.
 func (f *overlayFile) View(offset int64, size int, inspect env.ViewInspector) *task.Pending[env.View] {
 	return env.CopyView(f.disk.loop, f.disk, f, offset, size, inspect)
 }
@@ -153,7 +154,7 @@ func (f *overlayFile) Truncate(size int64) *task.Pending[task.Done] {
 	return f.disk.done(nil)
 }
 
-// Sync has nothing to make durable.
+// Sync is a no-op.
 func (f *overlayFile) Sync() *task.Pending[task.Done] { return f.disk.done(nil) }
 
 // Close closes the real file.

@@ -18,7 +18,7 @@ import (
 	"barnabas/net/host"
 )
 
-// runOnOverlay tells a story on a disk over the real one.
+// runOnOverlay runs body in a task with an overlay disk.
 func runOnOverlay(t *testing.T, body func(*task.Task, env.Disk)) {
 	t.Helper()
 	h := host.New(host.Options{})
@@ -41,8 +41,8 @@ func wait[T any](t *testing.T, on *task.Task, p *task.Pending[T]) T {
 	return value
 }
 
-// TestOverlayFile reads, writes and truncates at random, on a file that is there and on a new one, and compares with bytes in
-// memory. The real file stays as it was.
+// TestOverlayFile applies random reads, writes and truncations to an existing and a new file, and
+// compares with an in-memory model. The real file must not change.
 func TestOverlayFile(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for round := range 40 {
@@ -92,7 +92,7 @@ func TestOverlayFile(t *testing.T) {
 	}
 }
 
-// TestOverlayNames makes, renames and removes files, and shows that only those who look here see it.
+// TestOverlayNames checks that creating, renaming and removing files affects only the overlay.
 func TestOverlayNames(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"one", "two"} {
@@ -135,7 +135,8 @@ func TestOverlayNames(t *testing.T) {
 	}
 }
 
-// snapshotDir is everything there is to see of a folder but when it was read: names, sizes, times, bytes.
+// snapshotDir returns the names, modes, sizes, modification times and checksums of everything under
+// dir.
 func snapshotDir(t *testing.T, dir string) string {
 	t.Helper()
 	var text strings.Builder

@@ -67,14 +67,14 @@ broker fail.
 Exit codes: 0 done, 1 anything else.
 `
 
-// brokerFlags say which broker is meant.
+// brokerFlags select one of the user's brokers that accept faults.
 type brokerFlags struct{ pid int }
 
 func (f *brokerFlags) register(flags *pflag.FlagSet) {
 	flags.IntVar(&f.pid, "process", 0, "`PID` of the broker that is meant, if several run with --faults")
 }
 
-// findEndpoint returns where the broker takes faults.
+// findEndpoint returns the fault endpoint of the selected broker.
 func (f *brokerFlags) findEndpoint(p *cli.Program) (Endpoint, error) {
 	dir, err := EndpointDir(p.Environ)
 	if err != nil {
@@ -108,7 +108,7 @@ func prepareAdd(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if flags.NArg() == 0 {
 			return p.FailUsage(path, cli.Usagef("name a fault, as in: %s fault add 'Produce topic=orders lose=answer'", p.Invocation))
 		}
-		for _, text := range flags.Args() { // all of them, or none
+		for _, text := range flags.Args() { // validate all before adding any
 			if err := fault.Check(text); err != nil {
 				return p.FailUsage(path, err)
 			}

@@ -14,10 +14,10 @@ import (
 	"syscall"
 )
 
-// EndpointDir returns where a user's brokers say that they take faults.
+// EndpointDir returns the directory in which the user's brokers publish their endpoint files.
 func EndpointDir(environ []string) (string, error) {
 	for _, from := range [][2]string{{"XDG_CACHE_HOME", "barnabas-faults"}, {"HOME", ".cache/barnabas-faults"}} {
-		for _, pair := range slices.Backward(environ) { // the last one counts
+		for _, pair := range slices.Backward(environ) { // the last definition wins
 			if value, found := strings.CutPrefix(pair, from[0]+"="); found && filepath.IsAbs(value) {
 				return filepath.Join(value, from[1]), nil
 			}
@@ -26,7 +26,7 @@ func EndpointDir(environ []string) (string, error) {
 	return "", errors.New("HOME names no folder, so that there is no place for the token: set it")
 }
 
-// FindEndpoints returns where the user's brokers take faults.
+// FindEndpoints returns the endpoints of the user's running brokers, and removes stale files.
 func FindEndpoints(dir string) ([]Endpoint, error) {
 	files, err := filepath.Glob(filepath.Join(dir, "*.json"))
 	if err != nil {
@@ -36,7 +36,7 @@ func FindEndpoints(dir string) ([]Endpoint, error) {
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if errors.Is(err, os.ErrNotExist) {
-			continue // its broker has just ended
+			continue // the broker has just exited
 		}
 		var endpoint Endpoint
 		if err == nil {
@@ -48,22 +48,22 @@ func FindEndpoints(dir string) ([]Endpoint, error) {
 		if endpoint.isListening() {
 			all = append(all, endpoint)
 		} else {
-			_ = os.Remove(file) // its broker was killed
+			_ = os.Remove(file) // left behind by a killed broker
 		}
 	}
 	return all, nil
 }
 
-// isListening says whether somebody listens there.
+// isListening reports whether the endpoint accepts connections.
 func (p Endpoint) isListening() bool {
 	err := p.Request(http.MethodGet, nil, new([]any))
 	return !errors.Is(err, syscall.ECONNREFUSED)
 }
 
-// httpClient goes to the broker, whatever proxy others are to take.
+// httpClient connects directly, ignoring proxy settings.
 var httpClient = http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: requestTimeout}
 
-// Request sends a request, and reads the answer into the place that it is given.
+// Request sends body as JSON and decodes the response into into.
 func (p Endpoint) Request(method string, body, into any) error {
 	var b bytes.Buffer
 	if body != nil {

@@ -1,12 +1,13 @@
-// Package faults lets a user tell a running broker what is to fail, over HTTP and JSON.
+// Package faults implements "barnabas fault" and the HTTP API through which it injects faults into
+// a running broker.
 //
-// A broker that may fail listens on a port of the loopback interface, or where else it is told to, and writes where that is into a file that only its
-// own user can read.
-// The file also has a token, without which nothing is answered. The command reads the file, so that nobody has to copy anything.
+// A broker started with --faults listens on a loopback port by default. It writes the address and a
+// bearer token, which every request needs, to a file that only its user can read. The command reads
+// that file, so nothing has to be configured.
 //
 //	GET /faults                       lists the faults
 //	POST /faults    {"fault": "…"}    adds one
-//	DELETE /faults                    ends all
+//	DELETE /faults                    clears all
 package faults
 
 import (
@@ -24,38 +25,38 @@ import (
 	"barnabas/net/fault"
 )
 
-// Endpoint is where a broker takes faults, and what to show there. It is what stands in the file.
+// Endpoint is the address and token of a broker's fault API, as stored in its endpoint file.
 type Endpoint struct {
 	Address string `json:"address"` // HOST:PORT
 	Token   string `json:"token"`
 	PID     int    `json:"process"`
 }
 
-// Server takes faults until it is closed.
+// Server serves the fault API until it is closed.
 type Server struct {
 	Endpoint
-	File   string // that has the place
+	File   string // path of the endpoint file
 	server http.Server
 	done   chan struct{}
 }
 
-// requestTimeout is how long an answer may take: a broker that comes back recovers first.
+// requestTimeout is long, because restarting a broker includes its recovery.
 const requestTimeout = 2 * time.Minute
 
-// maxBodyBytes is how long a request may be.
+// maxBodyBytes limits the size of a request body.
 const maxBodyBytes = 64 << 10
 
-// Loopback is where faults are taken unless somebody wants them from elsewhere: any free port.
+// Loopback is the default listen address: a free port on the loopback interface.
 const Loopback = "127.0.0.1:0"
 
-// Start takes faults for the set at an address, and writes where into the folder.
+// Start serves the fault API for set on listen, and writes the endpoint file to dir.
 func Start(dir, listen string, set *fault.Set) (*Server, error) {
 	l, err := net.Listen("tcp", listen)
 	if err != nil {
 		return nil, err
 	}
 	at := l.Addr().(*net.TCPAddr)
-	if at.IP.IsUnspecified() { // who reads the file is on this machine
+	if at.IP.IsUnspecified() { // readers of the file are on this machine
 		at.IP = net.IPv4(127, 0, 0, 1)
 	}
 	c := &Server{
@@ -72,12 +73,12 @@ func Start(dir, listen string, set *fault.Set) (*Server, error) {
 	}
 	go func() {
 		defer close(c.done)
-		_ = c.server.Serve(l) // ends by Close
+		_ = c.server.Serve(l) // returns on Close
 	}()
 	return c, nil
 }
 
-// writeEndpointFile leaves no moment in which others could read the file, or somebody half of it.
+// writeEndpointFile writes the file atomically. It is never readable by other users.
 func (c *Server) writeEndpointFile(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -86,7 +87,7 @@ func (c *Server) writeEndpointFile(dir string) error {
 	if err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(dir, "new-*") // for its owner alone
+	f, err := os.CreateTemp(dir, "new-*") // mode 0600
 	if err != nil {
 		return err
 	}
@@ -103,7 +104,7 @@ func (c *Server) writeEndpointFile(dir string) error {
 	return err
 }
 
-// Close ends it, and takes the file away.
+// Close stops the server and removes the endpoint file.
 func (c *Server) Close() {
 	if c == nil {
 		return
@@ -113,7 +114,8 @@ func (c *Server) Close() {
 	<-c.done
 }
 
-// requireToken refuses who has not read the file. A browser says on behalf of which page it asks: no page has any business here.
+// requireToken rejects requests without the token. It also rejects all requests from web pages,
+// which browsers mark with Origin or Sec-Fetch-Site.
 func (c *Server) requireToken(next http.Handler) http.Handler {
 	wanted := []byte("Bearer " + c.Token)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -129,7 +131,7 @@ func (c *Server) requireToken(next http.Handler) http.Handler {
 	})
 }
 
-// errorResponse is an answer that has an error.
+// errorResponse is the body of a failed request's response.
 type errorResponse struct {
 	Error string `json:"error"`
 }
@@ -143,10 +145,10 @@ func respond(w http.ResponseWriter, code int, body any) {
 	w.WriteHeader(code)
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(body) // who has gone away gets nothing
+	_ = encoder.Encode(body) // fails only if the client has disconnected
 }
 
-// AddRequest is the body that asks for a fault, and Cleared the answer to who ends all.
+// AddRequest is the body of POST /faults, and ClearResponse is the response to DELETE /faults.
 type (
 	AddRequest struct {
 		Fault string `json:"fault"`

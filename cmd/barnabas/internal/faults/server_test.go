@@ -11,7 +11,7 @@ import (
 	"barnabas/net/fault"
 )
 
-// Only who can read the file is served, and no web page.
+// Requests need the token, and requests from web pages are rejected.
 func TestWhoMayAsk(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "faults")
 	c, err := Start(dir, Loopback, &fault.Set{})
@@ -49,7 +49,7 @@ func TestWhoMayAsk(t *testing.T) {
 	}
 }
 
-// A broker is found while it runs. What a killed one has left is taken away.
+// A running broker is found, and the endpoint file of a killed one is removed.
 func TestFind(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "faults")
 	c, err := Start(dir, Loopback, &fault.Set{})
@@ -86,7 +86,7 @@ func TestFind(t *testing.T) {
 	}
 }
 
-// Who listens on every interface is found from this machine, and wants the token too.
+// A server on all interfaces is found locally and still requires the token.
 func TestFaultsFromElsewhere(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "faults")
 	c, err := Start(dir, "0.0.0.0:0", &fault.Set{})

@@ -57,7 +57,7 @@ func Command() *cli.Command {
 	}
 }
 
-// requireGroups wants at least one group among the words.
+// requireGroups returns a usage error if there is no group argument or an empty one.
 func requireGroups(flags *pflag.FlagSet) error {
 	if flags.NArg() == 0 || slices.Contains(flags.Args(), "") {
 		return cli.Usagef("name a group")

@@ -61,7 +61,8 @@ type committedOffset struct {
 	Committed int64  `json:"committed"`
 }
 
-// deleteOffsets shows what the groups have committed for these partitions, asks, and deletes it.
+// deleteOffsets prints the groups' committed offsets for the partitions, asks for confirmation, and
+// deletes them.
 func deleteOffsets(p *cli.Program, f *client.ClusterFlags, groups []string, wanted map[string][]int32, yes bool) int {
 	s, err := f.OpenSession()
 	if err != nil {
@@ -115,7 +116,8 @@ type topicPartition struct {
 	partition int32
 }
 
-// fetchCommitted returns what a group has committed for the partitions, in order. A topic or partition without any is an error.
+// fetchCommitted returns a group's committed offsets for the partitions, sorted. It also returns an
+// error if a requested topic or partition has none.
 func fetchCommitted(s *client.Session, group string, wanted map[string][]int32) ([]committedOffset, error) {
 	committed, err := s.Admin.FetchOffsets(s.Ctx, group)
 	if err != nil {

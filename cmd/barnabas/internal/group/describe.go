@@ -43,7 +43,7 @@ func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
 	})
 }
 
-// groupView is a group as it is shown.
+// groupView is the output of "group describe" for one group.
 type groupView struct {
 	Group       string          `json:"group"`
 	State       string          `json:"state"`
@@ -53,14 +53,14 @@ type groupView struct {
 	Lag         int64           `json:"lag"`
 	Partitions  []partitionView `json:"partitions"`
 
-	subscribes bool // it has, or had, members that read whole topics
+	subscribes bool // its members subscribe to whole topics, or did
 }
 
-// partitionView is how far a group has read a partition, and who reads it.
+// partitionView is a group's progress on one partition, and the member assigned to it.
 type partitionView struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
-	Committed int64  `json:"committed"` // -1: nothing yet
+	Committed int64  `json:"committed"` // -1 if there is none
 	End       int64  `json:"end"`
 	Lag       int64  `json:"lag"`
 	Member    string `json:"member,omitempty"`
@@ -68,11 +68,11 @@ type partitionView struct {
 	Host      string `json:"host,omitempty"`
 }
 
-// assignee is a member as a partition's row names it.
+// assignee is the member that a partition is assigned to.
 type assignee struct{ member, client, host string }
 
-// describeGroup asks for a group, for its offsets, and for the ends of its partitions. There are several kinds of groups, and each has a
-// request of its own.
+// describeGroup returns a group's members, offsets and lag. Each group protocol has its own
+// describe request, so it tries them in turn.
 func describeGroup(s *client.Session, name string) (*groupView, error) {
 	if g, err := describeShareGroup(s, name); err == nil {
 		return g, nil
@@ -108,7 +108,7 @@ func describeGroup(s *client.Session, name string) (*groupView, error) {
 	if err != nil {
 		return nil, err
 	}
-	if g.subscribes { // what nobody has read yet of these topics is waiting for the group, too
+	if g.subscribes { // partitions without a committed offset add to the lag too
 		ends.Each(func(o kadm.ListedOffset) { partitions.Add(o.Topic, o.Partition) })
 	}
 	for _, t := range partitions.Sorted() {
@@ -121,10 +121,10 @@ func describeGroup(s *client.Session, name string) (*groupView, error) {
 			if end, found := ends.Lookup(t.Topic, n); found && end.Err == nil {
 				row.End = end.Offset
 				start, _ := starts.Lookup(t.Topic, n)
-				row.Lag = max(0, row.End-max(row.Committed, start.Offset, 0)) // what is gone can't be read any more
+				row.Lag = max(0, row.End-max(row.Committed, start.Offset, 0)) // deleted records are not lag
 			}
 			if row.Committed < 0 && row.Member == "" && row.Lag == 0 {
-				continue // there is nothing to say of it
+				continue // nothing to report
 			}
 			g.Lag += row.Lag
 			g.Partitions = append(g.Partitions, row)

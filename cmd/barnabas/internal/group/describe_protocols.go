@@ -9,7 +9,8 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-// describeShareGroup asks for a share group: its members, and the first record of each partition that is not done. Several members read a partition.
+// describeShareGroup returns a share group with the start offset of each share partition. A
+// partition can have several members.
 func describeShareGroup(s *client.Session, name string) (*groupView, error) {
 	described, err := s.Admin.DescribeShareGroups(s.Ctx, name)
 	if err != nil {
@@ -57,7 +58,7 @@ func describeShareGroup(s *client.Session, name string) (*groupView, error) {
 	return g, nil
 }
 
-// appendToList adds a word to a list of them.
+// appendToList appends word to a comma-separated list.
 func appendToList(list, word string) string {
 	if list == "" {
 		return word
@@ -65,7 +66,7 @@ func appendToList(list, word string) string {
 	return list + "," + word
 }
 
-// DescribeStreams asks for the group of a Kafka Streams application, and returns who coordinates it, too.
+// DescribeStreams returns the description of a streams group and its coordinator's ID.
 func DescribeStreams(s *client.Session, name string) (d *kmsg.StreamsGroupDescribeResponseGroup, coordinator int32, err error) {
 	found := s.Admin.FindGroupCoordinators(s.Ctx, name)[name]
 	if found.Err != nil {
@@ -84,7 +85,8 @@ func DescribeStreams(s *client.Session, name string) (d *kmsg.StreamsGroupDescri
 	return &resp.Groups[0], found.NodeID, kerr.ErrorForCode(resp.Groups[0].ErrorCode)
 }
 
-// describeStreamsGroup returns the group of a Kafka Streams application. A task reads the partition of its number of each topic of its subtopology.
+// describeStreamsGroup returns a streams group and its assignment. Task n reads partition n of
+// every source topic of its subtopology.
 func describeStreamsGroup(s *client.Session, name string) (*groupView, map[string]map[int32]assignee, error) {
 	d, coordinator, err := DescribeStreams(s, name)
 	if err != nil {
@@ -121,7 +123,7 @@ func describeClassicGroup(s *client.Session, name string) (*groupView, map[strin
 	if d.Err != nil {
 		return nil, nil, d.Err
 	}
-	if d.State == "Dead" { // what older versions say of a group that is not there
+	if d.State == "Dead" { // how older API versions report an unknown group
 		return nil, nil, kerr.GroupIDNotFound
 	}
 	assignees := make(map[string]map[int32]assignee)

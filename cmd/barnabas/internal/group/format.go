@@ -19,7 +19,7 @@ type jsonGroup struct {
 	Coordinator  int32  `json:"coordinator"`
 }
 
-// formatList is a line for each group.
+// formatList returns one line per group.
 func formatList(groups []kadm.ListedGroup, protocols map[string]string, asJSON bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)

@@ -22,7 +22,8 @@ func prepareList(p *cli.Program, flags *pflag.FlagSet) func() int {
 	})
 }
 
-// listProtocols returns which protocol each group speaks: classic, consumer, share or streams, as far as brokers tell.
+// listProtocols returns the protocol of each group (classic, consumer, share or streams), where
+// brokers report it.
 func listProtocols(s *client.Session) map[string]string {
 	found := make(map[string]string)
 	for _, shard := range s.RequestSharded(s.Ctx, kmsg.NewPtrListGroupsRequest()) {

@@ -60,7 +60,7 @@ func resetGroup(p *cli.Program, f *client.ClusterFlags, group string, to client.
 	defer s.Close()
 	g, err := describeGroup(s, group)
 	if errors.Is(err, kerr.GroupIDNotFound) && len(wanted) > 0 {
-		g, err = &groupView{Group: group}, nil // its first offsets make it
+		g, err = &groupView{Group: group}, nil // committing offsets creates the group
 	}
 	if err != nil {
 		return p.Fail(resetPath, fmt.Errorf("group %s: %w", group, client.BrokerError(err, "")))
@@ -103,7 +103,8 @@ func resetGroup(p *cli.Program, f *client.ClusterFlags, group string, to client.
 	return cli.ExitOK
 }
 
-// partitionsToReset returns the partitions that are wanted, or all that the group has offsets for.
+// partitionsToReset returns the wanted partitions, or by default all for which the group has
+// offsets.
 func partitionsToReset(s *client.Session, g *groupView, wanted map[string][]int32) (map[string][]int32, error) {
 	all := make(map[string][]int32)
 	for _, row := range g.Partitions {
@@ -125,7 +126,7 @@ func partitionsToReset(s *client.Session, g *groupView, wanted map[string][]int3
 	return all, nil
 }
 
-// formatReset is a line for each partition, with the offset it has and the one it gets.
+// formatReset returns a table of each partition's current and new offset.
 func formatReset(g *groupView, offsets kadm.Offsets) string {
 	before := make(map[string]int64)
 	for _, row := range g.Partitions {

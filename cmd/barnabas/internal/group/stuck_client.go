@@ -16,13 +16,13 @@ import (
 	"barnabas/net/textfile"
 )
 
-// monitorTimeout is how long a broker may take to answer.
+// monitorTimeout bounds a request to a broker's metrics endpoint.
 const monitorTimeout = 10 * time.Second
 
-// monitorClient asks brokers at their metrics.listen addresses.
+// monitorClient queries brokers at their metrics.listen addresses.
 type monitorClient struct {
-	security client.Security // says who vouches for brokers, if it has TLS; else the system does
-	token    string          // for HTTPS alone
+	security client.Security // provides the trusted CAs; without TLS, the system's are used
+	token    string          // sent only over HTTPS
 }
 
 func newMonitorClient(commandConfig, tokenFile string, environ []string) (a monitorClient, err error) {
@@ -39,7 +39,8 @@ func newMonitorClient(commandConfig, tokenFile string, environ []string) (a moni
 	return a, nil
 }
 
-// sharePartitions asks one broker for the queues of a group. The address may begin with https://.
+// sharePartitions returns a group's share partitions on one broker. address may start with
+// https://.
 func (a *monitorClient) sharePartitions(address, group string) (all []monitor.SharePartition, err error) {
 	host, isSecured := strings.CutPrefix(address, "https://")
 	at := url.URL{Scheme: "http", Host: host, Path: "/queues", RawQuery: url.Values{"group": {group}}.Encode()}
@@ -57,7 +58,7 @@ func (a *monitorClient) sharePartitions(address, group string) (all []monitor.Sh
 		}
 	}
 	client := http.Client{Timeout: monitorTimeout, Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error {
-		return http.ErrUseLastResponse // the token is for this address
+		return http.ErrUseLastResponse // do not send the token to another address
 	}}
 	response, err := client.Do(request)
 	if errors.Is(err, io.EOF) && !isSecured {

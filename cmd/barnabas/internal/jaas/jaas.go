@@ -9,7 +9,8 @@ import (
 	"barnabas/net/textfile"
 )
 
-// javaOptionsEnv is where Kafka's scripts take JVM options from, and so the usual place to name a JAAS file.
+// javaOptionsEnv is where Kafka's scripts take JVM options from, and so the usual place to name a
+// JAAS file.
 const javaOptionsEnv = "KAFKA_OPTS"
 
 // pathFromEnv returns the JAAS file that KAFKA_OPTS names, or "".
@@ -28,8 +29,9 @@ func pathFromEnv(environ []string) (path string) {
 	return path
 }
 
-// Load adds the content of the JAAS file that the pairs name, or else KAFKA_OPTS. KAFKA_OPTS may be
-// meant for other programs, so an unreadable file there is not an error; without it, its users do not exist.
+// Load appends the content of the JAAS file that pairs name, or else the one in KAFKA_OPTS.
+// KAFKA_OPTS may be meant for other programs, so an unreadable file there is not an error; its
+// users then do not exist.
 func Load(pairs []config.Pair, environ []string) ([]config.Pair, error) {
 	named := config.Pair{
 		Name: config.JAASFileConfig, Value: pathFromEnv(environ),

@@ -7,14 +7,15 @@ import (
 	"strings"
 )
 
-// Auth keeps strangers from metrics, which name topics and groups. Health is for everybody: whoever asks for it, as Kubernetes does, can't
-// always keep a secret.
+// Auth protects the metrics, which contain topic and group names, with TLS and a bearer token.
+// Health checks need no token, because probes such as Kubernetes' cannot always keep a secret.
 type Auth struct {
 	TLS   *tls.Config
-	Token string // that Prometheus sends as its credentials
+	Token string // bearer token that Prometheus sends
 }
 
-// requireToken lets in who has the token.
+// requireToken rejects requests without the token, except health checks. A nil Auth allows all
+// requests.
 func (d *Auth) requireToken(next http.Handler) http.Handler {
 	if d == nil {
 		return next

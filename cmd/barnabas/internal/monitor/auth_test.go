@@ -14,7 +14,7 @@ import (
 	"barnabas/net/secure"
 )
 
-// TestDoor: metrics are for who has the token, health is for all, and both come encrypted.
+// TestDoor checks that metrics need the token, that health checks do not, and that both use TLS.
 func TestDoor(t *testing.T) {
 	trial := secure.SelfSignedIn(t.TempDir())
 	if _, err := trial.Ensure([]string{"127.0.0.1"}, time.Now()); err != nil {

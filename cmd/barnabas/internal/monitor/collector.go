@@ -14,20 +14,20 @@ import (
 	"barnabas/core/quota"
 )
 
-// scrapeTimeout is how long a broker has to count.
+// scrapeTimeout bounds the wait for the broker's metrics.
 const scrapeTimeout = 5 * time.Second
 
-// collector asks a broker for each scrape.
+// collector is a prometheus.Collector that queries the broker on every scrape.
 type collector struct {
 	broker  Broker
 	version string
 	topics  topicLimiter
 }
 
-// Describe says nothing, so that series need not be there from the beginning.
+// Describe sends no descriptors, so the collector is unchecked and series may appear later.
 func (c *collector) Describe(chan<- *prometheus.Desc) {}
 
-// Collect asks the broker and hands everything on. A broker that does not answer fails the scrape.
+// Collect emits the broker's metrics. The scrape fails if the broker does not respond.
 func (c *collector) Collect(out chan<- prometheus.Metric) {
 	ctx, cancel := context.WithTimeout(context.Background(), scrapeTimeout)
 	defer cancel()
@@ -132,7 +132,8 @@ func (c *collector) collectDisk(s emitter, m *core.Metrics) {
 	}
 }
 
-// labelValue returns a name that a client chose as a label, which has to be UTF-8. Different names have different labels.
+// labelValue converts a client-chosen name to a label value, which must be valid UTF-8. Distinct
+// names give distinct values.
 func labelValue(name string) string {
 	if utf8.ValidString(name) {
 		return name
@@ -147,7 +148,7 @@ func boolToFloat(yes bool) float64 {
 	return 0
 }
 
-// emitter makes Prometheus' values.
+// emitter sends samples to Prometheus.
 type emitter struct{ out chan<- prometheus.Metric }
 
 func (s emitter) value(f *registeredFamily, value float64, labels ...string) {

@@ -15,7 +15,7 @@ const maxConnections = 32
 // waited instead, idle clients could make /livez time out and have a healthy broker restarted.
 type connections struct {
 	mu   sync.Mutex
-	open []connection // by the time of their last change of state
+	open []connection // ordered by last state change
 }
 
 type connection struct {

@@ -1,13 +1,16 @@
-// Package monitor serves a broker's metrics and health over HTTP, to Prometheus and to whoever watches processes.
+// Package monitor serves a broker's metrics and health checks over HTTP.
 //
-//	/metrics  what the broker counts, in Prometheus' text format
-//	/livez    200 as long as the broker's loop turns; nothing else can fail it, so that nobody kills a broker that recovers
-//	/readyz   200 when clients are served; else 503 and why not. A full disk does not fail it: a broker that nobody can reach
-//	          any more can't be read, nor told to delete something
+//	/metrics  the broker's metrics in Prometheus text format
+//	/livez    200 as long as the broker's event loop runs
+//	/readyz   200 while clients are served, otherwise 503 with the reason
+//	/queues   the state of share partitions, as JSON lines
 //
-// The number of series is bounded whatever clients and topics do: no label names a client, and of the topics the first ones
-// have series of their own, the others one together ("*", which no topic can be called).
+// Only a stalled loop fails /livez, so that a supervisor does not kill a recovering broker. A full
+// disk does not fail /readyz, because clients must still reach the broker to read and delete data.
 //
-// A Door keeps strangers out, with TLS and a token. Without one everybody who reaches the address may read, so it belongs on loopback or a
-// network of the operator's.
+// The number of series is bounded. No label identifies a client, and topics beyond maxTopics share
+// the label "*", which is not a valid topic name.
+//
+// [Auth] adds TLS and a bearer token. Without it, anyone who can reach the address can read the
+// metrics, so it should be on loopback or a trusted network.
 package monitor

@@ -2,7 +2,7 @@ package monitor
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// Family is a family of series.
+// Family describes a Prometheus metric family.
 type Family struct {
 	Name   string
 	Type   string // counter, gauge or histogram
@@ -16,7 +16,7 @@ const (
 	histogram = "histogram"
 )
 
-// The families, by theme.
+// The metric families, grouped by subject.
 var (
 	metricBuildInfo = newFamily("build_info", gauge, "always 1; what was built", "version")
 	metricReady     = newFamily("ready", gauge, "1 when clients are served: after recovery, until the broker stops or fails; also when a full disk refuses records")
@@ -84,13 +84,13 @@ var (
 	metricReplicatedBytes = newFamily("topic_replicated_bytes_total", counter, "record bytes sent to followers", "topic")
 )
 
-// registeredFamily is a row that can be collected.
+// registeredFamily is a Family with its Prometheus descriptor.
 type registeredFamily struct {
 	Family
 	description *prometheus.Desc
 }
 
-// registered is every row, in the order they were made.
+// registered lists all families in declaration order.
 var registered []*registeredFamily
 
 const prefix = "barnabas_"
@@ -104,7 +104,8 @@ func newFamily(name, kind, help string, labels ...string) *registeredFamily {
 	return f
 }
 
-// Families returns all families of ours. Beside them are Go's and the process's own, go_… and process_….
+// Families returns the broker's metric families. The standard go_ and process_ metrics are served
+// as well.
 func Families() []Family {
 	var all []Family
 	for _, f := range registered {

@@ -20,23 +20,23 @@ import (
 	"barnabas/net/server"
 )
 
-// Broker is who is watched. Its methods are called from any goroutine.
+// Broker is the broker being monitored. Its methods may be called from any goroutine.
 type Broker interface {
-	// Metrics counts, on the broker's loop. Errors: the loop does not get to it before ctx ends.
+	// Metrics takes a snapshot on the broker's loop. It fails if ctx ends first.
 	Metrics(ctx context.Context) (core.Metrics, error)
-	// Turns returns nil when the broker's loop did a step. Errors: not before ctx ends.
+	// Turns waits for the broker's loop to run one step. It fails if ctx ends first.
 	Turns(ctx context.Context) error
-	// FreeBytes is what there is room for on the disk; -1: not known.
+	// FreeBytes returns the free disk space, or -1 if it is unknown.
 	FreeBytes() int64
-	// Views are how often parts of older segments were asked for.
+	// Views counts the reads of older segments.
 	Views() disk.ViewCounts
-	// Counts are those of its listeners.
+	// Counts returns the listeners' connection counters.
 	Counts() listen.Counts
-	// Certificates say when those of the listeners run out.
+	// Certificates returns the expiry times of the listeners' certificates.
 	Certificates() []server.Certificate
 }
 
-// healthTimeout is how long a loop may be busy and still count as alive.
+// healthTimeout is how long the loop may be unresponsive before a health check fails.
 const healthTimeout = 5 * time.Second
 
 // Server serves one broker's metrics and health.
@@ -47,7 +47,8 @@ type Server struct {
 	done     chan struct{}
 }
 
-// Start listens at address and serves until Close, to everybody if door is nil. Errors: the address can't be listened on.
+// Start listens on address and serves until Close. A nil auth serves plain HTTP without
+// authentication.
 func Start(address, version string, b Broker, auth *Auth) (*Server, error) {
 	l, err := net.Listen("tcp", address)
 	if err != nil {
@@ -63,12 +64,13 @@ func Start(address, version string, b Broker, auth *Auth) (*Server, error) {
 	}}
 	go func() {
 		defer close(s.done)
-		_ = s.server.Serve(l) // ends by Close
+		_ = s.server.Serve(l) // returns on Close
 	}()
 	return s, nil
 }
 
-// Address returns the address listened on; "" of a nil server, which is one that was not asked for.
+// Address returns the listen address. A nil Server, which means that metrics are disabled, returns
+// "".
 func (s *Server) Address() string {
 	if s == nil {
 		return ""
@@ -76,7 +78,7 @@ func (s *Server) Address() string {
 	return s.listener.Addr().String()
 }
 
-// URL returns where metrics are; "": nowhere.
+// URL returns the URL of /metrics, or "" for a nil Server.
 func (s *Server) URL() string {
 	switch {
 	case s == nil:
@@ -87,7 +89,7 @@ func (s *Server) URL() string {
 	return "http://" + s.Address() + "/metrics"
 }
 
-// Close ends it.
+// Close stops the server. It is a no-op on a nil Server.
 func (s *Server) Close() {
 	if s == nil {
 		return
@@ -140,7 +142,7 @@ func checkReady(ctx context.Context, b Broker) error {
 	return nil
 }
 
-// respondHealth says yes with 200, or no with 503 and why.
+// respondHealth responds with 200 if err is nil, and otherwise with 503 and the reason.
 func respondHealth(w http.ResponseWriter, word string, err error) {
 	body := map[string]any{word: err == nil}
 	code := http.StatusOK

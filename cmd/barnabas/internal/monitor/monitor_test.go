@@ -26,7 +26,8 @@ import (
 	"barnabas/net/server"
 )
 
-// fakeBroker is a broker whose counts a test sets. (A real one is watched in the stories of cmd/barnabas.)
+// fakeBroker returns the metrics that a test sets. The stories of cmd/barnabas monitor a real
+// broker.
 type fakeBroker struct {
 	metrics core.Metrics
 	stuck   bool
@@ -109,7 +110,7 @@ func TestHealth(t *testing.T) {
 
 var seriesLine = regexp.MustCompile(`(?m)^(barnabas_[a-z_]+)[{ ]`)
 
-// TestEveryFamilyIsListedAndThere: what is served is documented, and the reverse.
+// TestEveryFamilyIsListedAndThere checks that the served families are exactly the documented ones.
 func TestEveryFamilyIsListedAndThere(t *testing.T) {
 	b := &fakeBroker{metrics: core.Metrics{ByTopic: []core.TopicMetrics{{Topic: "orders", Traffic: replica.Traffic{ProducedRecords: 3}}}}}
 	b.metrics.Traffic.Requests[0].Observe(1)
@@ -160,7 +161,8 @@ func TestEveryFamilyIsListedAndThere(t *testing.T) {
 	}
 }
 
-// TestTopicsAreBounded: however many there are, and whichever come and go, no counter goes back.
+// TestTopicsAreBounded checks that the series stay bounded and that no counter decreases as topics
+// are created and deleted.
 func TestTopicsAreBounded(t *testing.T) {
 	var bound topicLimiter
 	many := func(from, to int, records int64) []core.TopicMetrics {
@@ -182,7 +184,7 @@ func TestTopicsAreBounded(t *testing.T) {
 	if got := bound.limit(many(0, 3*maxTopics, 1)); len(got) != maxTopics+1 || others(got) != 2*maxTopics {
 		t.Errorf("%d topics, others %d", len(got), others(got))
 	}
-	// The own ones are deleted, and half of the others: those that stay do not move.
+	// Delete the tracked topics and half of the others. The remaining ones must stay aggregated.
 	got := bound.limit(many(2*maxTopics, 3*maxTopics, 2))
 	if len(got) != 1 || others(got) != maxTopics+2*maxTopics {
 		t.Errorf("%d topics, others %d", len(got), others(got))

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// TestSamplesUseMetricsThatExist looks for every metric that the sample alerts and the sample dashboard name.
+// TestSamplesUseMetricsThatExist checks that the sample alerts and dashboard use only existing
+// metrics.
 func TestSamplesUseMetricsThatExist(t *testing.T) {
 	series := map[string]bool{}
 	for _, r := range Families() {

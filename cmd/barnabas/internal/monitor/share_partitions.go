@@ -8,30 +8,31 @@ import (
 	"barnabas/core/api"
 )
 
-// SharePartition is what a share group knows of a partition, as /queues tells it: an object a line.
+// SharePartition is a share group's state for one partition, and one line of /queues.
 type SharePartition struct {
 	Group              string       `json:"group"`
 	Topic              string       `json:"topic"`
 	Partition          int32        `json:"partition"`
-	StartOffset        int64        `json:"start"`  // the first record that is not done
-	EndOffset          int64        `json:"end"`    // of what was given out
-	Open               int64        `json:"open"`   // records between them that are not done
-	Acquired           int64        `json:"locked"` // … of which members have so many
+	StartOffset        int64        `json:"start"`  // first record that is not yet acknowledged or archived
+	EndOffset          int64        `json:"end"`    // offset after the last delivered record
+	Open               int64        `json:"open"`   // unfinished records between the two
+	Acquired           int64        `json:"locked"` // those of them that members hold locks on
 	DeliveryCountLimit int16        `json:"tries_max"`
 	Stuck              []StuckRange `json:"stuck,omitempty"`
 }
 
-// StuckRange is records that a member has had for long, or that came back.
+// StuckRange is a range of records that a member has held for a long time, or that was returned for
+// redelivery.
 type StuckRange struct {
 	FirstOffset    int64   `json:"first_offset"`
 	LastOffset     int64   `json:"last_offset"`
 	DeliveryCount  int16   `json:"tries"`
-	Member         string  `json:"member,omitempty"` // who has them, or had them last
+	Member         string  `json:"member,omitempty"` // current or last holder
 	Host           string  `json:"host,omitempty"`
-	HeldSeconds    float64 `json:"held_seconds,omitempty"` // by that member
-	Renewals       int     `json:"renewed,omitempty"`      // the lock, so often
-	RetryInSeconds float64 `json:"next_seconds,omitempty"` // until the next try
-	Reason         string  `json:"why,omitempty"`          // they came back last
+	HeldSeconds    float64 `json:"held_seconds,omitempty"` // time since that member acquired them
+	Renewals       int     `json:"renewed,omitempty"`      // number of lock renewals
+	RetryInSeconds float64 `json:"next_seconds,omitempty"` // time until the next delivery attempt
+	Reason         string  `json:"why,omitempty"`          // why the last attempt failed
 }
 
 func newSharePartition(q *api.SharePartitionStats) SharePartition {
@@ -51,7 +52,7 @@ func newSharePartition(q *api.SharePartitionStats) SharePartition {
 	return one
 }
 
-// serveSharePartitions tells what share groups know of the partitions that the broker leads.
+// serveSharePartitions serves /queues for the partitions that this broker leads.
 func serveSharePartitions(w http.ResponseWriter, r *http.Request, b Broker) {
 	ctx, cancel := context.WithTimeout(r.Context(), scrapeTimeout)
 	defer cancel()

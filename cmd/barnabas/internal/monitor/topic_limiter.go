@@ -5,21 +5,21 @@ import (
 	"barnabas/core/replica"
 )
 
-// maxTopics is how many topics have series of their own.
+// maxTopics is how many topics get their own series.
 const maxTopics = 200
 
-// otherTopics is the label of all others.
+// otherTopics is the topic label under which the remaining topics are aggregated.
 const otherTopics = "*"
 
-// topicLimiter decides which topics have series of their own. One that has keeps them, and one of the others stays there, so that
-// no counter goes back; what topics of the others counted until they were deleted stays in their sum.
+// topicLimiter decides which topics get their own series. To keep counters monotonic, a topic never
+// moves between its own series and the aggregate, and deleted topics stay in the aggregate's sum.
 type topicLimiter struct {
 	tracked map[string]bool
 	others  map[string]replica.Traffic
 	deleted replica.Traffic
 }
 
-// limit returns at most maxTopics topics and one for the others.
+// limit returns the metrics of at most maxTopics topics, and one aggregate for the rest.
 func (t *topicLimiter) limit(all []core.TopicMetrics) []core.TopicMetrics {
 	if t.tracked == nil {
 		t.tracked, t.others = make(map[string]bool), make(map[string]replica.Traffic)
@@ -45,7 +45,7 @@ func (t *topicLimiter) limit(all []core.TopicMetrics) []core.TopicMetrics {
 	return bounded
 }
 
-// removeDeleted gives up what is no more.
+// removeDeleted forgets the topics that are not in all.
 func (t *topicLimiter) removeDeleted(all []core.TopicMetrics) {
 	existing := make(map[string]bool, len(all))
 	for i := range all {

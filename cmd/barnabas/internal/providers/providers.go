@@ -1,5 +1,6 @@
-// Package providers resolves ${provider:path:key} placeholders in configs with Kafka's three built-in
-// config providers: environment variables, properties files, and directories with one file per value.
+// Package providers resolves ${provider:path:key} placeholders in configs with Kafka's three
+// built-in config providers: environment variables, properties files, and directories with one file
+// per value.
 //
 // Unlike Kafka, it treats a placeholder that cannot be resolved as an error, because its text would
 // otherwise become a password. Errors never contain a resolved value.
@@ -30,8 +31,8 @@ type resolver struct {
 	environ  []string
 }
 
-// Resolve returns the pairs with their placeholders replaced. It skips pairs that a later one overrides
-// and those for which isUsed is false. environ holds NAME=value entries.
+// Resolve returns the pairs with their placeholders replaced. It skips pairs that a later one
+// overrides and those for which isUsed is false. environ holds NAME=value entries.
 func Resolve(pairs []config.Pair, environ []string, isUsed func(name string) bool) ([]config.Pair, error) {
 	r := resolver{configs: make(map[string]string), environ: environ}
 	last := make(map[string]int)

@@ -48,7 +48,7 @@ Exit codes: 0 done, or interrupted, 1 failed, 2 wrong usage.
 `
 }
 
-// consumeFlags are what barnabas consume is given.
+// consumeFlags are the flags of "barnabas consume".
 type consumeFlags struct {
 	client.ClusterFlags
 	offset, format, keySeparator, nullText string
@@ -76,7 +76,8 @@ func prepareConsume(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.BoolVar(&f.readCommitted, "read-committed", false, "leave out records of transactions that are open or were aborted")
 	return func() int {
 		switch {
-		case flags.NArg() == 0 || slices.Contains(flags.Args(), ""): // an empty word is a variable of a script that is not set
+		// an empty argument is probably an unset shell variable
+		case flags.NArg() == 0 || slices.Contains(flags.Args(), ""):
 			return p.FailUsage(consumePath, cli.Usagef("name one topic or several"))
 		case !f.pattern && slices.ContainsFunc(flags.Args(), client.LooksLikePattern):
 			return p.FailUsage(consumePath, cli.Usagef("no topic has a name as one of %q; for every topic whose name matches add --pattern", flags.Args()))
@@ -88,7 +89,7 @@ func prepareConsume(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return p.FailUsage(consumePath, cli.Usagef("a group shares its partitions out by itself: leave --partition away"))
 		case flags.Changed("count") && f.count < 1:
 			return p.FailUsage(consumePath, cli.Usagef("--count %d is out of bounds: take 1 or more", f.count))
-		case f.format == "json": // as rpk has it
+		case f.format == "json": // rpk's spelling of --output json
 			return p.FailUsage(consumePath, cli.Usagef("--format json would print that word for every record; for JSON write --output json"))
 		case flags.Changed("format") && (f.JSON() || f.keySeparator != ""):
 			return p.FailUsage(consumePath, cli.Usagef("--format says all by itself: leave --output json and --key-separator away"))
@@ -97,7 +98,7 @@ func prepareConsume(p *cli.Program, flags *pflag.FlagSet) func() int {
 	}
 }
 
-// formatter writes records as the flags want them.
+// formatter returns the function that appends a record in the selected format.
 func (f *consumeFlags) formatter() (func(b []byte, r *kgo.Record) []byte, error) {
 	if f.JSON() {
 		return text.AppendJSON, nil
@@ -117,7 +118,7 @@ func (f *consumeFlags) formatter() (func(b []byte, r *kgo.Record) []byte, error)
 	return compiled.Append, nil
 }
 
-// selection says what to read, as the flags and the topics want it.
+// selection converts the flags and topic arguments to a Selection.
 func (f *consumeFlags) selection(topics []string) (*client.Selection, error) {
 	w := &client.Selection{Topics: slices.Compact(slices.Sorted(slices.Values(topics))), Partitions: f.partitions, ReadCommitted: f.readCommitted}
 	var err error
@@ -127,7 +128,7 @@ func (f *consumeFlags) selection(topics []string) (*client.Selection, error) {
 	for _, topic := range w.Topics {
 		expression, err := regexp.Compile(`\A(?:` + topic + `)\z`)
 		if err != nil {
-			_, err = regexp.Compile(topic) // its error shows what the user wrote
+			_, err = regexp.Compile(topic) // report the pattern as the user wrote it
 			return nil, cli.Usagef("--pattern: %v", err)
 		}
 		w.Patterns = append(w.Patterns, expression)
@@ -176,7 +177,7 @@ func consume(p *cli.Program, f consumeFlags, topics []string) int {
 	}
 	switch {
 	case f.shareGroup != "":
-		if err = c.initShareStart(w.From); err == nil || c.Ctx.Err() != nil { // an interruption is no error
+		if err = c.initShareStart(w.From); err == nil || c.Ctx.Err() != nil { // an interrupt is not an error
 			err = c.runShareGroup()
 		}
 	case f.group != "":

@@ -17,22 +17,23 @@ import (
 	"barnabas/core/protocol"
 )
 
-// pollTimeout is how often consume looks whether its brokers still answer. They hold a fetch no longer, so that silence means
-// something.
+// pollTimeout is the interval between connectivity checks. It is also the fetch's max wait, so a
+// longer silence from a broker is significant.
 const pollTimeout = time.Second
 
-// connectivity tells the operator when a broker that has records to read can't be reached, and when that is over.
+// connectivity tells the user when the leader of an assigned partition becomes unreachable, and
+// when that ends.
 type connectivity struct {
 	p        *cli.Program
 	tracker  *brokerTracker
-	idle     time.Duration      // spent waiting since the last record that was wanted
-	reported *unreachableBroker // that was said to be lost; nil: none
-	// leaderOf says which broker leads a partition.
+	idle     time.Duration      // time spent polling since the last wanted record
+	reported *unreachableBroker // the broker last reported as unreachable, or nil
+	// leaderOf returns a partition's leader.
 	leaderOf   func(topic string, partition int32) int32
 	assignment *assignment
 }
 
-// poll waits for records, but no longer than until the next look.
+// poll waits up to pollTimeout for records.
 func (c *consumer) poll() kgo.Fetches {
 	ctx, cancel := context.WithTimeout(c.Ctx, pollTimeout)
 	defer cancel()
@@ -42,7 +43,8 @@ func (c *consumer) poll() kgo.Fetches {
 	return fetches
 }
 
-// checkConnectivity says it once when a broker can't be reached, and once when it answers or is not needed any more. With -e there is an end to waiting.
+// checkConnectivity reports each change of connectivity once. With --exit it fails after
+// client.RetryTimeout without a record.
 func (c *consumer) checkConnectivity() error {
 	lost := c.unreachableLeader()
 	switch {
@@ -58,8 +60,8 @@ func (c *consumer) checkConnectivity() error {
 	return nil
 }
 
-// unreachableLeader returns a broker that leads partitions which are read here, and can't be reached: the one that was told of, if it is still among
-// them. nil: there is none.
+// unreachableLeader returns an unreachable leader of an assigned partition, or nil. It prefers the
+// one that was already reported.
 func (c *connectivity) unreachableLeader() *unreachableBroker {
 	var first *unreachableBroker
 	for topic, partitions := range c.assignment.partitions() {
@@ -76,7 +78,7 @@ func (c *connectivity) unreachableLeader() *unreachableBroker {
 	return first
 }
 
-// statusChange is what the operator does not know yet; "": nothing.
+// statusChange returns the message to print if connectivity has changed, or "".
 func (c *connectivity) statusChange(lost *unreachableBroker, now time.Time) string {
 	reported := c.reported
 	switch {
@@ -93,7 +95,7 @@ func (c *connectivity) statusChange(lost *unreachableBroker, now time.Time) stri
 	return reported.address + " answers again"
 }
 
-// unreachableBroker is a broker that could not be reached since it last answered a fetch.
+// unreachableBroker is a broker to which a connection has failed since its last fetch response.
 type unreachableBroker struct {
 	id      int32
 	address string
@@ -101,20 +103,20 @@ type unreachableBroker struct {
 	since   time.Time
 }
 
-// brokerTracker is what a client's hooks hear of its brokers.
+// brokerTracker tracks unreachable brokers through franz-go's hooks.
 type brokerTracker struct {
 	mu          sync.Mutex
 	unreachable map[int32]*unreachableBroker
 }
 
-// lookup returns the broker if it can't be reached; nil: it answers, or nobody has tried.
+// lookup returns the broker's entry, or nil if it is not known to be unreachable.
 func (h *brokerTracker) lookup(id int32) *unreachableBroker {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.unreachable[id]
 }
 
-// OnBrokerConnect hears of connections that can't be made.
+// OnBrokerConnect marks a broker as unreachable when a connection fails.
 func (h *brokerTracker) OnBrokerConnect(broker kgo.BrokerMetadata, _ time.Duration, _ net.Conn, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -128,7 +130,8 @@ func (h *brokerTracker) OnBrokerConnect(broker kgo.BrokerMetadata, _ time.Durati
 	h.unreachable[broker.NodeID] = &unreachableBroker{broker.NodeID, address, err, time.Now()}
 }
 
-// OnBrokerRead hears of fetches that are answered. Other requests say nothing of the records that the broker has.
+// OnBrokerRead marks a broker as reachable on a fetch response. Other responses do not show that it
+// serves records.
 func (h *brokerTracker) OnBrokerRead(broker kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration, err error) {
 	if err == nil && key == protocol.KeyFetch {
 		h.mu.Lock()

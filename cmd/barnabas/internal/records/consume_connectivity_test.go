@@ -11,7 +11,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// TestContact tells the story of three brokers: what is said of one that is away is true.
+// TestContact checks the connectivity messages as three brokers fail and return.
 func TestContact(t *testing.T) {
 	m, leaders := newAssignment(), []int32{1, 2}
 	m.setAssigned(map[string][]int32{"orders": {0, 1}}, true)
@@ -46,7 +46,7 @@ func TestContact(t *testing.T) {
 	}
 }
 
-// TestMembershipNews: a member of a group says why it prints nothing, once for each reason.
+// TestMembershipNews checks that a group member reports each reason for being idle once.
 func TestMembershipNews(t *testing.T) {
 	m := newAssignment()
 	assigned := func(partitions ...int32) func() {

@@ -12,23 +12,24 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-// discoveryInterval is how often a following looks for new partitions.
+// discoveryInterval is how often the metadata is checked for new partitions.
 const discoveryInterval = 5 * time.Second
 
-// partitionDiscovery gives the client partitions that come into being while it reads. All their records are new, so they are read from the start.
+// partitionDiscovery assigns partitions that are created while the command runs. All their records
+// are new, so they are read from the start.
 type partitionDiscovery struct {
 	*client.Session
 	selection  *client.Selection
-	known      client.OffsetRanges // the partitions that the client has
-	assignment *assignment         // told of them
-	deleted    chan string         // topics that were deleted; one may be made again under the same name
+	known      client.OffsetRanges // partitions already assigned
+	assignment *assignment         // updated with each new partition
+	deleted    chan string         // deleted topics, which may be recreated under the same name
 }
 
 func newPartitionDiscovery(s *client.Session, w *client.Selection, known client.OffsetRanges, assigned *assignment) *partitionDiscovery {
 	return &partitionDiscovery{Session: s, selection: w, known: known, assignment: assigned, deleted: make(chan string)}
 }
 
-// run looks until the command ends. A request that fails is made again at the next look.
+// run polls until the command ends. A failed request is retried at the next interval.
 func (f *partitionDiscovery) run() {
 	next := time.NewTicker(discoveryInterval)
 	defer next.Stop()
@@ -46,7 +47,7 @@ func (f *partitionDiscovery) run() {
 	}
 }
 
-// add gives the client those partitions that it does not have.
+// add assigns the partitions that are not known yet.
 func (f *partitionDiscovery) add(partitions map[string][]int32) {
 	for topic, numbers := range partitions {
 		added := make(map[int32]kgo.Offset)
@@ -63,8 +64,8 @@ func (f *partitionDiscovery) add(partitions map[string][]int32) {
 	}
 }
 
-// handleDeletedTopic says whether the error is only that a topic was deleted, and others that match the same pattern may go on. A user who named the
-// topic itself has to know. It may be called on a following that is nil.
+// handleDeletedTopic stops consuming a deleted topic that was selected by a pattern, and reports
+// whether it did. The deletion of an explicitly named topic remains an error. f may be nil.
 func (f *partitionDiscovery) handleDeletedTopic(topic string, err error) bool {
 	if f == nil || f.selection.Patterns == nil || !errors.Is(err, kerr.UnknownTopicID) && !errors.Is(err, kerr.UnknownTopicOrPartition) {
 		return false

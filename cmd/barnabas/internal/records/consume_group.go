@@ -14,20 +14,22 @@ import (
 	"barnabas/core/config"
 )
 
-// commitInterval is how often a member of a group writes down how far it has read. After its death the others repeat no more than that.
+// commitInterval is the auto-commit interval. It bounds what other members read again after a
+// crash.
 const commitInterval = 5 * time.Second
 
-// leaveTimeout is how long a member tries to write down how far it has read when it ends.
+// leaveTimeout bounds the final commit and leaving the group.
 const leaveTimeout = 3 * time.Second
 
-// assignment is what this consumer reads at present: all that was asked for, or what its group gave it.
+// assignment is the set of partitions being read: the whole selection, or what the group has
+// assigned.
 type assignment struct {
 	mu         sync.Mutex
 	assigned   map[string]map[int32]bool
 	joined     bool
-	changed    time.Time // when the group last gave or took partitions
-	lastStatus string    // the last news
-	left       bool      // the member has handed over, and commits nothing more
+	changed    time.Time // time of the last assignment or revocation
+	lastStatus string    // last result of statusChange
+	left       bool      // the final commit is done; commit nothing more
 }
 
 func newAssignment() *assignment { return &assignment{assigned: make(map[string]map[int32]bool)} }
@@ -52,7 +54,7 @@ func (m *assignment) removeTopic(topic string) {
 	delete(m.assigned, topic)
 }
 
-// partitions are those that are read.
+// partitions returns the assigned partitions by topic.
 func (m *assignment) partitions() map[string][]int32 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -67,7 +69,8 @@ func (m *assignment) partitions() map[string][]int32 {
 	return all
 }
 
-// groupOptions are those of a client that reads in the group. Only what was printed is committed.
+// groupOptions returns the client options for a consumer group member. Only printed records are
+// committed.
 func (m *assignment) groupOptions(f *consumeFlags, w *client.Selection) ([]kgo.Opt, error) {
 	reset := kgo.NewOffset().AtStart()
 	switch w.From.Kind {
@@ -98,7 +101,7 @@ func (m *assignment) groupOptions(f *consumeFlags, w *client.Selection) ([]kgo.O
 		kgo.OnPartitionsRevoked(func(ctx context.Context, c *kgo.Client, partitions map[string][]int32) {
 			m.setAssigned(partitions, false)
 			if !m.hasLeft() {
-				_ = c.CommitMarkedOffsets(ctx) // the next member to read them begins there; without it, a little earlier
+				_ = c.CommitMarkedOffsets(ctx) // if this fails, the next owner repeats some records
 			}
 		}),
 		kgo.OnPartitionsLost(func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
@@ -117,13 +120,14 @@ func (m *assignment) hasLeft() bool {
 	return m.left
 }
 
-// commitAndLeave writes down how far this member has read, and leaves the group. Without a coordinator it gives up soon: its operator waits.
+// commitAndLeave commits the printed offsets and leaves the group. It gives up after leaveTimeout,
+// because the user is waiting.
 func (c *consumer) commitAndLeave(m *assignment) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Ctx), leaveTimeout)
 	defer cancel()
 	c.AllowRebalance()
 	committed := make(chan error, 1)
-	go func() { committed <- c.CommitMarkedOffsets(ctx) }() // it waits longer than ctx for a commit that is on its way
+	go func() { committed <- c.CommitMarkedOffsets(ctx) }() // may outlast ctx while another commit is in flight
 	var err error
 	select {
 	case err = <-committed:
@@ -144,10 +148,11 @@ func (c *consumer) commitAndLeave(m *assignment) {
 	_ = c.LeaveGroupContext(ctx)
 }
 
-// idleNoticeDelay is how long a member has no partitions before it says so: while the group shares them out, it may get some.
+// idleNoticeDelay is how long a member has no partitions before it says so. A rebalance may still
+// assign some.
 const idleNoticeDelay = 5 * time.Second
 
-// statusChange says why there are no records, if that is not known yet; "": there is nothing to say.
+// statusChange returns why the member receives no records if the reason is new, or "".
 func (m *assignment) statusChange(group string, now time.Time) string {
 	hasPartitions := len(m.partitions()) > 0
 	m.mu.Lock()
@@ -169,12 +174,13 @@ func (m *assignment) statusChange(group string, now time.Time) string {
 	return line
 }
 
-// runGroup prints records as a member until there is a reason to end, and then hands its partitions over.
+// runGroup prints records as a consumer group member until the command ends, then commits and
+// leaves.
 func (c *consumer) runGroup(m *assignment, ends client.OffsetRanges) error {
 	defer c.commitAndLeave(m)
 	exit := c.flags.exitAtEnd
 	flags := *c.flags
-	flags.exitAtEnd = false // its meaning here is that of reachedEnd
+	flags.exitAtEnd = false // reachedEnd implements --exit here
 	c.flags = &flags
 	for c.Ctx.Err() == nil && c.out.Err == nil {
 		fetches := c.poll()
@@ -212,10 +218,11 @@ func (c *consumer) runGroup(m *assignment, ends client.OffsetRanges) error {
 	return nil
 }
 
-// reachedEnd says whether this member has read its partitions up to where they ended at the beginning. What it never gets is the others'.
+// reachedEnd reports whether this member has committed its partitions up to the end offsets taken
+// at startup. Partitions of other members are ignored.
 func (c *consumer) reachedEnd(m *assignment, ends client.OffsetRanges) (bool, error) {
 	if err := c.CommitMarkedOffsets(c.Ctx); err != nil {
-		return false, nil // a rebalance goes on
+		return false, nil // a rebalance is in progress
 	}
 	committed, err := c.Admin.FetchOffsets(c.Ctx, c.flags.group)
 	if err != nil {

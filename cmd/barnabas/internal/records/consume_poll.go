@@ -11,7 +11,7 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-// consumer reads records from the partitions that its client was given, and prints them.
+// consumer polls the assigned partitions and prints their records.
 type consumer struct {
 	*client.Session
 	flags        *consumeFlags
@@ -19,14 +19,14 @@ type consumer struct {
 	out          *cli.Output
 	progress     *cli.Progress
 	printed      int
-	endOffsets   map[string]map[int32]int64 // with -e: of partitions that are not read yet up to their end as it was
+	endOffsets   map[string]map[int32]int64 // with --exit: startup end offsets that are not reached yet
 	buf          []byte
-	// discovery adds partitions that come later; nil: none are wanted.
+	// discovery assigns partitions that are created later. It is nil if they are not wanted.
 	discovery *partitionDiscovery
 	connectivity
 }
 
-// setEndOffsets notes with -e where the partitions end, so that reading ends there.
+// setEndOffsets records where --exit stops in each partition.
 func (c *consumer) setEndOffsets(found client.OffsetRanges) {
 	if !c.flags.exitAtEnd {
 		return
@@ -45,7 +45,7 @@ func (c *consumer) setEndOffsets(found client.OffsetRanges) {
 	}
 }
 
-// runStandalone prints records until there is a reason to end.
+// runStandalone prints records without a group until the command ends.
 func (c *consumer) runStandalone() error {
 	for c.Ctx.Err() == nil && c.out.Err == nil && (!c.flags.exitAtEnd || len(c.endOffsets) > 0) {
 		fetches := c.poll()
@@ -75,11 +75,11 @@ func (c *consumer) fetchError(fetches kgo.Fetches) error {
 	return nil
 }
 
-// printRecord prints a record and says whether that was the last one wanted.
+// printRecord prints a record and reports whether --count is reached.
 func (c *consumer) printRecord(r *kgo.Record) (last bool) {
 	end, waiting := c.endOffsets[r.Topic][r.Partition]
 	if c.flags.exitAtEnd && (!waiting || r.Offset >= end) {
-		return false // it came after the beginning
+		return false // produced after the command started
 	}
 	c.idle = 0
 	if !r.Attrs.IsControl() {

@@ -12,7 +12,7 @@ import (
 	"barnabas/cmd/barnabas/internal/configs"
 )
 
-// shareOptions are those of a client that reads as a member of a share group.
+// shareOptions returns the client options for a share group member.
 func shareOptions(f *consumeFlags, w *client.Selection) ([]kgo.Opt, error) {
 	switch {
 	case w.Patterns != nil:
@@ -27,8 +27,8 @@ func shareOptions(f *consumeFlags, w *client.Selection) ([]kgo.Opt, error) {
 	return options, nil
 }
 
-// initShareStart has a share group begin with the first record there is, unless somebody has said where it begins. Otherwise it would begin with the
-// next one that is written, and what is there would never be read.
+// initShareStart sets the group's share.auto.offset.reset to earliest, unless the group has its own
+// value. With the default, latest, existing records would never be read.
 func (c *consumer) initShareStart(from client.Position) error {
 	all, err := configs.DescribeGroups(c.Session, []string{c.flags.shareGroup})
 	if err != nil || from.Kind != client.AtStart {
@@ -44,12 +44,13 @@ func (c *consumer) initShareStart(from client.Position) error {
 	return configs.SetShareAutoOffsetReset(c.Session, c.flags.shareGroup, "earliest")
 }
 
-// runShareGroup prints records as a member of a share group until there is a reason to end. What it has not printed goes to others.
+// runShareGroup prints records as a share group member until the command ends. It accepts printed
+// records and releases the rest.
 func (c *consumer) runShareGroup() error {
 	defer c.leaveShareGroup()
 	exit := c.flags.exitAtEnd
 	flags := *c.flags
-	flags.exitAtEnd = false // with -e a member ends when there is nothing left for it
+	flags.exitAtEnd = false // an idle timeout implements --exit here
 	c.flags = &flags
 	for c.Ctx.Err() == nil && c.out.Err == nil {
 		fetches := c.poll()
@@ -83,8 +84,9 @@ func (c *consumer) runShareGroup() error {
 	return nil
 }
 
-// How long a member with -e waits for a record. The first one takes longer: members hear of their partitions with their second heartbeat, which is
-// five seconds after the first (group.share.heartbeat.interval.ms).
+// Idle timeouts of a share group member with --exit. The first record takes longer, because the
+// assignment arrives with the second heartbeat, five seconds after the first
+// (group.share.heartbeat.interval.ms).
 const (
 	firstShareRecordTimeout = 12 * time.Second
 	nextShareRecordTimeout  = 5 * time.Second
@@ -97,7 +99,7 @@ func (c *consumer) shareIdleTimeout() time.Duration {
 	return nextShareRecordTimeout
 }
 
-// leaveShareGroup has the broker know what was done, and leaves the group.
+// leaveShareGroup flushes the acknowledgements and leaves the group.
 func (c *consumer) leaveShareGroup() {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Ctx), leaveTimeout)
 	defer cancel()

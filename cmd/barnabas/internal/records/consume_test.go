@@ -6,7 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestConsumeSeparator: what stands between key and value is text, as it is for produce.
+// TestConsumeSeparator checks that the key separator is literal text and not a format, as in
+// produce.
 func TestConsumeSeparator(t *testing.T) {
 	for separator, want := range map[string]string{`%`: "k%v\n", `%s`: "k%sv\n", `100%%`: "k100%%v\n", `\t`: "k\tv\n", ``: "v\n"} {
 		f := consumeFlags{keySeparator: separator}

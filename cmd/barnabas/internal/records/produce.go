@@ -34,7 +34,8 @@ The first Ctrl-C or SIGTERM sends the lines that were read, and ends. A second o
 Exit codes: 0 all were acknowledged, 1 at least one was not, 2 wrong usage.
 `
 
-// ProduceFlags are what barnabas produce is given.
+// ProduceFlags are the flags of "barnabas produce". Package bench configures its producers with
+// them too.
 type ProduceFlags struct {
 	client.ClusterFlags
 	keySeparator, nullText, Codec, Acks, file string
@@ -63,14 +64,14 @@ func prepareProduce(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.BoolVarP(&f.quiet, "quiet", "q", false, "do not print where records went")
 	return func() int {
 		f.hasNullText = flags.Changed("null")
-		if flags.NArg() != 1 || flags.Arg(0) == "" { // an empty word is a variable of a script that is not set
+		if flags.NArg() != 1 || flags.Arg(0) == "" { // an empty argument is probably an unset shell variable
 			return p.FailUsage(producePath, cli.Usagef("name one topic"))
 		}
 		return produce(p, f, flags.Arg(0))
 	}
 }
 
-// Options are the client's, and what is wrong with the flags.
+// Options validates the flags and returns the client options.
 func (f *ProduceFlags) Options(topic string) ([]kgo.Opt, error) {
 	if err := f.Load(); err != nil {
 		return nil, err
@@ -107,13 +108,13 @@ func (f *ProduceFlags) Options(topic string) ([]kgo.Opt, error) {
 	return options, nil
 }
 
-// Codecs are what records may be compressed with, by name.
+// Codecs maps the values of --compression to codecs.
 var Codecs = map[string]kgo.CompressionCodec{
 	"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
 	"lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
 }
 
-// newLineReader cuts what is to be sent.
+// newLineReader returns a reader that splits input into records as the flags specify.
 func (f *ProduceFlags) newLineReader(input io.Reader) (*text.LineReader, error) {
 	l := text.NewLineReader(input)
 	l.MaxBytes, l.Text = int(f.BatchBytes), !f.raw
@@ -127,7 +128,7 @@ func (f *ProduceFlags) newLineReader(input io.Reader) (*text.LineReader, error) 
 	return l, nil
 }
 
-// pendingRecord is a line on its way.
+// pendingRecord is an input line whose acknowledgement is awaited.
 type pendingRecord struct {
 	line   int
 	record *kgo.Record
@@ -169,7 +170,7 @@ func produce(p *cli.Program, f ProduceFlags, topic string) int {
 	defer producer.close()
 	input.stopped = s.Ctx.Done()
 
-	signal.Ignore(syscall.SIGPIPE) // who reads where records went may leave, and they still go there
+	signal.Ignore(syscall.SIGPIPE) // keep producing if the reader of stdout exits
 	inFlight := make(chan *pendingRecord, 10_000)
 	var readError error
 	go func() {
@@ -183,7 +184,7 @@ func produce(p *cli.Program, f ProduceFlags, topic string) int {
 	return code
 }
 
-// sendAll sends lines until there are no more. What is sent goes into order.
+// sendAll produces every input line and queues it on inFlight, in input order.
 func sendAll(producer *sender, lines *text.LineReader, headers []kgo.RecordHeader, partition int32, inFlight chan<- *pendingRecord) error {
 	for {
 		record, number, err := lines.Next()

@@ -6,17 +6,17 @@ import (
 	"os"
 )
 
-// ErrInterrupted says that the operator asked for the end before there was one.
+// ErrInterrupted means that the user interrupted the command before it finished.
 var ErrInterrupted = errors.New("interrupted")
 
-// interruptibleReader is a reader that ends with ErrInterrupted when the operator asks for the end, also while nothing comes: a terminal or
-// a pipe may be silent for ever. What was read before is given out.
+// interruptibleReader returns ErrInterrupted once stopped is closed, even during a read: a terminal
+// or a pipe can block forever. Data that has already been read is still returned.
 type interruptibleReader struct {
 	source  io.Reader
 	stopped <-chan struct{}
 }
 
-// Read leaves a read behind that still waits when it is stopped: p must not be used after that.
+// Read abandons a blocked read when it is interrupted, so p must not be reused afterwards.
 func (r *interruptibleReader) Read(p []byte) (n int, err error) {
 	select {
 	case <-r.stopped:
@@ -34,7 +34,7 @@ func (r *interruptibleReader) Read(p []byte) (n int, err error) {
 	case <-done:
 	case <-r.stopped:
 		select {
-		case <-done: // both at once
+		case <-done: // the read completed at the same time
 		default:
 			return 0, ErrInterrupted
 		}
@@ -42,8 +42,8 @@ func (r *interruptibleReader) Read(p []byte) (n int, err error) {
 	return got, failed
 }
 
-// isRegularFile says whether the input has an end of its own, so that stopping before it leaves something out. What comes through a
-// pipe or from a terminal may go on for ever, and is stopped when its reader has enough.
+// isRegularFile reports whether the input is finite, so that an interrupt leaves records unsent. A
+// pipe or terminal may never end, and an interrupt is the normal way to stop reading it.
 func isRegularFile(input any) bool {
 	file, ok := input.(*os.File)
 	if !ok {

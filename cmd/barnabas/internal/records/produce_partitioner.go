@@ -6,11 +6,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// roundRobinPartitioner sends records with a key where Kafka's own producers send them, and each batch of others to the next partition. Lines that come
-// slowly are batches of one record.
+// roundRobinPartitioner partitions keyed records as Kafka's producers do, and sends each batch of
+// keyless records to the next partition. Slow input makes batches of one record.
 type roundRobinPartitioner struct{ byKey kgo.Partitioner }
 
-// ForTopic begins anywhere: a script may run the command once for each line.
+// ForTopic starts at a random partition, because a script may run the command once per record.
 func (p roundRobinPartitioner) ForTopic(topic string) kgo.TopicPartitioner {
 	return &roundRobinTopicPartitioner{TopicPartitioner: p.byKey.ForTopic(topic), next: rand.IntN(1 << 30)}
 }
@@ -18,7 +18,7 @@ func (p roundRobinPartitioner) ForTopic(topic string) kgo.TopicPartitioner {
 type roundRobinTopicPartitioner struct {
 	kgo.TopicPartitioner
 	next           int
-	lastWasKeyless bool // the last record
+	lastWasKeyless bool
 }
 
 // Partition picks one of n partitions.
@@ -29,7 +29,8 @@ func (t *roundRobinTopicPartitioner) Partition(r *kgo.Record, n int) int {
 	return t.next % n
 }
 
-// OnNewBatch hears that the record would begin a batch. The client then asks for its partition once more.
+// OnNewBatch advances to the next partition. franz-go calls it when a record would start a batch,
+// and then calls Partition again.
 func (t *roundRobinTopicPartitioner) OnNewBatch() {
 	if t.lastWasKeyless {
 		t.next++

@@ -6,8 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestProduceInTurn sends batches of one record each, as lines that come slowly are: every partition gets its share, also if every other
-// line has a key.
+// TestProduceInTurn checks that single-record batches are spread evenly, even if every other record
+// has a key.
 func TestProduceInTurn(t *testing.T) {
 	p, of := roundRobinPartitioner{kgo.StickyKeyPartitioner(nil)}.ForTopic("orders").(*roundRobinTopicPartitioner), make(map[int]int)
 	for range 30 {

@@ -12,7 +12,7 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-// failureRange are lines one after the other that failed for the same reason.
+// failureRange is a run of consecutive lines that failed for the same reason.
 type failureRange struct {
 	first, last int
 	reason      string
@@ -25,15 +25,15 @@ func (x failureRange) String() string {
 	return fmt.Sprintf("lines %d to %d: %s", x.first, x.last, x.reason)
 }
 
-// produceReport is what produce tells of the lines it sends.
+// produceReport prints the outcome of each line.
 type produceReport struct {
 	p            *cli.Program
 	out          *cli.Output
-	unreported   failureRange // not told yet
+	unreported   failureRange // failures that are not printed yet
 	failed, sent int
 }
 
-// reportAcks prints where lines went, and names those that failed. Nothing is held back while it waits.
+// reportAcks prints the offset or the error of each line. It flushes the output before every wait.
 func reportAcks(p *cli.Program, f *ProduceFlags, inFlight <-chan *pendingRecord) int {
 	r := &produceReport{p: p, out: p.NewOutput()}
 	progress := p.NewProgress("records acknowledged")
@@ -60,7 +60,8 @@ func reportAcks(p *cli.Program, f *ProduceFlags, inFlight <-chan *pendingRecord)
 	return r.finish()
 }
 
-// next returns the next line on its way, or nil after the last. Failures wait a little for others with the same reason.
+// next returns the next pending record, or nil after the last. It delays unreported failures
+// briefly, so that they can merge with the next ones.
 func (r *produceReport) next(inFlight <-chan *pendingRecord) *pendingRecord {
 	select {
 	case pending := <-inFlight:
@@ -80,7 +81,7 @@ func (r *produceReport) next(inFlight <-chan *pendingRecord) *pendingRecord {
 	}
 }
 
-// recordFailure notes a line that was not acknowledged.
+// recordFailure adds an unacknowledged line to the current failure range, or starts a new one.
 func (r *produceReport) recordFailure(pending *pendingRecord) {
 	r.failed++
 	reason := DescribeProduceError(pending.err)
@@ -91,7 +92,7 @@ func (r *produceReport) recordFailure(pending *pendingRecord) {
 	r.unreported.last = pending.line
 }
 
-// reportFailures names the failures that were not told yet.
+// reportFailures prints the current failure range.
 func (r *produceReport) reportFailures() {
 	if r.unreported.reason != "" {
 		r.p.Logf("%s: %v", producePath, r.unreported)
@@ -99,7 +100,7 @@ func (r *produceReport) reportFailures() {
 	r.unreported = failureRange{}
 }
 
-// finish says what came of it all.
+// finish prints the summary of errors and returns the exit code.
 func (r *produceReport) finish() int {
 	code := cli.ExitOK
 	if r.out.Err != nil {
@@ -111,7 +112,7 @@ func (r *produceReport) finish() int {
 	return code
 }
 
-// formatAck says where a record went. Without acknowledgements nobody knows the offset.
+// formatAck formats a record's partition and offset. With acks=0 the offset is unknown.
 func formatAck(f *ProduceFlags, pending *pendingRecord) string {
 	r := pending.record
 	known := f.Acks != "0"
@@ -135,7 +136,8 @@ func formatAck(f *ProduceFlags, pending *pendingRecord) string {
 	return fmt.Sprintf("%s[%d]@%d\n", r.Topic, r.Partition, r.Offset)
 }
 
-// DescribeProduceError says in a line why a record failed, in the broker's words if there are any.
+// DescribeProduceError returns a one-line reason for a failed record, using the broker's error if
+// there is one.
 func DescribeProduceError(err error) string {
 	if code, found := client.ErrorCode(err); found {
 		return code.Error()
@@ -146,7 +148,7 @@ func DescribeProduceError(err error) string {
 	}
 	switch {
 	case errors.Is(err, kgo.ErrRecordTimeout):
-		// The client tries again after errors that may pass, as that of a full disk, and keeps them to itself.
+		// franz-go retries retriable errors, such as a full disk, and does not report them.
 		return fmt.Sprintf("not acknowledged within %v; the broker's log may say why", client.RetryTimeout)
 	case strings.Contains(err.Error(), "context canceled"):
 		return "interrupted before it was acknowledged"

@@ -9,12 +9,13 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-// sender sends records so that one the topic does not take takes no other with it: a broker refuses a batch whole.
+// sender keeps an oversized record from failing other records, since a broker rejects a batch as a
+// whole.
 type sender struct {
-	*client.Session                 // makes batches as large as the user allows
-	smallBatches    *kgo.Client     // makes them as small as the topic wants; nil: they are small enough anyway
-	maxMessageBytes int             // bytes of a batch that the topic takes
-	ctx             context.Context // goes on when the operator asks for the end: what was read is still sent
+	*client.Session                 // batches up to --batch-bytes
+	smallBatches    *kgo.Client     // batches up to maxMessageBytes; nil if --batch-bytes is within it
+	maxMessageBytes int             // the topic's max.message.bytes; 0 if unknown
+	ctx             context.Context // survives an interrupt, so that lines already read are sent
 }
 
 func newSender(f *ProduceFlags, s *client.Session, topic string, options []kgo.Opt) (*sender, error) {
@@ -33,8 +34,8 @@ func (s *sender) close() {
 	}
 }
 
-// send sends a record. One that may be too large goes alone, behind all before it: compressed it may still fit, and only the
-// broker knows.
+// send produces a record. One that may be too large is sent alone, after all earlier ones: it may
+// fit once compressed, which only the broker decides.
 func (s *sender) send(r *kgo.Record, done func(*kgo.Record, error)) {
 	switch {
 	case s.smallBatches == nil:
@@ -48,9 +49,9 @@ func (s *sender) send(r *kgo.Record, done func(*kgo.Record, error)) {
 	}
 }
 
-// maxBatchBytesFor is at least what a batch of this record alone takes without compression.
+// maxBatchBytesFor returns an upper bound on the size of an uncompressed batch that holds only r.
 func maxBatchBytesFor(r *kgo.Record) int {
-	const batch, record, header = 65, 40, 10 // at most, beside the bytes of keys and values
+	const batch, record, header = 65, 40, 10 // maximum overhead in bytes
 	n := batch + record + len(r.Key) + len(r.Value)
 	for _, h := range r.Headers {
 		n += header + len(h.Key) + len(h.Value)
@@ -58,7 +59,8 @@ func maxBatchBytesFor(r *kgo.Record) int {
 	return n
 }
 
-// topicMaxMessageBytes returns the topic's max.message.bytes. 0: it is not there yet, or we may not look.
+// topicMaxMessageBytes returns the topic's max.message.bytes, or 0 if the topic does not exist yet
+// or cannot be described.
 func topicMaxMessageBytes(s *client.Session, topic string) int {
 	response, err := s.Admin.DescribeTopicConfigs(s.Ctx, topic)
 	if err != nil || len(response) != 1 || response[0].Err != nil {
@@ -72,5 +74,5 @@ func topicMaxMessageBytes(s *client.Session, topic string) int {
 	return 0
 }
 
-// minBatchBytes is the least that the client takes as the bound of a batch.
+// minBatchBytes is the smallest batch size limit that is passed to franz-go.
 const minBatchBytes = 1 << 10

@@ -16,11 +16,11 @@ import (
 // produceTimeout bounds every wait for the command. It matters only to a test that fails.
 const produceTimeout = 30 * time.Second
 
-// produceRun is produce in this process, with somebody at its stdin who can be waited for.
+// produceRun is an in-process "produce" command whose stdin the test controls.
 type produceRun struct {
 	*clitest.Harness
-	stdin     io.Writer     // a write returns when all of it was read
-	interrupt chan struct{} // closed: the operator asks for the end
+	stdin     io.Writer     // a write returns once the command has read it
+	interrupt chan struct{} // closed to interrupt the command
 	exitCode  chan int
 }
 
@@ -42,7 +42,7 @@ func (p *produceRun) write(t *testing.T, text string) {
 	}
 }
 
-// wait waits for the end.
+// wait returns the command's exit code.
 func (p *produceRun) wait(t *testing.T) int {
 	t.Helper()
 	select {
@@ -54,19 +54,20 @@ func (p *produceRun) wait(t *testing.T) int {
 	}
 }
 
-// TestRealProduceStopped asks for the end while produce waits for a line that never comes, and has not yet sent what it read.
+// TestRealProduceStopped interrupts produce while it is blocked on input and still has unsent
+// records.
 func TestRealProduceStopped(t *testing.T) {
 	b := brokertest.Start(t)
 	p := startProduce(t, b, "--linger", "500ms")
 	p.write(t, "first\nsecond\n")
-	p.write(t, "unfinish") // so these two are read for certain
+	p.write(t, "unfinish") // ensures that the two lines have been read
 	close(p.interrupt)
 	if code := p.wait(t); code != 0 || p.Out.String() != "topic[0]@0\ntopic[0]@1\n" || p.Err.String() != "" {
 		t.Errorf("exit %d: %s%s", code, p.Out.String(), p.Err.String())
 	}
 }
 
-// TestRealProduceOfFileStopped: what is left out of a file is no success.
+// TestRealProduceOfFileStopped checks that an interrupt in the middle of a file is a failure.
 func TestRealProduceOfFileStopped(t *testing.T) {
 	b := brokertest.Start(t)
 	file := filepath.Join(t.TempDir(), "lines")
@@ -80,7 +81,8 @@ func TestRealProduceOfFileStopped(t *testing.T) {
 	}
 }
 
-// TestRealProduceShows wants to see where a line went, or why it failed, before the next one is there.
+// TestRealProduceShows checks that each line's offset or error is printed before the next line
+// arrives.
 func TestRealProduceShows(t *testing.T) {
 	b := brokertest.Start(t)
 	p := startProduce(t, b, "--batch-bytes", "1024")

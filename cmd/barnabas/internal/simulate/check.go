@@ -36,10 +36,10 @@ makes no sense in itself (the error names the line).
 `
 )
 
-// sampledWindows is how many windows of each partition Porcupine judges, when not all.
+// sampledWindows is how many windows of each partition --porcupine=some checks.
 const sampledWindows = 16
 
-// checkFlags are what barnabas check is given.
+// checkFlags are the flags of "barnabas check".
 type checkFlags struct {
 	porcupine, page, output string
 }
@@ -61,7 +61,7 @@ func prepareCheck(p *runner, flags *pflag.FlagSet) func() int {
 	}
 }
 
-// check judges a history.
+// check checks the history at path and returns the exit code.
 func (p *runner) check(f checkFlags, path string) int {
 	h, err := p.readHistory(path)
 	if err != nil {
@@ -106,7 +106,7 @@ func (p *runner) readHistory(path string) (*linearizability.History, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		var at *os.PathError
-		if errors.As(err, &at) { // the path is said already
+		if errors.As(err, &at) { // the caller adds the path
 			err = at.Err
 		}
 		return nil, err
@@ -123,7 +123,7 @@ func decodeHistory(r io.Reader) (*linearizability.History, error) {
 	return linearizability.Read(text)
 }
 
-// checkHistory judges with as much of Porcupine as is asked for.
+// checkHistory runs the offset-based checker, and Porcupine on all, some or none of the windows.
 func checkHistory(h *linearizability.History, porcupine string) (*linearizability.Report, error) {
 	switch porcupine {
 	case "none":
@@ -153,7 +153,7 @@ func writeCheckTable(out io.Writer, h *linearizability.History, report *lineariz
 		len(h.Operations), len(h.Clients), len(h.Partitions), formatDuration(elapsed), status)
 }
 
-// Names and units are a contract with scripts.
+// jsonFinding is the JSON form of an anomaly. Scripts depend on the keys and units.
 type jsonFinding struct {
 	Anomaly    string   `json:"anomaly"`
 	Where      string   `json:"where"`
@@ -184,7 +184,7 @@ func writeCheckJSON(out io.Writer, h *linearizability.History, report *lineariza
 			line.Lines = append(line.Lines, h.Line(at))
 			line.Operations = append(line.Operations, h.Operations[at].String())
 		}
-		_ = encoder.Encode(line) // out keeps its error
+		_ = encoder.Encode(line) // the caller checks out for write errors
 	}
 	sum := jsonCheckSummary{
 		Operations: len(h.Operations), Clients: len(h.Clients), Partitions: len(h.Partitions), CheckedMs: wallMs(elapsed),

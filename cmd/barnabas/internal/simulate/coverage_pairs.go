@@ -7,10 +7,10 @@ import (
 	"barnabas/sim"
 )
 
-// pairCoverage says in how many seeds each feature met each fault.
+// pairCoverage counts the seeds in which each feature was active during each kind of fault.
 type pairCoverage map[sim.Meeting]uint64
 
-// jsonPair is a pair in the summary of a campaign. Those that no seed had are there too, with 0.
+// jsonPair is one feature and fault pair in a campaign's summary. Uncovered pairs are included with 0.
 type jsonPair struct {
 	Feature string `json:"feature"`
 	Fault   string `json:"fault"`
@@ -26,7 +26,7 @@ func (all pairCoverage) json() (rows []jsonPair) {
 	return rows
 }
 
-// table has a row for each feature, and a column for each fault.
+// table returns a matrix with a row per feature and a column per fault.
 func (all pairCoverage) table() string {
 	var b strings.Builder
 	faults, width := sim.MeetingFaults(), 0

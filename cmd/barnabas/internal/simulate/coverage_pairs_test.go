@@ -9,7 +9,7 @@ import (
 	"barnabas/sim"
 )
 
-// TestPairsCountSeeds has a feature meet a fault in two of three seeds.
+// TestPairsCountSeeds covers one pair in two of three seeds.
 func TestPairsCountSeeds(t *testing.T) {
 	meeting := sim.Meeting{Feature: "full-journal", Fault: "kill"}
 	run := func(words string) *testProgram {

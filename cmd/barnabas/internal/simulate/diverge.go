@@ -62,11 +62,11 @@ func prepareDiverge(p *runner, flags *pflag.FlagSet) func() int {
 	}
 }
 
-// divergeRun is a run that is to be compared with itself.
+// divergeRun is a run to execute in two processes and compare.
 type divergeRun struct {
 	plan           *plan.Plan
 	nondeterminism string
-	args           []string // after barnabas sim diverge: what makes it
+	args           []string // the arguments of "sim diverge" that reproduce it
 }
 
 func newDivergeRun(c *campaign) divergeRun {
@@ -76,7 +76,7 @@ func newDivergeRun(c *campaign) divergeRun {
 	}
 }
 
-// deliveryBytes is the length of a delivery in a record: time, payload, node, kind.
+// deliveryBytes is the size of an encoded event: time, payload, node and kind.
 const deliveryBytes = 8 + 8 + 4 + 1
 
 func encodeDelivery(e kernel.Event) (row [deliveryBytes]byte) {
@@ -93,7 +93,7 @@ func describeDelivery(row [deliveryBytes]byte) string {
 		at.Seconds(), int32(binary.BigEndian.Uint32(row[16:])), kernel.Kind(row[20]), binary.BigEndian.Uint64(row[8:]))
 }
 
-// recordDeliveries writes every delivery of a run, and at last its digest.
+// recordDeliveries runs the plan and writes every delivered event to path, followed by the digest.
 func (p *runner) recordDeliveries(run divergeRun, path string) int {
 	file, err := os.Create(path)
 	if err != nil {
@@ -102,7 +102,7 @@ func (p *runner) recordDeliveries(run divergeRun, path string) int {
 	w := bufio.NewWriterSize(file, 1<<20)
 	r := p.runPlan(run.plan, sim.Options{Plant: run.nondeterminism, Event: func(e kernel.Event, _ func() string) {
 		row := encodeDelivery(e)
-		_, _ = w.Write(row[:]) // the error stays with the writer
+		_, _ = w.Write(row[:]) // Flush returns the error
 	}})
 	last := encodeDelivery(kernel.Event{At: -1, Payload: r.Digest})
 	_, _ = w.Write(last[:])
@@ -112,7 +112,7 @@ func (p *runner) recordDeliveries(run divergeRun, path string) int {
 	return cli.ExitOK
 }
 
-// diverge runs the other process first, and this one against its record.
+// diverge records the run in a child process, then runs it here and compares the events.
 func (p *runner) diverge(run divergeRun) int {
 	dir, err := os.MkdirTemp("", "barnabas-diverge")
 	if err != nil {
@@ -145,7 +145,8 @@ func (p *runner) diverge(run divergeRun) int {
 	return cli.ExitViolation
 }
 
-// runChildProcess runs this program in another process, which differs in what must not matter.
+// runChildProcess runs this program with different GOMAXPROCS and GOGC values, which must not
+// affect a simulation.
 func runChildProcess(args []string) error {
 	binary, err := os.Executable()
 	if err != nil {
@@ -161,12 +162,12 @@ func runChildProcess(args []string) error {
 	return command.Run()
 }
 
-// deliveryComparer compares deliveries with a record, one by one, until two differ.
+// deliveryComparer compares events with a recording until the first difference.
 type deliveryComparer struct {
 	record     *bufio.Reader
 	count      int
 	lastMatch  string
-	difference string // what differs; "": nothing yet
+	difference string // "" while the runs match
 }
 
 func (c *deliveryComparer) next() (row [deliveryBytes]byte, ok bool) {
@@ -199,7 +200,8 @@ func (c *deliveryComparer) compare(e kernel.Event, what func() string) {
 	c.difference = fmt.Sprintf("%s\nthen here  %s: %s\nand there  %s\n", before, describeDelivery(local), what(), other)
 }
 
-// end compares what comes after the last delivery: the digest, which has the states of brokers and disks in it.
+// end checks that the recording ends here too, with the same digest. The digest covers the final
+// state of brokers and disks.
 func (c *deliveryComparer) end(digest uint64) {
 	if c.difference != "" {
 		return

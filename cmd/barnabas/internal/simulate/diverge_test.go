@@ -12,7 +12,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// Two runs are alike, unless something is planted: then the first delivery that differs is named, from both.
+// Two runs match unless nondeterminism is injected. Then both sides of the first difference are
+// printed.
 func TestDiverge(t *testing.T) {
 	diverge := func(words string) (p *testProgram, code int) {
 		p = newTestProgram()
@@ -52,11 +53,11 @@ func TestDiverge(t *testing.T) {
 	}
 }
 
-// Runs may also differ in their lengths, or at the end alone.
+// Runs can also differ in length, or only in the final digest.
 func TestWhatDiverges(t *testing.T) {
 	for _, c := range []struct {
-		here, there uint64 // how many deliveries
-		digest      uint64 // here
+		here, there uint64 // number of events in this process and in the child
+		digest      uint64 // of this process
 		want        string
 	}{
 		{5, 5, 7, "seed 1: 5 deliveries alike"},

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// defaultPageFile is where the page about a failure goes when nobody says where. The next failure replaces it.
+	// defaultPageFile is the default path of the HTML failure report. Each failure overwrites it.
 	defaultPageFile = "barnabas-failure.html"
 
 	noPage = "none"
@@ -20,7 +20,7 @@ const (
 const pageFlagUsage = "write the page about the first failure to this `FILE`, for a browser; none writes none (default: " +
 	defaultPageFile + ", and none with --output json)"
 
-// pagePath returns where the page goes, or "" if it goes nowhere.
+// pagePath returns the path of the failure report, or "" if none is to be written.
 func (p *runner) pagePath(requested string, asJSON bool) string {
 	switch {
 	case requested == noPage, requested == "" && asJSON:
@@ -30,17 +30,17 @@ func (p *runner) pagePath(requested string, asJSON bool) string {
 	}
 }
 
-// failure is a run that found something.
+// failure is a run with a violation.
 type failure struct {
 	result  *sim.Result
 	options sim.Options
-	run     func(sim.Options) sim.Result // runs it again
-	command string                       // the same for people
+	run     func(sim.Options) sim.Result // reruns it
+	command string                       // command line that reruns it
 	mutant  mutant.Entry
 }
 
-// buildPage returns the page about a failure. The run is done again for it, up to the violation, and written down. Where nothing was written
-// down, the page shows what clients saw.
+// buildPage reruns the failure with tracing, up to the violation, and returns its report. If the
+// rerun yields none, the report is built from the client history.
 func (f *failure) buildPage() (*page.Page, error) {
 	if len(f.result.Violations) == 0 {
 		return nil, nil
@@ -62,8 +62,8 @@ func (f *failure) buildPage() (*page.Page, error) {
 	return failurePage, nil
 }
 
-// pageForSeed returns the page about a failing seed of a campaign, if somebody gets it: the first one's does somebody mostly, and each one's
-// where plans are saved.
+// pageForSeed returns the report for a failing seed if it will be written: for every failure with
+// --save, and otherwise for the first one unless reports are disabled.
 func (p *runner) pageForSeed(c *campaign, f *failure, isFirst bool) (*page.Page, error) {
 	if c.save == "" && !(isFirst && p.pagePath(c.page, c.json) != "") {
 		return nil, nil
@@ -71,7 +71,8 @@ func (p *runner) pageForSeed(c *campaign, f *failure, isFirst bool) (*page.Page,
 	return f.buildPage()
 }
 
-// writeFailurePage writes the page about a failure, and says what it says. A file that nobody has asked for may fail.
+// writeFailurePage writes the report and logs its summary. A write error is returned only if the
+// user requested the file.
 func (p *runner) writeFailurePage(requested, path string, failurePage *page.Page) error {
 	if path == "" || failurePage == nil {
 		return nil

@@ -11,7 +11,7 @@ import (
 	"barnabas/sim/page"
 )
 
-// writeHistory writes what clients saw, for barnabas check.
+// writeHistory writes a client history in the input format of "barnabas check".
 func writeHistory(path string, h *linearizability.History) error {
 	err := writeFile(path, func(w io.Writer) error {
 		_, err := h.WriteTo(w)
@@ -23,8 +23,7 @@ func writeHistory(path string, h *linearizability.History) error {
 	return nil
 }
 
-// writeFindings writes the page about a failure, and the history of a run in which clients saw something wrong, beside the run's
-// plan: under its name, less the suffix.
+// writeFindings writes base.html, and base.history if the client history has anomalies.
 func writeFindings(base string, r *sim.Result, failurePage *page.Page) (err error) {
 	if failurePage != nil {
 		err = writePage(base+".html", failurePage)

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// rewriteFile changes the file of --write.
+// rewriteFile replaces the content of the --write file with the result of change.
 func rewriteFile(path string, change func(string) (string, error)) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -21,10 +21,11 @@ func rewriteFile(path string, change func(string) (string, error)) error {
 	return os.WriteFile(path, []byte(changed), 0o644)
 }
 
-// markdownTable is a table in a document, whose rows begin with a name.
+// markdownTable is a table between two marker lines in a document. The first cell identifies a row.
 type markdownTable struct{ begin, end, header string }
 
-// update returns the text with these rows in the table, in this order. Names without a new row keep the one they have.
+// update returns text with the table's rows in the given order. A name without a fresh row keeps
+// its old one.
 func (r markdownTable) update(text string, order []string, fresh map[string]string) (string, error) {
 	before, rest, opened := strings.Cut(text, r.begin+"\n")
 	old, after, closed := strings.Cut(rest, r.end)
@@ -46,7 +47,7 @@ func (r markdownTable) update(text string, order []string, fresh map[string]stri
 	return before + r.begin + "\n" + table.String() + r.end + after, nil
 }
 
-// buildCommit returns the commit a binary was built from, as far as the build says so.
+// buildCommit returns the commit that the binary was built from, or "unknown".
 func buildCommit(read func() (*debug.BuildInfo, bool)) string {
 	info, ok := read()
 	if !ok {

@@ -32,18 +32,18 @@ Exit codes: 0 all found, 6 a bug was not found in a trial or a seed was not clea
 else.
 `
 
-// mutationCampaign is what barnabas sim museum was asked for.
+// mutationCampaign holds the parameters of a mutation testing run.
 type mutationCampaign struct {
 	campaign
 	trials, ledgerOffTrials int
-	onlyMutant              string // one mutant, or all
+	onlyMutant              string // "" for all mutants
 	tablePath               string
-	testCheckers            bool     // measure the judge's weaknesses instead
-	invariants              []string // only these invariants count, if any are named
-	explicitProfile         bool     // a profile was named: mutants do not choose their own
+	testCheckers            bool     // test the weakened checkers and generators instead
+	invariants              []string // if not empty, ignore other invariants
+	explicitProfile         bool     // --profile overrides the mutants' own profiles
 }
 
-// optionsFor returns what to run a seed with to find the mutant.
+// optionsFor returns the simulator options for one seed with mutant e.
 func (m *mutationCampaign) optionsFor(e mutant.Entry, seed uint64) sim.Options {
 	o := m.options(seed)
 	if !m.explicitProfile && e.Profile != "" {
@@ -93,17 +93,19 @@ func (m *mutationCampaign) validate(p *runner, f *runFlags) error {
 	return nil
 }
 
-// mutationTrial is one trial with a mutant: seeds in a row until it is found.
+// mutationTrial runs consecutive seeds with a mutant until it is detected.
 type mutationTrial struct {
-	firstSeed    uint64
-	ledgerOff    bool // without the ledger
-	seeds        uint64
-	foundBy      string // "": not found
-	ignoredSeeds uint64 // seeds with a violation that only the broker's own checks, or the wrong kind of oracle, reported
-	crash        string // the simulator itself failed
+	firstSeed uint64
+	ledgerOff bool // check only the client history
+	seeds     uint64
+	foundBy   string // the violated invariant; "" if not detected
+	// seeds whose violations came only from the broker's own assertions or from checkers that do
+	// not qualify
+	ignoredSeeds uint64
+	crash        string // panic of the simulator itself
 }
 
-// testMutants measures one mutant after the other: the switch is one for the whole process.
+// testMutants tests the mutants one at a time, because the enabled mutant is global to the process.
 func (p *runner) testMutants(m *mutationCampaign) int {
 	var rows []mutantResult
 	failed := false
@@ -138,7 +140,7 @@ func (p *runner) testMutants(m *mutationCampaign) int {
 	return cli.ExitOK
 }
 
-// planTrials lays out a mutant's trials, each with seeds of its own.
+// planTrials returns a mutant's trials, with disjoint seed ranges.
 func (m *mutationCampaign) planTrials(e mutant.Entry) []mutationTrial {
 	count := m.trials
 	if e.Loss {
@@ -151,7 +153,8 @@ func (m *mutationCampaign) planTrials(e mutant.Entry) []mutationTrial {
 	return trials
 }
 
-// runTrial runs seeds until the mutant is found. What the whole history shows says more than a single strange answer.
+// runTrial runs seeds until the mutant is detected. In a black-box trial it prefers a violation
+// found in the whole history to one found in a single response.
 func (p *runner) runTrial(m *mutationCampaign, e mutant.Entry, h *mutationTrial) {
 	for h.seeds < m.seeds {
 		o := m.optionsFor(e, h.firstSeed+h.seeds)
@@ -181,7 +184,8 @@ func (p *runner) runTrial(m *mutationCampaign, e mutant.Entry, h *mutationTrial)
 	}
 }
 
-// seedsFailingWithoutMutant returns the seeds that found the mutant and are not clean without it. Requires: no mutant is on.
+// seedsFailingWithoutMutant returns the detecting seeds that also fail without the mutant. No
+// mutant may be enabled.
 func (p *runner) seedsFailingWithoutMutant(m *mutationCampaign, e mutant.Entry, trials []mutationTrial) (seeds []uint64) {
 	bad := make([]bool, len(trials))
 	inParallel(m.jobs, len(trials), func(i int) {
@@ -197,7 +201,7 @@ func (p *runner) seedsFailingWithoutMutant(m *mutationCampaign, e mutant.Entry, 
 	return seeds
 }
 
-// inParallel does so many things, some at once, and returns when all are done.
+// inParallel calls do for 0 to count-1 on up to jobs goroutines, and waits for all calls.
 func inParallel(jobs, count int, do func(i int)) {
 	next := make(chan int)
 	var workers sync.WaitGroup

@@ -10,15 +10,15 @@ import (
 	"barnabas/sim"
 )
 
-// weaknessResult is what was measured of one weakness of the judge.
+// weaknessResult is the result for one deliberately weakened checker or generator.
 type weaknessResult struct {
 	weakness sim.Weakness
-	baseline []mutationTrial // for the canary
-	weakened []mutationTrial // for the same, with the weakness, over twice as many seeds
+	baseline []mutationTrial // trials with the weakness's canary mutant
+	weakened []mutationTrial // the same trials with the weakness, and twice as many seeds
 	commit   string
 }
 
-// testCheckers measures one weakness after the other.
+// testCheckers checks that each weakness makes the simulator miss its canary mutant.
 func (p *runner) testCheckers(m *mutationCampaign) int {
 	var rows []weaknessResult
 	failed := false
@@ -64,7 +64,7 @@ func (p *runner) testCheckers(m *mutationCampaign) int {
 	return cli.ExitOK
 }
 
-// detected says whether the sound judge found the canary in every trial, and the weak one in none.
+// detected reports whether the canary was found in every baseline trial and in no weakened one.
 func (v *weaknessResult) detected() bool {
 	for i := range v.baseline {
 		if v.baseline[i].foundBy == "" || v.weakened[i].foundBy != "" {
@@ -109,7 +109,7 @@ const weaknessTableHeader = `| Weakness | What the judge no longer does | Canary
 |---|---|---|---|---|---|---|
 `
 
-// updateWeaknessTable returns the text with what was measured in its region.
+// updateWeaknessTable returns text with the measured rows updated in its weakness table.
 func updateWeaknessTable(text string, measured []weaknessResult) (string, error) {
 	var order []string
 	for _, w := range sim.Weaknesses() {

@@ -9,15 +9,15 @@ import (
 	"barnabas/core/mutant"
 )
 
-// mutantResult is what was measured of one mutant.
+// mutantResult holds the trials of one mutant.
 type mutantResult struct {
 	entry          mutant.Entry
 	trials         []mutationTrial
-	failingWithout []uint64 // seeds with a violation without the mutant, too
+	failingWithout []uint64 // detecting seeds that also fail without the mutant
 	commit         string
 }
 
-// alwaysFound says whether every trial found the mutant, and nothing else.
+// alwaysFound reports whether every trial detected the mutant, with a seed that passes without it.
 func (x *mutantResult) alwaysFound() bool {
 	for _, h := range x.trials {
 		if h.foundBy == "" {
@@ -27,7 +27,7 @@ func (x *mutantResult) alwaysFound() bool {
 	return len(x.failingWithout) == 0
 }
 
-// formatSeeds says how many seeds trials took: the median, the least and the most. A trial that gave up counts as more than any other.
+// formatSeeds returns the median and range of the seeds per trial. A trial that gave up sorts last.
 func (x *mutantResult) formatSeeds(ledgerOff bool) string {
 	const never = ^uint64(0)
 	var counts []uint64
@@ -54,7 +54,7 @@ func (x *mutantResult) formatSeeds(ledgerOff bool) string {
 	return fmt.Sprintf("%s, %s–%s (%d)", show(counts[(len(counts)-1)/2]), show(counts[0]), show(counts[len(counts)-1]), len(counts))
 }
 
-// formatCheckers says who found it, the most frequent first.
+// formatCheckers lists the invariants that detected the mutant, most frequent first.
 func (x *mutantResult) formatCheckers(ledgerOff bool) string {
 	count := make(map[string]int)
 	for _, h := range x.trials {
@@ -82,7 +82,7 @@ func (x *mutantResult) formatCleanWithout() string {
 
 const mutantHeader = "MUTANT                        SEEDS                LEDGER OFF           CLEAN  FOUND BY\n"
 
-// line shows the exhibit for eyes.
+// line returns the result's row in the terminal table.
 func (x *mutantResult) line() string {
 	text := fmt.Sprintf("%-29s %-20s %-20s %-6s %s", x.entry.Name, x.formatSeeds(false), x.formatSeeds(true), x.formatCleanWithout(), x.formatCheckers(false))
 	if x.entry.Loss {
@@ -98,7 +98,7 @@ func (x *mutantResult) line() string {
 	return text + "\n"
 }
 
-// The region of a document that holds the museum's table.
+// The markers around the mutant table in a document.
 const (
 	mutantTableBegin = "<!-- museum -->"
 	mutantTableEnd   = "<!-- /museum -->"
@@ -108,7 +108,7 @@ const mutantTableHeader = `| Mutant | Breaks | Origin | Found by | Seeds: median
 |---|---|---|---|---|---|---|---|---|
 `
 
-// markdownRow is the exhibit in the document's table.
+// markdownRow returns the result's row in the document's table.
 func (x *mutantResult) markdownRow() string {
 	cells := []string{
 		x.entry.Name, x.entry.Claim, x.entry.Origin, x.formatCheckers(false), x.formatSeeds(false), x.formatCheckers(true), x.formatSeeds(true),
@@ -120,12 +120,13 @@ func (x *mutantResult) markdownRow() string {
 	return "| " + strings.Join(cells, " | ") + " |\n"
 }
 
-// writeMutantTable replaces the rows of what was measured in the file's table, and leaves everything else as it is.
+// writeMutantTable updates the measured rows of the file's mutant table and leaves the rest
+// unchanged.
 func writeMutantTable(path string, measured []mutantResult) error {
 	return rewriteFile(path, func(text string) (string, error) { return updateMutantTable(text, measured) })
 }
 
-// updateMutantTable returns the text with the measured rows in the table's region. Other mutants keep the rows they have.
+// updateMutantTable returns text with the measured rows updated. Other mutants keep their rows.
 func updateMutantTable(text string, measured []mutantResult) (string, error) {
 	var order []string
 	for _, e := range mutant.All() {

@@ -13,7 +13,8 @@ import (
 	"barnabas/sim"
 )
 
-// runMutation runs barnabas sim museum on a simulator: find says which violation a seed has with the mutant that is on.
+// runMutation runs mutation testing on a fake simulator. find returns the invariant that a seed
+// violates with the enabled mutant.
 func runMutation(words string, find func(id mutant.ID, o sim.Options) string) (p *testProgram, code int) {
 	p = newTestProgram()
 	p.RunSeed = func(o sim.Options) sim.Result {
@@ -26,7 +27,7 @@ func runMutation(words string, find func(id mutant.ID, o sim.Options) string) (p
 	return p, p.Run(strings.Fields("sim museum " + words))
 }
 
-// every sixth seed finds the mutant, and every fourth with the ledger off.
+// everySixthSeed detects the mutant in every sixth seed, or every fourth in black-box mode.
 func everySixthSeed(id mutant.ID, o sim.Options) string {
 	switch {
 	case id == mutant.None:
@@ -38,13 +39,14 @@ func everySixthSeed(id mutant.ID, o sim.Options) string {
 	case o.Seed%6 == 0:
 		return "AckedOnDisk"
 	case o.Seed%3 == 0:
-		return "Panic" // the broker's own check: no oracle of ours
+		return "Panic" // the broker's own assertion, which does not qualify
 	}
 	return ""
 }
 
 func TestMuseumMeasures(t *testing.T) {
-	// Trials begin at seeds 10, 30, 50 and find 12, 30, 54; with the ledger off at 70, where 72 finds it.
+	// Trials start at seeds 10, 30 and 50 and detect at 12, 30 and 54. The black-box trial starts
+	// at 70 and detects at 72.
 	p, code := runMutation("--mutant ack-before-sync --trials 3 --off-trials 1 --seeds 20 --first-seed 10 --jobs 2", everySixthSeed)
 	want := mutantHeader +
 		"ack-before-sync               3, 1–5 (3)           3, 3–3 (1)           yes    AckedOnDisk 3; lost-write 1; 1 more seeds were noticed, not by an oracle that counts\n"
@@ -82,7 +84,7 @@ func TestMuseumThatFails(t *testing.T) {
 	}
 }
 
-// Every trial has seeds of its own, and no mutant is on while another one is measured.
+// No seed runs twice with the same mutant.
 func TestMuseumKeepsTrialsApart(t *testing.T) {
 	var mu sync.Mutex
 	ran := make(map[string]int)

@@ -15,13 +15,14 @@ import (
 	"barnabas/sim/plan"
 )
 
-// planSuffix is how the names of files end that hold a plan.
+// planSuffix is the extension of plan files.
 const planSuffix = ".plan"
 
-// savesSinglePlan says whether --save names the file of one run, and not a folder for failing ones.
+// savesSinglePlan reports whether --save names a plan file rather than a directory for failing
+// seeds.
 func (c *campaign) savesSinglePlan() bool { return strings.HasSuffix(c.save, planSuffix) }
 
-// createSaveDir makes the folder of --save.
+// createSaveDir creates the directory that --save writes to.
 func (c *campaign) createSaveDir() error {
 	if c.save == "" {
 		return nil
@@ -36,7 +37,7 @@ func (c *campaign) createSaveDir() error {
 	return nil
 }
 
-// saveRun writes the plan of a run, if it is one that is to be kept, with what came of it as comments.
+// saveRun writes the run's plan if --save applies to it, with the result as comments.
 func (p *runner) saveRun(c *campaign, r *sim.Result, failurePage *page.Page) error {
 	failed := len(r.Violations) > 0 || r.Unknown > 0
 	if c.save == "" || !failed && !c.savesSinglePlan() {
@@ -71,7 +72,7 @@ func (p *runner) saveRun(c *campaign, r *sim.Result, failurePage *page.Page) err
 	return nil
 }
 
-// writePlan writes a plan behind comments.
+// writePlan writes comments followed by the plan.
 func writePlan(path string, p *plan.Plan, comments []string) error {
 	var b strings.Builder
 	for _, c := range comments {
@@ -83,7 +84,7 @@ func writePlan(path string, p *plan.Plan, comments []string) error {
 	return os.WriteFile(path, []byte(b.String()), 0o644)
 }
 
-// readPlan reads a plan that can be run.
+// readPlan parses and validates a plan file.
 func readPlan(path string) (*plan.Plan, error) {
 	file, err := os.ReadFile(path)
 	if err != nil {
@@ -103,7 +104,8 @@ func readPlan(path string) (*plan.Plan, error) {
 	return parsed, nil
 }
 
-// loadPlan reads the plan that a command is given, and gives brokers the bug it names.
+// loadPlan reads the plan that args names and enables its mutant. On failure it returns nil and the
+// exit code.
 func (p *runner) loadPlan(path string, args []string, withoutMutant bool) (loaded *plan.Plan, code int) {
 	if len(args) != 1 {
 		return nil, p.FailUsage(path, cli.Usagef("one FILE is needed, which barnabas sim run --save wrote"))

@@ -18,7 +18,7 @@ func runRealSim(words string) (p *testProgram, code int) {
 	return p, p.Run(strings.Fields("sim " + words))
 }
 
-// What a run prints, but for the time it took.
+// outputWithoutWallTime returns stdout without the wall_ms fields.
 func outputWithoutWallTime(p *testProgram) string {
 	return regexp.MustCompile(`"wall_ms":[^,]*,`).ReplaceAllString(p.Out.String(), "")
 }
@@ -38,7 +38,7 @@ func TestASavedRunReplays(t *testing.T) {
 	if code != 0 || lines[0] != sim.LogHead || len(lines) < 100 || !strings.Contains(logged.Out.String(), "topic-0-0   lead") {
 		t.Errorf("exit %d, %d lines:\n%.2000s", code, len(lines), logged.Out.String())
 	}
-	// The log only looks.
+	// Logging must not change the digest.
 	if !strings.Contains(replayed.Out.String(), strings.Fields(lines[len(lines)-2])[1]) {
 		t.Errorf("with the log the digest is another one: %s", lines[len(lines)-2])
 	}
@@ -85,7 +85,7 @@ func TestReplaysAndShrinksThatAreRefused(t *testing.T) {
 	}
 }
 
-// TestShrink has a simulator that fails as long as a plan has a certain fault.
+// TestShrink uses a fake simulator that fails as long as the plan has a pause fault.
 func TestShrink(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "seed.plan")

@@ -25,16 +25,16 @@ Exit codes: 0 clean, 6 a violation or a check that could not decide (the last li
 replays it), 2 wrong usage, 1 anything else.
 `
 
-// replayFlags is how a plan is to be run and shown.
+// replayFlags are the flags of "barnabas sim replay".
 type replayFlags struct {
 	file           string
-	withoutMutant  bool // the plan's mutant
+	withoutMutant  bool // ignore the plan's mutant
 	untilViolation bool
 	log, output    string
 	twice, ledger  bool
 	nondeterminism string
 	history        string
-	page           string // as it was asked for
+	page           string // flag value; see pagePath
 }
 
 func prepareReplay(p *runner, flags *pflag.FlagSet) func() int {
@@ -110,7 +110,7 @@ func (p *runner) replay(loaded *plan.Plan, f replayFlags) int {
 	return cli.ExitViolation
 }
 
-// writeReplayPage writes the page about what the plan has found.
+// writeReplayPage writes the failure report of a replay.
 func (p *runner) writeReplayPage(loaded *plan.Plan, f replayFlags, o sim.Options, found *sim.Result) error {
 	path := p.pagePath(f.page, f.output == "json")
 	if path == "" {
@@ -126,7 +126,7 @@ func (p *runner) writeReplayPage(loaded *plan.Plan, f replayFlags, o sim.Options
 	return p.writeFailurePage(f.page, path, failurePage)
 }
 
-// command is what runs the plan again, without the log.
+// command returns the command line that replays the plan, without --log.
 func (f *replayFlags) command(program string) string {
 	words := []string{program, "sim replay", cli.ShellQuoteIfNeeded(f.file)}
 	if f.withoutMutant {

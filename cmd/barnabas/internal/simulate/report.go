@@ -13,7 +13,8 @@ import (
 	"barnabas/sim"
 )
 
-// newReporter returns how seeds are printed. With missed a table ends with the marks that no seed reached.
+// newReporter returns a JSON or table reporter. With missed, the table ends with the coverage
+// probes that no seed hit.
 func newReporter(w io.Writer, asJSON, missed bool) reporter {
 	if !asJSON {
 		return &tableReporter{w: w, showMissed: missed, faults: map[string]bool{}}
@@ -23,7 +24,7 @@ func newReporter(w io.Writer, asJSON, missed bool) reporter {
 	return jsonReporter{encoder}
 }
 
-// jsonReporter prints one object a line. Names and units are a contract with scripts.
+// jsonReporter prints one object per line. Scripts depend on the keys and units.
 type jsonReporter struct{ encoder *json.Encoder }
 
 type jsonSeed struct {
@@ -70,7 +71,7 @@ func (j jsonReporter) seed(r *sim.Result) error {
 	return j.encoder.Encode(line)
 }
 
-// legend prints nothing: programs know the codes.
+// legend prints nothing, because JSON consumers use the fault codes.
 func (j jsonReporter) legend() error { return nil }
 
 func (j jsonReporter) summary(t *totals) error {
@@ -84,15 +85,15 @@ func (j jsonReporter) summary(t *totals) error {
 	return j.encoder.Encode(map[string]jsonSummary{"summary": s})
 }
 
-// milliseconds is a time that is printed in milliseconds, to the nanosecond.
+// milliseconds is a duration that is formatted in milliseconds, with nanosecond precision.
 type milliseconds time.Duration
 
 func instantMs(i task.Instant) milliseconds { return milliseconds(i) }
 
-// wallMs is never zero, which a coarse clock could make it: who divides by it should not have to ask.
+// wallMs never returns zero, even with a coarse clock, so that scripts can divide by it.
 func wallMs(d time.Duration) milliseconds { return milliseconds(max(d, 1)) }
 
-// String writes whole milliseconds and, where there are any, the nanoseconds below: exact, as floats are not.
+// String formats the value as an exact decimal, which a float would not be.
 func (m milliseconds) String() string {
 	sign, n := "", uint64(m)
 	if m < 0 {
@@ -105,15 +106,15 @@ func (m milliseconds) String() string {
 	return whole + "." + strings.TrimRight(fmt.Sprintf("%06d", n%1e6), "0")
 }
 
-// MarshalJSON writes a number.
+// MarshalJSON encodes the value as a JSON number.
 func (m milliseconds) MarshalJSON() ([]byte, error) { return []byte(m.String()), nil }
 
-// tableReporter prints for eyes.
+// tableReporter prints a table for the terminal.
 type tableReporter struct {
 	w             io.Writer
 	headerWritten bool
 	showMissed    bool
-	faults        map[string]bool // the kinds that were printed
+	faults        map[string]bool // fault kinds printed so far, for the legend
 }
 
 func (t *tableReporter) seed(r *sim.Result) error {
@@ -156,7 +157,7 @@ func (t *tableReporter) legend() error {
 	return err
 }
 
-// faultLegend returns a line for each kind of fault that is wanted.
+// faultLegend returns a line of explanation for each wanted fault kind.
 func faultLegend(wanted func(kind string) bool) string {
 	kinds := slices.DeleteFunc(sim.FaultKinds(), func(k sim.FaultKind) bool { return !wanted(k.Kind) })
 	width := 0
@@ -186,7 +187,7 @@ func (t *tableReporter) summary(sum *totals) error {
 	return err
 }
 
-// formatDuration rounds a time to what eyes need.
+// formatDuration rounds a duration for display.
 func formatDuration(d time.Duration) string {
 	switch {
 	case d >= time.Minute:

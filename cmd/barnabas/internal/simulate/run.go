@@ -11,21 +11,21 @@ import (
 	"barnabas/sim/plan"
 )
 
-// seedOutcome is what became of one seed.
+// seedOutcome is the result of one seed.
 type seedOutcome struct {
 	result sim.Result
-	crash  string // the simulator itself failed: the cause and its stack
+	crash  string // panic of the simulator itself, with its stack
 }
 
 func (o *seedOutcome) clean() bool { return len(o.result.Violations) == 0 && o.result.Unknown == 0 }
 
-// totals is what all printed seeds found together.
+// totals aggregates the results of all reported seeds.
 type totals struct {
 	seeds, violations, events, unknown uint64
 	operations, acked                  uint64
 	virtual, wall                      time.Duration
 	probesHit                          [sim.MarksMax]bool
-	pairs                              pairCoverage // nil: nobody wants to know
+	pairs                              pairCoverage // nil without --pairs
 }
 
 func (t *totals) add(r *sim.Result) {
@@ -46,7 +46,7 @@ func (t *totals) add(r *sim.Result) {
 	}
 }
 
-// missedProbes returns the names of the marks that no seed reached.
+// missedProbes returns the names of the coverage probes that no seed hit.
 func (t *totals) missedProbes() []string {
 	names := []string{}
 	for probe, name := range sim.Marks() {
@@ -57,14 +57,14 @@ func (t *totals) missedProbes() []string {
 	return names
 }
 
-// reporter prints seeds and the end of a campaign.
+// reporter prints each seed's result and the campaign's summary.
 type reporter interface {
 	seed(r *sim.Result) error
-	legend() error // explains the faults of the seeds so far
+	legend() error // explains the fault codes printed so far
 	summary(t *totals) error
 }
 
-// runCampaign runs the campaign. What it prints depends on the order of seeds alone, not on which one ends first.
+// runCampaign runs the seeds and reports them in seed order, regardless of which finishes first.
 func (p *runner) runCampaign(c campaign) int {
 	if err := c.createSaveDir(); err != nil {
 		return p.Fail(runPath, err)
@@ -129,20 +129,22 @@ func (p *runner) runCampaign(c campaign) int {
 	return cli.ExitOK
 }
 
-// slowSeedInterval is how long a seed may take before it is spoken of.
+// slowSeedInterval is the interval between log lines about a seed that is still running.
 const slowSeedInterval = 2 * time.Minute
 
-// maxBufferedOutcomes is how many results a worker holds for a slower one: enough that none idles, no more than fit in memory.
+// maxBufferedOutcomes is how far a worker may run ahead of a slower one: enough to keep it busy,
+// while bounding memory.
 const maxBufferedOutcomes = 64
 
-// runSeeds runs the seeds, several at once, and yields what became of them in the order of seeds. When the caller stops,
-// seeds that still run are left to themselves: the process is about to end, and a long one is not worth waiting for.
+// runSeeds runs the seeds concurrently and yields their outcomes in seed order. If the caller stops
+// early, running seeds are abandoned, because the process is about to exit.
 func (p *runner) runSeeds(c *campaign) func(yield func(*seedOutcome) bool) {
 	return func(yield func(*seedOutcome) bool) {
 		stopped := make(chan struct{})
 		defer close(stopped)
 		jobs := min(uint64(c.jobs), c.seeds)
-		// One channel a worker: worker w runs the seeds w, w+jobs, … and the reader goes round.
+		// Worker w runs seeds w, w+jobs, ... and has its own channel. The reader takes from the
+		// channels in rotation.
 		results := make([]chan *seedOutcome, jobs)
 		for w := range jobs {
 			results[w] = make(chan *seedOutcome, maxBufferedOutcomes)
@@ -164,7 +166,8 @@ func (p *runner) runSeeds(c *campaign) func(yield func(*seedOutcome) bool) {
 	}
 }
 
-// runSeedGuarded runs a seed. Of one that takes long it says so, again and again: when a campaign is ended from outside, its last words name the seed.
+// runSeedGuarded runs a seed and recovers from a simulator panic. It logs a slow seed periodically,
+// so that the output of a killed campaign names it.
 func (p *runner) runSeedGuarded(o sim.Options) *seedOutcome {
 	done := make(chan struct{})
 	defer close(done)
@@ -181,7 +184,7 @@ func (p *runner) runSeedGuarded(o sim.Options) *seedOutcome {
 	return runRecovering(o.Seed, func() sim.Result { return p.RunSeed(o) })
 }
 
-// runPlanGuarded runs a plan.
+// runPlanGuarded runs a plan and recovers from a simulator panic.
 func (p *runner) runPlanGuarded(loaded *plan.Plan, o sim.Options) *seedOutcome {
 	return runRecovering(loaded.Seed, func() sim.Result { return p.runPlan(loaded, o) })
 }

@@ -22,7 +22,7 @@ const (
 
 	defaultProfile = "swarm"
 
-	maxMinutes = 1e6 // nearly two years; far below where virtual nanoseconds end
+	maxMinutes = 1e6 // almost two years, far from overflowing virtual nanoseconds
 
 	microsecondsPerMinute = 60e6
 
@@ -53,34 +53,34 @@ What the columns of the table mean:
 The faults:
 `
 
-// runHelp explains the command and what its table shows.
+// runHelp returns the command's help, including the table's columns and fault codes.
 func runHelp() string {
 	return runIntroHelp + runColumnsHelp + faultLegend(func(string) bool { return true })
 }
 
-// campaign is what barnabas sim run was asked for.
+// campaign holds the validated parameters of "barnabas sim run".
 type campaign struct {
 	firstSeed, seeds uint64
 	virtual          time.Duration
 	brokers, clients int
 	profile          string
 	scenario         string
-	mutant           mutant.Entry // with ID None for none
+	mutant           mutant.Entry // ID is mutant.None if there is none
 	jobs             int
 	keepGoing        bool
 	save             string
 	history          string
-	page             string // as it was asked for
+	page             string // flag value; see pagePath
 	json             bool
-	showMissed       bool // print the marks that no seed reached
-	showPairs        bool // print which features met which faults
+	showMissed       bool // print the coverage probes that no seed hit
+	showPairs        bool // print the feature and fault coverage matrix
 	twice            bool
 	nondeterminism   string
 	ledgerOff        bool
-	weakness         string // of the judge
+	weakness         string // checker or generator to weaken
 }
 
-// runFlags are the flags of barnabas sim run as they are read.
+// runFlags are the raw flags of "barnabas sim run".
 type runFlags struct {
 	set                          *pflag.FlagSet
 	seed, seeds, firstSeed       uint64
@@ -137,7 +137,7 @@ func prepareRun(p *runner, flags *pflag.FlagSet) func() int {
 	}
 }
 
-// campaign checks the flags.
+// campaign validates the flags and converts them.
 func (f *runFlags) campaign(p *runner) (campaign, error) {
 	c := campaign{
 		firstSeed: f.firstSeed, seeds: f.seeds, brokers: f.brokers, clients: f.clients, profile: f.profile, scenario: f.scenario, jobs: f.jobs,
@@ -171,7 +171,7 @@ func (f *runFlags) parseSeeds(c *campaign) error {
 }
 
 func (f *runFlags) parseMinutes(c *campaign) error {
-	if !(f.minutes <= maxMinutes) { // so that NaN is refused too
+	if !(f.minutes <= maxMinutes) { // negated, so that NaN is rejected too
 		return cli.Usagef("--minutes %v is out of bounds: take at most %d", f.minutes, int(maxMinutes))
 	}
 	c.virtual = time.Duration(math.Round(f.minutes*microsecondsPerMinute)) * time.Microsecond
@@ -224,13 +224,13 @@ func (p *runner) resolveMutant(name string, c *campaign) error {
 	return nil
 }
 
-// options returns what to give the simulator for a seed.
+// options returns the simulator options for a seed.
 func (c *campaign) options(seed uint64) sim.Options {
 	return sim.Options{Seed: seed, Virtual: c.virtual, Brokers: c.brokers, Clients: c.clients, Profile: c.profile, Scenario: c.scenario, Twice: c.twice, Plant: c.nondeterminism, LedgerOff: c.ledgerOff, KeepHistory: c.history != "", Weakness: c.weakness}
 }
 
-// replayCommand is the command that runs one seed of the campaign again, with every flag that matters, so that a changed
-// default does not change what it does.
+// replayCommand returns the command line that reruns one seed. It spells out every relevant flag,
+// so that a changed default does not alter the run.
 func (c *campaign) replayCommand(program string, seed uint64) string {
 	words := []string{
 		program, "sim run --seed", strconv.FormatUint(seed, 10), "--minutes", formatMinutes(c.virtual), "--profile", c.profile,
@@ -259,7 +259,7 @@ func (c *campaign) replayCommand(program string, seed uint64) string {
 	return strings.Join(words, " ")
 }
 
-// formatMinutes writes a whole number of microseconds so that reading it gives the same one.
+// formatMinutes formats d for --minutes, so that it parses back to the same microsecond.
 func formatMinutes(d time.Duration) string {
 	return strconv.FormatFloat(float64(d/time.Microsecond)/microsecondsPerMinute, 'f', -1, 64)
 }

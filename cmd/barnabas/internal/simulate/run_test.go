@@ -14,7 +14,7 @@ import (
 	"barnabas/sim"
 )
 
-// fakeRun is a simulator that finds a violation in seed 3 and can't decide in seed 5.
+// fakeRun is a simulator in which seed 3 has a violation and seed 5 is inconclusive.
 func fakeRun(o sim.Options) sim.Result {
 	r := sim.Result{
 		Seed: o.Seed, Digest: 0xab0 + o.Seed, Virtual: o.Virtual, Wall: 1500 * time.Microsecond, Events: 1000, Operations: 20, Acked: 10,
@@ -38,7 +38,7 @@ func runSim(words string) (p *testProgram, code int) {
 	return p, p.Run(strings.Fields("sim run " + words))
 }
 
-// TestJSONGolden pins the contract with scripts, letter by letter but for the time of the whole run.
+// TestJSONGolden pins the JSON output byte for byte, except for the total wall time.
 func TestJSONGolden(t *testing.T) {
 	p, code := runSim("--output json --first-seed 2 --seeds 9 --minutes 0.5")
 	want := `{"seed":2,"digest":"0000000000000ab2","virtual_ms":30000,"wall_ms":1.5,"events":1000,"operations":20,"acked":10,"faults":{"D1":2,"N10":1},"violations":[]}
@@ -64,7 +64,7 @@ func TestExitCodesOfSeeds(t *testing.T) {
 	for _, c := range []struct {
 		words, seeds string
 		code         int
-		last         string // of stderr
+		last         string // last line of stderr
 	}{
 		{"", "1", 0, ""},
 		{"--seeds 2", "1 2", 0, ""},
@@ -98,7 +98,7 @@ func TestExitCodesOfSeeds(t *testing.T) {
 	}
 }
 
-// TestReplayRunsTheSameOptions gives the printed command to the program again.
+// TestReplayRunsTheSameOptions runs the printed replay command and compares the options.
 func TestReplayRunsTheSameOptions(t *testing.T) {
 	for _, words := range []string{
 		"--seeds 9 --jobs 2", "--seed 3 --minutes 0.3333333333", "--seed 3 --minutes 123456.7", "--seed 3 --brokers 3 --profile calm",
@@ -123,7 +123,7 @@ func TestReplayRunsTheSameOptions(t *testing.T) {
 	}
 }
 
-// TestOrderOfSeeds has later seeds end first: seed n waits until seed n+1 is done.
+// TestOrderOfSeeds makes seeds finish in reverse order: seed n waits for seed n+1.
 func TestOrderOfSeeds(t *testing.T) {
 	const seeds = 8
 	var done [seeds + 2]chan struct{}

@@ -10,7 +10,7 @@ import (
 	"barnabas/sim"
 )
 
-// validateScenario says what is wrong with --scenario.
+// validateScenario rejects an unknown --scenario and the flags that conflict with it.
 func (f *runFlags) validateScenario() error {
 	if f.scenario == "" {
 		return nil

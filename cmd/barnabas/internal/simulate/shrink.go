@@ -95,7 +95,6 @@ func (p *runner) shrink(loaded *plan.Plan, from, to string, budget time.Duration
 	return cli.ExitOK
 }
 
-// formatPlanSize says how large a plan is.
 func formatPlanSize(p *plan.Plan) string {
 	return fmt.Sprintf("%d faults, %d operations, %d clients, %d brokers, %s", len(p.Faults), p.Operations(), len(p.Clients), p.Brokers(), formatDuration(p.Virtual))
 }

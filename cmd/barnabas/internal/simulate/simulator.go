@@ -46,8 +46,8 @@ func runSimulation(o sim.Options) sim.Result {
 	return sim.Run(o)
 }
 
-// tuneGC has the garbage collector take memory rather than time, unless GOGC says otherwise: a simulated world keeps little of
-// what it makes, and is over in a second.
+// tuneGC trades memory for less garbage collection, unless GOGC is set. A simulation has a small
+// live heap and lasts about a second.
 var tuneGC = sync.OnceFunc(func() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400)

@@ -13,10 +13,10 @@ import (
 	"barnabas/net/fault"
 )
 
-// maxBrokers is how many brokers one process runs. More would only divide its memory further.
+// maxBrokers limits --brokers. More brokers would only get smaller shares of the memory.
 const maxBrokers = 9
 
-// startCluster runs several brokers in this process, which are one cluster.
+// startCluster runs a cluster of several brokers in this process.
 func (p *launcher) startCluster(f startFlags) int {
 	startTime := time.Now()
 	if f.brokers < 1 || f.brokers == 2 || f.brokers > maxBrokers {
@@ -55,7 +55,7 @@ func (p *launcher) startCluster(f startFlags) int {
 				closePorts(all)
 				return err
 			}
-			if i == 0 { // the others have the same
+			if i == 0 { // all brokers have the same warnings
 				for _, w := range append(warnings, migrationWarnings(p.Program, settings)...) {
 					log.warn(string(w))
 				}
@@ -64,7 +64,7 @@ func (p *launcher) startCluster(f startFlags) int {
 				brokers: f.brokers, clusterID: dir.clusterID, reserved: []*net.Reserved{d.client, d.controller},
 			}})
 		}
-		if err := dir.persist(); err != nil { // only now: a start that found its ports taken leaves nothing
+		if err := dir.persist(); err != nil { // after binding, so that a port conflict leaves no files behind
 			closePorts(all)
 			return explainStartError(err, shared)
 		}
@@ -77,7 +77,7 @@ func (p *launcher) startCluster(f startFlags) int {
 	})
 }
 
-// validateClusterConfig says which settings can't be those of several brokers in one process.
+// validateClusterConfig rejects configs that cannot be shared by several brokers in one process.
 func validateClusterConfig(shared *config.Settings) error {
 	listen, advertised := shared.ListenAddresses(), shared.Listeners()[0].Advertised
 	host, _, _ := stdnet.SplitHostPort(listen[0])
@@ -94,11 +94,11 @@ func validateClusterConfig(shared *config.Settings) error {
 	return nil
 }
 
-// brokerPorts are where a broker of the cluster listens.
+// brokerPorts are the reserved listeners of one broker.
 type brokerPorts struct{ client, controller *net.Reserved }
 
-// reservePorts binds adjacent ports for clients, and any free ones of the loopback interface for what the brokers' controllers say to
-// each other.
+// reservePorts binds consecutive ports for the client listeners, and free loopback ports for the
+// controller listeners.
 func reservePorts(shared *config.Settings, brokers int) ([]brokerPorts, error) {
 	clients, err := net.Reserve(shared.ListenAddresses()[0], brokers)
 	if err != nil {
@@ -128,8 +128,8 @@ func closePorts(all []brokerPorts) {
 	}
 }
 
-// brokerConfig returns the settings of one of the brokers: what was given for the whole, with a node, folder, addresses and part of the
-// memory of its own.
+// brokerConfig derives the config of broker i from the shared one, with its own node ID, directory,
+// listeners and share of the memory.
 func (f startFlags) brokerConfig(
 	environ []string, shared *config.Settings, dir ClusterDir, ports []brokerPorts, i int,
 ) (*config.Settings, []config.Warning, error) {
@@ -151,11 +151,11 @@ func (f startFlags) brokerConfig(
 	if clients.HasTLS() {
 		nodes = config.TLS
 		if shared.ListenerValue("", "ssl.truststore.location")+shared.ListenerValue("", "ssl.truststore.certificates") != "" {
-			set("listener.name.controller.ssl.client.auth", "required") // nodes show each other their certificates
+			set("listener.name.controller.ssl.client.auth", "required") // nodes use mutual TLS
 		}
 	}
 	if f.acls {
-		nodes = clients // nodes log in as admin, the super user
+		nodes = clients // nodes authenticate as admin, the super user
 	}
 	name := shared.Listeners()[0].Name // kept, so that configs with its prefix apply
 	if name == "CONTROLLER" {
@@ -182,7 +182,7 @@ func (f startFlags) brokerConfig(
 	return settings.WithVoterCount(len(ports)), warnings, nil
 }
 
-// offsetPort returns the address with the port that many further on. Port 0 stays: it is any free one.
+// offsetPort adds offset to the address's port. Port 0, which means any free port, is unchanged.
 func offsetPort(address string, offset int) string {
 	host, text, _ := stdnet.SplitHostPort(address)
 	port, _ := strconv.Atoi(text)
@@ -192,7 +192,8 @@ func offsetPort(address string, offset int) string {
 	return stdnet.JoinHostPort(host, strconv.Itoa(port))
 }
 
-// memoryBudgets are the settings that bound a broker's memory. Several brokers of one process divide what is allowed to it.
+// memoryBudgets lists the configs that bound a broker's memory. The brokers of one process divide
+// each value among them.
 var memoryBudgets = []memoryBudget{
 	{"arena.max.bytes", func(s *config.Settings) int64 { return 2 * int64(s.Int("arena.chunk.bytes")) }},
 	{"queued.max.request.bytes", oneMiB},
@@ -207,11 +208,12 @@ type memoryBudget struct {
 
 func oneMiB(*config.Settings) int64 { return 1 << 20 }
 
-// perBroker returns one broker's part: whole blocks of 4 KiB, and no less than a broker works with.
+// perBroker returns one broker's share, rounded down to 4 KiB and at least the minimum that a
+// broker needs.
 func (m memoryBudget) perBroker(shared *config.Settings, brokers int) int64 {
 	all := shared.Long(m.configName)
 	if all < 0 {
-		return all // no bound
+		return all // unlimited
 	}
 	return max(all/int64(brokers)&^(1<<12-1), min(all, m.minimum(shared)))
 }

@@ -13,24 +13,26 @@ import (
 	"barnabas/disk"
 )
 
-// clusterFileName stands in the data folder of a cluster that runs in one process, beside the folders of its brokers. It is there before any
-// of them, so that a start which was cut off is finished with the same cluster.
+// clusterFileName is the file that marks the data directory of an in-process cluster. It is written
+// before the brokers' subdirectories, so that an interrupted first start resumes with the same
+// cluster ID.
 const clusterFileName = "cluster.properties"
 
-// ClusterDir is the data folder of such a cluster.
+// ClusterDir is the data directory of a cluster started with --brokers.
 type ClusterDir struct {
 	path      string
 	Brokers   int
-	clusterID string // of the cluster
-	isNew     bool   // nothing of it is on the disk yet
+	clusterID string
+	isNew     bool // not written to disk yet
 }
 
-// BrokerDir returns a broker's own data folder. Brokers count from 1.
+// BrokerDir returns a broker's data directory. Brokers are numbered from 1.
 func (c ClusterDir) BrokerDir(number int) string {
 	return filepath.Join(c.path, "broker-"+strconv.Itoa(number))
 }
 
-// openClusterDir finds the cluster in the folder, or makes one up. Errors: it is the folder of one broker, or of another number of them.
+// openClusterDir reads the cluster in dir, or generates an ID for a new one. It fails if dir
+// belongs to a single broker or to a cluster of another size.
 func openClusterDir(dir string, brokers int) (ClusterDir, error) {
 	found, err := ReadClusterDir(dir)
 	switch {
@@ -45,12 +47,13 @@ func openClusterDir(dir string, brokers int) (ClusterDir, error) {
 			dir)
 	}
 	var id [16]byte
-	_, _ = rand.Read(id[:]) // it can't fail: the process would end instead
-	id[0] &= 1<<7 - 1       // the text must not begin with a dash, which command lines take for a flag
+	_, _ = rand.Read(id[:]) // never fails; it crashes the process instead
+	id[0] &= 1<<7 - 1       // the ID must not start with a dash, which would be parsed as a flag
 	return ClusterDir{path: dir, Brokers: brokers, clusterID: base64.RawURLEncoding.EncodeToString(id[:]), isNew: true}, nil
 }
 
-// ReadClusterDir reads what is said of the cluster. Errors: os.ErrNotExist if there is none; the file is damaged.
+// ReadClusterDir reads the cluster file in dir. It returns os.ErrNotExist if there is none, and
+// another error if it is malformed.
 func ReadClusterDir(dir string) (ClusterDir, error) {
 	c := ClusterDir{path: dir}
 	name := filepath.Join(dir, clusterFileName)
@@ -74,7 +77,7 @@ func ReadClusterDir(dir string) (ClusterDir, error) {
 	return c, nil
 }
 
-// persist has the file of a new cluster appear, whole and durable.
+// persist atomically and durably writes the cluster file of a new cluster.
 func (c ClusterDir) persist() error {
 	if !c.isNew {
 		return nil
@@ -105,10 +108,10 @@ func (c ClusterDir) persist() error {
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
-// rejectClusterDir refuses to start one broker in the folder of several.
+// rejectClusterDir prevents a single broker from starting in a cluster's directory.
 func rejectClusterDir(dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, clusterFileName)); err != nil {
-		return nil // it is none of several, or it can't be opened, which the broker finds out itself
+		return nil // not a cluster, or unreadable, which the broker reports itself
 	}
 	c, err := ReadClusterDir(dir)
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// supervisor runs the brokers of one process, each on a goroutine of its own. It goes on while a majority of them does: without one nobody can
-// decide who leads what.
+// supervisor runs the brokers of an in-process cluster, each on its own goroutine. It stops them
+// all once no majority is left, because the controller quorum then cannot elect leaders.
 type supervisor struct {
 	specs []BrokerSpec
 	log   *logger
@@ -17,14 +17,14 @@ type supervisor struct {
 
 	events    chan brokerEvent
 	running   []bool
-	started   []*BrokerInfo // nil: not ready
+	started   []*BrokerInfo // nil until the broker is ready
 	failures  int
-	announced bool  // ready was called
-	stopping  bool  // no broker is to go on
-	err       error // why this process could not do all that it should
+	announced bool  // ready has been called
+	stopping  bool  // all brokers are to stop
+	err       error // the failure that run returns
 }
 
-// brokerEvent is that a broker is ready, or that it has ended.
+// brokerEvent reports that a broker is ready (info is set) or has exited.
 type brokerEvent struct {
 	broker int
 	info   *BrokerInfo
@@ -32,9 +32,10 @@ type brokerEvent struct {
 	panic  any
 }
 
-// run returns when all brokers have ended: because stopped was closed (nil, if none had failed before), or because too few were left.
+// run returns when all brokers have exited, because stopped was closed or the majority was lost. It
+// returns nil if none failed.
 func (c *supervisor) run(stopped <-chan struct{}) error {
-	c.events = make(chan brokerEvent, 2*len(c.specs)) // nobody waits to tell something
+	c.events = make(chan brokerEvent, 2*len(c.specs)) // large enough that a send never blocks
 	c.running, c.started = make([]bool, len(c.specs)), make([]*BrokerInfo, len(c.specs))
 	stop := make(chan struct{})
 	for i := range c.specs {
@@ -59,7 +60,7 @@ func (c *supervisor) run(stopped <-chan struct{}) error {
 	return c.err
 }
 
-// runBroker runs one broker until it ends.
+// runBroker runs broker i and reports its exit.
 func (c *supervisor) runBroker(i int, stop <-chan struct{}) {
 	s := c.specs[i]
 	s.Log = func(line string) { c.log.event(fmt.Sprintf("broker %d: %s", i+1, line)) }
@@ -83,7 +84,7 @@ func (c *supervisor) runBroker(i int, stop <-chan struct{}) {
 func (c *supervisor) handleEvent(n brokerEvent) {
 	switch {
 	case n.panic != nil:
-		panic(n.panic) // a broken assertion ends the process, as it does with one broker
+		panic(n.panic) // a failed assertion ends the process, as with a single broker
 	case n.info != nil:
 		c.started[n.broker] = n.info
 	default:
@@ -95,7 +96,7 @@ func (c *supervisor) handleEvent(n brokerEvent) {
 	c.announceIfReady()
 }
 
-// handleFailure has the others go on, if there are enough.
+// handleFailure records a broker's failure, and stops the others unless they are still a majority.
 func (c *supervisor) handleFailure(broker int, err error) {
 	c.failures++
 	if c.err == nil || !c.stopping {

@@ -14,7 +14,7 @@ import (
 	"barnabas/core/config"
 )
 
-// runFakeCluster is a start with --brokers 3 whose brokers do what serve says.
+// runFakeCluster runs "start --brokers 3" with serve in place of each broker.
 func runFakeCluster(t *testing.T, serve func(node int, s BrokerSpec, stop <-chan struct{}) error, words ...string) (p *testProgram, code int, dir string) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "data")
@@ -28,7 +28,8 @@ func reportReady(s BrokerSpec) error {
 	return s.OnReady(BrokerInfo{Addresses: s.Settings.ListenAddresses(), recovery: "none"})
 }
 
-// TestStartClusterDividesTheProcess: each broker has a folder and a port of its own, and a third of the memory.
+// TestStartClusterDividesTheProcess checks that each broker gets its own directory and ports, and a
+// third of the memory.
 func TestStartClusterDividesTheProcess(t *testing.T) {
 	var lock sync.Mutex
 	seen := make(map[int]*config.Settings)
@@ -56,10 +57,11 @@ func TestStartClusterDividesTheProcess(t *testing.T) {
 	}
 }
 
-// TestStartClusterGoesOnWithoutOne: one may fail, and the others go on until they are stopped. Without two the third ends.
+// TestStartClusterGoesOnWithoutOne checks that the cluster survives one broker's failure and stops
+// after two.
 func TestStartClusterGoesOnWithoutOne(t *testing.T) {
 	for _, c := range []struct {
-		failing, ready int // how many fail, and how many addresses the ready file then has
+		failing, ready int // failing brokers, and expected addresses in the ready file
 		want           []string
 	}{
 		{1, 2, []string{"warning: broker 1 has failed, and the others go on", "ready in ", "barnabas start: broker 1 has failed: odd"}},

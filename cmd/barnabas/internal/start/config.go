@@ -13,7 +13,8 @@ import (
 	"barnabas/net/textfile"
 )
 
-// configPairs collects the settings from everywhere, in rising order of precedence.
+// configPairs collects the config from the file, the environment and the flags, in increasing order
+// of precedence.
 func (f startFlags) configPairs(environ []string) ([]config.Pair, error) {
 	var pairs []config.Pair
 	if f.configFile != "" {
@@ -83,7 +84,7 @@ func (f startFlags) configPairs(environ []string) ([]config.Pair, error) {
 	return withAdminPasswordFile(pairs)
 }
 
-// listenPairs have the broker listen there and nowhere else, whatever was said before.
+// listenPairs returns the pairs that replace all earlier listener configs with listeners.
 func listenPairs(flag, listeners string) []config.Pair {
 	return []config.Pair{
 		FlagPair(flag, "listeners", listeners), FlagPair(flag, "listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL"),
@@ -92,11 +93,13 @@ func listenPairs(flag, listeners string) []config.Pair {
 	}
 }
 
+// FlagPair returns a config pair whose origin is the given flag.
 func FlagPair(flag, name, value string) config.Pair {
 	return config.Pair{Name: name, Value: value, Origin: config.Origin{Source: config.FromFlag, Name: flag}}
 }
 
-// loadConfig reads what a start would run with. nil: the reason was told, and there is an exit code.
+// loadConfig returns the config that a start would use. On failure it prints the error and returns
+// nil and the exit code.
 func loadConfig(p *cli.Program, path string, f startFlags) (*config.Settings, []config.Warning, int) {
 	pairs, err := f.configPairs(p.Environ)
 	var invalid cli.UsageError
@@ -113,7 +116,8 @@ func loadConfig(p *cli.Program, path string, f startFlags) (*config.Settings, []
 	return settings, append(warnings, migrationWarnings(p, settings)...), cli.ExitOK
 }
 
-// migrationWarnings are what is no error, and not what whoever comes from a cluster of Kafka's expects.
+// migrationWarnings warns about valid setups that behave differently than a user coming from a
+// Kafka cluster expects.
 func migrationWarnings(p *cli.Program, settings *config.Settings) []config.Warning {
 	warnings := jaas.Warnings(settings, p.Environ)
 	if w := config.WarnKafkaVariables(p.Environ); w != "" {

@@ -8,7 +8,7 @@ import (
 	"barnabas/net/textfile"
 )
 
-// withAdminPasswordFile adds the password that stands in the file of admin.password.file.
+// withAdminPasswordFile sets admin.password from the file that admin.password.file names.
 func withAdminPasswordFile(pairs []config.Pair) ([]config.Pair, error) {
 	var filePair config.Pair
 	isGiven := false

@@ -11,7 +11,8 @@ import (
 	"barnabas/cmd/barnabas/internal/cli"
 )
 
-// TestSettingsFilesOfOthers reads files as people have them: with names of vendors, and saved by editors of Windows.
+// TestSettingsFilesOfOthers reads properties files with vendor configs and in the encodings of
+// Windows editors.
 func TestSettingsFilesOfOthers(t *testing.T) {
 	const text = "num.partitions=3\r\nconfluent.support.metrics.enable=true\r\nmy.reporter.interval=5\r\n"
 	wide := []byte{0xFF, 0xFE}

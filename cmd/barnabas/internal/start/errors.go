@@ -11,7 +11,7 @@ import (
 	"barnabas/core/env"
 )
 
-// explainStartError adds what to do about errors that an operator meets.
+// explainStartError appends a remedy to common startup errors.
 func explainStartError(err error, settings *config.Settings) error {
 	dir := settings.DataDir()
 	switch {
@@ -34,7 +34,7 @@ func explainStartError(err error, settings *config.Settings) error {
 	return err
 }
 
-// firstNonDirectory returns the part of the path that is there and is no folder, or "".
+// firstNonDirectory returns the prefix of dir that exists but is not a directory, or "".
 func firstNonDirectory(dir string) string {
 	for {
 		info, err := os.Stat(dir)

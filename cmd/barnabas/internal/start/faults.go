@@ -9,10 +9,11 @@ import (
 	"barnabas/net/fault"
 )
 
-// faultsOpenPort is where --faults=open takes them: a container has to say which ports it opens.
+// faultsOpenPort is the port for --faults=open. It is fixed, because a container must publish its
+// ports in advance.
 const faultsOpenPort = "9099"
 
-// resolveFaultsAddress turns what the flag says into an address.
+// resolveFaultsAddress converts the value of --faults to a listen address.
 func (f *startFlags) resolveFaultsAddress() error {
 	switch f.faultsAddress {
 	case "":
@@ -28,7 +29,7 @@ func (f *startFlags) resolveFaultsAddress() error {
 	return nil
 }
 
-// startFaultServer begins to take faults, if they are asked for.
+// startFaultServer starts the fault injection API if --faults is set.
 func (p *launcher) startFaultServer(f startFlags, log *logger) (*fault.Set, *faults.Server, error) {
 	if f.faultsAddress == "" {
 		return nil, nil, nil
@@ -46,7 +47,7 @@ func (p *launcher) startFaultServer(f startFlags, log *logger) (*fault.Set, *fau
 	return set, control, nil
 }
 
-// FaultMachine returns what a broker runs on that fails on command, or nil.
+// FaultMachine returns the fault.Machine of the broker, or nil if fault injection is off.
 func FaultMachine(faults *fault.Set, settings *config.Settings) *fault.Machine {
 	if faults == nil {
 		return nil

@@ -11,15 +11,15 @@ import (
 	"barnabas/core/config"
 )
 
-// logger is a running broker's talk: a line a change of state.
+// logger writes the broker's log to stderr, one line per state change.
 //
-// In JSON every line has its time. In text, what happens while the broker recovers, runs and stops stands behind the time. The report of
-// the start keeps its form and has the time in a line of its own, and "stopped" stays alone: programs wait for "ready in" and the like at
-// the beginning of a line.
+// In JSON, every line has a timestamp. In text, only events are prefixed with one. The startup
+// summary has the time on a line of its own and "stopped" has none, because scripts match "ready
+// in" and similar text at the start of a line.
 type logger struct {
 	p     *cli.Program
-	json  *slog.Logger // nil: text for people
-	ready bool         // the report of the start was written
+	json  *slog.Logger // nil for text format
+	ready bool         // the startup summary has been written
 }
 
 func newLogger(p *cli.Program, settings *config.Settings) *logger {
@@ -30,13 +30,14 @@ func newLogger(p *cli.Program, settings *config.Settings) *logger {
 	return b
 }
 
-// info notes what the start or the end has to say.
+// info logs a startup or shutdown line, without a timestamp in text format.
 func (b *logger) info(line string) { b.write(slog.LevelInfo, "", line) }
 
-// warn notes what its operator should know.
+// warn logs a warning.
 func (b *logger) warn(line string) { b.write(slog.LevelWarn, "warning: ", line) }
 
-// event notes a change of state, with its time. The line may contain text from clients.
+// event logs a state change with a timestamp. It escapes the line, which may contain text from
+// clients.
 func (b *logger) event(line string) { b.write(slog.LevelInfo, b.timestamp(), cli.EscapeControls(line)) }
 
 func (b *logger) write(level slog.Level, prefix, line string) {
@@ -47,7 +48,7 @@ func (b *logger) write(level slog.Level, prefix, line string) {
 	b.p.Logf("%s%s", prefix, line)
 }
 
-// timestamp is what stands before a line of text.
+// timestamp returns the prefix of an event line in text format.
 func (b *logger) timestamp() string {
 	if b.p.Now == nil {
 		return ""
@@ -55,10 +56,11 @@ func (b *logger) timestamp() string {
 	return b.p.Now().Format(logTimeFormat) + " "
 }
 
-// logTimeFormat has milliseconds and the zone, so that lines can be compared with those of other programs.
+// logTimeFormat includes milliseconds and the time zone, so that lines can be correlated with other
+// logs.
 const logTimeFormat = "2006-01-02T15:04:05.000Z07:00"
 
-// infoWithFields notes a change of state with a number of facts.
+// infoWithFields logs a line with key-value fields.
 func (b *logger) infoWithFields(line string, fields [][2]string) {
 	if b.json == nil {
 		for _, field := range fields {
@@ -77,20 +79,20 @@ func (b *logger) infoWithFields(line string, fields [][2]string) {
 	b.json.Info(line, all...)
 }
 
-// fail notes why the broker ends.
+// fail logs the error that ends the broker and returns the exit code.
 func (b *logger) fail(path string, err error) int {
 	switch {
 	case b.json == nil && b.ready:
 		b.p.Logf("%s%s: %v", b.timestamp(), path, err)
 		return cli.ExitFailure
-	case b.json == nil: // it is the error of a command, as others have it
+	case b.json == nil: // a startup error looks like that of any other command
 		return b.p.Fail(path, err)
 	}
 	b.json.Error(path + ": " + err.Error())
 	return cli.ExitFailure
 }
 
-// isLoopback says whether only this machine reaches the address.
+// isLoopback reports whether the address is reachable only from this machine.
 func isLoopback(address string) bool {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
@@ -100,7 +102,8 @@ func isLoopback(address string) bool {
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// warnUnauthenticated names the addresses that others reach too: nobody is asked who he is there.
+// warnUnauthenticated warns about each listener that other machines can reach without
+// authentication.
 func (b *logger) warnUnauthenticated(s BrokerInfo) {
 	for _, address := range s.Addresses {
 		if !isLoopback(address) && !slices.Contains(s.authenticated, address) {

@@ -7,7 +7,8 @@ import (
 	"barnabas/core/config"
 )
 
-// Where other machines reach a broker that asks nobody who he is, the start says so, and names the command that closes it.
+// A listener that other machines can reach without authentication causes a warning that names the
+// remedy.
 func TestAnOpenBrokerIsWarnedOf(t *testing.T) {
 	for _, c := range []struct {
 		listener, address string
@@ -21,7 +22,7 @@ func TestAnOpenBrokerIsWarnedOf(t *testing.T) {
 		{"PLAINTEXT://localhost:9092", "[::1]:9092", false, nil},
 		{"SASL_SSL://:9092", "0.0.0.0:9092", false, nil},
 		{"SASL_PLAINTEXT://:9092", "0.0.0.0:9092", false, nil},
-		{"SSL://:9092", "0.0.0.0:9092", true, nil}, // it hides what is said, and serves everybody
+		{"SSL://:9092", "0.0.0.0:9092", true, nil}, // encrypted, but not authenticated
 		{"SSL://:9092", "0.0.0.0:9092", true, []string{"requested"}},
 		{"SSL://:9092", "0.0.0.0:9092", false, []string{"required"}},
 	} {

@@ -7,11 +7,11 @@ import (
 	"barnabas/core/mutant"
 )
 
-// mutantEnv is the variable of the environment that gives a broker a bug of the museum, in a build with mutants. It
-// is there for tests that show that they would notice.
+// mutantEnv is the environment variable that enables a mutant in a real broker, in a build with
+// mutants. End-to-end tests use it to prove that they would detect the bug.
 const mutantEnv = "MUSEUM_MUTANT"
 
-// enableMutantFromEnv gives the broker the bug that the environment asks for.
+// enableMutantFromEnv enables the mutant that mutantEnv names.
 func (p *launcher) enableMutantFromEnv() error {
 	if !p.HasMutants {
 		return nil

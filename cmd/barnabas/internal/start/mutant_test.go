@@ -8,7 +8,7 @@ import (
 	"barnabas/core/mutant"
 )
 
-// TestStartWithAMutant: a build with mutants starts a broker with the one asked for; no other build knows the variable.
+// TestStartWithAMutant checks that only a build with mutants honors the environment variable.
 func TestStartWithAMutant(t *testing.T) {
 	for _, c := range []struct {
 		value   string

@@ -12,9 +12,9 @@ import (
 	"barnabas/core/config"
 )
 
-// announceReady says what runs, then writes the ready file and tells systemd.
+// announceReady logs the startup summary, writes the ready file and notifies systemd.
 func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config.Settings, readyFile string, elapsed time.Duration) error {
-	s := all[0] // what holds for the disk and its promises holds for all
+	s := all[0] // all brokers share the disk and the durability config
 	durability := s.durability
 	if !s.disk.Durable {
 		durability = "none (memory)"
@@ -22,7 +22,7 @@ func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config
 	var addresses, metrics, recoveries []string
 	for _, s := range all {
 		addresses = append(addresses, s.Addresses...)
-		if len(s.Addresses) == 0 { // it is a controller only
+		if len(s.Addresses) == 0 { // a controller-only node
 			addresses = append(addresses, s.controllerAddresses...)
 		}
 		if s.MetricsAddress != "" {
@@ -54,7 +54,7 @@ func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config
 	return notifySystemd(p.Environ)
 }
 
-// AbsPath returns the folder's path from the root on, by which others than this process find it.
+// AbsPath returns dir as an absolute path, or unchanged if that fails.
 func AbsPath(dir string) string {
 	if path, err := filepath.Abs(dir); err == nil {
 		return path
@@ -62,7 +62,8 @@ func AbsPath(dir string) string {
 	return dir
 }
 
-// removeReadyFile takes away what an earlier start left, which would say that this one is ready.
+// removeReadyFile removes the ready file of an earlier start, which would signal readiness too
+// early.
 func removeReadyFile(path string) error {
 	info, err := os.Lstat(path)
 	if path == "" || errors.Is(err, os.ErrNotExist) {
@@ -77,7 +78,7 @@ func removeReadyFile(path string) error {
 	return nil
 }
 
-// writeReadyFile makes the file appear whole.
+// writeReadyFile writes the ready file atomically.
 func writeReadyFile(path string, addresses []string) error {
 	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
 	if err != nil {

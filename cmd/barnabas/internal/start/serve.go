@@ -11,41 +11,41 @@ import (
 	"barnabas/net/server"
 )
 
-// BrokerSpec is where a broker is to run, and whom it tells.
+// BrokerSpec describes a broker to run, and its callbacks.
 type BrokerSpec struct {
 	Settings *config.Settings
 	version  string
 	Log      func(line string)
-	// OnReady is called once, when produce would be accepted. Its error ends the broker.
+	// OnReady is called once, when the broker accepts produce requests. An error stops the broker.
 	OnReady func(BrokerInfo) error
 
-	Faults            *fault.Set     // that requests have on command; nil: none
-	Machine           *fault.Machine // what else fails on command; nil: nothing
-	previousAddresses []string       // where the broker listened before it was killed on command
-	cluster           *clusterSpec   // nil: the broker is alone in this process
+	Faults            *fault.Set     // injected request faults; nil if disabled
+	Machine           *fault.Machine // injected process, disk and network faults; nil if disabled
+	previousAddresses []string       // listen addresses to reuse after an injected kill
+	cluster           *clusterSpec   // nil for a single broker
 }
 
-// clusterSpec is what the brokers of one process share.
+// clusterSpec describes a broker's part in an in-process cluster.
 type clusterSpec struct {
 	brokers   int
 	clusterID string
 	reserved  []*net.Reserved
 }
 
-// BrokerInfo is what there is to say of a broker that runs.
+// BrokerInfo describes a broker that has become ready.
 type BrokerInfo struct {
 	Addresses           []string
-	controllerAddresses []string // where other nodes reach its controller
-	MetricsAddress      string   // where metrics are; "": nowhere
+	controllerAddresses []string // controller listeners
+	MetricsAddress      string   // "" if metrics are disabled
 	metricsURL          string
-	authenticated       []string // those of the addresses where clients and nodes prove who they are
+	authenticated       []string // the addresses that require authentication
 	recovery            string
 	durability          string
 	disk                env.DiskDescription
 }
 
-// Serve runs a broker in the real world until stop is closed (nil) or until it can't go on (why). One that is killed on command comes back on
-// command.
+// Serve runs a broker on the real network and disk. It returns nil after stop is closed, or the
+// error that stopped the broker. After an injected kill it waits for the command to restart.
 func Serve(s BrokerSpec, stop <-chan struct{}) error {
 	if s.Machine == nil {
 		return s.serveOnce(stop)
@@ -68,7 +68,7 @@ func Serve(s BrokerSpec, stop <-chan struct{}) error {
 			s.Log("back, and taking records")
 			return nil
 		}
-		if s.cluster != nil { // the sockets are closed, and the settings have their ports
+		if s.cluster != nil { // the reserved sockets are closed; rebind their ports from the config
 			cluster := *s.cluster
 			cluster.reserved = nil
 			s.cluster = &cluster
@@ -76,7 +76,7 @@ func Serve(s BrokerSpec, stop <-chan struct{}) error {
 	}
 }
 
-// serveOnce runs the broker once.
+// serveOnce runs the broker until it stops or is killed.
 func (s *BrokerSpec) serveOnce(stop <-chan struct{}) error {
 	var metrics *monitor.Server
 	options := server.Options{Settings: s.Settings, Log: s.Log, Faults: s.Faults, Machine: s.Machine, Addresses: s.previousAddresses, Ready: func(b server.Started) error {
@@ -97,7 +97,8 @@ func (s *BrokerSpec) serveOnce(stop <-chan struct{}) error {
 	return broker.Run(stop)
 }
 
-// authenticatedAddresses returns the addresses of listeners that ask everybody who he is.
+// authenticatedAddresses returns the addresses of the listeners that require SASL or a client
+// certificate.
 func (s *BrokerSpec) authenticatedAddresses(listeners []config.Listener, addresses []string) (all []string) {
 	for i, l := range listeners {
 		authenticates := l.Protocol == config.SASLTLS || l.Protocol == config.SASLPlaintext || l.Protocol == config.TLS && s.Settings.ListenerValue(l.Name, "ssl.client.auth") == "required"
@@ -108,7 +109,8 @@ func (s *BrokerSpec) authenticatedAddresses(listeners []config.Listener, address
 	return all
 }
 
-// startMonitor serves metrics and health, if the settings ask for it: from before the broker recovers until it has ended.
+// startMonitor starts the metrics server if metrics.listen is set. It runs from before recovery
+// until the broker has stopped.
 func (s *BrokerSpec) startMonitor(b monitor.Broker) (*monitor.Server, error) {
 	address := s.Settings.String("metrics.listen")
 	if address == "" {

@@ -18,7 +18,8 @@ import (
 	"barnabas/net/textfile"
 )
 
-// metricsAuth keeps strangers from metrics where other machines reach them, if the broker has a listener with TLS. Nil: everybody may come in.
+// metricsAuth returns the TLS config and token for the metrics server if address is not loopback
+// and the broker has a TLS listener. Otherwise it returns nil, for no authentication.
 func (s *BrokerSpec) metricsAuth(address string) (*monitor.Auth, error) {
 	all := s.Settings.Listeners()
 	i := slices.IndexFunc(all, func(l config.Listener) bool { return l.Protocol.HasTLS() })
@@ -40,7 +41,8 @@ func (s *BrokerSpec) metricsAuth(address string) (*monitor.Auth, error) {
 	}}}, nil
 }
 
-// metricsToken reads the secret that Prometheus has to send, or makes one up if the settings name no file.
+// metricsToken reads the bearer token from metrics.token.file. If that is unset, it keeps a
+// generated token in the data directory.
 func (s *BrokerSpec) metricsToken() (string, error) {
 	path := s.Settings.String("metrics.token.file")
 	isOurs := path == ""

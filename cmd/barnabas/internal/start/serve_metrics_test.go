@@ -11,7 +11,8 @@ import (
 	"barnabas/net/secure"
 )
 
-// TestWhereMetricsHaveADoor: where other machines reach them, if the broker keeps strangers out elsewhere too.
+// TestWhereMetricsHaveADoor checks that metrics need a token only on a non-loopback address of a
+// broker with TLS.
 func TestWhereMetricsHaveADoor(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	trial := secure.SelfSignedIn(dir)

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestRealBroker starts the broker on the machine's own network and disk, tries to start others on what it holds, stops
-// it, and starts again.
+// TestRealBroker starts a real broker, checks that others cannot take its port or directory, and
+// restarts it.
 func TestRealBroker(t *testing.T) {
 	dir := t.TempDir()
 	ready, data := filepath.Join(dir, "ready"), filepath.Join(dir, "data")
@@ -56,7 +56,7 @@ func TestRealBroker(t *testing.T) {
 	}
 }
 
-// assertStartFails starts a broker that can't start and has a reason.
+// assertStartFails checks that a real broker fails to start with the given reason.
 func assertStartFails(t *testing.T, reason string, flags ...string) {
 	t.Helper()
 	p := newTestProgram()

@@ -5,11 +5,12 @@ import (
 	"runtime"
 )
 
-// minThreads is how many threads of a broker may run Go code at once, also on fewer cores. A thread that waits for the disk keeps its place
-// until Go's runtime notices. With as many places as cores, a few writes take all of them, and the loop waits while the cores are idle.
+// minThreads is the minimum GOMAXPROCS of a broker, even on fewer cores. A thread that blocks in
+// disk I/O keeps its P until the runtime retakes it. With one P per core, a few writes hold them
+// all, and the event loop waits while the cores are idle.
 const minThreads = 8
 
-// serveWithThreads is serve in a process that does nothing else.
+// serveWithThreads adjusts GOMAXPROCS and calls Serve. It is for a process that runs only brokers.
 func serveWithThreads(s BrokerSpec, stop <-chan struct{}) error {
 	now := runtime.GOMAXPROCS(0)
 	if n := threadCount(os.Getenv("GOMAXPROCS"), now, runtime.NumCPU()); n != now {
@@ -18,8 +19,9 @@ func serveWithThreads(s BrokerSpec, stop <-chan struct{}) error {
 	return Serve(s, stop)
 }
 
-// threadCount returns how many threads may run Go code at once. What the operator has set stays. So does a number below that of the cores:
-// it comes from a container's quota, which more threads would use up in bursts.
+// threadCount returns the GOMAXPROCS to use. It keeps an explicit setting, and also a value below
+// the core count: that comes from a container's CPU quota, which more threads would exhaust in
+// bursts.
 func threadCount(set string, now, cores int) int {
 	if set != "" || now < cores {
 		return now

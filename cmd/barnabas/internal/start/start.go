@@ -26,7 +26,7 @@ On stderr stands what the broker runs with, and then each change of its state be
 Exit codes: 0 after SIGINT or SIGTERM, 1 could not start or go on, 2 wrong usage or an unknown setting (in a file it is only warned of).
 `
 
-// startFlags are what barnabas start is given.
+// startFlags are the flags of "barnabas start".
 type startFlags struct {
 	listen     []string
 	dataDir    string
@@ -35,13 +35,13 @@ type startFlags struct {
 	set        []string
 
 	brokers       int
-	faultsAddress string // the address where they are taken; "": nowhere
+	faultsAddress string // listen address of the fault API; "" if disabled
 
 	metricsAddress, logFormat string
 
 	tls               bool
 	acls              bool
-	generatedPassword *string // the administrator's password, if --tls makes one up
+	generatedPassword *string // admin password generated for --tls; shared by copies of the flags
 }
 
 func prepareStart(p *launcher, flags *pflag.FlagSet) func() int {
@@ -65,7 +65,7 @@ func prepareStart(p *launcher, flags *pflag.FlagSet) func() int {
 	}
 }
 
-// registerConfigFlags declares the flags that give settings.
+// registerConfigFlags declares the flags that set broker configs.
 func (f *startFlags) registerConfigFlags(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&f.listen, "listen", nil,
 		"`HOST:PORT` to take connections at, may be repeated; port 0 takes a free one (default localhost:9092)")
@@ -111,12 +111,13 @@ func (p *launcher) startBroker(f startFlags) int {
 	})
 }
 
-// runProcess does what is around all that a start runs: signals, the log, and the ready file of an earlier start.
+// runProcess calls serve with what every start needs: the logger, signal handling and the fault
+// API. It first removes a stale ready file.
 func (p *launcher) runProcess(
 	f startFlags, settings *config.Settings, warnings []config.Warning,
 	serve func(log *logger, version string, faults *fault.Set, stopped <-chan struct{}) error,
 ) int {
-	signal.Ignore(syscall.SIGPIPE) // who reads the log may leave, as journald at its restart, and the broker goes on
+	signal.Ignore(syscall.SIGPIPE) // survive the exit of the log's reader, such as a journald restart
 	log := newLogger(p.Program, settings)
 	for _, w := range warnings {
 		log.warn(string(w))

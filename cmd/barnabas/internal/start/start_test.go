@@ -18,7 +18,7 @@ import (
 	"barnabas/core/env"
 )
 
-// fakeServe is a broker that is ready at once and then ends with err.
+// fakeServe returns a broker that becomes ready at once and then exits with err.
 func fakeServe(seen *BrokerSpec, durable bool, err error) func(BrokerSpec, <-chan struct{}) error {
 	return func(s BrokerSpec, _ <-chan struct{}) error {
 		*seen = s
@@ -69,7 +69,7 @@ func TestStartSaysWhatRuns(t *testing.T) {
 	}
 }
 
-// Faults are taken while the broker runs, if the flag asks for that, and the operator is told.
+// The fault API runs only with --faults, and the log warns about it.
 func TestStartTakesFaults(t *testing.T) {
 	home := t.TempDir()
 	for _, words := range []string{"start --faults", "start"} {
@@ -91,7 +91,8 @@ func TestStartTakesFaults(t *testing.T) {
 	}
 }
 
-// TestLogHasTimes: what happens stands behind its time, and what programs look for at the beginning of a line stays there.
+// TestLogHasTimes checks that events have a timestamp, and that the lines that scripts match do
+// not.
 func TestLogHasTimes(t *testing.T) {
 	p, s := newTestProgram(), BrokerSpec{}
 	p.Now = func() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 6e6, time.UTC) }
@@ -118,7 +119,7 @@ func TestLogHasTimes(t *testing.T) {
 	}
 }
 
-// TestStartInJSON writes an object a line, whatever happens.
+// TestStartInJSON checks that every log line is a JSON object, including errors.
 func TestStartInJSON(t *testing.T) {
 	p, s := newTestProgram(), BrokerSpec{}
 	serve := fakeServe(&s, true, errors.New("the disk is gone"))
@@ -144,7 +145,8 @@ func TestStartInJSON(t *testing.T) {
 	}
 }
 
-// TestStartWarnsOfOpenDoors: where others than this machine come in, nobody is asked who he is.
+// TestStartWarnsOfOpenDoors checks the warning for each unauthenticated address that is not
+// loopback.
 func TestStartWarnsOfOpenDoors(t *testing.T) {
 	p := newTestProgram()
 	p.Serve = func(s BrokerSpec, _ <-chan struct{}) error {
@@ -171,7 +173,7 @@ func TestStartInMemoryClaimsNothing(t *testing.T) {
 	}
 }
 
-// TestStartSettings shows what comes from where, and which place wins.
+// TestStartSettings checks the precedence of the config sources.
 func TestStartSettings(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "server.properties")
 	text := "node.id=5\nnum.partitions=5\ndefault.replication.factor=5\nlisteners=SSL://:1\nlog.dirs=/file\n" +
@@ -251,7 +253,7 @@ func TestReadyFileThatCanNotBeWritten(t *testing.T) {
 	}
 }
 
-// TestReadyFileLeavesNothingHalf has a folder come in the way of the rename.
+// TestReadyFileLeavesNothingHalf makes the rename fail and checks that no temporary file remains.
 func TestReadyFileLeavesNothingHalf(t *testing.T) {
 	ready := filepath.Join(t.TempDir(), "ready")
 	p, s := newTestProgram(), BrokerSpec{}

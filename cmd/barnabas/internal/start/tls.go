@@ -18,16 +18,16 @@ import (
 	"barnabas/net/textfile"
 )
 
-// clientFileName is what start --tls writes for clients, in the folder where it was called.
+// clientFileName is the client properties file that --tls writes to the working directory.
 const clientFileName = "barnabas.client.properties"
 
-// clientFileHeader is its first line. A file that begins otherwise is somebody else's, and stays.
+// clientFileHeader is the first line of that file. A file without it is never overwritten.
 const clientFileHeader = "# Written by barnabas start --tls.\n"
 
 // defaultListenAddress is where --tls listens without --listen.
 const defaultListenAddress = "localhost:9092"
 
-// scheme is what stands before the addresses of --listen.
+// scheme returns the listener prefix for the addresses of --listen.
 func (f *startFlags) scheme() string {
 	if f.tls {
 		return string(config.SASLTLS) + "://"
@@ -35,7 +35,7 @@ func (f *startFlags) scheme() string {
 	return string(config.Plaintext) + "://"
 }
 
-// withTLS adds what --tls says.
+// withTLS appends the configs that --tls implies.
 func (f *startFlags) withTLS(pairs []config.Pair) ([]config.Pair, error) {
 	const flag = "--tls"
 	isGiven := func(names ...string) int {
@@ -68,10 +68,12 @@ func (f *startFlags) withTLS(pairs []config.Pair) ([]config.Pair, error) {
 	return pairs, nil
 }
 
-// AdminPasswordFile has the administrator's password that start --tls made up. It stands in the data folder.
+// AdminPasswordFile is the file in the data directory that stores the admin password generated for
+// --tls.
 const AdminPasswordFile = "admin-password"
 
-// adminPassword returns the administrator's password of earlier starts, or makes one up. It is kept when the broker starts.
+// adminPassword returns the stored admin password, or generates one. setUpTLS stores a generated
+// password.
 func (f *startFlags) adminPassword(dir string) (string, error) {
 	saved, err := textfile.Read(filepath.Join(dir, AdminPasswordFile))
 	switch {
@@ -85,14 +87,14 @@ func (f *startFlags) adminPassword(dir string) (string, error) {
 	return *f.generatedPassword, nil
 }
 
-// devTLS is what a start with --tls has made; nil: it is one without.
+// devTLS holds the certificate and password that --tls sets up. It is nil without --tls.
 type devTLS struct {
 	secure.SelfSigned
-	hosts    []string // that the certificate is for; none: the settings name another certificate
-	password string   // the administrator's
+	hosts    []string // names in the generated certificate; empty if the config provides one
+	password string   // admin password
 }
 
-// setUpTLS makes what --tls needs: a certificate, unless the settings have one, and a password.
+// setUpTLS stores the admin password and, unless the config provides a certificate, generates one.
 func (f *startFlags) setUpTLS(settings *config.Settings, log *logger) (*devTLS, error) {
 	if !f.tls {
 		return nil, nil
@@ -118,10 +120,12 @@ func (t *devTLS) ensureCertificate(log *logger) error {
 	return err
 }
 
-// renewInterval is how often it is looked whether the certificate runs out. The broker reads a new one by itself.
+// renewInterval is how often the certificate's expiry is checked. The broker reloads a renewed one
+// automatically.
 const renewInterval = time.Hour
 
-// startRenewal has the certificate made anew in time, until the returned function is called.
+// startRenewal renews the generated certificate before it expires, until the returned function is
+// called.
 func (t *devTLS) startRenewal(log *logger) (end func()) {
 	if t == nil || len(t.hosts) == 0 {
 		return func() {}
@@ -174,7 +178,7 @@ func certificateHosts(settings *config.Settings) []string {
 	return hosts
 }
 
-// writeClientFile writes the file that a client takes.
+// writeClientFile writes the client properties file. A failure is only a warning.
 func (t *devTLS) writeClientFile(log *logger, addresses []string) {
 	if t == nil {
 		return
@@ -194,7 +198,7 @@ func (t *devTLS) writeClientFile(log *logger, addresses []string) {
 	log.info(fmt.Sprintf("user %s: %s has what a client needs; add --command-config %s", config.Administrator, clientFileName, clientFileName))
 }
 
-// replaceClientFile replaces the file of an earlier start, and nobody else's.
+// replaceClientFile writes the file, unless one exists that an earlier start did not write.
 func replaceClientFile(path, text string) error {
 	old, err := os.ReadFile(path)
 	switch {
@@ -206,8 +210,9 @@ func replaceClientFile(path, text string) error {
 	return secure.WriteSecret(path, []byte(text))
 }
 
-// clientProperties is the text for Java's clients and this command. Those on librdkafka refuse Java's names, so theirs stand in comments. Without
-// an authority, clients go by those that their system knows.
+// clientProperties returns the properties for Java clients and this program. librdkafka rejects
+// Java's config names, so its equivalents are in comments. Without caPEM, clients use the system's
+// CAs.
 func (t *devTLS) clientProperties(addresses []string, caPEM string) string {
 	login := config.Login{Mechanism: "SCRAM-SHA-256", User: config.Administrator, Password: t.password}
 	both := []string{

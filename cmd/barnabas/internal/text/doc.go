@@ -1,8 +1,6 @@
-// Package text turns records into text and lines into records, for `barnabas consume` and `barnabas produce`.
+// Package text converts between records and text for "barnabas consume" and "barnabas produce". It
+// does no network I/O.
 //
-//	Format   compiles what the user wrote ("%o %k: %s\n"), once; its Append writes a record
-//	JSON     one record as an object on a line
-//	Lines    cuts a stream into lines, and a line into key and value
-//
-// What it does not do: it speaks to no broker.
+// [Format] prints records by a format string such as "%o %k: %s\n", and [AppendJSON] prints them as
+// JSON lines. [LineReader] splits input into lines, and a line into key and value.
 package text

@@ -9,19 +9,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Format writes records as its user asked for. The verbs are kcat's.
+// Format is a compiled format string for records. The verbs are those of kcat.
 type Format struct {
 	parts []part
 	null  string
 }
 
-// part is text, or else a verb.
+// part is either literal text or a verb.
 type part struct {
 	text string
-	verb byte // 0: text
+	verb byte // 0 for literal text
 }
 
-// verbs are what may follow a %, and what each stands for.
+// verbs lists the letters that may follow %.
 var verbs = []struct {
 	letter  byte
 	meaning string
@@ -39,7 +39,7 @@ var verbs = []struct {
 	{'%', "a percent sign"},
 }
 
-// VerbsHelp explains them, one a line.
+// VerbsHelp returns the help text for the verbs, one per line.
 func VerbsHelp() string {
 	var b strings.Builder
 	for _, v := range verbs {
@@ -49,7 +49,7 @@ func VerbsHelp() string {
 	return b.String()
 }
 
-// NewFormat compiles a format. null is what stands for a null key or value.
+// NewFormat compiles a format string. null is printed for a null key or value.
 func NewFormat(text, null string) (*Format, error) {
 	f := &Format{null: null}
 	var plain []byte
@@ -93,7 +93,7 @@ func isVerb(c byte) bool {
 	return false
 }
 
-// parseEscape reads what begins with a backslash.
+// parseEscape decodes the backslash escape at the start of text.
 func parseEscape(text string) (c byte, length int, err error) {
 	if len(text) == 1 {
 		return 0, 0, fmt.Errorf(`a backslash ends it; write \\ for one`)
@@ -135,7 +135,7 @@ func Unescape(text string) (string, error) {
 	return b.String(), nil
 }
 
-// Append writes the record to the end of b.
+// Append appends the formatted record to b.
 func (f *Format) Append(b []byte, r *kgo.Record) []byte {
 	for _, p := range f.parts {
 		switch p.verb {
@@ -184,7 +184,7 @@ func (f *Format) appendHeaders(b []byte, headers []kgo.RecordHeader) []byte {
 	return b
 }
 
-// nullableSize is the length, or -1 of null.
+// nullableSize returns the field's length, or -1 for null.
 func nullableSize(field []byte) int64 {
 	if field == nil {
 		return -1

@@ -9,7 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// jsonRecord is a record in JSON. A field that is no valid UTF-8 is in its …_base64 instead, so that no byte is lost.
+// jsonRecord is the JSON form of a record. A key or value that is not valid UTF-8 goes into its
+// _base64 field instead, so that no byte is lost.
 type jsonRecord struct {
 	Topic         string       `json:"topic"`
 	Partition     int32        `json:"partition"`
@@ -29,7 +30,7 @@ type jsonHeader struct {
 	ValueBase64 string  `json:"value_base64,omitempty"`
 }
 
-// AppendJSON writes the record as an object on a line of its own.
+// AppendJSON appends the record as one line of JSON.
 func AppendJSON(b []byte, r *kgo.Record) []byte {
 	o := jsonRecord{
 		Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Timestamp: r.Timestamp.UnixMilli(),

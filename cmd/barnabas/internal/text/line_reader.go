@@ -12,32 +12,32 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// LineReader cuts a stream into records.
+// LineReader reads one record per line.
 type LineReader struct {
-	// Separator stands between key and value; "": lines are values alone.
+	// Separator splits a line into key and value. If it is "", the whole line is the value.
 	Separator string
-	// Null, if not nil, is the text that stands for a null key or value.
+	// Null,, if not nil, is the text that denotes a null key or value.
 	Null *string
-	// MaxBytes bounds a line, and so the memory of one.
+	// MaxBytes limits the length of a line, and so its memory.
 	MaxBytes int
-	// Text says that lines were typed or saved by an editor: a \r before the \n belongs to the line's end, and a byte-order mark is no
-	// part of the first line; behind that of UTF-16, they are in UTF-16. Otherwise lines are bytes that end with \n alone.
+	// Text treats the input as a text file: \r\n ends a line, a byte-order mark is skipped, and a
+	// UTF-16 mark selects that encoding. Otherwise lines are raw bytes that end with \n.
 	Text bool
 
 	reader *bufio.Reader
 	number int
 }
 
-// ErrTooLong says that a line is longer than any record may be. The rest of it was passed over.
+// ErrTooLong means that a line exceeds MaxBytes. The line has been skipped.
 var ErrTooLong = errors.New("the line is too long")
 
-// NewLineReader reads from r.
+// NewLineReader returns a LineReader that reads from r.
 func NewLineReader(r io.Reader) *LineReader {
 	return &LineReader{MaxBytes: 1 << 30, reader: bufio.NewReaderSize(r, 1<<16)}
 }
 
-// Next returns the next line as a record, and its number, from 1. The error is io.EOF after the last one; after ErrTooLong
-// one can go on.
+// Next returns the next record and its line number, starting at 1. It returns io.EOF after the last
+// line. Reading can continue after ErrTooLong.
 func (l *LineReader) Next() (r *kgo.Record, number int, err error) {
 	l.number++
 	if l.number == 1 && l.Text {
@@ -71,16 +71,16 @@ func (l *LineReader) Next() (r *kgo.Record, number int, err error) {
 	return l.parseRecord(line), l.number, nil
 }
 
-// detectEncoding passes over a byte-order mark, and has text in UTF-16 read as such.
+// detectEncoding skips a byte-order mark, and switches to UTF-16 if the mark is for that.
 func (l *LineReader) detectEncoding() {
 	if first, _ := l.reader.Peek(1); len(first) == 0 || first[0] < 0xEF {
-		return // a short first line of a terminal would have to wait for the next one
+		return // peeking further would block on a short first line from a terminal
 	}
 	first, _ := l.reader.Peek(4)
 	switch {
 	case bytes.HasPrefix(first, []byte(byteOrderMark)):
 		_, _ = l.reader.Discard(len(byteOrderMark))
-	case len(first) < 4: // too short to tell bytes from text
+	case len(first) < 4: // too short to tell UTF-16 from binary data
 	case first[0] == 0xFF && first[1] == 0xFE && first[3] == 0:
 		l.useUTF16(binary.LittleEndian)
 	case first[0] == 0xFE && first[1] == 0xFF && first[2] == 0:
@@ -89,7 +89,7 @@ func (l *LineReader) detectEncoding() {
 }
 
 func (l *LineReader) useUTF16(order binary.ByteOrder) {
-	_, _ = l.reader.Discard(2) // the mark
+	_, _ = l.reader.Discard(2) // the byte-order mark
 	l.reader = bufio.NewReaderSize(&utf16Reader{source: l.reader, order: order}, 1<<16)
 }
 
@@ -104,7 +104,7 @@ func (l *LineReader) parseRecord(line []byte) *kgo.Record {
 	return &kgo.Record{Key: l.nullable(key), Value: l.nullable(value)}
 }
 
-// nullable is the bytes, or nil for null. An empty field is empty, not null.
+// nullable returns nil if b is the Null text. An empty field stays empty and non-nil.
 func (l *LineReader) nullable(b []byte) []byte {
 	if l.Null != nil && string(b) == *l.Null {
 		return nil
@@ -115,7 +115,7 @@ func (l *LineReader) nullable(b []byte) []byte {
 	return b
 }
 
-// ParseHeaders reads "name=value" words.
+// ParseHeaders parses name=value arguments.
 func ParseHeaders(words []string) ([]kgo.RecordHeader, error) {
 	var headers []kgo.RecordHeader
 	for _, word := range words {

@@ -65,7 +65,7 @@ func TestJSON(t *testing.T) {
 	}
 }
 
-// readAll reads every line and shows it.
+// readAll reads all lines and formats the records for comparison.
 func readAll(l *LineReader) string {
 	var b strings.Builder
 	for {
@@ -113,7 +113,7 @@ func TestLines(t *testing.T) {
 	}
 }
 
-// TestTypedLines reads lines as people and Windows save them.
+// TestTypedLines covers CRLF line endings, byte-order marks and UTF-16.
 func TestTypedLines(t *testing.T) {
 	null := "NULL"
 	for _, c := range []struct{ text, want string }{
@@ -136,7 +136,8 @@ func TestTypedLines(t *testing.T) {
 	}
 }
 
-// TestLongWideLines reads more than any buffer holds, and text that ends too early.
+// TestLongWideLines covers UTF-16 input that exceeds the buffers, and input that ends within a
+// character.
 func TestLongWideLines(t *testing.T) {
 	l := NewLineReader(strings.NewReader("\xFF\xFE" + strings.Repeat("\xFC\x00", 200_000) + "\n\x00x"))
 	l.Text = true
@@ -148,7 +149,7 @@ func TestLongWideLines(t *testing.T) {
 	}
 }
 
-// TestLinesComeBack writes any values and reads them again.
+// TestLinesComeBack checks that arbitrary values survive formatting and reading.
 func TestLinesComeBack(t *testing.T) {
 	f, _ := NewFormat(`%k\t%s\n`, "~")
 	null := "~"

@@ -9,14 +9,14 @@ import (
 	"unicode/utf8"
 )
 
-// utf16Reader reads UTF-16 and gives UTF-8.
+// utf16Reader converts UTF-16 to UTF-8.
 type utf16Reader struct {
 	source  *bufio.Reader
 	order   binary.ByteOrder
-	decoded []byte // was read and not given yet
+	decoded []byte // decoded but not returned yet
 }
 
-// maxReadAhead is how much is read ahead at most, of what came already.
+// maxReadAhead bounds how much buffered input is decoded at once.
 const maxReadAhead = 4096
 
 func (w *utf16Reader) Read(p []byte) (int, error) {
@@ -35,7 +35,7 @@ func (w *utf16Reader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// next reads a character of one unit of 16 bits, or of two.
+// next decodes one code unit or surrogate pair.
 func (w *utf16Reader) next() (rune, error) {
 	var unit [2]byte
 	if _, err := io.ReadFull(w.source, unit[:]); err != nil {

@@ -12,10 +12,12 @@ import (
 	"barnabas/cmd/barnabas/internal/group"
 )
 
-// A Kafka Streams application keeps a state for each partition that it reads, in a topic with as many partitions. When the topic that it reads gets
-// more of them, the numbers differ, and all its processes end.
+// A Kafka Streams application keeps per-partition state in internal topics that have as many
+// partitions as its source topic. If the source topic grows, the counts differ and all instances
+// shut down.
 
-// confirmStreamsShutdown asks before topics get so many partitions if that would end applications.
+// confirmStreamsShutdown asks for confirmation if growing the topics would shut down Kafka Streams
+// applications.
 func confirmStreamsShutdown(p *cli.Program, s *client.Session, topics []string, partitions int32, yes bool) error {
 	groups := affectedStreamsGroups(s, topics, partitions)
 	if len(groups) == 0 {
@@ -28,7 +30,8 @@ func confirmStreamsShutdown(p *cli.Program, s *client.Session, topics []string, 
 	return p.Confirm(yes, fmt.Sprintf("add partitions to %s, and end %s%s?", strings.Join(topics, ", "), what, cli.SafeName(strings.Join(groups, ", "))))
 }
 
-// affectedStreamsGroups returns the groups of the applications that would end. Brokers that do not know such groups have none.
+// affectedStreamsGroups returns the streams groups that would shut down. It returns none if the
+// brokers do not support streams groups.
 func affectedStreamsGroups(s *client.Session, topics []string, partitions int32) (groups []string) {
 	listed, err := s.Admin.ListGroupsByType(s.Ctx, []string{"streams"})
 	if err != nil || len(listed) == 0 {
@@ -47,7 +50,8 @@ func affectedStreamsGroups(s *client.Session, topics []string, partitions int32)
 	return groups
 }
 
-// hasStateFor says whether an application has topics of its own whose partitions follow from those of one of the topics.
+// hasStateFor reports whether a subtopology reads one of the topics and has changelog or
+// repartition topics.
 func hasStateFor(all []kmsg.StreamsGroupDescribeResponseGroupTopologySubtopology, topics []string) bool {
 	return slices.ContainsFunc(all, func(s kmsg.StreamsGroupDescribeResponseGroupTopologySubtopology) bool {
 		reads := slices.ContainsFunc(s.SourceTopics, func(t string) bool { return slices.Contains(topics, t) })

@@ -71,7 +71,7 @@ func Command() *cli.Command {
 	}
 }
 
-// requireTopics wants at least one topic among the words.
+// requireTopics returns a usage error if there is no topic argument.
 func requireTopics(flags *pflag.FlagSet) error {
 	if flags.NArg() == 0 {
 		return cli.Usagef("name a topic")

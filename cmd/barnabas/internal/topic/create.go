@@ -79,7 +79,7 @@ func reportCreated(p *cli.Program, path string, f *client.ClusterFlags, names []
 	return max(code, p.Print(formatList(created, f.JSON())))
 }
 
-// createdTopic is the topic as Metadata would describe it.
+// createdTopic converts a CreateTopics result to the form of a Metadata response.
 func createdTopic(row kadm.CreateTopicResponse) protocol.MetadataResponseTopic {
 	partitions := make([]protocol.MetadataResponsePartition, max(row.NumPartitions, 0))
 	for i := range partitions {

@@ -15,28 +15,28 @@ import (
 	"barnabas/core/protocol"
 )
 
-// description is what there is to say of topics and of the brokers that hold them.
+// description is the output of "topic describe": the topics and the cluster's brokers.
 type description struct {
 	topics  []topicView
 	brokers []brokerView
-	errs    []error // of topics that can't be described
+	errs    []error // one for each topic that could not be described
 }
 
 type topicView struct {
 	Topic      string            `json:"topic"`
 	ID         string            `json:"id"`
-	Configs    map[string]string `json:"settings"` // that the topic was given itself
+	Configs    map[string]string `json:"settings"` // topic-level overrides only
 	Partitions []*partitionView  `json:"partitions"`
 }
 
 type partitionView struct {
 	Partition  int32   `json:"partition"`
-	Leader     int32   `json:"leader"` // -1: none
+	Leader     int32   `json:"leader"` // -1 if there is none
 	Replicas   []int32 `json:"replicas"`
 	ISR        []int32 `json:"isr"`
-	Start      int64   `json:"start"` // -1: not known
+	Start      int64   `json:"start"` // -1 if unknown
 	End        int64   `json:"end"`
-	LastStable int64   `json:"stable"` // the last stable offset: consumers of committed records read up to there
+	LastStable int64   `json:"stable"` // read_committed consumers read up to here
 	Error      string  `json:"error,omitempty"`
 }
 
@@ -48,8 +48,9 @@ type brokerView struct {
 	Error      string `json:"error,omitempty"`
 }
 
-// describeTopics asks a broker for the topics, or for all, and every broker for what it alone knows. A broker that can't
-// be asked, other than the first, is told of in the description.
+// describeTopics fetches the metadata of the named topics, or of all, and then queries each broker
+// for its offsets and durability. The failure of such a query is recorded in the description and is
+// not an error.
 func describeTopics(f *client.ClusterFlags, names []string) (*description, error) {
 	first, err := f.Connect()
 	if err != nil {
@@ -90,7 +91,7 @@ func newTopicView(t *protocol.MetadataResponseTopic) topicView {
 	return view
 }
 
-// fillConfigs asks for what the topics were given themselves.
+// fillConfigs fetches the topic-level config overrides.
 func fillConfigs(a *client.Conn, topics []topicView) error {
 	request := protocol.NewDescribeConfigsRequest()
 	for i := range topics {
@@ -114,7 +115,7 @@ func fillConfigs(a *client.Conn, topics []topicView) error {
 	return nil
 }
 
-// describeBroker asks one broker what it promises, and for the offsets of the partitions it leads.
+// describeBroker fetches a broker's durability and the offsets of the partitions that it leads.
 func describeBroker(f *client.ClusterFlags, b protocol.MetadataResponseBroker, topics []topicView) brokerView {
 	view := brokerView{Broker: b.NodeId, Address: net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))}
 	a, err := f.ConnectTo(view.Address)
@@ -131,16 +132,15 @@ func describeBroker(f *client.ClusterFlags, b protocol.MetadataResponseBroker, t
 	return view
 }
 
-// The timestamps of ListOffsets that stand for the ends.
+// The special timestamps of a ListOffsets request.
 const (
 	timestampLatest   = -1
 	timestampEarliest = -2
 )
 
-// isolationReadCommitted is the isolation level of consumers of committed records.
 const isolationReadCommitted = 1
 
-// fillOffsets asks for both ends of every partition that the broker leads, and for the last stable offset.
+// fillOffsets fetches the start, end and last stable offsets of the partitions that leader leads.
 func fillOffsets(a *client.Conn, topics []topicView, leader int32) error {
 	for _, query := range []struct {
 		timestamp int64
@@ -180,7 +180,8 @@ type topicPartition struct {
 	partition int32
 }
 
-// newListOffsetsRequest asks for one end of the partitions that the broker leads, and returns these too.
+// newListOffsetsRequest returns a request for the partitions that leader leads, and their views by
+// partition.
 func newListOffsetsRequest(topics []topicView, leader int32, timestamp int64) (*protocol.ListOffsetsRequest, map[topicPartition]*partitionView) {
 	request := protocol.NewListOffsetsRequest()
 	request.ReplicaId, request.TimeoutMs = -1, int32(client.RequestTimeout.Milliseconds())
@@ -203,7 +204,7 @@ func newListOffsetsRequest(topics []topicView, leader int32, timestamp int64) (*
 	return request, led
 }
 
-// formatConfigs is the settings in a line.
+// formatConfigs returns the overrides on one line.
 func (t *topicView) formatConfigs() string {
 	text := ""
 	for _, name := range slices.Sorted(maps.Keys(t.Configs)) {
@@ -237,7 +238,7 @@ func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
 			code = p.Fail(path, err)
 		}
 		if len(d.topics) == 0 && code != cli.ExitOK {
-			return code // the brokers alone are not what was asked for
+			return code // do not print the brokers without any topic
 		}
 		return max(code, p.Print(d.format(f.JSON())))
 	}

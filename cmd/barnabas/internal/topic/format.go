@@ -16,7 +16,7 @@ type jsonTopic struct {
 	Replication int    `json:"replication"`
 }
 
-// formatList is a line for each topic.
+// formatList returns one line per topic.
 func formatList(topics []protocol.MetadataResponseTopic, asJSON bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
@@ -39,7 +39,7 @@ func formatList(topics []protocol.MetadataResponseTopic, asJSON bool) string {
 	return b.String()
 }
 
-// format is the whole description.
+// format returns the topics, followed by the brokers.
 func (d *description) format(asJSON bool) string {
 	var b strings.Builder
 	for i := range d.topics {
@@ -78,7 +78,7 @@ func (t *topicView) write(b *strings.Builder) {
 	fmt.Fprintln(b)
 }
 
-// write says in a line what the broker promises.
+// write writes the broker's durability guarantee on one line.
 func (v *brokerView) write(b *strings.Builder) {
 	fmt.Fprintf(b, "broker %d at %s: ", v.Broker, v.Address)
 	switch {

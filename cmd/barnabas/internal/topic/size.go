@@ -22,10 +22,10 @@ Exit codes: 0 done, 1 a broker could not be asked or a topic is not there, 2 wro
 
 const sizePath = "barnabas topic size"
 
-// sizeView is how much room a topic takes, or one of its partitions.
+// sizeView is the disk usage of a topic or of one partition.
 type sizeView struct {
 	Topic     string `json:"topic"`
-	Partition *int32 `json:"partition,omitempty"` // nil: all
+	Partition *int32 `json:"partition,omitempty"` // nil for the whole topic
 	Replicas  int    `json:"replicas"`
 	Bytes     int64  `json:"bytes"`
 }
@@ -44,7 +44,8 @@ func prepareSize(p *cli.Program, flags *pflag.FlagSet) func() int {
 	})
 }
 
-// replicaSizes asks every broker for the replicas that it has. They come by topic and partition.
+// replicaSizes queries all brokers and returns one entry per partition, sorted by topic and
+// partition.
 func replicaSizes(p *cli.Program, s *client.Session, names []string) (sizes []sizeView, code int) {
 	topics, err := s.Admin.ListTopicsWithInternal(s.Ctx, names...)
 	if err != nil {

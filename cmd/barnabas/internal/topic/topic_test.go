@@ -12,7 +12,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// sampleDescription is two topics on two brokers, of which one can't be asked.
+// sampleDescription has two topics and three brokers, one of them unreachable.
 func sampleDescription() *description {
 	return &description{
 		topics: []topicView{
@@ -75,7 +75,7 @@ x       AAAAAAAAAAAAAAAAAAAAAA  0           0
 	}
 }
 
-// TestAskingSomethingElse: what listens there is no broker.
+// TestAskingSomethingElse checks the errors for a peer that is not a Kafka broker.
 func TestAskingSomethingElse(t *testing.T) {
 	for response, want := range map[string]string{
 		"":                           "it closed the connection",

@@ -71,7 +71,7 @@ func prepareTrim(p *cli.Program, flags *pflag.FlagSet) func() int {
 	}
 }
 
-// partitionTrim is a partition that shall begin later.
+// partitionTrim is the current and the new log start offset of a partition.
 type partitionTrim struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
@@ -79,7 +79,7 @@ type partitionTrim struct {
 	NewStart  int64  `json:"new_start"`
 }
 
-// planTrim says which partitions would begin later, in order.
+// planTrim returns the partitions whose start offset would advance, sorted.
 func planTrim(s *client.Session, wanted map[string][]int32, to client.Position) ([]partitionTrim, error) {
 	partitions := make(map[string][]int32)
 	for topic, numbers := range wanted {
@@ -89,7 +89,7 @@ func planTrim(s *client.Session, wanted map[string][]int32, to client.Position) 
 		}
 		partitions[topic] = found[topic]
 	}
-	discard := func(string, ...any) {} // of offsets that are gone already: they are shown as START
+	discard := func(string, ...any) {} // no warning about deleted offsets: the START column shows them
 	starts, err := (&client.Selection{}).ListRanges(s, partitions, discard)
 	if err != nil {
 		return nil, err
@@ -110,7 +110,7 @@ func planTrim(s *client.Session, wanted map[string][]int32, to client.Position) 
 	return trims, nil
 }
 
-// deleteRecords deletes the records, and names the partitions that keep theirs.
+// deleteRecords sends DeleteRecords and reports the partitions that failed.
 func deleteRecords(p *cli.Program, s *client.Session, trims []partitionTrim) int {
 	offsets := make(kadm.Offsets)
 	for _, c := range trims {
@@ -133,7 +133,7 @@ func deleteRecords(p *cli.Program, s *client.Session, trims []partitionTrim) int
 	return code
 }
 
-// formatTrims is a line for each partition that begins later.
+// formatTrims returns one line per trimmed partition.
 func formatTrims(trims []partitionTrim, asJSON bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)

@@ -13,7 +13,7 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-// transactionView is a transactional id as it is shown.
+// transactionView is the state of one transactional ID.
 type transactionView struct {
 	Transaction    string          `json:"transaction"`
 	State          string          `json:"state"`
@@ -21,17 +21,17 @@ type transactionView struct {
 	Epoch          int16           `json:"epoch"`
 	Coordinator    int32           `json:"coordinator"`
 	TimeoutMs      int32           `json:"timeout_ms"`
-	StartTimestamp int64           `json:"started,omitempty"` // in milliseconds since 1970, if one is open
+	StartTimestamp int64           `json:"started,omitempty"` // Unix milliseconds; 0 if no transaction is open
 	Partitions     []partitionView `json:"partitions,omitempty"`
 }
 
 type partitionView struct {
 	Topic       string `json:"topic"`
 	Partition   int32  `json:"partition"`
-	FirstOffset int64  `json:"first"` // -1: it has written nothing there, or ended there
+	FirstOffset int64  `json:"first"` // -1 if the transaction has no records here or has ended here
 }
 
-// openTransaction is what a producer has open in a partition.
+// openTransaction is a producer's open transaction in one partition.
 type openTransaction struct {
 	Topic         string `json:"topic"`
 	Partition     int32  `json:"partition"`
@@ -39,7 +39,7 @@ type openTransaction struct {
 	Epoch         int16  `json:"epoch"`
 	FirstOffset   int64  `json:"first"`
 	LastTimestamp int64  `json:"last_timestamp"`
-	Transaction   string `json:"transaction,omitempty"` // its id, if a coordinator knows it
+	Transaction   string `json:"transaction,omitempty"` // transactional ID; "" for a hanging transaction
 
 	coordinatorEpoch int32
 }
@@ -54,10 +54,10 @@ func newTransactionView(t kadm.DescribedTransaction) *transactionView {
 	return view
 }
 
-// isOpen says whether a transaction in the state holds up consumers of committed records.
+// isOpen reports whether a transaction in this state blocks read_committed consumers.
 func isOpen(state string) bool { return state == "Ongoing" || strings.HasPrefix(state, "Prepare") }
 
-// formatList is a line for each transactional id.
+// formatList returns one line per transactional ID.
 func formatList(all []kadm.DescribedTransaction, now time.Time, asJSON bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
@@ -76,7 +76,7 @@ func formatList(all []kadm.DescribedTransaction, now time.Time, asJSON bool) str
 	return b.String()
 }
 
-// age is how long the transaction has been open.
+// age returns how long the transaction has been open, or "-".
 func (v *transactionView) age(now time.Time) string {
 	if v.StartTimestamp <= 0 {
 		return "-"
@@ -84,7 +84,8 @@ func (v *transactionView) age(now time.Time) string {
 	return max(now.Sub(time.UnixMilli(v.StartTimestamp)), 0).Truncate(time.Second).String()
 }
 
-// describeTransaction asks for a transactional id, and where its transaction begins in each of its partitions.
+// describeTransaction returns the state of a transactional ID, with its transaction's first offset
+// in each partition.
 func describeTransaction(s *client.Session, id string) (*transactionView, error) {
 	described, err := s.Admin.DescribeTransactions(s.Ctx, id)
 	if err != nil {
@@ -114,7 +115,8 @@ func describeTransaction(s *client.Session, id string) (*transactionView, error)
 	return view, nil
 }
 
-// findOpenTransactions finds what is open in the partitions, or in all, and to whom that belongs. failed says which partitions could not be asked.
+// findOpenTransactions returns the open transactions in the partitions, or in all partitions if
+// none are given. failed has an error for each partition that could not be described.
 func findOpenTransactions(s *client.Session, partitions kadm.TopicsSet) (open []openTransaction, failed []error, err error) {
 	if len(partitions) == 0 {
 		topics, err := s.Admin.ListTopicsWithInternal(s.Ctx)
@@ -177,7 +179,7 @@ func (v *transactionView) write(b *strings.Builder, asJSON bool) {
 	fmt.Fprintln(b)
 }
 
-// writeOpenTransactions is a line for each transaction in each partition.
+// writeOpenTransactions writes one line per transaction and partition.
 func writeOpenTransactions(b *strings.Builder, all []openTransaction, asJSON bool) {
 	if asJSON {
 		for _, o := range all {
@@ -197,7 +199,7 @@ func writeOpenTransactions(b *strings.Builder, all []openTransaction, asJSON boo
 	_ = table.Flush()
 }
 
-// parseTopicPartition reads TOPIC:NUMBER.
+// parseTopicPartition parses TOPIC:PARTITION.
 func parseTopicPartition(word string) (topic string, partition int32, is bool) {
 	at := strings.LastIndexByte(word, ':')
 	if at <= 0 {

@@ -56,7 +56,7 @@ func prepareList(p *cli.Program, flags *pflag.FlagSet) func() int {
 	})
 }
 
-// describeAll describes every transactional id there is.
+// describeAll describes every transactional ID.
 func describeAll(s *client.Session) ([]kadm.DescribedTransaction, error) {
 	listed, err := s.Admin.ListTransactions(s.Ctx, nil, nil)
 	if err != nil || len(listed) == 0 {
@@ -66,7 +66,7 @@ func describeAll(s *client.Session) ([]kadm.DescribedTransaction, error) {
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(described.Sorted(), func(t kadm.DescribedTransaction) bool { return t.Err != nil }), nil // it is gone since
+	return slices.DeleteFunc(described.Sorted(), func(t kadm.DescribedTransaction) bool { return t.Err != nil }), nil // expired since it was listed
 }
 
 func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
@@ -150,10 +150,11 @@ func prepareAbort(p *cli.Program, flags *pflag.FlagSet) func() int {
 	}
 }
 
-// abortByID takes the transactional id from its producer, as a producer does that begins anew: the coordinator aborts what is open then.
+// abortByID fences the producer with InitProducerId, which makes the coordinator abort its open
+// transaction.
 func abortByID(s *client.Session, id string) error {
 	if _, err := describeTransaction(s, id); err != nil {
-		return err // who begins anew would make an id that is not there
+		return err // InitProducerId would create an unknown ID
 	}
 	for deadline := time.Now().Add(client.RetryTimeout); ; time.Sleep(50 * time.Millisecond) {
 		request := kmsg.NewPtrInitProducerIDRequest()
@@ -162,13 +163,15 @@ func abortByID(s *client.Session, id string) error {
 		if err == nil {
 			err = kerr.ErrorForCode(response.ErrorCode)
 		}
-		if !errors.Is(err, kerr.ConcurrentTransactions) || time.Now().After(deadline) { // it is being aborted
+		// retry while the abort is in progress
+		if !errors.Is(err, kerr.ConcurrentTransactions) || time.Now().After(deadline) {
 			return err
 		}
 	}
 }
 
-// abortHanging ends a transaction of a producer in one partition, if no coordinator knows of it.
+// abortHanging writes an abort marker for a producer's transaction in one partition, provided that
+// no coordinator knows the transaction.
 func abortHanging(s *client.Session, topic string, partition int32, producer int64) error {
 	in := make(kadm.TopicsSet)
 	in.Add(topic, partition)

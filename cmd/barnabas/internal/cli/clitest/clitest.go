@@ -32,7 +32,7 @@ func New(commands ...*cli.Command) *Harness {
 	return h
 }
 
-// Buffer is a writer that workers may share.
+// Buffer is an io.Writer that is safe for concurrent use.
 type Buffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer
@@ -50,7 +50,7 @@ func (l *Buffer) String() string {
 	return l.b.String()
 }
 
-// LastLine is the last line written.
+// LastLine returns the last line written.
 func (l *Buffer) LastLine() string {
 	all := strings.Split(strings.TrimSuffix(l.String(), "\n"), "\n")
 	return all[len(all)-1]
