@@ -14,33 +14,34 @@ import (
 	"barnabas/sim/plan"
 )
 
-// streamAdministrator is of the draws of administrators.
+// streamAdministrator is the random stream of administrators.
 const streamAdministrator env.Stream = env.StreamSimulator + 320
 
-// AdministratorPlan is what an administrator does.
+// AdministratorPlan configures an Administrator.
 type AdministratorPlan struct {
 	plan.Administrator
 	StopAt task.Instant
 }
 
-// Administrator does one job after the other, across all faults. Each job has a topic, groups and transactional ids that nobody else uses, so it is
-// known what the cluster must say and do afterwards, whichever broker is asked. A request without a good answer is sent again. What never comes
-// true is reported when the world has settled.
+// Administrator runs jobs in sequence while faults occur. Each job has its own topic, groups and
+// transactional IDs, so the expected result is known whichever broker receives the requests. Failed
+// requests are retried. A condition that never becomes true is reported after the simulation has
+// settled.
 type Administrator struct {
 	client               *Client
 	plan                 AdministratorPlan
 	task                 *task.Task
 	job                  plan.Ask
-	randomCount          uint64           // in this job
-	conns                map[string]*Conn // for requests that wait for other members of a group
-	attempts             int              // of the last request
-	indeterminate        bool             // an earlier try of it may take effect at any later time
-	configsIndeterminate bool             // an earlier change of a setting may take effect after later ones
-	waitingFor           string           // for what it waits
+	randomCount          uint64           // random choices made in this job
+	conns                map[string]*Conn // for requests that block on other group members
+	attempts             int              // attempts of the last request
+	indeterminate        bool             // an earlier attempt may still take effect
+	configsIndeterminate bool             // an earlier config change may take effect after later ones
+	waitingFor           string           // the awaited condition, for Pending
 	done                 bool
 }
 
-// StartAdministrator starts one.
+// StartAdministrator starts a task that runs the jobs of p.
 func (c *Client) StartAdministrator(p AdministratorPlan) *Administrator {
 	a := &Administrator{client: c, plan: p, conns: make(map[string]*Conn)}
 	jobs := map[string]func(*Administrator){
@@ -63,17 +64,17 @@ func (c *Client) StartAdministrator(p AdministratorPlan) *Administrator {
 	return a
 }
 
-// Done says whether all its jobs are.
+// Done reports whether all jobs have finished.
 func (a *Administrator) Done() bool { return a.done }
 
-// Pending describes what it is at.
+// Pending describes the current job and the condition that it waits for.
 func (a *Administrator) Pending() string {
 	return fmt.Sprintf("an administrator is at job %d (%s), and waits for this: %s", a.job.ID, a.job.What, a.waitingFor)
 }
 
 func (a *Administrator) now() task.Instant { return a.client.Now() }
 
-// random draws a number below n for the present job.
+// random returns a random number in [0, n), keyed by the current job.
 func (a *Administrator) random(n int) int {
 	a.randomCount++
 	return int(a.client.Random(uint64(n), streamAdministrator, a.plan.ID, a.job.ID, kernel.HashBytes([]byte(a.job.What)), a.randomCount))
@@ -81,23 +82,25 @@ func (a *Administrator) random(n int) int {
 
 func (a *Administrator) oneIn(n int) bool { return a.random(n) == 0 }
 
-// sleepUpTo waits for up to so long.
+// sleepUpTo sleeps for a random duration below limit.
 func (a *Administrator) sleepUpTo(limit time.Duration) {
 	a.task.Sleep(a.now().Add(time.Duration(a.random(int(limit)))))
 }
 
-// reportViolation reports what can't be right.
+// reportViolation reports a violation of an invariant in the current job.
 func (a *Administrator) reportViolation(invariant, format string, args ...any) {
 	a.client.Hooks().Violate(invariant, fmt.Sprintf("%s, job %d (%s): ", a.name(), a.job.ID, a.job.What)+fmt.Sprintf(format, args...))
 }
 
-// jobPrefix is what the names of all that administrators make begin with.
+// jobPrefix is the prefix of every topic, group and transactional ID that an administrator creates.
 const jobPrefix = "job-"
 
-// IsAdministered says whether a topic is an administrator's: nobody else may change where it is.
+// IsAdministered reports whether a topic belongs to an Administrator. Other clients must not
+// reassign such a topic.
 func IsAdministered(topic string) bool { return strings.HasPrefix(topic, jobPrefix) }
 
-// name is what the job's topic, its groups and its transactional ids begin with.
+// name returns the name of the job's topic, which is also the prefix of its group and transactional
+// IDs.
 func (a *Administrator) name() string {
 	return fmt.Sprintf("%s%d-%d", jobPrefix, a.client.options.ID, a.job.ID)
 }
@@ -107,7 +110,7 @@ func (a *Administrator) partition(index int) ledger.Partition {
 	return ledger.Partition{Topic: a.name(), Index: int32(index)}
 }
 
-// await asks again and again until something is true.
+// await polls isTrue, with exponential backoff, until it returns true.
 func (a *Administrator) await(what string, isTrue func() bool) {
 	for pause := 20 * time.Millisecond; !isTrue(); pause = min(2*pause, time.Second) {
 		a.waitingFor = what
@@ -116,12 +119,12 @@ func (a *Administrator) await(what string, isTrue func() bool) {
 	a.waitingFor = ""
 }
 
-// randomBroker returns the address of a drawn broker.
+// randomBroker returns the address of a randomly chosen broker.
 func (a *Administrator) randomBroker() string {
 	return a.client.Brokers()[a.random(len(a.client.Brokers()))]
 }
 
-// leader returns who serves clients of a partition.
+// leader returns a function that looks up the address of a partition's leader.
 func (a *Administrator) leader(index int) func() string {
 	return func() string {
 		address, _ := a.client.Leader(a.task, a.partition(index))
@@ -129,21 +132,23 @@ func (a *Administrator) leader(index int) func() string {
 	}
 }
 
-// coordinator returns who coordinates a group or a transactional id, or "" as long as nobody knows.
+// coordinator returns a function that looks up the coordinator of a group or transactional ID. The
+// function returns "" if the lookup fails.
 func (a *Administrator) coordinator(kind int8, key string) func() string {
 	finder := &txnInstance{TxnProducer: &TxnProducer{client: a.client, plan: TxnProducerPlan{Transactor: plan.Transactor{ID: a.plan.ID}}, step: a.job}}
 	return func() string { return finder.findCoordinator(a.task, kind, key) }
 }
 
-// retriedRequest is one that is sent until there is an answer that counts.
+// retriedRequest is a request that is retried until it gets a final response.
 type retriedRequest struct {
 	message                protocol.Message
-	minVersion, maxVersion int16 // versions, if not all
+	minVersion, maxVersion int16 // zero: no restriction
 	target                 func() string
-	extraTimeout           time.Duration // for others, beyond what an answer takes
+	extraTimeout           time.Duration // added to the timeout, for requests that block on other members
 }
 
-// send sends a request until it has an answer that is not to be followed by another try. take returns the error code of an answer.
+// send retries a request until it gets a response with a non-retriable code, and returns that code.
+// handle extracts the error code from a response.
 func (a *Administrator) send(r retriedRequest, handle func(response protocol.Message) protocol.Error) protocol.Error {
 	api, _ := protocol.APIByKey(r.message.APIKey())
 	minVersion, maxVersion := max(r.minVersion, api.Min), api.Max
@@ -178,12 +183,13 @@ func (a *Administrator) send(r retriedRequest, handle func(response protocol.Mes
 				a.indeterminate = true
 			}
 		}
-		clear(a.client.topics) // who leads may have changed
+		clear(a.client.topics) // leaders may have changed
 		a.client.BackOff(a.task)
 	}
 }
 
-// expect reports an error code that is none of those wanted, and says whether there is no error.
+// expect reports a violation if code is an error that is not in wanted. It returns true if code is
+// ErrNone.
 func (a *Administrator) expect(m protocol.Message, code protocol.Error, wanted ...protocol.Error) bool {
 	if code != protocol.ErrNone && !slices.Contains(wanted, code) {
 		api, _ := protocol.APIByKey(m.APIKey())

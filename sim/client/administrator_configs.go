@@ -17,7 +17,7 @@ const (
 	opSubtract
 )
 
-// setConfig gives the topic a setting of its own; "" takes it away.
+// setConfig sets a config override on the job's topic. An empty value deletes the override.
 func (a *Administrator) setConfig(name, value string) {
 	if value == "" {
 		a.alterConfig(name, opDelete, "")
@@ -41,7 +41,7 @@ func (a *Administrator) alterConfig(name string, how int8, value string) {
 	a.configsIndeterminate = a.configsIndeterminate || a.indeterminate
 }
 
-// topicOverrides asks the broker at the address which settings the topic has of its own.
+// topicOverrides returns the topic's config overrides as the broker at address describes them.
 func (a *Administrator) topicOverrides(address string) map[string]string {
 	own := make(map[string]string)
 	m := protocol.NewDescribeConfigsRequest()
@@ -60,7 +60,9 @@ func (a *Administrator) topicOverrides(address string) map[string]string {
 	return own
 }
 
-// runAlterJob changes settings of the topic in all ways, one after the other. Then every broker says the same of them, and goes by them.
+// runAlterJob applies a random sequence of set, delete, append and subtract operations to the
+// topic's configs. It then checks that every broker describes the result, and that
+// max.message.bytes is enforced.
 func (a *Administrator) runAlterJob() {
 	a.configsIndeterminate = false
 	own := map[string]string{"max.message.bytes": "1000"}
@@ -75,7 +77,7 @@ func (a *Administrator) runAlterJob() {
 		case 2:
 			delete(own, name)
 			a.setConfig(name, "")
-		case 3: // a list, which has this word by default
+		case 3: // a list config, whose default is "delete"
 			own["cleanup.policy"] = "delete,compact"
 			a.setConfig("cleanup.policy", "delete")
 			a.alterConfig("cleanup.policy", opAppend, "compact")

@@ -11,14 +11,15 @@ import (
 	"barnabas/core/task"
 )
 
-// jobMember is a member of a group that an administrator has for a job. It reads nothing: what counts is which partitions it is given.
+// jobMember is a group member that an administrator runs for one job. It does not consume; only its
+// assignment is checked.
 type jobMember struct {
 	*Administrator
 	id               string
-	epoch            int32 // of the member, or the generation
+	epoch            int32 // member epoch, or generation in the classic protocol
 	rebalanceTimeout time.Duration
-	owned            []int32 // partitions that it has not given up
-	assigned         []int32 // … that the coordinator lets it have
+	owned            []int32 // partitions that the member has not revoked
+	assigned         []int32 // partitions that the coordinator has assigned
 	confirmedAt      task.Instant
 	term             coordinatorTerm
 }
@@ -27,10 +28,11 @@ func (a *Administrator) newJobMember(name string, rebalance time.Duration) *jobM
 	return &jobMember{Administrator: a, id: name, rebalanceTimeout: rebalance}
 }
 
-// jobMemberSessionTimeout is how long a classic member may be silent.
+// jobMemberSessionTimeout is the session timeout of a jobMember that uses the classic protocol.
 const jobMemberSessionTimeout = 10 * time.Second
 
-// runGrowJob adds partitions to a topic that a group reads. The group has to read them, too.
+// runGrowJob adds partitions to a topic that a group subscribes to, and checks that the group is
+// assigned the new ones.
 func (a *Administrator) runGrowJob() {
 	count := 1 + a.random(2)
 	a.createTopic(count, nil)
@@ -49,7 +51,7 @@ func (a *Administrator) runGrowJob() {
 	a.deleteTopic()
 }
 
-// partitionIndexes returns the numbers of so many partitions.
+// partitionIndexes returns the indexes 0 to count-1.
 func partitionIndexes(count int) (parts []int32) {
 	for i := range count {
 		parts = append(parts, int32(i))
@@ -57,7 +59,8 @@ func partitionIndexes(count int) (parts []int32) {
 	return parts
 }
 
-// joinClassic has the member, which is the only one, join the group anew, and assign all partitions to itself, as a client does that sees new ones.
+// joinClassic rejoins the group as its only member and assigns all partitions to itself, as a
+// client does when it discovers new partitions.
 func (m *jobMember) joinClassic(count int) {
 	subscription, assignment := protocol.NewConsumerProtocolSubscription(), protocol.NewConsumerProtocolAssignment()
 	subscription.Topics = []string{m.name()}
@@ -122,7 +125,8 @@ func (m *jobMember) leaveClassic() {
 	}), protocol.ErrUnknownMemberId)
 }
 
-// heartbeat sends a heartbeat of the new protocol, which says everything. It says whether the member is in the group.
+// heartbeat sends a ConsumerGroupHeartbeat with all fields set, and reports whether the member is
+// in the group.
 func (m *jobMember) heartbeat() bool {
 	_, id := m.client.Leader(m.task, m.partition(0))
 	r := protocol.NewConsumerGroupHeartbeatRequest()
@@ -158,7 +162,8 @@ func (m *jobMember) heartbeat() bool {
 	return false
 }
 
-// joinConsumer has the member, which is the only one, read all partitions.
+// joinConsumer sends heartbeats until the member, the only one in its group, owns all count
+// partitions.
 func (m *jobMember) joinConsumer(count int) {
 	m.await(fmt.Sprintf("the only member of group %s is to read %d partitions", m.name(), count), func() bool {
 		if !m.heartbeat() {
@@ -178,8 +183,9 @@ func (m *jobMember) leaveConsumer() {
 	m.expect(r, code, protocol.ErrUnknownMemberId, protocol.ErrGroupIdNotFound)
 }
 
-// runHoldJob has a member keep its partitions for long, which it may. Another one, which may take less time for that, waits for them, and has to stay in
-// the group.
+// runHoldJob makes one member delay revoking its partitions, within its long rebalance timeout. A
+// second member with a short rebalance timeout waits for them, and must not be removed from the
+// group meanwhile.
 func (a *Administrator) runHoldJob() {
 	a.createTopic(2, nil)
 	holds, waits := a.newJobMember("holds", time.Minute), a.newJobMember("waits", time.Duration(200+a.random(1000))*time.Millisecond)
@@ -201,7 +207,8 @@ func (a *Administrator) runHoldJob() {
 	a.deleteTopic()
 }
 
-// runCommitJob commits offsets of a group that has no members, deletes some, and asks for them each time. What was answered counts.
+// runCommitJob commits and deletes offsets of an empty group, and checks after each acknowledged
+// change that OffsetFetch reflects it.
 func (a *Administrator) runCommitJob() {
 	parts, group := 1+a.random(3), a.name()
 	a.createTopic(parts, nil)
@@ -226,9 +233,9 @@ func (a *Administrator) runCommitJob() {
 					return got.Topics[0].Partitions[0].ErrorCode
 				}
 				return got.ErrorCode
-			}), protocol.ErrGroupIdNotFound) // its last offset was deleted
+			}), protocol.ErrGroupIdNotFound) // the group's last offset was deleted
 		}
-		if a.indeterminate { // what is late may still change it
+		if a.indeterminate { // a delayed request may still change the offsets
 			break
 		}
 		a.checkOffsets(group, to, committed)
@@ -250,8 +257,8 @@ func (a *Administrator) commitOffset(group string, to func() string, index int32
 	}))
 }
 
-// checkOffsets asks for the offsets of the group, and compares them with what was committed. A coordinator that was replaced, and does not know it,
-// may tell older ones.
+// checkOffsets fetches the group's offsets and compares them with committed. A deposed coordinator
+// that is not yet aware of its successor may return older offsets.
 func (a *Administrator) checkOffsets(group string, to func() string, committed []int64) {
 	var term coordinatorTerm
 	m := protocol.NewOffsetFetchRequest()

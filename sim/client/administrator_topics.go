@@ -10,7 +10,8 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// createTopic makes the topic of the present job. A partition has the replicas that the cluster gives it, or those that are named.
+// createTopic creates the topic of the current job. If replicas is nil, the cluster places the
+// replicas. configs holds alternating names and values.
 func (a *Administrator) createTopic(partitions int, replicas []int32, configs ...string) {
 	topic := protocol.NewCreatableTopic()
 	topic.Name, topic.NumPartitions, topic.ReplicationFactor = a.name(), int32(partitions), -1
@@ -35,7 +36,7 @@ func (a *Administrator) createTopic(partitions int, replicas []int32, configs ..
 	}
 }
 
-// deleteTopic deletes it, where topics may be deleted.
+// deleteTopic deletes the job's topic, unless topic deletion is disabled.
 func (a *Administrator) deleteTopic() {
 	_, id := a.client.Leader(a.task, a.partition(0))
 	a.client.Hooks().Ledger.MarkTopicDeleted(id)
@@ -51,21 +52,21 @@ func (a *Administrator) deleteTopic() {
 	a.expect(m, code, protocol.ErrTopicDeletionDisabled)
 }
 
-// addPartitions gives the topic more partitions.
+// addPartitions raises the partition count of the job's topic to count.
 func (a *Administrator) addPartitions(count int) {
 	m := protocol.NewCreatePartitionsRequest()
 	m.Topics, m.TimeoutMs = []protocol.CreatePartitionsTopic{{Name: a.name(), Count: int32(count)}}, 1000
 	code := a.send(retriedRequest{message: m, target: a.randomBroker}, func(response protocol.Message) protocol.Error {
 		code := response.(*protocol.CreatePartitionsResponse).Results[0].ErrorCode
 		if code == protocol.ErrInvalidPartitions && a.attempts > 1 {
-			return protocol.ErrNone // there are as many already
+			return protocol.ErrNone // an earlier attempt succeeded
 		}
 		return code
 	})
 	a.expect(m, code)
 }
 
-// produce writes a batch of one record, and returns the answer's code.
+// produce writes a batch of one record and returns the error code of the response.
 func (a *Administrator) produce(index, bytes int) protocol.Error {
 	b := record.NewBuilder(nil, 0, 0)
 	b.Append(a.client.Hooks().WallClock(), []byte("key"), make([]byte, bytes))
@@ -91,7 +92,8 @@ func (a *Administrator) produce(index, bytes int) protocol.Error {
 	})
 }
 
-// endOffset returns the latest offset of a partition, for consumers of committed records or of all.
+// endOffset returns the last stable offset of a partition if committed is set, and otherwise its
+// high watermark.
 func (a *Administrator) endOffset(part ledger.Partition, committed bool) (offset int64) {
 	m := protocol.NewListOffsetsRequest()
 	if m.ReplicaId = -1; committed {
@@ -106,8 +108,9 @@ func (a *Administrator) endOffset(part ledger.Partition, committed bool) (offset
 	return offset
 }
 
-// runReassignJob has a partition go to other brokers, slowly, and changes its mind meanwhile. In the end it is where it was to go last, and clients write
-// all the time.
+// runReassignJob starts a throttled reassignment and changes or cancels its target while producing
+// to the partition. The partition must end up on the last target, or on any of the targets if the
+// reassignment was canceled or an outcome is unknown.
 func (a *Administrator) runReassignJob() {
 	var ids []int32
 	for i := range a.client.Brokers() {
@@ -129,7 +132,7 @@ func (a *Administrator) runReassignJob() {
 	for range 1 + a.random(3) {
 		to := some(min(3, len(ids)))
 		if a.oneIn(3) {
-			to = targets[len(targets)-1] // once more
+			to = targets[len(targets)-1] // repeat the last target
 		}
 		a.reassign(to)
 		indeterminate, targets = indeterminate || a.indeterminate, append(targets, to)
@@ -156,7 +159,8 @@ func (a *Administrator) runReassignJob() {
 	a.deleteTopic()
 }
 
-// reassign moves the partition, or ends its move. It says whether that was answered well.
+// reassign reassigns the partition, or cancels its reassignment if to is nil. It reports whether
+// the request succeeded.
 func (a *Administrator) reassign(to []int32) bool {
 	m := protocol.NewAlterPartitionReassignmentsRequest()
 	m.TimeoutMs = 1000
@@ -172,14 +176,15 @@ func (a *Administrator) reassign(to []int32) bool {
 		if to == nil {
 			return a.expect(m, code, protocol.ErrNoReassignmentInProgress, protocol.ErrInvalidReplicaAssignment) || a.attempts > 1
 		}
-		if code != protocol.ErrInvalidReplicaAssignment { // not all have registered yet
+		if code != protocol.ErrInvalidReplicaAssignment { // that code means that not all brokers have registered yet
 			return a.expect(m, code)
 		}
 		a.client.BackOff(a.task)
 	}
 }
 
-// replicas asks any broker where the partition is, in ascending order, and whether it is being moved.
+// replicas queries a random broker for the partition's replicas, in ascending order, and for
+// whether a reassignment is in progress.
 func (a *Administrator) replicas() (ids []int32, moves bool) {
 	ask := protocol.NewListPartitionReassignmentsRequest()
 	ask.TimeoutMs = 1000

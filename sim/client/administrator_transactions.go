@@ -8,8 +8,9 @@ import (
 	"barnabas/sim/plan"
 )
 
-// runTxnJob has two producers write transactions that overlap, and a third one that dies within its own, and never comes back. Consumers of committed
-// records begin anywhere, and see what was committed, and nobody waits for ever.
+// runTxnJob runs two producers with overlapping transactions and, sometimes, a third that dies in
+// the middle of one. It checks that read_committed consumers see exactly the committed records from
+// any start offset, and that every transaction ends.
 func (a *Administrator) runTxnJob() {
 	s := NewTxnState(int32(1 + a.random(3)))
 	s.topic, s.topicsCreated = a.name(), true
@@ -75,7 +76,8 @@ func (a *Administrator) newTxnProducer(s *TxnState, number int, timeout time.Dur
 	return t
 }
 
-// checkLastStableOffset judges that consumers of committed records who begin at the latest offset begin before every transaction that is open.
+// checkLastStableOffset checks that the last stable offset is not past the first record of any open
+// transaction.
 func (a *Administrator) checkLastStableOffset(s *TxnState, processes []*txnInstance) {
 	for _, p := range processes {
 		if !p.inTxn || p.fenced || a.now().Sub(p.txnStartedAt) > p.plan.Timeout/2 {
@@ -97,7 +99,7 @@ func (a *Administrator) checkLastStableOffset(s *TxnState, processes []*txnInsta
 	}
 }
 
-// readFromRandomOffset has a consumer of committed records read a little from any offset.
+// readFromRandomOffset reads a few batches with read_committed, starting at a random offset.
 func (a *Administrator) readFromRandomOffset(s *TxnState) {
 	part := s.AllPartitions()[a.random(int(s.Partitions))]
 	end := s.endOffsets[part]

@@ -6,10 +6,11 @@ import (
 	"barnabas/core/protocol"
 )
 
-// checkEmptyFetch judges a fetch of one partition that was answered without records and without an error. If the same answer says that there are
-// records at the position, something has gone wrong, as a read from the disk, and nobody was told.
+// checkEmptyFetch checks a fetch response that has neither records nor an error for a partition. If
+// the same response shows that records exist at position, the broker has swallowed a failure, such
+// as a failed disk read.
 func (c *Client) checkEmptyFetch(what string, row *protocol.FetchPartitionData, position, end int64) {
-	const here = -1 // not at another replica
+	const here = -1 // no redirect to another replica
 	if len(row.Records.Bytes) == 0 && row.ErrorCode == protocol.ErrNone && row.PreferredReadReplica == here && row.DivergingEpoch.Epoch < 0 && position < end {
 		c.Hooks().Violate("RecordsWithheld", fmt.Sprintf("%s at offset %d: no records and no error, and the same answer says that there are some up to offset %d",
 			what, position, end-1))

@@ -9,20 +9,22 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// A client that is refused tries again. So a broker that refuses without a cause would do all that is promised, only later. Each refusal here
-// must have one, and old metadata are a cause, too.
+// Clients retry after retriable errors, so a broker that returns them for no reason would only be
+// slow and would violate no other invariant. The checks in this file require a cause for each such
+// error. Stale metadata is a valid cause.
 
-// reportUnjustifiedError reports a refusal that has no cause.
+// reportUnjustifiedError reports an error response that has no valid cause.
 func (c *Client) reportUnjustifiedError(format string, args ...any) {
 	c.Hooks().Violate("RefusedWithoutReason", fmt.Sprintf(format, args...))
 }
 
-// Leadership is how a partition was led when a request was sent.
+// Leadership is a broker's leadership state for a partition at one point in time, usually when a
+// request was sent.
 type Leadership struct {
 	address    string
-	Epoch      int32        // of the reign: the leader epoch
-	IsLeader   bool         // the broker at the address does, and knows it
-	metadataAt task.Instant // when that broker last knew all metadata
+	Epoch      int32        // the leader epoch
+	IsLeader   bool         // the broker is the leader and knows it
+	metadataAt task.Instant // when the broker's metadata was last up to date
 }
 
 func (c *Client) Leadership(part ledger.Partition, address string) Leadership {
@@ -31,7 +33,7 @@ func (c *Client) Leadership(part ledger.Partition, address string) Leadership {
 	return t
 }
 
-// metadataCurrentAt returns when the broker at the address last knew all metadata.
+// metadataCurrentAt returns when the metadata of the broker at address was last up to date.
 func (c *Client) metadataCurrentAt(address string) task.Instant {
 	if !c.options.CanReassign {
 		return 0
@@ -39,7 +41,8 @@ func (c *Client) metadataCurrentAt(address string) task.Instant {
 	return c.Hooks().MetadataCurrentAt(address)
 }
 
-// checkNotLeader judges that a broker says that it does not lead the partition, in answer to a request of that time.
+// checkNotLeader checks an error that says that the broker is not the partition's leader. The error
+// is unjustified if the broker has been the leader, in the same epoch, since sentAt.
 func (c *Client) checkNotLeader(request string, part ledger.Partition, code protocol.Error, was Leadership, sentAt task.Instant) {
 	switch code {
 	case protocol.ErrNotLeaderOrFollower, protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId, protocol.ErrFencedLeaderEpoch,
@@ -55,7 +58,7 @@ func (c *Client) checkNotLeader(request string, part ledger.Partition, code prot
 	}
 }
 
-// checkErrorJustified judges the code with which a broker refused a batch that was sent at that time.
+// checkErrorJustified checks that a produce error, for a batch sent at sentAt, has a valid cause.
 func (p *Producer) checkErrorJustified(row *protocol.PartitionProduceResponse, was Leadership, sentAt task.Instant) {
 	c, now := p.client, p.client.Now()
 	hooks := c.Hooks()
@@ -71,7 +74,8 @@ func (p *Producer) checkErrorJustified(row *protocol.PartitionProduceResponse, w
 			report(fmt.Sprintf("the broker had %v", p.timeout))
 		}
 	case protocol.ErrNotEnoughReplicas:
-		if was.IsLeader && !hooks.UnderMinISR(p.plan.Partition, was.metadataAt) { // else it may go by old metadata
+		// a non-leader may have stale metadata
+		if was.IsLeader && !hooks.UnderMinISR(p.plan.Partition, was.metadataAt) {
 			report("enough replicas were in sync all the time")
 		}
 	default:
@@ -79,19 +83,21 @@ func (p *Producer) checkErrorJustified(row *protocol.PartitionProduceResponse, w
 	}
 }
 
-// coordinatorRef is a broker that was asked as the coordinator of a group, or of a transactional id.
+// coordinatorRef identifies a broker that received a request as the coordinator of a group or
+// transactional ID.
 type coordinatorRef struct {
 	kind       int8
 	key        string
 	address    string
-	metadataAt task.Instant // when it last knew all metadata, as it was asked
+	metadataAt task.Instant // when its metadata was last up to date, as of the request
 }
 
 func (c *Client) coordinatorRef(kind int8, key, address string) coordinatorRef {
 	return coordinatorRef{kind, key, address, c.metadataCurrentAt(address)}
 }
 
-// checkCoordinatorError judges that a coordinator says, in answer to a request of that time, that it is none, or can't decide now.
+// checkCoordinatorError checks that a coordinator error or timeout, for a request sent at sentAt,
+// has a valid cause.
 func (c *Client) checkCoordinatorError(request string, s coordinatorRef, code protocol.Error, sentAt task.Instant) {
 	switch code {
 	case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress, protocol.ErrRequestTimedOut:
@@ -101,20 +107,24 @@ func (c *Client) checkCoordinatorError(request string, s coordinatorRef, code pr
 	}
 }
 
-// membership is when a member's coordinator last knew it for sure, and in which reign.
+// membership records when, and in which coordinator term, a member was last known to be in its
+// group.
 type membership struct {
 	id          string
 	confirmedAt task.Instant
 	term        coordinatorTerm
 }
 
-// confirmMembership notes that the coordinator counted on the member at that time. It has to do so for as long as a session lasts, or a rebalance: a member
-// that never asks for its part of a generation is removed, whatever else it asks, and so is one that does not give up what it is asked for.
+// confirmMembership records that the coordinator considered the member part of the group at the
+// given time. The coordinator must keep the member for the shorter of the session timeout and the
+// rebalance timeout. The latter applies because a member is removed despite its heartbeats if it
+// never sends SyncGroup or does not revoke its partitions.
 func (m *Member) confirmMembership(at task.Instant, r coordinatorTerm) {
 	m.lastConfirmed = membership{m.id, at, r}
 }
 
-// sessionTimeout returns how long the coordinator waits for a sign of the member.
+// sessionTimeout returns the member's session timeout. In the consumer protocol, the broker sets
+// it.
 func (m *Member) sessionTimeout() time.Duration {
 	if !m.versions.consumerProtocol {
 		return m.plan.Session
@@ -122,11 +132,13 @@ func (m *Member) sessionTimeout() time.Duration {
 	return m.client.Hooks().ConsumerSessionTimeout()
 }
 
-// checkUnknownMember judges that the coordinator does not know the member any more.
+// checkUnknownMember checks that an UNKNOWN_MEMBER_ID error has a valid cause, such as an expired
+// session.
 func (m *Member) checkUnknownMember(request string, sentAt task.Instant) {
 	timeout := min(m.sessionTimeout(), m.plan.Rebalance)
 	silent := sentAt.Sub(m.lastConfirmed.confirmedAt)
-	// The answer from which the member is known may have been late itself: the coordinator counts from when it gave it.
+	// The confirming response may itself have been delayed, and the coordinator's timer started
+	// when it sent that response.
 	since := m.client.Now().Sub(m.lastConfirmed.confirmedAt) + timeout
 	if m.leaving || m.lastConfirmed.id != m.id || !m.lastConfirmed.term.isCurrent(m.client) || silent > timeout-timeout/4 || m.client.Hooks().MayBeDelayed(m.lastConfirmed.term.address, since) {
 		return

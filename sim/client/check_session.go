@@ -6,16 +6,18 @@ import (
 	"barnabas/core/task"
 )
 
-// A client that is told that its session is unknown begins another one. So a broker that forgets sessions would do all that is promised, and send
-// everything twice.
+// A client that is told that its session is unknown opens a new one. A broker that loses sessions
+// would therefore only send redundant data and would violate no other invariant. The checks in this
+// file require a cause for each lost session.
 
-// sessionOrigin is where a session was begun: it lasts as long as the broker's process, and some as long as the connection.
+// sessionOrigin identifies the broker process and the connection on which a session was opened. A
+// session ends with the process, and a share session also with the connection.
 type sessionOrigin struct {
 	process uint64
 	dials   int
 }
 
-// dialCounter counts the connections that are made.
+// dialCounter wraps a network and counts its dials.
 type dialCounter struct {
 	env.Network
 	count *int
@@ -26,7 +28,8 @@ func (d dialCounter) Dial(address string, options env.ConnOptions, handler env.C
 	return d.Network.Dial(address, options, handler)
 }
 
-// mayBeDelayed says whether what was sent before a session began may have come to the broker since, and begun another one.
+// mayBeDelayed reports whether a request sent before the session was opened may have reached the
+// broker later and replaced the session.
 func (l *Conn) mayBeDelayed(began task.Instant) bool {
 	return l.client.Hooks().MayBeDelayed(l.address, l.client.Now().Sub(began)+RequestTimeout)
 }
@@ -35,8 +38,8 @@ func (l *Conn) sessionOrigin() sessionOrigin {
 	return sessionOrigin{l.client.Hooks().Incarnation(l.address), l.dials}
 }
 
-// checkSessionError judges that a session is unknown at the broker, or at another request than its client. What the client sent since it began has been
-// answered.
+// checkSessionError checks that a session-not-found or invalid-epoch error has a valid cause. It
+// requires that every earlier request of the session got a response.
 func (l *Conn) checkSessionError(what string, code protocol.Error, began sessionOrigin, sentAt task.Instant) {
 	switch code {
 	case protocol.ErrFetchSessionIdNotFound, protocol.ErrInvalidFetchSessionEpoch, protocol.ErrShareSessionNotFound, protocol.ErrInvalidShareSessionEpoch:
@@ -49,7 +52,8 @@ func (l *Conn) checkSessionError(what string, code protocol.Error, began session
 	}
 }
 
-// checkSessionError does so for a consumer, whose session may go on over another connection. A broker without room for sessions ends the oldest ones.
+// checkSessionError checks a fetch session error. A fetch session survives reconnects. The check is
+// skipped if the session cache size is configured, because a full cache evicts sessions.
 func (c *Consumer) checkSessionError(code protocol.Error, began sessionOrigin, sentAt task.Instant) {
 	if c.client.Hooks().BrokerConfig("max.incremental.fetch.session.cache.slots") == "" {
 		l := c.conn(c.address)

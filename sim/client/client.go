@@ -12,7 +12,7 @@ import (
 	"barnabas/sim/plan"
 )
 
-// Options are one client's plan.
+// Options configures a Client and lists the actors that it starts with.
 type Options struct {
 	ID          uint64
 	Brokers     []string // addresses
@@ -22,16 +22,17 @@ type Options struct {
 	Churns      []ChurnPlan
 	Deletions   []DeletionPlan
 	Members     []MemberPlan
-	CanReassign bool // partitions can be moved: there is a controller that does it
-	// ControllerOnlyNodes is how many nodes keep no records: their ids come before those of Brokers.
+	CanReassign bool // the cluster has a controller that can reassign partitions
+	// ControllerOnlyNodes is the number of nodes that host no partitions. Their IDs precede those
+	// of Brokers.
 	ControllerOnlyNodes int32
 	FetchVersion        int16
-	Linger              time.Duration                      // that a batch waits for others to go with
-	ChurnTopicIDs       map[ledger.Partition]protocol.UUID // ids of topics that come and go
+	Linger              time.Duration                      // how long a batch waits to share a request with others
+	ChurnTopicIDs       map[ledger.Partition]protocol.UUID // IDs of topics that are deleted and recreated
 	Hooks               Hooks
 }
 
-// Client is one running client.
+// Client is a simulated client process.
 type Client struct {
 	Producers []*Producer
 	Consumers []*Consumer
@@ -43,17 +44,19 @@ type Client struct {
 	options       Options
 	conns         map[string]*[2]*Conn
 	topics        map[string]*topicMetadata
-	churnTopicIDs map[ledger.Partition]protocol.UUID // ids of topics that were made here, and may be deleted
-	lastRandomAt  task.Instant                       // when the last draw was made, and how many there were in that moment
-	randomCount   uint64
-	lingering     map[produceRoute]*pendingProduce // requests that wait for more
-	encoder       compress.Encoder
+	churnTopicIDs map[ledger.Partition]protocol.UUID // IDs of topics that are deleted and recreated, by incarnation
+	// time of the last randomByTime call; randomCount counts the calls at that time
+	lastRandomAt task.Instant
+	randomCount  uint64
+	lingering    map[produceRoute]*pendingProduce // produce requests that wait for more batches
+	encoder      compress.Encoder
 }
 
-// RequestTimeout is how long a client waits for an answer beyond what it asked the broker to wait.
+// RequestTimeout is how long a client waits for a response, in addition to any wait time in the
+// request.
 const RequestTimeout = 4 * time.Second
 
-// streamsProtocol is how plans call members that are threads of Kafka Streams.
+// streamsProtocol is the protocol name that marks a member in a plan as a Kafka Streams thread.
 const streamsProtocol = plan.StreamsProtocol
 
 // MaxFrameBytes is the size of the largest response that a client accepts.
@@ -88,7 +91,8 @@ func Start(e env.Env, o Options) *Client {
 	return c
 }
 
-// IsStandalone says whether the broker that the client knows decides alone on what there is, so that nothing excuses an answer from before.
+// IsStandalone reports whether there is a single broker without a separate controller. Its
+// responses can never be stale.
 func (c *Client) IsStandalone() bool { return len(c.options.Brokers) == 1 && !c.options.CanReassign }
 
 // Env returns the environment of the client's process.

@@ -11,19 +11,21 @@ import (
 	"barnabas/core/wire"
 )
 
-// Conn is the client's connection to a broker. It tells which requests are sent, and which of them are not answered.
+// Conn is a client's connection to a broker. It reports each request to the hooks, and checks error
+// responses and timeouts.
 type Conn struct {
 	peer     *wire.Peer
 	client   *Client
 	address  string
-	mayBlock bool // for what others do: a request may take as long as they like
-	dials    int  // connections that were made
+	mayBlock bool // requests may block on other clients, so a timeout is not a violation
+	dials    int  // number of times the connection was dialed
 }
 
-// MemberClientID is how members of consumer groups call themselves at coordinators, which let them wait for each other.
+// MemberClientID is the client ID of group members. Their requests may block at the coordinator
+// until other members act, so timeouts on such connections are not violations.
 const MemberClientID = "member"
 
-// SharedConn returns one of the two connections to a broker.
+// SharedConn returns one of the two connections to a broker that the client's actors share.
 func (c *Client) SharedConn(address string, second bool) *Conn {
 	pair, ok := c.conns[address]
 	if !ok {
@@ -39,10 +41,11 @@ func (c *Client) SharedConn(address string, second bool) *Conn {
 	return pair[0]
 }
 
-// NewConn returns a connection of its own to a broker. name is the client id.
+// NewConn returns a new, unshared connection to a broker. name is the client ID.
 func (c *Client) NewConn(address, name string) *Conn { return c.NewConnAs(address, name, "") }
 
-// NewConnAs returns a connection of a user that brokers know by name; "": of one that shows none.
+// NewConnAs is like NewConn, but the connection is authenticated as user. An empty user is
+// anonymous.
 func (c *Client) NewConnAs(address, name, user string) *Conn {
 	e := c.env
 	if user != "" {
@@ -51,7 +54,7 @@ func (c *Client) NewConnAs(address, name, user string) *Conn {
 	l := &Conn{client: c, address: address, mayBlock: name == MemberClientID}
 	e.Network = dialCounter{e.Network, &l.dials}
 	l.peer = wire.NewPeer(e, address, name, MaxFrameBytes)
-	l.peer.SetCorrelationID(math.MaxInt32 - 20) // so that every client comes to the end of the numbers
+	l.peer.SetCorrelationID(math.MaxInt32 - 20) // so that correlation IDs wrap around in every run
 	return l
 }
 
@@ -61,7 +64,7 @@ func (l *Conn) Address() string { return l.address }
 // Close closes the connection.
 func (l *Conn) Close() { l.peer.Close() }
 
-// Send sends a request and returns its answer.
+// Send sends a request and returns its pending response.
 func (l *Conn) Send(m protocol.Message, version int16, timeout time.Duration) *task.Pending[*wire.Reply] {
 	hooks := l.client.Hooks()
 	hooks.CountRequest(m.APIKey(), version)
@@ -73,7 +76,7 @@ func (l *Conn) Send(m protocol.Message, version int16, timeout time.Duration) *t
 				l.client.reportUnjustifiedError("%s", reason)
 			}
 		}
-		// With a request whose time is over go those behind it.
+		// A timeout also fails the requests queued behind it. Check only the one that timed out.
 		if late := l.client.Now().Sub(sentAt) >= timeout; late || !errors.Is(err, wire.ErrPeerTimeout) {
 			l.checkNoResponse(m.APIKey(), version, sentAt, err)
 		}
@@ -81,7 +84,8 @@ func (l *Conn) Send(m protocol.Message, version int16, timeout time.Duration) *t
 	return response
 }
 
-// checkNoResponse judges that there is no answer. Who sent the request tries again, and would never tell.
+// checkNoResponse checks a request that failed without a response. Callers retry such requests, so
+// the failure would otherwise go unnoticed.
 func (l *Conn) checkNoResponse(key, version int16, sentAt task.Instant, err error) {
 	api, _ := protocol.APIByKey(key)
 	switch {

@@ -6,7 +6,8 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// principalNetwork is the network of a user that brokers know by name. The simulated network hands the name over, as a certificate would.
+// principalNetwork wraps a network so that its connections are authenticated as user. The simulated
+// network passes the name to the broker, as a client certificate would.
 type principalNetwork struct {
 	env.Network
 	user string

@@ -11,37 +11,37 @@ import (
 	"barnabas/sim/witness"
 )
 
-// ConsumerPlan is what one consumer does.
+// ConsumerPlan configures a Consumer.
 type ConsumerPlan struct {
 	plan.Consumer
 	Partition        ledger.Partition
-	TimestampLookups int // how many offsets it looks up by time, once at the end
-	FinalFetches     int // from how many offsets it fetches, once at the end
+	TimestampLookups int // number of timestamp lookups in the final check
+	FinalFetches     int // number of fetches from random offsets in the final check
 	StopAt           task.Instant
 }
 
-// Consumer is one running consumer: it reads its partition from the start, for ever, and begins at the start of the log
-// again when what it would read next is gone.
+// Consumer reads one partition from its start until it is stopped. If its position falls below the
+// log start offset, it resumes there.
 type Consumer struct {
 	client           *Client
 	plan             ConsumerPlan
 	reader           witness.Reader
-	randomReader     witness.Reader // what it fetches out of its row is another one's to the witness
+	randomReader     witness.Reader // the witness treats fetches from random offsets as another reader's
 	position         int64
-	firstOffset      int64 // the earliest offset of the present row
-	atEnd            bool  // the last answer ended at the high watermark
+	firstOffset      int64 // first offset of the current contiguous read
+	atEnd            bool  // the last response reached the high watermark
 	stopped          bool
-	nextRereadAt     task.Instant // no new beginning before
+	nextRereadAt     task.Instant // earliest time of the next reread
 	rereadRolls      uint64
-	timestampLookups int // done
+	timestampLookups int // completed so far
 	randomFetchRolls uint64
 	endOffsetRolls   uint64
-	leaderEpoch      int32  // of the leader that is asked, who refuses if it is not his; -1: any
-	address          string // of the broker that has answered last
-	finalFetches     int    // done
+	leaderEpoch      int32  // current leader epoch to send in fetches; -1: any
+	address          string // the broker that responded last
+	finalFetches     int    // completed so far
 	session          fetchSession
-	storageErrors    int              // answers in a row that refused the record at the position
-	conns            map[string]*Conn // its own: a long poll holds back what comes after it on its connection
+	storageErrors    int              // consecutive storage errors at the position
+	conns            map[string]*Conn // unshared, because a long poll blocks its connection
 }
 
 func (c *Client) startConsumer(plan ConsumerPlan) *Consumer {
@@ -55,32 +55,33 @@ func (c *Client) startConsumer(plan ConsumerPlan) *Consumer {
 	return consumer
 }
 
-// Partition returns what is consumed.
+// Partition returns the partition that the consumer reads.
 func (c *Consumer) Partition() ledger.Partition { return c.plan.Partition }
 
-// Position returns the offset that is read next.
+// Position returns the next offset to read.
 func (c *Consumer) Position() int64 { return c.position }
 
-// FirstOffset returns the earliest offset of what was read in a row.
+// FirstOffset returns the first offset of the current contiguous read.
 func (c *Consumer) FirstOffset() int64 { return c.firstOffset }
 
-// Reader returns its number for the witness.
+// Reader returns the consumer's ID in the witness.
 func (c *Consumer) Reader() witness.Reader { return c.reader }
 
-// AtEnd says whether the last answer ended at the high watermark.
+// AtEnd reports whether the last response reached the high watermark.
 func (c *Consumer) AtEnd() bool { return c.atEnd }
 
-// Stopped says whether the consumer was stopped.
+// Stopped reports whether the consumer was stopped.
 func (c *Consumer) Stopped() bool { return c.stopped }
 
-// Abandon has the consumer stop: its topic is about to go.
+// Abandon stops the consumer because its topic is about to be deleted.
 func (c *Consumer) Abandon() { c.stopped = true }
 
-// minRecordBytes is the least a record of the run takes in a batch.
+// minRecordBytes is the smallest encoded size of a record that a simulated producer writes.
 const minRecordBytes = ledger.ValueBytes + 7
 
-// MayWait says whether the consumer may rightly go on waiting though the log ends at end: what is left may be less than
-// it asked for, and it asked to wait for longer than a run lasts.
+// MayWait reports whether the consumer may legitimately remain blocked in a fetch although the log
+// ends at end. That is the case if fewer than MinBytes may remain and its maximum wait is longer
+// than a run.
 func (c *Consumer) MayWait(end int64) bool {
 	return c.plan.WaitMax > 10*time.Second && (end-c.position)*minRecordBytes < int64(c.plan.BytesMin)
 }
@@ -91,7 +92,7 @@ func (c *Consumer) run(t *task.Task) {
 	}
 }
 
-// poll asks the leader for records once, and deals with the answer.
+// poll sends one fetch to the leader and handles the response.
 func (c *Consumer) poll(t *task.Task) {
 	address, topicID := c.client.Leader(t, c.plan.Partition)
 	version := c.client.options.FetchVersion
@@ -147,7 +148,7 @@ func (c *Consumer) poll(t *task.Task) {
 	c.client.BackOff(t)
 }
 
-// handleFetchResponse takes over what was fetched, and returns the error of the one row there is.
+// handleFetchResponse processes a fetch response and returns the error code of its only partition.
 func (c *Consumer) handleFetchResponse(response *protocol.FetchResponse) protocol.Error {
 	inSession := c.session.epoch > 0
 	empty := c.plan.Session && c.session.advance(response)
@@ -168,8 +169,9 @@ func (c *Consumer) handleFetchResponse(response *protocol.FetchResponse) protoco
 	return c.handlePartition(row)
 }
 
-// resetToLogStart asks where the log starts, and goes on there if that is beyond the position. leads says whether the broker was the leader when
-// the position was refused.
+// resetToLogStart looks up the log start offset and seeks there if it is past the position. It
+// reports whether the consumer moved. leads is whether the broker was the leader when it returned
+// OFFSET_OUT_OF_RANGE.
 func (c *Consumer) resetToLogStart(t *task.Task, address string, leads bool) bool {
 	row, ok := c.listOffset(t, address, EarliestTimestamp)
 	if !ok {
@@ -186,7 +188,7 @@ func (c *Consumer) resetToLogStart(t *task.Task, address string, leads bool) boo
 	return true
 }
 
-// listOffset asks for the offset of a time. ok is false when there is no good answer.
+// listOffset looks up the offset for a timestamp. ok is false if the request failed.
 func (c *Consumer) listOffset(t *task.Task, address string, time int64) (found protocol.ListOffsetsPartitionResponse, ok bool) {
 	request := protocol.NewListOffsetsRequest()
 	request.ReplicaId = -1
@@ -226,8 +228,9 @@ func (c *Consumer) conn(address string) *Conn {
 	return p
 }
 
-// servingEpoch returns the epoch of the leader who has just answered, or -1 if another one leads by now: who was replaced may learn late that it had
-// committed what its successor has shown already.
+// servingEpoch returns the epoch in which the broker at address served the last fetch, or -1 if it
+// is no longer the leader. A deposed leader may learn late that it committed records that its
+// successor has already served.
 func (c *Consumer) servingEpoch(address string) int32 {
 	if !c.client.Hooks().IsLeader(c.plan.Partition, address) {
 		return -1
@@ -254,7 +257,7 @@ func (c *Consumer) fetchRequest(topicID protocol.UUID, version int16) *protocol.
 	return request
 }
 
-// handlePartition takes over a row of what was fetched, and returns its error.
+// handlePartition processes one partition of a fetch response and returns its error code.
 func (c *Consumer) handlePartition(row *protocol.FetchPartitionData) protocol.Error {
 	hooks := c.client.Hooks()
 	part := c.plan.Partition
@@ -298,7 +301,7 @@ func (c *Consumer) handlePartition(row *protocol.FetchPartitionData) protocol.Er
 	return protocol.ErrNone
 }
 
-// readRecords takes over the records.
+// readRecords checks the fetched records, passes each to saw and advances the position.
 func (c *Consumer) readRecords(row *protocol.FetchPartitionData, saw func(offset int64, value []byte)) error {
 	hooks, part := c.client.Hooks(), c.plan.Partition
 	return ledger.ReadBatches(row.Records.Bytes, func(offset int64, value []byte) {

@@ -2,12 +2,13 @@ package client
 
 import "barnabas/core/task"
 
-// minFetchVersionWithEpoch is the first version of fetches in which a client says which leader epoch it knows.
+// minFetchVersionWithEpoch is the first Fetch version that has the current leader epoch.
 const minFetchVersionWithEpoch = 9
 
-// maybeListEndOffset has the consumer, now and then, ask where the log ends: the leader, or some broker that may take itself for the
-// leader still. The answer names an epoch, and is held against what was shown in that epoch or an earlier one. To know in
-// which one it was, such a consumer has its fetches answered by the epoch it knows only.
+// maybeListEndOffset occasionally requests the latest offset, from the leader or from a random
+// broker that may still believe that it leads. The response has a leader epoch, and is checked
+// against the records served in that epoch or earlier. To know in which epoch a record was served,
+// such a consumer sends its leader epoch in every fetch.
 func (c *Consumer) maybeListEndOffset(t *task.Task, address string) {
 	if c.plan.Ends == 0 || c.stopped || c.client.Now() >= c.plan.StopAt {
 		return

@@ -6,10 +6,11 @@ import (
 	"barnabas/core/protocol"
 )
 
-// checkOutOfRange judges a fetch that was refused with OFFSET_OUT_OF_RANGE by the ends that the answer itself tells. Every leader, also
-// one that was replaced, holds what lies between its log start and its high watermark.
+// checkOutOfRange checks an OFFSET_OUT_OF_RANGE error against the offsets in the same response.
+// Every leader, even a deposed one, has the records between its log start offset and its high
+// watermark.
 func (c *Consumer) checkOutOfRange(row *protocol.FetchPartitionData) {
-	if row.LogStartOffset < 0 { // old versions do not tell it
+	if row.LogStartOffset < 0 { // old versions omit it
 		return
 	}
 	if row.LogStartOffset <= c.position && c.position <= row.HighWatermark {
@@ -18,9 +19,10 @@ func (c *Consumer) checkOutOfRange(row *protocol.FetchPartitionData) {
 	}
 }
 
-// checkPositionBeyondEnd judges a broker that says that its log ends before the consumer's position. leads says whether it was the leader when it
-// was asked. The leader holds everything that a consumer has ever been given, so it may not say that. A broker that was replaced, and does
-// not know it yet, may: it lacks what its successor has committed. The consumer then looks for the leader again.
+// checkPositionBeyondEnd checks a broker's claim that its log ends before the consumer's position.
+// leads is whether the broker was the leader when the request was sent. The leader has every record
+// that was ever served, so the claim is a violation. A deposed leader may lack records that its
+// successor committed; the consumer then looks up the leader again.
 func (c *Consumer) checkPositionBeyondEnd(start int64, leads bool) {
 	if !leads {
 		c.client.Hooks().Probe("consumer-met-former-leader")

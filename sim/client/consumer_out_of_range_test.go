@@ -6,7 +6,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// countViolations counts what a consumer at the position says to be wrong.
+// countViolations runs check on a consumer at position and returns the number of violations
+// reported.
 func countViolations(position int64, check func(c *Consumer)) (violations int) {
 	hooks := Hooks{Violate: func(string, string) { violations++ }, Probe: func(string) {}}
 	check(&Consumer{client: &Client{options: Options{Hooks: hooks}}, position: position})

@@ -8,8 +8,9 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// maybeFetchRandomOffset has the consumer, now and then, fetch once from any offset it has been at: readers that begin in the midst of old
-// segments go through indexes, which one that reads on never does.
+// maybeFetchRandomOffset occasionally fetches once from an offset that the consumer has already
+// read. Fetches that start in the middle of old segments use the offset index, which sequential
+// reads never do.
 func (c *Consumer) maybeFetchRandomOffset(t *task.Task, address string, topicID protocol.UUID) {
 	if c.plan.Wanders == 0 || c.client.Now() >= c.plan.StopAt {
 		return
@@ -20,7 +21,8 @@ func (c *Consumer) maybeFetchRandomOffset(t *task.Task, address string, topicID 
 	}
 }
 
-// runFinalFetches fetches from so many drawn offsets, once at the end.
+// runFinalFetches performs the planned number of fetches from random offsets, once, at the end of
+// the run.
 func (c *Consumer) runFinalFetches(t *task.Task, address string, topicID protocol.UUID) {
 	for ; c.finalFetches < c.plan.FinalFetches; c.finalFetches++ {
 		if c.position <= c.firstOffset {
@@ -33,8 +35,8 @@ func (c *Consumer) runFinalFetches(t *task.Task, address string, topicID protoco
 	}
 }
 
-// fetchRandomOffset fetches once from a drawn offset below the position, and says whether there was an answer. What it is given begins
-// there.
+// fetchRandomOffset fetches once from a random offset below the position and checks that the
+// records start there. It reports whether it got a usable response.
 func (c *Consumer) fetchRandomOffset(t *task.Task, address string, topicID protocol.UUID, key uint64) bool {
 	if c.position <= c.firstOffset {
 		return false
@@ -60,7 +62,7 @@ func (c *Consumer) fetchRandomOffset(t *task.Task, address string, topicID proto
 	}
 	data, part := &response.Responses[0].Partitions[0], c.plan.Partition
 	if data.ErrorCode != protocol.ErrNone {
-		return data.ErrorCode == protocol.ErrOffsetOutOfRange // it may have expired since it was read
+		return data.ErrorCode == protocol.ErrOffsetOutOfRange // retention may have deleted the offset since it was read
 	}
 	hooks.Witness.Polled(c.randomReader, c.servingEpoch(address), func(saw func(offset int64, value []byte)) {
 		next := at

@@ -6,11 +6,12 @@ import (
 	"barnabas/core/task"
 )
 
-// minRereadInterval is the least between two new beginnings. Without it, consumers near their broker read without end: a tenth of the
-// seeds took most of a campaign's time.
+// minRereadInterval is the minimum time between two rereads. Without it, a consumer with low
+// latency rereads endlessly: a tenth of the seeds took most of a campaign's time.
 const minRereadInterval = 100 * time.Millisecond
 
-// maybeReread has the consumer begin somewhere before, now and then: old records are read from elsewhere than new ones.
+// maybeReread occasionally seeks back to a random offset, because brokers read old and new records
+// through different paths.
 func (c *Consumer) maybeReread() {
 	now := c.client.Now()
 	if c.plan.Rereads == 0 || c.position <= c.firstOffset || now >= c.plan.StopAt || now < c.nextRereadAt {
@@ -25,8 +26,9 @@ func (c *Consumer) maybeReread() {
 	}
 }
 
-// lookUpTimestamps looks up offsets by the times of records that are known, and has the answers judged. It asks for the start
-// afterwards: what lies beyond it was there at each look.
+// lookUpTimestamps looks up offsets by the timestamps of known records and passes the results to
+// the ledger. It requests the log start offset after each lookup, so all records past that offset
+// existed during the lookup.
 func (c *Consumer) lookUpTimestamps(t *task.Task, address string) {
 	ledger := c.client.Hooks().Ledger
 	for ; c.timestampLookups < c.plan.TimestampLookups; c.timestampLookups++ {
@@ -56,7 +58,7 @@ func (c *Consumer) lookUpTimestamps(t *task.Task, address string) {
 			return
 		}
 		if c.client.Hooks().Corrupted() {
-			continue // what is refused can't be found
+			continue // corrupt records cannot be found
 		}
 		ledger.CheckTimestampQuery(c.plan.Partition, timestamp, found.Offset, found.Timestamp, known, start.Offset)
 		if timestamp == MaxTimestamp {
@@ -66,7 +68,7 @@ func (c *Consumer) lookUpTimestamps(t *task.Task, address string) {
 	}
 }
 
-// FinalChecksDone says whether all that was to be looked up, or at, was.
+// FinalChecksDone reports whether all final timestamp lookups and random fetches have completed.
 func (c *Consumer) FinalChecksDone() bool {
 	return c.timestampLookups >= c.plan.TimestampLookups && c.finalFetches >= c.plan.FinalFetches
 }

@@ -2,21 +2,23 @@ package client
 
 import "barnabas/core/protocol"
 
-// minFetchVersionWithSession is the first version of fetches that may belong to a session.
+// minFetchVersionWithSession is the first Fetch version that supports sessions.
 const minFetchVersionWithSession = 7
 
-// fetchSession is a fetch session (KIP-227) at the client: real consumers always have one. Requests name the partition only when something
-// about it changed, and answers only when there is news of it.
+// fetchSession is the client side of an incremental fetch session (KIP-227), which real consumers
+// always use. Requests include the partition only if its fetch parameters changed, and responses
+// only if there is something new.
 type fetchSession struct {
 	address       string
 	id            int32
-	epoch         int32                   // of the next request; 0 begins a session
-	sent          protocol.FetchPartition // what the broker knows of the partition
-	highWatermark int64                   // the last high watermark that was told
-	origin        sessionOrigin           // at the broker
+	epoch         int32                   // epoch of the next request; 0 opens a session
+	sent          protocol.FetchPartition // the fetch parameters that the broker has cached
+	highWatermark int64                   // from the last response
+	origin        sessionOrigin
 }
 
-// apply makes the request one of the session, and leaves out what the broker knows.
+// apply adds the session ID and epoch to request, and omits the partition if the broker has it
+// cached.
 func (s *fetchSession) apply(request *protocol.FetchRequest, address string) {
 	if s.address != address {
 		*s = fetchSession{address: address}
@@ -30,10 +32,11 @@ func (s *fetchSession) apply(request *protocol.FetchRequest, address string) {
 	s.sent = row
 }
 
-// reset has the next request begin a session, which ends the present one.
+// reset makes the next request open a new session, which closes the current one.
 func (s *fetchSession) reset() { s.epoch = 0 }
 
-// advance goes on after an answer. It says whether there is nothing new in it.
+// advance updates the session from a response, and reports whether that was an empty incremental
+// response.
 func (s *fetchSession) advance(response *protocol.FetchResponse) (empty bool) {
 	if response.ErrorCode != protocol.ErrNone {
 		s.reset()

@@ -1,10 +1,12 @@
 package client
 
-// storageErrorsBeforeSkip is how often a consumer asks for a record that is refused before it believes that it is gone.
+// storageErrorsBeforeSkip is the number of consecutive storage errors after which a consumer
+// considers a record lost.
 const storageErrorsBeforeSkip = 5
 
-// skipCorruptRecord takes note that the record at the position was refused, and goes on behind it when it is gone for good, which it
-// can only be where disks were damaged. It says whether to ask again at once.
+// skipCorruptRecord counts a storage error at the position, and skips the record if it is lost,
+// which requires that a disk was corrupted. It reports whether the consumer should fetch again
+// immediately.
 func (c *Consumer) skipCorruptRecord() bool {
 	c.storageErrors++
 	if !c.client.Hooks().Corrupted() || c.storageErrors < storageErrorsBeforeSkip {
@@ -13,6 +15,6 @@ func (c *Consumer) skipCorruptRecord() bool {
 	c.client.Hooks().Probe("consumer-passed-over")
 	c.position++
 	c.client.Hooks().Witness.Seek(c.reader, c.position)
-	c.storageErrors = storageErrorsBeforeSkip - 1 // damage mostly takes more than one record
+	c.storageErrors = storageErrorsBeforeSkip - 1 // corruption usually affects several records
 	return true
 }

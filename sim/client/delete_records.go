@@ -9,7 +9,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// DeletionPlan is an administrator who deletes the oldest records of a partition now and then.
+// DeletionPlan configures an administrator that periodically deletes the oldest records of a
+// partition.
 type DeletionPlan struct {
 	plan.Deletion
 	Partition ledger.Partition
@@ -29,7 +30,8 @@ func (c *Client) startDeletion(plan DeletionPlan) {
 	})
 }
 
-// deleteRecords asks the leader to delete some of what is acknowledged, once: whether it was done does not matter.
+// deleteRecords sends one DeleteRecords request for some acknowledged records. It does not retry,
+// because the deletion need not succeed.
 func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 	ledger := c.Hooks().Ledger
 	from, end := ledger.Start(plan.Partition), ledger.AckedEnd(plan.Partition)
@@ -37,7 +39,7 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 		return
 	}
 	before := c.RandomOffset(plan.Partition, from+1, end+1, streamDelete, turn)
-	all := c.Random(6, streamDelete, turn, 9) == 0 // up to the high watermark, wherever that is
+	all := c.Random(6, streamDelete, turn, 9) == 0 // delete up to the high watermark
 	if all {
 		before = -1
 	}
@@ -74,12 +76,14 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 			before = response.LowWatermark
 			ended(before)
 		}
-		if c.Hooks().IsLeader(plan.Partition, address) { // else others may lead who had not deleted that, as in Kafka
+		// otherwise, as in Kafka, the next leader may still have the records
+		if c.Hooks().IsLeader(plan.Partition, address) {
 			ledger.ConfirmDeleteRecords(plan.Partition, before)
 			c.Hooks().RecordsDeleted(plan.Partition, before)
 		}
 		c.Hooks().CountChange("DeleteRecords")
-	case protocol.ErrNotLeaderOrFollower, protocol.ErrUnknownTopicOrPartition: // it may have begun before another broker led
+	// the deletion may have started before the leader changed
+	case protocol.ErrNotLeaderOrFollower, protocol.ErrUnknownTopicOrPartition:
 		c.ForgetLeader(plan.Partition, address)
 	case protocol.ErrOffsetOutOfRange:
 		ended(-1)
@@ -88,7 +92,7 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 				plan.Partition, before, response.ErrorCode, end))
 		}
 	case protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
-		// Too late; no room; a new leader that does not know yet what is committed.
+		// A timeout, a full disk, or a new leader that does not know the high watermark yet.
 	default:
 		c.Hooks().Violate("UnexpectedError", fmt.Sprintf("delete records of %s below %d: %v", plan.Partition, before, response.ErrorCode))
 	}

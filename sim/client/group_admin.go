@@ -13,26 +13,28 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// streamGroupAdmin is of the draws of who looks after groups.
+// streamGroupAdmin is the random stream of the group administrator.
 const streamGroupAdmin env.Stream = env.StreamSimulator + 280
 
-// GroupAdminPlan is what an operator of consumer groups works with.
+// GroupAdminPlan configures the group administrator.
 type GroupAdminPlan struct {
-	Topic   string // whose first partition the operator's own groups read
+	Topic   string // the administrator's own groups subscribe to this topic and commit for partition 0
 	Watched []WatchedGroup
 	StopAt  task.Instant
 }
 
-// WatchedGroup is a group of others, and what it reads.
+// WatchedGroup is a group of other clients whose committed offsets the administrator observes.
 type WatchedGroup struct {
 	Group      string
 	Partitions []ledger.Partition
 }
 
-// groupAdmin makes groups of its own, one after the other, uses each as its only member, looks at it and deletes it. Nobody else knows these
-// groups, so there is one right answer to whatever is asked about them. It also looks at how far other groups are, as tools do.
+// groupAdmin creates groups one after another, joins each as its only member, inspects it and
+// deletes it. No other client uses these groups, so every response is predictable. It also fetches
+// the offsets of other groups, as monitoring tools do.
 //
-// A request without a certain outcome may take effect at any later time. Its group is then left as it is, and the next one has another name.
+// A request with an unknown outcome may take effect at any later time, so the administrator
+// abandons that group and continues with a new one.
 type groupAdmin struct {
 	client          *Client
 	plan            GroupAdminPlan
@@ -42,10 +44,10 @@ type groupAdmin struct {
 	groupCount      uint64
 	coordinator     string
 	randomCount     uint64
-	sessionDeadline task.Instant // when its session as a member may be over
+	sessionDeadline task.Instant // when its session as a member may expire
 }
 
-// StartGroupAdmin starts one.
+// StartGroupAdmin starts a task that exercises the group administration APIs.
 func (c *Client) StartGroupAdmin(plan GroupAdminPlan) {
 	o := &groupAdmin{client: c, plan: plan, witnessID: c.Hooks().Witness.AddClient()}
 	c.Go("operate groups", o.run)
@@ -73,7 +75,8 @@ func (o *groupAdmin) random(n uint64) uint64 {
 	return o.client.Random(n, streamGroupAdmin, o.groupCount, o.randomCount)
 }
 
-// runLifecycle takes a group through its life. It says whether it came to the end of it; otherwise some answer was missing.
+// runLifecycle takes a group from creation to deletion. It returns false if it stopped early
+// because an outcome was unknown.
 func (o *groupAdmin) runLifecycle() bool {
 	const offset = 7
 	none := expectedGroup{state: "Dead"}
@@ -97,21 +100,21 @@ func (o *groupAdmin) runLifecycle() bool {
 		o.commit(offset) && o.deleteGroup(protocol.ErrNone) && o.checkOffset(o.group, -1) && o.checkState(none)
 }
 
-// expectedGroup is how the operator's group stands.
+// expectedGroup is the expected state of the administrator's group.
 type expectedGroup struct {
-	state            string // as Kafka calls it; "Dead": there is none
-	consumerProtocol bool   // it speaks the new protocol
+	state            string // Kafka's state name; "Dead" if the group does not exist
+	consumerProtocol bool   // the group uses the consumer protocol (KIP-848)
 	member           *soleMember
 }
 
-// soleMember is the operator as the only member of its group.
+// soleMember is the administrator's membership in its own group.
 type soleMember struct {
 	id         string
-	epoch      int32 // in the new protocol
+	epoch      int32 // consumer protocol only
 	assignment []byte
 }
 
-// checkState asks for the group in every way there is, and judges the answers.
+// checkState checks the group's state with ListGroups, DescribeGroups and ConsumerGroupDescribe.
 func (o *groupAdmin) checkState(v expectedGroup) bool {
 	return o.checkListGroups(v) && o.checkDescribeGroups(v) && o.checkConsumerGroupDescribe(v)
 }
@@ -131,7 +134,7 @@ func (o *groupAdmin) checkListGroups(v expectedGroup) (ok bool) {
 		}
 		at := slices.IndexFunc(m.Groups, func(g protocol.ListedGroup) bool { return g.GroupId == o.group })
 		switch {
-		case at < 0 && o.client.Hooks().Stopping(address, sentAt): // it may have handed its groups over, and lists none then
+		case at < 0 && o.client.Hooks().Stopping(address, sentAt): // a stopping broker may have unloaded its groups
 			ok = false
 		case (at >= 0) != (v.state != "Dead"):
 			o.failf("list: it is there: %t, and its state is %s", at >= 0, v.state)
@@ -156,7 +159,7 @@ func (o *groupAdmin) checkDescribeGroups(v expectedGroup) (ok bool) {
 	queryCoordinator(o, request, version, func(m *protocol.DescribeGroupsResponse) {
 		row, want, state := &m.Groups[0], protocol.ErrNone, v.state
 		if v.consumerProtocol {
-			state = "Dead" // to this request
+			state = "Dead" // DescribeGroups does not see consumer-protocol groups
 		}
 		if state == "Dead" && version >= 6 {
 			want = protocol.ErrGroupIdNotFound
@@ -198,7 +201,7 @@ func (o *groupAdmin) checkConsumerGroupDescribe(v expectedGroup) (ok bool) {
 	return ok
 }
 
-// deleteGroup deletes the group, or is refused.
+// deleteGroup sends DeleteGroups and expects the code want.
 func (o *groupAdmin) deleteGroup(want protocol.Error) (ok bool) {
 	request := protocol.NewDeleteGroupsRequest()
 	request.GroupsNames = []string{o.group}
@@ -206,7 +209,7 @@ func (o *groupAdmin) deleteGroup(want protocol.Error) (ok bool) {
 	return ok
 }
 
-// deleteOffset deletes the committed offset, or is refused: for the group, or for the partition.
+// deleteOffset sends OffsetDelete and expects the given codes for the group and for the partition.
 func (o *groupAdmin) deleteOffset(group, partition protocol.Error) (ok bool) {
 	request := protocol.NewOffsetDeleteRequest()
 	request.GroupId = o.group
@@ -232,7 +235,7 @@ func (o *groupAdmin) commit(offset int64) (ok bool) {
 	return ok
 }
 
-// checkOffset judges the offset that was committed last; -1: none.
+// checkOffset checks the group's committed offset. An offset of -1 means that there is none.
 func (o *groupAdmin) checkOffset(group string, offset int64) (ok bool) {
 	rows := o.fetchOffsets(group, []ledger.Partition{{Topic: o.plan.Topic}})
 	if rows != nil && rows[0].offset != offset {
@@ -241,7 +244,7 @@ func (o *groupAdmin) checkOffset(group string, offset int64) (ok bool) {
 	return rows != nil
 }
 
-// fetchOffsets asks how far a group is, as somebody who is no member of it.
+// fetchOffsets fetches a group's committed offsets as a non-member.
 func (o *groupAdmin) fetchOffsets(group string, parts []ledger.Partition) (got []committedOffset) {
 	request := protocol.NewOffsetFetchRequest()
 	topic := protocol.OffsetFetchRequestTopic{Name: parts[0].Topic}
@@ -260,7 +263,7 @@ func (o *groupAdmin) fetchOffsets(group string, parts []ledger.Partition) (got [
 	return got
 }
 
-// observeOffsets looks at how far a group of others is, and tells the witness.
+// observeOffsets fetches the committed offsets of another group and records them in the witness.
 func (o *groupAdmin) observeOffsets(w WatchedGroup) {
 	group := o.group
 	o.group, o.coordinator, o.sessionDeadline = w.Group, "", task.Never
@@ -272,7 +275,8 @@ func (o *groupAdmin) observeOffsets(w WatchedGroup) {
 	}
 }
 
-// joinClassic makes the operator the group's only member, with the classic protocol. Its session is longer than any run.
+// joinClassic joins the group as its only member, using the classic protocol and a session timeout
+// longer than any run.
 func (o *groupAdmin) joinClassic() (*soleMember, bool) {
 	subscription := protocol.NewConsumerProtocolSubscription()
 	subscription.Topics = []string{o.plan.Topic}
@@ -304,10 +308,12 @@ func (o *groupAdmin) joinClassic() (*soleMember, bool) {
 	return m, ok
 }
 
-// minSessionTimeout is less than any session of the new protocol. The operator sends no heartbeats.
+// minSessionTimeout is a lower bound on the session timeout of the consumer protocol. The
+// administrator sends no heartbeats, so it stops checking after this time.
 const minSessionTimeout = 2 * time.Second
 
-// joinConsumer is joinClassic with the new protocol, in which the broker's settings say how long a session is.
+// joinConsumer is like joinClassic but uses the consumer protocol, in which the broker sets the
+// session timeout.
 func (o *groupAdmin) joinConsumer() (*soleMember, bool) {
 	request := protocol.NewConsumerGroupHeartbeatRequest()
 	m, ok := &soleMember{id: "operator of " + o.group}, false
@@ -340,7 +346,8 @@ func (o *groupAdmin) leave(m *soleMember) (ok bool) {
 	return ok
 }
 
-// findCoordinator asks for the group's coordinator until somebody knows it.
+// findCoordinator returns the address of the group's coordinator, retrying until the lookup
+// succeeds.
 func (o *groupAdmin) findCoordinator() string {
 	for o.coordinator == "" {
 		brokers := o.client.Brokers()
@@ -361,10 +368,11 @@ func (o *groupAdmin) findCoordinator() string {
 	return o.coordinator
 }
 
-// groupAdminTimeout is more than the first generation of a group waits for more members.
+// groupAdminTimeout is longer than a new group's initial rebalance delay.
 const groupAdminTimeout = RequestTimeout + 4*time.Second
 
-// queryCoordinator asks the group's coordinator. Only the answer of a broker that coordinates groups, and knows it, all the time is judged.
+// queryCoordinator sends a request to the group's coordinator. It calls check only if that broker
+// was the coordinator, and knew it, during the whole request.
 func queryCoordinator[T protocol.Message](o *groupAdmin, request protocol.Message, version int16, check func(T)) {
 	address := o.findCoordinator()
 	term := o.client.coordinatorTerm(o.group, address)
@@ -379,7 +387,8 @@ func queryCoordinator[T protocol.Message](o *groupAdmin, request protocol.Messag
 	}
 }
 
-// expect judges an error code. False says that the outcome is not known.
+// expect reports whether code equals want. A retriable code leaves the outcome unknown; any other
+// is a violation.
 func (o *groupAdmin) expect(what string, code, want protocol.Error) bool {
 	switch code {
 	case want:

@@ -10,12 +10,13 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// The classic protocol: members join a generation, the leader among them assigns the partitions, and each syncs to learn its part.
+// In the classic protocol, members join a generation, the group leader computes the assignment, and
+// each member gets its share with SyncGroup.
 
-// assignorName is the name of the one way to assign partitions that members know.
+// assignorName is the name of the only assignor that simulated members support.
 const assignorName = "sim"
 
-// instanceID returns the member's group.instance.id for a request that has a place for it.
+// instanceID returns the member's group.instance.id, or null if version is older than since.
 func (m *Member) instanceID(version, since int16) protocol.NullString {
 	if m.plan.Instance == "" || version < since {
 		return protocol.NullString{}
@@ -23,11 +24,12 @@ func (m *Member) instanceID(version, since int16) protocol.NullString {
 	return protocol.String(m.plan.Instance)
 }
 
-// joinClassic takes part in the next generation, and says whether the member knows its part of it.
+// joinClassic joins the next generation and reports whether the member received its assignment.
 func (m *Member) joinClassic(t *task.Task) bool {
 	subscription := protocol.NewConsumerProtocolSubscription()
 	subscription.Topics = []string{m.plan.Topic}
-	subscription.UserData = binary.BigEndian.AppendUint32(nil, m.subscriptionVersion) // a member that has changed begins a rebalance
+	// changed metadata triggers a rebalance
+	subscription.UserData = binary.BigEndian.AppendUint32(nil, m.subscriptionVersion)
 	metadata, err := protocol.AppendVersioned(nil, subscription, 0)
 	if err != nil {
 		panic(err)
@@ -66,8 +68,8 @@ func (m *Member) joinClassic(t *task.Task) bool {
 	return m.syncGroup(t, parts)
 }
 
-// computeAssignment returns what the leader assigns to everybody, or nothing if the member is not the leader. Partitions go round, so that they
-// change hands in each generation.
+// computeAssignment returns the assignments of all members, or nil if this member is not the group
+// leader. Partitions rotate, so that they change owners in each generation.
 func (m *Member) computeAssignment(response *protocol.JoinGroupResponse) (all []protocol.SyncGroupRequestAssignment) {
 	if response.Leader != response.MemberId || response.SkipAssignment {
 		return nil
@@ -94,7 +96,8 @@ func (m *Member) computeAssignment(response *protocol.JoinGroupResponse) (all []
 	return all
 }
 
-// syncGroup asks for the member's part of the generation, and says whether it was told.
+// syncGroup sends SyncGroup and reports whether the member received its assignment and started
+// consuming.
 func (m *Member) syncGroup(t *task.Task, parts []protocol.SyncGroupRequestAssignment) bool {
 	request := protocol.NewSyncGroupRequest()
 	request.GroupId, request.GenerationId, request.MemberId = m.plan.Group, m.generation, m.id
@@ -127,7 +130,8 @@ func (m *Member) syncGroup(t *task.Task, parts []protocol.SyncGroupRequestAssign
 	return true
 }
 
-// decodeAssignment reads the member's part. One that joined after the leader had looked has none.
+// decodeAssignment decodes the member's assignment. It is empty for a member that joined after the
+// leader computed the assignment.
 func (m *Member) decodeAssignment(b []byte) (own []ledger.Partition) {
 	if len(b) == 0 {
 		return nil
@@ -163,7 +167,7 @@ func (m *Member) heartbeatLoop(t *task.Task) {
 	}
 }
 
-// classicHeartbeat sends one, and says whether the generation goes on.
+// classicHeartbeat sends one heartbeat and reports whether the generation is still current.
 func (m *Member) classicHeartbeat(t *task.Task) bool {
 	request := protocol.NewHeartbeatRequest()
 	request.GroupId, request.GenerationId, request.MemberId = m.plan.Group, m.generation, m.id
@@ -175,7 +179,8 @@ func (m *Member) classicHeartbeat(t *task.Task) bool {
 	}
 	defer reply.Release()
 	code := reply.Message.(*protocol.HeartbeatResponse).ErrorCode
-	if m.joining || m.generation != request.GenerationId || m.id != request.MemberId { // it is about a generation that is over
+	// the response is for an old generation
+	if m.joining || m.generation != request.GenerationId || m.id != request.MemberId {
 		return false
 	}
 	if code != protocol.ErrNone {
@@ -186,7 +191,8 @@ func (m *Member) classicHeartbeat(t *task.Task) bool {
 	return code == protocol.ErrNone
 }
 
-// leave says goodbye, once. Whoever does not hear it learns of it when the session is over.
+// leave sends one request to leave the group. If that is lost, the coordinator removes the member
+// when its session expires.
 func (m *Member) leave(t *task.Task) {
 	if m.id == "" {
 		return
@@ -209,8 +215,9 @@ func (m *Member) leave(t *task.Task) {
 	}
 }
 
-// coordinatorTerm is the time in which one broker coordinates a group and knows it. What it says meanwhile without writing it down is true;
-// others may still tell what was.
+// coordinatorTerm is a period in which one broker coordinates a group and knows it. Only during its
+// term are a broker's reads of group state guaranteed to be current; other brokers may return stale
+// state.
 type coordinatorTerm struct {
 	epoch   int32
 	valid   bool
@@ -222,14 +229,14 @@ func (m *Member) coordinatorTerm() coordinatorTerm {
 	return m.client.coordinatorTerm(m.plan.Group, m.coordinator)
 }
 
-// coordinatorTerm returns the present reign of the broker at the address over the group.
+// coordinatorTerm returns the current term of the broker at address as the group's coordinator.
 func (c *Client) coordinatorTerm(group, address string) coordinatorTerm {
 	r := coordinatorTerm{group: group, address: address}
 	r.epoch, r.valid = c.Hooks().CoordinatorEpoch(r.group, r.address)
 	return r
 }
 
-// isCurrent says whether the reign has lasted until now.
+// isCurrent reports whether the term has lasted until now.
 func (r coordinatorTerm) isCurrent(c *Client) bool {
 	number, ok := c.Hooks().CoordinatorEpoch(r.group, r.address)
 	return r.valid && ok && number == r.epoch && !c.Hooks().Corrupted()

@@ -10,10 +10,11 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// The new protocol (KIP-848): the coordinator assigns the partitions, and tells each member in the answers to its heartbeats. What a member
-// is to lose it gives up first, and says so. Then others get it.
+// In the consumer protocol (KIP-848), the coordinator computes the assignment and sends it in
+// heartbeat responses. A partition is assigned to its new owner only after the old owner has
+// revoked it and acknowledged that.
 
-// joinConsumer joins the group, and says whether it did.
+// joinConsumer joins the group and reports whether it succeeded.
 func (m *Member) joinConsumer(t *task.Task) bool {
 	m.joining, m.rejoin, m.generation, m.target = true, false, 0, nil
 	m.heartbeatStreak = 0
@@ -28,7 +29,8 @@ func (m *Member) joinConsumer(t *task.Task) bool {
 	return m.assigned
 }
 
-// consumerHeartbeat sends a heartbeat, and takes over what the coordinator says. It says whether the member is in the group.
+// consumerHeartbeat sends a heartbeat and applies the response. It reports whether the member is in
+// the group.
 func (m *Member) consumerHeartbeat(t *task.Task) bool {
 	request := protocol.NewConsumerGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.MemberEpoch = m.plan.Group, m.id, m.generation
@@ -43,7 +45,7 @@ func (m *Member) consumerHeartbeat(t *task.Task) bool {
 			}
 			request.TopicPartitions = append(request.TopicPartitions, row)
 		}
-		if full { // nothing is said yet, or it is not known whether it was heard
+		if full { // first heartbeat, or the previous one may have been lost
 			request.RebalanceTimeoutMs, request.SubscribedTopicNames = int32(m.plan.Rebalance.Milliseconds()), []string{m.plan.Topic}
 		}
 	}
@@ -81,7 +83,7 @@ func (m *Member) consumerHeartbeat(t *task.Task) bool {
 		for _, topic := range response.Assignment.TopicPartitions {
 			incarnation, known := m.incarnationOf(topic.TopicId)
 			if !known {
-				m.heartbeatStreak = 0 // the administrator does not know the topic's id yet, so the next heartbeat asks once more
+				m.heartbeatStreak = 0 // the topic ID is not known yet, so request the full assignment again
 				continue
 			}
 			for _, p := range topic.Partitions {
@@ -89,23 +91,26 @@ func (m *Member) consumerHeartbeat(t *task.Task) bool {
 			}
 		}
 	}
-	if !slices.ContainsFunc(held, func(p ledger.Partition) bool { return !slices.Contains(m.target, p) }) { // else it has to give up some of them in time
+	// otherwise the rebalance timeout is running
+	if !slices.ContainsFunc(held, func(p ledger.Partition) bool { return !slices.Contains(m.target, p) }) {
 		m.confirmMembership(calledAt, term)
 	}
 	return true
 }
 
-// isReconciled says whether the member has what the coordinator lets it have, and nothing else.
+// isReconciled reports whether held equals the member's target assignment.
 func (m *Member) isReconciled(held []ledger.Partition) bool {
 	return len(held) == len(m.target) && !slices.ContainsFunc(held, func(p ledger.Partition) bool { return !slices.Contains(m.target, p) })
 }
 
-// incarnationName names this process of the member: the next one holds nothing of what it had.
+// incarnationName returns a name for the member's current process. A restarted process owns none of
+// its predecessor's partitions.
 func (m *Member) incarnationName() string {
 	return fmt.Sprintf("%s, process %d", m.name(), m.incarnation)
 }
 
-// reconcile gives up what the coordinator asks back, and begins to read what it gives. It says whether the member may go on.
+// reconcile revokes the partitions that are not in the target assignment and starts consuming the
+// new ones. It reports whether the member may continue.
 func (m *Member) reconcile(t *task.Task) bool {
 	target := m.target
 	revokes := slices.ContainsFunc(m.owned, func(p *ownedPartition) bool { return !slices.Contains(target, p.Partition()) })
@@ -131,7 +136,7 @@ func (m *Member) reconcile(t *task.Task) bool {
 	return true
 }
 
-// leaveConsumer says goodbye. A static member may come back for its partitions.
+// leaveConsumer leaves the group. A static member may leave temporarily and keep its assignment.
 func (m *Member) leaveConsumer(t *task.Task) {
 	request := protocol.NewConsumerGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.MemberEpoch, request.InstanceId = m.plan.Group, m.id, leaveEpoch, m.instanceID(0, 0)
@@ -144,7 +149,7 @@ func (m *Member) leaveConsumer(t *task.Task) {
 	}
 }
 
-// The member epochs with which a client leaves.
+// The member epochs that signal a permanent and a temporary leave.
 const (
 	leaveEpoch       = -1
 	staticLeaveEpoch = -2

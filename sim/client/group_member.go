@@ -13,71 +13,75 @@ import (
 	"barnabas/sim/plan"
 )
 
-// MemberPlan is what one member of a consumer group does.
+// MemberPlan configures a Member.
 type MemberPlan struct {
 	plan.Member
-	Partitions int32 // of its topic
+	Partitions int32 // partition count of the topic
 	StopAt     task.Instant
 }
 
-// The streams of a member's draws.
+// The random streams of group members.
 const (
 	streamCommit env.Stream = env.StreamSimulator + 200 + iota
 	streamVerifyCommit
 	streamStaleCommit
 )
 
-// Member is one member of a consumer group. As in Java's client one task reads and commits, and another one sends heartbeats.
+// Member is a member of a consumer group. As in the Java client, one task consumes and commits, and
+// another sends heartbeats.
 //
-// Its processes come and go, as the plan says. What the group was told and has read is judged by ledger.Group, committed offsets by
-// package linearizability.
+// The member's process hangs, leaves, crashes and restarts according to the plan. ledger.Group
+// checks assignments and consumed ranges, and package linearizability checks committed offsets.
 type Member struct {
 	client    *Client
 	plan      MemberPlan
 	group     *ledger.Group
-	witnessID uint32 // as which the witness knows it
+	witnessID uint32
 	versions  groupVersions
-	churn     *Churn // that deletes the member's topic and makes it again, or nil
+	churn     *Churn // deletes and recreates the member's topic; may be nil
 
-	incarnation      int              // how many processes there were before this one
-	coordinator      string           // its address; "": not known
-	coordinatorConns map[string]*Conn // to coordinators …
-	fetchConns       map[string]*Conn // … and to leaders
+	incarnation      int              // number of earlier processes of this member
+	coordinator      string           // address; "" if unknown
+	coordinatorConns map[string]*Conn // by address
+	fetchConns       map[string]*Conn // by address
 
-	id               string // that the coordinator gave it; "": none yet
-	generation       int32  // -1: none
-	joining          bool   // it waits for the next generation, and sends no heartbeats
-	assigned         bool   // it knows its part of the generation
-	rejoin           bool   // it was told that this generation is over
-	syncedGeneration int32  // the last generation in which it asked for its part
-	hung             bool   // it hangs, and sends no heartbeats
+	id               string // member ID; "" if there is none yet
+	generation       int32  // generation or member epoch; -1 if there is none
+	joining          bool   // waiting for the next generation; no heartbeats are sent
+	assigned         bool   // the member has its assignment for this generation
+	rejoin           bool   // the generation has ended
+	syncedGeneration int32  // the last generation for which it sent SyncGroup
+	hung             bool   // no heartbeats are sent
 	owned            []*ownedPartition
-	leaderAssignment map[ledger.Partition]string // what it assigned as the leader of a generation, to whom
-	previousCommit   *offsetCommit               // what was committed last in the generation before
-	lastConfirmed    membership                  // when the coordinator last knew it
-	leaving          bool                        // it has said goodbye
-	lastCoordinator  coordinatorRef              // who gave the last answer
-	topicIncarnation int                         // of its topic as the generation began, if that comes and goes
+	// owner of each partition, as computed when this member was group leader
+	leaderAssignment map[ledger.Partition]string
+	previousCommit   *offsetCommit // the last commit, which may be replayed in the next generation
+	lastConfirmed    membership
+	leaving          bool           // it has sent a leave request
+	lastCoordinator  coordinatorRef // the target of the last request
+	topicIncarnation int            // incarnation of a recreated topic when the generation began
 
-	// Of the new protocol.
-	target             []ledger.Partition // what the coordinator lets the member have
-	reported           []ledger.Partition // what the coordinator knows that it has
-	needsAssignmentAck bool               // it was given another part since it said what it has; Kafka's clients answer each with that
-	heartbeatStreak    int                // heartbeats in a row that were answered
+	// State of the consumer protocol (KIP-848).
+	target   []ledger.Partition // the assignment from the coordinator
+	reported []ledger.Partition // the owned partitions last reported to the coordinator
+	// an assignment arrived since the last report; Kafka's clients acknowledge each one
+	needsAssignmentAck bool
+	heartbeatStreak    int // consecutive successful heartbeats
 
-	actions             []plan.Deed // that are still to be done
-	subscriptionVersion uint32      // how often it wanted another generation
+	actions             []plan.Deed // remaining planned actions
+	subscriptionVersion uint32      // incremented to force a rebalance
 	commits             uint64
-	// nextCommitAt is when the member commits again. Offsets that may expire are left to grow old.
+	// nextCommitAt is the earliest time of the next commit. The pause lets offsets with a retention
+	// time grow old.
 	nextCommitAt task.Instant
-	recordsRead  int64 // records, ever
+	recordsRead  int64 // total over all processes
 }
 
 // ownedPartition is a partition that the member owns.
 type ownedPartition struct {
 	*Consumer
-	committed int64 // as far as the member knows; -1: nothing
-	confirmed bool  // the offset was committed by this member in this generation
+	committed int64 // last known committed offset; -1 if there is none
+	confirmed bool  // this member committed the offset in this generation
 }
 
 // NoGeneration is the generation of a client that is not a member of the group.
@@ -102,10 +106,11 @@ func (c *Client) newMember(plan MemberPlan) *Member {
 	return m
 }
 
-// Group returns the name of its group.
+// Group returns the name of the member's group.
 func (m *Member) Group() string { return m.plan.Group }
 
-// SubscribedPartitions returns the partitions that there are of its topic now. Its group has to read all of them.
+// SubscribedPartitions returns the current partitions of the member's topic. The group must consume
+// all of them.
 func (m *Member) SubscribedPartitions() (all []ledger.Partition) {
 	if m.churn != nil {
 		return []ledger.Partition{{Topic: m.plan.Topic, Incarnation: m.churn.liveIncarnation}}
@@ -116,10 +121,11 @@ func (m *Member) SubscribedPartitions() (all []ledger.Partition) {
 	return all
 }
 
-// KeepsOffsets says whether what it has committed stays until its group commits more.
+// KeepsOffsets reports whether the member's committed offsets persist until they are overwritten,
+// that is, they neither expire nor go away with the topic.
 func (m *Member) KeepsOffsets() bool { return m.plan.Expires == 0 && m.churn == nil }
 
-// Generation returns the generation in which the member knows its part, or -1.
+// Generation returns the generation for which the member has its assignment, or NoGeneration.
 func (m *Member) Generation() int32 {
 	if !m.assigned || m.rejoin {
 		return NoGeneration
@@ -130,7 +136,7 @@ func (m *Member) Generation() int32 {
 // RecordsRead returns how many records the member has read.
 func (m *Member) RecordsRead() int64 { return m.recordsRead }
 
-// OwnedPartitions returns the partitions that are the member's in its generation.
+// OwnedPartitions returns the partitions that the member currently owns.
 func (m *Member) OwnedPartitions() (all []ledger.Partition) {
 	for _, p := range m.owned {
 		all = append(all, p.Partition())
@@ -138,7 +144,8 @@ func (m *Member) OwnedPartitions() (all []ledger.Partition) {
 	return all
 }
 
-// Pending says what the member has still to do, or nothing: to find its place in the group, to read to the end, to commit that.
+// Pending describes what the member has yet to do: get its assignment, consume to the end, or
+// commit. It returns "" if the member has caught up.
 func (m *Member) Pending() string {
 	if m.Generation() == NoGeneration {
 		return fmt.Sprintf("member %s of group %s has no part in a generation", m.name(), m.plan.Group)
@@ -156,7 +163,7 @@ func (m *Member) Pending() string {
 	return ""
 }
 
-// name is how findings call the member.
+// name identifies the member in violation messages.
 func (m *Member) name() string {
 	name := fmt.Sprintf("%d.%d", m.client.options.ID, m.plan.ID)
 	if m.id != "" {
@@ -165,7 +172,8 @@ func (m *Member) name() string {
 	return name
 }
 
-// ownerName is as whom the member owns its part: a static one keeps it over its processes.
+// ownerName returns the identity under which the member owns partitions. For a static member, it is
+// the same across restarts.
 func (m *Member) ownerName() string { return ownerName(m.id, m.plan.Instance) }
 
 func ownerName(id, instance string) string {
@@ -192,7 +200,8 @@ func (m *Member) run(t *task.Task) {
 	}
 }
 
-// commitAndRevoke commits what was read, and gives up the partitions: in the next generation they may be another member's.
+// commitAndRevoke commits the current positions and gives up all partitions, which the next
+// generation may assign to other members.
 func (m *Member) commitAndRevoke(t *task.Task) {
 	if m.assigned {
 		m.commit(t)
@@ -200,8 +209,9 @@ func (m *Member) commitAndRevoke(t *task.Task) {
 	m.assigned, m.owned = false, nil
 }
 
-// runDueAction does the next deed that is due at this moment: while the member waits to learn its part, or at any other time. It says whether
-// the member has to begin anew.
+// runDueAction runs the next planned action if it is due. Some actions run only while the member
+// waits for its assignment, as indicated by syncing; the others run only at other times. It reports
+// whether the member restarted.
 func (m *Member) runDueAction(t *task.Task, syncing bool) bool {
 	now := m.client.Now()
 	at := slices.IndexFunc(m.actions, func(d plan.Deed) bool { return task.Instant(0).Add(d.At) <= now })
@@ -211,7 +221,7 @@ func (m *Member) runDueAction(t *task.Task, syncing bool) bool {
 	action := m.actions[at]
 	if action.Syncing != syncing {
 		if action.Syncing && m.assigned && !m.rejoin && !m.versions.consumerProtocol {
-			m.rejoin = true // for that it needs another generation
+			m.rejoin = true // this action needs a rebalance
 			m.subscriptionVersion++
 		}
 		return false
@@ -238,18 +248,19 @@ func (m *Member) runDueAction(t *task.Task, syncing bool) bool {
 	return true
 }
 
-// delaySync waits without asking for a part of the generation, until the coordinator ends that. A coordinator that waits for such a member
-// lets its group wait for ever. The next coordinator can't know that the member never asked, in Kafka neither, so then it does.
+// delaySync withholds SyncGroup until the coordinator ends the generation. A coordinator that
+// waited for such a member would block the group forever. After a coordinator failover, the member
+// stops delaying, because, as in Kafka, the new coordinator cannot know that it never synced.
 func (m *Member) delaySync(t *task.Task, until task.Instant) {
 	if m.generation == m.syncedGeneration {
-		return // it has asked, though it may not have heard the answer
+		return // SyncGroup was already sent, although the response may have been lost
 	}
 	for term := m.coordinatorTerm(); term.isCurrent(m.client) && !m.rejoin && m.client.Now() < until; {
 		t.Sleep(m.client.Now().Add(100 * time.Millisecond))
 	}
 }
 
-// crash ends the member's process, and with it all that it knew.
+// crash ends the member's process and discards its state.
 func (m *Member) crash() {
 	m.incarnation++
 	m.coordinator, m.id, m.generation = "", "", NoGeneration
@@ -264,7 +275,8 @@ func (m *Member) crash() {
 	}
 }
 
-// consume reads from each partition once, and commits now and then. Between the two the member may hang or die.
+// consume polls each owned partition once and occasionally commits. The member may hang or crash
+// between the two.
 func (m *Member) consume(t *task.Task) {
 	if m.rejoinIfTopicRecreated(); m.rejoin {
 		return
@@ -275,13 +287,13 @@ func (m *Member) consume(t *task.Task) {
 	}
 	wait, behind := m.plan.Session/4/time.Duration(len(m.owned)), false
 	if slices.ContainsFunc(m.owned, func(p *ownedPartition) bool { return !p.atEnd }) {
-		wait = 0 // for nothing in one partition while there is something in another
+		wait = 0 // do not block on one partition while another has records
 	}
 	for _, p := range m.owned {
 		from := p.position
 		p.plan.WaitMax = wait
 		p.poll(t)
-		if !m.assigned { // the process is another one
+		if !m.assigned { // the member restarted
 			return
 		}
 		m.group.Read(p.Partition(), from, p.position)
@@ -312,7 +324,8 @@ func (m *Member) consume(t *task.Task) {
 	}
 }
 
-// findCoordinator returns the address of the group's coordinator, asking brokers until one knows.
+// findCoordinator returns the address of the group's coordinator, retrying until the lookup
+// succeeds or the member restarts.
 func (m *Member) findCoordinator(t *task.Task) string {
 	for process := m.incarnation; m.coordinator == "" && m.incarnation == process; {
 		brokers := m.client.Brokers()
@@ -347,7 +360,8 @@ func (m *Member) coordinatorConn(address string) *Conn {
 	return p
 }
 
-// sendToCoordinator sends a request to the coordinator, and returns nil if there is no answer, or none for the process that asked.
+// sendToCoordinator sends a request to the coordinator. It returns nil if there is no response or
+// the member restarted meanwhile.
 func (m *Member) sendToCoordinator(t *task.Task, request protocol.Message, version int16, timeout time.Duration) *wire.Reply {
 	process := m.incarnation
 	address := m.findCoordinator(t)
@@ -373,7 +387,8 @@ func (m *Member) sendToCoordinator(t *task.Task, request protocol.Message, versi
 	return reply
 }
 
-// handleError deals with an error that the coordinator answered to a request of that time, and says whether the request certainly had no effect.
+// handleError handles a coordinator error for a request sent at sentAt, and reports whether the
+// request certainly had no effect.
 func (m *Member) handleError(request string, code protocol.Error, sentAt task.Instant) (certainly bool) {
 	m.client.Hooks().CountResponse(request, code)
 	if code == protocol.ErrUnknownMemberId {
@@ -386,7 +401,8 @@ func (m *Member) handleError(request string, code protocol.Error, sentAt task.In
 	case protocol.ErrUnknownMemberId, protocol.ErrFencedInstanceId, protocol.ErrGroupIdNotFound:
 		m.id, m.rejoin = "", true
 	case protocol.ErrCoordinatorLoadInProgress, protocol.ErrMemberIdRequired, protocol.ErrStaleMemberEpoch:
-	case protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId: // a broker that has just started does not know it yet
+	// a broker that has just started may not know the topic yet
+	case protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId:
 	case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable:
 		m.coordinator = ""
 		return false

@@ -10,7 +10,7 @@ import (
 	"barnabas/sim/plan"
 )
 
-// registerKey is the name under which the history knows the group's offset of a partition.
+// registerKey returns the name of the register that models the group's offset for p in the history.
 func (m *Member) registerKey(p ledger.Partition) string { return offsetRegisterKey(m.plan.Group, p) }
 
 func offsetRegisterKey(group string, p ledger.Partition) string {
@@ -21,7 +21,8 @@ func offsetRegisterKey(group string, p ledger.Partition) string {
 	return name
 }
 
-// offsetValue is how the history writes a committed offset. Its text makes each commit another value.
+// offsetValue encodes a committed offset as a register value. The metadata text makes the value of
+// each commit unique.
 func offsetValue(offset int64, text string) string {
 	if offset < 0 {
 		return ""
@@ -29,7 +30,8 @@ func offsetValue(offset int64, text string) string {
 	return fmt.Sprintf("%d/%s", offset, text)
 }
 
-// offsetCommit is what a member commits, and as whom.
+// offsetCommit is a set of offsets to commit, with the member ID and generation to commit them
+// under.
 type offsetCommit struct {
 	memberID   string
 	generation int32
@@ -37,7 +39,7 @@ type offsetCommit struct {
 	offsets    []int64
 }
 
-// commit commits how far the member has read. It waits for the answer.
+// commit commits the member's positions and waits for the response.
 func (m *Member) commit(t *task.Task) {
 	if len(m.owned) == 0 {
 		return
@@ -55,18 +57,18 @@ func (m *Member) commit(t *task.Task) {
 	}
 }
 
-// maybeSendStaleCommit repeats, in some generations, the last commit of the one before, as a thread does that has not heard of the rebalance. The
-// coordinator must not take it.
+// maybeSendStaleCommit sometimes replays the last commit of the previous generation, like a thread
+// that missed the rebalance. The coordinator must reject it.
 func (m *Member) maybeSendStaleCommit(t *task.Task) {
 	c := m.previousCommit
 	m.previousCommit = nil
 	if c != nil && c.memberID == m.id && c.generation != m.generation && m.client.Random(4, streamStaleCommit, m.plan.ID, uint64(m.generation)) == 0 {
 		m.sendCommit(t, c)
-		m.rejoin = false // it is the old generation that is over
+		m.rejoin = false // the error concerned the old generation
 	}
 }
 
-// sendCommit sends a commit, and returns what came of it, for each partition.
+// sendCommit sends OffsetCommit and returns the outcome for each partition.
 func (m *Member) sendCommit(t *task.Task, c *offsetCommit) []linearizability.Outcome {
 	m.commits++
 	text := fmt.Sprintf("%d.%d", m.witnessID, m.commits)
@@ -116,19 +118,19 @@ func (m *Member) sendCommit(t *task.Task, c *offsetCommit) []linearizability.Out
 	return outcomes
 }
 
-// topicID returns the id of the topic that the partition belongs to.
+// topicID returns the ID of the partition's topic.
 func (m *Member) topicID(t *task.Task, p ledger.Partition) protocol.UUID {
 	_, id := m.client.Leader(t, ledger.Partition{Topic: p.Topic, Incarnation: p.Incarnation})
 	return id
 }
 
-// committedOffset is a committed offset as the coordinator told it.
+// committedOffset is one partition's entry in an OffsetFetch response.
 type committedOffset struct {
 	offset   int64
 	metadata string
 }
 
-// fetchOffsets asks how far the group has read, and returns nothing if the coordinator did not say.
+// fetchOffsets returns the group's committed offsets for parts, or nil if the request failed.
 func (m *Member) fetchOffsets(t *task.Task, parts []ledger.Partition) []committedOffset {
 	var indexes []int32
 	for _, p := range parts {
@@ -177,12 +179,13 @@ func (m *Member) fetchOffsets(t *task.Task, parts []ledger.Partition) []committe
 		return nil
 	}
 	for i := range all {
-		all[i].metadata = string(append([]byte(nil), all[i].metadata...)) // the frame goes
+		all[i].metadata = string(append([]byte(nil), all[i].metadata...)) // copy it before the frame is released
 	}
 	return all
 }
 
-// startConsuming has the member read its part from where the group is.
+// startConsuming starts consuming own from the group's committed offsets, and reports whether it
+// could fetch them.
 func (m *Member) startConsuming(t *task.Task, own []ledger.Partition) bool {
 	var from []committedOffset
 	own = m.livePartitions(own)
@@ -196,7 +199,7 @@ func (m *Member) startConsuming(t *task.Task, own []ledger.Partition) bool {
 		}
 	}
 	hooks := m.client.Hooks()
-	if !m.versions.consumerProtocol { // a member of the new protocol keeps what it has
+	if !m.versions.consumerProtocol { // the consumer protocol adds to the owned partitions instead
 		m.owned = nil
 	}
 	for i, p := range own {
@@ -209,7 +212,8 @@ func (m *Member) startConsuming(t *task.Task, own []ledger.Partition) bool {
 	return true
 }
 
-// recordFetchedOffsets tells the witness of offsets that were fetched, if the coordinator was one all the time.
+// recordFetchedOffsets records fetched offsets in the witness, unless the coordinator's term ended
+// during the request.
 func (m *Member) recordFetchedOffsets(calledAt task.Instant, term coordinatorTerm, parts []ledger.Partition, got []committedOffset) {
 	if !term.isCurrent(m.client) {
 		return
@@ -219,7 +223,7 @@ func (m *Member) recordFetchedOffsets(calledAt task.Instant, term coordinatorTer
 	}
 }
 
-// newConsumer returns a consumer that the member has poll.
+// newConsumer returns a consumer for p that has no task of its own. The member polls it.
 func (m *Member) newConsumer(p ledger.Partition, from int64) *Consumer {
 	c := &Consumer{
 		client: m.client, leaderEpoch: -1, conns: m.fetchConns, reader: m.client.Hooks().Witness.AddReader(p), position: from, firstOffset: from,
@@ -232,8 +236,9 @@ func (m *Member) newConsumer(p ledger.Partition, from int64) *Consumer {
 	return c
 }
 
-// verifyCommitted looks up what the member has just committed. Offsets of a group with members do not expire: a heartbeat shows that the
-// member was in the group all the time.
+// verifyCommitted fetches the offsets that the member has just committed and records them in the
+// witness. Offsets do not expire while a group has members, so if they have a retention time, a
+// heartbeat must confirm that the member stayed in the group.
 func (m *Member) verifyCommitted(t *task.Task) {
 	var own []ledger.Partition
 	for _, p := range m.owned {

@@ -5,10 +5,11 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// A group may read a topic that an administrator deletes, and makes again under its name. To the group the next topic is another one: it
-// reads that from the start. Requests name topics by their ids, so nothing that is said of one can reach the next.
+// A group may subscribe to a topic that is deleted and recreated under the same name. Each
+// incarnation is a new topic to the group, which consumes it from the start. Requests use topic
+// IDs, so a request for one incarnation cannot affect the next.
 
-// churnOf returns who deletes the topic and makes it again, or nil.
+// churnOf returns the Churn that deletes and recreates topic, or nil.
 func (c *Client) churnOf(topic string) *Churn {
 	for _, churn := range c.Churns {
 		if churn.plan.Topic == topic {
@@ -18,8 +19,8 @@ func (c *Client) churnOf(topic string) *Churn {
 	return nil
 }
 
-// abandonTopic has the member read no more of a topic that is about to be deleted. Looking for the log's start goes by the topic's name, and
-// might find the next one's.
+// abandonTopic stops consuming a topic that is about to be deleted. ListOffsets uses topic names,
+// so it could otherwise return the log start offset of the next incarnation.
 func (m *Member) abandonTopic(topic string) {
 	for _, p := range m.owned {
 		if m.plan.Topic == topic {
@@ -28,8 +29,8 @@ func (m *Member) abandonTopic(topic string) {
 	}
 }
 
-// rejoinIfTopicRecreated wants another generation when the topic was made again since this one began. A coordinator of the new protocol sees that for
-// itself.
+// rejoinIfTopicRecreated forces a rebalance if the topic was recreated during this generation. In
+// the consumer protocol, the coordinator detects that itself.
 func (m *Member) rejoinIfTopicRecreated() {
 	if m.churn != nil && !m.versions.consumerProtocol && m.churn.liveIncarnation != 0 && m.churn.liveIncarnation != m.topicIncarnation {
 		m.rejoin = true
@@ -37,8 +38,8 @@ func (m *Member) rejoinIfTopicRecreated() {
 	}
 }
 
-// livePartitions returns those of the partitions whose topic is there. A member of the classic protocol is told names, which mean the topic that
-// is there now.
+// livePartitions returns the partitions in own whose topic incarnation exists. Assignments in the
+// classic protocol use topic names, which refer to the current incarnation.
 func (m *Member) livePartitions(own []ledger.Partition) (there []ledger.Partition) {
 	if m.churn == nil {
 		return own
@@ -55,7 +56,8 @@ func (m *Member) livePartitions(own []ledger.Partition) (there []ledger.Partitio
 	return there
 }
 
-// incarnationOf returns which topic of its name has the id, if that is known already.
+// incarnationOf returns the incarnation of the member's topic that has the given ID, if it is known
+// yet.
 func (m *Member) incarnationOf(id protocol.UUID) (incarnation int, known bool) {
 	if m.churn == nil {
 		return 0, true

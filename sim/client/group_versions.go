@@ -5,25 +5,26 @@ import (
 	"barnabas/sim/plan"
 )
 
-// groupVersions is the versions of the requests that a client of some age sends.
+// groupVersions holds the request versions that a client release uses for the group APIs.
 type groupVersions struct {
-	consumerProtocol                                  bool // the new protocol (KIP-848)
+	consumerProtocol                                  bool // KIP-848
 	find, join, sync, heartbeat, leave, commit, fetch int16
 }
 
-// The versions from which on something is there.
+// The request versions that introduced or dropped a feature.
 const (
-	minBatchedFindVersion            = 4 // FindCoordinator about several groups
+	minBatchedFindVersion            = 4 // FindCoordinator for several keys
 	minStaticJoinVersion             = 5 // JoinGroup with group.instance.id
-	minStaticSyncVersion             = 3 // SyncGroup, Heartbeat and LeaveGroup with it
+	minStaticSyncVersion             = 3 // SyncGroup, Heartbeat and LeaveGroup with group.instance.id
 	minStaticCommitVersion           = 7
-	minCommitVersionWithTopicID      = 10 // topics by their ids
-	minBatchedOffsetFetchVersion     = 8  // OffsetFetch about several groups
+	minCommitVersionWithTopicID      = 10
+	minBatchedOffsetFetchVersion     = 8 // OffsetFetch for several groups
 	minOffsetFetchVersionWithTopicID = 10
-	maxCommitVersionWithRetention    = 4 // OffsetCommit with a retention of its own
+	maxCommitVersionWithRetention    = 4 // OffsetCommit with a retention time
 )
 
-// groupVersionsFor returns what a plan's protocol means. Old clients can't be static members.
+// groupVersionsFor returns the versions for a protocol name in a plan. The oldest clients cannot be
+// static members.
 func groupVersionsFor(protocol string) groupVersions {
 	switch protocol {
 	case "classic-old":

@@ -9,72 +9,86 @@ import (
 	"barnabas/sim/witness"
 )
 
-// Hooks are how the client tells of what it does.
+// Hooks is a client's interface to the simulation. The client reports events and violations through
+// it, and queries the true state of the cluster to decide whether a response is legitimate.
 type Hooks struct {
-	Ledger                *ledger.Ledger
-	Witness               *witness.Witness
-	Violate               func(invariant, detail string)         // what a client can see for itself
-	CountOperation        func()                                 // a request ended, well or badly
-	Acked                 func()                                 // a batch was acknowledged
-	CountChange           func(kind string)                      // an administrator's change took effect
-	TopicCreated          func()                                 // a topic was made
-	RecordsDeleted        func(p ledger.Partition, before int64) // a broker has just said that records are gone for good
-	NeverRetry            bool                                   // nothing is sent twice: a batch without an answer is given up
-	Probe                 func(mark string)                      // something worth reaching happened
-	CountResponse         func(request string, code protocol.Error)
-	WallClock             func() int64                   // the client's own clock, in milliseconds
-	ProducerIDsExpire     bool                           // brokers may forget idempotent producers within a run
-	MayLoseProducerState  bool                           // … or lose what they remembered of them: with the records, or behind a log start that moved
-	MayResetProducerState bool                           // … so that nothing protects idempotent producers: a replica that knows none of them may lead
-	DiskMayFill           bool                           // disks may be full for a while
-	DiskMayFail           bool                           // disks may fail, so that brokers give up for a while
-	Corrupted             func() bool                    // stored records may rightly be refused
-	SegmentBaseOffsets    func(ledger.Partition) []int64 // where files of the partition begin
-	BrokerConfig          func(name string) string       // that brokers were started with, or ""
-	TopicConfigs          *TopicConfigs                  // of topics, as clients changed them
-	CountRequest          func(key, version int16)       // a request of that kind is sent
-	// CoordinatorEpoch names the reign of the broker at that address over the consumer group. ok is false when it does not know yet that it
-	// coordinates the group, or not yet that it no longer does.
+	Ledger            *ledger.Ledger
+	Witness           *witness.Witness
+	Violate           func(invariant, detail string) // reports a violation that the client detected
+	CountOperation    func()                         // called when a request ends, with any outcome
+	Acked             func()                         // called when a batch is acknowledged
+	CountChange       func(kind string)              // called when an administrative change took effect
+	TopicCreated      func()
+	RecordsDeleted    func(p ledger.Partition, before int64) // called when a broker confirms a DeleteRecords
+	NeverRetry        bool                                   // give up on a batch instead of resending it
+	Probe             func(mark string)                      // records that a coverage probe was reached
+	CountResponse     func(request string, code protocol.Error)
+	WallClock         func() int64 // the client's wall clock, in milliseconds
+	ProducerIDsExpire bool         // producer IDs may expire during the run
+	// brokers may lose producer state, with lost or deleted records
+	MayLoseProducerState  bool
+	MayResetProducerState bool        // a replica without any producer state may become leader
+	DiskMayFill           bool        // disks may be temporarily full
+	DiskMayFail           bool        // disks may fail, taking brokers down temporarily
+	Corrupted             func() bool // reports whether stored records may be corrupt
+	SegmentBaseOffsets    func(ledger.Partition) []int64
+	BrokerConfig          func(name string) string // returns a static broker config, or ""
+	TopicConfigs          *TopicConfigs            // topic configs as changed by clients
+	CountRequest          func(key, version int16) // called when a request is sent
+	// CoordinatorEpoch identifies the term of the broker at address as the coordinator of group. ok
+	// is false unless the broker is the coordinator and knows it.
 	CoordinatorEpoch func(group, address string) (reign int32, ok bool)
-	// Stopping says whether the broker at that address was being stopped cleanly at any time since then.
+	// Stopping reports whether the broker at address was in controlled shutdown at any point since
+	// the given time.
 	Stopping func(address string, since task.Instant) bool
-	// FaultInjected says whether the broker at that address has answered a request with an error on command since then.
+	// FaultInjected reports whether an injected request fault has affected a response of the broker
+	// at address since the given time.
 	FaultInjected func(address string, since task.Instant) bool
-	// MetadataCurrentAt returns when the broker at that address last knew all that was committed of the metadata, where several decide about them.
+	// MetadataCurrentAt returns when the broker at address last had all committed metadata. It
+	// applies only to clusters with a controller quorum.
 	MetadataCurrentAt func(address string) task.Instant
-	// RequestTimedOut is told of a request to that address that was not answered in time, since it was sent.
+	// RequestTimedOut is called when a request to address, sent at since, times out.
 	RequestTimedOut func(address, request string, since task.Instant)
-	// IsLeader says whether the broker at that address leads the partition. A broker that was replaced, and does not know it yet, does not.
+	// IsLeader reports whether the broker at address leads the partition. It returns false for a
+	// deposed leader that is not yet aware of its successor.
 	IsLeader func(p ledger.Partition, address string) bool
-	// LeaderEpoch names the time for which the broker at that address has led the partition, if it does and knows it.
+	// LeaderEpoch returns the epoch in which the broker at address leads the partition. ok is false
+	// unless the broker is the leader and knows it.
 	LeaderEpoch func(p ledger.Partition, address string) (number int32, ok bool)
-	// UnderMinISR says whether fewer replicas of the partition were in sync, at any time since then, than min.insync.replicas asks for.
+	// UnderMinISR reports whether the partition's ISR was smaller than min.insync.replicas at any
+	// point since the given time.
 	UnderMinISR func(p ledger.Partition, since task.Instant) bool
-	// ShareStateUnconfirmedUntil returns the last time at which the partition with that share state had
-	// no leader because no second replica could confirm its log (rule S10), or 0.
+	// ShareStateUnconfirmedUntil returns the last time at which the partition with that share state
+	// had no leader because no second replica could confirm its log (rule S10), or 0.
 	ShareStateUnconfirmedUntil func(key string) task.Instant
-	// UnjustifiedCoordinatorError says why the broker at the address has no cause to answer a request of that time, about a group or a transactional id, that it
-	// does not coordinate it, or can't decide now. "" means that it may have one. It knew all metadata at the other time.
+	// UnjustifiedCoordinatorError explains why the broker at address had no reason to return the
+	// coordinator error code for a request about a group or transactional ID. It returns "" if the
+	// error may be legitimate. The request was sent at asked, and the broker's metadata was last up
+	// to date at current.
 	UnjustifiedCoordinatorError func(kind int8, key, address string, code protocol.Error, asked, current task.Instant) (why string)
-	// CoordinatorSince says whether the broker at the address has coordinated a group or a transactional id since that time, and known it.
+	// CoordinatorSince reports whether the broker at address has been the coordinator of a group or
+	// transactional ID, and known it, ever since the given time.
 	CoordinatorSince func(kind int8, key, address string, since task.Instant) bool
-	// ClockSkew returns the largest difference between the errors of brokers' wall clocks so far.
+	// ClockSkew returns the largest skew between brokers' wall clocks so far.
 	ClockSkew func() time.Duration
-	// ConsumerSessionTimeout returns how long brokers wait for a sign of a member that speaks the new protocol.
+	// ConsumerSessionTimeout returns the brokers' session timeout for the consumer protocol
+	// (KIP-848).
 	ConsumerSessionTimeout func() time.Duration
-	// MayBeDelayed says whether something may have held up that broker, or what it was sent, within the last so much time.
+	// MayBeDelayed reports whether a fault may have delayed the broker at address, or traffic to
+	// it, within the given duration before now.
 	MayBeDelayed func(address string, within time.Duration) bool
-	// UnjustifiedErrors is given each answer, with the request, when that was sent, and when the broker at that address had last known all metadata by then. It
-	// returns the refusals in the answer that have no cause.
+	// UnjustifiedErrors is called with each request and its response, and describes the errors in
+	// the response that have no valid cause. The request was sent at asked, and the broker's
+	// metadata was last up to date at current.
 	UnjustifiedErrors func(address string, request, answer protocol.Message, asked, current task.Instant) (without []string)
-	// InjectsFaults says that requests may fail on command.
+	// InjectsFaults is set if the plan injects request faults.
 	InjectsFaults bool
-	// Incarnation returns the number of the process that the broker at that address has.
+	// Incarnation returns a number that changes whenever the broker at address restarts.
 	Incarnation func(address string) uint64
-	// FaultFreeSince says whether nothing has hindered any broker since then.
+	// FaultFreeSince reports whether no fault has affected any broker since the given time.
 	FaultFreeSince func(since task.Instant) bool
-	// MaxWriteLatency returns how long a write may take while nothing hinders any broker.
+	// MaxWriteLatency returns how long a write may take in the absence of faults.
 	MaxWriteLatency func() time.Duration
-	// HasTransactions says that some client writes in transactions.
+	// HasTransactions is set if any client in the run uses transactions.
 	HasTransactions bool
 }

@@ -6,17 +6,18 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// topicMetadata is what the client knows of a topic.
+// topicMetadata is the client's cached metadata for a topic.
 type topicMetadata struct {
 	id      protocol.UUID
-	leaders map[int32]string // addresses; missing: not known
-	epochs  map[int32]int32  // of leaders
+	leaders map[int32]string // addresses by partition; absent if unknown
+	epochs  map[int32]int32  // leader epochs by partition
 }
 
-// Leader returns the address of the partition's leader and the topic's id, asking brokers until one knows.
+// Leader returns the address of the partition's leader and the topic ID. It refreshes the metadata
+// until the leader is known.
 func (c *Client) Leader(t *task.Task, p ledger.Partition) (string, protocol.UUID) {
 	if id, ok := c.churnTopicIDs[p]; ok {
-		return c.Brokers()[0], id // topics come and go in worlds with one broker only
+		return c.Brokers()[0], id // topic churn occurs only in single-broker runs
 	}
 	for {
 		if known := c.topics[p.Topic]; known != nil {
@@ -31,14 +32,15 @@ func (c *Client) Leader(t *task.Task, p ledger.Partition) (string, protocol.UUID
 	}
 }
 
-// ForgetLeader drops what is known of the partition's leader: it turned out to be wrong, or unreachable.
+// ForgetLeader invalidates the cached leader of p if it is address. Call it after a leadership
+// error or a network error.
 func (c *Client) ForgetLeader(p ledger.Partition, address string) {
 	if known := c.topics[p.Topic]; known != nil && known.leaders[p.Index] == address {
 		delete(known.leaders, p.Index)
 	}
 }
 
-// LeaderEpoch returns the leader epoch of the partition as it is known, or -1.
+// LeaderEpoch returns the cached leader epoch of p, or -1.
 func (c *Client) LeaderEpoch(p ledger.Partition) int32 {
 	if known := c.topics[p.Topic]; known != nil && p.Incarnation == 0 {
 		if epoch, ok := known.epochs[p.Index]; ok {
@@ -48,7 +50,8 @@ func (c *Client) LeaderEpoch(p ledger.Partition) int32 {
 	return -1
 }
 
-// refreshMetadata asks a drawn broker for the topic's metadata; the topic is made if it is not there.
+// refreshMetadata requests a topic's metadata from a random broker, with automatic topic creation
+// allowed.
 func (c *Client) refreshMetadata(t *task.Task, name string) {
 	address := c.RandomBroker()
 	request := protocol.NewMetadataRequest()

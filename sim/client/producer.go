@@ -13,57 +13,58 @@ import (
 	"barnabas/sim/witness"
 )
 
-// ProducerPlan is what one producer does.
+// ProducerPlan configures a Producer.
 type ProducerPlan struct {
 	plan.Producer
 	Partition   ledger.Partition
-	DurableAcks bool         // an acknowledgement is for good
-	StopAt      task.Instant // what was not sent by then is not sent at all
+	DurableAcks bool         // acknowledged records must never be lost
+	StopAt      task.Instant // no new batches are sent after this time
 }
 
-// maxInFlight is how many batches a producer keeps in flight, and as many as a broker remembers.
+// maxInFlight is the maximum number of batches that a producer has in flight. It equals the number
+// of batches that a broker remembers per producer.
 const maxInFlight = 5
 
-// Producer is one running producer.
+// Producer writes planned batches to one partition.
 type Producer struct {
 	client      *Client
 	plan        ProducerPlan
-	incarnation uint64 // of the topic
+	incarnation uint64 // the topic incarnation, or the plan ID; keys random choices
 	ledgerID    uint32
 	id          int64
 	epoch       int16
 	sequence    int32
-	queue       []*producerBatch // in order; the first is the oldest without an answer
+	queue       []*producerBatch // unfinished batches, oldest first
 	windowOpen  *task.Signal
 	stopped     bool
-	needsNewID  bool   // brokers have forgotten it
-	hasAck      bool   // a batch was acknowledged
-	abandoned   bool   // nothing more is sent: the topic is deleted
-	batchCount  uint64 // batches
+	needsNewID  bool   // brokers have lost its state
+	hasAck      bool   // a batch was acknowledged under the current producer ID
+	abandoned   bool   // the topic is being deleted, so nothing more is sent
+	batchCount  uint64 // batches created so far
 	timeout     time.Duration
-	noAcks      *noAcksConn // the present connection of one with acks=0, or nil
+	noAcks      *noAcksConn // the current connection for acks=0, or nil
 }
 
-// producerBatch is one batch until it is acknowledged or given up.
+// producerBatch tracks a batch until it is acknowledged or given up.
 type producerBatch struct {
 	values        []ledger.Value
 	bytes         []byte
 	done          bool
-	responded     *task.Signal // an answer came
-	inFlight      int          // requests under way
+	responded     *task.Signal // raised when a request for the batch ends
+	inFlight      int          // requests in flight
 	lastResult    produceResult
 	maxRetries    int
 	sent          witness.Sent
-	index         uint64 // so many were made before
-	indeterminate bool   // some request may have had an effect that was not told
+	index         uint64 // position among the producer's batches
+	indeterminate bool   // an attempt may have taken effect without an acknowledgment
 	plan          *plan.Send
 }
 
-// produceResult is how a request ended.
+// produceResult is the result of one produce attempt.
 type produceResult struct {
 	address    string
 	code       protocol.Error
-	message    string // what the broker said of it
+	message    string // the error message in the response
 	baseOffset int64
 	err        error
 }
@@ -78,7 +79,8 @@ func (c *Client) startProducer(plan ProducerPlan, i uint64) *Producer {
 	return p
 }
 
-// register tells those who judge of a producer: order and duplicates are promised within it.
+// register adds a new producer to the ledger and the witness. Ordering and deduplication are
+// guaranteed only within one registration.
 func (p *Producer) register() {
 	hooks := p.client.Hooks()
 	class := ledger.ProducerClass{Partition: p.plan.Partition, Idempotent: p.plan.Idempotent && !hooks.MayResetProducerState, DurableAcks: p.plan.DurableAcks, NoRetries: p.plan.Acks == 0}
@@ -87,13 +89,14 @@ func (p *Producer) register() {
 	hooks.Witness.AddProducer(class)
 }
 
-// Partition returns the partition that it writes to.
+// Partition returns the partition that the producer writes to.
 func (p *Producer) Partition() ledger.Partition { return p.plan.Partition }
 
-// Settled says whether the producer has stopped and everything it sent was answered or given up.
+// Settled reports whether the producer has stopped and all its batches were acknowledged or given
+// up.
 func (p *Producer) Settled() bool { return p.stopped && len(p.queue) == 0 }
 
-// Oldest returns the number of the oldest batch that has no answer yet, if there is one.
+// Oldest returns the index of the oldest unfinished batch. waits is false if there is none.
 func (p *Producer) Oldest() (number uint64, waits bool) {
 	if len(p.queue) == 0 {
 		return 0, false
@@ -101,13 +104,14 @@ func (p *Producer) Oldest() (number uint64, waits bool) {
 	return p.queue[0].index, true
 }
 
-// Abandon has the producer forget what has no answer and send nothing more: its topic is about to go.
+// Abandon drops the unfinished batches and stops the producer because its topic is about to be
+// deleted.
 func (p *Producer) Abandon() {
 	p.abandoned = true
 	p.dropPending()
 }
 
-// Pending describes what has no answer.
+// Pending describes why the producer has not settled.
 func (p *Producer) Pending() string {
 	if len(p.queue) == 0 {
 		return fmt.Sprintf("producer %d of %s has not stopped", p.ledgerID, p.plan.Partition)
@@ -146,8 +150,9 @@ func (p *Producer) run(t *task.Task) {
 	p.stopped = true
 }
 
-// window is how many batches may be in flight. A broker that has never seen a producer takes any sequence for its first
-// (as Kafka does for producers without transactions), so until the first batch is acknowledged there is but one.
+// window returns how many batches may be in flight. A broker accepts any first sequence from an
+// unknown producer, as Kafka does for non-transactional producers, so the window is 1 until the
+// first batch is acknowledged.
 func (p *Producer) window() int {
 	if p.plan.Alternates || p.plan.Idempotent && !p.hasAck {
 		return 1
@@ -155,10 +160,12 @@ func (p *Producer) window() int {
 	return maxInFlight
 }
 
-// maxOutOfOrderErrors is after how many answers that its sequence leaves a gap a producer believes it: the brokers have forgotten what
-// it sent, and it begins anew under another id, as clients do (KIP-360). It counts only where brokers may forget. To those who
-// judge it is another producer then: a request under the old id may be on its way still, and brokers that know nothing of that
-// id take any sequence.
+// maxOutOfOrderErrors is the number of attempts after which a producer that gets
+// OUT_OF_ORDER_SEQUENCE_NUMBER concludes that the brokers have lost its state. It then restarts
+// with a new producer ID, as real clients do (KIP-360). This applies only to runs in which brokers
+// may lose producer state. The checkers treat the new ID as a different producer, because a request
+// with the old ID may still be in flight, and a broker that does not know that ID accepts any
+// sequence.
 const maxOutOfOrderErrors = 20
 
 func (p *Producer) restartWithNewID(t *task.Task) {
@@ -168,7 +175,7 @@ func (p *Producer) restartWithNewID(t *task.Task) {
 	p.initProducerID(t)
 }
 
-// dropPending has the producer forget what has no answer.
+// dropPending gives up all unfinished batches.
 func (p *Producer) dropPending() {
 	for _, b := range p.queue {
 		b.done = true
@@ -178,7 +185,7 @@ func (p *Producer) dropPending() {
 	p.windowOpen.Raise()
 }
 
-// initProducerID gets a producer id.
+// initProducerID obtains a producer ID, retrying until it succeeds or the producer is abandoned.
 func (p *Producer) initProducerID(t *task.Task) {
 	c := p.client
 	for !p.abandoned {
@@ -202,7 +209,7 @@ func (p *Producer) initProducerID(t *task.Task) {
 	}
 }
 
-// newBatch makes a batch and puts it at the end of the queue.
+// newBatch builds a batch and appends it to the queue.
 func (p *Producer) newBatch(send *plan.Send) *producerBatch {
 	c := p.client
 	b := &producerBatch{responded: task.NewSignal(c.env.Loop), plan: send, index: p.batchCount}
@@ -222,7 +229,7 @@ func (p *Producer) newBatch(send *plan.Send) *producerBatch {
 	p.sequence = SequenceAfter(p.sequence, int32(send.Records))
 	b.bytes = p.compress(builder.Finish(0))
 	if c.Random(4, streamRetries, p.plan.ID, p.incarnation, send.ID) == 0 {
-		b.maxRetries = 1 // a producer that is not idempotent gives up after so many retries
+		b.maxRetries = 1 // applies only to non-idempotent producers
 	}
 	p.batchCount++
 	p.queue = append(p.queue, b)
@@ -246,7 +253,7 @@ func (p *Producer) produceRequest(b *producerBatch, topicID protocol.UUID) *prot
 	return request
 }
 
-// send sends the batch on one of the two connections.
+// send sends the batch on one of the two shared connections.
 func (p *Producer) send(b *producerBatch, address string, topicID protocol.UUID, second bool) {
 	c := p.client
 	request := p.produceRequest(b, topicID)
@@ -269,8 +276,9 @@ func (p *Producer) send(b *producerBatch, address string, topicID protocol.UUID,
 	})
 }
 
-// checkStorageError looks at what was refused for want of room. A journal that only waits for partition logs holds producers back
-// for as long as they have asked for; errors are for what does not go away by itself, as a full disk.
+// checkStorageError checks that a storage error is not just backpressure. While the journal waits
+// for writeback to partition logs, the broker must hold a produce request until its timeout. An
+// earlier error is legitimate only for a persistent condition, such as a full disk.
 func (p *Producer) checkStorageError(row *protocol.PartitionProduceResponse, after time.Duration) {
 	hooks := p.client.Hooks()
 	if row.ErrorCode == protocol.ErrKafkaStorageError && !hooks.DiskMayFail && !hooks.DiskMayFill && after < p.timeout {
@@ -279,7 +287,7 @@ func (p *Producer) checkStorageError(row *protocol.PartitionProduceResponse, aft
 	}
 }
 
-// handleResult looks at an answer.
+// handleResult processes the batch's last result.
 func (p *Producer) handleResult(b *producerBatch) {
 	hooks := p.client.Hooks()
 	o := b.lastResult
@@ -301,14 +309,14 @@ func (p *Producer) handleResult(b *producerBatch) {
 		}
 	case protocol.ErrNotLeaderOrFollower, protocol.ErrRequestTimedOut, protocol.ErrUnknownTopicOrPartition,
 		protocol.ErrUnknownTopicId, protocol.ErrNotEnoughReplicas, protocol.ErrOutOfOrderSequenceNumber,
-		protocol.ErrKafkaStorageError: // there is no room for a while; nothing was appended
+		protocol.ErrKafkaStorageError: // temporarily out of space; nothing was appended
 	default:
 		hooks.Violate("UnexpectedError", fmt.Sprintf("produce to %s: %v", p.plan.Partition, o.code))
 		p.complete(b)
 	}
 }
 
-// complete takes the batch out of the queue.
+// complete marks the batch as done and removes finished batches from the front of the queue.
 func (p *Producer) complete(b *producerBatch) {
 	b.done = true
 	for len(p.queue) > 0 && p.queue[0].done {
@@ -317,7 +325,7 @@ func (p *Producer) complete(b *producerBatch) {
 	p.windowOpen.Raise()
 }
 
-// deliver sees to it that the batch is acknowledged, or given up if the producer is one that may.
+// deliver retries the batch until it is acknowledged or the producer is allowed to give it up.
 func (p *Producer) deliver(t *task.Task, b *producerBatch) {
 	c := p.client
 	if timeout := b.plan.Again; timeout > 0 {

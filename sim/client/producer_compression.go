@@ -8,7 +8,7 @@ import (
 	"barnabas/core/record"
 )
 
-// compress returns the batch as the producer sends it.
+// compress returns the batch compressed with the producer's codec, if it has one.
 func (p *Producer) compress(plain []byte) []byte {
 	codec, ok := compress.ByName(p.plan.Codec)
 	if !ok {

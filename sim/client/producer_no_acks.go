@@ -7,18 +7,18 @@ import (
 	"barnabas/core/protocol"
 )
 
-// noAcksConn is a connection for requests that have no answer: produce with acks=0. All that its client ever learns is that it
-// was closed, which is how brokers refuse such a request.
+// noAcksConn is a connection for produce requests with acks=0, which get no response. The only
+// feedback is that the broker closes the connection to reject a request.
 type noAcksConn struct {
 	producer *Producer
 	address  string
 	conn     env.Conn
-	unsent   [][][]byte // encoded while dialling
+	unsent   [][][]byte // requests encoded while dialing
 	closed   bool
 }
 
-// sendWithoutAcks sends the batch to the leader, once, and forgets it. What was sent before on the same connection stands before it,
-// if it stands at all.
+// sendWithoutAcks sends the batch to the leader once, without tracking it. Batches sent on the same
+// connection are appended in order, if at all.
 func (p *Producer) sendWithoutAcks(b *producerBatch, address string, topicID protocol.UUID) {
 	c := p.client
 	if p.noAcks == nil || p.noAcks.closed || p.noAcks.address != address {
@@ -72,24 +72,25 @@ func (u *noAcksConn) close() {
 	}
 }
 
-// MayBeRefused says that a broker refuses such a request by closing the connection.
+// MayBeRefused is a marker method. It tells the simulation that the broker may close this
+// connection to reject a request.
 func (u *noAcksConn) MayBeRefused() {}
 
-// onLost has the next batch look for the leader anew.
+// onLost makes the next batch look up the leader again.
 func (u *noAcksConn) onLost() {
 	u.closed = true
 	u.producer.client.ForgetLeader(u.producer.plan.Partition, u.address)
 	u.producer.client.Hooks().Probe("produce-closed-unanswered")
 }
 
-// OnFrame is an answer where there is none.
+// OnFrame reports a violation, because acks=0 requests must not get a response.
 func (u *noAcksConn) OnFrame(f *env.Frame) {
 	u.producer.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("produce to %s with acks=0 is answered, with %d bytes",
 		u.producer.plan.Partition, len(f.Bytes)))
 	f.Release()
 }
 
-// OnClose is told that the connection ended.
+// OnClose implements env.ConnHandler.
 func (u *noAcksConn) OnClose(error) {
 	if !u.closed {
 		u.onLost()

@@ -5,27 +5,28 @@ import (
 	"barnabas/core/wire"
 )
 
-// pendingProduce is a produce request. With some time to wait it takes batches of all producers of the client, for several partitions
-// that one broker leads, as real clients put them together.
+// pendingProduce is a produce request being assembled. During the linger time it collects batches
+// from all of the client's producers for partitions with the same leader, as real clients do.
 type pendingProduce struct {
 	request *protocol.ProduceRequest
 	batches []pendingBatch
 }
 
-// produceRoute is where a request goes, and how.
+// produceRoute is the key by which batches are grouped into requests.
 type produceRoute struct {
 	address       string
-	secondConn    bool // connection
+	secondConn    bool // use the second shared connection
 	acks, version int16
 }
 
 // pendingBatch is one batch of a request.
 type pendingBatch struct {
-	topic, partition int // its places in the request, and in the answer
+	topic, partition int // indexes in both the request and the response
 	onResponse       func(row *protocol.PartitionProduceResponse, err error)
 }
 
-// enqueueProduce sends a request of one batch, or puts that batch into one that waits for more.
+// enqueueProduce adds the only batch of request to a lingering request, or sends it at once if
+// there is no linger time.
 func (c *Client) enqueueProduce(r produceRoute, request *protocol.ProduceRequest, onResponse func(row *protocol.PartitionProduceResponse, err error)) {
 	if c.options.Linger == 0 {
 		c.flushProduce(r, &pendingProduce{request, []pendingBatch{{onResponse: onResponse}}})
@@ -35,7 +36,7 @@ func (c *Client) enqueueProduce(r produceRoute, request *protocol.ProduceRequest
 	if e != nil && e.add(request, onResponse) {
 		return
 	}
-	if e != nil { // it has a batch for that partition
+	if e != nil { // e already has a batch for that partition
 		c.flushProduce(r, e)
 	}
 	e = &pendingProduce{request, []pendingBatch{{onResponse: onResponse}}}
@@ -48,7 +49,8 @@ func (c *Client) enqueueProduce(r produceRoute, request *protocol.ProduceRequest
 	})
 }
 
-// add takes over the batch of another request, unless there is one for its partition already.
+// add moves the batch of other into e. It returns false if e already has a batch for that
+// partition.
 func (e *pendingProduce) add(other *protocol.ProduceRequest, onResponse func(row *protocol.PartitionProduceResponse, err error)) bool {
 	from, all := &other.TopicData[0], e.request.TopicData
 	at := 0
@@ -72,7 +74,7 @@ func (e *pendingProduce) add(other *protocol.ProduceRequest, onResponse func(row
 	return true
 }
 
-// flushProduce sends the request, and hands out the rows of its answer.
+// flushProduce sends the request and passes each partition's result to its batch's callback.
 func (c *Client) flushProduce(r produceRoute, e *pendingProduce) {
 	if len(e.batches) > 1 {
 		c.Hooks().Probe("produce-of-several")

@@ -2,12 +2,14 @@ package client
 
 import "math"
 
-// A producer numbers its records up to the greatest number, and goes on with 0. Nobody writes 2^31 records here, but brokers take any first
-// sequence of a producer that they do not know. So some producers begin so late that they come to the end soon.
+// Sequence numbers wrap around to 0 after math.MaxInt32. No run writes 2^31 records, but brokers
+// accept any first sequence from an unknown producer, so some producers start just before the
+// wraparound.
 //
-// The arithmetic is the client's own: with the broker's, both would be wrong in the same way.
+// The client has its own arithmetic so that it cannot share a bug with the broker's.
 
-// FirstSequence draws the sequence of a producer's first record.
+// FirstSequence returns a random first sequence for the producer that the keys identify: either 0
+// or a value near the wraparound.
 func (c *Client) FirstSequence(producer ...uint64) int32 {
 	late := c.Random(300, streamSequence, producer...)
 	if late >= 100 {
@@ -16,7 +18,7 @@ func (c *Client) FirstSequence(producer ...uint64) int32 {
 	return math.MaxInt32 - int32(late)
 }
 
-// SequenceAfter returns the sequence so many records later. Requires: count >= 0.
+// SequenceAfter returns sequence+count, with wraparound. count must not be negative.
 func SequenceAfter(sequence, count int32) int32 {
 	if left := math.MaxInt32 - sequence; count > left {
 		return count - left - 1

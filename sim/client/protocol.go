@@ -36,7 +36,8 @@ const (
 	ShareCoordinator       = 2
 )
 
-// IsNetworkError says whether a request had no answer because there was no way to the broker, or the broker was gone.
+// IsNetworkError reports whether err means that the broker was unreachable, closed the connection,
+// or did not respond in time.
 func IsNetworkError(err error) bool {
 	for _, known := range []error{env.ErrClosed, env.ErrRefused, env.ErrNoResponse, wire.ErrPeerTimeout} {
 		if errors.Is(err, known) {
@@ -46,7 +47,7 @@ func IsNetworkError(err error) bool {
 	return false
 }
 
-// IsRetriable says whether the same request may get another answer later.
+// IsRetriable reports whether a request that failed with code may succeed if it is retried.
 func IsRetriable(code protocol.Error) bool {
 	return slices.Contains([]protocol.Error{
 		protocol.ErrNotController, protocol.ErrRequestTimedOut, protocol.ErrNotLeaderOrFollower, protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId,
@@ -61,5 +62,6 @@ func JoinAddress(host string, port int32) string {
 	return net.JoinHostPort(host, strconv.Itoa(int(port)))
 }
 
-// SortedKeys returns the keys of m in ascending order, so that requests built from m are deterministic.
+// SortedKeys returns the keys of m in ascending order, so that requests built from m are
+// deterministic.
 func SortedKeys(m map[string]string) []string { return slices.Sorted(maps.Keys(m)) }

@@ -8,7 +8,7 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// The streams of the client's draws.
+// The client's random streams.
 const (
 	streamBootstrap env.Stream = kernel.StreamWorkload + iota
 	streamRetries
@@ -29,8 +29,9 @@ const (
 	_ // workload.StreamSASLUser
 )
 
-// randomByTime draws a number below n. Its keys are the moment and how many draws it had before, so that what is gone from the
-// plan leaves the draws of later moments as they were.
+// randomByTime returns a random number in [0, n). It is keyed by the current time and the number of
+// earlier calls at that time, so removing a step from the plan does not change choices made at
+// later times.
 func (c *Client) randomByTime(n uint64, stream env.Stream) uint64 {
 	if now := c.Now(); now != c.lastRandomAt {
 		c.lastRandomAt, c.randomCount = now, 0
@@ -39,12 +40,13 @@ func (c *Client) randomByTime(n uint64, stream env.Stream) uint64 {
 	return c.options.Random.Below(n, stream, c.options.ID, uint64(c.lastRandomAt), c.randomCount)
 }
 
-// Random draws a number below n for something that has its own count of draws, so that it changes no other draw.
+// Random returns a random number in [0, n) that depends only on the seed, the client ID, stream and
+// keys. It does not affect any other random choice.
 func (c *Client) Random(n uint64, stream env.Stream, keys ...uint64) uint64 {
 	return c.options.Random.Below(n, stream, append([]uint64{c.options.ID}, keys...)...)
 }
 
-// BackOff waits a drawn while before trying again.
+// BackOff sleeps for a random 10 to 100 ms before a retry.
 func (c *Client) BackOff(t *task.Task) {
 	t.Sleep(c.Now().Add(time.Duration(10+c.randomByTime(90, streamBackOff)) * time.Millisecond))
 }

@@ -5,8 +5,9 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// RandomOffset draws an offset of the partition from from on and below end. Off-by-one errors live at borders, and chance seldom finds them: so
-// half of the draws are at the start, the end, the edge of a batch or that of a segment, or next to it.
+// RandomOffset returns a random offset of the partition in [from, end). Uniform choices rarely find
+// off-by-one errors, so half of the results are at or next to a boundary: the start, the end, or
+// the edge of a batch or segment.
 func (c *Client) RandomOffset(part ledger.Partition, from, end int64, stream env.Stream, keys ...uint64) int64 {
 	random := func(n, key uint64) int64 {
 		return int64(c.Random(n, stream, append(append([]uint64{}, keys...), key)...))

@@ -9,11 +9,11 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// streamReassign is of the draws about partitions that an administrator moves, or has led by others.
+// streamReassign is the random stream for reassignments, leadership transfers and voter changes.
 const streamReassign env.Stream = env.StreamSimulator + 330
 
-// TransferLeadership has an administrator let another replica lead the partition: the last of the replicas becomes the preferred leader, and is elected.
-// What stays without an answer is not tried again.
+// TransferLeadership starts a task that makes the last of replicas the preferred leader and then
+// triggers a preferred election. Failed requests are not retried.
 func (c *Client) TransferLeadership(p ledger.Partition, replicas []int32) {
 	last := len(replicas) - 1
 	order := append([]int32{replicas[last]}, replicas[:last]...)
@@ -30,10 +30,10 @@ func (c *Client) TransferLeadership(p ledger.Partition, replicas []int32) {
 	})
 }
 
-// maxReassignAttempts is how many brokers are asked for a move, one after the other.
+// maxReassignAttempts is the number of attempts to start a reassignment.
 const maxReassignAttempts = 10
 
-// Reassign has an administrator move the partition to these brokers.
+// Reassign starts a task that reassigns the partition to replicas.
 func (c *Client) Reassign(p ledger.Partition, replicas []int32) {
 	c.Go("move a partition", func(t *task.Task) {
 		for range maxReassignAttempts {
@@ -52,7 +52,8 @@ func reassignmentRequest(p ledger.Partition, replicas []int32) *protocol.AlterPa
 	return move
 }
 
-// sendAdminRequest sends a request to any broker, which asks the controller, and says whether it was done.
+// sendAdminRequest sends a request to a random broker, which forwards it to the controller, and
+// reports whether it succeeded.
 func (c *Client) sendAdminRequest(t *task.Task, request protocol.Message, version int16) bool {
 	address := c.Brokers()[c.randomByTime(uint64(len(c.Brokers())), streamReassign)]
 	reply, err := c.SharedConn(address, true).Send(request, version, RequestTimeout).Wait(t)

@@ -7,7 +7,8 @@ import (
 	"barnabas/core/task"
 )
 
-// retryOnAnyBroker sends a request to drawn brokers until one says that it was done.
+// retryOnAnyBroker sends a request to random brokers until it succeeds or fails with one of the
+// accepted codes.
 func (c *Client) retryOnAnyBroker(t *task.Task, request protocol.Message, version int16, code func(protocol.Message) protocol.Error, accepted ...protocol.Error) {
 	for ; ; c.BackOff(t) {
 		address := c.RandomBroker()
@@ -17,7 +18,8 @@ func (c *Client) retryOnAnyBroker(t *task.Task, request protocol.Message, versio
 	}
 }
 
-// sendOnce asks one broker once. ok is false if there was no answer.
+// sendOnce sends a request to one broker and returns its error code. ok is false if there was no
+// response.
 func (c *Client) sendOnce(t *task.Task, address string, request protocol.Message, version int16, code func(protocol.Message) protocol.Error) (got protocol.Error, ok bool) {
 	reply, err := c.SharedConn(address, true).Send(request, version, RequestTimeout).Wait(t)
 	c.Hooks().CountOperation()
@@ -28,7 +30,8 @@ func (c *Client) sendOnce(t *task.Task, address string, request protocol.Message
 	return code(reply.Message), true
 }
 
-// findCoordinator asks any broker who coordinates, and returns its address, or "".
+// findCoordinator sends one FindCoordinator request to a random broker. It returns the
+// coordinator's address, or "" on failure.
 func (c *Client) findCoordinator(t *task.Task, kind int8, key string) (address string) {
 	request := protocol.NewFindCoordinatorRequest()
 	request.KeyType, request.CoordinatorKeys = kind, []string{key}

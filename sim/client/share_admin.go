@@ -9,8 +9,8 @@ import (
 	"barnabas/linearizability"
 )
 
-// ShareAdmin has the queue begin, and sees to it that it ends empty. Meanwhile it does what brokers do that were held up: it says once more what was
-// said long ago.
+// ShareAdmin sets up the share group's topic and checks that the group eventually processes every
+// record. Meanwhile it replays stale share state requests, as a delayed broker would.
 type ShareAdmin struct {
 	client   *Client
 	model    *ShareGroupModel
@@ -19,18 +19,19 @@ type ShareAdmin struct {
 	done     bool
 }
 
-// shareProgress is how far the group is in a partition, as its state says.
+// shareProgress is the share group's progress in one partition, according to the share coordinator.
 type shareProgress struct {
-	stateEpoch                    int32 // of the state; -1: not known
-	firstStartOffset, startOffset int64 // as they were told first and last; -1: the group has not begun
-	logEndOffset                  int64 // of the log
+	stateEpoch                    int32 // -1 if unknown
+	firstStartOffset, startOffset int64 // first and latest observed start offset; -1 before the group has started
+	logEndOffset                  int64
 	advancedAt                    task.Instant
 }
 
-// maxShareStall is longer than it takes until a record has had all its tries, with nobody who does it.
+// maxShareStall is how long the start offset may stay unchanged. It exceeds the time for an
+// unacknowledged record to use up all its delivery attempts.
 const maxShareStall = 20 * time.Second
 
-// StartShareAdmin starts it.
+// StartShareAdmin starts the administrator of the share group q.
 func (c *Client) StartShareAdmin(q *ShareGroupModel, stopAt task.Instant) *ShareAdmin {
 	f := &ShareAdmin{client: c, model: q, stopAt: stopAt}
 	c.Go("foreman", f.run)
@@ -73,17 +74,17 @@ func (f *ShareAdmin) run(t *task.Task) {
 	f.done = true
 }
 
-// trackNewPartitions makes room for what is known of each partition.
+// trackNewPartitions extends progress to cover all partitions of the model.
 func (f *ShareAdmin) trackNewPartitions() {
 	for len(f.progress) < len(f.model.partitions) {
 		f.progress = append(f.progress, shareProgress{stateEpoch: -1, firstStartOffset: -1, startOffset: -1})
 	}
 }
 
-// Done says whether the queue is empty for good.
+// Done reports whether the topic was drained and the group deleted.
 func (f *ShareAdmin) Done() bool { return f.done }
 
-// Pending says where the queue stands.
+// Pending describes the group's progress in each partition.
 func (f *ShareAdmin) Pending() string {
 	text := fmt.Sprintf("the queue has %d workers", f.model.activeConsumers)
 	for i, s := range f.progress {
@@ -92,11 +93,12 @@ func (f *ShareAdmin) Pending() string {
 	return text
 }
 
-// sendStateRequests looks at the state of a partition, and at times says something once more.
+// sendStateRequests reads a partition's share state summary, and sometimes also reads the full
+// state or replays a stale request.
 func (f *ShareAdmin) sendStateRequests(t *task.Task, i int) {
 	f.readSummary(t, i)
 	if f.progress[i].startOffset < 0 {
-		return // the group has not begun there
+		return // the group has not started on this partition
 	}
 	switch f.client.randomByTime(6, streamTxn) {
 	case 0, 1:
@@ -108,7 +110,8 @@ func (f *ShareAdmin) sendStateRequests(t *task.Task, i int) {
 	}
 }
 
-// replayInitialize has a state begin in an epoch that has begun already, as a request does that was late. It changes nothing.
+// replayInitialize initializes the share state with its current epoch, like a delayed request. This
+// must have no effect.
 func (f *ShareAdmin) replayInitialize(t *task.Task, i int) {
 	if f.progress[i].stateEpoch < 0 {
 		return
@@ -122,7 +125,8 @@ func (f *ShareAdmin) replayInitialize(t *task.Task, i int) {
 	})
 }
 
-// deleteState deletes the state, as the group's coordinator does. Nobody works on the partition any more.
+// deleteState deletes a partition's share state, as the group coordinator would. All consumers must
+// have left.
 func (f *ShareAdmin) deleteState(t *task.Task, i int) {
 	f.client.retryShareStateRequest(t, f.model.partitions[i], func(topic protocol.UUID) protocol.Message {
 		return &protocol.DeleteShareGroupStateRequest{GroupId: shareGroupID, Topics: []protocol.DeleteStateData{{
@@ -133,7 +137,8 @@ func (f *ShareAdmin) deleteState(t *task.Task, i int) {
 	})
 }
 
-// replayWrite writes what the state had long ago, as a write does that was under way for long. It changes nothing.
+// replayWrite writes an old version of the share state, like a long-delayed request. This must have
+// no effect.
 func (f *ShareAdmin) replayWrite(t *task.Task, i int) {
 	s := &f.progress[i]
 	f.client.sendShareStateRequest(t, f.model.partitions[i], func(topic protocol.UUID) protocol.Message {
@@ -148,7 +153,7 @@ func (f *ShareAdmin) replayWrite(t *task.Task, i int) {
 	})
 }
 
-// readState asks for all that the state has, as tools may.
+// readState reads a partition's full share state, as a tool might.
 func (f *ShareAdmin) readState(t *task.Task, i int) {
 	f.client.sendShareStateRequest(t, f.model.partitions[i], func(topic protocol.UUID) protocol.Message {
 		return &protocol.ReadShareGroupStateRequest{GroupId: shareGroupID, Topics: []protocol.ReadStateData{{
@@ -163,7 +168,7 @@ func (f *ShareAdmin) readState(t *task.Task, i int) {
 	})
 }
 
-// readSummary asks how far the group is.
+// readSummary reads the group's start offset in a partition.
 func (f *ShareAdmin) readSummary(t *task.Task, i int) {
 	f.client.sendShareStateRequest(t, f.model.partitions[i], func(topic protocol.UUID) protocol.Message {
 		return &protocol.ReadShareGroupStateSummaryRequest{GroupId: shareGroupID, Topics: []protocol.ReadStateSummaryData{{
@@ -181,7 +186,8 @@ func (f *ShareAdmin) readSummary(t *task.Task, i int) {
 	})
 }
 
-// awaitDrained waits until the group has done everything, and then reads the logs themselves: nothing may be left in them.
+// awaitDrained waits until the group has reached the end of every partition, then reads the logs
+// and checks that no record was left unprocessed.
 func (f *ShareAdmin) awaitDrained(t *task.Task) {
 	c, q := f.client, f.model
 	f.trackNewPartitions()
@@ -195,7 +201,8 @@ func (f *ShareAdmin) awaitDrained(t *task.Task) {
 			f.awaitPartitionDrained(t, i)
 			log = nil
 			c.newTxnReader(q.writes, l.Partition, 0, !q.ReadCommitted).readAll(t, &log)
-			isOver = len(log) == 0 || log[len(log)-1].Offset < f.progress[i].startOffset // else a write has arrived late
+			// otherwise a delayed write has arrived
+			isOver = len(log) == 0 || log[len(log)-1].Offset < f.progress[i].startOffset
 		}
 		if offset, is := q.findUnprocessed(l, log); is {
 			c.Hooks().Violate("QueueLost", fmt.Sprintf("the group is at offset %d of %s, and nobody has done offset %d: %s", f.progress[i].startOffset, l, offset, l.describeRecord(offset)))
@@ -203,7 +210,8 @@ func (f *ShareAdmin) awaitDrained(t *task.Task) {
 	}
 }
 
-// awaitPartitionDrained waits for one partition.
+// awaitPartitionDrained waits until the group's start offset reaches the end of partition i, and
+// reports a violation if it stalls.
 func (f *ShareAdmin) awaitPartitionDrained(t *task.Task, i int) {
 	c, s := f.client, &f.progress[i]
 	for ; ; c.BackOff(t) {
@@ -223,7 +231,7 @@ func (f *ShareAdmin) awaitPartitionDrained(t *task.Task, i int) {
 	}
 }
 
-// logEndOffset asks where the log ends.
+// logEndOffset requests the partition's latest offset.
 func (f *ShareAdmin) logEndOffset(t *task.Task, l *sharePartition) (end int64, ok bool) {
 	address, _ := f.client.Leader(t, l.Partition)
 	request := protocol.NewListOffsetsRequest()

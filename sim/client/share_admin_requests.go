@@ -8,7 +8,7 @@ import (
 	"barnabas/core/task"
 )
 
-// createShareTopic makes the topic. Nothing of it is ever deleted.
+// createShareTopic creates the share group's topic, with unlimited retention.
 func (c *Client) createShareTopic(t *task.Task, q *ShareGroupModel) {
 	request := protocol.NewCreateTopicsRequest()
 	topic := protocol.NewCreatableTopic()
@@ -20,19 +20,19 @@ func (c *Client) createShareTopic(t *task.Task, q *ShareGroupModel) {
 	}, protocol.ErrTopicAlreadyExists)
 }
 
-// addSharePartition gives the topic another partition. The group has to do all of its records.
+// addSharePartition adds a partition to the topic. The group must process it from its first record.
 func (c *Client) addSharePartition(t *task.Task, q *ShareGroupModel) {
 	request := protocol.NewCreatePartitionsRequest()
 	request.TimeoutMs, request.Topics = 1000, []protocol.CreatePartitionsTopic{{Name: ShareTopic, Count: int32(len(q.partitions)) + 1}}
 	c.retryOnAnyBroker(t, request, 3, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.CreatePartitionsResponse).Results[0].ErrorCode
-	}, protocol.ErrInvalidPartitions) // an earlier try has done it
+	}, protocol.ErrInvalidPartitions) // an earlier attempt succeeded
 	q.addPartition()
 	delete(c.topics, ShareTopic)
 	c.Hooks().Probe("queue-grown")
 }
 
-// configureShareGroup gives the group its settings, and waits until all brokers know them.
+// configureShareGroup sets the group's configs and waits until every broker has them.
 func (c *Client) configureShareGroup(t *task.Task, q *ShareGroupModel) {
 	configs := map[string]string{"share.auto.offset.reset": "earliest", "share.isolation.level": "read_uncommitted"}
 	if q.StartsAtLatest {
@@ -68,7 +68,7 @@ func (c *Client) configureShareGroup(t *task.Task, q *ShareGroupModel) {
 	}
 }
 
-// resetShareOffsets has the group begin anew with the first record of each partition. Nobody is in it.
+// resetShareOffsets resets the group to offset 0 in every partition. The group must be empty.
 func (c *Client) resetShareOffsets(t *task.Task, q *ShareGroupModel) {
 	topic := protocol.AlterShareGroupOffsetsRequestTopic{TopicName: ShareTopic}
 	for _, l := range q.partitions {
@@ -88,14 +88,15 @@ func (c *Client) resetShareOffsets(t *task.Task, q *ShareGroupModel) {
 	})
 }
 
-// deleteShareGroup deletes the group, with all that is kept of it.
+// deleteShareGroup deletes the group and its state.
 func (c *Client) deleteShareGroup(t *task.Task) {
 	c.retryOnShareGroupCoordinator(t, &protocol.DeleteGroupsRequest{GroupsNames: []string{shareGroupID}}, 2, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.DeleteGroupsResponse).Results[0].ErrorCode
 	}, protocol.ErrGroupIdNotFound)
 }
 
-// retryOnShareGroupCoordinator asks whoever coordinates the group, until that is done.
+// retryOnShareGroupCoordinator sends a request to the share group's coordinator until it succeeds
+// or fails with one of the accepted codes.
 func (c *Client) retryOnShareGroupCoordinator(t *task.Task, request protocol.Message, version int16, code func(protocol.Message) protocol.Error, accepted ...protocol.Error) {
 	for ; ; c.BackOff(t) {
 		address := c.findCoordinator(t, GroupCoordinator, shareGroupID)
@@ -112,7 +113,7 @@ func (c *Client) retryOnShareGroupCoordinator(t *task.Task, request protocol.Mes
 	}
 }
 
-// retryShareStateRequest asks whoever keeps the group's state of a partition, until there is an answer that counts.
+// retryShareStateRequest sends a request to the share coordinator of a partition until it succeeds.
 func (c *Client) retryShareStateRequest(t *task.Task, l *sharePartition, request func(topic protocol.UUID) protocol.Message, version int16, code func(protocol.Message) protocol.Error) {
 	for ; ; c.BackOff(t) {
 		if c.sendShareStateRequest(t, l, request, version, code) {

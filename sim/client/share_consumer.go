@@ -10,30 +10,31 @@ import (
 	"barnabas/sim/plan"
 )
 
-// streamShareConsumer is of the draws of workers.
+// streamShareConsumer is the random stream of share consumers.
 const streamShareConsumer env.Stream = env.StreamSimulator + 295
 
-// ShareConsumer is a member of the share group. As in Java's client, one task reads and acknowledges, and another one sends heartbeats.
+// ShareConsumer is a member of the share group that also produces to its topic. As in the Java
+// client, one task fetches and acknowledges, and another sends heartbeats.
 type ShareConsumer struct {
 	client      *Client
 	model       *ShareGroupModel
 	plan        plan.Worker
 	stopAt      task.Instant
-	step        plan.Ask // it is at
+	step        plan.Ask // the current step
 	randomCount uint64
 
 	membership       shareMembership
-	sessions         []*shareSession // with leaders of its partitions
-	nextLeader       int             // which of them it asks next
+	sessions         []*shareSession // one for each leader of its partitions
+	nextLeader       int             // round-robin counter over the leaders
 	acquired         []*delivery
-	longPolling      bool    // for records that may never come …
-	polledPartitions []int32 // … of these partitions
+	longPolling      bool    // blocked in a fetch that may never return records
+	polledPartitions []int32 // the assignment when that fetch began
 	txnProducer      *TxnProducer
-	txnInstance      *txnInstance // that may have a transaction open; nil: none
+	txnInstance      *txnInstance // may have an open transaction; may be nil
 	done             bool
 }
 
-// StartShareConsumer starts one.
+// StartShareConsumer starts a member of the share group q.
 func (c *Client) StartShareConsumer(q *ShareGroupModel, p plan.Worker, stopAt task.Instant) *ShareConsumer {
 	w := &ShareConsumer{client: c, model: q, plan: p, stopAt: stopAt}
 	q.activeWriters, q.activeConsumers = q.activeWriters+1, q.activeConsumers+1
@@ -43,10 +44,10 @@ func (c *Client) StartShareConsumer(q *ShareGroupModel, p plan.Worker, stopAt ta
 	return w
 }
 
-// Done says whether the worker has left for good.
+// Done reports whether the consumer has left the group permanently.
 func (w *ShareConsumer) Done() bool { return w.done }
 
-// Pending says what it is at.
+// Pending describes the consumer's epoch and assignment.
 func (w *ShareConsumer) Pending() string {
 	return fmt.Sprintf("%s has not left the queue: it is in epoch %d of the group, and has partitions %v", w.name(), w.membership.epoch, w.membership.assigned)
 }
@@ -79,7 +80,7 @@ func (w *ShareConsumer) run(t *task.Task) {
 	}
 	w.abortOpenTransaction(t)
 	w.model.activeWriters--
-	for w.step.ID = 1 << 33; !w.model.draining; { // somebody writes yet
+	for w.step.ID = 1 << 33; !w.model.draining; { // other consumers are still producing
 		w.client.BackOff(t)
 	}
 	for !w.model.finished {
@@ -98,10 +99,11 @@ func (w *ShareConsumer) run(t *task.Task) {
 	w.done = true
 }
 
-// maxLongPoll is longer than the queue may stand: a worker that nobody wakes has it do so.
+// maxLongPoll is longer than maxShareStall, so a broker that fails to wake a waiting fetch causes a
+// detectable stall.
 const maxLongPoll = maxShareStall + 5*time.Second
 
-// pauseUntilReset has the worker leave until the group has begun anew.
+// pauseUntilReset leaves the group until its offsets have been reset.
 func (w *ShareConsumer) pauseUntilReset(t *task.Task) {
 	w.leaveGroup(t)
 	for w.model.pausedConsumers++; w.model.pausing; {
@@ -111,7 +113,7 @@ func (w *ShareConsumer) pauseUntilReset(t *task.Task) {
 	w.membership.inactive = false
 }
 
-// What a worker may say of a record, by Kafka's numbers.
+// Kafka's acknowledgment types.
 const (
 	ackGap int8 = iota
 	ackAccept
@@ -120,7 +122,7 @@ const (
 	ackRenew
 )
 
-// runStep is one thing that the worker does.
+// runStep runs the current step of the plan.
 func (w *ShareConsumer) runStep(t *task.Task) {
 	wait := func() time.Duration { return time.Duration(w.random(uint64(time.Second))) }
 	accept := func(*delivery) int8 { return ackAccept }
@@ -132,14 +134,14 @@ func (w *ShareConsumer) runStep(t *task.Task) {
 	case "accept":
 		w.fetch(t, wait())
 		w.acknowledgeAll(t, accept)
-	case "differ": // each record ends in its own way
+	case "differ": // a random acknowledgment type for each record
 		w.fetch(t, wait())
 		w.acknowledgeAll(t, func(*delivery) int8 { return int8(1 + w.random(4)) })
-	case "hang": // maybe for longer than the lock lasts
+	case "hang": // possibly for longer than the acquisition lock
 		w.fetch(t, wait())
 		w.sleep(t, time.Duration(w.random(uint64(2*w.model.LockDuration))))
 		w.acknowledgeAll(t, accept)
-	case "stall": // the whole process, maybe until the group has given it up
+	case "stall": // stop heartbeats too, possibly until the session expires
 		w.fetch(t, wait())
 		w.membership.stalled = true
 		w.sleep(t, time.Duration(w.random(uint64(2*w.model.SessionTimeout))))
@@ -160,14 +162,15 @@ func (w *ShareConsumer) runStep(t *task.Task) {
 	}
 }
 
-// dropSessions ends all connections, and with them the sessions.
+// dropSessions closes all connections, which ends their share sessions.
 func (w *ShareConsumer) dropSessions() {
 	for _, s := range slices.Clone(w.sessions) {
 		w.dropSession(s)
 	}
 }
 
-// dropSession ends a session. What the worker had there may be anybody's.
+// dropSession closes a session's connection. The broker may then deliver the records acquired in it
+// to any member.
 func (w *ShareConsumer) dropSession(s *shareSession) {
 	s.closed = true
 	s.conn.Close()

@@ -9,29 +9,30 @@ import (
 	"barnabas/core/task"
 )
 
-// shareMembership is a worker's place in the share group, as its heartbeats have it.
+// shareMembership is a consumer's membership state in the share group, maintained by its
+// heartbeats.
 type shareMembership struct {
-	incarnation         int // of the worker: each has an id of its own
+	incarnation         int // each incarnation has its own member ID
 	id                  string
-	epoch               int32 // 0: it has to join
+	epoch               int32 // 0 if it must join
 	assigned            []int32
-	coordinator         string // its address; "": not known
-	needsFullAssignment bool   // the coordinator has to say once more which partitions it has
-	inactive            bool   // the worker is not in the group, and does not want to be
-	stalled             bool   // the process stands still
-	heartbeatInFlight   bool   // a heartbeat is on its way
+	coordinator         string // address; "" if unknown
+	needsFullAssignment bool   // a response may have been lost, so request the assignment again
+	inactive            bool   // the consumer is not in the group and is not trying to join
+	stalled             bool   // the process is paused
+	heartbeatInFlight   bool
 }
 
-// restart has the worker be another process, which is not in the group yet.
+// restart starts a new incarnation of the consumer, which is not yet in the group.
 func (p *shareMembership) restart(w *ShareConsumer) {
 	*p = shareMembership{incarnation: p.incarnation + 1, inactive: true, heartbeatInFlight: p.heartbeatInFlight}
 	p.id = fmt.Sprintf("%s-%d", w.name(), p.incarnation)
 }
 
-// shareHeartbeatInterval is how often a worker sends a heartbeat.
+// shareHeartbeatInterval is how often a share consumer sends a heartbeat.
 const shareHeartbeatInterval = 400 * time.Millisecond
 
-// heartbeatLoop sends heartbeats for as long as the worker is there.
+// heartbeatLoop sends heartbeats until the consumer is done.
 func (w *ShareConsumer) heartbeatLoop(t *task.Task) {
 	for !w.done {
 		if p := &w.membership; !p.inactive && !p.stalled {
@@ -44,7 +45,8 @@ func (w *ShareConsumer) heartbeatLoop(t *task.Task) {
 	}
 }
 
-// interruptLongPoll has the worker wait no longer for records if it is to leave, or to read somewhere else.
+// interruptLongPoll aborts a waiting fetch if the consumer must leave or its assignment has
+// changed.
 func (w *ShareConsumer) interruptLongPoll() {
 	if w.longPolling && (w.model.pausing || w.model.finished || !slices.Equal(w.polledPartitions, w.membership.assigned)) {
 		w.longPolling = false
@@ -52,7 +54,8 @@ func (w *ShareConsumer) interruptLongPoll() {
 	}
 }
 
-// heartbeat has the worker join the group, or stay in it, and takes over which partitions it has.
+// heartbeat sends one heartbeat, which joins the group if necessary, and applies the assignment in
+// the response.
 func (w *ShareConsumer) heartbeat(t *task.Task) {
 	c, id := w.client, w.membership.id
 	if w.membership.coordinator == "" {
@@ -99,21 +102,21 @@ func (w *ShareConsumer) heartbeat(t *task.Task) {
 		w.membership.epoch, w.membership.assigned = 0, nil
 	case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress:
 		w.membership.coordinator = ""
-	default: // Kafka's clients give up
+	default: // fatal for Kafka's clients
 		if !c.Hooks().FaultInjected(address, sentAt) {
 			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("heartbeat of %s in a share group: %v", id, response.ErrorCode))
 		}
 	}
 }
 
-// leaveGroup has the worker say goodbye, until that was heard.
+// leaveGroup leaves the group, retrying until the coordinator confirms it.
 func (w *ShareConsumer) leaveGroup(t *task.Task) {
 	w.dropSessions()
 	for w.membership.inactive = true; w.membership.heartbeatInFlight; {
 		w.sleep(t, 10*time.Millisecond)
 	}
 	if w.membership.epoch == 0 && w.membership.coordinator == "" {
-		return // it was never in it, or was given up
+		return // it never joined, or was already removed
 	}
 	request := protocol.NewShareGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.MemberEpoch = shareGroupID, w.membership.id, leaveEpoch

@@ -11,18 +11,19 @@ import (
 	"barnabas/sim/plan"
 )
 
-// randomPartition draws a partition of the queue.
+// randomPartition returns a random partition of the share group's topic.
 func (w *ShareConsumer) randomPartition() ledger.Partition {
 	return w.model.partitions[w.random(uint64(len(w.model.partitions)))].Partition
 }
 
-// produce adds records to the queue. Whether they are there when no answer comes does not matter: the log says so in the end.
+// produce writes one batch to the topic. An unknown outcome is harmless, because the final check
+// reads the log.
 func (w *ShareConsumer) produce(t *task.Task) {
 	c, part, s := w.client, w.randomPartition(), w.model.writes
 	address, _ := c.Leader(t, part)
 	number := s.beginTransaction(0)
 	written := &s.History.Transactions[number]
-	written.Commits, written.Ends = true, int64(w.now()) // nothing holds them back
+	written.Commits, written.Ends = true, int64(w.now()) // non-transactional records are visible at once
 	b := record.NewBuilder(nil, 0, -1)
 	for i := range 1 + w.random(30) {
 		b.Append(c.Hooks().WallClock(), nil, encodeTxnValue(linearizability.TransactionalValue{Transaction: number, Write: uint32(i)}))
@@ -38,7 +39,8 @@ func (w *ShareConsumer) produce(t *task.Task) {
 	}
 }
 
-// produceInTransaction adds records in a transaction, and commits it, aborts it, or leaves it open until it takes too long or the worker begins the next one.
+// produceInTransaction writes batches in a transaction, and then commits it, aborts it, or leaves
+// it open until it times out or the next one begins.
 func (w *ShareConsumer) produceInTransaction(t *task.Task) {
 	if w.txnProducer == nil {
 		p := plan.Transactor{ID: w.plan.ID, Newer: w.random(2) == 0, Timeout: time.Second + time.Duration(w.random(uint64(4*time.Second)))}
@@ -67,7 +69,8 @@ func (w *ShareConsumer) produceInTransaction(t *task.Task) {
 	}
 }
 
-// abortOpenTransaction has a transaction that the worker has left open be aborted.
+// abortOpenTransaction aborts any transaction that the consumer has left open, by initializing its
+// transactional ID again.
 func (w *ShareConsumer) abortOpenTransaction(t *task.Task) {
 	if w.txnProducer != nil {
 		w.txnProducer.startInstance(t)

@@ -10,21 +10,22 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// shareSession is a worker's session with a broker that leads some of its partitions. It ends with its connection.
+// shareSession is a consumer's share session with one partition leader. It ends with its
+// connection.
 type shareSession struct {
 	conn       *Conn
 	address    string
 	topicID    protocol.UUID
-	partitions []int32 // the partitions that the broker knows of
-	epoch      int32   // of the next request; 0 begins the session
+	partitions []int32 // the partitions in the session
+	epoch      int32   // epoch of the next request; 0 opens the session
 	closed     bool
 	conflicts  []lockConflict
-	origin     sessionOrigin // at the broker
+	origin     sessionOrigin
 	openedAt   task.Instant
 }
 
-// nextSession returns the session with the leader whose turn it is, and those of the worker's partitions that it leads. There is none while the worker
-// has no partitions.
+// nextSession returns the session with the next leader in round-robin order, and the assigned
+// partitions that this broker leads. It returns nil if the consumer has no assignment.
 func (w *ShareConsumer) nextSession(t *task.Task) (s *shareSession, wants []int32) {
 	assigned := w.membership.assigned
 	if len(assigned) == 0 {
@@ -54,7 +55,7 @@ func (w *ShareConsumer) nextSession(t *task.Task) (s *shareSession, wants []int3
 	return s, wants
 }
 
-// fetch asks the next leader for records.
+// fetch sends a ShareFetch to the next leader.
 func (w *ShareConsumer) fetch(t *task.Task, wait time.Duration) {
 	s, wants := w.nextSession(t)
 	if s == nil {
@@ -62,12 +63,13 @@ func (w *ShareConsumer) fetch(t *task.Task, wait time.Duration) {
 		return
 	}
 	if len(wants) < len(w.membership.assigned) {
-		wait = min(wait, time.Second) // other leaders may have some
+		wait = min(wait, time.Second) // other leaders may have records
 	}
 	w.shareFetch(t, s, wants, nil, wait)
 }
 
-// shareFetch has a leader give records out, of the partitions that the worker wants now, and tells it what became of others.
+// shareFetch sends a ShareFetch for the partitions in wants, with the acknowledgments in batches
+// piggybacked.
 func (w *ShareConsumer) shareFetch(t *task.Task, s *shareSession, wants []int32, batches []*ackBatch, wait time.Duration) {
 	request := protocol.NewShareFetchRequest()
 	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(shareGroupID), protocol.String(w.membership.id), s.epoch
@@ -132,7 +134,8 @@ func (w *ShareConsumer) shareFetch(t *task.Task, s *shareSession, wants []int32,
 	})
 }
 
-// leaderEpoch returns the leader epoch in which the broker leads the partition, or -1 if that is not certain.
+// leaderEpoch returns the epoch in which the session's broker leads the partition, or -1 if that is
+// uncertain.
 func (w *ShareConsumer) leaderEpoch(s *shareSession, index int32) int32 {
 	if epoch, ok := w.model.LeaderEpoch(ledger.Partition{Topic: ShareTopic, Index: index}, s.address); ok {
 		return epoch
@@ -140,7 +143,8 @@ func (w *ShareConsumer) leaderEpoch(s *shareSession, index int32) int32 {
 	return -1
 }
 
-// markReturned has the worker have some records no longer.
+// markReturned marks the matching deliveries as returned and removes them from the acquired
+// records.
 func (w *ShareConsumer) markReturned(is func(*delivery) bool) {
 	w.acquired = slices.DeleteFunc(w.acquired, func(g *delivery) bool {
 		g.returned = g.returned || is(g)
@@ -148,7 +152,7 @@ func (w *ShareConsumer) markReturned(is func(*delivery) bool) {
 	})
 }
 
-// handleAcquired takes over the records that are locked for the worker.
+// handleAcquired checks and records the records that a response has acquired for the consumer.
 func (w *ShareConsumer) handleAcquired(s *shareSession, row *protocol.ShareFetchPartitionData, sentAt task.Instant, term int32) {
 	hooks, l := w.client.Hooks(), w.model.partitions[row.PartitionIndex]
 	there := make(map[int64][]byte)
@@ -162,7 +166,7 @@ func (w *ShareConsumer) handleAcquired(s *shareSession, row *protocol.ShareFetch
 				hooks.Violate("QueueLost", fmt.Sprintf("offset %d of %s is given out, and its record is not in the answer", offset, l))
 				continue
 			}
-			w.acquired = slices.DeleteFunc(w.acquired, func(g *delivery) bool { return g.partition == l && g.offset == offset }) // its lock was over
+			w.acquired = slices.DeleteFunc(w.acquired, func(g *delivery) bool { return g.partition == l && g.offset == offset }) // the earlier lock has expired
 			g := &delivery{partition: l, offset: offset, count: a.DeliveryCount, leaderEpoch: term, requestedAt: sentAt, receivedAt: w.now(), session: s}
 			w.model.checkDelivery(g, value, hooks.Violate)
 			w.acquired = append(w.acquired, g)
@@ -170,7 +174,7 @@ func (w *ShareConsumer) handleAcquired(s *shareSession, row *protocol.ShareFetch
 	}
 }
 
-// sendInSession sends a request of the session. What goes wrong ends it.
+// sendInSession sends a request in a session. Any error ends the session.
 func (w *ShareConsumer) sendInSession(t *task.Task, s *shareSession, request protocol.Message, version int16, timeout time.Duration, handle func(protocol.Message) protocol.Error) {
 	hooks := w.client.Hooks()
 	sentAt := w.now()
@@ -190,7 +194,7 @@ func (w *ShareConsumer) sendInSession(t *task.Task, s *shareSession, request pro
 		for _, index := range s.partitions {
 			w.client.ForgetLeader(ledger.Partition{Topic: ShareTopic, Index: index}, s.address)
 			if request.APIKey() == protocol.KeyShareFetch {
-				w.model.partitions[index].lostResponses++ // it may have brought records
+				w.model.partitions[index].lostResponses++ // the lost response may have acquired records
 			}
 		}
 	}
@@ -199,7 +203,7 @@ func (w *ShareConsumer) sendInSession(t *task.Task, s *shareSession, request pro
 		w.client.BackOff(t)
 		return
 	}
-	for len(s.conflicts) > 0 && s.conflicts[0].at <= sentAt { // the session was there then, and is now
+	for len(s.conflicts) > 0 && s.conflicts[0].at <= sentAt { // the session was open at the time of the conflict
 		hooks.Violate("TwoHolders", s.conflicts[0].detail)
 		s.conflicts = s.conflicts[1:]
 	}
@@ -208,7 +212,7 @@ func (w *ShareConsumer) sendInSession(t *task.Task, s *shareSession, request pro
 	}
 }
 
-// acknowledgeAll tells the leaders what became of the records that the worker has.
+// acknowledgeAll acknowledges every acquired record with the type that of returns for it.
 func (w *ShareConsumer) acknowledgeAll(t *task.Task, of func(*delivery) int8) {
 	for _, s := range slices.Clone(w.sessions) {
 		var batches []*ackBatch
@@ -244,7 +248,7 @@ func (w *ShareConsumer) acknowledgeAll(t *task.Task, of func(*delivery) int8) {
 	}
 }
 
-// acknowledge says it in a request of its own.
+// acknowledge sends the acknowledgments in a ShareAcknowledge request.
 func (w *ShareConsumer) acknowledge(t *task.Task, s *shareSession, batches []*ackBatch, renews bool) {
 	request := protocol.NewShareAcknowledgeRequest()
 	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(shareGroupID), protocol.String(w.membership.id), s.epoch
@@ -271,7 +275,8 @@ func (w *ShareConsumer) acknowledge(t *task.Task, s *shareSession, batches []*ac
 		worst := protocol.ErrNone
 		for i, row := range response.Responses[0].Partitions {
 			w.handleAckResult(batches[i], row.ErrorCode)
-			if row.ErrorCode != protocol.ErrInvalidRecordState && row.ErrorCode != protocol.ErrNone { // else a lock was over, and the session goes on
+			// INVALID_RECORD_STATE means that a lock expired; the session continues
+			if row.ErrorCode != protocol.ErrInvalidRecordState && row.ErrorCode != protocol.ErrNone {
 				worst = row.ErrorCode
 			}
 		}
@@ -279,7 +284,8 @@ func (w *ShareConsumer) acknowledge(t *task.Task, s *shareSession, batches []*ac
 	})
 }
 
-// handleAckResult takes over whether what the worker said of a partition's records counts. Nothing does of what was refused as a whole.
+// handleAckResult applies the result of one partition's acknowledgments to the model. If the
+// request was rejected, none of them took effect.
 func (w *ShareConsumer) handleAckResult(batches *ackBatch, code protocol.Error) {
 	w.client.Hooks().CountResponse("acknowledge", code)
 	if batches.resets != w.model.resets {
@@ -299,7 +305,7 @@ func (w *ShareConsumer) handleAckResult(batches *ackBatch, code protocol.Error) 
 	}
 }
 
-// closeSessions ends the sessions as a client does that closes.
+// closeSessions closes all sessions gracefully, as a client does on shutdown.
 func (w *ShareConsumer) closeSessions(t *task.Task) {
 	for _, s := range slices.Clone(w.sessions) {
 		w.markReturned(func(g *delivery) bool { return g.session == s })

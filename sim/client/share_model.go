@@ -10,54 +10,57 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// A queue is a topic whose records the members of a share group divide. Workers fill and empty it, and one foreman has it begin, adds partitions,
-// and sees to it that it ends empty. Everybody tells the Queue what brokers gave out and confirmed, and that knows what must not be.
+// The share group workload has one topic and one group. Each ShareConsumer produces to the topic
+// and consumes from it. A ShareAdmin creates the topic, adds a partition, and checks that the group
+// drains it. All of them report deliveries and acknowledgments to a ShareGroupModel, which checks
+// them.
 
-// ShareTopic is that topic.
+// ShareTopic is the topic that the share group consumes.
 const ShareTopic = "jobs"
 
 const shareGroupID = "crew"
 
-// ShareGroupPlan is what a world's queue is like.
+// ShareGroupPlan configures the share group workload.
 type ShareGroupPlan struct {
-	LockDuration   time.Duration // how long a record is locked for a worker
-	SessionTimeout time.Duration // how long the group waits for a sign of a worker
-	MaxDeliveries  int16         // how often a record is given out
-	Partitions     int32         // at first
-	AddsPartition  bool          // it gets another one
-	StartsAtLatest bool          // the group begins with the newest records, and else with the oldest
-	ReadCommitted  bool          // … and gets none of open and aborted transactions
-	ResetsOffsets  bool          // in the end, everything is done once more
+	LockDuration   time.Duration // duration of an acquisition lock
+	SessionTimeout time.Duration
+	MaxDeliveries  int16 // delivery count limit
+	Partitions     int32 // initial partition count
+	AddsPartition  bool  // a partition is added during the run
+	StartsAtLatest bool  // share.auto.offset.reset is latest instead of earliest
+	ReadCommitted  bool  // share.isolation.level is read_committed
+	ResetsOffsets  bool  // at the end, offsets are reset and all records are processed again
 	LeaderEpoch    func(p ledger.Partition, address string) (epoch int32, ok bool)
 }
 
-// ShareGroupModel is what all workers of a world have in common.
+// ShareGroupModel is the state that a run's share consumers and their administrator share. It
+// tracks every delivery and checks the share group's guarantees.
 type ShareGroupModel struct {
 	ShareGroupPlan
 	partitions      []*sharePartition // by partition
-	writes          *TxnState         // each write to the queue has its number there, also one that is no transaction
-	ready           bool              // the topic is there, and the group has its settings
-	groupStarted    bool              // the group has begun: a partition that comes later is read from its start
-	draining        bool              // no worker writes any more, and everybody empties the queue
-	pausing         bool              // everybody is to leave the group for a while
-	finished        bool              // … for good
-	activeWriters   int               // workers that may write yet
-	activeConsumers int               // that have not left for good
-	pausedConsumers int               // … and have left for a while
-	resets          int               // how often the group has begun anew
+	writes          *TxnState         // numbers every write to the topic, transactional or not
+	ready           bool              // the topic exists and the group is configured
+	groupStarted    bool              // the group has had an assignment, so it consumes new partitions from their start
+	draining        bool              // producing has ended, and all consumers drain the topic
+	pausing         bool              // all consumers must leave temporarily
+	finished        bool              // all consumers must leave permanently
+	activeWriters   int               // consumers that may still produce
+	activeConsumers int               // consumers that have not left permanently
+	pausedConsumers int               // consumers that have left temporarily
+	resets          int               // number of offset resets
 }
 
-// sharePartition is what is known of a partition of the queue.
+// sharePartition is the model of one partition of the topic.
 type sharePartition struct {
 	ledger.Partition
-	firstOffset   int64 // the group has to do everything from this offset on; -1: not known
+	firstOffset   int64 // the group must process every record from this offset on; -1 if unknown
 	records       map[int64]*shareRecord
-	lostResponses int // answers that may have held records of it, and that nobody got
+	lostResponses int // lost responses that may have acquired records
 
 	stateKey string // the coordinator key of its share state
 }
 
-// NewShareGroupModel returns an empty one.
+// NewShareGroupModel returns a model without deliveries.
 func NewShareGroupModel(p ShareGroupPlan) *ShareGroupModel {
 	q := &ShareGroupModel{ShareGroupPlan: p, writes: NewTxnState(0)}
 	for range p.Partitions {
@@ -66,7 +69,6 @@ func NewShareGroupModel(p ShareGroupPlan) *ShareGroupModel {
 	return q
 }
 
-// addPartition adds a partition.
 func (q *ShareGroupModel) addPartition() {
 	l := &sharePartition{Partition: ledger.Partition{Topic: ShareTopic, Index: int32(len(q.partitions))}, records: make(map[int64]*shareRecord)}
 	if q.StartsAtLatest && !q.groupStarted {
@@ -75,36 +77,37 @@ func (q *ShareGroupModel) addPartition() {
 	q.partitions = append(q.partitions, l)
 }
 
-// shareRecord is what is known of a record.
+// shareRecord is the delivery history of one record.
 type shareRecord struct {
 	deliveries        []*delivery
-	acknowledged      bool // that it is done
+	acknowledged      bool // an accept or reject was confirmed
 	acknowledgedAt    task.Instant
 	acknowledgedBy    *delivery
-	maybeAcknowledged bool // somebody said that it is done, and got no answer
+	maybeAcknowledged bool // an accept or reject was sent, with an unknown outcome
 }
 
-// delivery is a record that a worker was given once.
+// delivery is one delivery of a record to a consumer.
 type delivery struct {
 	partition               *sharePartition
 	offset                  int64
 	count                   int16
-	leaderEpoch             int32 // of the broker; -1: not known
+	leaderEpoch             int32 // -1 if unknown
 	requestedAt, receivedAt task.Instant
 	session                 *shareSession
-	returned                bool // the worker has said something of it
+	returned                bool // the consumer has acknowledged or abandoned it
 }
 
-// record returns what is known of the record.
+// record returns the history of the delivered record.
 func (g *delivery) record() *shareRecord { return g.partition.records[g.offset] }
 
-// lockConflict is what was wrong if a session was there at that time.
+// lockConflict describes a record that was delivered while another session seemed to hold its lock.
+// It becomes a violation if that session turns out to have been open at the time.
 type lockConflict struct {
 	at     task.Instant
 	detail string
 }
 
-// checkDelivery judges that a broker gives a record out.
+// checkDelivery checks a delivery against the record's history, and adds it to that history.
 func (q *ShareGroupModel) checkDelivery(g *delivery, value []byte, violate func(invariant, detail string)) {
 	l := g.partition
 	j := l.records[g.offset]
@@ -143,7 +146,8 @@ func (q *ShareGroupModel) checkDelivery(g *delivery, value []byte, violate func(
 	j.deliveries = append(j.deliveries, g)
 }
 
-// uncommittedReason says why a group that reads committed records must not have this one yet, or nothing.
+// uncommittedReason explains why a read_committed group must not receive the record with this value
+// yet. It returns "" if the record may be delivered.
 func (q *ShareGroupModel) uncommittedReason(value []byte) string {
 	v := decodeTxnValue(value)
 	if int(v.Transaction) >= len(q.writes.History.Transactions) {
@@ -158,8 +162,9 @@ func (q *ShareGroupModel) uncommittedReason(value []byte) string {
 	return ""
 }
 
-// findUnprocessed returns one of the records that a log has, and that nobody has done, of those behind the group's first start. One that was given out as often as it may
-// be is over, and an answer that nobody got may have had it.
+// findUnprocessed returns a record in log, at or after the partition's first offset, that was never
+// accepted or rejected. It ignores records that may have reached the delivery limit, counting each
+// lost response as a possible delivery.
 func (q *ShareGroupModel) findUnprocessed(l *sharePartition, log []linearizability.CommittedRead) (offset int64, is bool) {
 	for _, r := range log {
 		j := l.records[r.Offset]
@@ -180,15 +185,16 @@ func (q *ShareGroupModel) findUnprocessed(l *sharePartition, log []linearizabili
 	return 0, false
 }
 
-// reset has the group begin anew: everything is to be done once more.
+// reset clears all deliveries after an offset reset. The group must process every record again.
 func (q *ShareGroupModel) reset() {
 	q.resets++
 	for _, l := range q.partitions {
-		l.records, l.firstOffset, l.lostResponses = make(map[int64]*shareRecord), 0, q.activeConsumers // who left may have asked for some
+		// each departed consumer may have had a fetch in flight
+		l.records, l.firstOffset, l.lostResponses = make(map[int64]*shareRecord), 0, q.activeConsumers
 	}
 }
 
-// describeRecord says what is known of a record.
+// describeRecord describes a record's deliveries for a violation message.
 func (l *sharePartition) describeRecord(offset int64) string {
 	j := l.records[offset]
 	if j == nil {
@@ -201,15 +207,15 @@ func (l *sharePartition) describeRecord(offset int64) string {
 	return text + fmt.Sprintf("%d answers were lost", l.lostResponses)
 }
 
-// ackBatch are what a worker says of records of one partition.
+// ackBatch is a consumer's acknowledgments for one partition.
 type ackBatch struct {
 	partition  *sharePartition
-	deliveries []*delivery // in the order of their offsets
+	deliveries []*delivery // sorted by offset
 	types      []int8
 	resets     int
 }
 
-// sort brings them into the order that brokers want.
+// sort sorts the deliveries by offset, as brokers require.
 func (w *ackBatch) sort() {
 	slices.SortFunc(w.deliveries, func(a, b *delivery) int { return int(a.offset - b.offset) })
 }

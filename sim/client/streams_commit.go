@@ -5,7 +5,7 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// sourcePartitions returns the partitions of the application's source that the thread's tasks read.
+// sourcePartitions returns the partitions of the source topic that the thread's active tasks read.
 func (s *StreamsThread) sourcePartitions() (all []ledger.Partition) {
 	for _, at := range s.tasks {
 		if at.Topic == firstSubtopology {
@@ -15,8 +15,8 @@ func (s *StreamsThread) sourcePartitions() (all []ledger.Partition) {
 	return all
 }
 
-// commitTasks commits how far the thread's tasks are, now and then. In some epochs it repeats the last commit of the one before, as a thread does that
-// was held up. By then the tasks may be another thread's.
+// commitTasks occasionally commits offsets for the thread's tasks. Sometimes it instead replays the
+// last commit of an earlier epoch, like a delayed thread whose tasks may have moved.
 func (s *StreamsThread) commitTasks(t *task.Task) {
 	if s.generation <= 0 {
 		s.previousCommit = nil

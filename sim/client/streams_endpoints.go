@@ -8,12 +8,12 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// endpointPort is at which threads say that others can ask them for what they know.
+// endpointPort is the port that threads advertise for interactive queries.
 const endpointPort = 7000
 
-// endpointCache is what a thread was told of where the partitions of the source are worked on.
+// endpointCache is a thread's view of which endpoint hosts each source partition.
 type endpointCache struct {
-	epoch   int32 // of what it was told last; brokers leave out what has not changed since
+	epoch   int32 // endpoint information epoch; brokers omit the endpoints if it is current
 	entries []endpoint
 }
 
@@ -22,7 +22,7 @@ type endpoint struct {
 	partition int32
 }
 
-// update takes over what an answer says.
+// update applies the endpoint information in a heartbeat response.
 func (e *endpointCache) update(response *protocol.StreamsGroupHeartbeatResponse) {
 	e.epoch = response.EndpointInformationEpoch
 	if response.PartitionsByUserEndpoint == nil {
@@ -38,7 +38,8 @@ func (e *endpointCache) update(response *protocol.StreamsGroupHeartbeatResponse)
 	}
 }
 
-// StaleEndpoint says which partition of the source the other thread works on, and this one believes elsewhere, or nothing.
+// StaleEndpoint describes a source partition that other processes but that this thread does not map
+// to it. It returns "" if there is none.
 func (s *StreamsThread) StaleEndpoint(other *StreamsThread) string {
 	for _, at := range other.sourcePartitions() {
 		if !slices.Contains(s.endpoints.entries, endpoint{other.id, at.Index}) {

@@ -13,26 +13,27 @@ import (
 	"barnabas/sim/plan"
 )
 
-// streamStreamsThread is of the draws of threads.
+// streamStreamsThread is the random stream of Streams threads.
 const streamStreamsThread env.Stream = env.StreamSimulator + 206
 
-// StreamsThread is a thread of a Kafka Streams application (KIP-1071). It processes nothing, but takes tasks and gives them up as real ones do. The
-// application has two subtopologies: the first reads a topic and writes to another one, which the second reads. Two threads are one process,
-// with one folder for the states of their tasks.
+// StreamsThread is a thread of a Kafka Streams application (KIP-1071). It processes no records, but
+// opens and closes tasks as a real thread does. The application has two subtopologies: the first
+// reads the source topic and writes a repartition topic, which the second reads. Every two threads
+// form one process and share its state directory.
 //
-// It is a member of a group that speaks another protocol, so it finds and asks its coordinator as other members do.
+// It embeds Member to find its coordinator and send requests to it.
 type StreamsThread struct {
 	*Member
-	tasks         []ledger.Partition // tasks that it works on, by the names of activeTask
-	targetTasks   []ledger.Partition // those that it is to have
-	reportedTasks []ledger.Partition // those that the coordinator knows it has
+	tasks         []ledger.Partition // open tasks, as named by activeTask and standbyTask
+	targetTasks   []ledger.Partition // the assignment from the coordinator
+	reportedTasks []ledger.Partition // the tasks last reported to the coordinator
 	status        []protocol.Status
 	transitions   uint64
-	closingUntil  task.Instant // until then it closes tasks; 0: it does not
+	closingUntil  task.Instant // when the current task transition ends; 0 if there is none
 	endpoints     endpointCache
 }
 
-// The subtopologies, and what is between them.
+// The names of the subtopologies and internal topics.
 const (
 	firstSubtopology, secondSubtopology = "first", "second"
 	repartitionTopic, changelogTopic    = "between-repartition", "counts-changelog"
@@ -45,24 +46,26 @@ func (c *Client) startStreamsThread(p MemberPlan) *StreamsThread {
 	return s
 }
 
-// activeTask names a task as if it were a partition of a topic.
+// activeTask represents an active task as a ledger.Partition, so that the ledger can check its
+// ownership.
 func activeTask(subtopology string, partition int32) ledger.Partition {
 	return ledger.Partition{Topic: subtopology, Index: partition}
 }
 
-// standbyTask names a copy of a task's state.
+// standbyTask represents a standby task as a ledger.Partition.
 func standbyTask(subtopology string, partition int32) ledger.Partition {
 	return ledger.Partition{Topic: standbyPrefix + subtopology, Index: partition}
 }
 
 const standbyPrefix = "copy of "
 
-// parseStandby says whether a task is a copy, and of which subtopology.
+// parseStandby returns a task's subtopology and whether it is a standby task.
 func parseStandby(at ledger.Partition) (subtopology string, is bool) {
 	return strings.CutPrefix(at.Topic, standbyPrefix)
 }
 
-// stateDir names the folder that a process has for a task, or for its copy.
+// stateDir represents the process's state directory for a task as a ledger.Partition. The active
+// and the standby task use the same directory.
 func (s *StreamsThread) stateDir(of ledger.Partition) ledger.Partition {
 	subtopology, _ := parseStandby(of)
 	return ledger.Partition{Topic: fmt.Sprintf("folder of process %s for %s", s.processID(), subtopology), Index: of.Index}
@@ -92,7 +95,8 @@ func (s *StreamsThread) run(t *task.Task) {
 	}
 }
 
-// reconcileTasks closes and opens tasks, as the coordinator wants. Some of that takes long.
+// reconcileTasks closes and opens tasks to match the assignment. Half of the transitions take a
+// random time.
 func (s *StreamsThread) reconcileTasks() {
 	now := s.client.Now()
 	if slices.Equal(s.tasks, s.targetTasks) {
@@ -110,7 +114,8 @@ func (s *StreamsThread) reconcileTasks() {
 	}
 }
 
-// runDueThreadAction does the next deed that is due. It says whether the thread begins anew.
+// runDueThreadAction runs the next planned action if it is due, and reports whether the thread
+// restarted.
 func (s *StreamsThread) runDueThreadAction(t *task.Task) bool {
 	now := s.client.Now()
 	if len(s.actions) == 0 || task.Instant(0).Add(s.actions[0].At) > now || now >= s.plan.StopAt {
@@ -136,7 +141,7 @@ func (s *StreamsThread) runDueThreadAction(t *task.Task) bool {
 	return true
 }
 
-// streamsHeartbeat sends a heartbeat, and takes over what the coordinator says.
+// streamsHeartbeat sends a heartbeat and applies the response.
 func (s *StreamsThread) streamsHeartbeat(t *task.Task) {
 	request := protocol.NewStreamsGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.MemberEpoch = s.plan.Group, s.id, max(s.generation, 0)
@@ -202,7 +207,7 @@ func (s *StreamsThread) streamsHeartbeat(t *task.Task) {
 	}
 }
 
-// internSubtopology returns the name as a constant: the answer's memory is used again.
+// internSubtopology returns name as a constant, because the response's memory is reused.
 func internSubtopology(name string) string {
 	if name == firstSubtopology {
 		return firstSubtopology
@@ -217,16 +222,17 @@ func (s *StreamsThread) topology() *protocol.StreamsGroupHeartbeatTopology {
 	return &protocol.StreamsGroupHeartbeatTopology{Subtopologies: []protocol.StreamsGroupHeartbeatSubtopology{
 		{
 			SubtopologyId: firstSubtopology, SourceTopics: []string{s.plan.Topic}, RepartitionSinkTopics: []string{s.plan.Group + "-" + repartitionTopic},
-			StateChangelogTopics: []protocol.StreamsGroupHeartbeatTopicInfo{{Name: s.plan.Topic}}, // a table, so that it has standbys
+			// a source table, so that the task has standbys
+			StateChangelogTopics: []protocol.StreamsGroupHeartbeatTopicInfo{{Name: s.plan.Topic}},
 		},
 		{SubtopologyId: secondSubtopology, RepartitionSourceTopics: info(repartitionTopic), StateChangelogTopics: info(changelogTopic)},
 	}}
 }
 
-// Tasks returns what the thread works on.
+// Tasks returns the thread's open tasks.
 func (s *StreamsThread) Tasks() []ledger.Partition { return s.tasks }
 
-// AllTasks returns all tasks that the application has.
+// AllTasks returns all active tasks of the application.
 func (s *StreamsThread) AllTasks() (all []ledger.Partition) {
 	for p := range s.plan.Partitions {
 		all = append(all, activeTask(firstSubtopology, p), activeTask(secondSubtopology, p))
@@ -237,7 +243,7 @@ func (s *StreamsThread) AllTasks() (all []ledger.Partition) {
 // Source returns the topic that the application reads.
 func (s *StreamsThread) Source() string { return s.plan.Topic }
 
-// Pending says why the thread is not at rest, or nothing.
+// Pending describes why the thread is not stable, or returns "".
 func (s *StreamsThread) Pending() string {
 	switch {
 	case s.generation <= 0:

@@ -12,26 +12,27 @@ import (
 	"barnabas/sim/plan"
 )
 
-// ChurnPlan is a topic that an administrator makes, has used, deletes, and makes again under its name.
+// ChurnPlan configures a Churn.
 type ChurnPlan struct {
 	plan.Churn
-	Retention   func([]plan.Setting) ledger.Retention // of a topic with these settings
-	DurableAcks bool                                  // an acknowledgement is for good
-	StopAt      task.Instant                          // the topic that is there then stays
+	Retention   func([]plan.Setting) ledger.Retention // returns the retention of a topic with these configs
+	DurableAcks bool                                  // acknowledged records must never be lost
+	StopAt      task.Instant                          // the topic is not deleted after this time
 }
 
-// Churn is one running churn.
+// Churn repeatedly creates a topic, runs a producer and a consumer on it, deletes it, and recreates
+// it under the same name.
 type Churn struct {
 	client          *Client
 	plan            ChurnPlan
 	incarnation     int
-	liveIncarnation int // the life of the topic that is there and is to stay for now; 0: none
+	liveIncarnation int // the incarnation that exists and is not being deleted; 0 if there is none
 	stopped         bool
 	producer        *Producer
 	consumer        *Consumer
 
-	witnessID     uint32       // as which the witness knows it
-	indeterminate bool         // some request since the last beginning may have had an effect that was not told
+	witnessID     uint32
+	indeterminate bool         // an earlier attempt of the current change may have taken effect
 	sentAt        task.Instant // when the last request was sent
 }
 
@@ -41,10 +42,10 @@ func (c *Client) startChurn(plan ChurnPlan) *Churn {
 	return churn
 }
 
-// Settled says whether no topic is being made or deleted any more.
+// Settled reports whether the churn has stopped creating and deleting the topic.
 func (c *Churn) Settled() bool { return c.stopped }
 
-// Pending describes what is under way.
+// Pending describes the change in progress.
 func (c *Churn) Pending() string {
 	return fmt.Sprintf("topic %s in its life %d is still being made or deleted", c.plan.Topic, c.incarnation)
 }
@@ -91,12 +92,13 @@ func (c *Churn) run(t *task.Task) {
 	}
 }
 
-// startClients starts a producer and a consumer of the topic. Requests name it by its id: by its name they might reach another one.
+// startClients starts a producer and a consumer for the current incarnation. They use the topic ID,
+// because a request by name could reach a later incarnation.
 func (c *Churn) startClients(part ledger.Partition) {
 	producer := ProducerPlan{Producer: c.plan.Producer, Partition: part, DurableAcks: c.plan.DurableAcks, StopAt: c.plan.StopAt}
 	producer.Version = 13
 	for len(producer.Sends) > 0 && task.Instant(0).Add(producer.Sends[0].At) < c.client.Now() {
-		producer.Sends = producer.Sends[1:] // they were for the topic before
+		producer.Sends = producer.Sends[1:] // these were planned for an earlier incarnation
 	}
 	c.producer = c.client.startProducer(producer, uint64(c.incarnation))
 	c.consumer = c.client.startConsumer(ConsumerPlan{Consumer: c.plan.Consumer, Partition: part, StopAt: c.plan.StopAt})
@@ -104,14 +106,15 @@ func (c *Churn) startClients(part ledger.Partition) {
 	c.client.Consumers = append(c.client.Consumers, c.consumer)
 }
 
-// beginChange begins to make or delete the topic.
+// beginChange starts a create or delete operation and returns its call time.
 func (c *Churn) beginChange() task.Instant {
 	c.indeterminate = false
 	return c.client.Now()
 }
 
-// conflictOutcome is the outcome when a topic is there already, or not any more: that of an earlier request whose answer was lost, if
-// there is one.
+// conflictOutcome returns the outcome of a change that finds the topic already created or already
+// deleted. That is a success if an earlier attempt, whose response was lost, may have made the
+// change.
 func (c *Churn) conflictOutcome() linearizability.Outcome {
 	if c.indeterminate {
 		return linearizability.OK
@@ -119,7 +122,7 @@ func (c *Churn) conflictOutcome() linearizability.Outcome {
 	return linearizability.Conflict
 }
 
-// send asks the one broker until it answers.
+// send sends a request to the only broker, retrying until there is a response.
 func (c *Churn) send(t *task.Task, request protocol.Message, version int16) *wire.Reply {
 	for {
 		c.sentAt = c.client.Now()
@@ -133,20 +136,21 @@ func (c *Churn) send(t *task.Task, request protocol.Message, version int16) *wir
 	}
 }
 
-// checkBrokerStopping judges that the broker takes no changes: it must be stopping. Nothing came of the request then.
+// checkBrokerStopping checks a NOT_CONTROLLER error, which a single broker may return only during
+// shutdown. Such a request has no effect.
 func (c *Churn) checkBrokerStopping() {
 	if hooks := c.client.Hooks(); !hooks.Stopping(c.client.Brokers()[0], c.sentAt) {
 		hooks.Violate("UnexpectedError", fmt.Sprintf("change topic %s: %v, and the broker is not stopping", c.plan.Topic, protocol.ErrNotController))
 	}
 }
 
-// recordChange notes what came of making or deleting the topic.
+// recordChange records the outcome of a create or delete operation in the witness.
 func (c *Churn) recordChange(kind linearizability.Kind, calledAt task.Instant, id protocol.UUID, outcome linearizability.Outcome) {
 	c.client.Hooks().Witness.TopicChanged(kind, c.witnessID, calledAt, c.plan.Topic, id, outcome)
 }
 
-// createTopic makes the topic and returns its id. Nobody else makes one of that name, so one that is there already is the
-// outcome of a request whose answer was lost.
+// createTopic creates the topic and returns its ID. No other client creates a topic of that name,
+// so if it already exists, an attempt whose response was lost created it.
 func (c *Churn) createTopic(t *task.Task) protocol.UUID {
 	topic := protocol.NewCreatableTopic()
 	spec := c.topicSpec()
@@ -183,7 +187,7 @@ func (c *Churn) createTopic(t *task.Task) protocol.UUID {
 	}
 }
 
-// lookUpTopicID returns the id of the topic of that name.
+// lookUpTopicID returns the ID of the topic that currently has the name.
 func (c *Churn) lookUpTopicID(t *task.Task) (protocol.UUID, bool) {
 	request := protocol.NewMetadataRequest()
 	request.AllowAutoTopicCreation = false
@@ -197,7 +201,7 @@ func (c *Churn) lookUpTopicID(t *task.Task) (protocol.UUID, bool) {
 	return topics[0].TopicId, true
 }
 
-// deleteTopic deletes the topic by its id, and sees to it that it is served no more.
+// deleteTopic deletes the topic by ID and checks that it is no longer served.
 func (c *Churn) deleteTopic(t *task.Task, id protocol.UUID) {
 	request := protocol.NewDeleteTopicsRequest()
 	row := protocol.NewDeleteTopicState()
@@ -230,7 +234,7 @@ func (c *Churn) deleteTopic(t *task.Task, id protocol.UUID) {
 	}
 }
 
-// checkDeleted reads from the topic that was deleted: it must be unknown.
+// checkDeleted checks that a fetch from the deleted topic fails with UNKNOWN_TOPIC_ID.
 func (c *Churn) checkDeleted(t *task.Task, id protocol.UUID) {
 	reply := c.send(t, c.consumer.fetchRequest(id, 13), 13)
 	defer reply.Release()

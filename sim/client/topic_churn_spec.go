@@ -10,7 +10,7 @@ import (
 	"barnabas/sim/plan"
 )
 
-// topicSpec returns how the topic is in its present life.
+// topicSpec returns the partition count and configs of the current incarnation.
 func (c *Churn) topicSpec() plan.Life {
 	if at := (c.incarnation - 1) % (len(c.plan.Lives) + 1); at > 0 {
 		return c.plan.Lives[at-1]
@@ -18,7 +18,8 @@ func (c *Churn) topicSpec() plan.Life {
 	return plan.Life{Partitions: 1, Settings: c.plan.Settings}
 }
 
-// partitions returns those that the topic has in its present life. Its own clients use one of them, and others may read all.
+// partitions returns the partitions of the current incarnation. The churn's own clients use one of
+// them; other clients may read all.
 func (c *Churn) partitions(spec plan.Life) (all []ledger.Partition) {
 	for i := range spec.Partitions {
 		all = append(all, ledger.Partition{Topic: c.plan.Topic, Incarnation: c.incarnation, Index: i})
@@ -26,7 +27,8 @@ func (c *Churn) partitions(spec plan.Life) (all []ledger.Partition) {
 	return all
 }
 
-// checkConfigs looks at the topic that was just made: it has what it was made with, and nothing of those that were called so before.
+// checkConfigs checks that a newly created topic has the requested configs and has inherited none
+// from earlier incarnations.
 func (c *Churn) checkConfigs(t *task.Task, spec plan.Life) {
 	if len(c.plan.Lives) == 0 {
 		return

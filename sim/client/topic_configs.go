@@ -2,19 +2,21 @@ package client
 
 import "slices"
 
-// TopicConfigs is what all clients together know of topics' settings that they change. Of one that several change at once, or whose change
-// had no answer, nothing is known until it is changed alone.
+// TopicConfigs tracks the topic configs that clients change, across all clients. A config's value
+// is unknown after concurrent changes or a change without a response, until a later change
+// completes while no other is outstanding.
 type TopicConfigs struct{ configs []ConfigState }
 
 // ConfigState is what is known of one config of one topic.
 type ConfigState struct {
 	Topic, Name, Value string
-	Changes            int  // that were ever begun
-	inFlight           int  // that had no answer
-	Known              bool // value is in force
+	Changes            int  // number of changes started
+	inFlight           int  // changes without a response so far
+	Known              bool // Value is in effect
 }
 
-// Get returns the state of a config, adding it if necessary. The pointer is valid until the next call.
+// Get returns the state of a config, adding it if necessary. The pointer is valid until the next
+// call.
 func (s *TopicConfigs) Get(topic, name string) *ConfigState {
 	at := slices.IndexFunc(s.configs, func(r ConfigState) bool { return r.Topic == topic && r.Name == name })
 	if at < 0 {
@@ -24,7 +26,7 @@ func (s *TopicConfigs) Get(topic, name string) *ConfigState {
 	return &s.configs[at]
 }
 
-// BeginChange notes that a change is asked for, and returns what notes its end.
+// BeginChange records the start of a change. The caller calls end when the change completes.
 func (s *TopicConfigs) BeginChange(topic, name, value string) (end func(done bool)) {
 	r := s.Get(topic, name)
 	r.Changes++

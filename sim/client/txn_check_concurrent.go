@@ -7,14 +7,17 @@ import (
 	"barnabas/core/task"
 )
 
-// maxTxnCompletionTime is how long it takes at most until a transaction has ended everywhere, where nothing hinders that, beside the writes for it.
+// maxTxnCompletionTime is the longest time that completing a transaction may take in the absence of
+// faults, excluding its writes.
 const maxTxnCompletionTime = time.Second
 
-// txnCompletionWrites are those that wait for each other: that the transaction ends, the markers, and that it has ended.
+// txnCompletionWrites is the number of sequential writes that complete a transaction: the prepare
+// record, the markers, and the complete record.
 const txnCompletionWrites = 3
 
-// checkConcurrentTransactions judges that the process is told, again and again, that the transaction before has not ended yet. A coordinator that says so for too long
-// does all that is promised, only later.
+// checkConcurrentTransactions checks that the producer is not told for too long that its previous
+// transaction is still completing. Such a coordinator would only be slow and would violate no other
+// invariant.
 func (p *txnInstance) checkConcurrentTransactions(request string, code protocol.Error) {
 	if code != protocol.ErrConcurrentTransactions && code != protocol.ErrUnstableOffsetCommit {
 		p.concurrentSince = 0
@@ -26,6 +29,6 @@ func (p *txnInstance) checkConcurrentTransactions(request string, code protocol.
 	}
 	if limit := maxTxnCompletionTime + txnCompletionWrites*hooks.MaxWriteLatency(); now.Sub(p.concurrentSince) > limit && hooks.FaultFreeSince(p.concurrentSince.Add(-limit)) {
 		p.client.reportUnjustifiedError("%s of %s, producer %d in epoch %d: %v for %v now, in which nothing has hindered any broker", request, p.id, p.producerID, p.epoch, code, now.Sub(p.concurrentSince))
-		p.concurrentSince = task.Never // once is enough
+		p.concurrentSince = task.Never // report it only once
 	}
 }

@@ -5,8 +5,9 @@ import (
 	"barnabas/core/task"
 )
 
-// sendToCoordinator sends a request to whoever coordinates the transactional id, or the group, until there is an answer that counts. unsure says that
-// an earlier try may have had an effect, or may have one yet.
+// sendToCoordinator sends a request to the transaction or group coordinator, retrying until it gets
+// a final response. indeterminate is true if an earlier attempt may have taken effect or may still
+// do so.
 func (p *txnInstance) sendToCoordinator(
 	t *task.Task, kind int8, key string, request protocol.Message, version int16, handle func(protocol.Message) protocol.Error,
 ) (code protocol.Error, indeterminate bool) {
@@ -26,7 +27,9 @@ func (p *txnInstance) sendToCoordinator(
 		code = handle(reply.Message)
 		reply.Release()
 		c.Hooks().CountResponse("transaction", code)
-		// Where another process has asked, the coordinator may not have given this epoch. And a group's passes on what that of the transaction says.
+		// If another instance has initialized the ID, the coordinator may not have issued this
+		// epoch. For TxnOffsetCommit, the group coordinator relays the transaction coordinator's
+		// errors.
 		api, _ := protocol.APIByKey(request.APIKey())
 		if !p.mayBeFenced() && api.Key != protocol.KeyTxnOffsetCommit {
 			c.checkCoordinatorError(api.Name, at, code, sentAt)
@@ -34,18 +37,19 @@ func (p *txnInstance) sendToCoordinator(
 		p.checkConcurrentTransactions(api.Name, code)
 		switch code {
 		case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress, protocol.ErrRequestTimedOut:
-			indeterminate = true // it may have been written down
+			indeterminate = true // the change may have been logged
 		case protocol.ErrConcurrentTransactions, protocol.ErrUnstableOffsetCommit, protocol.ErrUnknownTopicOrPartition:
 		default:
 			if code == protocol.ErrNone || c.Hooks().CoordinatorSince(kind, key, address, sentAt) {
 				return code, indeterminate
-			} // else it tells what was: another broker coordinates that by now
+			} // otherwise the response came from a deposed coordinator and may be stale
 		}
 		p.lastError = code.Error()
 	}
 }
 
-// findCoordinator asks any broker who coordinates, and returns its address, or "".
+// findCoordinator sends one FindCoordinator request of a random version to a random broker. It
+// returns the coordinator's address, or "" on failure.
 func (p *txnInstance) findCoordinator(t *task.Task, kind int8, key string) (address string) {
 	c := p.client
 	version := 1 + int16(p.random(6))
@@ -71,5 +75,5 @@ func (p *txnInstance) findCoordinator(t *task.Task, kind int8, key string) (addr
 		p.lastError = "FindCoordinator: " + code.Error()
 		return ""
 	}
-	return JoinAddress(string(append([]byte(nil), host...)), port) // the frame goes
+	return JoinAddress(string(append([]byte(nil), host...)), port) // copy the host before the frame is released
 }

@@ -12,30 +12,32 @@ import (
 	"barnabas/sim/plan"
 )
 
-// TxnProducerPlan is what a transactor does.
+// TxnProducerPlan configures a TxnProducer.
 type TxnProducerPlan struct {
 	plan.Transactor
 	StopAt task.Instant
 }
 
-// TxnProducer has a transactional id, and goes through its transactions one after the other. Now and then its process forgets everything, sleeps for
-// longer than its transaction may take, or is replaced by another one and goes on nevertheless.
+// TxnProducer runs a sequence of transactions under one transactional ID. Its current instance
+// sometimes restarts with a transaction open, sleeps past the transaction timeout, or continues as
+// a zombie after another instance has fenced it.
 type TxnProducer struct {
 	client          *Client
 	state           *TxnState
 	plan            TxnProducerPlan
 	id              string
-	step            plan.Ask // it is at
-	randomCount     uint64   // in this deal
-	initCount       int      // how many processes have asked for the id
+	step            plan.Ask // the current step
+	randomCount     uint64   // random choices made in this step
+	initCount       int      // number of InitProducerId calls by all instances
 	input           *txnReader
-	idle            bool         // the chain found nothing to work on
-	lastError       string       // the last answer that kept it waiting
-	concurrentSince task.Instant // since when it has been told that its last transaction has not ended; 0: it was not
+	idle            bool         // the last transform found no input
+	lastError       string       // the last error, for Pending
+	concurrentSince task.Instant // start of the current run of CONCURRENT_TRANSACTIONS errors; 0 if there is none
 	done            bool
 }
 
-// StartTxnProducer starts one. The first of a world makes the topics.
+// StartTxnProducer starts a transactional producer. If segmentBytes is not empty, it creates the
+// topics first; pass it only for a run's first producer.
 func (c *Client) StartTxnProducer(s *TxnState, p TxnProducerPlan, segmentBytes string) *TxnProducer {
 	a := &TxnProducer{client: c, state: s, plan: p, id: fmt.Sprintf("transactor-%d-%d", c.options.ID, p.ID)}
 	if !p.Chain {
@@ -50,10 +52,10 @@ func (c *Client) StartTxnProducer(s *TxnState, p TxnProducerPlan, segmentBytes s
 	return a
 }
 
-// Done says whether all its transactions have ended, as far as it knows.
+// Done reports whether the producer has finished all its transactions.
 func (a *TxnProducer) Done() bool { return a.done }
 
-// Pending describes what it is at.
+// Pending describes the current step and the last error.
 func (a *TxnProducer) Pending() string {
 	text := fmt.Sprintf("%s is at its deal %d (%s)", a.id, a.step.ID, a.step.What)
 	if a.lastError != "" {
@@ -62,7 +64,7 @@ func (a *TxnProducer) Pending() string {
 	return text
 }
 
-// random draws a number below n for the present deal.
+// random returns a random number in [0, n), keyed by the current step.
 func (a *TxnProducer) random(n uint64) uint64 {
 	a.randomCount++
 	return a.client.Random(n, streamTxn, a.plan.ID, a.step.ID, a.randomCount)
@@ -88,7 +90,7 @@ func (a *TxnProducer) run(t *task.Task) {
 		a.state.activeWriters--
 		return
 	}
-	for !a.done { // work on what is left
+	for !a.done { // transform the remaining input
 		a.step, a.randomCount = plan.Ask{ID: a.step.ID + 1, What: "commit"}, 0
 		writersDone := a.state.activeWriters == 0
 		p = a.runTransaction(t, p)
@@ -97,7 +99,7 @@ func (a *TxnProducer) run(t *task.Task) {
 	}
 }
 
-// runTransaction goes through one transaction, and returns the process that goes on.
+// runTransaction runs one transaction and returns the instance to use for the next.
 func (a *TxnProducer) runTransaction(t *task.Task, p *txnInstance) *txnInstance {
 	hooks := a.client.Hooks()
 	if p.fenced || p.indeterminate && !p.bumpEpoch(t) {
@@ -109,7 +111,7 @@ func (a *TxnProducer) runTransaction(t *task.Task, p *txnInstance) *txnInstance 
 	switch a.step.What {
 	case "commit", "abort":
 		p.endTransaction(t, a.step.What == "commit")
-	case "forget": // a new process aborts what this one has open
+	case "forget": // a new instance aborts the open transaction
 		hooks.Probe("transaction-forgotten")
 		return a.startInstance(t)
 	case "oversleep":
@@ -130,7 +132,8 @@ func (a *TxnProducer) runTransaction(t *task.Task, p *txnInstance) *txnInstance 
 	return a.abortIfOpen(t, p)
 }
 
-// abortIfOpen has a process that can't go on with its transaction end it: by an abort, or as one that another process replaces.
+// abortIfOpen aborts the instance's open transaction, unless the instance was fenced, and returns
+// p.
 func (a *TxnProducer) abortIfOpen(t *task.Task, p *txnInstance) *txnInstance {
 	if p.inTxn && !p.fenced {
 		p.endTransaction(t, false)
@@ -138,26 +141,27 @@ func (a *TxnProducer) abortIfOpen(t *task.Task, p *txnInstance) *txnInstance {
 	return p
 }
 
-// txnInstance is a client's process with the transactional id, from its InitProducerId on.
+// txnInstance is one process that uses the transactional ID, from its first InitProducerId on.
 type txnInstance struct {
 	*TxnProducer
-	historyID       uint32 // in the history
+	historyID       uint32 // index of the producer in the history
 	producerID      int64
 	epoch           int16
-	sequences       map[ledger.Partition]int32 // the next of each partition
-	addedPartitions map[ledger.Partition]bool  // partitions that are in the present transaction, as an older client says
-	inTxn           bool                       // it is in a transaction
-	sentInTxn       bool                       // … and has sent something of it
-	txnStartedAt    task.Instant               // that one
-	txnID           uint32                     // its number in the history
-	inputOffset     int64                      // where a chain begins to read next; -1: it has to ask
-	indeterminate   bool                       // something that it sent may arrive yet, and would count for its next transaction
-	timedOut        bool                       // a transaction of this epoch took longer than it may
-	fenced          bool                       // it was replaced, or believes so
-	initNumber      int                        // so many processes had asked for the id when it did so last
+	sequences       map[ledger.Partition]int32 // next sequence for each partition
+	addedPartitions map[ledger.Partition]bool  // partitions added to the transaction with AddPartitionsToTxn
+	inTxn           bool                       // a transaction is open
+	sentInTxn       bool                       // a request was sent for the open transaction
+	txnStartedAt    task.Instant
+	txnID           uint32 // index of the transaction in the history
+	inputOffset     int64  // next input offset to transform; -1 if it must be fetched
+	// a delayed request may still arrive and become part of the next transaction
+	indeterminate bool
+	timedOut      bool // a transaction exceeded its timeout
+	fenced        bool // the instance was fenced, or must assume so
+	initNumber    int  // initCount at this instance's last InitProducerId
 }
 
-// startInstance starts a process, which makes itself the only one with the id.
+// startInstance starts a new instance, which fences all earlier ones.
 func (a *TxnProducer) startInstance(t *task.Task) *txnInstance {
 	p := &txnInstance{TxnProducer: a, producerID: -1, epoch: -1}
 	for !p.initProducerID(t) {
@@ -169,20 +173,22 @@ func (a *TxnProducer) startInstance(t *task.Task) *txnInstance {
 	return p
 }
 
-// bumpEpoch has the process take a new epoch, so that what it sent before can't count any more. It says whether that went well.
+// bumpEpoch obtains a new producer epoch, so that delayed requests can no longer take effect. It
+// reports whether that succeeded.
 func (p *txnInstance) bumpEpoch(t *task.Task) bool {
 	p.client.Hooks().Probe("transactor-renewed")
 	return p.initProducerID(t)
 }
 
-// initProducerID asks for the id until there is an answer that counts, and says whether it is the process's.
+// initProducerID sends InitProducerId until it gets a final response, and reports whether the
+// instance now owns the transactional ID.
 func (p *txnInstance) initProducerID(t *task.Task) bool {
 	request := protocol.NewInitProducerIdRequest()
 	request.TransactionalId, request.TransactionTimeoutMs = protocol.String(p.id), int32(p.plan.Timeout.Milliseconds())
 	request.ProducerId, request.ProducerEpoch = p.producerID, p.epoch
 	version := int16(p.random(6))
 	if p.producerID >= 0 {
-		version = 3 + int16(p.random(3)) // older ones have no place for the producer id with which a process comes back
+		version = 3 + int16(p.random(3)) // older versions cannot carry the existing producer ID
 	}
 	wasReplaced := p.mayBeFenced()
 	p.TxnProducer.initCount++
@@ -205,8 +211,9 @@ func (p *txnInstance) initProducerID(t *task.Task) bool {
 	return true
 }
 
-// guaranteedTimeout returns how long the current transaction is guaranteed to stay open, in whole milliseconds. A
-// coordinator that has loaded the transaction from its log measures its age by the wall clock (C18).
+// guaranteedTimeout returns how long the current transaction is guaranteed to stay open, in whole
+// milliseconds. A coordinator that has loaded the transaction from its log measures its age by the
+// wall clock (C18).
 func (p *txnInstance) guaranteedTimeout() time.Duration {
 	timeout, o := p.plan.Timeout.Truncate(time.Millisecond), &p.client.options
 	stayed := func(address string) bool {
@@ -218,13 +225,14 @@ func (p *txnInstance) guaranteedTimeout() time.Duration {
 	return timeout
 }
 
-// mayBeFenced says whether another process has asked for the id since, or may have.
+// mayBeFenced reports whether another instance has, or may have, initialized the transactional ID
+// since this one did.
 func (p *txnInstance) mayBeFenced() bool {
 	return p.TxnProducer.initCount > p.initNumber || p.state.maybeFenced[p.id]
 }
 
-// checkFatalError notes that the process was told that it can't go on. There has to be a reason for that: another process, or a transaction that took
-// too long.
+// checkFatalError checks an error that ends the transaction. The only valid causes are fencing by
+// another instance and a transaction timeout.
 func (p *txnInstance) checkFatalError(request string, code protocol.Error) {
 	hooks := p.client.Hooks()
 	hooks.CountResponse("transaction", code)

@@ -11,15 +11,16 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// txnReader reads a partition as consumers of committed records do: it leaves out what answers list as aborted.
+// txnReader reads a partition as a read_committed consumer does: it skips the batches of
+// transactions that the responses list as aborted.
 type txnReader struct {
 	client           *Client
 	state            *TxnState
 	partition        ledger.Partition
-	historyID        uint32 // in the history
+	historyID        uint32 // index of the reader in the history
 	position         int64
-	readUncommitted  bool  // it is a consumer of uncommitted records, and leaves out nothing
-	lastStableOffset int64 // the last stable offset, and the high watermark, as they were told last
+	readUncommitted  bool  // read with read_uncommitted and skip nothing
+	lastStableOffset int64 // from the last response, as is highWatermark
 	highWatermark    int64
 }
 
@@ -33,17 +34,17 @@ func (c *Client) newTxnReader(s *TxnState, part ledger.Partition, from int64, al
 	return &txnReader{client: c, state: s, partition: part, historyID: number, position: from, readUncommitted: all, lastStableOffset: -1}
 }
 
-// txnRecord is a record that a consumer of committed records was given.
+// txnRecord is a record that a txnReader has read.
 type txnRecord struct {
 	offset int64
 	value  linearizability.TransactionalValue
 }
 
-// poll asks once for what follows, and returns it. ok is false if there was no good answer.
+// poll fetches once and returns the visible records. ok is false if the request failed.
 func (r *txnReader) poll(t *task.Task, bytesMax int32, wait time.Duration) (all []txnRecord, ok bool) {
 	c := r.client
 	address, id := c.Leader(t, r.partition)
-	version := int16(c.randomByTime(9, streamTxn)) + 4 // the first that knows of transactions
+	version := int16(c.randomByTime(9, streamTxn)) + 4 // version 4 is the first with isolation levels
 	if c.randomByTime(2, streamTxn) == 0 {
 		version = 13
 	}
@@ -81,7 +82,7 @@ func (r *txnReader) poll(t *task.Task, bytesMax int32, wait time.Duration) (all 
 	return r.handlePartition(&response.Responses[0].Partitions[0]), true
 }
 
-// handlePartition reads the records of an answer.
+// handlePartition checks one partition of a fetch response and returns its visible records.
 func (r *txnReader) handlePartition(row *protocol.FetchPartitionData) (all []txnRecord) {
 	hooks := r.client.Hooks()
 	if row.LastStableOffset > row.HighWatermark {
@@ -98,7 +99,7 @@ func (r *txnReader) handlePartition(row *protocol.FetchPartitionData) (all []txn
 	for p := row.Records.Bytes; len(p) >= record.HeaderBytes; {
 		h, err := record.ParseHeader(p)
 		if err != nil || int(h.Length) > len(p) {
-			break // an answer may end within a batch
+			break // a response may end with a partial batch
 		}
 		if !r.readUncommitted && h.BaseOffset >= record.Offset(r.lastStableOffset) {
 			hooks.Violate("ReadAboveStableEnd", fmt.Sprintf("%s: a batch at %d, and the last stable offset is %d", r.partition, h.BaseOffset, r.lastStableOffset))
@@ -130,12 +131,12 @@ func (r *txnReader) handlePartition(row *protocol.FetchPartitionData) (all []txn
 	return all
 }
 
-// atEnd says whether everything was read that is there, and no transaction is open.
+// atEnd reports whether the reader has reached the high watermark and no transaction is open.
 func (r *txnReader) atEnd() bool {
 	return r.lastStableOffset >= 0 && r.position >= r.highWatermark && r.lastStableOffset == r.highWatermark
 }
 
-// recordReads adds what was read to a history.
+// recordReads appends records to a list of reads in the history.
 func (r *txnReader) recordReads(to *[]linearizability.CommittedRead, all []txnRecord) {
 	now := int64(r.client.Now())
 	for _, one := range all {
@@ -144,7 +145,9 @@ func (r *txnReader) recordReads(to *[]linearizability.CommittedRead, all []txnRe
 	}
 }
 
-// WatchTransactions has a consumer read a partition from its start while others write, until then: committed records, or all.
+// WatchTransactions starts a consumer that reads a partition from its start until stopAt,
+// concurrently with the producers. It uses read_uncommitted if all is set, and otherwise
+// read_committed.
 func (c *Client) WatchTransactions(s *TxnState, part ledger.Partition, all bool, stopAt task.Instant) {
 	c.Go("read "+part.String(), func(t *task.Task) {
 		c.awaitTxnTopics(t, s)
@@ -158,10 +161,10 @@ func (c *Client) WatchTransactions(s *TxnState, part ledger.Partition, all bool,
 	})
 }
 
-// finalReadTimeout is how long the last reader of a partition waits for records that were acknowledged, and that nobody sees.
+// finalReadTimeout is how long the final reader waits for acknowledged records to become visible.
 const finalReadTimeout = 10 * time.Second
 
-// ReadFinalState reads all that is there, of all partitions, as consumers of committed records do and as others do, and calls done.
+// ReadFinalState reads every partition to its end, at both isolation levels, and then calls done.
 func (c *Client) ReadFinalState(s *TxnState, done func()) {
 	c.Go("read what transactions have left", func(t *task.Task) {
 		c.awaitTxnTopics(t, s)
@@ -180,7 +183,7 @@ func (r *txnReader) readAll(t *task.Task, to *[]linearizability.CommittedRead) {
 	for moved := c.Now(); ; {
 		all, ok := r.poll(t, 1<<20, 100*time.Millisecond)
 		r.recordReads(to, all)
-		// A leader that has started anew learns its high watermark only when enough replicas are in sync.
+		// A restarted leader learns its high watermark only once enough replicas are in sync.
 		if now := c.Now(); len(all) > 0 || r.position < r.state.endOffsets[r.partition] && c.Hooks().UnderMinISR(r.partition, now) {
 			moved = now
 		} else if ok && r.atEnd() && (r.position >= r.state.endOffsets[r.partition] || now.Sub(moved) >= finalReadTimeout) {

@@ -12,32 +12,36 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// streamTxn is of the draws of who writes in transactions.
+// streamTxn is the random stream of the transactional workloads. The share group administrator uses
+// it too.
 const streamTxn env.Stream = env.StreamSimulator + 290
 
-// The topics of transactors: producers write to the first, and chains read that and write to the second.
+// The topics of the transactional workload. Producers write to the first. Consume-transform-produce
+// loops, called chains in plans, read it and write to the second.
 const (
 	PaymentsTopic = "payments"
 	TotalsTopic   = "totals"
 )
 
-// TxnState is what all transactors of a world have in common.
+// TxnState is the state that transactional producers and their readers share, including the history
+// to check.
 type TxnState struct {
 	History       linearizability.TransactionHistory
-	Partitions    int32           // of each topic
-	topic         string          // the only one, where they are not those of the world; see transact
-	topicsCreated bool            // the topics are there
-	activeWriters int             // that are no chains, and not done yet
-	maybeFenced   map[string]bool // transactional ids that an answer may be missing for, so that anybody may be replaced
-	endOffsets    map[ledger.Partition]int64
+	Partitions    int32  // partition count of each topic
+	topic         string // if set, replaces both default topics; see Administrator.runTxnJob
+	topicsCreated bool
+	activeWriters int // unfinished producers, not counting chains
+	// transactional IDs with an InitProducerId of unknown outcome, which may fence any instance
+	maybeFenced map[string]bool
+	endOffsets  map[ledger.Partition]int64
 }
 
-// NewTxnState returns what transactors share before there are any.
+// NewTxnState returns an empty state for topics with the given partition count.
 func NewTxnState(partitions int32) *TxnState {
 	return &TxnState{Partitions: partitions, maybeFenced: make(map[string]bool), endOffsets: make(map[ledger.Partition]int64)}
 }
 
-// AllPartitions returns the partitions of both topics.
+// AllPartitions returns the partitions of all topics of the workload.
 func (s *TxnState) AllPartitions() (all []ledger.Partition) {
 	topics := []string{PaymentsTopic, TotalsTopic}
 	if s.topic != "" {
@@ -51,24 +55,25 @@ func (s *TxnState) AllPartitions() (all []ledger.Partition) {
 	return all
 }
 
-// beginTransaction notes that the producer begins a transaction, and returns its number.
+// beginTransaction adds an open transaction of producer to the history and returns its index.
 func (s *TxnState) beginTransaction(producer uint32) uint32 {
 	h := &s.History
 	h.Transactions = append(h.Transactions, linearizability.Transaction{Producer: producer, Ends: linearizability.Never, Outcome: linearizability.Unknown})
 	return uint32(len(h.Transactions) - 1)
 }
 
-// observeOffset notes where a record is.
+// observeOffset records that p has a record at offset.
 func (s *TxnState) observeOffset(p ledger.Partition, offset int64) {
 	s.endOffsets[p] = max(s.endOffsets[p], offset+1)
 }
 
-// encodeTxnValue names a record in its bytes.
+// encodeTxnValue encodes the identity of a write as a record value.
 func encodeTxnValue(v linearizability.TransactionalValue) []byte {
 	return fmt.Appendf(nil, "%d.%d", v.Transaction, v.Write)
 }
 
-// decodeTxnValue reads it back. What is no such name is a value that nobody wrote.
+// decodeTxnValue is the inverse of encodeTxnValue. Malformed input decodes to a value that no
+// producer writes.
 func decodeTxnValue(p []byte) linearizability.TransactionalValue {
 	for i, c := range p {
 		if c != '.' {
@@ -83,7 +88,7 @@ func decodeTxnValue(p []byte) linearizability.TransactionalValue {
 	return linearizability.TransactionalValue{Transaction: 1<<32 - 1}
 }
 
-// createTxnTopics makes both topics, where nobody has yet. Nothing of them is ever deleted.
+// createTxnTopics creates both topics, with unlimited retention, unless they already exist.
 func (c *Client) createTxnTopics(t *task.Task, s *TxnState, segmentBytes string) {
 	request := protocol.NewCreateTopicsRequest()
 	request.TimeoutMs = 1000
@@ -114,7 +119,7 @@ func (c *Client) createTxnTopics(t *task.Task, s *TxnState, segmentBytes string)
 	}
 }
 
-// awaitTxnTopics waits until somebody has made them.
+// awaitTxnTopics waits until the topics have been created.
 func (c *Client) awaitTxnTopics(t *task.Task, s *TxnState) {
 	for !s.topicsCreated {
 		t.Sleep(c.Now().Add(50 * time.Millisecond))

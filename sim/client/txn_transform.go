@@ -9,10 +9,12 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// maxInputsPerTxn is how many records a chain works on in one transaction.
+// maxInputsPerTxn is the maximum number of input records that a chain transforms in one
+// transaction.
 const maxInputsPerTxn = 10
 
-// transform reads what others have written, writes a result for each record, and how far it came.
+// transform reads committed input records, writes one output record for each, and adds the input
+// offset to the transaction. It reports whether there was input and every request succeeded.
 func (p *txnInstance) transform(t *task.Task) bool {
 	from := ledger.Partition{Topic: PaymentsTopic, Index: p.plan.Reads % p.state.Partitions}
 	if p.inputOffset < 0 && !p.fetchInputOffset(t, from) {
@@ -45,7 +47,8 @@ func (p *txnInstance) transform(t *task.Task) bool {
 	return p.commitInputOffset(t, from, p.input.position)
 }
 
-// fetchInputOffset asks how far the chain came. While a transaction has its offsets, nobody can say.
+// fetchInputOffset fetches the chain's committed input offset. The request is retried while a
+// transaction has offsets pending.
 func (p *txnInstance) fetchInputOffset(t *task.Task, from ledger.Partition) bool {
 	request := protocol.NewOffsetFetchRequest()
 	request.GroupId, request.RequireStable = p.id, true
@@ -66,7 +69,7 @@ func (p *txnInstance) fetchInputOffset(t *task.Task, from ledger.Partition) bool
 	return code == protocol.ErrNone
 }
 
-// commitInputOffset has the transaction commit how far the chain came.
+// commitInputOffset adds the chain's input offset to the open transaction.
 func (p *txnInstance) commitInputOffset(t *task.Task, from ledger.Partition, offset int64) bool {
 	version := int16(5)
 	if !p.plan.Newer {

@@ -10,7 +10,8 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// beginAndWrite begins a transaction and writes its first records. It says whether there are any, and all were acknowledged.
+// beginAndWrite begins a transaction and writes its first records. It reports whether there were
+// any and all were acknowledged.
 func (p *txnInstance) beginAndWrite(t *task.Task) bool {
 	p.inTxn, p.sentInTxn, p.txnStartedAt, p.txnID = true, false, p.now(), p.state.beginTransaction(p.historyID)
 	p.addedPartitions = make(map[ledger.Partition]bool)
@@ -20,12 +21,13 @@ func (p *txnInstance) beginAndWrite(t *task.Task) bool {
 	return p.writeBatches(t, 1+p.random(4))
 }
 
-// continueWriting writes more, as a process does that has slept, or does not know yet that it was replaced.
+// continueWriting may write another batch, like an instance that has overslept or does not yet know
+// that it was fenced. It reports whether the transaction may be committed.
 func (p *txnInstance) continueWriting(t *task.Task) bool {
 	return !p.fenced && (p.plan.Chain || p.oneIn(2) || p.writeBatches(t, 1))
 }
 
-// writeBatches writes so many batches, each to a drawn partition.
+// writeBatches writes the given number of batches, each to a random partition.
 func (p *txnInstance) writeBatches(t *task.Task, batches uint64) bool {
 	for range batches {
 		part := p.state.AllPartitions()[p.random(uint64(p.state.Partitions))] // of the first topic
@@ -40,7 +42,8 @@ func (p *txnInstance) writeBatches(t *task.Task, batches uint64) bool {
 	return true
 }
 
-// produce writes one batch, and says whether it was acknowledged. If not, the transaction can't be committed.
+// produce writes one batch and reports whether it was acknowledged. If it was not, the transaction
+// must not be committed.
 func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []linearizability.TransactionalWrite) bool {
 	if p.sentInTxn = true; !p.plan.Newer && !p.addPartition(t, part) {
 		return false
@@ -97,7 +100,8 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 			p.indeterminate = p.indeterminate || indeterminate
 			c.ForgetLeader(part, address)
 		default:
-			// Whoever does not know all metadata may ask a former coordinator, which knows older transactions.
+			// A broker with stale metadata may verify the transaction against a former coordinator,
+			// whose state is old.
 			if p.lastError = "Produce: " + code.Error(); !c.options.CanReassign || was.metadataAt >= sentAt {
 				p.checkFatalError("Produce", code)
 			}
@@ -107,7 +111,7 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 	}
 }
 
-// addPartition puts a partition into the transaction, as older clients do.
+// addPartition adds a partition to the transaction explicitly, as clients before KIP-890 do.
 func (p *txnInstance) addPartition(t *task.Task, part ledger.Partition) bool {
 	if p.addedPartitions[part] {
 		return true
@@ -127,11 +131,11 @@ func (p *txnInstance) addPartition(t *task.Task, part ledger.Partition) bool {
 	return true
 }
 
-// endTransaction ends the transaction, and notes what came of that.
+// endTransaction commits or aborts the transaction and records the outcome in the history.
 func (p *txnInstance) endTransaction(t *task.Task, commits bool) {
 	present := &p.state.History.Transactions[p.txnID]
 	present.Commits, present.Ends = commits, int64(p.now())
-	if !p.sentInTxn || !p.plan.Newer && len(p.addedPartitions) == 0 { // there is nothing to end
+	if !p.sentInTxn || !p.plan.Newer && len(p.addedPartitions) == 0 { // the coordinator knows of no transaction
 		p.inTxn, p.indeterminate, present.Outcome = false, p.indeterminate || p.sentInTxn, linearizability.Failed
 		return
 	}
@@ -176,7 +180,7 @@ func (p *txnInstance) endTransaction(t *task.Task, commits bool) {
 		p.indeterminate = p.indeterminate || indeterminate
 		return
 	}
-	p.indeterminate = false // what is late has an old epoch
+	p.indeterminate = false // delayed requests have an old epoch
 	if producer != p.producerID || epoch != p.epoch {
 		p.producerID, p.epoch, p.sequences = producer, epoch, make(map[ledger.Partition]int32)
 	}

@@ -7,12 +7,13 @@ import (
 	"barnabas/core/task"
 )
 
-// ChangeVoters has an administrator add or remove a voter. If raise, the cluster has to learn first that voters can change. Then done is told the
-// answer, or that there was none.
+// ChangeVoters starts a task that sends change, an AddRaftVoter or RemoveRaftVoter request. If
+// raise is set, it first upgrades kraft.version to 1, which enables voter changes. It calls done
+// with the error code, or with responded false if there was no response.
 func (c *Client) ChangeVoters(change protocol.Message, raise bool, timeout time.Duration, done func(code protocol.Error, responded bool)) {
 	c.Go("change the voters", func(t *task.Task) {
 		l := c.NewConn(c.Brokers()[c.randomByTime(uint64(len(c.Brokers())), streamReassign)], "sim")
-		l.mayBlock = true // for voters that are away
+		l.mayBlock = true // the change may wait for voters that are down
 		defer l.Close()
 		if raise {
 			m := protocol.NewUpdateFeaturesRequest()

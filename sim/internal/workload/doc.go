@@ -58,6 +58,7 @@
 //   - Report violations and coverage probes through [client.Hooks].
 //   - If the run must wait for the workload, return a value with Done and Pending methods.
 //
-// Package sim calls the Start function. The order in which tasks start is part of a run's digest, so
-// start a new workload after the existing ones. racing_admin.go in package admin is a complete example.
+// Package sim calls the Start function. The order in which tasks start is part of a run's digest,
+// so start a new workload after the existing ones. racing_admin.go in package admin is a complete
+// example.
 package workload

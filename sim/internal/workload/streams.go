@@ -5,7 +5,8 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// The random streams of the workloads. Changing a number changes the digest of every run that uses it.
+// The random streams of the workloads. Changing a number changes the digest of every run that uses
+// it.
 const (
 	StreamAPIChecker     env.Stream = kernel.StreamWorkload + 11
 	StreamRacingAdmin    env.Stream = kernel.StreamWorkload + 13

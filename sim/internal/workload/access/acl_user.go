@@ -14,28 +14,30 @@ import (
 	"barnabas/sim/plan"
 )
 
-// ACLUserPlan is what a user does that ACLs are about, and what the administrator does who makes them.
+// ACLUserPlan configures a user who is subject to ACLs, and the administrator who changes them.
 type ACLUserPlan struct {
 	plan.Guest
 	StopAt task.Instant
 }
 
-// aclUser is a running one. The administrator may do everything. They do one thing after the other, so it is known which rules there are, and what
-// must be served: an answer to a change means that all brokers in service go by it.
+// aclUser runs the steps of an ACLUserPlan. The administrator is a super user. The two take turns,
+// so the current ACLs are always known: a successful response to an ACL change means that all
+// unfenced brokers enforce it.
 //
-// A change without an answer may have its effect at any later time. So the guest has another name from then on, which no rule is about yet.
+// A change without a response may take effect at any later time, so the workload then continues as
+// a new user, who has no ACLs yet.
 type aclUser struct {
 	client       *client.Client
 	plan         ACLUserPlan
 	task         *task.Task
 	partition    ledger.Partition
-	userNumber   int // of the present user
+	userNumber   int // incremented for each new user
 	acls         []security.ACL
 	step         plan.Ask
 	randomCount  uint64
-	userConns    map[string]*client.Conn // of the present user, by address
-	adminConns   map[string]*client.Conn // of the administrator, who may have to wait until all brokers know something
-	logEndOffset int64                   // of the log, as it was last told
+	userConns    map[string]*client.Conn // by address
+	adminConns   map[string]*client.Conn // unshared, because ACL changes block until all brokers have them
+	logEndOffset int64                   // as of the last acknowledged write
 }
 
 func StartACLUser(c *client.Client, p ACLUserPlan) {
@@ -72,7 +74,7 @@ func (g *aclUser) reportViolation(invariant, format string, args ...any) {
 		fmt.Sprintf(format, args...))
 }
 
-// userConn returns the guest's connection to a broker.
+// userConn returns the user's connection to a broker.
 func (g *aclUser) userConn(address string) *client.Conn {
 	l := g.userConns[address]
 	if l == nil {
@@ -82,10 +84,11 @@ func (g *aclUser) userConn(address string) *client.Conn {
 	return l
 }
 
-// aclChangeTimeout is longer than it takes until a broker that is silent is out of service.
+// aclChangeTimeout is longer than it takes to fence an unresponsive broker.
 const aclChangeTimeout = 40 * time.Second
 
-// alterACLs has the administrator ask any broker for a change of the rules. It says whether that was answered well.
+// alterACLs sends an ACL change to a random broker as the administrator, and reports whether it
+// succeeded. After a failure, it switches to a new user.
 func (g *aclUser) alterACLs(m protocol.Message, code func(protocol.Message) protocol.Error) bool {
 	brokers := g.client.Brokers()
 	address := brokers[g.random(uint64(len(brokers)))]
@@ -120,7 +123,8 @@ func (g *aclUser) alterACLs(m protocol.Message, code func(protocol.Message) prot
 func (g *aclUser) allow() { g.addRandomACL(security.Allow) }
 func (g *aclUser) deny()  { g.addRandomACL(security.Deny) }
 
-// addRandomACL makes a rule about the guest, or about everybody.
+// addRandomACL creates an ACL for the user, with a random operation and a literal, prefixed or
+// wildcard pattern that matches the topic.
 func (g *aclUser) addRandomACL(permission security.Permission) {
 	rule := security.ACL{
 		Resource: security.ResourceTopic, Pattern: security.PatternLiteral, Name: g.plan.Topic, Principal: g.principal(), Host: security.Wildcard, Permission: permission,
@@ -135,7 +139,7 @@ func (g *aclUser) addRandomACL(permission security.Permission) {
 	g.createACL(rule)
 }
 
-// createACL has the administrator make a rule.
+// createACL creates an ACL and reports whether that succeeded.
 func (g *aclUser) createACL(rule security.ACL) bool {
 	m := protocol.NewCreateAclsRequest()
 	m.Creations = []protocol.AclCreation{{
@@ -151,7 +155,7 @@ func (g *aclUser) createACL(rule security.ACL) bool {
 	return true
 }
 
-// deleteACLs removes all rules of the guest that allow something, or all that deny something, or all.
+// deleteACLs deletes the user's allow ACLs, deny ACLs, or both.
 func (g *aclUser) deleteACLs() {
 	permission := security.Permission(1 + g.random(3))
 	m := protocol.NewDeleteAclsRequest()
@@ -173,7 +177,8 @@ func (g *aclUser) deleteACLs() {
 	g.acls = left
 }
 
-// isAllowed says what the rules say: one that denies wins, and all of these name the topic.
+// isAllowed reports whether the ACLs allow an operation. A deny takes precedence. Every ACL of the
+// user matches the topic.
 func (g *aclUser) isAllowed(o security.Operation) (allowed bool) {
 	for _, rule := range g.acls {
 		is := rule.Operation == o || rule.Operation == security.OperationAll
@@ -186,8 +191,9 @@ func (g *aclUser) isAllowed(o security.Operation) (allowed bool) {
 	return allowed
 }
 
-// checkAuthorization compares what a broker said with what the rules say. A broker that is cut off may go by old ones until it notices. It serves nobody then:
-// it says that it does not lead, has too few replicas to write anything, or can't use its disk.
+// checkAuthorization compares a response code with the ACLs. A partitioned broker may use stale
+// ACLs until it notices, but it cannot serve requests then: it is not the leader, has too few
+// in-sync replicas, or has a storage error. Those responses are not checked.
 func (g *aclUser) checkAuthorization(o security.Operation, address string, code protocol.Error) {
 	denied := code == protocol.ErrTopicAuthorizationFailed
 	if client.IsRetriable(code) || denied != g.isAllowed(o) || !g.client.Hooks().IsLeader(g.partition, address) {

@@ -12,7 +12,7 @@ import (
 	"barnabas/sim/client"
 )
 
-// createTopic has the administrator make the topic.
+// createTopic creates the topic as the administrator.
 func (g *aclUser) createTopic() {
 	for {
 		address := g.client.Brokers()[0]
@@ -32,7 +32,8 @@ func (g *aclUser) createTopic() {
 	}
 }
 
-// produceTo sends a batch of one record over a connection, and returns its offset.
+// produceTo produces one record over l and returns its offset. ok is false if there was no
+// response.
 func (g *aclUser) produceTo(l *client.Conn) (offset int64, code protocol.Error, ok bool) {
 	b := record.NewBuilder(nil, 0, 0)
 	b.Append(g.client.Hooks().WallClock(), []byte("key"), []byte("of a guest"))
@@ -58,7 +59,7 @@ func (g *aclUser) produceTo(l *client.Conn) (offset int64, code protocol.Error, 
 	return row.BaseOffset, row.ErrorCode, true
 }
 
-// write has the guest write a record.
+// write produces a record as the user.
 func (g *aclUser) write() {
 	address, _ := g.client.Leader(g.task, g.partition)
 	if _, code, ok := g.produceTo(g.userConn(address)); ok {
@@ -66,7 +67,7 @@ func (g *aclUser) write() {
 	}
 }
 
-// startFetch begins a fetch of the partition.
+// startFetch sends a fetch for the partition and returns its pending response.
 func (g *aclUser) startFetch(l *client.Conn, from int64, wait time.Duration, session, epoch int32) *task.Pending[*wire.Reply] {
 	row := protocol.NewFetchPartition()
 	row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset, row.FetchOffset, row.PartitionMaxBytes = -1, -1, -1, from, 1<<20
@@ -79,7 +80,8 @@ func (g *aclUser) startFetch(l *client.Conn, from int64, wait time.Duration, ses
 	return l.Send(m, 12, client.RequestTimeout+wait)
 }
 
-// awaitFetch returns what a fetch was told, and the end of the records in it.
+// awaitFetch waits for a fetch and returns its response, its error code and the end offset of its
+// records.
 func (g *aclUser) awaitFetch(pending *task.Pending[*wire.Reply]) (response protocol.FetchResponse, code protocol.Error, end int64, ok bool) {
 	reply, err := pending.Wait(g.task)
 	g.client.Hooks().CountOperation()
@@ -107,7 +109,7 @@ const (
 	initialSessionEpoch = 0
 )
 
-// read has the guest read from the start.
+// read fetches from offset 0 as the user.
 func (g *aclUser) read() {
 	address, _ := g.client.Leader(g.task, g.partition)
 	if _, code, _, ok := g.awaitFetch(g.startFetch(g.userConn(address), 0, 0, 0, sessionlessEpoch)); ok {
@@ -115,14 +117,15 @@ func (g *aclUser) read() {
 	}
 }
 
-// revokeDuringFetch has the guest wait for a record, and the administrator take the right to read it away before it comes.
+// revokeDuringFetch deletes ACLs while the user's fetch is waiting, and then produces a record. If
+// read access was revoked, the fetch must not return that record.
 func (g *aclUser) revokeDuringFetch() {
 	if !g.isAllowed(security.OperationRead) {
 		g.read()
 		return
 	}
 	address, _ := g.client.Leader(g.task, g.partition)
-	if _, code, ok := g.produceTo(g.client.SharedConn(address, true)); !ok || code != protocol.ErrNone { // to know where the log ends
+	if _, code, ok := g.produceTo(g.client.SharedConn(address, true)); !ok || code != protocol.ErrNone { // learn the end offset
 		return
 	}
 	waiting := g.startFetch(g.userConn(address), g.logEndOffset, 3*time.Second, 0, sessionlessEpoch)
@@ -135,7 +138,8 @@ func (g *aclUser) revokeDuringFetch() {
 	}
 }
 
-// deleteOneOfTwoACLs has the administrator make two rules about all topics with the same beginning, and take one of them away. The other one still counts.
+// deleteOneOfTwoACLs creates two ACLs with the same prefix pattern and deletes one. The other must
+// remain in effect.
 func (g *aclUser) deleteOneOfTwoACLs() {
 	rule := security.ACL{
 		Resource: security.ResourceTopic, Pattern: security.PatternPrefixed, Name: g.plan.Topic[:1+g.random(uint64(len(g.plan.Topic)))], Principal: g.principal(),
@@ -162,7 +166,8 @@ func (g *aclUser) deleteOneOfTwoACLs() {
 	}
 }
 
-// resumeForeignSession has the guest go on with a fetch session of the administrator's. For the guest there is none.
+// resumeForeignSession tries to continue the administrator's fetch session as the user. The broker
+// must respond that the session does not exist.
 func (g *aclUser) resumeForeignSession() {
 	address, _ := g.client.Leader(g.task, g.partition)
 	first, code, _, ok := g.awaitFetch(g.startFetch(g.client.SharedConn(address, true), 0, 0, 0, initialSessionEpoch))
@@ -175,7 +180,7 @@ func (g *aclUser) resumeForeignSession() {
 	}
 }
 
-// describe has the guest ask for the topic's partitions.
+// describe requests the topic's metadata as the user.
 func (g *aclUser) describe() {
 	address, _ := g.client.Leader(g.task, g.partition)
 	m := protocol.NewMetadataRequest()

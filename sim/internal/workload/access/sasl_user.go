@@ -15,35 +15,38 @@ import (
 	"barnabas/sim/plan"
 )
 
-// SASLUserPlan is a user who comes and goes.
+// SASLUserPlan configures a user whose SCRAM credentials are created and deleted during the run.
 type SASLUserPlan struct {
 	plan.Visitor
-	Listeners []string // the addresses where brokers ask who clients are
+	Listeners []string // addresses of the brokers' SASL listeners
 	Admin     security.Login
 	StopAt    task.Instant
-	// MayBeStale says whether the broker at a door was out of service at any time since then. It may go by what it knew before.
+	// MayBeStale reports whether the broker with the given listener was fenced at any point since
+	// the given time. Such a broker may use stale credentials.
 	MayBeStale func(door string, since task.Instant) bool
-	// KeepsConnections says whether the broker at a door has had no reason to end connections since then, other than a session that is over.
+	// KeepsConnections reports whether the broker with the given listener has had no reason to
+	// close connections since the given time, other than an expired session.
 	KeepsConnections func(door string, since task.Instant) bool
-	SessionLifetime  time.Duration // how long a login holds; 0: as long as the connection
+	SessionLifetime  time.Duration // connections.max.reauth.ms; 0: unlimited
 }
 
-// saslUser is that user, and the administrator who makes and removes it. Both do one thing after the other, so it is known at any time whether the
-// user may be served. Where a request of the administrator's has no answer, nobody knows, and the user gets another name.
+// saslUser runs the steps of a SASLUserPlan, as both the user and the administrator. The two take
+// turns, so it is always known whether the user must be served. If an administrator's request has
+// an unknown outcome, the workload continues as a new user.
 type saslUser struct {
 	client      *client.Client
 	plan        *SASLUserPlan
 	task        *task.Task
 	step        plan.Visit
 	userNumber  int
-	credentials *security.Login // nil: the user was never made
+	credentials *security.Login // nil if the user was never created
 	exists      bool
-	changedAt   task.Instant // when the administrator began to make or remove it last
-	adminConns  []*wire.Peer // connections to each door
-	userConns   []*wire.Peer // … of the user; nil: none, or it broke
+	changedAt   task.Instant // when the last credential change began
+	adminConns  []*wire.Peer // by listener
+	userConns   []*wire.Peer // by listener; nil if not connected
 }
 
-// StartSASLUser starts it.
+// StartSASLUser starts a task that runs the steps of p.
 func StartSASLUser(c *client.Client, p SASLUserPlan) {
 	g := &saslUser{client: c, plan: &p, adminConns: make([]*wire.Peer, len(p.Listeners)), userConns: make([]*wire.Peer, len(p.Listeners))}
 	c.Go("visit as "+p.User, func(t *task.Task) {
@@ -86,10 +89,11 @@ func (g *saslUser) closeConn(p **wire.Peer) {
 	}
 }
 
-// name is what the user is called.
+// name returns the current user name.
 func (g *saslUser) name() string { return fmt.Sprintf("%s-%d", g.plan.User, g.userNumber) }
 
-// send sends a request over the connection, which is made if there is none. It is given up after an error.
+// send sends a request over *conn, connecting and authenticating first if necessary. It closes the
+// connection after an error.
 func (g *saslUser) send(listener int, conn **wire.Peer, as *security.Login, m protocol.Message) (protocol.Message, error) {
 	if *conn == nil {
 		*conn = wire.NewPeer(wire.WithSASL(g.client.Env(), as), g.plan.Listeners[listener], "visitor", client.MaxFrameBytes)
@@ -109,10 +113,12 @@ func (g *saslUser) send(listener int, conn **wire.Peer, as *security.Login, m pr
 	return reply.Message, nil
 }
 
-// saslRequestTimeout is longer than it takes until a broker that is silent is out of service: an administrator waits until all know of a change.
+// saslRequestTimeout is longer than it takes to fence an unresponsive broker, because a credential
+// change blocks until all unfenced brokers have it.
 const saslRequestTimeout = 40 * time.Second
 
-// alterCredentials has the administrator change the user, and says whether that is certain.
+// alterCredentials changes the user's credentials as the administrator, and reports whether the
+// change certainly took effect. Otherwise it switches to a new user.
 func (g *saslUser) alterCredentials(m *protocol.AlterUserScramCredentialsRequest) bool {
 	listener := int(g.random(uint64(len(g.plan.Listeners)), 1))
 	g.changedAt = g.client.Now()
@@ -126,7 +132,8 @@ func (g *saslUser) alterCredentials(m *protocol.AlterUserScramCredentialsRequest
 		case protocol.ErrNone:
 			return true
 		case protocol.ErrNotController, protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
-		case protocol.ErrResourceNotFound: // a broker may have passed the request on twice, and the first time had its effect
+		// a broker may have forwarded the request twice, and the first attempt succeeded
+		case protocol.ErrResourceNotFound:
 			if len(g.plan.Listeners) == 1 {
 				g.reportViolation("WrongAnswer", listener, "a change of user %s: %v", g.name(), row.ErrorCode)
 			}
@@ -146,7 +153,7 @@ func (g *saslUser) reportViolation(invariant string, listener int, format string
 	g.client.Hooks().Violate(invariant, g.plan.Listeners[listener]+": "+fmt.Sprintf(format, args...))
 }
 
-// upsertUser gives the user a new password, with which it is there.
+// upsertUser creates the user or changes its password.
 func (g *saslUser) upsertUser() {
 	kind := security.Scrams()[g.random(2, 2)]
 	login := &security.Login{Mechanism: kind.String(), User: g.name(), Password: fmt.Sprint("password ", g.step.ID)}
@@ -157,14 +164,15 @@ func (g *saslUser) upsertUser() {
 	m.Upsertions = []protocol.ScramCredentialUpsertion{{
 		Name: login.User, Mechanism: int8(kind), Iterations: security.IterationsMin, Salt: salt, SaltedPassword: salted,
 	}}
-	if g.credentials != nil && g.exists && g.credentials.Mechanism != login.Mechanism { // it logs in with one kind at a time
+	// keep only one mechanism per user
+	if g.credentials != nil && g.exists && g.credentials.Mechanism != login.Mechanism {
 		m.Deletions = []protocol.ScramCredentialDeletion{{Name: login.User, Mechanism: int8(scramMechanism(g.credentials))}}
 	}
 	if !g.alterCredentials(m) {
 		return
 	}
 	g.credentials, g.exists = login, true
-	for i := range g.userConns { // they would log in again with the old password
+	for i := range g.userConns { // these would reauthenticate with the old password
 		g.closeConn(&g.userConns[i])
 	}
 }
@@ -184,7 +192,7 @@ func (g *saslUser) deleteUser() {
 		return
 	}
 	g.exists = false
-	for listener := range g.userConns { // connections from before
+	for listener := range g.userConns { // existing connections must lose access too
 		if g.userConns[listener] != nil {
 			g.checkAccess(listener)
 		}
@@ -197,7 +205,8 @@ func (g *saslUser) requestAnyBroker() {
 	}
 }
 
-// checkAccess asks a broker for something as the user, and judges whether it is served.
+// checkAccess sends a request as the user and checks that it is served if and only if the user
+// exists.
 func (g *saslUser) checkAccess(listener int) {
 	request := protocol.NewMetadataRequest()
 	request.Topics, request.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{}, false
@@ -217,7 +226,7 @@ func (g *saslUser) checkAccess(listener int) {
 	}
 }
 
-// tryWrongPassword tries a wrong password.
+// tryWrongPassword checks that authentication with a wrong password fails.
 func (g *saslUser) tryWrongPassword() {
 	listener := int(g.random(uint64(len(g.plan.Listeners)), 1))
 	mechanisms := []string{security.ScramSHA256.String(), security.ScramSHA512.String(), security.Plain}
@@ -228,7 +237,8 @@ func (g *saslUser) tryWrongPassword() {
 	var conn *wire.Peer
 	request := protocol.NewMetadataRequest()
 	request.Topics = slices.Clip(request.Topics)
-	if _, err := g.send(listener, &conn, as, request); err == nil || errors.Is(err, wire.ErrServerNotVerified) { // it took a proof that proves nothing
+	// the broker accepted an invalid proof
+	if _, err := g.send(listener, &conn, as, request); err == nil || errors.Is(err, wire.ErrServerNotVerified) {
 		g.reportViolation("StrangerServed", listener, "somebody without the password of user %s is served", as.User)
 	}
 	g.closeConn(&conn)

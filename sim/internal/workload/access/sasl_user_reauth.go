@@ -10,7 +10,7 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// reconnect has the user connect and log in again, long after the password was made.
+// reconnect opens a new connection and authenticates, possibly long after the password was set.
 func (g *saslUser) reconnect() {
 	if g.credentials == nil {
 		return
@@ -20,10 +20,12 @@ func (g *saslUser) reconnect() {
 	g.checkAccess(listener)
 }
 
-// minReauthSession is the least session in which a client may log in anew: brokers let it do so after a second.
+// minReauthSession is the shortest session lifetime that leaves time to reauthenticate, which
+// brokers allow only after one second.
 const minReauthSession = 1500 * time.Millisecond
 
-// reauthenticate has the user log in anew on a connection, and go on there when the first session is over.
+// reauthenticate reauthenticates on an open connection and checks that the connection outlives its
+// first session.
 func (g *saslUser) reauthenticate() {
 	session, now := g.plan.SessionLifetime, g.client.Now
 	if g.credentials == nil || !g.exists || session < minReauthSession {

@@ -2,7 +2,8 @@ package admin
 
 import "barnabas/core/protocol"
 
-// createPartitions asks for as many partitions as there are, which is refused, or only whether there could be more.
+// createPartitions either requests a single partition, which is not an increase and must be
+// rejected, or validates an increase without applying it.
 func (a *apiChecker) createPartitions() {
 	part := a.plan.Partition
 	count, want := int32(1), protocol.ErrInvalidPartitions
@@ -21,7 +22,7 @@ func (a *apiChecker) createPartitions() {
 	})
 }
 
-// electLeaders asks for an election that a single broker does not need.
+// electLeaders requests a preferred election, which is never needed on a single broker.
 func (a *apiChecker) electLeaders() {
 	request := protocol.NewElectLeadersRequest()
 	request.TimeoutMs = 1000
@@ -39,7 +40,8 @@ func (a *apiChecker) electLeaders() {
 	})
 }
 
-// alterReassignments moves the partition to where it is, or ends a move that nobody began.
+// alterReassignments starts a random reassignment in a cluster. On a single broker, it reassigns
+// the partition to its current replica, or cancels a reassignment that does not exist.
 func (a *apiChecker) alterReassignments() {
 	if a.client.Options().CanReassign {
 		a.reassignRandomly()
@@ -61,13 +63,13 @@ func (a *apiChecker) alterReassignments() {
 	})
 }
 
-// reassignRandomly has the partition go to any brokers, or stay where it was before its move.
+// reassignRandomly reassigns the partition to random brokers, or cancels its reassignment.
 func (a *apiChecker) reassignRandomly() {
 	row := protocol.ReassignablePartition{PartitionIndex: a.plan.Partition.Index}
 	if brokers := uint64(len(a.client.Brokers())); a.random(6, 3) > 0 {
 		first, count := a.random(brokers, 4), 1+a.random(min(3, brokers), 5)
 		step := uint64(1)
-		if brokers%2 == 1 { // so that any two of them may be neighbours
+		if brokers%2 == 1 { // so that any two brokers can be adjacent in the list
 			step += a.random(2, 6)
 		}
 		for i := range count {
@@ -86,11 +88,12 @@ func (a *apiChecker) reassignRandomly() {
 			a.expectChange(got.Responses[0].Partitions[0].ErrorCode, protocol.ErrNone, protocol.ErrNoReassignmentInProgress, protocol.ErrInvalidReplicaAssignment)
 			return
 		}
-		a.expectChange(got.Responses[0].Partitions[0].ErrorCode, protocol.ErrNone, protocol.ErrInvalidReplicaAssignment) // not all have registered yet
+		// not all brokers may have registered yet
+		a.expectChange(got.Responses[0].Partitions[0].ErrorCode, protocol.ErrNone, protocol.ErrInvalidReplicaAssignment)
 	})
 }
 
-// listReassignments asks which partitions are being moved: none, where there is nobody to move them.
+// listReassignments lists the reassignments in progress. There must be none on a single broker.
 func (a *apiChecker) listReassignments() {
 	request := protocol.NewListPartitionReassignmentsRequest()
 	request.TimeoutMs = 1000
@@ -102,19 +105,20 @@ func (a *apiChecker) listReassignments() {
 	})
 }
 
-// describeAndAlterACLs asks who may do what. Without an authorizer there is no answer to that, and there can be no rules.
+// describeAndAlterACLs describes all ACLs. Without an authorizer, it also tries to create and
+// delete one, and all three requests must fail with SECURITY_DISABLED.
 func (a *apiChecker) describeAndAlterACLs() {
 	want := protocol.ErrSecurityDisabled
 	if a.client.Hooks().BrokerConfig("authorizer.class.name") != "" {
 		want = protocol.ErrNone
 	}
 	request := protocol.NewDescribeAclsRequest()
-	request.ResourceTypeFilter, request.PatternTypeFilter, request.Operation, request.PermissionType = 1, 1, 1, 1 // any
+	request.ResourceTypeFilter, request.PatternTypeFilter, request.Operation, request.PermissionType = 1, 1, 1, 1 // 1 means ANY
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		a.expect(response.(*protocol.DescribeAclsResponse).ErrorCode, want)
 	})
 	if want == protocol.ErrNone {
-		return // guests and their administrators change some
+		return // the ACL workload owns the ACLs
 	}
 	const topic, literal, read, allow = 2, 3, 3, 3
 	create := protocol.NewCreateAclsRequest()
@@ -133,7 +137,8 @@ func (a *apiChecker) describeAndAlterACLs() {
 	})
 }
 
-// describeScramCredentials asks for users with passwords, all of them or one: there are none.
+// describeScramCredentials describes the credentials of all users or of one unknown user. It
+// expects to find none, unless the run has SASL users.
 func (a *apiChecker) describeScramCredentials() {
 	request := protocol.NewDescribeUserScramCredentialsRequest()
 	if a.random(2, 3) == 0 {
@@ -145,7 +150,7 @@ func (a *apiChecker) describeScramCredentials() {
 			return
 		}
 		if len(request.Users) == 0 && a.client.Hooks().BrokerConfig("admin.password") != "" {
-			return // users come and go
+			return // the SASL workload creates and deletes users
 		}
 		if len(got.Results) != len(request.Users) {
 			a.failf("%d users, and %d were asked for", len(got.Results), len(request.Users))
@@ -159,7 +164,7 @@ func (a *apiChecker) describeScramCredentials() {
 	})
 }
 
-// updateFeatures asks for a level that the cluster has, or for one that nobody knows.
+// updateFeatures requests either the current metadata.version or an unknown one.
 func (a *apiChecker) updateFeatures() {
 	level, want := int16(30), protocol.ErrNone
 	if a.random(2, 3) == 0 {

@@ -12,20 +12,21 @@ import (
 	"barnabas/sim/witness"
 )
 
-// APICheckerPlan is what tools and administrators ask now and then about one partition, its topic, the brokers and the cluster.
+// APICheckerPlan configures an API checker, which sends administrative requests about one
+// partition, its topic, the brokers and the cluster.
 type APICheckerPlan struct {
 	plan.Inquiry
 	Partition ledger.Partition
 	StopAt    task.Instant
 }
 
-// apiCheck is one kind of request with the judge of its answer.
+// apiCheck is a function that sends a request and checks its response, with the request's API key.
 type apiCheck struct {
 	key int16
 	run func(a *apiChecker)
 }
 
-// apiChecks returns what is asked, by the names that plans have.
+// apiChecks returns all checks, by their names in plans.
 func apiChecks() map[string]apiCheck {
 	return map[string]apiCheck{
 		"versions":             {protocol.KeyApiVersions, (*apiChecker).apiVersions},
@@ -74,7 +75,7 @@ func apiChecks() map[string]apiCheck {
 	}
 }
 
-// apiChecker is one request of an inquiry.
+// apiChecker runs the steps of an APICheckerPlan and holds the state of the current step.
 type apiChecker struct {
 	client       *client.Client
 	task         *task.Task
@@ -83,12 +84,12 @@ type apiChecker struct {
 	reader       witness.Reader
 	address      string
 	topicID      protocol.UUID
-	sentAt       task.Instant // when the request was sent
-	standalone   bool         // there is one broker, so nothing excuses an answer from before
+	sentAt       task.Instant // when the last request was sent
+	standalone   bool         // there is a single broker, so responses cannot be stale
 	topicConfigs *client.TopicConfigs
 }
 
-// StartAPIChecker has a task ask all there is to ask, one after the other.
+// StartAPIChecker starts a task that runs the plan's checks in sequence.
 func StartAPIChecker(c *client.Client, p APICheckerPlan) {
 	a := &apiChecker{
 		client: c, plan: &p, standalone: c.IsStandalone(), topicConfigs: c.Hooks().TopicConfigs,
@@ -111,19 +112,20 @@ func StartAPIChecker(c *client.Client, p APICheckerPlan) {
 	})
 }
 
-// random draws a number below n under the request's own keys.
+// random returns a random number in [0, n), keyed by the current step and key.
 func (a *apiChecker) random(n, key uint64) uint64 {
 	return a.client.Random(n, workload.StreamAPIChecker, a.plan.ID, a.stepID, key)
 }
 
-// send sends the request in a drawn version of those that have all that the request says, and hands its answer to judge.
-// Without an answer nothing is to be judged.
+// send sends m in a random version of at least minVersion and passes the response to check. It
+// reports whether there was a response.
 func (a *apiChecker) send(m protocol.Message, minVersion int16, check func(response protocol.Message, version int16)) (responded bool) {
 	api, _ := protocol.APIByKey(m.APIKey())
 	return a.sendInRange(m, max(minVersion, api.Min), api.Max, check)
 }
 
-// sendInRange is send for a request that has other forms in later versions.
+// sendInRange is like send but also has a maximum version, for requests whose shape changes in
+// later versions.
 func (a *apiChecker) sendInRange(m protocol.Message, minVersion, maxVersion int16, check func(response protocol.Message, version int16)) (responded bool) {
 	version := minVersion + int16(a.random(uint64(maxVersion-minVersion+1), 2))
 	a.sentAt = a.client.Now()
@@ -141,7 +143,7 @@ func (a *apiChecker) sendInRange(m protocol.Message, minVersion, maxVersion int1
 	return true
 }
 
-// failf reports an answer that can't be right.
+// failf reports an incorrect response.
 func (a *apiChecker) failf(format string, args ...any) {
 	api, _ := protocol.APIByKey(apiChecks()[a.stepName()].key)
 	a.client.Hooks().Violate("WrongAnswer", fmt.Sprintf("%s about %s: ", api.Name, a.plan.Partition)+fmt.Sprintf(format, args...))
@@ -156,8 +158,9 @@ func (a *apiChecker) stepName() string {
 	return ""
 }
 
-// expect reports an error code that is none of those wanted. With several brokers, one that does not know the latest metadata yet may
-// say so, and there is no controller that changes anything.
+// expect reports a violation if code is not in wanted, and returns true if code is a wanted
+// ErrNone. It tolerates errors caused by stale metadata or a missing controller in a cluster, and
+// storage errors if disks may fail or fill up.
 func (a *apiChecker) expect(code protocol.Error, wanted ...protocol.Error) (ok bool) {
 	for _, w := range wanted {
 		if code == w {
@@ -166,7 +169,7 @@ func (a *apiChecker) expect(code protocol.Error, wanted ...protocol.Error) (ok b
 	}
 	switch code {
 	case protocol.ErrNotLeaderOrFollower, protocol.ErrUnknownTopicOrPartition, protocol.ErrNotController, protocol.ErrLeaderNotAvailable,
-		protocol.ErrRequestTimedOut: // by the controller, which may be another broker
+		protocol.ErrRequestTimedOut: // the controller may be another broker
 		if !a.standalone {
 			return false
 		}
@@ -179,8 +182,8 @@ func (a *apiChecker) expect(code protocol.Error, wanted ...protocol.Error) (ok b
 	return false
 }
 
-// expectChange is expect for a change that the controller decides about. It may take too long, and a broker that is stopping takes no
-// more changes.
+// expectChange is like expect, for a change that goes through the controller. It also tolerates a
+// timeout, and NOT_CONTROLLER from a broker that is shutting down.
 func (a *apiChecker) expectChange(code protocol.Error, wanted ...protocol.Error) (ok bool) {
 	if code == protocol.ErrNotController && a.client.Hooks().Stopping(a.address, a.sentAt) {
 		return false

@@ -8,7 +8,8 @@ import (
 	"barnabas/sim/client"
 )
 
-// apiVersions asks what the broker understands: what its clients use, each in the versions that are described, and once.
+// apiVersions checks that the broker advertises every API that the checker uses, and each API once
+// and with the version range in package protocol.
 func (a *apiChecker) apiVersions() {
 	request := protocol.NewApiVersionsRequest()
 	request.ClientSoftwareName, request.ClientSoftwareVersion = "sim", "1"
@@ -32,16 +33,18 @@ func (a *apiChecker) apiVersions() {
 	})
 }
 
-// clusterOperations are the bits of what everybody may do with the cluster where nobody is refused anything.
+// clusterOperations is the bit set of authorized cluster operations for a user who is allowed
+// everything.
 const clusterOperations = 1<<5 | 1<<7 | 1<<8 | 1<<9 | 1<<10 | 1<<11 | 1<<12
 
-// describeCluster asks for the brokers, who must be those that there are, or for the controllers, who are not told here.
+// describeCluster checks the list of brokers, or requests the controller endpoints, which a broker
+// listener must reject.
 func (a *apiChecker) describeCluster() {
 	request, want, minVersion := protocol.NewDescribeClusterRequest(), protocol.ErrNone, int16(0)
 	if a.random(5, 3) == 0 {
 		request.EndpointType, want, minVersion = 2, protocol.ErrMismatchedEndpointType, 1
 	}
-	operations := int32(-1 << 31) // not asked for
+	operations := int32(-1 << 31) // not requested
 	if request.IncludeClusterAuthorizedOperations = a.random(2, 4) == 0; request.IncludeClusterAuthorizedOperations {
 		operations = clusterOperations
 	}
@@ -65,7 +68,7 @@ func (a *apiChecker) describeCluster() {
 	})
 }
 
-// describeQuorum asks how the metadata log stands.
+// describeQuorum checks the state of the metadata quorum.
 func (a *apiChecker) describeQuorum() {
 	const topic = "__cluster_metadata"
 	request := protocol.NewDescribeQuorumRequest()
@@ -82,7 +85,7 @@ func (a *apiChecker) describeQuorum() {
 	})
 }
 
-// addVoter asks for a voter that does not exist, so none comes to be.
+// addVoter tries to add a nonexistent node as a voter, which must fail.
 func (a *apiChecker) addVoter() {
 	request := protocol.NewAddRaftVoterRequest()
 	request.ClusterId, request.VoterId, request.VoterDirectoryId, request.TimeoutMs = protocol.NullString{}, 1000, protocol.UUID{1}, 1
@@ -94,7 +97,7 @@ func (a *apiChecker) addVoter() {
 	})
 }
 
-// removeVoter asks for a voter to go that there never was.
+// removeVoter tries to remove a nonexistent voter, which must fail.
 func (a *apiChecker) removeVoter() {
 	request := protocol.NewRemoveRaftVoterRequest()
 	request.ClusterId, request.VoterId, request.VoterDirectoryId = protocol.NullString{}, 1000, protocol.UUID{1}
@@ -105,14 +108,14 @@ func (a *apiChecker) removeVoter() {
 	})
 }
 
-// unregisterBroker names a broker that was never registered.
+// unregisterBroker tries to unregister a broker that was never registered.
 func (a *apiChecker) unregisterBroker() {
 	a.send(&protocol.UnregisterBrokerRequest{BrokerId: 1000}, 0, func(response protocol.Message, _ int16) {
 		a.expectChange(response.(*protocol.UnregisterBrokerResponse).ErrorCode, protocol.ErrBrokerIdNotRegistered)
 	})
 }
 
-// describeTopicPartitions asks for the topic's partitions, a few at a time.
+// describeTopicPartitions pages through the topic's partitions.
 func (a *apiChecker) describeTopicPartitions() {
 	request := protocol.NewDescribeTopicPartitionsRequest()
 	request.Topics = []protocol.DescribeTopicPartitionsTopicRequest{{Name: a.plan.Partition.Topic}}
@@ -155,7 +158,7 @@ func (a *apiChecker) describeTopicPartitions() {
 	}
 }
 
-// describeLogDirs asks for the replica's size, which is not nothing while records are there.
+// describeLogDirs checks that the replica's size is positive while it has records.
 func (a *apiChecker) describeLogDirs() {
 	hooks, part := a.client.Hooks(), a.plan.Partition
 	request := protocol.NewDescribeLogDirsRequest()
@@ -181,7 +184,8 @@ func (a *apiChecker) describeLogDirs() {
 	})
 }
 
-// describeProducers asks for the idempotent producers that the leader remembers: it must have given each its id.
+// describeProducers checks that every producer that the leader lists has an ID that a broker
+// issued.
 func (a *apiChecker) describeProducers() {
 	hooks, part := a.client.Hooks(), a.plan.Partition
 	request := protocol.NewDescribeProducersRequest()

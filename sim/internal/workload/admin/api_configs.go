@@ -9,7 +9,8 @@ import (
 	"barnabas/sim/client"
 )
 
-// harmlessConfigs are settings of topics that may change at any time: what they do is judged by nobody, and must harm nobody.
+// harmlessConfigs lists topic configs that may change at any time. No check depends on their
+// effect, and changing them must not disturb any client.
 var harmlessConfigs = []struct {
 	name   string
 	values []string
@@ -17,10 +18,10 @@ var harmlessConfigs = []struct {
 	{"index.interval.bytes", []string{"0", "100", "4096"}},
 	{"file.delete.delay.ms", []string{"0", "100", "60000"}},
 	{"segment.ms", []string{"100", "10000", "604800000"}},
-	{"flush.ms", []string{"1", "1000"}}, // has no effect here, and is shown
+	{"flush.ms", []string{"1", "1000"}}, // accepted and described, but has no effect
 }
 
-// incrementalAlterConfigs changes one setting of the topic.
+// incrementalAlterConfigs changes one config of the topic.
 func (a *apiChecker) incrementalAlterConfigs() {
 	one := harmlessConfigs[a.random(uint64(len(harmlessConfigs)), 3)]
 	value, topic := one.values[a.random(uint64(len(one.values)), 4)], a.plan.Partition.Topic
@@ -29,7 +30,7 @@ func (a *apiChecker) incrementalAlterConfigs() {
 		ResourceType: client.ResourceTopic, ResourceName: topic,
 		Configs: []protocol.IncrementalAlterableConfig{{Name: one.name, Value: protocol.String(value)}},
 	}}
-	if !a.standalone { // nobody changes anything there
+	if !a.standalone { // changes are tracked only on a single broker
 		a.send(request, 0, func(protocol.Message, int16) {})
 		return
 	}
@@ -42,7 +43,7 @@ func (a *apiChecker) incrementalAlterConfigs() {
 	})
 }
 
-// alterConfigs has one setting of its own replace all that the topic has.
+// alterConfigs replaces all overrides of the topic with a single one.
 func (a *apiChecker) alterConfigs() {
 	topic := a.plan.Partition.Topic
 	one := harmlessConfigs[a.random(uint64(len(harmlessConfigs)), 3)]
@@ -74,7 +75,8 @@ func (a *apiChecker) alterConfigs() {
 	})
 }
 
-// describeConfigs reads settings: those that clients changed, or those that the broker was started with.
+// describeConfigs checks either the topic configs that clients have changed, or the broker's static
+// configs.
 func (a *apiChecker) describeConfigs() {
 	topic := a.plan.Partition.Topic
 	request := protocol.NewDescribeConfigsRequest()
@@ -100,7 +102,7 @@ func (a *apiChecker) describeConfigs() {
 			for _, row := range config.Rows() {
 				want := a.client.Hooks().BrokerConfig(row.Name)
 				if row.Rule.Type.IsSecret() {
-					want = "" // nobody is told
+					want = "" // secrets are never returned
 					if got[row.Name] != "" {
 						a.failf("%s is told", row.Name)
 					}
@@ -120,7 +122,8 @@ func (a *apiChecker) describeConfigs() {
 	})
 }
 
-// listConfigResources lists what has settings: all, or topics alone. Version 0 knows neither.
+// listConfigResources lists all config resources, or only topics. Version 0 lists neither topics
+// nor brokers.
 func (a *apiChecker) listConfigResources() {
 	request := protocol.NewListConfigResourcesRequest()
 	if a.random(2, 3) == 0 {

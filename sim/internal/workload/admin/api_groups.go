@@ -2,10 +2,11 @@ package admin
 
 import "barnabas/core/protocol"
 
-// Nobody is in the group that is asked about here, so whoever speaks for a member of it is told so: by a broker that does not coordinate it, or
-// that does not know it.
+// The requests in this file name a group that does not exist. The broker must respond that it is
+// not the coordinator, or that it does not know the group or the member.
 
-// expectUnknownGroup says whether the code tells a client that there is no such group, and reports any other.
+// expectUnknownGroup reports a violation unless code is a coordinator error or says that the group
+// or member is unknown.
 func (a *apiChecker) expectUnknownGroup(code protocol.Error) {
 	a.expect(code, protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress,
 		protocol.ErrGroupIdNotFound, protocol.ErrUnknownMemberId)
@@ -49,7 +50,7 @@ func (a *apiChecker) describeShareOffsets() {
 	})
 }
 
-// alterShareOffsets names no group, because the request would create it.
+// alterShareOffsets sends an empty group ID, because a valid one would create the group.
 func (a *apiChecker) alterShareOffsets() {
 	request := &protocol.AlterShareGroupOffsetsRequest{Topics: []protocol.AlterShareGroupOffsetsRequestTopic{{
 		TopicName: a.plan.Partition.Topic, Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{PartitionIndex: a.plan.Partition.Index}},

@@ -11,7 +11,8 @@ func minListOffsetsVersion(time int64) int16 {
 	return map[int64]int16{client.MaxTimestamp: 7, client.EarliestLocalTimestamp: 8, client.LatestTieredTimestamp: 9, client.EarliestPendingUploadTimestamp: 11}[time]
 }
 
-// listOffsets looks up offsets by all that stands for a time, also while leaders change, and by times around those of known records.
+// listOffsets looks up an offset by a special timestamp or by a timestamp near that of a known
+// record, also during leader changes.
 func (a *apiChecker) listOffsets() {
 	hooks, part := a.client.Hooks(), a.plan.Partition
 	time := -1 - int64(a.random(9, 3))
@@ -30,7 +31,7 @@ func (a *apiChecker) listOffsets() {
 		found = response.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 		hooks.CountResponse("list-offsets", found.ErrorCode)
 		if found.ErrorCode == protocol.ErrOffsetNotAvailable && version >= 5 || found.ErrorCode == protocol.ErrLeaderNotAvailable && version < 5 {
-			return // a new leader does not know yet what was committed
+			return // a new leader does not know the high watermark yet
 		}
 		if !a.expect(found.ErrorCode, protocol.ErrNone) {
 			return
@@ -59,7 +60,7 @@ func (a *apiChecker) listOffsets() {
 	if is := a.client.Leadership(part, a.address); is.IsLeader && was.IsLeader && is.Epoch == was.Epoch && before.RetainedForever && !hooks.MayResetProducerState && !hooks.Corrupted() {
 		start = before.Start
 	}
-	if a.standalone && !hooks.Corrupted() { // elsewhere a leader that was replaced, and does not know it, knows less
+	if a.standalone && !hooks.Corrupted() { // in a cluster, a deposed leader may return stale offsets
 		a.send(listOffsetsRequest(part, client.EarliestTimestamp), 0, func(response protocol.Message, _ int16) {
 			if row := &response.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]; row.ErrorCode == protocol.ErrNone {
 				start = row.Offset
@@ -78,7 +79,7 @@ func listOffsetsRequest(part ledger.Partition, time int64) *protocol.ListOffsets
 	return request
 }
 
-// offsetForLeaderEpoch asks where a leader epoch ended.
+// offsetForLeaderEpoch checks the end offset of the current or an earlier leader epoch.
 func (a *apiChecker) offsetForLeaderEpoch() {
 	hooks, part := a.client.Hooks(), a.plan.Partition
 	known := a.client.LeaderEpoch(part)

@@ -2,10 +2,12 @@ package admin
 
 import "barnabas/core/protocol"
 
-// unusedClientID is a client id that no client has, and the only one that inquiries set quotas for.
+// unusedClientID is a client ID that no client uses. It is the only one whose quotas alterQuotas
+// changes.
 const unusedClientID = "nobody"
 
-// describeQuotas asks for the quotas of nobody, which other inquiries set and take away.
+// describeQuotas describes the quotas of unusedClientID, which other API checkers set and remove
+// concurrently.
 func (a *apiChecker) describeQuotas() {
 	request := protocol.NewDescribeClientQuotasRequest()
 	request.Components = []protocol.ComponentData{{EntityType: "client-id", Match: protocol.String(unusedClientID)}}
@@ -22,7 +24,7 @@ func (a *apiChecker) describeQuotas() {
 	})
 }
 
-// alterQuotas sets such a quota, or takes it away, or wants one that there can't be.
+// alterQuotas sets or removes a quota of unusedClientID, or tries to set an invalid one.
 func (a *apiChecker) alterQuotas() {
 	change, want := protocol.OpData{Key: "producer_byte_rate", Value: 1000}, protocol.ErrNone
 	switch a.random(3, 3) {

@@ -2,7 +2,8 @@ package admin
 
 import "barnabas/core/protocol"
 
-// saslHandshake and authenticate want to log in where nobody asks who clients are.
+// saslHandshake and saslAuthenticate try to authenticate on a listener without SASL, which must
+// fail.
 func (a *apiChecker) saslHandshake() {
 	request := protocol.NewSaslHandshakeRequest()
 	request.Mechanism = "PLAIN"
@@ -19,7 +20,7 @@ func (a *apiChecker) saslAuthenticate() {
 	})
 }
 
-// alterScramCredentials wants a user to go that there never was.
+// alterScramCredentials tries to delete a user that does not exist.
 func (a *apiChecker) alterScramCredentials() {
 	request := protocol.NewAlterUserScramCredentialsRequest()
 	request.Deletions = []protocol.ScramCredentialDeletion{{Name: "nobody", Mechanism: 1}}

@@ -2,13 +2,14 @@ package admin
 
 import "barnabas/core/protocol"
 
-// Nobody has the transactional id that is asked about here. So whoever asks about one is told that there is none: by a broker that coordinates nothing, or that
-// does not know the id.
+// The requests in this file name a transactional ID that does not exist. The broker must respond
+// that it is not the coordinator, or that it does not know the ID.
 
-// expectUnknownTransaction says whether the code tells a client that there is no such transaction, and reports any other.
+// expectUnknownTransaction reports a violation unless code is a coordinator error or says that the
+// transactional ID is unknown.
 func (a *apiChecker) expectUnknownTransaction(code protocol.Error) {
 	none := []protocol.Error{protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress}
-	if a.client.Hooks().HasTransactions { // others have transactions, so there is a coordinator
+	if a.client.Hooks().HasTransactions { // other clients use transactions, so a coordinator exists
 		none = append(none, protocol.ErrInvalidProducerIdMapping, protocol.ErrTransactionalIdNotFound)
 	}
 	a.expect(code, none...)
@@ -85,7 +86,7 @@ func (a *apiChecker) txnOffsetCommit() {
 	})
 }
 
-// writeTxnMarkers ends a transaction where there is no partition.
+// writeTxnMarkers writes a marker to a partition that does not exist.
 func (a *apiChecker) writeTxnMarkers() {
 	request := &protocol.WriteTxnMarkersRequest{Markers: []protocol.WritableTxnMarker{{
 		ProducerId: unknownProducerID, Topics: []protocol.WritableTxnMarkerTopic{{Name: unknownID, PartitionIndexes: []int32{0}}},

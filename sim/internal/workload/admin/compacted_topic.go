@@ -12,47 +12,48 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// CompactedTopicPlan is a compacted topic of one partition, with the only client that uses it.
+// CompactedTopicPlan configures a CompactedTopic. The topic has one partition.
 type CompactedTopicPlan struct {
 	Topic              string
 	SegmentBytes       string
-	TombstoneRetention time.Duration // of deletions; 0: they may go at any time
-	CompactionEnabled  bool          // brokers compact at all, and their clocks are right
+	TombstoneRetention time.Duration // 0: tombstones may be removed at any time
+	CompactionEnabled  bool          // the log cleaner is enabled
 	StopAt             task.Instant
 }
 
-// CompactedTopic writes few keys again and again, and between two writes reads all that is there. It is the only one who does, so that it knows what
-// must be left, whatever compaction does meanwhile.
+// CompactedTopic repeatedly overwrites and deletes a small set of keys, and occasionally reads the
+// whole topic. As the topic's only client, it knows which records must survive compaction.
 type CompactedTopic struct {
 	client    *client.Client
 	plan      CompactedTopicPlan
 	model     *ledger.CompactionChecker
 	producers [3]idempotentProducer
 	writes    uint64
-	finishing bool // the last reading is due
+	finishing bool // Finish was called
 	done      bool
 }
 
-// idempotentProducer is one idempotent producer. The first writes most, so that compaction comes to the last batch of the others.
+// idempotentProducer is the state of one of the workload's producers. The first writes most
+// batches, so that compaction reaches the last batches of the others.
 type idempotentProducer struct {
 	id             int64
 	epoch          int16
-	sequence       int32  // of its next record
-	lastBatch      []byte // its last batch
-	lastBaseOffset int64  // where that stands
+	sequence       int32 // sequence of the next record
+	lastBatch      []byte
+	lastBaseOffset int64 // base offset of lastBatch
 }
 
-// StartCompactedTopic starts it.
+// StartCompactedTopic starts the workload.
 func StartCompactedTopic(c *client.Client, plan CompactedTopicPlan) *CompactedTopic {
 	k := &CompactedTopic{client: c, plan: plan, model: ledger.NewCompactionChecker()}
 	c.Go("compacted topic", k.run)
 	return k
 }
 
-// Finish has everything read once more.
+// Finish requests the final check.
 func (k *CompactedTopic) Finish() { k.finishing = true }
 
-// Done says whether that was done.
+// Done reports whether the final check has completed.
 func (k *CompactedTopic) Done() bool { return k.done }
 
 func (k *CompactedTopic) run(t *task.Task) {
@@ -82,7 +83,7 @@ func (k *CompactedTopic) run(t *task.Task) {
 	k.done = true
 }
 
-// retryOnLeader asks the partition's leader until its answer is good.
+// retryOnLeader sends a request to the partition's leader until ok accepts the response.
 func retryOnLeader[T protocol.Message](k *CompactedTopic, t *task.Task, request protocol.Message, version int16, ok func(T) bool) {
 	retryOn(k, t, func() string {
 		if k.singleBroker() {
@@ -95,7 +96,7 @@ func retryOnLeader[T protocol.Message](k *CompactedTopic, t *task.Task, request 
 
 func (k *CompactedTopic) partition() ledger.Partition { return ledger.Partition{Topic: k.plan.Topic} }
 
-// retryOn asks whoever whom names until the answer is good.
+// retryOn sends a request to the broker that target returns until ok accepts the response.
 func retryOn[T protocol.Message](k *CompactedTopic, t *task.Task, target func() string, request protocol.Message, version int16, ok func(T) bool) {
 	for {
 		address := target()
@@ -112,10 +113,8 @@ func retryOn[T protocol.Message](k *CompactedTopic, t *task.Task, target func() 
 	}
 }
 
-// singleBroker says whether there is one broker.
 func (k *CompactedTopic) singleBroker() bool { return len(k.client.Brokers()) == 1 }
 
-// createTopic makes the topic.
 func (k *CompactedTopic) createTopic(t *task.Task) {
 	topic := protocol.NewCreatableTopic()
 	topic.Name, topic.NumPartitions, topic.ReplicationFactor = k.plan.Topic, 1, -1
@@ -142,7 +141,7 @@ func (k *CompactedTopic) initProducerID(t *task.Task, h *idempotentProducer) {
 	})
 }
 
-// writeRandomBatch writes one batch, and waits until it is acknowledged.
+// writeRandomBatch writes one batch and waits for its acknowledgment.
 func (k *CompactedTopic) writeRandomBatch(t *task.Task) {
 	k.writes++
 	h := &k.producers[0]
@@ -156,7 +155,7 @@ func (k *CompactedTopic) writeRandomBatch(t *task.Task) {
 	for i := range 1 + k.client.Random(3, workload.StreamCompactedTopic, k.writes, 3) {
 		keys := uint64(9)
 		if k.client.Random(3, workload.StreamCompactedTopic, k.writes, 11, i) == 0 {
-			keys = 200 // most of which are left as they are for long
+			keys = 200 // most of these keys are rarely overwritten
 		}
 		r := ledger.KeyedRecord{Key: fmt.Sprint("key ", k.client.Random(keys, workload.StreamCompactedTopic, k.writes, 4, i)), Deletes: k.client.Random(5, workload.StreamCompactedTopic, k.writes, 5, i) == 0}
 		var value []byte
@@ -170,7 +169,7 @@ func (k *CompactedTopic) writeRandomBatch(t *task.Task) {
 	k.produceAndRecord(t, h, b, records, now)
 }
 
-// produceAndRecord has the producer send the batch of these records, and notes where they stand.
+// produceAndRecord sends the batch in b and adds its records, with their offsets, to the model.
 func (k *CompactedTopic) produceAndRecord(t *task.Task, h *idempotentProducer, b *record.Builder, records []ledger.KeyedRecord, now int64) {
 	h.sequence = client.SequenceAfter(h.sequence, int32(len(records)))
 	h.lastBatch = b.Finish(0)
@@ -181,7 +180,8 @@ func (k *CompactedTopic) produceAndRecord(t *task.Task, h *idempotentProducer, b
 	}
 }
 
-// sendLastBatch sends the producer's last batch until it is acknowledged, and returns where it stands.
+// sendLastBatch sends the producer's last batch until it is acknowledged, and returns its base
+// offset.
 func (k *CompactedTopic) sendLastBatch(t *task.Task, h *idempotentProducer) (base int64) {
 	request := protocol.NewProduceRequest()
 	request.Acks, request.TimeoutMs = -1, 1000
@@ -196,8 +196,8 @@ func (k *CompactedTopic) sendLastBatch(t *task.Task, h *idempotentProducer) (bas
 	return base
 }
 
-// resendLastBatch sends a producer's last batch once more, as one does that got no answer. Compaction may have removed its records, but not the memory
-// of it.
+// resendLastBatch sends a producer's last batch again, as after a lost response. The broker must
+// detect the duplicate even if compaction has removed its records.
 func (k *CompactedTopic) resendLastBatch(t *task.Task, h *idempotentProducer) {
 	if h.lastBatch == nil {
 		return
@@ -205,10 +205,11 @@ func (k *CompactedTopic) resendLastBatch(t *task.Task, h *idempotentProducer) {
 	k.model.CheckRetry(h.lastBaseOffset, k.sendLastBatch(t, h), func(invariant, detail string) { k.client.Hooks().Violate(invariant, k.plan.Topic+": "+detail) })
 }
 
-// maxReadAttempts is how often everything is read before what is wrong counts: a deletion may go while its key is being read.
+// maxReadAttempts is the number of full reads that must fail the check before it reports a
+// violation. One read can race with the removal of a tombstone.
 const maxReadAttempts = 3
 
-// check reads everything and has it judged.
+// check reads the whole topic and compares it with the model.
 func (k *CompactedTopic) check(t *task.Task) {
 	for try := 1; ; try++ {
 		after := k.client.Hooks().WallClock() - k.plan.TombstoneRetention.Milliseconds()
@@ -243,7 +244,7 @@ func (k *CompactedTopic) readAll(t *task.Task) (all []ledger.KeyedRecord) {
 			}
 			moved := next > position
 			position = next
-			return moved || position >= end // a new leader does not know at once how much is committed
+			return moved || position >= end // a new leader does not know the high watermark at once
 		})
 	}
 	return all

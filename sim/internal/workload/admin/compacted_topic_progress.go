@@ -12,19 +12,20 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// At the end compaction must get its work done. The client has the topic compacted as often as there is anything new, writes some more, and
-// from then on only closes segments: that is what makes a pass due. Within compactionTimeout nothing may be left that newer records have replaced, and
-// no deletion that everybody has had time to learn of.
+// The final check verifies that compaction completes. The client configures the topic to be
+// compacted as soon as anything is dirty, writes a few more batches, and then only rolls segments,
+// which triggers compaction passes. Within compactionTimeout, all overwritten records and expired
+// tombstones must be gone.
 const (
 	finalWrites            = 12
 	compactionPollInterval = 300 * time.Millisecond
 	compactionTimeout      = 2 * time.Minute
 )
 
-// checkCompactionCompletes judges that.
+// checkCompactionCompletes runs the final check described above.
 func (k *CompactedTopic) checkCompactionCompletes(t *task.Task) {
 	k.compactEagerly(t)
-	from := k.model.End() // a deletion from before may have begun to wait for as long as was set then
+	from := k.model.End() // older tombstones may have a delete horizon from the previous config
 	for range finalWrites {
 		k.writeRandomBatch(t)
 	}
@@ -43,7 +44,8 @@ func (k *CompactedTopic) checkCompactionCompletes(t *task.Task) {
 	}
 }
 
-// compactEagerly has everything compacted soon, and deletions go with the next pass.
+// compactEagerly configures the topic to be compacted without delay, and its tombstones to be
+// removed by the next pass.
 func (k *CompactedTopic) compactEagerly(t *task.Task) {
 	resource := protocol.IncrementalAlterConfigsResource{ResourceType: client.ResourceTopic, ResourceName: k.plan.Topic}
 	for _, name := range []string{"min.cleanable.dirty.ratio", "min.compaction.lag.ms", "delete.retention.ms"} {
@@ -57,7 +59,7 @@ func (k *CompactedTopic) compactEagerly(t *task.Task) {
 	k.plan.TombstoneRetention = 0
 }
 
-// rollSegment writes as much as a segment holds, under one key.
+// rollSegment writes a segment's worth of records with a single key.
 func (k *CompactedTopic) rollSegment(t *task.Task) {
 	for range 5 {
 		r := ledger.KeyedRecord{Key: "filler", Value: strings.Repeat("=", 1000)}

@@ -10,24 +10,26 @@ import (
 	"barnabas/sim/internal/workload"
 )
 
-// HealthCheckPlan is what a checkup tries.
+// HealthCheckPlan configures a HealthCheck.
 type HealthCheckPlan struct {
-	Groups, Transactions bool // there is a small log for them
-	// OffsetRetention is how long the offset of a group without members is kept, and OffsetRetentionCheck how often brokers look for such; 0: for too long.
+	Groups, Transactions bool // include them; set if the internal topic is configured to be small
+	// OffsetRetention is how long the offsets of an empty group are retained, or 0 if that is too
+	// long to test. OffsetRetentionCheck is the interval at which brokers look for expired offsets.
 	OffsetRetention, OffsetRetentionCheck time.Duration
-	// RecordLatency is told how long an operation took, in which round.
+	// RecordLatency is called with the duration of each operation.
 	RecordLatency func(round int, what string, span time.Duration)
-	// ReadMetrics sums up what all brokers have counted of a topic, and calls done with that.
+	// ReadMetrics sums a topic's metrics over all brokers and passes the result to done.
 	ReadMetrics func(topic string, done func(TopicMetrics))
 }
 
-// TopicMetrics is what all brokers together have counted of a topic.
+// TopicMetrics holds a topic's counters, summed over all brokers.
 type TopicMetrics struct {
 	Records, Bytes, Batches, Fetched int64
 }
 
-// HealthCheck is a client that tries each kind of operation when all is calm, and no other client is there. So it knows each answer, and how long any
-// may take. What it does in one round it does again in the next, which must cost no more.
+// HealthCheck performs each kind of operation after all faults and other clients have stopped, so
+// it can predict every response and bound every latency. It runs several identical rounds, and a
+// later round must be no slower than allowed for the first.
 type HealthCheck struct {
 	client      *client.Client
 	plan        HealthCheckPlan
@@ -40,16 +42,16 @@ type HealthCheck struct {
 
 	topic      string
 	topicID    protocol.UUID
-	leaders    []string // of its partitions
+	leaders    []string // addresses by partition
 	endOffsets []int64
 }
 
-// healthCheckRounds is how often everything is tried.
+// healthCheckRounds is the number of times that each operation is performed.
 const healthCheckRounds = 2
 
 const healthCheckPartitions = 4
 
-// StartHealthCheck starts one.
+// StartHealthCheck starts the health check.
 func StartHealthCheck(c *client.Client, p HealthCheckPlan) *HealthCheck {
 	u := &HealthCheck{client: c, plan: p}
 	c.Go("check up", func(t *task.Task) {
@@ -62,10 +64,10 @@ func StartHealthCheck(c *client.Client, p HealthCheckPlan) *HealthCheck {
 	return u
 }
 
-// Done says whether everything was tried.
+// Done reports whether all rounds have completed.
 func (u *HealthCheck) Done() bool { return u.done }
 
-// Pending says what it is at.
+// Pending describes the current operation.
 func (u *HealthCheck) Pending() string {
 	return fmt.Sprintf("a client that is alone waits for an answer, when it wants to %s for the time %d", u.operation, u.round+1)
 }
@@ -76,14 +78,14 @@ func (u *HealthCheck) failf(format string, args ...any) {
 	u.client.Hooks().Violate("WrongAnswer", fmt.Sprintf("%s, by a client that is alone, for the time %d: ", u.operation, u.round+1)+fmt.Sprintf(format, args...))
 }
 
-// randomBroker draws one.
 func (u *HealthCheck) randomBroker() string {
 	u.randomCount++
 	all := u.client.Brokers()
 	return all[u.client.Random(uint64(len(all)), workload.StreamHealthCheck, u.randomCount)]
 }
 
-// measure does one thing, again after a refusal, and tells how long all of that took. Another broker may need a moment until it knows what was changed.
+// measure retries an operation until it succeeds and records the total time. Retries are needed
+// because a change takes a moment to reach all brokers.
 func (u *HealthCheck) measure(what string, try func() protocol.Error) {
 	u.operation = what
 	for began := u.now(); ; u.task.Sleep(u.now().Add(5 * time.Millisecond)) {
@@ -94,7 +96,7 @@ func (u *HealthCheck) measure(what string, try func() protocol.Error) {
 	}
 }
 
-// send sends a request, and returns the code that read finds in its answer.
+// send sends a request and returns the error code that read extracts from the response.
 func (u *HealthCheck) send(address string, m protocol.Message, version int16, read func(protocol.Message) protocol.Error) protocol.Error {
 	reply, err := u.client.SharedConn(address, true).Send(m, version, client.RequestTimeout).Wait(u.task)
 	u.client.Hooks().CountOperation()
@@ -105,7 +107,7 @@ func (u *HealthCheck) send(address string, m protocol.Message, version int16, re
 	return read(reply.Message)
 }
 
-// runRound does everything once, with a topic of its own.
+// runRound performs every operation once, on a new topic.
 func (u *HealthCheck) runRound() {
 	u.topic, u.expected = fmt.Sprint("checkup-", u.round), TopicMetrics{}
 	u.measure("make a topic", u.createTopic)
@@ -166,7 +168,7 @@ func (u *HealthCheck) findLeaders() protocol.Error {
 	})
 }
 
-// checkEndOffsets asks where all partitions end.
+// checkEndOffsets checks the end offsets of all partitions.
 func (u *HealthCheck) checkEndOffsets() protocol.Error {
 	for p := range int32(healthCheckPartitions) {
 		row := protocol.NewListOffsetsPartition()
@@ -224,7 +226,7 @@ func (u *HealthCheck) deleteTopic() protocol.Error {
 	})
 }
 
-// checkMetrics compares what brokers have counted with what was sent and read.
+// checkMetrics compares the brokers' counters with what the client produced and fetched.
 func (u *HealthCheck) checkMetrics() {
 	u.operation = "count"
 	counted, isCounted := TopicMetrics{}, false
@@ -232,7 +234,7 @@ func (u *HealthCheck) checkMetrics() {
 	for !isCounted {
 		u.task.Sleep(u.now().Add(time.Millisecond))
 	}
-	if u.client.Hooks().BrokerConfig("compression.type") != "" { // brokers pack what they are sent
+	if u.client.Hooks().BrokerConfig("compression.type") != "" { // brokers recompress batches, which changes their size
 		counted.Bytes = u.expected.Bytes
 	}
 	if counted != u.expected {

@@ -10,7 +10,7 @@ import (
 
 const healthCheckID = "checkup"
 
-// findCoordinator finds who coordinates.
+// findCoordinator returns the address of the group or transaction coordinator.
 func (u *HealthCheck) findCoordinator(kind int8) (address string) {
 	u.measure("find a coordinator", func() protocol.Error {
 		request := protocol.NewFindCoordinatorRequest()
@@ -24,7 +24,8 @@ func (u *HealthCheck) findCoordinator(kind int8) (address string) {
 	return address
 }
 
-// commitOffset commits an offset for a group without members, and asks for it.
+// commitOffset commits an offset for an empty group and reads it back. The last round also checks
+// that the offset expires on time.
 func (u *HealthCheck) commitOffset() {
 	at, offset := u.findCoordinator(client.GroupCoordinator), int64(u.round+1)
 	u.measure("commit an offset", func() protocol.Error {
@@ -42,7 +43,7 @@ func (u *HealthCheck) commitOffset() {
 	if u.round < healthCheckRounds-1 || u.plan.OffsetRetention == 0 {
 		return
 	}
-	// Nobody is in the group, so its offset is kept for so long, and no longer.
+	// The group is empty, so its offset must expire after the retention time, and not before.
 	u.task.Sleep(committed.Add(u.plan.OffsetRetention - expirySlack))
 	u.checkCommittedOffset(at, offset)
 	u.task.Sleep(committed.Add(u.plan.OffsetRetention + u.plan.OffsetRetentionCheck + expirySlack))
@@ -50,10 +51,10 @@ func (u *HealthCheck) commitOffset() {
 	u.client.Hooks().Probe("offset-expired-in-time")
 }
 
-// expirySlack is how much longer an offset may take to go, or earlier it may be asked for.
+// expirySlack is the margin on either side of an offset's expiry time.
 const expirySlack = 2 * time.Second
 
-// checkCommittedOffset asks for the group's offset, which has to be that.
+// checkCommittedOffset checks that the group's committed offset equals offset.
 func (u *HealthCheck) checkCommittedOffset(at string, offset int64) {
 	u.measure("ask for a committed offset", func() protocol.Error {
 		request := protocol.NewOffsetFetchRequest()
@@ -71,7 +72,7 @@ func (u *HealthCheck) checkCommittedOffset(at string, offset int64) {
 	})
 }
 
-// runTransactions goes through two transactions, one right after the other.
+// runTransactions runs two transactions back to back.
 func (u *HealthCheck) runTransactions() {
 	at := u.findCoordinator(client.TransactionCoordinator)
 	producer, epoch, sequence := int64(-1), int16(-1), int32(0)
@@ -113,9 +114,10 @@ func (u *HealthCheck) runTransactions() {
 	}
 }
 
-// awaitLastStableOffset waits until consumers of committed records may read the marker of the last transaction.
+// awaitLastStableOffset waits until the last stable offset has passed the marker of the last
+// transaction.
 func (u *HealthCheck) awaitLastStableOffset() protocol.Error {
-	u.endOffsets[0]++ // the marker, which brokers count as Kafka's do
+	u.endOffsets[0]++ // the marker, which is counted in the metrics as in Kafka
 	u.expected.Records, u.expected.Batches, u.expected.Bytes = u.expected.Records+1, u.expected.Batches+1, u.expected.Bytes+int64(len(record.AppendMarker(nil, record.Marker{Committed: true}, 0, 0, 0)))
 	for {
 		row := protocol.NewListOffsetsPartition()

@@ -13,7 +13,8 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// produceRequest returns a request that writes so many records to a partition, and their bytes.
+// produceRequest returns a request that writes count records to partition p, and the size of its
+// batch.
 func (u *HealthCheck) produceRequest(p int32, count int) (*protocol.ProduceRequest, int64) {
 	b := record.NewBuilder(nil, 0, -1)
 	for i := range count {
@@ -26,7 +27,7 @@ func (u *HealthCheck) produceRequest(p int32, count int) (*protocol.ProduceReque
 	return request, int64(len(batch))
 }
 
-// produce writes so many records to a partition.
+// produce writes count records to partition p.
 func (u *HealthCheck) produce(p int32, count int) protocol.Error {
 	request, bytes := u.produceRequest(p, count)
 	return u.send(u.leaders[p], request, 9, func(m protocol.Message) protocol.Error { return u.handleProduceResponse(m, p, count, bytes) })
@@ -44,22 +45,22 @@ func (u *HealthCheck) handleProduceResponse(m protocol.Message, p int32, count i
 	return row.ErrorCode
 }
 
-// sessionReader is a fetch session over several partitions.
+// sessionReader reads several partitions in one fetch session.
 type sessionReader struct {
 	*HealthCheck
 	conn       *client.Conn
 	sessionID  int32
 	epoch      int32
-	partitions []int32 // that the leader has
-	positions  []int64 // of each partition of the topic
+	partitions []int32 // the partitions that this broker leads
+	positions  []int64 // indexed by partition
 }
 
-// fetchInSessions reads everything, from each leader in one session.
+// fetchInSessions reads all partitions, with one fetch session for each leader.
 func (u *HealthCheck) fetchInSessions() {
 	next := make([]int64, healthCheckPartitions)
 	for p, address := range u.leaders {
 		if slices.Index(u.leaders, address) < p {
-			continue // it was asked already
+			continue // this leader was handled with an earlier partition
 		}
 		r := &sessionReader{HealthCheck: u, conn: u.client.NewConn(address, "sim-checkup"), positions: next}
 		for q := range u.leaders {
@@ -74,7 +75,8 @@ func (u *HealthCheck) fetchInSessions() {
 	}
 }
 
-// fetch asks once, for the partitions that are named, and returns which were told of.
+// fetch sends one fetch that adds or updates the partitions in named and removes those in
+// forgotten.
 func (r *sessionReader) fetch(wait time.Duration, named, forgotten []int32) *task.Pending[*wire.Reply] {
 	request := protocol.NewFetchRequest()
 	request.ReplicaId = -1
@@ -96,7 +98,8 @@ func (r *sessionReader) fetch(wait time.Duration, named, forgotten []int32) *tas
 	return r.conn.Send(request, 13, wait+client.RequestTimeout)
 }
 
-// checkResponse reads an answer, which tells of these partitions and brings all that there is in them.
+// checkResponse waits for a fetch response and checks that it has exactly the partitions in of,
+// each up to its end.
 func (r *sessionReader) checkResponse(pending *task.Pending[*wire.Reply], of []int32) protocol.Error {
 	reply, err := pending.Wait(r.task)
 	r.client.Hooks().CountOperation()
@@ -125,7 +128,8 @@ func (r *sessionReader) checkResponse(pending *task.Pending[*wire.Reply], of []i
 					r.positions[row.PartitionIndex]++
 				}
 			})
-			if err == nil && r.positions[row.PartitionIndex] < r.endOffsets[row.PartitionIndex] { // the broker has to read the rest from its disk
+			// the broker must read the rest from disk
+			if err == nil && r.positions[row.PartitionIndex] < r.endOffsets[row.PartitionIndex] {
 				r.epoch = 0
 				return protocol.ErrOffsetNotAvailable
 			}
@@ -149,16 +153,16 @@ func (r *sessionReader) readAll() protocol.Error {
 	return r.checkResponse(r.fetch(time.Second, r.partitions, nil), r.partitions)
 }
 
-// awaitNewRecord waits for a record that is written meanwhile.
+// awaitNewRecord checks that a waiting fetch returns a record that is produced meanwhile.
 func (r *sessionReader) awaitNewRecord() protocol.Error {
-	if r.sessionID == 0 { // there is no room for a session
+	if r.sessionID == 0 { // the broker's session cache is full
 		return protocol.ErrNone
 	}
 	if code := r.reopenIfLost(); code != protocol.ErrNone {
 		return code
 	}
 	last := r.partitions[len(r.partitions)-1]
-	pending := r.fetch(3*time.Second, r.partitions, nil) // which says how far the consumer has come
+	pending := r.fetch(3*time.Second, r.partitions, nil) // this updates the fetch offsets
 	if code := r.produce(last, 1); code != protocol.ErrNone {
 		r.epoch = 0
 		return code
@@ -166,7 +170,7 @@ func (r *sessionReader) awaitNewRecord() protocol.Error {
 	return r.checkResponse(pending, []int32{last})
 }
 
-// reopenIfLost begins the session anew, if it was lost.
+// reopenIfLost opens a new session if the previous one was lost.
 func (r *sessionReader) reopenIfLost() protocol.Error {
 	if r.epoch > 0 {
 		return protocol.ErrNone
@@ -174,7 +178,8 @@ func (r *sessionReader) reopenIfLost() protocol.Error {
 	return r.readAll()
 }
 
-// forgetPartition takes a partition out of the session. Nothing is told of it any more, whatever is written.
+// forgetPartition removes a partition from the session and checks that its new records are no
+// longer returned.
 func (r *sessionReader) forgetPartition() protocol.Error {
 	if r.sessionID == 0 || len(r.partitions) < 2 {
 		return protocol.ErrNone

@@ -11,26 +11,27 @@ import (
 	"barnabas/sim/client"
 )
 
-// quotaClient is a client with a quota of its own, and the administrator who sets it. It wants more than the quota allows, and judges that it does not
-// get that, and that it waits for nothing without a quota.
+// quotaClient sets quotas for its own client ID and tries to exceed them. It checks that the quotas
+// are enforced, and that it is not throttled without them.
 //
-// What it produces is for a topic that does not exist: a request counts whatever becomes of it.
+// It produces to a nonexistent topic, because a request counts toward the quota whatever its
+// result.
 type quotaClient struct {
 	checker      *apiChecker
 	task         *task.Task
 	clientID     string
 	peer         *wire.Peer
-	disconnected bool          // the connection broke: another one need not wait for what was done over it
-	burstWindow  time.Duration // for so long it may save up what it does not use
+	disconnected bool          // the connection broke; throttling does not carry over to a new one
+	burstWindow  time.Duration // how long unused quota may accumulate
 }
 
 const (
-	produceQuota       = 10_000 // bytes a second
+	produceQuota       = 10_000 // bytes per second
 	fetchQuota         = 500
-	quotaClientTimeout = 60 * time.Second // longer than it is ever told to wait
+	quotaClientTimeout = 60 * time.Second // longer than any throttle time
 )
 
-// startQuotaClient has such a client begin.
+// startQuotaClient starts a quotaClient in its own task.
 func (a *apiChecker) startQuotaClient() {
 	m := &quotaClient{checker: a, clientID: fmt.Sprintf("meter-%d-%d-%d", a.client.Options().ID, a.plan.ID, a.stepID)}
 	m.peer = wire.NewPeer(a.client.Env(), a.address, m.clientID, client.MaxFrameBytes)
@@ -59,7 +60,8 @@ func (m *quotaClient) numericConfig(name string, fallback time.Duration) time.Du
 	return time.Duration(n)
 }
 
-// send hands the answer to judge. It says whether there was one, over the same connection as those before.
+// send sends a request and passes the response to check. It returns false if there was no response
+// or the connection was lost at any point.
 func (m *quotaClient) send(request protocol.Message, check func(response protocol.Message)) bool {
 	hooks, version := m.checker.client.Hooks(), int16(12)
 	if api, _ := protocol.APIByKey(request.APIKey()); version > api.Max {
@@ -85,7 +87,7 @@ func (m *quotaClient) reportViolation(invariant, format string, args ...any) {
 	m.checker.client.Hooks().Violate(invariant, m.clientID+": "+fmt.Sprintf(format, args...))
 }
 
-// setQuotas sets the quotas, or takes them away, and says whether the broker goes by that.
+// setQuotas sets or removes the quotas, and reports whether the broker has applied the change.
 func (m *quotaClient) setQuotas(address string, remove bool) (known bool) {
 	alter := protocol.NewAlterClientQuotasRequest()
 	entry := protocol.AlterClientQuotasRequestEntryData{
@@ -101,7 +103,7 @@ func (m *quotaClient) setQuotas(address string, remove bool) (known bool) {
 	}) || !known {
 		return false
 	}
-	describe := protocol.NewDescribeClientQuotasRequest() // a broker that is out of service may not know it
+	describe := protocol.NewDescribeClientQuotasRequest() // a fenced broker may not have the change
 	describe.Components = []protocol.ComponentData{{EntityType: "client-id", Match: protocol.String(m.clientID)}}
 	return m.send(describe, func(response protocol.Message) {
 		known = len(response.(*protocol.DescribeClientQuotasResponse).Entries) == 0 == remove
@@ -117,18 +119,19 @@ func (m *quotaClient) produceRequest(bytes int) *protocol.ProduceRequest {
 	return request
 }
 
-// checkUnthrottled judges that it need not wait.
+// checkUnthrottled checks that a large produce request is not throttled.
 func (m *quotaClient) checkUnthrottled(address string) bool {
 	sent := m.now()
 	return m.send(m.produceRequest(3*produceQuota), func(response protocol.Message) {
 		ms := response.(*protocol.ProduceResponse).ThrottleTimeMs
-		if late := m.checker.client.Hooks().MayBeDelayed(address, m.now().Sub(sent)+time.Minute); ms > 0 && !late { // it may be a fault on command
+		// throttling may be an injected fault
+		if late := m.checker.client.Hooks().MayBeDelayed(address, m.now().Sub(sent)+time.Minute); ms > 0 && !late {
 			m.reportViolation("ThrottledWithoutQuota", "it has no quota, and should wait %d ms", ms)
 		}
 	})
 }
 
-// exceedProduceQuota sends requests, each as soon as the one before is answered. Together they are more than the quota allows.
+// exceedProduceQuota sends produce requests back to back that together exceed the quota.
 func (m *quotaClient) exceedProduceQuota(sizes []int) bool {
 	start, sent := m.now(), 0
 	for _, bytes := range sizes {
@@ -143,7 +146,9 @@ func (m *quotaClient) exceedProduceQuota(sizes []int) bool {
 	return true
 }
 
-// checkRate judges what it had since then when the broker has answered another request. One that failed on command does not count.
+// checkRate checks that the bytes transferred since start are within the quota. It is called when
+// the next response arrives, because throttling delays that response. The check is skipped after an
+// injected fault.
 func (m *quotaClient) checkRate(what string, bytes, rate int, start task.Instant) {
 	took := m.now().Sub(start)
 	if limit := int((took+m.burstWindow).Seconds()*float64(rate)) + 1; bytes > limit && !m.checker.client.Hooks().FaultInjected(m.checker.address, start) {
@@ -151,7 +156,7 @@ func (m *quotaClient) checkRate(what string, bytes, rate int, start task.Instant
 	}
 }
 
-// exceedFetchQuota reads a partition again and again.
+// exceedFetchQuota fetches the same partition repeatedly.
 func (m *quotaClient) exceedFetchQuota() bool {
 	start, got, largest := m.now(), 0, 0
 	for range 8 {
@@ -170,7 +175,7 @@ func (m *quotaClient) exceedFetchQuota() bool {
 			if got, largest = got+bytes, max(largest, bytes); fetched.ThrottleTimeMs > 0 {
 				m.checker.client.Hooks().Probe("consumer-throttled")
 			}
-			m.checkRate("read", got-largest, fetchQuota, start) // the last batch may be more than is left
+			m.checkRate("read", got-largest, fetchQuota, start) // one batch may overshoot the quota
 		}) {
 			return false
 		}

@@ -11,29 +11,30 @@ import (
 	"barnabas/sim/plan"
 )
 
-// RacingAdminPlan is what one of several administrators does to the topic that all of them change.
+// RacingAdminPlan configures one of several administrators that change the same topic concurrently.
 type RacingAdminPlan struct {
 	plan.Rival
 	StopAt task.Instant
-	// Record gets every request that may have had an effect, with what was told of it.
+	// Record is called with each completed read, and with each change whatever its outcome.
 	Record func(linearizability.TopicRequest)
 }
 
-// maxIndeterminate is after how many requests without a good answer a rival stops: each may have its effect at any later time, and who judges
-// has to think of all of them.
+// maxIndeterminate is the number of requests with an unknown outcome after which an administrator
+// stops. Each may take effect at any later time, which multiplies the linearizability checker's
+// work.
 const maxIndeterminate = 4
 
-// racingAdmin is a running one.
+// racingAdmin runs the steps of a RacingAdminPlan.
 type racingAdmin struct {
 	client        *client.Client
 	plan          RacingAdminPlan
 	witnessID     uint32
 	task          *task.Task
 	stepID        uint64
-	lastTopicID   protocol.UUID // the id that it was told last
+	lastTopicID   protocol.UUID // the topic ID in the last response that had one
 	indeterminate int
-	conflicted    bool // the state of the topic forbade what it asked for last
-	// address is the broker that is asked, which asks the controller.
+	conflicted    bool // the last request conflicted with the topic's state
+	// address is the broker that receives the current request and forwards it to the controller.
 	address string
 }
 
@@ -56,10 +57,11 @@ func (r *racingAdmin) random(n, key uint64) uint64 {
 	return r.client.Random(n, workload.StreamRacingAdmin, r.plan.ID, r.stepID, key)
 }
 
-// contestedConfig is the setting of the topic that rivals change. It matters to nobody: the topic has no records.
+// contestedConfig is the topic config that the administrators change. It has no effect, because the
+// topic has no records.
 const contestedConfig = "retention.ms"
 
-// randomValue draws a value for it, or "" for the default.
+// randomValue returns a random value for contestedConfig, or "" for the default.
 func (r *racingAdmin) randomValue() string {
 	return []string{"", "86400000", "172800000", "259200000"}[r.random(4, 1)]
 }
@@ -83,13 +85,14 @@ func (r *racingAdmin) runStep(what string) {
 	case "describe":
 		r.describeConfig()
 	}
-	if r.conflicted { // then what forbade the change must be there to see
+	if r.conflicted { // the conflicting state must then be observable
 		r.fetchMetadata()
 	}
 }
 
-// send sends the request once. read returns the error code of its answer: an error that says that the state of the topic forbids it is among
-// conflicts.
+// send sends a request once and records it in the history. read extracts the error code and the
+// observed state from the response. conflicts lists the codes that mean that the topic's state does
+// not allow the request.
 func (r *racingAdmin) send(what linearizability.TopicDeed, m protocol.Message, version int16, state linearizability.TopicState,
 	read func(response protocol.Message, state *linearizability.TopicState) protocol.Error, conflicts ...protocol.Error,
 ) {
@@ -98,7 +101,9 @@ func (r *racingAdmin) send(what linearizability.TopicDeed, m protocol.Message, v
 	brokers := r.client.Brokers()
 	r.address = brokers[r.random(uint64(len(brokers)), 3)]
 	isRead := what == linearizability.CountTopic || what == linearizability.DescribeTopic
-	if isRead && !r.client.IsStandalone() { // the broker may know less than the controller has decided, in Kafka too: it tells how things were since then
+	// as in Kafka, a broker's metadata may lag, so a read may reflect any state since it was last
+	// up to date
+	if isRead && !r.client.IsStandalone() {
 		request.Call = min(request.Call, int64(hooks.MetadataCurrentAt(r.address)))
 	}
 	reply, err := r.client.SharedConn(r.address, true).Send(m, version, client.RequestTimeout).Wait(r.task)
@@ -115,14 +120,14 @@ func (r *racingAdmin) send(what linearizability.TopicDeed, m protocol.Message, v
 	case request.Outcome != linearizability.Unknown:
 		request.Return = int64(r.client.Now())
 	case isRead:
-		return // who learned nothing says nothing
+		return // a failed read adds nothing to the history
 	default:
 		r.indeterminate++
 	}
 	r.plan.Record(request)
 }
 
-// outcome returns what an error code says of the request.
+// outcome maps an error code to an outcome in the history.
 func (r *racingAdmin) outcome(request *linearizability.TopicRequest, code protocol.Error, conflicts []protocol.Error) linearizability.Outcome {
 	switch code {
 	case protocol.ErrNone:
@@ -133,10 +138,10 @@ func (r *racingAdmin) outcome(request *linearizability.TopicRequest, code protoc
 	case protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
 		return linearizability.Unknown
 	case protocol.ErrNotController:
-		if !r.client.IsStandalone() { // another node may have led meanwhile, and have what was asked for
+		if !r.client.IsStandalone() { // another node may have become controller and committed the change
 			return linearizability.Unknown
 		}
-		if r.client.Hooks().Stopping(r.address, task.Instant(request.Call)) { // it takes no changes
+		if r.client.Hooks().Stopping(r.address, task.Instant(request.Call)) { // a stopping broker accepts no changes
 			return linearizability.Failed
 		}
 	case protocol.ErrTopicDeletionDisabled:
@@ -176,7 +181,7 @@ func (r *racingAdmin) createTopic() {
 		}, protocol.ErrTopicAlreadyExists)
 }
 
-// deleteTopic deletes the topic by its name, or the one with the id.
+// deleteTopic deletes the topic by ID, or by name if id is zero.
 func (r *racingAdmin) deleteTopic(id protocol.UUID) {
 	row, state := protocol.NewDeleteTopicState(), linearizability.TopicState{}
 	if id.IsZero() {
@@ -220,7 +225,7 @@ func (r *racingAdmin) alterConfig() {
 		})
 }
 
-// fetchMetadata looks at the topic's id and partitions.
+// fetchMetadata reads the topic's ID and partition count.
 func (r *racingAdmin) fetchMetadata() {
 	request := protocol.NewMetadataRequest()
 	request.AllowAutoTopicCreation = false
@@ -235,7 +240,7 @@ func (r *racingAdmin) fetchMetadata() {
 	})
 }
 
-// describeConfig looks at the topic's setting.
+// describeConfig reads the topic's value of contestedConfig.
 func (r *racingAdmin) describeConfig() {
 	request := protocol.NewDescribeConfigsRequest()
 	request.Resources = []protocol.DescribeConfigsResource{{ResourceType: client.ResourceTopic, ResourceName: r.plan.Topic}}
@@ -244,7 +249,7 @@ func (r *racingAdmin) describeConfig() {
 		for _, c := range row.Configs {
 			const ofTopic = 1
 			if c.Name == contestedConfig && c.ConfigSource == ofTopic {
-				state.Setting = string([]byte(c.Value.Value)) // it lies in the answer's memory
+				state.Setting = string([]byte(c.Value.Value)) // copy it before the response is released
 			}
 		}
 		return row.ErrorCode

@@ -14,64 +14,64 @@ import (
 	"barnabas/sim/plan"
 )
 
-// TopicModelPlan is what the only client of a topic does.
+// TopicModelPlan configures a TopicModel.
 type TopicModelPlan struct {
 	plan.Solo
 	StopAt                 task.Instant
-	ClocksAccurate         bool          // brokers' clocks are right
-	ProducerIDsExpire      bool          // brokers forget idempotent producers within a run
-	RetentionCheckInterval time.Duration // how often brokers look for segments that may go
-	OtherTopics            []string      // topics that it makes too, since brokers make none when they are asked for them
+	ClocksAccurate         bool          // the run has no clock faults
+	ProducerIDsExpire      bool          // producer IDs may expire during the run
+	RetentionCheckInterval time.Duration // log.retention.check.interval.ms
+	OtherTopics            []string      // topics to create for other clients, because automatic creation is disabled
 }
 
-// TopicModel is the only client of a topic of its own. It alters the topic's settings, writes all kinds of batches under them, and asks all
-// there is to ask of it. Nobody else writes there, and it does one thing after the other, so it knows each right answer exactly, where
-// other clients know only what an answer must not be.
+// TopicModel is the only client of a topic. It changes the topic's configs, produces all kinds of
+// batches, and sends every kind of query. Its operations are sequential, so it can predict each
+// response exactly, whereas other clients can only rule out responses.
 //
-// It is for worlds with one broker, in which nothing that was acknowledged may be lost.
+// It requires a single broker that must not lose acknowledged records.
 type TopicModel struct {
 	client     *client.Client
 	plan       *TopicModelPlan
 	topicID    protocol.UUID
-	overrides  map[string]string // the settings that the topic has of its own
+	overrides  map[string]string // the topic's config overrides
 	producerID int64
-	sequence   int32 // of its next record
-	hasWritten bool  // it has written any
+	sequence   int32 // sequence of the next record
+	hasWritten bool
 
-	lastBatchTimestamp int64 // the greatest time in its last batch
-	maxTimestamp       int64 // the greatest time of any record ever
-	start, end         int64 // of the log
+	lastBatchTimestamp int64 // max timestamp of the last batch
+	maxTimestamp       int64 // max timestamp of any record, including deleted ones
+	start, end         int64 // log start and end offsets
 	batches            []modelBatch
-	mayBeCompacted     bool // compaction may have written the log anew
+	mayBeCompacted     bool // compaction may have rewritten the log
 	listed             []*listedTopic
 
-	step          plan.Ask // what it is at
-	randomCount   uint64   // in this step
+	step          plan.Ask // the current step
+	randomCount   uint64   // random choices made in this step
 	encoder       compress.Encoder
-	finishing     bool // the last look is due
-	indeterminate bool // what the log has can't be known any more
+	finishing     bool // Finish was called
+	indeterminate bool // the log's contents can no longer be predicted
 	done          bool
 }
 
-// StartTopicModel starts it.
+// StartTopicModel starts the workload.
 func StartTopicModel(c *client.Client, p TopicModelPlan) *TopicModel {
 	s := &TopicModel{client: c, plan: &p, overrides: make(map[string]string)}
 	c.Go("the only client of "+p.Topic, s.run)
 	return s
 }
 
-// Finish has it look at everything once more.
+// Finish requests the final checks.
 func (s *TopicModel) Finish() { s.finishing = true }
 
-// Done says whether it has.
+// Done reports whether the final checks have completed.
 func (s *TopicModel) Done() bool { return s.done }
 
-// Pending describes what it is at.
+// Pending describes the current step.
 func (s *TopicModel) Pending() string {
 	return fmt.Sprintf("the only client of %s waits for an answer: step %d, %s", s.plan.Topic, s.step.ID, s.step.What)
 }
 
-// topicModelSteps returns what it does, by the names that plans have.
+// topicModelSteps returns the steps, by their names in plans.
 func topicModelSteps() map[string]func(s *TopicModel, t *task.Task) {
 	return map[string]func(s *TopicModel, t *task.Task){
 		"write": (*TopicModel).produce, "read": (*TopicModel).fetchFromRandomOffset, "alter": (*TopicModel).alterConfigs, "settings": (*TopicModel).describeConfigs, "times": (*TopicModel).checkTimestampLookups,
@@ -114,7 +114,7 @@ func (s *TopicModel) run(t *task.Task) {
 
 func (s *TopicModel) beginStep(step plan.Ask) { s.step, s.randomCount = step, 0 }
 
-// random draws a number below n for the present step.
+// random returns a random number in [0, n), keyed by the current step.
 func (s *TopicModel) random(n uint64) uint64 {
 	s.randomCount++
 	return s.client.Random(n, workload.StreamTopicModel, s.plan.ID, s.step.ID, kernel.HashBytes([]byte(s.step.What)), s.randomCount)
@@ -122,7 +122,8 @@ func (s *TopicModel) random(n uint64) uint64 {
 
 func (s *TopicModel) oneIn(n uint64) bool { return s.random(n) == 0 }
 
-// randomOffset draws an offset of the log, half the time at or next to a border of batches or segments.
+// randomOffset returns a random offset in the log. More than half of the results are at or next to
+// a batch or segment boundary.
 func (s *TopicModel) randomOffset() int64 {
 	if s.oneIn(2) && len(s.batches) > 0 {
 		b := &s.batches[s.random(uint64(len(s.batches)))]
@@ -134,22 +135,23 @@ func (s *TopicModel) randomOffset() int64 {
 	return s.start + int64(s.random(uint64(s.end-s.start+1)))
 }
 
-// failf reports an answer that can't be right.
+// failf reports an incorrect response.
 func (s *TopicModel) failf(format string, args ...any) {
 	s.client.Hooks().Violate("WrongAnswer", fmt.Sprintf("%s, step %d (%s), log [%d, %d): ", s.plan.Topic, s.step.ID, s.step.What, s.start, s.end)+
 		fmt.Sprintf(format, args...))
 }
 
-// attempt is a request on its way to an answer.
+// attempt is the state of a request across its retries.
 type attempt struct {
 	version     int16
-	firstSentAt int64 // when it was sent first, by the client's clock
+	firstSentAt int64 // wall clock time of the first attempt
 	count       int
-	want        protocol.Error // that would be right, if not none
+	want        protocol.Error // the expected error code, for violation messages
 }
 
-// sendAndCheck sends the request, in a drawn version from the least to the most, until there is an answer that counts: judge returns an error
-// code that may pass, or none.
+// sendAndCheck sends m in a random version in [minVersion, maxVersion] and passes the response to
+// check. check returns ErrNone if the request is finished. Any other code causes a retry if it is
+// retriable, and is a violation otherwise.
 func sendAndCheck[T protocol.Message](s *TopicModel, t *task.Task, m protocol.Message, minVersion, maxVersion int16, check func(response T, a *attempt) protocol.Error) {
 	api, _ := protocol.APIByKey(m.APIKey())
 	minVersion, maxVersion = max(minVersion, api.Min), min(maxVersion, api.Max)
@@ -179,14 +181,15 @@ func sendAndCheck[T protocol.Message](s *TopicModel, t *task.Task, m protocol.Me
 	}
 }
 
-// isRetriable says whether an error is no verdict: the same request may get another answer later.
+// isRetriable reports whether code is a legitimate temporary error in this run.
 func (s *TopicModel) isRetriable(code protocol.Error, address string, sent task.Instant) bool {
 	hooks := s.client.Hooks()
 	switch code {
 	case protocol.ErrRequestTimedOut, protocol.ErrOffsetNotAvailable, protocol.ErrLeaderNotAvailable, protocol.ErrCoordinatorLoadInProgress:
 		return true
 	case protocol.ErrKafkaStorageError:
-		// A journal that waits for partition logs holds producers back for as long as they have asked for.
+		// While the journal waits for writeback to partition logs, the broker holds a produce
+		// request until its timeout.
 		return hooks.DiskMayFill || hooks.DiskMayFail || s.client.Now().Sub(sent) >= brokerTimeout
 	case protocol.ErrNotController, protocol.ErrNotLeaderOrFollower:
 		return hooks.Stopping(address, sent)
@@ -194,13 +197,14 @@ func (s *TopicModel) isRetriable(code protocol.Error, address string, sent task.
 	return false
 }
 
-// brokerTimeout is how long a broker may take for a request that says how long.
+// brokerTimeout is the timeout sent in requests that have one.
 const brokerTimeout = time.Second
 
-// latestVersion is the newest version of any request.
+// latestVersion is greater than any request version. sendAndCheck lowers it to the API's maximum.
 const latestVersion = 1 << 14
 
-// createTopic makes the topic, after it was only asked whether it could be made.
+// createTopic validates the topic's creation, creates the topic, and checks that a second creation
+// fails.
 func (s *TopicModel) createTopic(t *task.Task) {
 	s.overrides["retention.ms"], s.overrides["retention.bytes"] = "-1", "-1"
 	if s.oneIn(2) {
@@ -233,7 +237,7 @@ func (s *TopicModel) createTopic(t *task.Task) {
 	s.checkMetadata(t)
 }
 
-// ignoreExpected returns no error for the one that is right.
+// ignoreExpected returns ErrNone if code equals want, and otherwise code.
 func ignoreExpected(code, want protocol.Error) protocol.Error {
 	if code == want {
 		return protocol.ErrNone
@@ -256,7 +260,7 @@ func (s *TopicModel) checkCreated(m *protocol.CreateTopicsResponse, a *attempt, 
 	return row.ErrorCode
 }
 
-// createDefaultTopic makes a topic as brokers make them.
+// createDefaultTopic creates a topic with the broker's defaults.
 func (s *TopicModel) createDefaultTopic(t *task.Task, name string) {
 	topic := protocol.NewCreatableTopic()
 	topic.Name, topic.NumPartitions, topic.ReplicationFactor = name, -1, -1
@@ -274,7 +278,7 @@ func (s *TopicModel) createDefaultTopic(t *task.Task, name string) {
 	})
 }
 
-// deleteTopic deletes the topic, if brokers allow that.
+// deleteTopic deletes the topic, or checks that deletion is rejected if it is disabled.
 func (s *TopicModel) deleteTopic(t *task.Task) {
 	request, want := protocol.NewDeleteTopicsRequest(), protocol.ErrNone
 	if s.client.Hooks().BrokerConfig("delete.topic.enable") == "false" {
@@ -307,7 +311,7 @@ func (s *TopicModel) deleteTopic(t *task.Task) {
 	}
 }
 
-// checkTopicUnknown asks for the topic when it is not there. It is not to be made by that.
+// checkTopicUnknown checks that a metadata request neither finds the topic nor creates it.
 func (s *TopicModel) checkTopicUnknown(t *task.Task) {
 	request := protocol.NewMetadataRequest()
 	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(s.plan.Topic)}}
@@ -325,7 +329,7 @@ func (s *TopicModel) initProducer(t *task.Task) {
 	s.producerID, s.sequence = s.allocateProducerID(t), s.client.FirstSequence(s.plan.ID)
 }
 
-// allocateProducerID returns the id of a new producer.
+// allocateProducerID returns a new producer ID.
 func (s *TopicModel) allocateProducerID(t *task.Task) (id int64) {
 	request := protocol.NewInitProducerIdRequest()
 	request.TransactionalId = protocol.NullString{}

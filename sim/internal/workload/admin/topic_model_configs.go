@@ -10,17 +10,18 @@ import (
 	"barnabas/sim/client"
 )
 
-// topicConfig is a setting of topics that the only client of one alters.
+// topicConfig is a topic config that a TopicModel changes.
 type topicConfig struct {
 	name         string
-	brokerConfig string // the broker's setting that gives the default
-	defaultValue string // the default, where the broker was not started with another one
+	brokerConfig string // the broker config that provides the default
+	defaultValue string // the default if that broker config is not set
 	values       []string
 }
 
 const maxInt64Text = "9223372036854775807"
 
-// topicConfigs are all that change what happens to a topic, but for how long records are kept: those have a step of their own, see expire.
+// topicConfigs lists all configs that affect a topic's behavior, except for retention, which
+// checkRetention covers.
 var topicConfigs = []topicConfig{
 	{"cleanup.policy", "log.cleanup.policy", "delete", []string{"delete", "compact", "compact,delete"}},
 	{"compression.gzip.level", "compression.gzip.level", "-1", []string{"1", "9"}},
@@ -29,7 +30,7 @@ var topicConfigs = []topicConfig{
 	{"compression.zstd.level", "compression.zstd.level", "3", []string{"-5", "6"}},
 	{"delete.retention.ms", "log.cleaner.delete.retention.ms", "86400000", []string{"0", "1000"}},
 	{"file.delete.delay.ms", "log.segment.delete.delay.ms", "60000", []string{"0", "100"}},
-	{"follower.replication.throttled.replicas", "", "", []string{"*", "0:1"}}, // a topic with one replica copies nothing
+	{"follower.replication.throttled.replicas", "", "", []string{"*", "0:1"}}, // no effect with a single replica
 	{"index.interval.bytes", "log.index.interval.bytes", "4096", []string{"0", "100"}},
 	{"internal.segment.bytes", "internal.log.segment.bytes", "", []string{"2000", "16384", "1073741824"}},
 	{"leader.replication.throttled.replicas", "", "", []string{"*", "0:1"}},
@@ -40,14 +41,15 @@ var topicConfigs = []topicConfig{
 	{"message.timestamp.type", "log.message.timestamp.type", "CreateTime", []string{"CreateTime", "LogAppendTime", "LogAppendTime"}},
 	{"min.cleanable.dirty.ratio", "log.cleaner.min.cleanable.ratio", "0.5", []string{"0", "1"}},
 	{"min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms", "0", []string{"0", "300"}},
-	{"min.insync.replicas", "min.insync.replicas", "1", []string{"1", "2"}}, // one replica is all there is, so it is enough
+	{"min.insync.replicas", "min.insync.replicas", "1", []string{"1", "2"}}, // capped at the replication factor of 1
 	{"segment.bytes", "log.segment.bytes", "1073741824", []string{"1048576"}},
 	{"segment.index.bytes", "log.index.size.max.bytes", "10485760", []string{"96"}},
 	{"segment.jitter.ms", "log.roll.jitter.ms", "", []string{"50"}},
 	{"segment.ms", "log.roll.ms", "", []string{"100", "10000"}},
 }
 
-// AlteredConfigs returns the settings of topics that some client alters while others are at work, in ascending order.
+// AlteredConfigs returns the sorted names of the topic configs that a TopicModel changes during a
+// run.
 func AlteredConfigs() []string {
 	names := []string{"retention.bytes", "retention.ms"}
 	for _, one := range topicConfigs {
@@ -57,8 +59,8 @@ func AlteredConfigs() []string {
 	return names
 }
 
-// effectiveConfig returns the value that counts for the topic, and where it comes from, by Kafka's numbers. known is false where the broker has
-// several settings for it.
+// effectiveConfig returns a config's effective value and Kafka's code for its source. known is
+// false if the default depends on several broker configs.
 func (s *TopicModel) effectiveConfig(one *topicConfig) (value string, source int8, known bool) {
 	const ofTopic, ofBroker, byDefault = 1, 4, 5
 	if value, ok := s.overrides[one.name]; ok {
@@ -70,25 +72,27 @@ func (s *TopicModel) effectiveConfig(one *topicConfig) (value string, source int
 	return one.defaultValue, byDefault, one.defaultValue != ""
 }
 
-// configValue returns the value of a setting that has a default.
+// configValue returns the effective value of a config that has a known default.
 func (s *TopicModel) configValue(name string) string {
 	value, _, _ := s.effectiveConfig(&topicConfigs[slices.IndexFunc(topicConfigs, func(one topicConfig) bool { return one.name == name })])
 	return value
 }
 
-// isCompacted says whether records need a key, and whether nothing but compaction may take any.
+// isCompacted reports whether the cleanup policy includes compaction, and whether it is compaction
+// only.
 func (s *TopicModel) isCompacted() (compact, only bool) {
 	policy := s.configValue("cleanup.policy")
 	return strings.Contains(policy, "compact"), policy == "compact"
 }
 
-// updateMayBeCompacted notes that the log may be written anew from now on.
+// updateMayBeCompacted records whether compaction may rewrite the log from now on.
 func (s *TopicModel) updateMayBeCompacted() {
 	compact, _ := s.isCompacted()
 	s.mayBeCompacted = s.mayBeCompacted || compact
 }
 
-// alterConfigs changes some settings at once: all of them, or none if one is bad or it was only asked whether they might be changed.
+// alterConfigs changes several configs in one request. The change must be atomic: nothing is
+// applied if one config is invalid or the request only validates.
 func (s *TopicModel) alterConfigs(t *task.Task) {
 	to := maps.Clone(s.overrides)
 	request := protocol.NewIncrementalAlterConfigsRequest()
@@ -110,7 +114,7 @@ func (s *TopicModel) alterConfigs(t *task.Task) {
 		bad := []protocol.IncrementalAlterableConfig{
 			{Name: "retention.ms", Value: protocol.String("a while")},
 			{Name: "no.such.setting", Value: protocol.String("1")},
-			{Name: "retention.bytes", ConfigOperation: 2, Value: protocol.String("1")}, // nothing is appended to a number
+			{Name: "retention.bytes", ConfigOperation: 2, Value: protocol.String("1")}, // append is invalid for a number
 		}
 		resource.Configs, want = append(resource.Configs, bad[s.random(3)]), protocol.ErrInvalidConfig
 	}
@@ -136,7 +140,7 @@ func (s *TopicModel) alterConfigs(t *task.Task) {
 	}
 }
 
-// replaceConfigs has these settings replace all that the topic has of its own.
+// replaceConfigs replaces all overrides of the topic, using AlterConfigs.
 func (s *TopicModel) replaceConfigs(t *task.Task, to map[string]string) {
 	resource := protocol.AlterConfigsResource{ResourceType: client.ResourceTopic, ResourceName: s.plan.Topic}
 	for _, name := range client.SortedKeys(to) {
@@ -155,7 +159,8 @@ func (s *TopicModel) replaceConfigs(t *task.Task, to map[string]string) {
 	s.updateMayBeCompacted()
 }
 
-// describeConfigs asks for the settings: all or some, and of a topic that is not there.
+// describeConfigs describes all or some of the topic's configs, together with those of a
+// nonexistent topic.
 func (s *TopicModel) describeConfigs(t *task.Task) {
 	const nobody = "no-such-topic"
 	request := protocol.NewDescribeConfigsRequest()
@@ -166,7 +171,7 @@ func (s *TopicModel) describeConfigs(t *task.Task) {
 			mine.ConfigurationKeys = append(mine.ConfigurationKeys, topicConfigs[s.random(uint64(len(topicConfigs)))].name)
 		}
 	}
-	request.Resources = []protocol.DescribeConfigsResource{{ResourceType: client.ResourceTopic, ResourceName: nobody}, mine, mine} // named twice is named once
+	request.Resources = []protocol.DescribeConfigsResource{{ResourceType: client.ResourceTopic, ResourceName: nobody}, mine, mine} // duplicates must be merged
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DescribeConfigsResponse, _ *attempt) protocol.Error {
 		rows := m.Results
 		if len(rows) != 2 || rows[0].ResourceName != nobody || rows[1].ResourceName != s.plan.Topic {
@@ -199,7 +204,8 @@ func (s *TopicModel) checkConfigs(keys []string, synonyms bool, got []protocol.D
 		}
 		row := rows[one.name]
 		switch {
-		case row == nil && one.name == "internal.segment.bytes": // for tests: told only where the topic has it
+		// a test-only config, described only if it is overridden
+		case row == nil && one.name == "internal.segment.bytes":
 			if _, own := s.overrides[one.name]; own {
 				s.failf("%s is not told", one.name)
 			}

@@ -10,7 +10,8 @@ import (
 	"barnabas/core/task"
 )
 
-// fetchFromRandomOffset reads from some offset to the end, and compares each record and batch with what was written.
+// fetchFromRandomOffset reads from a random offset to the end, and compares each batch and record
+// with the model.
 func (s *TopicModel) fetchFromRandomOffset(t *task.Task) { s.fetchToEnd(t, s.randomOffset()) }
 
 func (s *TopicModel) fetchToEnd(t *task.Task, position int64) {
@@ -50,7 +51,7 @@ func (s *TopicModel) fetchToEnd(t *task.Task, position int64) {
 	}
 }
 
-// checkFetched judges what was fetched, and returns where to go on.
+// checkFetched checks one partition of a fetch response and returns the next position.
 func (s *TopicModel) checkFetched(got *protocol.FetchPartitionData, position int64, version int16) int64 {
 	if got.HighWatermark != s.end || got.LastStableOffset != s.end || version >= 5 && got.LogStartOffset != s.start {
 		s.failf("version %d says that the log is [%d, %d), and %d is stable", version, got.LogStartOffset, got.HighWatermark, got.LastStableOffset)
@@ -74,7 +75,7 @@ func (s *TopicModel) checkFetched(got *protocol.FetchPartitionData, position int
 	return position
 }
 
-// batchOf returns the batch that has the offset, or nil.
+// batchOf returns the batch that contains offset, or nil.
 func (s *TopicModel) batchOf(offset int64) *modelBatch {
 	for i := range s.batches {
 		if b := &s.batches[i]; b.base <= offset && offset < b.end() {
@@ -84,8 +85,9 @@ func (s *TopicModel) batchOf(offset int64) *modelBatch {
 	return nil
 }
 
-// compareBatch compares a batch with what was written, from an offset on. Compaction finds nothing to take, as each key is there once, but may
-// make batches anew.
+// compareBatch compares a fetched batch with the model, starting at offset from, and describes the
+// first difference. Keys are unique, so compaction removes no records, but it may regroup them into
+// new batches.
 func (s *TopicModel) compareBatch(h *record.Header, batch []byte, from int64) (why string) {
 	base := int64(h.BaseOffset)
 	mine := s.batchOf(max(base, from))

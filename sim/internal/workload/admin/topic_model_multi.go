@@ -11,26 +11,26 @@ import (
 	"barnabas/sim/client"
 )
 
-// The only client of a topic also makes a few topics in order to ask for several at once: in lists, in pages, and for all that there are.
-// Nobody else uses them, so it knows what each list must have.
+// A TopicModel also creates a few extra topics to test requests that cover several topics, all
+// topics, or pages of partitions. No other client uses these topics, so each response is
+// predictable.
 
-// listedPrefix begins their names, and no others.
+// listedPrefix is the name prefix of the extra topics, and of no other topic.
 const listedPrefix = "listed-"
 
-// missingTopic is the name of one that is never made.
+// missingTopic has that prefix but is never created.
 const missingTopic = listedPrefix + "never"
 
-// listedTopic is one of them.
+// listedTopic is the model of one extra topic.
 type listedTopic struct {
 	name        string
 	deleteDelay string // its file.delete.delay.ms
 	partitions  []offsetRange
 }
 
-// offsetRange is where a partition's log starts and ends.
+// offsetRange holds a partition's log start and end offsets.
 type offsetRange struct{ start, end int64 }
 
-// topicPartition is a partition of a topic.
 type topicPartition struct {
 	topic string
 	index int32
@@ -46,7 +46,7 @@ type selection struct {
 	indexes []int32
 }
 
-// checkMultiTopicRequest asks one question about several topics.
+// checkMultiTopicRequest sends one random kind of request that covers several topics.
 func (s *TopicModel) checkMultiTopicRequest(t *task.Task) {
 	if s.listed == nil {
 		s.createListedTopics(t)
@@ -57,7 +57,8 @@ func (s *TopicModel) checkMultiTopicRequest(t *task.Task) {
 	}[s.random(7)](s, t)
 }
 
-// createListedTopics makes the topics with one request, and writes to all partitions with another one.
+// createListedTopics creates the extra topics with one request and produces to all their partitions
+// with another.
 func (s *TopicModel) createListedTopics(t *task.Task) {
 	request := protocol.NewCreateTopicsRequest()
 	request.TimeoutMs = int32(brokerTimeout.Milliseconds())
@@ -83,12 +84,13 @@ func (s *TopicModel) createListedTopics(t *task.Task) {
 		}
 		return protocol.ErrNone
 	})
-	if !s.plan.ProducerIDsExpire { // else what is sent again may be written twice
+	if !s.plan.ProducerIDsExpire { // otherwise a retry could write duplicates
 		s.fillListedTopics(t)
 	}
 }
 
-// fillListedTopics writes one batch to each partition, each of another size.
+// fillListedTopics writes one batch to each partition. The sizes differ, so that mixed-up
+// partitions are detected.
 func (s *TopicModel) fillListedTopics(t *task.Task) {
 	producer := s.allocateProducerID(t)
 	request := protocol.NewProduceRequest()
@@ -121,7 +123,8 @@ func (s *TopicModel) fillListedTopics(t *task.Task) {
 	})
 }
 
-// randomSelection draws some of the topics, and some partitions of each, in a drawn order.
+// randomSelection returns some of the extra topics, each with some of its partitions, in a random
+// order.
 func (s *TopicModel) randomSelection() (all []selection) {
 	first := s.random(uint64(len(s.listed)))
 	for i := range s.listed {
@@ -140,7 +143,7 @@ func (s *TopicModel) randomSelection() (all []selection) {
 	return all
 }
 
-// selectedPartitions returns the partitions of some topics, in order.
+// selectedPartitions returns the partitions of a selection, sorted.
 func selectedPartitions(all []selection) (partitions []topicPartition) {
 	for _, one := range all {
 		for _, index := range one.indexes {
@@ -151,7 +154,7 @@ func selectedPartitions(all []selection) (partitions []topicPartition) {
 	return partitions
 }
 
-// checkPartitions judges which partitions an answer has told of, each once.
+// checkPartitions checks that a response has each wanted partition exactly once, and no others.
 func (s *TopicModel) checkPartitions(of string, got, want []topicPartition) {
 	slices.SortFunc(got, topicPartition.compare)
 	if !slices.Equal(got, want) {
@@ -159,7 +162,8 @@ func (s *TopicModel) checkPartitions(of string, got, want []topicPartition) {
 	}
 }
 
-// listedPartitions returns all partitions of the topics of these names, or of all.
+// listedPartitions returns all partitions of the named extra topics, or of all extra topics if
+// names is nil.
 func (s *TopicModel) listedPartitions(names []string) (partitions []topicPartition) {
 	for _, one := range s.listed {
 		for index := range one.partitions {
@@ -171,7 +175,8 @@ func (s *TopicModel) listedPartitions(names []string) (partitions []topicPartiti
 	return partitions
 }
 
-// checkPagination asks for the partitions of several topics, or of all, a few at a time, from the beginning or from anywhere.
+// checkPagination pages through the partitions of several or all topics, from the beginning or from
+// a random cursor.
 func (s *TopicModel) checkPagination(t *task.Task) {
 	request := protocol.NewDescribeTopicPartitionsRequest()
 	request.ResponsePartitionLimit = 1 + int32(s.random(6))
@@ -180,7 +185,7 @@ func (s *TopicModel) checkPagination(t *task.Task) {
 		for _, one := range s.randomSelection() {
 			names = append(names, one.name)
 		}
-		names = append(names, missingTopic, names[0]) // named twice is named once
+		names = append(names, missingTopic, names[0]) // duplicates must be merged
 		for _, name := range names {
 			request.Topics = append(request.Topics, protocol.DescribeTopicPartitionsTopicRequest{Name: name})
 		}
@@ -198,7 +203,7 @@ func (s *TopicModel) checkPagination(t *task.Task) {
 			for i := range m.Topics {
 				name := m.Topics[i].Name.Value
 				if rows += len(m.Topics[i].Partitions); !strings.HasPrefix(name, listedPrefix) {
-					continue // others come and go
+					continue // other clients' topics are unpredictable
 				}
 				if code := m.Topics[i].ErrorCode; (code == protocol.ErrUnknownTopicOrPartition) != (name == missingTopic) {
 					s.failf("%s: %v", name, code)
@@ -228,7 +233,7 @@ func (s *TopicModel) checkPagination(t *task.Task) {
 	}
 }
 
-// checkMultiMetadata asks for several topics, or for all.
+// checkMultiMetadata requests the metadata of several or all topics.
 func (s *TopicModel) checkMultiMetadata(t *task.Task) {
 	request := protocol.NewMetadataRequest()
 	request.AllowAutoTopicCreation, request.Topics = false, nil
@@ -253,7 +258,7 @@ func (s *TopicModel) checkMultiMetadata(t *task.Task) {
 	})
 }
 
-// checkMultiConfigs asks for one setting of several topics, each of which has another value.
+// checkMultiConfigs describes one config of several topics, each of which has a different value.
 func (s *TopicModel) checkMultiConfigs(t *task.Task) {
 	const name = "file.delete.delay.ms"
 	request, some := protocol.NewDescribeConfigsRequest(), s.randomSelection()
@@ -278,7 +283,7 @@ func (s *TopicModel) checkMultiConfigs(t *task.Task) {
 	})
 }
 
-// checkMultiOffsets asks where several logs start or end.
+// checkMultiOffsets lists the start or end offsets of several partitions.
 func (s *TopicModel) checkMultiOffsets(t *task.Task) {
 	request, some, want := protocol.NewListOffsetsRequest(), s.randomSelection(), make(map[topicPartition]int64)
 	request.ReplicaId = -1
@@ -312,7 +317,7 @@ func (s *TopicModel) checkMultiOffsets(t *task.Task) {
 	})
 }
 
-// checkMultiDeleteRecords deletes records of several logs, of each up to another offset.
+// checkMultiDeleteRecords deletes records from several partitions, each up to its own offset.
 func (s *TopicModel) checkMultiDeleteRecords(t *task.Task) {
 	request, some := protocol.NewDeleteRecordsRequest(), s.randomSelection()
 	request.TimeoutMs = int32(brokerTimeout.Milliseconds())
@@ -348,7 +353,7 @@ func (s *TopicModel) checkMultiDeleteRecords(t *task.Task) {
 	})
 }
 
-// checkMultiLogDirs asks how large several logs are, or all.
+// checkMultiLogDirs describes the log sizes of several or all partitions.
 func (s *TopicModel) checkMultiLogDirs(t *task.Task) {
 	request, want := protocol.NewDescribeLogDirsRequest(), s.listedPartitions(nil)
 	request.Topics = nil

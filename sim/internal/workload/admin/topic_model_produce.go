@@ -18,16 +18,16 @@ import (
 type modelBatch struct {
 	base          int64
 	records       []modelRecord
-	codec         int   // that it is stored with
-	logAppendTime int64 // the time that the broker gave to all records, or -1
-	lastSequence  int32 // sequence
-	leaderEpoch   int32 // of its leader; -1: not read yet
-	bytes         int   // that it takes; 0: not read yet
+	codec         int   // the codec that the batch is stored with
+	logAppendTime int64 // -1 for CreateTime
+	lastSequence  int32
+	leaderEpoch   int32 // -1 until the batch has been fetched
+	bytes         int   // stored size; 0 until the batch has been fetched
 }
 
 func (b *modelBatch) end() int64 { return b.base + int64(len(b.records)) }
 
-// timestamp returns the time of a record as it is stored.
+// timestamp returns the stored timestamp of record i.
 func (b *modelBatch) timestamp(i int) int64 {
 	if b.logAppendTime >= 0 {
 		return b.logAppendTime
@@ -35,7 +35,7 @@ func (b *modelBatch) timestamp(i int) int64 {
 	return b.records[i].stamp
 }
 
-// maxTimestamp returns the greatest time of a record.
+// maxTimestamp returns the largest stored timestamp in the batch.
 func (b *modelBatch) maxTimestamp() int64 {
 	largest := b.timestamp(0)
 	for i := range b.records {
@@ -47,26 +47,28 @@ func (b *modelBatch) maxTimestamp() int64 {
 // modelRecord is a record as it was sent.
 type modelRecord struct {
 	stamp      int64
-	key, value string // a key of "" is none
+	key, value string // an empty key stands for null
 }
 
 // outgoingBatch is a batch that is about to be sent.
 type outgoingBatch struct {
 	modelBatch
 	encoded           []byte
-	uncompressedBytes int // bytes of the records when they are not compressed
+	uncompressedBytes int // size of the records without the batch header
 }
 
-// timestampOffsets are how far records may lie from now. Each is minutes away from every bound that the topic is given, as a request may take long.
+// timestampOffsets lists the offsets from the current time that records' timestamps may have. Each
+// is minutes away from every timestamp limit of the topic, because a request may be delayed.
 var timestampOffsets = []time.Duration{0, 0, 0, 0, -10 * time.Minute, 5 * time.Minute, -2 * time.Hour, 2 * time.Hour}
 
-// produce sends one batch, of any codec, size, time and version, and judges what becomes of it by the settings in force.
+// produce sends a batch with a random codec, size, timestamp and request version, and checks the
+// result against the effective configs.
 func (s *TopicModel) produce(t *task.Task) {
 	w := s.randomBatch()
 	request := protocol.NewProduceRequest()
 	request.Acks, request.TimeoutMs = -1, int32(brokerTimeout.Milliseconds())
 	data := protocol.TopicProduceData{PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: w.encoded}}}}
-	minVersion, maxVersion := int16(0), int16(12) // up to there topics have names, and then ids
+	minVersion, maxVersion := int16(0), int16(12) // later versions use topic IDs
 	if data.Name = s.plan.Topic; s.oneIn(4) {
 		data.Name, data.TopicId, minVersion, maxVersion = "", s.topicID, 13, latestVersion
 	}
@@ -90,7 +92,7 @@ func (s *TopicModel) produce(t *task.Task) {
 		case !certain && row.ErrorCode == protocol.ErrMessageTooLarge:
 			return protocol.ErrNone
 		case row.ErrorCode == protocol.ErrInvalidTimestamp && !s.plan.ClocksAccurate && s.configValue("message.timestamp.type") == "CreateTime":
-			return protocol.ErrNone // by a clock that was wrong
+			return protocol.ErrNone // the broker's clock may be wrong
 		}
 		return row.ErrorCode
 	})
@@ -100,7 +102,6 @@ func (w *outgoingBatch) String() string {
 	return fmt.Sprintf("%d records of %d bytes, codec %d, %d bytes as sent", len(w.records), w.uncompressedBytes, w.codec, len(w.encoded))
 }
 
-// randomBatch draws a batch.
 func (s *TopicModel) randomBatch() *outgoingBatch {
 	w := &outgoingBatch{modelBatch: modelBatch{base: s.end, logAppendTime: -1, leaderEpoch: -1, codec: int(s.random(8))}}
 	if w.codec > int(compress.Zstd) {
@@ -110,10 +111,10 @@ func (s *TopicModel) randomBatch() *outgoingBatch {
 	if s.plan.ClocksAccurate {
 		now += timestampOffsets[s.random(uint64(len(timestampOffsets)))].Milliseconds()
 	}
-	timeless := s.oneIn(12) // some producers send records without a time
+	timeless := s.oneIn(12) // some producers send records without timestamps
 	compacted, _ := s.isCompacted()
 	for i := range 1 + s.random(4) {
-		r := modelRecord{stamp: now - int64(s.random(5)), key: fmt.Sprintf("%d-%d", s.step.ID, i)} // which no other record has
+		r := modelRecord{stamp: now - int64(s.random(5)), key: fmt.Sprintf("%d-%d", s.step.ID, i)} // keys are unique
 		if timeless {
 			r.stamp = record.NoTimestamp
 		}
@@ -126,7 +127,7 @@ func (s *TopicModel) randomBatch() *outgoingBatch {
 		}
 		w.records = append(w.records, r)
 	}
-	if w.encode(s); w.codec == int(compress.None) && s.oneIn(4) { // as large as the topic takes, or nearly so
+	if w.encode(s); w.codec == int(compress.None) && s.oneIn(4) { // resize it to within a byte of max.message.bytes
 		last := &w.records[len(w.records)-1]
 		if more := s.maxMessageBytes() - len(w.encoded) - 1 + int(s.random(3)); more > 0 && more < 20_000 {
 			last.value += strings.Repeat("=", more)
@@ -138,7 +139,7 @@ func (s *TopicModel) randomBatch() *outgoingBatch {
 	return w
 }
 
-// encode makes the batch of its records.
+// encode encodes and compresses the batch's records.
 func (w *outgoingBatch) encode(s *TopicModel) {
 	b := record.NewBuilder(nil, 0, -1)
 	b.SetProducer(s.producerID, 0, s.sequence)
@@ -170,7 +171,7 @@ func (w *outgoingBatch) encode(s *TopicModel) {
 
 func (s *TopicModel) maxMessageBytes() int { return s.intConfig("max.message.bytes") }
 
-// intConfig returns a setting that is a number.
+// intConfig returns the effective value of an integer config.
 func (s *TopicModel) intConfig(name string) int {
 	n, err := strconv.Atoi(s.configValue(name))
 	if err != nil {
@@ -179,7 +180,7 @@ func (s *TopicModel) intConfig(name string) int {
 	return n
 }
 
-// maxDecompressedBytes is how many bytes a compressed batch may have when it is opened.
+// maxDecompressedBytes returns the limit on the decompressed size of a batch.
 func (s *TopicModel) maxDecompressedBytes() int {
 	n, err := strconv.Atoi(s.client.Hooks().BrokerConfig("decompressed.max.bytes"))
 	if err != nil {
@@ -196,8 +197,9 @@ func (s *TopicModel) storedCodec(w *outgoingBatch) int {
 	return w.codec
 }
 
-// expectedProduceError returns what must become of the batch: no error, or which. Of one that is compressed anew nobody knows how large it gets, so it is
-// not sure that one near the bound is taken.
+// expectedProduceError returns the error code that the batch must get. certain is false if the
+// broker recompresses a batch that is near the size limit, because the resulting size is
+// unpredictable.
 func (s *TopicModel) expectedProduceError(w *outgoingBatch, version int16) (want protocol.Error, certain bool) {
 	compacted, _ := s.isCompacted()
 	limit, codec := s.maxMessageBytes(), s.storedCodec(w)
@@ -218,8 +220,9 @@ func (s *TopicModel) expectedProduceError(w *outgoingBatch, version int16) (want
 	return protocol.ErrNone, codec == int(compress.None) || 2*w.uncompressedBytes+200 < limit
 }
 
-// hasInvalidTimestamp says whether some record is further from now than the topic allows. Where records need keys, one without a key is refused for that,
-// and its time does not matter.
+// hasInvalidTimestamp reports whether a record's timestamp is further from now than the topic
+// allows. On a compacted topic, a record without a key is rejected for that reason, so its
+// timestamp is ignored.
 func (s *TopicModel) hasInvalidTimestamp(w *outgoingBatch, compacted bool) bool {
 	now := s.client.Hooks().WallClock()
 	for _, r := range w.records {
@@ -231,12 +234,15 @@ func (s *TopicModel) hasInvalidTimestamp(w *outgoingBatch, compacted bool) bool 
 	return false
 }
 
-// checkAccepted judges what is told of a batch that was taken. Nobody else writes, so its offset is known.
+// checkAccepted checks the response for an accepted batch. There is no other producer, so the base
+// offset is known.
 func (s *TopicModel) checkAccepted(w *outgoingBatch, row *protocol.PartitionProduceResponse, a *attempt) {
-	again := a.count > 1 && s.plan.ProducerIDsExpire && row.BaseOffset == s.end+int64(len(w.records)) // it was taken before, and that was forgotten
+	// an earlier attempt succeeded, and the producer ID then expired
+	again := a.count > 1 && s.plan.ProducerIDsExpire && row.BaseOffset == s.end+int64(len(w.records))
 	if again {
 		s.appendToModel(w, row, a)
-		s.indeterminate = s.configValue("message.timestamp.type") == "LogAppendTime" // nobody has told when the first one was appended
+		// the first copy's append time is unknown
+		s.indeterminate = s.configValue("message.timestamp.type") == "LogAppendTime"
 	}
 	if row.BaseOffset != s.end || a.version >= 5 && row.LogStartOffset != s.start || len(row.RecordErrors) > 0 {
 		s.failf("version %d put a batch at offset %d, with the log's start at %d: %s", a.version, row.BaseOffset, row.LogStartOffset, w)
@@ -245,7 +251,7 @@ func (s *TopicModel) checkAccepted(w *outgoingBatch, row *protocol.PartitionProd
 	s.appendToModel(w, row, a)
 }
 
-// appendToModel takes the batch for the log's last one.
+// appendToModel checks the batch's append time and appends the batch to the model.
 func (s *TopicModel) appendToModel(w *outgoingBatch, row *protocol.PartitionProduceResponse, a *attempt) {
 	b := w.modelBatch
 	b.base, b.codec = s.end, s.storedCodec(w)
@@ -261,7 +267,8 @@ func (s *TopicModel) appendToModel(w *outgoingBatch, row *protocol.PartitionProd
 	s.sequence, s.hasWritten, s.lastBatchTimestamp, s.maxTimestamp = client.SequenceAfter(b.lastSequence, 1), true, b.maxTimestamp(), max(s.maxTimestamp, b.maxTimestamp())
 }
 
-// checkRejected judges what is told of a batch that was refused: which record is to blame.
+// checkRejected checks the response for a rejected batch, including which record it identifies as
+// invalid.
 func (s *TopicModel) checkRejected(w *outgoingBatch, row *protocol.PartitionProduceResponse, a *attempt) {
 	if row.BaseOffset != -1 {
 		s.failf("version %d put a batch at offset %d, with %v", a.version, row.BaseOffset, row.ErrorCode)

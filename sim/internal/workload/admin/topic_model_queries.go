@@ -12,13 +12,14 @@ import (
 // missingPartition is a partition that the topic does not have.
 const missingPartition = 7
 
-// advanceLogStart takes account of a log start that moved.
+// advanceLogStart moves the model's log start offset and drops the batches before it.
 func (s *TopicModel) advanceLogStart(start int64) {
 	s.start = start
 	s.batches = slices.DeleteFunc(s.batches, func(b modelBatch) bool { return b.end() <= start })
 }
 
-// findRecord returns the first record from the log's start on that fits, with its batch; nil if there is none.
+// findRecord returns the first record in the log whose timestamp satisfies fits, and its batch. The
+// batch is nil if there is no such record.
 func (s *TopicModel) findRecord(fits func(timestamp int64) bool) (offset, timestamp int64, b *modelBatch) {
 	for i := range s.batches {
 		b := &s.batches[i]
@@ -31,7 +32,7 @@ func (s *TopicModel) findRecord(fits func(timestamp int64) bool) (offset, timest
 	return -1, -1, nil
 }
 
-// expectedOffset returns the right answer to a lookup by time.
+// expectedOffset returns the expected result of ListOffsets for a timestamp.
 func (s *TopicModel) expectedOffset(time int64) (offset, timestamp int64, b *modelBatch) {
 	switch time {
 	case client.LatestTimestamp:
@@ -54,7 +55,8 @@ func (s *TopicModel) expectedOffset(time int64) (offset, timestamp int64, b *mod
 	return s.findRecord(func(timestamp int64) bool { return timestamp >= max(time, 0) })
 }
 
-// checkTimestampLookups looks up offsets by a time with a meaning of its own, or one around that of a record.
+// checkTimestampLookups looks up offsets by special timestamps and by timestamps near those of
+// records.
 func (s *TopicModel) checkTimestampLookups(t *task.Task) {
 	for range 1 + s.random(4) {
 		time := -1 - int64(s.random(6))
@@ -66,7 +68,8 @@ func (s *TopicModel) checkTimestampLookups(t *task.Task) {
 	}
 }
 
-// listOffset looks one up. The same request names a partition that is not there, and the one that is a second time.
+// listOffset looks up one timestamp and checks the result. The request also has a nonexistent
+// partition and a duplicate entry, which must both fail.
 func (s *TopicModel) listOffset(t *task.Task, time int64) (found int64) {
 	row := protocol.NewListOffsetsPartition()
 	row.CurrentLeaderEpoch, row.Timestamp = -1, time
@@ -89,7 +92,7 @@ func (s *TopicModel) listOffset(t *task.Task, time int64) (found int64) {
 		}
 		offset, timestamp, b := s.expectedOffset(time)
 		if s.step.What == "expire" {
-			return protocol.ErrNone // the start moves
+			return protocol.ErrNone // retention is moving the log start offset
 		}
 		if found != offset || rows[1].Timestamp != timestamp || a.version >= 4 && b != nil && b.leaderEpoch >= 0 && rows[1].LeaderEpoch != b.leaderEpoch {
 			s.failf("version %d finds offset %d with time %d and epoch %d for %d; right are offset %d and time %d",
@@ -100,7 +103,8 @@ func (s *TopicModel) listOffset(t *task.Task, time int64) (found int64) {
 	return found
 }
 
-// checkMetadata asks for the topic, by its name or its id, and something about several others.
+// checkMetadata checks the topic's metadata. In a "metadata" step, it also sends a multi-topic
+// request.
 func (s *TopicModel) checkMetadata(t *task.Task) {
 	s.leaderEpoch(t)
 	if s.step.What == "metadata" {
@@ -108,12 +112,13 @@ func (s *TopicModel) checkMetadata(t *task.Task) {
 	}
 }
 
-// leaderEpoch does that, and returns the epoch of the partition's leader.
+// leaderEpoch requests the topic's metadata by name or by ID, checks it, and returns the
+// partition's leader epoch.
 func (s *TopicModel) leaderEpoch(t *task.Task) (epoch int32) {
 	request, minVersion := protocol.NewMetadataRequest(), int16(0)
 	topic := protocol.MetadataRequestTopic{Name: protocol.String(s.plan.Topic)}
 	if s.step.What != "metadata" && s.step.What != "create" {
-		minVersion = 7 // which tells the epoch
+		minVersion = 7 // the first version with leader epochs
 	}
 	if s.topicID != (protocol.UUID{}) && s.oneIn(3) {
 		topic, minVersion = protocol.MetadataRequestTopic{TopicId: s.topicID}, 12
@@ -150,13 +155,14 @@ func (s *TopicModel) leaderEpoch(t *task.Task) (epoch int32) {
 	return epoch
 }
 
-// epochStart is where an epoch begins.
+// epochStart is the first offset of a leader epoch.
 type epochStart struct {
 	epoch int32
 	start int64
 }
 
-// checkEpochs asks where an epoch ended: one that wrote records, one that wrote none, one from before the first record, or one to come.
+// checkEpochs checks the end offsets of random epochs: ones with records, without records, before
+// the first record, or in the future.
 func (s *TopicModel) checkEpochs(t *task.Task) {
 	if s.fetchToEnd(t, s.start); slices.ContainsFunc(s.batches, func(b modelBatch) bool { return b.leaderEpoch < 0 }) {
 		return
@@ -177,7 +183,7 @@ func (s *TopicModel) checkEpochs(t *task.Task) {
 }
 
 func (s *TopicModel) checkEpochEnd(t *task.Task, known []epochStart, leader, epoch int32) {
-	want, end := int32(-1), int64(-1) // of one to come nothing is known
+	want, end := int32(-1), int64(-1) // the result for a future epoch
 	if next := slices.IndexFunc(known, func(e epochStart) bool { return e.epoch > epoch }); next == 0 {
 		want, end = epoch, known[0].start
 	} else if next > 0 {
@@ -208,15 +214,17 @@ func (s *TopicModel) checkEpochEnd(t *task.Task, known []epochStart, leader, epo
 	})
 }
 
-// leaderEpochAdvanced says whether there is a newer epoch: the broker was started again.
+// leaderEpochAdvanced reports whether the leader epoch is greater than since, which means that the
+// broker restarted.
 func (s *TopicModel) leaderEpochAdvanced(t *task.Task, since int32) bool {
 	return s.leaderEpoch(t) > since
 }
 
-// checkProducers asks for the producers that are remembered: this one, with its last batch.
+// checkProducers checks that DescribeProducers lists only this workload's producer, with its last
+// batch.
 func (s *TopicModel) checkProducers(t *task.Task) {
 	if s.step.ID > 0 {
-		s.allocateProducerID(t) // which writes nothing, so nobody remembers it
+		s.allocateProducerID(t) // this producer writes nothing, so it must not be listed
 	}
 	request := protocol.NewDescribeProducersRequest()
 	request.Topics = []protocol.DescribeProducersTopicRequest{{Name: s.plan.Topic, PartitionIndexes: []int32{missingPartition, 0}}}
@@ -238,7 +246,8 @@ func (s *TopicModel) checkProducers(t *task.Task) {
 	})
 }
 
-// checkLogSize asks how many bytes the log has: those of all batches, as long as none is gone.
+// checkLogSize checks that the log size is the sum of the batch sizes, provided that nothing was
+// deleted or compacted.
 func (s *TopicModel) checkLogSize(t *task.Task) {
 	s.fetchToEnd(t, s.start)
 	want, whole := 0, s.start == 0 && !s.mayBeCompacted
@@ -266,7 +275,7 @@ func (s *TopicModel) checkLogSize(t *task.Task) {
 	})
 }
 
-// deleteRecords deletes records up to an offset of the log, to its end or beyond it.
+// deleteRecords deletes records up to an offset before, within, at the end of, or past the log.
 func (s *TopicModel) deleteRecords(t *task.Task) {
 	to, want := s.randomOffset(), protocol.ErrNone
 	switch s.random(6) {
@@ -307,10 +316,11 @@ func (s *TopicModel) deleteRecords(t *task.Task) {
 	})
 }
 
-// retentionPollInterval is how long expire waits between two looks.
+// retentionPollInterval is how often checkRetention polls the log start offset.
 const retentionPollInterval = 250 * time.Millisecond
 
-// checkRetention lets records go for a while, by their age or by the size of the log, and sees to it that they do, and no others.
+// checkRetention temporarily enables time-based or size-based retention, and checks that exactly
+// the eligible records are deleted.
 func (s *TopicModel) checkRetention(t *task.Task) {
 	compact, _ := s.isCompacted()
 	if compact || !s.plan.ClocksAccurate || s.plan.RetentionCheckInterval > 2*time.Second || s.start == s.end {
@@ -325,7 +335,7 @@ func (s *TopicModel) checkRetention(t *task.Task) {
 	for polls < int(2*s.plan.RetentionCheckInterval/retentionPollInterval)+12 {
 		t.Sleep(s.client.Now().Add(retentionPollInterval))
 		if now := s.leaderEpoch(t); now != epoch {
-			polls, epoch = 0, now // a broker that was started again begins its rounds anew
+			polls, epoch = 0, now // a restart resets the broker's retention timer
 		}
 		polls++
 		if s.listOffset(t, client.EarliestTimestamp) == s.end {
@@ -335,7 +345,7 @@ func (s *TopicModel) checkRetention(t *task.Task) {
 	now := s.client.Hooks().WallClock()
 	s.setRetention(t, name, "-1")
 	start := s.listOffset(t, client.EarliestTimestamp)
-	young := s.end // the first offset whose record is too young to go
+	young := s.end // the first offset that is too recent to be deleted
 	for i := range s.batches {
 		if b := &s.batches[i]; age >= 0 && young == s.end && b.maxTimestamp() >= now-age {
 			young = max(b.base, s.start)
@@ -345,14 +355,15 @@ func (s *TopicModel) checkRetention(t *task.Task) {
 	switch {
 	case start != s.end && (start < s.start || start > s.start && !whole), start > young:
 		s.failf("with %s=%s the log starts at %d; right is no more than %d", name, value, start, young)
-	case age >= 0 && s.maxTimestamp >= now-age, s.mayBeCompacted: // a segment may be as young as a record that was deleted from it
-	case start != s.end && s.leaderEpoch(t) == epoch: // a crash may take back what was not durable yet
+	// a segment's age may come from a record that was already deleted
+	case age >= 0 && s.maxTimestamp >= now-age, s.mayBeCompacted:
+	case start != s.end && s.leaderEpoch(t) == epoch: // a crash may undo a deletion that was not yet durable
 		s.failf("with %s=%s, the log still starts at %d after %v", name, value, start, time.Duration(polls)*retentionPollInterval)
 	}
 	s.advanceLogStart(start)
 }
 
-// setRetention sets how long records are kept.
+// setRetention sets a retention config.
 func (s *TopicModel) setRetention(t *task.Task, name, value string) {
 	request := protocol.NewIncrementalAlterConfigsRequest()
 	request.Resources = []protocol.IncrementalAlterConfigsResource{{
