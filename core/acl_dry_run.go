@@ -11,14 +11,15 @@ import (
 	"barnabas/core/wire"
 )
 
-// aclDryRun is the time in which an operator tries out rules: what they deny is told, once an hour each, and served.
+// aclDryRun implements authorizer.trial. Requests that the ACLs would deny are served, and each
+// distinct denial is logged once an hour.
 type aclDryRun struct {
 	broker  *Broker
 	logged  map[deniedAction]bool
-	resetAt task.Instant // then it is told again
+	resetAt task.Instant // when logged is cleared
 }
 
-// deniedAction is what a rule would refuse. How often it is asked for does not matter.
+// deniedAction identifies a distinct denial.
 type deniedAction struct {
 	principal security.Principal
 	operation api.Operation
@@ -28,11 +29,12 @@ type deniedAction struct {
 
 const (
 	dryRunLogInterval = time.Hour
-	// maxDryRunLogLines bounds what is told in that time: clients may name as many things as they like.
+	// maxDryRunLogLines bounds the lines per interval, because clients can name any number of
+	// resources.
 	maxDryRunLogLines = 1000
 )
 
-// dryRunLogger returns what is told of refusals instead, or nil where rules count.
+// dryRunLogger returns the callback that logs would-be denials, or nil if ACLs are enforced.
 func (b *Broker) dryRunLogger() func(*wire.Request, api.Action) {
 	if b.aclDryRun == nil {
 		return nil
@@ -50,7 +52,7 @@ func (t *aclDryRun) log(r *wire.Request, action api.Action) {
 	if len(t.logged) > maxDryRunLogLines || t.logged[d] {
 		return
 	}
-	d.name = strings.Clone(action.Name) // of the request's memory
+	d.name = strings.Clone(action.Name) // the name points into the request's frame
 	t.logged[d] = true
 	if len(t.logged) > maxDryRunLogLines {
 		t.broker.env.Talk.Say(fmt.Sprintf("ACLs would refuse more than %d things; the others are not told for an hour", maxDryRunLogLines))

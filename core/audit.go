@@ -5,11 +5,11 @@ import (
 	"barnabas/core/wire"
 )
 
-// Audit has each part of the broker compute anew what it derives from its state, and say what does not fit. Call it between two steps. It changes
-// nothing.
+// Audit makes each component recompute its derived state and report inconsistencies. It must be
+// called between two steps, and changes nothing.
 func (b *Broker) Audit(a *assert.Audit) {
 	if b.failure != nil || b.stopped != nil {
-		return // what waited was answered, and the rest goes with the process
+		return // waiting requests were failed, and the remaining state dies with the process
 	}
 	b.image.Audit(a.For("metadata"))
 	if b.directory != nil {

@@ -11,8 +11,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// auditLog logs denied requests and failed logins. Each kind has its own rate limit, so a flood of
-// one does not hide the other. Text from clients is quoted and truncated.
+// auditLog logs denied requests and failed authentications. Each kind has its own rate limit, so a
+// flood of one does not hide the other. Text from clients is quoted and truncated.
 type auditLog struct {
 	env             env.Env
 	denials, logins auditWindow

@@ -13,23 +13,24 @@ import (
 	"barnabas/core/wire"
 )
 
-// This file says who may log in on a listener: users of the settings, and those of the metadata. A name of the settings has the password that
-// stands there, whatever the metadata say.
+// This file implements the server side of the SASL mechanisms. Users come from the static config
+// and from the metadata. If a name is in both, the static config wins.
 
-// authenticator are those of one listener.
+// authenticator authenticates the clients of one listener.
 type authenticator struct {
 	broker   *Broker
 	listener string
 	users    []*staticUser
 }
 
-// staticUser is a user of the settings.
+// staticUser is a user defined in the static config.
 type staticUser struct {
 	config.User
-	credentials map[security.Scram]security.Credential // made when somebody logs in
+	credentials map[security.Scram]security.Credential // derived from the password on first use
 }
 
-// saslConfig returns what clients may do to a listener until they are known, and how they become so. Where nobody asks them, the options stay.
+// saslConfig returns a listener's connection options for unauthenticated clients, and its SASL
+// config. For a listener without SASL it returns the given options and nil.
 func (b *Broker) saslConfig(l config.Listener, authenticated env.ConnOptions) (env.ConnOptions, *wire.SASLConfig) {
 	if !l.Protocol.HasSASL() {
 		return authenticated, nil
@@ -64,7 +65,7 @@ func (l *authenticator) newExchange(mechanism string) wire.SASLExchange {
 	return &plainExchange{auth: l}
 }
 
-// findStaticUser returns the user of the settings with that name, or nil.
+// findStaticUser returns the static user with that name for the mechanism, or nil.
 func (l *authenticator) findStaticUser(name, mechanism string) *staticUser {
 	for _, u := range l.users {
 		if u.Name == name && (u.Mechanism == "" || u.Mechanism == mechanism) {
@@ -74,8 +75,8 @@ func (l *authenticator) findStaticUser(name, mechanism string) *staticUser {
 	return nil
 }
 
-// decoy returns a credential that nobody has, for a name that there is not. What it is made with is known to all brokers, and to nobody who
-// has not come in.
+// decoy returns a credential for an unknown user that no password matches. It is derived from the
+// cluster ID, which is the same on all brokers and hidden from unauthenticated clients.
 func (l *authenticator) decoy(kind security.Scram, name string) security.Credential {
 	secret := ""
 	if l.broker.directory != nil {
@@ -84,7 +85,8 @@ func (l *authenticator) decoy(kind security.Scram, name string) security.Credent
 	return kind.Decoy([]byte(secret), name)
 }
 
-// credential finds what a user's password is checked with. Everybody has one: whoever asks learns nothing about which users there are.
+// credential passes the user's SCRAM credential to found. An unknown user gets a decoy, so that
+// clients cannot find out which users exist.
 func (l *authenticator) credential(kind security.Scram, name string, found func(security.Credential, func() bool)) {
 	u := l.findStaticUser(name, kind.String())
 	if u == nil {
@@ -108,13 +110,14 @@ func (l *authenticator) credential(kind security.Scram, name string, found func(
 	})
 }
 
-// validityCheck returns what says whether the user is still there. One that was removed and made again is another one.
+// validityCheck returns a function that reports whether the credential still exists. A user that
+// was deleted and recreated counts as a different user.
 func (l *authenticator) validityCheck(kind security.Scram, name string) func() bool {
 	life := l.broker.image.Kept.Life(kind, name)
 	return func() bool { return l.broker.image.Kept.Life(kind, name) == life }
 }
 
-// scramExchange is a client that proves that it knows its password, and does not say it.
+// scramExchange is the server side of one SCRAM authentication.
 type scramExchange struct {
 	auth    *authenticator
 	kind    security.Scram
@@ -130,7 +133,7 @@ func (c *scramExchange) User() string {
 	return c.server.User
 }
 
-// Next takes the first message of the client, and then the last.
+// Next handles the client-first message, and then the client-final message.
 func (c *scramExchange) Next(message []byte, done func([]byte, *wire.Identity, error)) {
 	if c.server != nil {
 		response, err := c.server.Finish(message)
@@ -153,8 +156,9 @@ func (c *scramExchange) Next(message []byte, done func([]byte, *wire.Identity, e
 	})
 }
 
-// plainExchange is a client that sends its password. For a user in the metadata it must match every
-// SCRAM credential: otherwise a password that was replaced for one mechanism would still work.
+// plainExchange is the server side of one PLAIN authentication. For a user in the metadata, the
+// password must match every SCRAM credential. Otherwise a password that was replaced for one
+// mechanism would still work.
 type plainExchange struct {
 	auth *authenticator
 	user string
@@ -163,7 +167,7 @@ type plainExchange struct {
 // User returns the name in the client's message.
 func (c *plainExchange) User() string { return c.user }
 
-// Next takes the only message of the client.
+// Next handles the client's only message.
 func (c *plainExchange) Next(message []byte, done func([]byte, *wire.Identity, error)) {
 	name, password, err := security.ReadPlain(message)
 	if err != nil {
@@ -211,7 +215,7 @@ func (c *plainExchange) Next(message []byte, done func([]byte, *wire.Identity, e
 	})
 }
 
-// bearerExchange is a client that shows a token.
+// bearerExchange is the server side of one OAUTHBEARER authentication.
 type bearerExchange struct {
 	auth *authenticator
 	user string
@@ -220,7 +224,8 @@ type bearerExchange struct {
 // User returns the user of the token, once its signature is verified.
 func (c *bearerExchange) User() string { return c.user }
 
-// Next takes the only message of the client. What is wrong with the token is told: whoever has it learns nothing else.
+// Next handles the client's only message. The error says why a token is invalid, which reveals
+// nothing that its holder could not see.
 func (c *bearerExchange) Next(message []byte, done func([]byte, *wire.Identity, error)) {
 	token, actsAs, err := security.ReadBearer(message)
 	check := c.auth.broker.options.CheckToken
@@ -249,9 +254,10 @@ func (c *bearerExchange) Next(message []byte, done func([]byte, *wire.Identity, 
 	})
 }
 
-// isReserved reports whether a token must not name the user: a configured user of any listener, the
-// user as which this node logs in, or ANONYMOUS, which nodes are on a listener without
-// authentication. These are often super users, and an identity provider may let people choose names.
+// isReserved reports whether a token must not name the user: a static user of any listener, the
+// user as which this node authenticates, or ANONYMOUS, which nodes are on a listener without
+// authentication. These are often super users, and an identity provider may let people choose their
+// names.
 func (l *authenticator) isReserved(name string) bool {
 	o := &l.broker.options
 	isNamed := func(u config.User) bool { return u.Name == name }
@@ -272,7 +278,8 @@ func (l *authenticator) isReserved(name string) bool {
 		slices.ContainsFunc(own, func(login *config.Login) bool { return login != nil && login.Password != "" && login.User == name })
 }
 
-// clientLogin returns how this node logs in to others, or nil where nobody asks.
+// clientLogin converts this node's credentials for outgoing connections. It returns nil if the
+// listener does not use SASL.
 func clientLogin(l *config.Login) *security.Login {
 	if l == nil {
 		return nil
@@ -280,7 +287,8 @@ func clientLogin(l *config.Login) *security.Login {
 	return &security.Login{Mechanism: l.Mechanism, User: l.User, Password: l.Password}
 }
 
-// closeRevokedConnections ends the connections of users that are not there any more. The controller waits until all brokers have done so.
+// closeRevokedConnections closes the connections of deleted users. It then sends a heartbeat,
+// because the controller waits until all brokers have done this.
 func (b *Broker) closeRevokedConnections() {
 	if b.image.Kept.TakeUsersChanged() {
 		if mutant.On(mutant.ConnectionOutlivesUser) {

@@ -15,8 +15,8 @@ func (b *Broker) newGuard(image func() *metadata.Image) *api.Guard {
 	return &api.Guard{Authorizer: b.authorizer(image), OnDenied: b.auditLog.denied, OnDryRun: b.dryRunLogger(), Image: image}
 }
 
-// latestImage returns the metadata that a controller decides on, which includes uncommitted records:
-// a decision follows them in the log. On other nodes it is the committed metadata.
+// latestImage returns the metadata that a controller decides on, which includes uncommitted
+// records: a decision follows them in the log. On other nodes it is the committed metadata.
 func (b *Broker) latestImage() *metadata.Image {
 	if b.quorum != nil && b.quorum.IsLeader() {
 		return b.controller.Image()
@@ -24,7 +24,7 @@ func (b *Broker) latestImage() *metadata.Image {
 	return &b.image
 }
 
-// authorizer returns what says who may do what, or nil where everybody may do everything.
+// authorizer returns the broker's Authorizer, or nil if everything is allowed.
 func (b *Broker) authorizer(image func() *metadata.Image) api.Authorizer {
 	settings := b.options.Settings
 	if b.options.Authorizer != nil || !settings.HasAuthorizer() {
@@ -39,7 +39,7 @@ func (b *Broker) authorizer(image func() *metadata.Image) api.Authorizer {
 	}
 	authorize := func(r *wire.Request, action api.Action) bool {
 		client, rules := r.Client(), &image().Kept.Rules
-		if b.image.End == 0 { // nobody knows the ACLs yet
+		if b.image.End == 0 { // the ACLs are not loaded yet
 			return a.IsSuperUser(client.Principal)
 		}
 		if action.Resource == api.ResourceAnyTopic {
@@ -53,7 +53,7 @@ func (b *Broker) authorizer(image func() *metadata.Image) api.Authorizer {
 	return authorize
 }
 
-// cacheDecisions is a mutant: it decides once.
+// cacheDecisions implements the mutant DecisionOutlivesRules, which never reevaluates a decision.
 func cacheDecisions(authorize api.Authorizer) api.Authorizer {
 	type request struct {
 		who    security.Client

@@ -10,7 +10,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// aclConfigs are the settings of brokers that go by ACLs. Brokers and clients of these tests are super users.
+// aclConfigs are the settings of brokers that go by ACLs. Brokers and clients of these tests are
+// super users.
 var aclConfigs = []config.Pair{
 	{Name: "authorizer.class.name", Value: config.StandardAuthorizer}, {Name: "super.users", Value: "User:ANONYMOUS"},
 }
@@ -64,7 +65,8 @@ func TestAChangeOfRulesIsKnownEverywhere(t *testing.T) {
 	}
 }
 
-// A broker that can't be reached may go by old rules. So the answer waits until it is out of service.
+// A broker that can't be reached may go by old rules. So the answer waits until it is out of
+// service.
 func TestAChangeOfRulesWaitsForWhoIsCutOff(t *testing.T) {
 	c := newCluster(t, 2, 3, aclConfigs...)
 	c.awaitAllReady()

@@ -7,7 +7,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Where the settings of brokers differ, those of the broker that was asked for the topic count, whoever the controller is.
+// Where the settings of brokers differ, those of the broker that was asked for the topic count,
+// whoever the controller is.
 func TestATopicThatIsAskedForIsAsTheAskedBrokerWantsIt(t *testing.T) {
 	c := newNodes(t, 1, 3)
 	for _, n := range c.nodes {

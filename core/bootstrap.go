@@ -10,21 +10,22 @@ import (
 	"barnabas/core/wire"
 )
 
-// A node with a new folder has to learn which cluster it belongs to. It asks the nodes that its settings name. The voters of a new cluster
-// all have new folders: when they have found each other, the one with the least id makes an id up, and the others learn it from there. A
-// node tells an id only when its own folder has it durably, so no crash makes two of one cluster.
+// A node with an empty data directory must discover its cluster ID by querying the nodes in its
+// config. In a new cluster all voters have empty directories. Once they have reached each other,
+// the voter with the lowest node ID generates the cluster ID and the others adopt it. A node
+// reveals an ID only after storing it durably, so a crash cannot split the cluster in two.
 //
-// controller.quorum.bootstrap.servers names nodes of a cluster that is there already. Only a node that finds nobody but itself behind these
-// addresses has a cluster of its own.
+// controller.quorum.bootstrap.servers names nodes of an existing cluster. A node starts its own
+// cluster only if all of these addresses lead back to itself.
 
 const (
-	discoveryTimeout     = time.Second // how long a node may take to answer
+	discoveryTimeout     = time.Second // for one node's response
 	discoveryBackoff     = 50 * time.Millisecond
-	discoveryLogDelay    = 10 * time.Second // then the operator learns whom this node waits for
+	discoveryLogDelay    = 10 * time.Second // before logging which nodes are awaited
 	discoveryLogInterval = time.Minute
 )
 
-// discoveryPeer is a node that is asked for the cluster's id.
+// discoveryPeer is a node that is queried for the cluster ID.
 type discoveryPeer struct {
 	address string
 	peer    *wire.Peer
@@ -32,15 +33,16 @@ type discoveryPeer struct {
 	isSelf  bool // the address is this node's own
 }
 
-// discoverClusterID returns the id of the cluster that a node with a new folder belongs to, or "" if it is to make one up.
+// discoverClusterID returns the cluster ID for a node with an empty data directory, or "" if this
+// node should generate one.
 func (b *Broker) discoverClusterID(t *task.Task) (string, error) {
 	s := b.options.Settings
 	o := b.quorumOptions()
 	if err := o.CheckBootstrap(); err != nil {
-		return "", err // before the folder belongs to any cluster
+		return "", err // fail before the directory is bound to a cluster
 	}
 	voters := s.Voters()
-	isFounder := false // this node makes the id up, if there is none
+	isFounder := false // this node generates the ID if no node has one
 	var others []*discoveryPeer
 	name := "greeting"
 	add := func(address string) {
@@ -58,14 +60,14 @@ func (b *Broker) discoverClusterID(t *task.Task) (string, error) {
 	isNamed := len(others) < len(voters)
 	switch {
 	case s.IsVoter() && !isNamed && !b.joinsExistingCluster(), len(voters) == 1 && isNamed:
-		return "", nil // of its own
+		return "", nil // a single-node cluster
 	case b.joinsExistingCluster():
 		name = b.discoveryClientID()
 		for _, address := range s.List("controller.quorum.bootstrap.servers") {
 			if !s.IsOwnController(address) {
 				add(address)
 			} else if b.controllerListenErr != nil {
-				return "", b.controllerListenErr // somebody else may be there
+				return "", b.controllerListenErr // another process may be listening there
 			}
 		}
 	case !s.IsVoter():
@@ -80,7 +82,7 @@ func (b *Broker) discoverClusterID(t *task.Task) (string, error) {
 	case isNamed && b.controllerListenErr != nil:
 		return "", b.controllerListenErr
 	case isNamed && len(b.controllerListeners) == 0:
-		return "", errNoControllerListener // the others would wait for this node for ever
+		return "", errNoControllerListener // the other voters would wait for this node forever
 	}
 	defer func() {
 		for _, g := range others {
@@ -94,8 +96,9 @@ func (b *Broker) discoverClusterID(t *task.Task) (string, error) {
 	return b.pollClusterID(t, others, isFounder)
 }
 
-// resumeDiscovery decides once more whether this node joins others. A crash came between its first start's answer to that and the first
-// record of the metadata, and only that would say it.
+// resumeDiscovery repeats the discovery if the node crashed after formatting its directory but
+// before writing any metadata. Only the metadata log records whether it joined a cluster or started
+// its own.
 func (b *Broker) resumeDiscovery(t *task.Task) error {
 	log := b.directory.Find(protocol.MetadataTopicID(), 0)
 	hasBegun := log != nil && log.End() > 0
@@ -106,15 +109,18 @@ func (b *Broker) resumeDiscovery(t *task.Task) error {
 	return err
 }
 
-// joinsExistingCluster says whether a node that is meant to vote is told of others, and not who votes: it belongs to a cluster that is there.
+// joinsExistingCluster reports whether this node is a controller without a static voter list, and
+// so finds its cluster through the bootstrap servers.
 func (b *Broker) joinsExistingCluster() bool {
 	return b.options.Settings.IsVoter() && len(b.options.Settings.Voters()) == 0
 }
 
-// discoveryClientID is the name by which this node recognizes a question of its own.
+// discoveryClientID returns the client ID by which this node recognizes its own discovery requests.
 func (b *Broker) discoveryClientID() string { return "greeting-" + b.incarnation.String() }
 
-// pollClusterID asks the nodes until one knows the cluster's id, or until all are there and none does, if this node founds.
+// pollClusterID queries the other nodes until one knows the cluster ID. It returns "" if this node
+// is the founder and all others are reachable without an ID, or if every address is this node's
+// own.
 func (b *Broker) pollClusterID(t *task.Task, others []*discoveryPeer, isFounder bool) (string, error) {
 	b.startupBlocker = func() string { return noClusterMessage + describePeerErrors(others) + b.bootstrapHint(len(others)+1) }
 	defer func() { b.startupBlocker = nil }()
@@ -122,7 +128,7 @@ func (b *Broker) pollClusterID(t *task.Task, others []*discoveryPeer, isFounder 
 	request.EndpointType = endpointTypeControllers
 	nextLog := b.env.Loop.Now().Add(discoveryLogDelay)
 	if b.joinsExistingCluster() {
-		nextLog = b.env.Loop.Now() // the operator may have meant to found a cluster
+		nextLog = b.env.Loop.Now() // log at once, because the operator may have meant to start a new cluster
 	}
 	for {
 		reached := 0
@@ -179,7 +185,7 @@ func describePeerErrors(others []*discoveryPeer) (text string) {
 	return text
 }
 
-// bootstrapHint says when a new cluster begins instead.
+// bootstrapHint tells the operator how a new cluster would start instead.
 func (b *Broker) bootstrapHint(voters int) string {
 	if b.joinsExistingCluster() {
 		return " (to begin a new cluster of several nodes, name those that vote in controller.quorum.voters; " +

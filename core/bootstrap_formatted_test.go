@@ -16,7 +16,8 @@ import (
 //
 //	kafka-storage format --standalone --feature group.version=0 --add-scram 'SCRAM-SHA-256=[name=alice,password=secret]' …
 //
-// Without --standalone there is no voters.checkpoint, which belongs into the folder of the metadata log.
+// Without --standalone there is no voters.checkpoint, which belongs into the folder of the metadata
+// log.
 const (
 	formattedCluster = "5jS_KhcTTA6sx0efNdIP9g"
 	votersFile       = "data/__cluster_metadata-0/00000000000000000000-0000000000.checkpoint"
@@ -60,8 +61,8 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// A folder that Kafka's tool has formatted begins its cluster here as it would there: with its names, its voters, its features and
-// its users. A start that is cut off changes nothing in that.
+// A folder that Kafka's tool has formatted begins its cluster here as it would there: with its
+// names, its voters, its features and its users. A start that is cut off changes nothing in that.
 func TestAFormattedFolderBeginsItsCluster(t *testing.T) {
 	for _, standalone := range []bool{true, false} {
 		for partitioned := range 60 {

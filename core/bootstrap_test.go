@@ -47,7 +47,8 @@ func (c *cluster) describeQuorum(n *node) (voters, observers int) {
 	return len(row.CurrentVoters), len(row.Observers)
 }
 
-// A broker that had a cluster of its own takes others in, with what it has. While it is down they go on with what they lead.
+// A broker that had a cluster of its own takes others in, with what it has. While it is down they
+// go on with what they lead.
 func TestASingleBrokerGrows(t *testing.T) {
 	for seed := range uint64(6) {
 		c := newNodes(t, seed, 3, config.Pair{Name: "controller.quorum.voters", Value: ""},
@@ -101,8 +102,9 @@ func TestASingleBrokerGrows(t *testing.T) {
 	}
 }
 
-// A node with a new folder that is told of one other node joins its cluster, also when it is meant to vote and its start is cut off. Only one
-// that is told of itself, by whatever name, has a cluster of its own.
+// A node with a new folder that is told of one other node joins its cluster, also when it is meant
+// to vote and its start is cut off. Only one that is told of itself, by whatever name, has a
+// cluster of its own.
 func TestANewFolderJoinsWhoIsNamed(t *testing.T) {
 	for partitioned := range 40 {
 		c := newNodes(t, uint64(partitioned), 2, config.Pair{Name: "controller.quorum.voters", Value: ""},
@@ -138,7 +140,8 @@ func TestANewFolderJoinsWhoIsNamed(t *testing.T) {
 	}
 }
 
-// format writes what `kafka-storage format --initial-controllers 1@n0:9093:…,2@n1:9093:…,3@n2:9093:…` of Kafka 4.3 has made.
+// format writes what `kafka-storage format --initial-controllers
+// 1@n0:9093:…,2@n1:9093:…,3@n2:9093:…` of Kafka 4.3 has made.
 func (n *node) format() {
 	n.cluster.t.Helper()
 	const log = "data/__cluster_metadata-0"
@@ -168,8 +171,9 @@ func (n *node) format() {
 	n.crash(true)
 }
 
-// Folders that Kafka's tool has formatted for three voters found their cluster, and so they do where voters and brokers are nodes of
-// their own. The settings name no voters, only where to find them.
+// Folders that Kafka's tool has formatted for three voters found their cluster, and so they do
+// where voters and brokers are nodes of their own. The settings name no voters, only where to find
+// them.
 func TestFormattedFoldersFoundACluster(t *testing.T) {
 	for _, apart := range []bool{false, true} {
 		count := 3
@@ -221,7 +225,8 @@ func TestFormattedFoldersFoundACluster(t *testing.T) {
 	}
 }
 
-// Two clusters whose settings say the same are two: each draws its id, and a voter that lost its disk takes that of the others.
+// Two clusters whose settings say the same are two: each draws its id, and a voter that lost its
+// disk takes that of the others.
 func TestEachClusterHasItsOwnID(t *testing.T) {
 	seen := make(map[string]bool)
 	for seed := range uint64(3) {
@@ -269,7 +274,8 @@ func TestAClusterOfOneStaysOne(t *testing.T) {
 	}
 }
 
-// A node whose settings give the cluster to others founds none. Nothing is left of that start, so it can join them afterwards.
+// A node whose settings give the cluster to others founds none. Nothing is left of that start, so
+// it can join them afterwards.
 func TestARefusedStartLeavesNothing(t *testing.T) {
 	c := newNodes(t, 1, 2, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"})
 	first, second := c.nodes[0], c.nodes[1]
@@ -301,8 +307,9 @@ func TestAVoterNeedsAListenerForOthers(t *testing.T) {
 	}
 }
 
-// A single broker's settings later name three voters, as those of two new nodes do. Who votes stands in its log: the new nodes join as
-// brokers, and elect nobody while it is down. What was acknowledged meanwhile is there when it comes back.
+// A single broker's settings later name three voters, as those of two new nodes do. Who votes
+// stands in its log: the new nodes join as brokers, and elect nobody while it is down. What was
+// acknowledged meanwhile is there when it comes back.
 func TestASingleBrokerWhoseSettingsNameThreeVoters(t *testing.T) {
 	for _, bytes := range []string{"20971520", "1500"} { // with snapshots, the log no longer says who votes
 		c := newNodes(t, 1, 3, config.Pair{Name: "metadata.log.max.record.bytes.between.snapshots", Value: bytes})
@@ -352,8 +359,8 @@ func TestASingleBrokerWhoseSettingsNameThreeVoters(t *testing.T) {
 	}
 }
 
-// In a cluster that kafka-storage has founded, a voter with a new disk starts, and starts again. It follows at first, since the log names its
-// former folder, and then takes its place.
+// In a cluster that kafka-storage has founded, a voter with a new disk starts, and starts again. It
+// follows at first, since the log names its former folder, and then takes its place.
 func TestAFoundedVoterWithANewDiskTakesItsPlace(t *testing.T) {
 	c := newNodes(t, 1, 3, config.Pair{Name: "metadata.log.max.record.bytes.between.snapshots", Value: "1500"})
 	for _, n := range c.nodes {

@@ -1,8 +1,14 @@
-// Package core is the broker: it opens, wires and runs everything below it.
+// Package core assembles a broker or controller node from the packages below it, and runs it.
 //
-// A Broker is one process's worth of state on one loop. Its start is a story: listen, open the log directory and recover,
-// take part in the metadata quorum and learn what is committed, register with the controller, and only then lead. Everything it knows of the
-// outside comes through env, so the same code runs on a machine and in the simulator.
+// A Broker holds the state of one process and runs on a single event loop. It starts in this order:
+// open the listeners, open and recover the data directory, join the metadata quorum and replay the
+// committed metadata, register with the controller, and only then lead partitions. All I/O, time
+// and randomness come through package env, so the same code runs in production and in the
+// simulator.
+//
+// Startup and shutdown are in broker.go, bootstrap.go and lifecycle.go. metadata_apply.go applies
+// the metadata log. The controller_ files host the controller and talk to it, and the options files
+// translate configs for the other packages. Client requests are handled in package api.
 package core
 
 import (
@@ -22,62 +28,66 @@ import (
 	"barnabas/core/wire"
 )
 
-// Broker is one running broker.
+// Broker is one running node: a broker, a controller, or both.
 type Broker struct {
-	env           env.Env // whose connections go to the listeners that other brokers have for each other
-	controllerEnv env.Env // … that nodes have for controllers
+	env           env.Env // dials the inter-broker listener of other brokers
+	controllerEnv env.Env // dials the controller listener of other nodes
 	options       Options
-	aclDryRun     *aclDryRun // of the rules; nil: they count
+	aclDryRun     *aclDryRun // nil if ACLs are enforced
 	self          int32
 
 	guard           *api.Guard // authorizes against the committed metadata
 	controllerGuard *api.Guard // authorizes what the controller decides, see latestImage
 	auditLog        *auditLog
 
-	listeners           []listener
-	specs               *api.Specs // of all requests
-	server              *wire.Server
-	handlers            *api.Handlers
-	directory           *storage.Directory
-	replicas            *replica.Manager
-	controller          *controller.Controller
-	quorum              *quorum.Quorum
-	image               metadata.Image                                // what is committed
-	config              *config.Settings                              // those it was started with, and on top what the image says
-	bootstrapRecords    []protocol.Record                             // that the log directory was formatted with
-	sessions            brokerSessions                                // of all brokers, while the controller here decides
-	epoch               int64                                         // of this broker's registration; -1 before
-	controllerServer    *wire.Server                                  // takes the requests of other nodes
-	controllerListeners []env.Listener                                // where it does
-	controllerListenErr error                                         // why it does not
-	servesEarly         bool                                          // it does since before the folder was there
-	reachedSelf         bool                                          // a question that it asked another node came to itself
-	isStandalone        bool                                          // it begins a cluster of its own, whatever controller.quorum.bootstrap.servers names
-	earlyRequests       []*wire.Request                               // that wait for the quorum to be open
-	controllerPeers     [channelCount]ordered.Map[string, *wire.Peer] // the ways to controllers of other nodes, by address
-	heartbeatNow        *task.Signal
-	startupBlocker      func() string  // says for whom the start waits; nil: for nobody
-	fullUntil           task.Instant   // until then this broker counts as one without room
-	startedAt           task.Instant   // when this process was
-	imageWaiters        []*imageWaiter // waits for the image
-	isRegistered        bool           // registered: leadership is applied (rule S6)
-	incarnation         protocol.UUID
-	ready               *task.Pending[Started]
-	isServing           bool // produce is accepted
-	failure             error
-	stopped             *task.Pending[task.Done] // nil before Stop
+	listeners  []listener
+	specs      *api.Specs
+	server     *wire.Server
+	handlers   *api.Handlers
+	directory  *storage.Directory
+	replicas   *replica.Manager
+	controller *controller.Controller
+	quorum     *quorum.Quorum
+	image      metadata.Image // the committed metadata
+	// the static config with dynamic overrides applied
+	config              *config.Settings
+	bootstrapRecords    []protocol.Record // written when the data directory was formatted
+	sessions            brokerSessions    // used while this node is the active controller
+	epoch               int64             // the broker epoch, or -1 before registration
+	controllerServer    *wire.Server      // serves the controller listeners
+	controllerListeners []env.Listener
+	controllerListenErr error // why a controller listener could not be opened
+	// controllerServer was started for cluster discovery
+	servesEarly bool
+	reachedSelf bool // a discovery request arrived back at this node
+	// starts its own cluster despite controller.quorum.bootstrap.servers
+	isStandalone  bool
+	earlyRequests []*wire.Request // wait for the quorum to open
+	// connections to other nodes' controllers, by address
+	controllerPeers [channelCount]ordered.Map[string, *wire.Peer]
+	heartbeatNow    *task.Signal
+	startupBlocker  func() string // describes what startup is waiting for; nil if nothing
+	fullUntil       task.Instant  // the disk is reported as full until then
+	startedAt       task.Instant
+	imageWaiters    []*imageWaiter // see whenImage
+	isRegistered    bool           // leadership is applied only after registration (rule S6)
+	incarnation     protocol.UUID
+	ready           *task.Pending[Started]
+	isServing       bool // client requests are accepted
+	failure         error
+	stopped         *task.Pending[task.Done] // nil before Stop
 }
 
-// Started says what came up.
+// Started describes a broker that has started.
 type Started struct {
-	Addresses   []string // that are listened on, for clients
-	Controllers []string // … and for other nodes
-	Recovery    string   // what the log directory's recovery found, in a line
+	Addresses   []string // of the client and inter-broker listeners
+	Controllers []string // of the controller listeners
+	Recovery    string   // one-line summary of the data directory's recovery
 	Durability  string
 	ClusterID   string
 }
 
-// Open starts a broker on the loop. It returns at once; Ready tells how it went.
+// Open starts a broker on the event loop and returns immediately. Ready reports the outcome.
 func Open(e env.Env, o Options) *Broker {
 	var interBroker config.Listener
 	if len(o.Listeners) > 0 {
@@ -100,19 +110,20 @@ func Open(e env.Env, o Options) *Broker {
 	return b
 }
 
-// Ready completes when produce would be accepted, or with why the broker could not start.
+// Ready completes when the broker accepts produce requests, or with the error that prevented its
+// start.
 func (b *Broker) Ready() *task.Pending[Started] { return b.ready }
 
-// Image returns the committed metadata this broker knows. It must not be changed.
+// Image returns the committed metadata that this broker has applied. The caller must not modify it.
 func (b *Broker) Image() *metadata.Image { return &b.image }
 
-// Replicas returns the broker's replicas; nil before its log directory is open.
+// Replicas returns the replica manager, or nil before the data directory is open.
 func (b *Broker) Replicas() *replica.Manager { return b.replicas }
 
-// Directory returns the broker's log directory; nil before it is open.
+// Directory returns the data directory, or nil before it is open.
 func (b *Broker) Directory() *storage.Directory { return b.directory }
 
-// Quorum returns the broker's part in the metadata quorum; nil before that is open.
+// Quorum returns this node's member of the metadata quorum, or nil before it is open.
 func (b *Broker) Quorum() *quorum.Quorum { return b.quorum }
 
 // Failure returns why the broker stopped serving, or nil.
@@ -169,7 +180,7 @@ func (b *Broker) startupSummary() Started {
 	return s
 }
 
-// fail takes the broker out of service: its only log directory is offline (rules S5, S14).
+// fail stops serving after the broker's only data directory has gone offline (rules S5, S14).
 func (b *Broker) fail(err error) {
 	b.failure = err
 	if b.handlers != nil {
@@ -184,8 +195,8 @@ func (b *Broker) fail(err error) {
 	b.env.Talk.Fail(fmt.Errorf("the log directory %s is offline: %w", b.options.Dir, err))
 }
 
-// Stop ends the broker cleanly: no more connections, and everything appended is durable.
-// Who asks again is told when the first stop has ended.
+// Stop shuts the broker down cleanly: it hands over leadership, closes the listeners and makes all
+// appended data durable. Further calls complete together with the first.
 func (b *Broker) Stop() *task.Pending[task.Done] {
 	done := task.NewPending[task.Done](b.env.Loop)
 	if b.stopped != nil {
@@ -219,7 +230,8 @@ func (b *Broker) Stop() *task.Pending[task.Done] {
 	return done
 }
 
-// Hash feeds the broker's state to add, in a fixed order: two runs of one seed end in the same state.
+// Hash feeds the broker's state to add in a fixed order, so that the simulator can check that two
+// runs of a seed end in the same state.
 func (b *Broker) Hash(add func(uint64)) {
 	add(uint64(b.image.End))
 	if b.directory != nil {
@@ -235,5 +247,5 @@ func (b *Broker) Hash(add func(uint64)) {
 	}
 }
 
-// isStopped says whether this process serves nobody any more.
+// isStopped reports whether the broker is shutting down or has failed.
 func (b *Broker) isStopped() bool { return b.stopped != nil || b.failure != nil }

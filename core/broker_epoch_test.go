@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// A machine is given up, and another one takes its broker's id. When the former process wakes up, what it has does not count for the new one:
-// a record that was acknowledged with acks=all is where the in-sync replica can lead from.
+// A machine is given up, and another one takes its broker's id. When the former process wakes up,
+// what it has does not count for the new one: a record that was acknowledged with acks=all is where
+// the in-sync replica can lead from.
 func TestAFormerProcessDoesNotCount(t *testing.T) {
 	c := newNodes(t, 2, 4)
 	for _, n := range c.nodes[:3] {
@@ -44,7 +45,8 @@ func TestAFormerProcessDoesNotCount(t *testing.T) {
 	}
 }
 
-// When the former process wakes, it learns from the metadata what its successor leads. That is nothing for it to lead.
+// When the former process wakes, it learns from the metadata what its successor leads. That is
+// nothing for it to lead.
 func TestAFormerProcessLeadsNothing(t *testing.T) {
 	c := newNodes(t, 3, 4)
 	former, fresh := c.nodes[2], c.nodes[3]

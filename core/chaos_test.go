@@ -16,7 +16,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// tryProduce sends a record to a broker, whatever it is to the partition, and notes it in told when it is acknowledged by all in sync.
+// tryProduce sends a record to a broker, whatever it is to the partition, and notes it in told when
+// it is acknowledged by all in sync.
 func (c *cluster) tryProduce(to *node, topic protocol.UUID, value string, acked *[]string) {
 	b := record.NewBuilder(nil, 0, -1)
 	b.Append(0, nil, []byte(value))
@@ -91,8 +92,8 @@ func (c *cluster) injectRandomFault(rng *rand.Rand, partitioned map[[2]int]bool)
 	}
 }
 
-// Brokers die, stand still and lose sight of each other, in any combination. What was acknowledged with acks=all is there afterwards, once,
-// and in the same order on all of them.
+// Brokers die, stand still and lose sight of each other, in any combination. What was acknowledged
+// with acks=all is there afterwards, once, and in the same order on all of them.
 func TestAClusterUnderFaults(t *testing.T) {
 	seeds := uint64(25)
 	if testing.Short() {
@@ -144,8 +145,9 @@ func TestAClusterUnderFaults(t *testing.T) {
 	}
 }
 
-// The controller has taken a replica into the in-sync ones, and the leader does not hear of it. Since the leader asked for that, it must
-// not acknowledge what the replica lacks: the controller may elect the replica (rule S3).
+// The controller has taken a replica into the in-sync ones, and the leader does not hear of it.
+// Since the leader asked for that, it must not acknowledge what the replica lacks: the controller
+// may elect the replica (rule S3).
 func TestALeaderCountsReplicasItAskedFor(t *testing.T) {
 	c := newCluster(t, 2, 3)
 	c.awaitAllReady()
@@ -185,7 +187,8 @@ func TestALeaderCountsReplicasItAskedFor(t *testing.T) {
 	}
 }
 
-// Damage at rest is found while a broker runs. It has the partition copied anew, and does not keep producers waiting.
+// Damage at rest is found while a broker runs. It has the partition copied anew, and does not keep
+// producers waiting.
 func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 	c := newCluster(t, 4, 3, config.Pair{Name: "min.insync.replicas", Value: "2"})
 	c.awaitAllReady()

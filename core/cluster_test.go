@@ -259,7 +259,8 @@ func (c *cluster) createTopic(topic string, at *node) {
 	}
 }
 
-// Three brokers found a cluster, agree on leaders, and lose nothing that was acknowledged, whoever of them dies.
+// Three brokers found a cluster, agree on leaders, and lose nothing that was acknowledged, whoever
+// of them dies.
 func TestThreeBrokersSurviveTheirLeader(t *testing.T) {
 	for seed := range uint64(10) {
 		c := newCluster(t, seed, 3)
@@ -322,7 +323,8 @@ func (c *cluster) stop(nodes ...*node) time.Duration {
 	return c.Kernel.Now().Sub(begun)
 }
 
-// A broker that stops gives its partitions away first, so that clients need not wait until it counts as dead.
+// A broker that stops gives its partitions away first, so that clients need not wait until it
+// counts as dead.
 func TestABrokerThatStopsHandsOver(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()
@@ -352,7 +354,8 @@ func TestABrokerThatStopsHandsOver(t *testing.T) {
 	}
 }
 
-// A broker goes on telling clients who leads until all others can. One that does not hear of it holds the stop up, and not for ever.
+// A broker goes on telling clients who leads until all others can. One that does not hear of it
+// holds the stop up, and not for ever.
 func TestAStopWaitsUntilOthersKnowWhoLeads(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()
@@ -401,8 +404,8 @@ func TestBrokersThatStopTogetherStayInSync(t *testing.T) {
 	}
 }
 
-// All die at once, and nobody has lost what was acknowledged: the power takes nothing that was synced, and the death of a process
-// nothing that was written.
+// All die at once, and nobody has lost what was acknowledged: the power takes nothing that was
+// synced, and the death of a process nothing that was written.
 func TestAllBrokersMayDieTogether(t *testing.T) {
 	for seed := range uint64(6) {
 		durability := [...]string{"fsync", "replicated"}[seed%2]
@@ -432,7 +435,8 @@ func TestAllBrokersMayDieTogether(t *testing.T) {
 	}
 }
 
-// Every broker loses its disk, one after the other. Each copies everything anew before it counts as a replica or votes again.
+// Every broker loses its disk, one after the other. Each copies everything anew before it counts as
+// a replica or votes again.
 func TestALostDiskIsCopiedFromTheOthers(t *testing.T) {
 	for seed := range uint64(4) {
 		c := newCluster(t, seed, 3)
@@ -458,7 +462,8 @@ func TestALostDiskIsCopiedFromTheOthers(t *testing.T) {
 	}
 }
 
-// Whoever was away gets its partitions back. Otherwise the last broker that was restarted would lead nothing.
+// Whoever was away gets its partitions back. Otherwise the last broker that was restarted would
+// lead nothing.
 func TestLeadersComeBack(t *testing.T) {
 	c := newCluster(t, 1, 3, config.Pair{Name: "leader.imbalance.check.interval.seconds", Value: "20"})
 	c.awaitAllReady()

@@ -9,17 +9,18 @@ import (
 	"barnabas/core/wire"
 )
 
-// Admin clients may connect to controllers instead of brokers, as Kafka's tools do with --bootstrap-controller (KIP-919). They ask
-// what is served, then which controllers there are, and send the rest to the one that leads. Settings they get from the node that
-// has them.
+// Admin clients may connect to controllers instead of brokers, as Kafka's tools do with
+// --bootstrap-controller (KIP-919). They send ApiVersions, find the controllers with
+// DescribeCluster, and send everything else to the active one. DescribeConfigs goes to the node
+// whose configs are wanted.
 
-// The types of nodes that DescribeCluster may ask for.
+// The endpoint types of DescribeCluster.
 const (
 	endpointTypeBrokers     int8 = 1
 	endpointTypeControllers int8 = 2
 )
 
-// controllerAPIVersions answers ApiVersions.
+// controllerAPIVersions responds to ApiVersions on a controller listener.
 func (b *Broker) controllerAPIVersions(r *wire.Request, m *protocol.ApiVersionsRequest) {
 	kraft := int16(0)
 	if b.quorum != nil {
@@ -28,12 +29,13 @@ func (b *Broker) controllerAPIVersions(r *wire.Request, m *protocol.ApiVersionsR
 	api.RespondAPIVersions(r, m, b.specs.ControllerKeys(), &b.image, kraft)
 }
 
-// describeControllers tells which cluster this node belongs to, and where its controllers are. The id is "" while this node does not
-// know it. Other nodes look for the id alone, and get it with any error: they ask before anybody can say what they may do.
+// describeControllers returns the cluster ID, or "" if it is not known yet, and the controllers'
+// endpoints. Error responses carry the cluster ID too, because nodes discover it before any ACLs
+// are available to authorize them.
 func (b *Broker) describeControllers(r *wire.Request, m *protocol.DescribeClusterRequest) *protocol.DescribeClusterResponse {
 	response := protocol.NewDescribeClusterResponse()
 	response.EndpointType, response.ControllerId = endpointTypeControllers, raft.NoVoter
-	if r.Header.RequestApiVersion == 0 { // it can ask for brokers alone, and has no place for the type of what is told
+	if r.Header.RequestApiVersion == 0 { // version 0 has no endpoint type and always means brokers
 		response.EndpointType = endpointTypeBrokers
 		response.ErrorCode = protocol.ErrInvalidRequest
 		response.ErrorMessage = protocol.String("brokers were asked for, and this listener is a controller's")
@@ -58,7 +60,7 @@ func (b *Broker) describeControllers(r *wire.Request, m *protocol.DescribeCluste
 	}
 	for _, c := range b.quorum.Controllers() {
 		if c.ID == b.self {
-			c.Address = r.Connection().LocalAddress() // the client has just reached it there
+			c.Address = r.Connection().LocalAddress() // known to be reachable for this client
 		}
 		if c.ID == b.quorum.Leader() {
 			response.ControllerId = c.ID

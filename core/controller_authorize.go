@@ -9,9 +9,11 @@ import (
 // This file authorizes the requests at a controller's listener, and those that are forwarded to the
 // controller in this process.
 
-// unwrapEnvelope replaces an Envelope by the request inside it, or responds with an error and returns false.
+// unwrapEnvelope replaces an Envelope by the request inside it, or responds with an error and
+// returns false.
 //
-// Key 58, version 0 (flexible). Only a principal with ClusterAction may speak for others.
+// Key 58, version 0 (flexible). Only a principal with ClusterAction may forward requests for
+// others.
 func (b *Broker) unwrapEnvelope(r *wire.Request) bool {
 	code := protocol.ErrNotController
 	switch {
@@ -27,8 +29,8 @@ func (b *Broker) unwrapEnvelope(r *wire.Request) bool {
 	return code == protocol.ErrNone
 }
 
-// authorizeAtController checks the operation on the cluster that a request takes. If that is
-// denied, it responds and returns false. row may be nil.
+// authorizeAtController checks the cluster operation that a request requires. If that is denied, it
+// responds and returns false. row may be nil.
 func (b *Broker) authorizeAtController(r *wire.Request, row *api.Spec) bool {
 	if operation := row.ClusterOperation(); operation == 0 || b.guardOf(row).AllowsCluster(r, operation) {
 		return true
@@ -60,15 +62,16 @@ func (b *Broker) authorizeAtController(r *wire.Request, row *api.Spec) bool {
 	return false
 }
 
-// decideAuthorized has the controller in this process decide the part of m that the client of r is
+// decideAuthorized executes, on the local controller, the part of m that the client of r is
 // authorized for.
 func (b *Broker) decideAuthorized(r *wire.Request, row *api.Spec, m protocol.Message, done func(protocol.Message)) {
 	decide := func(m protocol.Message, done func(protocol.Message)) { row.Decide(localController{b}, m, done) }
 	row.Authorized(b.guardOf(row), r, m, decide, done)
 }
 
-// guardOf returns the guard for a request to the controller. The nodes' own requests go by committed
-// ACLs: an uncommitted one must not lock out the voters that would commit it.
+// guardOf returns the guard for a request to the controller. Requests between nodes are authorized
+// against committed ACLs, because an uncommitted ACL must not lock out the voters that would commit
+// it.
 func (b *Broker) guardOf(row *api.Spec) *api.Guard {
 	if row.ClusterOperation() == api.OperationClusterAction {
 		return b.guard

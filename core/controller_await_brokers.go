@@ -1,20 +1,22 @@
 package core
 
-// brokerWaiter is an answer that waits until all brokers in service know the metadata up to an offset.
+// brokerWaiter waits until all unfenced brokers have applied the metadata up to offset.
 type brokerWaiter struct {
 	offset int64
 	done   func(error)
 }
 
-// AwaitBrokers calls done when all brokers in service know what was appended before, or with why that can't be said here. One that is silent is
-// fenced when its session is over, and is in service no more.
+// AwaitBrokers calls done when all unfenced brokers have applied everything appended so far, or
+// with NOT_CONTROLLER if this node resigns first. An unresponsive broker delays it only until its
+// session expires and it is fenced.
 func (l localController) AwaitBrokers(done func(error)) {
 	s := &l.b.sessions
 	s.waiters = append(s.waiters, brokerWaiter{int64(l.b.quorum.End()) - 1, done})
 	s.notifyWaiters()
 }
 
-// notifyWaiters answers who need not wait any more. It is called when a broker says what it knows, and when the metadata say who is in service.
+// notifyWaiters completes the waiters that are satisfied. It is called after each heartbeat and
+// each committed metadata batch.
 func (s *brokerSessions) notifyWaiters() {
 	if len(s.waiters) == 0 {
 		return
@@ -30,7 +32,8 @@ func (s *brokerSessions) notifyWaiters() {
 	}
 }
 
-// allCaughtUp goes by committed metadata: another controller could take back that a broker was fenced.
+// allCaughtUp reports whether all unfenced brokers have applied offset. It uses committed metadata,
+// because an uncommitted fencing could be lost in a controller failover.
 func (s *brokerSessions) allCaughtUp(offset int64) bool {
 	image := &s.broker.image
 	if int64(image.End) <= offset {
@@ -44,8 +47,8 @@ func (s *brokerSessions) allCaughtUp(offset int64) bool {
 	return true
 }
 
-// heartbeatOnAccessChange has a heartbeat sent at once when ACLs or quotas have changed: an answer waits until the controller hears that this broker knows
-// them.
+// heartbeatOnAccessChange sends a heartbeat immediately after ACLs or quotas have changed, because
+// the controller delays its response until this broker has confirmed them.
 func (b *Broker) heartbeatOnAccessChange() {
 	rules, quotas := b.image.Kept.TakeRulesChanged(), b.image.Kept.TakeQuotasChanged()
 	if rules || quotas {

@@ -11,27 +11,32 @@ import (
 	"barnabas/core/wire"
 )
 
-// controllerClient is the way to the controller, wherever it is: in this process while this node leads the metadata, or at the node that does.
+// controllerClient implements api.Controller. It executes requests locally while this node is the
+// active controller, and otherwise sends them to the node that is.
 type controllerClient struct{ b *Broker }
 
 const (
-	// controllerDiscoveryTimeout is how long a request waits for a controller that takes it: longer than an election takes.
+	// controllerDiscoveryTimeout is how long a request waits for an active controller. It is longer
+	// than an election.
 	controllerDiscoveryTimeout = 10 * time.Second
 	controllerRetryBackoff     = 50 * time.Millisecond
-	// controllerRequestTimeout is how long the controller may take for an answer. After that nobody knows what came of the request.
+	// controllerRequestTimeout is how long the controller may take to respond. After that the
+	// outcome is unknown.
 	controllerRequestTimeout = 30 * time.Second
-	// idempotentRequestTimeout is the same for a request that may be sent again. Brokers are taken for dead that are silent for a few times as long.
+	// idempotentRequestTimeout replaces controllerRequestTimeout for requests that can be retried.
+	// It is a fraction of the broker session timeout, so that a lost heartbeat is retried in time.
 	idempotentRequestTimeout = 2 * time.Second
 )
 
-// Send has the controller answer a request: here if this node leads, else with a request to the node that does. A request that has certainly
-// had no effect is sent again, and so is one without an answer if it may have its effect twice. What can't be answered is refused: as
-// NOT_CONTROLLER if no controller took it, and as timed out if nobody knows what came of it.
+// Send executes a request on the active controller. It retries if the request certainly had no
+// effect, or if it is idempotent and the response was lost. When it gives up, the response is
+// NOT_CONTROLLER if no controller accepted the request, and REQUEST_TIMED_OUT if the outcome is
+// unknown.
 func (r controllerClient) Send(m protocol.Message, done func(protocol.Message)) {
 	r.Forward(nil, m, done)
 }
 
-// Forward is Ask on behalf of the client of a request, whom the controller authorizes.
+// Forward is Send on behalf of the client of a request. The controller authorizes that client.
 func (r controllerClient) Forward(from *wire.Request, m protocol.Message, done func(protocol.Message)) {
 	if mutant.On(mutant.ForwardedAsBroker) {
 		from = nil
@@ -47,13 +52,13 @@ func (r controllerClient) Forward(from *wire.Request, m protocol.Message, done f
 	q.attempt()
 }
 
-// controllerCall is a request on its way to the controller.
+// controllerCall is an in-progress request to the controller.
 type controllerCall struct {
 	broker   *Broker
 	spec     *api.Spec
-	origin   *wire.Request // names the client; nil: this broker asks for itself
+	origin   *wire.Request // the client's request, or nil for the broker's own
 	message  protocol.Message
-	deadline task.Instant // then it is tried no more
+	deadline task.Instant // no retries after it
 	lastErr  protocol.Error
 	done     func(protocol.Message)
 }
@@ -86,7 +91,7 @@ func (q *controllerCall) attempt() {
 	}
 }
 
-// version returns the version in which another node is asked.
+// version returns the API version used for a remote controller.
 func (q *controllerCall) version() int16 {
 	described, _ := protocol.APIByKey(q.spec.Key)
 	return described.Max
@@ -103,8 +108,8 @@ func (q *controllerCall) timeout() time.Duration {
 	return controllerRequestTimeout
 }
 
-// send sends m, which is the request, a part of it or its Envelope. If the request has to be tried
-// again, done is not called.
+// send sends m, which is the request, a part of it or its Envelope. If the request has to be
+// retried, done is not called.
 func (q *controllerCall) send(address string, m protocol.Message, done func(protocol.Message)) {
 	described, _ := protocol.APIByKey(m.APIKey())
 	q.broker.controllerPeer(address, q.spec).Send(m, described.Max, q.timeout()).Then(func(reply *wire.Reply, err error) {
@@ -127,7 +132,7 @@ func (q *controllerCall) send(address string, m protocol.Message, done func(prot
 	})
 }
 
-// onSendError decides what becomes of a request without an answer.
+// onSendError retries or fails a request that got no response.
 func (q *controllerCall) onSendError(address string, err error) {
 	if !errors.Is(err, wire.ErrUnsent) {
 		q.lastErr = protocol.ErrRequestTimedOut
@@ -146,7 +151,7 @@ func (q *controllerCall) onSendError(address string, err error) {
 	q.retry()
 }
 
-// retry tries once more after a short while, if there is time.
+// retry makes another attempt after a backoff, or fails the request if the deadline has passed.
 func (q *controllerCall) retry() {
 	loop := q.broker.env.Loop
 	if loop.Now() >= q.deadline || q.broker.failure != nil {
@@ -156,22 +161,23 @@ func (q *controllerCall) retry() {
 	loop.At(loop.Now().Add(controllerRetryBackoff), q.attempt)
 }
 
-// controllerSender returns the same for one kind of request, for who looks into the answer.
+// controllerSender returns a typed wrapper of controllerClient.Send.
 func controllerSender[Q, R protocol.Message](b *Broker) func(Q, func(R)) {
 	return func(m Q, done func(R)) {
 		controllerClient{b}.Send(m, func(response protocol.Message) { done(response.(R)) })
 	}
 }
 
-// The channelCount to a controller are connections of their own, so that an answer that takes long holds up no other kind of request.
+// Each class of requests has its own connection to a controller, so that a slow response does not
+// block the other classes.
 const (
 	channelForwarding = iota
-	channelIdempotent // what may be sent again
-	channelHeartbeat  // an answer that takes long must not make a broker look dead
+	channelIdempotent // requests that can be retried
+	channelHeartbeat  // a slow response must not make the broker's session expire
 	channelCount
 )
 
-// controllerPeer returns the connection to another node's controller for such requests.
+// controllerPeer returns the connection to a remote controller for the request's class.
 func (b *Broker) controllerPeer(address string, row *api.Spec) *wire.Peer {
 	peers := &b.controllerPeers[channelForwarding]
 	switch {
@@ -191,8 +197,8 @@ func (b *Broker) controllerPeer(address string, row *api.Spec) *wire.Peer {
 	return p
 }
 
-// retireControllerPeers has everything else that the node is asked go over new connections: one that was there is silent. What waits for an answer
-// goes on doing so.
+// retireControllerPeers makes future requests to the address use new connections, after one
+// connection has timed out. Requests in flight keep waiting.
 func (b *Broker) retireControllerPeers(address string) {
 	for i := range b.controllerPeers {
 		if p, ok := b.controllerPeers[i].Get(address); ok {
@@ -202,8 +208,9 @@ func (b *Broker) retireControllerPeers(address string) {
 	}
 }
 
-// closeStaleControllerPeers gives up what other nodes than the leader were asked as controllers. They may stand still, or be cut off, and whoever
-// waits for them, as the next heartbeat does, would do so for too long.
+// closeStaleControllerPeers fails the requests to all controllers except the new leader. A former
+// leader may be stalled or partitioned, and waiting for it would delay the next heartbeat for too
+// long.
 func (b *Broker) closeStaleControllerPeers(leader int32) {
 	led, _ := b.quorum.AddressOf(leader)
 	for i := range b.controllerPeers {

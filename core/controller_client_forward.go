@@ -44,7 +44,7 @@ func (q *controllerCall) forward(address string) {
 	}
 }
 
-// sendWithoutEnvelope serves a controller of an earlier release, which executes the request with
+// sendWithoutEnvelope supports a controller of an earlier release, which executes the request with
 // this broker's principal. So the broker first catches up with the controller's high watermark and
 // authorizes the client again. If it cannot catch up, the request is not sent.
 func (q *controllerCall) sendWithoutEnvelope(address string) {

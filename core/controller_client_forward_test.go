@@ -66,7 +66,8 @@ func createTopic(name string, broker int32) *protocol.CreateTopicsRequest {
 	}}}
 }
 
-// withoutEnvelope makes every controller look like one of a release that does not announce Envelope.
+// withoutEnvelope makes every controller look like one of a release that does not announce
+// Envelope.
 type withoutEnvelope struct {
 	env.Network
 	hidden *int

@@ -27,8 +27,9 @@ func TestATopicIsMadeByTheNextController(t *testing.T) {
 	}
 }
 
-// A leader asks for a replica to be in sync while there is no controller, and the replica dies: nothing was committed without it, and when
-// there is a controller again, it does not hold up records for ever.
+// A leader asks for a replica to be in sync while there is no controller, and the replica dies:
+// nothing was committed without it, and when there is a controller again, it does not hold up
+// records for ever.
 func TestAReplicaThatDiesWhileNobodyDecides(t *testing.T) {
 	c := newNodes(t, 4, 3, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"})
 	voter, leader, replica := c.nodes[0], c.nodes[1], c.nodes[2]
@@ -68,7 +69,8 @@ func TestAReplicaThatDiesWhileNobodyDecides(t *testing.T) {
 	}
 }
 
-// A broker asks the controller in the newest version. A client of version 0 still gets its downgrade, and a row for each feature.
+// A broker asks the controller in the newest version. A client of version 0 still gets its
+// downgrade, and a row for each feature.
 func TestOldUpdateFeaturesAtAnotherBroker(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()

@@ -10,13 +10,14 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A copy of a data directory has the same ids as the original, so its registration looks like a
+// A copy of a data directory has the same IDs as the original, so its registration looks like a
 // restart. The controller tells them apart by whether the registered process is still running (rule
-// S18). It does not wait for the session to expire if that process has lost its heartbeat connection
-// and the new one has the same endpoints, so a restart after kill -9 stays fast.
+// S18). It does not wait for the session to expire if that process has lost its heartbeat
+// connection and the new one has the same endpoints, so a restart after kill -9 stays fast.
 
 const (
-	// reconnectGrace is how long a running broker may take to replace a closed heartbeat connection.
+	// reconnectGrace is how long a running broker may take to replace a closed heartbeat
+	// connection.
 	reconnectGrace = 200 * time.Millisecond
 	// controllerDiscoveryGrace is how long a running broker may take to find a new controller.
 	controllerDiscoveryGrace = time.Second
@@ -29,7 +30,8 @@ func (s *brokerSessions) expectReconnect(id int32, within time.Duration) {
 	s.reconnectBy.Set(id, s.broker.env.Loop.Now().Add(within))
 }
 
-// isDuplicate reports whether another process that is registered with the same id may still be running.
+// isDuplicate reports whether another process that is registered with the same ID may still be
+// running.
 func (s *brokerSessions) isDuplicate(m *protocol.BrokerRegistrationRequest) bool {
 	if mutant.On(mutant.CloneEvictsBroker) {
 		return false
@@ -67,7 +69,7 @@ func (b *Broker) awaitDuplicate(waited time.Duration, announced *bool) error {
 		return fmt.Errorf("another broker with node.id=%d is running, and %s is a copy of its data directory: %w",
 			b.self, b.options.Dir, protocol.ErrDuplicateBrokerRegistration)
 	}
-	if !*announced && waited > controllerDiscoveryGrace { // a restart waits about that long
+	if !*announced && waited > controllerDiscoveryGrace { // a normal restart can wait about that long
 		*announced = true
 		b.env.Talk.Say(fmt.Sprintf("another broker with node.id=%d is in the cluster: waiting until it is gone", b.self))
 	}

@@ -12,7 +12,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// listenForNodes opens the listeners for other nodes. A node that turns out to have a cluster of its own does without, if it must.
+// listenForNodes opens the controller listeners. A failure is only recorded, because a single-node
+// cluster can run without them. See checkControllerListener.
 func (b *Broker) listenForNodes(t *task.Task) error {
 	b.controllerServer = wire.NewServer(b.env, wire.Limits{IdleMax: -1}, b.handleControllerRequest)
 	options := env.ConnOptions{
@@ -40,10 +41,11 @@ func (b *Broker) listenForNodes(t *task.Task) error {
 	return nil
 }
 
-// errNoControllerListener is why a node can't be one of several voters.
+// errNoControllerListener is returned if a node is one of several voters and has no controller
+// listener.
 var errNoControllerListener = errors.New("there is no listener for the other voters: add one to listeners, as CONTROLLER://:9093, and name it in controller.listener.names")
 
-// checkControllerListener says whether other nodes can reach this one, if they have to.
+// checkControllerListener returns an error if other voters need to reach this node and cannot.
 func (b *Broker) checkControllerListener() error {
 	switch {
 	case b.quorum.IsSoleVoter() && b.controllerListenErr != nil:
@@ -57,7 +59,8 @@ func (b *Broker) checkControllerListener() error {
 	return nil
 }
 
-// serveNodes begins to answer other nodes. They need each other's votes before any of them can serve clients.
+// serveNodes starts serving the controller listeners. This precedes serving clients, because the
+// nodes need each other's votes first.
 func (b *Broker) serveNodes() {
 	if !b.servesEarly {
 		b.controllerServer.Serve()
@@ -69,10 +72,12 @@ func (b *Broker) serveNodes() {
 	}
 }
 
-// errNotForControllers is the end of a connection that asks a controller for what only brokers do.
+// errNotForControllers is the reason for closing a connection that sends a broker API to a
+// controller listener.
 var errNotForControllers = errors.New("a controller's listener does not serve this request")
 
-// handleControllerRequest answers a request at a controller's listener: of a voter, of a broker that looks for the controller, or of an admin client.
+// handleControllerRequest serves a request on a controller listener, from a voter, a broker or an
+// admin client.
 func (b *Broker) handleControllerRequest(r *wire.Request) {
 	switch m := r.Message.(type) {
 	case *protocol.DescribeClusterRequest:

@@ -11,7 +11,7 @@ import (
 	"barnabas/core/quorum"
 )
 
-// localController is the controller in this process, as requests see it that it decides about.
+// localController implements api.ActiveController with the controller in this process.
 type localController struct{ b *Broker }
 
 func (l localController) Controller() *controller.Controller { return l.b.controller }
@@ -28,7 +28,7 @@ func (l localController) CommitInBatches(records []protocol.Record, done func(er
 	l.b.appendRecords(records, done)
 }
 
-// BrokerRegistration decides, and answers when the broker is registered.
+// BrokerRegistration registers a broker, and responds once the registration is committed.
 func (l localController) BrokerRegistration(m *protocol.BrokerRegistrationRequest, done func(*protocol.BrokerRegistrationResponse)) {
 	if m.ClusterId != l.b.directory.Identity.ClusterID {
 		done(errorResponse[*protocol.BrokerRegistrationResponse](l.b, m, protocol.ErrInconsistentClusterId))
@@ -51,7 +51,7 @@ func (l localController) BrokerRegistration(m *protocol.BrokerRegistrationReques
 	})
 }
 
-// BrokerHeartbeat decides, and answers when what came of it is committed.
+// BrokerHeartbeat renews a broker's session, and responds once any resulting changes are committed.
 func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, done func(*protocol.BrokerHeartbeatResponse)) {
 	summaries, err := metadata.DecodeLogSummaries(m.LogSummaries)
 	if err != nil {
@@ -64,7 +64,7 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 		l.b.sessions.metadataOffsets.Set(m.BrokerId, m.CurrentMetadataOffset)
 		l.b.sessions.notifyWaiters()
 	}
-	if len(records) == 0 { // nothing changed, and a heartbeat must not wait for what others change
+	if len(records) == 0 { // a heartbeat without changes must not wait for unrelated commits
 		done(response)
 	} else {
 		l.b.logChanges(l.b.controller.DescribeDataLoss(records))
@@ -87,17 +87,18 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 	}
 }
 
-// errorResponse returns the answer to a request that was not carried out.
+// errorResponse returns the typed error response for a request that was not executed.
 func errorResponse[R protocol.Message](b *Broker, m protocol.Message, code protocol.Error) R {
 	return b.specs.Of(m).Reject(m, code).(R)
 }
 
-// maxBatchRecords is how many records of such a decision go into one batch: there is one for every partition, and a batch must fit
-// into the journal.
+// maxBatchRecords bounds the records per metadata batch. A decision can have one record per
+// partition, and a batch must fit into the journal.
 const maxBatchRecords = 500
 
-// appendRecords appends the records of one decision, with nothing between them, and calls done when all are committed. If only the first are,
-// they hold by themselves: each says something about one partition, and what they lead to comes last.
+// appendRecords appends the records of one decision contiguously, and calls done when all are
+// committed. Any prefix must be valid alone: each record concerns one partition, and records that
+// depend on them come last.
 func (b *Broker) appendRecords(records []protocol.Record, done func(error)) {
 	appendInBatches(b.quorum.Append, records, done)
 }
@@ -118,10 +119,10 @@ func appendInBatches(appendBatch func([]protocol.Record, func(error)), records [
 	appendBatch(records, done)
 }
 
-// maxChangeLogLines are said of one request; of more only their number.
+// maxChangeLogLines bounds the log lines for one request. Further changes are only counted.
 const maxChangeLogLines = 20
 
-// logChanges says what one request changed.
+// logChanges logs what one request changed.
 func (b *Broker) logChanges(lines []string) {
 	for i, line := range lines {
 		if i == maxChangeLogLines {

@@ -8,7 +8,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A decision ends with the record that depends on all others, so nothing may follow a rejected batch.
+// A decision ends with the record that depends on all others, so nothing may follow a rejected
+// batch.
 func TestAppendStopsAtARejectedBatch(t *testing.T) {
 	errFull := errors.New("full")
 	all := []int{maxBatchRecords, maxBatchRecords, 1}

@@ -12,29 +12,29 @@ import (
 	"barnabas/core/wire"
 )
 
-// brokerSessions says when the controller here last heard of each broker. It is not in the metadata: another controller gives everybody a
-// fresh session.
+// brokerSessions tracks the brokers' heartbeats on the active controller. This state is not in the
+// metadata, so a new controller gives every broker a fresh session.
 type brokerSessions struct {
 	broker          *Broker
 	lastHeartbeat   ordered.Map[int32, task.Instant]
 	timer           task.Timer
-	metadataOffsets ordered.Map[int32, int64] // up to which offset each broker last said that it knows the metadata
-	shutdownOffsets ordered.Map[int32, int64] // what others have to know before a broker may stop
-	waiters         []brokerWaiter            // answers that wait until all brokers know something
+	metadataOffsets ordered.Map[int32, int64] // from each broker's last heartbeat
+	shutdownOffsets ordered.Map[int32, int64] // what the others must apply before a stopping broker may exit
+	waiters         []brokerWaiter            // see AwaitBrokers
 
-	isChecking bool         // it has fired, and is set again
-	nextCheck  task.Instant // when it is to fire
+	isChecking bool         // the timer's callback is running, and will rearm it
+	nextCheck  task.Instant // when the timer is due
 
-	heartbeatConns ordered.Map[int32, *wire.Connection] // on which each broker's heartbeats come
-	lastSuspected  ordered.Map[int32, task.Instant]     // when each broker was last suspected to be dead
-	reachable      ordered.Map[int32, reachability]     // on dedicated controllers; kept across terms
-	fencing        ordered.Map[int32, bool]             // brokers whose partitions are being given to others
-	term           int                                  // how often the controller here has begun to decide
+	heartbeatConns ordered.Map[int32, *wire.Connection]
+	lastSuspected  ordered.Map[int32, task.Instant] // see suspect
+	reachable      ordered.Map[int32, reachability] // on dedicated controllers; kept across terms
+	fencing        ordered.Map[int32, bool]         // brokers whose leaderships are being moved
+	term           int                              // counts this node's activations as controller
 
 	reconnectBy ordered.Map[int32, task.Instant] // see expectReconnect
 
-	lastRebalance      task.Instant // when leaders were last brought back to their places
-	lastPartitionCheck task.Instant // when partitions were last looked at that wait for something
+	lastRebalance      task.Instant // of the last preferred leader election
+	lastPartitionCheck task.Instant // see checkPartitions
 }
 
 func (s *brokerSessions) timeout() time.Duration {
@@ -48,25 +48,27 @@ func (s *brokerSessions) touch(id int32) {
 	}
 }
 
-// isMonitored says whether a broker may be found dead. The only voter is not: while it is, nobody could say so.
+// isMonitored reports whether a broker's session can expire. That of the only voter cannot, because
+// no controller exists while it is down.
 func (s *brokerSessions) isMonitored(id int32) bool {
 	return id != s.broker.self || !s.broker.quorum.IsSoleVoter()
 }
 
-// onRegistered notes that a broker has a new process.
+// onRegistered resets the session of a broker that has registered a new process.
 func (s *brokerSessions) onRegistered(id int32) {
 	s.touch(id)
 	s.metadataOffsets.Delete(id)
 	s.shutdownOffsets.Delete(id)
 }
 
-// isAlive says whether the broker was heard of lately.
+// isAlive reports whether the broker's session has not expired.
 func (s *brokerSessions) isAlive(id int32) bool {
 	last, ok := s.lastHeartbeat.Get(id)
 	return ok && s.broker.env.Loop.Now().Sub(last) < s.timeout()
 }
 
-// activate watches the brokers that are registered, and those that will be.
+// activate starts fresh sessions for all registered brokers when this node becomes the active
+// controller.
 func (s *brokerSessions) activate() {
 	now := s.broker.env.Loop.Now()
 	s.lastHeartbeat, s.lastRebalance, s.lastPartitionCheck = ordered.Map[int32, task.Instant]{}, now, now
@@ -81,7 +83,8 @@ func (s *brokerSessions) activate() {
 	s.suspectAll()
 }
 
-// deactivate is told that the controller here decides no more. Who waits for all brokers is told so: the next controller can say what they know.
+// deactivate stops monitoring when this node resigns as controller. It fails the waiters with
+// NOT_CONTROLLER, so that their requests are retried on the next controller.
 func (s *brokerSessions) deactivate() {
 	s.timer.Stop()
 	waiting := s.waiters
@@ -105,7 +108,8 @@ func (s *brokerSessions) scheduleCheck() {
 	})
 }
 
-// rebalanceLeaders gives partitions back to the replicas that are to lead them. Otherwise a broker that was away would lead nothing for ever.
+// rebalanceLeaders periodically runs preferred leader elections. Otherwise a restarted broker would
+// never lead again.
 func (s *brokerSessions) rebalanceLeaders() {
 	b := s.broker
 	settings := b.options.Settings
@@ -113,14 +117,14 @@ func (s *brokerSessions) rebalanceLeaders() {
 	if now := b.env.Loop.Now(); settings.Bool("auto.leader.rebalance.enable") && now.Sub(s.lastRebalance) >= interval {
 		s.lastRebalance = now
 		m := protocol.NewElectLeadersRequest()
-		m.TopicPartitions = nil // all
+		m.TopicPartitions = nil // all partitions
 		records, _ := b.controller.ElectLeaders(m)
 		b.appendRecords(records, func(error) {})
 	}
 }
 
-// partitionCheckInterval is how often partitions are looked at that wait for something: for the end of a move, which no replica brings by coming to
-// be in sync, or for a leader.
+// partitionCheckInterval is how often the controller looks for leaderless partitions, and for
+// reassignments that can complete without a further ISR change.
 const partitionCheckInterval = 10 * time.Second
 
 func (s *brokerSessions) checkPartitions() {
@@ -131,8 +135,8 @@ func (s *brokerSessions) checkPartitions() {
 	}
 }
 
-// electUnclean has partitions led that may lose records rather than be without a leader.
-// If there are more than one step may change, it continues when those are committed.
+// electUnclean runs unclean elections for the leaderless partitions that allow them. If there are
+// more than one step may change, it continues once those are committed.
 func (s *brokerSessions) electUnclean() {
 	b := s.broker
 	limit := b.env.Limits.Of(env.LimitLeaderChanges)
@@ -149,8 +153,9 @@ func (s *brokerSessions) electUnclean() {
 	})
 }
 
-// isHandoverComplete says whether all brokers in service know who leads what a broker has led that wants to stop. It has just given that away
-// when this is asked first.
+// isHandoverComplete reports whether all other live brokers know the new leaders of a stopping
+// broker's partitions. The first call comes right after the leaderships were moved, and records the
+// offset to wait for.
 func (s *brokerSessions) isHandoverComplete(id int32) bool {
 	if _, ok := s.shutdownOffsets.Get(id); !ok {
 		s.shutdownOffsets.Set(id, int64(s.broker.quorum.End())-1)
@@ -163,11 +168,12 @@ func (s *brokerSessions) isHandoverComplete(id int32) bool {
 	return true
 }
 
-// stallThreshold is how late a look may be before this process counts as having stood still, as that of a laptop that slept.
+// stallThreshold is how late the timer must fire for the process to count as stalled, as on a
+// suspended laptop.
 const stallThreshold = time.Second
 
-// extendAfterStall gives all brokers the time in which this process stood still: whatever they said then could not be heard, and they may have stood
-// still themselves.
+// extendAfterStall extends all sessions by the length of a stall. Heartbeats could not be received
+// during it, and the brokers may have been stalled too.
 func (s *brokerSessions) extendAfterStall(late time.Duration) {
 	if late < stallThreshold {
 		return
@@ -177,20 +183,21 @@ func (s *brokerSessions) extendAfterStall(late time.Duration) {
 	}
 }
 
-// fenceExpired fences brokers that have been silent for too long.
+// fenceExpired fences a broker whose session has expired.
 func (s *brokerSessions) fenceExpired() {
 	b := s.broker
 	for id, broker := range b.controller.Image().Brokers.All {
 		if !broker.Fenced && s.isMonitored(id) && !s.isAlive(id) && !s.fencing.At(id) {
 			b.env.Talk.Say(fmt.Sprintf("broker %d has been silent for %v: others lead its partitions now", id, s.timeout()))
 			s.fence(id)
-			return // the image has changed: the next one's turn comes with the next look
+			return // the image has changed, so leave other brokers to the next check
 		}
 	}
 }
 
-// fence takes a broker out of service. There may be thousands of partitions, so others get them in pieces, and the rest goes on meanwhile. It
-// is fenced with the last piece: a controller that ends before finds the broker in service, and begins again.
+// fence fences a broker. It may lead thousands of partitions, so leadership moves in chunks, with
+// other work in between. The fencing record is in the last chunk. After a failover before that, the
+// next controller sees an unfenced broker and starts over.
 func (s *brokerSessions) fence(id int32) {
 	b, term := s.broker, s.term
 	s.fencing.Set(id, true)

@@ -6,11 +6,11 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A broker without room on its disk tells the controller so with its heartbeats, and others lead its partitions then
-// (core/controller/disk_full.go). It counts as full until its disk has had room for as long as a session lasts. Room that is gone again at once
-// would otherwise move leadership back and forth.
+// A broker reports a full disk in its heartbeats, and the controller then moves its leaderships
+// elsewhere (core/controller/disk_full.go). It keeps reporting until the disk has had free space
+// for one session timeout. Otherwise briefly freed space would make leadership flap.
 
-// onDiskFull is told that something found no room on the disk.
+// onDiskFull is called when a write fails for lack of disk space.
 func (b *Broker) onDiskFull() {
 	isNew := b.env.Loop.Now() >= b.fullUntil
 	b.fullUntil = b.env.Loop.Now().Add(b.sessions.timeout())
@@ -19,7 +19,7 @@ func (b *Broker) onDiskFull() {
 	}
 }
 
-// isDiskFull says whether this broker has no room for records, or had none until lately.
+// isDiskFull reports whether the disk is full or was recently.
 func (b *Broker) isDiskFull() bool {
 	if b.directory.IsFull() {
 		b.onDiskFull()
@@ -27,7 +27,8 @@ func (b *Broker) isDiskFull() bool {
 	return b.env.Loop.Now() < b.fullUntil
 }
 
-// offlineLogDirs returns what a heartbeat says of the data folder. One that is offline for good ends the process, so what is listed is full.
+// offlineLogDirs returns the OfflineLogDirs of a heartbeat. A failed directory ends the process, so
+// a listed directory is always a full one.
 func (b *Broker) offlineLogDirs() []protocol.UUID {
 	if !b.isDiskFull() {
 		return nil
@@ -35,7 +36,8 @@ func (b *Broker) offlineLogDirs() []protocol.UUID {
 	return []protocol.UUID{b.directory.Identity.Directory}
 }
 
-// onDiskStatus has others lead a broker's partitions when its disk is full. Where all others were full, one that has room again leads.
+// onDiskStatus moves leadership away from a broker whose disk is full. A broker that has space
+// again takes over the partitions whose leaders are still full.
 func (s *brokerSessions) onDiskStatus(id int32, full bool) {
 	b := s.broker
 	if !b.controller.SetDiskFull(id, full) {

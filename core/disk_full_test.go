@@ -32,8 +32,8 @@ func (c *cluster) fillDisk(topic string, nodes ...*node) {
 	c.t.Fatal("the disks take everything")
 }
 
-// While others have room, a broker whose disk is full leads nothing. When it has room again it leads what it is to lead, and leadership
-// moves once each way.
+// While others have room, a broker whose disk is full leads nothing. When it has room again it
+// leads what it is to lead, and leadership moves once each way.
 func TestABrokerWithoutRoomGivesWay(t *testing.T) {
 	c := newCluster(t, 1, 3, config.Pair{Name: "leader.imbalance.check.interval.seconds", Value: "10"},
 		config.Pair{Name: "journal.max.bytes", Value: "1048576"}, config.Pair{Name: "journal.checkpoint.bytes", Value: "131072"})
@@ -76,8 +76,9 @@ func TestALeaderStaysWhereAllAreFull(t *testing.T) {
 	c.wait("there is room", func() bool { return c.produce("t", "last") })
 }
 
-// Each broker's journal takes what its settings say, and the controller's may take more: a broker with a tiny one follows the metadata all the
-// same. On a full disk it does so as far as its segments are large enough.
+// Each broker's journal takes what its settings say, and the controller's may take more: a broker
+// with a tiny one follows the metadata all the same. On a full disk it does so as far as its
+// segments are large enough.
 func TestATinyJournalFollowsTheMetadata(t *testing.T) {
 	for _, c := range []struct {
 		segment, limit, checkpoint string

@@ -8,8 +8,9 @@ import (
 	"barnabas/core/metadata"
 )
 
-// warnIgnoredRestrictions names the dynamic configs of this node that restrict access in Kafka and
-// are not applied. They do not stop the start, because only a running cluster can delete them.
+// warnIgnoredRestrictions logs the dynamic configs of this node that restrict access in Kafka and
+// are not applied here. They do not prevent the start, because only a running cluster can delete
+// them.
 func (b *Broker) warnIgnoredRestrictions() {
 	for _, broker := range []string{strconv.Itoa(int(b.self)), ""} {
 		stored, ok := b.image.Configs.Get(metadata.ResourceOf(metadata.ResourceBroker, broker))

@@ -10,24 +10,27 @@ import (
 	"barnabas/core/wire"
 )
 
-// A broker that dies need not be missed for a whole session. Its machine closes its connections, and refuses new ones. So the controller
-// becomes suspicious when the connection ends on which a broker's heartbeats came, and dials the broker. Only if that is refused for a while,
-// and no heartbeat comes meanwhile, the broker is dead. Anything else proves nothing: a machine that gives no answer may be cut off, and a
-// process that takes the connection lives.
+// The controller can detect a crashed broker before its session expires, because the broker's host
+// closes its connections and refuses new ones. When a heartbeat connection closes, the controller
+// suspects the broker and dials it. The broker is declared dead only if connections are refused for
+// crashConfirmationTime and no heartbeat arrives. Other outcomes prove nothing: a host that does
+// not respond may be partitioned, and a process that accepts the connection is alive.
 //
-// A new controller has no connections yet, and the one before may have died together with its broker. So it suspects everybody.
+// A new controller has no heartbeat connections yet, and its predecessor may have crashed together
+// with a colocated broker. So it suspects all brokers.
 //
-// A refused connection is evidence only at an address that is reachable from this node; see failure_detector_probe.go.
+// A refused connection is evidence only at an address that is reachable from this node; see
+// failure_detector_probe.go.
 
 const (
-	// crashConfirmationTime is how long a broker refuses connections before it counts as dead. One that lives sends a heartbeat at once when it has lost
-	// the connection for them.
+	// crashConfirmationTime is how long a broker must refuse connections to be declared dead. A
+	// live broker sends a heartbeat as soon as it loses its heartbeat connection.
 	crashConfirmationTime = time.Second
-	// crashProbeInterval is how long to wait between two looks.
+	// crashProbeInterval is the delay between two dials.
 	crashProbeInterval = 100 * time.Millisecond
 )
 
-// trackConnection notes on which connection a broker's heartbeats come.
+// trackConnection records a broker's heartbeat connection, and suspects the broker when it closes.
 func (s *brokerSessions) trackConnection(id int32, c *wire.Connection) {
 	if s.heartbeatConns.At(id) == c {
 		return
@@ -42,7 +45,8 @@ func (s *brokerSessions) trackConnection(id int32, c *wire.Connection) {
 	})
 }
 
-// suspectAll has a new controller look who is there. One that has just started leaves the others their time: they may be starting, too.
+// suspectAll probes all brokers after a controller failover. A node that has just started skips
+// this, because the others may still be starting too.
 func (s *brokerSessions) suspectAll() {
 	if s.broker.env.Loop.Now().Sub(s.broker.startedAt) < s.timeout() {
 		return
@@ -52,8 +56,8 @@ func (s *brokerSessions) suspectAll() {
 	}
 }
 
-// suspect looks whether a broker is dead, at most once in a session's time: nothing that goes wrong with this may take a broker out of
-// service again and again.
+// suspect checks whether a broker has crashed, and fences it if so. It runs at most once per
+// session timeout, so that false positives cannot fence a broker repeatedly.
 func (s *brokerSessions) suspect(id int32) {
 	b := s.broker
 	last, was := s.lastSuspected.Get(id)
@@ -69,7 +73,8 @@ func (s *brokerSessions) suspect(id int32) {
 	})
 }
 
-// isDead returns true when the broker has refused connections for long enough, without a heartbeat.
+// isDead reports whether the broker refuses connections for crashConfirmationTime without sending a
+// heartbeat.
 func (s *brokerSessions) isDead(t *task.Task, id int32) bool {
 	b := s.broker
 	term, lastHeartbeat, firstRefusal := s.term, s.lastHeartbeat.At(id), b.env.Loop.Now()
@@ -99,7 +104,7 @@ func (b *Broker) probe(t *task.Task, address string) error {
 	return err
 }
 
-// discardHandler is whom a connection belongs to that only shows that it can be made.
+// discardHandler is the handler of a probe connection, which carries no traffic.
 type discardHandler struct{}
 
 func (discardHandler) OnFrame(f *env.Frame) { f.Release() }

@@ -6,10 +6,10 @@ import (
 )
 
 // A dedicated controller does not know which of a broker's listeners it can reach: one may be
-// advertised for clients only, and a firewall may reject all of them. So it probes each registration
-// while the broker is in service, and later treats a refused connection as a crash only at the
-// address that accepted the probe. Standby controllers probe too, so that failover is still fast
-// right after an election. If no address accepts, only the session timeout fences the broker.
+// advertised for clients only, and a firewall may reject all of them. So it probes each
+// registration while the broker is unfenced, and later treats a refused connection as a crash only
+// at the address that accepted the probe. Standby controllers probe too, so that failover is still
+// fast right after an election. If no address accepts, only the session timeout fences the broker.
 
 // reachability is the result of probing one broker registration.
 type reachability struct {
@@ -43,7 +43,7 @@ func (s *brokerSessions) probeBrokers() {
 }
 
 // probeListeners tries the broker's listeners once per session timeout, until one accepts or the
-// broker leaves service.
+// broker is fenced or registers again.
 func (s *brokerSessions) probeListeners(t *task.Task, broker *metadata.Broker) {
 	b := s.broker
 	isCurrent := func() bool { return b.brokerEpoch(broker.ID) == broker.Epoch && !b.isStopped() }

@@ -17,8 +17,8 @@ func (c *cluster) timeToRecover(topic string) time.Duration {
 	return c.Kernel.Now().Sub(begun)
 }
 
-// A process that is dead refuses connections, and is replaced at once, also when it was the controller. A machine that is silent may be cut
-// off, and keeps its partitions for a session.
+// A process that is dead refuses connections, and is replaced at once, also when it was the
+// controller. A machine that is silent may be cut off, and keeps its partitions for a session.
 func TestADeadLeaderIsReplacedAtOnce(t *testing.T) {
 	for _, x := range []struct {
 		what              string
@@ -72,7 +72,8 @@ func (c *cluster) machinesExcept(n *node) (all []*simworld.Machine) {
 	return all
 }
 
-// Brokers that stand still together, as on a laptop that sleeps, are fenced by nobody: no heartbeat could have been heard.
+// Brokers that stand still together, as on a laptop that sleeps, are fenced by nobody: no heartbeat
+// could have been heard.
 func TestNobodyIsFencedForTimeInWhichAllStoodStill(t *testing.T) {
 	c := newCluster(t, 1, 3, config.Pair{Name: "leader.imbalance.check.interval.seconds", Value: "3600"})
 	c.awaitAllReady()

@@ -5,7 +5,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// supportedFeatures returns what this broker knows, as it registers.
+// supportedFeatures returns the feature ranges that this broker registers with.
 func supportedFeatures() (all []protocol.BrokerRegistrationFeature) {
 	for _, f := range metadata.Features() {
 		all = append(all, protocol.BrokerRegistrationFeature{Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max})
@@ -13,7 +13,7 @@ func supportedFeatures() (all []protocol.BrokerRegistrationFeature) {
 	return all
 }
 
-// kraftVersion returns the level of kraft.version; 0 without a quorum.
+// kraftVersion returns the level of kraft.version, or 0 before the quorum is open.
 func (b *Broker) kraftVersion() int16 {
 	if b.quorum == nil {
 		return 0

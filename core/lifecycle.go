@@ -13,8 +13,8 @@ import (
 	"barnabas/core/task"
 )
 
-// joinCluster takes part in the metadata quorum, and registers this broker with the controller: the one here, if this node leads, or another
-// node's.
+// joinCluster joins the metadata quorum and, if this node is a broker, registers it with the active
+// controller and waits until it is unfenced.
 func (b *Broker) joinCluster(t *task.Task) error {
 	var err error
 	if b.bootstrapRecords, err = quorum.Bootstrap(t, b.directory); err != nil {
@@ -54,7 +54,7 @@ func (b *Broker) joinCluster(t *task.Task) error {
 	}
 	b.startupBlocker = nil
 	if !b.options.Settings.IsBroker() {
-		return nil // a controller keeps no records, and is no broker to the others
+		return nil // a dedicated controller hosts no partitions and does not register
 	}
 	if err := b.register(t); err != nil {
 		return err
@@ -65,7 +65,7 @@ func (b *Broker) joinCluster(t *task.Task) error {
 	if n := b.image.Kept.ClientQuotas(); n > 0 {
 		b.env.Talk.Say(fmt.Sprintf("clients have quotas: %d; see barnabas quota list", n))
 	}
-	// The registration is confirmed and replayed: from here on leadership counts (rule S6).
+	// The registration is committed and replayed, so leadership may now be applied (rule S6).
 	b.directory.SetBrokerEpoch(b.epoch)
 	b.replicas.DropStrays(&b.image)
 	b.isRegistered = true
@@ -77,13 +77,14 @@ func (b *Broker) joinCluster(t *task.Task) error {
 	return nil
 }
 
-// registrationRequest returns this broker's request. It names the previous broker epoch unless recovery
-// found a sign of loss, and says whether the previous process shut down cleanly (rule S10).
+// registrationRequest builds this broker's registration. It includes the previous broker epoch
+// unless recovery found signs of data loss, and says whether the previous process shut down cleanly
+// (rule S10).
 func (b *Broker) registrationRequest() *protocol.BrokerRegistrationRequest {
 	m := protocol.NewBrokerRegistrationRequest()
 	m.BrokerId, m.IncarnationId, m.ClusterId = b.self, b.incarnation, b.directory.Identity.ClusterID
 	m.LogDirs, m.Rack = []protocol.UUID{b.directory.Identity.Directory}, protocol.NullString{}
-	if rack := b.options.Settings.String("broker.rack"); rack != "" { // an empty rack is one, to clients
+	if rack := b.options.Settings.String("broker.rack"); rack != "" { // clients would treat an empty string as a rack
 		m.Rack = protocol.String(rack)
 	}
 	m.Features = supportedFeatures()
@@ -100,10 +101,10 @@ func (b *Broker) registrationRequest() *protocol.BrokerRegistrationRequest {
 	return m
 }
 
-// registerBackoff is how long to wait before asking again to be registered.
+// registerBackoff is the delay between registration attempts.
 const registerBackoff = 200 * time.Millisecond
 
-// register returns when this broker is registered and its image says so.
+// register returns when this broker is registered and its image contains the registration.
 func (b *Broker) register(t *task.Task) error {
 	m := b.registrationRequest()
 	began, announced := b.env.Loop.Now(), false
@@ -116,7 +117,8 @@ func (b *Broker) register(t *task.Task) error {
 				me, ok := b.image.Brokers.Get(b.self)
 				return ok && me.Incarnation == b.incarnation
 			})
-		case protocol.ErrNotController, protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError: // its disk is broken, and another one takes over
+		// after a storage error, another controller takes over
+		case protocol.ErrNotController, protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
 			began = b.env.Loop.Now()
 		case protocol.ErrUnsupportedVersion:
 			return errors.New("the cluster has features that this version does not know: see barnabas cluster feature list")
@@ -133,7 +135,7 @@ func (b *Broker) register(t *task.Task) error {
 	}
 }
 
-// backOff waits a little before a start goes on. The start of a broker that is being stopped never does.
+// backOff pauses the startup before a retry. It never returns if the broker is being stopped.
 func (b *Broker) backOff(t *task.Task) error { return b.backOffFor(t, registerBackoff) }
 
 func (b *Broker) backOffFor(t *task.Task, pause time.Duration) error {
@@ -144,7 +146,7 @@ func (b *Broker) backOffFor(t *task.Task, pause time.Duration) error {
 	return b.failure
 }
 
-// callController has the controller answer m, and waits for that.
+// callController sends m to the controller and waits for the response.
 func callController[Q, R protocol.Message](t *task.Task, send func(Q, func(R)), m Q) R {
 	responded := task.NewPending[R](t.Loop())
 	send(m, func(response R) { responded.Complete(response, nil) })
@@ -152,7 +154,6 @@ func callController[Q, R protocol.Message](t *task.Task, send func(Q, func(R)), 
 	return response
 }
 
-// sendHeartbeat sends a heartbeat to the controller.
 func (b *Broker) sendHeartbeat(m *protocol.BrokerHeartbeatRequest, done func(*protocol.BrokerHeartbeatResponse)) {
 	controllerSender[*protocol.BrokerHeartbeatRequest, *protocol.BrokerHeartbeatResponse](b)(m, done)
 }
@@ -166,8 +167,8 @@ func (b *Broker) heartbeatRequest() *protocol.BrokerHeartbeatRequest {
 	return m
 }
 
-// unfence says that this broker is ready to lead, and returns when the controller has agreed and the image says so. It goes on saying it
-// meanwhile: a broker that is silent is fenced again.
+// unfence returns when the controller has unfenced this broker and the image shows it. It keeps
+// sending heartbeats while it waits, because the broker would otherwise be fenced again.
 func (b *Broker) unfence(t *task.Task) error {
 	isUnfenced := func() bool { me, ok := b.image.Brokers.Get(b.self); return ok && !me.Fenced }
 	for {
@@ -191,8 +192,8 @@ func (b *Broker) unfence(t *task.Task) error {
 	}
 }
 
-// heartbeatLoop tells the controller again and again that this broker lives, and whether it has room. A broker that is the only voter tells it too,
-// since others may lead its partitions.
+// heartbeatLoop sends periodic heartbeats, which also report a full disk. A broker that is the only
+// voter sends them too, because other brokers may take over its partitions.
 func (b *Broker) heartbeatLoop(t *task.Task) {
 	interval := b.options.Settings.Duration("broker.heartbeat.interval.ms")
 	for b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)); b.stopped == nil && b.failure == nil; b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)) {
@@ -208,10 +209,11 @@ func (b *Broker) heartbeatLoop(t *task.Task) {
 	}
 }
 
-// controlledShutdownTimeout is how long a stop waits for the controller. When all nodes stop together, nobody is left to answer the last one.
+// controlledShutdownTimeout bounds the wait for the controller. When all nodes stop together, the
+// last ones have no controller left.
 const controlledShutdownTimeout = 3 * time.Second
 
-// hasOtherLiveBrokers says whether there is another broker that could lead something.
+// hasOtherLiveBrokers reports whether any other broker is unfenced.
 func (b *Broker) hasOtherLiveBrokers() bool {
 	for id, broker := range b.image.Brokers.All {
 		if id != b.self && !broker.Fenced {
@@ -221,10 +223,11 @@ func (b *Broker) hasOtherLiveBrokers() bool {
 	return false
 }
 
-// controlledShutdownBackoff is how long to wait before asking again whether all others know who leads now.
+// controlledShutdownBackoff is the delay between heartbeats during a controlled shutdown.
 const controlledShutdownBackoff = 10 * time.Millisecond
 
-// controlledShutdown has the controller give this broker's partitions to others, and returns when these know it.
+// controlledShutdown asks the controller to move this broker's leaderships, and returns when the
+// other brokers have applied the change or the timeout has passed.
 func (b *Broker) controlledShutdown(t *task.Task) {
 	if b.options.SkipControlledShutdown || !b.isRegistered || b.failure != nil || !b.hasOtherLiveBrokers() {
 		return
@@ -244,7 +247,8 @@ func (b *Broker) controlledShutdown(t *task.Task) {
 	}
 }
 
-// heartbeatOnPeerShutdown has a heartbeat sent at once while another broker waits for this one to know what the metadata say: it wants to stop.
+// heartbeatOnPeerShutdown sends a heartbeat immediately while another broker is in controlled
+// shutdown, because that broker waits for this one to confirm the new leaders.
 func (b *Broker) heartbeatOnPeerShutdown() {
 	for id, other := range b.image.Brokers.All {
 		if other.Stopping && !other.Fenced && id != b.self {
@@ -254,8 +258,8 @@ func (b *Broker) heartbeatOnPeerShutdown() {
 	}
 }
 
-// brokerEpoch returns the broker epoch of a registered broker, or -1. This broker's is that of its present process, also while the image
-// still shows the one before.
+// brokerEpoch returns the epoch of a registered broker, or -1. For this broker it is the epoch of
+// the current process, even while the image still shows the previous one.
 func (b *Broker) brokerEpoch(id int32) int64 {
 	if id == b.self {
 		return b.epoch
@@ -266,7 +270,8 @@ func (b *Broker) brokerEpoch(id int32) int64 {
 	return -1
 }
 
-// unregisteredError is why a running broker stops after an UnregisterBroker request has named it.
+// unregisteredError is the error with which a running broker stops after UnregisterBroker has
+// removed it.
 func (b *Broker) unregisteredError() error {
 	return fmt.Errorf("broker %d was unregistered from the cluster; it registers again if it is restarted", b.self)
 }

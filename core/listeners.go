@@ -18,13 +18,13 @@ import (
 // RequestsHeldMax is how many requests of one connection a broker reads ahead of its responses.
 const RequestsHeldMax = 64
 
-// listener is a place where clients and other brokers connect.
+// listener is an open listener for clients and other brokers.
 type listener struct {
 	config.Listener
 	socket env.Listener
 }
 
-// listen opens the listeners. Each connection knows the place of its own among them.
+// listen opens the listeners. Each connection records the index of its listener.
 func (b *Broker) listen(t *task.Task) error {
 	options := env.ConnOptions{
 		FrameBytesMax: b.options.Settings.Int("socket.request.max.bytes"), FramesHeldMax: RequestsHeldMax,
@@ -50,7 +50,7 @@ func (b *Broker) listen(t *task.Task) error {
 	return nil
 }
 
-// principalMapping returns what clients are called that show certificates.
+// principalMapping returns the listener's rules for deriving principals from client certificates.
 func (b *Broker) principalMapping(listener string) (*security.PrincipalMapper, error) {
 	const name = "ssl.principal.mapping.rules"
 	m, err := security.ParsePrincipalMapper(b.options.Settings.ListenerValue(listener, name))
@@ -60,8 +60,9 @@ func (b *Broker) principalMapping(listener string) (*security.PrincipalMapper, e
 	return m, nil
 }
 
-// endpoint is what others are told of the listener. known is false if the settings do not say that, and a client may know a better one.
-// Then it is the address that is listened on, or the machine's name if that is every interface.
+// endpoint returns the listener's advertised endpoint. If none is configured, known is false and
+// the result is the bound address, with the host name in place of a wildcard. The address that a
+// client connected to may then be a better choice.
 func (l *listener) endpoint(machine string) (at protocol.BrokerEndpoint, known bool) {
 	host, port := splitAddress(l.socket.Address())
 	if host == "" || host == "0.0.0.0" || host == "::" {
@@ -76,7 +77,8 @@ func (l *listener) endpoint(machine string) (at protocol.BrokerEndpoint, known b
 	return protocol.BrokerEndpoint{Name: l.Name, Host: host, Port: uint16(port), SecurityProtocol: l.Protocol.Number()}, l.Advertised != ""
 }
 
-// endpointForClient returns where a client reaches a broker: on the listener that it came in on here. Other brokers may lack that one.
+// endpointForClient returns a broker's endpoint on the listener that the client connected to. Other
+// brokers may not have that listener.
 func (b *Broker) endpointForClient(broker *metadata.Broker, client *wire.Connection) (at protocol.BrokerEndpoint, has bool) {
 	if broker.ID != b.self {
 		listener := client.Listener()
@@ -93,14 +95,14 @@ func (b *Broker) endpointForClient(broker *metadata.Broker, client *wire.Connect
 	return at, true
 }
 
-// isRemotePlaintext says whether what the client sends comes from another machine, and not encrypted.
+// isRemotePlaintext reports whether the connection is unencrypted and comes from another host.
 func (b *Broker) isRemotePlaintext(client *wire.Connection) bool {
 	from, _ := splitAddress(client.RemoteAddress())
 	to, _ := splitAddress(client.LocalAddress())
 	return from != to && !b.listeners[client.Listener()].Protocol.HasTLS()
 }
 
-// interBrokerAddress returns where this broker reaches another one.
+// interBrokerAddress returns another broker's address on the inter-broker listener.
 func (b *Broker) interBrokerAddress(id int32) (address string, has bool) {
 	broker, ok := b.image.Brokers.Get(id)
 	if !ok {
@@ -110,10 +112,11 @@ func (b *Broker) interBrokerAddress(id int32) (address string, has bool) {
 	return joinAddress(at.Host, int32(at.Port)), has
 }
 
-// endpointOf returns the endpoint of another broker that corresponds to a listener here: the one with its name.
+// endpointOf returns another broker's endpoint with the same name as the given local listener.
 //
-// Names may not tell. Brokers of the first releases call all their listeners PLAINTEXT, and any broker may have two of one name. Then the
-// listeners of both brokers are taken to be in the same order.
+// Names can be ambiguous: early releases registered all listeners as PLAINTEXT, and any broker may
+// have two with one name. If all are called PLAINTEXT, the listeners of both brokers are assumed to
+// be in the same order.
 func (b *Broker) endpointOf(broker *metadata.Broker, listener int) (found protocol.BrokerEndpoint, has bool) {
 	named, plain := 0, 0
 	for _, e := range broker.EndPoints {
@@ -146,25 +149,26 @@ func (b *Broker) hasListener(name string) bool {
 	return false
 }
 
-// withDialListener returns the world with a network whose connections go to one of the listeners that other nodes have.
+// withDialListener returns e with a network whose outgoing connections use the named listener's
+// settings.
 func withDialListener(e env.Env, listener string) env.Env {
 	e.Network = listenerNetwork{e.Network, listener}
 	return e
 }
 
-// listenerNetwork is that network.
+// listenerNetwork tags outgoing connections with a listener name.
 type listenerNetwork struct {
 	env.Network
 	listener string
 }
 
-// Dial connects to such a listener.
+// Dial connects with the listener name set in the options.
 func (o listenerNetwork) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
 	options.Listener = o.listener
 	return o.Network.Dial(address, options, handler)
 }
 
-// splitAddress cuts host:port at the last colon; brackets of an IPv6 host are taken off.
+// splitAddress splits host:port at the last colon, and removes the brackets of an IPv6 host.
 func splitAddress(address string) (host string, port int32) {
 	i := strings.LastIndexByte(address, ':')
 	if i < 0 {
@@ -177,7 +181,7 @@ func splitAddress(address string) (host string, port int32) {
 	return strings.Trim(address[:i], "[]"), int32(n)
 }
 
-// joinAddress is the reverse of splitAddress.
+// joinAddress is the inverse of splitAddress.
 func joinAddress(host string, port int32) string {
 	if strings.ContainsRune(host, ':') {
 		host = "[" + host + "]"

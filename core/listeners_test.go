@@ -8,8 +8,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// withListeners starts three brokers with two listeners each: the names of the one for clients outside (port 9192) and of the inner one.
-// What the outer one advertises leads nowhere in this network.
+// withListeners starts three brokers with two listeners each: the names of the one for clients
+// outside (port 9192) and of the inner one. What the outer one advertises leads nowhere in this
+// network.
 func withListeners(t *testing.T, names ...string) *cluster {
 	c := newNodes(t, 1, 3)
 	for i, n := range c.nodes {
@@ -32,7 +33,8 @@ func withListeners(t *testing.T, names ...string) *cluster {
 	return c
 }
 
-// advertised returns what a client hears that comes in on a port: where the brokers are, and who leads each partition.
+// advertised returns what a client hears that comes in on a port: where the brokers are, and who
+// leads each partition.
 func (c *cluster) advertised(to *node, port int, topic string) string {
 	c.t.Helper()
 	var all []string
@@ -71,7 +73,8 @@ func (c *cluster) createTopicPerBroker(topic string) {
 	}
 }
 
-// A client is told where brokers are on the listener that it came in on, and brokers copy over their own.
+// A client is told where brokers are on the listener that it came in on, and brokers copy over
+// their own.
 func TestEachListenerHasItsAddresses(t *testing.T) {
 	for _, f := range []struct {
 		third, outer, inner string // the third broker's names, and what clients hear

@@ -27,8 +27,9 @@ func (c *cluster) logged(what string) bool {
 	})
 }
 
-// All brokers stop in turn, and the last one comes back with an empty disk. Nobody cuts what it has because of that. With
-// min.insync.replicas=2 another one is known to have everything, and leads. Else the partition waits until an operator says that it shall go on.
+// All brokers stop in turn, and the last one comes back with an empty disk. Nobody cuts what it has
+// because of that. With min.insync.replicas=2 another one is known to have everything, and leads.
+// Else the partition waits until an operator says that it shall go on.
 func TestTheLastReplicaComesBackWithAnEmptyDisk(t *testing.T) {
 	for _, minISR := range []string{"1", "2"} {
 		c := newCluster(t, 1, 3, config.Pair{Name: "min.insync.replicas", Value: minISR})
@@ -65,7 +66,8 @@ func TestTheLastReplicaComesBackWithAnEmptyDisk(t *testing.T) {
 	}
 }
 
-// A partition whose only replica has a new disk has nothing to wait for: it begins empty, and says so.
+// A partition whose only replica has a new disk has nothing to wait for: it begins empty, and says
+// so.
 func TestTheOnlyReplicaHasANewDisk(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()

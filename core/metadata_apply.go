@@ -10,7 +10,8 @@ import (
 	"barnabas/core/quorum"
 )
 
-// metadataListener is the broker as the metadata log sees it: the controller learns what is appended, the image what is committed.
+// metadataListener is the quorum's state machine. It passes appended batches to the controller, and
+// committed ones to the image.
 type metadataListener struct{ b *Broker }
 
 func (m metadataListener) Restored(s quorum.Snapshot) error { return m.b.restoreSnapshot(s) }
@@ -24,7 +25,7 @@ func (m metadataListener) Committed(batch []byte) error {
 	return m.b.applyCommitted(batch)
 }
 
-// Records returns the image as records.
+// Records returns the image as records for a snapshot, or false during a metadata transaction.
 func (m metadataListener) Records() ([]protocol.Record, bool) {
 	if m.b.image.InTransaction() {
 		return nil, false
@@ -32,14 +33,15 @@ func (m metadataListener) Records() ([]protocol.Record, bool) {
 	return m.b.image.Records(), true
 }
 
-// BecameLeader has the controller here decide from now on, on what is committed.
+// BecameLeader activates the local controller, starting from the committed metadata.
 func (m metadataListener) BecameLeader() {
 	m.b.controller.ResetTo(&m.b.image)
 	m.b.quorum.Append(m.b.controller.Bootstrap(m.b.bootstrapRecords...), func(error) {})
 	m.b.sessions.activate()
 }
 
-// applyCommitted applies a committed batch of the metadata log to the image and, once this broker is registered, to its replicas.
+// applyCommitted applies a committed batch of the metadata log to the image and, once this broker
+// is registered, to its replicas.
 func (b *Broker) applyCommitted(batch []byte) error {
 	if err := b.image.ApplyBatch(batch); err != nil {
 		return err
@@ -58,7 +60,8 @@ func (b *Broker) applyCommitted(batch []byte) error {
 	return nil
 }
 
-// restoreSnapshot makes the image what a snapshot says. A broker that was away for long may get one while it runs.
+// restoreSnapshot replaces the image with a snapshot. A running broker can receive one after
+// falling far behind.
 func (b *Broker) restoreSnapshot(s quorum.Snapshot) error {
 	if err := b.image.Restore(s.Batches, s.End); err != nil {
 		return err
@@ -74,8 +77,9 @@ func (b *Broker) restoreSnapshot(s quorum.Snapshot) error {
 	return nil
 }
 
-// isReplaced says whether another process is registered for this broker by now. What the image gives to the broker is for that one, and this
-// process ends: it may have stood still for long.
+// isReplaced reports whether this process's registration was removed or superseded, for example
+// after a long stall, and if so fails the process. The image's assignments are then meant for the
+// other process.
 func (b *Broker) isReplaced() bool {
 	me, ok := b.image.Brokers.Get(b.self)
 	if ok && me.Incarnation == b.incarnation {
@@ -90,7 +94,8 @@ func (b *Broker) isReplaced() bool {
 	return true
 }
 
-// applyImage makes the replicas what the image says. What it says of brokers' settings is of consequence to all topics.
+// applyImage updates the replicas to match the image. A change of broker configs affects all
+// topics.
 func (b *Broker) applyImage() {
 	changed := b.image.TakeChanged()
 	if b.image.TakeBrokersChanged() {
@@ -113,7 +118,7 @@ func (b *Broker) applyImage() {
 	}
 }
 
-// applyDynamicConfig puts what the metadata say of this node's settings in force.
+// applyDynamicConfig recomputes the effective config from the dynamic configs in the image.
 func (b *Broker) applyDynamicConfig() {
 	self := strconv.Itoa(int(b.self))
 	b.config = b.options.Settings.With(
@@ -125,21 +130,23 @@ func (b *Broker) applyDynamicConfig() {
 	}
 }
 
-// applyControllerConfig does that for a node that is no broker, and so has no replicas to apply the image to.
+// applyControllerConfig applies dynamic configs on a dedicated controller, which never runs
+// applyImage.
 func (b *Broker) applyControllerConfig() {
 	if !b.options.Settings.IsBroker() && b.image.TakeBrokersChanged() {
 		b.applyDynamicConfig()
 	}
 }
 
-// topicConfig returns the settings in force of a topic.
+// topicConfig returns the effective config of a topic.
 func (b *Broker) topicConfig(topic string) config.TopicSettings {
 	return b.config.OfTopic(func(name string) (string, bool) { return b.image.Setting(topic, name) })
 }
 
-// updateDefaultReplication keeps the default of default.replication.factor in step with the number of voters.
+// updateDefaultReplication keeps the default of default.replication.factor in step with the number
+// of voters.
 func (b *Broker) updateDefaultReplication() {
-	if b.controller == nil { // the quorum is still opening, and join applies the first value
+	if b.controller == nil { // the quorum is still opening, and joinCluster applies the first value
 		return
 	}
 	settings := b.options.Settings.WithVoterCount(b.quorum.VoterCount())

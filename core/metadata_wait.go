@@ -7,17 +7,18 @@ import (
 	"barnabas/core/task"
 )
 
-// imageWaiter is somebody who waits until the image says something.
+// imageWaiter waits for a condition on the metadata image.
 type imageWaiter struct {
 	condition func() bool
 	done      func()
 	timer     task.Timer
 }
 
-// imageWaitTimeout is how long an answer waits for the image of this node to follow. The change itself is committed.
+// imageWaitTimeout bounds how long a response waits for this node's image to catch up. The change
+// itself is already committed.
 const imageWaitTimeout = 2 * time.Second
 
-// whenImage calls then when the image is as holds says, or when that takes too long.
+// whenImage calls then once the condition holds, or after imageWaitTimeout.
 func (b *Broker) whenImage(condition func() bool, then func()) {
 	if condition() {
 		then()
@@ -48,7 +49,7 @@ func (b *Broker) notifyImageWaiters() {
 	}
 }
 
-// awaitImage returns when the image is as holds says.
+// awaitImage returns when the condition holds or the broker has failed.
 func (b *Broker) awaitImage(t *task.Task, condition func() bool) error {
 	for !condition() && b.failure == nil {
 		changed := task.NewSignal(b.env.Loop)

@@ -13,75 +13,77 @@ import (
 	"barnabas/core/wire"
 )
 
-// Metrics is what a broker counts, at one moment.
+// Metrics is a snapshot of a broker's counters and gauges.
 type Metrics struct {
-	// Ready says that clients are served; Failure, if not nil, why they will not be any more. A full disk is neither: it refuses
-	// produces, and who could not reach the broker could not delete anything.
+	// Ready is set while clients are served. Failure, if not nil, is why the broker has stopped
+	// serving. A full disk affects neither: produces are rejected, but clients must still reach the
+	// broker to delete data.
 	Ready   bool
 	Failure error
-	Waits   string // for whom a start waits, and why these are not there; "": for nobody
+	Waits   string // what startup is waiting for and why, or ""
 
 	Connections int
 	Traffic     wire.Traffic
-	Unsent      int64 // bytes of answers that have not left
+	Unsent      int64 // bytes of unsent responses
 
-	Brokers, Topics, Partitions int   // of the cluster, as this broker knows it
-	MetadataEnd                 int64 // of what it knows
+	Brokers, Topics, Partitions int   // in the cluster, according to this broker's metadata
+	MetadataEnd                 int64 // end offset of the applied metadata
 
-	Replicas        int // here
-	Leads           int // of these
-	UnderReplicated int // of those it leads: fewer in sync than there are replicas
-	UnderMinISR     int // of those it leads: acks=all is refused
-	Offline         int // ranges of offsets in doubt
+	Replicas        int // hosted by this broker
+	Leads           int // partitions that this broker leads
+	UnderReplicated int // led partitions whose ISR is smaller than the replica set
+	UnderMinISR     int // led partitions that reject acks=all
+	Offline         int // corrupt offset ranges
 	LogBytes        int64
 	DataLosses      int64 // truncations below the high watermark
 
 	JournalBytes, JournalBytesMax int
 	Journal                       storage.JournalCounts
 
-	ByTopic []TopicMetrics // in ascending order of names
-	// ByPartition is of partitions led here, and ByGroup of groups coordinated here; at most SeriesMax of each. LeftOut says of how many
-	// nothing is told.
+	ByTopic []TopicMetrics // sorted by topic
+	// ByPartition covers the partitions that this broker leads, and ByGroup the groups that it
+	// coordinates. Each has at most SeriesMax entries. LeftOut counts omitted entries.
 	ByPartition []PartitionMetrics
 	ByGroup     []GroupMetrics
-	ByQueue     []api.SharePartitionStats // of partitions led here that share groups read; at most SeriesMax
+	ByQueue     []api.SharePartitionStats // share partitions on this broker, at most SeriesMax
 	LeftOut     int
-	Refused     []ProduceErrorCount // of produce, in ascending order of errors
-	// Throttled says how clients were held back by their quotas, by kind of quota.
+	Refused     []ProduceErrorCount // sorted by error code
+	// Throttled holds the throttle statistics of each kind of quota.
 	Throttled [quota.NumKinds]api.ThrottleStats
 }
 
-// ProduceErrorCount is how many partitions of produce requests were answered with an error.
+// ProduceErrorCount is the number of produce partitions that failed with one error code.
 type ProduceErrorCount struct {
 	Error      protocol.Error
 	Partitions int64
 }
 
-// TopicMetrics is the traffic of one topic here.
+// TopicMetrics is one topic's traffic on this broker.
 type TopicMetrics struct {
 	Topic string
 	replica.Traffic
 }
 
-// PartitionMetrics is where a partition begins and ends.
+// PartitionMetrics holds a partition's log start offset and the end offset that consumers see.
 type PartitionMetrics struct {
 	Topic      string
 	Partition  int32
 	Start, End int64
-	Late       time.Duration // a transaction has been open for so long, which none may be; 0: there is none
+	Late       time.Duration // age of a hanging transaction, or 0
 }
 
-// GroupMetrics is how many records a group has still to read in a partition.
+// GroupMetrics is a group's lag in one partition.
 type GroupMetrics struct {
 	Group, Topic string
 	Partition    int32
 	Lag          int64
 }
 
-// SeriesMax bounds how many partitions, and how many offsets of groups, are told of one by one.
+// SeriesMax bounds the per-partition and per-group series.
 const SeriesMax = 1000
 
-// EncodeErrors returns how many answers did not fit the version they were asked in, since the start: none, unless this program is wrong.
+// EncodeErrors returns how many responses could not be encoded in the request's version. Any value
+// above 0 indicates a bug.
 func (b *Broker) EncodeErrors() (n int64) {
 	for _, s := range []*wire.Server{b.server, b.controllerServer} {
 		if s != nil {
@@ -91,10 +93,11 @@ func (b *Broker) EncodeErrors() (n int64) {
 	return n
 }
 
-// metricsChunk is how many replicas are looked at in one go (rule T2).
+// metricsChunk is how many replicas are visited per step (rule T2).
 const metricsChunk = 1000
 
-// Metrics counts. Everything but what is said of replicas is of one moment.
+// Metrics collects the broker's metrics. The per-replica values and group lags may span several
+// steps, while all others are from one instant.
 func (b *Broker) Metrics(t *task.Task) Metrics {
 	m := Metrics{Ready: b.isServing && b.stopped == nil && b.failure == nil, Failure: b.failure}
 	if !m.Ready && b.startupBlocker != nil {
@@ -179,7 +182,8 @@ func (m *Metrics) addReplica(b *Broker, number storage.LogNumber, p *replica.Par
 	}
 }
 
-// Abandoned returns how many requests are in progress whose clients have closed their connections: at rest none.
+// Abandoned returns how many in-progress requests belong to closed connections. On an idle broker
+// it is 0.
 func (b *Broker) Abandoned() (n int) {
 	for _, s := range []*wire.Server{b.server, b.controllerServer} {
 		if s != nil {

@@ -11,18 +11,19 @@ import (
 	"barnabas/core/wire"
 )
 
-// listOffsetsTimeout is how long another broker may take to say where partitions begin and end. Who counts does not wait for longer.
+// listOffsetsTimeout bounds how long metrics collection waits for another broker's offsets.
 const listOffsetsTimeout = time.Second
 
-// addGroupLags notes how far behind the groups are that are coordinated here. Their partitions may be led by other brokers. One that has a
-// replica here needs no question: its leader has told where it ends.
+// addGroupLags adds the lag of the groups that this broker coordinates. It uses a local replica's
+// offsets if there is one, and otherwise queries the partition's leader.
 func (m *Metrics) addGroupLags(t *task.Task, b *Broker) {
-	var remote ordered.Map[int32, []GroupMetrics] // of partitions without a replica here, by leader; Lag is what was committed
+	// partitions without a local replica, by leader; Lag holds the committed offset for now
+	var remote ordered.Map[int32, []GroupMetrics]
 	scanned, known := 0, 0
 	b.handlers.GroupOffsets(func(group, topic string, partition int32, offset int64) bool {
 		if scanned++; known == SeriesMax {
 			m.LeftOut++
-			return scanned < 10*SeriesMax // it is enough to know that there are many
+			return scanned < 10*SeriesMax // an exact count of omitted series is not needed
 		}
 		of := b.image.Topics.At(topic)
 		if of == nil {
@@ -52,10 +53,11 @@ func leaderOf(t *metadata.Topic, partition int32) int32 {
 	return -1
 }
 
-// lagOf returns how many records there are behind an offset. Those that are gone can't be read any more.
+// lagOf returns the number of records after the committed offset, excluding deleted ones.
 func lagOf(committed, start, end int64) int64 { return max(0, end-max(committed, start)) }
 
-// addRemoteLags asks a leader about its partitions. Without an answer nothing is told of them.
+// addRemoteLags queries one leader for its partitions' offsets. They are omitted if it does not
+// respond.
 func (m *Metrics) addRemoteLags(t *task.Task, b *Broker, leader int32, rows []GroupMetrics) {
 	address, known := b.interBrokerAddress(leader)
 	if !known {
@@ -72,7 +74,8 @@ func (m *Metrics) addRemoteLags(t *task.Task, b *Broker, leader int32, rows []Gr
 	}
 }
 
-// fetchLags adds the lags of as many rows as fit into one request, and reports whether the leader responded.
+// fetchLags adds the lags of as many rows as fit into one request, and reports whether the leader
+// responded.
 func (m *Metrics) fetchLags(t *task.Task, peer *wire.Peer, rows []GroupMetrics) bool {
 	type partitionKey struct {
 		topic     string
@@ -120,7 +123,7 @@ func (m *Metrics) fetchLags(t *task.Task, peer *wire.Peer, rows []GroupMetrics) 
 	return true
 }
 
-// The version of ListOffsets that is asked, and the timestamps by which it means the beginning and the end.
+// The ListOffsets version to send, and its special timestamps for the start and end offsets.
 const (
 	listOffsetsVersion = 7
 	timestampEarliest  = -2

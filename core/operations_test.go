@@ -13,8 +13,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// newDedicatedCluster starts three dedicated controllers and two brokers. The first listener of each
-// broker is advertised on a closed port. The second is reachable unless isFirewalled.
+// newDedicatedCluster starts three dedicated controllers and two brokers. The first listener of
+// each broker is advertised on a closed port. The second is reachable unless isFirewalled.
 func newDedicatedCluster(t *testing.T, isFirewalled bool) (c *cluster, controllers, brokers []*node) {
 	c = newNodes(t, 1, 5, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093,2@n1:9093,3@n2:9093"})
 	controllers, brokers = c.nodes[:3], c.nodes[3:]

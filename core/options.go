@@ -18,33 +18,36 @@ import (
 	"barnabas/core/task"
 )
 
-// Options say how a broker runs.
+// Options configures a Broker.
 type Options struct {
 	Settings  *config.Settings
 	Listeners []config.Listener // for clients and other brokers
-	Host      string            // by which others find this machine: for listeners on every interface that advertise nothing
-	Dir       string            // the log directory
-	ClusterID string            // "": the directory's own, or a new one
-	// OpenFilesMax, if not 0, bounds open.files.max: more files can't be open here.
+	Host      string            // advertised for wildcard listeners without an advertised address
+	Dir       string            // the data directory
+	ClusterID string            // if empty, the directory's ID is used or a new one is generated
+	// OpenFilesMax, if not 0, caps open.files.max at what the process can open.
 	OpenFilesMax int
-	// SkipControlledShutdown says that all brokers of the cluster stop when this one does. Then it hands its partitions to nobody: the last broker
-	// would be the only one in sync, and no partition could be led without it after the next start.
+	// SkipControlledShutdown is for clusters whose brokers all stop together. With controlled
+	// shutdown the last broker would end up as the only in-sync replica, and after a restart no
+	// partition could be led without it.
 	SkipControlledShutdown bool
-	// Authorizer says what clients and other nodes may do; nil: everything.
+	// Authorizer, if not nil, authorizes clients and other nodes in place of the configured
+	// authorizer.
 	Authorizer api.Authorizer
-	// CheckToken says who shows a token (OAUTHBEARER) on a listener, and how long the token is good. Workers call it, several at a time. Nil: no
-	// listener takes tokens.
+	// CheckToken validates an OAUTHBEARER token for a listener, and returns its user and remaining
+	// lifetime. Workers call it concurrently. If it is nil, all tokens are rejected.
 	CheckToken func(listener, token string) (user string, lasts time.Duration, err error)
-	// Faults has requests of clients fail on command; nil: none does.
+	// Faults, if not nil, injects faults into client requests.
 	Faults api.Faults
-	// OnSettings, if not nil, is told what is in force when the metadata change it, on the loop: for settings of the world
-	// outside, as those of listeners.
+	// OnSettings, if not nil, is called on the event loop with the effective config whenever
+	// dynamic configs change. It serves configs that apply outside core, such as those of
+	// listeners.
 	OnSettings func(*config.Settings)
-	// VerifySettings, if not nil, reports why settings that AlterConfigs would produce cannot take effect
-	// outside core. Workers call it.
+	// VerifySettings, if not nil, reports why the config that AlterConfigs would produce cannot
+	// take effect outside core. It runs on a worker.
 	VerifySettings func(*config.Settings) error
-	// OnCommitted, if not nil, is given each batch of the metadata log when this broker learns that it is committed, on the loop: for who
-	// judges a cluster from outside.
+	// OnCommitted, if not nil, is called on the event loop with each committed metadata batch. It
+	// is a hook for external checkers.
 	OnCommitted func(batch []byte)
 }
 
@@ -55,7 +58,7 @@ func durability(s *config.Settings) storage.Durability {
 	return storage.Fsync
 }
 
-// StorageOptions are what a broker opens its log directory with.
+// StorageOptions returns the options with which a broker opens its data directory.
 func StorageOptions(o Options) storage.Options {
 	s := o.Settings
 	files := s.Int("open.files.max")
@@ -86,7 +89,7 @@ func compactionOptions(s *config.Settings) storage.CompactionOptions {
 	}
 }
 
-// durabilityGuarantee says what an answer to acks=all means on this disk.
+// durabilityGuarantee describes what an acks=all acknowledgement guarantees on this disk.
 func durabilityGuarantee(d storage.Durability, disk env.DiskDescription) string {
 	on := fmt.Sprintf("%s, %s, %s", disk.FileSystem, disk.Backend, disk.Write)
 	switch {
@@ -99,7 +102,7 @@ func durabilityGuarantee(d storage.Durability, disk env.DiskDescription) string 
 	}
 }
 
-// logConfig returns the settings of a topic's logs.
+// logConfig translates a topic's config for its logs.
 func logConfig(t config.TopicSettings) storage.LogConfig {
 	c := storage.LogConfig{
 		SegmentBytes: t.Int("segment.bytes"), SegmentAge: t.Duration("segment.ms"), SegmentJitter: t.Duration("segment.jitter.ms"),
@@ -117,8 +120,8 @@ func logConfig(t config.TopicSettings) storage.LogConfig {
 	return c
 }
 
-// checkMessageBytes tells the operator of a topic that allows larger batches than the journal takes: it was made under other settings, or
-// by Kafka.
+// checkMessageBytes logs a warning if a topic allows larger batches than the journal accepts. Such
+// a topic was created under a different broker config, or by Kafka.
 func (b *Broker) checkMessageBytes(t *metadata.Topic) {
 	const name = "max.message.bytes"
 	if t == nil {
@@ -131,14 +134,14 @@ func (b *Broker) checkMessageBytes(t *metadata.Topic) {
 	}
 }
 
-// throttledReplicas returns which replicas of a topic are copied slowly.
+// throttledReplicas returns the topic's replicas that are subject to replication throttling.
 func throttledReplicas(t config.TopicSettings) replica.ThrottledReplicas {
 	return replica.ThrottledReplicas{
 		Leaders: t.Replicas("leader.replication.throttled.replicas"), Followers: t.Replicas("follower.replication.throttled.replicas"),
 	}
 }
 
-// batchRules returns what a topic asks of produced batches.
+// batchRules translates a topic's config for the produce path.
 func batchRules(t config.TopicSettings) replica.ProduceConfig {
 	r := replica.ProduceConfig{
 		MessageBytesMax: t.Int("max.message.bytes"), SegmentBytesMax: t.Int("segment.bytes"),
@@ -158,11 +161,11 @@ func batchRules(t config.TopicSettings) replica.ProduceConfig {
 	return r
 }
 
-// replicaFetchGrace is how long beyond its longest wait a leader may take to answer a follower before the connection is given
-// up: a half-open one must not stall replication for long.
+// replicaFetchGrace is added to replica.fetch.wait.max.ms to get a follower's request timeout. It
+// is short so that a half-open connection cannot stall replication for long.
 const replicaFetchGrace = 5 * time.Second
 
-// quotaWindow returns over which time clients' rates are averages.
+// quotaWindow returns the window over which client rates are averaged.
 func quotaWindow(s *config.Settings, prefix string) quota.Window {
 	return quota.Window{
 		Count: s.Int(prefix + "quota.window.num"), Size: time.Duration(s.Int(prefix+"quota.window.size.seconds")) * time.Second,

@@ -10,28 +10,29 @@ import (
 	"barnabas/core/protocol"
 )
 
-// coordinatorBatchDivisor divides a coordinator's largest batch: one request may bring one part, and the state
-// that its decision rewrites may take the others.
+// coordinatorBatchDivisor splits a coordinator's largest batch into parts. One request may
+// contribute one part, and the state that it rewrites may take the rest.
 const coordinatorBatchDivisor = 4
 
-// minMemberBytes is what one member's subscription or assignment may take. A larger
-// max.message.bytes of __consumer_offsets raises it.
+// minMemberBytes is the size that one member's subscription or assignment may always have. A larger
+// max.message.bytes on __consumer_offsets raises the limit.
 const minMemberBytes = 1 << 20
 
-// fetchFramingDivisor is the part of a follower's largest response that is left for all but the batch.
+// fetchFramingDivisor determines the fraction of a follower's largest response that is reserved for
+// everything but the batch.
 const fetchFramingDivisor = 64
 
-// maxCoordinatorBatchBytes returns the largest batch that a coordinator appends. The journal has to
-// take it, and it has to fit into the response to a follower's fetch.
+// maxCoordinatorBatchBytes returns the largest batch that a coordinator appends. It must fit into
+// both the journal and the response to a follower's fetch.
 func (b *Broker) maxCoordinatorBatchBytes() int {
 	frame := b.options.Settings.Int("socket.request.max.bytes")
 	return min(b.directory.BatchBytesMax(), frame-frame/fetchFramingDivisor)
 }
 
-// maxOffsetCommitBytes bounds the records of one commit of offsets. Kafka takes a quarter of it.
+// maxOffsetCommitBytes bounds the records of one offset commit. Kafka's limit is a quarter of this.
 const maxOffsetCommitBytes = 4 << 20
 
-// groupOptions returns the settings of consumer groups.
+// groupOptions translates the group coordinator's config.
 func (b *Broker) groupOptions() api.GroupOptions {
 	s := b.options.Settings
 	batchMax := b.maxCoordinatorBatchBytes()
@@ -61,11 +62,11 @@ func (b *Broker) groupOptions() api.GroupOptions {
 	return o
 }
 
-// maxInlineAssignment is how many members and partitions a group may have together to be assigned on the loop: that takes less than a
-// millisecond.
+// maxInlineAssignment is the largest sum of members and partitions whose assignment is computed on
+// the event loop. That takes less than a millisecond.
 const maxInlineAssignment = 1000
 
-// consumerGroupConfig returns those of groups of the new protocol.
+// consumerGroupConfig translates the config of consumer-protocol groups (KIP-848).
 func (b *Broker) consumerGroupConfig() group.ConsumerConfig {
 	s := b.options.Settings
 	policy := s.String("group.consumer.migration.policy")
@@ -77,7 +78,8 @@ func (b *Broker) consumerGroupConfig() group.ConsumerConfig {
 	}
 }
 
-// shareGroupConfig returns those of share groups. What happens to their records has others.
+// shareGroupConfig translates the membership config of share groups. See sharePartitionConfig for
+// record delivery.
 func (b *Broker) shareGroupConfig() group.ShareConfig {
 	return group.ShareConfig{
 		MaxSize: b.options.Settings.Int("group.share.max.size"), MaxInlineAssignment: maxInlineAssignment,
@@ -85,7 +87,7 @@ func (b *Broker) shareGroupConfig() group.ShareConfig {
 	}
 }
 
-// streamsGroupConfig returns those of groups of Kafka Streams' own protocol.
+// streamsGroupConfig translates the config of streams groups (KIP-1071).
 func (b *Broker) streamsGroupConfig() group.StreamsConfig {
 	return group.StreamsConfig{
 		MaxSize: b.options.Settings.Int("group.streams.max.size"), MaxInlineAssignment: maxInlineAssignment,
@@ -97,12 +99,12 @@ func (b *Broker) streamsGroupConfig() group.StreamsConfig {
 	}
 }
 
-// groupConfig returns what a group was given of its own, and else what the broker has.
+// groupConfig returns a group's effective config: its dynamic configs over the broker's defaults.
 func (b *Broker) groupConfig(id string) config.GroupSettings {
 	return b.config.OfGroup(func(name string) (string, bool) { return b.image.GroupSetting(id, name) })
 }
 
-// groupTimes returns the times of a group of a kind: consumer, share or streams.
+// groupTimes returns a group's timeouts. kind is consumer, share or streams.
 func (b *Broker) groupTimes(kind, id string) group.Timeouts {
 	return group.Timeouts(b.groupConfig(id).Times(kind))
 }

@@ -18,7 +18,7 @@ func (b *Broker) quorumOptions() quorum.Options {
 		SegmentBytes: s.Int("metadata.log.segment.bytes"), SegmentAge: s.Duration("metadata.log.segment.ms"),
 	}
 	if b.isStandalone || !slices.ContainsFunc(o.Bootstrap, func(address string) bool { return !s.IsOwnController(address) }) {
-		o.Bootstrap = nil // they name nobody else
+		o.Bootstrap = nil // they name only this node
 	}
 	o.Listener = "CONTROLLER"
 	if names := s.List("controller.listener.names"); len(names) > 0 {
@@ -30,7 +30,7 @@ func (b *Broker) quorumOptions() quorum.Options {
 			return
 		}
 		b.env.Loop.Later(func() { b.closeStaleControllerPeers(leader) })
-		b.heartbeatNow.Raise() // who leads now suspects everybody that it has not heard of
+		b.heartbeatNow.Raise() // a new controller suspects every broker until it gets a heartbeat
 	}
 	for _, v := range s.Voters() {
 		o.Voters = append(o.Voters, quorum.Voter{ID: v.ID, Address: v.Address})

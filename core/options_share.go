@@ -7,10 +7,11 @@ import (
 	"barnabas/core/share"
 )
 
-// shareBatchBytes is more than what the state of one locked record may take in a record of __share_group_state.
+// shareBatchBytes is an upper bound on what one acquired record adds to a __share_group_state
+// record.
 const shareBatchBytes = 50
 
-// shareOptions returns the settings of share groups' records.
+// shareOptions translates the config of the share coordinator and the share partitions.
 func (b *Broker) shareOptions() api.ShareOptions {
 	s := b.options.Settings
 	o := api.ShareOptions{
@@ -36,7 +37,8 @@ func (b *Broker) shareOptions() api.ShareOptions {
 	return o
 }
 
-// sharePartitionConfig returns those of a group that matter to its records. The state of all records that are locked has to fit into one record.
+// sharePartitionConfig returns a share group's delivery config. It caps the record locks so that
+// their state fits into one record.
 func (b *Broker) sharePartitionConfig(group string) api.ShareSettings {
 	own := b.groupConfig(group)
 	reset := own.OffsetReset()

@@ -6,10 +6,10 @@ import (
 	"barnabas/core/txn"
 )
 
-// maxTxnPartitionsBytes bounds what the partitions of one transaction take in its record.
+// maxTxnPartitionsBytes bounds the size of the partition list in a transaction record.
 const maxTxnPartitionsBytes = 256 << 10
 
-// transactionOptions returns the settings of transactions.
+// transactionOptions translates the transaction coordinator's config.
 func (b *Broker) transactionOptions() api.TransactionOptions {
 	s := b.options.Settings
 	o := api.TransactionOptions{

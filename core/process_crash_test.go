@@ -9,8 +9,9 @@ import (
 	"barnabas/core/metadata"
 )
 
-// Under durability=replicated a record is in the system's memory when it is acknowledged. When all processes die and the machines run on,
-// nothing is lost: two of three go on without the third (rule S10). When the power goes, only the third may have everything.
+// Under durability=replicated a record is in the system's memory when it is acknowledged. When all
+// processes die and the machines run on, nothing is lost: two of three go on without the third
+// (rule S10). When the power goes, only the third may have everything.
 func TestProcessesMayDieUnderReplicated(t *testing.T) {
 	for _, power := range []bool{false, true} {
 		c := newCluster(t, 1, 3, config.Pair{Name: "durability", Value: "replicated"})

@@ -23,7 +23,8 @@ func (c *cluster) createAssigned(topic string, replicas ...int32) {
 	}
 }
 
-// reassign asks a broker to move the partition, or to end its move with no replicas, and returns what was said.
+// reassign asks a broker to move the partition, or to end its move with no replicas, and returns
+// what was said.
 func (c *cluster) reassign(at *node, topic string, replicas ...int32) protocol.Error {
 	c.t.Helper()
 	m := protocol.NewAlterPartitionReassignmentsRequest()
@@ -56,7 +57,8 @@ func (n *node) hasReplica(topic string) bool {
 	return n.broker.Directory().Find(n.partition(topic).TopicID, 0) != nil
 }
 
-// A partition that began on one broker moves to two others with all that it has, while records come in.
+// A partition that began on one broker moves to two others with all that it has, while records come
+// in.
 func TestAPartitionMoves(t *testing.T) {
 	c := newCluster(t, 1, 4)
 	c.awaitAllReady()
@@ -102,7 +104,8 @@ func TestAPartitionMoves(t *testing.T) {
 	}
 }
 
-// A broker that was down when a partition left it deletes what it has at its next start. So does nobody else.
+// A broker that was down when a partition left it deletes what it has at its next start. So does
+// nobody else.
 func TestWhatWasMovedAwayGoesAtTheNextStart(t *testing.T) {
 	c := newCluster(t, 2, 3)
 	c.awaitAllReady()
@@ -139,7 +142,8 @@ func (c *cluster) reassignRandomly(rng *rand.Rand, at *node, topic string) {
 	c.send(at, m, func(protocol.Message) {})
 }
 
-// A partition is moved about while brokers die, stand still and lose sight of each other. What was acknowledged is there afterwards.
+// A partition is moved about while brokers die, stand still and lose sight of each other. What was
+// acknowledged is there afterwards.
 func TestMovesUnderFaults(t *testing.T) {
 	seeds := uint64(12)
 	if testing.Short() {

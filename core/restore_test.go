@@ -42,7 +42,8 @@ func (c *cluster) awaitVerifiedISR(topic string) {
 	})
 }
 
-// All brokers lose power. Whichever one returns on a snapshot, and whichever other one stays away, nothing is lost.
+// All brokers lose power. Whichever one returns on a snapshot, and whichever other one stays away,
+// nothing is lost.
 func TestRestoredSnapshotLosesNoRecord(t *testing.T) {
 	for restored := range 3 {
 		for remote := -1; remote < 3; remote++ {
@@ -101,7 +102,8 @@ func TestLogComparisonOfManyPartitions(t *testing.T) {
 	}
 }
 
-// An unclean election of a replica that lacks committed records makes the other one log and count the loss.
+// An unclean election of a replica that lacks committed records makes the other one log and count
+// the loss.
 func TestTruncationBelowTheHighWatermarkIsReported(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()
@@ -132,7 +134,8 @@ func TestTruncationBelowTheHighWatermarkIsReported(t *testing.T) {
 	}
 }
 
-// A copy with the original's advertised address is rejected, also by a new controller, and exits in the end.
+// A copy with the original's advertised address is rejected, also by a new controller, and exits in
+// the end.
 func TestCloneDoesNotEvictTheBroker(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()

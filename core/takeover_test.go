@@ -13,7 +13,8 @@ import (
 	"barnabas/core/task"
 )
 
-// testdata/secured is what one node of Kafka 4.3 left at a clean stop: the topic orders with three records, and
+// testdata/secured is what one node of Kafka 4.3 left at a clean stop: the topic orders with three
+// records, and
 //
 //	kafka-acls --add --allow-principal User:reader --operation Read --topic orders
 const securedDataDir = "testdata/secured"
@@ -46,7 +47,8 @@ func (m *machine) copyDir(from string) {
 	m.restart(true)
 }
 
-// Whoever takes a folder with ACLs over from Kafka has to say once that these count no more, also after starts that were refused or cut off.
+// Whoever takes a folder with ACLs over from Kafka has to say once that these count no more, also
+// after starts that were refused or cut off.
 func TestTheFirstTakeoverOfAFolderWithACLsTakesAWord(t *testing.T) {
 	for partitioned := range 30 {
 		m := newMachine(t)

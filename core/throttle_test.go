@@ -9,7 +9,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A replica that is added copies no faster than the operator says, on either side, and what is in sync is not slowed down.
+// A replica that is added copies no faster than the operator says, on either side, and what is in
+// sync is not slowed down.
 func TestAMoveIsSlowedDown(t *testing.T) {
 	const records, bytes, rate = 40, 10_000, 50_000
 	took := make(map[string]time.Duration)

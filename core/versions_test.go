@@ -12,7 +12,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// populatedRequest returns a request in which everything that the version can carry is there: lists have an element, and texts say "t".
+// populatedRequest returns a request in which everything that the version can carry is there: lists
+// have an element, and texts say "t".
 func populatedRequest(t *testing.T, key, version int16) protocol.Message {
 	t.Helper()
 	m := protocol.NewRequest(key)
@@ -71,8 +72,9 @@ func trySet(v, value reflect.Value, fits func() bool) bool {
 	return false
 }
 
-// sendEveryRequest sends every request in every version, empty and filled, to a port of a node, each on a connection of its own, and waits until
-// all have their answer or the end of their connection.
+// sendEveryRequest sends every request in every version, empty and filled, to a port of a node,
+// each on a connection of its own, and waits until all have their answer or the end of their
+// connection.
 func (c *cluster) sendEveryRequest(to *node, port int, isServed func(key int16) bool) {
 	c.t.Helper()
 	left := 0
@@ -98,8 +100,9 @@ func (c *cluster) sendEveryRequest(to *node, port int, isServed func(key int16) 
 	c.wait("all answers", func() bool { return left == 0 })
 }
 
-// Whatever is asked, in whichever version, a node lives on, and what is served has an answer: at the listener for clients and at the
-// controller's, while there is a controller and while there is none.
+// Whatever is asked, in whichever version, a node lives on, and what is served has an answer: at
+// the listener for clients and at the controller's, while there is a controller and while there is
+// none.
 func TestEveryRequestIsAnsweredInEveryVersion(t *testing.T) {
 	served := map[int16]bool{}
 	for _, row := range api.Table() {

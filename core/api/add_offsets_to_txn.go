@@ -6,7 +6,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// addOffsetsToTxn puts a group into a producer's transaction: the partition of __consumer_offsets that has it.
+// addOffsetsToTxn adds the group's partition of __consumer_offsets to a producer's transaction.
 //
 // Key 25, versions 0–4 (flexible from 3).
 func (h *Handlers) addOffsetsToTxn(r *wire.Request, m *protocol.AddOffsetsToTxnRequest) {

@@ -6,16 +6,20 @@ import (
 	"barnabas/core/wire"
 )
 
-// partitionRecordBytes is more than what a partition takes in a transaction's record, besides its topic's name.
+// partitionRecordBytes is an upper bound on the size of one partition in a transaction record,
+// excluding the topic name.
 const partitionRecordBytes = 16
 
-// addPartitionsToTxn puts partitions into a producer's transaction, which begins with the first.
+// addPartitionsToTxn adds partitions to a producer's transaction. The first partition starts the
+// transaction.
 //
-// Key 24, versions 0–5 (flexible from 3). From version 4 on other brokers ask, about many transactions at once, and may only want to
-// know whether the partitions are in them (KIP-890).
+// Key 24, versions 0–5 (flexible from 3). Versions 4 and later are sent only by brokers. They batch
+// several transactions, and may only verify that the partitions were already added (KIP-890).
 //
-//   - Clients put no internal topics into a transaction. Offsets of groups come there by AddOffsetsToTxn and TxnOffsetCommit.
-//   - If one partition does not exist, or may not be written to, none is added, and the others are OPERATION_NOT_ATTEMPTED.
+//   - Clients cannot add internal topics. Group offsets join a transaction through AddOffsetsToTxn
+//     and TxnOffsetCommit.
+//   - If any partition is unknown or not writable, none is added, and the others get
+//     OPERATION_NOT_ATTEMPTED.
 func (h *Handlers) addPartitionsToTxn(r *wire.Request, m *protocol.AddPartitionsToTxnRequest) {
 	version := r.Header.RequestApiVersion
 	if version >= 4 {
@@ -53,7 +57,8 @@ func (h *Handlers) addPartitionsForBrokers(r *wire.Request, m *protocol.AddParti
 	}
 }
 
-// addPartitions answers about one transaction, with a row for each partition. r is nil for what brokers ask.
+// addPartitions handles one transaction and passes a result per partition to done. r is nil for
+// inter-broker requests, which are already authorized.
 func (h *Handlers) addPartitions(
 	r *wire.Request, m *protocol.AddPartitionsToTxnTransaction, version int16, done func([]protocol.AddPartitionsToTxnTopicResult),
 ) {

@@ -2,7 +2,9 @@ package api
 
 import "barnabas/core/protocol"
 
-// Key 80, versions 0–1 (flexible). The leader of the voters has a node vote on the metadata, see quorum.AddVoter.
+// AddRaftVoter adds a node to the voters of the metadata quorum. See quorum.AddVoter.
+//
+// Key 80, versions 0–1 (flexible).
 
 func decideAddRaftVoter(s ActiveController, m *protocol.AddRaftVoterRequest, done func(*protocol.AddRaftVoterResponse)) {
 	s.Quorum().AddVoter(m, done)

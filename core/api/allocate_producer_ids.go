@@ -2,7 +2,8 @@ package api
 
 import "barnabas/core/protocol"
 
-// decideAllocateProducerIDs answers when the block is committed, so that no crash gives an id twice.
+// decideAllocateProducerIDs responds only after the block is committed, so that no ID is handed out
+// twice after a crash.
 func decideAllocateProducerIDs(s ActiveController, m *protocol.AllocateProducerIdsRequest, done func(*protocol.AllocateProducerIdsResponse)) {
 	response := protocol.NewAllocateProducerIdsResponse()
 	records, first, end := s.Controller().AllocateProducerIDs(m.BrokerId)

@@ -8,11 +8,12 @@ import (
 	"barnabas/core/protocol"
 )
 
-// decideAlterClientQuotas sets quotas and takes them away, and answers when all brokers in service go by them.
+// decideAlterClientQuotas sets and removes quotas. It responds once all unfenced brokers have
+// applied the change.
 //
 // Key 49, versions 0–1 (flexible from 1).
 //
-//   - Each entity gets all that is asked for it, or nothing. One that is named twice gets nothing.
+//   - The changes to one entity are atomic. An entity that is listed twice is rejected.
 func decideAlterClientQuotas(s ActiveController, m *protocol.AlterClientQuotasRequest, done func(*protocol.AlterClientQuotasResponse)) {
 	records, response := s.Controller().AlterClientQuotas(m)
 	if m.ValidateOnly {
@@ -42,7 +43,7 @@ func rejectAlterClientQuotas(m *protocol.AlterClientQuotasRequest, err error) *p
 	return response
 }
 
-// quotaLogLines tell the operator of quotas that changed.
+// quotaLogLines returns a log line for each changed quota.
 func quotaLogLines(records []protocol.Record) (lines []string) {
 	for _, r := range records {
 		m, ok := r.Message.(*protocol.ClientQuotaRecord)

@@ -25,9 +25,11 @@ func alterConfigsItems() *itemAccessor {
 	)
 }
 
-// decideAlterConfigs replaces all settings that topics and brokers have of their own: what is not named is deleted.
+// decideAlterConfigs replaces all dynamic configs of each resource. Configs that the request omits
+// are deleted.
 //
-// Key 33, versions 0–2 (flexible from 2). Clients should use IncrementalAlterConfigs, which loses nothing.
+// Key 33, versions 0–2 (flexible from 2). Clients should prefer IncrementalAlterConfigs, which
+// leaves other configs alone.
 func decideAlterConfigs(s ActiveController, m *protocol.AlterConfigsRequest, done func(*protocol.AlterConfigsResponse)) {
 	records, response := s.Controller().AlterConfigs(m)
 	commitResults(s, records, response.Responses, func(row *protocol.AlterConfigsResourceResponse) (*protocol.Error, *protocol.NullString) {
@@ -50,7 +52,7 @@ func rejectAlterConfigs(m *protocol.AlterConfigsRequest, err error) *protocol.Al
 	return response
 }
 
-// configLogLines tell the operator of settings that changed.
+// configLogLines returns a log line for each changed config, or none if the commit failed.
 func configLogLines(records []protocol.Record, err error) (lines []string) {
 	for _, r := range records {
 		m, ok := r.Message.(*protocol.ConfigRecord)

@@ -199,7 +199,8 @@ func TestSubscriptionsToClientMetricsAreKept(t *testing.T) {
 	r.wantConfig(metrics, "m", "match", want+" from 7: match="+want+"(7)")
 }
 
-// What a topic does not have is not there afterwards, whoever knows it: tools that mirror topics delete what is at its default.
+// What a topic does not have is not there afterwards, whoever knows it: tools that mirror topics
+// delete what is at its default.
 func TestSettingsThatNobodyKnowsCanBeDeleted(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("t", 1)
@@ -207,7 +208,8 @@ func TestSettingsThatNobodyKnowsCanBeDeleted(t *testing.T) {
 	r.wantConfig(topics, "t", "retention.ms", "5 from 1: retention.ms=5(1) log.retention.hours=168(5)")
 }
 
-// Tools that mirror a cluster alter all topics in one request, and send the values also of what they delete.
+// Tools that mirror a cluster alter all topics in one request, and send the values also of what
+// they delete.
 func TestManyTopicsAreAlteredAtOnce(t *testing.T) {
 	r := newHarness(t)
 	m := protocol.NewIncrementalAlterConfigsRequest()
@@ -227,7 +229,8 @@ func TestManyTopicsAreAlteredAtOnce(t *testing.T) {
 	}
 }
 
-// Long lists cost time, in which everybody waits, so a request has only so much of them; and none grows beyond what a record takes.
+// Long lists cost time, in which everybody waits, so a request has only so much of them; and none
+// grows beyond what a record takes.
 func TestLongListsAreBounded(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("topic", 1)
@@ -274,7 +277,8 @@ func TestATopicsSettingsAreCheckedTogether(t *testing.T) {
 	}
 }
 
-// What Kafka's brokers have and this one does not use is kept, so that who compares finds what was set.
+// What Kafka's brokers have and this one does not use is kept, so that who compares finds what was
+// set.
 func TestBrokerSettingsWithoutEffectAreKept(t *testing.T) {
 	r := newHarness(t)
 	r.mustAlter(brokers, "", configOp(opSet, "num.io.threads", "9"))
@@ -394,7 +398,8 @@ func TestPartitionsAreAdded(t *testing.T) {
 	}
 }
 
-// Internal topics are made with settings, too. If they could not be made, no group and no transaction would have a coordinator.
+// Internal topics are made with settings, too. If they could not be made, no group and no
+// transaction would have a coordinator.
 func TestATopicIsMadeThoughTheBrokersLagsContradict(t *testing.T) {
 	r := newHarness(t)
 	r.mustAlter(brokers, "", configOp(opSet, "log.cleaner.min.compaction.lag.ms", "2"), configOp(opSet, "log.cleaner.max.compaction.lag.ms", "1"))

@@ -13,8 +13,9 @@ import (
 	"barnabas/core/wire"
 )
 
-// This file verifies changes of listener configs on the broker that receives the request, before the
-// controller commits them. Only that broker can tell whether a key store exists and opens there.
+// This file verifies changes of listener configs on the broker that receives the request, before
+// the controller commits them. Only that broker can tell whether a key store exists and opens
+// there.
 
 // brokerChange is what a request changes for one broker, or for all brokers ("").
 type brokerChange struct {
@@ -62,8 +63,8 @@ func (r rejectedChanges) errorFor(kind int8, name string) error {
 	return nil
 }
 
-// verifyBrokerChanges calls then with the changes that would not take effect on this broker. It reads
-// no file for a client that lacks the AlterConfigs permission.
+// verifyBrokerChanges calls then with the changes that would not take effect on this broker. It
+// reads no file for a client that lacks the AlterConfigs permission.
 func (h *Handlers) verifyBrokerChanges(r *wire.Request, changes []brokerChange, then func(rejectedChanges)) {
 	if h.options.VerifySettings == nil || len(changes) == 0 || !h.isClusterAuthorized(r, OperationAlterConfigs) && h.OnDryRun == nil {
 		then(nil)
@@ -80,7 +81,8 @@ func (h *Handlers) verifyBrokerChanges(r *wire.Request, changes []brokerChange, 
 			defaults = c
 		}
 	}
-	// The controller accepts or rejects each resource separately, so each must be valid without the other.
+	// The controller accepts or rejects each resource separately, so each must be valid without the
+	// other.
 	var brokers []string
 	var candidates []*config.Settings
 	for _, c := range []*brokerChange{own, defaults} {
@@ -95,8 +97,8 @@ func (h *Handlers) verifyBrokerChanges(r *wire.Request, changes []brokerChange, 
 	}).Then(func(task.Done, error) { then(rejected) })
 }
 
-// checkListenerNames rejects a value for a listener that this broker lacks, and a TLS config for another
-// live broker, whose files cannot be verified here.
+// checkListenerNames rejects a value for a listener that this broker lacks, and a TLS config for
+// another live broker, whose files cannot be verified here.
 func (h *Handlers) checkListenerNames(c *brokerChange) error {
 	id, err := strconv.ParseInt(c.broker, 10, 32)
 	if err != nil {
@@ -118,7 +120,7 @@ func (h *Handlers) checkListenerNames(c *brokerChange) error {
 	return nil
 }
 
-// configAfter returns this broker's settings as they would be after the change.
+// configAfter returns this broker's config as it would be after the change.
 func (h *Handlers) configAfter(c *brokerChange) *config.Settings {
 	current := h.options.Settings()
 	layer := func(broker string) func(string) (string, bool) {

@@ -2,7 +2,7 @@ package api
 
 import "barnabas/core/protocol"
 
-// decideAlterPartition answers when the in-sync replicas are committed.
+// decideAlterPartition responds once the new ISR is committed.
 func decideAlterPartition(s ActiveController, m *protocol.AlterPartitionRequest, done func(*protocol.AlterPartitionResponse)) {
 	records, response := s.Controller().AlterPartition(m)
 	s.CommitInBatches(records, respondOnCommit(m, response, rejectAlterPartition, done))

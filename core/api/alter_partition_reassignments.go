@@ -8,14 +8,15 @@ import (
 	"barnabas/core/protocol"
 )
 
-// decideAlterPartitionReassignments moves partitions to other replicas, or ends moves that are under way.
+// decideAlterPartitionReassignments starts or cancels partition reassignments.
 //
 // Key 45, versions 0–1 (flexible).
 //
-//   - The answer comes when it is committed where partitions are to go, not when they are there: ListPartitionReassignments has them
-//     until then.
-//   - Null replicas end a move: NO_REASSIGNMENT_IN_PROGRESS if there is none.
-//   - From version 1 on a client may want the number of replicas to stay: INVALID_REPLICATION_FACTOR.
+//   - The response is sent when the target replicas are committed, not when the reassignment
+//     completes. ListPartitionReassignments shows it until then.
+//   - A null replica list cancels a reassignment, or fails with NO_REASSIGNMENT_IN_PROGRESS.
+//   - From version 1, a client can forbid a change of the replication factor
+//     (INVALID_REPLICATION_FACTOR).
 func decideAlterPartitionReassignments(
 	s ActiveController, m *protocol.AlterPartitionReassignmentsRequest, done func(*protocol.AlterPartitionReassignmentsResponse),
 ) {
@@ -52,7 +53,8 @@ func rejectAlterPartitionReassignments(m *protocol.AlterPartitionReassignmentsRe
 	return response
 }
 
-// reassignmentsApplied says whether the image has what the controller agreed to: who asks next where partitions are is told.
+// reassignmentsApplied reports whether the image reflects the accepted reassignments, so that the
+// client's next request sees them.
 func reassignmentsApplied(
 	image *metadata.Image, m *protocol.AlterPartitionReassignmentsRequest, response *protocol.AlterPartitionReassignmentsResponse,
 ) bool {
@@ -63,7 +65,7 @@ func reassignmentsApplied(
 		}
 		switch {
 		case p == nil:
-			return true // deleted meanwhile
+			return true // deleted in the meantime
 		case requested.Replicas == nil:
 			return len(metadata.Except(p.Adding, p.Removing)) == 0
 		default:
@@ -72,7 +74,8 @@ func reassignmentsApplied(
 	})
 }
 
-// forEachReassignment calls f for every partition that the controller agreed to move, until f says no, and returns what it said last.
+// forEachReassignment calls f for each partition whose reassignment the controller accepted. It
+// stops and returns false as soon as f does.
 func forEachReassignment(
 	m *protocol.AlterPartitionReassignmentsRequest, response *protocol.AlterPartitionReassignmentsResponse,
 	f func(topic string, requested *protocol.ReassignablePartition) bool,

@@ -8,12 +8,13 @@ import (
 	"barnabas/core/wire"
 )
 
-// alterShareGroupOffsets has a share group without members begin elsewhere.
+// alterShareGroupOffsets resets the start offsets of an empty share group.
 //
 // Key 91, version 0 (flexible).
 //
 //   - A group that does not exist is created.
-//   - Each request begins an epoch of the states: no leader goes on with what it knew before.
+//   - Each request bumps the state epoch, so that no partition leader continues from its cached
+//     state.
 func (h *Handlers) alterShareGroupOffsets(r *wire.Request, m *protocol.AlterShareGroupOffsetsRequest) {
 	fail := func(err error) { h.reject(r, err) }
 	if !h.image().HasShareGroups() {

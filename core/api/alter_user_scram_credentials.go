@@ -12,8 +12,9 @@ import (
 	"barnabas/core/wire"
 )
 
-// alterUserScramCredentials warns of passwords that others could read on their way, and asks the controller. They are taken all the same: Kafka
-// takes them, and its tools send them.
+// alterUserScramCredentials forwards the request to the controller, and logs a warning if
+// credentials crossed the network unencrypted. They are still accepted, because Kafka accepts them
+// and its tools send them.
 func (h *Handlers) alterUserScramCredentials(t *task.Task, r *wire.Request) {
 	m := r.Message.(*protocol.AlterUserScramCredentialsRequest)
 	if len(m.Upsertions) > 0 && h.options.IsRemotePlaintext != nil && h.options.IsRemotePlaintext(r.Connection()) {
@@ -27,9 +28,9 @@ func (h *Handlers) alterUserScramCredentials(t *task.Task, r *wire.Request) {
 	h.serveForwarded(t, r)
 }
 
-// checkNodeUsers rejects a change of a user that a SCRAM JAAS config defines, because the configured
-// password would stay valid. Storing that same password is allowed: Kafka needs it in the metadata.
-// Both the broker and the controller check, since each knows only its own listeners.
+// checkNodeUsers rejects a change of a user that a SCRAM JAAS config defines, because the
+// configured password would stay valid. Storing that same password is allowed: Kafka needs it in
+// the metadata. Both the broker and the controller check, since each knows only its own listeners.
 func checkNodeUsers(s *config.Settings, m *protocol.AlterUserScramCredentialsRequest) error {
 	if mutant.On(mutant.NodeUserAltered) {
 		return nil
@@ -58,12 +59,12 @@ func isCredentialOf(u *protocol.ScramCredentialUpsertion, password string) bool 
 		security.SamePassword(string(kind.Salt(password, u.Salt, iterations)), string(u.SaltedPassword))
 }
 
-// decideAlterUserScramCredentials gives users passwords for SCRAM, and takes them away.
+// decideAlterUserScramCredentials creates, updates and deletes SCRAM credentials.
 //
 // Key 51, version 0 (flexible).
 //
-//   - The answer comes when all brokers in service know it: from then on nobody logs in with what was removed, and the connections of a user
-//     that was removed have ended.
+//   - The response is sent once all unfenced brokers have applied the change. From then on a
+//     deleted credential no longer authenticates, and the connections of deleted users are closed.
 func decideAlterUserScramCredentials(
 	s ActiveController, m *protocol.AlterUserScramCredentialsRequest, done func(*protocol.AlterUserScramCredentialsResponse),
 ) {
@@ -104,7 +105,7 @@ func rejectAlterUserScramCredentials(m *protocol.AlterUserScramCredentialsReques
 	return response
 }
 
-// credentialLogLines tell the operator of users that changed.
+// credentialLogLines returns a log line for each changed credential.
 func credentialLogLines(records []protocol.Record) (lines []string) {
 	for _, r := range records {
 		switch m := r.Message.(type) {

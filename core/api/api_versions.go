@@ -7,8 +7,10 @@ import (
 	"barnabas/core/wire"
 )
 
-// featureLevels returns those that are known here or that Kafka has left in the metadata, and the levels that the cluster has. Clients before
-// version 4 do not understand a feature that may have level 0.
+// featureLevels returns the supported and the finalized features. The supported ones include
+// features that this broker does not know but that Kafka left in the metadata. Features with a
+// minimum level of 0 are omitted unless includeZeroLevels is set, because clients before
+// ApiVersions version 4 cannot parse them.
 func featureLevels(levels *ordered.Map[string, int16], kraft int16, includeZeroLevels bool) (
 	supported []protocol.SupportedFeatureKey, finalized []protocol.FinalizedFeatureKey,
 ) {
@@ -39,18 +41,20 @@ func finalizedFeature(name string, level int16) protocol.FinalizedFeatureKey {
 	return protocol.FinalizedFeatureKey{Name: name, MaxVersionLevel: level, MinVersionLevel: level}
 }
 
-// apiVersions says what works here, and nothing else.
+// apiVersions advertises exactly the APIs that this broker implements.
 //
-// Key 18, versions 0–4 (flexible from 3; the response header stays at version 0). A request of an unknown version is
-// answered by the connection room (KIP-511).
+// Key 18, versions 0–4 (flexible from 3; the response header stays at version 0). Package wire
+// responds to unknown versions (KIP-511).
 //
-//   - A client that names its software does so with letters, digits, and hyphens and dots between them (KIP-511).
-//   - Produce is advertised from version 0, though 0–2 are refused: librdkafka silently stops compressing otherwise.
+//   - The client's software name and version consist of letters and digits, with hyphens and dots
+//     only in between (KIP-511).
+//   - Produce is advertised from version 0, although versions 0–2 are rejected. Otherwise
+//     librdkafka silently disables compression.
 func (h *Handlers) apiVersions(r *wire.Request, m *protocol.ApiVersionsRequest) {
 	RespondAPIVersions(r, m, h.specs.BrokerKeys(), h.image(), h.options.KRaftVersion())
 }
 
-// RespondAPIVersions answers ApiVersions at a listener that serves the requests with these keys.
+// RespondAPIVersions responds to ApiVersions on a listener that serves the given API keys.
 func RespondAPIVersions(r *wire.Request, m *protocol.ApiVersionsRequest, keys []int16, image *metadata.Image, kraft int16) {
 	response := &protocol.ApiVersionsResponse{}
 	response.Default()
@@ -70,10 +74,12 @@ func RespondAPIVersions(r *wire.Request, m *protocol.ApiVersionsRequest, keys []
 	r.Respond(response, nil)
 }
 
-// clientSoftwareSince is the version of ApiVersions from which on clients say which software they are.
+// clientSoftwareSince is the first ApiVersions version that carries the client's software name and
+// version.
 const clientSoftwareSince = 3
 
-// isValidSoftwareName says whether a text may be the name or the version of a client's software. Unlike in Kafka a client may also say nothing.
+// isValidSoftwareName reports whether text is a valid client software name or version. Unlike
+// Kafka, it accepts the empty string.
 func isValidSoftwareName(text string) bool {
 	for i := range len(text) {
 		c := text[i]

@@ -7,7 +7,8 @@ import (
 	"barnabas/core/task"
 )
 
-// Audit counts anew what clients have here, and audits the coordinators.
+// Audit checks the bookkeeping of sessions, share partitions, quotas and waiting requests, and
+// audits the coordinators.
 func (h *Handlers) Audit(a *assert.Audit) {
 	h.fetchSessions.audit(a)
 	h.shareSessions.audit(a)
@@ -24,7 +25,8 @@ func (h *Handlers) Audit(a *assert.Audit) {
 	h.shareCoordinator.Audit(a, h.auditLedPartitions(a, &h.shareCoordinator.topic, h.shareCoordinator.Has))
 }
 
-// auditLedPartitions looks whether each partition of an internal topic that is led here has a coordinator, and returns what says which those are.
+// auditLedPartitions checks that each partition of the internal topic that this broker leads has a
+// coordinator. It returns a predicate for those partitions.
 func (h *Handlers) auditLedPartitions(a *assert.Audit, topic *internalTopic, has func(int32) bool) func(int32) bool {
 	var led []int32
 	for p := range h.replicas.All {
@@ -57,10 +59,11 @@ func (all *fetchSessionCache) audit(a *assert.Audit) {
 	}
 }
 
-// audit looks for partitions that no fetch of the session would look at any more, whatever happens there.
+// audit finds partitions that are neither dirty nor watched, which no fetch of the session would
+// ever read again.
 func (s *fetchSession) audit(a *assert.Audit) {
 	if s.isUpdating || s.epoch == 1 || s.inFlight != nil && s.inFlight.isReading {
-		return // somebody looks at them in turns, or may
+		return // a time-sliced request is, or may be, working through the partitions
 	}
 	forgotten := 0
 	for _, p := range s.partitions { //core:unordered they are counted
@@ -78,7 +81,7 @@ func (s *shareSessionCache) audit(a *assert.Audit) {
 	for key, one := range s.byMember.All {
 		count := len(one.partitions)
 		for _, p := range one.retained {
-			if p.isForgotten { // otherwise it is fetched again, and in places too
+			if p.isForgotten { // otherwise it is being fetched again and was counted in partitions
 				count++
 			}
 		}

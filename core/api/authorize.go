@@ -7,20 +7,21 @@ import (
 	"barnabas/core/wire"
 )
 
-// Action is a question: may this be done to that thing? Whoever has no right to a thing is told so before anybody looks whether it exists.
+// Action is an operation on a named resource. Requests are authorized before the resource is looked
+// up, so a denied client cannot learn whether it exists.
 type Action struct {
 	Operation Operation
 	Resource  Resource
 	Name      string
 }
 
-// Operation is what is done to a thing, and Resource is a kind of thing, both by Kafka's numbers.
+// Operation and Resource are Kafka's ACL operation and resource type.
 type (
 	Operation = security.Operation
 	Resource  = security.Resource
 )
 
-// The operations that clients ask for.
+// The ACL operations that requests require.
 const (
 	OperationRead            = security.OperationRead
 	OperationWrite           = security.OperationWrite
@@ -34,7 +35,7 @@ const (
 	OperationIdempotentWrite = security.OperationIdempotentWrite
 )
 
-// The kinds of things that requests name.
+// The types of resources that requests name.
 const (
 	ResourceTopic           = security.ResourceTopic
 	ResourceGroup           = security.ResourceGroup
@@ -46,10 +47,11 @@ const (
 	ResourceAnyTopic Resource = -1
 )
 
-// ClusterName is the name of the one cluster there is.
+// ClusterName is the name of the cluster resource in ACLs.
 const ClusterName = security.ClusterName
 
-// Authorizer answers the question for the client of a request. It is asked each time a request looks at a thing: one that waits is asked again.
+// Authorizer reports whether the client of r may perform the action. It is called on every access
+// to a resource, so a parked request is authorized again when it resumes.
 type Authorizer func(r *wire.Request, action Action) bool
 
 // Guard authorizes requests against one view of the metadata.
@@ -57,19 +59,21 @@ type Guard struct {
 	Authorizer Authorizer // nil: everything is allowed
 	// OnDenied is called for each denial that fails a request or a part of it.
 	OnDenied func(r *wire.Request, action Action)
-	// OnDryRun, if not nil, is called for what May denies, and the request is allowed.
+	// OnDryRun, if not nil, is called for each action that Authorizer denies, and the action is
+	// allowed.
 	OnDryRun func(r *wire.Request, action Action)
-	// Image resolves topic ids.
+	// Image resolves topic IDs.
 	Image func() *metadata.Image
 }
 
-// isAuthorized asks May. This broker itself (no request) may do everything.
+// isAuthorized returns the Authorizer's decision. A nil request stands for this broker, which may
+// do everything.
 func (g *Guard) isAuthorized(r *wire.Request, o Operation, kind Resource, name string) bool {
 	return g.Authorizer == nil || r == nil || g.Authorizer(r, Action{o, kind, name})
 }
 
-// isAllowed is may, except that nothing is denied while the ACLs are on trial. It filters listings, so
-// its denials are not audited.
+// isAllowed is isAuthorized, except that nothing is denied during an ACL dry run. It filters
+// listings, so its denials are not audited.
 func (g *Guard) isAllowed(r *wire.Request, o Operation, kind Resource, name string) bool {
 	if g.isAuthorized(r, o, kind, name) {
 		return true
@@ -81,7 +85,7 @@ func (g *Guard) isAllowed(r *wire.Request, o Operation, kind Resource, name stri
 	return true
 }
 
-// authorize is allows for a resource that the request asks for. Its denials are audited.
+// authorize is isAllowed for a resource that the request names explicitly. Its denials are audited.
 func (g *Guard) authorize(r *wire.Request, o Operation, kind Resource, name string) bool {
 	if g.isAllowed(r, o, kind, name) {
 		return true
@@ -99,7 +103,7 @@ func (g *Guard) isClusterAuthorized(r *wire.Request, o Operation) bool {
 	return g.isAuthorized(r, o, ResourceCluster, ClusterName)
 }
 
-// check returns the error of a thing that may not be touched, or that a fault refuses, or nil.
+// check returns the injected error or the authorization error for a resource, or nil.
 func (g *Guard) check(r *wire.Request, o Operation, kind Resource, name string) error {
 	if err := injectedError(r, NamedResource{kind, name, -1}); err != nil {
 		return err
@@ -118,7 +122,8 @@ func (g *Guard) check(r *wire.Request, o Operation, kind Resource, name string) 
 	return protocol.ErrClusterAuthorizationFailed
 }
 
-// checkTopic is check of a topic that is made or deleted: who may do that to the cluster may do it to all topics.
+// checkTopic is check for creating or deleting a topic. The same permission on the cluster covers
+// all topics.
 func (g *Guard) checkTopic(r *wire.Request, o Operation, name string) error {
 	if err := injectedError(r, NamedResource{ResourceTopic, name, -1}); err != nil || g.isClusterAuthorized(r, o) {
 		return err
@@ -126,8 +131,9 @@ func (g *Guard) checkTopic(r *wire.Request, o Operation, name string) error {
 	return g.check(r, o, ResourceTopic, name)
 }
 
-// checkPartition is check of one partition: a fault may be of that alone. What brokers do as such needs a right to the cluster, and is refused
-// for each partition all the same.
+// checkPartition is check for one partition, which an injected fault can target individually.
+// Inter-broker access requires ClusterAction on the cluster, but a denial is still reported per
+// partition.
 func (g *Guard) checkPartition(r *wire.Request, o Operation, topic string, partition int32) error {
 	if err := injectedError(r, NamedResource{ResourceTopic, topic, partition}); err != nil {
 		return err
@@ -141,7 +147,8 @@ func (g *Guard) checkPartition(r *wire.Request, o Operation, topic string, parti
 	return g.check(r, o, ResourceTopic, topic)
 }
 
-// checkConfigs is check of settings: those of brokers, and of what has no rights of its own, belong to the cluster.
+// checkConfigs is check for a config resource. Brokers, and other resources without ACLs of their
+// own, are covered by the cluster's ACLs.
 func (g *Guard) checkConfigs(r *wire.Request, o Operation, kind int8, name string) error {
 	switch kind {
 	case metadata.ResourceTopic:
@@ -152,7 +159,8 @@ func (g *Guard) checkConfigs(r *wire.Request, o Operation, kind int8, name strin
 	return g.check(r, o, ResourceCluster, ClusterName)
 }
 
-// Clients are told what they may do as a set of bits, by the numbers of the operations. These are all that there are.
+// The operations that apply to each resource type, as the bit sets of the protocol's
+// authorized-operations fields.
 const (
 	clusterOperations = 1<<OperationCreate | 1<<OperationAlter | 1<<OperationDescribe | 1<<OperationClusterAction |
 		1<<OperationDescribeConfigs | 1<<OperationAlterConfigs | 1<<OperationIdempotentWrite
@@ -161,7 +169,8 @@ const (
 	groupOperations = 1<<OperationRead | 1<<OperationDelete | 1<<OperationDescribe
 )
 
-// authorizedOperations returns those of all that the client may do to a thing.
+// authorizedOperations returns the subset of the bit set all that the client may perform on the
+// resource.
 func (h *Handlers) authorizedOperations(r *wire.Request, kind Resource, name string, all int32) (allowed int32) {
 	if h.Authorizer == nil {
 		return all
@@ -174,7 +183,8 @@ func (h *Handlers) authorizedOperations(r *wire.Request, kind Resource, name str
 	return allowed
 }
 
-// authorizedClusterOperations are told to who may describe the cluster.
+// authorizedClusterOperations returns the client's operations on the cluster, or none if it lacks
+// Describe.
 func (h *Handlers) authorizedClusterOperations(r *wire.Request) int32 {
 	if !h.isClusterAuthorized(r, OperationDescribe) {
 		return 0

@@ -19,10 +19,12 @@ import (
 	"barnabas/core/protocol"
 )
 
-// TestKafkaRefusesTheSame sends each request of the table, in its first and its last version, to this broker and to Apache Kafka, as clients with
-// different rights. It fails where one of the two refuses what the other serves. cmd/barnabas/compat/kafka/authorization starts both for it.
+// TestKafkaRefusesTheSame sends each request of the table, in its first and its last version, to
+// this broker and to Apache Kafka, as clients with different rights. It fails where one of the two
+// refuses what the other serves. cmd/barnabas/compat/kafka/authorization starts both for it.
 //
-// ACLs tell the clients apart by their addresses, which all are of loopback: 127.0.0.1 may do everything.
+// ACLs tell the clients apart by their addresses, which all are of loopback: 127.0.0.1 may do
+// everything.
 func TestKafkaRefusesTheSame(t *testing.T) {
 	cases := aclCases()
 	here, kafka := connectLiveBroker(t, "BARNABAS_ADDRESS", cases), connectLiveBroker(t, "KAFKA_ADDRESS", cases)
@@ -52,8 +54,8 @@ type aclCase struct {
 	isInterBroker bool // AddPartitionsToTxn, from version 4 on
 }
 
-// aclCases returns clients for each request: one has what the table says, one has nothing, and to each thing that the request names there is one
-// who lacks only that.
+// aclCases returns clients for each request: one has what the table says, one has nothing, and to
+// each thing that the request names there is one who lacks only that.
 func aclCases() (all []aclCase) {
 	add := func(key int16, version int16, what string, actions []api.Action, without *api.NamedResource) {
 		n := len(all) + 2
@@ -159,7 +161,8 @@ func (d *liveBroker) mustRequest(m protocol.Message, version int16) protocol.Mes
 	return response
 }
 
-// probe says what of the request was refused: the errors about rights, and whether anything was served. saw has all that came.
+// probe says what of the request was refused: the errors about rights, and whether anything was
+// served. saw has all that came.
 func (d *liveBroker) probe(c aclCase, version int16) (verdict, saw string) {
 	switch c.key { // what has to be there
 	case protocol.KeyOffsetDelete:

@@ -10,7 +10,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// What Apache Kafka wants a client to have a right to, for each request. Things of other kinds that a request names need none.
+// What Apache Kafka wants a client to have a right to, for each request. Things of other kinds that
+// a request names need none.
 var requiredActions = map[int16][]api.Action{
 	protocol.KeyProduce:                      {{api.OperationWrite, api.ResourceTopic, ""}},
 	protocol.KeyFetch:                        {{api.OperationRead, api.ResourceTopic, ""}},
@@ -99,15 +100,17 @@ var authorizationErrors = map[api.Resource]protocol.Error{
 
 // authorizationTarget is a broker that is asked by a client whose rights are known.
 type authorizationTarget interface {
-	// requestWith asks with these rights, of things of any name; without, if not nil, names one of which the client has none.
+	// requestWith asks with these rights, of things of any name; without, if not nil, names one of
+	// which the client has none.
 	requestWith(actions []api.Action, without *api.NamedResource, m protocol.Message, version int16) protocol.Message
 	// prepare makes what such a request needs, as somebody who may do everything.
 	prepare(key int16)
 }
 
-// checkAuthorization judges the whole table. Each request, in each version, is served to who has the rights that Apache Kafka wants, and no others. Who
-// lacks one of them is refused what needs it, with Kafka's error in the place where Kafka has it, and the rest of the request gets what its row
-// says.
+// checkAuthorization judges the whole table. Each request, in each version, is served to who has
+// the rights that Apache Kafka wants, and no others. Who lacks one of them is refused what needs
+// it, with Kafka's error in the place where Kafka has it, and the rest of the request gets what its
+// row says.
 func checkAuthorization(t *testing.T, a authorizationTarget, led, other protocol.UUID) {
 	for _, row := range api.Table() {
 		described, _ := protocol.APIByKey(row.Key)
@@ -147,7 +150,8 @@ func checkAuthorization(t *testing.T, a authorizationTarget, led, other protocol
 	}
 }
 
-// resourcesIn returns what a request of two names. Topics that it names by their ids come in the same order.
+// resourcesIn returns what a request of two names. Topics that it names by their ids come in the
+// same order.
 func resourcesIn(row *api.Spec, m protocol.Message) (resources []api.NamedResource) {
 	names := []string{"led", "other"}
 	row.Resources(m, func(resource api.NamedResource) {

@@ -101,7 +101,8 @@ func TestTwoMembersShareATopicAndGoOnAfterACrash(t *testing.T) {
 		t.Errorf("after a power loss the group is %+v", g)
 	}
 
-	// Only one member goes on. The other one's session ends, and the group needs another generation.
+	// Only one member goes on. The other one's session ends, and the group needs another
+	// generation.
 	heartbeat := func() protocol.Error {
 		return r.request(&protocol.HeartbeatRequest{GroupId: "billing", GenerationId: 1, MemberId: leader}, 4).(*protocol.HeartbeatResponse).ErrorCode
 	}
@@ -175,7 +176,8 @@ func TestOnlyBrokersWriteInternalTopics(t *testing.T) {
 	}
 }
 
-// A client that waits for a generation is sent on when its group's coordinator changes. Until its own patience ends would be minutes.
+// A client that waits for a generation is sent on when its group's coordinator changes. Until its
+// own patience ends would be minutes.
 func TestWhoWaitsForAGenerationIsSentOn(t *testing.T) {
 	r := newScriptedHarness(t, "group.initial.rebalance.delay.ms", "60000")
 	me := []int32{1}

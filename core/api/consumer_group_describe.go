@@ -8,7 +8,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// consumerGroupDescribe shows groups of the new protocol and their members.
+// consumerGroupDescribe describes consumer-protocol groups (KIP-848) and their members.
 //
 // Key 69, versions 0–1.
 func (h *Handlers) consumerGroupDescribe(r *wire.Request, m *protocol.ConsumerGroupDescribeRequest) {
@@ -31,7 +31,8 @@ func (h *Handlers) consumerGroupDescribe(r *wire.Request, m *protocol.ConsumerGr
 	})
 }
 
-// authorizeAssignedTopics says whether the client may know all topics of the group: else it is told of none, nor of the members.
+// authorizeAssignedTopics requires Describe on every topic assigned in the group. Without it the
+// client sees neither topics nor members.
 func (h *Handlers) authorizeAssignedTopics(r *wire.Request, row *protocol.ConsumerGroupDescribeDescribedGroup) error {
 	if h.Authorizer == nil {
 		return nil

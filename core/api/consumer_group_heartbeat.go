@@ -8,16 +8,17 @@ import (
 	"barnabas/core/wire"
 )
 
-// errNoConsumerProtocol refuses members of a protocol that the cluster has given up.
+// errNoConsumerProtocol is returned while the consumer protocol (KIP-848) is disabled.
 var errNoConsumerProtocol = fmt.Errorf("%w: the cluster has group.version=0", protocol.ErrUnsupportedVersion)
 
-// consumerGroupHeartbeat has a client join a group of the new protocol (KIP-848), go on in it, or leave it.
+// consumerGroupHeartbeat joins, stays in or leaves a consumer-protocol group (KIP-848).
 //
 // Key 68, versions 0–1.
 //
-//   - Without the feature group.version the protocol is UNSUPPORTED_VERSION.
-//   - Heartbeats that change nothing never wait for room in the journal.
-//   - Regular expressions are matched with the topics' names before the group's state is looked at. Each member gets those that it may describe.
+//   - If group.version is 0, the request fails with UNSUPPORTED_VERSION.
+//   - Heartbeats that change nothing never wait for journal space.
+//   - Regular expressions are resolved against the topic names before the group's state is
+//     accessed. A member is assigned only the matching topics that it may describe.
 func (h *Handlers) consumerGroupHeartbeat(r *wire.Request, m *protocol.ConsumerGroupHeartbeatRequest) {
 	fail := func(err error) { h.reject(r, err) }
 
@@ -51,7 +52,7 @@ func (h *Handlers) consumerGroupHeartbeat(r *wire.Request, m *protocol.ConsumerG
 		return
 	}
 	groups.ResolveRegexes(m, func() {
-		// Another leader epoch may have begun meanwhile, so the group is looked up again.
+		// The coordinator may have changed during regex resolution, so look the group up again.
 		shard, err := h.groups.shardOf(r, OperationRead, m.GroupId)
 		if err != nil {
 			fail(err)

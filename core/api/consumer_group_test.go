@@ -10,8 +10,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// consumer is a client in a group of the new protocol, as real ones behave: it has what it was last told, and gives up at once what it is to
-// give up.
+// consumer is a client in a group of the new protocol, as real ones behave: it has what it was last
+// told, and gives up at once what it is to give up.
 type consumer struct {
 	harness  *harness
 	id       string
@@ -187,7 +187,8 @@ func TestAGroupChangesItsProtocolWhileItRuns(t *testing.T) {
 	}
 }
 
-// A regular expression stands for the topics that each member may know. Others come and go with its rights.
+// A regular expression stands for the topics that each member may know. Others come and go with its
+// rights.
 func TestAnExpressionStandsForWhatEachMemberMayKnow(t *testing.T) {
 	r := newGroupHarness(t)
 	create := protocol.NewCreateTopicsRequest()

@@ -11,38 +11,45 @@ import (
 	"barnabas/core/wire"
 )
 
-// Controller is the way to who decides about metadata: the one in this process, or another node's.
+// Controller sends requests to the active controller, which may be in this process or on another
+// node.
 type Controller interface {
-	// Send has the controller answer a request whose row says that it decides. The answer comes when the change is committed and this
-	// broker's image holds it; or it says that nothing was done, or that nobody knows.
+	// Send sends a request whose Spec is ByController. done is called when the change is committed
+	// and this broker's image contains it, or with an error response that means either that nothing
+	// was done or that the outcome is unknown.
 	Send(m protocol.Message, done func(protocol.Message))
-	// Forward is Ask on behalf of the client of r, whom the controller authorizes again.
+	// Forward is Send on behalf of the client of r. The controller authorizes that client again.
 	Forward(r *wire.Request, m protocol.Message, done func(protocol.Message))
 }
 
-// ActiveController is the place at the node that leads the metadata, where requests are decided.
+// ActiveController is what the decide functions use on the node that leads the metadata quorum.
 type ActiveController interface {
 	Controller() *controller.Controller
 	Quorum() *quorum.Quorum
 	Settings() *config.Settings
-	// Commit appends the records of one decision as one batch, and calls done when it is committed, or can't be.
+	// Commit appends the records atomically as one batch, and calls done when it is committed or
+	// has failed.
 	Commit(records []protocol.Record, done func(error))
-	// CommitInBatches does so with records each of which holds by itself, if there are too many for a batch.
+	// CommitInBatches is Commit for records that are valid individually. It splits them if they are
+	// too many for one batch.
 	CommitInBatches(records []protocol.Record, done func(error))
-	// AwaitBrokers calls done when all brokers in service know what was appended before, or with why that can't be said here.
+	// AwaitBrokers calls done when all unfenced brokers have applied everything appended so far, or
+	// with an error if this node stops being the controller first.
 	AwaitBrokers(done func(error))
 	// ElectUnclean runs the unclean leader elections that the current configs allow.
 	ElectUnclean()
-	// LogChanges tells the operator what a request has changed.
+	// LogChanges logs what a request has changed.
 	LogChanges(lines []string)
 
-	// BrokerRegistration and BrokerHeartbeat also depend on when brokers were last heard of.
+	// BrokerRegistration and BrokerHeartbeat are methods because they also depend on the brokers'
+	// sessions, which are not in the metadata.
 	BrokerRegistration(*protocol.BrokerRegistrationRequest, func(*protocol.BrokerRegistrationResponse))
 	BrokerHeartbeat(*protocol.BrokerHeartbeatRequest, func(*protocol.BrokerHeartbeatResponse))
 }
 
-// commitResults appends what was decided, and calls done when it is committed, or can't be: then all rows of the answer say so. A row that was
-// refused rests on what may not have been committed either, as that its topic is gone.
+// commitResults commits the records and then calls done. If the commit fails, every result gets its
+// error, including results that already had one: a rejection such as an unknown topic may rest on
+// records that were never committed either.
 func commitResults[Row any](
 	s ActiveController, records []protocol.Record, rows []Row, outcome func(*Row) (*protocol.Error, *protocol.NullString), done func(error),
 ) {
@@ -56,7 +63,7 @@ func commitResults[Row any](
 	})
 }
 
-// CommitErrorCode returns what a client is told of a decision that could not be committed.
+// CommitErrorCode returns the error code that a client gets for a failed commit.
 func CommitErrorCode(err error) protocol.Error {
 	code := protocol.ErrNone
 	if err != nil && !errors.As(err, &code) {
@@ -65,7 +72,8 @@ func CommitErrorCode(err error) protocol.Error {
 	return code
 }
 
-// respondOnCommit returns the function that answers when a decision was committed, or refuses the request with why it could not be.
+// respondOnCommit returns a commit callback that passes response to done, or an error response if
+// the commit failed.
 func respondOnCommit[Q, R protocol.Message](m Q, response R, reject func(Q, error) R, done func(R)) func(error) {
 	return func(err error) {
 		if err != nil {
@@ -75,10 +83,11 @@ func respondOnCommit[Q, R protocol.Message](m Q, response R, reject func(Q, erro
 	}
 }
 
-// serveForwarded is what Handlers do with most requests that the controller decides: it answers.
+// serveForwarded is the handler of controller requests that need no processing at the broker.
 func (h *Handlers) serveForwarded(_ *task.Task, r *wire.Request) { h.forwardAndRespond(r, nil) }
 
-// forwardAndRespond forwards a request to the controller, and sends its response to the client. See forward for admit.
+// forwardAndRespond forwards a request to the controller, and sends its response to the client. See
+// forward for admit.
 func (h *Handlers) forwardAndRespond(r *wire.Request, admit func(item int) error) {
 	row := h.specs.Of(r.Message)
 	h.forward(r, r.Message, admit, func(response protocol.Message) { row.Respond(r, response) })

@@ -13,7 +13,8 @@ func (resignedController) Commit(_ []protocol.Record, done func(error)) {
 	done(protocol.ErrNotController)
 }
 
-// That a topic is gone may rest on a deletion that was never committed. So a controller that resigns says of no topic what it believes.
+// That a topic is gone may rest on a deletion that was never committed. So a controller that
+// resigns says of no topic what it believes.
 func TestAControllerThatResignsRefusesNothingByItself(t *testing.T) {
 	rows := []protocol.DeletableTopicResult{{ErrorCode: protocol.ErrNone}, {ErrorCode: protocol.ErrUnknownTopicOrPartition}}
 	commitResults(resignedController{}, nil, rows, func(row *protocol.DeletableTopicResult) (*protocol.Error, *protocol.NullString) {

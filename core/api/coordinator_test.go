@@ -16,7 +16,8 @@ func (m *countingMachine) Loaded()             { m.loaded++ }
 func (*countingMachine) MaxDecisionBytes() int { return 0 }
 func (*countingMachine) Resigned(error)        {}
 
-// A new leader epoch may begin while the log is read for the one before. Both loads then wait for the same read.
+// A new leader epoch may begin while the log is read for the one before. Both loads then wait for
+// the same read.
 func TestALogIsLoadedForTwoEpochsAtOnce(t *testing.T) {
 	r := newHarness(t)
 	if created := r.createTopic("kept", 1); created.ErrorCode != protocol.ErrNone {

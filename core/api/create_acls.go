@@ -9,7 +9,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// serveACLChange is asks where ACLs count. Elsewhere nobody can have any.
+// serveACLChange forwards CreateAcls and DeleteAcls, or rejects them if no authorizer is
+// configured.
 func (h *Handlers) serveACLChange(t *task.Task, r *wire.Request) {
 	if !h.options.HasACLs {
 		h.reject(r, errNoACLs)
@@ -18,11 +19,12 @@ func (h *Handlers) serveACLChange(t *task.Task, r *wire.Request) {
 	h.serveForwarded(t, r)
 }
 
-// decideCreateACLs makes rules, and answers when all brokers in service go by them.
+// decideCreateACLs creates ACLs. It responds once all unfenced brokers have applied them.
 //
 // Key 30, versions 1–3 (flexible from 2).
 //
-//   - A rule that is there already is no error, and its answer waits as well: who asks again may not have got the first one.
+//   - Creating an existing ACL is not an error. Its response waits too, because the request may be
+//     a retry whose first response was lost.
 func decideCreateACLs(s ActiveController, m *protocol.CreateAclsRequest, done func(*protocol.CreateAclsResponse)) {
 	records, response := s.Controller().CreateACLs(m)
 	s.CommitInBatches(records, func(err error) {
@@ -45,10 +47,10 @@ func rejectCreateACLs(m *protocol.CreateAclsRequest, err error) *protocol.Create
 	return response
 }
 
-// maxACLLogLines is how many rules of one request the operator is told each by itself.
+// maxACLLogLines is how many ACLs of one request are logged individually.
 const maxACLLogLines = 20
 
-// aclLogLines tell the operator of rules that came.
+// aclLogLines returns a log line for each created ACL.
 func aclLogLines(begin string, records []protocol.Record) (lines []string) {
 	for _, r := range records {
 		if m, ok := r.Message.(*protocol.AccessControlEntryRecord); ok {
@@ -58,7 +60,7 @@ func aclLogLines(begin string, records []protocol.Record) (lines []string) {
 	return truncateLogLines(lines)
 }
 
-// truncateLogLines tells of the rest in one line.
+// truncateLogLines replaces the lines beyond maxACLLogLines with their count.
 func truncateLogLines(lines []string) []string {
 	if len(lines) <= maxACLLogLines {
 		return lines

@@ -32,8 +32,9 @@ func createPartitionsItems() *itemAccessor {
 //
 // Key 37, versions 0–3 (flexible from 2).
 //
-//   - Count is how many partitions the topic is to have, more than it has. Without assignments they go round the brokers.
-//   - The answer comes when the partitions are there, and led here if this broker is to lead them.
+//   - Count is the new total, and must exceed the current one. Without explicit assignments the
+//     partitions are spread over the brokers.
+//   - The response is sent once the partitions exist and this broker leads those assigned to it.
 func decideCreatePartitions(s ActiveController, m *protocol.CreatePartitionsRequest, done func(*protocol.CreatePartitionsResponse)) {
 	records, response := s.Controller().CreatePartitions(m)
 	commitResults(s, records, response.Results, func(row *protocol.CreatePartitionsTopicResult) (*protocol.Error, *protocol.NullString) {

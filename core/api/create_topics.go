@@ -53,11 +53,12 @@ func createTopicsItems() *itemAccessor {
 	)
 }
 
-// decideCreateTopics makes topics, and answers when they are committed.
+// decideCreateTopics creates topics, and responds once they are committed.
 //
 // Key 19, versions 2–7 (flexible from 5).
 //
-//   - The quota controller_mutation_rate counts at the broker that is asked, in Kafka at the controller.
+//   - controller_mutation_rate is enforced by the broker that receives the request. Kafka enforces
+//     it on the controller.
 func decideCreateTopics(s ActiveController, m *protocol.CreateTopicsRequest, done func(*protocol.CreateTopicsResponse)) {
 	records, response := s.Controller().CreateTopics(m)
 	commitResults(s, records, response.Topics, func(row *protocol.CreatableTopicResult) (*protocol.Error, *protocol.NullString) {
@@ -68,7 +69,7 @@ func decideCreateTopics(s ActiveController, m *protocol.CreateTopicsRequest, don
 	})
 }
 
-// createdTopicLogLines tell the operator of topics that came to be.
+// createdTopicLogLines returns a log line for each created topic.
 func createdTopicLogLines(m *protocol.CreateTopicsRequest, response *protocol.CreateTopicsResponse) (lines []string) {
 	for i := range response.Topics {
 		if row := &response.Topics[i]; row.ErrorCode == protocol.ErrNone && !m.ValidateOnly {
@@ -89,7 +90,8 @@ func rejectCreateTopics(m *protocol.CreateTopicsRequest, err error) *protocol.Cr
 	return response
 }
 
-// createTopicsApplied says whether the topics that were made are in the image.
+// createTopicsApplied reports whether the image has the topics that were created or reported as
+// already existing.
 func createTopicsApplied(image *metadata.Image, m *protocol.CreateTopicsRequest, response *protocol.CreateTopicsResponse) bool {
 	for i := range response.Topics {
 		row := &response.Topics[i]

@@ -8,7 +8,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A request may ask for more metadata than one commit of the journal can hold. It is refused, and the broker lives.
+// A request may ask for more metadata than one commit of the journal can hold. It is refused, and
+// the broker lives.
 func TestCreatingMoreThanACommitHoldsIsRefused(t *testing.T) {
 	f := func(what string, topics ...protocol.CreatableTopic) {
 		t.Helper()

@@ -8,7 +8,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// What may come in under a setting says nothing about what is stored: it may have come under another one, or from Kafka.
+// What may come in under a setting says nothing about what is stored: it may have come under
+// another one, or from Kafka.
 func TestStoredBatchesAreSearchedHoweverMuchTheyHold(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("t", 1)

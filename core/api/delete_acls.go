@@ -5,7 +5,7 @@ import (
 	"barnabas/core/security"
 )
 
-// decideDeleteACLs removes rules, and answers when no broker in service goes by them any more.
+// decideDeleteACLs deletes ACLs. It responds once all unfenced brokers have applied the deletion.
 //
 // Key 31, versions 1–3 (flexible from 2).
 func decideDeleteACLs(s ActiveController, m *protocol.DeleteAclsRequest, done func(*protocol.DeleteAclsResponse)) {
@@ -17,7 +17,7 @@ func decideDeleteACLs(s ActiveController, m *protocol.DeleteAclsRequest, done fu
 		}
 		s.LogChanges(deletedACLLogLines(response))
 		s.AwaitBrokers(func(err error) {
-			if err != nil { // they are gone; another controller would find none, and the client would not learn which there were
+			if err != nil { // not NOT_CONTROLLER: a retry would match nothing, hiding which ACLs were deleted
 				response = rejectDeleteACLs(m, protocol.ErrRequestTimedOut)
 			}
 			done(response)
@@ -35,7 +35,7 @@ func rejectDeleteACLs(m *protocol.DeleteAclsRequest, err error) *protocol.Delete
 	return response
 }
 
-// deletedACLLogLines tell the operator of rules that went.
+// deletedACLLogLines returns a log line for each deleted ACL.
 func deletedACLLogLines(response *protocol.DeleteAclsResponse) (lines []string) {
 	for _, found := range response.FilterResults {
 		for i := range found.MatchingAcls {

@@ -6,7 +6,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// deleteGroups removes groups without members, and their offsets.
+// deleteGroups deletes empty groups and their offsets.
 //
 // Key 42, versions 0–2 (flexible from 2).
 func (h *Handlers) deleteGroups(r *wire.Request, m *protocol.DeleteGroupsRequest) {

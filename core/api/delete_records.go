@@ -12,16 +12,17 @@ import (
 	"barnabas/core/wire"
 )
 
-// deleteRecords moves the starts of logs, so that the records below are gone.
+// deleteRecords advances the log start offset of partitions.
 //
 // Key 21, versions 0–2 (flexible from 2).
 //
-//   - An offset of -1 means the high watermark; beyond it OFFSET_OUT_OF_RANGE.
-//   - The records of a topic with cleanup.policy=compact alone stay: POLICY_VIOLATION. Those of internal topics too:
+//   - Offset -1 means the high watermark. An offset beyond it is OFFSET_OUT_OF_RANGE.
+//   - Topics with only cleanup.policy=compact fail with POLICY_VIOLATION, and internal topics with
 //     INVALID_TOPIC_EXCEPTION.
-//   - The answer waits until no live replica would show the records again after a crash (the low watermark), or until the
-//     time is up, and has the low watermark. Kafka answers when they are gone from memory.
-//   - It needs no room for data in the journal, so a full one can be relieved by it (rule J14).
+//   - The response waits until the new start offset is durable on all live replicas, or until the
+//     timeout, and carries the low watermark. Kafka responds as soon as the offset has advanced in
+//     memory.
+//   - The request needs no journal space for data, so it can relieve a full journal (rule J14).
 func (h *Handlers) deleteRecords(t *task.Task, r *wire.Request, m *protocol.DeleteRecordsRequest) {
 	d := &deleteRecordsOp{handlers: h, request: r}
 	d.response.Topics = make([]protocol.DeleteRecordsTopicResult, len(m.Topics))
@@ -46,24 +47,24 @@ func (h *Handlers) deleteRecords(t *task.Task, r *wire.Request, m *protocol.Dele
 	d.timer = h.env.Loop.At(h.env.Loop.Now().Add(requestTimeout(m.TimeoutMs)), d.expire)
 }
 
-// deleteRecordsOp is one request until it is answered.
+// deleteRecordsOp is an in-progress DeleteRecords request.
 type deleteRecordsOp struct {
 	handlers   *Handlers
 	request    *wire.Request
 	response   protocol.DeleteRecordsResponse
 	waits      []pendingDeletion
 	pending    int
-	allStarted bool // all rows were looked at
+	allStarted bool // every partition's deletion has been started
 	timer      *task.Timer
 }
 
-// pendingDeletion is a row and what it waits for.
+// pendingDeletion is a partition that waits for its low watermark to advance.
 type pendingDeletion struct {
 	wait   *replica.Wait
-	result *protocol.DeleteRecordsPartitionResult // nil when it is done
+	result *protocol.DeleteRecordsPartitionResult // nil once completed
 }
 
-// deletePartition begins to delete one partition's records.
+// deletePartition starts the deletion in one partition.
 func (d *deleteRecordsOp) deletePartition(topic string, to record.Offset, row *protocol.DeleteRecordsPartitionResult) error {
 	if err := d.handlers.checkPartition(d.request, OperationDelete, topic, row.PartitionIndex); err != nil {
 		return err
@@ -106,7 +107,8 @@ func (d *deleteRecordsOp) deletePartition(topic string, to record.Offset, row *p
 	return nil
 }
 
-// expire answers what still waits: the records are gone for clients, but not yet for good.
+// expire times out the pending partitions. Their records are already hidden from clients, but the
+// deletion is not yet durable.
 func (d *deleteRecordsOp) expire() {
 	for _, w := range d.waits {
 		if w.result != nil {

@@ -147,8 +147,8 @@ func (r *harness) registerSecondBroker(fenced bool) {
 	r.publish(protocol.Record{Message: m, Version: 3})
 }
 
-// The answer waits for every replica that lives or is in sync: until the follower says where its log starts, is fenced and out of sync, or the
-// time is up.
+// The answer waits for every replica that lives or is in sync: until the follower says where its
+// log starts, is fenced and out of sync, or the time is up.
 func TestADeletionWaitsForLiveReplicas(t *testing.T) {
 	reported := func(r *harness, start int64) protocol.FetchPartitionData {
 		m := fetch("halted", 2, 18)
@@ -209,7 +209,8 @@ func TestADeletionWaitsForLiveReplicas(t *testing.T) {
 	}
 }
 
-// A parked fetch of a follower is answered when records are deleted, so that it learns of it; one that knows waits on.
+// A parked fetch of a follower is answered when records are deleted, so that it learns of it; one
+// that knows waits on.
 func TestAFollowerLearnsOfDeletionsAtOnce(t *testing.T) {
 	for start, soon := range map[int64]bool{0: true, 1: false} {
 		r := newScriptedHarness(t)
@@ -235,7 +236,8 @@ func TestAFollowerLearnsOfDeletionsAtOnce(t *testing.T) {
 	}
 }
 
-// A broker that is being stopped deletes no records: what its closing log directory holds is settled.
+// A broker that is being stopped deletes no records: what its closing log directory holds is
+// settled.
 func TestAStoppingBrokerDeletesNothing(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.mustProduce("led", batch("a", "b"))

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// deleteShareGroupOffsets has a share group without members forget topics.
+// deleteShareGroupOffsets deletes an empty share group's offsets for the given topics.
 //
 // Key 92, version 0 (flexible).
 func (h *Handlers) deleteShareGroupOffsets(r *wire.Request, m *protocol.DeleteShareGroupOffsetsRequest) {

@@ -5,7 +5,8 @@ import (
 	"barnabas/core/share"
 )
 
-// deleteStateAPI forgets what a share group knew of partitions: the group or the topic was deleted, or its offsets of the topic.
+// deleteStateAPI implements DeleteShareGroupState, which deletes share-partition state after the
+// group, the topic, or the group's offsets for the topic were deleted.
 //
 // Key 86, version 0 (flexible).
 type deleteStateAPI struct{}

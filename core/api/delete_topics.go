@@ -9,9 +9,9 @@ import (
 	"barnabas/core/wire"
 )
 
-// deleteTopics removes topics by name or id; the controller decides.
+// deleteTopics forwards the deletion of topics, by name or ID, to the controller.
 //
-// Key 20, versions 1–6 (flexible from 4). Before version 6 topics are a list of names, which
+// Key 20, versions 1–6 (flexible from 4). Before version 6 the request has a list of names, which
 // package wire moves to Topics.
 func (h *Handlers) deleteTopics(r *wire.Request, m *protocol.DeleteTopicsRequest) {
 	h.forwardAndRespond(r, func(i int) error {
@@ -37,8 +37,8 @@ func deleteTopicsItems() *itemAccessor {
 	)
 }
 
-// authorizeDeletion lets an unknown topic id pass. At a broker the controller will resolve and
-// authorize it, and at the controller there is nothing to delete.
+// authorizeDeletion lets an unknown topic ID pass. On a broker, the controller will resolve and
+// authorize it. On the controller, there is nothing to delete.
 func authorizeDeletion(g *Guard, r *wire.Request, t *protocol.DeleteTopicState) error {
 	if t.Name.Valid {
 		return g.checkTopic(r, OperationDelete, t.Name.Value)
@@ -53,7 +53,7 @@ func authorizeDeletion(g *Guard, r *wire.Request, t *protocol.DeleteTopicState) 
 	return g.checkTopic(r, OperationDelete, topic.Name)
 }
 
-// decideDeleteTopics answers when the removal is committed.
+// decideDeleteTopics responds once the deletion is committed.
 func decideDeleteTopics(s ActiveController, m *protocol.DeleteTopicsRequest, done func(*protocol.DeleteTopicsResponse)) {
 	if !s.Settings().Bool("delete.topic.enable") {
 		response := &protocol.DeleteTopicsResponse{}
@@ -96,7 +96,8 @@ func rejectDeleteTopics(m *protocol.DeleteTopicsRequest, err error) *protocol.De
 	return response
 }
 
-// deleteTopicsApplied says whether the topics that were removed are gone from the image, and those that were gone before.
+// deleteTopicsApplied reports whether the image lacks the topics that were deleted or reported as
+// unknown.
 func deleteTopicsApplied(image *metadata.Image, _ *protocol.DeleteTopicsRequest, response *protocol.DeleteTopicsResponse) bool {
 	for i := range response.Responses {
 		row := &response.Responses[i]

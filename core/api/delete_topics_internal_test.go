@@ -7,7 +7,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A client is told that a topic is gone, or there already, when the broker that tells it knows the same. Its next question goes there.
+// A client is told that a topic is gone, or there already, when the broker that tells it knows the
+// same. Its next question goes there.
 func TestWhatIsRefusedIsKnownToo(t *testing.T) {
 	var with, without metadata.Image
 	with.Topics.Set("t", &metadata.Topic{Name: "t"})

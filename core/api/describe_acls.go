@@ -10,10 +10,10 @@ import (
 	"barnabas/core/wire"
 )
 
-// errNoACLs is what Kafka answers without an authorizer.
+// errNoACLs is the error of ACL requests when no authorizer is configured, as in Kafka.
 var errNoACLs = fmt.Errorf("%w: ACLs count where authorizer.class.name is set; here everybody may do everything", protocol.ErrSecurityDisabled)
 
-// describeACLs tells the rules that a filter finds, those about the same things together.
+// describeACLs returns the ACLs that match a filter, grouped by resource pattern.
 //
 // Key 29, versions 1–3 (flexible from 2).
 func (h *Handlers) describeACLs(r *wire.Request, m *protocol.DescribeAclsRequest) {
@@ -53,7 +53,7 @@ func (h *Handlers) describeACLs(r *wire.Request, m *protocol.DescribeAclsRequest
 	r.Respond(response, nil)
 }
 
-// compareACLResources compares what rules are about.
+// compareACLResources orders ACLs by resource pattern.
 func compareACLResources(a, b *protocol.AccessControlEntryRecord) int {
 	return cmp.Or(cmp.Compare(a.ResourceType, b.ResourceType), cmp.Compare(a.ResourceName, b.ResourceName), cmp.Compare(a.PatternType, b.PatternType))
 }

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// describeClientQuotas tells the quotas of the entities that a filter finds.
+// describeClientQuotas returns the quotas of the entities that match a filter.
 //
 // Key 48, versions 0–1 (flexible from 1).
 func (h *Handlers) describeClientQuotas(r *wire.Request, m *protocol.DescribeClientQuotasRequest) {
@@ -18,7 +18,7 @@ func (h *Handlers) describeClientQuotas(r *wire.Request, m *protocol.DescribeCli
 		return
 	}
 	response := protocol.NewDescribeClientQuotasResponse()
-	response.Entries = []protocol.DescribeClientQuotasEntryData{} // Java's client can't read a null list
+	response.Entries = []protocol.DescribeClientQuotasEntryData{} // the Java client cannot handle a null list
 	last := ""
 	for _, record := range h.image().Kept.Quotas.All {
 		if !matchesQuotaFilter(m, record.Entity) {
@@ -38,14 +38,14 @@ func (h *Handlers) describeClientQuotas(r *wire.Request, m *protocol.DescribeCli
 	r.Respond(response, nil)
 }
 
-// What a part of a filter wants of an entity: this name, the default, or any name and the default.
+// The match types of a filter component: an exact name, the default entity, or either.
 const (
 	matchExact int8 = iota
 	matchDefault
 	matchAny
 )
 
-// checkQuotaFilter refuses what Kafka's brokers refuse.
+// checkQuotaFilter rejects the filters that Kafka rejects.
 func checkQuotaFilter(parts []protocol.ComponentData) error {
 	seen := make(map[string]bool)
 	for _, c := range parts {
@@ -67,7 +67,8 @@ func checkQuotaFilter(parts []protocol.ComponentData) error {
 	return nil
 }
 
-// matchesQuotaFilter says whether the filter finds the entity. A strict one finds only entities that have no other parts.
+// matchesQuotaFilter reports whether the entity matches the filter. A strict filter excludes
+// entities with additional components.
 func matchesQuotaFilter(m *protocol.DescribeClientQuotasRequest, entity []protocol.QuotaEntity) bool {
 	for _, c := range m.Components {
 		if !slices.ContainsFunc(entity, func(e protocol.QuotaEntity) bool {

@@ -7,19 +7,21 @@ import (
 	"barnabas/core/wire"
 )
 
-// The types of endpoints.
+// The endpoint types of DescribeCluster (KIP-919).
 const (
 	endpointBrokers     int8 = 1
 	endpointControllers int8 = 2
 )
 
-// describeCluster tells the cluster's id, its controller, and the brokers.
+// describeCluster returns the cluster ID, the controller ID and the brokers.
 //
 // Key 60, versions 0–2 (flexible).
 //
-//   - Brokers are told at the addresses of the listener on which the client came in. Those that lack it are left out.
-//   - Fenced brokers are left out unless version 2 asks for them.
-//   - Here brokers answer: who wants controllers is told MISMATCHED_ENDPOINT_TYPE (KIP-919).
+//   - Brokers are listed with their endpoints on the client's listener. Brokers without that
+//     listener are omitted.
+//   - Fenced brokers are omitted unless a version 2 request includes them.
+//   - A request for controller endpoints fails with MISMATCHED_ENDPOINT_TYPE on a broker listener
+//     (KIP-919).
 func (h *Handlers) describeCluster(r *wire.Request, m *protocol.DescribeClusterRequest) {
 	response := protocol.NewDescribeClusterResponse()
 	response.EndpointType = m.EndpointType

@@ -12,22 +12,26 @@ import (
 	"barnabas/core/wire"
 )
 
-// configResourceCost is as how many partitions the settings of one resource count (see turns).
+// configResourceCost is the timeSlicer cost of describing one config resource, in partitions.
 const configResourceCost = 16
 
-// describeConfigs shows the settings of topics, of this broker and of what else has some, and where each comes from.
+// describeConfigs returns the configs of topics, this broker, groups and client metrics, with the
+// source of each value.
 //
 // Key 32, versions 1–4 (flexible from 4).
 //
-//   - A broker is asked for its own settings alone, or for those that all brokers were given (an empty name).
-//   - Synonyms are all places a value could come from: the topic, the broker or all brokers by the metadata, the broker's
-//     start, the default. The first is where it does.
-//   - Of a broker, what does not change while it runs is read-only.
-//   - The documentation of durability says what it means on the disk that this broker has. No request of Kafka's does.
-//   - A resource that is named twice is INVALID_REQUEST the second time: an answer is long.
-//   - A password, or what may be one since nobody here knows the name, is null and sensitive.
-//   - Settings that have no effect here are shown all the same, as Kafka would: topics' always, others' if they were given.
-//   - There are no loggers whose levels could be told, and no defaults for client metrics, as there are none yet.
+//   - A broker describes only its own configs, or the cluster-wide defaults (an empty name).
+//   - Synonyms are in order of precedence: topic, per-broker dynamic, cluster-wide dynamic, static,
+//     default. The first one is in effect.
+//   - Broker configs that cannot change at run time are read-only.
+//   - The documentation of the durability config states the guarantee on this broker's disk, which
+//     no Kafka request otherwise exposes.
+//   - A resource that is listed twice gets INVALID_REQUEST the second time, to bound the size of
+//     the response.
+//   - Passwords are null and marked sensitive. So are unknown configs, which might be passwords.
+//   - Configs that have no effect here are still returned, as Kafka would: always for topics,
+//     otherwise only if set.
+//   - There are no loggers, and no defaults for client metrics, which are not implemented.
 func (h *Handlers) describeConfigs(t *task.Task, r *wire.Request, m *protocol.DescribeConfigsRequest) {
 	response := &protocol.DescribeConfigsResponse{Results: make([]protocol.DescribeConfigsResult, len(m.Resources))}
 	named := make(map[metadata.Resource]bool)
@@ -53,7 +57,7 @@ func (h *Handlers) describeConfigs(t *task.Task, r *wire.Request, m *protocol.De
 	r.Respond(response, nil)
 }
 
-// resourceConfigs returns the settings of one resource.
+// resourceConfigs authorizes access to one resource and returns its configs.
 func (h *Handlers) resourceConfigs(r *wire.Request, requested *protocol.DescribeConfigsResource) ([]config.Description, error) {
 	if err := h.checkConfigs(r, OperationDescribeConfigs, requested.ResourceType, requested.ResourceName); err != nil {
 		return nil, err
@@ -86,7 +90,7 @@ func (h *Handlers) resourceConfigs(r *wire.Request, requested *protocol.Describe
 	return nil, fmt.Errorf("%w: this is broker %s, and %q was asked for", protocol.ErrInvalidRequest, self, requested.ResourceName)
 }
 
-// groupConfigs returns the settings of a group, whether or not it is there.
+// groupConfigs returns the configs of a group, which need not exist.
 func (h *Handlers) groupConfigs(group string) ([]config.Description, error) {
 	if group == "" {
 		return nil, fmt.Errorf("%w: there are no settings of groups in general: those are the brokers'", protocol.ErrInvalidRequest)
@@ -102,7 +106,7 @@ func (h *Handlers) groupConfigs(group string) ([]config.Description, error) {
 	return all, nil
 }
 
-// clientMetricsConfigs returns what Kafka's metadata say of client metrics.
+// clientMetricsConfigs returns the stored configs of a client metrics subscription.
 func (h *Handlers) clientMetricsConfigs(requested *protocol.DescribeConfigsResource) (all []config.Description, err error) {
 	if requested.ResourceName == "" {
 		return nil, fmt.Errorf("%w: there are no settings of client metrics in general", protocol.ErrInvalidRequest)
@@ -115,7 +119,7 @@ func (h *Handlers) clientMetricsConfigs(requested *protocol.DescribeConfigsResou
 	return all, nil
 }
 
-// ineffectiveConfig describes a setting that has no effect here.
+// ineffectiveConfig describes a config that is stored but has no effect in this broker.
 func ineffectiveConfig(of int8, name, value string, source config.DescribedSource) config.Description {
 	return config.Description{
 		Name: name, Value: value, HasValue: true, Source: source, Type: config.TypeOf(of, name), Meaning: "has no effect here",
@@ -123,8 +127,8 @@ func ineffectiveConfig(of int8, name, value string, source config.DescribedSourc
 	}
 }
 
-// extraBrokerConfigs returns the dynamic configs of a broker, or "" for all, that have a listener prefix or no
-// effect here. Tools compare what they set with what they read.
+// extraBrokerConfigs returns the dynamic configs of a broker, or "" for all, that have a listener
+// prefix or no effect here. Tools compare what they set with what they read.
 func (h *Handlers) extraBrokerConfigs(broker string) (all []config.Description) {
 	image := h.image()
 	add := func(of string, source config.DescribedSource, but string) {
@@ -150,7 +154,7 @@ func (h *Handlers) extraBrokerConfigs(broker string) (all []config.Description) 
 	return all
 }
 
-// describeConfig makes the row of one setting. Nobody is told a secret.
+// describeConfig builds the response entry of one config, with sensitive values redacted.
 func (h *Handlers) describeConfig(m *protocol.DescribeConfigsRequest, d *config.Description, broker bool) protocol.DescribeConfigsResourceResult {
 	secret := d.Type.IsSecret() || d.IsSensitive
 	shown := func(value string, has bool) protocol.NullString {
@@ -179,7 +183,7 @@ func (h *Handlers) describeConfig(m *protocol.DescribeConfigsRequest, d *config.
 	return row
 }
 
-// configTypeID returns Kafka's number of a setting's type.
+// configTypeID returns the protocol's number for a config type.
 func configTypeID(t config.Type) int8 {
 	switch t {
 	case config.Bool:
@@ -205,7 +209,7 @@ func configTypeID(t config.Type) int8 {
 	return 2
 }
 
-// topicConfig returns the settings of the topic.
+// topicConfig returns the effective config of a topic.
 func (h *Handlers) topicConfig(topic string) config.TopicSettings {
 	return h.options.Settings().OfTopic(func(name string) (string, bool) { return h.image().Setting(topic, name) })
 }

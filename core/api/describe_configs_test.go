@@ -96,7 +96,8 @@ func TestDescribeConfigs(t *testing.T) {
 	}
 }
 
-// Loggers there are none. Client metrics have what Kafka's metadata gave them, and no defaults: none are in force.
+// Loggers there are none. Client metrics have what Kafka's metadata gave them, and no defaults:
+// none are in force.
 func TestDescribeConfigsOfWhatIsNotHere(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.publish(configRecord(metadata.ResourceClientMetrics, "m", "interval.ms", "1000"), configRecord(metadata.ResourceGroup, "g", "share.isolation.level", "x"))
@@ -136,7 +137,8 @@ func TestDescribeConfigsDescribesAResourceOnce(t *testing.T) {
 	}
 }
 
-// Nobody is told a password, nor the value of a name that nobody knows: neither as the value nor as a synonym's.
+// Nobody is told a password, nor the value of a name that nobody knows: neither as the value nor as
+// a synonym's.
 func TestDescribeConfigsTellsNoSecret(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.publish(

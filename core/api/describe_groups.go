@@ -6,7 +6,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// describeGroups shows groups of the classic protocol and their members.
+// describeGroups describes classic-protocol groups and their members.
 //
 // Key 15, versions 0–6 (flexible from 5).
 func (h *Handlers) describeGroups(r *wire.Request, m *protocol.DescribeGroupsRequest) {
@@ -37,7 +37,7 @@ func (h *Handlers) describeGroups(r *wire.Request, m *protocol.DescribeGroupsReq
 	})
 }
 
-// describeGroupsMessageSince is the version of DescribeGroups from which on an error has a text.
+// describeGroupsMessageSince is the first DescribeGroups version with error messages.
 const describeGroupsMessageSince = 6
 
 func rejectDescribeGroups(m *protocol.DescribeGroupsRequest, err error) *protocol.DescribeGroupsResponse {

@@ -7,14 +7,16 @@ import (
 	"barnabas/core/wire"
 )
 
-// describeLogDirs tells what the log directory holds, and how much of it.
+// describeLogDirs returns the replicas in the log directory and their sizes.
 //
 // Key 35, versions 1–5 (flexible from 2).
 //
-//   - Null topics ask for all replicas here. Of others, those that are not here are left out.
-//   - A replica's size is that of its records. How far it lags is the distance from the high watermark it knows to its end.
-//   - An offline directory is KAFKA_STORAGE_ERROR, and has no topics.
-//   - The size of the disk is not known here: -1, as Kafka's own answer where it cannot tell.
+//   - A null topic list selects all replicas. Requested partitions that this broker does not host
+//     are omitted.
+//   - A replica's size counts only its records. Its lag is how far its log end offset is behind the
+//     high watermark that it knows.
+//   - An offline directory has KAFKA_STORAGE_ERROR and no topics.
+//   - Total and usable bytes are -1, which is Kafka's value for unknown.
 func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.DescribeLogDirsRequest) {
 	response := protocol.NewDescribeLogDirsResponse()
 	directory := h.replicas.Directory()
@@ -29,7 +31,7 @@ func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.De
 				requested[topicPartition{m.Topics[i].Topic, index}] = true
 			}
 		}
-		topicIndex := make(map[string]int) // of topics, in the answer
+		topicIndex := make(map[string]int) // position of each topic in the response
 		for p := h.replicas.Next(0); p != nil; {
 			if m.Topics == nil || requested[topicPartition{p.Topic, p.ID}] {
 				addLogDirPartition(&row, topicIndex, p)
@@ -43,7 +45,7 @@ func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.De
 	r.Respond(response, nil)
 }
 
-// addLogDirPartition adds a replica's log, under its topic.
+// addLogDirPartition adds a replica to its topic's entry in the result.
 func addLogDirPartition(row *protocol.DescribeLogDirsResult, topicIndex map[string]int, p *replica.Partition) {
 	i, ok := topicIndex[p.Topic]
 	if !ok {

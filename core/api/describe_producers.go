@@ -5,12 +5,15 @@ import (
 	"barnabas/core/wire"
 )
 
-// describeProducers tells what replicas remember of producers with an id (KIP-664). Followers do so, too: tools ask each of them.
+// describeProducers returns a replica's producer state (KIP-664). Followers respond too, because
+// tools query each replica.
 //
 // Key 61, version 0 (flexible).
 //
-//   - Producers whose records are gone, or that were silent for producer.id.expiration.ms, are not remembered.
-//   - A partition that is named twice is INVALID_REQUEST the second time: an answer may be long.
+//   - Producers are omitted once their records are deleted or they have been idle for
+//     producer.id.expiration.ms.
+//   - A partition that is listed twice gets INVALID_REQUEST the second time, to bound the size of
+//     the response.
 func (h *Handlers) describeProducers(r *wire.Request, m *protocol.DescribeProducersRequest) {
 	response := protocol.NewDescribeProducersResponse()
 	seen := make(partitionSet)

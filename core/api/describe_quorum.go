@@ -6,12 +6,12 @@ import (
 	"barnabas/core/wire"
 )
 
-// describeQuorum tells how the log of the metadata stands: its leader and voters, and how far each has come.
+// describeQuorum returns the leader and voters of the metadata quorum, and each one's progress.
 //
 // Key 55, versions 0–2 (flexible).
 //
 //   - Only partition 0 of __cluster_metadata has a quorum. Others are UNKNOWN_TOPIC_OR_PARTITION.
-//   - Voters are told with the addresses of their brokers, which clients can reach.
+//   - Voters are listed with their broker endpoints, because clients can reach those.
 func (h *Handlers) describeQuorum(r *wire.Request, m *protocol.DescribeQuorumRequest) {
 	h.controller.Forward(r, m, func(a protocol.Message) {
 		response := a.(*protocol.DescribeQuorumResponse)
@@ -24,7 +24,7 @@ func (h *Handlers) describeQuorum(r *wire.Request, m *protocol.DescribeQuorumReq
 	})
 }
 
-// decideDescribeQuorum tells how the log of the metadata stands. Where its voters listen is filled in by the broker that was asked.
+// decideDescribeQuorum describes the quorum. The forwarding broker fills in the voters' endpoints.
 func decideDescribeQuorum(s ActiveController, m *protocol.DescribeQuorumRequest, done func(*protocol.DescribeQuorumResponse)) {
 	done(s.Quorum().Describe(m))
 }
@@ -35,7 +35,7 @@ func rejectDescribeQuorum(_ *protocol.DescribeQuorumRequest, err error) *protoco
 	return response
 }
 
-// voterEndpoints returns where to reach those that the answer names.
+// voterEndpoints returns the endpoints, on the client's listener, of the voters in the response.
 func (h *Handlers) voterEndpoints(r *wire.Request, response *protocol.DescribeQuorumResponse) (nodes []protocol.Node) {
 	named := make(map[int32]bool)
 	for i := range response.Topics {

@@ -8,12 +8,14 @@ import (
 	"barnabas/core/wire"
 )
 
-// describeShareGroupOffsets tells where share groups are: the first record of each partition that is not done, and how many are left.
+// describeShareGroupOffsets returns each share partition's start offset, which is its first
+// unfinished record, and its lag.
 //
-// Key 90, versions 0–1 (flexible). Version 1 has the lag.
+// Key 90, versions 0–1 (flexible). Version 1 adds the lag.
 //
-//   - Without topics, all that the group has read are told. Of a partition that it has not, the start is -1, and that is no error.
-//   - A group that does not exist has no offsets, which is no error either.
+//   - A null topic list selects all partitions that the group has state for. A partition without
+//     state has start offset -1 and no error.
+//   - An unknown group has no offsets and no error.
 func (h *Handlers) describeShareGroupOffsets(r *wire.Request, m *protocol.DescribeShareGroupOffsetsRequest) {
 	response := &protocol.DescribeShareGroupOffsetsResponse{Groups: make([]protocol.DescribeShareGroupOffsetsResponseGroup, len(m.Groups))}
 	fanOut(len(m.Groups), func() { r.Respond(response, nil) }, func(i int, done func()) {
@@ -50,7 +52,8 @@ func (h *Handlers) describeShareGroupOffsets(r *wire.Request, m *protocol.Descri
 	})
 }
 
-// prepareShareOffsets makes a row for each partition that is asked for, and the question about those that have a state.
+// prepareShareOffsets adds a result to row for each requested partition, and returns the summary
+// request for those that have state.
 func (h *Handlers) prepareShareOffsets(r *wire.Request, requested *protocol.DescribeShareGroupOffsetsRequestGroup, row *protocol.DescribeShareGroupOffsetsResponseGroup,
 	begun []protocol.TopicPartitionsInfo,
 ) *protocol.ReadShareGroupStateSummaryRequest {
@@ -88,8 +91,8 @@ func (h *Handlers) prepareShareOffsets(r *wire.Request, requested *protocol.Desc
 	return summary
 }
 
-// fillShareOffsets notes what is told of the states. Until the ends are known, the lag has the number of records that are done behind the
-// start.
+// fillShareOffsets copies the state summaries into row. Until the end offsets are known, Lag
+// temporarily holds the number of completed records beyond the start offset.
 func fillShareOffsets(row *protocol.DescribeShareGroupOffsetsResponseGroup, reported *protocol.ReadShareGroupStateSummaryResponse) {
 	of := make(map[topicIDPartition]*protocol.ReadShareGroupStateSummaryPartitionResult)
 	for i := range reported.Results {

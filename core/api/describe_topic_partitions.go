@@ -10,14 +10,15 @@ import (
 	"barnabas/core/wire"
 )
 
-// describeTopicPartitions describes topics a page at a time (KIP-966).
+// describeTopicPartitions describes topics one page at a time (KIP-966).
 //
 // Key 75, version 0 (flexible).
 //
-//   - No names ask for all topics. They are in ascending order, each once, whatever the order of the request.
-//   - An answer holds as many partitions as the client and the broker take, at least one. Where it ends in the middle, the
-//     next request begins at the cursor it gives; topics before the cursor's are passed over.
-//   - If the cursor's topic is gone, the next one follows from its beginning.
+//   - An empty topic list selects all topics. Topics are returned sorted and without duplicates.
+//   - A page has as many partitions as both the client's and the broker's limit allow, and at least
+//     one. If more remain, it carries the cursor for the next request, which skips all earlier
+//     topics.
+//   - If the cursor's topic was deleted, the page starts at the first partition of the next topic.
 func (h *Handlers) describeTopicPartitions(r *wire.Request, m *protocol.DescribeTopicPartitionsRequest) {
 	response := protocol.NewDescribeTopicPartitionsResponse()
 	if c := m.Cursor; c != nil && c.PartitionIndex < 0 {
@@ -48,13 +49,13 @@ func (h *Handlers) describeTopicPartitions(r *wire.Request, m *protocol.Describe
 	r.Respond(response, nil)
 }
 
-// partitionPage is an answer that is being filled.
+// partitionPage builds one DescribeTopicPartitions response.
 type partitionPage struct {
 	handlers  *Handlers
 	request   *wire.Request
 	image     *metadata.Image
 	view      listenerView
-	remaining int // partitions it has room for
+	remaining int // partitions that still fit
 	response  *protocol.DescribeTopicPartitionsResponse
 }
 
@@ -75,8 +76,8 @@ func (page *partitionPage) topicNames(m *protocol.DescribeTopicPartitionsRequest
 	return slices.Compact(names)
 }
 
-// add adds a topic's partitions from first on, and says whether there is room for the next topic. If there is none for
-// this one, the cursor points to it.
+// add adds a topic's partitions starting at first, and reports whether the next topic may be added.
+// When the page fills up, it sets the cursor to the first partition that did not fit.
 func (page *partitionPage) add(name string, first int32, all bool) bool {
 	if page.remaining == 0 {
 		page.response.NextCursor = &protocol.DescribeTopicPartitionsResponseCursor{TopicName: name, PartitionIndex: first}
@@ -126,7 +127,8 @@ func orEmpty(ids []int32) []int32 {
 	return ids
 }
 
-// rejectDescribeTopicPartitions: there is no code for the whole, so that each topic has it, as in Kafka.
+// rejectDescribeTopicPartitions sets the error on each topic, as Kafka does, because the response
+// has no top-level error code.
 func rejectDescribeTopicPartitions(m *protocol.DescribeTopicPartitionsRequest, err error) *protocol.DescribeTopicPartitionsResponse {
 	code, _ := errorCode(err)
 	return &protocol.DescribeTopicPartitionsResponse{Topics: mapSlice(m.Topics,

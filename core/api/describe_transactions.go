@@ -8,7 +8,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// describeTransactions tells what transactional ids stand for.
+// describeTransactions returns the state of the given transactional IDs.
 //
 // Key 65, version 0 (flexible).
 func (h *Handlers) describeTransactions(r *wire.Request, m *protocol.DescribeTransactionsRequest) {

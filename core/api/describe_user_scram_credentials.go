@@ -9,7 +9,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// describeUserScramCredentials tells which users have passwords for SCRAM, and how often those are hashed. Without names it tells of all.
+// describeUserScramCredentials returns the SCRAM mechanisms and iteration counts of the given
+// users, or of all users if none is given.
 //
 // Key 50, version 0 (flexible).
 func (h *Handlers) describeUserScramCredentials(r *wire.Request, m *protocol.DescribeUserScramCredentialsRequest) {

@@ -10,8 +10,9 @@ import (
 	"barnabas/core/task"
 )
 
-// The disk is full: produce says so with the reason, everything else goes on, and so does produce when there is room
-// again, be it because records were deleted (rule J14). A start on a full disk works (rule J15).
+// The disk is full: produce says so with the reason, everything else goes on, and so does produce
+// when there is room again, be it because records were deleted (rule J14). A start on a full disk
+// works (rule J15).
 func TestAFullDiskRefusesProduceOnly(t *testing.T) {
 	r := newHarness(t, "journal.max.bytes", "1048576", "log.segment.delete.delay.ms", "0", "internal.log.segment.bytes", "65536")
 	for _, name := range []string{"led", "other"} {

@@ -63,8 +63,8 @@ func (f failingFile) WriteSync(p []byte, offset int64) *task.Pending[task.Done] 
 	return f.File.WriteSync(p, offset)
 }
 
-// A disk error takes the log directory offline. Whatever would change it says so, with the reason where there is room for
-// one, at once and for good; what is committed is still served.
+// A disk error takes the log directory offline. Whatever would change it says so, with the reason
+// where there is room for one, at once and for good; what is committed is still served.
 func TestAnOfflineDirectoryIsReadOnly(t *testing.T) {
 	var disk *failingDisk
 	r := &harness{wrap: func(r *harness, d env.Disk) env.Disk {

@@ -5,15 +5,16 @@ import (
 	"barnabas/core/protocol"
 )
 
-// decideElectLeaders has partitions led by the replica that should lead them.
+// decideElectLeaders runs preferred or unclean leader elections.
 //
 // Key 43, versions 0–2 (flexible from 2).
 //
-//   - A preferred election makes the first replica lead, if it is there and in sync.
-//   - An unclean one (from version 1 on) is for partitions that nobody leads: if no replica in sync is there another leads, and
-//     what it lacks is lost.
-//   - Null partitions ask for all. Those that need no election are then left out, and else are ELECTION_NOT_NEEDED.
-//   - The answer comes when the metadata have the new leaders.
+//   - A preferred election elects the first replica, if it is live and in the ISR.
+//   - An unclean election (from version 1) applies to leaderless partitions. If no in-sync replica
+//     is live it elects another one, and the records that this replica lacks are lost.
+//   - A null partition list selects all partitions and omits those that need no election.
+//     Explicitly listed ones get ELECTION_NOT_NEEDED.
+//   - The response is sent once the new leaders are committed.
 func decideElectLeaders(s ActiveController, m *protocol.ElectLeadersRequest, done func(*protocol.ElectLeadersResponse)) {
 	records, response := s.Controller().ElectLeaders(m)
 	s.LogChanges(s.Controller().DescribeDataLoss(records))
@@ -42,7 +43,7 @@ func rejectElectLeaders(m *protocol.ElectLeadersRequest, err error) *protocol.El
 	return response
 }
 
-// adaptElectLeaders: version 0 has no place for an error of the whole. The rows have it.
+// adaptElectLeaders clears the top-level error for version 0, which has only per-partition errors.
 func adaptElectLeaders(version int16, response *protocol.ElectLeadersResponse) {
 	if mutant.On(mutant.OldAnswerUnfit) {
 		return

@@ -9,19 +9,20 @@ import (
 	"barnabas/core/wire"
 )
 
-// topicIDPartition names a partition by its topic's id.
+// topicIDPartition identifies a partition by topic ID.
 type topicIDPartition struct {
 	topic     protocol.UUID
 	partition int32
 }
 
 const (
-	endOffsetsTimeout  = time.Second // how long another broker may take to say where partitions end
+	endOffsetsTimeout  = time.Second // for another broker's ListOffsets response
 	listOffsetsVersion = 7
 )
 
-// fetchEndOffsets finds out where partitions end for consumers. A replica here has been told by the leader; the leaders of the others are asked. Of
-// those that do not answer in time, nothing is known.
+// fetchEndOffsets looks up the end offsets that consumers see. It uses the high watermark of a
+// local replica if there is one, and otherwise queries the leader. Partitions whose leader does not
+// respond in time are missing from the result.
 func (h *Handlers) fetchEndOffsets(wanted []topicIDPartition, done func(map[topicIDPartition]int64)) {
 	ends := make(map[topicIDPartition]int64)
 	var byLeader ordered.Map[int32, []protocol.ListOffsetsTopic]
@@ -65,7 +66,8 @@ func (h *Handlers) fetchEndOffsets(wanted []topicIDPartition, done func(map[topi
 	}
 	for leader, topics := range byLeader.All {
 		if peer := h.shareCoordinator.peers.get(leader); peer != nil {
-			for part := range slices.Chunk(topics, h.maxRequestElements(protocol.KeyListOffsets)/2) { // a topic and its partition
+			// each entry is two elements: a topic and a partition
+			for part := range slices.Chunk(topics, h.maxRequestElements(protocol.KeyListOffsets)/2) {
 				send(peer, part)
 			}
 		}

@@ -9,9 +9,10 @@ import (
 
 // endTxn commits or aborts a producer's transaction.
 //
-// Key 26, versions 0–5 (flexible from 3). From version 5 on the producer gets a new epoch with each end, and learns it from the answer.
+// Key 26, versions 0–5 (flexible from 3). From version 5, each EndTxn bumps the producer epoch, and
+// the response carries the new one.
 //
-//   - The answer comes when the decision is committed. Its markers may still be on their way then.
+//   - The response is sent once the decision is committed. The markers may still be in flight.
 func (h *Handlers) endTxn(r *wire.Request, m *protocol.EndTxnRequest) {
 	version := r.Header.RequestApiVersion
 	bumpsEpoch := version >= 5

@@ -8,12 +8,14 @@ import (
 	"barnabas/core/wire"
 )
 
-// endpoint returns where the client reaches a broker, if that has the listener on which the client came in.
+// endpoint returns a broker's endpoint on the listener that the client connected to, if the broker
+// has that listener.
 func (h *Handlers) endpoint(r *wire.Request, b *metadata.Broker) (at protocol.BrokerEndpoint, has bool) {
 	return h.options.EndpointOf(b, r.Connection())
 }
 
-// nodeEndpoint returns a broker that leads something as a refusal names it, if the client can reach it.
+// nodeEndpoint returns a broker's endpoint for a leader hint (KIP-951), and whether the client can
+// reach it.
 func (h *Handlers) nodeEndpoint(r *wire.Request, id int32) (node protocol.FetchNodeEndpoint, reached bool) {
 	b, known := h.image().Brokers.Get(id)
 	if !known {
@@ -23,7 +25,7 @@ func (h *Handlers) nodeEndpoint(r *wire.Request, id int32) (node protocol.FetchN
 	return protocol.FetchNodeEndpoint{NodeId: id, Host: at.Host, Port: int32(at.Port), Rack: b.Rack}, has
 }
 
-// appendUnique returns the nodes with one more, unless that is among them.
+// appendUnique appends node unless nodes already contains it.
 func appendUnique[N comparable](nodes []N, node N) []N {
 	if slices.Contains(nodes, node) {
 		return nodes
@@ -31,11 +33,11 @@ func appendUnique[N comparable](nodes []N, node N) []N {
 	return append(nodes, node)
 }
 
-// listenerView is what a client can reach: the brokers that have the listener on which it came in. To that client the others are offline, and
-// lead nothing.
+// listenerView is the cluster as seen from one listener. Brokers without that listener are
+// unreachable for the client, so they are reported as offline and never as leaders.
 type listenerView struct {
-	unreachable            []int32        // the others
-	unreachableLeaderError protocol.Error // what is said of partitions that they lead
+	unreachable            []int32        // brokers without the listener
+	unreachableLeaderError protocol.Error // reported for the partitions that they lead
 }
 
 func (h *Handlers) listenerView(r *wire.Request) listenerView {
@@ -51,7 +53,8 @@ func (h *Handlers) listenerView(r *wire.Request) listenerView {
 	return n
 }
 
-// leader returns who leads the partition, and the error if the client can't reach anybody who does.
+// leader returns the partition's leader, or NoLeader and an error code if it has none that the
+// client can reach.
 func (n listenerView) leader(p *metadata.Partition) (int32, protocol.Error) {
 	switch {
 	case p.Leader == metadata.NoLeader:
@@ -62,7 +65,8 @@ func (n listenerView) leader(p *metadata.Partition) (int32, protocol.Error) {
 	return p.Leader, protocol.ErrNone
 }
 
-// offlineReplicas returns the replicas on brokers that are fenced, gone, or out of the client's reach.
+// offlineReplicas returns the replicas on brokers that are fenced, unregistered or unreachable for
+// the client.
 func (n listenerView) offlineReplicas(image *metadata.Image, p *metadata.Partition) (ids []int32) {
 	for _, replica := range p.Replicas {
 		if b, ok := image.Brokers.Get(replica); !ok || b.Fenced || slices.Contains(n.unreachable, replica) {

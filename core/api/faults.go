@@ -8,37 +8,40 @@ import (
 	"barnabas/core/wire"
 )
 
-// Faults has requests of clients fail on command.
+// Faults injects faults into client requests.
 type Faults interface {
-	// Draw says what happens to a request. It is asked once for each, before anything is done, by the broker that the client has asked.
-	// things calls its argument with each thing that the request names. Nil: the request is served as ever.
+	// Draw returns the fault for a request, or nil to serve it normally. The broker that received
+	// the request calls it once, before any processing. resources calls its argument with each
+	// resource that the request names.
 	Draw(r *wire.Request, resources func(func(NamedResource))) *Fault
-	// Any says whether a request may fail. Consumers have no fetch sessions meanwhile: the fault may be of a partition that they would name no
-	// more.
+	// Any reports whether any fault is active. Consumers get no fetch sessions while one is,
+	// because an incremental fetch would not name the partition that the fault targets.
 	Any() bool
 }
 
-// Fault is what happens to one request. It acts before anything was done, or when all was decided, never between.
+// Fault is the fault injected into one request. It takes effect before the request is processed or
+// after it has completed, never in between.
 type Fault struct {
-	Delay time.Duration // before anything is done
-	Lost  bool          // the request: nothing is done, and its connection ends
+	Delay time.Duration // before the request is processed
+	Lost  bool          // drop the request unprocessed and close its connection
 
-	Error protocol.Error           // the request is refused with it, unless it is ErrNone
-	Of    func(NamedResource) bool // says what is refused; nil: everything
+	Error protocol.Error           // reject the request with this code, unless it is ErrNone
+	Of    func(NamedResource) bool // selects the resources that get Error; nil selects all
 
-	AnswerDelay time.Duration // when everything is done
-	AnswerLost  bool          // and the connection ends
+	AnswerDelay time.Duration // after the request was processed
+	AnswerLost  bool          // drop the response and close the connection
 
-	// Throttle is how long the connection's later requests wait, from the answer on. Throttled writes into the answer that the client should
-	// wait so long.
+	// Throttle is how long the connection is muted after the response. Throttled writes that
+	// throttle time into the response.
 	Throttle  time.Duration
 	Throttled func(response protocol.Message)
 }
 
-// errInjectedDrop is why a connection ends.
+// errInjectedDrop is the reason for closing a connection whose request or response was dropped.
 var errInjectedDrop = errors.New("a fault on command has lost what belongs there")
 
-// injectFault asks for the request's fault, and has it act. It says whether somebody else goes on with the request, or nobody.
+// injectFault applies the request's fault, if any. It reports whether the fault has taken over the
+// request, in which case the caller must not dispatch it.
 func (h *Handlers) injectFault(r *wire.Request) (isHandled bool) {
 	if isInterBroker(r) {
 		return false
@@ -58,7 +61,7 @@ func (h *Handlers) injectFault(r *wire.Request) (isHandled bool) {
 	if fault.Delay == 0 && !fault.Lost {
 		return h.rejectByFault(fault, r)
 	}
-	r.PauseConnection() // batches of one connection must not pass each other
+	r.PauseConnection() // later batches of the connection must not overtake this one
 	h.delayOrDrop(fault.Delay, fault.Lost, r, func() {
 		r.ResumeConnectionAfter(func() {
 			if !h.rejectByFault(fault, r) {
@@ -69,7 +72,7 @@ func (h *Handlers) injectFault(r *wire.Request) (isHandled bool) {
 	return true
 }
 
-// injectThrottle does with an answer, and with its connection, what a quota does.
+// injectThrottle sets the throttle time and mutes the connection, as a quota violation would.
 func injectThrottle(fault *Fault, r *wire.Request) {
 	if response := r.InterceptedResponse(); response != nil {
 		fault.Throttled(response)
@@ -77,7 +80,7 @@ func injectThrottle(fault *Fault, r *wire.Request) {
 	r.Connection().Mute(fault.Throttle)
 }
 
-// delayOrDrop goes on when the time is over, unless what belongs there is lost.
+// delayOrDrop waits for the delay, and then calls resume or, if lost is set, closes the connection.
 func (h *Handlers) delayOrDrop(delay time.Duration, lost bool, r *wire.Request, resume func()) {
 	if lost {
 		resume = func() { r.CloseConnection(errInjectedDrop) }
@@ -89,8 +92,9 @@ func (h *Handlers) delayOrDrop(delay time.Duration, lost bool, r *wire.Request, 
 	h.env.Loop.At(h.env.Loop.Now().Add(delay), resume)
 }
 
-// rejectByFault refuses the request as a whole, if the fault wants that, and says so. If it is about some of the things that the request names,
-// and these have errors of their own, the handler finds it where it checks them.
+// rejectByFault rejects the whole request if the fault calls for that, and reports whether it did.
+// If the fault selects resources and the response has per-resource errors, it attaches the fault to
+// the request instead, and the handler's check of each resource finds it.
 func (h *Handlers) rejectByFault(fault *Fault, r *wire.Request) bool {
 	if fault.Error == protocol.ErrNone {
 		return false
@@ -103,7 +107,7 @@ func (h *Handlers) rejectByFault(fault *Fault, r *wire.Request) bool {
 	return true
 }
 
-// injectedError returns the error of a thing that a fault refuses, or nil.
+// injectedError returns the error that a fault injects for the resource, or nil.
 func injectedError(r *wire.Request, resource NamedResource) error {
 	if r == nil || r.Note == nil {
 		return nil
@@ -114,7 +118,8 @@ func injectedError(r *wire.Request, resource NamedResource) error {
 	return nil
 }
 
-// isInterBroker says whether another broker asks, on behalf of no client or of one that asked there.
+// isInterBroker reports whether r comes from another broker, either on its own behalf or for one of
+// its clients.
 func isInterBroker(r *wire.Request) bool {
 	switch m := r.Message.(type) {
 	case *protocol.FetchRequest:

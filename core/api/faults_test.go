@@ -16,7 +16,8 @@ func endOf(r *harness, topic string) int64 {
 	return r.request(listOffsets(topic, -1), 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0].Offset
 }
 
-// A request that is lost was never there. Of one whose answer is lost everything is done, and the client does not hear of it.
+// A request that is lost was never there. Of one whose answer is lost everything is done, and the
+// client does not hear of it.
 func TestRequestsAndAnswersAreLost(t *testing.T) {
 	faults := &resourceFault{index: -1}
 	r, _, _ := newResourceHarness(t, faults)
@@ -62,7 +63,8 @@ func (f *delayFirst) Draw(r *wire.Request, _ func(func(api.NamedResource))) *api
 
 func (f *delayFirst) Any() bool { return f.fault != nil }
 
-// A batch that is delayed holds back those behind it, before the work as after it: the order of one connection is kept.
+// A batch that is delayed holds back those behind it, before the work as after it: the order of one
+// connection is kept.
 func TestDelaysKeepTheOrder(t *testing.T) {
 	faults := &delayFirst{}
 	r, _, _ := newResourceHarness(t, faults)
@@ -130,7 +132,8 @@ func TestFetchesNameAllPartitions(t *testing.T) {
 	}
 }
 
-// The answer of a request that is throttled comes at once and says so. What the client sends behind it waits.
+// The answer of a request that is throttled comes at once and says so. What the client sends behind
+// it waits.
 func TestThrottledConnectionsWait(t *testing.T) {
 	faults := &delayFirst{}
 	r, _, _ := newResourceHarness(t, faults)

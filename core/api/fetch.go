@@ -15,19 +15,26 @@ import (
 	"barnabas/core/wire"
 )
 
-// fetch sends batches to consumers and followers, waiting for enough of them.
+// fetch returns record batches to consumers and followers, waiting until enough bytes are
+// available.
 //
 // Key 1, versions 4–18 (flexible from 12).
 //
-//   - A consumer sees what is below the high watermark and stable here (rule S4); a follower everything (rule S5).
-//   - A consumer of committed records sees what is below the last stable offset, and is told which transactions there were aborted.
-//   - A follower's fetch offset is its stable end (rule S2); a diverging epoch is answered without records (KIP-595).
-//   - From version 18 a follower says which high watermark it knows, and is answered when there is a newer one (KIP-1166).
-//   - Who asks a broker that does not lead is told who does, and from version 16 where that is (KIP-951).
-//   - From version 7 a fetch may belong to a session, and then names only what has changed (KIP-227, see fetchContext). Where
-//     there is no room for one, session id 0 says so.
-//   - A consumer that had more than its quota allows gets an answer without partitions, which says how long it should wait (KIP-219).
-//   - From version 11 a consumer names its rack, and may be sent to a follower there (KIP-392, see fetch_read_replica.go).
+//   - A consumer reads up to the high watermark, and only what is durable on this broker (rule S4).
+//     A follower reads to the log end (rule S5).
+//   - A read_committed consumer reads up to the last stable offset, and gets the list of aborted
+//     transactions.
+//   - A follower's fetch offset is its durable end offset (rule S2). A diverging epoch is returned
+//     without records (KIP-595).
+//   - From version 18, a follower sends its high watermark, and a newer one completes the fetch
+//     (KIP-1166).
+//   - A broker that is not the leader names the current leader, and from version 16 its endpoint
+//     (KIP-951).
+//   - From version 7, a fetch can belong to a session and list only what changed (KIP-227, see
+//     fetchContext). Session ID 0 in the response means that the session cache is full.
+//   - A consumer over its quota gets an empty response with a throttle time (KIP-219).
+//   - From version 11, a consumer sends its rack and may be redirected to a follower there
+//     (KIP-392, see fetch_read_replica.go).
 func (h *Handlers) fetch(t *task.Task, r *wire.Request, m *protocol.FetchRequest) {
 	f := &fetchOp{handlers: h, request: r, message: m, replicaID: m.ReplicaState.ReplicaId, isSliced: t != nil, quotaBytes: math.MaxInt}
 	if r.Header.RequestApiVersion < 15 {
@@ -35,7 +42,7 @@ func (h *Handlers) fetch(t *task.Task, r *wire.Request, m *protocol.FetchRequest
 	}
 	fails := h.options.Faults != nil && !f.isFollower() && h.options.Faults.Any()
 	if fails && m.SessionEpoch > initialSessionEpoch {
-		h.rejectFetchSession(r, protocol.ErrFetchSessionIdNotFound) // the client begins anew, and names all partitions
+		h.rejectFetchSession(r, protocol.ErrFetchSessionIdNotFound) // forces a full fetch, which names all partitions
 		return
 	}
 	var err error
@@ -51,7 +58,7 @@ func (h *Handlers) fetch(t *task.Task, r *wire.Request, m *protocol.FetchRequest
 	f.tryCompleteIn(t)
 }
 
-// rejectFetchSession has the client begin a new session.
+// rejectFetchSession responds with a session error, which makes the client start a new session.
 func (h *Handlers) rejectFetchSession(r *wire.Request, err error) {
 	h.env.Probe.Sometimes(env.ProbeFetchFailed)
 	response := &protocol.FetchResponse{}
@@ -59,45 +66,46 @@ func (h *Handlers) rejectFetchSession(r *wire.Request, err error) {
 	r.Respond(response, nil)
 }
 
-// fetchOp is one request until it is answered.
+// fetchOp is an in-progress Fetch request.
 type fetchOp struct {
 	handlers         *Handlers
 	request          *wire.Request
-	message          *protocol.FetchRequest // with those partitions of its session that are due
+	message          *protocol.FetchRequest // for an incremental fetch, Topics is replaced by the dirty partitions
 	context          *fetchContext
-	replicaID        int32 // of a follower; -1 for a consumer
+	replicaID        int32 // the follower's broker ID, or -1 for a consumer
 	deadline         task.Instant
 	watcher          *replica.Watcher
 	timer            *task.Timer
-	pendingLoads     int // loads on their way: until they are done nothing else makes it look
+	pendingLoads     int // cold reads in flight; wakeups are ignored until they finish
 	failedLoads      []failedLoad
-	sessionPartition *cachedPartition // that is being read, in a session
-	quotaBytes       int              // bytes of records that the client's quota leaves it
-	awaitsBacklog    bool             // it waits until clients have read more of their answers
-	isSliced         bool             // it has very many partitions
-	isReading        bool             // in turns
-	missedWakeup     bool             // something moved meanwhile
+	sessionPartition *cachedPartition // the partition being read, for an incremental fetch
+	quotaBytes       int              // record bytes that the client's quota still allows
+	awaitsBacklog    bool             // waiting for the response backlog to drain
+	isSliced         bool             // has too many partitions for one step
+	isReading        bool             // a time-sliced read is in progress
+	missedWakeup     bool             // a partition changed during that read
 
 	response    protocol.FetchResponse
 	slices      []*storage.Slice
 	bytes       int
-	mustRespond bool // there is something to say besides records
+	mustRespond bool // has a reason to respond regardless of MinBytes
 	cold        []coldRead
 }
 
-// failedLoad is a load that failed.
+// failedLoad is a cold read that failed.
 type failedLoad struct {
 	partition *replica.Partition
 	err       error
 }
 
-// coldRead is the first batch of a partition that is not in memory.
+// coldRead locates a batch that is not in memory and must be loaded from disk.
 type coldRead struct {
 	partition *replica.Partition
 	offset    record.Offset
 }
 
-// tryComplete reads what there is and answers if that is enough; else it parks until something moves, or loads what is cold.
+// tryComplete reads the available records and responds if they suffice. Otherwise it loads cold
+// batches, or parks until a partition changes.
 func (f *fetchOp) tryComplete() {
 	switch {
 	case f.pendingLoads > 0 || f.request.Responded():
@@ -111,7 +119,8 @@ func (f *fetchOp) tryComplete() {
 	}
 }
 
-// tryCompleteIn does that. With a task it takes turns, and watches each partition from the moment at which it reads it.
+// tryCompleteIn is one attempt of tryComplete. With a non-nil task the read is time-sliced, and
+// each partition is watched from the moment it is read.
 func (f *fetchOp) tryCompleteIn(t *task.Task) {
 	f.isReading, f.missedWakeup = t != nil, false
 	if f.request.Closed() {
@@ -153,7 +162,7 @@ func (f *fetchOp) tryCompleteIn(t *task.Task) {
 		f.isReading = false
 		f.context.finishUnsent(&f.response)
 		f.loadCold()
-	case len(f.cold) > 0: // what is in memory goes now; the rest next time
+	case len(f.cold) > 0: // send what is in memory, and leave the rest to the next fetch
 		f.respond(t)
 	default:
 		f.context.finishUnsent(&f.response)
@@ -191,7 +200,7 @@ func (f *fetchOp) read(t *task.Task) {
 	}
 }
 
-// readPartition fills one row.
+// readPartition fills in the result of one partition.
 func (f *fetchOp) readPartition(topic *protocol.FetchTopic, requested *protocol.FetchPartition, row *protocol.FetchPartitionData,
 	bytesMax int,
 ) error {
@@ -228,7 +237,8 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, requested *protocol.
 	if mutant.On(mutant.DivergedFollowerCounted) && f.isFollower() {
 		p.FollowerFetched(f.replicaID, offset, record.Offset(requested.LogStartOffset))
 	}
-	// Divergence is looked for before the end is: a follower whose log is longer than ours must learn where to cut it.
+	// Check divergence before the offset range: a follower with a longer log must learn where to
+	// truncate.
 	diverges, known := false, true
 	if offset >= p.Log.Start() {
 		diverges, known = f.checkDivergence(p, requested, row)
@@ -246,8 +256,9 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, requested *protocol.
 		if f.sessionPartition != nil {
 			p.AddToSession(f.context.session.follower)
 		}
-		// Records that are gone are news, so that the follower drops them too and says so. A high watermark is news only if the follower
-		// can use it: its own does not pass what it has.
+		// A new log start offset completes the fetch, so that the follower deletes the records too
+		// and confirms that. A new high watermark does only if the follower can use it, because its
+		// own cannot pass its log end.
 		logStartAdvanced := requested.LogStartOffset >= 0 && requested.LogStartOffset < int64(p.Log.Start())
 		watermarkAdvanced := requested.HighWatermark >= 0 && int64(min(p.HighWatermark(), offset)) > requested.HighWatermark
 		if mutant.On(mutant.WatermarkWithRecords) {
@@ -256,7 +267,8 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, requested *protocol.
 		if logStartAdvanced || watermarkAdvanced {
 			f.mustRespond = true
 			if f.sessionPartition != nil {
-				f.sessionPartition.highWatermark = -1 // it was told before it could use it, and is told again
+				// resend it: the follower may have received it before it could use it
+				f.sessionPartition.highWatermark = -1
 			}
 		}
 	}
@@ -267,13 +279,14 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, requested *protocol.
 		return nil
 	}
 	if f.sessionPartition != nil {
-		// A follower that is not in sync is looked at with each fetch: others decide when it may be.
+		// An out-of-sync follower's partition stays dirty, because its return to the ISR depends on
+		// more than this log.
 		f.sessionPartition.isCaughtUp = offset >= limit && (!f.isFollower() || p.IsInSync(f.replicaID))
 	}
 	return f.readRecords(p, requested, row, offset, limit, min(bytesMax, int(requested.PartitionMaxBytes)))
 }
 
-// setLeaderHint tells the client whom to ask, and where (KIP-951).
+// setLeaderHint adds the current leader and its endpoint to the response (KIP-951).
 func (f *fetchOp) setLeaderHint(topic *protocol.FetchTopic, row *protocol.FetchPartitionData) {
 	known, err := f.handlers.lookupPartition(f.request, f.operation(), topic.Topic, topic.TopicId, row.PartitionIndex)
 	if err != nil || f.request.Header.RequestApiVersion < 12 {
@@ -287,7 +300,8 @@ func (f *fetchOp) setLeaderHint(topic *protocol.FetchTopic, row *protocol.FetchP
 
 func (f *fetchOp) isFollower() bool { return f.replicaID >= 0 }
 
-// operation is the right that the fetch needs, at each look. Who says that he is a broker sees what nobody else does.
+// operation returns the ACL operation that each read requires. A follower needs ClusterAction,
+// because it reads beyond the high watermark.
 func (f *fetchOp) operation() Operation {
 	if f.isFollower() {
 		return OperationClusterAction
@@ -295,15 +309,15 @@ func (f *fetchOp) operation() Operation {
 	return OperationRead
 }
 
-// authRequest is whose rights count now.
+// authRequest returns the request whose client is authorized for the current read.
 func (f *fetchOp) authRequest() *wire.Request {
 	if mutant.On(mutant.AskedAtArrival) && f.timer != nil {
-		return nil // everything is allowed to this broker itself
+		return nil // nil stands for this broker, which may do everything
 	}
 	return f.request
 }
 
-// isReadCommitted says whether the fetch is of a consumer that wants no records of open or aborted transactions.
+// isReadCommitted reports whether the fetch is from a consumer with isolation level read_committed.
 func (f *fetchOp) isReadCommitted() bool {
 	return f.message.IsolationLevel == isolationReadCommitted && !f.isFollower()
 }
@@ -317,8 +331,9 @@ func (f *fetchOp) setOffsets(p *replica.Partition, row *protocol.FetchPartitionD
 	}
 }
 
-// checkDivergence says whether the fetcher's log holds an epoch that ended earlier here, and where (KIP-595). It is not known of an epoch
-// that is newer than any here: no records may be added to those of such a history.
+// checkDivergence reports whether the fetcher's last epoch ended earlier in this log, and sets the
+// diverging epoch in row (KIP-595). known is false if that epoch is newer than any in this log. No
+// records may be served on top of such a history.
 func (f *fetchOp) checkDivergence(p *replica.Partition, requested *protocol.FetchPartition, row *protocol.FetchPartitionData) (diverges, known bool) {
 	if requested.LastFetchedEpoch < 0 {
 		return false, true
@@ -335,7 +350,7 @@ func (f *fetchOp) checkDivergence(p *replica.Partition, requested *protocol.Fetc
 	return true, true
 }
 
-// readRecords reads batches into the row.
+// readRecords reads batches from the log into row.
 func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPartition, row *protocol.FetchPartitionData,
 	offset, limit record.Offset, bytesMax int,
 ) error {
@@ -372,7 +387,7 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 	if err != nil {
 		return err
 	}
-	// There is more, so this is as much as there will be, whatever the least was that was asked for.
+	// A size limit cut the read short, so waiting for MinBytes could not enlarge the response.
 	f.mustRespond = f.mustRespond || slice.More && slice.Bytes > 0
 	if slice.Bytes > 0 {
 		row.Records = protocol.Records{Parts: slice.Parts}
@@ -389,7 +404,8 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 			}
 		}
 	} else if end := min(p.Log.GapEnd(offset), limit); end > offset && !f.isFollower() {
-		// Nothing is left up to the end. Without a batch that says so the client would never come there.
+		// No records remain in this gap. Send an empty batch that covers it, or the consumer would
+		// never advance.
 		row.Records.Bytes = record.Empty(offset, end, p.Log.Epochs().At(offset))
 		f.bytes += len(row.Records.Bytes)
 		f.mustRespond = true
@@ -397,8 +413,8 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 	return nil
 }
 
-// respond sends what was read. The memory stays pinned until it has left. What was not in memory is loaded for the next fetch, which may be as
-// urgent as this one.
+// respond sends the response. Its memory stays pinned until it has been written. Cold batches are
+// prefetched, because the next fetch may also have to respond without waiting for them.
 func (f *fetchOp) respond(t *task.Task) {
 	for _, c := range f.cold {
 		f.startRead(c)
@@ -424,7 +440,8 @@ func releaseAll(slices []*storage.Slice) {
 	}
 }
 
-// releaseIncrementally gives up twice as many slices in a step as that reads.
+// releaseIncrementally releases slices over several steps, at twice the rate at which a sliced
+// fetch reads them.
 func (h *Handlers) releaseIncrementally(slices []*storage.Slice) {
 	n := min(len(slices), 2*h.slicer.budget)
 	releaseAll(slices[:n])
@@ -433,7 +450,7 @@ func (h *Handlers) releaseIncrementally(slices []*storage.Slice) {
 	}
 }
 
-// recordMetrics counts what leaves.
+// recordMetrics counts the bytes sent for each partition.
 func (f *fetchOp) recordMetrics(t *task.Task) {
 	if mutant.On(mutant.SessionsNotCounted) && f.context.incremental {
 		return
@@ -464,13 +481,13 @@ func (f *fetchOp) complete(release func()) {
 	f.request.Respond(&f.response, release)
 }
 
-// releaseReads gives up what was read: it was not enough.
+// releaseReads discards a read that was too small to send.
 func (f *fetchOp) releaseReads() {
 	f.handlers.releaseIncrementally(f.slices)
 	f.slices = nil
 }
 
-// park waits until one of the partitions moves, or the time is up.
+// park waits for a change in one of the partitions, or for the deadline.
 func (f *fetchOp) park() {
 	f.isReading = false
 	if f.missedWakeup {
@@ -479,7 +496,7 @@ func (f *fetchOp) park() {
 	}
 	probe := f.handlers.env.Probe
 	probe.Sometimes(env.ProbeFetchParked)
-	if !f.isSliced && !f.context.incremental { // else it watches since it looked
+	if !f.isSliced && !f.context.incremental { // otherwise the partitions were watched as they were read
 		f.watcher = f.newWatcher()
 		for i := range f.message.Topics {
 			topic := &f.message.Topics[i]
@@ -509,7 +526,7 @@ func (f *fetchOp) newWatcher() *replica.Watcher {
 	}}
 }
 
-// watch has the fetch look again when something moves there.
+// watch retries the fetch when the partition changes.
 func (f *fetchOp) watch(p *replica.Partition) {
 	if f.isFollower() {
 		p.WatchAppends(f.watcher)
@@ -523,25 +540,25 @@ func (f *fetchOp) retry() {
 	f.tryComplete()
 }
 
-// wake is again for a fetch of a session, when partitions have become due.
+// wake retries an incremental fetch after partitions of its session became dirty.
 func (f *fetchOp) wake() {
 	f.handlers.env.Probe.Sometimes(env.ProbeFetchWoken)
 	f.tryComplete()
 }
 
-// expireNow answers with what there is, instead of waiting for more.
+// expireNow responds with what is available instead of waiting for more.
 func (f *fetchOp) expireNow() {
 	f.deadline = f.handlers.env.Loop.Now()
 	f.retry()
 }
 
-// onBacklogDrained looks again, as there may be room for an answer.
+// onBacklogDrained retries the fetch once the response backlog may have room.
 func (f *fetchOp) onBacklogDrained() {
 	f.awaitsBacklog = false
 	f.tryComplete()
 }
 
-// loadCold brings the first batches of cold partitions into memory, side by side, and looks again.
+// loadCold loads the cold batches concurrently, and then retries the fetch.
 func (f *fetchOp) loadCold() {
 	f.releaseReads()
 	f.pendingLoads, f.failedLoads = len(f.cold), f.failedLoads[:0]
@@ -579,7 +596,8 @@ func rejectFetch(m *protocol.FetchRequest, err error) *protocol.FetchResponse {
 	})}
 }
 
-// adaptFetch: from version 13 on clients look at the error of the whole alone.
+// adaptFetch drops the per-partition errors from version 13 on, where clients use only the
+// top-level error.
 func adaptFetch(version int16, response *protocol.FetchResponse) {
 	if version >= 13 {
 		response.Responses = nil

@@ -12,7 +12,8 @@ import (
 	"barnabas/core/storage"
 )
 
-// appendTxnBatch appends a batch of a transaction, or the marker that ends one, as its leader and coordinator do.
+// appendTxnBatch appends a batch of a transaction, or the marker that ends one, as its leader and
+// coordinator do.
 func (r *harness) appendTxnBatch(name string, p []byte) {
 	r.t.Helper()
 	h, err := record.Check(p)
@@ -29,7 +30,8 @@ func (r *harness) appendTxnBatch(name string, p []byte) {
 	r.advance(10 * time.Millisecond)
 }
 
-// fetchSummary is what a consumer is sent from an offset on: values, markers left out, and which transactions were aborted.
+// fetchSummary is what a consumer is sent from an offset on: values, markers left out, and which
+// transactions were aborted.
 func (r *harness) fetchSummary(name string, offset int64, committed bool) string {
 	r.t.Helper()
 	m := fetch(name, offset, 12)

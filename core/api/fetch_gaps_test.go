@@ -12,7 +12,8 @@ import (
 	"barnabas/core/task"
 )
 
-// A consumer that stands where Kafka has compacted all records away, up to the log's end, is told so, and gets what comes next.
+// A consumer that stands where Kafka has compacted all records away, up to the log's end, is told
+// so, and gets what comes next.
 func TestAConsumerLeavesAGapAtTheEnd(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("t", 1)

@@ -5,15 +5,17 @@ import (
 	"barnabas/core/replica"
 )
 
-// followerFetchSince is the version of Fetch from which a consumer names its rack, and understands that it should read elsewhere (KIP-392).
+// followerFetchSince is the first Fetch version with a rack ID and a preferred read replica
+// (KIP-392).
 const followerFetchSince = 11
 
-// canReadFromFollower says whether the fetch is of a consumer that may read from followers.
+// canReadFromFollower reports whether the fetch is from a consumer that may read from followers.
 func (f *fetchOp) canReadFromFollower() bool {
 	return f.handlers.options.FollowerFetching && !f.isFollower() && f.request.Header.RequestApiVersion >= followerFetchSince
 }
 
-// checkReplica says whether this broker serves the fetch: the leader does, and a follower if the consumer may read from it.
+// checkReplica returns an error unless this broker may serve the fetch: as the leader, or as a
+// follower if canReadFromFollower.
 func (f *fetchOp) checkReplica(p *replica.Partition, epoch int32) error {
 	if f.canReadFromFollower() {
 		return p.CheckReplica(epoch)
@@ -21,8 +23,9 @@ func (f *fetchOp) checkReplica(p *replica.Partition, epoch int32) error {
 	return p.CheckLeader(epoch)
 }
 
-// preferredReadReplica returns the follower that a consumer should read from instead of this leader. It stands in the consumer's rack, while this broker
-// does not, is in sync, and has the offset. The one that has most is taken, and of equal ones the first.
+// preferredReadReplica returns a follower for the consumer to read from, if this leader is not in
+// the consumer's rack. The follower must be in that rack, be in sync, and have the offset. The one
+// with the highest end offset wins, with ties broken by ISR order.
 func (f *fetchOp) preferredReadReplica(p *replica.Partition, offset record.Offset) (id int32, has bool) {
 	rack := f.message.RackId
 	if !f.canReadFromFollower() || rack == "" || !p.IsLeader() {

@@ -11,25 +11,26 @@ import (
 	"barnabas/core/task"
 )
 
-// fetchSession is one client's. A fetch looks at those of its partitions that are due, and at no other: a follower has thousands that are quiet.
-// A partition is due when the client has named it, when something has changed there since, and as long as there is more to say of it.
+// fetchSession is one client's incremental fetch session. A fetch reads only its dirty partitions,
+// because a follower may have thousands of idle ones. A partition becomes dirty when the client
+// lists it or when it changes, and stays dirty while it has more to send.
 type fetchSession struct {
 	id          int32
-	epoch       int32 // of the next request
+	epoch       int32 // expected in the next request
 	owner       security.Principal
-	replicaID   int32            // the follower's broker; -1 for a consumer
-	follower    *replica.Session // of a follower
+	replicaID   int32            // the follower's broker ID, or -1 for a consumer
+	follower    *replica.Session // nil for a consumer
 	byTopicID   bool
 	createdAt   task.Instant
 	lastUsed    task.Instant
 	partitions  map[fetchSessionKey]*cachedPartition
-	dirty       []*cachedPartition   // in the order in which they are looked at
-	dirtyLast   []*cachedPartition   // the same, after those: what the last answer had records of
-	isUpdating  bool                 // a request is changing it, in turns
-	inFlight    *fetchOp             // that is being answered
-	wakePending bool                 // that will look again
-	watchers    replica.WatcherGroup // of its partitions
-	isRemoved   bool                 // it is not among the sessions any more
+	dirty       []*cachedPartition   // in read order
+	dirtyLast   []*cachedPartition   // read after dirty, because they had records in the last response
+	isUpdating  bool                 // a time-sliced request is updating the partitions
+	inFlight    *fetchOp             // the fetch in progress, or nil
+	wakePending bool                 // a wakeup of inFlight is scheduled
+	watchers    replica.WatcherGroup // the watchers of all its partitions
+	isRemoved   bool                 // no longer in the cache
 }
 
 type fetchSessionKey struct {
@@ -38,22 +39,24 @@ type fetchSessionKey struct {
 	partition int32
 }
 
-// cachedPartition is what the client wants of a partition, and what it was told.
+// cachedPartition holds a session partition's fetch parameters and the offsets last sent to the
+// client.
 type cachedPartition struct {
 	session       *fetchSession
 	key           fetchSessionKey
 	request       protocol.FetchPartition
-	highWatermark int64 // -1: it was told nothing, or an error
+	highWatermark int64 // -1 if nothing was sent yet, or the last result was an error
 	logStart      int64
 	isDirty       bool
-	isCaughtUp    bool             // the last look has left nothing to send
-	hadRecords    bool             // records, in the answer that is on its way
-	isRemoved     bool             // it is not of the session any more
-	watcher       *replica.Watcher // nil: nobody tells when something changes
-	onChange      func()           // what it calls
+	isCaughtUp    bool             // the last read left nothing to send
+	hadRecords    bool             // the current response has records for it
+	isRemoved     bool             // no longer in the session
+	watcher       *replica.Watcher // nil while the partition is not watched
+	onChange      func()           // the watcher's callback
 }
 
-// update notes what an incremental request adds, alters and takes away. It says whether there is room for that.
+// update applies the added, changed and forgotten partitions of an incremental request. It returns
+// false if they exceed maxPartitions.
 func (all *fetchSessionCache) update(t *task.Task, s *fetchSession, m *protocol.FetchRequest) bool {
 	for i := range m.Topics {
 		for _, requested := range m.Topics[i].Partitions {
@@ -81,7 +84,8 @@ func (all *fetchSessionCache) update(t *task.Task, s *fetchSession, m *protocol.
 	return true
 }
 
-// upsertPartition notes that the session has a partition, and what is asked of it.
+// upsertPartition adds a partition to the session or updates its fetch parameters, and marks it
+// dirty.
 func (all *fetchSessionCache) upsertPartition(s *fetchSession, topic *protocol.FetchTopic, requested protocol.FetchPartition) {
 	key := fetchSessionKey{topic.Topic, topic.TopicId, requested.Partition}
 	p := s.partitions[key]
@@ -102,7 +106,8 @@ func (all *fetchSessionCache) upsertPartition(s *fetchSession, topic *protocol.F
 	p.markDirty()
 }
 
-// addPartitionCount counts partitions that a client's session has more. One that another request ended meanwhile has none.
+// addPartitionCount adjusts the partition total of consumer sessions. A session that another
+// request has removed in the meantime no longer counts.
 func (all *fetchSessionCache) addPartitionCount(s *fetchSession, more int) {
 	if !s.isRemoved && s.replicaID < 0 {
 		all.partitionCount += more
@@ -116,7 +121,7 @@ func (p *cachedPartition) markDirty() {
 	}
 }
 
-// wake has the fetch that waits look again, when everybody was told what has changed just now.
+// wake retries the parked fetch once, after all watchers of the current change have been notified.
 func (s *fetchSession) wake(replicas *replica.Manager) {
 	if s.inFlight == nil || s.wakePending {
 		return
@@ -133,7 +138,7 @@ func (s *fetchSession) wake(replicas *replica.Manager) {
 	})
 }
 
-// wakeLate is the mutant's.
+// wakeLate implements the mutant FollowersWokenLate.
 func (s *fetchSession) wakeLate() {
 	loop := s.inFlight.handlers.env.Loop
 	loop.At(loop.Now().Add(20*time.Millisecond), func() {
@@ -143,7 +148,7 @@ func (s *fetchSession) wakeLate() {
 	})
 }
 
-// watch has the partition become due when something changes there. Call it before the partition is read.
+// watch marks the partition dirty on its next change. Call it before reading the partition.
 func (p *cachedPartition) watch(at *replica.Partition) {
 	if p.watcher != nil || p.session.isRemoved {
 		return
@@ -156,7 +161,7 @@ func (p *cachedPartition) watch(at *replica.Partition) {
 	}
 }
 
-// remove takes the partition out of its session.
+// remove detaches the partition from its session.
 func (p *cachedPartition) remove(replicas *replica.Manager) {
 	p.isRemoved = true
 	p.watcher.Cancel()
@@ -165,7 +170,7 @@ func (p *cachedPartition) remove(replicas *replica.Manager) {
 	}
 }
 
-// dirtyTopics returns what is due, as a full request would name it.
+// dirtyTopics takes the dirty partitions and returns them in the form of a full request.
 func (c *fetchContext) dirtyTopics() (topics []protocol.FetchTopic) {
 	c.takeDirty()
 	for _, p := range c.reading {
@@ -179,7 +184,7 @@ func (c *fetchContext) dirtyTopics() (topics []protocol.FetchTopic) {
 	return topics
 }
 
-// takeDirty begins a look at what is due.
+// takeDirty moves the dirty partitions to reading.
 func (c *fetchContext) takeDirty() {
 	s := c.session
 	c.reading = c.reading[:0]
@@ -191,13 +196,14 @@ func (c *fetchContext) takeDirty() {
 	s.dirty, s.dirtyLast = nil, nil
 }
 
-// dirtyCount returns how many partitions the next look is about.
+// dirtyCount returns how many partitions the next read covers.
 func (s *fetchSession) dirtyCount() int { return len(s.dirty) + len(s.dirtyLast) }
 
-// requeue has the next look begin with those partitions of this one that there is more to say of. What the answer has records of comes last.
+// requeue marks the partitions just read as dirty again if they have more to send. Those with
+// records in the response go last.
 func (c *fetchContext) requeue() {
 	s := c.session
-	changed := s.dirty // since the look
+	changed := s.dirty // became dirty during the read
 	s.dirty = nil
 	for _, p := range c.reading {
 		switch {
@@ -213,7 +219,7 @@ func (c *fetchContext) requeue() {
 	c.reading = c.reading[:0]
 }
 
-// finishUnsent ends a look without an answer. What the client was not told stays due.
+// finishUnsent ends a read whose response is discarded. Partitions with unsent changes stay dirty.
 func (c *fetchContext) finishUnsent(response *protocol.FetchResponse) {
 	if !c.incremental {
 		return
@@ -229,8 +235,8 @@ func (c *fetchContext) finishUnsent(response *protocol.FetchResponse) {
 	c.requeue()
 }
 
-// finishResponse makes the answer what the session wants: of an incremental one, only what is news; a new session's id in a full
-// one.
+// finishResponse updates the session for a response that will be sent. It trims an incremental
+// response to what changed, and creates the session for a full one.
 func (c *fetchContext) finishResponse(t *task.Task, response *protocol.FetchResponse) {
 	switch {
 	case c.createsSession:
@@ -247,7 +253,7 @@ func (c *fetchContext) finishResponse(t *task.Task, response *protocol.FetchResp
 	}
 }
 
-// recordFullResponse notes what the client is told by the answer to a full fetch.
+// recordFullResponse records the offsets that a full response sends.
 func (c *fetchContext) recordFullResponse(t *task.Task, response *protocol.FetchResponse) {
 	for i := range response.Responses {
 		topic := &response.Responses[i]
@@ -260,7 +266,7 @@ func (c *fetchContext) recordFullResponse(t *task.Task, response *protocol.Fetch
 	}
 }
 
-// trimResponse notes what the client is told, and takes out of the answer what it knows.
+// trimResponse removes the unchanged partitions from the response, and records the offsets sent.
 func (c *fetchContext) trimResponse(response *protocol.FetchResponse) {
 	n := 0
 	topics := response.Responses[:0]
@@ -280,7 +286,7 @@ func (c *fetchContext) trimResponse(response *protocol.FetchResponse) {
 	response.Responses = topics
 }
 
-// hasChanged says whether the client does not know what the row says.
+// hasChanged reports whether row has anything that the client has not seen.
 func (p *cachedPartition) hasChanged(row *protocol.FetchPartitionData) bool {
 	watermarkChanged := row.HighWatermark != p.highWatermark
 	if mutant.On(mutant.WatermarkWithRecords) && p.session.replicaID >= 0 {
@@ -290,7 +296,8 @@ func (p *cachedPartition) hasChanged(row *protocol.FetchPartitionData) bool {
 		row.LogStartOffset != p.logStart || row.DivergingEpoch.Epoch >= 0 || row.PreferredReadReplica >= 0
 }
 
-// recordSent notes what the client is told. After an error that is nothing: when it is over the client is told so.
+// recordSent records the offsets sent to the client. An error resets them, so that the client is
+// notified when the error clears.
 func (p *cachedPartition) recordSent(row *protocol.FetchPartitionData) {
 	p.highWatermark, p.logStart, p.hadRecords = row.HighWatermark, row.LogStartOffset, row.Records.Len() > 0
 	if row.ErrorCode != protocol.ErrNone {

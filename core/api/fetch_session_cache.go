@@ -13,31 +13,34 @@ import (
 	"barnabas/core/task"
 )
 
-// A fetch session (KIP-227) is what a broker remembers of a client's partitions, so that a fetch names only what has
-// changed, and its answer only what is news. A full fetch begins one, at epoch 0; incremental ones follow at epochs 1, 2,
-// and so on. Sessions belong to a principal and to no connection: clients go on with theirs on another one.
+// A fetch session (KIP-227) caches a client's partitions on the broker, so that requests and
+// responses carry only what changed. A full fetch at epoch 0 creates the session, and incremental
+// fetches follow at epochs 1, 2, and so on. A session belongs to a principal, not to a connection,
+// so it survives a reconnect.
 
 const (
-	initialSessionEpoch = 0  // begins a session, and ends the one that is named
-	finalSessionEpoch   = -1 // ends the session that is named, and wants none
+	initialSessionEpoch = 0  // closes the given session and creates a new one
+	finalSessionEpoch   = -1 // closes the given session without creating one
 )
 
-// fetchSessionCache are those of a broker. Their number is max.incremental.fetch.session.cache.slots.
+// fetchSessionCache holds a broker's fetch sessions, at most
+// max.incremental.fetch.session.cache.slots of them.
 type fetchSessionCache struct {
 	env         env.Env
 	slicer      *timeSlicer
 	replicas    *replica.Manager
 	maxSessions int
-	// maxPartitions bounds what the sessions of clients hold; beyond it there are no new ones, and one that grows beyond it ends. Each takes
-	// some 400 bytes.
+	// maxPartitions bounds the partitions of all consumer sessions, which take about 400 bytes
+	// each. Beyond it no session is created, and a session that grows is closed.
 	maxPartitions int
-	// evictAfter is how long a session stays when others want its place: unused for so long, any may have it; as old as that, one with more
-	// partitions may. A follower's gives way to a follower's alone.
+	// evictAfter protects a session from eviction. Once it has been unused for that long, any new
+	// session may evict it. Once it is that old, a session with more partitions may, but only a
+	// follower's session evicts a follower's on these grounds.
 	evictAfter     time.Duration
 	byID           map[int32]*fetchSession
-	byFollower     map[int32]*fetchSession // a broker has one, which may hold all that is led here
-	lru            []*fetchSession         // in the order in which they were used, oldest first
-	partitionCount int                     // in all of clients'
+	byFollower     map[int32]*fetchSession // one per follower, which may cover every partition that this broker leads
+	lru            []*fetchSession         // least recently used first
+	partitionCount int                     // total of all consumer sessions
 }
 
 func newFetchSessionCache(e env.Env, turns *timeSlicer, replicas *replica.Manager, maxSessions int) *fetchSessionCache {
@@ -47,21 +50,22 @@ func newFetchSessionCache(e env.Env, turns *timeSlicer, replicas *replica.Manage
 	}
 }
 
-// fetchContext is how a request stands to its session.
+// fetchContext links one Fetch request to its session.
 type fetchContext struct {
 	cache          *fetchSessionCache
-	session        *fetchSession // nil: there is none, or it is to begin
+	session        *fetchSession // nil if the fetch has no session, or has not created it yet
 	incremental    bool
 	createsSession bool
 	owner          security.Principal
-	replicaID      int32 // of a follower; -1 for a consumer
-	brokerEpoch    int64 // of its process
+	replicaID      int32 // the follower's broker ID, or -1 for a consumer
+	brokerEpoch    int64 // the follower's broker epoch
 	byTopicID      bool
-	topics         []protocol.FetchTopic // of a session that begins
-	reading        []*cachedPartition    // of an incremental fetch: those of its present look, in the order of the request
+	topics         []protocol.FetchTopic // the partitions of the session to create
+	reading        []*cachedPartition    // the partitions of the current incremental read, in request order
 }
 
-// dirtyCount returns how many partitions the next fetch of a session looks at, if the session is there.
+// dirtyCount returns how many partitions the session's next fetch will read, or 0 for an unknown
+// session.
 func (all *fetchSessionCache) dirtyCount(id int32) int {
 	if s := all.byID[id]; s != nil {
 		return s.dirtyCount()
@@ -69,8 +73,8 @@ func (all *fetchSessionCache) dirtyCount(id int32) int {
 	return 0
 }
 
-// newContext finds the session of a request, and notes what the request changes in it.
-// Errors: FETCH_SESSION_ID_NOT_FOUND, INVALID_FETCH_SESSION_EPOCH, FETCH_SESSION_TOPIC_ID_ERROR.
+// newContext looks up the request's session and applies the request's changes to it. Errors:
+// FETCH_SESSION_ID_NOT_FOUND, INVALID_FETCH_SESSION_EPOCH, FETCH_SESSION_TOPIC_ID_ERROR.
 func (all *fetchSessionCache) newContext(
 	t *task.Task, m *protocol.FetchRequest, version int16, follower int32, owner security.Principal,
 ) (*fetchContext, error) {
@@ -93,7 +97,8 @@ func (all *fetchSessionCache) newContext(
 	case s.byTopicID != c.byTopicID:
 		return nil, protocol.ErrFetchSessionTopicIdError
 	case s.inFlight != nil || s.isUpdating:
-		// The request before is still being answered, on another connection. Two can't share what is due.
+		// The previous fetch is still in progress on another connection, and two cannot share the
+		// dirty list.
 		all.remove(s)
 		return nil, protocol.ErrFetchSessionIdNotFound
 	}
@@ -107,7 +112,7 @@ func (all *fetchSessionCache) newContext(
 		all.remove(s)
 		return nil, fmt.Errorf("%w: it outgrew what all sessions may hold", protocol.ErrFetchSessionIdNotFound)
 	}
-	if len(s.partitions) == 0 { // nothing is left to be remembered
+	if len(s.partitions) == 0 { // the client removed the last partition
 		all.remove(s)
 		m.Topics = nil
 		return c, nil
@@ -116,7 +121,8 @@ func (all *fetchSessionCache) newContext(
 	return c, nil
 }
 
-// isOwnedBy says whether the session was begun by that principal. To others it does not exist.
+// isOwnedBy reports whether the principal created the session. To other principals it does not
+// exist.
 func (s *fetchSession) isOwnedBy(owner security.Principal) bool {
 	if mutant.On(mutant.SessionOfAnother) {
 		return true
@@ -124,7 +130,7 @@ func (s *fetchSession) isOwnedBy(owner security.Principal) bool {
 	return s.owner == owner
 }
 
-// nextSessionEpoch counts on; the epochs that have a meaning of their own are left out.
+// nextSessionEpoch increments the epoch, and wraps to 1 to skip the reserved values.
 func nextSessionEpoch(epoch int32) int32 {
 	if epoch == 1<<31-1 {
 		return 1
@@ -132,7 +138,7 @@ func nextSessionEpoch(epoch int32) int32 {
 	return epoch + 1
 }
 
-// create makes a session of a full request, unless there is no place for it.
+// create creates a session from a full request, or returns nil if the cache has no room.
 func (all *fetchSessionCache) create(t *task.Task, c *fetchContext) *fetchSession {
 	count := 0
 	for i := range c.topics {
@@ -161,14 +167,14 @@ func (all *fetchSessionCache) create(t *task.Task, c *fetchContext) *fetchSessio
 			all.slicer.charge(t, 1)
 		}
 	}
-	if s.replicaID < 0 && all.partitionCount > all.maxPartitions { // others began meanwhile
+	if s.replicaID < 0 && all.partitionCount > all.maxPartitions { // other sessions grew in the meantime
 		all.remove(s)
 		return nil
 	}
 	return s
 }
 
-// newID draws an id that nobody can foresee and nobody has.
+// newID returns an unused, unpredictable session ID.
 func (all *fetchSessionCache) newID() int32 {
 	for {
 		var b [4]byte
@@ -179,7 +185,8 @@ func (all *fetchSessionCache) newID() int32 {
 	}
 }
 
-// tryEvict says whether a session of so many partitions may begin. It ends one for it, if it must and may.
+// tryEvict reports whether a new session with count partitions fits, evicting another session if
+// that is necessary and allowed.
 func (all *fetchSessionCache) tryEvict(count int, follower bool) bool {
 	if all.maxSessions == 0 || follower && count > all.replicas.Len() || !follower && all.partitionCount+count > all.maxPartitions {
 		return false
@@ -209,7 +216,8 @@ func (all *fetchSessionCache) tryEvict(count int, follower bool) bool {
 	return true
 }
 
-// evictsBefore orders sessions by how little they are missed: consumers' before followers', small ones before large ones.
+// evictsBefore orders eviction candidates: consumers before followers, then smaller sessions before
+// larger ones.
 func evictsBefore(a, b *fetchSession) bool {
 	if (a.replicaID >= 0) != (b.replicaID >= 0) {
 		return b.replicaID >= 0
@@ -244,7 +252,7 @@ func (all *fetchSessionCache) remove(s *fetchSession) {
 	}
 	all.unlink(s)
 	s.watchers.Cancel()
-	if s.inFlight != nil { // nothing wakes it any more, and its client may have asked it to wait for long
+	if s.inFlight != nil { // nothing would wake it any more, and its MaxWaitMs may be long
 		all.env.Loop.Later(s.inFlight.expireNow)
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// sessionFetchRequest is a fetch of a session: id and epoch, then topics of one partition as NAME or NAME@OFFSET, and -NAME for one
-// that is forgotten.
+// sessionFetchRequest is a fetch of a session: id and epoch, then topics of one partition as NAME
+// or NAME@OFFSET, and -NAME for one that is forgotten.
 func sessionFetchRequest(version int16, id, epoch int32, topics ...string) *protocol.FetchRequest {
 	m := protocol.NewFetchRequest()
 	m.SessionId, m.SessionEpoch = id, epoch
@@ -37,7 +37,8 @@ func sessionFetchRequest(version int16, id, epoch int32, topics ...string) *prot
 	return m
 }
 
-// sessionFetch asks, and renders what comes: the error or the session's id, and the topics with their bytes or errors.
+// sessionFetch asks, and renders what comes: the error or the session's id, and the topics with
+// their bytes or errors.
 func (r *harness) sessionFetch(version int16, m *protocol.FetchRequest) (int32, string) {
 	r.t.Helper()
 	response := r.request(m, version).(*protocol.FetchResponse)
@@ -144,7 +145,8 @@ func TestSessionsGiveWay(t *testing.T) {
 	r.wantSessionFetch(12, sessionFetchRequest(12, 1, 1), 1, "")
 	r.wantSessionFetch(12, sessionFetchRequest(12, 2, 1), 2, "")
 	r.advance(20 * time.Second)
-	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "led"), 0, "led:0") // both are old, in use, and none is smaller
+	// both are old, in use, and none is smaller
+	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "led"), 0, "led:0")
 	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "led", "small", "halted"), 3, "led:0 small:0 halted:0")
 	r.wantSessionFetch(12, sessionFetchRequest(12, 1, 2), 0, "FETCH_SESSION_ID_NOT_FOUND") // the smaller one gave way
 	r.wantSessionFetch(12, sessionFetchRequest(12, 2, 2), 2, "")
@@ -158,7 +160,8 @@ func TestSessionsGiveWay(t *testing.T) {
 	}
 }
 
-// A client may wait for longer than a session keeps its place. Nothing wakes its fetch when the session is gone.
+// A client may wait for longer than a session keeps its place. Nothing wakes its fetch when the
+// session is gone.
 func TestAFetchIsAnsweredWhenItsSessionGivesWay(t *testing.T) {
 	r := newScriptedHarness(t, "max.incremental.fetch.session.cache.slots", "1")
 	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "led"), 1, "led:0")

@@ -74,7 +74,8 @@ func (r *harness) valuesFrom(name string, partition int32, offset int64) (all []
 	}
 }
 
-// A client that has much to say behind a fetch that waits is answered: what it sent takes memory that all share.
+// A client that has much to say behind a fetch that waits is answered: what it sent takes memory
+// that all share.
 func TestAFetchDoesNotWaitWhenMuchComesBehindIt(t *testing.T) {
 	r := newScriptedHarness(t)
 	poll := fetch("led", 0, 12)
@@ -332,7 +333,8 @@ func TestAFetchReadsWhatIsNotInMemoryAnyMore(t *testing.T) {
 	}
 }
 
-// A consumer sees what is committed, a follower everything, and a follower's offset is its promise (rules S2, S4, S5).
+// A consumer sees what is committed, a follower everything, and a follower's offset is its promise
+// (rules S2, S4, S5).
 func TestAFollowersFetchCommitsWhatIsBelowIt(t *testing.T) {
 	for version := int16(4); version <= 18; version++ {
 		r := newScriptedHarness(t)
@@ -361,7 +363,8 @@ func TestAFollowersFetchCommitsWhatIsBelowIt(t *testing.T) {
 	}
 }
 
-// An error is told at once. The other partitions get their records with one of the next fetches, also if these are not in memory.
+// An error is told at once. The other partitions get their records with one of the next fetches,
+// also if these are not in memory.
 func TestAPartitionWithAnErrorDoesNotStarveColdOnes(t *testing.T) {
 	r := newScriptedHarness(t, "arena.max.bytes", "131072", "journal.max.bytes", "4194304")
 	for range 60 {

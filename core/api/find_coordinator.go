@@ -11,19 +11,20 @@ import (
 	"barnabas/core/wire"
 )
 
-// The kinds of coordinators.
+// The key types of FindCoordinator.
 const (
 	coordinatorTypeGroup       = 0
 	coordinatorTypeTransaction = 1
-	coordinatorTypeShare       = 2 // what a share group knows of a partition: GROUP:TOPIC-ID:PARTITION
+	coordinatorTypeShare       = 2 // the key is GROUP:TOPIC-ID:PARTITION
 )
 
-// findCoordinator says which broker coordinates a group, a transactional id, or the state of a share group in a partition: the leader of its
-// partition of __consumer_offsets, __transaction_state or __share_group_state. The first one who asks has the topic made.
+// findCoordinator returns the coordinator of a group, a transactional ID or a share partition. That
+// is the leader of the key's partition of __consumer_offsets, __transaction_state or
+// __share_group_state. The first request creates the topic.
 //
 // Key 10, versions 0–6 (flexible from 3).
 //
-//   - The group "" has a coordinator, too: it may have offsets, and no members.
+//   - The empty group ID has a coordinator too. It can have offsets, but no members.
 func (h *Handlers) findCoordinator(r *wire.Request, m *protocol.FindCoordinatorRequest) {
 	keys := m.CoordinatorKeys
 	if r.Header.RequestApiVersion < 4 {
@@ -37,7 +38,7 @@ func (h *Handlers) findCoordinator(r *wire.Request, m *protocol.FindCoordinatorR
 		h.respondFindCoordinator(r, rows)
 	}
 	if !slices.ContainsFunc(keys, func(id string) bool { return h.authorizeCoordinatorKey(r, m.KeyType, id) == nil }) {
-		respond() // nobody is to have a topic made
+		respond() // an unauthorized client must not trigger topic creation
 		return
 	}
 	switch m.KeyType {
@@ -57,7 +58,7 @@ func (h *Handlers) findCoordinator(r *wire.Request, m *protocol.FindCoordinatorR
 	}
 }
 
-// coordinatorResult looks one coordinator up.
+// coordinatorResult builds the result for one key.
 func (h *Handlers) coordinatorResult(r *wire.Request, kind int8, key string) protocol.Coordinator {
 	row := protocol.Coordinator{Key: key, NodeId: -1, Port: -1}
 	leader, err := h.authorizedCoordinator(r, kind, key)
@@ -75,7 +76,7 @@ func (h *Handlers) coordinatorResult(r *wire.Request, kind int8, key string) pro
 	return row
 }
 
-// authorizeCoordinatorKey says whether the client may know of a group or a transactional id.
+// authorizeCoordinatorKey checks that the client may look up the key's coordinator.
 func (h *Handlers) authorizeCoordinatorKey(r *wire.Request, kind int8, id string) error {
 	switch kind {
 	case coordinatorTypeTransaction:
@@ -86,7 +87,7 @@ func (h *Handlers) authorizeCoordinatorKey(r *wire.Request, kind int8, id string
 	return h.check(r, OperationDescribe, ResourceGroup, id)
 }
 
-// authorizedCoordinator returns the broker that coordinates, to a client that may know.
+// authorizedCoordinator is lookupCoordinator after authorizing the client.
 func (h *Handlers) authorizedCoordinator(r *wire.Request, kind int8, id string) (*metadata.Broker, error) {
 	if err := h.authorizeCoordinatorKey(r, kind, id); err != nil {
 		return nil, err
@@ -94,7 +95,7 @@ func (h *Handlers) authorizedCoordinator(r *wire.Request, kind int8, id string) 
 	return h.lookupCoordinator(kind, id)
 }
 
-// lookupCoordinator returns the broker that coordinates.
+// lookupCoordinator returns the broker that coordinates the key.
 func (h *Handlers) lookupCoordinator(kind int8, id string) (*metadata.Broker, error) {
 	name := offsetsTopic
 	switch {
@@ -130,7 +131,8 @@ func (h *Handlers) lookupCoordinator(kind int8, id string) (*metadata.Broker, er
 	return leader, nil
 }
 
-// respondFindCoordinator answers in the shape of the version. Before version 4 there is one coordinator, without a row.
+// respondFindCoordinator sends the results in the request's version. Before version 4 the single
+// result is in top-level fields.
 func (h *Handlers) respondFindCoordinator(r *wire.Request, rows []protocol.Coordinator) {
 	response := &protocol.FindCoordinatorResponse{}
 	response.Default()
@@ -156,7 +158,8 @@ func rejectFindCoordinator(m *protocol.FindCoordinatorRequest, err error) *proto
 	return response
 }
 
-// adaptFindCoordinator: from version 4 on each coordinator has the error.
+// adaptFindCoordinator clears the top-level fields from version 4 on, where each key has its own
+// error.
 func adaptFindCoordinator(version int16, response *protocol.FindCoordinatorResponse) {
 	if version >= 4 {
 		*response = protocol.FindCoordinatorResponse{Coordinators: response.Coordinators}

@@ -5,8 +5,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// A request that the controller decides is authorized twice, both times from its row: by the broker
-// that received it, and by the controller, whose metadata is never stale.
+// A request that the controller decides is authorized twice, both times according to its Spec: by
+// the broker that received it, and by the controller, whose metadata is never stale.
 
 // itemAccessor describes a request that lists resources, each with a result of its own.
 type itemAccessor struct {
@@ -51,9 +51,9 @@ func (all *Specs) IsForwardable(m protocol.Message) bool {
 	return row != nil && row.DecidedBy == ByController && row.serve != nil
 }
 
-// ClusterOperation returns the operation on the cluster that the request takes at a controller's
-// listener, or 0 if its resources are authorized one by one. Requests without a row are those of
-// the quorum.
+// ClusterOperation returns the cluster operation that the request requires on a controller
+// listener, or 0 if its resources are authorized individually. Requests without a Spec are the
+// quorum's own, and require ClusterAction.
 func (row *Spec) ClusterOperation() Operation {
 	if row == nil || row.clusterOperation == 0 && row.items == nil {
 		return OperationClusterAction
@@ -98,8 +98,8 @@ func (row *Spec) split(m protocol.Message, check func(item int) error, next Step
 	}
 }
 
-// forward has the controller decide the items of m that the client of r is authorized for. admit,
-// if not nil, may reject an authorized item, as a quota does.
+// forward sends the controller the items of m that the client of r is authorized for. admit, if not
+// nil, can reject an authorized item, for example because of a quota.
 func (h *Handlers) forward(r *wire.Request, m protocol.Message, admit func(item int) error, done func(protocol.Message)) {
 	row := h.specs.Of(m)
 	row.split(m, func(item int) error {

@@ -11,22 +11,22 @@ import (
 	"barnabas/core/wire"
 )
 
-// offsetsTopic is where groups are kept.
+// offsetsTopic stores group metadata and committed offsets.
 var offsetsTopic = protocol.ConsumerOffsets.String()
 
-// GroupOptions are the settings of consumer groups.
+// GroupOptions configures the group coordinator.
 type GroupOptions struct {
-	Coordinator    coordinator.Options[*group.Groups] // New and Say are filled in here
+	Coordinator    coordinator.Options[*group.Groups] // New and Log are set by this package
 	Groups         group.Config
 	Topic          InternalTopic
-	CommitBytesMax int // of the records of one OffsetCommit
+	CommitBytesMax int // limit on the records of one OffsetCommit
 }
 
-// groupCoordinator is the consumer groups that this broker coordinates.
+// groupCoordinator hosts the groups of the __consumer_offsets partitions that this broker leads.
 type groupCoordinator struct {
 	*coordinator.Coordinator[*group.Groups]
 	handlers      *Handlers
-	memberIDCount uint64 // ids given out
+	memberIDCount uint64 // member IDs generated so far
 	topic         internalTopic
 	streamsTopics streamsTopicCreator
 }
@@ -61,7 +61,7 @@ func (g *groupCoordinator) newID() [16]byte {
 	return g.handlers.env.Random.UUID(env.StreamMemberID, g.memberIDCount)
 }
 
-// ID returns the id of the topic that has the name now.
+// ID returns the current ID of the named topic, or the zero ID.
 func (g *groupCoordinator) ID(name string) protocol.UUID {
 	if t := g.handlers.image().Topics.At(name); t != nil {
 		return t.ID
@@ -69,7 +69,7 @@ func (g *groupCoordinator) ID(name string) protocol.UUID {
 	return protocol.UUID{}
 }
 
-// Topic returns the id of the topic that has the name now, and how many partitions it has.
+// Topic returns the current ID and partition count of the named topic.
 func (g *groupCoordinator) Topic(name string) (protocol.UUID, int32) {
 	if t := g.handlers.image().Topics.At(name); t != nil {
 		return t.ID, int32(t.Partitions.Len())
@@ -80,11 +80,11 @@ func (g *groupCoordinator) Topic(name string) (protocol.UUID, int32) {
 // Names returns the names of all topics.
 func (g *groupCoordinator) Names() []string { return g.handlers.image().Topics.Keys() }
 
-// Version returns a number that changes when topics or partitions come or go.
+// Version returns a number that changes whenever topics or partitions are created or deleted.
 func (g *groupCoordinator) Version() int64 { return int64(g.handlers.image().TopicsEnd) }
 
-// shardOf returns where the group's state is. Errors: those of a request that may not do that to the group, came to the wrong broker, or too
-// early.
+// shardOf authorizes the operation and returns the shard that holds the group. It fails if the
+// client is denied, this broker is not the coordinator, or the shard is still loading.
 func (g *groupCoordinator) shardOf(r *wire.Request, o Operation, id string) (*coordinator.Shard[*group.Groups], error) {
 	if err := g.handlers.check(r, o, ResourceGroup, id); err != nil {
 		return nil, err
@@ -96,8 +96,9 @@ func (g *groupCoordinator) shardOf(r *wire.Request, o Operation, id string) (*co
 	return g.Find(PartitionOf(id, topic.Partitions.Len()))
 }
 
-// PartitionOf returns the partition that holds a group, as every Kafka broker and tool computes it: by Java's hash of the name. The
-// topic's own number of partitions counts, whatever the setting says by now.
+// PartitionOf maps a coordinator key to a partition of its internal topic as Kafka does, with
+// Java's String.hashCode. partitions must be the topic's actual partition count, which may differ
+// from the current config.
 func PartitionOf(id string, partitions int) int32 {
 	var hash int32
 	for _, r := range id {
@@ -114,7 +115,7 @@ func PartitionOf(id string, partitions int) int32 {
 	return max(hash, -hash) % int32(partitions)
 }
 
-// checkGroupID returns an error for the group "": it may have offsets, and nobody can be a member of it.
+// checkGroupID rejects the empty group ID, which can have offsets but no members.
 func checkGroupID(group string) error {
 	if group == "" {
 		return fmt.Errorf("%w: a group with members has a name", protocol.ErrInvalidGroupId)
@@ -122,8 +123,8 @@ func checkGroupID(group string) error {
 	return nil
 }
 
-// decide has the group's state machine decide about a request. refuse is called when there is no machine for it here, or nothing can be
-// written; with Kafka's code for that.
+// decide runs a request that may append records on the group's state machine. It calls reject with
+// a Kafka error if the group is not loaded here or nothing can be appended.
 func (g *groupCoordinator) decide(r *wire.Request, o Operation, id string, bytes int, decide func(*group.Groups), reject func(error)) {
 	shard, err := g.shardOf(r, o, id)
 	if err != nil {
@@ -133,7 +134,7 @@ func (g *groupCoordinator) decide(r *wire.Request, o Operation, id string, bytes
 	shard.Decide(bytes, func() { decide(shard.Machine()) }, func(err error) { reject(coordinatorError(err)) })
 }
 
-// read is decide for what appends nothing.
+// read is decide for a request that appends nothing.
 func (g *groupCoordinator) read(r *wire.Request, o Operation, id string, decide func(*group.Groups), reject func(error)) {
 	shard, err := g.shardOf(r, o, id)
 	if err != nil {
@@ -143,8 +144,8 @@ func (g *groupCoordinator) read(r *wire.Request, o Operation, id string, decide 
 	shard.Read(func() { decide(shard.Machine()) })
 }
 
-// coordinatorError returns what a client of a group is told when records could not be written, or not in time: to look for the coordinator
-// again, and repeat the request.
+// coordinatorError maps a failed or timed-out append to an error that makes the client rediscover
+// the coordinator and retry.
 func coordinatorError(err error) error {
 	code, _ := errorCode(err)
 	switch code {
@@ -156,7 +157,8 @@ func coordinatorError(err error) error {
 	return err
 }
 
-// responder returns the callback of a machine: it answers the request, or says with code why the answer is not known.
+// responder returns a state machine callback that sends the response, or passes the error to fail
+// if the outcome is unknown.
 func responder[A any, M interface {
 	*A
 	protocol.Message
@@ -170,7 +172,7 @@ func responder[A any, M interface {
 	}
 }
 
-// clientOf says who sends a request, as Kafka shows it.
+// clientOf returns the client ID and host of a request, in Kafka's format.
 func clientOf(r *wire.Request) group.Client {
 	host, _, _ := strings.Cut(r.RemoteAddress(), ":")
 	if i := strings.LastIndexByte(r.RemoteAddress(), ':'); i >= 0 {
@@ -179,7 +181,8 @@ func clientOf(r *wire.Request) group.Client {
 	return group.Client{ID: strings.Clone(r.Header.ClientId.Value), Host: "/" + host}
 }
 
-// TopicsDeleted is told that this broker's image has topics no more.
+// TopicsDeleted tells the coordinators that topics were removed from the image, so that they drop
+// their state for them.
 func (h *Handlers) TopicsDeleted() {
 	for s := range h.groups.All {
 		s.Machine().TopicsDeleted()
@@ -189,7 +192,7 @@ func (h *Handlers) TopicsDeleted() {
 	}
 }
 
-// GroupOffsets walks the offsets that the groups coordinated here have committed.
+// GroupOffsets iterates over the committed offsets of the groups that this broker coordinates.
 func (h *Handlers) GroupOffsets(yield func(group, topic string, partition int32, offset int64) bool) {
 	for s := range h.groups.All {
 		more := true

@@ -7,17 +7,18 @@ import (
 	"barnabas/core/wire"
 )
 
-// groupDescriber is a request that asks for groups of one kind. A Row is what is told of one.
+// groupDescriber holds what differs between the describe requests for consumer, share and streams
+// groups. Row is the result type for one group.
 type groupDescriber[Row any] struct {
 	groups        []string
-	unsupported   error // why the cluster has no groups of that kind; nil: it may have some
+	unsupported   error // non-nil if this type of group is disabled
 	describe      func(g *group.Groups, id string, reply func(*Row, error))
-	authorize     func(row *Row) error                    // says whether the client may know all that the row names
-	setOperations func(row *Row, operations int32)        // nil: the client does not ask what it may do
-	errorResult   func(group string, err error) (row Row) // the row of a group that can't be described
+	authorize     func(row *Row) error                    // authorizes the topics that the result names
+	setOperations func(row *Row, operations int32)        // nil unless authorized operations were requested
+	errorResult   func(group string, err error) (row Row) // builds the result of a failed group
 }
 
-// describeEachGroup has the coordinator of each group describe it, and calls answer with all rows.
+// describeEachGroup describes each requested group and calls respond with all results.
 func describeEachGroup[Row any](h *Handlers, r *wire.Request, d *groupDescriber[Row], respond func([]Row)) {
 	rows := make([]Row, len(d.groups))
 	fanOut(len(d.groups), func() { respond(rows) }, func(i int, done func()) {
@@ -50,7 +51,7 @@ func describeEachGroup[Row any](h *Handlers, r *wire.Request, d *groupDescriber[
 	})
 }
 
-// groupErrors returns the rows of a request that is refused as a whole.
+// groupErrors returns the same error result for each group.
 func groupErrors[Row any](groups []string, err error, rejected func(string, error) Row) []Row {
 	return mapSlice(groups, func(id *string) Row { return rejected(*id, err) })
 }

@@ -15,46 +15,51 @@ import (
 	"barnabas/core/wire"
 )
 
-// Options are the settings the handlers look at; names are those of the settings.
+// Options configures the Handlers.
 type Options struct {
-	KRaftVersion     func() int16 // the level of that feature
+	KRaftVersion     func() int16 // the current level of kraft.version
 	Self             int32
-	Epoch            func() int64 // this process's, by its registration
+	Epoch            func() int64 // this process's broker epoch
 	ClusterID        string
 	AutoCreateTopics bool
 	NumPartitions    int32
 	FetchBytesMax    int
 	FetchSessionsMax int
-	FollowerFetching bool // consumers may read from followers, and are sent to those in their rack (replica.selector.class)
-	// EndpointOf returns where a client reaches a broker, if that has the listener on which the client came in.
+	FollowerFetching bool // redirect consumers to a follower in their rack (replica.selector.class)
+	// EndpointOf returns a broker's endpoint on the listener of the connection, if the broker has
+	// that listener.
 	EndpointOf func(*metadata.Broker, *wire.Connection) (at protocol.BrokerEndpoint, has bool)
-	// IsRemotePlaintext says whether what the client sends comes from another machine, and not encrypted. Nil: no client's does.
+	// IsRemotePlaintext reports whether a connection is unencrypted and comes from another host. If
+	// nil, none does.
 	IsRemotePlaintext func(*wire.Connection) bool
-	// Settings returns those of the broker that are in force; topics may have their own.
+	// Settings returns the broker's effective config. Topics may override it.
 	Settings func() *config.Settings
-	// VerifySettings, if not nil, reports why altered settings cannot take effect. Workers call it.
+	// VerifySettings, if not nil, reports why an altered config cannot take effect. It runs on a
+	// worker.
 	VerifySettings func(*config.Settings) error
 	Groups         GroupOptions
 
 	Shares ShareOptions
 
 	Transactions TransactionOptions
-	// AddressOf returns where this broker reaches another one.
+	// AddressOf returns another broker's inter-broker address.
 	AddressOf     func(broker int32) (string, bool)
 	FrameBytesMax int
 	// Guard authorizes requests against the committed metadata.
 	Guard *Guard
-	// HasACLs says that it goes by ACLs, which clients can ask for and change.
+	// HasACLs is set if Guard uses ACLs, which clients can then describe and change.
 	HasACLs bool
-	// Faults has requests of clients fail on command; nil: none does.
+	// Faults, if not nil, injects faults into client requests.
 	Faults Faults
-	// QuotaWindow is over which time a client's rate is an average, and MutationWindow the same for partitions that it makes and deletes.
+	// QuotaWindow is the window over which client rates are averaged. MutationWindow is the same
+	// for controller_mutation_rate.
 	QuotaWindow, MutationWindow quota.Window
-	// DurabilityGuarantee says what is durable when produce is answered, with this durability on this disk.
+	// DurabilityGuarantee describes what an acknowledged produce guarantees, given the durability
+	// config and the disk.
 	DurabilityGuarantee string
 }
 
-// Handlers answer the requests of one broker.
+// Handlers serves the client requests of one broker.
 type Handlers struct {
 	*Guard
 	env           env.Env
@@ -69,7 +74,7 @@ type Handlers struct {
 	produceErrors ordered.Map[protocol.Error, int64]
 	fetchSessions *fetchSessionCache
 	slicer        timeSlicer
-	// maxColdReads is how many partitions are loaded at once for one fetch.
+	// maxColdReads is how many partitions one fetch loads from disk concurrently.
 	maxColdReads     int
 	groups           *groupCoordinator
 	transactions     *txnCoordinator
@@ -77,10 +82,11 @@ type Handlers struct {
 	sharePartitions  sharePartitionManager
 	shareSessions    shareSessionCache
 	quotas           *quotaManager
-	scratch          []workerScratch // by place of env.Work
+	scratch          []workerScratch // one per worker
 }
 
-// NewHandlers returns handlers over the broker's parts.
+// NewHandlers creates the handlers, and starts coordinators for the internal partitions that the
+// broker already leads.
 func NewHandlers(e env.Env, o Options, image func() *metadata.Image, replicas *replica.Manager, c Controller) *Handlers {
 	h := &Handlers{
 		Guard: o.Guard, env: e, options: o, image: image, replicas: replicas, controller: c,
@@ -105,7 +111,7 @@ func NewHandlers(e env.Env, o Options, image func() *metadata.Image, replicas *r
 	return h
 }
 
-// Stop hands groups and transactions over: this broker coordinates none any more.
+// Stop closes the share partitions and resigns all coordinators.
 func (h *Handlers) Stop() {
 	h.sharePartitions.Stop()
 	h.shareCoordinator.Stop()
@@ -114,17 +120,18 @@ func (h *Handlers) Stop() {
 	h.transactions.hanging.stopped = true
 }
 
-// ProduceErrors returns how many partitions of produce requests were answered with which error. It must not be changed.
+// ProduceErrors returns the number of failed produce partitions by error code. The caller must not
+// modify it.
 func (h *Handlers) ProduceErrors() *ordered.Map[protocol.Error, int64] { return &h.produceErrors }
 
-// Handle answers one request, now or later.
+// Handle serves one request. The response may be sent later.
 func (h *Handlers) Handle(r *wire.Request) {
 	if h.options.Faults == nil || !h.injectFault(r) {
 		h.dispatch(r)
 	}
 }
 
-// dispatch begins the work that the request asks for.
+// dispatch runs the request's handler, time-sliced if the request is large.
 func (h *Handlers) dispatch(r *wire.Request) {
 	if !h.needsSlicing(r) {
 		h.handle(nil, r)
@@ -134,7 +141,8 @@ func (h *Handlers) dispatch(r *wire.Request) {
 	h.slicer.start(func(t *task.Task) { h.handle(t, r) })
 }
 
-// handle does that. With a task, the request takes turns.
+// handle checks the request's cluster operation and calls its handler. t is non-nil if the request
+// is time-sliced.
 func (h *Handlers) handle(t *task.Task, r *wire.Request) {
 	row := h.specs[r.Header.RequestApiKey]
 	if row == nil || row.serve == nil {
@@ -148,7 +156,7 @@ func (h *Handlers) handle(t *task.Task, r *wire.Request) {
 	row.serve(t, r)
 }
 
-// reject answers a request of which nothing was done.
+// reject sends an error response for a request that had no effect.
 func (h *Handlers) reject(r *wire.Request, err error) {
 	if m, ok := r.Message.(*protocol.ProduceRequest); ok && replica.Acks(m.Acks) == replica.AcksNone {
 		r.CloseConnection(fmt.Errorf("produce with acks=0: %w", err))
@@ -158,7 +166,8 @@ func (h *Handlers) reject(r *wire.Request, err error) {
 	row.Respond(r, row.reject(r.Message, err))
 }
 
-// errorCode returns the protocol's code in err, or UNKNOWN_SERVER_ERROR, and the text that says more.
+// errorCode returns the Kafka error code wrapped in err, or UNKNOWN_SERVER_ERROR, and the error
+// message.
 func errorCode(err error) (protocol.Error, protocol.NullString) {
 	if err == nil {
 		return protocol.ErrNone, protocol.NullString{}
@@ -170,7 +179,7 @@ func errorCode(err error) (protocol.Error, protocol.NullString) {
 	return code, protocol.String(err.Error())
 }
 
-// errorFromCode is the other way round: it returns what another broker has said.
+// errorFromCode is the inverse of errorCode, for responses from other brokers.
 func errorFromCode(code protocol.Error, text protocol.NullString) error {
 	switch {
 	case code == protocol.ErrNone:
@@ -181,7 +190,7 @@ func errorFromCode(code protocol.Error, text protocol.NullString) error {
 	return fmt.Errorf("%w: %s", code, text.Value)
 }
 
-// findReplica returns the replica that a client means by name or, where the version has ids, by id, if the client may do that to the topic.
+// findReplica is lookupPartition for a partition that must have a replica on this broker.
 func (h *Handlers) findReplica(r *wire.Request, o Operation, name string, id protocol.UUID, partition int32) (*replica.Partition, error) {
 	known, err := h.lookupPartition(r, o, name, id, partition)
 	if err != nil {
@@ -194,7 +203,8 @@ func (h *Handlers) findReplica(r *wire.Request, o Operation, name string, id pro
 	return p, nil
 }
 
-// lookupPartition returns what the metadata say of the partition that a client means, if the client may do that to the topic.
+// lookupPartition authorizes the operation and returns the partition's metadata. The topic is
+// identified by id if that is set, otherwise by name.
 func (h *Handlers) lookupPartition(r *wire.Request, o Operation, name string, id protocol.UUID, partition int32) (*metadata.Partition, error) {
 	image := h.image()
 	var t *metadata.Topic
@@ -219,7 +229,7 @@ func (h *Handlers) lookupPartition(r *wire.Request, o Operation, name string, id
 	return p, nil
 }
 
-// fanOut begins n things, and calls finish when all are done.
+// fanOut starts n asynchronous operations and calls finish when all have completed.
 func fanOut(n int, finish func(), begin func(i int, done func())) {
 	left := n + 1
 	done := func() {
@@ -233,7 +243,6 @@ func fanOut(n int, finish func(), begin func(i int, done func())) {
 	done()
 }
 
-// partitionExists says whether there is such a partition.
 func (h *Handlers) partitionExists(topic string, partition int32) bool {
 	t := h.image().Topics.At(topic)
 	if t == nil {

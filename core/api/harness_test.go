@@ -154,7 +154,8 @@ func (r *harness) request(m protocol.Message, version int16) protocol.Message {
 	return q.response
 }
 
-// checkErrorMessages wants words beside each error code, where the newest version has a place for them.
+// checkErrorMessages wants words beside each error code, where the newest version has a place for
+// them.
 func (r *harness) checkErrorMessages(v reflect.Value) {
 	r.t.Helper()
 	switch v.Kind() {
@@ -223,7 +224,8 @@ func idOf(name string) (id protocol.UUID) {
 // newScriptedHarness starts a broker that knows topics of every kind.
 func newScriptedHarness(t testing.TB, configs ...string) *harness {
 	t.Helper()
-	r := newHarness(t, append([]string{"replica.lag.time.max.ms", "86400000"}, configs...)...) // who follows here is never missed
+	// who follows here is never missed
+	r := newHarness(t, append([]string{"replica.lag.time.max.ms", "86400000"}, configs...)...)
 	me, both := []int32{1}, []int32{1, 2}
 	r.publish(topic("led", 1, me, me)...)
 	r.publish(topic("followed", 2, both, both)...)
@@ -235,7 +237,8 @@ func newScriptedHarness(t testing.TB, configs ...string) *harness {
 	return r
 }
 
-// batch returns a batch with these values, of which the first has timestamp 1000, the next 1010 and so on.
+// batch returns a batch with these values, of which the first has timestamp 1000, the next 1010 and
+// so on.
 func batch(values ...string) []byte { return batchAt(1000, values...) }
 
 func batchAt(timestamp int64, values ...string) []byte {

@@ -6,11 +6,12 @@ import (
 	"barnabas/core/wire"
 )
 
-// heartbeat keeps a member's session alive.
+// heartbeat keeps the session of a classic group member alive.
 //
 // Key 12, versions 0–4 (flexible from 4).
 //
-//   - While the group is read from the log the answer is no error: Java's client knows none for that.
+//   - While the coordinator is loading, the response has no error, because the Java client does not
+//     expect COORDINATOR_LOAD_IN_PROGRESS here.
 func (h *Handlers) heartbeat(r *wire.Request, m *protocol.HeartbeatRequest) {
 	fail := func(err error) {
 		response := protocol.NewHeartbeatResponse()

@@ -25,20 +25,24 @@ func incrementalAlterConfigsItems() *itemAccessor {
 	)
 }
 
-// decideIncrementalAlterConfigs sets, deletes, appends to and subtracts from settings of topics, brokers and groups (KIP-339).
+// decideIncrementalAlterConfigs sets, deletes, appends to and subtracts from the configs of topics,
+// brokers and groups (KIP-339).
 //
 // Key 44, versions 0–1 (flexible from 1).
 //
-//   - Each resource gets all that is asked for it, or nothing.
-//   - Of brokers, settings change that Kafka changes while one runs: for one broker, or for all (an empty name). Any other is
-//     INVALID_REQUEST, a bad value INVALID_CONFIG. Kafka's settings that have no effect here are kept and shown, no more.
-//   - A config that restricts access in Kafka and would not be enforced is INVALID_CONFIG, and so is a store
-//     that the broker cannot load.
-//   - Subscriptions to client metrics are checked, kept and shown. No client is asked for metrics.
-//   - A group's own settings hold from the next heartbeat of each member on. The group need not be there yet.
-//   - What was taken and has no effect here is named in the answer's message, though its code is NONE.
-//   - Appending begins with the list that is in force, whoever gave it.
-//   - The answer comes when the settings are in force here, in logs that are open too.
+//   - The changes to one resource are atomic.
+//   - Broker configs that are dynamic in Kafka can be changed for one broker or for all (an empty
+//     name). Other configs are INVALID_REQUEST, and bad values are INVALID_CONFIG. Kafka configs
+//     that have no effect here are only stored and described.
+//   - A config that restricts access in Kafka and would not be enforced is INVALID_CONFIG, and so
+//     is a key or trust store that the broker cannot load.
+//   - Client metrics subscriptions are validated, stored and described, but no metrics are
+//     collected.
+//   - Group configs apply from each member's next heartbeat. The group need not exist yet.
+//   - Accepted configs that have no effect here are named in the error message, with error code
+//     NONE.
+//   - An append starts from the effective list, whatever its source.
+//   - The response is sent once the configs are in effect on this broker, including in open logs.
 func decideIncrementalAlterConfigs(
 	s ActiveController, m *protocol.IncrementalAlterConfigsRequest, done func(*protocol.IncrementalAlterConfigsResponse),
 ) {

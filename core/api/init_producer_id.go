@@ -6,19 +6,23 @@ import (
 	"barnabas/core/wire"
 )
 
-// producerIDBlock is the block of ids this broker may give out, and who waits for the next one.
+// producerIDBlock is the range of producer IDs that this broker may hand out, and the requests that
+// wait for the next range.
 type producerIDBlock struct {
 	next, end int64
 	waiting   []func(int64, error)
 }
 
-// initProducerID gives a producer an id nobody has or had, with epoch 0.
+// initProducerID assigns a producer ID that was never used before, with epoch 0.
 //
 // Key 22, versions 0–5 (flexible from 2).
 //
-//   - While no controller gives ids, the answer is COORDINATOR_LOAD_IN_PROGRESS, as in Kafka: older clients give up after a timeout.
-//   - An idempotent producer that comes back with its id after a fatal error gets a new id (KIP-360 leaves that open).
-//   - A transactional id has one producer: the newest that asked. Its epoch rises each time, which ends what the one before has open.
+//   - While the controller is unavailable the error is COORDINATOR_LOAD_IN_PROGRESS, as in Kafka,
+//     because older clients treat a timeout as fatal.
+//   - An idempotent producer that sends its old ID after a fatal error gets a new ID, which KIP-360
+//     allows.
+//   - For a transactional ID, each request bumps the epoch. That fences the previous producer and
+//     aborts its open transaction.
 func (h *Handlers) initProducerID(r *wire.Request, m *protocol.InitProducerIdRequest) {
 	if m.TransactionalId.Valid && m.TransactionalId.Value == "" {
 		h.reject(r, protocol.ErrInvalidRequest)
@@ -32,7 +36,7 @@ func (h *Handlers) initProducerID(r *wire.Request, m *protocol.InitProducerIdReq
 		err = h.check(r, OperationIdempotentWrite, ResourceCluster, ClusterName)
 	}
 	if err == nil && (m.ProducerId == -1) != (m.ProducerEpoch == -1) {
-		err = protocol.ErrInvalidRequest // a producer names both its id and its epoch, or neither
+		err = protocol.ErrInvalidRequest // the ID and the epoch must be set together
 	}
 	if err != nil {
 		h.reject(r, err)
@@ -66,7 +70,7 @@ func (h *Handlers) initTxnProducer(r *wire.Request, m *protocol.InitProducerIdRe
 	})
 }
 
-// initProducerFencedSince is the version of InitProducerId from which on it knows PRODUCER_FENCED.
+// initProducerFencedSince is the first InitProducerId version that supports PRODUCER_FENCED.
 const initProducerFencedSince = 4
 
 func rejectInitProducerID(_ *protocol.InitProducerIdRequest, err error) *protocol.InitProducerIdResponse {
@@ -74,7 +78,8 @@ func rejectInitProducerID(_ *protocol.InitProducerIdRequest, err error) *protoco
 	return &protocol.InitProducerIdResponse{ErrorCode: code, ProducerId: -1, ProducerEpoch: -1}
 }
 
-// nextProducerID calls done with a fresh id, after fetching the next block from the controller if need be.
+// nextProducerID calls done with an unused ID, first fetching a new block from the controller if
+// necessary.
 func (h *Handlers) nextProducerID(done func(int64, error)) {
 	p := &h.producerIDs
 	if p.next < p.end {
@@ -84,14 +89,15 @@ func (h *Handlers) nextProducerID(done func(int64, error)) {
 	}
 	p.waiting = append(p.waiting, done)
 	if len(p.waiting) > 1 {
-		return // a block is on its way
+		return // a block has already been requested
 	}
 	m := protocol.NewAllocateProducerIdsRequest()
 	m.BrokerId, m.BrokerEpoch = h.options.Self, h.options.Epoch()
 	h.controller.Send(m, func(a protocol.Message) {
 		var err error
 		response := a.(*protocol.AllocateProducerIdsResponse)
-		if response.ErrorCode == protocol.ErrNone { // else nobody knows that they are taken, and they will be given again
+		// after an error the block may be uncommitted and get allocated again
+		if response.ErrorCode == protocol.ErrNone {
 			p.next, p.end = response.ProducerIdStart, response.ProducerIdStart+int64(response.ProducerIdLen)
 		} else {
 			err = response.ErrorCode

@@ -6,12 +6,13 @@ import (
 	"barnabas/core/share"
 )
 
-// initializeStateAPI begins what a share group knows of partitions. The group's coordinator asks for it, before a member gets the partition and
-// whenever somebody resets the group's offsets.
+// initializeStateAPI implements InitializeShareGroupState. The group coordinator sends it before it
+// first assigns a partition, and when the group's offsets are reset.
 //
 // Key 83, version 0 (flexible).
 //
-//   - A request that comes twice, or late, changes nothing: each state epoch begins once.
+//   - A duplicate or delayed request has no effect, because each state epoch is initialized only
+//     once.
 type initializeStateAPI struct{}
 
 func (initializeStateAPI) listCalls(m protocol.Message) (all []stateCall) {

@@ -7,28 +7,28 @@ import (
 	"barnabas/core/protocol"
 )
 
-// defaultInternalReplicas is how many replicas an internal topic gets when nothing else is said.
+// defaultInternalReplicas is the replication factor of an internal topic if none is configured.
 const defaultInternalReplicas = 3
 
-// InternalTopic says how an internal topic is made.
+// InternalTopic is the config with which an internal topic is created.
 type InternalTopic struct {
 	Partitions        int32
-	ReplicationFactor int16 // 0: not set
-	MinISR            int   // 0: that of other topics
+	ReplicationFactor int16 // 0 means not configured
+	MinISR            int   // 0 means the broker's default
 	SegmentBytes      int
 }
 
-// internalTopic is a topic that the first one who needs it has made.
+// internalTopic creates an internal topic on first use.
 type internalTopic struct {
 	handlers   *Handlers
 	options    *InternalTopic
 	name       string
-	usedBy     string   // what has to wait while it is not there
-	retainsAll bool     // its records go only when its coordinators delete them; else the newest of each key stays
-	waiters    []func() // wait until it is
+	usedBy     string   // the feature that needs the topic, for log messages
+	retainsAll bool     // only its coordinators delete records; otherwise the topic is compacted
+	waiters    []func() // callbacks that wait for the creation
 }
 
-// ensure calls done when the topic is there, or could not be made.
+// ensure creates the topic if necessary, and calls done when it exists or the creation has failed.
 func (t *internalTopic) ensure(done func()) {
 	h := t.handlers
 	image := h.image()
@@ -37,13 +37,14 @@ func (t *internalTopic) ensure(done func()) {
 		return
 	}
 	if t.waiters = append(t.waiters, done); len(t.waiters) > 1 {
-		return // it is being made
+		return // the creation is already in progress
 	}
 	replicas := int(t.options.ReplicationFactor)
 	if replicas == 0 {
 		replicas = defaultInternalReplicas
 	}
-	replicas = max(1, min(replicas, image.Brokers.Len())) // nobody need wait for more brokers; one that is away comes back
+	// do not wait for more brokers to register; fenced ones will return
+	replicas = max(1, min(replicas, image.Brokers.Len()))
 	topicConfig := func(name, value string) protocol.CreatableTopicConfig {
 		return protocol.CreatableTopicConfig{Name: name, Value: protocol.String(value)}
 	}

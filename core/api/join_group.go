@@ -6,11 +6,12 @@ import (
 	"barnabas/core/wire"
 )
 
-// joinGroup has a client take part in a group's next generation.
+// joinGroup adds a member to the next generation of a classic group.
 //
 // Key 11, versions 2–9 (flexible from 6).
 //
-//   - The answer comes when the generation begins. Until then the connection's later requests wait, as in Kafka.
+//   - The response is sent when the join phase completes. Later requests of the connection wait
+//     until then, as in Kafka.
 func (h *Handlers) joinGroup(r *wire.Request, m *protocol.JoinGroupRequest) {
 	fail := func(err error) { h.reject(r, err) }
 
@@ -32,7 +33,7 @@ func (h *Handlers) joinGroup(r *wire.Request, m *protocol.JoinGroupRequest) {
 				return
 			}
 			if r.Header.RequestApiVersion < 7 && !response.ProtocolName.Valid {
-				response.ProtocolName = protocol.String("") // it may not be null yet
+				response.ProtocolName = protocol.String("") // not nullable before version 7
 			}
 			r.Respond(response, nil)
 		})

@@ -15,7 +15,8 @@ import (
 
 const largeGroup = 1000 // members, and topics that each subscribes to
 
-// newLargeHarness returns a broker with the default journal, and the names of the topics that it created.
+// newLargeHarness returns a broker with the default journal, and the names of the topics that it
+// created.
 func newLargeHarness(t *testing.T, topics, nameBytes int, configs ...string) (*harness, []string) {
 	r := newGroupHarness(t, append([]string{
 		"journal.segment.bytes", "16777216", "message.max.bytes", "1048588", "journal.commit.max.bytes", "1048576",

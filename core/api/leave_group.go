@@ -6,9 +6,9 @@ import (
 	"barnabas/core/wire"
 )
 
-// leaveGroup takes members out of a group at once.
+// leaveGroup removes members from a classic group immediately.
 //
-// Key 13, versions 0–5 (flexible from 4). Before version 3 a client names itself alone.
+// Key 13, versions 0–5 (flexible from 4). Before version 3 the request names a single member.
 func (h *Handlers) leaveGroup(r *wire.Request, m *protocol.LeaveGroupRequest) {
 	fail := func(err error) { h.reject(r, err) }
 

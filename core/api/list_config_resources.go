@@ -8,12 +8,13 @@ import (
 	"barnabas/core/wire"
 )
 
-// listConfigResources tells what has settings that DescribeConfigs shows.
+// listConfigResources lists the resources that DescribeConfigs can describe.
 //
-// Key 74, versions 0–1 (flexible). It was ListClientMetricsResources, and version 0 still is.
+// Key 74, versions 0–1 (flexible). Version 0 is the former ListClientMetricsResources.
 //
-//   - No types ask for all: topics, brokers, brokers' loggers, client metrics, and groups. Others are UNSUPPORTED_VERSION.
-//   - Client metrics and groups are listed if they were given settings, which only metadata of Kafka's can say.
+//   - An empty type list selects topics, brokers, broker loggers, client metrics and groups. Other
+//     types are UNSUPPORTED_VERSION.
+//   - Client metrics subscriptions and groups are listed only if they have dynamic configs.
 func (h *Handlers) listConfigResources(r *wire.Request, m *protocol.ListConfigResourcesRequest) {
 	kinds := m.ResourceTypes
 	if r.Header.RequestApiVersion == 0 {
@@ -42,7 +43,8 @@ func (h *Handlers) listConfigResources(r *wire.Request, m *protocol.ListConfigRe
 	r.Respond(response, nil)
 }
 
-// configResourceNames returns the names of all there are of one type, if it is known.
+// configResourceNames returns the names of all resources of one type, and whether the type is
+// supported.
 func (h *Handlers) configResourceNames(kind int8) (names []string, known bool) {
 	image := h.image()
 	switch kind {

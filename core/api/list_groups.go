@@ -7,7 +7,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// listGroups tells which groups this broker coordinates.
+// listGroups lists the groups that this broker coordinates.
 //
 // Key 16, versions 0–5 (flexible from 3).
 func (h *Handlers) listGroups(r *wire.Request, m *protocol.ListGroupsRequest) {

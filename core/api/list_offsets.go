@@ -11,7 +11,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// The timestamps with a meaning of their own.
+// The special timestamps of ListOffsets.
 const (
 	timestampLatest               = -1
 	timestampEarliest             = -2
@@ -21,17 +21,20 @@ const (
 	timestampEarliestPendingTiers = -6 // KIP-1023
 )
 
-// listOffsets finds offsets by time: the ends, or the first record at or after a timestamp.
+// listOffsets returns the earliest or latest offset, or that of the first record at or after a
+// timestamp.
 //
 // Key 2, versions 1–11 (flexible from 6).
 //
-//   - Latest is what consumers may see. A new leader whose high watermark has not reached its epoch's start does not know
-//     it yet and says OFFSET_NOT_AVAILABLE (LEADER_NOT_AVAILABLE before version 5). So it does when the record that is
-//     looked for by its time may be one that consumers have seen, and is above the high watermark as it is known here.
-//   - To a consumer of committed records the log ends at the last stable offset.
-//   - A timestamp with a meaning that the version does not have yet, or that none has, is UNSUPPORTED_VERSION; a partition
-//     that is named twice is INVALID_REQUEST.
-//   - A compressed batch is opened, apart from the loop, so that the answer is the record's own offset and timestamp.
+//   - The latest offset is the end of what consumers can read. A new leader does not know it until
+//     its high watermark reaches the start of its epoch, and returns OFFSET_NOT_AVAILABLE
+//     (LEADER_NOT_AVAILABLE before version 5). It does the same if a timestamp matches a record
+//     above its high watermark that consumers may have seen from the previous leader.
+//   - For a read_committed consumer the log ends at the last stable offset.
+//   - A negative timestamp that the request's version does not define is UNSUPPORTED_VERSION. A
+//     partition that is listed twice is INVALID_REQUEST.
+//   - A compressed batch is decompressed off the event loop, so that the result is the record's
+//     exact offset and timestamp.
 func (h *Handlers) listOffsets(t *task.Task, r *wire.Request, m *protocol.ListOffsetsRequest) {
 	l := &listOffsetsOp{handlers: h, request: r, seen: make(partitionSet), isReadCommitted: m.IsolationLevel == isolationReadCommitted}
 	l.response.Topics = make([]protocol.ListOffsetsTopicResponse, len(m.Topics))
@@ -52,7 +55,8 @@ func (h *Handlers) listOffsets(t *task.Task, r *wire.Request, m *protocol.ListOf
 	l.finish()
 }
 
-// listOffsetsOp is one request until it is answered; left counts the rows that wait for a read, and the handler itself.
+// listOffsetsOp is an in-progress ListOffsets request. pending counts the outstanding reads, plus
+// one while the handler runs.
 type listOffsetsOp struct {
 	handlers *Handlers
 	request  *wire.Request
@@ -60,14 +64,14 @@ type listOffsetsOp struct {
 	pending  int
 	seen     partitionSet
 
-	isReadCommitted bool // it is of a consumer that reads up to the last stable offset
+	isReadCommitted bool // the log ends at the last stable offset
 }
 
 func (l *listOffsetsOp) finish() {
 	if l.pending--; l.pending > 0 {
 		return
 	}
-	if l.request.Header.RequestApiVersion < 4 { // the epoch came with version 4
+	if l.request.Header.RequestApiVersion < 4 { // the leader epoch was added in version 4
 		for i := range l.response.Topics {
 			for k := range l.response.Topics[i].Partitions {
 				l.response.Topics[i].Partitions[k].LeaderEpoch = -1
@@ -108,7 +112,7 @@ func (l *listOffsetsOp) listPartition(topic string, requested *protocol.ListOffs
 	case timestampEarliest, timestampEarliestLocal:
 		row.Offset = int64(p.Log.Start())
 		row.LeaderEpoch = epochAt(p, p.Log.Start(), leaderEpoch)
-	case timestampLatestTiered, timestampEarliestPendingTiers: // nothing is tiered
+	case timestampLatestTiered, timestampEarliestPendingTiers: // there is no tiered storage
 	case timestampMax:
 		l.findMaxTimestamp(p, p.Log.Start(), max(visible, p.EpochStart()), nil, row)
 	default:
@@ -116,7 +120,7 @@ func (l *listOffsetsOp) listPartition(topic string, requested *protocol.ListOffs
 	}
 }
 
-// readableEnd returns the end of what the client may read there.
+// readableEnd returns the end of the offsets that the client may read.
 func (l *listOffsetsOp) readableEnd(p *replica.Partition) record.Offset {
 	if l.isReadCommitted {
 		return p.LastStableOffset()
@@ -124,7 +128,7 @@ func (l *listOffsetsOp) readableEnd(p *replica.Partition) record.Offset {
 	return p.VisibleEnd()
 }
 
-// setNotAvailable says that the answer is not known yet: what was committed before this broker led is not.
+// setNotAvailable reports that this leader does not yet know what was committed before its epoch.
 func (l *listOffsetsOp) setNotAvailable(row *protocol.ListOffsetsPartitionResponse) {
 	row.ErrorCode = protocol.ErrOffsetNotAvailable
 	if l.request.Header.RequestApiVersion < 5 {
@@ -132,7 +136,7 @@ func (l *listOffsetsOp) setNotAvailable(row *protocol.ListOffsetsPartitionRespon
 	}
 }
 
-// timestampSince is the first version in which a negative timestamp has a meaning.
+// timestampSince returns the first version that defines a special timestamp.
 func timestampSince(timestamp int64) int16 {
 	switch timestamp {
 	case timestampLatest, timestampEarliest:
@@ -149,7 +153,7 @@ func timestampSince(timestamp int64) int16 {
 	return math.MaxInt16
 }
 
-// epochAt returns the epoch of the record at the offset, or the leader's when there is none.
+// epochAt returns the leader epoch of the record at offset, or leader if there is no such record.
 func epochAt(p *replica.Partition, offset record.Offset, leader record.LeaderEpoch) int32 {
 	if e := p.Log.Epochs().At(offset); e >= 0 {
 		return int32(e)

@@ -11,23 +11,26 @@ import (
 	"barnabas/core/task"
 )
 
-// timestampSearch looks for a record within one batch: the first at or after a timestamp, or the first with the greatest.
+// timestampSearch finds, within one batch, the first record at or after a timestamp. It also tracks
+// the first record with the highest timestamp.
 type timestampSearch struct {
-	logStart  record.Offset // nothing below it is there any more
+	logStart  record.Offset // records below it are deleted
 	timestamp int64
-	onMiss    func() // called when there is none
-	// What was found.
+	onMiss    func() // called if no record matches
+	// The result.
 	found          bool
 	offset         record.Offset
 	foundTimestamp int64
 	err            error
-	// The first record with the greatest timestamp of those that are there, and that; -1: none has one.
+	// The first undeleted record with the highest timestamp. maxTimestamp is -1 if no record has
+	// one.
 	maxOffset    record.Offset
 	maxTimestamp int64
 	maxEpoch     int32
 }
 
-// findByTimestamp looks for the first record at or after the timestamp, in the batches that have offsets in [from, limit).
+// findByTimestamp finds the first record at or after the timestamp, among the batches with offsets
+// in [from, limit).
 func (l *listOffsetsOp) findByTimestamp(p *replica.Partition, timestamp int64, from, limit record.Offset,
 	row *protocol.ListOffsetsPartitionResponse,
 ) {
@@ -37,10 +40,11 @@ func (l *listOffsetsOp) findByTimestamp(p *replica.Partition, timestamp int64, f
 		case err != nil:
 			row.ErrorCode = protocol.ErrKafkaStorageError
 		case at.Found && at.End > p.VisibleEnd():
-			l.setNotAvailable(row) // consumers may have seen it while another broker led
-		case at.Found && at.Base >= l.readableEnd(p): // to this client there is nothing so new
+			l.setNotAvailable(row) // consumers may have seen it under the previous leader
+		case at.Found && at.Base >= l.readableEnd(p): // the match is not visible to this client
 		case at.Found:
-			// The record that the batch promises may lie below the log's start: then it is a later batch's.
+			// The matching record may be below the log start offset. The search then continues with
+			// the later batches.
 			missed := func() { l.findByTimestamp(p, timestamp, at.End, limit, row) }
 			l.loadAndSearch(p, at, row, &timestampSearch{timestamp: timestamp, onMiss: missed})
 		}
@@ -48,9 +52,9 @@ func (l *listOffsetsOp) findByTimestamp(p *replica.Partition, timestamp int64, f
 	})
 }
 
-// findMaxTimestamp looks for the first record with the greatest timestamp, in the batches that end in (from, limit]. In the batch that has it, it may
-// lie below the log's start: then another record has what is the greatest of those that are left. The one of that batch is kept in before, and
-// compared with what is found behind it.
+// findMaxTimestamp finds the first record with the highest timestamp, among the batches that end in
+// (from, limit]. That record may be below the log start offset. In that case the best remaining
+// record of its batch is passed on as before, and compared with the result for the later batches.
 func (l *listOffsetsOp) findMaxTimestamp(p *replica.Partition, from, limit record.Offset, before *timestampSearch, row *protocol.ListOffsetsPartitionResponse) {
 	l.pending++
 	p.Log.FindMaxTimestamp(from, limit).Then(func(at storage.TimestampMatch, err error) {
@@ -59,7 +63,7 @@ func (l *listOffsetsOp) findMaxTimestamp(p *replica.Partition, from, limit recor
 		case err != nil:
 			row.ErrorCode = protocol.ErrKafkaStorageError
 		case found && at.End > p.VisibleEnd():
-			l.setNotAvailable(row) // as of findByTimestamp
+			l.setNotAvailable(row) // see findByTimestamp
 		case found && at.Base >= l.readableEnd(p):
 		case found:
 			s := &timestampSearch{timestamp: at.MaxTimestamp, maxTimestamp: -1}
@@ -75,7 +79,7 @@ func (l *listOffsetsOp) findMaxTimestamp(p *replica.Partition, from, limit recor
 	})
 }
 
-// loadAndSearch searches a batch, which may have to be loaded first, and opened.
+// loadAndSearch searches a batch, loading it from disk first if necessary.
 func (l *listOffsetsOp) loadAndSearch(p *replica.Partition, at storage.TimestampMatch, row *protocol.ListOffsetsPartitionResponse, s *timestampSearch) {
 	slice := &storage.Slice{}
 	s.logStart = p.Log.Start()
@@ -92,7 +96,7 @@ func (l *listOffsetsOp) loadAndSearch(p *replica.Partition, at storage.Timestamp
 		})
 		return
 	}
-	if err == nil && len(slice.Parts) == 0 { // the log was cut meanwhile
+	if err == nil && len(slice.Parts) == 0 { // the log was truncated in the meantime
 		l.setNotAvailable(row)
 		return
 	}
@@ -103,7 +107,8 @@ func (l *listOffsetsOp) loadAndSearch(p *replica.Partition, at storage.Timestamp
 	l.searchSlice(slice, s, int32(at.Epoch), row)
 }
 
-// searchSlice searches the batch of the slice, which it gives up: at once, or apart from the loop when it must be opened.
+// searchSlice searches the slice's batch and releases the slice. A batch that must be decompressed
+// is searched off the event loop.
 func (l *listOffsetsOp) searchSlice(slice *storage.Slice, s *timestampSearch, epoch int32, row *protocol.ListOffsetsPartitionResponse) {
 	batch := slice.Parts[0]
 	finish := func() {
@@ -139,10 +144,11 @@ func (l *listOffsetsOp) searchSlice(slice *storage.Slice, s *timestampSearch, ep
 	})
 }
 
-// errFound ends a search.
+// errFound stops the scan at the first match.
 var errFound = errors.New("found")
 
-// hasUniformTimestamp says whether all offsets of a batch have records with the same timestamp: the broker's, and compaction has removed none.
+// hasUniformTimestamp reports whether every offset of the batch has a record with the same
+// timestamp: it uses LogAppendTime, and compaction has removed no record.
 func hasUniformTimestamp(h *record.Header) bool {
 	if mutant.On(mutant.TimeOfProducerFound) {
 		return false
@@ -150,7 +156,7 @@ func hasUniformTimestamp(h *record.Header) bool {
 	return h.Attributes.IsLogAppendTime() && record.Offset(h.Count) == h.EndOffset()-h.BaseOffset
 }
 
-// scanBatch searches one batch. It reads no state, so it may run apart from the loop.
+// scanBatch searches one batch. It touches no shared state, so it may run off the event loop.
 func (s *timestampSearch) scanBatch(w *workerScratch, batch []byte, h *record.Header) {
 	if hasUniformTimestamp(h) {
 		s.found, s.offset, s.foundTimestamp = true, max(h.BaseOffset, s.logStart), h.MaxTimestamp

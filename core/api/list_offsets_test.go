@@ -105,7 +105,8 @@ func TestListOffsetsVerdictsInEveryVersion(t *testing.T) {
 	f("a future epoch", "led", 4, protocol.ErrUnknownLeaderEpoch, func(p *protocol.ListOffsetsPartition) { p.CurrentLeaderEpoch = 8 })
 }
 
-// Until the high watermark has reached the start of its epoch, a new leader does not know what was committed before.
+// Until the high watermark has reached the start of its epoch, a new leader does not know what was
+// committed before.
 func TestTheLatestOffsetIsNotAvailableAtOnceAfterAnElection(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.request(produce("halted", 1, batch("a"), 12), 12)

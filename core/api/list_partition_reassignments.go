@@ -6,12 +6,12 @@ import (
 	"barnabas/core/wire"
 )
 
-// listPartitionReassignments tells which partitions are being moved.
+// listPartitionReassignments lists the reassignments in progress.
 //
 // Key 46, version 0 (flexible).
 //
-//   - Null topics ask for all.
-//   - Partitions that nobody has are left out like those that stay where they are.
+//   - A null topic list selects all partitions.
+//   - Unknown partitions are omitted, like those without a reassignment.
 func (h *Handlers) listPartitionReassignments(r *wire.Request, m *protocol.ListPartitionReassignmentsRequest) {
 	response := protocol.NewListPartitionReassignmentsResponse()
 	if m.Topics == nil {
@@ -21,7 +21,7 @@ func (h *Handlers) listPartitionReassignments(r *wire.Request, m *protocol.ListP
 			}
 		}
 	}
-	seen := make(map[*metadata.Partition]bool) // what a request names many times has one row
+	seen := make(map[*metadata.Partition]bool) // deduplicates the request
 	for _, requested := range m.Topics {
 		t := h.image().Topics.At(requested.Name)
 		if t == nil {
@@ -37,7 +37,7 @@ func (h *Handlers) listPartitionReassignments(r *wire.Request, m *protocol.ListP
 	r.Respond(response, nil)
 }
 
-// addReassignment adds the partition to the answer if it is being moved.
+// addReassignment adds the partition to the response if it is being reassigned.
 func addReassignment(response *protocol.ListPartitionReassignmentsResponse, p *metadata.Partition) {
 	if !p.IsMoving() {
 		return

@@ -6,14 +6,15 @@ import (
 	"barnabas/core/wire"
 )
 
-// listTransactions lists the transactional ids that this broker coordinates.
+// listTransactions lists the transactional IDs that this broker coordinates.
 //
 // Key 66, versions 0–2 (flexible).
 func (h *Handlers) listTransactions(r *wire.Request, m *protocol.ListTransactionsRequest) {
 	r.Respond(h.listLocalTransactions(r, m), nil)
 }
 
-// listLocalTransactions is that for a request, or with nil for this broker itself.
+// listLocalTransactions builds the ListTransactions response. A nil r skips authorization, for the
+// broker's own queries.
 func (h *Handlers) listLocalTransactions(r *wire.Request, m *protocol.ListTransactionsRequest) *protocol.ListTransactionsResponse {
 	response := &protocol.ListTransactionsResponse{}
 	for _, state := range m.StateFilters {

@@ -9,19 +9,19 @@ import (
 	"barnabas/core/wire"
 )
 
-// metadata describes brokers and topics as this broker's image has them.
+// metadata describes brokers and topics from this broker's metadata image.
 //
 // Key 3, versions 0–13 (flexible from 9).
 //
-//   - A null list (an empty one in version 0) asks for all topics.
-//   - Topics asked by a name nobody has are made when the client and auto.create.topics.enable allow it; the answer waits
-//     until they are there. They get the num.partitions and default.replication.factor of this broker if it sets them,
-//     and otherwise the controller's.
-//     Creation takes the Create operation, and counts toward controller_mutation_rate.
-//     Internal topics are not made: their settings are not those of others.
-//   - Each topic is described as of one moment; many of them may be as of several.
-//   - Brokers are told at the addresses of the listener on which the client came in. Those that lack it are left out, and what they
-//     lead is LISTENER_NOT_FOUND.
+//   - A null topic list (an empty one in version 0) selects all topics.
+//   - Unknown topics are created if both the client and auto.create.topics.enable allow it, and the
+//     response waits for them. They get this broker's num.partitions and default.replication.factor
+//     if it sets them, otherwise the controller's. Creation requires the Create operation and
+//     counts toward controller_mutation_rate. Internal topics are never created this way, because
+//     they need their own configs.
+//   - Each topic is a consistent snapshot, but a large response may reflect several points in time.
+//   - Brokers are listed with their endpoints on the client's listener. Brokers without that
+//     listener are omitted, and the partitions that they lead get LISTENER_NOT_FOUND.
 func (h *Handlers) metadata(t *task.Task, r *wire.Request, m *protocol.MetadataRequest) {
 	missing := h.topicsToAutoCreate(r, m)
 	if len(missing) == 0 {
@@ -46,7 +46,7 @@ func (h *Handlers) metadata(t *task.Task, r *wire.Request, m *protocol.MetadataR
 			switch row := &results[i]; row.ErrorCode {
 			case protocol.ErrNone, protocol.ErrThrottlingQuotaExceeded: // the topic is unknown, so the client retries
 			case protocol.ErrNotController, protocol.ErrRequestTimedOut:
-				// Clients expect another code here, after which they ask again.
+				// Clients do not expect these codes in Metadata. They retry on this one.
 				rejected[row.Name] = protocol.ErrLeaderNotAvailable
 			default:
 				rejected[row.Name] = row.ErrorCode
@@ -61,7 +61,7 @@ func (h *Handlers) metadata(t *task.Task, r *wire.Request, m *protocol.MetadataR
 	})
 }
 
-// topicsToAutoCreate returns the names to make.
+// topicsToAutoCreate returns the requested topics that are unknown and eligible for auto-creation.
 func (h *Handlers) topicsToAutoCreate(r *wire.Request, m *protocol.MetadataRequest) []string {
 	allowed := h.options.AutoCreateTopics && (m.AllowAutoTopicCreation || r.Header.RequestApiVersion < 4)
 	if !allowed {
@@ -81,7 +81,7 @@ func (h *Handlers) topicsToAutoCreate(r *wire.Request, m *protocol.MetadataReque
 	return names
 }
 
-// metadataResponse builds the answer. refused says why topics could not be made.
+// metadataResponse builds the response. rejected holds the errors of failed auto-creations.
 func (h *Handlers) metadataResponse(t *task.Task, r *wire.Request, m *protocol.MetadataRequest,
 	rejected map[string]protocol.Error,
 ) *protocol.MetadataResponse {
@@ -117,7 +117,8 @@ func (h *Handlers) brokersAndTopics(t *task.Task, r *wire.Request, m *protocol.M
 	}
 	if isForAllTopics(r, m) {
 		for _, name := range slices.Clone(image.Topics.Keys()) {
-			if topic, ok := image.Topics.Get(name); ok && h.isAllowed(r, OperationDescribe, ResourceTopic, name) { // it may be deleted meanwhile
+			// it may have been deleted since an earlier time slice
+			if topic, ok := image.Topics.Get(name); ok && h.isAllowed(r, OperationDescribe, ResourceTopic, name) {
 				response.Topics = append(response.Topics, near.describeTopic(image, topic))
 				h.slicer.charge(t, topic.Partitions.Len())
 			}
@@ -132,12 +133,13 @@ func (h *Handlers) brokersAndTopics(t *task.Task, r *wire.Request, m *protocol.M
 	return response
 }
 
-// isForAllTopics says whether the request is about all topics.
+// isForAllTopics reports whether the request selects all topics.
 func isForAllTopics(r *wire.Request, m *protocol.MetadataRequest) bool {
 	return m.Topics == nil || r.Header.RequestApiVersion == 0 && len(m.Topics) == 0
 }
 
-// countMetadataPartitions returns how many partitions the answer will have, or some number above turnRows.
+// countMetadataPartitions returns the number of partitions in the response. It stops counting above
+// the time slice budget.
 func (h *Handlers) countMetadataPartitions(r *wire.Request, m *protocol.MetadataRequest) (n int) {
 	image := h.image()
 	if isForAllTopics(r, m) {
@@ -160,19 +162,20 @@ func (h *Handlers) countMetadataPartitions(r *wire.Request, m *protocol.Metadata
 	return n
 }
 
-// isByID says whether a topic is asked for by its id. Java's client sends an empty name with it.
+// isByID reports whether the topic is requested by ID. The Java client sends an empty name with the
+// ID.
 func isByID(requested *protocol.MetadataRequestTopic) bool {
 	return !requested.Name.Valid || !requested.TopicId.IsZero()
 }
 
-// topicMetadata describes one topic asked for by name or id.
+// topicMetadata describes one topic that was requested by name or ID.
 func (h *Handlers) topicMetadata(r *wire.Request, image *metadata.Image, near listenerView, requested *protocol.MetadataRequestTopic, rejected map[string]protocol.Error,
 ) protocol.MetadataResponseTopic {
 	var row protocol.MetadataResponseTopic
 	row.Default()
 	if isByID(requested) {
 		if t := image.Topic(requested.TopicId); t != nil {
-			if err := h.check(r, OperationDescribe, ResourceTopic, t.Name); err != nil { // the name is not told
+			if err := h.check(r, OperationDescribe, ResourceTopic, t.Name); err != nil { // do not reveal the name
 				row.TopicId = requested.TopicId
 				row.ErrorCode, _ = errorCode(err)
 				return row
@@ -197,7 +200,8 @@ func (h *Handlers) topicMetadata(r *wire.Request, image *metadata.Image, near li
 	return row
 }
 
-// unknownTopicError is the error about a topic that is not there: clients wait for one that may yet come, and not for one that can't.
+// unknownTopicError returns the error for a missing topic. Clients wait for a topic that may still
+// be created, but not for one with an invalid name.
 func unknownTopicError(name string) protocol.Error {
 	if metadata.CheckTopicName(name) != nil {
 		return protocol.ErrInvalidTopicException
@@ -205,7 +209,7 @@ func unknownTopicError(name string) protocol.Error {
 	return protocol.ErrUnknownTopicOrPartition
 }
 
-// describeTopic describes a topic to the client.
+// describeTopic returns the topic's metadata as seen from the listener.
 func (n listenerView) describeTopic(image *metadata.Image, t *metadata.Topic) protocol.MetadataResponseTopic {
 	var row protocol.MetadataResponseTopic
 	row.Default()

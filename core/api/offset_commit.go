@@ -5,15 +5,15 @@ import (
 	"barnabas/core/wire"
 )
 
-// offsetRecordBytes is more than what an offset's record takes besides the names in it.
+// offsetRecordBytes is an upper bound on the size of an offset record, excluding its strings.
 const offsetRecordBytes = 96
 
-// offsetCommit notes how far a group has read.
+// offsetCommit stores a group's committed offsets.
 //
-// Key 8, versions 2–10 (flexible from 8). From version 10 on topics have ids instead of names.
+// Key 8, versions 2–10 (flexible from 8). From version 10, topics are identified by ID.
 //
-//   - The answer comes when no crash takes the offsets back.
-//   - Partitions that do not exist are refused, one by one.
+//   - The response is sent once the offsets are durable.
+//   - Unknown partitions are rejected individually.
 func (h *Handlers) offsetCommit(r *wire.Request, m *protocol.OffsetCommitRequest) {
 	if err := h.check(r, OperationRead, ResourceGroup, m.GroupId); err != nil {
 		h.reject(r, err)
@@ -65,10 +65,11 @@ func rejectOffsetCommit(m *protocol.OffsetCommitRequest, err error) *protocol.Of
 	return response
 }
 
-// rejectedCommits is the answer about partitions that do not exist.
+// rejectedCommits holds the results of unknown or unauthorized partitions.
 type rejectedCommits []protocol.OffsetCommitResponseTopic
 
-// removeInvalidCommits takes partitions that do not exist, or that the client may not read, out of the request, and gives every topic its name and its id.
+// removeInvalidCommits removes unknown and unauthorized partitions from the request and returns
+// their results. It also fills in both the name and the ID of each topic.
 func (h *Handlers) removeInvalidCommits(r *wire.Request, m *protocol.OffsetCommitRequest) (rejected rejectedCommits) {
 	image, byID := h.image(), r.Header.RequestApiVersion >= 10
 	topics := m.Topics[:0:0]
@@ -111,7 +112,7 @@ func (h *Handlers) removeInvalidCommits(r *wire.Request, m *protocol.OffsetCommi
 	return rejected
 }
 
-// merge adds the refused partitions to an answer about the others.
+// merge adds the rejected partitions to the response for the others.
 func (rejected rejectedCommits) merge(response *protocol.OffsetCommitResponse) *protocol.OffsetCommitResponse {
 	for _, bad := range rejected {
 		found := false

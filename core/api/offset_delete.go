@@ -8,7 +8,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// offsetDelete forgets how far a group has read of some partitions.
+// offsetDelete deletes a group's committed offsets for the given partitions.
 //
 // Key 47, version 0.
 func (h *Handlers) offsetDelete(r *wire.Request, m *protocol.OffsetDeleteRequest) {

@@ -8,9 +8,10 @@ import (
 	"barnabas/core/wire"
 )
 
-// offsetFetch tells how far groups have read.
+// offsetFetch returns the committed offsets of groups.
 //
-// Key 9, versions 1–10 (flexible from 6). From version 8 on it asks about several groups, from version 10 on topics have ids.
+// Key 9, versions 1–10 (flexible from 6). Version 8 batches several groups, and version 10
+// identifies topics by ID.
 func (h *Handlers) offsetFetch(r *wire.Request, m *protocol.OffsetFetchRequest) {
 	response := &protocol.OffsetFetchResponse{}
 	version := r.Header.RequestApiVersion
@@ -39,8 +40,8 @@ func (h *Handlers) offsetFetch(r *wire.Request, m *protocol.OffsetFetchRequest) 
 	})
 }
 
-// fetchOffsets tells how far one group has read. Topics that are asked for by id are looked up by their names; an id that no topic has is
-// an error of each of its partitions.
+// fetchOffsets returns the committed offsets of one group. Topic IDs are resolved to names. An
+// unknown ID yields an error for each of its partitions.
 func (h *Handlers) fetchOffsets(r *wire.Request, m *protocol.OffsetFetchRequestGroup, version int16, stable bool,
 	done func(*protocol.OffsetFetchResponseGroup),
 ) {
@@ -100,7 +101,8 @@ func (h *Handlers) fetchOffsets(r *wire.Request, m *protocol.OffsetFetchRequestG
 	}, fail)
 }
 
-// removeDeniedOffsetFetches takes partitions out of the request that the client may not know, and returns the answer about them.
+// removeDeniedOffsetFetches removes the partitions that the client may not describe from the
+// request, and returns their results.
 func (h *Handlers) removeDeniedOffsetFetches(r *wire.Request, m *protocol.OffsetFetchRequestGroup, version int16) (rejected []protocol.OffsetFetchResponseTopics) {
 	topics := m.Topics[:0]
 	for _, t := range m.Topics {
@@ -130,8 +132,8 @@ func (h *Handlers) removeDeniedOffsetFetches(r *wire.Request, m *protocol.Offset
 	return rejected
 }
 
-// flattenOffsetFetch puts the one group's answer where versions before 8 have it. Version 1 has no place for an error of the group: each partition
-// has it.
+// flattenOffsetFetch converts the single group's result to the layout before version 8. Version 1
+// has no top-level error, so a group error is set on each partition.
 func flattenOffsetFetch(response *protocol.OffsetFetchResponse, m *protocol.OffsetFetchRequest, version int16) {
 	one := response.Groups[0]
 	response.Groups = nil
@@ -173,7 +175,8 @@ func rejectOffsetFetch(m *protocol.OffsetFetchRequest, err error) *protocol.Offs
 	}
 }
 
-// adaptOffsetFetch: partitions have the error in version 1, the whole has it in versions 2 to 7, and after that each group.
+// adaptOffsetFetch keeps per-partition errors only for version 1. Versions 2 to 7 use the top-level
+// error, and later ones an error per group.
 func adaptOffsetFetch(version int16, response *protocol.OffsetFetchResponse) {
 	if version != 1 {
 		response.Topics = nil

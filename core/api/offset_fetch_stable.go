@@ -7,10 +7,10 @@ import (
 	"barnabas/core/wire"
 )
 
-// readFenced is look for an OffsetFetch that requires stable offsets. A coordinator that was replaced
-// and does not know it yet has outdated offsets, from which a transactional application would process
-// records twice. So the response waits for a record to commit, which fails on such a coordinator. The
-// record is a tombstone for an offset that cannot exist.
+// readFenced is read for an OffsetFetch that requires stable offsets. A coordinator that was
+// replaced and does not know it yet has outdated offsets, from which a transactional application
+// would process records twice. So the response waits for a record to commit, which fails on such a
+// coordinator. The record is a tombstone for an offset that cannot exist.
 //
 // Clusters without transactions skip the record, and so does a coordinator that cannot append.
 func (g *groupCoordinator) readFenced(r *wire.Request, o Operation, id string, decide func(*group.Groups), reject func(error)) {

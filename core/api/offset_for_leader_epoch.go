@@ -7,13 +7,14 @@ import (
 	"barnabas/core/wire"
 )
 
-// offsetForLeaderEpoch tells where a leader epoch ended here, so that a consumer or follower sees whether it read records
-// that are gone (KIP-101, KIP-320).
+// offsetForLeaderEpoch returns the end offset of a leader epoch, so that consumers and followers
+// can detect truncation (KIP-101, KIP-320).
 //
 // Key 23, versions 2–4 (flexible from 4).
 //
-//   - The newest epoch known that is not after the one asked for, and where the next one begins, or the end of the log.
-//   - An epoch that nobody here has heard of is answered by epoch -1 and offset -1, which is no error.
+//   - The result is the latest epoch that is not greater than the requested one, and the start of
+//     the next epoch or the log end offset.
+//   - An unknown epoch yields epoch -1 and offset -1 without an error.
 func (h *Handlers) offsetForLeaderEpoch(t *task.Task, r *wire.Request, m *protocol.OffsetForLeaderEpochRequest) {
 	response := protocol.NewOffsetForLeaderEpochResponse()
 	response.Topics = make([]protocol.OffsetForLeaderTopicResult, len(m.Topics))

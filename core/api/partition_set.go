@@ -6,8 +6,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// partitionSet notes which partitions a request has named so far, so that naming one a million times costs as much as naming
-// it twice.
+// partitionSet detects partitions that a request lists more than once, so that repeating one cannot
+// multiply the broker's work.
 type partitionSet map[topicPartition]bool
 
 type topicPartition struct {
@@ -15,7 +15,7 @@ type topicPartition struct {
 	index int32
 }
 
-// add refuses a partition that was named before.
+// add records a partition, or returns INVALID_REQUEST if it was already listed.
 func (all partitionSet) add(topic string, index int32) error {
 	key := topicPartition{topic, index}
 	if all[key] {

@@ -5,19 +5,20 @@ import (
 	"barnabas/core/wire"
 )
 
-// peerPool are the ways to other brokers, for one purpose.
+// peerPool holds one connection to each other broker, for one kind of traffic.
 type peerPool struct {
 	handlers  *Handlers
-	clientID  string                          // what the other brokers see as the client
-	byAddress ordered.Map[string, *wire.Peer] // by address
+	clientID  string // sent in request headers
+	byAddress ordered.Map[string, *wire.Peer]
 }
 
-// maxRequestElements returns how many elements one request to another broker may have (rule T7).
+// maxRequestElements returns the maximum number of array elements in one inter-broker request (rule
+// T7).
 func (h *Handlers) maxRequestElements(key int16) int {
 	return wire.ElementsMax(h.env.Limits, key, h.options.FrameBytesMax)
 }
 
-// get returns the way to another broker, or nil if its address is not known.
+// get returns the peer for a broker, or nil if its address is unknown.
 func (p *peerPool) get(broker int32) *wire.Peer {
 	h := p.handlers
 	address, known := h.options.AddressOf(broker)

@@ -15,30 +15,28 @@ import (
 	"barnabas/core/wire"
 )
 
-// produce appends record batches to partitions this broker leads.
+// produce appends record batches to partitions that this broker leads.
 //
 // Key 0, versions 3–13 (flexible from 9); advertised from 0 for librdkafka.
 //
-//   - acks=all answers when the high watermark passes the batch, acks=1 at the leader's stable end, or when the time is up.
-//
-//   - A duplicate waits for what the first would have waited for, and answers with its offset (KIP-98, rule S4).
-//
-//   - The time allowed is for other replicas, in Kafka. Here the leader's own sync lies in it, so it is at least minRequestTimeout.
-//
-//   - Who asks a broker that does not lead is told from version 10 on who does, and where that is (KIP-951).
-//
-//   - acks=0 has no answer; an error closes the connection, as in Kafka.
-//
-//   - When the journal is full only because partition logs lag behind, the request is held, and those after it, so that
-//     order is kept and connections are not read: back-pressure, not an error. Held until its time is up it gets
-//     KAFKA_STORAGE_ERROR, and nothing of it was appended.
-//
-//   - When followers fall behind an acks=all producer, its connection starts no further request until
-//     they have fetched enough, or for the request's timeout at most (rule S23).
-//
-//   - A batch is stored byte for byte, but for base offset and leader epoch, with three exceptions: LogAppendTime, a max
-//     timestamp or timestamp type that is not what the records say, and the topic's own compression.type. All of them change
-//     the CRC too.
+//   - acks=all completes when the high watermark passes the batch, and acks=1 when the leader's
+//     durable end offset does, unless the request times out first.
+//   - A duplicate batch waits like the original and returns the original's offset (KIP-98, rule
+//     S4).
+//   - In Kafka the timeout covers only replication. Here it also covers the leader's sync, so it is
+//     at least minRequestTimeout.
+//   - From version 10, a broker that is not the leader names the current leader and its endpoint
+//     (KIP-951).
+//   - acks=0 has no response. An error closes the connection, as in Kafka.
+//   - If the journal is full only because writeback to the partition logs lags, this and later
+//     requests are queued in order, and their connections are not read. This is backpressure, not
+//     an error. Batches still queued at the timeout fail with KAFKA_STORAGE_ERROR and are not
+//     appended.
+//   - If followers fall behind an acks=all producer, its connection is paused until they have
+//     fetched enough, for at most the request's timeout (rule S23).
+//   - A batch is stored byte for byte except for its base offset and leader epoch. It is rewritten,
+//     with a new CRC, in three cases: LogAppendTime, a max timestamp or timestamp type that
+//     contradicts the records, and a topic with its own compression.type.
 func (h *Handlers) produce(r *wire.Request, m *protocol.ProduceRequest) {
 	p := h.producePool.get(h)
 	p.request, p.message, p.acks = r, m, replica.Acks(m.Acks)
@@ -55,16 +53,16 @@ func (h *Handlers) produce(r *wire.Request, m *protocol.ProduceRequest) {
 	}
 }
 
-// minRequestTimeout is the shortest time after which a request is answered with REQUEST_TIMED_OUT. Some clients send 0: they want to wait
-// for no other replica, and would take what is stored for lost.
+// minRequestTimeout is the lower bound on a request's timeout. Some clients send 0 to avoid waiting
+// for replicas, and would treat stored records as lost after a REQUEST_TIMED_OUT.
 const minRequestTimeout = time.Second
 
-// requestTimeout returns how long a request waits.
+// requestTimeout converts a request's TimeoutMs, raising it to minRequestTimeout.
 func requestTimeout(ms int32) time.Duration {
 	return max(time.Duration(ms)*time.Millisecond, minRequestTimeout)
 }
 
-// prepareResponse makes a row for every partition.
+// prepareResponse allocates a result for every partition.
 func (p *produceOp) prepareResponse() {
 	topics := p.message.TopicData
 	p.response.Responses, p.response.NodeEndpoints = resize(p.response.Responses, len(topics)), nil
@@ -80,7 +78,7 @@ func (p *produceOp) prepareResponse() {
 	}
 }
 
-// start appends what there is room for, and holds the rest.
+// start appends as much as the journal accepts, and queues the rest for backpressure.
 func (p *produceOp) start() {
 	held := &p.handlers.backpressure
 	if held.isEmpty() {
@@ -95,8 +93,8 @@ func (p *produceOp) start() {
 	}
 }
 
-// appendRemaining appends what was not appended yet. When something can't be appended yet, or others have their turn first, it stops there,
-// and appended stays false.
+// appendRemaining appends the batches that are not appended yet. If a batch has to wait or the time
+// slice ends, it stops there and leaves appended false.
 func (p *produceOp) appendRemaining() {
 	last := p.nextBatch + p.handlers.slicer.budget
 	for i := p.nextTopic; i < len(p.message.TopicData); i++ {
@@ -129,39 +127,41 @@ func (p *produceOp) appendRemaining() {
 	}
 }
 
-// suspendAt has the request go on with that row when it is its turn.
+// suspendAt suspends the request at the given topic and partition index, and schedules its
+// resumption with slice.
 func (p *produceOp) suspendAt(topic, row int, slice func(func())) {
 	p.nextTopic, p.nextPartition = topic, row
 	p.suspend()
 	slice(p.resume)
 }
 
-// produceOp is one request until it is answered.
+// produceOp is an in-progress Produce request.
 type produceOp struct {
 	handlers                 *Handlers
 	request                  *wire.Request
 	message                  *protocol.ProduceRequest
 	acks                     replica.Acks
 	response                 protocol.ProduceResponse
-	waits                    []*partitionWait // of which so many are in use, and so many of them not over
+	waits                    []*partitionWait // waitsUsed of them are in use, and pending of those are incomplete
 	waitsUsed                int
 	pending                  int
-	appended                 bool  // all of it that can be
-	nextTopic                int   // where to go on if not: topic, its row, and how many rows were before
-	nextPartition, nextBatch int   //
-	busyErr                  error // why it was held
+	appended                 bool  // every batch was appended or has failed
+	nextTopic                int   // resume position: topic index, partition index within it, and overall batch index
+	nextPartition, nextBatch int
+	busyErr                  error // why the journal did not accept the next batch
 	firstErr                 error // the first error, for acks=0
 	timer                    task.Timer
-	onExpire                 func() // expire
-	onEncoded                func() // over
-	retained                 bool   // somebody may look at it when it was answered: it is not used again
-	isQueued                 bool   // the same, since it is on the list of those that are held
-	isSuspended              bool   // it goes on by itself, see leave
-	expiredWhileSuspended    bool   // the time was up meanwhile
+	onExpire                 func() // expire, bound once
+	onEncoded                func() // recycle, bound once
+	retained                 bool   // still referenced after the response, so not returned to the pool
+	isQueued                 bool   // in the backpressure queue, so not returned to the pool either
+	isSuspended              bool   // see suspend
+	expiredWhileSuspended    bool
 	verifications            []txnVerification
 }
 
-// producePartition appends one row's records. False means that it can't yet: there is no room, or they are compressed first.
+// producePartition appends one partition's batch. It returns false if the batch has to wait for
+// journal space, or if the request was suspended.
 func (p *produceOp) producePartition(topic *protocol.TopicProduceData, data *protocol.PartitionProduceData, facts *record.Facts,
 	row *protocol.PartitionProduceResponse,
 ) bool {
@@ -181,10 +181,10 @@ func (p *produceOp) producePartition(topic *protocol.TopicProduceData, data *pro
 	row.BaseOffset, row.LogStartOffset = int64(at.Base), int64(part.Log.Start())
 	acks := p.acks
 	if facts.Attributes.IsTransactional() {
-		acks = replica.AcksAll // what is committed with the transaction must not be lost
+		acks = replica.AcksAll // records of a committed transaction must not be lost
 	}
 	if acks == replica.AcksNone {
-		acks = replica.AcksLeader // nobody is told, but the frame is held until then: a slow disk slows the client down
+		acks = replica.AcksLeader // no response is sent, but holding the frame lets a slow disk throttle the client
 	}
 	if acks == replica.AcksAll && !at.Duplicate && part.Charge(len(data.Records.Bytes)) {
 		part.AwaitFollowers(p.request.Arrived.Add(requestTimeout(p.message.TimeoutMs)), p.request.Connection().Pause())
@@ -193,8 +193,9 @@ func (p *produceOp) producePartition(topic *protocol.TopicProduceData, data *pro
 	return true
 }
 
-// append gives the verdict on one partition's records and appends them, stamped as the topic wants them. When they must be
-// compressed anew first, that is begun, and p is away.
+// append validates one partition's batch, sets its timestamps according to the topic config, and
+// appends it. If the batch first needs transaction verification or work off the event loop, such as
+// recompression, append starts that and suspends p.
 func (p *produceOp) append(topic *protocol.TopicProduceData, data *protocol.PartitionProduceData, facts *record.Facts,
 	row *protocol.PartitionProduceResponse,
 ) (replica.Appended, *replica.Partition, error) {
@@ -238,18 +239,19 @@ func (p *produceOp) append(topic *protocol.TopicProduceData, data *protocol.Part
 		timestamp, row.LogAppendTimeMs = now, now
 	}
 	record.Stamp(data.Records.Bytes, &facts.Header, rules.LogAppendTime, timestamp)
-	facts.Changed = true // there may be no room yet, and another verdict later
+	facts.Changed = true // if the journal is full, the modified batch will be validated again
 	if mutant.On(mutant.JudgedAsSent) {
 		facts.Changed = false
 	}
 	at, err := part.Append(data.Records.Bytes, facts.Header, p.acks)
 	if at.Duplicate && rules.LogAppendTime {
-		row.LogAppendTimeMs = at.Timestamp // that of the records that are there
+		row.LogAppendTimeMs = at.Timestamp // the timestamp of the original batch
 	}
 	return at, part, err
 }
 
-// adminClientID is the client id that may write to internal topics, in Kafka too: for tools that repair them.
+// adminClientID is the client ID that may write to internal topics, as in Kafka. Repair tools use
+// it.
 const adminClientID = "__admin_client"
 
 func (p *produceOp) fail(row *protocol.PartitionProduceResponse, err error) {
@@ -266,7 +268,8 @@ func (p *produceOp) fail(row *protocol.PartitionProduceResponse, err error) {
 	}
 }
 
-// setLeaderHint tells a client that asked the wrong broker whom to ask, and where (KIP-951).
+// setLeaderHint adds the current leader and its endpoint to a NOT_LEADER_OR_FOLLOWER result
+// (KIP-951).
 func (p *produceOp) setLeaderHint(topic string, id protocol.UUID, row *protocol.PartitionProduceResponse) {
 	if row.ErrorCode != protocol.ErrNotLeaderOrFollower || p.request.Header.RequestApiVersion < 10 {
 		return
@@ -281,14 +284,15 @@ func (p *produceOp) setLeaderHint(topic string, id protocol.UUID, row *protocol.
 	}
 }
 
-// expire answers what still waits: the batches are in the log and may yet be committed. What was held is not.
+// expire fails all incomplete partitions. Appended batches stay in the log and may still be
+// committed. Queued batches were never appended.
 func (p *produceOp) expire() {
 	if p.isSuspended {
 		p.expiredWhileSuspended = true
 		return
 	}
 	p.handlers.env.Probe.Sometimes(env.ProbeProduceTimedOut)
-	p.retained = true // a wait that was given up may still be in its queue
+	p.retained = true // a canceled wait may still be in its partition's queue
 	if !p.appended {
 		p.failRemaining()
 	}
@@ -302,7 +306,8 @@ func (p *produceOp) expire() {
 	p.finish()
 }
 
-// failRemaining refuses the rows that were held, or whose turn did not come.
+// failRemaining fails the partitions that were not appended because of backpressure or time
+// slicing.
 func (p *produceOp) failRemaining() {
 	switch wasHeld := p.handlers.backpressure.remove(p); {
 	case p.busyErr != nil:
@@ -324,12 +329,12 @@ func (p *produceOp) failRemaining() {
 
 func (p *produceOp) finish() {
 	p.timer.Stop()
-	p.response.ThrottleTimeMs = 0 // of a request before, whose memory this is
+	p.response.ThrottleTimeMs = 0 // may be left over from the previous use of this pooled response
 	p.handlers.quotas.recordProduce(p.request)
 	isReusable := !p.retained && !p.isQueued
 	if mutant.On(mutant.ProduceReusedEarly) && isReusable && p.request.Arrived < p.handlers.env.Loop.Now() {
 		isReusable = false
-		defer p.recycle() // before its answer is encoded, if it comes before an earlier one's
+		defer p.recycle() // too early if the response still waits behind an earlier one
 	}
 	if isReusable {
 		p.request.OnEncoded(p.onEncoded)
@@ -366,8 +371,8 @@ func produceResources(m *protocol.ProduceRequest, name resourceVisitor) {
 	}
 }
 
-// suspend has the request go on by itself later, with resume. Until then the connection's later requests wait, so that what a
-// producer sent in order is appended in order.
+// suspend marks the request as waiting for asynchronous work that will call resume. The connection
+// is paused until then, so that a producer's batches are appended in order.
 func (p *produceOp) suspend() {
 	p.request.PauseConnection()
 	p.retained, p.isSuspended = true, true

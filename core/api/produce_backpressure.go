@@ -7,21 +7,23 @@ import (
 	"barnabas/core/storage"
 )
 
-// backpressureQueue are produce requests that wait for room in the journal, in the order they came. While there is one, all later ones
-// wait behind it: batches of one connection must not pass each other, and nobody starves.
+// backpressureQueue holds produce requests that wait for journal space, in arrival order. While it
+// is not empty, all later produces queue too, so that batches of one connection stay in order and
+// no request starves.
 //
-// They wait only while partition logs lag behind the journal, which ends by itself. An error would tell clients to pause and to ask for
-// metadata, and throughput would fall to a tenth of what the device takes. A disk without room is another matter: somebody has to make
-// some, so produces are refused at once. What waits until its own timeout is over is refused too, and nothing of it was appended.
+// Requests wait only while writeback lags behind the journal, which resolves without intervention.
+// An error would make clients back off and refresh metadata, and throughput would drop to a tenth
+// of the device's. A full disk needs an operator, so produces are then rejected immediately. A
+// request that times out in the queue is rejected without its queued batches being appended.
 type backpressureQueue struct {
 	directory *storage.Directory
 	probe     env.Probe
 	requests  ordered.Queue[*produceOp]
 	isWaiting bool
-	onSpace   func() // again, bound once
+	onSpace   func() // resume, bound once
 }
 
-// isFirst says whether p is the next to go on.
+// isFirst reports whether p is at the head of the queue.
 func (h *backpressureQueue) isFirst(p *produceOp) bool {
 	return !h.isEmpty() && h.requests.First() == p
 }
@@ -34,7 +36,7 @@ func (h *backpressureQueue) add(p *produceOp) {
 	h.awaitSpace()
 }
 
-// remove takes a request out that waits no longer, and says whether it was there.
+// remove removes p and reports whether it was queued.
 func (h *backpressureQueue) remove(p *produceOp) bool { return ordered.Remove(&h.requests, p) }
 
 func (h *backpressureQueue) awaitSpace() {
@@ -47,8 +49,9 @@ func (h *backpressureQueue) awaitSpace() {
 	}
 }
 
-// resume goes on with those for whom there is room now. What is answered meanwhile may start further requests of its
-// connection: they come in at the end, since the one at work is still on the list.
+// resume appends queued requests until the journal is full again. Completing a request may start
+// further requests of its connection. These join the tail, because the current request is still in
+// the queue.
 func (h *backpressureQueue) resume() {
 	h.isWaiting = false
 	for !h.isEmpty() {
@@ -58,10 +61,10 @@ func (h *backpressureQueue) resume() {
 			canRun = true
 		}
 		if !canRun {
-			return // it is not ours to go on with: it calls again when it is back
+			return // produceOp.resume will call this method again
 		}
 		p.appendRemaining()
-		if p.isSuspended { // it calls again when it is back: nothing passes it
+		if p.isSuspended { // it stays at the head, and produceOp.resume will call this method again
 			return
 		}
 		if !p.appended {

@@ -42,7 +42,8 @@ func (r *harness) flood(n int, timeout time.Duration) []*floodResult {
 	return all
 }
 
-// A producer that is faster than partition logs are filled is slowed down and gets no error, and its order is kept.
+// A producer that is faster than partition logs are filled is slowed down and gets no error, and
+// its order is kept.
 func TestAFullJournalHoldsProducersBack(t *testing.T) {
 	for _, times := range []string{"CreateTime", "LogAppendTime"} {
 		t.Run(times, func(t *testing.T) { testHeldBack(t, times) })
@@ -74,8 +75,8 @@ func testHeldBack(t *testing.T, times string) {
 	}
 }
 
-// Requests that take turns and wait for room in the journal, too, are appended once, and those of a connection in their order,
-// also when smaller ones come in between.
+// Requests that take turns and wait for room in the journal, too, are appended once, and those of a
+// connection in their order, also when smaller ones come in between.
 func TestHeldRequestsThatTakeTurnsKeepTheirOrder(t *testing.T) {
 	const partitions, clients, requests = 600, 3, 12
 	r := newManyPartitionHarness(t, partitions, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536")
@@ -126,8 +127,8 @@ func TestHeldRequestsThatTakeTurnsKeepTheirOrder(t *testing.T) {
 	}
 }
 
-// When the time is up, what was held gets an error that says why, and nothing of it is in the log; a full disk is no reason to
-// wait.
+// When the time is up, what was held gets an error that says why, and nothing of it is in the log;
+// a full disk is no reason to wait.
 func TestWhatIsHeldForTooLongIsRefusedWhole(t *testing.T) {
 	r := newScriptedHarness(t, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536")
 	r.machine.Disk.SlowDown(r.machine.Kernel.Now().Add(time.Hour), 400)

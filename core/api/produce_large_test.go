@@ -8,8 +8,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// The journal takes what a topic allows, though its segments are smaller. Where it can't, after a start with another setting, the
-// producer is told so in a way that it does not try again, and the operator is told, too.
+// The journal takes what a topic allows, though its segments are smaller. Where it can't, after a
+// start with another setting, the producer is told so in a way that it does not try again, and the
+// operator is told, too.
 func TestTheJournalTakesWhatATopicAllows(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("t", 1)

@@ -6,12 +6,12 @@ import (
 	"barnabas/core/replica"
 )
 
-// producePool are produce requests that are over, to be used again: one takes a dozen pieces of memory, and there are hundreds
-// of thousands a second.
+// producePool recycles produceOps. Each takes about a dozen allocations, and a broker serves
+// hundreds of thousands per second.
 type producePool struct{ free []*produceOp }
 
-// maxPooledPartitions is how many topics, and how many partitions, a request may have had for its memory to be used again; maxPooledProduces
-// how many are kept.
+// maxPooledPartitions bounds the topics, and the partitions, of a produceOp that is recycled.
+// maxPooledProduces bounds the size of the pool.
 const (
 	maxPooledPartitions = 64
 	maxPooledProduces   = 4096
@@ -29,8 +29,8 @@ func (s *producePool) get(h *Handlers) *produceOp {
 	return p
 }
 
-// recycle makes the request ready to be used again. Nothing refers to it: it was answered, nothing waits for it, and it is
-// not held.
+// recycle returns p to the pool. It must be unreferenced: responded to, without pending waits, and
+// not queued.
 func (p *produceOp) recycle() {
 	h := p.handlers
 	if len(p.waits) > maxPooledPartitions || len(p.response.Responses) > maxPooledPartitions || len(h.producePool.free) >= maxPooledProduces {
@@ -42,15 +42,15 @@ func (p *produceOp) recycle() {
 	h.producePool.free = append(h.producePool.free, p)
 }
 
-// partitionWait is the wait of one row.
+// partitionWait waits for the acknowledgement of one partition's batch.
 type partitionWait struct {
 	produce   *produceOp
-	result    *protocol.PartitionProduceResponse // nil: it is over
+	result    *protocol.PartitionProduceResponse // nil once completed
 	partition *replica.Partition
 	wait      *replica.Wait
 }
 
-// newWait returns the wait of one more row.
+// newWait registers a wait for one partition, reusing a pooled one if possible.
 func (p *produceOp) newWait(row *protocol.PartitionProduceResponse, part *replica.Partition) *replica.Wait {
 	if p.waitsUsed == len(p.waits) {
 		w := &partitionWait{produce: p}
@@ -64,7 +64,7 @@ func (p *produceOp) newWait(row *protocol.PartitionProduceResponse, part *replic
 	return w.wait
 }
 
-// complete is told that the row can be answered.
+// complete records the partition's outcome, and finishes the request if it was the last.
 func (w *partitionWait) complete(err error) {
 	p, row := w.produce, w.result
 	w.result = nil
@@ -80,7 +80,7 @@ func (w *partitionWait) complete(err error) {
 	}
 }
 
-// resize returns an array of n elements of any content, in the memory of s if it has room.
+// resize returns a slice of n elements with unspecified content, reusing s if its capacity allows.
 func resize[T any](s []T, n int) []T {
 	if n <= cap(s) {
 		return s[:n]

@@ -13,7 +13,7 @@ import (
 	"barnabas/core/task"
 )
 
-// recompression is a batch on its way from the codec it came with to the topic's own (compression.type).
+// recompression converts a batch from the producer's codec to the topic's compression.type.
 type recompression struct {
 	data     *protocol.PartitionProduceData
 	facts    *record.Facts
@@ -24,12 +24,12 @@ type recompression struct {
 	err      error
 }
 
-// needsRecompression says whether the topic wants the batch compressed otherwise.
+// needsRecompression reports whether the topic requires a different codec than the batch has.
 func needsRecompression(rules *replica.ProduceConfig, f *record.Facts) bool {
 	return !rules.AsProduced && int(rules.Codec) != f.Attributes.Codec()
 }
 
-// recompress compresses a batch apart from the loop, then goes on with the request.
+// recompress suspends the request while a worker recompresses the batch.
 func (p *produceOp) recompress(r *recompression) {
 	h := p.handlers
 	p.suspend()
@@ -37,7 +37,7 @@ func (p *produceOp) recompress(r *recompression) {
 		Then(func(task.Done, error) { p.onRecompressed(r) })
 }
 
-// onRecompressed takes over what was made of a batch: facts and bytes are the new ones from here on.
+// onRecompressed replaces the batch with the result, or records the error, and resumes the request.
 func (p *produceOp) onRecompressed(r *recompression) {
 	if r.err != nil {
 		r.facts.Err = r.err
@@ -47,12 +47,12 @@ func (p *produceOp) onRecompressed(r *recompression) {
 	p.resume()
 }
 
-// run makes the batch anew, as a stream from the one codec to the other that ends where the batch becomes too large for the topic. It
-// runs apart from the loop.
+// run streams the records from one codec to the other, and stops if the batch exceeds the topic's
+// limit. It runs off the event loop.
 func (r *recompression) run(w *workerScratch) {
 	h := &r.facts.Header
 	batch := r.data.Records.Bytes
-	// The records were opened before, within decompressed.max.bytes.
+	// Inspection has already checked the size against decompressed.max.bytes.
 	from, err := w.decoder.Open(h.Attributes.Codec(), batch[record.HeaderBytes:h.Length], compress.Unbounded)
 	if err == nil {
 		r.output, err = w.encoder.Append(bytes.Clone(batch[:record.HeaderBytes]), r.codec, r.level, from, r.facts.RecordsBytes,

@@ -10,16 +10,18 @@ import (
 	"barnabas/core/task"
 )
 
-// invalidRecordsError says that a batch has records that may not enter its topic. Which ones they are takes another look at the
-// records, apart from the loop. A client is told of each of them, since it takes the others for good ones.
+// invalidRecordsError reports that some records of a batch violate the topic's config. Identifying
+// them takes a second pass, off the event loop. The response must list each of them, because
+// clients assume that unlisted records are valid.
 type invalidRecordsError struct {
 	rules replica.ProduceConfig
-	now   int64 // the broker's time of day
+	now   int64 // the broker's wall clock
 }
 
 func (b *invalidRecordsError) Error() string { return "some records may not enter this topic" }
 
-// checkRecords decides about keys and timestamps. Its error is a *invalidRecordsError if it is about single records.
+// checkRecords validates keys and timestamps. It returns an *invalidRecordsError if individual
+// records are at fault.
 func checkRecords(rules *replica.ProduceConfig, f *record.Facts, now int64) error {
 	switch {
 	case rules.KeyRequired && f.Keyless > 0:
@@ -32,7 +34,7 @@ func checkRecords(rules *replica.ProduceConfig, f *record.Facts, now int64) erro
 	return &invalidRecordsError{rules: *rules, now: now}
 }
 
-// A timestampSkew is where a timestamp lies too far from the broker's time.
+// timestampSkew is the direction in which a timestamp is too far from the broker's clock.
 type timestampSkew int
 
 const (
@@ -41,10 +43,10 @@ const (
 	skewFuture
 )
 
-// skewOf returns the side on which a record's timestamp is too far away.
+// skewOf checks a record's timestamp against the topic's limits.
 func skewOf(rules *replica.ProduceConfig, timestamp, now int64) timestampSkew {
 	switch {
-	case rules.LogAppendTime || timestamp == record.NoTimestamp: // there is no CreateTime to judge
+	case rules.LogAppendTime || timestamp == record.NoTimestamp: // there is no CreateTime to validate
 	case timestamp < now && uint64(now-timestamp) > uint64(rules.BeforeMax):
 		return skewPast
 	case timestamp > now && uint64(timestamp-now) > uint64(rules.AfterMax):
@@ -53,7 +55,8 @@ func skewOf(rules *replica.ProduceConfig, timestamp, now int64) timestampSkew {
 	return skewNone
 }
 
-// collectRecordErrors finds the bad records of a batch, then goes on with the request, which refuses the batch.
+// collectRecordErrors suspends the request while a worker identifies the invalid records. The
+// resumed request then rejects the batch.
 func (p *produceOp) collectRecordErrors(bad *invalidRecordsError, data *protocol.PartitionProduceData, facts *record.Facts) {
 	h := p.handlers
 	p.suspend()
@@ -61,10 +64,12 @@ func (p *produceOp) collectRecordErrors(bad *invalidRecordsError, data *protocol
 		Then(func(task.Done, error) { p.resume() })
 }
 
-// maxRecordErrors is how many bad records of a batch a client is told of. A small compressed batch may have millions.
+// maxRecordErrors bounds the record errors reported for one batch. A small compressed batch can
+// hold millions of records.
 const maxRecordErrors = 1 << 16
 
-// collect returns a refusal that names the bad records. It reads no state, so it may run apart from the loop.
+// collect returns a *recordErrors that lists the invalid records. It touches no shared state, so it
+// may run off the event loop.
 func (b *invalidRecordsError) collect(w *workerScratch, batch []byte, h *record.Header) error {
 	noKey := protocol.String("a record of a compacted topic needs a key")
 	skewMessages := [...]protocol.NullString{
@@ -81,7 +86,7 @@ func (b *invalidRecordsError) collect(w *workerScratch, batch []byte, h *record.
 		if b.rules.KeyRequired && rec.Keyless {
 			reason = noKey
 		} else if at := skewOf(&b.rules, timestamp, b.now); at != skewNone {
-			code = protocol.ErrInvalidTimestamp // Kafka's code as soon as one timestamp is bad
+			code = protocol.ErrInvalidTimestamp // Kafka uses this code if any timestamp is invalid
 			reason = skewMessages[at]
 		} else {
 			return nil

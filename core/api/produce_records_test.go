@@ -179,7 +179,8 @@ func withValidCRC(p []byte) []byte {
 	return p
 }
 
-// What nothing is wrong with is stored as it came, to the byte, but for base offset and leader epoch.
+// What nothing is wrong with is stored as it came, to the byte, but for base offset and leader
+// epoch.
 func TestBatchesStayAsTheyCame(t *testing.T) {
 	r := newScriptedHarness(t)
 	for number := range codecs {
@@ -263,7 +264,8 @@ func TestATopicsOwnCompression(t *testing.T) {
 	}
 }
 
-// A client may be too old to know zstd, and write to a topic that is stored with it: the broker compresses, and not the client.
+// A client may be too old to know zstd, and write to a topic that is stored with it: the broker
+// compresses, and not the client.
 func TestAnOldClientWritesToATopicWithZstd(t *testing.T) {
 	r := withTopics(t, map[string][]string{"squeezed": {"compression.type", "zstd"}})
 	for number, want := range map[int]protocol.Error{0: protocol.ErrNone, 1: protocol.ErrNone, 4: protocol.ErrUnsupportedCompressionType} {
@@ -273,7 +275,8 @@ func TestAnOldClientWritesToATopicWithZstd(t *testing.T) {
 	}
 }
 
-// Compressing takes a while, apart from the loop. What one producer sent meanwhile is not appended before.
+// Compressing takes a while, apart from the loop. What one producer sent meanwhile is not appended
+// before.
 func TestRepackedBatchesKeepTheirOrder(t *testing.T) {
 	r := withTopics(t, map[string][]string{"squeezed": {"compression.type", "zstd"}})
 	var messages []protocol.Message

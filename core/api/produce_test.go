@@ -92,7 +92,8 @@ func TestProduceVerdictsInEveryVersion(t *testing.T) {
 	})
 }
 
-// Some clients allow no time at all: they want to wait for no other replica. What is stored must not be called late, or they send it again.
+// Some clients allow no time at all: they want to wait for no other replica. What is stored must
+// not be called late, or they send it again.
 func TestNoTimeIsTimeForTheLeadersOwnDisk(t *testing.T) {
 	r := newScriptedHarness(t)
 	for _, acks := range []int16{1, -1} {

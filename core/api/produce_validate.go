@@ -10,7 +10,7 @@ import (
 	"barnabas/core/replica"
 )
 
-// recordErrors is a verdict that some records earned and the whole batch shares: the client is told which.
+// recordErrors rejects a whole batch and lists the records that caused it.
 type recordErrors struct {
 	error
 	records []protocol.ProduceBatchIndexAndErrorMessage
@@ -18,8 +18,8 @@ type recordErrors struct {
 
 func (r *recordErrors) Unwrap() error { return r.error }
 
-// validateBatch decides from the facts, in Kafka's order, whether a client's records may enter a topic with these rules. now is
-// the broker's time of day. It changes nothing.
+// validateBatch checks an inspected batch against the topic's config, in the same order as Kafka.
+// now is the broker's wall clock. It has no side effects.
 func validateBatch(version int16, m *protocol.ProduceRequest, rules *replica.ProduceConfig, f *record.Facts, now int64) error {
 	switch {
 	case m.Acks != int16(replica.AcksAll) && m.Acks != int16(replica.AcksLeader) && m.Acks != int16(replica.AcksNone):
@@ -28,7 +28,8 @@ func validateBatch(version int16, m *protocol.ProduceRequest, rules *replica.Pro
 		return fmt.Errorf("%w: a transactional batch in a request without a transactional id", protocol.ErrTransactionalIdAuthorizationFailed)
 	case f.Batches > 0 && f.BaseOffset != 0:
 		return fmt.Errorf("%w: a producer's batch begins at offset 0, this one at %d", protocol.ErrInvalidRecord, f.BaseOffset)
-	case f.Batches > 0 && f.Length > rules.MessageBytesMax: // before the bytes are: they need not have been looked at
+	// before f.Err, because an oversized batch may not have been parsed
+	case f.Batches > 0 && f.Length > rules.MessageBytesMax:
 		return tooLargeError(f.Length, rules)
 	case f.Err != nil:
 		return parseError(f.Err)
@@ -49,10 +50,10 @@ func tooLargeError(size int, rules *replica.ProduceConfig) error {
 	return fmt.Errorf("%w: a batch of %d bytes, max.message.bytes is %d", protocol.ErrMessageTooLarge, size, rules.MessageBytesMax)
 }
 
-// parseError finds the code for bytes that are no batch.
+// parseError adds the Kafka error code to the error of an unparsable batch.
 func parseError(err error) error {
 	if code := protocol.ErrNone; errors.As(err, &code) {
-		return err // it has its own: the batch could not be compressed anew
+		return err // already has a code, for example from recompression
 	}
 	code := protocol.ErrCorruptMessage
 	switch {
@@ -62,12 +63,12 @@ func parseError(err error) error {
 		return fmt.Errorf("%w: %w (decompressed.max.bytes)", protocol.ErrMessageTooLarge, err)
 	case errors.Is(err, record.ErrOldFormat), errors.Is(err, record.ErrTruncated), errors.Is(err, record.ErrInvalid),
 		errors.Is(err, compress.ErrCorrupt):
-		code = protocol.ErrInvalidRecord // sent again the batch would be the same
+		code = protocol.ErrInvalidRecord // not retriable, because a retry would send the same bytes
 	}
 	return fmt.Errorf("%w: %w", code, err)
 }
 
-// checkHeader decides about the batch as a whole.
+// checkHeader validates the batch header.
 func checkHeader(f *record.Facts) error {
 	switch {
 	case f.Attributes.IsControl():

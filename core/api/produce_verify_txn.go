@@ -13,32 +13,35 @@ import (
 	"barnabas/core/wire"
 )
 
-// A partition takes the first batch of a transaction only if the coordinator says that the partition is in it. Otherwise a batch that comes
-// late would begin a transaction that nobody ends (KIP-890). Newer clients leave it to brokers to put the partition in.
+// A partition accepts the first batch of a transaction only after the coordinator confirms that the
+// partition is in the transaction. Otherwise a delayed batch could start a hanging transaction
+// (KIP-890). Newer clients rely on the broker to add the partition in the same call.
 
 const (
 	verifyTxnVersion     = 5
-	concurrentTxnBackoff = 20 * time.Millisecond // before the coordinator is asked again while the transaction before is ending
+	concurrentTxnBackoff = 20 * time.Millisecond // between retries while the previous transaction is still completing
 	concurrentTxnTimeout = 100 * time.Millisecond
-	verifyTxnTimeout     = 2 * time.Second // how long the coordinator may take
-	// produceAddsPartitionsSince is the version of Produce whose clients leave it to brokers to put partitions into transactions, and commitAddsPartitionsSince
-	// that of TxnOffsetCommit.
+	verifyTxnTimeout     = 2 * time.Second // for the coordinator's response
+	// From these versions of Produce and TxnOffsetCommit on, the broker adds the partition to the
+	// transaction instead of only verifying it.
 	produceAddsPartitionsSince = 12
 	commitAddsPartitionsSince  = 5
-	// commitAbortableSince is the first version of TxnOffsetCommit that knows TRANSACTION_ABORTABLE.
+	// commitAbortableSince is the first TxnOffsetCommit version that supports
+	// TRANSACTION_ABORTABLE.
 	commitAbortableSince = 4
 )
 
-// txnVerification is what a coordinator said of one partition.
+// txnVerification is the coordinator's result for one partition.
 type txnVerification struct {
 	partition *replica.Partition
 	producer  int64
-	endedTxns int // transactions of the producer that had ended there when it was asked
+	endedTxns int // the producer's completed transactions in the partition when verification began
 	err       error
 }
 
-// verifyTxn says whether the producer's batch, which is the one at that place of the request, may enter the partition. It may have to ask the
-// coordinator: then the request is away, and this is called again.
+// verifyTxn checks that a transactional batch may be appended to the partition. at is the batch's
+// index in the request. If the coordinator must be consulted, verifyTxn suspends the request and is
+// called again after it resumes.
 func (p *produceOp) verifyTxn(part *replica.Partition, facts *record.Facts, at int) error {
 	id, version := facts.ProducerID, p.request.Header.RequestApiVersion
 	if !facts.Attributes.IsTransactional() || part.Log.InTransaction(id, facts.ProducerEpoch) {
@@ -52,7 +55,8 @@ func (p *produceOp) verifyTxn(part *replica.Partition, facts *record.Facts, at i
 	}
 	if e := p.findVerification(part, id); e != nil {
 		if e.err == nil && version < produceAddsPartitionsSince && part.Log.CompletedTransactions(id) != e.endedTxns {
-			return protocol.ErrInvalidTxnState // it ended meanwhile; newer clients have another epoch then
+			// the transaction ended during verification; newer clients are fenced by the epoch bump
+			return protocol.ErrInvalidTxnState
 		}
 		return e.err
 	}
@@ -76,11 +80,13 @@ func (p *produceOp) verifyTxn(part *replica.Partition, facts *record.Facts, at i
 	return nil
 }
 
-// partitionsToVerify returns the partitions that the producer's batches are for from that place on and that are not in its transaction yet, and notes
-// that they were asked for. One question about all of them takes one record of the coordinator. A step looks at a few (rule T2), and always
-// at the first.
+// partitionsToVerify returns the partitions of the producer's batches, from batch index from on,
+// that are not in its transaction yet, and records a pending verification for each. Batching them
+// costs the coordinator a single record. One call covers a bounded number of batches (rule T2),
+// always including the first.
 func (p *produceOp) partitionsToVerify(of *record.Facts, from int) (topics []protocol.AddPartitionsToTxnTopic) {
-	fit := (p.handlers.maxRequestElements(protocol.KeyAddPartitionsToTxn) - 1) / 2 // the transaction, and a topic per partition
+	// one element for the transaction, and at most two per partition
+	fit := (p.handlers.maxRequestElements(protocol.KeyAddPartitionsToTxn) - 1) / 2
 	at, limit := 0, from+min(p.handlers.slicer.budget, fit)
 	for i := range p.message.TopicData {
 		topic := &p.message.TopicData[i]
@@ -101,7 +107,7 @@ func (p *produceOp) partitionsToVerify(of *record.Facts, from int) (topics []pro
 			}
 			first := facts.BaseSequence
 			if p.request.Header.RequestApiVersion >= produceAddsPartitionsSince {
-				first = 0 // each transaction has its own epoch
+				first = 0 // each transaction has a new epoch, so sequences restart
 			}
 			part.Log.ExpectSequence(of.ProducerID, of.ProducerEpoch, first)
 			p.verifications = append(p.verifications, txnVerification{partition: part, producer: of.ProducerID, endedTxns: part.Log.CompletedTransactions(of.ProducerID)})
@@ -115,7 +121,7 @@ func (p *produceOp) partitionsToVerify(of *record.Facts, from int) (topics []pro
 	return topics
 }
 
-// findVerification returns what the coordinator has said of a partition, or nil.
+// findVerification returns the verification for a partition and producer, or nil.
 func (p *produceOp) findVerification(part *replica.Partition, producer int64) *txnVerification {
 	for i := range p.verifications {
 		if e := &p.verifications[i]; e.partition == part && e.producer == producer {
@@ -125,8 +131,9 @@ func (p *produceOp) findVerification(part *replica.Partition, producer int64) *t
 	return nil
 }
 
-// verifyRemaining asks for all partitions that are left, before the request waits for room behind others: at the head of those it would hold
-// up all producers while it asks. Then the request is away, and this is called again.
+// verifyRemaining verifies all remaining partitions before the request joins the backpressure
+// queue, because verifying at the head of the queue would stall all producers. It may suspend the
+// request, and is then called again.
 func (p *produceOp) verifyRemaining() {
 	at, row := p.nextBatch, p.nextPartition
 	for i := p.nextTopic; i < len(p.message.TopicData); i++ {
@@ -145,7 +152,8 @@ func (p *produceOp) verifyRemaining() {
 				p.verifications = append(p.verifications, txnVerification{partition: part, producer: facts.ProducerID, endedTxns: part.Log.CompletedTransactions(facts.ProducerID)})
 				continue
 			}
-			if _ = p.verifyTxn(part, facts, at-1); p.isSuspended { // an error is told when it is its turn
+			// an error is reported later, when the batch is appended
+			if _ = p.verifyTxn(part, facts, at-1); p.isSuspended {
 				return
 			}
 		}
@@ -153,7 +161,8 @@ func (p *produceOp) verifyRemaining() {
 	}
 }
 
-// produceVerificationError returns what a producer is told in place of the coordinator's code.
+// produceVerificationError maps the coordinator's error code to the one that the Produce version
+// expects.
 func produceVerificationError(code protocol.Error, version int16) error {
 	switch code {
 	case protocol.ErrNone:
@@ -174,8 +183,9 @@ func produceVerificationError(code protocol.Error, version int16) error {
 	return code
 }
 
-// verificationError is a retriable failure of the transaction coordinator. Its code is NOT_ENOUGH_REPLICAS, as
-// in Kafka, because all producers retry that one. Its message names the real cause.
+// verificationError is a retriable failure of the transaction coordinator. Its code is
+// NOT_ENOUGH_REPLICAS, as in Kafka, because all producers retry that one. Its message names the
+// real cause.
 type verificationError struct{ cause protocol.Error }
 
 func (u verificationError) Error() string {
@@ -184,7 +194,8 @@ func (u verificationError) Error() string {
 
 func (verificationError) Unwrap() error { return protocol.ErrNotEnoughReplicas }
 
-// commitVerificationError returns the error of a TxnOffsetCommit for the transaction coordinator's code.
+// commitVerificationError returns the error of a TxnOffsetCommit for the transaction coordinator's
+// code.
 func commitVerificationError(code protocol.Error, version int16) error {
 	switch {
 	case code == protocol.ErrProducerFenced:
@@ -195,7 +206,8 @@ func commitVerificationError(code protocol.Error, version int16) error {
 	return code
 }
 
-// verifyTxnPartitions has the coordinator put partitions into a transaction, or say whether they are in it. There is a code for each, in their order.
+// verifyTxnPartitions adds partitions to a transaction, or verifies them, and calls done with one
+// code per partition in request order. It retries briefly on CONCURRENT_TRANSACTIONS.
 func (h *Handlers) verifyTxnPartitions(m *protocol.AddPartitionsToTxnTransaction, done func([]protocol.Error)) {
 	limit := h.env.Loop.Now().Add(concurrentTxnTimeout)
 	var send func()
@@ -211,7 +223,7 @@ func (h *Handlers) verifyTxnPartitions(m *protocol.AddPartitionsToTxnTransaction
 	send()
 }
 
-// sendAddPartitionsToTxn asks once, in a later step at the earliest.
+// sendAddPartitionsToTxn makes one attempt. done is never called in the current step.
 func (h *Handlers) sendAddPartitionsToTxn(m *protocol.AddPartitionsToTxnTransaction, done func([]protocol.Error)) {
 	count := 0
 	for i := range m.Topics {

@@ -10,16 +10,17 @@ import (
 	"barnabas/core/wire"
 )
 
-// quotaManager holds back clients that do more than they may: an answer leaves at once and says how long the client should wait, and as long nothing
-// more is read from the connection (KIP-219). Brokers are never held back, or they would fall out of sync.
+// quotaManager enforces client quotas. The response to a client over its quota is sent immediately
+// with a throttle time, and the connection is muted for that long (KIP-219). Brokers are never
+// throttled, because followers would fall out of the ISR.
 type quotaManager struct {
 	handlers  *Handlers
 	usage     quota.Tracker
-	mutations quota.Tracker // of partitions, whose windows are others
+	mutations quota.Tracker // controller_mutation_rate, which has its own window
 	throttled [quota.NumKinds]ThrottleStats
 }
 
-// ThrottleStats is how often clients were held back, and for how long in all.
+// ThrottleStats counts throttled responses and their total throttle time.
 type ThrottleStats struct {
 	Answers int64
 	Time    time.Duration
@@ -27,26 +28,26 @@ type ThrottleStats struct {
 
 func newQuotaManager(h *Handlers) *quotaManager {
 	q := &quotaManager{handlers: h, usage: quota.Tracker{Window: h.options.QuotaWindow}, mutations: quota.Tracker{Window: h.options.MutationWindow}}
-	q.mutations.Window.Count++ // these may be saved up for all windows, the others for all but one
+	q.mutations.Window.Count++ // the mutation burst covers all windows, while other quotas cover all but one
 	return q
 }
 
-// Throttled returns that for one kind of quota.
+// Throttled returns the throttle statistics for one kind of quota.
 func (h *Handlers) Throttled(kind quota.Kind) ThrottleStats { return h.quotas.throttled[kind] }
 
-// isEnabled says whether anybody has such a quota.
+// isEnabled reports whether any entity has a quota of this kind.
 func (q *quotaManager) isEnabled(kind quota.Kind) bool {
 	return q.handlers.image().Kept.Limits.Has(kind)
 }
 
-// record notes in a book what the client of a request has done, and returns how long it should wait.
+// record charges n to the request's client and returns the resulting throttle time.
 func (q *quotaManager) record(b *quota.Tracker, r *wire.Request, kind quota.Kind, n quota.Amount) time.Duration {
 	return b.Record(&q.handlers.image().Kept.Limits, q.handlers.env.Loop.Now(), kind, userOf(r), r.Header.ClientId.Value, n)
 }
 
 func userOf(r *wire.Request) string { return r.Connection().Principal().Name }
 
-// throttle has the client of a request wait, from the answer on.
+// throttle applies a throttle time to the request and counts it.
 func (q *quotaManager) throttle(r *wire.Request, kind quota.Kind, wait time.Duration) {
 	if wait > 0 {
 		r.Throttle(wait)
@@ -55,15 +56,15 @@ func (q *quotaManager) throttle(r *wire.Request, kind quota.Kind, wait time.Dura
 	}
 }
 
-// recordProduce counts a request with records.
+// recordProduce charges the request's size to the produce quota.
 func (q *quotaManager) recordProduce(r *wire.Request) {
 	if q.isEnabled(quota.Produce) {
 		q.throttle(r, quota.Produce, q.record(&q.usage, r, quota.Produce, quota.Of(r.Bytes())))
 	}
 }
 
-// fetchAllowance returns how many bytes of records a consumer may be sent now. It is 0 if it had too many, and then wait says how long it should ask
-// for none.
+// fetchAllowance returns how many record bytes a consumer may fetch now. If it is over its quota,
+// bytes is 0 and wait is the throttle time.
 func (q *quotaManager) fetchAllowance(r *wire.Request) (bytes int, wait time.Duration) {
 	if !q.isEnabled(quota.Consume) {
 		return math.MaxInt, 0
@@ -75,14 +76,15 @@ func (q *quotaManager) fetchAllowance(r *wire.Request) (bytes int, wait time.Dur
 	return max(left.Whole(), 1), 0
 }
 
-// recordFetch counts records that a consumer is sent.
+// recordFetch charges fetched bytes to the consume quota.
 func (q *quotaManager) recordFetch(r *wire.Request, bytes int) {
 	if q.isEnabled(quota.Consume) {
 		q.record(&q.usage, r, quota.Consume, quota.Of(bytes))
 	}
 }
 
-// throttle ends a fetch without records. A session stays as it is, and none begins.
+// throttle completes the fetch with an empty response. An existing session is left unchanged, and
+// no new one is created.
 func (f *fetchOp) throttle(wait time.Duration) {
 	f.handlers.quotas.throttle(f.request, quota.Consume, wait)
 	f.response = protocol.FetchResponse{}
@@ -93,11 +95,13 @@ func (f *fetchOp) throttle(wait time.Duration) {
 	f.complete(nil)
 }
 
-// maxMutatedPartitions is more than the controller changes with one request.
+// maxMutatedPartitions is the controller's limit per request. Larger changes are not charged,
+// because the controller rejects them.
 const maxMutatedPartitions = 10_000
 
-// applyMutationQuota counts partitions that a client wants to be made or deleted. From one version on a request is refused that comes too early, and older
-// ones are taken, and their clients wait.
+// applyMutationQuota charges partitions that are created or deleted to controller_mutation_rate.
+// From version strictFrom on, a client over its quota is rejected. Older versions are accepted and
+// throttled.
 func (h *Handlers) applyMutationQuota(r *wire.Request, strictFrom int16, partitions int) error {
 	q := h.quotas
 	if !q.isEnabled(quota.Mutations) || partitions > maxMutatedPartitions {
@@ -126,10 +130,12 @@ func (q *quotaManager) admitMutation(r *wire.Request, partitions int) (time.Dura
 	return 0, nil
 }
 
-// HasRequestQuotas says whether it matters how long requests take.
+// HasRequestQuotas reports whether any request_percentage quota is set, which requires timing the
+// handlers.
 func (h *Handlers) HasRequestQuotas() bool { return h.quotas.isEnabled(quota.Requests) }
 
-// OnRespond counts the time that a request took. Nobody waits for that longer than one window, as in Kafka.
+// OnRespond charges the handler's time to the request quota. As in Kafka, the throttle time is
+// capped at one window.
 func (h *Handlers) OnRespond(r *wire.Request) {
 	q := h.quotas
 	if !q.isEnabled(quota.Requests) || r.Facts.Err != nil || isInterBroker(r) {

@@ -18,7 +18,8 @@ func clientID(name string) entity {
 	return entity{EntityType: "client-id", EntityName: protocol.String(name)}
 }
 
-// alterQuotasRequest makes a request for one entity. An operation is KEY=VALUE, or a key that is taken away.
+// alterQuotasRequest makes a request for one entity. An operation is KEY=VALUE, or a key that is
+// taken away.
 func alterQuotasRequest(of []entity, operations ...protocol.OpData) *protocol.AlterClientQuotasRequest {
 	m := protocol.NewAlterClientQuotasRequest()
 	m.Entries = []protocol.AlterClientQuotasRequestEntryData{{Entity: of, Ops: operations}}
@@ -35,7 +36,8 @@ func (r *harness) setQuotas(of []entity, operations ...protocol.OpData) {
 	}
 }
 
-// A producer is answered at once, and told how long it should wait. As long nothing more of it is served. Others are not held back.
+// A producer is answered at once, and told how long it should wait. As long nothing more of it is
+// served. Others are not held back.
 func TestProducersAreThrottled(t *testing.T) {
 	r := newScriptedHarness(t, "quota.window.num", "2")
 	r.setQuotas([]entity{user("ANONYMOUS"), clientID("test")}, rate("producer_byte_rate", 1000))
@@ -57,7 +59,8 @@ func TestProducersAreThrottled(t *testing.T) {
 	}
 }
 
-// A consumer that had too much gets an empty answer at once, also in a session, and everything when it has waited.
+// A consumer that had too much gets an empty answer at once, also in a session, and everything when
+// it has waited.
 func TestConsumersAreThrottled(t *testing.T) {
 	for _, inSession := range []bool{false, true} {
 		r := newScriptedHarness(t, "quota.window.num", "2")
@@ -103,8 +106,8 @@ func TestConsumersAreThrottled(t *testing.T) {
 	}
 }
 
-// Newer requests for partitions are refused when a client has made too many, and older ones are taken: then it waits. What changes nothing is
-// free.
+// Newer requests for partitions are refused when a client has made too many, and older ones are
+// taken: then it waits. What changes nothing is free.
 func TestChangesOfTopicsAreThrottled(t *testing.T) {
 	r := newHarness(t, "controller.quota.window.num", "1")
 	r.setQuotas([]entity{clientID("test")}, rate("controller_mutation_rate", 0.5))
@@ -168,7 +171,8 @@ func TestQuotasAreToldAsTheyWereSet(t *testing.T) {
 	everybody := entity{EntityType: "user"}
 	r.setQuotas([]entity{user("alice"), clientID("c")}, rate("producer_byte_rate", 1<<40+1), rate("consumer_byte_rate", 3))
 	r.setQuotas([]entity{everybody}, rate("producer_byte_rate", 5))
-	r.setQuotas([]entity{clientID("c"), user("alice")}, rate("consumer_byte_rate", 4)) // the same, named the other way round
+	// the same, named the other way round
+	r.setQuotas([]entity{clientID("c"), user("alice")}, rate("consumer_byte_rate", 4))
 	r.setQuotas([]entity{user("bob")}, rate("producer_byte_rate", 7))
 	r.setQuotas([]entity{user("bob")}, protocol.OpData{Key: "producer_byte_rate", Remove: true})
 	const exact, theDefault, any = 0, 1, 2

@@ -6,7 +6,8 @@ import (
 	"barnabas/core/share"
 )
 
-// readStateAPI tells a new leader of partitions what share groups know of them. Leaders before it can't write any more.
+// readStateAPI implements ReadShareGroupState, with which a partition's new leader loads the
+// share-partition state. The read fences the writes of earlier leaders.
 //
 // Key 84, version 0 (flexible).
 type readStateAPI struct{}

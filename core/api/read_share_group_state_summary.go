@@ -6,7 +6,8 @@ import (
 	"barnabas/core/share"
 )
 
-// readStateSummaryAPI says where share groups are in partitions, to who asks for their offsets or lag.
+// readStateSummaryAPI implements ReadShareGroupStateSummary, which returns what is needed to
+// compute a share group's offsets and lag.
 //
 // Key 87, versions 0–1 (flexible).
 type readStateSummaryAPI struct{}

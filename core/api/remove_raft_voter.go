@@ -2,7 +2,9 @@ package api
 
 import "barnabas/core/protocol"
 
-// Key 81, version 0 (flexible). The leader of the voters has a node vote no more, see quorum.RemoveVoter.
+// RemoveRaftVoter removes a node from the voters of the metadata quorum. See quorum.RemoveVoter.
+//
+// Key 81, version 0 (flexible).
 
 func decideRemoveRaftVoter(s ActiveController, m *protocol.RemoveRaftVoterRequest, done func(*protocol.RemoveRaftVoterResponse)) {
 	s.Quorum().RemoveVoter(m, done)

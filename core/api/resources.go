@@ -6,24 +6,26 @@ import (
 	"barnabas/core/wire"
 )
 
-// NamedResource is what a request names.
+// NamedResource is a resource that a request names.
 type NamedResource struct {
 	Resource  Resource
 	Name      string
-	Partition int32 // of a topic; -1: the request names the topic as such, or something else
+	Partition int32 // -1 for a whole topic and for other resource types
 }
 
-// PartialFailure is what becomes of the rest of a request when one thing that it names is refused.
+// PartialFailure describes what happens to the rest of a request when one of its resources is
+// rejected.
 type PartialFailure uint8
 
-// What becomes of the rest.
+// The kinds of PartialFailure.
 const (
-	RestServed       PartialFailure = iota // the refused thing has an error of its own
-	RestSkipped                            // there is one error for all, and nothing was done
-	RestNotAttempted                       // the same, but each thing has its error: that of the others is OPERATION_NOT_ATTEMPTED
+	RestServed       PartialFailure = iota // the rejected resource gets its own error, and the others are served
+	RestSkipped                            // nothing is done, and there is one error for the whole request
+	RestNotAttempted                       // nothing is done, and the other resources get OPERATION_NOT_ATTEMPTED
 )
 
-// resourceVisitor is told each thing that a request names. A topic may be named by its id.
+// resourceVisitor is called for each resource that a request names. id is set for topics that are
+// named by ID.
 type resourceVisitor func(resource NamedResource, id protocol.UUID)
 
 func (n resourceVisitor) topic(name string, id protocol.UUID) {
@@ -42,7 +44,7 @@ func (n resourceVisitor) transaction(id string) {
 	n(NamedResource{ResourceTransactionalID, id, -1}, protocol.UUID{})
 }
 
-// configs names what has the settings, if rights know such things.
+// configs visits a config resource if its type is also an ACL resource type.
 func (n resourceVisitor) configs(kind int8, name string) {
 	switch kind {
 	case metadata.ResourceTopic:
@@ -52,7 +54,8 @@ func (n resourceVisitor) configs(kind int8, name string) {
 	}
 }
 
-// forEachResource calls f with each thing that the request names.
+// forEachResource calls f with each resource that the request names, with topic IDs resolved to
+// names.
 func (h *Handlers) forEachResource(r *wire.Request, f func(NamedResource)) {
 	row := h.specs.Of(r.Message)
 	if row.resources == nil {
@@ -62,7 +65,7 @@ func (h *Handlers) forEachResource(r *wire.Request, f func(NamedResource)) {
 		if resource.Name == "" && !id.IsZero() {
 			t := h.image().Topic(id)
 			if t == nil {
-				return // UNKNOWN_TOPIC_ID, whatever else
+				return // the result will be UNKNOWN_TOPIC_ID in any case
 			}
 			resource.Name = t.Name
 		}
@@ -70,7 +73,8 @@ func (h *Handlers) forEachResource(r *wire.Request, f func(NamedResource)) {
 	})
 }
 
-// Resources calls f with each thing that such a request names. Topics may be named by their ids alone: they have no names then.
+// Resources calls f with each resource that m names. Topics that are named only by ID have an empty
+// name.
 func (row *Spec) Resources(m protocol.Message, f func(NamedResource)) {
 	if row.resources != nil {
 		row.resources(m, func(resource NamedResource, _ protocol.UUID) { f(resource) })
@@ -81,7 +85,7 @@ func listsResources[Q protocol.Message](f func(Q, resourceVisitor)) func(protoco
 	return func(m protocol.Message, name resourceVisitor) { f(m.(Q), name) }
 }
 
-// listsGroups is for requests that name groups and nothing else.
+// listsGroups builds Spec.resources for a request that names only groups.
 func listsGroups[Q protocol.Message](ids func(Q) []string) func(protocol.Message, resourceVisitor) {
 	return func(m protocol.Message, name resourceVisitor) {
 		for _, id := range ids(m.(Q)) {
@@ -90,7 +94,7 @@ func listsGroups[Q protocol.Message](ids func(Q) []string) func(protocol.Message
 	}
 }
 
-// listsTransactions is the same of transactional ids.
+// listsTransactions builds Spec.resources for a request that names only transactional IDs.
 func listsTransactions[Q protocol.Message](ids func(Q) []string) func(protocol.Message, resourceVisitor) {
 	return func(m protocol.Message, name resourceVisitor) {
 		for _, id := range ids(m.(Q)) {

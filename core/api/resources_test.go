@@ -11,7 +11,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// requestWithTwoResources is a request that names two things of each kind, if it can: led and other are topics, of these ids.
+// requestWithTwoResources is a request that names two things of each kind, if it can: led and other
+// are topics, of these ids.
 func requestWithTwoResources(key, version int16, led, other protocol.UUID) protocol.Message {
 	m, more := requestWithOneResource(key, version, led), requestWithOneResource(key, version, other)
 	renameResources(reflect.ValueOf(more))
@@ -131,7 +132,8 @@ func (r *harness) prepare(key int16, led, other protocol.UUID) {
 	}
 }
 
-// newResourceHarness is a broker with the two topics, a group and a transactional id, whose requests fail as faults says.
+// newResourceHarness is a broker with the two topics, a group and a transactional id, whose
+// requests fail as faults says.
 func newResourceHarness(t *testing.T, faults api.Faults) (r *harness, led, other protocol.UUID) {
 	r = &harness{faults: faults, wrap: plainDisk}
 	r.open(t, nil)
@@ -148,7 +150,8 @@ func newResourceHarness(t *testing.T, faults api.Faults) (r *harness, led, other
 	return r, created[0].TopicId, created[1].TopicId
 }
 
-// codesIn returns the error codes of an answer's rows, also those that are NONE, and that of the whole if it is none or has no rows.
+// codesIn returns the error codes of an answer's rows, also those that are NONE, and that of the
+// whole if it is none or has no rows.
 func codesIn(response protocol.Message) []protocol.Error {
 	whole, rows := codesAt(reflect.ValueOf(response).Elem())
 	for _, code := range whole {
@@ -176,7 +179,8 @@ func codesAt(v reflect.Value) (own, below []protocol.Error) {
 	return own, below
 }
 
-// checkRejected wants an error for one of the things that a request names, and for the rest what its row says.
+// checkRejected wants an error for one of the things that a request names, and for the rest what
+// its row says.
 func checkRejected(t *testing.T, row *api.Spec, version int16, response protocol.Message, resources []api.NamedResource, rejected api.NamedResource, want protocol.Error) {
 	t.Helper()
 	described, _ := protocol.APIByKey(row.Key)
@@ -236,8 +240,9 @@ func (f *resourceFault) Draw(_ *wire.Request, resources func(func(api.NamedResou
 
 func (f *resourceFault) Any() bool { return f.fault != nil }
 
-// Whatever a request names can be refused, in every version, and so can the whole request: the error lands in the row where clients look for
-// it, and the rest gets what the request's row says. A new request has to say what it names, and how it is refused.
+// Whatever a request names can be refused, in every version, and so can the whole request: the
+// error lands in the row where clients look for it, and the rest gets what the request's row says.
+// A new request has to say what it names, and how it is refused.
 func TestEachThingIsRefusedWhereItBelongs(t *testing.T) {
 	faults := &resourceFault{}
 	r, led, other := newResourceHarness(t, faults)

@@ -5,15 +5,15 @@ import (
 	"barnabas/core/record"
 )
 
-// workerScratch is what the handlers keep at a place of env.Work.
+// workerScratch holds the reusable codecs and buffers of one worker.
 type workerScratch struct {
 	decoder compress.Decoder
 	encoder compress.Encoder
 	scanner record.Scanner
 }
 
-// scan calls visit for each record of a batch, which it opens if it is compressed. The records were opened before, within
-// decompressed.max.bytes.
+// scan calls visit for each record of a batch, decompressing it if necessary. The size needs no
+// limit, because it was checked against decompressed.max.bytes when the batch was produced.
 func (w *workerScratch) scan(batch []byte, h *record.Header, visit func(int32, record.Summary) error) error {
 	records := batch[record.HeaderBytes:h.Length]
 	if h.Attributes.Codec() == 0 {

@@ -11,11 +11,12 @@ import (
 	"barnabas/core/wire"
 )
 
-// shareAcknowledge takes what a member of a share group says of records: done, again, never, or that it takes longer.
+// shareAcknowledge accepts, releases, rejects or renews records that a share consumer has acquired.
 //
 // Key 79, versions 1–2 (flexible).
 //
-//   - The answer comes when it is known to count. Of a partition either everything counts that the request says, or nothing.
+//   - The response is sent once the new state is persisted. The acknowledgements for one partition
+//     are atomic.
 func (h *Handlers) shareAcknowledge(r *wire.Request, m *protocol.ShareAcknowledgeRequest) {
 	err := h.checkShareRequest(r, m.GroupId.Value, m.MemberId.Value)
 	if err == nil && m.ShareSessionEpoch == initialShareEpoch {
@@ -70,7 +71,8 @@ func (h *Handlers) shareAcknowledge(r *wire.Request, m *protocol.ShareAcknowledg
 	})
 }
 
-// ackLeaderHint returns who leads a partition whose acknowledgements were refused, if that is another broker.
+// ackLeaderHint returns the leader of a partition whose acknowledgements failed, if that is another
+// broker, and adds its endpoint to nodes.
 func (h *Handlers) ackLeaderHint(r *wire.Request, row *ackResult, nodes []protocol.ShareAcknowledgeNodeEndpoint) (
 	protocol.ShareAcknowledgeLeaderIdAndEpoch, []protocol.ShareAcknowledgeNodeEndpoint,
 ) {
@@ -88,7 +90,7 @@ func (h *Handlers) ackLeaderHint(r *wire.Request, row *ackResult, nodes []protoc
 	return protocol.ShareAcknowledgeLeaderIdAndEpoch{LeaderId: known.Leader, LeaderEpoch: known.LeaderEpoch}, nodes
 }
 
-// partitionAcks is what a member says of records of one partition.
+// partitionAcks holds a request's acknowledgements for one partition.
 type partitionAcks struct {
 	sharePartitionID
 	batches     []share.AckBatch
@@ -97,7 +99,7 @@ type partitionAcks struct {
 
 func isRenewal(a share.AckBatch) bool { return slices.Contains(a.Types, int8(share.Renew)) }
 
-// ackResult says whether that counts.
+// ackResult is the outcome of the acknowledgements for one partition.
 type ackResult struct {
 	sharePartitionID
 	err error
@@ -121,7 +123,8 @@ func shareFetchAcks(m *protocol.ShareFetchRequest) (acks []partitionAcks) {
 	return acks
 }
 
-// acknowledge does what a member says, and calls done when it is known of each partition whether it counts.
+// acknowledge applies the acknowledgements, and calls done when each partition's are persisted or
+// have failed.
 func (h *Handlers) acknowledge(r *wire.Request, s *shareSession, acks []partitionAcks, done func([]ackResult)) {
 	rows, left := make([]ackResult, len(acks)), len(acks)+1
 	finish := func() {

@@ -8,7 +8,8 @@ import (
 	"barnabas/core/record"
 )
 
-// A share group that reads committed records is given none of a transaction before that has ended, and none of an aborted one ever.
+// A share group that reads committed records is given none of a transaction before that has ended,
+// and none of an aborted one ever.
 func TestAShareGroupReadsCommittedRecords(t *testing.T) {
 	r := newShareHarness(t, 0)
 	r.publish(configRecord(metadata.ResourceGroup, "workers", "share.isolation.level", "read_committed"))

@@ -14,24 +14,25 @@ import (
 	"barnabas/core/wire"
 )
 
-// shareStateTopic is where the states of share groups are kept.
+// shareStateTopic stores the state of share partitions.
 var shareStateTopic = protocol.ShareGroupState.String()
 
-// ShareOptions are the settings of share groups' records.
+// ShareOptions configures the share coordinator and the share partitions.
 type ShareOptions struct {
-	Coordinator coordinator.Options[*share.Coordinator] // New and Say are filled in here
-	States      share.Options                           // Exists and LeaderEpoch are, too
+	Coordinator coordinator.Options[*share.Coordinator] // New and Log are set by this package
+	States      share.Options                           // TopicExists and LeaderEpoch are set by this package
 	Topic       InternalTopic
 	SessionsMax int // group.share.max.share.sessions
-	// DeadLetterPrefix begins the names of the topics to which records are copied that groups give up.
+	// DeadLetterPrefix is the name prefix of the dead-letter topics.
 	DeadLetterPrefix string
-	// RulesOf returns what a topic requires of batches, wherever its leaders are.
+	// RulesOf returns a topic's produce config, even if this broker has no replica of it.
 	RulesOf func(topic string) replica.ProduceConfig
-	// SettingsOf returns those of a group that are in force.
+	// SettingsOf returns a group's effective config.
 	SettingsOf func(group string) ShareSettings
 }
 
-// shareCoordinator is the states of share groups that this broker keeps, and the way to those that others keep.
+// shareCoordinator hosts the share-partition state of the __share_group_state partitions that this
+// broker leads. It is also the client for state that other brokers host.
 type shareCoordinator struct {
 	*coordinator.Coordinator[*share.Coordinator]
 	handlers *Handlers
@@ -62,7 +63,7 @@ func newShareCoordinator(h *Handlers) *shareCoordinator {
 	return s
 }
 
-// stateCall is what a request asks about one state.
+// stateCall is the part of a share state request that concerns one share partition.
 type stateCall struct {
 	key share.Key
 	share.State
@@ -72,7 +73,7 @@ func newStateCall(group string, topic protocol.UUID, partition int32, state shar
 	return stateCall{key: share.Key{Group: group, Topic: topic, Partition: partition}, State: state}
 }
 
-// stateReply is what is said of one state.
+// stateReply is the result of one stateCall.
 type stateReply struct {
 	err error
 	share.State
@@ -116,17 +117,18 @@ func decodeStateBatches[B stateBatch](encoded []B) (batches []share.StateBatch) 
 	return batches
 }
 
-// stateAPI is one of the requests about states. Each of them may be about many, which other brokers may keep.
+// stateAPI adapts one of the five share state requests. A request can cover many share partitions
+// with different coordinators, so it is split into stateCalls.
 type stateAPI interface {
-	// listCalls lists the states that the request is about.
+	// listCalls splits the request into one call per partition.
 	listCalls(m protocol.Message) []stateCall
-	// newRequest makes the request for one state.
+	// newRequest builds the request for a single call.
 	newRequest(c *stateCall) (m protocol.Message, version int16)
-	// execute has the state machine answer for one state.
+	// execute runs one call on the coordinator's state machine.
 	execute(s *share.Coordinator, c *stateCall, reply func(stateReply))
-	// newResponse makes the answer of the replies, in the order of the calls.
+	// newResponse builds the response to m from the replies, which are in call order.
 	newResponse(m protocol.Message, replies stateReplies) protocol.Message
-	// parseResponse reads the answer to a request for one state.
+	// parseResponse extracts the reply from the response to a single call.
 	parseResponse(response protocol.Message) stateReply
 }
 
@@ -144,7 +146,7 @@ func stateAPIOf(m protocol.Message) stateAPI {
 	return readStateSummaryAPI{}
 }
 
-// shareStateSpec returns the row of such a request. Other brokers ask for them.
+// shareStateSpec returns the Spec of a share state request. Only brokers send these.
 func (h *Handlers) shareStateSpec(key int16) Spec {
 	return Spec{
 		Key: key, DecidedBy: ByCoordinator, serve: serves(h.serveShareState), clusterOperation: OperationClusterAction,
@@ -152,7 +154,7 @@ func (h *Handlers) shareStateSpec(key int16) Spec {
 	}
 }
 
-// serveShareState answers a broker's request about states that are kept here.
+// serveShareState serves a share state request from the coordinators on this broker.
 func (h *Handlers) serveShareState(r *wire.Request, m protocol.Message) {
 	h.shareCoordinator.forEachCall(m, h.shareCoordinator.execute, func(response protocol.Message) { r.Respond(response, nil) })
 }
@@ -168,7 +170,7 @@ func shareStateResources(m protocol.Message, name resourceVisitor) {
 	}
 }
 
-// forEachCall has every state of a request be asked for, and answers when there are all replies.
+// forEachCall passes each call of m to send, and calls done with the combined response.
 func (s *shareCoordinator) forEachCall(m protocol.Message, send func(stateAPI, *stateCall, func(stateReply)), done func(protocol.Message)) {
 	form := stateAPIOf(m)
 	calls := form.listCalls(m)
@@ -187,8 +189,8 @@ func (s *shareCoordinator) forEachCall(m protocol.Message, send func(stateAPI, *
 	finish()
 }
 
-// execute has the machine answer that keeps the state. Errors: NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE;
-// UNKNOWN_TOPIC_OR_PARTITION for a state of nothing.
+// execute runs one call on the local coordinator. Errors: NOT_COORDINATOR,
+// COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, UNKNOWN_TOPIC_OR_PARTITION.
 func (s *shareCoordinator) execute(form stateAPI, c *stateCall, reply func(stateReply)) {
 	reject := func(err error) { reply(stateReply{err: coordinatorError(err)}) }
 	image := s.handlers.image()
@@ -216,16 +218,17 @@ func (s *shareCoordinator) execute(form stateAPI, c *stateCall, reply func(state
 	}, reject)
 }
 
-// shareStateTimeout is how long another broker may take to answer for a state.
+// shareStateTimeout bounds a share state request to another broker.
 const shareStateTimeout = 5 * time.Second
 
-// Send has the brokers that keep the states answer a request about them. The answer comes in a later step. It has an error for each state of
-// which no answer came: whether the request was carried out is not known then, and it should be repeated.
+// Send routes each partition of a share state request to its coordinator. done is called in a later
+// step. A partition whose coordinator did not respond has an error. Its outcome is then unknown,
+// and the caller should retry.
 func (s *shareCoordinator) Send(m protocol.Message, done func(protocol.Message)) {
 	s.topic.ensure(func() { s.forEachCall(m, s.send, done) })
 }
 
-// send asks for one state.
+// send routes one call to its coordinator.
 func (s *shareCoordinator) send(form stateAPI, c *stateCall, reply func(stateReply)) {
 	h := s.handlers
 	unknown := func(err error) {
@@ -248,7 +251,8 @@ func (s *shareCoordinator) send(form stateAPI, c *stateCall, reply func(stateRep
 	// A write with too many state batches goes in parts, one after the other. Each part is a valid
 	// write, and after an error the caller repeats all of them.
 	part, rest := *c, *c
-	part.State, rest.State = c.Split(h.maxRequestElements(protocol.KeyWriteShareGroupState) - 2) // the topic and the partition
+	// two elements are the topic and the partition
+	part.State, rest.State = c.Split(h.maxRequestElements(protocol.KeyWriteShareGroupState) - 2)
 	m, version := form.newRequest(&part)
 	peer.Send(m, version, shareStateTimeout).Then(func(response *wire.Reply, err error) {
 		if err != nil {

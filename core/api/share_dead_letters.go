@@ -18,30 +18,31 @@ import (
 	"barnabas/core/wire"
 )
 
-// With share.dead.letter.prefix, a record that a share group gives up is copied to a topic of the group first. The copy is committed before the
-// record is over, so a crash may make a second one, and loses none.
+// If share.dead.letter.prefix is set, a record that a share group gives up on is first copied to
+// the group's dead-letter topic. The copy is committed before the record is archived, so a crash
+// can duplicate a dead letter but never loses one.
 //
-// No dead letter blocks its share partition. A batch that is too large for the topic is split, and a
-// single record falls back through the letterForms. Whatever is left out is logged.
+// No dead letter blocks its share partition. A batch that is too large for the topic is split, and
+// a single record falls back through the deadLetterForms. Whatever is omitted is logged.
 
-// deadLetterBatch is copies on their way, of records of one batch.
+// deadLetterBatch is an in-progress write of dead letters that come from one source batch.
 type deadLetterBatch struct {
 	source      *sharePartition
 	dead        share.DeadLetter
 	first, last record.Offset
 	topic       string
-	batch       []byte // nil: the log has none of the records any more
+	batch       []byte // nil if the log no longer has any of the records
 	count       int    // records in batch
 	form        deadLetterForm
 	rules       replica.ProduceConfig // of the dead-letter topic
-	maxBytes    int                   // for a batch of several records
+	maxBytes    int                   // size limit for a batch of several records
 	err         error
 }
 
-// deadLetterBackoff is how long to wait before a copy is tried again.
+// deadLetterBackoff is the delay before a failed write is retried.
 const deadLetterBackoff = time.Second
 
-// sendDeadLetters copies the records that were given up, those of one batch at a time.
+// sendDeadLetters starts writing the next pending dead letters, one source batch at a time.
 func (q *sharePartition) sendDeadLetters() {
 	if q.isSendingDeadLetters || q.isClosed || q.state == nil {
 		return
@@ -56,9 +57,10 @@ func (q *sharePartition) sendDeadLetters() {
 	l.read()
 }
 
-// deadLetterTopic returns the dead-letter topic of a group. Read on the group is all that it takes to
-// write there, so two groups must never share one. If prefix+group is not a usable topic name, it is
-// folded into one and ends with a digest of the group id. So does a name that already ends that way.
+// deadLetterTopic returns a group's dead-letter topic. Read permission on the group is enough to
+// write there, so two groups must never share one. If prefix+group is not a usable topic name, it
+// is sanitized and gets a digest of the group ID as a suffix. So does a name that already looks as
+// if it had such a suffix.
 func deadLetterTopic(prefix, group string) string {
 	const (
 		nameBytesMax = 249
@@ -79,7 +81,7 @@ func deadLetterTopic(prefix, group string) string {
 	return fmt.Sprintf("%.*s%s%016x", nameBytesMax-suffixBytes, name, separator, security.Digest(group))
 }
 
-// read finds the batch that has the first of the records.
+// read reads the source batch that contains l.first, then encodes and sends the dead letters.
 func (l *deadLetterBatch) read() {
 	log, h := l.source.partition.Log, l.source.handlers
 	slice := &storage.Slice{}
@@ -105,7 +107,7 @@ func (l *deadLetterBatch) read() {
 	if slice.Bytes == 0 && log.GapEnd(l.first) > l.first {
 		header.BaseOffset, err = log.GapEnd(l.first), nil
 	}
-	if err != nil || header.BaseOffset > l.first { // compaction has taken it away
+	if err != nil || header.BaseOffset > l.first { // compaction has removed the record
 		slice.Release()
 		if err != nil {
 			l.complete(err)
@@ -135,7 +137,8 @@ func (l *deadLetterBatch) read() {
 	})
 }
 
-// sizeLimit returns the size of the largest batch that the topic accepts, as far as this broker knows.
+// sizeLimit returns the size of the largest batch that the topic accepts, as far as this broker
+// knows.
 func (l *deadLetterBatch) sizeLimit() int {
 	return min(l.rules.MessageBytesMax, l.rules.SegmentBytesMax, l.source.handlers.options.FrameBytesMax/2)
 }
@@ -192,7 +195,7 @@ func firstBatchHeader(s *storage.Slice) (record.Header, error) {
 	return record.ParseHeader(s.Parts[0])
 }
 
-// send writes the copies to the topic, which is made if it is not there.
+// send writes the batch to the dead-letter topic, creating the topic if necessary.
 func (l *deadLetterBatch) send() {
 	h := l.source.handlers
 	topic := h.image().Topics.At(l.topic)
@@ -238,7 +241,7 @@ func (l *deadLetterBatch) send() {
 	})
 }
 
-// append writes to a partition that is led here.
+// append writes the batch to a partition that this broker leads.
 func (l *deadLetterBatch) append(p *replica.Partition) {
 	if p == nil {
 		l.complete(protocol.ErrNotLeaderOrFollower)
@@ -261,7 +264,7 @@ func (l *deadLetterBatch) append(p *replica.Partition) {
 	p.Await(appended, replica.AcksAll, replica.NewWait(l.complete))
 }
 
-// complete has the records be over, or tries again.
+// complete archives the records after a successful write, and retries after an error.
 func (l *deadLetterBatch) complete(err error) {
 	q := l.source
 	if q.isClosed {

@@ -13,8 +13,8 @@ import (
 	"barnabas/core/record"
 )
 
-// deadLetterForm is how a dead letter is encoded. Each form is the fallback for a single record that is
-// too large in the previous one.
+// deadLetterForm is how a dead letter is encoded. Each form is the fallback for a single record
+// that is too large in the previous one.
 type deadLetterForm int
 
 const (
@@ -24,14 +24,15 @@ const (
 )
 
 const (
-	// maxDeadLetterRecordBytes bounds the memory for one decompressed record. A larger one gets a reference.
+	// maxDeadLetterRecordBytes bounds the memory for one decompressed record. A larger one gets a
+	// reference.
 	maxDeadLetterRecordBytes = 64 << 20
 	deadLetterZstdLevel      = 3
 )
 
-// encode builds l.batch from the first dead records of the source batch that fit into l.bytesMax, and
-// at least one. It lowers l.last to the last offset that the batch covers. It runs off the loop and
-// streams the source, which may be far larger decompressed.
+// encode builds l.batch from as many dead records of the source batch as fit into l.maxBytes, and
+// at least one. It lowers l.last to the last offset that the batch covers. It runs off the event
+// loop and streams the source, which may be far larger when decompressed.
 func (l *deadLetterBatch) encode(w *workerScratch, source []byte, h *record.Header, now int64) (err error) {
 	var stream io.Reader = bytes.NewReader(source[record.HeaderBytes:h.Length])
 	if codec := h.Attributes.Codec(); codec != int(compress.None) {
@@ -94,7 +95,7 @@ func (l *deadLetterBatch) encode(w *workerScratch, source []byte, h *record.Head
 	return err
 }
 
-// headers returns the headers that say where a dead letter comes from, and why.
+// headers returns the headers that identify the original record and the reason.
 func (l *deadLetterBatch) headers(offset record.Offset) []record.RecordHeader {
 	return []record.RecordHeader{
 		deadLetterHeader("topic", l.source.partition.Topic),

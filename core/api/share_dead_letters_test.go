@@ -15,7 +15,8 @@ import (
 	"barnabas/core/record"
 )
 
-// deadLetters summarizes each dead letter as "offset key value-length", and fails if a batch exceeds limit.
+// deadLetters summarizes each dead letter as "offset key value-length", and fails if a batch
+// exceeds limit.
 func (r *harness) deadLetters(limit int) (all []string) {
 	for p := firstFetchResult(r.request(fetch("dead-workers", 0, 12), 12)).Records.Bytes; len(p) > 0; {
 		h, err := record.Check(p)

@@ -19,15 +19,19 @@ import (
 	"barnabas/core/wire"
 )
 
-// shareFetch gives records to a member of a share group, and locks them for it.
+// shareFetch acquires records for a share consumer and returns them.
 //
 // Key 78, versions 1–2 (flexible).
 //
-//   - A request belongs to a session, see share_session.go. The first one brings no acknowledgements.
-//   - Records are locked in the step that answers. They come back when the member says so, takes too long, or its connection ends.
-//   - A fetch that brings acknowledgements does not wait for records: the answer says whether they count.
-//   - A fetch with MaxRecords 0 acquires nothing and does not wait. A fetch with IsRenewAck is one.
-//   - Batches are sent whole. AcquiredRecords says which of their records are the member's.
+//   - Every request belongs to a session (see share_session.go). The first one may not carry
+//     acknowledgements.
+//   - Records are acquired in the step that responds. They are released when the member releases
+//     them, the lock expires, or the connection closes.
+//   - A fetch with acknowledgements does not wait for records, because the response carries their
+//     outcome.
+//   - A fetch with MaxRecords 0 acquires nothing and does not wait. IsRenewAck requires MaxRecords 0.
+//   - Batches are sent whole. AcquiredRecords lists the records in them that the member has
+//     acquired.
 func (h *Handlers) shareFetch(r *wire.Request, m *protocol.ShareFetchRequest) {
 	if err := h.checkShareRequest(r, m.GroupId.Value, m.MemberId.Value); err != nil {
 		h.reject(r, err)
@@ -84,11 +88,13 @@ func (h *Handlers) shareFetch(r *wire.Request, m *protocol.ShareFetchRequest) {
 		}
 		proceed()
 	})
-	h.shareSessions.forgetPartitions(session, m.ForgottenTopicsData) // which may be partitions that had acknowledgements
+	// after acknowledge, because these partitions may have acknowledgements
+	h.shareSessions.forgetPartitions(session, m.ForgottenTopicsData)
 	proceed()
 }
 
-// checkShareRequest says whether a client may take part in a share group.
+// checkShareRequest authorizes a share request, and validates the feature level, group ID and
+// member ID.
 func (h *Handlers) checkShareRequest(r *wire.Request, group, member string) error {
 	if err := h.check(r, OperationRead, ResourceGroup, group); err != nil {
 		return err
@@ -105,7 +111,7 @@ func (h *Handlers) checkShareRequest(r *wire.Request, group, member string) erro
 	return nil
 }
 
-// shareFetchOp is one request until it is answered.
+// shareFetchOp is an in-progress ShareFetch request.
 type shareFetchOp struct {
 	handlers      *Handlers
 	request       *wire.Request
@@ -116,17 +122,17 @@ type shareFetchOp struct {
 	deadline      task.Instant
 	timer         *task.Timer
 	watcher       *replica.Watcher
-	parkedOn      []*sharePartition // that wake it
-	awaitsBacklog bool              // it waits until clients have read more of their answers
+	parkedOn      []*sharePartition // the share partitions that can wake it
+	awaitsBacklog bool              // waiting for the response backlog to drain
 	pendingLoads  int
 	failedLoads   []failedLoad
 	scan          shareScan
 
-	hasMoreToSkip bool // there is more to pass over than one step should
+	hasMoreToSkip bool // a partition reached maxSkippedReads in this step
 	nodes         []protocol.ShareFetchNodeEndpoint
 }
 
-// shareRead is what was read of one partition.
+// shareRead is the result of reading one partition.
 type shareRead struct {
 	partition *shareSessionPartition
 	from      record.Offset
@@ -135,16 +141,17 @@ type shareRead struct {
 	err       error
 }
 
-// shareBatch is one batch in a slice.
+// shareBatch locates one record batch within a storage.Slice.
 type shareBatch struct {
 	share.LogBatch
 	part, from, to int
 }
 
-// maxSkippedReads bounds the reads of one partition in one step that find nothing for consumers.
+// maxSkippedReads bounds the reads per partition and step that find no deliverable records.
 const maxSkippedReads = 16
 
-// tryComplete reads what there is, and answers if that is enough; else it waits until something moves, or loads what is not in memory.
+// tryComplete reads the available records and responds if they suffice. Otherwise it loads cold
+// batches, or waits until a partition changes.
 func (f *shareFetchOp) tryComplete() {
 	h := f.handlers
 	switch {
@@ -199,10 +206,11 @@ func releaseReads(reads []shareRead) {
 	}
 }
 
-// read reads the partitions of the session in turn, as far as the answer has room, and the member's quota. It looks at no more of them than one step may.
+// read reads one window of the session's partitions, within the response size limit and the
+// client's quota.
 func (f *shareFetchOp) read(bytesMax int) (reads []shareRead, cold []coldRead) {
 	if f.message.IsRenewAck {
-		return nil, nil // the member has enough to do
+		return nil, nil // a renewal acquires no records
 	}
 	f.hasMoreToSkip = false
 	partitions, rotation := f.window()
@@ -223,7 +231,7 @@ func (f *shareFetchOp) read(bytesMax int) (reads []shareRead, cold []coldRead) {
 	return reads, cold
 }
 
-// readPartition reads what a member could get of a partition.
+// readPartition reads the batches from which the member could acquire records.
 func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, cold *[]coldRead) error {
 	h, entry := f.handlers, one.partition
 	p, err := h.findReplica(f.request, OperationRead, "", entry.topic, entry.partition)
@@ -293,7 +301,7 @@ func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, c
 			one.from, one.slice, one.batches = at, slice, parts
 			break
 		}
-		// There is nothing for consumers: the queue passes it over.
+		// Nothing here is deliverable, so let the share partition advance past it.
 		slice.Release()
 		q.state.Acquire(f.session.holder, q.now(), &f.config.Config, at, piecesOf(parts), 0, 0)
 	}
@@ -301,7 +309,8 @@ func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, c
 	return nil
 }
 
-// listBatches lists the batches of a slice. Offsets that no batch has up to the limit are one, too.
+// listBatches lists the batches of a slice. A gap without batches, up to limit, is returned as one
+// batch to skip.
 func (f *shareFetchOp) listBatches(p *replica.Partition, slice *storage.Slice, at, limit record.Offset) (all []shareBatch) {
 	if slice.Bytes == 0 {
 		if end := min(p.Log.GapEnd(at), limit); end > at {
@@ -322,7 +331,7 @@ func (f *shareFetchOp) listBatches(p *replica.Partition, slice *storage.Slice, a
 		for from := 0; from < len(part); {
 			header, err := record.ParseHeader(part[from:])
 			if err != nil {
-				return all // what is not a batch was not read as one
+				return all // unreachable, because the log returns only whole batches
 			}
 			to := from + header.Length
 			isVoid := header.Count == 0 || header.Attributes.IsControl() || isAborted(&header)
@@ -348,7 +357,7 @@ func piecesOf(parts []shareBatch) []share.LogBatch {
 	return pieces
 }
 
-// respond locks what was read for the member, and sends it.
+// respond acquires the records that were read and sends the response.
 func (f *shareFetchOp) respond(reads []shareRead) {
 	f.unpark()
 	f.timer.Stop()
@@ -387,7 +396,7 @@ func (f *shareFetchOp) respond(reads []shareRead) {
 	f.request.Respond(response, func() { releaseReads(reads) })
 }
 
-// records returns the batches in which the member has records.
+// records returns the batches that contain acquired records.
 func (one *shareRead) records(acquired []share.AcquiredRange) (r protocol.Records) {
 	r.Bytes = []byte{}
 	last, end := -1, 0
@@ -412,7 +421,7 @@ func (one *shareRead) records(acquired []share.AcquiredRange) (r protocol.Record
 	return r
 }
 
-// shareFetchResult is a row of the answer before it is sorted into topics.
+// shareFetchResult is one partition's result, before the results are grouped by topic.
 type shareFetchResult struct {
 	topic protocol.UUID
 	protocol.ShareFetchPartitionData
@@ -427,8 +436,8 @@ func newShareFetchResult(id sharePartitionID) shareFetchResult {
 	return row
 }
 
-// mergeResults puts what became of acknowledgements beside the records of the same partitions, and the rows into topics. Each partition that the
-// request names has one.
+// mergeResults adds the acknowledgement outcomes to the fetch results and groups them by topic.
+// Every partition in the request gets a result.
 func (f *shareFetchOp) mergeResults(rows []shareFetchResult) (topics []protocol.ShareFetchableTopicResponse) {
 	at := make(map[sharePartitionID]int, len(rows))
 	for i := range rows {
@@ -464,7 +473,7 @@ func (f *shareFetchOp) mergeResults(rows []shareFetchResult) (topics []protocol.
 	return topics
 }
 
-// setLeaderHint tells the client whom to ask, and where (KIP-951).
+// setLeaderHint adds the current leader and its endpoint to the response (KIP-951).
 func (f *shareFetchOp) setLeaderHint(id sharePartitionID, row *protocol.ShareFetchPartitionData) {
 	h := f.handlers
 	known, err := h.lookupPartition(f.request, OperationRead, "", id.topic, id.partition)
@@ -477,7 +486,7 @@ func (f *shareFetchOp) setLeaderHint(id sharePartitionID, row *protocol.ShareFet
 	}
 }
 
-// watch has the fetch woken when one of the partitions grows or one of its records is released.
+// watch retries the fetch when one of the partitions grows or has records released.
 func (f *shareFetchOp) watch(partitions []*shareSessionPartition) {
 	if f.watcher == nil {
 		f.watcher = &replica.Watcher{Notify: f.retry}
@@ -515,19 +524,19 @@ func (f *shareFetchOp) retry() {
 	f.tryComplete()
 }
 
-// expireNow answers with what there is, instead of waiting for more.
+// expireNow responds with what is available instead of waiting for more.
 func (f *shareFetchOp) expireNow() {
 	f.deadline = f.handlers.env.Loop.Now()
 	f.retry()
 }
 
-// onBacklogDrained looks again, as there may be room for an answer.
+// onBacklogDrained retries the fetch once the response backlog may have room.
 func (f *shareFetchOp) onBacklogDrained() {
 	f.awaitsBacklog = false
 	f.tryComplete()
 }
 
-// loadCold brings the first batches of partitions into memory, and looks again.
+// loadCold loads the cold batches, and then retries the fetch.
 func (f *shareFetchOp) loadCold(cold []coldRead) {
 	f.pendingLoads, f.failedLoads = len(cold), f.failedLoads[:0]
 	for _, c := range cold {

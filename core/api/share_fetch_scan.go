@@ -1,10 +1,10 @@
 package api
 
-// shareScan is one pass of a share fetch over the partitions of its session. A step reads one window
-// of at most LimitPartitionsPerStep partitions (rule T2). Each window is watched from the step that read it, so
-// no wake-up is lost while the later windows are read.
+// shareScan is one pass of a share fetch over the partitions of its session. A step reads one
+// window of at most LimitPartitionsPerStep partitions (rule T2). Each window is watched from the
+// step that read it, so no wake-up is lost while the later windows are read.
 type shareScan struct {
-	rotation   int  // the session's turn when the scan began
+	rotation   int  // the session's rotation when the scan began
 	window     int  // windows read so far without a response
 	isFinal    bool // began at or after the deadline, so it ends with a response
 	isStale    bool // a window that was already read has changed

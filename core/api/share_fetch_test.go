@@ -71,8 +71,8 @@ func TestMalformedAcknowledgementInAnUnloadedPartition(t *testing.T) {
 	a.wantPoll("INVALID_REQUEST", "accept 1-0")
 }
 
-// newWideShareConsumer returns a member whose session has 600 partitions, of which "led" is at the given index.
-// The others have no share state, so they never have records.
+// newWideShareConsumer returns a member whose session has 600 partitions, of which "led" is at the
+// given index. The others have no share state, so they never have records.
 func newWideShareConsumer(t *testing.T, index int) *shareConsumer {
 	r := newShareHarness(t, 0)
 	records, wide := topic("wide", 1, []int32{1}, []int32{1}), []protocol.ShareFetchFetchPartition{{}}

@@ -6,7 +6,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// shareGroupDescribe shows share groups and their members.
+// shareGroupDescribe describes share groups and their members.
 //
 // Key 77, version 1 (flexible).
 func (h *Handlers) shareGroupDescribe(r *wire.Request, m *protocol.ShareGroupDescribeRequest) {

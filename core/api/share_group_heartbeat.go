@@ -8,15 +8,16 @@ import (
 	"barnabas/core/wire"
 )
 
-// errNoShareGroups refuses requests about share groups in a cluster that does without them.
+// errNoShareGroups is returned while share groups are disabled.
 var errNoShareGroups = fmt.Errorf("%w: the cluster has share.version=0; raise it: barnabas cluster feature upgrade share.version=1", protocol.ErrUnsupportedVersion)
 
-// shareGroupHeartbeat has a client join a share group (KIP-932), go on in it, or leave it.
+// shareGroupHeartbeat joins, stays in or leaves a share group (KIP-932).
 //
 // Key 76, version 1 (flexible).
 //
-//   - Heartbeats that change nothing never wait for room in the journal.
-//   - A member of a group that is gone is UNKNOWN_MEMBER_ID, and joins again. With Kafka it gives up.
+//   - Heartbeats that change nothing never wait for journal space.
+//   - A member of a deleted group gets UNKNOWN_MEMBER_ID and rejoins. Kafka returns a fatal error
+//     instead.
 func (h *Handlers) shareGroupHeartbeat(r *wire.Request, m *protocol.ShareGroupHeartbeatRequest) {
 	fail := func(err error) { h.reject(r, err) }
 

@@ -8,8 +8,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A member of a share group gets the partitions of its topics, and their records. Tools see how far the group is, and reset it when it has no
-// members.
+// A member of a share group gets the partitions of its topics, and their records. Tools see how far
+// the group is, and reset it when it has no members.
 func TestAShareGroupIsJoinedReadAndReset(t *testing.T) {
 	r := newGroupHarness(t)
 	for i := range 3 {

@@ -17,49 +17,51 @@ import (
 	"barnabas/core/task"
 )
 
-// ShareSettings are those of a share group that matter to its records.
+// ShareSettings is the part of a share group's config that governs record delivery.
 type ShareSettings struct {
 	share.Config
-	ReadCommitted bool          // share.isolation.level: the group gets no records of open or aborted transactions
-	Earliest      bool          // share.auto.offset.reset: it begins with the first record that a partition has
-	ResetDuration time.Duration // … or, above 0, with those that are not older
+	ReadCommitted bool          // share.isolation.level=read_committed
+	Earliest      bool          // share.auto.offset.reset=earliest
+	ResetDuration time.Duration // if positive, share.auto.offset.reset=by_duration
 }
 
-// sharePartitionManager are what share groups know of the partitions that this broker leads.
+// sharePartitionManager holds the share partitions of the partitions that this broker leads.
 type sharePartitionManager struct {
 	handlers *Handlers
-	byLog    ordered.Map[storage.LogNumber, *ordered.Map[string, *sharePartition]] // by group
+	byLog    ordered.Map[storage.LogNumber, *ordered.Map[string, *sharePartition]] // the inner key is the group ID
 }
 
-// sharePartition is what one share group knows of one partition, while members read it here. It ends with the leader epoch.
+// sharePartition is one share group's delivery state for one partition. It exists on the leader
+// while members fetch from the partition, and is closed when the leader epoch changes.
 type sharePartition struct {
 	handlers             *Handlers
 	key                  share.Key
 	partition            *replica.Partition
-	leaderEpoch          int32            // of this leader
-	state                *share.Partition // nil: the state is being read
-	stateEpoch           int32            // the state's epoch
-	members              int              // sessions that have the partition
-	isStale              bool             // the state is read again when everything is written
-	isClosed             bool             // another leader epoch began, or the state did, or the broker stops
-	isFenced             bool             // … and another broker leads, of which this one has not heard yet
-	lockTimer            task.Timer       // when the next lock ends
-	waiting              []*shareFetchOp  // for records, in the order they came
+	leaderEpoch          int32
+	state                *share.Partition // nil while loading
+	stateEpoch           int32
+	members              int             // sessions that include the partition
+	isStale              bool            // reload the state once all writes have completed
+	isClosed             bool            // the leader epoch or the state epoch changed, or the broker is stopping
+	isFenced             bool            // closed by a newer leader that this broker's metadata does not show yet
+	lockTimer            task.Timer      // fires when the next acquisition lock expires
+	waiting              []*shareFetchOp // parked fetches, in arrival order
 	pendingAcks          []pendingAck
-	loggedGaveUp         int64        // records, as it was last told
-	logQuietUntil        task.Instant // until when nothing more is told of that
-	isSendingDeadLetters bool         // copies of records that were given up are on their way
-	lastDeadLetterError  string       // why that failed last
+	loggedGaveUp         int64        // exhausted records as of the last log line
+	logQuietUntil        task.Instant // rate limit for that log line
+	isSendingDeadLetters bool         // a dead-letter write is in progress
+	lastDeadLetterError  string       // suppresses repeated log lines
 	deadLetterBytes      int          // if positive, a batch size below one that the dead-letter topic rejected
 }
 
-// pendingAck is what members have said and what is not confirmed yet.
+// pendingAck is an acknowledgement that waits for its state change to be persisted.
 type pendingAck struct {
 	changes uint64
 	done    func(error)
 }
 
-// join returns what the group knows of the partition, and has it read if nobody was here before. Who joins calls leave later.
+// join returns the group's share partition, creating and loading it if necessary. The caller must
+// call leave later.
 func (q *sharePartitionManager) join(group string, topic protocol.UUID, p *replica.Partition) *sharePartition {
 	all := q.byLog.At(p.Log.Number)
 	if all == nil {
@@ -80,7 +82,7 @@ func (q *sharePartitionManager) join(group string, topic protocol.UUID, p *repli
 		return one
 	}
 	if one.members == 1 && one.state != nil {
-		one.isStale = true // the group had no members here: somebody may have reset its offsets
+		one.isStale = true // the group's offsets may have been reset while it had no members here
 		one.dropOrReload()
 	}
 	return one
@@ -96,7 +98,8 @@ func (q *sharePartitionManager) loaded(group string, p *replica.Partition) *shar
 	return nil
 }
 
-// LeaderChanged is told that a replica on this broker has another leader or another leader epoch, or was dropped.
+// LeaderChanged closes the share partitions of a replica whose leader or leader epoch changed, or
+// that was deleted.
 func (q *sharePartitionManager) LeaderChanged(p *replica.Partition) {
 	if all := q.byLog.At(p.Log.Number); all != nil {
 		q.byLog.Delete(p.Log.Number)
@@ -107,7 +110,7 @@ func (q *sharePartitionManager) LeaderChanged(p *replica.Partition) {
 	}
 }
 
-// Stop ends all queues.
+// Stop closes all share partitions.
 func (q *sharePartitionManager) Stop() {
 	for _, all := range q.byLog.All {
 		for _, one := range all.All {
@@ -117,7 +120,7 @@ func (q *sharePartitionManager) Stop() {
 	q.byLog = ordered.Map[storage.LogNumber, *ordered.Map[string, *sharePartition]]{}
 }
 
-// drop forgets a queue, which is read anew when a member asks for it.
+// drop closes and removes a share partition. The next fetch loads it again.
 func (q *sharePartitionManager) drop(one *sharePartition) {
 	if all := q.byLog.At(one.partition.Log.Number); all != nil && all.At(one.key.Group) == one {
 		if all.Delete(one.key.Group); all.Len() == 0 {
@@ -127,7 +130,8 @@ func (q *sharePartitionManager) drop(one *sharePartition) {
 	one.close()
 }
 
-// close has members look for another leader. What they said is not known to count.
+// close fails the pending acknowledgements, whose outcome is unknown, with NOT_LEADER_OR_FOLLOWER,
+// and wakes the parked fetches.
 func (q *sharePartition) close() {
 	if q.isClosed {
 		return
@@ -142,20 +146,20 @@ func (q *sharePartition) close() {
 	q.wakeFetches()
 }
 
-// config returns those of the group that are in force.
+// config returns the group's effective config.
 func (q *sharePartition) config() ShareSettings {
 	return q.handlers.options.Shares.SettingsOf(q.key.Group)
 }
 
 func (q *sharePartition) now() task.Instant { return q.handlers.env.Loop.Now() }
 
-// isReady says whether records can be given out.
+// isReady reports whether records can be acquired.
 func (q *sharePartition) isReady() bool { return q.state != nil && !q.isStale && !q.isClosed }
 
-// shareStateBackoff is how long to wait until a state's keeper is asked again.
+// shareStateBackoff is the delay before a share coordinator request is retried.
 const shareStateBackoff = 100 * time.Millisecond
 
-// reload has the state read. From then on no leader before this one can write it.
+// reload loads the state from the share coordinator, which fences the writes of earlier leaders.
 func (q *sharePartition) reload() {
 	q.state, q.isStale, q.loggedGaveUp = nil, false, 0
 	q.lockTimer.Stop()
@@ -175,7 +179,9 @@ func (q *sharePartition) readState() {
 	})
 }
 
-// callCoordinator asks the state's keeper, again and again until there is an answer: what was decided can't be taken back, since the state may have it.
+// callCoordinator sends m to the share coordinator, and retries until it succeeds or the share
+// partition is closed. A change cannot be rolled back, because a failed write may still have been
+// persisted.
 func (q *sharePartition) callCoordinator(m protocol.Message, done func(stateReply)) {
 	q.handlers.shareCoordinator.Send(m, func(response protocol.Message) {
 		if q.isClosed {
@@ -193,9 +199,10 @@ func (q *sharePartition) callCoordinator(m protocol.Message, done func(stateRepl
 			q.isFenced = true
 			q.close()
 		case errors.Is(reply.err, protocol.ErrFencedStateEpoch), errors.Is(reply.err, protocol.ErrInvalidRequest) && q.state != nil:
-			q.handlers.sharePartitions.drop(q) // the group has begun anew, or was deleted
+			q.handlers.sharePartitions.drop(q) // the group was reset or deleted
 		default:
-			// Nobody may have begun the state yet: members that the group's coordinator does not know can ask for records, too.
+			// The state may not be initialized yet, because clients unknown to the group
+			// coordinator can fetch too.
 			q.handlers.env.Loop.At(q.now().Add(shareStateBackoff), func() {
 				switch {
 				case q.isClosed:
@@ -209,7 +216,7 @@ func (q *sharePartition) callCoordinator(m protocol.Message, done func(stateRepl
 	})
 }
 
-// findStartOffset finds where a group begins that has never read the partition.
+// findStartOffset applies share.auto.offset.reset for a group that has never read the partition.
 func (q *sharePartition) findStartOffset(found func(record.Offset)) {
 	log, settings := q.partition.Log, q.config()
 	switch {
@@ -242,7 +249,7 @@ func (q *sharePartition) initState(s *share.State, start record.Offset) {
 	q.wakeFetches()
 }
 
-// onStateChanged has what was decided be written, and the next lock be watched.
+// onStateChanged persists pending changes, rearms the lock timer, and handles exhausted records.
 func (q *sharePartition) onStateChanged() {
 	if q.isClosed || q.state == nil {
 		return
@@ -255,10 +262,11 @@ func (q *sharePartition) onStateChanged() {
 	q.sendDeadLetters()
 }
 
-// gaveUpLogInterval is how long the operator hears no more of records that were given up after he was told of some.
+// gaveUpLogInterval is the minimum time between log lines about exhausted records.
 const gaveUpLogInterval = time.Minute
 
-// logGaveUp says that records were given up: somebody's work is not done, and none of the members may know.
+// logGaveUp logs records that reached the delivery limit. They were never processed, and no member
+// may be aware of that.
 func (q *sharePartition) logGaveUp() {
 	if q.state.Exhausted == q.loggedGaveUp || q.now() < q.logQuietUntil {
 		return
@@ -268,7 +276,8 @@ func (q *sharePartition) logGaveUp() {
 	q.loggedGaveUp, q.logQuietUntil = q.state.Exhausted, q.now().Add(gaveUpLogInterval)
 }
 
-// writeState sends what was decided. Only one write is on its way at a time, so none overtakes another.
+// writeState persists state changes. Only one write is in flight at a time, so writes cannot be
+// reordered.
 func (q *sharePartition) writeState(w *share.Write) {
 	call := stateCall{key: q.key, State: w.State}
 	call.Epoch, call.LeaderEpoch = q.stateEpoch, q.leaderEpoch
@@ -293,7 +302,8 @@ func (q *sharePartition) writeState(w *share.Write) {
 	})
 }
 
-// dropOrReload forgets the queue when nobody reads it any more, or reads its state again when that may be another one.
+// dropOrReload acts once the state is idle: it drops a share partition without members, and reloads
+// a stale one.
 func (q *sharePartition) dropOrReload() {
 	isUnused := q.members == 0
 	if mutant.On(mutant.QueueResetForgotten) {
@@ -308,7 +318,8 @@ func (q *sharePartition) dropOrReload() {
 	}
 }
 
-// awaitWritten calls done when so many changes are written, or with why that is not known.
+// awaitWritten calls done when the state is persisted up to the given change count, or with an
+// error if the outcome is unknown.
 func (q *sharePartition) awaitWritten(changes uint64, done func(error)) {
 	if q.state.IsPersisted(changes) {
 		done(nil)
@@ -317,13 +328,14 @@ func (q *sharePartition) awaitWritten(changes uint64, done func(error)) {
 	q.pendingAcks = append(q.pendingAcks, pendingAck{changes, done})
 }
 
-// The locks of a loop that stood still are prolonged: what members have said meanwhile waits to be read.
+// If the lock timer fires late because the event loop stalled, locks are extended by the stall.
+// Acknowledgements sent during the stall have not been read yet.
 const (
 	lockStallThreshold = time.Second
 	maxLockExtension   = 30 * time.Second
 )
 
-// armLockTimer wakes the queue when the next lock ends, or a record has waited long enough for its next try.
+// armLockTimer schedules the next lock expiry or the end of the next redelivery backoff.
 func (q *sharePartition) armLockTimer() {
 	q.lockTimer.Stop()
 	due := q.state.NextDeadline(q.now())
@@ -343,7 +355,7 @@ func (q *sharePartition) armLockTimer() {
 	})
 }
 
-// leave gives back what a member's session has here. The session is over, or cannot use the partition any more.
+// leave releases the records of a session that has ended or can no longer use the partition.
 func (q *sharePartition) leave(h *share.Holder) {
 	q.members--
 	if q.isClosed || q.state == nil {
@@ -358,13 +370,13 @@ func (q *sharePartition) leave(h *share.Holder) {
 	}
 }
 
-// wakeFetches has fetches look again that wait for records of the queue.
+// wakeFetches retries the fetches that are parked on this share partition.
 func (q *sharePartition) wakeFetches() {
 	if mutant.On(mutant.QueueNotWoken) && !q.isClosed {
 		return
 	}
 	for _, f := range slices.Clone(q.waiting) {
-		if slices.Contains(q.waiting, f) { // else it has looked meanwhile
+		if slices.Contains(q.waiting, f) { // otherwise an earlier retry has already woken it
 			f.retry()
 		}
 	}

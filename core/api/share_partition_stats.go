@@ -2,19 +2,20 @@ package api
 
 import "barnabas/core/share"
 
-// SharePartitionStats is what a share group knows of a partition that is led here.
+// SharePartitionStats is a snapshot of a share partition on this broker.
 type SharePartitionStats struct {
 	Group, Topic string
 	Partition    int32
 	share.Counts
 	TriesMax int16
-	Stuck    []share.Stuck // the first ones
+	Stuck    []share.Stuck // at most maxStuckRanges
 }
 
-// maxStuckRanges is how many ranges of stuck records are told of a partition.
+// maxStuckRanges bounds the ranges of stuck records reported per share partition.
 const maxStuckRanges = 20
 
-// SharePartitions yields what share groups know of the partitions that are led here, while they have members.
+// SharePartitions iterates over the loaded share partitions. They are loaded only while they have
+// members.
 func (h *Handlers) SharePartitions(yield func(SharePartitionStats) bool) {
 	for _, all := range h.sharePartitions.byLog.All {
 		for group, q := range all.All {

@@ -12,15 +12,16 @@ import (
 	"barnabas/core/wire"
 )
 
-// A member of a share group reads in a session with each broker. The session remembers which partitions the member wants, so that requests
-// name only what has changed, and records are locked for it. It ends with the connection on which it was begun.
+// A share consumer has one session with each broker. The session caches the member's partitions, so
+// that requests carry only changes, and it owns the member's acquisition locks. It ends when the
+// connection that created it closes.
 
-// shareSessionCache are the sessions of this broker.
+// shareSessionCache holds this broker's share sessions.
 type shareSessionCache struct {
 	maxSessions    int
 	byMember       ordered.Map[string, *shareSession]
-	connections    ordered.Map[uint64, bool] // those on which sessions were begun
-	partitionCount int                       // partitions of all sessions
+	connections    ordered.Map[uint64, bool] // IDs of the connections that created sessions
+	partitionCount int                       // total of all sessions
 }
 
 type shareSession struct {
@@ -30,10 +31,12 @@ type shareSession struct {
 	epoch      int32
 	holder     *share.Holder
 	partitions []*shareSessionPartition
-	retained   []*shareSessionPartition                    // no longer fetched, but the member may still hold locks in them
-	byID       map[sharePartitionID]*shareSessionPartition // places and retained
-	rotation   int                                         // where the next fetch begins: the first partition that has records would fill every answer
-	isClosed   bool
+	// no longer fetched, but the member may still hold locks in them
+	retained []*shareSessionPartition
+	byID     map[sharePartitionID]*shareSessionPartition // indexes partitions and retained
+	// rotates the read order, so that one busy partition cannot fill every response
+	rotation int
+	isClosed bool
 }
 
 type sharePartitionID struct {
@@ -41,27 +44,29 @@ type sharePartitionID struct {
 	partition int32
 }
 
-// shareSessionPartition is a partition that the member wants.
+// shareSessionPartition is a partition in a share session.
 type shareSessionPartition struct {
 	sharePartitionID
-	shared      *sharePartition // nil: it was not looked at yet, or its leader has changed
-	isForgotten bool            // the member does not want it any more
+	shared      *sharePartition // nil before the first read and after a leader change
+	isForgotten bool            // the member has removed it from the session
 	isRetained  bool            // listed in the session's retained partitions
 }
 
-// The epochs that begin and end a session.
+// The session epochs that create and close a session.
 const (
 	initialShareEpoch = 0
 	finalShareEpoch   = -1
 )
 
-// shareSessionKey names a member's session. Who knows the id of another user's member can't speak for it.
+// shareSessionKey identifies a member's session. It includes the principal, so that knowing a
+// member ID is not enough to act as that member.
 func shareSessionKey(r *wire.Request, group, member string) string {
 	principal := r.Connection().Principal()
 	return fmt.Sprintf("%d:%d:%s:%s:%s:%s", len(principal.Name), len(group), principal.Type, principal.Name, group, member)
 }
 
-// maxShareSessionPartitions bounds the partitions of all sessions together: what a group knows of each takes memory.
+// maxShareSessionPartitions bounds the partitions of all sessions together, because each share
+// partition takes memory.
 const maxShareSessionPartitions = 200_000
 
 // create creates a session. It replaces the member's previous session and inherits its locks.
@@ -112,7 +117,8 @@ func (s *shareSessionCache) onDisconnect(id uint64) {
 	}
 }
 
-// find returns the session that a request belongs to. Errors: SHARE_SESSION_NOT_FOUND, INVALID_SHARE_SESSION_EPOCH.
+// find returns the session that a request belongs to. Errors: SHARE_SESSION_NOT_FOUND,
+// INVALID_SHARE_SESSION_EPOCH.
 func (s *shareSessionCache) find(r *wire.Request, group, member string, epoch int32) (*shareSession, error) {
 	session := s.byMember.At(shareSessionKey(r, group, member))
 	switch {
@@ -124,14 +130,14 @@ func (s *shareSessionCache) find(r *wire.Request, group, member string, epoch in
 	return session, nil
 }
 
-// bumpEpoch has the next request have another epoch.
+// bumpEpoch advances the epoch that the next request must have.
 func (s *shareSession) bumpEpoch() {
 	if s.epoch++; s.epoch == math.MaxInt32 {
 		s.epoch = 1
 	}
 }
 
-// close gives back all records that are locked for the session.
+// close removes the session and releases all its acquired records.
 func (s *shareSessionCache) close(session *shareSession) {
 	if session.isClosed {
 		return
@@ -151,7 +157,8 @@ func (p *shareSessionPartition) leave(s *shareSession) {
 	}
 }
 
-// addPartitions adds the partitions that a request names, unless the session has them. Errors: SHARE_SESSION_LIMIT_REACHED.
+// addPartitions adds the partitions that a request names, unless the session has them. Errors:
+// SHARE_SESSION_LIMIT_REACHED.
 func (s *shareSessionCache) addPartitions(session *shareSession, topics []protocol.ShareFetchFetchTopic) error {
 	for i := range topics {
 		for k := range topics[i].Partitions {
@@ -173,8 +180,8 @@ func (s *shareSessionCache) addPartitions(session *shareSession, topics []protoc
 	return nil
 }
 
-// forgetPartitions stops fetching the given partitions. The member keeps its locks in them: clients forget a
-// partition at a rebalance, while the application may still be processing its records.
+// forgetPartitions stops fetching the given partitions. The member keeps its locks in them: clients
+// forget a partition at a rebalance, while the application may still be processing its records.
 func (s *shareSessionCache) forgetPartitions(session *shareSession, topics []protocol.ShareFetchForgottenTopic) {
 	for _, t := range topics {
 		for _, partition := range t.Partitions {
@@ -189,7 +196,7 @@ func (s *shareSessionCache) forgetPartitions(session *shareSession, topics []pro
 	s.dropUnlocked(session)
 }
 
-// retainForgotten moves the forgotten partitions from places to retained.
+// retainForgotten moves the forgotten partitions from partitions to retained.
 func (s *shareSession) retainForgotten() {
 	s.partitions = slices.DeleteFunc(s.partitions, func(p *shareSessionPartition) bool {
 		if p.isForgotten && !p.isRetained {

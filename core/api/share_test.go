@@ -22,7 +22,8 @@ type shareConsumer struct {
 	edit    func(*protocol.ShareFetchRequest) // if set, applied to the next fetch
 }
 
-// newShareHarness is a broker with the topic "led", of which the group has begun to read at an offset; -1: where its settings say.
+// newShareHarness is a broker with the topic "led", of which the group has begun to read at an
+// offset; -1: where its settings say.
 func newShareHarness(t *testing.T, start int64, settings ...string) *harness {
 	r := newScriptedHarness(t, settings...)
 	r.publish(protocol.Record{Message: &protocol.FeatureLevelRecord{Name: metadata.FeatureShare, FeatureLevel: 1}})
@@ -84,7 +85,8 @@ func (m *shareConsumer) send(wait time.Duration, say ...string) *call {
 	return m.harness.sendOver(m.peer, 2, request)[0]
 }
 
-// shareFetchSummary returns what an answer says: records with how often they were given out, and errors.
+// shareFetchSummary returns what an answer says: records with how often they were given out, and
+// errors.
 func shareFetchSummary(q *call) string {
 	if !q.done {
 		return "waits"
@@ -184,14 +186,16 @@ func TestAShareGroupGoesOnAfterAPowerLoss(t *testing.T) {
 	b.wantPoll("1-1×1 4-4×2")
 }
 
-// A group that begins with the newest records does so once: where it began is written before the first record goes out.
+// A group that begins with the newest records does so once: where it began is written before the
+// first record goes out.
 func TestTheStartOfAShareGroupOutlivesItsLeader(t *testing.T) {
 	if got := afterAnotherLeader(t); got != "2-4×1" {
 		t.Errorf("the next leader gives out %q", got)
 	}
 }
 
-// afterAnotherLeader returns what a group gets from the next leader that has got the records 2 and 3 from the one before.
+// afterAnotherLeader returns what a group gets from the next leader that has got the records 2 and
+// 3 from the one before.
 func afterAnotherLeader(t *testing.T) string {
 	r := newShareHarness(t, -1)
 	r.mustProduce("led", batch("0", "1"))
@@ -242,7 +246,8 @@ func TestShareSessions(t *testing.T) {
 	r.newShareConsumer("c").wantPoll("")
 }
 
-// A record that is given up is copied first, with the reason in its headers, and then nobody gets it any more.
+// A record that is given up is copied first, with the reason in its headers, and then nobody gets
+// it any more.
 func TestDeadLetters(t *testing.T) {
 	r := newShareHarness(t, 0, "share.dead.letter.prefix", "dead-")
 	r.mustProduce("led", batch("0", "1", "2"))
@@ -285,14 +290,16 @@ func TestDeadLetters(t *testing.T) {
 	}
 }
 
-// A leader that was replaced, and does not know it yet, confirms nothing: its successor gives the same records out.
+// A leader that was replaced, and does not know it yet, confirms nothing: its successor gives the
+// same records out.
 func TestALeaderThatWasReplacedConfirmsNothing(t *testing.T) {
 	if got := ackAtFormerLeader(t); got != "NOT_LEADER_OR_FOLLOWER NOT_LEADER_OR_FOLLOWER" {
 		t.Errorf("a member is told %q", got)
 	}
 }
 
-// ackAtFormerLeader returns what a member is told of its acknowledgement when another leader has read the state.
+// ackAtFormerLeader returns what a member is told of its acknowledgement when another leader has
+// read the state.
 func ackAtFormerLeader(t *testing.T) string {
 	r := newShareHarness(t, 0)
 	r.mustProduce("led", batch("0"))
@@ -307,8 +314,8 @@ func ackAtFormerLeader(t *testing.T) string {
 	return a.poll("accept 0")
 }
 
-// A start offset beyond the end of an earlier leader epoch is no sign of lost records if an operator
-// has set it since.
+// A start offset beyond the end of an earlier leader epoch is no sign of lost records if an
+// operator has set it since.
 func TestAResetIsNotMistakenForLostRecords(t *testing.T) {
 	r := newShareHarness(t, 0)
 	r.mustProduce("led", batch("a"))

@@ -6,8 +6,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A broker that is being stopped takes no changes of metadata. Clients get a code after which they ask again, and not one that speaks of
-// a broken disk.
+// A broker that is being stopped takes no changes of metadata. Clients get a code after which they
+// ask again, and not one that speaks of a broken disk.
 func TestAStoppingBrokerIsNoController(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("led", 1)

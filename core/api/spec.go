@@ -9,56 +9,67 @@ import (
 	"barnabas/core/wire"
 )
 
-// Decider is who decides about a request, wherever it comes in.
+// Decider identifies the node that decides a request, regardless of where it arrives.
 type Decider uint8
 
-// Who decides.
+// The kinds of Decider.
 const (
-	ByBroker      Decider = iota // any broker, from what it knows
-	ByLeader                     // of each partition that is named
-	ByCoordinator                // of each group that is named
+	ByBroker      Decider = iota // any broker, from its own state
+	ByLeader                     // the leader of each listed partition
+	ByCoordinator                // the coordinator of each listed key
 	ByController
 )
 
-// Spec is one request that is served, in every version that is described. What its fields hold stands in the request's own file.
+// Spec describes how one API is served, in all its versions. The functions that it refers to are in
+// the file named after the request.
 type Spec struct {
 	Key              int16
 	DecidedBy        Decider
-	OnPartialFailure PartialFailure // what becomes of the rest when one thing that it names is refused
-	Notes            string         // what differs from Kafka, or is not here yet; for docs/PROTOCOL.md
+	OnPartialFailure PartialFailure
+	Notes            string // differences from Kafka, for docs/PROTOCOL.md
 
-	// serve answers a client, of a broker that has Handlers. Nil: only nodes ask for it, at a controller's listener.
+	// serve is the handler on a broker listener. It is nil for requests that only nodes send, to a
+	// controller listener.
 	serve func(t *task.Task, r *wire.Request)
-	// clusterOperation is what a client must be allowed to do to the cluster, or nothing is attempted. 0: the handler asks for what the request names.
+	// clusterOperation is the permission on the cluster that the whole request requires. If it is
+	// 0, the handler authorizes each resource.
 	clusterOperation Operation
-	// items lists the resources of a request that the controller authorizes one by one. A request
-	// with neither needs nor items takes ClusterAction at a controller's listener.
+	// items lists the resources of a request that the controller authorizes individually. A request
+	// with neither clusterOperation nor items requires ClusterAction on a controller listener.
 	items *itemAccessor
-	// resources tells what the request names. Nil: nothing that rights or faults know.
+	// resources visits the resources that the request names. It is nil if there are none that ACLs
+	// or faults can target.
 	resources func(m protocol.Message, name resourceVisitor)
-	// reject makes the answer to a request of which nothing was done, because of the same error for all that it names.
+	// reject builds the response for a request that had no effect, with the same error for every
+	// resource.
 	reject func(m protocol.Message, err error) protocol.Message
-	// adapt takes out of an answer what the version has no field for. Nil: handlers do that, or there is no such thing.
+	// adapt clears the response fields that the version lacks. It is nil if there are none or the
+	// handler does it.
 	adapt func(version int16, response protocol.Message)
 
-	// decide is what the controller does, of requests that it decides. It answers when that is committed.
+	// decide executes a ByController request on the active controller, and calls done once the
+	// result is committed.
 	decide func(s ActiveController, m protocol.Message, done func(protocol.Message))
-	// errorCode returns the error of an answer, of requests that the controller decides: that of the whole, or of its first row.
+	// errorCode returns the top-level error of a ByController response, or that of its first
+	// result.
 	errorCode func(response protocol.Message) protocol.Error
-	// idempotent says that the request may be carried out twice, so that one without an answer is sent again.
+	// idempotent is set if executing the request twice is harmless, so that it can be retried after
+	// a lost response.
 	idempotent bool
-	// applied says whether an image has what the controller has answered. The broker that was asked waits for that, so that its client finds
-	// what it has made. Nil: nobody waits.
+	// applied reports whether an image reflects the controller's response. The forwarding broker
+	// waits for that, so that clients read their own writes. If it is nil, the broker does not
+	// wait.
 	applied func(image *metadata.Image, m, response protocol.Message) bool
 }
 
-// Specs finds the row of a request by its key.
+// Specs holds the Spec of each API key.
 type Specs [apiKeyCount]*Spec
 
-// apiKeyCount is above every API key that can be decoded.
+// apiKeyCount is greater than every API key that can be decoded.
 const apiKeyCount = 128
 
-// NewSpecs returns the rows of all requests that are served, for who refuses and decides. Clients are served by Handlers alone.
+// NewSpecs returns the Specs of all APIs, for rejecting and deciding requests. Only Handlers can
+// serve clients.
 func NewSpecs() *Specs { return newSpecs(nil) }
 
 func newSpecs(h *Handlers) *Specs {
@@ -71,15 +82,16 @@ func newSpecs(h *Handlers) *Specs {
 	return all
 }
 
-// controllerListenerAPIs are requests besides those that the controller decides about that its listener serves: those of other nodes, and
-// some of admin clients.
+// controllerListenerAPIs are the APIs that a controller listener serves in addition to the
+// ByController ones: requests from other nodes, and a few for admin clients.
 var controllerListenerAPIs = []int16{
 	protocol.KeyFetch, protocol.KeyApiVersions, protocol.KeyDescribeConfigs, protocol.KeyVote, protocol.KeyBeginQuorumEpoch,
 	protocol.KeyEndQuorumEpoch, protocol.KeyFetchSnapshot, protocol.KeyDescribeCluster, protocol.KeyUpdateRaftVoter,
 	protocol.KeyEnvelope,
 }
 
-// ControllerKeys returns the keys of all requests that a controller's listener serves, in ascending order.
+// ControllerKeys returns the keys of all requests that a controller's listener serves, in ascending
+// order.
 func (all *Specs) ControllerKeys() (keys []int16) {
 	for key := range int16(apiKeyCount) {
 		if row := all[key]; row != nil && row.DecidedBy == ByController || slices.Contains(controllerListenerAPIs, key) {
@@ -99,13 +111,13 @@ func (all *Specs) BrokerKeys() (keys []int16) {
 	return keys
 }
 
-// Of returns the row of the request, or nil if it is not served.
+// Of returns the request's Spec, or nil if the API is not served.
 func (all *Specs) Of(m protocol.Message) *Spec { return all[m.APIKey()] }
 
-// Reject returns the answer to a request that was not carried out because of err.
+// Reject returns the error response for a request that was not executed because of err.
 func (row *Spec) Reject(m protocol.Message, err error) protocol.Message { return row.reject(m, err) }
 
-// Respond gives the answer in the version that was asked.
+// Respond adapts the response to the request's version and sends it.
 func (row *Spec) Respond(r *wire.Request, response protocol.Message) {
 	if row.adapt != nil {
 		row.adapt(r.Header.RequestApiVersion, response)
@@ -113,31 +125,34 @@ func (row *Spec) Respond(r *wire.Request, response protocol.Message) {
 	r.Respond(response, nil)
 }
 
-// Decide has the controller decide. It answers when that is committed, or can't be.
+// Decide executes the request on the active controller, and calls done when the result is committed
+// or the commit has failed.
 func (row *Spec) Decide(s ActiveController, m protocol.Message, done func(protocol.Message)) {
 	row.decide(s, m, done)
 }
 
-// IsNotController says whether the answer comes from a node that is not the controller, and has done nothing.
+// IsNotController reports whether the response is NOT_CONTROLLER, which means that the request had
+// no effect.
 func (row *Spec) IsNotController(response protocol.Message) bool {
 	return row.errorCode(response) == protocol.ErrNotController
 }
 
-// IsIdempotent says whether the request may be carried out twice.
+// IsIdempotent reports whether the request can safely be executed twice.
 func (row *Spec) IsIdempotent() bool { return row.idempotent }
 
-// IsApplied says whether the image has what the controller has answered.
+// IsApplied reports whether the image reflects the controller's response.
 func (row *Spec) IsApplied(image *metadata.Image, m, response protocol.Message) bool {
 	return row.applied == nil || row.applied(image, m, response)
 }
 
-// The functions below let a request's file name its own types.
+// The adapters below wrap typed functions for the fields of Spec, so that handlers need no type
+// assertions.
 
 func serves[Q protocol.Message](f func(*wire.Request, Q)) func(*task.Task, *wire.Request) {
 	return func(_ *task.Task, r *wire.Request) { f(r, r.Message.(Q)) }
 }
 
-// servesSliced is for a request that may be about very many partitions, see turns.
+// servesSliced adapts a handler that may cover very many partitions. See timeSlicer.
 func servesSliced[Q protocol.Message](f func(*task.Task, *wire.Request, Q)) func(*task.Task, *wire.Request) {
 	return func(t *task.Task, r *wire.Request) { f(t, r, r.Message.(Q)) }
 }
@@ -146,7 +161,8 @@ func rejects[Q, R protocol.Message](f func(Q, error) R) func(protocol.Message, e
 	return func(m protocol.Message, err error) protocol.Message { return f(m.(Q), err) }
 }
 
-// rejectsWithMessage is for answers that have one error, and maybe a text.
+// rejectsWithMessage builds Spec.reject for a response with a top-level error code and an optional
+// message.
 func rejectsWithMessage[R protocol.Message](at func(R) (*protocol.Error, *protocol.NullString)) func(protocol.Message, error) protocol.Message {
 	return func(m protocol.Message, err error) protocol.Message {
 		response := protocol.NewResponse(m.APIKey())
@@ -159,12 +175,12 @@ func rejectsWithMessage[R protocol.Message](at func(R) (*protocol.Error, *protoc
 	}
 }
 
-// rejectsWithCode is rejectsWithMessage without a text.
+// rejectsWithCode is rejectsWithMessage for a response without a message.
 func rejectsWithCode[R protocol.Message](at func(R) *protocol.Error) func(protocol.Message, error) protocol.Message {
 	return rejectsWithMessage(func(response R) (*protocol.Error, *protocol.NullString) { return at(response), nil })
 }
 
-// mapSlice returns a row for each that was asked for.
+// mapSlice returns the result of calling row on each element.
 func mapSlice[Asked, Row any](requested []Asked, row func(*Asked) Row) []Row {
 	rows := make([]Row, len(requested))
 	for i := range requested {
@@ -181,7 +197,7 @@ func topLevelCode[R protocol.Message](f func(R) protocol.Error) func(protocol.Me
 	return func(response protocol.Message) protocol.Error { return f(response.(R)) }
 }
 
-// firstResultCode is for answers that have no error of the whole.
+// firstResultCode builds Spec.errorCode for a response without a top-level error.
 func firstResultCode[R protocol.Message, Row any](rows func(R) []Row, code func(*Row) protocol.Error) func(protocol.Message) protocol.Error {
 	return func(response protocol.Message) protocol.Error {
 		if all := rows(response.(R)); len(all) > 0 {

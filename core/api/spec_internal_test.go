@@ -8,7 +8,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// Every request can be refused as a whole, and says what it names or which right to the cluster it needs, if any.
+// Every request can be refused as a whole, and says what it names or which right to the cluster it
+// needs, if any.
 func TestEveryRowRefuses(t *testing.T) {
 	for key, row := range NewSpecs() {
 		if row != nil && row.reject == nil {
@@ -17,7 +18,8 @@ func TestEveryRowRefuses(t *testing.T) {
 	}
 }
 
-// Without faults and rights a request costs no memory on its way to its handler, nor where that checks what it names.
+// Without faults and rights a request costs no memory on its way to its handler, nor where that
+// checks what it names.
 func TestADoorThatIsOpenTakesNoMemory(t *testing.T) {
 	h := &Handlers{Guard: &Guard{}, specs: &Specs{}}
 	h.slicer.budget = 1
@@ -33,7 +35,8 @@ func TestADoorThatIsOpenTakesNoMemory(t *testing.T) {
 	}
 }
 
-// What the controller decides has everything that the way to it needs, and says that a node is not the controller as any such node does.
+// What the controller decides has everything that the way to it needs, and says that a node is not
+// the controller as any such node does.
 func TestRowsOfTheControllerAreWhole(t *testing.T) {
 	for key, row := range NewSpecs() {
 		if row == nil || row.DecidedBy != ByController {

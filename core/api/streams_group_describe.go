@@ -8,7 +8,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// streamsGroupDescribe shows streams groups, their topologies and their members.
+// streamsGroupDescribe describes streams groups, their topologies and their members.
 //
 // Key 89, version 0 (flexible).
 func (h *Handlers) streamsGroupDescribe(r *wire.Request, m *protocol.StreamsGroupDescribeRequest) {

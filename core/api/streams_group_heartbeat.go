@@ -9,17 +9,19 @@ import (
 	"barnabas/core/wire"
 )
 
-// errNoStreamsGroups refuses requests about streams groups in a cluster that does without them.
+// errNoStreamsGroups is returned while streams groups are disabled.
 var errNoStreamsGroups = fmt.Errorf("%w: the cluster has streams.version=0; raise it: barnabas cluster feature upgrade streams.version=1",
 	protocol.ErrUnsupportedVersion)
 
-// streamsGroupHeartbeat has a thread of a Kafka Streams application join its group (KIP-1071), go on in it, or leave it.
+// streamsGroupHeartbeat joins, stays in or leaves a streams group (KIP-1071).
 //
 // Key 88, version 0 (flexible).
 //
-//   - Heartbeats that change nothing never wait for room in the journal.
-//   - The topics that the application needs between its subtopologies are made meanwhile. Members have tasks when all of them are there.
-//   - A member of a group that is gone is UNKNOWN_MEMBER_ID, and joins again. With Kafka the application ends.
+//   - Heartbeats that change nothing never wait for journal space.
+//   - Missing repartition and changelog topics are created in the background. Tasks are assigned
+//     once all of them exist.
+//   - A member of a deleted group gets UNKNOWN_MEMBER_ID and rejoins. With Kafka the application
+//     shuts down.
 func (h *Handlers) streamsGroupHeartbeat(r *wire.Request, m *protocol.StreamsGroupHeartbeatRequest) {
 	fail := func(err error) { h.reject(r, err) }
 
@@ -80,7 +82,8 @@ func (h *Handlers) authorizeDescribeTopics(r *wire.Request, topics []string) err
 	return nil
 }
 
-// topicsOfTopology returns the source, repartition and changelog topics of a topology, which may be nil.
+// topicsOfTopology returns the source, repartition and changelog topics of a topology, which may be
+// nil.
 func topicsOfTopology(topology *protocol.StreamsGroupHeartbeatTopology) (names []string) {
 	for i := 0; topology != nil && i < len(topology.Subtopologies); i++ {
 		s := &topology.Subtopologies[i]

@@ -8,18 +8,20 @@ import (
 	"barnabas/core/wire"
 )
 
-// streamsTopicCreator has the topics made that Kafka Streams applications need between their subtopologies, and for their states. Heartbeats don't wait
-// for that. While a topic is being made, nobody asks for it again; one that exists by then is as good.
+// streamsTopicCreator creates the repartition and changelog topics of streams groups without
+// blocking heartbeats. It has at most one creation in flight per topic, and treats
+// TOPIC_ALREADY_EXISTS as success.
 type streamsTopicCreator struct {
 	handlers   *Handlers
 	inFlight   ordered.Map[string, bool]
-	lastErrors ordered.Map[string, string] // why a topic could not be made the last time
+	lastErrors ordered.Map[string, string] // the last creation error of each topic
 }
 
 // maxCreationErrors bounds the remembered errors of topic creations, whose names clients choose.
 const maxCreationErrors = 10_000
 
-// create has topics made, if the client may do that. The answer says what has gone wrong so far.
+// create starts creating the topics that the client is authorized to create, and adds known errors
+// to the response's status.
 func (b *streamsTopicCreator) create(r *wire.Request, wanted []protocol.CreatableTopic, response *protocol.StreamsGroupHeartbeatResponse) {
 	h := b.handlers
 	var topics []protocol.CreatableTopic
@@ -56,11 +58,11 @@ func (b *streamsTopicCreator) create(r *wire.Request, wanted []protocol.Creatabl
 	})
 }
 
-// maxStatusDetailBytes is the length beyond which a status gets no further errors. It must fit into a
-// protocol string.
+// maxStatusDetailBytes is the length beyond which a status gets no further errors. It must fit into
+// a protocol string.
 const maxStatusDetailBytes = 8 << 10
 
-// addStatusDetail adds what has gone wrong to what the client is told of missing topics.
+// addStatusDetail appends an error to the response's MISSING_INTERNAL_TOPICS status.
 func (b *streamsTopicCreator) addStatusDetail(response *protocol.StreamsGroupHeartbeatResponse, reason string) {
 	const missing = 3 // the status MISSING_INTERNAL_TOPICS
 	for i := range response.Status {

@@ -6,7 +6,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// syncGroup gives a member its assignment, and takes everybody's from the leader.
+// syncGroup stores the assignments that a classic group's leader sends, and returns each member its
+// own.
 //
 // Key 14, versions 0–5 (flexible from 4).
 func (h *Handlers) syncGroup(r *wire.Request, m *protocol.SyncGroupRequest) {

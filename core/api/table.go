@@ -2,7 +2,8 @@ package api
 
 import "barnabas/core/protocol"
 
-// Table returns what is served, by ascending key. It is what ApiVersions tells.
+// Table returns the Specs of the APIs that brokers serve and advertise in ApiVersions, in key
+// order.
 func Table() []Spec { return (*Handlers)(nil).table() }
 
 func (h *Handlers) table() []Spec {

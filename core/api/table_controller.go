@@ -2,9 +2,8 @@ package api
 
 import "barnabas/core/protocol"
 
-// What brokers ask of the controller. Clients can't: only a controller's listener serves it.
-
-// controllerTable returns the requests that nodes alone ask for.
+// controllerTable returns the Specs of the requests that brokers send to the controller. Only
+// controller listeners serve them.
 func controllerTable() []Spec {
 	return []Spec{
 		{

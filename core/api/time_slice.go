@@ -10,19 +10,21 @@ import (
 	"barnabas/core/wire"
 )
 
-// timeSlicer are those of requests about very many partitions (rule T2). Such a request does a share of its work and waits for its
-// next turn. A step has one turn, whoever's, so it stays short however many of them there are, and everybody else is served
-// between two of them.
+// timeSlicer keeps requests with very many partitions from blocking the event loop (rule T2). Such
+// a request does a bounded amount of work and then waits for its next slice. Each step runs one
+// slice in total, so steps stay short however many large requests there are, and other requests are
+// served in between.
 //
-// What a request finds out of one partition and of another is as of two moments, as if it had been two requests.
+// A sliced request may observe different partitions at different times, as two separate requests
+// would.
 type timeSlicer struct {
 	env     env.Env
 	waiting ordered.Queue[func()]
-	used    int // handled in this turn
-	budget  int // how many partitions a step handles of requests that name more than that: each takes one or two microseconds
+	used    int // partitions processed in the current slice
+	budget  int // partitions per slice; each takes one or two microseconds
 }
 
-// enqueue has f called when it is its turn, in a later step.
+// enqueue runs f in its own slice, in a later step.
 func (q *timeSlicer) enqueue(f func()) {
 	q.waiting.Push(f)
 	if q.waiting.Len() == 1 {
@@ -30,12 +32,13 @@ func (q *timeSlicer) enqueue(f func()) {
 	}
 }
 
-// enqueueDelayed is next after a while, in which others go on: for the simulator.
+// enqueueDelayed is enqueue after injectedSliceDelay. The simulator uses it to vary the
+// interleaving.
 func (q *timeSlicer) enqueueDelayed(f func()) {
 	q.env.Loop.At(q.env.Loop.Now().Add(injectedSliceDelay), func() { q.enqueue(f) })
 }
 
-// start has the story told in turns.
+// start runs a task that begins in its own slice.
 func (q *timeSlicer) start(run func(t *task.Task)) {
 	q.enqueue(func() { q.env.Loop.Go("answer a large request", run) })
 }
@@ -51,10 +54,11 @@ func (q *timeSlicer) schedule() {
 	})
 }
 
-// injectedSliceDelay is how long the simulator lets other things happen between two partitions.
+// injectedSliceDelay is the pause that the simulator may inject between two partitions.
 const injectedSliceDelay = 3 * time.Millisecond
 
-// charge counts partitions that were. It may wait for the next turn then, unless there is no task: the request is small.
+// charge counts processed partitions, and waits for the next slice if the budget is used up. t is
+// nil for a small request, which never waits.
 func (q *timeSlicer) charge(t *task.Task, rows int) {
 	if t == nil {
 		return
@@ -69,12 +73,12 @@ func (q *timeSlicer) charge(t *task.Task, rows int) {
 	}
 }
 
-// needsSlicing says whether the request is about so many partitions that one step should not handle them all.
+// needsSlicing reports whether the request covers too many partitions for one step.
 func (h *Handlers) needsSlicing(r *wire.Request) bool {
 	rows := r.Facts.Named
 	switch m := r.Message.(type) {
 	case *protocol.ProduceRequest:
-		return false // it does so by itself, since it may have to wait anyway
+		return false // produceOp slices itself, because it must be able to suspend anyway
 	case *protocol.FetchRequest:
 		rows += h.fetchSessions.dirtyCount(m.SessionId)
 	case *protocol.MetadataRequest:

@@ -95,7 +95,8 @@ type versioned struct {
 	version int16
 }
 
-// A request of very many partitions has others wait for a share of it at most, and is answered in full.
+// A request of very many partitions has others wait for a share of it at most, and is answered in
+// full.
 func TestOthersAreServedBetweenTwoTurns(t *testing.T) {
 	const partitions = 3000
 	r := newManyPartitionHarness(t, partitions, largeMemoryConfigs...)
@@ -175,7 +176,8 @@ func countSuccesses(m protocol.Message) (n int) {
 	return n
 }
 
-// What moves in a partition that a long poll has read already, while it still reads others, wakes it.
+// What moves in a partition that a long poll has read already, while it still reads others, wakes
+// it.
 func TestALongPollInTurnsMissesNothing(t *testing.T) {
 	const partitions = 3000
 	r := newManyPartitionHarness(t, partitions)
@@ -201,8 +203,8 @@ func TestALongPollInTurnsMissesNothing(t *testing.T) {
 	}
 }
 
-// BenchmarkTurns measures how long steps are (just turns). Decoding and encoding are left out: the simulator does that in a step, the
-// real world apart from the loop.
+// BenchmarkTurns measures how long steps are (just turns). Decoding and encoding are left out: the
+// simulator does that in a step, the real world apart from the loop.
 func BenchmarkTurns(b *testing.B) {
 	n := *benchPartitions
 	r := newManyPartitionHarness(b, n)

@@ -146,7 +146,8 @@ func TestNamesThatCantBeAreToldFromThoseNobodyHas(t *testing.T) {
 	}
 }
 
-// Monitors ask for offsets' topic. Made as any other one, it would lose what groups commit after a week.
+// Monitors ask for offsets' topic. Made as any other one, it would lose what groups commit after a
+// week.
 func TestInternalTopicsAreNotMadeByWhoAsksForThem(t *testing.T) {
 	r := newHarness(t)
 	for _, name := range []string{"__consumer_offsets", "__transaction_state", "__share_group_state"} {
@@ -172,7 +173,8 @@ func TestAnAnswerTellsTheSettingsOfANewTopic(t *testing.T) {
 	}
 }
 
-// Whoever mistypes a setting is told which is near, which takes long: not for thousands of topics, nor for names that are no names.
+// Whoever mistypes a setting is told which is near, which takes long: not for thousands of topics,
+// nor for names that are no names.
 func TestManyUnknownSettingsHoldNobodyUp(t *testing.T) {
 	r := newHarness(t)
 	m := protocol.NewCreateTopicsRequest()

@@ -12,17 +12,18 @@ import (
 	"barnabas/core/wire"
 )
 
-// transactionsTopic is where transactions are kept.
+// transactionsTopic stores the state of transactions.
 var transactionsTopic = protocol.TransactionState.String()
 
-// TransactionOptions are the settings of transactions.
+// TransactionOptions configures the transaction coordinator.
 type TransactionOptions struct {
-	Coordinator  coordinator.Options[*txn.Transactions] // New and Say are filled in here
-	Transactions txn.Options                            // Version and Mark are, too
+	Coordinator  coordinator.Options[*txn.Transactions] // New and Log are set by this package
+	Transactions txn.Options                            // Version and WriteMarkers are set by this package
 	Topic        InternalTopic
 }
 
-// txnCoordinator is the transactions that this broker coordinates.
+// txnCoordinator hosts the transactions of the __transaction_state partitions that this broker
+// leads.
 type txnCoordinator struct {
 	*coordinator.Coordinator[*txn.Transactions]
 	handlers          *Handlers
@@ -30,7 +31,7 @@ type txnCoordinator struct {
 	markers           markerSender
 	hanging           hangingTxnDetector
 	peers             peerPool
-	loggedUnsupported bool // the operator knows that clients wait for transactions
+	loggedUnsupported bool // see logUnsupported
 }
 
 func newTxnCoordinator(h *Handlers) *txnCoordinator {
@@ -53,9 +54,9 @@ func newTxnCoordinator(h *Handlers) *txnCoordinator {
 	return t
 }
 
-// checkSupported checks that all brokers support transactions, because one that does not would serve aborted
-// records as committed. transaction.version only selects the protocol that clients use.
-// Errors: COORDINATOR_NOT_AVAILABLE.
+// checkSupported checks that all brokers support transactions, because one that does not would
+// serve aborted records as committed. transaction.version only selects the protocol that clients
+// use. Errors: COORDINATOR_NOT_AVAILABLE.
 func (t *txnCoordinator) checkSupported() error {
 	for id, b := range t.handlers.image().Brokers.All {
 		if !slices.ContainsFunc(b.Features, func(f protocol.BrokerFeature) bool { return f.Name == metadata.FeatureTransaction }) {
@@ -65,7 +66,8 @@ func (t *txnCoordinator) checkSupported() error {
 	return nil
 }
 
-// logUnsupported tells the operator, once, why clients wait for transactions: most of them show no text, and try again for ever.
+// logUnsupported logs once why transactions are unavailable, because most clients retry forever
+// without showing the error message.
 func (t *txnCoordinator) logUnsupported(err error) {
 	if !t.loggedUnsupported {
 		t.loggedUnsupported = true
@@ -73,7 +75,8 @@ func (t *txnCoordinator) logUnsupported(err error) {
 	}
 }
 
-// shardOf returns where the transactional id is coordinated. Errors: those of a request that came to the wrong broker, or too early.
+// shardOf authorizes the operation and returns the shard that holds the transactional ID. It fails
+// if the client is denied, this broker is not the coordinator, or the shard is still loading.
 func (t *txnCoordinator) shardOf(r *wire.Request, o Operation, id string) (*coordinator.Shard[*txn.Transactions], error) {
 	if err := t.handlers.check(r, o, ResourceTransactionalID, id); err != nil {
 		return nil, err
@@ -88,8 +91,8 @@ func (t *txnCoordinator) shardOf(r *wire.Request, o Operation, id string) (*coor
 	return t.Find(PartitionOf(id, topic.Partitions.Len()))
 }
 
-// decide has the state machine decide about a transactional id. refuse is called when there is no machine for it here, or nothing can be
-// written; with Kafka's code for that.
+// decide runs a request that may append records on the transaction state machine. It calls reject
+// with a Kafka error if the transactional ID is not loaded here or nothing can be appended.
 func (t *txnCoordinator) decide(r *wire.Request, o Operation, id string, bytes int, decide func(*txn.Transactions), reject func(error)) {
 	shard, err := t.shardOf(r, o, id)
 	if err != nil {
@@ -99,7 +102,7 @@ func (t *txnCoordinator) decide(r *wire.Request, o Operation, id string, bytes i
 	shard.Decide(bytes, func() { decide(shard.Machine()) }, func(err error) { reject(coordinatorError(err)) })
 }
 
-// read is decide for what appends nothing.
+// read is decide for a request that appends nothing.
 func (t *txnCoordinator) read(r *wire.Request, o Operation, id string, decide func(*txn.Transactions), reject func(error)) {
 	shard, err := t.shardOf(r, o, id)
 	if err != nil {
@@ -109,7 +112,8 @@ func (t *txnCoordinator) read(r *wire.Request, o Operation, id string, decide fu
 	shard.Read(func() { decide(shard.Machine()) })
 }
 
-// txnErrorCode returns the code of an error in a version of a request. Older ones know a replaced producer by another one.
+// txnErrorCode returns the error code for a transactional request. Versions before since get
+// INVALID_PRODUCER_EPOCH instead of PRODUCER_FENCED.
 func txnErrorCode(err error, version, since int16) protocol.Error {
 	code, _ := errorCode(coordinatorError(err))
 	if err == nil {
@@ -121,7 +125,8 @@ func txnErrorCode(err error, version, since int16) protocol.Error {
 	return code
 }
 
-// withProducerID calls decide with no unused producer id, and again with one if that is what it needs.
+// withProducerID calls decide without a spare producer ID (-1) first. If that fails with
+// txn.ErrNeedsID, it allocates one and calls decide again.
 func (h *Handlers) withProducerID(decide func(unused int64, reply func(producer int64, epoch int16, err error)), reply func(producer int64, epoch int16, err error)) {
 	decide(-1, func(producer int64, epoch int16, err error) {
 		if !errors.Is(err, txn.ErrNeedsID) {
@@ -130,7 +135,7 @@ func (h *Handlers) withProducerID(decide func(unused int64, reply func(producer 
 		}
 		h.nextProducerID(func(unused int64, err error) {
 			if err != nil {
-				reply(-1, -1, protocol.ErrCoordinatorLoadInProgress) // as for producers without transactions
+				reply(-1, -1, protocol.ErrCoordinatorLoadInProgress) // as for idempotent producers
 				return
 			}
 			decide(unused, reply)
@@ -138,5 +143,6 @@ func (h *Handlers) withProducerID(decide func(unused int64, reply func(producer 
 	})
 }
 
-// producerFencedSince is the version of most requests about transactions from which on they know PRODUCER_FENCED.
+// producerFencedSince is the first version that supports PRODUCER_FENCED, for most transactional
+// APIs.
 const producerFencedSince = 2

@@ -17,38 +17,39 @@ import (
 	"barnabas/core/wire"
 )
 
-// A transaction that no coordinator will end holds the last stable offset forever. Apache Kafka may
-// have left it, or an unclean election or a restore took its marker or its coordinator's records.
-// Leaders look for transactions that are open for longer than any may be, and abort those whose
-// partition is in no ongoing or ending transaction of the producer.
+// A hanging transaction, which no coordinator will ever complete, blocks the last stable offset
+// forever. Apache Kafka may have left it behind, or an unclean election or a restore may have lost
+// its marker or its coordinator's records. Leaders look for transactions that are open for longer
+// than the maximum timeout, and abort them unless the partition is in an ongoing or completing
+// transaction of the producer.
 
 const (
-	hangingTxnCheckInterval = time.Minute     // between two looks
-	hangingTxnMargin        = time.Minute     // that markers may take when the time of a transaction is over
-	hangingTxnQueryTimeout  = 5 * time.Second // how long a coordinator may take to answer
+	hangingTxnCheckInterval = time.Minute
+	hangingTxnMargin        = time.Minute     // time allowed for the markers after a transaction times out
+	hangingTxnQueryTimeout  = 5 * time.Second // for a coordinator's response
 )
 
-// hangingTxnDetector is what this broker knows of transactions in partitions that it leads.
+// hangingTxnDetector tracks the open transactions in the partitions that this broker leads.
 type hangingTxnDetector struct {
 	handlers *Handlers
 	stopped  bool
 	open     ordered.Map[storage.LogNumber, []openTransaction]
 }
 
-// openTransaction is one that was open at the last look.
+// openTransaction is a transaction that was open at the last scan.
 type openTransaction struct {
 	producer    int64
 	firstOffset record.Offset
-	firstSeen   task.Instant // when it was first seen: clocks may be set
-	logged      bool         // the operator knows of it
+	firstSeen   task.Instant // monotonic time, because the wall clock can jump
+	logged      bool         // already reported in the log
 }
 
-// maxOpenTime is how long a transaction may be open.
+// maxOpenTime returns the age beyond which a transaction is considered hanging.
 func (l *hangingTxnDetector) maxOpenTime() time.Duration {
 	return l.handlers.options.Transactions.Transactions.MaxTimeout + hangingTxnMargin
 }
 
-// run looks again and again, until the broker stops.
+// run scans periodically until the broker stops.
 func (l *hangingTxnDetector) run(t *task.Task) {
 	loop := l.handlers.env.Loop
 	for t.Sleep(loop.Now().Add(hangingTxnCheckInterval)); !l.stopped; t.Sleep(loop.Now().Add(hangingTxnCheckInterval)) {
@@ -62,7 +63,8 @@ func (l *hangingTxnDetector) run(t *task.Task) {
 	}
 }
 
-// scanPartition notes what is open in a partition. Nil: there is none any more.
+// scanPartition updates the open transactions of one partition. p is nil if the replica was
+// deleted.
 func (l *hangingTxnDetector) scanPartition(number storage.LogNumber, p *replica.Partition) {
 	before := l.open.At(number)
 	var now []openTransaction
@@ -82,7 +84,7 @@ func (l *hangingTxnDetector) scanPartition(number storage.LogNumber, p *replica.
 	}
 }
 
-// abortHanging aborts the late transactions that no coordinator will end.
+// abortHanging aborts the overdue transactions that no coordinator will complete.
 func (l *hangingTxnDetector) abortHanging(t *task.Task) {
 	for _, number := range slices.Clone(l.open.Keys()) {
 		for i, x := range slices.Clone(l.open.At(number)) {
@@ -92,7 +94,7 @@ func (l *hangingTxnDetector) abortHanging(t *task.Task) {
 			known, err := l.handlers.findProducerTxn(t, x.producer)
 			p := l.handlers.replicas.ByNumber(number)
 			if err != nil || l.stopped || p == nil || !p.IsLeader() || p.Log.TransactionStart(x.producer) != x.firstOffset {
-				continue // it is asked again at the next look
+				continue // the next scan checks it again
 			}
 			what := fmt.Sprintf("%s-%d: a transaction of producer %d has been open from offset %d on for longer than any may be", p.Topic, p.ID, x.producer, x.firstOffset)
 			if slices.ContainsFunc(known.Topics, func(topic protocol.DescribeTransactionsTopicData) bool {
@@ -111,7 +113,8 @@ func (l *hangingTxnDetector) abortHanging(t *task.Task) {
 	}
 }
 
-// abort ends a producer's transaction in one partition. If that fails, the next look finds it again.
+// abort writes an abort marker to one partition. If that fails, the next scan finds the transaction
+// again.
 func (l *hangingTxnDetector) abort(p *replica.Partition, producer int64) {
 	for known := range p.Log.ActiveProducers {
 		if known.ID == producer {
@@ -123,7 +126,8 @@ func (l *hangingTxnDetector) abort(p *replica.Partition, producer int64) {
 	}
 }
 
-// HangingTxnAge returns for how long the oldest transaction in a partition has been open, if that is longer than any may be, or 0.
+// HangingTxnAge returns the age of the partition's oldest open transaction if it exceeds
+// maxOpenTime, and otherwise 0.
 func (h *Handlers) HangingTxnAge(number storage.LogNumber) (late time.Duration) {
 	for _, x := range h.transactions.hanging.open.At(number) {
 		if age := h.env.Loop.Now().Sub(x.firstSeen); age > h.transactions.hanging.maxOpenTime() {
@@ -133,11 +137,11 @@ func (h *Handlers) HangingTxnAge(number storage.LogNumber) (late time.Duration) 
 	return late
 }
 
-// describedTransaction is a transactional id as its coordinator describes it.
+// describedTransaction is a coordinator's description of a transactional ID.
 type describedTransaction = protocol.DescribeTransactionsTransactionState
 
-// findProducerTxn asks all coordinators for the transactional id of a producer. The result is empty if
-// none knows the producer. Errors: a coordinator did not respond.
+// findProducerTxn queries all coordinators for the producer's transaction. The result is empty if
+// none knows the producer. It fails if any coordinator does not respond.
 func (h *Handlers) findProducerTxn(t *task.Task, producer int64) (known describedTransaction, err error) {
 	topic := h.image().Topics.At(transactionsTopic)
 	if topic == nil {
@@ -164,13 +168,13 @@ func (h *Handlers) findProducerTxn(t *task.Task, producer int64) (known describe
 	return known, nil
 }
 
-// The versions in which brokers ask each other for transactions.
+// The request versions used to query other coordinators.
 const (
 	listTransactionsVersion     = 1
 	describeTransactionsVersion = 0
 )
 
-// queryTransactionalID asks one coordinator for the transactional id of a producer, or "".
+// queryTransactionalID returns the producer's transactional ID on one coordinator, or "".
 func (h *Handlers) queryTransactionalID(t *task.Task, coordinator int32, producer int64) (string, error) {
 	m := protocol.NewListTransactionsRequest()
 	m.ProducerIdFilters = []int64{producer}
@@ -194,7 +198,7 @@ func (h *Handlers) queryTransactionalID(t *task.Task, coordinator int32, produce
 	return strings.Clone(response.TransactionStates[0].TransactionalId), nil
 }
 
-// queryTransaction asks a coordinator for the state and the partitions of a transactional id.
+// queryTransaction returns the state and partitions of a transactional ID from its coordinator.
 func (h *Handlers) queryTransaction(t *task.Task, coordinator int32, id string) (known describedTransaction, err error) {
 	if coordinator == h.options.Self {
 		h.transactions.read(nil, OperationDescribe, id,

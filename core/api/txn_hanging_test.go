@@ -19,7 +19,8 @@ func lastStableOffset(r *harness, topic string) int64 {
 	return r.request(m, 5).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0].Offset
 }
 
-// What a producer left open, and no coordinator knows, is aborted when no transaction may be open for so long.
+// What a producer left open, and no coordinator knows, is aborted when no transaction may be open
+// for so long.
 func TestWhatNobodyCoordinatesIsAborted(t *testing.T) {
 	r := newHarness(t, "transaction.max.timeout.ms", "600000", "transaction.partition.verification.enable", "false",
 		"transaction.state.log.num.partitions", "2")
@@ -54,8 +55,8 @@ func TestWhatNobodyCoordinatesIsAborted(t *testing.T) {
 	}
 }
 
-// The coordinator knows the producer but has no transaction in the partition, as after the loss of a
-// marker, so no marker will come.
+// The coordinator knows the producer but has no transaction in the partition, as after the loss of
+// a marker, so no marker will come.
 func TestHangingTransactionOfAKnownProducerIsAborted(t *testing.T) {
 	r := newGroupHarness(t, "transaction.max.timeout.ms", "60000", "transaction.partition.verification.enable", "false",
 		"transaction.state.log.num.partitions", "1")

@@ -14,28 +14,29 @@ import (
 	"barnabas/core/wire"
 )
 
-// markerSender writes the ends of transactions to their partitions, wherever these are led.
+// markerSender sends the commit or abort markers of transactions to the leaders of their
+// partitions.
 type markerSender struct{ handlers *Handlers }
 
 const (
-	markerTimeout          = 5 * time.Second        // how long another broker may take
-	markerBackoff          = 100 * time.Millisecond // before partitions are tried again that have no marker yet
+	markerTimeout          = 5 * time.Second        // for another broker's response
+	markerBackoff          = 100 * time.Millisecond // between rounds
 	writeTxnMarkersVersion = 2
 )
 
-// pendingMarkers is one transaction whose markers are on their way.
+// pendingMarkers tracks the markers of one completing transaction.
 type pendingMarkers struct {
 	sender    *markerSender
 	shard     *coordinator.Shard[*txn.Transactions]
 	end       txn.Marker
 	done      func()
-	remaining ordered.Map[string, []int32] // partitions that need one
+	remaining ordered.Map[string, []int32] // partitions without a marker yet, by topic
 	inFlight  int                          // requests without a response yet
-	isFenced  bool                         // another coordinator ends it
+	isFenced  bool                         // a newer coordinator has taken over
 }
 
-// write calls done when every partition of the transaction has its marker. It goes on for as long as that takes, or until this broker
-// coordinates the transaction no more.
+// write calls done when every partition of the transaction has its marker. It retries indefinitely,
+// unless this broker stops being the transaction's coordinator.
 func (m *markerSender) write(s *coordinator.Shard[*txn.Transactions], end txn.Marker, done func()) {
 	m.handlers.env.Probe.Sometimes(env.ProbeMarkersSent)
 	e := &pendingMarkers{sender: m, shard: s, end: end, done: done}
@@ -45,20 +46,20 @@ func (m *markerSender) write(s *coordinator.Shard[*txn.Transactions], end txn.Ma
 	e.sendRound()
 }
 
-// sendRound asks the leaders of all partitions that are left.
+// sendRound sends markers to the leaders of all remaining partitions.
 func (e *pendingMarkers) sendRound() {
 	h := e.sender.handlers
 	if e.isFenced || e.shard.HasResigned() {
 		return
 	}
-	e.inFlight = 1 // the round itself, until all requests are sent
+	e.inFlight = 1 // keeps the round open until all requests are sent
 	byLeader := ordered.Map[int32, *markerRequests]{}
 	left := ordered.Map[string, []int32]{}
 	for name, partitions := range e.remaining.All {
 		topic := h.image().Topics.At(name)
 		for _, id := range partitions {
 			if topic == nil {
-				break // it was deleted, and the records with it
+				break // the topic was deleted, and its records with it
 			}
 			p, known := topic.Partitions.Get(id)
 			if !known {
@@ -88,7 +89,8 @@ type markerRequests struct {
 	capacity int // elements that the last request can still take
 }
 
-// addPartition adds a partition to the leader's last request, or to a new one if that is full (rule T7).
+// addPartition adds a partition to the leader's last request, or to a new one if that is full (rule
+// T7).
 func (e *pendingMarkers) addPartition(byLeader *ordered.Map[int32, *markerRequests], leader int32, name string, partition int32) {
 	requests := byLeader.At(leader)
 	if requests == nil {
@@ -138,7 +140,8 @@ func (e *pendingMarkers) sendTo(leader int32, request *protocol.WriteTxnMarkersR
 	})
 }
 
-// onResponse takes account of a broker's answer, or that there was none. The last one ends the round.
+// onResponse handles one leader's response, which is nil if the request failed. The last one ends
+// the round.
 func (e *pendingMarkers) onResponse(response *protocol.WriteTxnMarkersResponse) {
 	if response != nil {
 		for _, marker := range response.Markers {
@@ -171,8 +174,9 @@ func (e *pendingMarkers) finish() {
 	e.done()
 }
 
-// removeWritten takes the partitions off the list that have their marker. One where the producer has a later epoch has had it: the coordinator gives
-// none before the transaction is complete.
+// removeWritten removes the partitions that have their marker from remaining.
+// INVALID_PRODUCER_EPOCH counts as written, because the coordinator issues no newer epoch before
+// the transaction is complete.
 func (e *pendingMarkers) removeWritten(topic *protocol.WritableTxnMarkerTopicResult) {
 	written := make(map[int32]bool, len(topic.Partitions))
 	for _, p := range topic.Partitions {

@@ -8,11 +8,12 @@ import (
 	"barnabas/core/wire"
 )
 
-// txnOffsetCommit notes how far a group has read, within a producer's transaction. The offsets count when that is committed.
+// txnOffsetCommit stores a group's offsets as part of a transaction. They take effect when the
+// transaction commits.
 //
 // Key 28, versions 0–5 (flexible from 3).
 func (h *Handlers) txnOffsetCommit(r *wire.Request, m *protocol.TxnOffsetCommitRequest) {
-	missing := &protocol.TxnOffsetCommitResponse{} // with what is refused for other reasons
+	missing := &protocol.TxnOffsetCommitResponse{} // collects unknown and unauthorized partitions
 	fail := func(err error) {
 		response := &protocol.TxnOffsetCommitResponse{Topics: missing.Topics}
 		code := txnErrorCode(err, r.Header.RequestApiVersion, producerFencedSince)
@@ -65,8 +66,8 @@ func (h *Handlers) txnOffsetCommit(r *wire.Request, m *protocol.TxnOffsetCommitR
 	})
 }
 
-// stageOffsets has the group's state machine keep the offsets until the transaction ends.
-// ended is the shard's CompletedTransactions from before the transaction was verified.
+// stageOffsets stores the offsets as pending until the transaction ends. ended is the shard's
+// CompletedTransactions from before the transaction was verified.
 func (h *Handlers) stageOffsets(
 	r *wire.Request, m *protocol.TxnOffsetCommitRequest, shard *coordinator.Shard[*group.Groups], bytes, ended int,
 	missing *protocol.TxnOffsetCommitResponse, fail func(error),
@@ -76,8 +77,8 @@ func (h *Handlers) stageOffsets(
 			fail(err)
 			return
 		}
-		// A marker that overtook the verification would leave the offsets to the next transaction. From
-		// version 5 on, such a marker has a newer epoch.
+		// A marker that overtook the verification would leave the offsets to the next transaction.
+		// From version 5 on, such a marker has a newer epoch.
 		if r.Header.RequestApiVersion < commitAddsPartitionsSince && shard.CompletedTransactions(m.ProducerId) != ended {
 			fail(protocol.ErrInvalidTxnState)
 			return
@@ -94,8 +95,8 @@ func (h *Handlers) stageOffsets(
 	}, func(err error) { fail(coordinatorError(err)) })
 }
 
-// removeInvalidTxnCommits takes partitions that do not exist, or that the client may not read, out of the request, and returns how many bytes the
-// records of the others may take.
+// removeInvalidTxnCommits moves unknown and unauthorized partitions from the request to missing. It
+// returns an upper bound on the size of the remaining offset records.
 func (h *Handlers) removeInvalidTxnCommits(r *wire.Request, m *protocol.TxnOffsetCommitRequest, missing *protocol.TxnOffsetCommitResponse) (bytes int) {
 	topics := m.Topics[:0:0]
 	for _, topic := range m.Topics {

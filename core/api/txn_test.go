@@ -9,7 +9,8 @@ import (
 	"barnabas/core/record"
 )
 
-// txnHarness is a broker with the topic "orders" and a producer of the transactional id "shop" in epoch 0.
+// txnHarness is a broker with the topic "orders" and a producer of the transactional id "shop" in
+// epoch 0.
 type txnHarness struct {
 	*harness
 	producer int64

@@ -9,7 +9,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// updateFeatures asks the controller. Another node is asked in the newest version, which has neither AllowDowngrade nor rows in its answer.
+// updateFeatures forwards the request to the controller. Forwarding uses the latest version, which
+// has neither AllowDowngrade nor per-feature results, so both are translated here.
 func (h *Handlers) updateFeatures(r *wire.Request, m *protocol.UpdateFeaturesRequest) {
 	const safeDowngrade = 2
 	for i := range m.FeatureUpdates {
@@ -27,14 +28,15 @@ func (h *Handlers) updateFeatures(r *wire.Request, m *protocol.UpdateFeaturesReq
 	})
 }
 
-// decideUpdateFeatures changes what the whole cluster does or does not do.
+// decideUpdateFeatures changes the cluster's finalized feature levels.
 //
 // Key 57, versions 0–2 (flexible).
 //
-//   - All that is asked happens, or nothing. The error says what is wrong with each feature.
-//   - A level is refused while a registered broker does not know it.
-//   - Only with a downgrade does a level fall. That of metadata.version falls only as far as its records are the same.
-//   - kraft.version is carried out by the quorum, before all others.
+//   - The updates are atomic. The error message covers each feature that failed.
+//   - A level is rejected if a registered broker does not support it.
+//   - Lowering a level requires a downgrade update type. metadata.version can be lowered only to a
+//     level with the same record formats.
+//   - A kraft.version update is executed by the quorum, before all others.
 func decideUpdateFeatures(s ActiveController, m *protocol.UpdateFeaturesRequest, done func(*protocol.UpdateFeaturesResponse)) {
 	records, raise, response := s.Controller().UpdateFeatures(m, controller.KRaft{Level: s.Quorum().KRaftVersion(), Check: s.Quorum().CheckKRaftVersion})
 	finish := respondOnCommit(m, response, rejectUpdateFeatures, done)
@@ -67,7 +69,7 @@ func rejectUpdateFeatures(_ *protocol.UpdateFeaturesRequest, err error) *protoco
 	return response
 }
 
-// adaptUpdateFeatures: from version 2 on there are no rows.
+// adaptUpdateFeatures drops the per-feature results, which version 2 and later lack.
 func adaptUpdateFeatures(version int16, response *protocol.UpdateFeaturesResponse) {
 	if version >= 2 {
 		response.Results = nil

@@ -10,7 +10,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// minimalRequest are the plainest requests of every API that is served: Kafka's defaults and one topic.
+// minimalRequest are the plainest requests of every API that is served: Kafka's defaults and one
+// topic.
 func minimalRequest(key, version int16) protocol.Message {
 	m := protocol.NewRequest(key)
 	switch m := m.(type) {
@@ -157,7 +158,8 @@ func minimalRequest(key, version int16) protocol.Message {
 	return m
 }
 
-// Whatever is advertised can be asked in every version, and the answer fits the version: it is encoded, and decodes.
+// Whatever is advertised can be asked in every version, and the answer fits the version: it is
+// encoded, and decodes.
 func TestEveryAPIAnswersInEveryVersion(t *testing.T) {
 	r := newHarness(t)
 	create := protocol.NewCreateTopicsRequest()
@@ -300,7 +302,8 @@ func firstCode(v reflect.Value) protocol.Error {
 	return protocol.ErrNone
 }
 
-// checkEveryVersion asks one thing in every version from first on, and holds the error code against what is wanted.
+// checkEveryVersion asks one thing in every version from first on, and holds the error code against
+// what is wanted.
 func (r *harness) checkEveryVersion(name string, key, first int16, want protocol.Error, build func(version int16) protocol.Message) {
 	r.t.Helper()
 	api, _ := protocol.APIByKey(key)

@@ -6,13 +6,16 @@ import (
 	"barnabas/core/share"
 )
 
-// writeStateAPI adds what a partition's leader has decided about records of a share group.
+// writeStateAPI implements WriteShareGroupState, with which a partition's leader persists changes
+// of the share-partition state.
 //
 // Key 85, versions 0–1 (flexible).
 //
-//   - A leader that another one has replaced is refused, and so is one that does not know that the group's offsets were reset.
-//   - The same may come twice.
-//   - A DeliveryCompleteCount of share.Replaces truncates the state after the log has lost records.
+//   - A write with a stale leader epoch is rejected. So is one with a stale state epoch, after the
+//     group's offsets were reset.
+//   - Writes are idempotent.
+//   - A DeliveryCompleteCount of share.ReplaceState truncates the state after the log has lost
+//     records.
 type writeStateAPI struct{}
 
 func (writeStateAPI) listCalls(m protocol.Message) (all []stateCall) {

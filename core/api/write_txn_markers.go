@@ -13,13 +13,13 @@ import (
 	"barnabas/core/wire"
 )
 
-// writeTxnMarkers ends transactions in partitions that this broker leads. Coordinators ask for it, and administrators who end a transaction
-// that nobody coordinates (KIP-664).
+// writeTxnMarkers appends commit or abort markers to partitions that this broker leads. Transaction
+// coordinators send it, and so do administrators who abort a hanging transaction (KIP-664).
 //
 // Key 27, versions 1–2 (flexible).
 //
-//   - The answer comes when the markers are committed.
-//   - A marker of an old epoch, of the producer or of its coordinator, is refused.
+//   - The response is sent once the markers are committed.
+//   - A marker with a stale producer epoch or coordinator epoch is rejected.
 func (h *Handlers) writeTxnMarkers(r *wire.Request, m *protocol.WriteTxnMarkersRequest) {
 	if !h.isClusterAuthorized(r, OperationAlter) && !h.AllowsCluster(r, OperationClusterAction) {
 		h.reject(r, protocol.ErrClusterAuthorizationFailed)
@@ -73,7 +73,7 @@ func (h *Handlers) writeMarkers(m *protocol.WriteTxnMarkersRequest, done func(*p
 	finish()
 }
 
-// writeMarker ends a producer's transaction in one partition, and calls done when that is committed.
+// writeMarker appends a marker to one partition, and calls done when it is committed.
 func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, index int32, done func(error)) {
 	p, err := h.findReplica(nil, OperationClusterAction, topic, protocol.UUID{}, index)
 	if err == nil {
@@ -110,11 +110,12 @@ func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, inde
 	}
 }
 
-// completeGroupTxn has the groups of a partition of __consumer_offsets take over what a transaction committed, or forget it.
+// completeGroupTxn writes a marker to a partition of __consumer_offsets, whose groups then apply or
+// discard the transaction's pending offsets.
 func (h *Handlers) completeGroupTxn(m *protocol.WritableTxnMarker, partition int32, marker record.Marker, done func(error)) {
 	shard, err := h.groups.Find(partition)
 	if err != nil {
-		done(protocol.ErrNotLeaderOrFollower) // as in Kafka, also while the groups are being loaded
+		done(protocol.ErrNotLeaderOrFollower) // as in Kafka, also while the groups are loading
 		return
 	}
 	shard.DecideTransactional(offsetRecordBytes, func() {

@@ -2,7 +2,8 @@ package wire
 
 import "barnabas/core/assert"
 
-// Audit counts what clients have sent and not taken yet, and looks whether anything waits that nothing holds up. Call it between two steps.
+// Audit recounts the buffered requests and responses, and checks that nothing waits without a
+// reason. It must be called between two steps.
 func (s *Server) Audit(a *assert.Audit) {
 	if !s.serving {
 		return
@@ -47,7 +48,8 @@ func (c *Connection) audit(a *assert.Audit) {
 	}
 }
 
-// audit looks whether a client that has logged in anew has a new session.
+// audit checks that an unauthenticated client has a timeout, and that re-authentication extended
+// the session.
 func (l *saslSession) audit(a *assert.Audit) {
 	address := l.connection.RemoteAddress()
 	switch {

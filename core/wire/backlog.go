@@ -13,21 +13,23 @@ import (
 	"barnabas/core/task"
 )
 
-// backlog bounds the answers that have not left, of all connections together: they hold memory for as long as their clients
-// don't read. Once there are as many, requests wait: all of a client that has something to read, and of the others fetches. Produce
-// never does, as its answers are small, and the rest has an eighth more. So what there is at most is that, and one answer more. A
-// client that takes nothing for slowClientTimeout while others wait is closed, those first that have waited longest.
+// backlog bounds the memory held by unsent responses across all connections, which grows while
+// clients do not read. When it is full, a connection with unsent responses starts no further
+// requests. On other connections Fetch waits, Produce never does because its responses are small,
+// and all other requests continue until the backlog is an eighth over the limit. So the total is at
+// most that plus one response. While it is full, clients that have read nothing for
+// slowClientTimeout are disconnected, longest stalled first.
 type backlog struct {
 	server      *Server
-	maxBytes    int64 // 0: no bound
+	maxBytes    int64 // 0 means unlimited
 	bytes       int64
-	connections []*Connection // whose clients have something to read
+	connections []*Connection // those with unsent responses
 	waiting     ordered.Queue[func()]
 	timer       *task.Timer
 }
 
-// slowClientTimeout is how long a client may take nothing of its answers when they take what others need, and slowClientCheckInterval how
-// often it is looked at.
+// slowClientTimeout is how long a client may read nothing while the backlog is full.
+// slowClientCheckInterval is how often that is checked.
 const (
 	slowClientTimeout       = 5 * time.Second
 	slowClientCheckInterval = time.Second
@@ -35,7 +37,7 @@ const (
 
 func (b *backlog) isFull() bool { return b.maxBytes > 0 && b.bytes >= b.maxBytes }
 
-// add counts an answer that is to leave.
+// add accounts for an encoded response.
 func (b *backlog) add(c *Connection, bytes int) {
 	if c.unsentBytes == 0 {
 		c.lastProgress, c.backlogIndex = b.server.loop.Now(), len(b.connections)
@@ -51,7 +53,8 @@ func (b *backlog) add(c *Connection, bytes int) {
 	}
 }
 
-// remove counts what has left, or never will.
+// remove accounts for bytes that were sent or discarded, and resumes waiting requests if there is
+// room.
 func (b *backlog) remove(c *Connection, bytes int) {
 	wasFull := b.isFull()
 	c.unsentBytes -= bytes
@@ -75,7 +78,8 @@ func (b *backlog) remove(c *Connection, bytes int) {
 	}
 }
 
-// blocks says whether the request has to wait, and then has the connection look at it again.
+// blocks reports whether a request with this API key must wait. If so, the connection is resumed
+// when there is room.
 func (b *backlog) blocks(c *Connection, key int16) bool {
 	short := c.unsentBytes == 0 && (key == protocol.KeyProduce || key != protocol.KeyFetch && b.bytes < b.maxBytes+b.maxBytes/8)
 	if !b.isFull() || short {
@@ -91,17 +95,17 @@ func (b *backlog) blocks(c *Connection, key int16) bool {
 	return true
 }
 
-// closeSlowest closes as many of the clients that take nothing as would make room.
+// closeSlowest closes just enough stalled connections to bring the backlog below its limit.
 func (b *backlog) closeSlowest() {
 	now := b.server.loop.Now()
-	var left int64 // of the others
+	var left int64 // bytes of the connections that stay open
 	var slow []*Connection
 	for _, c := range b.connections {
 		if c.closed {
 			continue
 		}
 		if taken := c.conn.BytesSent(); taken != c.lastBytesSent {
-			c.lastBytesSent, c.lastProgress = taken, now // it reads, if slowly: a long answer does not leave at once
+			c.lastBytesSent, c.lastProgress = taken, now // slow but progressing, as with a large response
 		}
 		left += int64(c.unsentBytes)
 		slow = append(slow, c)
@@ -121,8 +125,8 @@ func (b *backlog) closeSlowest() {
 	b.timer = b.server.loop.At(now.Add(slowClientCheckInterval), b.closeSlowest)
 }
 
-// AwaitBacklog says whether an answer that may be large has to wait, since too much is on its way to clients that don't read; then
-// again is called when there may be room.
+// AwaitBacklog reports whether a potentially large response must wait because the backlog is full.
+// If so, again is called when there may be room.
 func (r *Request) AwaitBacklog(again func()) bool {
 	b := &r.connection.server.backlog
 	if !b.isFull() {
@@ -132,5 +136,4 @@ func (r *Request) AwaitBacklog(again func()) bool {
 	return true
 }
 
-// isProduce says whether a frame is a produce request.
 func isProduce(f *env.Frame) bool { return apiKey(f.Bytes) == protocol.KeyProduce }

@@ -16,7 +16,8 @@ func largeFetchResponse(bytes int) *protocol.FetchResponse {
 	}}}
 }
 
-// stalledClient is a connection whose client takes nothing, though more than so many bytes were answered.
+// stalledClient is a connection whose client takes nothing, though more than so many bytes were
+// answered.
 func (w *harness) stalledClient(bytes int) *conn {
 	w.t.Helper()
 	c := w.dialHolding(1)
@@ -75,7 +76,8 @@ func TestUnreadAnswersAreBoundedTogether(t *testing.T) {
 	}
 }
 
-// Who reads nothing for a while is closed for the sake of the others, as few as it takes, with a line.
+// Who reads nothing for a while is closed for the sake of the others, as few as it takes, with a
+// line.
 func TestTheSlowestReaderIsClosed(t *testing.T) {
 	w := newHarness(t)
 	w.maxUnsentBytes = 1 << 20

@@ -14,7 +14,8 @@ func framed(p ...byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(p))), p...)
 }
 
-// What can't be understood closes its connection, and that is all: other connections go on, and so does the server.
+// What can't be understood closes its connection, and that is all: other connections go on, and so
+// does the server.
 func TestAMalformedRequestClosesItsConnectionAndNothingElse(t *testing.T) {
 	fetch := request(messages()['F'], 1)
 	tooOld := requestAt(protocol.NewProduceRequest(), 3, 1)
@@ -120,7 +121,8 @@ func TestAConnectionThatWaitsForAnAnswerIsNotIdle(t *testing.T) {
 	}
 }
 
-// respondLate has a client wait 1.4 s for an answer where a connection may be idle for a second, and then do nothing for 900 ms.
+// respondLate has a client wait 1.4 s for an answer where a connection may be idle for a second,
+// and then do nothing for 900 ms.
 func respondLate(t *testing.T) (*harness, *conn) {
 	w := newHarness(t)
 	w.serve(time.Second, true)
@@ -188,7 +190,8 @@ func TestWhoWaitsIsToldThatTheClientIsGone(t *testing.T) {
 	}
 }
 
-// The first of several requests that are refused ends their connection. The memory of all is given back.
+// The first of several requests that are refused ends their connection. The memory of all is given
+// back.
 func TestRefusedRequestsHoldNothingWhenTheirConnectionHasEnded(t *testing.T) {
 	w := newHarness(t)
 	s := w.serve(-1, true)

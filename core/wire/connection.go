@@ -14,54 +14,54 @@ import (
 	"barnabas/core/task"
 )
 
-// Connection is one client's connection.
+// Connection is the server side of one client connection.
 type Connection struct {
 	server        *Server
 	conn          env.Conn
-	listener      int // the number of the one that it came in on
+	listener      int // index of the listener that accepted it
 	principal     security.Principal
-	sasl          *saslSession              // nil: nobody has to say who it is
-	waiting       ordered.Queue[*env.Frame] // held back by the barrier
-	waitingBytes  int64                     // bytes of those
-	active        ordered.Queue[*Request]   // started, in order; the first is the next to be answered
-	out           *sendBuffer               // nil: nothing yet
-	release       []func()                  // of the answers in out
+	sasl          *saslSession              // nil on a listener without SASL
+	waiting       ordered.Queue[*env.Frame] // received but not started yet
+	waitingBytes  int64                     // total size of waiting
+	active        ordered.Queue[*Request]   // started, in request order, which is also response order
+	out           *sendBuffer               // responses encoded in this step, or nil
+	release       []func()                  // run when the responses in out have been sent
 	isFlushQueued bool
 	closed        bool
-	pauseCount    int   // so many requests hold later ones back
-	unsentBytes   int   // bytes of answers that have not left
-	awaitsBacklog bool  // it waits until the answers of all leave room
-	backlogIndex  int   // its place among those whose clients have something to read
-	lastBytesSent int64 // bytes, at the last look
-	// lastProgress is when its client last took something, or had nothing to take.
+	pauseCount    int   // no request starts while it is positive
+	unsentBytes   int   // of encoded responses
+	awaitsBacklog bool  // blocked by the server's backlog
+	backlogIndex  int   // position in backlog.connections
+	lastBytesSent int64 // as of the last check for slow clients
+	// lastProgress is when the client last read something or had nothing to read.
 	lastProgress task.Instant
-	lastActive   task.Instant // when the last request came, or was answered
+	lastActive   task.Instant // time of the last request or response
 	idleTimer    *task.Timer
 	onClose      func() // see OnDisconnect
 }
 
-// OnDisconnect has f called when the connection has ended, instead of what was given before.
+// OnDisconnect sets the function to call when the connection closes, replacing any earlier one.
 func (c *Connection) OnDisconnect(f func()) { c.onClose = f }
 
 // Closed reports whether the connection has ended.
 func (c *Connection) Closed() bool { return c.closed }
 
-// ID returns the connection's number in this process.
+// ID returns a number that identifies the connection within this process.
 func (c *Connection) ID() uint64 { return c.conn.ID() }
 
-// Listener returns the number of the listener that the client came in on.
+// Listener returns the index of the listener that accepted the connection.
 func (c *Connection) Listener() int { return c.listener }
 
-// Principal returns who the client is.
+// Principal returns the client's authenticated principal.
 func (c *Connection) Principal() security.Principal { return c.principal }
 
 // RemoteAddress returns the client's address, host:port.
 func (c *Connection) RemoteAddress() string { return c.conn.RemoteAddress() }
 
-// LocalAddress returns the address the client came in on.
+// LocalAddress returns the address that the client connected to.
 func (c *Connection) LocalAddress() string { return c.conn.LocalAddress() }
 
-// Mute has the connection begin no further requests for so long, as Kafka does with clients that it throttles.
+// Mute keeps the connection from starting requests for d, as Kafka does with throttled clients.
 func (c *Connection) Mute(d time.Duration) {
 	c.server.loop.At(c.server.loop.Now().Add(d), c.Pause())
 }
@@ -75,7 +75,7 @@ func (c *Connection) Pause() (resume func()) {
 	}
 }
 
-// armIdleTimer closes the connection when it is due, or looks again when it may be.
+// armIdleTimer closes the connection once it has been idle for the server's limit.
 func (c *Connection) armIdleTimer() {
 	if c.server.maxIdle < 0 {
 		return
@@ -93,7 +93,7 @@ func (c *Connection) armIdleTimer() {
 	})
 }
 
-// OnFrame takes one request.
+// OnFrame queues one request, and starts it if ordering allows.
 func (c *Connection) OnFrame(f *env.Frame) {
 	if c.closed {
 		f.Release()
@@ -124,19 +124,20 @@ func (c *Connection) OnFrame(f *env.Frame) {
 	}
 }
 
-// OnMemoryPressure has a request that waits wait no longer.
+// OnMemoryPressure makes a parked request respond early.
 func (c *Connection) OnMemoryPressure() {
 	if c.active.Len() > 0 {
 		c.active.First().signalPressure()
 	}
 }
 
-// isUnderPressure says whether so much has come behind a request that waits that it should wait no longer: all clients share the memory.
+// isUnderPressure reports whether a parked request should respond early, because the connection is
+// closed or the requests queued behind it hold too much of the memory that all clients share.
 func (c *Connection) isUnderPressure() bool {
 	return c.waitingBytes >= c.server.maxWaitingBytes || c.closed
 }
 
-// dispatch begins requests as far as the barrier allows (rule T4).
+// dispatch starts as many queued requests as the ordering rules allow (rule T4).
 func (c *Connection) dispatch() {
 	for c.waiting.Len() > 0 && !c.closed && c.pauseCount == 0 && c.unsentBytes < c.server.maxUnsentBytes {
 		f := c.waiting.First()
@@ -159,7 +160,8 @@ func (c *Connection) dispatch() {
 	}
 }
 
-// drainResponses encodes the answers that are due, in order, and starts what they held back.
+// drainResponses encodes the responses that are ready, in request order, and starts the requests
+// that waited for them.
 func (c *Connection) drainResponses() {
 	now := c.server.loop.Now()
 	if mutant.On(mutant.IdleSinceAsked) {
@@ -189,7 +191,8 @@ func (c *Connection) drainResponses() {
 	c.dispatch()
 }
 
-// encode adds the answer to what leaves at the end of the step. If it can't be written, the connection ends, after the answers before it.
+// encode appends the response to the buffer that is sent at the end of the step. If encoding fails,
+// it closes the connection after the earlier responses and returns false.
 func (c *Connection) encode(r *Request) bool {
 	if r.encoded != nil && c.out != nil && r.encodeErr == nil {
 		c.send()
@@ -205,7 +208,7 @@ func (c *Connection) encode(r *Request) bool {
 		c.out.writer = *r.encoded
 	}
 	if r.encodeErr != nil {
-		if c.out.bytes == 0 { // nothing stands before it
+		if c.out.bytes == 0 { // the buffer holds no earlier response
 			c.out.recycle()
 			c.out = nil
 		}
@@ -218,7 +221,7 @@ func (c *Connection) encode(r *Request) bool {
 	return true
 }
 
-// send lets the encoded answers leave.
+// send passes the encoded responses to the network.
 func (c *Connection) send() {
 	c.isFlushQueued = false
 	out := c.out
@@ -228,7 +231,7 @@ func (c *Connection) send() {
 		out.release, c.release = c.release, out.release
 		out.parts = out.writer.Pieces(out.parts)
 		c.server.traffic.sent(out.parts)
-		c.conn.Send(out.parts, out.onSent) // the network owns it until then
+		c.conn.Send(out.parts, out.onSent) // the network owns the buffer until onSent
 		return
 	case out != nil:
 		c.server.backlog.remove(c, out.bytes)
@@ -245,12 +248,13 @@ func runAll(functions []func()) {
 	}
 }
 
-// reject closes the connection from our side, after what was answered before has left.
+// reject closes the connection because of a bad request, after sending the earlier responses.
 func (c *Connection) reject(reason error) {
 	c.close(&c.server.traffic.Refused, reason.Error())
 }
 
-// close does that, counts it and says why.
+// close sends the encoded responses, closes the connection, increments the counter and logs the
+// reason.
 func (c *Connection) close(counted *int64, reason string) {
 	if c.closed {
 		return
@@ -262,7 +266,7 @@ func (c *Connection) close(counted *int64, reason string) {
 	c.cleanUp()
 }
 
-// OnClose is told that the connection ended.
+// OnClose is called by the network when the connection has closed.
 func (c *Connection) OnClose(err error) {
 	if errors.Is(err, env.ErrFrameLength) {
 		c.server.logRateLimited(fmt.Sprintf("closing a connection of %s: %v", c.conn.RemoteAddress(), err))
@@ -271,8 +275,9 @@ func (c *Connection) OnClose(err error) {
 	c.cleanUp()
 }
 
-// cleanUp gives up everything that was held for the client. Requests still in progress go on; nobody reads their answers. Those that wait for
-// news are told not to: there may be none for as long as the client wished to wait.
+// cleanUp releases everything held for a closed connection. Requests in progress continue, and
+// their responses are discarded. Parked ones are woken, because they could otherwise wait for as
+// long as the client chose.
 func (c *Connection) cleanUp() {
 	if c.closed {
 		return
@@ -291,7 +296,7 @@ func (c *Connection) cleanUp() {
 	runAll(c.release)
 	c.release = nil
 	for _, r := range c.active.Drain() {
-		if r.isReady() { // else when it is
+		if r.isReady() { // otherwise it is discarded when it completes
 			r.discard()
 			continue
 		}

@@ -1,10 +1,12 @@
-// Package wire is the connection room: requests that come in, answers that go out, and requests to other brokers.
+// Package wire implements Kafka's connection-level protocol: request decoding, response ordering,
+// SASL authentication, and client connections to other nodes.
 //
-// Before the loop a frame yields facts (Inspect): the records of a produce request are checked there, where it costs the
-// loop nothing. On the loop a Connection decodes headers and keeps Kafka's order (rule T4): consecutive Produce requests
-// of a connection overlap and are answered in order; any other request starts when all earlier ones have been answered,
-// and holds back later ones. A Peer is the other side of the same protocol: it sends requests to a broker and matches
-// what comes back.
+// Each frame is first decoded and inspected off the event loop (NewInspect), which includes
+// checking the records of a produce request. On the event loop, a Connection enforces Kafka's
+// ordering (rule T4). Consecutive Produce requests are pipelined and responded to in order. Any
+// other request starts only after all earlier ones have their responses, and blocks later ones. A
+// Peer is the client side: it sends requests to another node and matches the responses.
 //
-// What it does not do: it knows no API's meaning. Requests are handed to a function that api provides.
+// The package does not implement the APIs themselves. A Server passes requests to a Handler, which
+// package api provides.
 package wire

@@ -14,8 +14,8 @@ const (
 	ClientMetrics      = "metrics"
 )
 
-// maxElementBytes bounds the encoded size of one element of a request between nodes, and of its row
-// in the response. The largest is a topic with a name of 249 bytes.
+// maxElementBytes bounds the encoded size of one element of a request between nodes, and of its
+// result in the response. The largest is a topic with a name of 249 bytes.
 const maxElementBytes = 320
 
 // ElementsMax returns how many array elements, at all levels together, a node may put into one
@@ -27,8 +27,8 @@ func ElementsMax(limits env.Limits, key int16, frameBytesMax int) int {
 }
 
 // elementLimit returns how many elements a receiver accepts in a request. nodeElements is the value
-// of env.LimitNodeElements, which lowers the limit only in the simulator. It applies to the requests
-// that nodes split, and not to those that a broker forwards for a client.
+// of env.LimitNodeElements, which lowers the limit only in the simulator. It applies to the
+// requests that nodes split, and not to those that a broker forwards for a client.
 func elementLimit(h *protocol.RequestHeader, nodeElements int) int {
 	limit := maxElementsOf(h.RequestApiKey)
 	if nodeElements >= limit {
@@ -45,16 +45,17 @@ func elementLimit(h *protocol.RequestHeader, nodeElements int) int {
 	return limit
 }
 
-// An answer has a row for most of what a request names, whose memory and time no look at the request's own size bounds. A
-// cluster of more partitions is asked about in parts. Nodes split their requests to fit these limits (ElementsMax), so raising
-// one breaks rolling upgrades: an older node would reject the larger requests.
+// Limits on the array elements in one request. Most elements produce a result, whose memory and
+// time the request's size does not bound. Larger clusters must be queried in parts. Nodes split
+// their requests to fit these limits (ElementsMax), so raising one breaks rolling upgrades: an
+// older node would reject the larger requests.
 const (
-	maxDataElements      = 100_000 // topics, partitions and other elements in a Produce or Fetch, or settings to alter: few rows answer those
-	maxPartitionElements = 20_000  // … in what clients and tools ask about partitions, or topics to make with their settings
-	maxDefaultElements   = 10_000  // … in all other requests
+	maxDataElements      = 100_000 // Produce, Fetch and config changes, whose responses have few results
+	maxPartitionElements = 20_000  // per-partition requests of clients and tools, and CreateTopics
+	maxDefaultElements   = 10_000  // all other requests
 )
 
-// maxElementsOf returns how many elements a request with the key may have.
+// maxElementsOf returns the element limit for an API key.
 func maxElementsOf(key int16) int {
 	switch key {
 	case protocol.KeyProduce, protocol.KeyFetch, protocol.KeyIncrementalAlterConfigs, protocol.KeyAlterConfigs:

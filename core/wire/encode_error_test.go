@@ -8,8 +8,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// An answer that the version can't carry costs its client the connection: what was answered before it arrives, everything is released once,
-// and the others are served.
+// An answer that the version can't carry costs its client the connection: what was answered before
+// it arrives, everything is released once, and the others are served.
 func TestAnAnswerThatDoesNotFitEndsOneConnection(t *testing.T) {
 	for _, isLong := range []bool{false, true} {
 		w := newHarness(t)

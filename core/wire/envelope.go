@@ -45,8 +45,8 @@ func (f *Facts) decodeEnvelope() {
 }
 
 // Unwrap replaces an Envelope by its embedded request, whose response is wrapped again when it is
-// sent. The caller must have authorized the sender to speak for other principals. After an error
-// the request is still the Envelope, and the error is the code to respond with.
+// sent. The caller must have authorized the sender to act for other principals. After an error the
+// request is still the Envelope, and the error is the code to respond with.
 func (r *Request) Unwrap(isForwardable func(protocol.Message) bool) protocol.Error {
 	m, embedded := r.Message.(*protocol.EnvelopeRequest), r.Facts.embedded
 	client, err := security.DecodeClient(m.RequestPrincipal, m.ClientHostAddress)

@@ -10,7 +10,8 @@ import (
 	"barnabas/core/task"
 )
 
-// decodeBudgetFactor bounds what decoding a frame may allocate: so many times its own size, and a little.
+// Decoding a frame may allocate at most decodeBudgetBase plus decodeBudgetFactor times the frame's
+// size.
 const (
 	decodeBudgetFactor = 8
 	decodeBudgetBase   = 64 << 10
@@ -18,28 +19,28 @@ const (
 
 func decodeBudget(frame []byte) int { return decodeBudgetBase + decodeBudgetFactor*len(frame) }
 
-// Facts is what one look at a frame before the loop yields (rule T6).
+// Facts is the result of decoding and inspecting a frame off the event loop (rule T6).
 type Facts struct {
 	Header  protocol.RequestHeader
-	Message protocol.Message // nil when Err is not
-	Records []record.Facts   // of a produce request: one for every partition, in order
-	Named   int              // topics, partitions and other elements in the request
+	Message protocol.Message // nil if Err is set
+	Records []record.Facts   // for Produce, one per partition in request order
+	Named   int              // number of topics, partitions and other array elements
 	Err     error
 
-	receivedAt  task.Instant // when the frame did, on a connection whose client has to say who it is
+	receivedAt  task.Instant // set only on SASL connections
 	reader      protocol.Reader
 	names       protocol.Names
 	produce     protocol.ProduceRequest
 	records     recordInspector
-	memoryBytes int // that decoding took
+	memoryBytes int // allocated by decoding
 
 	embedded *Facts // the request inside an Envelope
 }
 
-// maxPooledPartitions is how many topics, and how many partitions, of a request there may be for its memory to be used again.
+// maxPooledPartitions bounds the topics, and the partitions, of a request whose memory is reused.
 const maxPooledPartitions = 64
 
-// resetFacts returns facts with nothing in them, in the memory of others if there are any.
+// resetFacts returns empty Facts, reusing the memory of last if possible.
 func resetFacts(last env.Facts) *Facts {
 	f, _ := last.(*Facts)
 	if f == nil {
@@ -52,17 +53,19 @@ func resetFacts(last env.Facts) *Facts {
 	return f
 }
 
-// Spoil makes the facts useless, as releasing a frame makes its bytes: in the simulator, so that a use after it shows.
+// Spoil poisons the Facts when their frame is released, so that the simulator detects a use after
+// release.
 func (f *Facts) Spoil() {
 	f.Header, f.Message, f.Err = protocol.RequestHeader{RequestApiKey: -1}, nil, env.ErrClosed
 	clear(f.Records)
 	clear(f.produce.TopicData)
 }
 
-// minAccountedMemory is how much memory of a request counts with its frame's; most have less.
+// minAccountedMemory is the decoded size from which a request's memory is counted in addition to
+// its frame. Most requests are smaller.
 const minAccountedMemory = 64 << 10
 
-// MemoryBytes returns how much memory the request takes besides its frame, if it is much.
+// MemoryBytes returns the memory of the decoded request, or 0 if it is below minAccountedMemory.
 func (f *Facts) MemoryBytes() int64 {
 	if f.memoryBytes < minAccountedMemory {
 		return 0
@@ -70,13 +73,13 @@ func (f *Facts) MemoryBytes() int64 {
 	return int64(f.memoryBytes)
 }
 
-// decompressionFactor bounds what compressed batches of one frame may come to when they are opened: what one may, and so many
-// times the frame.
+// decompressionFactor bounds the total decompressed size of a frame's batches, at the per-batch
+// limit plus this multiple of the frame's size.
 const decompressionFactor = 32
 
-// NewInspect returns the function that decodes a request and looks at the records it carries. It reads no state and keeps
-// nothing of the frame but slices into it. Compressed batches are opened at a place of work, one after another, as long as
-// no more than openedMax bytes come out of one.
+// NewInspect returns the function that decodes a request and inspects its record batches. That
+// function touches no broker state, and its result refers to the frame without copying it.
+// Compressed batches are decompressed one at a time in a worker slot, up to openedMax bytes each.
 func NewInspect(work env.Workers, openedMax int64) env.Inspect {
 	return NewInspectWithin(work, openedMax, nil)
 }
@@ -116,28 +119,29 @@ func (f *Facts) decodeWithin(frame []byte, nodeElements int) {
 	message.Decode(r, f.Header.RequestApiVersion)
 	f.Named = limit - r.Left()
 	f.memoryBytes = decodeBudget(frame) - r.Budget()
-	// Bytes that are left over are let be, as in Kafka: librdkafka 2.16 sends three behind a Metadata request for all topics.
+	// Trailing bytes are ignored, as in Kafka. librdkafka 2.16 sends three after a Metadata request
+	// for all topics.
 	if f.Err = r.Err(); f.Err == nil {
 		normalize(message)
 		f.Message = message
 	}
 }
 
-// batchDecoder is what a place of work has for looking at records.
+// batchDecoder is the reusable decompression state of one worker slot.
 type batchDecoder struct {
 	decoder   compress.Decoder
 	inspector record.Inspector
 }
 
-// recordInspector is one look at the records of a request.
+// recordInspector inspects the batches of one produce request.
 type recordInspector struct {
 	work                          env.Workers
 	decoders                      []batchDecoder
 	uncompressed                  record.Inspector
-	maxBatchBytes, remainingBytes int64 // bytes that may come out of one batch, and out of all that follow
+	maxBatchBytes, remainingBytes int64 // decompression limits for one batch and for the rest of the request
 }
 
-// inspectProduce appends facts of every partition's records.
+// inspectProduce appends the record.Facts of each partition to facts.
 func (l *recordInspector) inspectProduce(m *protocol.ProduceRequest, facts []record.Facts) []record.Facts {
 	for i := range m.TopicData {
 		for k := range m.TopicData[i].PartitionData {
@@ -147,7 +151,7 @@ func (l *recordInspector) inspectProduce(m *protocol.ProduceRequest, facts []rec
 	return facts
 }
 
-// inspectBatch looks at the records of one partition.
+// inspectBatch inspects the records of one partition.
 func (l *recordInspector) inspectBatch(p []byte) record.Facts {
 	if !isCompressed(p) {
 		return l.uncompressed.Inspect(p)
@@ -161,7 +165,7 @@ func (l *recordInspector) inspectBatch(p []byte) record.Facts {
 	return facts
 }
 
-// isCompressed says whether the batch that p begins with is compressed.
+// isCompressed reports whether the first batch in p is compressed.
 func isCompressed(p []byte) bool {
 	return len(p) >= record.HeaderBytes && record.Attributes(binary.BigEndian.Uint16(p[21:])).Codec() != 0
 }

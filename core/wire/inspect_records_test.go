@@ -19,7 +19,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// inspectBatches returns what a look at a produce request with these batches finds, one partition each.
+// inspectBatches returns what a look at a produce request with these batches finds, one partition
+// each.
 func inspectBatches(t testing.TB, openedMax int64, batches ...[]byte) []record.Facts {
 	request := protocol.NewProduceRequest()
 	topic := protocol.TopicProduceData{Name: "t"}
@@ -83,7 +84,8 @@ func TestBatchesOfKafkasClientAreOpened(t *testing.T) {
 	}
 }
 
-// A codec changes nothing of what is found out about the records, however they lie in the windows of a stream.
+// A codec changes nothing of what is found out about the records, however they lie in the windows
+// of a stream.
 func TestCompressedOrNotTheFactsAreTheSame(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b := record.NewBuilder(nil, 0, 0)

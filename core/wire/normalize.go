@@ -2,8 +2,9 @@ package wire
 
 import "barnabas/core/protocol"
 
-// normalize makes an answer to m no larger than it has to be: what a request names twice it names once, as the last place says,
-// as Kafka does it. ListOffsets refuses what is named twice; each place of a Produce has records of its own.
+// normalize removes duplicate topics, partitions and resources from a request, so that they cannot
+// inflate the response. As in Kafka, the last entry of a partition wins. ListOffsets is left alone
+// because it rejects duplicates, and Produce because each entry has its own records.
 func normalize(m protocol.Message) {
 	switch m := m.(type) {
 	case *protocol.FetchRequest:
@@ -46,10 +47,10 @@ type resourceKey struct {
 	name string
 }
 
-// maxLinearSearch are compared one with each other, without a map.
+// maxLinearSearch is the list length up to which duplicates are found without a map.
 const maxLinearSearch = 8
 
-// mergeByKey returns the rows with those of one key made one: it has the parts of all.
+// mergeByKey merges entries with the same key in place, concatenating their sublists.
 func mergeByKey[T, P any, K comparable](rows []T, of func(*T) (K, *[]P)) []T {
 	if len(rows) < 2 {
 		return rows
@@ -87,8 +88,8 @@ func mergeByKey[T, P any, K comparable](rows []T, of func(*T) (K, *[]P)) []T {
 	return rows[:kept]
 }
 
-// dedupePartitions returns the rows without those whose partition comes again later; the later ones take their places. Rows in ascending
-// order, as most clients send them, are only looked at.
+// dedupePartitions removes duplicate partitions in place. The last entry of a partition takes the
+// position of its first. A sorted list, which most clients send, is only scanned.
 func dedupePartitions[T any](rows []T, partition func(*T) int32) []T {
 	ascend := true
 	for i := 1; i < len(rows) && ascend; i++ {

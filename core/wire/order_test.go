@@ -11,8 +11,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Rule T4: consecutive Produce requests overlap, any other request is a barrier in both directions. A stage is what is in
-// progress at once; it is answered last request first, and the answers come first request first all the same.
+// Rule T4: consecutive Produce requests overlap, any other request is a barrier in both directions.
+// A stage is what is in progress at once; it is answered last request first, and the answers come
+// first request first all the same.
 func TestConsecutiveProducesOverlapAndAnythingElseIsABarrier(t *testing.T) {
 	f := func(requested string, stages ...string) {
 		t.Helper()
@@ -55,8 +56,8 @@ func TestConsecutiveProducesOverlapAndAnythingElseIsABarrier(t *testing.T) {
 	f("PPMFVPPPF", "PP", "M", "F", "V", "PPP", "F")
 }
 
-// A request may hold later ones back once more after it had let them go. The second one, which holds them back as well, is not
-// overtaken for that.
+// A request may hold later ones back once more after it had let them go. The second one, which
+// holds them back as well, is not overtaken for that.
 func TestLaterRequestsWaitForAllThatHold(t *testing.T) {
 	w := newHarness(t)
 	w.serve(-1, true)
@@ -206,7 +207,8 @@ func TestReleaseRunsOnceWhenTheAnswerHasLeftOrNeverWill(t *testing.T) {
 	})
 }
 
-// A request that waits for news is told, once, when it should wait no longer: so much came behind it, or the network says so.
+// A request that waits for news is told, once, when it should wait no longer: so much came behind
+// it, or the network says so.
 func TestWhoWaitsIsHurried(t *testing.T) {
 	w := newHarness(t)
 	w.serve(-1, true)

@@ -12,25 +12,26 @@ import (
 	"barnabas/core/task"
 )
 
-// ErrPeerTimeout is the error of a request that was not answered in time. Its effect is unknown.
+// ErrPeerTimeout means that a request got no response in time. Its outcome is unknown.
 var ErrPeerTimeout = errors.New("the broker did not answer in time")
 
-// ErrUnsent is the error of a request that never left, since there was no connection to the broker. It has no effect.
+// ErrUnsent means that a request was never sent because no connection could be established. It had
+// no effect.
 var ErrUnsent = errors.New("the broker could not be reached")
 
-// unsentError is such an error, with why there was no connection.
+// unsentError matches ErrUnsent and wraps the connection error.
 type unsentError struct{ error }
 
 func (e unsentError) Unwrap() error        { return e.error }
 func (e unsentError) Is(target error) bool { return target == ErrUnsent }
 
-// Reply is the answer of another broker, or why there is none.
+// Reply is a response from another node.
 type Reply struct {
-	Message protocol.Message // its bytes point into the frame
+	Message protocol.Message // its byte slices point into the frame
 	frame   *env.Frame
 }
 
-// Release gives the answer's memory back; nothing of Message's bytes may be used afterwards.
+// Release frees the response's frame. The byte slices of Message must not be used afterwards.
 func (r *Reply) Release() {
 	if r.frame != nil {
 		r.frame.Release()
@@ -38,26 +39,26 @@ func (r *Reply) Release() {
 	}
 }
 
-// Peer is a connection to another broker, made when needed and again after it broke. Answers come in the order of the
-// requests.
+// Peer is a client connection to another node. It connects on demand and reconnects after a
+// failure. Responses arrive in request order.
 type Peer struct {
 	env      env.Env
 	address  string
-	clientID string // our client id
+	clientID string
 	options  env.ConnOptions
 
 	conn          env.Conn
 	dialing       bool
 	correlationID int32
-	unsent        [][][]byte // encoded while dialling
+	unsent        [][][]byte // requests encoded while dialing
 	inFlight      ordered.Queue[*inFlightRequest]
-	onTimeout     func() // what a question's timer calls
+	onTimeout     func() // the callback of request timers, bound once
 	onLost        func() // see OnLost
 
 	announced announcedAPIs // see Serves
 
 	retired bool // see Retire
-	wasSent bool // what was asked has left
+	wasSent bool // the requests in flight were handed to a connection
 }
 
 type inFlightRequest struct {
@@ -77,11 +78,12 @@ func NewPeer(e env.Env, address, clientID string, frameBytesMax int) *Peer {
 	return p
 }
 
-// SetCorrelationID has the next request be numbered with the one after the correlation id, as if so many had been sent. Behind the greatest one
-// comes the least.
+// SetCorrelationID sets the last used correlation ID. The next request uses its successor, wrapping
+// from the largest int32 to the smallest.
 func (p *Peer) SetCorrelationID(correlation int32) { p.correlationID = correlation }
 
-// Send sends a request and returns its answer, in time or not at all. After an error the connection is given up.
+// Send sends a request. The result is its response, or an error if none arrives within the timeout.
+// A timeout or a network error closes the connection.
 func (p *Peer) Send(m protocol.Message, version int16, timeout time.Duration) *task.Pending[*Reply] {
 	q := &inFlightRequest{key: m.APIKey(), version: version, pending: task.NewPending[*Reply](p.env.Loop)}
 	p.correlationID++
@@ -126,23 +128,24 @@ func (p *Peer) dial() {
 			c.Send(parts, nil)
 		}
 		p.unsent = nil
-		if p.inFlight.Len() == 0 { // everything timed out meanwhile
+		if p.inFlight.Len() == 0 { // all requests timed out while dialing
 			p.Close()
 		}
 	})
 }
 
-// OnLost has f called whenever the other side has ended the connection.
+// OnLost sets a function to call whenever the other side closes the connection.
 func (p *Peer) OnLost(f func()) { p.onLost = f }
 
-// Retire gives the connection up when everything that was asked has its answer. Ask no more.
+// Retire closes the connection once all requests in flight have completed. Send must not be called
+// afterwards.
 func (p *Peer) Retire() {
 	if p.retired = true; p.inFlight.Len() == 0 {
 		p.Close()
 	}
 }
 
-// Close gives the connection up; what was asked fails.
+// Close closes the connection and fails the requests in flight.
 func (p *Peer) Close() { p.fail(env.ErrClosed) }
 
 func (p *Peer) fail(err error) {
@@ -162,7 +165,8 @@ func (p *Peer) fail(err error) {
 	}
 }
 
-// peerHandler belongs to one connection, so that what comes late from an old one is known as such.
+// peerHandler is bound to one connection, so that late events from a previous connection can be
+// ignored.
 type peerHandler struct {
 	peer *Peer
 	conn env.Conn
@@ -170,7 +174,7 @@ type peerHandler struct {
 
 func (h *peerHandler) isCurrent() bool { return h.peer.conn != nil && h.peer.conn == h.conn }
 
-// OnFrame matches an answer with the oldest question.
+// OnFrame matches a response with the oldest request in flight.
 func (h *peerHandler) OnFrame(f *env.Frame) {
 	p := h.peer
 	if !h.isCurrent() || p.inFlight.Len() == 0 {
@@ -197,7 +201,7 @@ func (h *peerHandler) OnFrame(f *env.Frame) {
 	}
 }
 
-// OnClose is told that the connection ended.
+// OnClose fails the requests in flight when the connection has closed.
 func (h *peerHandler) OnClose(err error) {
 	if h.isCurrent() {
 		if err == nil {

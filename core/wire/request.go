@@ -12,53 +12,53 @@ import (
 	"barnabas/core/task"
 )
 
-// Request is one request from its arrival until it is answered.
+// Request is a client request, from its arrival until its response is encoded.
 type Request struct {
 	Header  protocol.RequestHeader
 	Message protocol.Message
 	Facts   *Facts
 	Arrived task.Instant
-	Note    any // what its handler keeps about it until it is answered; nothing here looks at it
+	Note    any // for the handler's use; this package ignores it
 
 	connection       *Connection
-	forwarded        *forwarded // nil: it did not arrive in an Envelope
+	forwarded        *forwarded // nil unless it arrived in an Envelope
 	frame            *env.Frame
 	response         protocol.Message
 	release          func()
 	onEncoded        func()
 	responded        bool
 	noResponse       bool
-	pausesConnection bool             // later ones back
-	isLarge          bool             // the answer is encoded apart from the loop
-	isEncoding       bool             // that goes on
-	encoded          *protocol.Writer // its outcome
-	encodeErr        error            // why the answer does not fit the version it was asked in
+	pausesConnection bool             // see PauseConnection
+	isLarge          bool             // see EncodeOffLoop
+	isEncoding       bool             // a worker is encoding the response
+	encoded          *protocol.Writer // the worker's result
+	encodeErr        error            // why the response cannot be encoded in the request's version
 	onPressure       func()           // see OnPressure
-	abandoned        bool             // the connection ended before there was an answer
+	abandoned        bool             // the connection closed before the response was ready
 	interceptor      func()           // see InterceptResponse
-	isIntercepted    bool             // the answer waits for Leave
+	isIntercepted    bool             // the response waits for ReleaseResponse
 	throttleTime     time.Duration    // see Throttle
-	handlerStart     time.Duration    // of the step, when its handler did, if somebody asks for that
-	handlerTime      time.Duration    // by its handler
+	handlerStart     time.Duration    // elapsed time in the step when the handler started, if timed
+	handlerTime      time.Duration
 }
 
-// Connection returns where the request came from.
+// Connection returns the connection that the request arrived on.
 func (r *Request) Connection() *Connection { return r.connection }
 
 // RemoteAddress returns the client's address, host:port.
 func (r *Request) RemoteAddress() string { return r.connection.conn.RemoteAddress() }
 
-// Bytes returns how long the request is.
+// Bytes returns the size of the request's frame.
 func (r *Request) Bytes() int { return len(r.frame.Bytes) }
 
-// Closed says whether the client is gone, so that an answer has no reader.
+// Closed reports whether the connection has closed, so that the response would be discarded.
 func (r *Request) Closed() bool { return r.connection.closed }
 
-// Responded says whether the request was answered.
+// Responded reports whether the request has been completed.
 func (r *Request) Responded() bool { return r.responded }
 
-// Respond gives the answer; release, if not nil, runs when its memory is no longer needed. The answer leaves when all
-// earlier requests of the connection have theirs.
+// Respond completes the request. The response is sent after those of all earlier requests on the
+// connection. release, if not nil, runs when the response's memory is no longer needed.
 func (r *Request) Respond(m protocol.Message, release func()) {
 	assert.That(!r.responded, "a request is answered once")
 	r.responded, r.response, r.release = true, m, release
@@ -92,18 +92,19 @@ func (r *Request) applyThrottle() {
 	r.connection.Mute(time.Duration(ms) * time.Millisecond)
 }
 
-// Throttle has the client wait from the answer on. The answer says how long, and as long no other request of the connection is begun. Of several
-// times the longest counts.
+// Throttle sets the response's throttle time, and mutes the connection for that long once the
+// request completes. If it is called several times, the longest time applies.
 func (r *Request) Throttle(wait time.Duration) { r.throttleTime = max(r.throttleTime, wait) }
 
-// InterceptResponse has f called when the answer is there, or when it is clear that there is none, in place of its leaving. It leaves with Leave,
-// or is lost with Refuse.
+// InterceptResponse holds the response back and calls f instead when the request completes, with or
+// without a response. Afterwards ReleaseResponse sends it, or CloseConnection drops it.
 func (r *Request) InterceptResponse(f func()) { r.interceptor = f }
 
-// InterceptedResponse returns the answer that InterceptResponse has stopped. It may still be changed. Nil: there is none (Produce with acks=0).
+// InterceptedResponse returns the response that InterceptResponse holds back, which may still be
+// modified. It is nil for Produce with acks=0.
 func (r *Request) InterceptedResponse() protocol.Message { return r.response }
 
-// ReleaseResponse lets an answer go that InterceptResponse has stopped.
+// ReleaseResponse sends a response that InterceptResponse holds back.
 func (r *Request) ReleaseResponse() {
 	r.isIntercepted = false
 	if r.isLarge && !r.noResponse && !r.connection.closed {
@@ -113,7 +114,8 @@ func (r *Request) ReleaseResponse() {
 	r.sendOrDiscard()
 }
 
-// EncodeOffLoop has the answer encoded apart from the loop (rule T2). It must not change from Answer on.
+// EncodeOffLoop makes a worker encode the response (rule T2). The response must not be modified
+// after Respond.
 func (r *Request) EncodeOffLoop() { r.isLarge = true }
 
 func (r *Request) encodeOffLoop() {
@@ -125,8 +127,8 @@ func (r *Request) encodeOffLoop() {
 	})
 }
 
-// encode encodes the answer. One that does not fit the version is a fault of the handler's. It costs one client its connection, and not
-// all clients their broker.
+// encode encodes the response. A response that does not fit the request's version is a handler bug.
+// It closes only this connection instead of crashing the broker.
 func (r *Request) encode(w *protocol.Writer) {
 	if err := r.encodeResponse(w); err != nil {
 		api, _ := protocol.APIByKey(r.Header.RequestApiKey)
@@ -135,22 +137,25 @@ func (r *Request) encode(w *protocol.Writer) {
 	}
 }
 
-// isReady says whether the answer can leave.
+// isReady reports whether the response can be sent.
 func (r *Request) isReady() bool { return r.responded && !r.isEncoding && !r.isIntercepted }
 
-// OnEncoded has f called at the end of the step in which the answer, or that there is none, was taken over. Nobody may look
-// at the request from then on: it is used again. f is not called when the connection ends before.
+// OnEncoded sets a function to call at the end of the step in which the response was encoded or
+// skipped. The Request is then recycled and must not be accessed. f is not called if the connection
+// closes first.
 func (r *Request) OnEncoded(f func()) { r.onEncoded = f }
 
-// SkipResponse ends a request that has no answer (Produce with acks=0).
+// SkipResponse completes a request that has no response (Produce with acks=0).
 func (r *Request) SkipResponse() {
 	assert.That(!r.responded, "a request is answered once")
 	r.responded, r.noResponse = true, true
 	r.complete()
 }
 
-// OnPressure has f called, once, when the connection ends, or when the client sends so much behind this request that it should not be let
-// wait, or others wait for the memory: a client that waits for news, and lets more wait behind that, would hold it for as long as it likes.
+// OnPressure sets a function that makes a parked request respond early. It is called at most once:
+// when the connection closes, when too many bytes are queued behind the request, or when other
+// clients wait for request memory. Without it, a long poll could pin that memory for as long as the
+// client likes.
 func (r *Request) OnPressure(f func()) {
 	r.onPressure = f
 	if r.connection.isUnderPressure() {
@@ -165,8 +170,9 @@ func (r *Request) signalPressure() {
 	}
 }
 
-// PauseConnection has the connection's later requests wait, also where they would overlap, until Proceed. Several requests may hold at once:
-// one that was begun earlier may do so again.
+// PauseConnection keeps later requests of the connection from starting, even pipelined ones, until
+// ResumeConnection. Several requests can pause a connection at once, because one that started
+// earlier may pause again.
 func (r *Request) PauseConnection() {
 	if !r.pausesConnection {
 		r.pausesConnection = true
@@ -174,7 +180,8 @@ func (r *Request) PauseConnection() {
 	}
 }
 
-// ResumeConnection ends Hold. Call it once what later requests must not overtake has happened.
+// ResumeConnection undoes PauseConnection. Call it after the work that later requests must not
+// overtake.
 func (r *Request) ResumeConnection() {
 	if r.pausesConnection {
 		r.pausesConnection = false
@@ -183,7 +190,7 @@ func (r *Request) ResumeConnection() {
 	r.connection.dispatch()
 }
 
-// ResumeConnectionAfter ends Hold too, when f has gone on with this request: what that begins is before later requests.
+// ResumeConnectionAfter undoes PauseConnection, but runs f before any later request starts.
 func (r *Request) ResumeConnectionAfter(f func()) {
 	c := r.connection
 	if r.pausesConnection {
@@ -202,7 +209,8 @@ func (r *Request) sendOrDiscard() {
 	r.connection.drainResponses()
 }
 
-// CloseConnection closes the connection: the request can't be answered in a way the client would understand.
+// CloseConnection completes the request by closing its connection, when there is no response that
+// the client would understand.
 func (r *Request) CloseConnection(reason error) {
 	r.responded, r.noResponse, r.isIntercepted = true, true, false
 	if r.connection.closed {
@@ -212,7 +220,7 @@ func (r *Request) CloseConnection(reason error) {
 	r.connection.reject(reason)
 }
 
-// discard gives up what a request holds when nobody reads its answer.
+// discard releases the resources of a request whose response will not be sent.
 func (r *Request) discard() {
 	if r.abandoned {
 		r.abandoned = false

@@ -2,13 +2,14 @@ package wire
 
 import "time"
 
-// OnRespond has f called with each request when it is answered, before its answer leaves: f may have the client wait. Only while isTimed
-// says so does it learn how long the handler has worked: to look at the clock takes time as well.
+// OnRespond sets a function to call with each completed request before its response is sent, so
+// that it can throttle the client. Handlers are timed only while isTimed returns true, because
+// reading the clock has a cost.
 func (s *Server) OnRespond(isTimed func() bool, f func(*Request)) {
 	s.isTimed, s.onRespond = isTimed, f
 }
 
-// handleTimed hands a request to its handler, and notes how long that takes.
+// handleTimed calls the handler, and measures its run time if that is enabled.
 func (s *Server) handleTimed(r *Request) {
 	if s.elapsed == nil || s.isTimed == nil || !s.isTimed() {
 		s.handle(r)
@@ -19,7 +20,8 @@ func (s *Server) handleTimed(r *Request) {
 	r.handlerTime, r.handlerStart = s.elapsed()-r.handlerStart, 0
 }
 
-// HandlerTime returns how long the handler has worked on the request until now. What it did after it had to wait for something is not counted.
+// HandlerTime returns the handler's run time so far. Work after the request was parked is not
+// included.
 func (r *Request) HandlerTime() time.Duration {
 	if r.handlerStart > 0 {
 		return r.connection.server.elapsed() - r.handlerStart

@@ -7,7 +7,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// TestRequestsAnsweredAtOnceTookTime: the loop's time stands still in the step that a request comes and is answered in.
+// TestRequestsAnsweredAtOnceTookTime: the loop's time stands still in the step that a request comes
+// and is answered in.
 func TestRequestsAnsweredAtOnceTookTime(t *testing.T) {
 	w := newHarness(t)
 	w.respondsImmediately, w.elapsed = true, func() time.Duration { return 3 * time.Microsecond }

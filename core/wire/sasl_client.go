@@ -12,8 +12,8 @@ import (
 	"barnabas/core/task"
 )
 
-// WithSASL returns the environment with another network. Each connection that is dialled there proves who this process is before anything else
-// leaves, and is there for the caller only then. Without a login it is the same environment.
+// WithSASL returns e with a network that authenticates every outgoing connection before Dial
+// completes. If as is nil, it returns e unchanged.
 func WithSASL(e env.Env, as *security.Login) env.Env {
 	if as != nil {
 		e.Network = &saslNetwork{Network: e.Network, env: e, login: as}
@@ -27,16 +27,17 @@ type saslNetwork struct {
 	login *security.Login
 }
 
-// saslClientTimeout is how long a login may take.
+// saslClientTimeout bounds the authentication of an outgoing connection.
 const saslClientTimeout = 10 * time.Second
 
-// ErrAuthenticationFailed is the error of a connection whose other side does not take this process for who it says it is.
+// ErrAuthenticationFailed means that the server rejected this node's credentials.
 var ErrAuthenticationFailed = errors.New("the login is refused")
 
-// ErrServerNotVerified is the error of a connection whose other side has taken this process in, and does not know the password itself.
+// ErrServerNotVerified means that the server accepted this node but failed to prove that it knows
+// the SCRAM credential.
 var ErrServerNotVerified = errors.New("the other side is not who it says it is")
 
-// Dial connects and logs in.
+// Dial connects and authenticates.
 func (n *saslNetwork) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
 	loop := n.env.Loop
 	inside := task.NewPending[env.Conn](loop)
@@ -65,7 +66,7 @@ func (n *saslNetwork) Dial(address string, options env.ConnOptions, handler env.
 	return inside
 }
 
-// authenticate holds the conversation of the login's mechanism.
+// authenticate runs the handshake and the mechanism's exchange.
 func (n *saslNetwork) authenticate(t *task.Task, h *saslClientConn) error {
 	m := protocol.NewSaslHandshakeRequest()
 	m.Mechanism = n.login.Mechanism
@@ -111,27 +112,28 @@ func (n *saslNetwork) authenticate(t *task.Task, h *saslClientConn) error {
 	return nil
 }
 
-// nonceBytes is how much of a nonce nobody can foresee.
+// nonceBytes is the amount of randomness in a nonce.
 const nonceBytes = 18
 
-// Nonce returns a text that nobody could foresee.
+// Nonce returns an unpredictable SCRAM nonce.
 func Nonce(from env.Secrets) string {
 	var p [nonceBytes]byte
 	from.Fill(p[:])
 	return base64.RawStdEncoding.EncodeToString(p[:])
 }
 
-// saslClientConn handles a connection: until the login is over it takes the answers, and afterwards the handler does.
+// saslClientConn handles a connection's frames during authentication, and passes them on to handler
+// afterwards.
 type saslClientConn struct {
 	loop    *task.Loop
 	conn    env.Conn
-	handler env.ConnHandler // nil before
+	handler env.ConnHandler // nil until authenticated
 	pending *task.Pending[protocol.Message]
 	header  protocol.RequestHeader
 	err     error
 }
 
-// roundTrip sends a request and waits for its answer.
+// roundTrip sends a request and waits for its response.
 func (h *saslClientConn) roundTrip(t *task.Task, m protocol.Message, version int16) (protocol.Message, error) {
 	if h.err != nil {
 		return nil, h.err
@@ -149,7 +151,7 @@ func (h *saslClientConn) roundTrip(t *task.Task, m protocol.Message, version int
 	return pending.Wait(t)
 }
 
-// authenticate sends a message of the login's mechanism and returns the answer.
+// authenticate sends one SASL token and returns the server's.
 func (h *saslClientConn) authenticate(t *task.Task, message []byte) ([]byte, error) {
 	m := protocol.NewSaslAuthenticateRequest()
 	m.AuthBytes = message
@@ -164,7 +166,7 @@ func (h *saslClientConn) authenticate(t *task.Task, message []byte) ([]byte, err
 	return a.AuthBytes, nil
 }
 
-// OnFrame takes an answer.
+// OnFrame completes the pending SASL request, or passes the frame on after authentication.
 func (h *saslClientConn) OnFrame(f *env.Frame) {
 	if h.handler != nil {
 		h.handler.OnFrame(f)
@@ -180,14 +182,14 @@ func (h *saslClientConn) OnFrame(f *env.Frame) {
 	h.complete(m, err)
 }
 
-// OnMemoryPressure is passed on.
+// OnMemoryPressure forwards the event to the handler.
 func (h *saslClientConn) OnMemoryPressure() {
 	if urgent, ok := h.handler.(env.PressureHandler); ok {
 		urgent.OnMemoryPressure()
 	}
 }
 
-// OnClose ends the login, or is passed on.
+// OnClose fails the authentication, or forwards the event after it.
 func (h *saslClientConn) OnClose(err error) {
 	if h.handler != nil {
 		h.handler.OnClose(err)
@@ -199,7 +201,7 @@ func (h *saslClientConn) OnClose(err error) {
 	h.fail(err)
 }
 
-// fail ends a login that is not finished.
+// fail aborts an unfinished authentication.
 func (h *saslClientConn) fail(err error) {
 	h.err = err
 	h.complete(nil, err)

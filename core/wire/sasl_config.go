@@ -7,46 +7,52 @@ import (
 	"barnabas/core/security"
 )
 
-// SASLConfig is how the clients of a listener prove who they are, with SASL. On a listener without one everybody is security.Anonymous.
+// SASLConfig configures SASL authentication for one listener. Without it, and without a client
+// certificate, clients are security.Anonymous.
 type SASLConfig struct {
-	Mechanisms []string // that clients may choose from
-	// NewExchange begins a login with one of them.
+	Mechanisms []string // the enabled mechanisms
+	// NewExchange starts an exchange for an enabled mechanism.
 	NewExchange func(mechanism string) SASLExchange
-	// Reject answers a request with an error, in all that it names.
+	// Reject responds to a request with the same error for everything that it names.
 	Reject func(r *Request, err error)
 	// OnFailure, if not nil, is called for each failed authentication. user is the name that the
 	// client claimed, or "".
 	OnFailure func(c *Connection, mechanism, user string, err error)
-	// AuthenticatedOptions is what a client may do to us once it is known. Until then the listener's own options hold.
+	// AuthenticatedOptions replaces the listener's connection options once the client has
+	// authenticated.
 	AuthenticatedOptions env.ConnOptions
-	// SessionLifetime returns how long a user's session lasts before re-authentication; 0 means no limit.
+	// SessionLifetime returns how long a user's session lasts before re-authentication; 0 means no
+	// limit.
 	SessionLifetime func(mechanism, user string) time.Duration
-	// FailureDelay is how long a client waits until it is told that it was refused. So nobody can try many passwords on one connection after the other.
+	// FailureDelay delays the response to a failed authentication, to slow down password guessing.
 	FailureDelay time.Duration
 }
 
-// SASLExchange is one login.
+// SASLExchange is the server side of one SASL authentication.
 type SASLExchange interface {
-	// Next takes what the client says, and calls done with the answer. who is not nil once the client has proved who it is. An error refuses
-	// the client, which is told its text.
+	// Next handles one client token and calls done with the server's. identity is non-nil once the
+	// client is authenticated. An error fails the authentication, and its text is sent to the
+	// client.
 	Next(message []byte, done func(response []byte, identity *Identity, err error))
 	// User returns the name that the client has claimed so far, or "".
 	User() string
 }
 
-// Identity is who a client has proved to be.
+// Identity is an authenticated principal.
 type Identity struct {
 	security.Principal
-	// IsValid says whether that still counts: a user may be removed. Nil: it always does.
+	// IsValid reports whether the user still exists. If it is nil, the identity cannot be revoked.
 	IsValid func() bool
-	// Lifetime is how long the proof itself is good, such as a token; 0: as long as the gate says.
+	// Lifetime is how long the credential, such as a token, remains valid. If it is 0, only
+	// SASLConfig.SessionLifetime applies.
 	Lifetime time.Duration
 }
 
-// saslServerTimeout is how long a client may take until it is known.
+// saslServerTimeout is how long a client may take to authenticate.
 const saslServerTimeout = 10 * time.Second
 
-// SetSASL has the clients of a listener prove who they are, by the number of AcceptAt. Call it before the listener is opened.
+// SetSASL enables SASL on the listener with the given AcceptAt index. Call it before opening the
+// listener.
 func (s *Server) SetSASL(listener int, g *SASLConfig) {
 	for len(s.saslConfigs) <= listener {
 		s.saslConfigs = append(s.saslConfigs, nil)

@@ -7,14 +7,17 @@ import (
 	"barnabas/core/protocol"
 )
 
-// MaxUnauthenticatedFrames is how many requests a client may have on their way until it is known: one. The next is read when the one before is
-// answered, with the options that hold by then.
+// MaxUnauthenticatedFrames is how many requests are read ahead before authentication. With only
+// one, the next frame is read after the previous response, under the connection options that apply
+// by then.
 const MaxUnauthenticatedFrames = 1
 
-// errUnauthenticated is the end of a client that asks for something before it is known.
+// errUnauthenticated is the reason for closing a connection that sends other requests before
+// authenticating.
 var errUnauthenticated = errors.New("a client has to say who it is before it asks for anything else (SASL)")
 
-// InspectUnauthenticated is NewInspect for clients that are not known yet. It decodes what they need to become so, and nothing else.
+// InspectUnauthenticated replaces NewInspect before authentication. It decodes only ApiVersions and
+// the SASL requests.
 func InspectUnauthenticated(frame []byte, last env.Facts) env.Facts {
 	f := resetFacts(last)
 	switch apiKey(frame) {

@@ -13,18 +13,19 @@ import (
 	"barnabas/core/task"
 )
 
-// saslSession is how far one client has come in proving who it is. A client asks for ApiVersions if it likes, chooses a mechanism with
-// SaslHandshake, and then goes on with SaslAuthenticate until it is known.
+// saslSession is the authentication state of one connection. A client optionally sends ApiVersions,
+// selects a mechanism with SaslHandshake, and then sends SaslAuthenticate until the exchange
+// completes.
 type saslSession struct {
 	config      *SASLConfig
 	connection  *Connection
-	exchange    SASLExchange  // nil: none goes on
+	exchange    SASLExchange  // nil unless an exchange is in progress
 	requests    int           // received before the client authenticated
-	isRaw       bool          // its messages come without a header (SaslHandshake 0)
-	identity    *Identity     // nil: not known yet
-	handshakeAt task.Instant  // when the last conversation was
-	lifetime    time.Duration // how long the last login holds; 0: as long as the connection
-	expiresAt   task.Instant  // when the client has to have begun anew; task.Never: it need not
+	isRaw       bool          // tokens have no request header (SaslHandshake version 0)
+	identity    *Identity     // nil until authenticated
+	handshakeAt task.Instant  // time of the last SaslHandshake
+	lifetime    time.Duration // of the current session; 0 means unlimited
+	expiresAt   task.Instant  // re-authentication must start before it; task.Never if unlimited
 	timer       *task.Timer
 	mechanism   string // of the last SaslHandshake
 }
@@ -35,7 +36,8 @@ func newSASLSession(g *SASLConfig, c *Connection) *saslSession {
 	return l
 }
 
-// armTimeout ends a connection whose client takes too long to become known. While the broker is starting, clients wait, and are not to blame.
+// armTimeout closes the connection if the client does not authenticate in time. The timeout
+// restarts if the server was not serving yet, because the delay was then not the client's fault.
 func (l *saslSession) armTimeout() {
 	s := l.connection.server
 	wasServing := s.serving
@@ -51,7 +53,7 @@ func (l *saslSession) armTimeout() {
 }
 
 // maxUnauthenticatedRequests bounds the requests before authentication, and with them the responses
-// that an unauthenticated client can leave unread. A SCRAM login takes four.
+// that an unauthenticated client can leave unread. SCRAM takes four.
 const maxUnauthenticatedRequests = 16
 
 // admitRequest counts a request, and closes the connection if it is one too many.
@@ -73,17 +75,19 @@ func (l *saslSession) recordFailure(mechanism, user string, err error) {
 	}
 }
 
-// minReauthInterval is how soon a client may begin anew. Otherwise it could keep the broker busy with nothing else.
+// minReauthInterval rate-limits re-authentication, with which a client could otherwise keep the
+// broker busy.
 const minReauthInterval = time.Second
 
-// intercept decides about a request that belongs to a login, or that may not be served because of it. It says whether it did.
+// intercept handles SASL requests, and rejects other requests of an unauthenticated or expired
+// session. It reports whether it consumed the request.
 func (l *saslSession) intercept(r *Request) bool {
 	now := l.connection.server.loop.Now()
 	switch m := r.Message.(type) {
 	case *protocol.SaslHandshakeRequest:
 		isKnown := l.identity != nil
 		if isKnown && (l.expiresAt == task.Never || now.Sub(l.handshakeAt) < minReauthInterval || r.Header.RequestApiVersion == 0) {
-			return false // as on a listener without a gate
+			return false // the handler rejects it, as on a listener without SASL
 		}
 		l.handshake(r, m)
 	case *protocol.SaslAuthenticateRequest:
@@ -121,8 +125,9 @@ func (l *saslSession) intercept(r *Request) bool {
 	return true
 }
 
-// rejectMidExchange answers a request that comes when the client has begun to log in and is not known yet, and ends the connection. Kafka tells such a
-// client what is wrong, too. Others are closed without a word.
+// rejectMidExchange responds with ILLEGAL_SASL_STATE to a request that interrupts the initial
+// exchange, as Kafka does, and closes the connection. It returns false for other unauthenticated
+// clients, which are disconnected without a response.
 func (l *saslSession) rejectMidExchange(r *Request) bool {
 	if l.exchange == nil || l.config.Reject == nil {
 		return false
@@ -137,7 +142,7 @@ func (l *saslSession) rejectMidExchange(r *Request) bool {
 	return true
 }
 
-// handshake begins a conversation with the mechanism that the client chose.
+// handshake starts an exchange with the mechanism that the client selected.
 func (l *saslSession) handshake(r *Request, m *protocol.SaslHandshakeRequest) {
 	a := protocol.NewSaslHandshakeResponse()
 	a.Mechanisms = slices.Clone(l.config.Mechanisms)
@@ -152,14 +157,13 @@ func (l *saslSession) handshake(r *Request, m *protocol.SaslHandshakeRequest) {
 	r.Respond(a, nil)
 }
 
-// illegalSASLState is the answer to SaslAuthenticate at a wrong time.
+// illegalSASLState returns the response to a SaslAuthenticate without a handshake.
 func (r *Request) illegalSASLState() protocol.Message {
 	a := protocol.NewSaslAuthenticateResponse()
 	a.ErrorCode, a.ErrorMessage = protocol.ErrIllegalSaslState, protocol.String("SaslHandshake comes first")
 	return a
 }
 
-// respondAndClose answers and ends the connection.
 func (l *saslSession) respondAndClose(r *Request, response protocol.Message, reason string) {
 	r.Respond(response, nil)
 	l.reject(reason)
@@ -169,7 +173,7 @@ func (l *saslSession) reject(reason string) {
 	l.connection.reject(fmt.Errorf("%s: %s", l.connection.conn.RemoteAddress(), reason))
 }
 
-// handleRawToken takes a message without a header. Its answer has none either.
+// handleRawToken handles a token without a request header. Its response has no header either.
 func (l *saslSession) handleRawToken(f *env.Frame) {
 	c := l.connection
 	l.evaluate(f.Bytes, func(response []byte) {
@@ -182,7 +186,8 @@ func (l *saslSession) handleRawToken(f *env.Frame) {
 	})
 }
 
-// evaluate hands a message of the client to the conversation. Then it calls answer, or refuse after a while.
+// evaluate passes a client token to the exchange. It calls respond with the server's token, or
+// reject after FailureDelay.
 func (l *saslSession) evaluate(message []byte, respond func([]byte), reject func(error)) {
 	c := l.connection
 	l.exchange.Next(message, func(token []byte, identity *Identity, err error) {
@@ -197,19 +202,19 @@ func (l *saslSession) evaluate(message []byte, respond func([]byte), reject func
 			respond(token)
 			return
 		}
-		err = fmt.Errorf("%.500s", err.Error()) // it may quote the client, and is kept during the delay
+		err = fmt.Errorf("%.500s", err.Error()) // it may quote client input, and is retained during the delay
 		l.recordFailure(l.mechanism, l.exchange.User(), err)
 		c.server.loop.At(c.server.loop.Now().Add(l.config.FailureDelay), func() { reject(err) })
 	})
 }
 
-// complete lets the client in.
+// complete installs the authenticated identity and starts or renews the session.
 func (l *saslSession) complete(identity *Identity) error {
 	if l.identity != nil && l.identity.Principal != identity.Principal {
 		return fmt.Errorf("a connection of %q can't become one of %q", l.identity.Name, identity.Name)
 	}
 	if identity.IsValid != nil && !identity.IsValid() {
-		return security.ErrAuthenticationFailed // the user was removed meanwhile
+		return security.ErrAuthenticationFailed // the user was deleted during the exchange
 	}
 	c := l.connection
 	isNew := l.identity == nil
@@ -229,7 +234,8 @@ func (l *saslSession) complete(identity *Identity) error {
 	return nil
 }
 
-// lifetimeOf returns the session lifetime: the shorter of the listener's limit and the credential's.
+// lifetimeOf returns the session lifetime: the shorter of the listener's limit and the
+// credential's.
 func (l *saslSession) lifetimeOf(identity *Identity) time.Duration {
 	limit := l.config.SessionLifetime(l.mechanism, identity.Name)
 	if limit == 0 || identity.Lifetime > 0 && identity.Lifetime < limit {
@@ -238,7 +244,7 @@ func (l *saslSession) lifetimeOf(identity *Identity) time.Duration {
 	return limit
 }
 
-// CloseRevoked ends the connections of clients that are not who they were: their users were removed.
+// CloseRevoked closes the connections of users that have been deleted.
 func (s *Server) CloseRevoked() {
 	if len(s.saslConfigs) == 0 {
 		return

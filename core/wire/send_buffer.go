@@ -2,10 +2,12 @@ package wire
 
 import "barnabas/core/protocol"
 
-// initialMessageBytes is room for most messages, records apart, so that writing them does not grow a buffer step by step.
+// initialMessageBytes is a buffer capacity that fits most messages, excluding records, so that
+// encoding rarely has to grow it.
 const initialMessageBytes = 256
 
-// sendBuffer is what leaves with one send, and what is released when it has left.
+// sendBuffer holds the responses of one network send, and the callbacks that release their memory
+// afterwards.
 type sendBuffer struct {
 	server     *Server
 	writer     protocol.Writer
@@ -17,7 +19,7 @@ type sendBuffer struct {
 	bytes      int
 }
 
-// newSendBuffer returns one with nothing in it, to the connection.
+// newSendBuffer returns an empty buffer for the connection, from the pool if possible.
 func (s *Server) newSendBuffer(to *Connection) *sendBuffer {
 	var out *sendBuffer
 	if last := len(s.freeBuffers) - 1; last >= 0 {
@@ -32,7 +34,7 @@ func (s *Server) newSendBuffer(to *Connection) *sendBuffer {
 	return out
 }
 
-// sendDone is told that the network needs the memory no longer.
+// sendDone is called when the network no longer needs the buffer.
 func (o *sendBuffer) sendDone() {
 	runAll(o.release)
 	c, bytes := o.connection, o.bytes
@@ -44,10 +46,10 @@ func (o *sendBuffer) sendDone() {
 	}
 }
 
-// maxPooledBufferBytes is how large a buffer may be to be kept for further answers.
+// maxPooledBufferBytes is the largest buffer that is reused.
 const maxPooledBufferBytes = 16 << 10
 
-// recycle gives the memory up, for the next answers.
+// recycle returns the sendBuffer to the pool.
 func (o *sendBuffer) recycle() {
 	if buffer := o.writer.Buffer(); cap(buffer) <= maxPooledBufferBytes {
 		o.buffer = buffer[:0]

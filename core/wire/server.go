@@ -14,32 +14,32 @@ import (
 	"barnabas/core/task"
 )
 
-// Handler decides about a request. It runs on the loop, does not wait, and sees to it that the request is answered once,
-// now or later.
+// Handler serves a request. It runs on the event loop and must not block. It must complete the
+// request exactly once, immediately or later.
 type Handler func(*Request)
 
-// Server makes connections of what a listener accepts.
+// Server manages the connections of one or more listeners.
 type Server struct {
 	loop              *task.Loop
 	work              env.Workers
 	handle            Handler
 	open              map[uint64]*Connection
-	pending           []*Connection // have answers to send at the end of the step
+	pending           []*Connection // connections with responses to send at the end of the step
 	log               func(string)
 	serving           bool
-	suppressedLogs    int          // complaints
-	quietUntil        task.Instant // until then no more complaints are said
+	suppressedLogs    int          // see logRateLimited
+	quietUntil        task.Instant // log lines are suppressed until then
 	probe             env.Probe
 	maxIdle           time.Duration
 	backlog           backlog
-	early             []*Connection // have requests from before Serve
+	early             []*Connection // connections that received requests before Serve
 	traffic           Traffic
-	saslConfigs       []*SASLConfig        // of the listeners, by number; nil: everybody may come in
-	elapsed           func() time.Duration // of the present step; nil: none
+	saslConfigs       []*SASLConfig        // by listener index; nil for a listener without SASL
+	elapsed           func() time.Duration // time spent in the current step; nil if not measured
 	onRespond         func(*Request)       // see OnRespond
 	isTimed           func() bool
 	principalMappings []*security.PrincipalMapper // see SetPrincipalMapping
-	toRecycle         []*Request                  // encoded in this step, and to be used again
+	toRecycle         []*Request                  // requests encoded in this step
 	freeRequests      []*Request
 	freeBuffers       []*sendBuffer
 	maxWaitingBytes   int64
@@ -47,11 +47,13 @@ type Server struct {
 	abandoned         int // see Abandoned
 }
 
-// Limits bound what clients may do to a server.
+// Limits bounds the resources that clients can hold.
 type Limits struct {
-	// IdleMax closes a connection that has asked for nothing for so long; negative: never.
+	// IdleMax is how long a connection may be idle before it is closed. A negative value means
+	// forever.
 	IdleMax time.Duration
-	// UnsentBytesMax bounds the answers that have not left, of all connections together; zero or less: no bound.
+	// UnsentBytesMax bounds the unsent responses of all connections together. Zero or less means
+	// unlimited.
 	UnsentBytesMax int64
 }
 
@@ -65,10 +67,10 @@ func NewServer(e env.Env, limits Limits, handle Handler) *Server {
 	return s
 }
 
-// Accept takes a connection; give it to env.Network.Listen.
+// Accept handles a new connection of listener 0. Pass it to env.Network.Listen.
 func (s *Server) Accept(c env.Conn) env.ConnHandler { return s.accept(c, 0) }
 
-// AcceptAt returns what takes the connections of one of several listeners. They are told apart by the number.
+// AcceptAt returns the accept function for the listener with the given index.
 func (s *Server) AcceptAt(listener int) func(env.Conn) env.ConnHandler {
 	return func(c env.Conn) env.ConnHandler { return s.accept(c, listener) }
 }
@@ -90,9 +92,10 @@ func (s *Server) accept(c env.Conn, listener int) env.ConnHandler {
 	return connection
 }
 
-// Serve begins to hand out requests, and to send answers at the end of every step: after the hooks that were registered
-// before, so that what they answer leaves with the same step. Until then connections are taken and their requests wait, so that a broker can hold
-// its address while it recovers.
+// Serve starts dispatching requests, and sending responses at the end of each step. Sending runs
+// after the step-end hooks registered earlier, so that their responses go out in the same step.
+// Before Serve, connections are accepted and their requests wait, which lets a broker hold its
+// address during recovery.
 func (s *Server) Serve() {
 	s.serving = true
 	s.loop.AtStepEnd(s.flush)
@@ -103,7 +106,7 @@ func (s *Server) Serve() {
 	}
 }
 
-// connectionIDs returns the numbers of the open connections, in order.
+// connectionIDs returns the sorted IDs of the open connections.
 func (s *Server) connectionIDs() []uint64 { return slices.Sorted(maps.Keys(s.open)) }
 
 // Connections returns how many connections are open.
@@ -112,7 +115,7 @@ func (s *Server) Connections() int { return len(s.open) }
 // Abandoned returns how many requests are in progress whose connections have ended.
 func (s *Server) Abandoned() int { return s.abandoned }
 
-// logRateLimited tells the operator of a client that does wrong, at most once in a while.
+// logRateLimited logs a line about a misbehaving client, at most once per logInterval.
 func (s *Server) logRateLimited(line string) {
 	now := s.loop.Now()
 	if now < s.quietUntil {
@@ -126,14 +129,14 @@ func (s *Server) logRateLimited(line string) {
 	s.log(line)
 }
 
-// flush sends what the step answered, one send a connection.
+// flush sends the responses of this step, with one send per connection.
 func (s *Server) flush() {
 	for i, c := range s.pending {
 		c.send()
 		s.pending[i] = nil
 	}
 	s.pending = s.pending[:0]
-	// Only now: who answered may look at its request until the step is over.
+	// Recycle only now, because a handler may access its request until the end of the step.
 	for i, r := range s.toRecycle {
 		r.onEncoded()
 		*r = Request{}
@@ -143,7 +146,7 @@ func (s *Server) flush() {
 	s.toRecycle = s.toRecycle[:0]
 }
 
-// newRequest returns a request with nothing in it.
+// newRequest returns an empty Request, from the pool if possible.
 func (s *Server) newRequest() *Request {
 	last := len(s.freeRequests) - 1
 	if last < 0 {
@@ -154,12 +157,12 @@ func (s *Server) newRequest() *Request {
 	return r
 }
 
-// startRequest answers what can't be decoded and hands the rest to the handler.
+// startRequest passes a decoded request to the handler, and rejects one that failed to decode.
 func (s *Server) startRequest(r *Request) {
 	err := r.Facts.Err
 	if err == nil {
 		if mutant.On(mutant.FrameUsedAfterRelease) && r.Header.RequestApiKey == protocol.KeyProduce {
-			r.frame.Facts = nil // its bytes alone are given back
+			r.frame.Facts = nil // release only the frame's bytes
 			r.frame.Release()
 			r.frame = &env.Frame{}
 		}
@@ -173,7 +176,8 @@ func (s *Server) startRequest(r *Request) {
 	}
 	var unsupported *protocol.UnsupportedError
 	if errors.As(err, &unsupported) && unsupported.Known && unsupported.Key == protocol.KeyApiVersions {
-		// Body version 0, error 35 and our own range, so that the client can come back with a version we know (KIP-511).
+		// Respond in version 0 with UNSUPPORTED_VERSION and the supported range, so that the client
+		// can retry with a version in it (KIP-511).
 		api, _ := protocol.APIByKey(protocol.KeyApiVersions)
 		r.Header.RequestApiVersion = 0
 		r.Respond(&protocol.ApiVersionsResponse{
@@ -185,5 +189,5 @@ func (s *Server) startRequest(r *Request) {
 	r.CloseConnection(fmt.Errorf("request of %s: %w", r.connection.conn.RemoteAddress(), err))
 }
 
-// logInterval is how long complaints are only counted after one was said.
+// logInterval is the minimum time between log lines about misbehaving clients.
 const logInterval = time.Second

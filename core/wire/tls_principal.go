@@ -8,7 +8,8 @@ import (
 	"barnabas/core/security"
 )
 
-// SetPrincipalMapping has clients of a listener be who their certificates say, by these rules. On other listeners a certificate only lets them connect.
+// SetPrincipalMapping derives the principals of a listener's clients from their certificates, by
+// the given rules. On other listeners a certificate only permits the connection.
 func (s *Server) SetPrincipalMapping(listener int, by *security.PrincipalMapper) {
 	for len(s.principalMappings) <= listener {
 		s.principalMappings = append(s.principalMappings, nil)
@@ -16,7 +17,8 @@ func (s *Server) SetPrincipalMapping(listener int, by *security.PrincipalMapper)
 	s.principalMappings[listener] = by
 }
 
-// tlsPrincipal returns who a client is as far as its certificate tells. Errors: the client has one, and no rule says what to call it.
+// tlsPrincipal returns the principal of the client's certificate, or Anonymous. It fails if no
+// mapping rule matches the certificate's subject.
 func (s *Server) tlsPrincipal(c env.Conn, listener int) (security.Principal, error) {
 	subject := c.Peer()
 	if listener >= len(s.principalMappings) || s.principalMappings[listener] == nil || subject == "" {

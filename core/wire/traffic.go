@@ -5,33 +5,34 @@ import (
 	"barnabas/core/metric"
 )
 
-// Traffic counts what a server did since its start.
+// Traffic holds a server's cumulative counters.
 type Traffic struct {
 	Accepted int64 // connections
-	Idle     int64 // of these closed because they asked for nothing
-	Refused  int64 // of these closed because of what they sent
-	Unread   int64 // of these closed because they read nothing while the answers of all had no room
-	// Unwritten counts connections that were closed because an answer did not fit the version it was asked in: a fault of this program.
+	Idle     int64 // connections closed for being idle
+	Refused  int64 // connections closed because of a bad request
+	Unread   int64 // connections closed for not reading while the response backlog was full
+	// Unwritten counts connections closed because a response could not be encoded in the request's
+	// version, which is a bug.
 	Unwritten int64
-	Crowded   int64 // how often these came to have none
-	LoggedIn  int64 // clients that proved who they are
-	Strangers int64 // … and that could not
+	Crowded   int64 // times that the response backlog became full
+	LoggedIn  int64 // successful authentications
+	Strangers int64 // failed authentications
 	BytesIn   int64 // of whole frames
 	BytesOut  int64
-	// Requests has, by API key, how long those that were answered took: from their arrival until the answer was given.
+	// Requests holds the latency from a request's start to its response, by API key.
 	Requests [apiKeyCount]metric.Histogram
 }
 
-// apiKeyCount is above every API key that can be decoded; a test sees to it.
+// apiKeyCount is greater than every API key that can be decoded. A test checks that.
 const apiKeyCount = 128
 
-// Traffic returns the server's counts, which go on.
+// Traffic returns the server's live counters.
 func (s *Server) Traffic() *Traffic { return &s.traffic }
 
-// Unsent is how many bytes of answers have not left.
+// Unsent returns the total size of unsent responses.
 func (s *Server) Unsent() int64 { return s.backlog.bytes }
 
-const sizeBytes = 4 // before every frame
+const sizeBytes = 4 // the length prefix of a frame
 
 func (t *Traffic) received(f *env.Frame) { t.BytesIn += int64(sizeBytes + len(f.Bytes)) }
 
@@ -41,8 +42,9 @@ func (t *Traffic) sent(parts [][]byte) {
 	}
 }
 
-// observeLatency counts a request that has its answer. The loop's time stands still within a step, and many requests are answered in the step
-// they came in, so what passed of the step is added.
+// observeLatency records the latency of a completed request. The loop's clock does not advance
+// within a step, and many requests complete in the step they arrived in, so the time spent in the
+// step is added.
 func (s *Server) observeLatency(r *Request) {
 	if key := r.Header.RequestApiKey; r.Facts != nil && r.Facts.Err == nil && key >= 0 && key < apiKeyCount {
 		took := s.loop.Now().Sub(r.Arrived)
