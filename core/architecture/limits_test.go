@@ -127,7 +127,7 @@ func isLarge(v constant.Value) bool {
 }
 
 // literalLimit returns the expression if n is an unnamed limit: a size in KiB, MiB or GiB such as
-// 10 << 20, or a number given to a field whose name ends in Max or Most.
+// 10 << 20, or a number given to a field whose name starts with Max or ends in Max or Most.
 func literalLimit(u *unit, n ast.Node) ast.Expr {
 	switch n := n.(type) {
 	case *ast.BinaryExpr:
@@ -138,7 +138,7 @@ func literalLimit(u *unit, n ast.Node) ast.Expr {
 	case *ast.KeyValueExpr:
 		_, isNumber := n.Value.(*ast.BasicLit)
 		key := strings.ToLower(types.ExprString(n.Key))
-		isBound := strings.HasSuffix(key, "max") || strings.HasSuffix(key, "most")
+		isBound := strings.HasPrefix(key, "max") || strings.HasSuffix(key, "max") || strings.HasSuffix(key, "most")
 		if isNumber && isBound && isLarge(u.info.Types[n.Value].Value) {
 			return n.Value
 		}

@@ -51,8 +51,11 @@ var limitViolations = []limitViolation{
 	},
 	{
 		name: "literals",
-		code: "var p = make([]byte, 10<<20)\nvar o = struct{ HeldMax, Key int }{HeldMax: 64, Key: 64}",
-		want: []string{notCrossed("disk/x.go:2", "x.go(10<<20)"), notCrossed("disk/x.go:3", "x.go(64)")},
+		code: "var p = make([]byte, 10<<20)\nvar o = struct{ HeldMax, Key int }{HeldMax: 64, Key: 64}\n" +
+			"var q = struct{ MaxHeld int }{MaxHeld: 32}",
+		want: []string{
+			notCrossed("disk/x.go:2", "x.go(10<<20)"), notCrossed("disk/x.go:3", "x.go(64)"), notCrossed("disk/x.go:4", "x.go(32)"),
+		},
 	},
 	{
 		name: "missing test", code: plantedLimit, rows: plantedClaim, test: "func TestOther(t *testing.T) { fill(queueMax) }",
