@@ -1,4 +1,6 @@
-// Package access has the scenarios about ACLs, users, quotas and connections.
+// Package access holds the scenarios that test ACLs, SASL users, client quotas and connection
+// handling. Most scenarios send random requests to a simulated cluster and compare the responses
+// with a reference model (acl_model.go, quota_model.go, quota_buckets.go, users.go).
 package access
 
 import (
@@ -8,7 +10,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// All returns the scenarios.
+// All returns the scenarios of this package.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
 		{Name: "access-rules", Doc: "ACLs are made, found and deleted, and users may do what they say", Setup: aclsSetup, Play: playACLs},
@@ -24,7 +26,7 @@ func All() []scenario.Scenario {
 	}
 }
 
-// mapSlice returns what f makes of each value.
+// mapSlice applies f to each value and returns the results.
 func mapSlice[T, R any](values []T, f func(T) R) (all []R) {
 	for _, v := range values {
 		all = append(all, f(v))
@@ -32,7 +34,7 @@ func mapSlice[T, R any](values []T, f func(T) R) (all []R) {
 	return all
 }
 
-// randomList draws one value or more, up to most.
+// randomList generates between one and limit values.
 func randomList[T any](r *scenario.Run, limit int, generate func() T) (all []T) {
 	for range r.Between(1, limit) {
 		all = append(all, generate())
@@ -40,7 +42,7 @@ func randomList[T any](r *scenario.Run, limit int, generate func() T) (all []T) 
 	return all
 }
 
-// sameSet reports it if two lists differ in more than their order.
+// sameSet reports a violation if got and want differ other than in order.
 func sameSet[T any](r *scenario.Run, what string, got, want []T) {
 	texts := func(values []T) []string {
 		return slices.Sorted(slices.Values(mapSlice(values, func(v T) string { return fmt.Sprint(v) })))

@@ -8,9 +8,10 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model in this file knows the list of all ACLs. It decides from that list what a user may do, as Kafka's StandardAuthorizer does.
+// This file is the reference model of authorization. It tracks all ACLs and decides from them what
+// a user may do, as Kafka's StandardAuthorizer does.
 
-// Kafka's numbers of the operations.
+// Kafka's ACL operation codes.
 const (
 	opAll int8 = iota + 2
 	opRead
@@ -25,7 +26,7 @@ const (
 	opIdempotentWrite
 )
 
-// Kafka's numbers of the resource types.
+// Kafka's resource type codes.
 const (
 	resourceTopic int8 = iota + 2
 	resourceGroup
@@ -33,7 +34,8 @@ const (
 	resourceTxnID
 )
 
-// Kafka's numbers of patterns and permissions. In a filter, anything stands for each resource type, pattern, operation or permission.
+// Kafka's pattern type and permission type codes. In a filter, the code ANY matches every resource
+// type, pattern type, operation or permission type.
 const (
 	filterAny       int8 = 1
 	patternMatch    int8 = 2
@@ -48,7 +50,8 @@ const (
 	superUser   = "root"
 )
 
-// operationsOf returns the operations that clients are told of for a resource type.
+// operationsOf returns the operations that can appear in the authorized operations of a resource
+// type.
 func operationsOf(kind int8) []int8 {
 	switch kind {
 	case resourceTopic:
@@ -65,7 +68,7 @@ func operationsOf(kind int8) []int8 {
 type action struct {
 	operation, kind int8
 	name            string
-	instead         int8 // an operation on the cluster that is as good; 0: none
+	instead         int8 // a cluster operation that also authorizes the action; 0 if none
 }
 
 func onCluster(operation int8) action { return on(operation, resourceCluster, clusterName) }
@@ -78,7 +81,7 @@ func onEach(operation, kind int8, names []string) []action {
 	return mapSlice(names, func(name string) action { return on(operation, kind, name) })
 }
 
-// deniedError returns the code for a client that lacks the right.
+// deniedError returns the error code for a client that is not authorized for the action.
 func (n action) deniedError() protocol.Error {
 	switch n.kind {
 	case resourceTopic:
@@ -91,10 +94,9 @@ func (n action) deniedError() protocol.Error {
 	return protocol.ErrClusterAuthorizationFailed
 }
 
-// acl is an ACL.
 type acl = protocol.AclCreation
 
-// aclFor returns the ACL that allows or denies one right to one user.
+// aclFor returns the ACL that allows or denies one action to one user.
 func aclFor(user string, permission int8, n action) acl {
 	return acl{
 		ResourceType: n.kind, ResourceName: n.name, ResourcePatternType: patternLiteral, Principal: "User:" + user, Host: "*",
@@ -102,13 +104,13 @@ func aclFor(user string, permission int8, n action) acl {
 	}
 }
 
-// aclModel are the ACLs of the cluster.
+// aclModel tracks the ACLs of the cluster.
 type aclModel struct {
 	r    *scenario.Run
 	acls []acl
 }
 
-// matchesName says whether the pattern of an ACL stands for the name.
+// matchesName reports whether the ACL's resource pattern matches name.
 func matchesName(a acl, name string) bool {
 	if a.ResourcePatternType == patternPrefixed {
 		return strings.HasPrefix(name, a.ResourceName)
@@ -116,7 +118,8 @@ func matchesName(a acl, name string) bool {
 	return a.ResourceName == name || a.ResourceName == "*"
 }
 
-// appliesTo says whether an ACL is about this user's operation. Only an ACL that allows implies other operations.
+// appliesTo reports whether the ACL covers the user and the operation. Only ALLOW ACLs imply other
+// operations.
 func (m *aclModel) appliesTo(a acl, user string, operation int8) bool {
 	implied := operation == opDescribe && slices.Contains([]int8{opRead, opWrite, opDelete, opAlter}, a.Operation) ||
 		operation == opDescribeConfigs && a.Operation == opAlterConfigs
@@ -124,7 +127,7 @@ func (m *aclModel) appliesTo(a acl, user string, operation int8) bool {
 		(a.Operation == operation || a.Operation == opAll || implied && a.PermissionType == allow)
 }
 
-// isAuthorized says whether the ACLs give a user the right.
+// isAuthorized reports whether the ACLs allow the user to perform the action.
 func (m *aclModel) isAuthorized(user string, n action) bool {
 	if user == superUser || n.instead != 0 && m.isAuthorized(user, onCluster(n.instead)) {
 		return true
@@ -144,12 +147,14 @@ func (m *aclModel) isAuthorized(user string, n action) bool {
 	return allowed || !named && m.r.Setting("allow.everyone.if.no.acl.found") == "true"
 }
 
-// isServed says whether the broker serves a request that needs the right. While ACLs are on trial, it serves all.
+// isServed reports whether the broker serves a request that requires the action. With
+// authorizer.trial it serves all requests.
 func (m *aclModel) isServed(user string, n action) bool {
 	return m.r.Setting("authorizer.trial") == "true" || m.isAuthorized(user, n)
 }
 
-// canWriteAnyTopic says whether there could be a topic that the user may write to. No name in an ACL has a tilde.
+// canWriteAnyTopic reports whether some topic could exist that the user may write to. It relies on
+// no ACL's resource name containing a tilde.
 func (m *aclModel) canWriteAnyTopic(user string) bool {
 	names := []string{"~"}
 	for _, a := range m.acls {
@@ -158,7 +163,7 @@ func (m *aclModel) canWriteAnyTopic(user string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return m.isAuthorized(user, on(opWrite, resourceTopic, name)) })
 }
 
-// authorizedOperations returns the authorized operations of a resource, as bits.
+// authorizedOperations returns the user's authorized operations on a resource as a bit field.
 func (m *aclModel) authorizedOperations(user string, kind int8, name string) (bits int32) {
 	for _, operation := range operationsOf(kind) {
 		if m.isAuthorized(user, on(operation, kind, name)) {
@@ -168,7 +173,7 @@ func (m *aclModel) authorizedOperations(user string, kind int8, name string) (bi
 	return bits
 }
 
-// create makes ACLs. The wrong ones among them are refused, and the others count.
+// create sends CreateAcls. Invalid ACLs must be rejected, and the others must take effect.
 func (m *aclModel) create(all ...acl) {
 	before := len(m.acls)
 	wanted := mapSlice(all, func(a acl) protocol.Error {
@@ -184,7 +189,7 @@ func (m *aclModel) create(all ...acl) {
 	scenario.Same(m.r, "the results of CreateAcls", mapSlice(response.Results, func(row protocol.AclCreationResult) protocol.Error { return row.ErrorCode }), wanted)
 }
 
-// Kafka's greatest numbers of a resource type and of an operation.
+// The highest resource type and operation codes that Kafka defines.
 const (
 	maxResourceType = 7
 	maxOperation    = 15
@@ -196,10 +201,9 @@ func isValid(a acl) bool {
 		a.ResourceName != "" && (a.ResourceType != resourceCluster || a.ResourceName == clusterName) && strings.Contains(a.Principal, ":")
 }
 
-// aclFilter finds ACLs.
 type aclFilter = protocol.DeleteAclsFilter
 
-// filterFor returns the filter that finds exactly this ACL.
+// filterFor returns the filter that matches exactly this ACL.
 func filterFor(a acl) aclFilter {
 	return aclFilter{
 		ResourceTypeFilter: a.ResourceType, ResourceNameFilter: protocol.String(a.ResourceName), PatternTypeFilter: a.ResourcePatternType,
@@ -207,7 +211,7 @@ func filterFor(a acl) aclFilter {
 	}
 }
 
-// find returns the ACLs that a filter finds, or why it is refused.
+// find returns the ACLs that match a filter, or the error code if the filter is invalid.
 func (m *aclModel) find(f aclFilter) (found []acl, code protocol.Error) {
 	if min(f.ResourceTypeFilter, f.PatternTypeFilter, f.Operation, f.PermissionType) < filterAny {
 		return nil, protocol.ErrInvalidRequest
@@ -227,7 +231,8 @@ func (m *aclModel) find(f aclFilter) (found []acl, code protocol.Error) {
 	return found, protocol.ErrNone
 }
 
-// delete deletes the ACLs that the filters find. Each filter is told all that it finds, also what another one finds too.
+// delete sends DeleteAcls. Each filter's result must list all of its matches, including those that
+// another filter also matches.
 func (m *aclModel) delete(filters ...aclFilter) {
 	var gone []acl
 	for _, f := range filters {
@@ -247,7 +252,7 @@ func (m *aclModel) delete(filters ...aclFilter) {
 	m.acls = slices.DeleteFunc(m.acls, func(a acl) bool { return slices.Contains(gone, a) })
 }
 
-// describe asks a broker for the ACLs that a filter finds.
+// describe sends DescribeAcls to a broker and compares the result with the model.
 func (m *aclModel) describe(broker int32, f aclFilter) {
 	request := protocol.DescribeAclsRequest(f)
 	response := scenario.Ask[*protocol.DescribeAclsResponse](m.r.To(broker), &request, m.r.Version(&request, 0, scenario.Latest))

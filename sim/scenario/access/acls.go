@@ -11,14 +11,15 @@ func aclsSetup(d *scenario.Draws) scenario.Setup {
 	return withAuthorizer(withFrequentSnapshots(d), d.OneIn(3))
 }
 
-// nestedNames are those of topics, groups and transactional ids alike. They begin with each other, so that prefixes matter.
+// nestedNames returns the names used for topics, groups and transactional IDs. Some are prefixes of
+// others, to exercise prefixed ACLs.
 func nestedNames() []string { return []string{"a", "ab", "abc", "ac", "b"} }
 
 // aclWalk changes ACLs at random.
 type aclWalk struct {
 	aclModel
 	userConns
-	kinds []int8 // of the resources that most ACLs are about, so that ACLs meet
+	kinds []int8 // the resource types that most ACLs use, so that ACLs overlap
 }
 
 func playACLs(r *scenario.Run) {
@@ -62,7 +63,7 @@ func (w *aclWalk) change() {
 	w.create(all...)
 }
 
-// randomACL draws an ACL, which often has much in common with one that is there.
+// randomACL returns a random ACL, which is often a variation of an existing one.
 func (w *aclWalk) randomACL() acl {
 	r, kind := w.r, scenario.Pick(w.r, w.kinds...)
 	a := acl{
@@ -81,12 +82,12 @@ func (w *aclWalk) randomACL() acl {
 		a.ResourceName = clusterName
 	}
 	if a.ResourceName == "*" && a.PermissionType == allow {
-		a.ResourcePatternType = patternLiteral // no topic begins with a star
+		a.ResourcePatternType = patternLiteral // no topic name starts with an asterisk
 	}
 	return a
 }
 
-// invalidate makes one field of an ACL wrong.
+// invalidate sets one field of an ACL to an invalid value.
 func (w *aclWalk) invalidate(a acl) acl {
 	switch r := w.r; r.Below(7) {
 	case 0:
@@ -107,7 +108,7 @@ func (w *aclWalk) invalidate(a acl) acl {
 	return a
 }
 
-// randomFilter draws a filter that leaves some fields of an ACL open.
+// randomFilter returns a random filter that matches an ACL with some fields left as wildcards.
 func (w *aclWalk) randomFilter() aclFilter {
 	r, a := w.r, w.randomACL()
 	if len(w.acls) > 0 && !r.OneIn(5) {
@@ -134,7 +135,7 @@ func (w *aclWalk) randomFilter() aclFilter {
 	return f
 }
 
-// checkUserAccess has a user find out what it may do at a broker.
+// checkUserAccess sends requests to a broker as a user and compares the outcome with the model.
 func (w *aclWalk) checkUserAccess(broker int32) {
 	r, names := w.r, nestedNames()
 	user := scenario.Pick(r, "ann", "ann", "ann", "ann", "bob", "anna", superUser)
@@ -148,7 +149,8 @@ func (w *aclWalk) checkUserAccess(broker int32) {
 	w.checkCase(c, user, describeConfigs(scenario.TopicSettings, onEach(opDescribeConfigs, resourceTopic, names)))
 }
 
-// initProducer asks for the id of an idempotent producer. That takes the right to write to some topic, or IdempotentWrite.
+// initProducer returns the case for an idempotent producer's InitProducerId, which requires Write
+// on some topic or IdempotentWrite on the cluster.
 func (m *aclModel) initProducer(user string) authCase {
 	q := authCase{request: protocol.NewInitProducerIdRequest()}
 	if q.request.(*protocol.InitProducerIdRequest).TransactionalId = (protocol.NullString{}); !m.canWriteAnyTopic(user) {
@@ -157,7 +159,8 @@ func (m *aclModel) initProducer(user string) authCase {
 	return q
 }
 
-// checkAuthorizedOperations compares the authorized operations of the cluster, and of topics that exist.
+// checkAuthorizedOperations checks the authorized operations reported for the cluster and for
+// existing topics.
 func (m *aclModel) checkAuthorizedOperations(c *scenario.Conn, user string, topics []string) {
 	r, overall := m.r, int32(0)
 	if m.isAuthorized(user, onCluster(opDescribe)) {

@@ -9,10 +9,10 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// timeoutMs is how long a broker may take for a request that says so.
+// timeoutMs is the timeout for requests that carry one.
 const timeoutMs = 10_000
 
-// userConns are the connections of users. They last while ACLs change.
+// userConns holds the users' connections, which stay open across ACL changes.
 type userConns struct {
 	run  *scenario.Run
 	open map[string]*scenario.Conn
@@ -29,19 +29,20 @@ func (c *userConns) connOf(user string, broker int32) *scenario.Conn {
 	return c.open[key]
 }
 
-// authCase is a request, and the rights that it needs.
+// authCase is a request and the actions that it must be authorized for.
 type authCase struct {
 	request        protocol.Message
-	version        *int16         // nil: any
-	required       []action       // without one of these all is refused, with the code of the first that lacks
-	perResource    []action       // without one of these its resource alone is refused
-	code           protocol.Error // of a refusal, if it is not that of the right
-	mayOmitResults bool           // the answer may say nothing about some rows
-	// state says what the request changes about the resource of a row. It must change if the row has no error, and else it must not.
+	version        *int16         // nil for any version
+	required       []action       // the whole request fails with the code of the first of these that is denied
+	perResource    []action       // a denial of one of these fails only its own resource
+	code           protocol.Error // the error code of a denial, if it differs from the action's
+	mayOmitResults bool           // the response may omit some resources
+	// state describes the part of the named resource that the request modifies. It must change if
+	// and only if the resource's result has no error.
 	state func(name string) string
 }
 
-// checkCase sends the request, and compares what is refused with the ACLs.
+// checkCase sends the request and checks that exactly the actions that the ACLs forbid are denied.
 func (m *aclModel) checkCase(c *scenario.Conn, user string, q authCase) {
 	r, version := m.r, m.r.Version(q.request, 0, scenario.Latest)
 	if q.version != nil {
@@ -90,7 +91,7 @@ func (q *authCase) states() []string {
 	return mapSlice(q.perResource, func(n action) string { return q.state(n.name) })
 }
 
-// checkDenied looks at the part of an answer that is about what the client may not do.
+// checkDenied checks the part of a response that concerns a denied action.
 func (q *authCase) checkDenied(r *scenario.Run, what string, missing action, part responseItems) {
 	wanted := missing.deniedError()
 	if q.code != protocol.ErrNone {
@@ -108,16 +109,16 @@ func isAuthorizationError(code protocol.Error) bool {
 	return slices.ContainsFunc([]int8{resourceTopic, resourceGroup, resourceCluster, resourceTxnID}, func(kind int8) bool { return action{kind: kind}.deniedError() == code })
 }
 
-// responseItem is what one structure in an answer says.
+// responseItem summarizes one struct in a response.
 type responseItem struct {
-	names          []string // of the resources that it and the structures around it name
+	names          []string // the resources named by the struct and its enclosing structs
 	codes          []protocol.Error
-	sensitiveField string // a field with something that only clients with rights may see
+	sensitiveField string // a populated field that only authorized clients may see
 }
 
 type responseItems []responseItem
 
-// topicNames returns the names of all topics by their ids.
+// topicNames returns the names of all topics by topic ID.
 func topicNames(r *scenario.Run) map[protocol.UUID]string {
 	names := make(map[protocol.UUID]string)
 	for name, t := range r.Image().Topics.All {
@@ -126,7 +127,7 @@ func topicNames(r *scenario.Run) map[protocol.UUID]string {
 	return names
 }
 
-// flattenResponse takes an answer of any kind apart.
+// flattenResponse converts a response of any type into a list of items.
 func flattenResponse(response protocol.Message, topics map[protocol.UUID]string) responseItems {
 	return responseItems(nil).appendFrom(reflect.ValueOf(response).Elem(), nil, topics)
 }
@@ -183,7 +184,8 @@ func isSensitive(field reflect.Value, title string) bool {
 	return false
 }
 
-// forResource returns the facts about a resource. With "" it returns those about none.
+// forResource returns the items that name a resource. If name is "", it returns those that name
+// none.
 func (all responseItems) forResource(name string) responseItems {
 	return slices.DeleteFunc(slices.Clone(all), func(f responseItem) bool {
 		return !slices.Contains(f.names, name) && (name != "" || len(f.names) > 0)

@@ -9,32 +9,34 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// withAuthorizer has ACLs count. Brokers and the scenario's usual connections are ANONYMOUS, which is a super user. If open, everybody may do
-// everything to what no ACL names.
+// withAuthorizer enables ACLs. Brokers and the scenario's default connections are ANONYMOUS, which
+// is a super user. If open is set, resources without ACLs are accessible to everyone.
 func withAuthorizer(s scenario.Setup, open bool) scenario.Setup {
 	return s.With("authorizer.class.name", config.StandardAuthorizer, "super.users", "User:ANONYMOUS;User:"+superUser,
 		"allow.everyone.if.no.acl.found", strconv.FormatBool(open))
 }
 
-// withFrequentSnapshots draws one broker or three, which mostly write a snapshot of the metadata after a few records.
+// withFrequentSnapshots returns a setup of one or three brokers that usually snapshot the metadata
+// every few records.
 func withFrequentSnapshots(d *scenario.Draws) scenario.Setup {
 	s := scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 3)}
 	return s.With("metadata.log.max.record.bytes.between.snapshots", scenario.Pick(d, "200", "600", "2000", "1000000"))
 }
 
-// intConfig returns a setting that the scenario's setup has set.
+// intConfig returns an integer config that the scenario's setup has set.
 func intConfig(r *scenario.Run, configName string) int {
 	n, _ := strconv.Atoi(r.Setting(configName))
 	return n
 }
 
-// durationConfig returns such a setting whose unit is the millisecond.
+// durationConfig is intConfig for a config in milliseconds.
 func durationConfig(r *scenario.Run, configName string) time.Duration {
 	return time.Duration(intConfig(r, configName)) * time.Millisecond
 }
 
-// changeOnAllBrokers sends a request that is answered only when all brokers in service know what came of it. If it changes something, another broker
-// may stand still for a moment, and the answer must wait for that one.
+// changeOnAllBrokers sends a request whose response must wait until all live brokers have applied
+// the result. If the request changes something, another broker may be stalled briefly, and the
+// response must wait for that broker too.
 func changeOnAllBrokers[T protocol.Message](r *scenario.Run, request protocol.Message, changes bool) T {
 	to, version := r.Any(), r.Version(request, 0, scenario.Latest)
 	slow := scenario.Pick(r, r.Serving()...)
@@ -50,8 +52,8 @@ func changeOnAllBrokers[T protocol.Message](r *scenario.Run, request protocol.Me
 	return scenario.Answer[T](sent)
 }
 
-// withNodeDown takes a node of three away while something happens. The node learns of that afterwards, often from a snapshot. Its process goes
-// on, unless restarts.
+// withNodeDown takes one of three nodes out of the cluster while a change is made. The node catches
+// up afterward, often from a snapshot. Its process keeps running unless restarts is set.
 func withNodeDown(r *scenario.Run, id int32, restarts bool, during func()) {
 	r.Step("node %d is away", id)
 	back := r.Mend
@@ -68,7 +70,7 @@ func withNodeDown(r *scenario.Run, id int32, restarts bool, during func()) {
 	r.Calm()
 }
 
-// disruptNode has a node lose what it has in memory, or miss some changes.
+// disruptNode makes a node lose its in-memory state or miss some changes.
 func disruptNode(r *scenario.Run, change func()) {
 	id := scenario.Pick(r, r.Nodes()...)
 	if r.Calm(); len(r.Nodes()) == 1 || r.OneIn(3) {

@@ -12,7 +12,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model in this file knows the end of one partition. It shows in which order the broker serves the requests of a connection.
+// The model in this file tracks the end offset of one partition, which reveals the order in which
+// the broker processes a connection's requests.
 
 const pipelineTopic = "lines"
 
@@ -24,7 +25,7 @@ func connectionsSetup(d *scenario.Draws) scenario.Setup {
 
 type connectionsRun struct {
 	r   *scenario.Run
-	end int64 // of the partition, once all that was sent is served
+	end int64 // the partition's end offset after all sent requests are processed
 }
 
 func playConnections(r *scenario.Run) {
@@ -34,14 +35,14 @@ func playConnections(r *scenario.Run) {
 		w.pipeline, w.pipeline, w.badRequests, w.badLengths, w.unusualRequests, w.duplicatePartitions, w.idle, w.hangUp, w.memoryPressure, w.unreadResponses,
 	}) {
 		part()
-		r.To(1).Close() // or the broker might close it as idle under a request
+		r.To(1).Close() // otherwise the broker might close it as idle just as a request is sent
 		w.checkEndOffset()
 	}
 }
 
 func (w *connectionsRun) dial() *rawConn { return dial(w.r, w.r.Address(1), "") }
 
-// checkEndOffset writes a record, which must be the next one.
+// checkEndOffset produces a record and checks that it gets the expected offset.
 func (w *connectionsRun) checkEndOffset() {
 	scenario.Same(w.r, "the offset of the next record", w.r.Write(pipelineTopic, 0, w.r.Values("end")), w.end)
 	w.end++
@@ -55,20 +56,22 @@ func (w *connectionsRun) produceRequest(acks int16, bytes int) *protocol.Produce
 	return request
 }
 
-// longPollRequest is a fetch that waits at the end of the partition.
+// longPollRequest returns a fetch that waits at the end of the partition.
 func (w *connectionsRun) longPollRequest(wait time.Duration) *protocol.FetchRequest {
 	request := w.r.FetchRequest(pipelineTopic, 0, w.end)
 	request.MinBytes, request.MaxWaitMs = 1, int32(wait.Milliseconds())
 	return request
 }
 
-// pipelinedCall is a request in a pipeline, and what looks at its answer. Without that, it has no answer.
+// pipelinedCall is a pipelined request and the check for its response. A call without a check
+// expects no response.
 type pipelinedCall struct {
 	*call
 	check func(protocol.Message)
 }
 
-// randomPipelined draws a request whose answer shows that it sees all earlier requests of the connection, and no later one.
+// randomPipelined returns a random request whose response proves that it observed all earlier
+// requests on the connection and no later ones.
 func (w *connectionsRun) randomPipelined(l *rawConn) pipelinedCall {
 	r, end := w.r, w.end
 	prepare := func(request protocol.Message) *call {
@@ -94,7 +97,8 @@ func (w *connectionsRun) randomPipelined(l *rawConn) pipelinedCall {
 	}}
 }
 
-// sendPipelined sends requests and then more bytes, in pieces that end anywhere. It judges the answers.
+// sendPipelined sends requests followed by extra bytes, split at random positions, and checks the
+// responses.
 func (w *connectionsRun) sendPipelined(l *rawConn, limit int, more func() []byte) {
 	r, all := w.r, randomList(w.r, limit, func() pipelinedCall { return w.randomPipelined(l) })
 	all = append(all, pipelinedCall{l.prepare(protocol.NewApiVersionsRequest(), 0), func(response protocol.Message) { r.Expect(response) }})
@@ -120,7 +124,8 @@ func (w *connectionsRun) pipeline() {
 	l.close()
 }
 
-// badRequests end their connections. What came before is answered, and what comes behind has no effect.
+// badRequests checks that an invalid request closes the connection. Earlier requests get their
+// responses, and later ones have no effect.
 func (w *connectionsRun) badRequests() {
 	r := w.r
 	set := func(request protocol.Message, at int, value int16) func(*rawConn) []byte {
@@ -166,7 +171,7 @@ func (w *connectionsRun) badLengths() {
 	}
 }
 
-// unusualRequests are served, and the connection goes on.
+// unusualRequests checks that unusual but valid requests are served and leave the connection open.
 func (w *connectionsRun) unusualRequests() {
 	r, l := w.r, w.dial()
 	r.Step("a request has the greatest length")
@@ -179,7 +184,7 @@ func (w *connectionsRun) unusualRequests() {
 	c = l.prepare(protocol.NewApiVersionsRequest(), api.Max)
 	binary.BigEndian.PutUint16(c.bytes[2:], uint16(int(api.Max)+r.Between(1, 100)))
 	l.write(framed(c.bytes))
-	c.header.RequestApiVersion = 0 // of the answer (KIP-511)
+	c.header.RequestApiVersion = 0 // the response uses version 0 (KIP-511)
 	response := l.mustReceive(c).(*protocol.ApiVersionsResponse)
 	r.Expect(response, protocol.ErrUnsupportedVersion)
 	scenario.Same(r, "the versions", response.ApiKeys, []protocol.ApiVersion{{ApiKey: api.Key, MinVersion: api.Min, MaxVersion: api.Max}})
@@ -193,7 +198,8 @@ func (w *connectionsRun) unusualRequests() {
 	l.close()
 }
 
-// duplicatePartitions has a fetch name topics and partitions more than once. Each has one row, and the last place says where it is read.
+// duplicatePartitions sends a fetch that lists topics and partitions more than once. Each must
+// appear once in the response, and the last occurrence determines the fetch position.
 func (w *connectionsRun) duplicatePartitions() {
 	r := w.r
 	request := r.FetchRequest(pipelineTopic, 0, w.end)

@@ -9,8 +9,9 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// idle has a connection end that has had neither request nor answer for its time. The broker may take half as long again.
-// A connection whose request waits is not idle.
+// idle checks that a connection is closed after the idle timeout passes without a request or
+// response. The broker may take up to 1.5 times the timeout. A connection with a pending request is
+// not idle.
 func (w *connectionsRun) idle() {
 	r, longest, since := w.r, durationConfig(w.r, "connections.max.idle.ms"), w.r.Now()
 	l := w.dial()
@@ -30,7 +31,8 @@ func (w *connectionsRun) idle() {
 	}
 }
 
-// queueBehindLongPoll returns a connection with a fetch that waits long, and with so many requests of a size behind it.
+// queueBehindLongPoll returns a connection with a long-polling fetch and count requests of the
+// given size queued behind it.
 func (w *connectionsRun) queueBehindLongPoll(count, bytes int) (l *rawConn, calls []*call) {
 	l = w.dial()
 	calls = append(calls, l.send(w.longPollRequest(time.Hour), scenario.Latest))
@@ -42,7 +44,8 @@ func (w *connectionsRun) queueBehindLongPoll(count, bytes int) (l *rawConn, call
 	return l, calls
 }
 
-// hangUp has clients leave while their requests wait. The broker keeps nothing for them. Some leave in the middle of a frame.
+// hangUp disconnects clients that have pending requests, some in the middle of a frame. The broker
+// must release everything that it held for them.
 func (w *connectionsRun) hangUp() {
 	r := w.r
 	r.Step("clients hang up while their requests wait")
@@ -62,7 +65,8 @@ func (w *connectionsRun) hangUp() {
 	})
 }
 
-// memoryPressure sends more than 1 MiB behind a fetch. Then the fetch waits no longer.
+// memoryPressure queues more than 1 MiB behind a long-polling fetch, which must then complete
+// early.
 func (w *connectionsRun) memoryPressure() {
 	w.r.Step("requests behind a fetch that waits take much memory")
 	l, calls := w.queueBehindLongPoll(17, 64<<10)
@@ -73,8 +77,9 @@ func (w *connectionsRun) memoryPressure() {
 	l.close()
 }
 
-// unreadResponses has a client leave more answers unread than all clients may. Others can still produce at once, and fetch when the broker has
-// closed that connection, which it does after five seconds. If the client reads before that, it gets all its answers.
+// unreadResponses has one client leave more response bytes unread than the budget for all clients.
+// Other clients can still produce immediately, and can fetch once the broker closes that connection
+// after five seconds. If the client resumes reading before then, it receives all of its responses.
 func (w *connectionsRun) unreadResponses() {
 	const patience = 5 * time.Second
 	r, l := w.r, w.dial()
@@ -98,7 +103,8 @@ func (w *connectionsRun) unreadResponses() {
 			r.Expect(l.mustReceive(c))
 		}
 	}
-	if r.Expect(other.mustReceive(fetch)); fetch.respondedAt.Sub(since) > 2*patience { // the client has some seconds more for what was on its way
+	// the client gets a few more seconds for the bytes that were in flight
+	if r.Expect(other.mustReceive(fetch)); fetch.respondedAt.Sub(since) > 2*patience {
 		r.Missing("another client's fetch is answered only after %v", fetch.respondedAt.Sub(since))
 	}
 	l.resumeReading()

@@ -11,8 +11,8 @@ func forwardedSetup(d *scenario.Draws) scenario.Setup {
 	return withAuthorizer(scenario.Pick(d, scenario.Setup{Brokers: 3}, scenario.Setup{Brokers: 3, Voters: 1, Apart: true}), false)
 }
 
-// playForwarded revokes a user's ACLs while a broker is stalled and fenced. The broker then receives
-// the user's requests before it has the revocation, so only the controller can deny them.
+// playForwarded revokes a user's ACLs while a broker is stalled and fenced. The broker then
+// receives the user's requests before it has the revocation, so only the controller can deny them.
 func playForwarded(r *scenario.Run) {
 	const user, old, recent = "ann", "old", "recent"
 	m, stale := &aclModel{r: r}, scenario.Pick(r, r.Brokers()...)
@@ -53,7 +53,7 @@ func playForwarded(r *scenario.Run) {
 	r.Step("broker %d resumes with the requests of %s", stale, user)
 	r.Thaw(stale)
 	for i, s := range sent {
-		// The broker may have to find the controller again, and lose a request on the way.
+		// The broker may have to rediscover the controller, and may lose a request in the meantime.
 		if code := scenario.Code(scenario.Answer[protocol.Message](s)); !isAuthorizationError(code) && code != protocol.ErrRequestTimedOut {
 			r.Unauthorized("%T of %s, who has no ACL, got %v", requests[i], user, code)
 		}

@@ -9,13 +9,15 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// Rights count at each look: also for fetches that wait, for sessions, and for members that have joined.
+// Authorization is checked on every access, including for parked fetches, fetch sessions and
+// members that have already joined a group.
 
 func membersSetup(*scenario.Draws) scenario.Setup {
 	return withAuthorizer(scenario.Setup{Brokers: 1}, false)
 }
 
-// membersRun has the users ann and bob work with the lasting topics, while eve looks at their groups.
+// membersRun has the users ann and bob consume the permanent topics while eve describes their
+// groups.
 type membersRun struct {
 	aclModel
 	userConns
@@ -31,7 +33,7 @@ func playMembers(r *scenario.Run) {
 	}
 }
 
-// setPermission gives a user the ACL for one right, or takes it away.
+// setPermission creates or deletes the ACL that allows a user one action.
 func (w *membersRun) setPermission(user string, n action, has bool) {
 	w.r.Step("the right %+v of %s: %t", n, user, has)
 	if a := aclFor(user, allow, n); has {
@@ -41,7 +43,8 @@ func (w *membersRun) setPermission(user string, n action, has bool) {
 	}
 }
 
-// revoke takes a right away, by deleting its ACL or by one that denies. It returns what gives the right back.
+// revoke revokes an action by deleting its ALLOW ACL or by adding a DENY ACL. It returns a function
+// that restores the permission.
 func (w *membersRun) revoke(user string, n action) (undo func()) {
 	if w.r.OneIn(2) {
 		w.setPermission(user, n, false)
@@ -55,13 +58,14 @@ func (w *membersRun) revoke(user string, n action) (undo func()) {
 type consumer struct {
 	user             string
 	epoch            int32
-	hasReportedOwned bool // what it owns; later heartbeats leave that out, as those of Kafka's consumers do
+	hasReportedOwned bool // later heartbeats omit the owned partitions, as Kafka's consumer does
 	owned            []protocol.ConsumerGroupHeartbeatRequestTopicPartitions
 }
 
 const regexGroup = "matchers"
 
-// regexSubscriptions has each member get the topics that it may describe, and no others.
+// regexSubscriptions checks that each member is assigned exactly the matching topics that it may
+// describe.
 func (w *membersRun) regexSubscriptions() {
 	r, all := w.r, []*consumer{{user: "ann"}, {user: "bob"}}
 	all = all[:r.Between(1, 2)]
@@ -70,7 +74,7 @@ func (w *membersRun) regexSubscriptions() {
 		w.setPermission(c.user, on(opRead, resourceGroup, regexGroup), true)
 	}
 	for range r.Between(6, 10) {
-		w.reconcile(all) // so the next change is the only one between two heartbeats
+		w.reconcile(all) // so that the next change is the only one between two heartbeats
 		user, n := scenario.Pick(r, all...).user, on(opDescribe, resourceTopic, scenario.Pick(r, permanentTopics()...))
 		if w.setPermission(user, n, !slices.Contains(w.acls, aclFor(user, allow, n))); r.OneIn(8) {
 			r.Shake(1)
@@ -86,7 +90,7 @@ func (w *membersRun) regexSubscriptions() {
 	}
 }
 
-// reconcile has all members send a heartbeat, and says what is wrong with their assignments.
+// reconcile sends a heartbeat for every member and describes any mismatch in their assignments.
 func (w *membersRun) reconcile(all []*consumer) string {
 	for _, c := range all {
 		w.heartbeat(c)
@@ -114,7 +118,8 @@ func (w *membersRun) reconcile(all []*consumer) string {
 	return ""
 }
 
-// heartbeat is repeated until the member has told the coordinator of all that it owns.
+// heartbeat sends heartbeats until the member has reported all of its owned partitions to the
+// coordinator.
 func (w *membersRun) heartbeat(c *consumer) {
 	request := protocol.NewConsumerGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.MemberEpoch = regexGroup, c.user, c.epoch
@@ -138,12 +143,13 @@ func (w *membersRun) heartbeat(c *consumer) {
 	}
 }
 
-// requestWhenLoaded asks again while the coordinator reads its log.
+// requestWhenLoaded retries the request while the coordinator is loading.
 func requestWhenLoaded[T protocol.Message](c *scenario.Conn, request protocol.Message) T {
 	return scenario.AskAgain[T](func() *scenario.Conn { return c }, request, scenario.Latest, protocol.ErrCoordinatorLoadInProgress, protocol.ErrNotCoordinator)
 }
 
-// checkGroupDescribe has eve describe a group with drawn rights. It is shown only if eve may describe all topics that its members have.
+// checkGroupDescribe has eve describe a group with random permissions. The group is visible only if
+// eve may describe all topics assigned to its members.
 func (w *membersRun) checkGroupDescribe(group string, topics []string, request protocol.Message) {
 	const eve = "eve"
 	r := w.r
@@ -167,7 +173,8 @@ func reportedOperations(response protocol.Message) int32 {
 	return response.(*protocol.StreamsGroupDescribeResponse).Groups[0].AuthorizedOperations
 }
 
-// streams has the changelog topic of an application made once the application may create it.
+// streams checks that a Streams application's changelog topic is created once the application is
+// authorized to create it.
 func (w *membersRun) streams() {
 	const group, changelog = "counters", "counters-changelog"
 	r, sources := w.r, scenario.Some(w.r, permanentTopics())

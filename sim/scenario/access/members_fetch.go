@@ -7,7 +7,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// checkFetch looks at whether a fetch has brought records, or is refused for its only topic.
+// checkFetch checks that a fetch either returned records or was denied for its only topic, as
+// expected.
 func (w *membersRun) checkFetch(response protocol.Message, isAllowed bool) {
 	wanted, hasRecords := protocol.ErrTopicAuthorizationFailed, false
 	if isAllowed {
@@ -20,7 +21,7 @@ func (w *membersRun) checkFetch(response protocol.Message, isAllowed bool) {
 	scenario.Same(w.r, "whether the fetch brings records", hasRecords, isAllowed)
 }
 
-// grantReadAndPoll gives a user the right to read a topic, and returns a fetch that waits at its end.
+// grantReadAndPoll grants a user Read on a topic and returns a fetch that waits at the topic's end.
 func (w *membersRun) grantReadAndPoll(user string) (reads action, request *protocol.FetchRequest) {
 	r, name := w.r, scenario.Pick(w.r, permanentTopics()...)
 	reads = on(opRead, resourceTopic, name)
@@ -30,7 +31,7 @@ func (w *membersRun) grantReadAndPoll(user string) (reads action, request *proto
 	return reads, request
 }
 
-// parkedFetch takes the right away while a fetch waits for records.
+// parkedFetch revokes Read while a fetch is waiting for records.
 func (w *membersRun) parkedFetch() {
 	r := w.r
 	reads, request := w.grantReadAndPoll("fay")
@@ -41,7 +42,7 @@ func (w *membersRun) parkedFetch() {
 	w.checkFetch(scenario.Answer[protocol.Message](sent), false)
 }
 
-// fetchSession takes the right away and gives it back while a session has the partition.
+// fetchSession revokes and restores Read while the partition is in a fetch session.
 func (w *membersRun) fetchSession() {
 	r, c := w.r, w.connOf("sue", 1)
 	reads, request := w.grantReadAndPoll("sue")
@@ -60,7 +61,8 @@ func (w *membersRun) fetchSession() {
 	w.checkFetch(scenario.Ask[protocol.Message](c, request, version), true)
 }
 
-// joinShareGroup has a member join a share group that reads from the start, and waits until it has partitions.
+// joinShareGroup joins a share group that reads from the earliest offset, and waits for an
+// assignment.
 func joinShareGroup(r *scenario.Run, c *scenario.Conn, member, topic string) {
 	r.Set(scenario.GroupSettings, shareGroup, "share.auto.offset.reset", "earliest")
 	r.Coordinator(scenario.OfGroup, shareGroup)
@@ -75,7 +77,8 @@ func joinShareGroup(r *scenario.Run, c *scenario.Conn, member, topic string) {
 	})
 }
 
-// shareGroup takes the right to read away from a member of a share group that holds a record. It can't accept that, and gets no more.
+// shareGroup revokes Read from a share consumer that has acquired a record. The consumer can
+// neither acknowledge that record nor fetch more.
 func (w *membersRun) shareGroup() {
 	const user = "sid"
 	r, c, name := w.r, w.connOf(user, 1), scenario.Pick(w.r, permanentTopics()...)

@@ -9,26 +9,27 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model in this file knows until when each account's rate needs for what its clients have done. A broker counts a request at some time
-// between the sending and the answer. So the model has a least and a greatest value of that time.
+// The model in this file tracks, for each quota bucket, the time at which its rate has paid off the
+// usage so far. A broker records a request at an unknown time between send and response, so the
+// model keeps a lower and an upper bound of that time.
 
-// interval is a time that is known to lie between two others, in milliseconds.
+// interval bounds an unknown time, in milliseconds.
 type interval struct{ lower, upper float64 }
 
 func inMillis(t task.Instant) float64 { return float64(t.Sub(0)) / float64(time.Millisecond) }
 
-// callInterval returns when the broker has looked at a call.
+// callInterval bounds the time at which the broker processed a call.
 func callInterval(c *call) interval { return interval{inMillis(c.sentAt), inMillis(c.respondedAt)} }
 
 type quotaBucket struct {
-	rate       float64  // in a second
-	balancedAt interval // before now something is saved up, and after now it was too much
+	rate       float64  // per second
+	balancedAt interval // in the past if the bucket has credit, in the future if it is in debt
 }
 
-// bucketModel are those of all brokers. Each process counts for itself.
+// bucketModel tracks the buckets of all brokers. Each broker process keeps its own.
 type bucketModel struct {
 	quotaModel
-	burstMs float64 // how long a client may save up what it does not use, in milliseconds
+	burstMs float64 // how long a client may accumulate unused quota
 	buckets map[bucketKey]*quotaBucket
 }
 
@@ -38,7 +39,7 @@ type bucketKey struct {
 	shared  entity
 }
 
-// bucket returns that of a client as it is now, or nil if the client has no such quota.
+// bucket returns a client's current bucket, or nil if the client has no such quota.
 func (m *bucketModel) bucket(broker int32, key string, client entity, now interval) *quotaBucket {
 	rate, shared := m.find(key, client)
 	if rate == 0 {
@@ -50,7 +51,8 @@ func (m *bucketModel) bucket(broker int32, key string, client entity, now interv
 		a = &quotaBucket{rate, interval{now.lower - m.burstMs, now.upper - m.burstMs}}
 		m.buckets[name] = a
 	}
-	scaled := func(even, now float64) float64 { return now + (even-now)*a.rate/rate } // with another rate the amount stays
+	// a rate change preserves the amount of debt or credit
+	scaled := func(even, now float64) float64 { return now + (even-now)*a.rate/rate }
 	a.balancedAt = interval{
 		max(min(scaled(a.balancedAt.lower, now.lower), scaled(a.balancedAt.lower, now.upper)), now.lower-m.burstMs),
 		max(scaled(a.balancedAt.upper, now.lower), scaled(a.balancedAt.upper, now.upper), now.upper-m.burstMs),
@@ -66,7 +68,8 @@ func (a *quotaBucket) use(amount int) {
 	}
 }
 
-// debt returns how long the rate needs from now on. It is below zero if something is saved up.
+// debt returns how long it takes from now to pay off the usage. It is negative if the bucket has
+// credit.
 func (a *quotaBucket) debt(now interval) interval {
 	if a == nil {
 		return interval{-1, -1}
@@ -75,14 +78,14 @@ func (a *quotaBucket) debt(now interval) interval {
 	return interval{a.balancedAt.lower - now.upper - rounding, a.balancedAt.upper - now.lower + rounding}
 }
 
-// checkThrottleTime compares a throttle time with the debt, which is rounded up to whole milliseconds.
+// checkThrottleTime compares a throttle time with the debt rounded up to whole milliseconds.
 func (m *bucketModel) checkThrottleTime(throttleMs int32, debt interval) {
 	if reported := float64(throttleMs); reported < debt.lower || reported > 0 && reported > debt.upper+1 || reported < 0 {
 		m.r.Wrong("the throttle time is %d ms, and right is from %.0f to %.0f ms. The quotas are %v", throttleMs, max(debt.lower, 0), max(debt.upper, 0), m.values)
 	}
 }
 
-// connectRandomClient connects as a drawn client.
+// connectRandomClient connects as a random client.
 func (m *bucketModel) connectRandomClient(does string) (l *rawConn, client entity, broker int32) {
 	client, broker = randomClient(m.r), scenario.Pick(m.r, m.r.Serving()...)
 	m.r.Step("%v %s at broker %d", client, does, broker)
@@ -91,7 +94,8 @@ func (m *bucketModel) connectRandomClient(does string) (l *rawConn, client entit
 	return l, client, broker
 }
 
-// checkMutedAndClose ends a connection after an answer. Mostly it looks first whether the broker begins no other request for the throttle time.
+// checkMutedAndClose closes a connection after a response. It usually checks first that the broker
+// starts no other request during the throttle time.
 func (m *bucketModel) checkMutedAndClose(l *rawConn, last *call, throttleMs int32) {
 	wait, behind := time.Duration(throttleMs)*time.Millisecond, l.ping()
 	if wait < 3*time.Second && m.r.OneIn(3) || wait == 0 {
@@ -103,7 +107,7 @@ func (m *bucketModel) checkMutedAndClose(l *rawConn, last *call, throttleMs int3
 	l.close()
 }
 
-// withQuotaWindows draws the settings of the windows, whose names begin with the prefix.
+// withQuotaWindows chooses random values for the quota window configs with the given prefix.
 func withQuotaWindows(d *scenario.Draws, s scenario.Setup, prefix string) scenario.Setup {
 	return s.With(prefix+"quota.window.num", fmt.Sprint(d.Between(1, 4)), prefix+"quota.window.size.seconds", fmt.Sprint(d.Between(1, 2)))
 }

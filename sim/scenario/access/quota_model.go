@@ -9,9 +9,9 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model in this file knows all quotas, and which of them holds for a client.
+// The model in this file tracks all client quotas and resolves which one applies to a client.
 
-// Kafka's names of the quotas.
+// Kafka's quota keys.
 const (
 	produceRate  = "producer_byte_rate"
 	consumeRate  = "consumer_byte_rate"
@@ -19,7 +19,7 @@ const (
 	mutationRate = "controller_mutation_rate"
 )
 
-// entity is whom a quota is for. A part is a name, defaultEntity, or "" if the entity does not have it.
+// entity is a quota entity. Each component is a name, defaultEntity, or "" if it is absent.
 type entity struct{ user, client string }
 
 const defaultEntity = "<default>"
@@ -42,14 +42,15 @@ func (e entity) parts() (parts []entityPart) {
 	return parts
 }
 
-// matchingEntities returns the entities that fit a client, in the order in which their quotas count.
+// matchingEntities returns the entities that match a client, in order of precedence.
 func matchingEntities(user, client string) []entity {
 	return []entity{
 		{user, client}, {user, defaultEntity}, {user, ""}, {defaultEntity, client}, {defaultEntity, defaultEntity}, {defaultEntity, ""}, {"", client}, {"", defaultEntity},
 	}
 }
 
-// randomClient draws a user and a client id. One name is of both, so that it shows if they are mixed up.
+// randomClient returns a random user and client ID. One name is used for both, to detect a broker
+// that confuses them.
 func randomClient(r *scenario.Run) entity {
 	return entity{scenario.Pick(r, "ann", "ann", "bob"), scenario.Pick(r, "app", "app", "ann")}
 }
@@ -63,11 +64,12 @@ type quotaValue struct {
 type quotaModel struct {
 	r      *scenario.Run
 	values []quotaValue
-	keys   []string  // that are set most often
-	rates  []float64 // that they are set to
+	keys   []string  // the quota keys that are set most often
+	rates  []float64 // the values that they are set to
 }
 
-// find returns the rate that holds for a client, and who shares it. Under a default quota each name has an account of its own.
+// find returns the rate that applies to a client and the entity that shares it. Under a default
+// quota, each name has its own bucket.
 func (m *quotaModel) find(key string, client entity) (rate float64, shared entity) {
 	for _, e := range matchingEntities(client.user, client.client) {
 		if at := slices.IndexFunc(m.values, func(l quotaValue) bool { return l.entity == e && l.key == key }); at >= 0 {
@@ -83,10 +85,10 @@ func (m *quotaModel) find(key string, client entity) (rate float64, shared entit
 	return 0, shared
 }
 
-// alterEntry is one row of AlterClientQuotas.
+// alterEntry is one entry of an AlterClientQuotas request.
 type alterEntry struct {
 	quotaChange
-	target    entity // zero if the parts are wrong
+	target    entity // zero if the entity is invalid
 	isInvalid bool
 }
 
@@ -101,7 +103,7 @@ func (m *quotaModel) randomEntry() alterEntry {
 	for _, key := range scenario.Some(r, m.keys) {
 		e.Ops = append(e.Ops, protocol.OpData{Key: key, Value: scenario.Pick(r, m.rates...), Remove: removes != r.OneIn(8)})
 	}
-	if r.OneIn(8) { // no time passes within a simulated step, so this quota holds nobody back
+	if r.OneIn(8) { // no time passes within a simulated step, so this quota never throttles
 		e.Ops = append(e.Ops, protocol.OpData{Key: requestRate, Value: scenario.Pick(r, 0.5, 250), Remove: removes})
 	}
 	if e.isInvalid = r.OneIn(6); e.isInvalid {
@@ -110,7 +112,7 @@ func (m *quotaModel) randomEntry() alterEntry {
 	return e
 }
 
-// invalidate adds a wrong operation to right ones, or makes the entity wrong.
+// invalidate adds an invalid operation to the entry's valid ones, or makes its entity invalid.
 func (m *quotaModel) invalidate(e *alterEntry) {
 	r := m.r
 	if r.OneIn(3) {
@@ -127,10 +129,11 @@ func (m *quotaModel) invalidate(e *alterEntry) {
 	}
 }
 
-// alter changes the quotas of some entities at once.
+// alter changes the quotas of several entities in one request.
 func (m *quotaModel) alter() { m.send(randomList(m.r, 3, m.randomEntry), m.r.OneIn(8)) }
 
-// send has each entity get all that is asked for it, or nothing. One that is named twice gets nothing.
+// send sends AlterClientQuotas. Each entry is applied atomically, and an entity that appears twice
+// is rejected.
 func (m *quotaModel) send(entries []alterEntry, validateOnly bool) {
 	r, before := m.r, fmt.Sprint(m.values)
 	wanted := mapSlice(entries, func(e alterEntry) protocol.Error {
@@ -165,19 +168,18 @@ func (m *quotaModel) apply(e alterEntry) {
 	}
 }
 
-// set sets one quota.
 func (m *quotaModel) set(of entity, key string, value float64) {
 	m.send([]alterEntry{{target: of, quotaChange: quotaChange{Entity: of.parts(), Ops: []protocol.OpData{{Key: key, Value: value}}}}}, false)
 }
 
-// How a component of a filter matches.
+// The match types of a filter component.
 const (
 	matchName int8 = iota
 	matchDefault
 	matchAny
 )
 
-// describe asks for the quotas that a drawn filter finds.
+// describe sends DescribeClientQuotas with a random filter and compares the result with the model.
 func (m *quotaModel) describe() {
 	r, client := m.r, randomClient(m.r)
 	request, found := &protocol.DescribeClientQuotasRequest{Strict: r.OneIn(3)}, slices.Clone(m.values)
@@ -225,7 +227,7 @@ func (m *quotaModel) randomInvalidFilter() ([]protocol.ComponentData, protocol.E
 	}...), protocol.ErrInvalidRequest
 }
 
-// quotasIn returns the quotas in an answer, which has one row for each entity.
+// quotasIn returns the quotas in a response, which must have one entry per entity.
 func (m *quotaModel) quotasIn(response *protocol.DescribeClientQuotasResponse) (all []quotaValue) {
 	for _, row := range response.Entries {
 		var of entity

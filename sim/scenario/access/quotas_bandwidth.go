@@ -14,11 +14,12 @@ func quotasSetup(d *scenario.Draws) scenario.Setup {
 	return withQuotaWindows(d, withAuthorizer(withFrequentSnapshots(d), true), "")
 }
 
-// bandwidthRun has clients produce and consume. Each broker leads the partition with its id less one of two topics.
+// bandwidthRun has clients produce and consume under byte rate quotas. Broker n leads partition n-1
+// of both topics.
 type bandwidthRun struct {
 	bucketModel
 	window        float64 // in milliseconds
-	batchBytes    int     // of each batch in the topic that is read
+	batchBytes    int     // the size of each batch in the topic that is consumed
 	hasShareGroup bool
 }
 
@@ -65,7 +66,8 @@ func (w *bandwidthRun) createTopics() {
 	}
 }
 
-// produce counts all bytes of the request. With acks=0 nobody is told to wait, and the next request waits all the same.
+// produce checks that the whole request counts against the quota. With acks=0 no response carries
+// the throttle time, but the next request is still delayed.
 func (w *bandwidthRun) produce() {
 	r := w.r
 	l, client, broker := w.connectRandomClient("produces")
@@ -90,7 +92,7 @@ func (w *bandwidthRun) produce() {
 	l.close()
 }
 
-// hasLargeDebt says whether a producer has a debt that takes too long to wait for.
+// hasLargeDebt reports whether a producer's debt would take too long to wait out.
 func (w *bandwidthRun) hasLargeDebt(broker int32, client entity) bool {
 	_, shared := w.find(produceRate, client)
 	a := w.buckets[bucketKey{w.r.Process(broker), produceRate, shared}]
@@ -107,7 +109,8 @@ func (w *bandwidthRun) write(l *rawConn, client entity, broker int32, request pr
 	return c, response.ThrottleTimeMs
 }
 
-// fetch reads some times in a row, with a session or without. A fetch that is held back leaves its session as it is.
+// fetch sends several fetches in a row, with or without a session. A throttled fetch must leave its
+// session unchanged.
 func (w *bandwidthRun) fetch() {
 	r := w.r
 	l, client, broker := w.connectRandomClient("consumes")
@@ -135,7 +138,8 @@ func (w *bandwidthRun) fetch() {
 	}
 }
 
-// checkFetchThrottle has a consumer get what it has saved up, and at least one batch. One that had too much gets nothing, and waits one window more.
+// checkFetchThrottle checks that a consumer receives up to its accumulated credit, and at least one
+// batch. A consumer in debt receives nothing and is throttled for one extra window.
 func (w *bandwidthRun) checkFetchThrottle(broker int32, client entity, c *call, throttleMs int32, bytes int) {
 	a := w.bucket(broker, consumeRate, client, callInterval(c))
 	debt := a.debt(callInterval(c))
@@ -150,7 +154,8 @@ func (w *bandwidthRun) checkFetchThrottle(broker int32, client entity, c *call, 
 	a.use(bytes)
 }
 
-// shareOrFollowerFetch reads as a member of a share group, which counts alike, or as a follower, which is never held back.
+// shareOrFollowerFetch fetches as a share consumer, which counts against the same quota, or as a
+// follower, which client quotas never throttle.
 func (w *bandwidthRun) shareOrFollowerFetch() {
 	r := w.r
 	l, client, broker := w.connectRandomClient("reads as a member of a share group, or as a follower")
@@ -172,7 +177,8 @@ func (w *bandwidthRun) shareOrFollowerFetch() {
 	w.checkMutedAndClose(l, c, response.ThrottleTimeMs)
 }
 
-// manyClients has so many client ids come by that the broker drops accounts. It must keep those that have a debt, or have used their savings.
+// manyClients uses so many client IDs that the broker evicts buckets. It must keep those that are
+// in debt or have spent credit.
 func (w *bandwidthRun) manyClients() {
 	const user, rate = "eve", 1000
 	r := w.r

@@ -14,17 +14,18 @@ func mutationQuotaSetup(d *scenario.Draws) scenario.Setup {
 	return withQuotaWindows(d, withAuthorizer(scenario.Setup{Brokers: 1}, true), "controller.").With("num.partitions", fmt.Sprint(d.Between(1, 3)))
 }
 
-// mutationQuotaRun has clients make, grow and delete topics under controller_mutation_rate (KIP-599).
+// mutationQuotaRun has clients create topics, add partitions and delete topics under
+// controller_mutation_rate (KIP-599).
 type mutationQuotaRun struct{ bucketModel }
 
-// mutation is a request that makes or deletes partitions.
+// mutation is a request that creates or deletes partitions.
 type mutation struct {
 	request      protocol.Message
 	version      int16
-	strictSince  int16 // from this version on a client with a debt is refused, and before it only waits
+	strictSince  int16 // the first version that rejects a client in debt; older ones only throttle it
 	validateOnly bool
 	names        []string
-	after        []int // the partitions of each topic if its row is served
+	after        []int // each topic's partition count if its item succeeds
 }
 
 func playMutationQuotas(r *scenario.Run) {
@@ -55,7 +56,7 @@ func (w *mutationQuotaRun) partitions(name string) int {
 	return 0
 }
 
-// chooseVersion draws the last version that only waits, the first that is refused, or any.
+// chooseVersion chooses the last permissive version, the first strict version, or any version.
 func (w *mutationQuotaRun) chooseVersion(m *mutation, request protocol.Message, minimum, strictSince int16) {
 	m.request, m.strictSince = request, strictSince
 	m.version = scenario.Pick(w.r, strictSince-1, strictSince, w.r.Version(request, minimum, scenario.Latest))
@@ -114,7 +115,7 @@ func (w *mutationQuotaRun) remove(m *mutation) {
 	})
 }
 
-// mutate sends the request. Its rows count one after the other, and those that change nothing do not.
+// mutate sends the request. Its items are charged in order, and items that change nothing are free.
 func (w *mutationQuotaRun) mutate(m *mutation) {
 	r, ids, before := w.r, topicNames(w.r), mapSlice(m.names, w.partitions)
 	l, client, broker := w.connectRandomClient(fmt.Sprintf("sends %T in version %d for %v, which have %v partitions and would have %v,", m.request, m.version, m.names, before, m.after))

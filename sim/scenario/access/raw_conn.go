@@ -12,10 +12,11 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// slack is more than a request takes that has nothing to wait for, with its ways there and back.
+// slack is an upper bound on the round-trip time of a request that does not wait for anything.
 const slack = 250 * time.Millisecond
 
-// rawConn is a connection on which the scenario sends any bytes that it likes. Unlike a scenario.Conn, it is not made again after it ended.
+// rawConn is a connection on which a scenario can send arbitrary bytes. Unlike a scenario.Conn, it
+// does not reconnect.
 type rawConn struct {
 	r           *scenario.Run
 	conn        env.Conn
@@ -24,17 +25,16 @@ type rawConn struct {
 	changed     *task.Signal
 	frames      []receivedFrame
 	unread      []*env.Frame // see isPaused
-	isPaused    bool         // it holds on to frames, so that the network brings no more
-	closedAt    task.Instant // 0: it is open
+	isPaused    bool         // frames are not released, so the network delivers no more
+	closedAt    task.Instant // 0 while the connection is open
 }
 
-// receivedFrame is a frame that has come.
 type receivedFrame struct {
 	bytes []byte
 	at    task.Instant
 }
 
-// dial connects as the user that a certificate would name. "" is ANONYMOUS.
+// dial connects as the given user, as if authenticated by a certificate. The user "" is ANONYMOUS.
 func dial(r *scenario.Run, address, user string) *rawConn {
 	l := &rawConn{r: r, clientID: "scenario", correlation: int32(r.Below(1<<32) - 1<<31), changed: task.NewSignal(r.Env().Loop)}
 	options := env.ConnOptions{FrameBytesMax: 64 << 20, FramesHeldMax: 1}
@@ -48,7 +48,7 @@ func dial(r *scenario.Run, address, user string) *rawConn {
 	return l
 }
 
-// OnFrame keeps a frame for next.
+// OnFrame queues a frame for nextFrame.
 func (l *rawConn) OnFrame(f *env.Frame) {
 	l.frames = append(l.frames, receivedFrame{slices.Clone(f.Bytes), l.r.Now()})
 	if l.unread = append(l.unread, f); !l.isPaused {
@@ -57,13 +57,13 @@ func (l *rawConn) OnFrame(f *env.Frame) {
 	l.changed.Raise()
 }
 
-// OnClose notes when the connection ended.
+// OnClose records when the connection closed.
 func (l *rawConn) OnClose(error) {
 	l.closedAt = l.r.Now()
 	l.changed.Raise()
 }
 
-// resumeReading ends isPaused.
+// resumeReading clears isPaused and releases the unread frames.
 func (l *rawConn) resumeReading() {
 	unread := l.unread
 	l.unread, l.isPaused = nil, false
@@ -76,17 +76,17 @@ func (l *rawConn) close() { l.conn.Close() }
 
 func (l *rawConn) write(p []byte) { l.conn.Send([][]byte{p}, nil) }
 
-// framed puts the length before the bytes.
+// framed prepends the length prefix to p.
 func framed(p []byte) []byte { return append(binary.BigEndian.AppendUint32(nil, uint32(len(p))), p...) }
 
-// call is a request on a line.
+// call is a request on a rawConn.
 type call struct {
 	header              protocol.RequestHeader
-	bytes               []byte       // without the length
-	sentAt, respondedAt task.Instant // when it was made, and when its answer came
+	bytes               []byte // without the length prefix
+	sentAt, respondedAt task.Instant
 }
 
-// prepare encodes a request, which is to be sent at once.
+// prepare encodes a request, which the caller must send immediately.
 func (l *rawConn) prepare(request protocol.Message, version int16) *call {
 	l.correlation++
 	api, _ := protocol.APIByKey(request.APIKey())
@@ -108,7 +108,7 @@ func (l *rawConn) send(request protocol.Message, version int16) *call {
 	return c
 }
 
-// nextFrame waits for a frame. There is none if the connection has ended.
+// nextFrame waits for the next frame. It returns false if the connection has closed.
 func (l *rawConn) nextFrame() (f receivedFrame, has bool) {
 	const patience = time.Minute
 	for deadline := l.r.Now().Add(patience); len(l.frames) == 0 && l.closedAt == 0; l.changed.Wait(l.r.Task(), deadline) {
@@ -123,7 +123,7 @@ func (l *rawConn) nextFrame() (f receivedFrame, has bool) {
 	return f, true
 }
 
-// receive returns the next answer, which must be that to the call. It is nil if the connection has ended.
+// receive returns the next response, which must belong to c, or nil if the connection has closed.
 func (l *rawConn) receive(c *call) protocol.Message {
 	f, has := l.nextFrame()
 	if !has {
@@ -138,7 +138,7 @@ func (l *rawConn) receive(c *call) protocol.Message {
 	return response
 }
 
-// mustReceive is receive where the connection must not end.
+// mustReceive is like receive, but reports a violation if the connection has closed.
 func (l *rawConn) mustReceive(c *call) protocol.Message {
 	response := l.receive(c)
 	if response == nil {
@@ -151,10 +151,10 @@ func (l *rawConn) roundTrip(request protocol.Message, version int16) protocol.Me
 	return l.mustReceive(l.send(request, version))
 }
 
-// ping sends a request that takes no time, and that only clients who have logged in may send.
+// ping sends a request that completes immediately and that only authenticated clients may send.
 func (l *rawConn) ping() *call { return l.send(protocol.NewDescribeClusterRequest(), 0) }
 
-// awaitClose reports it if the broker sends anything more, or does not close the connection so long after since.
+// awaitClose checks that the broker sends nothing more and closes the connection at since+after.
 func (l *rawConn) awaitClose(since task.Instant, after time.Duration) {
 	if f, has := l.nextFrame(); has {
 		l.r.Wrong("the broker sends %d bytes instead of closing the connection", len(f.bytes))
@@ -162,14 +162,14 @@ func (l *rawConn) awaitClose(since task.Instant, after time.Duration) {
 	checkDuration(l.r, "the end of the connection", l.closedAt.Sub(since), after)
 }
 
-// awaitImmediateClose is awaitClose without a time to wait for.
+// awaitImmediateClose checks that the broker closes the connection now.
 func (l *rawConn) awaitImmediateClose() {
 	if l.closedAt == 0 || len(l.frames) > 0 {
 		l.awaitClose(l.r.Now(), 0)
 	}
 }
 
-// checkDuration reports it if something comes too early or too late.
+// checkDuration reports a violation if an event came too early or too late.
 func checkDuration(r *scenario.Run, what string, took, wanted time.Duration) {
 	if took < wanted || took > wanted+slack {
 		r.Wrong("%s comes after %v, and right is %v", what, took, wanted)

@@ -8,13 +8,14 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The files whose names begin with requests know which rights each request needs in Kafka.
+// The requests*.go files list the permissions that each request requires in Kafka.
 
 func requestsSetup(d *scenario.Draws) scenario.Setup {
 	return withAuthorizer(scenario.Setup{Brokers: 1}, d.OneIn(4)).With("authorizer.trial", strconv.FormatBool(d.OneIn(10)))
 }
 
-// The resources of the requests. Lasting topics always exist, and passing ones come and go.
+// The resources that the requests use. Permanent topics always exist; the others are created and
+// deleted.
 func permanentTopics() []string { return []string{"red", "green", "blue"} }
 func transientTopics() []string { return []string{"dawn", "dusk"} }
 func allTopics() []string       { return append(permanentTopics(), transientTopics()...) }
@@ -23,14 +24,14 @@ func transactionIDs() []string  { return []string{"billing", "shipping"} }
 
 const shareGroup = "workers"
 
-// requestsRun makes the requests of one user after the other.
+// requestsRun sends the requests of each user in turn.
 type requestsRun struct {
 	aclModel
 	userConns
 	user         string
-	group, txnID string                       // the group and the transactional id of the present request
-	producers    map[string]scenario.Producer // by transactional id
-	count        int64                        // of the requests, for values that no request had before
+	group, txnID string                       // the group and transactional ID of the current request
+	producers    map[string]scenario.Producer // by transactional ID
+	count        int64                        // the number of requests so far, used to generate unique values
 }
 
 func playRequests(r *scenario.Run) {
@@ -46,7 +47,8 @@ func playRequests(r *scenario.Run) {
 		w.commitAll()
 	}
 	r.MakeTopic(nobody, 1)
-	joinShareGroup(r, r.Any(), nobody, nobody) // no request names this topic, so the group always has a state, and stays
+	// no request names this topic, so the group always has state and is never deleted
+	joinShareGroup(r, r.Any(), nobody, nobody)
 	r.Expect(requestWhenLoaded[protocol.Message](r.Any(), &protocol.ShareGroupHeartbeatRequest{GroupId: shareGroup, MemberId: nobody, MemberEpoch: -1}))
 	users := []string{"ann", "bob", "eve"}
 	w.create(slices.Concat(mapSlice(users, w.randomACLs)...)...)
@@ -59,7 +61,8 @@ func playRequests(r *scenario.Run) {
 	}
 }
 
-// randomACLs gives a user none, one, all but one or some of the rights to each resource.
+// randomACLs grants a user none, one, all but one, or a random subset of the operations on each
+// resource.
 func (w *requestsRun) randomACLs(user string) (all []acl) {
 	r := w.r
 	for _, of := range slices.Concat(onEach(0, resourceTopic, allTopics()), onEach(0, resourceGroup, append(offsetGroups(), shareGroup)),
@@ -90,7 +93,7 @@ func (w *requestsRun) randomACLs(user string) (all []acl) {
 	return all
 }
 
-// awaitCoordinators waits until the coordinators have read their logs.
+// awaitCoordinators waits until the coordinators have loaded their partitions.
 func (w *requestsRun) awaitCoordinators() {
 	for _, request := range []protocol.Message{protocol.NewListGroupsRequest(), protocol.NewListTransactionsRequest()} {
 		scenario.AskAgain[protocol.Message](w.r.Any, request, scenario.Latest, protocol.ErrCoordinatorLoadInProgress)
@@ -99,7 +102,7 @@ func (w *requestsRun) awaitCoordinators() {
 
 func (w *requestsRun) conn() *scenario.Conn { return w.connOf(w.user, 1) }
 
-// checkAllRequests sends each kind of request once.
+// checkAllRequests sends each request type once.
 func (w *requestsRun) checkAllRequests() {
 	r, ofTransactions := w.r, w.transactionCases()
 	all := slices.Concat(w.topicCases(), w.groupCases(), w.shareCases(), w.clusterCases())
@@ -107,7 +110,7 @@ func (w *requestsRun) checkAllRequests() {
 		all = append(all, func() authCase {
 			q := generate()
 			w.checkCase(w.conn(), w.user, q)
-			w.newProducer() // which waits for the markers of what the request has begun
+			w.newProducer() // this waits for the markers of any transaction that the request began
 			return w.describeTransactions()
 		})
 	}
@@ -122,13 +125,14 @@ func (w *requestsRun) checkAllRequests() {
 	w.checkAuthorizedOperations(w.conn(), w.user, permanentTopics())
 }
 
-// chooseVersion draws a version of a request.
+// chooseVersion chooses a random version of a request.
 func (w *requestsRun) chooseVersion(request protocol.Message, minimum, limit int16) *int16 {
 	version := w.r.Version(request, minimum, limit)
 	return &version
 }
 
-// chooseTopics draws some topics. Where a request names them by their ids, they must exist.
+// chooseTopics chooses random topics. If the request names topics by ID, only existing ones are
+// chosen.
 func (w *requestsRun) chooseTopics(byID bool) []string {
 	if byID {
 		return scenario.Some(w.r, permanentTopics())
@@ -136,7 +140,7 @@ func (w *requestsRun) chooseTopics(byID bool) []string {
 	return scenario.Some(w.r, allTopics())
 }
 
-// topicID returns the id of a topic, or the zero id if there is no such topic.
+// topicID returns a topic's ID, or the zero ID if the topic does not exist.
 func (w *requestsRun) topicID(name string) protocol.UUID {
 	if w.r.Partition(name, 0) == nil {
 		return protocol.UUID{}
@@ -144,7 +148,7 @@ func (w *requestsRun) topicID(name string) protocol.UUID {
 	return w.r.TopicID(name)
 }
 
-// requiring returns the question about a request without rows.
+// requiring returns the case for a request without per-resource results.
 func requiring(request protocol.Message, gates ...action) authCase {
 	return authCase{request: request, required: gates}
 }

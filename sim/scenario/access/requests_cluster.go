@@ -7,7 +7,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// clusterCases need a right to the cluster. What they change, if they are served, matters to no other request.
+// clusterCases returns the cases that require a cluster permission. Their effects, if they are
+// served, do not matter to any other request.
 func (w *requestsRun) clusterCases() []func() authCase {
 	var all []func() authCase
 	for _, of := range []struct {
@@ -75,7 +76,7 @@ func (w *requestsRun) configRequests() []protocol.Message {
 	}
 }
 
-// interBrokerRequests are about the state of a share group in a topic that does not exist.
+// interBrokerRequests returns share group state requests for a topic that does not exist.
 func interBrokerRequests() []protocol.Message {
 	id := protocol.UUID{1}
 	return []protocol.Message{

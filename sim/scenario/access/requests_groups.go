@@ -8,7 +8,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// Most requests here are of members that the groups do not know. Rights are looked at before that.
+// Most requests in this file come from members that the groups do not know. Authorization is
+// checked before membership.
 const nobody = "nobody"
 
 func (w *requestsRun) groupCases() []func() authCase {
@@ -75,12 +76,13 @@ func (w *requestsRun) commitRequest(names []string) *protocol.OffsetCommitReques
 	return request
 }
 
-// commitAll gives the group an offset in each lasting topic.
+// commitAll commits an offset for the group in each permanent topic.
 func (w *requestsRun) commitAll() {
 	w.r.Expect(scenario.AskCoordinator[protocol.Message](w.r, scenario.OfGroup, w.group, w.commitRequest(permanentTopics()), scenario.Latest))
 }
 
-// offsetFetchRequest asks for the offsets of a group, before version 8. Without names it asks for all.
+// offsetFetchRequest returns an OffsetFetch request in the format before version 8. Without names
+// it requests all topics.
 func offsetFetchRequest(group string, names ...string) *protocol.OffsetFetchRequest {
 	return &protocol.OffsetFetchRequest{GroupId: group, Topics: mapSlice(names, func(name string) protocol.OffsetFetchRequestTopic {
 		return protocol.OffsetFetchRequestTopic{Name: name, PartitionIndexes: []int32{0}}
@@ -89,7 +91,8 @@ func offsetFetchRequest(group string, names ...string) *protocol.OffsetFetchRequ
 
 const offsetGroupsSince = 8
 
-// committed is the state that is a group's offset in a topic, and whether a transaction is about to change it.
+// committed describes a group's committed offset in a topic, and whether a transactional commit is
+// pending. It is an authCase.state function.
 func (w *requestsRun) committed(group, name string) string {
 	request := offsetFetchRequest(group, name)
 	request.RequireStable = true
@@ -107,7 +110,7 @@ func (w *requestsRun) commit() authCase {
 	}
 }
 
-// multiGroupOffsetFetch returns a request for offsets as versions from 8 on have it.
+// multiGroupOffsetFetch returns an OffsetFetch request in the format of version 8 and later.
 func (w *requestsRun) multiGroupOffsetFetch(groups, names []string) *protocol.OffsetFetchRequest {
 	return &protocol.OffsetFetchRequest{Groups: mapSlice(groups, func(group string) protocol.OffsetFetchRequestGroup {
 		return protocol.OffsetFetchRequestGroup{GroupId: group, MemberEpoch: -1, Topics: mapSlice(names, func(name string) protocol.OffsetFetchRequestTopics {
@@ -116,7 +119,7 @@ func (w *requestsRun) multiGroupOffsetFetch(groups, names []string) *protocol.Of
 	})}
 }
 
-// offsetFetchFor returns the request for the group's offsets that fits a version.
+// offsetFetchFor returns an OffsetFetch request for the group in the format of the given version.
 func (w *requestsRun) offsetFetchFor(version int16, names []string) protocol.Message {
 	if version >= offsetGroupsSince {
 		return w.multiGroupOffsetFetch([]string{w.group}, names)
@@ -186,12 +189,13 @@ func (w *requestsRun) alterShareOffsetsRequest(names []string) *protocol.AlterSh
 	})}
 }
 
-// initShareOffsets gives the share group a start in each lasting topic.
+// initShareOffsets gives the share group a start offset in each permanent topic.
 func (w *requestsRun) initShareOffsets() {
 	w.r.Expect(scenario.AskCoordinator[protocol.Message](w.r, scenario.OfGroup, shareGroup, w.alterShareOffsetsRequest(permanentTopics()), scenario.Latest))
 }
 
-// describeShareOffsetsRequest asks where the share group stands. Without names it asks for all topics.
+// describeShareOffsetsRequest returns a request for the share group's offsets. Without names it
+// requests all topics.
 func describeShareOffsetsRequest(names ...string) protocol.Message {
 	topics := mapSlice(names, func(name string) protocol.DescribeShareGroupOffsetsRequestTopic {
 		return protocol.DescribeShareGroupOffsetsRequestTopic{TopicName: name, Partitions: []int32{0}}
@@ -199,7 +203,8 @@ func describeShareOffsetsRequest(names ...string) protocol.Message {
 	return &protocol.DescribeShareGroupOffsetsRequest{Groups: []protocol.DescribeShareGroupOffsetsRequestGroup{{GroupId: shareGroup, Topics: topics}}}
 }
 
-// shareStartOffset is the state that is where the share group stands in a topic.
+// shareStartOffset describes the share group's start offset in a topic. It is an authCase.state
+// function.
 func (w *requestsRun) shareStartOffset(name string) string {
 	response := scenario.AskCoordinator[*protocol.DescribeShareGroupOffsetsResponse](w.r, scenario.OfGroup, shareGroup, describeShareOffsetsRequest(name), scenario.Latest)
 	w.r.Expect(response)
@@ -227,7 +232,7 @@ func (w *requestsRun) deleteShareOffsets() authCase {
 	return authCase{request: request, required: []action{on(opDelete, resourceGroup, shareGroup)}, perResource: onEach(opRead, resourceTopic, names), state: w.shareStartOffset}
 }
 
-// shareFetchRequest returns a fetch that does not wait, from the first partition of each topic.
+// shareFetchRequest returns a non-blocking ShareFetch for the first partition of each topic.
 func shareFetchRequest(r *scenario.Run, group, member string, epoch int32, names ...string) *protocol.ShareFetchRequest {
 	return &protocol.ShareFetchRequest{
 		GroupId: protocol.String(group), MemberId: protocol.String(member), ShareSessionEpoch: epoch, MaxBytes: 1 << 20, MaxRecords: 100, BatchSize: 100,
@@ -237,7 +242,8 @@ func shareFetchRequest(r *scenario.Run, group, member string, epoch int32, names
 	}
 }
 
-// acceptRequest accepts the record at an offset in the first partition of each topic.
+// acceptRequest returns a request that accepts the record at an offset in the first partition of
+// each topic.
 func acceptRequest(r *scenario.Run, group, member string, epoch int32, offset int64, names ...string) protocol.Message {
 	const accept = 1
 	batches := []protocol.ShareAcknowledgeAcknowledgementBatch{{FirstOffset: offset, LastOffset: offset, AcknowledgeTypes: []int8{accept}}}
@@ -259,12 +265,13 @@ func (w *requestsRun) shareFetch() authCase {
 
 func (w *requestsRun) shareAcknowledge() authCase {
 	q := w.shareFetch()
-	w.checkCase(w.conn(), w.user, q) // which begins the session
+	w.checkCase(w.conn(), w.user, q) // this opens the share session
 	q.request, q.mayOmitResults = acceptRequest(w.r, w.group, w.user, 1, 0, mapSlice(q.perResource, func(n action) string { return n.name })...), false
 	return q
 }
 
-// streamsJoin returns the first heartbeat of an application with one subtopology for each topic that it reads.
+// streamsJoin returns the first heartbeat of a Streams application with one subtopology per source
+// topic.
 func streamsJoin(group, member string, sources []string) *protocol.StreamsGroupHeartbeatRequest {
 	request := protocol.NewStreamsGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.RebalanceTimeoutMs, request.ProcessId = group, member, timeoutMs, protocol.String(member)

@@ -7,7 +7,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// checkListings sends the requests that list all there is. Their answers leave out what the user may not describe.
+// checkListings sends the requests that list all resources. The responses must omit those that the
+// user may not describe.
 func (w *requestsRun) checkListings() {
 	r, topics := w.r, onEach(opDescribe, resourceTopic, permanentTopics())
 	w.commitAll()
@@ -30,7 +31,7 @@ func (w *requestsRun) checkListings() {
 	w.checkHiddenTopicName()
 }
 
-// checkListing looks for the resources of the rights in a list. All of them exist.
+// checkListing checks which of the actions' resources appear in a listing. All of them exist.
 func (w *requestsRun) checkListing(request protocol.Message, version int16, actions []action, gates ...action) {
 	api, _ := protocol.APIByKey(request.APIKey())
 	listed := flattenResponse(scenario.Ask[protocol.Message](w.conn(), request, version), topicNames(w.r))
@@ -40,7 +41,8 @@ func (w *requestsRun) checkListing(request protocol.Message, version int16, acti
 	}
 }
 
-// checkReportedOperations compares the authorized operations in DescribeGroups and DescribeTopicPartitions.
+// checkReportedOperations checks the authorized operations in DescribeGroups and
+// DescribeTopicPartitions responses.
 func (w *requestsRun) checkReportedOperations() {
 	r, request := w.r, &protocol.DescribeGroupsRequest{Groups: offsetGroups(), IncludeAuthorizedOperations: true}
 	for _, row := range scenario.Ask[*protocol.DescribeGroupsResponse](w.conn(), request, r.Version(request, 3, scenario.Latest)).Groups {
@@ -55,7 +57,8 @@ func (w *requestsRun) checkReportedOperations() {
 	}
 }
 
-// checkHiddenTopicName asks for topics by their ids. Only who may describe one learns its name.
+// checkHiddenTopicName requests topics by ID. Only a user that may describe a topic learns its
+// name.
 func (w *requestsRun) checkHiddenTopicName() {
 	for _, name := range permanentTopics() {
 		request := &protocol.MetadataRequest{Topics: []protocol.MetadataRequestTopic{{TopicId: w.topicID(name)}}}
@@ -64,7 +67,8 @@ func (w *requestsRun) checkHiddenTopicName() {
 	}
 }
 
-// checkAutoCreation asks for topics that do not exist. They are made for who may both describe and create them.
+// checkAutoCreation requests topics that do not exist. They are created only if the user may both
+// describe and create them.
 func (w *requestsRun) checkAutoCreation() {
 	r, names := w.r, transientTopics()
 	request := &protocol.MetadataRequest{AllowAutoTopicCreation: true, Topics: mapSlice(names, func(name string) protocol.MetadataRequestTopic {

@@ -7,7 +7,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The first versions in which requests name topics by their ids.
+// The first request versions that name topics by ID.
 const (
 	produceIDsSince  = 13
 	fetchIDsSince    = 13
@@ -26,7 +26,7 @@ func (w *requestsRun) topicCases() []func() authCase {
 	}
 }
 
-// offsetAt returns the state that is the start or the end of a topic.
+// offsetAt returns an authCase.state function that describes a topic's start or end offset.
 func (w *requestsRun) offsetAt(at int64) func(string) string {
 	return func(name string) string {
 		if w.topicID(name).IsZero() {
@@ -36,7 +36,8 @@ func (w *requestsRun) offsetAt(at int64) func(string) string {
 	}
 }
 
-// topicState is the state that says whether a topic exists, and how many partitions it has.
+// topicState describes whether a topic exists and its partition count. It is an authCase.state
+// function.
 func (w *requestsRun) topicState(name string) string {
 	if t := w.r.Image().Topics.At(name); t != nil {
 		return fmt.Sprint(t.ID, t.Partitions.Len())
@@ -85,7 +86,7 @@ func (w *requestsRun) listOffsets() authCase {
 	return authCase{request: request, perResource: onEach(opDescribe, resourceTopic, names)}
 }
 
-// orOnCluster has an operation on the cluster be as good as each of the rights.
+// orOnCluster makes a cluster operation an alternative to each of the actions.
 func orOnCluster(operation int8, actions []action) []action {
 	for i := range actions {
 		actions[i].instead = operation
@@ -180,7 +181,7 @@ func (w *requestsRun) createPartitions() authCase {
 	return authCase{request: request, perResource: onEach(opAlter, resourceTopic, names), state: w.topicState}
 }
 
-// chooseConfigResources draws topics or groups whose settings a request is about.
+// chooseConfigResources chooses random topics or groups for a config request.
 func (w *requestsRun) chooseConfigResources(operation int8) (kind int8, rows []action) {
 	if w.r.OneIn(3) {
 		return scenario.GroupSettings, onEach(operation, resourceGroup, scenario.Some(w.r, offsetGroups()))
@@ -188,7 +189,7 @@ func (w *requestsRun) chooseConfigResources(operation int8) (kind int8, rows []a
 	return scenario.TopicSettings, onEach(operation, resourceTopic, w.chooseTopics(false))
 }
 
-// configNameFor returns a setting that may have the values from 45,000 to 60,000.
+// configNameFor returns a config of the resource type that accepts values from 45,000 to 60,000.
 func configNameFor(kind int8) string {
 	if kind == scenario.GroupSettings {
 		return "consumer.session.timeout.ms"
@@ -200,7 +201,8 @@ func (w *requestsRun) newValue() protocol.NullString {
 	return protocol.String(fmt.Sprint(45_000 + w.count))
 }
 
-// configValue returns the state that is the value of that setting.
+// configValue returns an authCase.state function that describes the value of the config that
+// configNameFor returns.
 func (w *requestsRun) configValue(kind int8) func(string) string {
 	return func(name string) string {
 		q := describeConfigs(kind, []action{{name: name}})

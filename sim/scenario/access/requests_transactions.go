@@ -7,7 +7,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// transactionCases may begin or end a transaction.
+// transactionCases returns the cases that may begin or end a transaction.
 func (w *requestsRun) transactionCases() []func() authCase {
 	return []func() authCase{w.initTransactional, w.transactionalProduce, w.addPartitions, w.addOffsets, w.txnOffsetCommit, w.endTransaction}
 }
@@ -18,7 +18,7 @@ func (w *requestsRun) initRequest() protocol.Message {
 	return request
 }
 
-// newProducer gives the transactional id a new epoch, which aborts what is open.
+// newProducer bumps the transactional ID's epoch, which aborts any open transaction.
 func (w *requestsRun) newProducer() {
 	response := scenario.AskCoordinator[*protocol.InitProducerIdResponse](w.r, scenario.OfTransaction, w.txnID, w.initRequest(), scenario.Latest)
 	w.r.Expect(response)
@@ -31,7 +31,8 @@ func (w *requestsRun) transaction() protocol.Message {
 	return scenario.Ask[protocol.Message](w.r.Any(), &protocol.DescribeTransactionsRequest{TransactionalIds: []string{w.txnID}}, scenario.Latest)
 }
 
-// isInTransaction is the state that says whether a topic is in the transaction.
+// isInTransaction describes whether a topic is part of the transaction. It is an authCase.state
+// function.
 func (w *requestsRun) isInTransaction(name string) string {
 	return fmt.Sprint(len(flattenResponse(w.transaction(), nil).forResource(name)) > 0)
 }
@@ -62,7 +63,7 @@ func (w *requestsRun) addRequest(names []string) protocol.Message {
 	}
 }
 
-// addAll begins a transaction with all lasting topics.
+// addAll begins a transaction that includes all permanent topics.
 func (w *requestsRun) addAll() {
 	w.r.Expect(scenario.Ask[protocol.Message](w.r.Any(), w.addRequest(permanentTopics()), addedByBrokersSince-1))
 }

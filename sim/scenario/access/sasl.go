@@ -15,7 +15,8 @@ func saslSetup(d *scenario.Draws) scenario.Setup {
 		"connections.max.reauth.ms", scenario.Pick(d, "0", "3000", "5000", "12000"), "sasl.server.max.receive.size", scenario.Pick(d, "1024", "3000"))
 }
 
-// saslRun has ann and bob, whose credentials stay the same. Only ann has a password for PLAIN.
+// saslRun tests SASL with the users ann and bob, whose credentials never change. Only ann has a
+// password for PLAIN.
 type saslRun struct {
 	r               *scenario.Run
 	ann, bob        *credential
@@ -44,7 +45,7 @@ func (w *saslRun) store(c *credential) {
 	w.r.Expect(scenario.Change[protocol.Message](w.r, request, scenario.Latest))
 }
 
-// dialUnauthenticated connects, and may ask for the versions first.
+// dialUnauthenticated connects and sometimes sends ApiVersions first.
 func (w *saslRun) dialUnauthenticated(mayBeRaw bool) *saslClient {
 	l := dialSASL(w.r, 1)
 	if l.isRaw = mayBeRaw && w.r.OneIn(4); w.r.OneIn(3) {
@@ -53,7 +54,7 @@ func (w *saslRun) dialUnauthenticated(mayBeRaw bool) *saslClient {
 	return l
 }
 
-// dialAuthenticated returns a connection on which the user has logged in.
+// dialAuthenticated returns a connection that is authenticated with the credential.
 func (w *saslRun) dialAuthenticated(c *credential) *saslClient {
 	l := w.dialUnauthenticated(false)
 	w.mustAuthenticate(l, c)
@@ -82,7 +83,8 @@ func (w *saslRun) invalidFirstMessages() {
 	}
 }
 
-// invalidFinalMessages alters one thing in each. Where that is not the proof, the proof fits the altered message.
+// invalidFinalMessages sends client-final messages that each have one field altered. Unless that
+// field is the proof, the proof is valid for the altered message.
 func (w *saslRun) invalidFinalMessages() {
 	r := w.r
 	withProof := func(alter func(proof []byte) []byte) func(*scramExchange) string {
@@ -136,7 +138,7 @@ func (w *saslRun) invalidPlainMessages() {
 	}
 }
 
-// replay says again what has let a client in.
+// replay resends the messages of a successful authentication.
 func (w *saslRun) replay() {
 	first, second := w.dialUnauthenticated(true), w.dialUnauthenticated(true)
 	e := first.startScram(w.bob)
@@ -147,7 +149,8 @@ func (w *saslRun) replay() {
 	w.mustReject(second, e.finalMessage(e.finalWithoutProof()))
 }
 
-// unknownUser looks like a user with a wrong password: it has a salt of its own that stays, and gets the same refusal.
+// unknownUser checks that an unknown user is indistinguishable from one with a wrong password: it
+// has its own stable salt and gets the same error.
 func (w *saslRun) unknownUser() {
 	var salts, rejections []string
 	for _, user := range []string{nobody, nobody, "somebody", "bob"} {
@@ -162,7 +165,7 @@ func (w *saslRun) unknownUser() {
 	}
 }
 
-// outOfOrderRequests sends requests before the login is over.
+// outOfOrderRequests sends requests before authentication is complete.
 func (w *saslRun) outOfOrderRequests() {
 	r := w.r
 	r.Step("a request comes before the login")
@@ -204,7 +207,8 @@ func (w *saslRun) unsupportedMechanism() {
 	}
 }
 
-// requestAfterProof sends a request right behind the proof. It is served if the proof is right, and else not.
+// requestAfterProof pipelines a request behind the proof. The request must be served if and only if
+// the proof is valid.
 func (w *saslRun) requestAfterProof() {
 	for _, c := range []*credential{w.bob, randomCredential(w.r, "bob", w.bob.kind)} {
 		w.r.Step("a request comes right behind a proof, which is right: %t", c == w.bob)
@@ -216,7 +220,8 @@ func (w *saslRun) requestAfterProof() {
 	}
 }
 
-// deletedDuringExchange deletes a user between challenge and proof. Another user may get the name.
+// deletedDuringExchange deletes a user between the challenge and the proof. The name may be reused
+// for a new user.
 func (w *saslRun) deletedDuringExchange() {
 	r, c := w.r, randomCredential(w.r, "eve", scramSHA512)
 	w.store(c)
@@ -230,7 +235,8 @@ func (w *saslRun) deletedDuringExchange() {
 	scenario.Same(r, "whether the user is taken in", l.finishScram(e), false)
 }
 
-// authenticationTimeout takes too long to log in, whatever else the client says meanwhile.
+// authenticationTimeout checks that authentication times out regardless of what else the client
+// sends.
 func (w *saslRun) authenticationTimeout() {
 	const patience = 10 * time.Second
 	r, since := w.r, w.r.Now()
@@ -242,12 +248,14 @@ func (w *saslRun) authenticationTimeout() {
 	l.awaitClose(since, patience)
 }
 
-// padded returns the frame of a call with so many bytes. Brokers pass over bytes behind a request.
+// padded returns the frame of a call padded to the given size. Brokers ignore trailing bytes after
+// a request.
 func padded(c *call, bytes int) []byte {
 	return framed(append(c.bytes, make([]byte, bytes-len(c.bytes))...))
 }
 
-// oversizedRequests are bounded for strangers alone.
+// oversizedRequests checks that the smaller request size limit applies only to unauthenticated
+// clients.
 func (w *saslRun) oversizedRequests() {
 	limit := intConfig(w.r, "sasl.server.max.receive.size")
 	for _, try := range []struct {
@@ -262,7 +270,7 @@ func (w *saslRun) oversizedRequests() {
 	}
 }
 
-// reauthentication renews a session some times, and lets it end.
+// reauthentication renews a session several times and then lets it expire.
 func (w *saslRun) reauthentication() {
 	r, c := w.r, scenario.Pick(w.r, w.ann, w.bob)
 	l := w.dialAuthenticated(c)
@@ -280,18 +288,18 @@ func (w *saslRun) reauthentication() {
 		if left == 0 {
 			break
 		}
-		r.Sleep(scenario.Pick(r, 0, 2*slack)) // a client may renew a session that is over
+		r.Sleep(scenario.Pick(r, 0, 2*slack)) // a client may renew an expired session
 		w.mustAuthenticate(l, c)
 	}
 	r.Step("%s sends a request after its session", c.user)
 	if r.Sleep(slack); r.OneIn(2) {
-		l.startScram(c) // half a login renews nothing
+		l.startScram(c) // an incomplete exchange does not renew the session
 	}
 	l.ping()
 	l.awaitImmediateClose()
 }
 
-// invalidReauthentication come too soon, have a wrong password, or are of another user.
+// invalidReauthentication re-authenticates too soon, with a wrong password, or as a different user.
 func (w *saslRun) invalidReauthentication() {
 	r := w.r
 	if w.sessionLifetime == 0 {
@@ -307,7 +315,8 @@ func (w *saslRun) invalidReauthentication() {
 	}
 }
 
-// staticUser has no session that ends: nodes log in to each other as such a user.
+// staticUser checks that the session of a statically configured user never expires. Nodes
+// authenticate to each other as such a user.
 func (w *saslRun) staticUser() {
 	r := w.r
 	r.Step("%s logs in", adminUser)

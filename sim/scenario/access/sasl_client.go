@@ -16,9 +16,10 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// This file is the client's side of SCRAM (RFC 5802) and PLAIN (RFC 4616). It shares no code with the broker's.
+// This file implements the client side of SCRAM (RFC 5802) and PLAIN (RFC 4616). It shares no code
+// with the broker.
 
-// Kafka's numbers of the kinds of SCRAM.
+// Kafka's SCRAM mechanism codes.
 const (
 	scramSHA256 int8 = 1
 	scramSHA512 int8 = 2
@@ -32,23 +33,23 @@ const (
 	adminPassword = "a password"
 )
 
-// credential is what a client knows of a password.
+// credential is a client's view of a password.
 type credential struct {
 	user         string
 	kind         int8
-	password     string // "": salted is made up, which spares the time of hashing
-	salt, salted []byte // nil: as the broker's challenge says
+	password     string // "" if salted is random, which saves the cost of hashing
+	salt, salted []byte // nil to take the salt from the broker's challenge
 	iterations   int32
 }
 
-// randomCredential draws one without a password.
+// randomCredential returns a random credential without a password.
 func randomCredential(r *scenario.Run, user string, kind int8) *credential {
 	c := &credential{user: user, kind: kind, iterations: scenario.Pick[int32](r, minIterations, 5000, maxIterations)}
 	c.salt, c.salted = fmt.Append(nil, "salt ", r.Below(1<<30)), c.digest(fmt.Append(nil, r.Below(1<<30)))
 	return c
 }
 
-// withPassword makes the credential one of a password.
+// withPassword derives the credential from a password.
 func (c *credential) withPassword(password string) *credential {
 	c.password, c.iterations = password, minIterations
 	c.hashPassword()
@@ -86,19 +87,19 @@ func (c *credential) mac(key []byte, text string) []byte {
 
 func base64Of(p []byte) string { return base64.StdEncoding.EncodeToString(p) }
 
-// saslClient is a line to the listener that asks who clients are.
+// saslClient is a connection to the SASL listener.
 type saslClient struct {
 	*rawConn
-	isRaw           bool          // messages have no header, as after SaslHandshake in version 0
-	lastError       string        // the text of the last refusal
-	sessionLifetime time.Duration // that the last answer told
+	isRaw           bool          // tokens have no request header, as after SaslHandshake version 0
+	lastError       string        // the error message of the last rejection
+	sessionLifetime time.Duration // from the last response
 }
 
 func dialSASL(r *scenario.Run, broker int32) *saslClient {
 	return &saslClient{rawConn: dial(r, r.UsersAddress(broker), "")}
 }
 
-// handshake chooses a mechanism, and returns the code of the answer.
+// handshake selects a mechanism and returns the response's error code.
 func (l *saslClient) handshake(mechanism string) protocol.Error {
 	version := int16(1)
 	if l.isRaw {
@@ -115,7 +116,8 @@ func (l *saslClient) mustHandshake(mechanism string) {
 	scenario.Same(l.r, "the code of SaslHandshake", l.handshake(mechanism), protocol.ErrNone)
 }
 
-// sendToken sends a message of the mechanism. A refusal comes after the delay of the settings, and ends the connection.
+// sendToken sends a SASL token. A rejection must arrive after the configured delay and close the
+// connection.
 func (l *saslClient) sendToken(message string) (output string, isAccepted bool) {
 	r, sent, delay := l.r, l.r.Now(), durationConfig(l.r, "connection.failed.authentication.delay.ms")
 	if l.isRaw {
@@ -138,10 +140,10 @@ func (l *saslClient) sendToken(message string) (output string, isAccepted bool) 
 	return "", false
 }
 
-// scramExchange is a login with SCRAM that has got its challenge.
+// scramExchange is a SCRAM exchange that has received its challenge.
 type scramExchange struct {
 	*credential
-	header, firstBare string // the parts of the first message
+	header, firstBare string // the parts of the client-first message
 	challenge, nonce  string
 	serverSalt        string // in base64
 	serverIterations  int
@@ -149,7 +151,8 @@ type scramExchange struct {
 
 func saslName(user string) string { return strings.NewReplacer("=", "=3D", ",", "=2C").Replace(user) }
 
-// startScram sends a first message of SCRAM in one of its forms. Everybody gets a challenge, also who is no user.
+// startScram sends a client-first message in one of its valid forms. Even unknown users must get a
+// challenge.
 func (l *saslClient) startScram(c *credential) *scramExchange {
 	r, name, nonce := l.r, saslName(c.user), fmt.Sprint("nonce", l.r.Below(1<<30))
 	e := &scramExchange{credential: c, header: scenario.Pick(r, "n,,", "n,,", "y,,", "n,a="+name+","), firstBare: "n=" + name + ",r=" + nonce + scenario.Pick(r, "", ",x=1")}
@@ -169,7 +172,7 @@ func (l *saslClient) startScram(c *credential) *scramExchange {
 	return e
 }
 
-// finalWithoutProof returns the last message up to its proof.
+// finalWithoutProof returns the client-final message without its proof.
 func (e *scramExchange) finalWithoutProof() string {
 	return "c=" + base64Of([]byte(e.header)) + ",r=" + e.nonce
 }
@@ -190,7 +193,8 @@ func (e *scramExchange) finalMessage(unproven string) string {
 	return unproven + ",p=" + base64Of(e.proof(unproven))
 }
 
-// finishScram sends the proof, and says whether the client is taken in. Then the broker must prove that it knows the user, too.
+// finishScram sends the proof and reports whether authentication succeeded. On success it also
+// verifies the server signature.
 func (l *saslClient) finishScram(e *scramExchange) bool {
 	output, isAccepted := l.sendToken(e.finalMessage(e.finalWithoutProof()))
 	if isAccepted {
@@ -200,7 +204,7 @@ func (l *saslClient) finishScram(e *scramExchange) bool {
 	return isAccepted
 }
 
-// authenticate logs in with SCRAM or with PLAIN, and says whether the client is taken in.
+// authenticate runs SCRAM or PLAIN and reports whether authentication succeeded.
 func (l *saslClient) authenticate(c *credential, isPlain bool) bool {
 	if !isPlain {
 		return l.finishScram(l.startScram(c))

@@ -8,9 +8,10 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model in this file knows which credentials count, which ones did before, and who has logged in on which connection.
+// The model in this file tracks the current and former credentials, and the user that each
+// connection has authenticated as.
 
-// withSASL adds the listener that asks who clients are.
+// withSASL adds a SASL listener.
 func withSASL(d *scenario.Draws, s scenario.Setup, mechanisms string) scenario.Setup {
 	return withAuthorizer(s, false).With("admin.password", adminPassword, "sasl.enabled.mechanisms", mechanisms,
 		"connection.failed.authentication.delay.ms", scenario.Pick(d, "0", "40", "300"))
@@ -22,15 +23,17 @@ func usersSetup(d *scenario.Draws) scenario.Setup {
 	return withSASL(d, withFrequentSnapshots(d), allMechanisms)
 }
 
-// userNames have the characters that SCRAM writes in another way. A credential for admin never counts: that user lives in the settings.
+// userNames returns names that include the characters that SCRAM escapes. A credential for admin
+// never takes effect, because that user is defined in the static config.
 func userNames() []string { return []string{"ann", "ann,b=2C", "bob", adminUser} }
 
-// grantIdentifyingACLs lets each user describe the transactional id that has its name, and no other.
+// grantIdentifyingACLs allows each user to describe only the transactional ID that equals its name.
 func grantIdentifyingACLs(m *aclModel) {
 	m.create(mapSlice(userNames(), func(user string) acl { return aclFor(user, allow, on(opDescribe, resourceTxnID, user)) })...)
 }
 
-// checkPrincipal finds out by those rights as whom the broker serves a connection. The administrator may do everything.
+// checkPrincipal uses the ACLs of grantIdentifyingACLs to determine the principal of a connection.
+// The admin user may do everything.
 func (l *saslClient) checkPrincipal(user string) {
 	served, wanted := []string(nil), []string{user}
 	if user == adminUser {
@@ -47,17 +50,17 @@ func (l *saslClient) checkPrincipal(user string) {
 type usersRun struct {
 	r         *scenario.Run
 	current   []*credential
-	generated []*credential // all, whether they count, did before, or never did
+	generated []*credential // all credentials: current, former and never accepted
 	sessions  []*userSession
 }
 
-// userSession is a connection whose client has logged in.
+// userSession is an authenticated connection.
 type userSession struct {
 	*saslClient
 	credential *credential
 	broker     int32
 	isRevoked  bool // its credential was deleted
-	mayClose   bool // its credential changed while its broker was away, so the user may be another one of that name
+	mayClose   bool // its credential changed while its broker was isolated, so the name may belong to a new user
 }
 
 func playUsers(r *scenario.Run) {
@@ -75,13 +78,13 @@ func playUsers(r *scenario.Run) {
 	}
 }
 
-// disrupt restarts a node, or has one miss changes while its connections stay.
+// disrupt restarts a node, or makes one miss changes while its connections stay open.
 func (w *usersRun) disrupt() {
 	r := w.r
 	if r.Calm(); len(r.Nodes()) > 1 && len(w.sessions) > 0 && !r.OneIn(3) {
 		v := scenario.Pick(r, w.sessions...)
 		withNodeDown(r, v.broker, false, func() {
-			if r.OneIn(2) && v.credential.user != adminUser { // another user gets the name
+			if r.OneIn(2) && v.credential.user != adminUser { // the name is reused for a new user
 				w.send(alteration{credential: v.credential, deletes: true})
 				w.send(alteration{credential: randomCredential(r, v.credential.user, v.credential.kind)})
 			}
@@ -108,7 +111,8 @@ func (w *usersRun) find(user string, kind int8) *credential {
 	return nil
 }
 
-// alteration is one row of AlterUserScramCredentials, and the code that it would get alone.
+// alteration is one item of AlterUserScramCredentials and the error code that it would get on its
+// own.
 type alteration struct {
 	*credential
 	deletes bool
@@ -143,7 +147,7 @@ func (w *usersRun) randomAlteration() alteration {
 
 func (w *usersRun) alter() { w.send(randomList(w.r, 3, w.randomAlteration)...) }
 
-// send sends some alterations at once. Each user gets all of its own, or none.
+// send sends several alterations in one request. Each user's alterations are applied atomically.
 func (w *usersRun) send(all ...alteration) {
 	r, request := w.r, &protocol.AlterUserScramCredentialsRequest{}
 	invalid, names := make(map[string][]protocol.Error), []string(nil)
@@ -190,7 +194,8 @@ func (w *usersRun) apply(a alteration) {
 	}
 }
 
-// checkSessions looks at the connections: a deleted credential ends them, and a new password does not.
+// checkSessions checks that deleting a credential closes its connections and that changing a
+// password does not.
 func (w *usersRun) checkSessions() {
 	w.sessions = slices.DeleteFunc(w.sessions, func(v *userSession) bool {
 		isServed := v.receive(v.ping()) != nil
@@ -201,7 +206,8 @@ func (w *usersRun) checkSessions() {
 	})
 }
 
-// authenticate tries a credential, which may count or not. PLAIN must match all credentials of the user, and no two have the same password.
+// authenticate tries a credential that may or may not be current. PLAIN must match all of the
+// user's credentials, and no two credentials have the same password.
 func (w *usersRun) authenticate() {
 	r := w.r
 	if len(w.generated) == 0 {
@@ -226,7 +232,8 @@ func (w *usersRun) authenticate() {
 	}
 }
 
-// describe asks for some users, or for all.
+// describe sends DescribeUserScramCredentials for some or all users and compares the result with
+// the model.
 func (w *usersRun) describe() {
 	r, request := w.r, &protocol.DescribeUserScramCredentialsRequest{}
 	if r.OneIn(2) {

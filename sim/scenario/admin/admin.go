@@ -1,4 +1,6 @@
-// Package admin has the scenarios about topics, settings and what tools ask.
+// Package admin holds the scenarios that test the admin APIs: topics, configs, features and
+// metrics. Most scenarios are random walks that compare a simulated cluster with a reference model.
+// Others call the config parser, the replica placer and the metadata image directly.
 package admin
 
 import (
@@ -10,7 +12,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// All returns the scenarios.
+// All returns the scenarios of this package.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
 		{Name: "admin-topics", Doc: "topics are made, grown and deleted, and every request that describes them agrees", Setup: topicsSetup, Play: playTopics},
@@ -24,7 +26,7 @@ func All() []scenario.Scenario {
 
 func oneBroker(*scenario.Draws) scenario.Setup { return scenario.Setup{Brokers: 1} }
 
-// playFunctions needs no cluster: it calls the functions itself.
+// playFunctions runs the checks that call broker functions directly and need no cluster.
 func playFunctions(r *scenario.Run) {
 	for range 8 {
 		checkProperties(r)
@@ -48,20 +50,22 @@ func playFunctions(r *scenario.Run) {
 	checkImage(r)
 }
 
-// timeoutMs is how long the controller may take for a change.
+// timeoutMs is the timeout for requests to the controller.
 const timeoutMs = 10_000
 
-// expectedErrors are the codes of all that is wrong with a row of a request. The broker may answer with any of them.
+// expectedErrors holds an error code for each defect of a request item. The broker may return any
+// of them.
 type expectedErrors []protocol.Error
 
-// addIf adds the code if the row has that fault.
+// addIf adds the code if has is true.
 func (f *expectedErrors) addIf(has bool, code protocol.Error) {
 	if has {
 		*f = append(*f, code)
 	}
 }
 
-// check compares the code of an answer with the faults, and says whether the row was taken.
+// check compares a response's error code with the expected ones and reports whether the item was
+// accepted.
 func (f expectedErrors) check(r *scenario.Run, what string, got protocol.Error) bool {
 	if len(f) == 0 {
 		f = expectedErrors{protocol.ErrNone}
@@ -72,7 +76,7 @@ func (f expectedErrors) check(r *scenario.Run, what string, got protocol.Error) 
 	return got == protocol.ErrNone
 }
 
-// count returns how many of the rows match.
+// count returns the number of rows that match.
 func count[T any](rows []T, matches func(T) bool) (n int) {
 	for _, row := range rows {
 		if matches(row) {
@@ -82,7 +86,7 @@ func count[T any](rows []T, matches func(T) bool) (n int) {
 	return n
 }
 
-// distinct returns the rows without those that are equal to an earlier one.
+// distinct returns rows without duplicates, keeping the first occurrence of each.
 func distinct[T comparable](rows []T) (first []T) {
 	for _, row := range rows {
 		if !slices.Contains(first, row) {
@@ -95,15 +99,16 @@ func distinct[T comparable](rows []T) (first []T) {
 // sortedKeys returns the keys of a map in ascending order.
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
 
-// chooseFew draws from one to most of the values.
+// chooseFew chooses between one and upper of the values at random.
 func chooseFew[T any](d scenario.Drawer, values []T, upper int) []T {
 	return scenario.Shuffled(d, values)[:1+d.Below(min(upper, len(values)))]
 }
 
-// chooseItemCount draws how many rows a request has: mostly one.
+// chooseItemCount chooses the number of items in a request, which is usually one.
 func chooseItemCount(d scenario.Drawer) int { return scenario.Pick(d, 1, 1, 2, 3) }
 
-// sinceVersion returns the value if a version has its field, and else what a client reads there.
+// sinceVersion returns value if version is at least first, and otherwise absent, which is what a
+// client decodes for the missing field.
 func sinceVersion[T any](version, first int16, value, absent T) T {
 	if version < first {
 		return absent

@@ -2,8 +2,9 @@ package admin
 
 import "barnabas/sim/scenario"
 
-// randomCluster draws a cluster that can do without any one broker, or a single broker. Its metadata log is often short, so that a node that
-// was away learns the metadata from a snapshot. Retention never deletes a record there.
+// randomCluster returns a single broker or a cluster that tolerates the loss of any one broker. Its
+// metadata log is often short, so that a returning node catches up from a snapshot. Retention never
+// deletes records in it.
 func randomCluster(d *scenario.Draws) scenario.Setup {
 	s := scenario.Pick(d, scenario.Setup{Brokers: 1}, scenario.Setup{Brokers: 1}, scenario.Setup{Brokers: 3}, scenario.Setup{Brokers: 3},
 		scenario.Setup{Brokers: 4, Voters: 1, Apart: true}, scenario.Setup{Brokers: 4, Voters: 3})
@@ -13,13 +14,14 @@ func randomCluster(d *scenario.Draws) scenario.Setup {
 	return s.With("log.initial.task.delay.ms", "3600000", "log.retention.check.interval.ms", "3600000")
 }
 
-// outage is a broker that is away while a walk goes on.
+// outage tracks the broker that is down during part of a walk.
 type outage struct {
-	downBroker int32 // 0: all brokers serve
+	downBroker int32 // 0 if all brokers are up
 	restore    func()
 }
 
-// disrupt brings back the broker that is away. If none is, it sends one away or shakes a node, often the controller.
+// disrupt brings back the broker that is down. If none is down, it takes one down or briefly
+// disrupts a node, often the controller.
 func (a *outage) disrupt(r *scenario.Run) {
 	switch {
 	case a.downBroker != 0:
@@ -49,7 +51,7 @@ func (a *outage) begin(r *scenario.Run, id int32) {
 	r.Settle()
 }
 
-// end brings back the broker that is away, if one is.
+// end brings back the broker that is down, if any.
 func (a *outage) end(r *scenario.Run) {
 	if a.downBroker != 0 {
 		r.Step("broker %d comes back", a.downBroker)
@@ -59,7 +61,8 @@ func (a *outage) end(r *scenario.Run) {
 	}
 }
 
-// isDue draws whether the next step of a walk is a disturbance. An absence lasts for some steps.
+// isDue decides at random whether the walk's next step is a disruption. An outage lasts for several
+// steps.
 func (a *outage) isDue(r *scenario.Run) bool {
 	if a.downBroker != 0 {
 		return r.OneIn(7)

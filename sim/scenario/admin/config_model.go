@@ -11,10 +11,11 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model knows what each topic, group and broker was given, what all brokers were given, and what the nodes were started with. The value in
-// force is the first of these that is there, and else the default.
+// The model tracks, in order of precedence, the dynamic configs of each topic, group and broker,
+// the cluster-wide broker defaults, and the static configs. The effective value is the first of
+// these that is set, or else the default.
 
-// The kinds of resources, as Kafka numbers them.
+// Kafka's config resource type codes.
 const (
 	resourceTopic         int8 = scenario.TopicSettings
 	resourceBroker        int8 = scenario.BrokerSettings
@@ -23,7 +24,7 @@ const (
 	resourceGroup         int8 = scenario.GroupSettings
 )
 
-// The sources of values, as DescribeConfigs numbers them.
+// The config source codes of DescribeConfigs.
 const (
 	sourceTopic          int8 = 1
 	sourceDynamicBroker  int8 = 2
@@ -34,13 +35,14 @@ const (
 	sourceGroup          int8 = 8
 )
 
-// resource is something that has settings. The broker without a name stands for all brokers.
+// resource is a config resource. The broker resource with an empty name holds the cluster-wide
+// defaults.
 type resource struct {
 	kind int8
 	name string
 }
 
-// configValues are the settings that a resource was given.
+// configValues holds the configs that are set on a resource.
 type configValues map[string]string
 
 type (
@@ -48,11 +50,11 @@ type (
 	description = protocol.DescribeConfigsResourceResult
 )
 
-// configModel is the model of all settings.
+// configModel is the reference model of all configs.
 type configModel struct {
 	r       *scenario.Run
 	specs   map[int8][]configSpec
-	static  configValues // what restarts have changed
+	static  configValues // the static configs that were changed by restarts
 	dynamic map[resource]configValues
 }
 
@@ -62,7 +64,7 @@ func newConfigModel(r *scenario.Run) *configModel {
 	return l
 }
 
-// loadSpecs makes the rules, some of which depend on what the nodes were started with.
+// loadSpecs builds the config specs, some of which depend on the static configs.
 func (l *configModel) loadSpecs() {
 	groups := groupSpecs(l.staticValue)
 	l.specs = map[int8][]configSpec{
@@ -71,15 +73,15 @@ func (l *configModel) loadSpecs() {
 	}
 }
 
-// staticValue returns the value that the nodes were started with, or else standard.
+// staticValue returns the static value of a config, or defaultValue if it has none.
 func (l *configModel) staticValue(name, defaultValue string) string {
 	return cmp.Or(l.static[name], l.r.Setting(name), defaultValue)
 }
 
-// spec returns the rule of a setting. That of an unknown setting has no name.
+// spec returns a config's spec. The spec of an unknown config has no name.
 func (l *configModel) spec(kind int8, name string) configSpec {
 	specs := l.specs[kind]
-	for i := range specs { // no rule is copied: the model looks here all the time
+	for i := range specs { // by index to avoid copying specs on this hot path
 		if specs[i].name == name {
 			return specs[i]
 		}
@@ -87,7 +89,8 @@ func (l *configModel) spec(kind int8, name string) configSpec {
 	return configSpec{}
 }
 
-// brokerSynonyms returns the values that these settings have at a broker, in falling order of precedence.
+// brokerSynonyms returns the values of the named configs on a broker, in descending order of
+// precedence.
 func (l *configModel) brokerSynonyms(broker string, names ...string) (all []synonym) {
 	for _, source := range []int8{sourceDynamicBroker, sourceDynamicDefault, sourceStatic, sourceDefault} {
 		for _, name := range names {
@@ -114,7 +117,8 @@ func (l *configModel) brokerSynonyms(broker string, names ...string) (all []syno
 	return all
 }
 
-// configView is a resource with its own values, as one broker sees it. The broker "" has no settings of its own.
+// configView is a resource and its own values as seen from one broker. The broker "" has no
+// per-broker configs.
 type configView struct {
 	*configModel
 	resource resource
@@ -128,7 +132,8 @@ func (l *configModel) view(of resource, broker string) configView {
 
 func brokerName(broker int32) string { return strconv.Itoa(int(broker)) }
 
-// synonyms returns the places that a value could come from. The first is where it does.
+// synonyms returns the sources of a config's value in order of precedence. The first one is in
+// effect.
 func (v configView) synonyms(u configSpec) (all []synonym) {
 	if v.resource.kind == resourceBroker {
 		return v.brokerSynonyms(v.resource.name, u.name)
@@ -143,7 +148,7 @@ func (v configView) synonyms(u configSpec) (all []synonym) {
 	return append(all, v.brokerSynonyms(v.broker, u.fallbacks...)...)
 }
 
-// value returns the value in force.
+// value returns the effective value of a config.
 func (v configView) value(name string) string {
 	u := v.spec(v.resource.kind, name)
 	all := v.synonyms(u)
@@ -158,13 +163,15 @@ func (v configView) value(name string) string {
 
 func (v configView) number(name string) int64 { return toNumber(v.value(name)) }
 
-// bounded returns a group's number in force. One beyond the broker's present bounds counts as the nearest bound.
+// bounded returns the effective value of a numeric group config, clamped to the broker's current
+// bounds.
 func (v configView) bounded(name string) int64 {
 	good := v.spec(resourceGroup, name).valid
 	return min(max(v.number(name), toNumber(good[0])), toNumber(good[1]))
 }
 
-// sessionExceedsHeartbeat says whether the session of a kind of group is longer than the time between two heartbeats.
+// sessionExceedsHeartbeat reports whether the session timeout of a group type exceeds its heartbeat
+// interval.
 func (v configView) sessionExceedsHeartbeat(kind string) bool {
 	return v.bounded(kind+".session.timeout.ms") > v.bounded(kind+".heartbeat.interval.ms")
 }
@@ -173,7 +180,8 @@ func (v configView) hasCrossedLags() bool {
 	return v.number("min.compaction.lag.ms") > v.number("max.compaction.lag.ms")
 }
 
-// isInconsistent says whether the own values are a change after which settings contradict each other.
+// isInconsistent reports whether changing the resource to its own values would make configs
+// contradict each other.
 func (v configView) isInconsistent() bool {
 	before := v.dynamic[v.resource]
 	switch v.resource.kind {
@@ -186,7 +194,7 @@ func (v configView) isInconsistent() bool {
 	return false
 }
 
-// describe returns what DescribeConfigs says of the settings that the model knows, in ascending order of names.
+// describe returns the expected DescribeConfigs entries for the modeled configs, sorted by name.
 func (v configView) describe() (all []description) {
 	for _, u := range v.specs[v.resource.kind] {
 		if d, isShown := v.describeOne(u); isShown {
@@ -229,7 +237,8 @@ func (v configView) describeOne(u configSpec) (d description, isShown bool) {
 	return d, isShown
 }
 
-// compare asks a broker for the settings of these resources, and compares them with the model. refusal says why a resource has none.
+// compare describes the resources' configs on a broker and compares them with the model. Its
+// callback returns the errors expected for a resource that cannot be described.
 func (l *configModel) compare(broker int32, requested []resource, rejection func(resource) expectedErrors) {
 	r, request := l.r, protocol.NewDescribeConfigsRequest()
 	version := r.Version(request, 0, scenario.Latest)
@@ -239,7 +248,7 @@ func (l *configModel) compare(broker int32, requested []resource, rejection func
 		request.Resources = append(request.Resources,
 			protocol.DescribeConfigsResource{ResourceType: of.kind, ResourceName: of.name, ConfigurationKeys: l.chooseKeys(of.kind)})
 	}
-	if r.OneIn(8) { // what is named twice is answered once
+	if r.OneIn(8) { // a duplicate resource gets a single result
 		request.Resources = append(request.Resources, request.Resources[0])
 	}
 	response := scenario.Ask[*protocol.DescribeConfigsResponse](r.To(broker), request, version)
@@ -255,7 +264,8 @@ func (l *configModel) compare(broker int32, requested []resource, rejection func
 
 func (of resource) String() string { return strconv.Itoa(int(of.kind)) + ":" + strconv.Quote(of.name) }
 
-// chooseKeys draws the names that DescribeConfigs asks for. None ask for all.
+// chooseKeys chooses the config names for a DescribeConfigs request. An empty list requests all
+// configs.
 func (l *configModel) chooseKeys(kind int8) (names []string) {
 	if len(l.specs[kind]) == 0 || !l.r.OneIn(4) {
 		return nil
@@ -268,7 +278,8 @@ func (l *configModel) chooseKeys(kind int8) (names []string) {
 
 func (v configView) compareConfigs(got []description, request *protocol.DescribeConfigsRequest, names []string, version int16) {
 	want := slices.DeleteFunc(v.describe(), func(d description) bool { return names != nil && !slices.Contains(names, d.Name) })
-	if names == nil && v.resource.kind == resourceBroker && v.resource.name != "" { // a broker has more settings than the model knows
+	// a broker has more configs than the model covers
+	if names == nil && v.resource.kind == resourceBroker && v.resource.name != "" {
 		got = slices.DeleteFunc(got, func(d description) bool { return v.spec(resourceBroker, d.Name).name == "" })
 	}
 	slices.SortFunc(got, byName)

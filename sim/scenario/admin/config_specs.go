@@ -8,10 +8,11 @@ import (
 	"strings"
 )
 
-// The model knows these settings as Kafka documents them: the type, the default, the broker's settings that give the default instead, and some
-// values that are right and wrong. Walks draw no other values, so the model parses nothing.
+// This file specifies configs as Kafka documents them: the type, the default, the broker configs
+// that override the default, and sample valid and invalid values. Walks use no other values, so the
+// model does not need a parser.
 
-// The types of settings, as DescribeConfigs numbers them.
+// The config type codes of DescribeConfigs.
 const (
 	typeUnknown  int8 = 0
 	typeBool     int8 = 1
@@ -23,20 +24,21 @@ const (
 	typePassword int8 = 9
 )
 
-// configSpec is what the model knows of one setting.
+// configSpec is the model's specification of one config.
 type configSpec struct {
 	name           string
 	kind           int8
-	defaultValue   string   // the default; a number without one has no value
-	valid, invalid []string // values; of a list, words
-	fallbacks      []string // the broker's settings that give the default, in falling order of precedence
-	isReadOnly     bool     // of a broker: it changes only with a restart
-	hasNoEffect    bool     // of a broker: it has no effect, so any value is kept and shown
+	defaultValue   string   // a numeric config without a default is null
+	valid, invalid []string // sample values; for a list, sample elements
+	fallbacks      []string // the broker configs that supply the default, in descending order of precedence
+	isReadOnly     bool     // a broker config that changes only with a restart
+	hasNoEffect    bool     // a broker config that is ignored, so any value is stored and shown
 }
 
 const maxLong = "9223372036854775807"
 
-// numberSpec returns the rule of a whole number. Its values lie at the bounds and just beyond them.
+// numberSpec returns the spec of an integer config, with sample values at and just beyond its
+// bounds.
 func numberSpec(name string, kind int8, defaultValue string, lower, upper int64, usual ...string) configSpec {
 	plus := func(n, more int64) string { return new(big.Int).Add(big.NewInt(n), big.NewInt(more)).String() }
 	return configSpec{
@@ -57,7 +59,8 @@ func boolSpec(name, defaultValue string) configSpec {
 	return configSpec{name: name, kind: typeBool, defaultValue: defaultValue, valid: []string{"true", "false", "TRUE"}, invalid: []string{"yes", "1", ""}}
 }
 
-// enumSpec returns a rule whose values, or words, have spaces between them.
+// enumSpec returns a spec whose sample values or list elements are given as space-separated
+// strings.
 func enumSpec(name string, kind int8, defaultValue, good, bad string) configSpec {
 	return configSpec{name: name, kind: kind, defaultValue: defaultValue, valid: strings.Fields(good), invalid: strings.Fields(bad)}
 }
@@ -67,7 +70,7 @@ func (u configSpec) withFallbacks(above ...string) configSpec {
 	return u
 }
 
-// withInvalid returns the rule with one more wrong value.
+// withInvalid returns the spec with one more invalid value.
 func (u configSpec) withInvalid(bad string) configSpec {
 	u.valid, u.invalid = slices.DeleteFunc(slices.Clone(u.valid), func(v string) bool { return v == bad }), append(slices.Clone(u.invalid), bad, bad)
 	return u
@@ -77,7 +80,7 @@ func (u configSpec) isOptional() bool {
 	return u.defaultValue == "" && (u.kind == typeInt || u.kind == typeLong)
 }
 
-// accepts says whether a drawn value is right.
+// accepts reports whether a value built from the samples is valid.
 func (u configSpec) accepts(value string) bool {
 	if u.kind != typeList {
 		return u.hasNoEffect || slices.Contains(u.valid, value)
@@ -89,13 +92,13 @@ func (u configSpec) accepts(value string) bool {
 
 func splitList(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
 
-// toNumber reads a number that the model has made itself.
+// toNumber parses a number that the model itself formatted.
 func toNumber(text string) int64 {
 	n, _ := strconv.ParseInt(text, 10, 64)
 	return n
 }
 
-// topicSpecs returns all settings of topics.
+// topicSpecs returns the specs of all topic configs.
 func topicSpecs() []configSpec {
 	return []configSpec{
 		enumSpec("cleanup.policy", typeList, "delete", "compact delete", "Delete keep").withFallbacks("log.cleanup.policy"),
@@ -114,7 +117,8 @@ func topicSpecs() []configSpec {
 		longSpec("local.retention.bytes", "-2", -2),
 		longSpec("local.retention.ms", "-2", -2),
 		longSpec("max.compaction.lag.ms", maxLong, 1, "70000", "69999").withFallbacks("log.cleaner.max.compaction.lag.ms"),
-		enumSpec("max.message.bytes", typeInt, "1048588", "0 400 1000 5000", "-1 2147483647 90000000").withFallbacks("message.max.bytes"), // the journal bounds it
+		// bounded by the journal's batch size limit
+		enumSpec("max.message.bytes", typeInt, "1048588", "0 400 1000 5000", "-1 2147483647 90000000").withFallbacks("message.max.bytes"),
 		longSpec("message.timestamp.after.max.ms", "3600000", 0, "60000").withFallbacks("log.message.timestamp.after.max.ms"),
 		longSpec("message.timestamp.before.max.ms", maxLong, 0, "60001").withFallbacks("log.message.timestamp.before.max.ms"),
 		enumSpec("message.timestamp.type", typeString, "CreateTime", "CreateTime LogAppendTime", "createtime").withFallbacks("log.message.timestamp.type"),
@@ -135,13 +139,13 @@ func topicSpecs() []configSpec {
 	}
 }
 
-// topicDefaultSpecs returns the broker's settings that give topics their defaults.
+// topicDefaultSpecs returns the specs of the broker configs that supply topic defaults.
 func topicDefaultSpecs() (all []configSpec) {
 	for _, u := range topicSpecs() {
 		if len(u.fallbacks) == 0 {
 			continue
 		}
-		if len(u.fallbacks) > 1 { // the default stands with the setting in hours
+		if len(u.fallbacks) > 1 { // the default belongs to the synonym in hours
 			u.defaultValue = ""
 		}
 		if u.name, u.fallbacks = u.fallbacks[0], nil; u.name == "log.retention.ms" {
@@ -159,12 +163,13 @@ func topicDefaultSpecs() (all []configSpec) {
 	return all
 }
 
-// millisecondsOf returns what one unit of a broker's setting is worth in the topic's setting.
+// millisecondsOf returns the factor that converts a broker config's unit to that of the topic
+// config.
 func millisecondsOf(name string) int64 {
 	return max(1, map[string]int64{"minutes": 60_000, "hours": 3_600_000}[name[strings.LastIndexByte(name, '.')+1:]])
 }
 
-// otherBrokerSpecs returns some of the broker's other settings, of each sort.
+// otherBrokerSpecs returns a sample of the remaining broker configs that covers each kind.
 func otherBrokerSpecs() []configSpec {
 	all := []configSpec{
 		enumSpec("max.connections", typeInt, "2147483647", "1000 2147483647", "-1 2147483648"),
@@ -191,7 +196,8 @@ func otherBrokerSpecs() []configSpec {
 	return all
 }
 
-// groupSpecs returns all settings of groups. started gives the broker's bounds: its value of a setting, or the default.
+// groupSpecs returns the specs of all group configs. The broker's bounds come from started, which
+// returns a config's static value or the given default.
 func groupSpecs(started func(name, defaultValue string) string) []configSpec {
 	bounded := func(of, rest string, kind int8, defaultValue, lower, upper string) configSpec {
 		lower, upper = started("group."+of+".min."+rest, lower), started("group."+of+".max."+rest, upper)
@@ -216,7 +222,7 @@ func groupSpecs(started func(name, defaultValue string) string) []configSpec {
 
 func groupKinds() []string { return []string{"consumer", "share", "streams"} }
 
-// groupDefaultSpecs returns the broker's settings that give groups their defaults.
+// groupDefaultSpecs returns the specs of the broker configs that supply group defaults.
 func groupDefaultSpecs(ofGroups []configSpec) (all []configSpec) {
 	for _, u := range ofGroups {
 		if len(u.fallbacks) > 0 {
@@ -229,7 +235,7 @@ func groupDefaultSpecs(ofGroups []configSpec) (all []configSpec) {
 	return all
 }
 
-// clientMetricsSpecs returns the settings of a subscription to clients' metrics (KIP-714).
+// clientMetricsSpecs returns the specs of the configs of a client metrics subscription (KIP-714).
 func clientMetricsSpecs() []configSpec {
 	return []configSpec{
 		numberSpec("interval.ms", typeInt, "300000", 100, 3_600_000),

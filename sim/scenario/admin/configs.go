@@ -9,7 +9,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model knows the layers of all settings, and which topics exist. A play keeps to a few settings, so that their layers cover each other.
+// The model tracks every config layer and the set of topics. Each run changes only a few configs,
+// so that their layers override each other.
 
 func configsSetup(d *scenario.Draws) scenario.Setup {
 	s := randomCluster(d)
@@ -17,7 +18,8 @@ func configsSetup(d *scenario.Draws) scenario.Setup {
 	return s
 }
 
-// randomStaticConfigs draws settings to start the nodes with: some of these rules, and the bounds of groups' times.
+// randomStaticConfigs chooses static configs for the nodes: some from specs, and the bounds of the
+// group timeouts.
 func randomStaticConfigs(d *scenario.Draws, specs []configSpec) (all []plan.Setting) {
 	for _, u := range specs {
 		if d.OneIn(3) {
@@ -33,18 +35,19 @@ func randomStaticConfigs(d *scenario.Draws, specs []configSpec) (all []plan.Sett
 	return all
 }
 
-// configsWalk is one play of admin-settings.
+// configsWalk is one run of the admin-settings scenario.
 type configsWalk struct {
 	*configModel
 	outage
 	topics []string
-	focus  map[int8][]string // the settings that this play changes, by the kind of resource
-	probes int               // how many batches were written
+	focus  map[int8][]string // the configs that this run changes, by resource type
+	probes int               // the number of probe batches produced
 }
 
 func playConfigs(r *scenario.Run) {
 	w := &configsWalk{configModel: newConfigModel(r), topics: []string{"a", "b"}}
-	if lower := r.Setting("min.insync.replicas"); toNumber(lower) > 1 { // a cluster with eligible leader replicas begins with it for all brokers
+	// a cluster with eligible leader replicas starts with it as a cluster-wide default
+	if lower := r.Setting("min.insync.replicas"); toNumber(lower) > 1 {
 		w.dynamic[resource{resourceBroker, ""}] = configValues{"min.insync.replicas": lower}
 	}
 	w.chooseFocus()
@@ -94,7 +97,7 @@ func someNames(r *scenario.Run, specs []configSpec, n int) (names []string) {
 	return names
 }
 
-// step does one thing, and returns the resources that it was about.
+// step performs one random operation and returns the resources that it involved.
 func (w *configsWalk) step() []resource {
 	r := w.r
 	switch {
@@ -128,7 +131,8 @@ func (w *configsWalk) restartWithNewConfigs() {
 	r.Restart(r.Nodes()...)
 }
 
-// changeGroupBounds gives two groups times at the brokers' bounds, and then starts the nodes with other bounds.
+// changeGroupBounds sets the timeouts of two groups to the brokers' bounds and then restarts the
+// nodes with different bounds.
 func (w *configsWalk) changeGroupBounds() {
 	groups := []string{"a", "2:b"}
 	for _, group := range slices.Repeat(groups, 2) {
@@ -144,14 +148,15 @@ func (w *configsWalk) changeGroupBounds() {
 	}
 }
 
-// resources returns all that a broker describes. A group has a topic's name, and another one has a colon, as the keys of the metadata do.
+// resources returns all resources that a broker can describe. One group shares its name with a
+// topic, and another contains a colon, which also occurs in metadata keys.
 func (w *configsWalk) resources(broker int32) []resource {
 	return []resource{
 		{resourceTopic, "a"}, {resourceTopic, "b"}, {resourceBroker, ""}, {resourceBroker, brokerName(broker)}, {resourceGroup, "a"}, {resourceGroup, "2:b"}, {resourceClientMetrics, "a"},
 	}
 }
 
-// chooseResource draws a resource, at times one that can't have settings.
+// chooseResource chooses a random resource, which is sometimes invalid.
 func (w *configsWalk) chooseResource() resource {
 	r := w.r
 	if r.OneIn(16) {
@@ -165,7 +170,8 @@ func (w *configsWalk) chooseResource() resource {
 	return scenario.Pick(r, w.resources(id)...)
 }
 
-// resourceErrors says why a resource can't have settings. Only these nodes count as brokers.
+// resourceErrors returns the errors expected for a resource that cannot have configs. Only the
+// given nodes are valid broker resources.
 func (w *configsWalk) resourceErrors(of resource, brokers ...int32) (errs expectedErrors) {
 	switch of.kind {
 	case resourceTopic:
@@ -180,12 +186,14 @@ func (w *configsWalk) resourceErrors(of resource, brokers ...int32) (errs expect
 	return errs
 }
 
-// describeErrorsAt is refusal for DescribeConfigs, where a broker tells of no other one.
+// describeErrorsAt returns resourceErrors for DescribeConfigs, in which a broker describes no
+// broker but itself.
 func (w *configsWalk) describeErrorsAt(broker int32) func(resource) expectedErrors {
 	return func(of resource) expectedErrors { return w.resourceErrors(of, broker) }
 }
 
-// check compares the changed resources and a drawn one with the model, and what the brokers go by.
+// check compares the changed resources, one random resource, and the configs that the brokers
+// actually apply with the model.
 func (w *configsWalk) check(changed []resource) {
 	r := w.r
 	broker := scenario.Pick(r, r.Serving()...)
@@ -207,7 +215,7 @@ func (w *configsWalk) check(changed []resource) {
 	}
 }
 
-// checkList compares what ListConfigResources lists, apart from internal topics.
+// checkList compares the ListConfigResources response with the model, ignoring internal topics.
 func (w *configsWalk) checkList(broker int32) {
 	r, request := w.r, protocol.NewListConfigResourcesRequest()
 	version, kinds := r.Version(request, 0, scenario.Latest), []int8{resourceTopic, resourceBroker, resourceLogger, resourceClientMetrics, resourceGroup}
@@ -242,7 +250,8 @@ func (w *configsWalk) checkList(broker int32) {
 	scenario.Same(r, "the resources that have settings", slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want)))
 }
 
-// checkShareStateTopicProtected tries to give the topic of share groups' states a setting with which it would lose records.
+// checkShareStateTopicProtected tries to set a config on the share group state topic that would
+// make it lose records.
 func (w *configsWalk) checkShareStateTopicProtected() {
 	r := w.r
 	r.Coordinator(scenario.OfShare, fmt.Sprintf("a:%v:0", r.TopicID("a")))

@@ -22,13 +22,13 @@ type (
 	alterResult = protocol.AlterConfigsResourceResponse
 )
 
-// configChange is what a request asks for one resource.
+// configChange is the part of a request that alters one resource.
 type configChange struct {
 	resource    resource
 	alterations []alteration
 }
 
-// alter draws a request that changes settings, and returns the resources that it names.
+// alter sends a random request that alters configs and returns the resources that it names.
 func (w *configsWalk) alter() []resource {
 	r := w.r
 	replaces, validateOnly := r.OneIn(6), r.OneIn(8)
@@ -43,7 +43,8 @@ func (w *configsWalk) alter() []resource {
 	return w.send(requested, replaces, validateOnly)
 }
 
-// send sends AlterConfigs if it replaces, and else IncrementalAlterConfigs. Each resource gets all that is asked for it, or nothing.
+// send sends AlterConfigs if replaces is set, and IncrementalAlterConfigs otherwise. Each resource
+// is altered atomically.
 func (w *configsWalk) send(requested []configChange, replaces, validateOnly bool) (named []resource) {
 	r := w.r
 	for _, c := range requested {
@@ -64,7 +65,7 @@ func (w *configsWalk) send(requested []configChange, replaces, validateOnly bool
 			taken[c.resource] = after
 		}
 	}
-	maps.Copy(w.dynamic, taken) // each row is judged by the settings before the request
+	maps.Copy(w.dynamic, taken) // each item is validated against the configs from before the request
 	r.Settle()
 	return named
 }
@@ -90,7 +91,7 @@ func (w *configsWalk) randomAlteration(kind int8, replaces bool) alteration {
 	return a
 }
 
-// randomValue draws a value of a setting, at times a wrong one.
+// randomValue returns a random value for a config, which is sometimes invalid.
 func randomValue(r *scenario.Run, u configSpec) string {
 	words := chooseFew(r, u.valid, 2)
 	if len(u.invalid) > 0 && r.OneIn(7) {
@@ -102,7 +103,7 @@ func randomValue(r *scenario.Run, u configSpec) string {
 	return strings.Join(words, ",")
 }
 
-// predict returns the resource's own values after a change, and what is wrong with the change.
+// predict returns the resource's own values after a change, and the errors expected for the change.
 func (w *configsWalk) predict(c configChange, replaces bool) (configValues, expectedErrors) {
 	before, after := w.view(c.resource, ""), w.view(c.resource, "")
 	if after.own = (configValues{}); !replaces {
@@ -132,7 +133,7 @@ func (w *configsWalk) predict(c configChange, replaces bool) (configValues, expe
 	return after.own, errs
 }
 
-// applyListOp returns a list after words were appended to it or subtracted from it.
+// applyListOp returns the list that results from an APPEND or SUBTRACT operation.
 func applyListOp(list string, a alteration) string {
 	words := splitList(list)
 	for _, word := range splitList(a.Value.Value) {

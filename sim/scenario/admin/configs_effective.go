@@ -15,10 +15,11 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// This file checks that brokers go by the values in force. Most settings of a log show only after hours or gigabytes, so the model is compared
-// with what each open replica was told. Batches and heartbeats show that the rest has an effect.
+// This file checks that brokers apply the effective configs. Most log configs have visible effects
+// only after hours or gigabytes, so the model is compared with the config of each open replica.
+// Probe batches and heartbeats verify the remaining configs.
 
-// checkReplicas compares the settings of all replicas on the brokers that serve.
+// checkReplicas compares the configs of all replicas on live brokers with the model.
 func (w *configsWalk) checkReplicas() {
 	r := w.r
 	for _, id := range r.Serving() {
@@ -38,7 +39,7 @@ func (w *configsWalk) checkReplicas() {
 	}
 }
 
-// duration returns a time in force. Longer ones than a Duration holds count as the longest.
+// duration returns the effective value of a time config, capped at the largest Duration.
 func (v configView) duration(name string) time.Duration {
 	return time.Duration(min(v.number(name), math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
 }
@@ -47,7 +48,7 @@ func (v configView) hasPolicy(policy string) bool {
 	return slices.Contains(splitList(v.value("cleanup.policy")), policy)
 }
 
-// scaled returns the whole part of a decimal number times factor.
+// scaled returns the integer part of decimal times factor.
 func scaled(decimal string, factor int64) int64 {
 	n, _ := new(big.Rat).SetString(decimal)
 	n.Mul(n, big.NewRat(factor, 1))
@@ -88,13 +89,13 @@ func (v configView) batchRules() replica.ProduceConfig {
 	return specs
 }
 
-// probeTopic writes a batch near the limits in force at the leader, and reads how it was stored.
+// probeTopic produces a batch near the leader's effective limits and checks how it was stored.
 func (w *configsWalk) probeTopic(topic string) {
 	const tenMinutes, fastLevelMax = 600_000, 9
 	r, leader := w.r, w.r.Leader(topic, 0)
 	specs := w.view(resource{resourceTopic, topic}, brokerName(leader)).batchRules()
 	if specs.Level > fastLevelMax {
-		return // such an encoder takes longer to make than a play may
+		return // creating such an encoder exceeds the time budget of a run
 	}
 	w.probes++
 	ahead := scenario.Pick[int64](r, -tenMinutes, tenMinutes)
@@ -113,7 +114,7 @@ func (w *configsWalk) probeTopic(topic string) {
 	}
 }
 
-// batchOfSize returns a batch of so many bytes with the record, which gets a value that compresses well.
+// batchOfSize returns a batch of the given size, padding the record with a compressible value.
 func batchOfSize(record scenario.Record, size int) []byte {
 	b := scenario.Batch{Records: []scenario.Record{record}}
 	b.Records[0].Value = []byte(strings.Repeat("v", size))
@@ -121,12 +122,12 @@ func batchOfSize(record scenario.Record, size int) []byte {
 	return b.Bytes()
 }
 
-// produce sends a request about one partition.
+// produce sends a Produce request for a single partition.
 func produce(r *scenario.Run, broker int32, request *protocol.ProduceRequest) protocol.PartitionProduceResponse {
 	return scenario.Ask[*protocol.ProduceResponse](r.To(broker), request, scenario.Latest).Responses[0].PartitionResponses[0]
 }
 
-// kindOf returns the kind of a group: a is of consumers, and every other one is a share group.
+// kindOf returns a group's type: "a" is a consumer group, and all others are share groups.
 func kindOf(group string) string {
 	if group == "a" {
 		return "consumer"
@@ -134,13 +135,13 @@ func kindOf(group string) string {
 	return "share"
 }
 
-// probeGroup joins a group, and compares the interval that the member is told.
+// probeGroup joins a group and checks the heartbeat interval that the member receives.
 func (w *configsWalk) probeGroup(group string) {
 	r, v, kind, join := w.r, w.view(resource{resourceGroup, group}, ""), kindOf(group), joinShareGroup
 	if kind == "consumer" {
 		join = joinConsumerGroup
 	}
-	if !v.sessionExceedsHeartbeat(kind) { // the bounds have changed, so the broker's times count
+	if !v.sessionExceedsHeartbeat(kind) { // the bounds have changed, so the broker's defaults apply
 		v.own = nil
 	}
 	r.Step("join the %s group %s", kind, group)
@@ -149,7 +150,8 @@ func (w *configsWalk) probeGroup(group string) {
 	scenario.Same(r, "the interval between heartbeats", int64(interval), v.bounded(kind+".heartbeat.interval.ms"))
 }
 
-// joinConsumerGroup sends a member's first heartbeat, and returns the code and the interval of the answer.
+// joinConsumerGroup sends a member's first heartbeat and returns the response's error code and
+// heartbeat interval.
 func joinConsumerGroup(r *scenario.Run, group string) (protocol.Error, int32) {
 	request := protocol.NewConsumerGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.RebalanceTimeoutMs, request.SubscribedTopicNames = group, "member", 60_000, []string{"unknown"}

@@ -9,9 +9,10 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// A walk meets few of the values that the model knows. This file gives them to the broker's functions directly.
+// A random walk reaches only a few of the sample values. This file passes all of them directly to
+// the broker's validation functions.
 
-// checkAllValues has each right and each wrong value of each setting validated.
+// checkAllValues validates every valid and invalid sample value of every config.
 func checkAllValues(r *scenario.Run) {
 	s := parse(r, true, "journal.max.bytes", "268435456")
 	groups := groupSpecs(func(_, defaultValue string) string { return defaultValue })
@@ -35,8 +36,9 @@ func checkValues(r *scenario.Run, specs []configSpec, validate func(name, value 
 	}
 }
 
-// checkGroupFallbacks gives a group values that other bounds have let in. The nearest bound counts then. If the session does not outlast a
-// heartbeat, the broker's times count.
+// checkGroupFallbacks gives a group values that were accepted under different bounds. They must be
+// clamped to the current bounds. If the session timeout then does not exceed the heartbeat
+// interval, the broker's defaults apply.
 func checkGroupFallbacks(r *scenario.Run) {
 	kind, session, limit := scenario.Pick(r, groupKinds()...), scenario.Pick(r, 7000, 8000, 8001), r.Between(1, 12)
 	s := parse(r, true, "group."+kind+".min.session.timeout.ms", "7500")

@@ -8,8 +8,9 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model knows the level of each feature (KIP-584), and which brokers have a min.insync.replicas of their own. Brokers may have that only
-// while there are no eligible leader replicas (KIP-966).
+// The model tracks the level of each feature (KIP-584) and which brokers override
+// min.insync.replicas. Per-broker overrides are allowed only while eligible leader replicas are
+// disabled (KIP-966).
 
 const (
 	featureEligible = "eligible.leader.replicas.version"
@@ -20,7 +21,7 @@ const (
 	featureStreams  = "streams.version"
 )
 
-// supportedFeatures returns the levels that brokers know, in ascending order of names.
+// supportedFeatures returns the level ranges that brokers support, sorted by feature name.
 func supportedFeatures() []protocol.SupportedFeatureKey {
 	return []protocol.SupportedFeatureKey{
 		{Name: featureEligible, MaxVersion: 1},
@@ -33,19 +34,19 @@ func supportedFeatures() []protocol.SupportedFeatureKey {
 	}
 }
 
-// The types of an update.
+// The upgrade types of UpdateFeatures.
 const (
 	upgrade int8 = iota + 1
 	safeDowngrade
 	unsafeDowngrade
 )
 
-// featuresWalk is one play of admin-features.
+// featuresWalk is one run of the admin-features scenario.
 type featuresWalk struct {
 	*configModel
 	outage
 	levels map[string]int16
-	epoch  int64 // no broker may tell a lower epoch of the features
+	epoch  int64 // no broker may report a lower finalized features epoch
 }
 
 func playFeatures(r *scenario.Run) {
@@ -53,7 +54,8 @@ func playFeatures(r *scenario.Run) {
 	for _, f := range supportedFeatures() {
 		w.levels[f.Name] = f.MaxVersion
 	}
-	w.levels[featureKRaft] = r.Process(r.Controller()).Quorum().KRaftVersion() // it depends on how the cluster was founded
+	// depends on how the cluster was bootstrapped
+	w.levels[featureKRaft] = r.Process(r.Controller()).Quorum().KRaftVersion()
 	r.Coordinator(scenario.OfGroup, "consumers")
 	for range 30 {
 		if w.isDue(r) {
@@ -73,7 +75,7 @@ func playFeatures(r *scenario.Run) {
 	w.probeGroups()
 }
 
-// update sends UpdateFeatures. All that it asks happens, or nothing.
+// update sends UpdateFeatures, which must be applied atomically.
 func (w *featuresWalk) update() {
 	r, request := w.r, protocol.NewUpdateFeaturesRequest()
 	to, version, after := r.Any(), r.Version(request, 0, scenario.Latest), maps.Clone(w.levels)
@@ -94,7 +96,7 @@ func (w *featuresWalk) update() {
 	for _, row := range response.Results {
 		got = append(got, row.Feature)
 	}
-	if version < 2 { // later versions have no rows
+	if version < 2 { // later versions have no per-feature results
 		scenario.Same(r, "the features in the answer", got, named)
 	}
 	if request.ValidateOnly {
@@ -105,12 +107,12 @@ func (w *featuresWalk) update() {
 	}
 	if !maps.Equal(w.levels, after) && w.levels[featureKRaft] == after[featureKRaft] {
 		w.levels, w.epoch = after, w.epoch+1
-		w.checkLevels(to, false) // the broker that answers knows the new levels
+		w.checkLevels(to, false) // the responding broker must already know the new levels
 	}
 	w.levels = after
 }
 
-// randomUpdate draws a new level of a feature, mostly with the type of update that it needs.
+// randomUpdate chooses a new level for a feature, usually with the required upgrade type.
 func (w *featuresWalk) randomUpdate(version int16, errs *expectedErrors) protocol.FeatureUpdateKey {
 	r, f := w.r, scenario.Pick(w.r, supportedFeatures()...)
 	level, was, how := int16(r.Between(int(f.MinVersion), int(f.MaxVersion))), w.levels[f.Name], upgrade
@@ -126,7 +128,8 @@ func (w *featuresWalk) randomUpdate(version int16, errs *expectedErrors) protoco
 	if version >= 1 && r.OneIn(25) {
 		how = scenario.Pick(r, upgrade-1, unsafeDowngrade+1)
 	}
-	cannotDowngrade := f.Name == featureKRaft || f.Name == featureMetadata // the newest metadata.version has records that the one before lacks
+	// the latest metadata.version has records that the previous one lacks
+	cannotDowngrade := f.Name == featureKRaft || f.Name == featureMetadata
 	errs.addIf(!isKnown || level < f.MinVersion || level > f.MaxVersion || how < upgrade || how > unsafeDowngrade ||
 		level < was && (how == upgrade || cannotDowngrade) || level > was && how != upgrade, protocol.ErrInvalidUpdateVersion)
 	return protocol.FeatureUpdateKey{
@@ -134,7 +137,8 @@ func (w *featuresWalk) randomUpdate(version int16, errs *expectedErrors) protoco
 	}
 }
 
-// checkLevels compares what ApiVersions says of features. If allKnow, every broker has the epoch that this one tells.
+// checkLevels compares the features in ApiVersions with the model. If allKnow is set, every broker
+// has reached the epoch that this one reports.
 func (w *featuresWalk) checkLevels(to *scenario.Conn, allKnow bool) {
 	r, request := w.r, &protocol.ApiVersionsRequest{ClientSoftwareName: "scenario", ClientSoftwareVersion: "1"}
 	version := r.Version(request, 3, scenario.Latest)
@@ -160,7 +164,7 @@ func (w *featuresWalk) checkLevels(to *scenario.Conn, allKnow bool) {
 	}
 }
 
-// probeGroups sees that each kind of group is served exactly while its feature is on.
+// probeGroups checks that each group type is served if and only if its feature is enabled.
 func (w *featuresWalk) probeGroups() {
 	r := w.r
 	check := func(feature string, code protocol.Error) {
@@ -174,7 +178,7 @@ func (w *featuresWalk) probeGroups() {
 	check(featureStreams, scenario.Code(scenario.Ask[*protocol.StreamsGroupDescribeResponse](r.Any(), request, scenario.Latest)))
 }
 
-// probeMinISR looks at a broker's settings, and then tries to give it its own min.insync.replicas.
+// probeMinISR checks a broker's configs and then tries to override its min.insync.replicas.
 func (w *featuresWalk) probeMinISR() {
 	r, id := w.r, scenario.Pick(w.r, w.r.Serving()...)
 	of, errs := resource{resourceBroker, brokerName(id)}, expectedErrors{}
@@ -187,7 +191,8 @@ func (w *featuresWalk) probeMinISR() {
 	}
 }
 
-// probeSoftware names the client's software: letters and digits, with hyphens and dots only between them (KIP-511).
+// probeSoftware checks the validation of the client software name and version: letters and digits,
+// with hyphens and dots only between them (KIP-511).
 func (w *featuresWalk) probeSoftware() {
 	r := w.r
 	valid, bad := []string{"a", "azAZ09", "a-b.c", "3.9.0"}, []string{"-a", "a.", "a b", "a_b", "a/b", "a:b"}

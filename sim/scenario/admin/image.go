@@ -12,10 +12,11 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model knows what drawn records of the metadata log add up to. An image must say the same after it has replayed them, after it was copied,
-// and after it was restored from a snapshot. The records of a metadata transaction count when it ends, or never (KIP-868).
+// The model tracks the state that results from random metadata records. An image must match it
+// after replaying the records, after being copied, and after being restored from a snapshot. The
+// records of a metadata transaction take effect when it ends, or never if it aborts (KIP-868).
 
-// imageEntries are what the metadata say, each under a name of its own.
+// imageEntries is the metadata state as a flat map with one key per fact.
 type imageEntries map[string]any
 
 func entriesOf(image *metadata.Image) imageEntries {
@@ -53,13 +54,13 @@ func partitionKey(topic string, index int32) string {
 	return fmt.Sprint("partition ", topic, " ", index)
 }
 
-// imageWalk draws records, and keeps the model of them.
+// imageWalk generates random records and maintains their model.
 type imageWalk struct {
 	r          *scenario.Run
 	entries    imageEntries
-	records    []protocol.Record // that are not replayed yet
-	touched    []protocol.UUID   // the topics whose replicas these records concern
-	topicCount byte              // how many topics there were
+	records    []protocol.Record // not yet replayed
+	touched    []protocol.UUID   // the topics whose replicas those records affect
+	topicCount byte              // the number of topics ever created
 	image      metadata.Image
 }
 
@@ -96,7 +97,7 @@ func (w *imageWalk) add(version int16, m protocol.Message) {
 	w.records = append(w.records, protocol.Record{Message: m, Version: version})
 }
 
-// batch returns the records as a batch of the metadata log.
+// batch encodes the records as a metadata log batch.
 func (w *imageWalk) batch(records []protocol.Record, first record.Offset) []byte {
 	var b scenario.Batch
 	for _, one := range append(records, protocol.Record{Message: &protocol.NoOpRecord{}}) {
@@ -111,7 +112,7 @@ func (w *imageWalk) batch(records []protocol.Record, first record.Offset) []byte
 	return bytes
 }
 
-// replay gives the image the new records, and compares it.
+// replay applies the new records to the image and compares it with want.
 func (w *imageWalk) replay(want imageEntries) {
 	w.r.Step("replay %d records at offset %d", len(w.records), w.image.End)
 	scenario.Same(w.r, "the error of a batch", w.image.ApplyBatch(w.batch(w.records, w.image.End)), nil)
@@ -125,7 +126,7 @@ func (w *imageWalk) transaction() {
 	w.generate()
 	w.replay(before)
 	if w.r.OneIn(2) {
-		w.image = *w.image.Copy() // a new controller begins with one
+		w.image = *w.image.Copy() // a new controller starts from a copy
 	}
 	if w.r.OneIn(2) {
 		w.add(0, &protocol.EndTransactionRecord{})
@@ -136,7 +137,8 @@ func (w *imageWalk) transaction() {
 	w.replay(w.entries)
 }
 
-// restore gives an image that is behind a snapshot. Its broker must then look at all topics, also at those that are gone, and at its settings.
+// restore loads a snapshot into a lagging image. The image must then tell its broker to revisit its
+// configs and all topics, including deleted ones.
 func (w *imageWalk) restore(behind *metadata.Image) {
 	r, hadBegun := w.r, behind.End > 0
 	var concerned []protocol.UUID

@@ -9,7 +9,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// This file draws records of the metadata log, and notes in the model what each one says.
+// This file generates random metadata records and applies each one to the model.
 
 func (w *imageWalk) generate() {
 	for range w.r.Between(1, 6) {
@@ -17,14 +17,14 @@ func (w *imageWalk) generate() {
 	}
 }
 
-// setEntry notes a fact, or that it holds no more.
+// setEntry sets a model entry, or deletes it if exists is false.
 func (w *imageWalk) setEntry(name string, value any, exists bool) {
 	if w.entries[name] = value; !exists {
 		delete(w.entries, name)
 	}
 }
 
-// randomBrokerIDs draws a list of brokers, which may be empty.
+// randomBrokerIDs returns a random list of brokers, which may be empty.
 func (w *imageWalk) randomBrokerIDs() []int32 {
 	return scenario.Shuffled(w.r, []int32{1, 2, 3, 4})[:w.r.Below(4)]
 }
@@ -67,7 +67,8 @@ func (w *imageWalk) genPartition(p metadata.Partition) {
 	w.entries[partitionKey(p.Topic, p.ID)] = p
 }
 
-// genPartitionChange changes some fields. The leader's epoch rises whenever the record names a leader.
+// genPartitionChange changes some fields of a partition. The leader epoch increases whenever the
+// record names a leader.
 func (w *imageWalk) genPartitionChange(p metadata.Partition) {
 	r, m := w.r, protocol.NewPartitionChangeRecord()
 	m.TopicId, m.PartitionId = p.TopicID, p.ID
@@ -97,7 +98,8 @@ func (w *imageWalk) genPartitionChange(p metadata.Partition) {
 	w.entries[partitionKey(p.Topic, p.ID)] = p
 }
 
-// clearELR takes away the eligible leader replicas of a topic, or of all with "". That changes each partition that had some.
+// clearELR clears the eligible leader replicas of a topic, or of all topics if topic is "". This
+// counts as a change of each partition that had any.
 func (w *imageWalk) clearELR(topic string) {
 	w.add(0, &protocol.ClearElrRecord{TopicName: topic})
 	for _, key := range sortedKeys(w.entries) {
@@ -132,7 +134,7 @@ func (w *imageWalk) genBroker() {
 		} else {
 			w.add(0, &protocol.UnfenceBrokerRecord{Id: id, Epoch: b.Epoch})
 		}
-	default: // 0 leaves a field as it is
+	default: // 0 leaves a field unchanged
 		m := &protocol.BrokerRegistrationChangeRecord{BrokerId: id, BrokerEpoch: b.Epoch, Fenced: int8(r.Between(-1, 1)), InControlledShutdown: int8(r.Below(2))}
 		b.Fenced, b.Stopping = m.Fenced > 0 || b.Fenced && m.Fenced == 0, b.Stopping || m.InControlledShutdown > 0
 		w.add(2, m)
@@ -153,11 +155,11 @@ func (w *imageWalk) genConfig() {
 	w.setEntry(fmt.Sprintf("setting %d:%s %s", m.ResourceType, m.ResourceName, m.Name), m.Value.Value, m.Value.Valid)
 }
 
-// genOther draws a record about features, producer ids, ACLs, quotas or users.
+// genOther generates a record about features, producer IDs, ACLs, quotas or users.
 func (w *imageWalk) genOther() {
 	r, n := w.r, w.r.Between(1, 2)
 	switch r.Below(5) {
-	case 0: // a cluster that never named group.version differs from one that has lowered it
+	case 0: // a cluster that never set group.version differs from one that downgraded it
 		m := &protocol.FeatureLevelRecord{Name: scenario.Pick(r, featureMetadata, featureGroup, featureShare), FeatureLevel: int16(r.Below(2))}
 		w.add(0, m)
 		w.setEntry("feature "+m.Name, m.FeatureLevel, m.FeatureLevel > 0 || m.Name == featureGroup)
@@ -182,7 +184,8 @@ func (w *imageWalk) genOther() {
 	}
 }
 
-// toggle adds the record that makes a fact hold. If the fact is there already, it may add the record that ends it instead.
+// toggle adds the record that creates an entry. If the entry already exists, it may add the record
+// that removes it instead.
 func (w *imageWalk) toggle(name string, value any, makes, ends protocol.Message) {
 	exists := w.entries[name] == nil || w.r.OneIn(2)
 	if w.setEntry(name, value, exists); exists {

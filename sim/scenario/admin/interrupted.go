@@ -1,7 +1,8 @@
 package admin
 
-// A broker passes an administrator's request on to the controller, which dies at a drawn moment. The change may be made or not. The answer must
-// say which, or that nobody knows. It must never refuse the change because the first try has made it.
+// A broker forwards an admin request to the controller, which crashes at a random time. The change
+// may or may not be applied. The response must report the true outcome or an indeterminate error.
+// It must never reject the change on the grounds that the first attempt already applied it.
 
 import (
 	"fmt"
@@ -34,7 +35,8 @@ func playInterrupted(r *scenario.Run) {
 	}
 }
 
-// randomTopicChange draws a request that would be refused the second time, and how to see that it has had its effect.
+// randomTopicChange returns a random request that would be rejected if repeated, and a function
+// that reports whether it has taken effect.
 func randomTopicChange(r *scenario.Run, name string) (request protocol.Message, isApplied func() bool) {
 	const timeoutMs = 10_000
 	if r.OneIn(3) {

@@ -13,24 +13,24 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model knows where each partition begins and ends, what each group has committed, and what each process took, sent and refused since its
-// start. A topic's counters end with the topic.
+// The model tracks each partition's start and end offsets, each group's committed offsets, and what
+// each process has received, sent and rejected since it started. A topic's counters are dropped
+// with the topic.
 
-// topicPartition names a partition.
 type topicPartition struct {
 	topic string
 	index int32
 }
 
-// logOffsets are the offsets of a partition. Consumers see the records below visible.
+// logOffsets holds the offsets of a partition. Consumers see the records below visible.
 type logOffsets struct {
 	start, highWatermark, end int64
 	sequence                  int32 // of the idempotent producer's next record
 }
 
-// counters are those of one process.
+// counters holds the counters of one process.
 type counters struct {
-	topics        map[string]*replica.Traffic // ReplicatedBytes is the least that followers took
+	topics        map[string]*replica.Traffic // ReplicatedBytes is a lower bound on what followers fetched
 	produceErrors map[protocol.Error]int64
 	produces      int64
 }
@@ -42,7 +42,7 @@ func (c *counters) traffic(topic string) *replica.Traffic {
 	return c.topics[topic]
 }
 
-// metricsWalk is one play of admin-metrics.
+// metricsWalk is one run of the admin-metrics scenario.
 type metricsWalk struct {
 	r *scenario.Run
 	outage
@@ -112,7 +112,7 @@ func (w *metricsWalk) step(at topicPartition) {
 	case isDue && w.downBroker != 0:
 		w.endOutage()
 	case isDue:
-		r.Sleep(time.Second) // followers learn the high watermark, which a new leader with too few replicas can't raise
+		r.Sleep(time.Second) // lets followers learn the high watermark, which a new leader below min ISR cannot advance
 		w.disrupt(r)
 	case w.downBroker == 0 && r.OneIn(25):
 		w.recreateTopic(at.topic)
@@ -124,7 +124,7 @@ func (w *metricsWalk) step(at topicPartition) {
 	}
 }
 
-// endOutage ends an absence. Then all records are committed.
+// endOutage ends the current outage, after which all records are committed.
 func (w *metricsWalk) endOutage() {
 	w.end(w.r)
 	for _, at := range w.partitions {
@@ -132,7 +132,7 @@ func (w *metricsWalk) endOutage() {
 	}
 }
 
-// recreateTopic deletes a topic and makes another one with its name.
+// recreateTopic deletes a topic and creates a new one with the same name.
 func (w *metricsWalk) recreateTopic(topic string) {
 	r := w.r
 	r.Step("topic %s is deleted and made again", topic)
@@ -146,13 +146,13 @@ func (w *metricsWalk) recreateTopic(topic string) {
 	w.createTopic(topic)
 }
 
-// isUnderMinISR says whether fewer replicas of a partition are in sync than acks=all needs.
+// isUnderMinISR reports whether a partition has fewer in-sync replicas than acks=all requires.
 func (w *metricsWalk) isUnderMinISR(at topicPartition) bool {
 	p := w.r.Partition(at.topic, at.index)
 	return len(p.ISR) < min(w.minISR[at.topic], len(p.Replicas))
 }
 
-// write sends a batch, which may be refused. It may be sent again, and counts once then.
+// write produces a batch, which may be rejected. A retried batch must be counted only once.
 func (w *metricsWalk) write(at topicPartition) {
 	r, p, log := w.r, w.r.Partition(at.topic, at.index), w.logs[at]
 	b := r.Values(slices.Repeat([]string{strings.Repeat("v", scenario.Pick(r, 0, 30, 100, 100, maxBatchBytes))}, r.Between(1, 4))...)
@@ -196,7 +196,7 @@ func (w *metricsWalk) read(at topicPartition) {
 	w.counters(leader).traffic(at.topic).FetchedBytes += int64(len(response.Responses[0].Partitions[0].Records.Bytes))
 }
 
-// commit stores an offset, which may lie before the partition's start or behind its end.
+// commit commits an offset, which may be before the partition's start or beyond its end.
 func (w *metricsWalk) commit(at topicPartition) {
 	r, group := w.r, scenario.Pick(w.r, sortedKeys(w.committed)...)
 	offset, request := int64(r.Below(int(w.logs[at].end)+2)), protocol.NewOffsetCommitRequest()
@@ -209,7 +209,8 @@ func (w *metricsWalk) commit(at topicPartition) {
 	w.committed[group][at] = offset
 }
 
-// deleteRecords moves a partition's start. It keeps the last record, so that the partition still knows the producer.
+// deleteRecords advances a partition's log start offset. It keeps the last record so that the
+// partition retains the producer's state.
 func (w *metricsWalk) deleteRecords(at topicPartition) {
 	r, log := w.r, w.logs[at]
 	if w.downBroker != 0 || log.start+1 >= log.highWatermark {

@@ -24,7 +24,7 @@ func metricsOf(r *scenario.Run, broker int32) core.Metrics {
 	return *got
 }
 
-// series are numbers by their names and labels. A counter that is 0 may be left out.
+// series maps metric names with labels to values. A counter that is 0 may be omitted.
 type series map[string]int64
 
 func (s series) add(n int64, name string, labels ...any) {
@@ -33,10 +33,11 @@ func (s series) add(n int64, name string, labels ...any) {
 	}
 }
 
-// addOffset adds a gauge that must be there even when it is 0.
+// addOffset adds a gauge that must be present even when it is 0.
 func (s series) addOffset(n int64, name string, labels ...any) { s[fmt.Sprint(name, labels)] += n }
 
-// check compares a broker's metrics with the model. It allows some time: a follower learns a partition's end with its next fetch.
+// check compares a broker's metrics with the model. It allows some delay, because a follower learns
+// a partition's end offset only with its next fetch.
 func (w *metricsWalk) check(broker int32) {
 	r := w.r
 	r.Within(3*time.Second, func() string {
@@ -55,7 +56,7 @@ func (w *metricsWalk) check(broker int32) {
 	})
 }
 
-// seriesOf returns the metrics that the model knows exactly.
+// seriesOf returns the metrics that the model predicts exactly.
 func seriesOf(m core.Metrics) series {
 	s := series{}
 	s.addSizes(m)
@@ -158,7 +159,7 @@ func (w *metricsWalk) sizes(broker int32) core.Metrics {
 	return m
 }
 
-// checkBounds judges the metrics of which the model knows only bounds.
+// checkBounds checks the metrics for which the model has only bounds.
 func (w *metricsWalk) checkBounds(broker int32, m core.Metrics) {
 	r := w.r
 	if !m.Ready || m.Failure != nil || m.JournalBytes > m.JournalBytesMax || m.Journal.Bytes == 0 || m.Journal.Took.Count() == 0 {
@@ -176,15 +177,15 @@ func (w *metricsWalk) checkBounds(broker int32, m core.Metrics) {
 	}
 }
 
-// checkConnections opens and closes connections to a single broker, which has no other client.
+// checkConnections checks the connection metrics of a single broker that has no other clients.
 func checkConnections(r *scenario.Run) {
-	const headerBytes = 4 + 2 + 2 + 4 + 2 // the size, the key, the version, the correlation id, and the length of the client's id
+	const headerBytes = 4 + 2 + 2 + 4 + 2 // size, API key, version, correlation ID, client ID length
 	before, conns, sent := metricsOf(r, 1), make([]*scenario.Conn, r.Between(1, 3)), 0
 	r.Step("open %d connections", len(conns))
 	for i := range conns {
 		conns[i] = r.Connect(1, scenario.Who{ClientID: "c"})
 		apis := scenario.Ask[*protocol.ApiVersionsResponse](conns[i], &protocol.ApiVersionsRequest{}, 0).ApiKeys
-		sent += 4 + 4 + 2 + 4 + 6*len(apis) // the size, the correlation id, the code, and the array
+		sent += 4 + 4 + 2 + 4 + 6*len(apis) // size, correlation ID, error code, array
 	}
 	after, n := metricsOf(r, 1), int64(len(conns))
 	scenario.Same(r, "the growth of open and accepted connections, of bytes in and out, and of unsent bytes", []int64{
@@ -202,7 +203,7 @@ func checkConnections(r *scenario.Run) {
 	})
 }
 
-// checkHistogram counts times at the bounds of buckets and next to them. A bucket includes its bound.
+// checkHistogram records durations at and next to the bucket bounds. Upper bounds are inclusive.
 func checkHistogram(r *scenario.Run) {
 	var got, want metric.Histogram
 	bounds := metric.Bounds()

@@ -8,12 +8,14 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model knows what counts when replicas are placed, in this order: a partition is in as many racks as possible, brokers that are away come
-// last and lead nothing, a topic is spread evenly, and all topics together are. Among equal choices the controller is free.
+// The model applies the replica placement criteria in this order of priority: a partition spans as
+// many racks as possible, unavailable brokers are chosen last and lead nothing, each topic is
+// spread evenly, and all topics together are spread evenly. The controller may break ties in any
+// way.
 
 type brokerLoad = controller.BrokerLoad
 
-// withLoad returns the places with these partitions added to what they have.
+// withLoad returns the brokers with the partitions added to their load.
 func withLoad(brokers []brokerLoad, partitions ...[]int32) []brokerLoad {
 	brokers = slices.Clone(brokers)
 	for i := range brokers {
@@ -23,13 +25,14 @@ func withLoad(brokers []brokerLoad, partitions ...[]int32) []brokerLoad {
 	return brokers
 }
 
-// countLoad returns how many of the partitions a broker has, and of how many it is the first replica.
+// countLoad returns how many of the partitions have a replica on the broker, and how many have it
+// as their preferred leader.
 func countLoad(partitions [][]int32, broker int32) (replicas, leads int) {
 	return count(partitions, func(ids []int32) bool { return slices.Contains(ids, broker) }),
 		count(partitions, func(ids []int32) bool { return ids[0] == broker })
 }
 
-// loadOf returns the place of a broker. A broker that is no place has the id 0 there.
+// loadOf returns a broker's load. For a broker that is not in brokers, the result has the ID 0.
 func loadOf(brokers []brokerLoad, broker int32) brokerLoad {
 	if at := slices.IndexFunc(brokers, func(p brokerLoad) bool { return p.Broker == broker }); at >= 0 {
 		return brokers[at]
@@ -37,8 +40,9 @@ func loadOf(brokers []brokerLoad, broker int32) brokerLoad {
 	return brokerLoad{}
 }
 
-// checkPlacement reports it if a broker would have been a better choice for one of a new partition's replicas. The topic has the other
-// partitions already. Without knowsAll, the loads of the places are not judged.
+// checkPlacement reports a violation if another broker would have been a better choice for a
+// replica of a new partition, given the topic's other partitions. Unless knowsAll is set, the
+// brokers' total loads are not considered.
 func checkPlacement(r *scenario.Run, brokers []brokerLoad, others [][]int32, chosen []int32, factor int, knowsAll bool) {
 	checkDistinct(r, brokers, chosen, factor)
 	for i, id := range chosen {
@@ -61,14 +65,15 @@ func checkPlacement(r *scenario.Run, brokers []brokerLoad, others [][]int32, cho
 	}
 }
 
-// checkDistinct reports it unless the replicas are on so many different places.
+// checkDistinct reports a violation unless the replicas are on the required number of distinct
+// known brokers.
 func checkDistinct(r *scenario.Run, brokers []brokerLoad, replicas []int32, factor int) {
 	if len(replicas) != factor || count(brokers, func(p brokerLoad) bool { return slices.Contains(replicas, p.Broker) }) != factor {
 		r.Wrong("a partition with %d replicas is placed on %v, among %+v", factor, replicas, brokers)
 	}
 }
 
-// randomBrokers draws brokers, of which the first one is in service.
+// randomBrokers returns random brokers, of which the first is always available.
 func randomBrokers(r *scenario.Run) (brokers []brokerLoad) {
 	racks := chooseFew(r, []string{"", "east", "west", "north"}, 4)
 	for i := range r.Between(2, 7) {
@@ -77,7 +82,8 @@ func randomBrokers(r *scenario.Run) (brokers []brokerLoad) {
 	return brokers
 }
 
-// randomAssignments draws the replicas of some partitions. The broker with the id 2 is no place.
+// randomAssignments returns random replica assignments for some partitions. Broker 2 is not among
+// brokers.
 func randomAssignments(r *scenario.Run, brokers []brokerLoad, upper int) (all [][]int32) {
 	ids := []int32{2}
 	for _, p := range brokers {
@@ -89,7 +95,8 @@ func randomAssignments(r *scenario.Run, brokers []brokerLoad, upper int) (all []
 	return all
 }
 
-// checkNewPlacement has partitions added to a topic, on more brokers and racks than a simulated cluster has.
+// checkNewPlacement places new partitions of a topic on more brokers and racks than a simulated
+// cluster has.
 func checkNewPlacement(r *scenario.Run) {
 	brokers := randomBrokers(r)
 	others, factor := randomAssignments(r, brokers, 3), r.Between(1, min(4, len(brokers)))
@@ -103,13 +110,14 @@ func checkNewPlacement(r *scenario.Run) {
 	}
 }
 
-// checkSpread has a topic spread anew, as a plan of reassignments does. Afterwards no single move makes it better.
+// checkSpread rebalances a topic, as a reassignment plan does. Afterward no single replica move may
+// improve the result.
 func checkSpread(r *scenario.Run) {
 	idle := randomBrokers(r)
 	before, inService := randomAssignments(r, idle, 9), count(idle, func(p brokerLoad) bool { return !p.Away })
 	factor := r.Below(min(3, inService) + 1)
 	if factor == 0 && inService < 3 {
-		return // some partition may need more brokers than there are
+		return // a partition may need more brokers than exist
 	}
 	r.Step("spread %v with the factor %d over %+v", before, factor, idle)
 	after := controller.NewPlacement(withLoad(idle, before...), before).Rebalance(before, factor)
@@ -129,7 +137,8 @@ func checkSpread(r *scenario.Run) {
 	scenario.Same(r, "the topic after it is spread again", controller.NewPlacement(brokers, after).Rebalance(after, factor), after)
 }
 
-// checkBalanced reports it if one replica of a partition should be on another broker, or another replica be the first.
+// checkBalanced reports a violation if moving one replica of a partition, or changing its preferred
+// leader, would improve the balance.
 func checkBalanced(r *scenario.Run, brokers []brokerLoad, topic [][]int32, ids []int32) {
 	isUneven := func(ofTopic, overall int) bool { return ofTopic > 1 || ofTopic == 1 && overall > 1 }
 	racks := func(ids []int32) int {

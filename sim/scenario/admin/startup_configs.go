@@ -13,9 +13,11 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model knows which settings a broker starts with and which it refuses, and what it makes of listeners, logins and sizes.
+// The model specifies which static configs a broker accepts and rejects, and how it interprets
+// listeners, credentials and sizes.
 
-// parse has the broker's function check settings from a file: a name, its value, and so on. It returns nil for those that are rightly refused.
+// parse passes alternating config names and values to the broker's parser as if they came from a
+// file. It returns nil if they are correctly rejected.
 func parse(r *scenario.Run, isValid bool, texts ...string) *config.Settings {
 	var pairs []config.Pair
 	for pair := range slices.Chunk(texts, 2) {
@@ -29,7 +31,7 @@ func parse(r *scenario.Run, isValid bool, texts ...string) *config.Settings {
 	return s
 }
 
-// displayedValue returns a setting as a listing shows it.
+// displayedValue returns a config's value as it appears in a listing.
 func displayedValue(s *config.Settings, name string) string {
 	all := s.All()
 	if at := slices.IndexFunc(all, func(one config.Setting) bool { return one.Name == name }); at >= 0 {
@@ -38,11 +40,11 @@ func displayedValue(s *config.Settings, name string) string {
 	return ""
 }
 
-// checkStartupValue starts with one setting at or beyond its bounds.
+// checkStartupValue parses one config with a value at or beyond its bounds.
 func checkStartupValue(r *scenario.Run) {
 	specs := slices.DeleteFunc(append(topicDefaultSpecs(), otherBrokerSpecs()...), func(u configSpec) bool {
 		return u.hasNoEffect || u.isReadOnly || u.name == "log.retention.ms" || u.name == "compression.gzip.level" || u.name == "message.max.bytes"
-	}) // a start takes more values of these than a running broker does
+	}) // these configs accept more values at startup than dynamically
 	u := scenario.Pick(r, specs...)
 	value, want := randomValue(r, u), "[hidden]"
 	if u.kind != typePassword {
@@ -53,7 +55,8 @@ func checkStartupValue(r *scenario.Run) {
 	}
 }
 
-// boundaryCase is settings that go together with the value right of the last name, and not with the value wrong.
+// boundaryCase is a list of configs that is consistent if the last config has the value valid, and
+// inconsistent if it has the value invalid.
 type boundaryCase struct{ configs, valid, invalid string }
 
 func boundaryCases() []boundaryCase {
@@ -102,7 +105,7 @@ func checkBoundaryCase(r *scenario.Run) {
 	parse(r, false, append(strings.Fields(b.configs), b.invalid)...)
 }
 
-// checkPrecedence gives settings twice, under their other names, and under unknown ones.
+// checkPrecedence sets configs twice, under their aliases, and under unknown names.
 func checkPrecedence(r *scenario.Run) {
 	var texts []string
 	last := configValues{"broker.id": "1"}
@@ -115,7 +118,7 @@ func checkPrecedence(r *scenario.Run) {
 		want = last["broker.id"]
 	}
 	scenario.Same(r, "node.id", displayedValue(parse(r, true, texts...), "node.id"), want)
-	parse(r, false, "port", "9092") // the broker would listen elsewhere
+	parse(r, false, "port", "9092") // ignoring it would make the broker listen on a different port
 	if _, _, err := config.Parse([]config.Pair{{Name: "log.segment.byte", Origin: config.Origin{Source: config.FromFlag}}}); err == nil {
 		r.Wrong("an unknown setting in a flag is taken")
 	}
@@ -149,7 +152,7 @@ func checkListeners(r *scenario.Run) {
 		"listener.security.protocol.map", strings.Join(protocols, ","), "controller.listener.names", "CONTROLLER", "inter.broker.listener.name", named,
 		"ssl.client.auth", "requested", "listener.name.inside.ssl.client.auth", "none", "listener.name.inside.ssl.client.auth", "required")
 	none := func(string) (string, bool) { return "", false }
-	for _, s := range []*config.Settings{s, s.With(none, none)} { // the metadata change no listener
+	for _, s := range []*config.Settings{s, s.With(none, none)} { // dynamic configs do not change listeners
 		scenario.Same(r, "the listeners", s.Listeners(), want)
 		scenario.Same(r, "the listener for brokers", s.InterBroker(), between)
 		scenario.Same(r, "the listeners for controllers", s.ControllerListeners(), []config.Listener{{Name: "CONTROLLER", Address: ":9", Protocol: config.TLS}})
@@ -158,7 +161,8 @@ func checkListeners(r *scenario.Run) {
 	}
 }
 
-// checkLogins writes names and passwords into JAAS texts. The users of one listener are not those of another.
+// checkLogins round-trips user names and passwords through JAAS configs. Each listener has its own
+// users.
 func checkLogins(r *scenario.Run) {
 	const letters, name = `ab "'\=;`, "listener.name.inside.scram-sha-256.sasl.jaas.config"
 	login := &config.Login{Mechanism: "SCRAM-SHA-256", User: randomText(r, letters, 1, 6), Password: randomText(r, letters, 1, 6)}
@@ -177,7 +181,7 @@ func checkLogins(r *scenario.Run) {
 	scenario.Same(r, "a client's login", got, login)
 }
 
-// checkStorageOptions sees that each setting of the storage arrives in its own field.
+// checkStorageOptions checks that each storage config reaches its own field.
 func checkStorageOptions(r *scenario.Run) {
 	const block = 4096
 	var texts []string
@@ -199,7 +203,7 @@ func checkStorageOptions(r *scenario.Run) {
 	sizes := []int{set("journal.checkpoint.bytes", 1<<24, 1), min(set("open.files.max", 16, 1), filesMax), set("scrub.bytes.per.second", 0, 7), set("large.append.bytes", 0, 9)}
 	texts = append(texts, "log.cleaner.enable", fmt.Sprint(compaction.Enabled), "durability", durability.String())
 	got := core.StorageOptions(core.Options{Settings: parse(r, true, texts...), OpenFilesMax: filesMax})
-	journal.BatchBytesMax = got.Journal.BatchBytesMax // borders has that bound
+	journal.BatchBytesMax = got.Journal.BatchBytesMax // the boundary cases cover this bound
 	scenario.Same(r, "the options of the journal", got.Journal, journal)
 	scenario.Same(r, "the options of compaction", got.Compaction, compaction)
 	scenario.Same(r, "the durability", got.Durability, durability)

@@ -10,8 +10,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model of a text is what was written into it: each check draws values, writes them in one of the ways that the format allows, and has the
-// broker's function read them back.
+// These are round-trip checks: each generates random values, formats them in one of the ways that
+// the format allows, and has the broker's parser read them back.
 
 func randomText(r *scenario.Run, letters string, lower, upper int) string {
 	text := make([]rune, r.Between(lower, upper))
@@ -21,7 +21,7 @@ func randomText(r *scenario.Run, letters string, lower, upper int) string {
 	return string(text)
 }
 
-// checkProperties writes a properties file as Java reads it.
+// checkProperties round-trips a Java properties file.
 func checkProperties(r *scenario.Run) {
 	const letters = "abtu.09 =:#!\\\t\n\r\fä€"
 	var want []config.Pair
@@ -39,7 +39,7 @@ func checkProperties(r *scenario.Run) {
 				lines, line = append(lines, line+`\`), scenario.Pick(r, "", "  \t")
 			}
 			line += escape(r, string(c), special)
-			special = " " // a separator is one only before the value
+			special = " " // separators are special only before the value
 		}
 		lines, want = append(lines, line), append(want, p)
 	}
@@ -54,7 +54,7 @@ func checkProperties(r *scenario.Run) {
 	}
 }
 
-// escape writes a text for a properties file. The special characters need a backslash there.
+// escape escapes text for a properties file. The characters in special require a backslash.
 func escape(r *scenario.Run, text, special string) (written string) {
 	for _, c := range text {
 		switch at := strings.IndexRune("\t\n\r\f", c); {
@@ -71,7 +71,8 @@ func escape(r *scenario.Run, text, special string) (written string) {
 	return written
 }
 
-// checkEnvironment mixes settings with variables that are none, such as those that Kubernetes sets near a service.
+// checkEnvironment mixes configs with unrelated environment variables, such as those that
+// Kubernetes sets for a service.
 func checkEnvironment(r *scenario.Run) {
 	variables := scenario.Some(r, []string{
 		"PATH=/bin", "KAFKA_NODE_ID=2", "MY_BARNABAS_NODE_ID=3", "BARNABAS_BOOTSTRAP_SERVER=a:1", "BARNABAS_COMMAND_CONFIG=a",
@@ -92,7 +93,8 @@ func checkEnvironment(r *scenario.Run) {
 	scenario.Same(r, "whether Kafka's variables are warned of", config.WarnKafkaVariables(variables) != "", slices.Contains(variables, "KAFKA_NODE_ID=2"))
 }
 
-// checkDecimals compares fractions, amounts and ISO 8601 periods with exact arithmetic.
+// checkDecimals compares the parsing of fractions, amounts and ISO 8601 durations with exact
+// arithmetic.
 func checkDecimals(r *scenario.Run) {
 	const digits, rate = "0123456789", "log.cleaner.io.max.bytes.per.second"
 	ratio, amount := "0."+randomText(r, digits, 1, 8), randomText(r, digits, 1, 4)+scenario.Pick(r, "", "."+randomText(r, digits, 1, 4))
@@ -129,7 +131,7 @@ func randomPeriod(r *scenario.Run) (text string, span time.Duration) {
 	return text, span + time.Duration(scaled(seconds, 1000))*time.Millisecond
 }
 
-// checkThrottledReplicas asks a list of PARTITION:BROKER about each replica.
+// checkThrottledReplicas checks each replica against a list of PARTITION:BROKER pairs.
 func checkThrottledReplicas(r *scenario.Run) {
 	all := []string{"0:1", "1:0", "1:1", "1:11", "11:1"}
 	listed := scenario.Pick(r, scenario.Some(r, all), scenario.Some(r, all), []string{"*"})

@@ -9,8 +9,9 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model knows each topic's id, replicas and settings, how many records and bytes each partition has, and each broker's rack. The controller
-// chooses ids and replicas, so the model judges these when a topic is made and then holds the cluster to them.
+// The model tracks each topic's ID, replicas and configs, each partition's record and byte counts,
+// and each broker's rack. The controller chooses IDs and replicas, so the model validates them when
+// a topic is created and requires them to stay the same afterward.
 
 func topicsSetup(d *scenario.Draws) scenario.Setup {
 	s := randomCluster(d).With("num.partitions", scenario.Pick(d, "1", "2", "3"), "auto.create.topics.enable", scenario.Pick(d, "true", "true", "false"))
@@ -27,7 +28,7 @@ func topicsSetup(d *scenario.Draws) scenario.Setup {
 	return s
 }
 
-// firstRack returns the rack that a node begins in. Only clusters of four nodes begin with racks.
+// firstRack returns a node's initial rack. Only four-node clusters start with racks.
 func firstRack(nodes int, id int32) string {
 	if nodes < 4 {
 		return ""
@@ -53,13 +54,13 @@ func (t *topic) replicas() (all [][]int32) {
 	return all
 }
 
-// topicsWalk is one play of admin-topics.
+// topicsWalk is one run of the admin-topics scenario.
 type topicsWalk struct {
 	*configModel
 	outage
-	names     []string // the right names that this play uses
+	names     []string // the valid topic names that this run uses
 	topics    map[string]*topic
-	ids       []protocol.UUID // of all topics that were ever made
+	ids       []protocol.UUID // of all topics ever created
 	racks     map[int32]string
 	clusterID string
 }
@@ -105,7 +106,8 @@ func (w *topicsWalk) step() {
 	}
 }
 
-// chooseName draws a name, mostly of a topic that exists or of one that does not, as is asked.
+// chooseName chooses a random name, usually of an existing topic if exists is set and of a missing
+// one otherwise.
 func (w *topicsWalk) chooseName(exists bool) string {
 	r := w.r
 	if r.OneIn(12) {
@@ -119,12 +121,12 @@ func (w *topicsWalk) chooseName(exists bool) string {
 	return w.names[0]
 }
 
-// invalidNames returns names that no topic may have. Most have a character next to those that are allowed.
+// invalidNames returns invalid topic names. Most contain a character adjacent to an allowed range.
 func invalidNames() []string {
 	return []string{"", ".", "..", "a/b", "a:", "@", "[", "`", "{", "a b", "ä", strings.Repeat("n", 250)}
 }
 
-// nameErrors says why no topic of this name can be made.
+// nameErrors returns the errors expected when creating a topic with this name.
 func (w *topicsWalk) nameErrors(name string) (errs expectedErrors) {
 	plain := strings.NewReplacer(".", "_").Replace
 	errs.addIf(slices.Contains(invalidNames(), name) || name == "__cluster_metadata", protocol.ErrInvalidTopicException)
@@ -135,7 +137,7 @@ func (w *topicsWalk) nameErrors(name string) (errs expectedErrors) {
 	return errs
 }
 
-// adopt takes a new topic into the model, without partitions.
+// adopt adds a new topic to the model, without partitions.
 func (w *topicsWalk) adopt(name string) {
 	created := w.r.Image().Topics.At(name)
 	if created == nil || created.ID.IsZero() || slices.Contains(w.ids, created.ID) {
@@ -144,14 +146,14 @@ func (w *topicsWalk) adopt(name string) {
 	w.topics[name], w.ids = &topic{id: created.ID}, append(w.ids, created.ID)
 }
 
-// growth is the partitions that a request adds to a topic.
+// growth describes the partitions that a request adds to a topic.
 type growth struct {
 	count, factor int
-	manual        [][]int32 // nil: the controller chooses
-	isOnlyItem    bool      // no other row of the request has placed replicas
+	manual        [][]int32 // nil if the controller chooses the replicas
+	isOnlyItem    bool      // no other item of the request has placed replicas
 }
 
-// adoptPartitions judges the new partitions of a topic, and takes them into the model.
+// adoptPartitions validates a topic's new partitions and adds them to the model.
 func (w *topicsWalk) adoptPartitions(name string, g growth) {
 	r, t := w.r, w.topics[name]
 	scenario.Same(r, "the number of partitions of "+name, r.Image().Topics.At(name).Partitions.Len(), len(t.partitions)+g.count)
@@ -172,7 +174,7 @@ func (w *topicsWalk) adoptPartitions(name string, g growth) {
 	}
 }
 
-// brokerLoads returns the brokers with what they have of all topics.
+// brokerLoads returns each broker's load across all topics.
 func (w *topicsWalk) brokerLoads() (all []brokerLoad) {
 	for _, id := range w.r.Brokers() {
 		all = append(all, brokerLoad{Broker: id, Rack: w.racks[id], Away: id == w.downBroker})
@@ -183,7 +185,8 @@ func (w *topicsWalk) brokerLoads() (all []brokerLoad) {
 	return all
 }
 
-// createOffsetsTopic has an internal topic made. It has its own number of partitions and settings, and it never grows.
+// createOffsetsTopic triggers the creation of an internal topic. It has its own partition count and
+// configs, and partitions cannot be added to it.
 func (w *topicsWalk) createOffsetsTopic() {
 	r := w.r
 	r.Step("ask for a coordinator")
@@ -196,7 +199,8 @@ func (w *topicsWalk) createOffsetsTopic() {
 	r.Expect(scenario.Change[*protocol.CreatePartitionsResponse](r, request, scenario.Latest), protocol.ErrInvalidPartitions)
 }
 
-// write appends to some partitions. The offsets show that a new topic has nothing of an earlier one with its name.
+// write produces to some partitions. The offsets show that a recreated topic inherits no records
+// from its predecessor.
 func (w *topicsWalk) write() {
 	r, name := w.r, w.chooseName(true)
 	if w.topics[name] == nil {
@@ -212,7 +216,7 @@ func (w *topicsWalk) write() {
 	}
 }
 
-// checkRequestLimits validates requests with as many partitions as one may add, and with more.
+// checkRequestLimits validates requests at and above the limit on new partitions per request.
 func (w *topicsWalk) checkRequestLimits() {
 	const limit = 10_000
 	r := w.r

@@ -7,9 +7,10 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// This file has the requests that make, grow and delete topics. Each row is judged by the topics that were there before the request.
+// This file sends CreateTopics, CreatePartitions and DeleteTopics. Each item is checked against the
+// topics that existed before the request.
 
-// creation is a row of CreateTopics with what the model expects of it.
+// creation is one item of CreateTopics and its expected outcome.
 type creation struct {
 	growth
 	configs configValues
@@ -59,7 +60,7 @@ func (w *topicsWalk) listTopics(to *scenario.Conn) (names []string) {
 	return names
 }
 
-// checkCreated compares what the answer tells of a new topic (KIP-525).
+// checkCreated checks the topic details in a CreateTopics response (KIP-525).
 func (w *topicsWalk) checkCreated(row protocol.CreatableTopicResult, c creation) {
 	scenario.Same(w.r, "the partitions and replicas of "+row.Name, []int{int(row.NumPartitions), int(row.ReplicationFactor)}, []int{c.count, c.factor})
 	var want []protocol.CreatableTopicConfigs
@@ -69,7 +70,7 @@ func (w *topicsWalk) checkCreated(row protocol.CreatableTopicResult, c creation)
 	scenario.Same(w.r, "the settings of "+row.Name, row.Configs, want)
 }
 
-// defaultGrowth returns the partitions of a topic for which nothing is asked.
+// defaultGrowth returns the partitions of a topic that is created with the defaults.
 func (w *topicsWalk) defaultGrowth() growth {
 	return growth{count: int(toNumber(w.staticValue("num.partitions", "1"))), factor: int(toNumber(w.staticValue("default.replication.factor", "1")))}
 }
@@ -107,7 +108,7 @@ func (w *topicsWalk) randomCreation() (requested protocol.CreatableTopic, c crea
 	return requested, c
 }
 
-// addAssignments gives the row the replicas of each partition, in any order of partitions.
+// addAssignments adds a manual replica assignment to the item, with the partitions in random order.
 func (w *topicsWalk) addAssignments(requested *protocol.CreatableTopic, c *creation) {
 	r := w.r
 	c.manual = w.randomReplicas(c.count, c.factor, &c.errors)
@@ -129,14 +130,15 @@ func (w *topicsWalk) addAssignments(requested *protocol.CreatableTopic, c *creat
 	requested.Assignments = scenario.Shuffled(r, requested.Assignments)
 }
 
-// randomReplicas draws the replicas of some partitions, at times with a mistake. The caller judges whether each has the right number of them.
+// randomReplicas returns random replica assignments, which are sometimes invalid. The caller checks
+// that each has the right replication factor.
 func (w *topicsWalk) randomReplicas(partitions, factor int, errs *expectedErrors) (all [][]int32) {
 	r := w.r
 	for range partitions {
 		ids := scenario.Shuffled(r, r.Brokers())[:factor]
 		switch r.Below(10 * (partitions + 2)) {
 		case 0:
-			ids[r.Below(factor)] = scenario.Pick[int32](r, -1, 9, 1) // node 1 may be a controller alone
+			ids[r.Below(factor)] = scenario.Pick[int32](r, -1, 9, 1) // node 1 may be a dedicated controller
 		case 1, 2:
 			ids[factor-1] = ids[r.Below(factor)]
 		case 3, 4:
@@ -150,7 +152,7 @@ func (w *topicsWalk) randomReplicas(partitions, factor int, errs *expectedErrors
 	return all
 }
 
-// addConfigs gives the row settings with which the topic still takes the walk's records.
+// addConfigs adds configs to the item under which the topic still accepts the walk's records.
 func (w *topicsWalk) addConfigs(requested *protocol.CreatableTopic, c *creation) {
 	r := w.r
 	names := scenario.Pick(r, []string{"min.compaction.lag.ms", "max.compaction.lag.ms"},
@@ -240,7 +242,7 @@ func (w *topicsWalk) remove() {
 	scenario.Same(r, "the topics that the broker lists right after its answer", listed, sortedKeys(w.topics))
 }
 
-// randomDeletion names a topic by its name or its id, at times by both or by neither.
+// randomDeletion identifies a topic by name or ID, and sometimes by both or neither.
 func (w *topicsWalk) randomDeletion(version int16) protocol.DeleteTopicState {
 	r := w.r
 	byName, byID := protocol.DeleteTopicState{Name: protocol.String(w.chooseName(true))}, protocol.DeleteTopicState{TopicId: w.chooseID()}
@@ -255,7 +257,7 @@ func (w *topicsWalk) randomDeletion(version int16) protocol.DeleteTopicState {
 	return byID
 }
 
-// chooseID draws the id of a topic, of a deleted one, or one that no topic ever had.
+// chooseID chooses the ID of an existing topic, of a deleted topic, or one that never existed.
 func (w *topicsWalk) chooseID() protocol.UUID {
 	if t := w.topics[w.chooseName(true)]; t != nil && !w.r.OneIn(4) {
 		return t.id
@@ -263,7 +265,7 @@ func (w *topicsWalk) chooseID() protocol.UUID {
 	return scenario.Pick(w.r, append([]protocol.UUID{{7}}, w.ids...)...)
 }
 
-// nameWithID returns the name of the topic with this id, or "".
+// nameWithID returns the name of the topic with this ID, or "".
 func (w *topicsWalk) nameWithID(id protocol.UUID) string {
 	for _, name := range sortedKeys(w.topics) {
 		if w.topics[name].id == id {
@@ -273,7 +275,7 @@ func (w *topicsWalk) nameWithID(id protocol.UUID) string {
 	return ""
 }
 
-// resolveDeletion returns the topic that a row of DeleteTopics names in a right way, or "".
+// resolveDeletion returns the topic that a valid DeleteTopics item identifies, or "".
 func (w *topicsWalk) resolveDeletion(one protocol.DeleteTopicState) string {
 	switch {
 	case !one.Name.Valid:
@@ -284,7 +286,8 @@ func (w *topicsWalk) resolveDeletion(one protocol.DeleteTopicState) string {
 	return ""
 }
 
-// checkDeletions returns the topics that are gone. Equal rows have one answer, and a topic that is named twice stays.
+// checkDeletions checks the results and returns the deleted topics. Identical items share one
+// result, and a topic that is named twice is not deleted.
 func (w *topicsWalk) checkDeletions(requested []protocol.DeleteTopicState, responses []protocol.DeletableTopicResult, version int16) (gone []string) {
 	scenario.Same(w.r, "the number of rows", len(responses), len(distinct(requested)))
 	for i, one := range distinct(requested) {

@@ -10,16 +10,18 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// This file compares the requests that describe topics and brokers with the model. Leaders and in-sync replicas are not the model's to
-// choose, so they come from the committed metadata.
+// This file compares the responses that describe topics and brokers with the model. The model does
+// not predict leaders and in-sync replicas, so it takes them from the committed metadata.
 
-// What a client may do where no authorizer is set: a bit for each operation, by Kafka's numbers.
+// The authorized operations when no authorizer is configured, with one bit per Kafka operation
+// code.
 const (
 	topicOperations   int32 = 1<<3 | 1<<4 | 1<<5 | 1<<6 | 1<<7 | 1<<8 | 1<<10 | 1<<11
 	clusterOperations int32 = 1<<5 | 1<<7 | 1<<8 | 1<<9 | 1<<10 | 1<<11 | 1<<12
 )
 
-// operations returns all of them if the client asks, and else Kafka's value for none.
+// operations returns all if the client requested the authorized operations, and otherwise Kafka's
+// value for "not requested".
 func operations(isRequested bool, all int32) int32 {
 	if isRequested {
 		return all
@@ -27,7 +29,8 @@ func operations(isRequested bool, all int32) int32 {
 	return math.MinInt32
 }
 
-// checkMetadata asks for all topics, for none, or for some by names and ids. That may make topics.
+// checkMetadata requests all topics, none, or some by name and ID. The request may auto-create
+// topics.
 func (w *topicsWalk) checkMetadata(broker int32) {
 	r, request := w.r, protocol.NewMetadataRequest()
 	version := scenario.Pick(r, r.Version(request, 0, scenario.Latest), r.Version(request, 10, scenario.Latest))
@@ -65,14 +68,16 @@ func (w *topicsWalk) chooseMetadataTopic(version int16) protocol.MetadataRequest
 	r := w.r
 	switch {
 	case version >= 12 && r.OneIn(2):
-		return protocol.MetadataRequestTopic{TopicId: w.chooseID(), Name: protocol.NullString{Valid: version == 12}} // Java sends an empty name, and others null
+		// the Java client sends an empty name, and other clients send null
+		return protocol.MetadataRequestTopic{TopicId: w.chooseID(), Name: protocol.NullString{Valid: version == 12}}
 	case r.OneIn(10):
 		return protocol.MetadataRequestTopic{Name: protocol.String(offsetsTopic)}
 	}
 	return protocol.MetadataRequestTopic{Name: protocol.String(w.chooseName(r.OneIn(2)))}
 }
 
-// adoptAutoCreated takes the topics that a Metadata request makes into the model, and returns the names that are refused.
+// adoptAutoCreated adds the topics that a Metadata request auto-creates to the model, and returns
+// the names that are rejected.
 func (w *topicsWalk) adoptAutoCreated(request *protocol.MetadataRequest) (rejected []string) {
 	if !request.AllowAutoTopicCreation || w.r.Setting("auto.create.topics.enable") == "false" {
 		return nil
@@ -95,7 +100,7 @@ func (w *topicsWalk) adoptAutoCreated(request *protocol.MetadataRequest) (reject
 	return rejected
 }
 
-// missingTopicError returns the code of a topic that is not there.
+// missingTopicError returns the error code for a topic that does not exist.
 func missingTopicError(name string) protocol.Error {
 	if slices.Contains(invalidNames(), name) {
 		return protocol.ErrInvalidTopicException
@@ -158,7 +163,8 @@ func (w *topicsWalk) checkBrokers(response *protocol.MetadataResponse, version i
 	}
 }
 
-// checkIdentity sees that the cluster keeps its id, and that clients can reach the broker that is named as the controller.
+// checkIdentity checks that the cluster ID is stable and that the broker reported as the controller
+// is reachable by clients.
 func (w *topicsWalk) checkIdentity(cluster string, controller int32) {
 	if w.clusterID == "" {
 		w.clusterID = cluster
@@ -196,7 +202,8 @@ func (w *topicsWalk) checkCluster(broker int32) {
 	w.checkIdentity(response.ClusterId, response.ControllerId)
 }
 
-// checkPages follows the cursors of DescribeTopicPartitions, from the beginning or from a drawn place.
+// checkPages follows the DescribeTopicPartitions cursors from the beginning or from a random
+// position.
 func (w *topicsWalk) checkPages(broker int32) {
 	r, request, names := w.r, protocol.NewDescribeTopicPartitionsRequest(), sortedKeys(w.topics)
 	if r.OneIn(2) {
@@ -225,7 +232,7 @@ func (w *topicsWalk) checkPages(broker int32) {
 
 type cursor = protocol.DescribeTopicPartitionsRequestCursor
 
-// page returns the rows of one answer, and where the next one begins.
+// page returns the expected entries of one response and the next cursor.
 func (w *topicsWalk) page(names []string, from *cursor, room int32) (all []protocol.DescribeTopicPartitionsResponseTopic, next *cursor) {
 	for _, name := range names {
 		at, t := cursor{TopicName: name}, w.topics[name]
@@ -255,7 +262,7 @@ func (w *topicsWalk) page(names []string, from *cursor, room int32) (all []proto
 	return all, nil
 }
 
-// checkLogDirs compares the replicas that a broker has, and their sizes.
+// checkLogDirs compares a broker's replicas and their sizes with the model.
 func (w *topicsWalk) checkLogDirs(broker int32) {
 	r, request := w.r, &protocol.DescribeLogDirsRequest{}
 	if r.OneIn(3) {
@@ -279,7 +286,8 @@ func (w *topicsWalk) checkLogDirs(broker int32) {
 	scenario.Same(r, "the sizes of the logs", logSizes(r, broker, request), want)
 }
 
-// logSizes returns the size of each log that DescribeLogDirs tells of, by the name of its folder. Requires: no replica lags.
+// logSizes returns the size of each log in DescribeLogDirs, by directory name. It requires that no
+// replica lags.
 func logSizes(r *scenario.Run, broker int32, request *protocol.DescribeLogDirsRequest) map[string]int64 {
 	response := scenario.Ask[*protocol.DescribeLogDirsResponse](r.To(broker), request, r.Version(request, 0, scenario.Latest))
 	r.Expect(response)
