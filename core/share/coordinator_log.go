@@ -70,7 +70,7 @@ func (s *Coordinator) apply(at record.Offset, key, value []byte) error {
 }
 
 // storedArchiving is the delivery state that newer Kafka versions store for a record on its way to
-// a dead-letter topic. Such a record is dead-lettered again or archived, never redelivered.
+// a dead-letter topic. It is loaded as available, like pendingDeadLetter.
 const storedArchiving = 3
 
 func batchFromRecord(first, last int64, state int8, count int16) StateBatch {

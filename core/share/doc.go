@@ -1,14 +1,19 @@
-// Package share is queues: the members of a share group take records of one partition together, and confirm each record by itself.
+// Package share implements record delivery for share groups (KIP-932), whose members consume one
+// partition together and acknowledge records individually.
 //
-// It has two state machines, and both are plain data:
+// It has two state machines, neither of which does I/O:
 //
-//   - [Partition] is what a group knows of one partition, in the memory of that partition's leader: who has which record, until when, and how
-//     often the record was given out. It is made anew by each new leader.
-//   - [States] is what outlives leaders: where each group begins in each partition, and what became of the records behind that. It is kept in
-//     __share_group_state.
+//   - [Partition] is a share partition: one group's view of one partition, in the memory of the
+//     partition leader. It tracks acquisition locks, their deadlines and delivery counts. Each new
+//     leader rebuilds it.
+//   - [Coordinator] is the share coordinator. It stores the state that survives leader changes in
+//     __share_group_state: each share partition's start offset, and the delivery state of the
+//     records after it.
 //
-// A record is available, acquired (it is locked for a member), acknowledged (it is done) or archived (nobody gets it any more). Acquiring
-// writes nothing. What a member says of a record counts when the state is committed.
+// A record is available, acquired (locked for a member), acknowledged (processed) or archived
+// (never delivered again). Acquisitions are not persisted. An acknowledgement is durable once the
+// coordinator has committed it.
 //
-// What the package does not do: it reads no records, sends nothing, and does not know which members a group has.
+// The package does not read records, send requests or track group membership; see package group for
+// the latter.
 package share

@@ -9,19 +9,20 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Key says whose state it is: a group's, in one partition.
+// Key identifies a share partition: a group and a topic partition.
 type Key struct {
 	Group     string
 	Topic     protocol.UUID
 	Partition int32
 }
 
-// String is how clients of FindCoordinator write the key. Its hash says where the state is kept.
+// String returns the key as it appears in FindCoordinator. Its hash selects the partition of
+// __share_group_state.
 func (k Key) String() string {
 	return k.Group + ":" + k.Topic.String() + ":" + strconv.Itoa(int(k.Partition))
 }
 
-// ParseKey reads such a text. The names of groups may have colons. Errors: INVALID_REQUEST.
+// ParseKey is the inverse of Key.String. Group IDs may contain colons. Errors: INVALID_REQUEST.
 func ParseKey(text string) (k Key, err error) {
 	invalid := fmt.Errorf("%w: %.100q is not GROUP:TOPIC-ID:PARTITION", protocol.ErrInvalidRequest, text)
 	last := strings.LastIndexByte(text, ':')

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/task"
 )
 
-// release makes records available again, or archives them when they were tried often enough.
+// release makes records available again, or archives them if they have reached the delivery limit.
 func (p *Partition) release(s *span, reason ReleaseReason, now task.Instant, o *Config) {
 	s.releaseReason, s.lastHolder = reason, s.holder
 	if s.DeliveryCount >= o.DeliveryLimit {
@@ -22,12 +22,12 @@ func (p *Partition) release(s *span, reason ReleaseReason, now task.Instant, o *
 	}
 }
 
-// ReleaseAll gives back what a session has that is over, and says whether it had something.
+// ReleaseAll releases the records of a session that has ended, and reports whether it held any.
 func (p *Partition) ReleaseAll(h *Holder, now task.Instant, o *Config) bool {
 	return p.releaseIf(func(s *span) bool { return s.holder == h }, MemberGone, now, o)
 }
 
-// ExpireLocks gives back what members have had for too long, and says whether there was something.
+// ExpireLocks releases the records whose locks have expired, and reports whether there were any.
 func (p *Partition) ExpireLocks(now task.Instant, o *Config) bool {
 	return p.releaseIf(func(s *span) bool { return s.deadline <= now }, LockExpired, now, o)
 }
@@ -45,7 +45,8 @@ func (p *Partition) releaseIf(matches func(*span) bool, reason ReleaseReason, no
 	return released
 }
 
-// ExtendLocks prolongs all locks: the broker stood still for so long, and could not hear the members.
+// ExtendLocks extends all locks by d, after the broker stalled for that long and could not receive
+// acknowledgements.
 func (p *Partition) ExtendLocks(d time.Duration) {
 	if mutant.On(mutant.QueuePauseCounted) {
 		return
@@ -57,7 +58,7 @@ func (p *Partition) ExtendLocks(d time.Duration) {
 	}
 }
 
-// NextDeadline returns when the next lock ends, or the next record has waited long enough.
+// NextDeadline returns when the next lock or retry backoff expires.
 func (p *Partition) NextDeadline(now task.Instant) task.Instant {
 	due := task.Never
 	for i := range p.spans {

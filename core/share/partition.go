@@ -10,31 +10,32 @@ import (
 	"barnabas/core/task"
 )
 
-// Holder identifies the member that records are locked for. A session that replaces another keeps it.
+// Holder identifies the member that records are locked for. A session that replaces another keeps
+// it.
 type Holder struct{ Member, Host string }
 
-// span is a range of offsets of which the same is known.
+// span is a range of offsets with the same state.
 type span struct {
 	StateBatch
-	isDirty            bool          // since it was written last
+	isDirty            bool          // changed since the last write
 	holder             *Holder       // of acquired records
 	acquiredAt         task.Instant  // when they were acquired
-	deadline           task.Instant  // when their lock ends; of available records, when they may be given out
-	renewals           int           // how often the lock was
-	releaseReason      ReleaseReason // they came back last
-	lastHolder         *Holder       // … and who had them
-	finalDeliveryCount int16         // of records that are given up: how often they were given out
+	deadline           task.Instant  // when the lock expires or, for available records, when the backoff ends
+	renewals           int           // how often the lock was renewed
+	releaseReason      ReleaseReason // why they were last released
+	lastHolder         *Holder       // the holder that last released them
+	finalDeliveryCount int16         // of records that will not be redelivered
 }
 
-// ReleaseReason is a reason for which a record came back.
+// ReleaseReason is why a member's lock on a record ended without an accept.
 type ReleaseReason uint8
 
-// The reasons.
+// The release reasons.
 const (
 	NeverDelivered ReleaseReason = iota
-	Released                     // the member did not want it now
-	Rejected                     // … nor ever
-	LockExpired                  // the member took too long
+	Released                     // the member released the record
+	Rejected                     // the member rejected the record
+	LockExpired                  // the acquisition lock timed out
 	MemberGone                   // the member's session ended
 )
 
@@ -42,26 +43,28 @@ func (w ReleaseReason) String() string {
 	return [...]string{"never given out", "released", "rejected", "lock ended", "member gone"}[w]
 }
 
-// Partition is what a group knows of one partition that is led here.
+// Partition is a share partition: one group's delivery state for a partition that this broker
+// leads.
 type Partition struct {
 	spans      []span // from start to end, without gaps
 	start, end record.Offset
-	inFlight   int64 // how many offsets between them are not done
+	inFlight   int64 // the number of incomplete offsets from start to end
 
-	version          uint64 // so far
-	persistedVersion uint64 // so many of them are confirmed
-	startVersion     uint64 // nothing is given out before so many are
+	version          uint64 // counts changes that must be persisted
+	persistedVersion uint64 // the last version that is persisted
+	startVersion     uint64 // nothing is delivered until this version is persisted
 	pendingWrite     *Write
 
-	// Exhausted counts the records that were tried as often as the group allows, and Refused those that a member rejected.
+	// Exhausted counts the records that reached the delivery limit, and Rejected those that a
+	// member rejected.
 	Exhausted, Rejected int64
 }
 
-// NewPartition returns the partition as the state has it. The log ends at logEnd: what a state says of offsets beyond is about records that
-// were lost.
+// NewPartition returns a share partition restored from its persisted state. State for offsets from
+// logEnd on refers to lost records and is ignored.
 //
-// start is where the group begins if the state does not say so. Then nothing is given out before that is written: another leader would choose
-// another start, and pass records over.
+// start is the start offset to use if the state has none. In that case nothing is delivered until
+// it is persisted, because another leader could choose a later start and skip records.
 func NewPartition(s *State, start, logEnd record.Offset) *Partition {
 	if s.Start < 0 {
 		if mutant.On(mutant.QueueStartUnwritten) {
@@ -74,7 +77,7 @@ func NewPartition(s *State, start, logEnd record.Offset) *Partition {
 		if b.First, b.Last = max(b.First, p.end), min(b.Last, logEnd-1); b.First > b.Last {
 			continue
 		}
-		if b.First > p.end { // a member had these when the last leader wrote
+		if b.First > p.end { // these were acquired at the time of the last write
 			p.appendSpan(StateBatch{First: p.end, Last: b.First - 1})
 		}
 		p.appendSpan(b)
@@ -83,7 +86,7 @@ func NewPartition(s *State, start, logEnd record.Offset) *Partition {
 	return p
 }
 
-// appendSpan extends the range at its end.
+// appendSpan adds a span at the end.
 func (p *Partition) appendSpan(b StateBatch) *span {
 	assert.That(b.First == p.end, "there are no gaps")
 	p.spans = append(p.spans, span{StateBatch: b})
@@ -93,28 +96,29 @@ func (p *Partition) appendSpan(b StateBatch) *span {
 	return s
 }
 
-// Start returns the first offset that is not done.
+// Start returns the start offset, which is the first incomplete offset.
 func (p *Partition) Start() record.Offset { return p.start }
 
-// End returns the first offset that was never given out.
+// End returns the first offset that was never delivered.
 func (p *Partition) End() record.Offset { return p.end }
 
-// InFlight returns how many offsets between them are not done.
+// InFlight returns the number of incomplete offsets from Start to End.
 func (p *Partition) InFlight() int64 { return p.inFlight }
 
-// countInFlight adds the offsets of a span to what is open, or takes them off.
+// countInFlight adds a span's incomplete offsets to the in-flight count (sign 1) or subtracts them
+// (sign -1).
 func (p *Partition) countInFlight(s *span, sign int64) {
 	if !s.State.isTerminal() {
 		p.inFlight += sign * int64(s.Last-s.First+1)
 	}
 }
 
-// findSpan returns the place of the span that holds the offset, or of the next one.
+// findSpan returns the index of the span that contains the offset, or else of the next span.
 func (p *Partition) findSpan(at record.Offset) int {
 	return sort.Search(len(p.spans), func(i int) bool { return p.spans[i].Last >= at })
 }
 
-// splitAt is find, and has a span begin at the offset.
+// splitAt is like findSpan, but splits the span so that one starts at the offset.
 func (p *Partition) splitAt(at record.Offset) int {
 	i := p.findSpan(at)
 	if i < len(p.spans) && p.spans[i].First < at {
@@ -125,14 +129,14 @@ func (p *Partition) splitAt(at record.Offset) int {
 	return i
 }
 
-// spansBetween returns the spans of these offsets.
+// spansBetween returns the spans that cover exactly the offsets from first to last.
 func (p *Partition) spansBetween(first, last record.Offset) []span {
 	from := p.splitAt(first)
 	to := p.splitAt(last + 1)
 	return p.spans[from:to]
 }
 
-// setState changes what is known of a span, and notes that it has to be written.
+// setState changes a span's state and marks it dirty.
 func (p *Partition) setState(s *span, state DeliveryState) {
 	p.countInFlight(s, -1)
 	s.State, s.isDirty = state, true
@@ -141,7 +145,8 @@ func (p *Partition) setState(s *span, state DeliveryState) {
 	p.version++
 }
 
-// compact moves the start over what is done, and makes one span of neighbours of which the same is known.
+// compact advances the start offset past complete records, and merges adjacent spans with the same
+// state.
 func (p *Partition) compact() {
 	done := 0
 	for done < len(p.spans) && p.spans[done].State.isTerminal() {
@@ -161,7 +166,8 @@ func (p *Partition) compact() {
 	p.spans = kept
 }
 
-// tryMerge takes in the next span if the same is known of it. How a record was done matters to nobody.
+// tryMerge absorbs the next span if it has the same state. Acknowledged and archived records are
+// not distinguished.
 func (s *span) tryMerge(next *span) bool {
 	if s.State.isTerminal() && next.State.isTerminal() {
 		s.State, s.DeliveryCount = max(s.State, next.State), max(s.DeliveryCount, next.DeliveryCount)
@@ -178,7 +184,7 @@ func (s *span) tryMerge(next *span) bool {
 	return true
 }
 
-// AdvanceLogStart is told where the log starts. The records below are gone, whoever has them.
+// AdvanceLogStart drops the records below the log start offset, even if they are acquired.
 func (p *Partition) AdvanceLogStart(before record.Offset) {
 	if before <= p.start {
 		return

@@ -14,7 +14,8 @@ import (
 	_ "barnabas/fuzz/seeded"
 )
 
-// partitionFixture is a partition with the offsets 0 to 99, and members that have names. Offsets 40 to 42 are gone, and at 50 there is nothing for consumers.
+// partitionFixture is a partition with offsets 0 to 99 and named members. Offsets 40 to 42 are
+// missing, and offset 50 has no record for consumers.
 type partitionFixture struct {
 	t         testing.TB
 	now       task.Instant
@@ -40,7 +41,7 @@ func (d *partitionFixture) member(name string) *Holder {
 	return d.members[name]
 }
 
-// acquire gives a member up to so many records.
+// acquire acquires at most limit records for a member.
 func (d *partitionFixture) acquire(name string, limit, waiting int) string {
 	at, has := d.partition.NextFetchOffset(d.now, &d.config)
 	if !has || at > 99 {
@@ -69,7 +70,7 @@ func offsets(first, last record.Offset) string {
 	return fmt.Sprintf("%d-%d", first, last)
 }
 
-// acknowledge has a member say something of offsets.
+// acknowledge acknowledges a range of offsets for a member.
 func (d *partitionFixture) acknowledge(name string, ack AckType, first, last record.Offset) string {
 	_, err := d.partition.Acknowledge(d.member(name), d.now, &d.config, []AckBatch{{first, last, []int8{int8(ack)}}})
 	var code protocol.Error
@@ -79,7 +80,7 @@ func (d *partitionFixture) acknowledge(name string, ack AckType, first, last rec
 	return "fine"
 }
 
-// write has the state take over what was decided.
+// write persists the pending changes.
 func (d *partitionFixture) write() string {
 	w := d.partition.NextWrite(d.now)
 	if w == nil {
@@ -98,7 +99,7 @@ func (d *partitionFixture) describe() string {
 	return text
 }
 
-// runLine carries out a line of a story.
+// runLine runs one line of a test script.
 func (d *partitionFixture) runLine(line string) string {
 	var name string
 	var a, b record.Offset
@@ -107,7 +108,7 @@ func (d *partitionFixture) runLine(line string) string {
 	switch {
 	case words[0] == "write":
 		return d.write()
-	case words[0] == "leader": // another one begins with what is written
+	case words[0] == "leader": // a new leader starts from the persisted state
 		d.partition = NewPartition(&d.state, 0, 100)
 		return fmt.Sprintf("from %d", d.partition.Start())
 	case words[0] == "lost":

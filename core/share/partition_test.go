@@ -11,8 +11,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Whatever members do, and whenever leaders change: a record has one holder, it is never given out again once that it is done was written, its
-// count grows under one leader, and no record is forgotten.
+// Under random member actions and leader changes, a record has at most one holder, is not
+// redelivered once its completion is persisted, has a delivery count that grows under each leader,
+// and is never lost.
 func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		d := newPartitionFixture(t)
@@ -78,7 +79,7 @@ func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 			}
 			d.check(r)
 		}
-		// Nobody is there any more, and one member does everything.
+		// All locks expire, and one member processes the remaining records.
 		d.now = d.now.Add(time.Hour)
 		d.partition.ExpireLocks(d.now, &d.config)
 		for range 1000 {
@@ -100,7 +101,7 @@ func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 	})
 }
 
-// check looks whether the spans are what they should be.
+// check verifies the invariants of the spans.
 func (d *partitionFixture) check(r *rapid.T) {
 	p, a := d.partition, assert.Audit{}
 	if p.Audit(&a); len(a.Found) > 0 || p.inFlight > int64(d.config.MaxRecordLocks) || len(p.spans) > 2*d.config.MaxRecordLocks+1 {
@@ -108,7 +109,8 @@ func (d *partitionFixture) check(r *rapid.T) {
 	}
 }
 
-// Nothing goes out before the start is written: another leader would choose another one, and pass records over.
+// Nothing is delivered until the start offset is persisted, because another leader could choose a
+// later one and skip records.
 func TestTheStartIsWrittenFirst(t *testing.T) {
 	d := newPartitionFixture(t)
 	d.partition = NewPartition(&State{Start: -1}, 30, 100)
@@ -123,7 +125,8 @@ func TestTheStartIsWrittenFirst(t *testing.T) {
 	}
 }
 
-// While nobody knows whether a write counts, no more work is begun that may have to be done again.
+// While the outcome of a write is unknown, no records are delivered that might have to be processed
+// again.
 func TestNothingGoesOutWhileAWriteIsOverdue(t *testing.T) {
 	d := newPartitionFixture(t)
 	d.runLine("a takes 2")
@@ -168,14 +171,14 @@ func TestRetriesWaitLongerEachTime(t *testing.T) {
 	}
 }
 
-// A loop that stood still could not hear the members.
+// A stalled event loop cannot receive acknowledgements, so the stall must not expire locks.
 func TestAPauseEndsNoLocks(t *testing.T) {
 	if lockExpiresInPause(t) {
 		t.Error("the lock ended in a pause")
 	}
 }
 
-// lockExpiresInPause says whether a lock of 30 s ends in a pause of 11 s that began when it had lasted for 29 s.
+// lockExpiresInPause reports whether a 30 s lock expires in an 11 s pause that starts after 29 s.
 func lockExpiresInPause(t *testing.T) bool {
 	d := newPartitionFixture(t)
 	d.runLine("a takes 1")

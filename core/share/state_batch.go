@@ -7,35 +7,36 @@ import (
 	"barnabas/core/record"
 )
 
-// DeliveryState is what became of a record. The numbers are Kafka's.
+// DeliveryState is the delivery state of a record. The values are Kafka's.
 type DeliveryState int8
 
-// What may have become of a record.
+// The delivery states.
 const (
 	Available    DeliveryState = 0
-	Acquired     DeliveryState = 1 // and locked for a member; this is never written
+	Acquired     DeliveryState = 1 // locked for a member; never persisted
 	Acknowledged DeliveryState = 2
 	Archived     DeliveryState = 4
 )
 
-// isTerminal says whether nobody gets the record any more.
+// isTerminal reports whether the record will never be delivered again.
 func (d DeliveryState) isTerminal() bool { return d == Acknowledged || d == Archived }
 
-// StateBatch is a range of offsets of which the same is known.
+// StateBatch is a range of offsets with the same delivery state and count.
 type StateBatch struct {
 	First, Last   record.Offset
 	State         DeliveryState
-	DeliveryCount int16 // how often they were given out
+	DeliveryCount int16
 }
 
-// isValid says whether a batch that came from outside makes sense.
+// isValid validates a batch from a request or a record.
 func (b *StateBatch) isValid() bool {
 	return b.First >= 0 && b.First <= b.Last && b.Last < math.MaxInt64 && b.DeliveryCount >= 0 &&
 		(b.State == Available || b.State == Acknowledged || b.State == Archived)
 }
 
-// newer returns which of two states of the same record is the later one. A record's count never falls, and with the same count it becomes
-// done and not available again. So the order in which states arrive does not matter, nor whether one arrives twice.
+// newer returns the later of two states of the same record. The delivery count never decreases, and
+// at the same count a terminal state follows an available one. Merging is therefore commutative and
+// idempotent.
 func (b *StateBatch) newer(c *StateBatch) *StateBatch {
 	if c.DeliveryCount > b.DeliveryCount || c.DeliveryCount == b.DeliveryCount && c.State > b.State {
 		return c
@@ -43,9 +44,10 @@ func (b *StateBatch) newer(c *StateBatch) *StateBatch {
 	return b
 }
 
-// mergeBatches returns what both lists know of the offsets from start on. Each list is in order, and its batches do not overlap.
+// mergeBatches merges two lists of batches, dropping offsets below start. Each list must be sorted
+// and free of overlaps.
 func mergeBatches(a, b []StateBatch, start record.Offset) []StateBatch {
-	a, b = slices.Clone(a), slices.Clone(b) // the first batch of each is cut
+	a, b = slices.Clone(a), slices.Clone(b) // the loop trims the first batch of each
 	all := make([]StateBatch, 0, len(a)+len(b))
 	add := func(c StateBatch) {
 		if c.First = max(c.First, start); c.First > c.Last {
@@ -88,7 +90,7 @@ func mergeBatches(a, b []StateBatch, start record.Offset) []StateBatch {
 	return all
 }
 
-// areValidBatches says whether the batches make sense, ascend, and do not overlap.
+// areValidBatches reports whether the batches are valid, sorted and free of overlaps.
 func areValidBatches(all []StateBatch) bool {
 	for i := range all {
 		if !all[i].isValid() || i > 0 && all[i].First <= all[i-1].Last {

@@ -7,17 +7,17 @@ import (
 	"barnabas/core/task"
 )
 
-// Counts are figures of one group in one partition.
+// Counts holds the metrics of a share partition.
 type Counts struct {
-	Start, End int64 // the first record that is not done, and the end of what was given out
-	Open       int64 // records between them that are not done
-	Locked     int64 // … of which members have so many
-	GaveUp     int64 // records that were tried as often as the group allows, since this broker leads
-	Refused    int64 // … and that a member rejected
+	Start, End int64 // the first incomplete offset, and the first that was never delivered
+	Open       int64 // incomplete records from Start to End
+	Locked     int64 // those of them that are acquired
+	GaveUp     int64 // records that reached the delivery limit under this leader
+	Refused    int64 // records that members rejected under this leader
 	Oldest     time.Duration
 }
 
-// Counts returns the figures.
+// Counts returns the current metrics.
 func (p *Partition) Counts(now task.Instant) Counts {
 	c := Counts{Start: int64(p.start), End: int64(p.end), Open: p.inFlight, GaveUp: p.Exhausted, Refused: p.Rejected}
 	for i := range p.spans {
@@ -29,19 +29,19 @@ func (p *Partition) Counts(now task.Instant) Counts {
 	return c
 }
 
-// Stuck is records that a member has had for long, or that came back.
+// Stuck describes a range of records that were redelivered or whose lock was renewed.
 type Stuck struct {
 	First, Last record.Offset
-	Tries       int16         // so far
-	Member      string        // who has them, or had them last
-	Host        string        // where that is
-	Held        time.Duration // for so long now; 0: nobody has them
-	Renewed     int           // their lock, so often
-	Next        time.Duration // until their next try
-	Why         ReleaseReason // they came back last
+	Tries       int16         // the delivery count
+	Member      string        // the current or last holder
+	Host        string        // that member's host
+	Held        time.Duration // how long the lock has been held; 0 if there is none
+	Renewed     int           // how often the lock was renewed
+	Next        time.Duration // the remaining retry backoff
+	Why         ReleaseReason // why they were last released
 }
 
-// Stuck yields records that were given out more than once, or whose lock was renewed.
+// Stuck yields the records that were delivered more than once, or whose lock was renewed.
 func (p *Partition) Stuck(now task.Instant, yield func(Stuck) bool) {
 	for i := range p.spans {
 		s := &p.spans[i]

@@ -8,12 +8,12 @@ import (
 	"barnabas/core/record"
 )
 
-// ReplaceState is the value of State.Done in a write that replaces the stored state instead of being
-// merged into it. The start offset can fall only this way. A coordinator that does not know the
-// value takes it for "unknown" and merges the write, which changes nothing.
+// ReplaceState is the value of State.CompleteCount in a write that replaces the stored state
+// instead of being merged into it. This is the only way to lower the start offset. A coordinator
+// that does not know the value treats it as "unknown" and merges the write, which changes nothing.
 const ReplaceState = -2
 
-// End returns the first offset that the state says nothing about.
+// End returns the first offset that the state does not cover.
 func (s *State) End() record.Offset {
 	if n := len(s.Batches); n > 0 {
 		return max(s.Start, s.Batches[n-1].Last+1)
@@ -21,7 +21,7 @@ func (s *State) End() record.Offset {
 	return s.Start
 }
 
-// Truncated returns the write that makes the state forget all offsets from end on.
+// Truncated returns the write that removes all offsets from end on from the state.
 func (s *State) Truncated(end record.Offset) State {
 	t := State{Epoch: s.Epoch, Start: min(s.Start, end), CompleteCount: ReplaceState}
 	for _, b := range s.Batches {

@@ -8,18 +8,20 @@ import (
 	"barnabas/core/task"
 )
 
-// writeOverdueAfter is how long a write may take before nothing more is given out.
+// writeOverdueAfter is how long a state write may take before delivery pauses.
 const writeOverdueAfter = 5 * time.Second
 
-// Write is what the state has to take over. Only one is on its way at a time, and it is repeated until there is an answer: what was decided
-// can't be taken back, since the state may have it.
+// Write is a state update for the share coordinator. Only one is in flight at a time, and it is
+// retried until it gets a response. It cannot be rolled back, because the coordinator may already
+// have applied it.
 type Write struct {
 	State
 	Since   task.Instant
 	version uint64
 }
 
-// NextWrite returns what was decided since the last write; nil if that is nothing, or while another write is on its way.
+// NextWrite returns the changes since the last write, or nil if there are none or a write is in
+// flight.
 func (p *Partition) NextWrite(now task.Instant) *Write {
 	if p.pendingWrite != nil || p.version == p.persistedVersion {
 		return nil
@@ -34,7 +36,7 @@ func (p *Partition) NextWrite(now task.Instant) *Write {
 		s.isDirty = false
 		b := s.StateBatch
 		switch b.State {
-		case Acquired: // again, since it came back
+		case Acquired: // acquired again after a release
 			b.State, b.DeliveryCount = Available, b.DeliveryCount-1
 		case pendingDeadLetter:
 			b.State = Available
@@ -45,16 +47,16 @@ func (p *Partition) NextWrite(now task.Instant) *Write {
 	return w
 }
 
-// WriteDone is told that the state has the last write.
+// WriteDone records that the coordinator has persisted the last write.
 func (p *Partition) WriteDone() {
 	assert.That(p.pendingWrite != nil, "a write was on its way")
 	p.persistedVersion, p.pendingWrite = p.pendingWrite.version, nil
 }
 
-// IsPersisted says whether so many changes are confirmed.
+// IsPersisted reports whether the changes up to this count are persisted.
 func (p *Partition) IsPersisted(changes uint64) bool { return p.persistedVersion >= changes }
 
-// IsIdle says whether everything is written, and there is nothing to copy.
+// IsIdle reports whether all changes are persisted and no dead letter is pending.
 func (p *Partition) IsIdle() bool {
 	_, dead := p.NextDeadLetter()
 	return p.pendingWrite == nil && p.version == p.persistedVersion && !dead
