@@ -2,7 +2,8 @@ package coordinator
 
 import "barnabas/core/assert"
 
-// Audit looks whether each partition that is led here has one machine, whose answers will come, and audits those that say how.
+// Audit checks that each partition that this broker leads has one shard, and that no pending
+// response is stuck. It also audits the state machines that have an Audit method.
 func (c *Coordinator[M]) Audit(a *assert.Audit, isLed func(partition int32) bool) {
 	for id, s := range c.shards.All {
 		name := s.partition.Log.Name
@@ -21,12 +22,13 @@ func (c *Coordinator[M]) Audit(a *assert.Audit, isLed func(partition int32) bool
 				a.Failf("an answer of %s waits, and its time does not run", name)
 			}
 		}
-		// A timer that has fired may wait for room like a request: then the machine is ahead of its timers.
+		// A timer that has fired may be waiting for journal space, in which case the machine's
+		// timers are out of date.
 		if m, is := any(s.machine).(interface{ Audit(*assert.Audit) }); is && s.loaded && s.blocked.Len() == 0 {
 			m.Audit(a)
 		}
 	}
 }
 
-// Has says whether the partition has a machine here.
+// Has reports whether this broker has a shard for the partition.
 func (c *Coordinator[M]) Has(partition int32) bool { return c.shards.At(partition) != nil }

@@ -1,13 +1,16 @@
-// Package coordinator runs replicated state machines, each on one partition of an internal topic.
+// Package coordinator is the runtime for the group, transaction and share coordinators. It runs one
+// replicated state machine per partition of an internal topic.
 //
-// The broker that leads a partition runs its machine. A decision turns a request, or a timer, into records and answers. Its
-// records enter the partition's log as one batch, whole or not at all, and its answers leave when the high watermark has
-// reached the log's end as of the decision. So a client never hears of something that a failover could take back.
+// The partition's leader runs the state machine, in a [Shard]. The unit of work is a decision,
+// which turns a request or a timer into records and responses. The records are appended atomically,
+// as one batch. The responses are sent when the high watermark reaches the log end offset as of the
+// decision, so a client never observes state that a failover could roll back.
 //
-// Every new leader epoch drops the machine, its timers and its unsent answers, and builds a new one from the log, also when
-// the leader stays the same. A machine therefore needs one copy of its state, as of the log's end, and never undoes anything.
+// Every new leader epoch discards the state machine with its timers and pending responses, and
+// rebuilds it from the log, even if the leader is unchanged. A state machine therefore keeps a
+// single copy of its state, as of the log end offset, and never has to undo anything.
 //
-// What the package does not do: it knows nothing of what the records mean.
+// The package does not interpret the records.
 package coordinator
 
 import (
@@ -20,30 +23,33 @@ import (
 	"barnabas/core/replica"
 )
 
-// Machine is the state that the records of one partition add up to.
+// Machine is the state machine of one partition.
 type Machine interface {
-	// Replay applies a batch that the log holds. Batches come whole and in order, control batches too. An error says what
-	// could not be applied; the rest of the batch was.
+	// Replay applies a batch from the log. Batches, including control batches, arrive whole and in
+	// order. An error describes the records that could not be applied; the rest of the batch was
+	// applied.
 	Replay(batch []byte) error
-	// Loaded is called once, when the whole log was replayed. From then on the machine decides, and may set timers.
+	// Loaded is called once, after the whole log has been replayed. From then on the machine may
+	// make decisions and set timers.
 	Loaded()
-	// MaxDecisionBytes bounds what one decision appends, apart from what its request brings along.
+	// MaxDecisionBytes returns an upper bound on what one decision appends in addition to the data
+	// of its request.
 	MaxDecisionBytes() int
-	// Resigned is called at most once, and last: another leader epoch begins, or the broker stops. Requests that wait for a later decision
-	// are answered with the error.
+	// Resigned is the last call, made at most once, when a new leader epoch starts or the broker
+	// stops. The machine must fail the requests that are waiting for a later decision with err.
 	Resigned(err error)
 }
 
-// Options say which partitions have machines, and how to make one.
+// Options configures a Coordinator.
 type Options[M Machine] struct {
 	Topic         string                             // the internal topic
-	CommitTimeout time.Duration                      // how long an answer waits for its records to be committed
+	CommitTimeout time.Duration                      // how long a response waits for its records to be committed
 	MaxBatchBytes int                                // the largest batch that the log and its followers accept
-	New           func(host *Shard[M]) M             // makes the machine of a new leader epoch
-	Log           func(partition int32, text string) // tells the operator what went wrong with a partition
+	New           func(host *Shard[M]) M             // creates the state machine for a new leader epoch
+	Log           func(partition int32, text string) // logs a problem with a partition
 }
 
-// Coordinator holds the machines of one internal topic on one broker.
+// Coordinator holds one broker's shards of an internal topic.
 type Coordinator[M Machine] struct {
 	env     env.Env
 	options Options[M]
@@ -55,7 +61,8 @@ func New[M Machine](e env.Env, o Options[M]) *Coordinator[M] {
 	return &Coordinator[M]{env: e, options: o}
 }
 
-// LeaderChanged is told that a replica on this broker has another leader or another leader epoch, or was dropped.
+// LeaderChanged must be called when a replica on this broker gets a new leader or leader epoch, or
+// is removed.
 func (c *Coordinator[M]) LeaderChanged(p *replica.Partition) {
 	if p.Topic != c.options.Topic {
 		return
@@ -72,8 +79,8 @@ func (c *Coordinator[M]) LeaderChanged(p *replica.Partition) {
 	}
 }
 
-// Find returns the machine's shard of a partition. Errors: NOT_COORDINATOR when this broker does not lead it;
-// COORDINATOR_LOAD_IN_PROGRESS while its log is replayed.
+// Find returns the shard of a partition. Errors: NOT_COORDINATOR if this broker does not lead it;
+// COORDINATOR_LOAD_IN_PROGRESS while its log is being replayed.
 func (c *Coordinator[M]) Find(partition int32) (*Shard[M], error) {
 	s := c.shards.At(partition)
 	switch {
@@ -85,7 +92,8 @@ func (c *Coordinator[M]) Find(partition int32) (*Shard[M], error) {
 	return s, nil
 }
 
-// All walks the shards that are loaded, by partition. Loading says whether there were others.
+// All iterates over the loaded shards in partition order. IsLoading reports whether any were
+// skipped.
 func (c *Coordinator[M]) All(yield func(*Shard[M]) bool) {
 	for _, s := range c.shards.All {
 		if s.loaded && !yield(s) {
@@ -94,7 +102,7 @@ func (c *Coordinator[M]) All(yield func(*Shard[M]) bool) {
 	}
 }
 
-// IsLoading says whether the log of a partition that this broker leads is still being replayed.
+// IsLoading reports whether any shard is still replaying its log.
 func (c *Coordinator[M]) IsLoading() bool {
 	for _, s := range c.shards.All {
 		if !s.loaded {
@@ -104,7 +112,7 @@ func (c *Coordinator[M]) IsLoading() bool {
 	return false
 }
 
-// Stop ends all machines: the broker is stopping, or its log directory failed.
+// Stop resigns all shards, because the broker is stopping or its log directory has failed.
 func (c *Coordinator[M]) Stop() {
 	for _, s := range c.shards.All {
 		s.resign(protocol.ErrNotCoordinator)

@@ -15,36 +15,36 @@ import (
 	"barnabas/core/task"
 )
 
-// Shard is one partition and its machine, in one leader epoch of this broker. The machine uses it as its host: for the time, for
-// timers, and for what comes of a decision.
+// Shard runs the state machine of one partition for one leader epoch. It is the machine's host, and
+// provides the clock, timers, appends and responses.
 type Shard[M Machine] struct {
 	coordinator *Coordinator[M]
 	partition   *replica.Partition
 	machine     M
 	loaded      bool
-	resigned    bool // another epoch began, or the broker stops
+	resigned    bool // a new leader epoch has started, or the broker is stopping
 
-	blocked     ordered.Queue[*decision] // they wait for room in the journal
-	awaitsSpace bool                     // the journal was asked to say when there is some
+	blocked     ordered.Queue[*decision] // decisions waiting for journal space
+	awaitsSpace bool                     // a callback for free journal space is registered
 
-	batch          *record.Builder // what the present decision appends; nil: nothing yet
-	marker         []byte          // or the end of a transaction
-	responses      []func(error)   // what it answers
-	onCommit       []func()        // what follows from it when it is committed
+	batch          *record.Builder // the records of the current decision; nil if none yet
+	marker         []byte          // or else its transaction marker
+	responses      []func(error)   // the responses of the current decision
+	onCommit       []func()        // its OnCommit callbacks
 	pendingCommits ordered.Map[uint64, *pendingCommit]
 	lastCommitID   uint64
 }
 
-// decision is something to decide that may append records.
+// decision is a queued operation that may append records.
 type decision struct {
-	bytes         int  // that its request may add
-	exact         bool // it appends nothing but those bytes
-	transactional bool // what it appends is of a transaction
+	bytes         int  // upper bound on what its request adds
+	exact         bool // it appends at most bytes, regardless of the machine's state
+	transactional bool // its records belong to a transaction
 	decide        func()
 	reject        func(error)
 }
 
-// pendingCommit is what waits until a decision's records are committed.
+// pendingCommit holds the responses that wait for a decision's records to be committed.
 type pendingCommit struct {
 	responses []func(error)
 	wait      *replica.Wait
@@ -58,20 +58,21 @@ func newShard[M Machine](c *Coordinator[M], p *replica.Partition) *Shard[M] {
 	return s
 }
 
-// Machine returns the state machine. Outside of a decision it may only be looked at.
+// Machine returns the state machine. Outside a decision it is read-only.
 func (s *Shard[M]) Machine() M { return s.machine }
 
-// Partition returns the number of the partition.
+// Partition returns the partition number.
 func (s *Shard[M]) Partition() int32 { return s.partition.ID }
 
-// Decide has the machine decide: now, or when the journal has room again, in the order of the calls. bytes bounds what the request
-// itself may append. refuse is called instead when nothing can be appended, and then nothing was decided.
+// Decide runs decide as a decision, immediately or when the journal has space, in call order. bytes
+// bounds what the request itself may append. If nothing can be appended, reject is called instead
+// of decide.
 func (s *Shard[M]) Decide(bytes int, decide func(), reject func(error)) {
 	s.submit(&decision{bytes: bytes, decide: decide, reject: reject})
 }
 
-// DecideBounded is Decide for a decision that appends at most these bytes, whatever the machine's
-// state is. It does not wait for the room that the machine's largest decision needs.
+// DecideBounded is like Decide, for a decision that appends at most bytes regardless of the
+// machine's state. It does not reserve space for the machine's largest decision.
 func (s *Shard[M]) DecideBounded(bytes int, decide func(), reject func(error)) {
 	s.submit(&decision{bytes: bytes, exact: true, decide: decide, reject: reject})
 }
@@ -83,17 +84,18 @@ func (s *Shard[M]) submit(d *decision) {
 	}
 }
 
-// Read has the machine answer from its state, or decide something that appends nothing. It never waits for room.
+// Read runs a decision that appends nothing. It never waits for journal space.
 func (s *Shard[M]) Read(decide func()) {
 	decide()
 	s.flush()
 }
 
-// tryDecide makes a decision, or refuses it. False says that the journal has no room for it yet.
+// tryDecide runs or rejects a decision. It returns false if the journal has no space for it yet.
 func (s *Shard[M]) tryDecide(d *decision) bool {
 	bytes := d.bytes + record.HeaderBytes
 	if !d.exact {
-		// A decision is rejected for its own size only, never for that of the machine's other state.
+		// A decision is rejected for its own size only, never for that of the machine's other
+		// state.
 		bytes = max(bytes, min(bytes+s.machine.MaxDecisionBytes(), s.coordinator.options.MaxBatchBytes))
 	}
 	err := s.checkAppend(bytes)
@@ -142,7 +144,7 @@ func (s *Shard[M]) awaitSpace() {
 	})
 }
 
-// Append adds a record to what the present decision appends. A nil value removes the key.
+// Append adds a record to the current decision. A nil value is a tombstone.
 func (s *Shard[M]) Append(key, value []byte) {
 	if s.batch == nil {
 		s.batch = record.NewBuilder(nil, 0, 0)
@@ -150,11 +152,12 @@ func (s *Shard[M]) Append(key, value []byte) {
 	s.batch.Append(int64(s.coordinator.env.Clock.Wall()), key, value)
 }
 
-// Respond has f called when everything that the log holds after this decision is committed. Its error says that this is not known:
-// the partition is led elsewhere now, or it took too long.
+// Respond calls f when the log is committed up to the end of the current decision. An error means
+// that the outcome is unknown, because the leader changed or the commit timed out.
 func (s *Shard[M]) Respond(f func(error)) { s.responses = append(s.responses, f) }
 
-// flush appends the decision's records and lets its answers wait for them. An answer may begin the next decision at once.
+// flush appends the decision's records and queues its responses. A response callback may start the
+// next decision immediately.
 func (s *Shard[M]) flush() {
 	responses, onCommit, batch := s.responses, s.onCommit, s.marker
 	if s.batch != nil {
@@ -163,7 +166,7 @@ func (s *Shard[M]) flush() {
 	s.batch, s.marker, s.responses, s.onCommit = nil, nil, nil, nil
 	if batch != nil {
 		if err := s.append(batch); err != nil {
-			// The machine has decided what the log does not hold, so it is built anew.
+			// The machine's state is now ahead of the log, so it must be rebuilt.
 			s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("its state is read again, since a record could not be appended: %v", err))
 			for _, f := range responses {
 				f(err)
@@ -208,7 +211,7 @@ func (s *Shard[M]) append(batch []byte) error {
 	return err
 }
 
-// respondWhenCommitted sends the answers when the high watermark has reached that end of the log.
+// respondWhenCommitted sends the responses when the high watermark reaches logEnd.
 func (s *Shard[M]) respondWhenCommitted(logEnd record.Offset, responses []func(error)) {
 	s.lastCommitID++
 	number, c := s.lastCommitID, &pendingCommit{responses: responses}
@@ -237,7 +240,7 @@ func (s *Shard[M]) respondWhenCommitted(logEnd record.Offset, responses []func(e
 	}
 }
 
-// resign ends the machine: it decides nothing more, and what waits gets the error.
+// resign stops the state machine, and fails all pending decisions and responses with err.
 func (s *Shard[M]) resign(err error) {
 	if s.resigned {
 		return
@@ -258,22 +261,23 @@ func (s *Shard[M]) resign(err error) {
 	}
 }
 
-// Now returns the instant of the present step.
+// Now returns the monotonic time of the current event loop step.
 func (s *Shard[M]) Now() task.Instant { return s.coordinator.env.Loop.Now() }
 
-// Wall returns the time of day.
+// Wall returns the wall-clock time.
 func (s *Shard[M]) Wall() env.Timestamp { return s.coordinator.env.Clock.Wall() }
 
-// stallThreshold is how late a timer may be before the loop counts as having stood still, and maxStallExtension how much more time
-// a timer gets for it at most.
+// A timer that is later than stallThreshold indicates a stalled event loop. maxStallExtension
+// limits the extra time that the timer then gets.
 const (
 	stallThreshold       = time.Second
 	maxStallExtension    = 30 * time.Second
 	rejectedTimerBackoff = time.Second
 )
 
-// At has decide called as a decision of its own at the instant, or later if nothing can be appended then. When the loop stood still,
-// whatever the timer waits for had no chance to arrive: the timer is set again for as long as it is late.
+// At runs decide as a separate decision at the given time, or later if nothing can be appended
+// then. If the event loop stalled, the event that the timer waits for had no chance to arrive, so
+// the timer is extended by its lateness.
 func (s *Shard[M]) At(when task.Instant, decide func()) *task.Timer {
 	timer := &task.Timer{}
 	s.arm(timer, when, decide)

@@ -13,14 +13,17 @@ import (
 	"barnabas/core/task"
 )
 
-// loadRetryBackoff is how long a load waits when the log can't be read: there may be no descriptor for its file, or the disk may hang.
+// loadRetryBackoff is the delay before a failed read of the log is retried. The process may be out
+// of file descriptors, or the disk may be hanging.
 const loadRetryBackoff = 100 * time.Millisecond
 
-// load replays the log as of the election into the machine. Nothing that waits is held across a turn but offsets: the shard may be
-// over when the task goes on.
+// load replays the log, up to its end at the time of the election, into the state machine. It keeps
+// only offsets across suspension points, because the shard may have resigned by the time the task
+// resumes.
 func (s *Shard[M]) load(t *task.Task) {
 	log := s.partition.Log
-	release := log.PauseCompaction() // a record that deletes a key must not go before the key's older one was replayed
+	// compaction must not remove a tombstone after the record that it deletes was replayed
+	release := log.PauseCompaction()
 	defer release()
 	logged := false
 	for at, end := log.Start(), log.End(); at < end && !s.resigned; t.Yield() {
@@ -32,14 +35,15 @@ func (s *Shard[M]) load(t *task.Task) {
 			if !logged {
 				s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("offset %d can't be replayed: %v", at, err))
 			}
-			// What is damaged is passed over. Any other error may go away: going on without those records would lose what clients were told.
+			// Corrupt ranges are skipped. Any other error may be transient, and skipping the
+			// records would lose acknowledged state.
 			logged, next = true, log.SkipCorruption(at)
 			if next == at {
 				t.Sleep(s.Now().Add(loadRetryBackoff))
 				continue
 			}
 		}
-		if next <= at { // a hole reaches to the end
+		if next <= at { // a gap extends to the end
 			break
 		}
 		at = next
@@ -54,7 +58,8 @@ func (s *Shard[M]) load(t *task.Task) {
 	}
 }
 
-// replayChunk reads one piece of the log and returns where the next begins. It is small, so that loading a long log holds up nobody.
+// replayChunk replays one chunk of the log and returns the offset of the next. Chunks are small, so
+// that loading a long log does not block the event loop.
 func (s *Shard[M]) replayChunk(t *task.Task, at, end record.Offset) (record.Offset, error) {
 	slice, loadBytes := &storage.Slice{}, s.coordinator.env.Limits.Of(env.LimitGroupLoad)
 	err := s.partition.Log.Read(slice, at, end, loadBytes, true)
@@ -74,7 +79,7 @@ func (s *Shard[M]) replayChunk(t *task.Task, at, end record.Offset) (record.Offs
 		}
 		err = s.partition.Log.Read(slice, at, end, loadBytes, true)
 	}
-	if errors.Is(err, protocol.ErrOffsetOutOfRange) { // retention moved the start meanwhile
+	if errors.Is(err, protocol.ErrOffsetOutOfRange) { // retention has advanced the log start offset
 		return max(at, s.partition.Log.Start()), nil
 	}
 	if err != nil {

@@ -6,7 +6,8 @@ import (
 	"barnabas/core/record"
 )
 
-// Prune deletes the records before the offset, which are committed. The machine says that nobody needs them: it would be built without them.
+// Prune deletes the records before the offset. They must be committed, and a replay without them
+// must produce the same state.
 func (s *Shard[M]) Prune(before record.Offset) {
 	if s.resigned || before <= s.partition.Log.Start() {
 		return

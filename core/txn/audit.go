@@ -2,7 +2,8 @@ package txn
 
 import "barnabas/core/assert"
 
-// Audit looks whether each open transaction has an end in sight. Requires: the log was replayed, and no decision waits.
+// Audit checks that every open transaction will eventually end. Requires: the log has been
+// replayed, and no decision is pending.
 func (s *Transactions) Audit(a *assert.Audit) {
 	for id, t := range s.byID.All {
 		switch {

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// List yields the transactions that a request asks for.
+// List yields the transactions that match the filters of a ListTransactions request.
 func (s *Transactions) List(
 	m *protocol.ListTransactionsRequest, matches func(id string) bool, yield func(protocol.ListTransactionsTransactionState),
 ) {
@@ -26,7 +26,7 @@ func (s *Transactions) List(
 	}
 }
 
-// IsState says whether a state has the name.
+// IsState reports whether name is the name of a transaction state.
 func IsState(name string) bool {
 	for s := empty; s <= completeAbort; s++ {
 		if s.String() == name {
@@ -36,8 +36,8 @@ func IsState(name string) bool {
 	return false
 }
 
-// CompileIDPattern returns what says whether an id matches a regular expression as a whole. An empty one matches all. Errors:
-// INVALID_REGULAR_EXPRESSION.
+// CompileIDPattern returns a function that reports whether a whole transactional ID matches the
+// regular expression. An empty expression matches every ID. Errors: INVALID_REGULAR_EXPRESSION.
 func CompileIDPattern(text string) (func(id string) bool, error) {
 	if text == "" {
 		return func(string) bool { return true }, nil
@@ -49,7 +49,8 @@ func CompileIDPattern(text string) (func(id string) bool, error) {
 	return regex.MatchString, nil
 }
 
-// Describe tells everything of a transactional id. Errors: TRANSACTIONAL_ID_NOT_FOUND.
+// Describe handles DescribeTransactions for one transactional ID. Errors:
+// TRANSACTIONAL_ID_NOT_FOUND.
 func (s *Transactions) Describe(id string) protocol.DescribeTransactionsTransactionState {
 	row := protocol.DescribeTransactionsTransactionState{TransactionalId: id}
 	t := s.byID.At(id)

@@ -1,12 +1,17 @@
-// Package txn decides about transactions: which producer has a transactional id, which partitions its transaction has, and how that ends.
+// Package txn implements the transaction coordinator for one partition of __transaction_state. It
+// tracks which producer owns each transactional ID, the partitions in its transaction, and the
+// outcome.
 //
-// A transaction goes through these states, and each change is one record:
+// It is a state machine on the runtime of package coordinator. Each request or timer runs as one
+// decision, whose records are appended atomically and whose responses are sent when they are
+// committed. Each state transition is one record:
 //
 //	Empty → Ongoing → PrepareCommit or PrepareAbort → CompleteCommit or CompleteAbort → Ongoing …
 //
-// The committed Prepare record decides. The client is answered then, markers go out to all partitions of the transaction, and when each
-// has one, the Complete record follows.
+// The outcome is final once the Prepare record is committed. The coordinator then responds to the
+// client and sends markers to all partitions of the transaction. When every marker is written, it
+// appends the Complete record.
 //
-// What the package does not do: it neither writes markers nor finds out where partitions are, and it knows nothing of the records that
-// producers write.
+// The package does not write the markers or locate partitions (see Options.WriteMarkers), and it
+// never sees the producers' records.
 package txn

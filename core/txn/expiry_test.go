@@ -10,7 +10,7 @@ import (
 	"barnabas/core/record"
 )
 
-// All expired ids are deleted in one check, in batches that are bounded in count and in bytes.
+// All expired IDs are deleted in one check, in batches that are bounded in count and in bytes.
 func TestIDsExpireInSeveralBatches(t *testing.T) {
 	const ids = 2*maxExpiredPerBatch + 1
 	d := newFakeHost(t)

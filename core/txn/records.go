@@ -9,7 +9,8 @@ import (
 	"barnabas/core/record"
 )
 
-// toRecord is the transaction as its record has it. What version 0 has no place for is not needed under the protocol of that time.
+// toRecord converts the transaction to its record. The fields that version 0 lacks are not needed
+// before transaction.version 2.
 func (t *transaction) toRecord(version int16) *protocol.TransactionLogValue {
 	v := protocol.NewTransactionLogValue()
 	v.ProducerId, v.ProducerEpoch = t.producerID, t.epoch
@@ -27,7 +28,7 @@ func (t *transaction) toRecord(version int16) *protocol.TransactionLogValue {
 	return v
 }
 
-// Replay applies a batch of the log.
+// Replay applies a batch from the log.
 func (s *Transactions) Replay(batch []byte) error {
 	h, err := record.Check(batch)
 	if err != nil {
@@ -49,7 +50,7 @@ func (s *Transactions) Replay(batch []byte) error {
 	return failed
 }
 
-// apply makes the state what a record says.
+// apply applies a record to the state.
 func (s *Transactions) apply(key, value []byte) error {
 	k, err := protocol.TransactionState.DecodeKey(key)
 	if err != nil {
@@ -83,20 +84,20 @@ func (s *Transactions) apply(key, value []byte) error {
 	return nil
 }
 
-// epochBeforeEnd returns the epoch that the producer had before the end of its transaction gave it another one: it may ask for that end once more. -1:
-// there is none.
+// epochBeforeEnd returns the producer's epoch before the end of its transaction bumped it, or -1.
+// The producer may retry EndTxn with that epoch.
 func (t *transaction) epochBeforeEnd() int16 {
 	switch {
 	case t.clientVersion < epochBumpVersion || t.state == empty || t.state == ongoing:
 		return noEpoch
 	case t.epoch == 0:
-		return maxProducerEpoch // of the producer id before
+		return maxProducerEpoch // the last epoch of the previous producer ID
 	}
 	return t.epoch - 1
 }
 
-// scheduleExpiry schedules the next check for expired ids. Checks fall on multiples of the interval by
-// the wall clock, so that restarts and coordinator changes do not postpone them.
+// scheduleExpiry schedules the next check for expired IDs. Checks fall on wall-clock multiples of
+// the interval, so that restarts and coordinator changes do not postpone them.
 func (s *Transactions) scheduleExpiry() {
 	interval := s.options.ExpirationInterval
 	delay := interval - time.Duration(int64(s.host.Wall())%interval.Milliseconds())*time.Millisecond
@@ -107,13 +108,13 @@ func (s *Transactions) scheduleExpiry() {
 }
 
 const (
-	// maxExpiredPerBatch is how many ids one decision deletes.
+	// maxExpiredPerBatch limits the IDs that one decision deletes.
 	maxExpiredPerBatch = 100
 	// expiryBatchDelay separates the decisions of one check.
 	expiryBatchDelay = time.Millisecond
 )
 
-// expire deletes the ids that have expired by wall. Those that do not fit into one batch follow in
+// expire deletes the IDs that have expired by wall. Those that do not fit into one batch follow in
 // further decisions.
 func (s *Transactions) expire(wall int64) {
 	var expired []string

@@ -10,13 +10,16 @@ import (
 	"barnabas/core/protocol"
 )
 
-// ErrNeedsID is an answer to try again with an unused producer id: there is none yet, or the epochs of the present one have run out.
+// ErrNeedsID tells the caller to retry with a fresh producer ID, because the transactional ID has
+// none yet or its epochs are exhausted.
 var ErrNeedsID = errors.New("an unused producer id is needed")
 
-// InitProducerID makes a producer the only one that has the transactional id. unused is a producer id that nobody had, or -1.
+// InitProducerID makes a producer the only owner of a transactional ID, fencing earlier ones.
+// freshID is an unused producer ID, or -1.
 //
-// Errors: INVALID_TRANSACTION_TIMEOUT; CONCURRENT_TRANSACTIONS while the transaction before is ending, also because this call aborts it;
-// PRODUCER_FENCED for a producer that another one has replaced; those of RejectAhead.
+// Errors: INVALID_TRANSACTION_TIMEOUT; CONCURRENT_TRANSACTIONS while the previous transaction is
+// completing, including when this call aborts it; PRODUCER_FENCED for a producer that has been
+// replaced; those of RejectAhead.
 func (s *Transactions) InitProducerID(m *protocol.InitProducerIdRequest, freshID int64, reply func(producer int64, epoch int16, err error)) {
 	fail := func(err error) { s.host.Respond(func(error) { reply(noProducer, noEpoch, err) }) }
 	timeout := time.Duration(m.TransactionTimeoutMs) * time.Millisecond
@@ -35,7 +38,7 @@ func (s *Transactions) InitProducerID(m *protocol.InitProducerIdRequest, freshID
 		}
 		t = &transaction{id: m.TransactionalId.Value, producerID: freshID, previousProducerID: noProducer, nextProducerID: noProducer, epoch: noEpoch, lastEpoch: noEpoch}
 		s.byID.Set(t.id, t)
-		m.ProducerId = noProducer // its memory was lost here: it gets a new id
+		m.ProducerId = noProducer // the coordinator has no record of it, so it gets a new ID
 	}
 	hasProducerID, isRetry := m.ProducerId != noProducer, t.isRetry(m.ProducerId, m.ProducerEpoch)
 	switch isPrevious := m.ProducerId == t.previousProducerID && m.ProducerEpoch >= maxProducerEpoch; {
@@ -72,20 +75,20 @@ func (s *Transactions) InitProducerID(m *protocol.InitProducerIdRequest, freshID
 	case !isRetry:
 		fail(protocol.ErrProducerFenced)
 		return
-	} // else it asks again, since it did not get the answer
+	} // otherwise this is a retry after a lost response
 	t.timeout, t.startTimestamp, t.clientVersion = timeout, -1, 0
 	s.transitionTo(t, empty)
 	producer, epoch := t.producerID, t.epoch
 	s.host.Respond(func(err error) { reply(producer, epoch, err) })
 }
 
-// isRetry reports whether the producer id and epoch are those that the last epoch bump replaced, and
-// that their producer may still retry with.
+// isRetry reports whether the producer ID and epoch are those that the last epoch bump replaced,
+// and that their producer may still retry with.
 func (t *transaction) isRetry(producer int64, epoch int16) bool {
 	if t.lastEpoch == noEpoch || epoch != t.lastEpoch {
 		return false
 	}
-	if t.lastEpoch > t.epoch { // the epochs ran out, and the producer id changed
+	if t.lastEpoch > t.epoch { // the epochs were exhausted, and the producer ID changed
 		return producer == t.previousProducerID
 	}
 	return producer == t.producerID
@@ -93,9 +96,9 @@ func (t *transaction) isRetry(producer int64, epoch int16) bool {
 
 // RejectAhead rejects a producer whose epoch is newer than the stored one, and reports whether it
 // did. Either another coordinator has replaced this one and issued the epoch, or the log has lost
-// records. Fencing is fatal for a client, so the coordinator first rewrites the transaction's record,
-// which a replaced one cannot commit. Errors: PRODUCER_FENCED once the record is committed; otherwise
-// the retriable error of the commit.
+// records. Fencing is fatal for a client, so the coordinator first rewrites the transaction's
+// record, which a replaced one cannot commit. Errors: PRODUCER_FENCED once the record is committed;
+// otherwise the retriable error of the commit.
 func (s *Transactions) RejectAhead(id string, producer int64, epoch int16, reply func(error)) bool {
 	t := s.byID.At(id)
 	if t == nil || t.producerID != producer || epoch <= t.epoch {
@@ -108,9 +111,9 @@ func (s *Transactions) RejectAhead(id string, producer int64, epoch int16, reply
 	return true
 }
 
-// validateProducer returns the transaction that a producer means. Errors: INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED;
-// CONCURRENT_TRANSACTIONS for the id that EndTxn gave a producer without epochs left, until that transaction is complete.
-// Requires: RejectAhead has returned false.
+// validateProducer returns the producer's transaction. Errors: INVALID_PRODUCER_ID_MAPPING,
+// PRODUCER_FENCED; CONCURRENT_TRANSACTIONS for the new ID that EndTxn gave a producer with
+// exhausted epochs, until that transaction is complete. Requires: RejectAhead has returned false.
 func (s *Transactions) validateProducer(id string, producer int64, epoch int16) (*transaction, error) {
 	t := s.byID.At(id)
 	switch {
@@ -126,8 +129,9 @@ func (s *Transactions) validateProducer(id string, producer int64, epoch int16) 
 	return t, nil
 }
 
-// AddPartitions puts partitions into the transaction, which begins with the first. Errors: as of find; CONCURRENT_TRANSACTIONS while the one before
-// is ending; INVALID_REQUEST for more partitions than a transaction may have.
+// AddPartitions adds partitions to the transaction, starting it if necessary. Errors: those of
+// validateProducer; CONCURRENT_TRANSACTIONS while the previous transaction is completing;
+// INVALID_REQUEST if the transaction would have too many partitions.
 func (s *Transactions) AddPartitions(id string, producer int64, epoch int16, topics []protocol.AddPartitionsToTxnTopic, reply func(error)) {
 	if s.RejectAhead(id, producer, epoch, reply) {
 		return
@@ -153,7 +157,8 @@ func (s *Transactions) AddPartitions(id string, producer int64, epoch int16, top
 	s.respond(err, reply)
 }
 
-// respond replies when the decision is committed. An error of its own is told rather than that this is not known.
+// respond replies when the decision is committed. err takes precedence over an error from the
+// commit.
 func (s *Transactions) respond(err error, reply func(error)) {
 	s.host.Respond(func(commitErr error) {
 		if err == nil {
@@ -174,7 +179,7 @@ func (t *transaction) hasPartitions(topics []protocol.AddPartitionsToTxnTopic) b
 	return true
 }
 
-// partitionsBytes is about what the transaction's partitions take in its record.
+// partitionsBytes estimates the size of the transaction's partitions in its record.
 func (t *transaction) partitionsBytes() int { return partitionsBytes(t.partitions()) }
 
 func partitionsBytes(topics []protocol.AddPartitionsToTxnTopic) (n int) {
@@ -184,8 +189,9 @@ func partitionsBytes(topics []protocol.AddPartitionsToTxnTopic) (n int) {
 	return n
 }
 
-// VerifyPartition says whether a partition is in the producer's open transaction. Errors: as of find; TRANSACTION_ABORTABLE if it is not;
-// CONCURRENT_TRANSACTIONS while that is ending. Requires: RejectAhead has returned false.
+// VerifyPartition checks that a partition is in the producer's open transaction. Errors: those of
+// validateProducer; TRANSACTION_ABORTABLE if it is not; CONCURRENT_TRANSACTIONS while the
+// transaction is completing. Requires: RejectAhead has returned false.
 func (s *Transactions) VerifyPartition(id string, producer int64, epoch int16, topic string, partition int32) error {
 	t, err := s.validateProducer(id, producer, epoch)
 	switch {
@@ -199,14 +205,16 @@ func (s *Transactions) VerifyPartition(id string, producer int64, epoch int16, t
 	return nil
 }
 
-// epochBumpVersion is the transaction.version whose clients get a new epoch with each end.
+// epochBumpVersion is the transaction.version that bumps the producer epoch at the end of every
+// transaction (KIP-890).
 const epochBumpVersion = 2
 
-// EndTxn commits or aborts a transaction. bumps says that the client's protocol gives the producer a new epoch with each end, which it learns
-// from the answer; unused is a producer id that nobody had, or -1.
+// EndTxn commits or aborts a transaction. bumpsEpoch is set if the client's protocol version bumps
+// the producer epoch at the end of every transaction; the response carries the new epoch. freshID
+// is an unused producer ID, or -1.
 //
-// Errors: as of find; ErrNeedsID; CONCURRENT_TRANSACTIONS while it is ending; INVALID_TXN_STATE if it has ended the other way, or there is
-// none.
+// Errors: those of validateProducer; ErrNeedsID; CONCURRENT_TRANSACTIONS while the transaction is
+// completing; INVALID_TXN_STATE if it had the opposite outcome, or if there is none.
 func (s *Transactions) EndTxn(
 	m *protocol.EndTxnRequest, bumpsEpoch bool, freshID int64, reply func(producer int64, epoch int16, err error),
 ) {
@@ -226,7 +234,7 @@ func (s *Transactions) EndTxn(
 	case err != nil:
 	case t.state.isPrepared():
 		err = protocol.ErrConcurrentTransactions
-	case t.state == ongoing, bumpsEpoch && !m.Committed: // there is an abort without a transaction, too: the producer wants a new epoch
+	case t.state == ongoing, bumpsEpoch && !m.Committed: // an abort without a transaction requests a new epoch
 	case !bumpsEpoch && (t.state == completeCommit && m.Committed || t.state == completeAbort && !m.Committed):
 		done(t.producerID, t.epoch, nil)
 		return
@@ -241,7 +249,7 @@ func (s *Transactions) EndTxn(
 		done(noProducer, noEpoch, err)
 		return
 	}
-	producer, epoch := t.producerID, t.epoch // as the client goes on
+	producer, epoch := t.producerID, t.epoch // what the client continues with
 	t.clientVersion = 0
 	if bumpsEpoch {
 		t.clientVersion, t.lastEpoch = epochBumpVersion, t.epoch
@@ -274,7 +282,7 @@ func (s *Transactions) retryEnd(t *transaction, commit bool, freshID int64, repl
 	case t.epoch > maxProducerEpoch && freshID < 0:
 		reply(noProducer, noEpoch, ErrNeedsID)
 		return
-	case t.epoch > maxProducerEpoch: // the coordinator's abort took the epoch that no producer gets
+	case t.epoch > maxProducerEpoch: // the coordinator's abort used the epoch that is reserved for fencing
 		t.previousProducerID, t.producerID, t.epoch = t.producerID, freshID, 0
 		s.transitionTo(t, t.state)
 	}

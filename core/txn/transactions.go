@@ -12,45 +12,49 @@ import (
 	"barnabas/core/task"
 )
 
-// Host is where transactions live. What Append, Answer and Committed are told during a call belongs to one decision: the records are
-// appended together, and the answers leave when they are committed.
+// Host is the coordinator runtime that Transactions runs on. All calls to Append, Respond and
+// OnCommit during one call into Transactions form one decision: the records are appended
+// atomically, and the responses are sent when they are committed.
 type Host interface {
 	Now() task.Instant
 	Wall() env.Timestamp
-	// At has decide called as a decision of its own.
+	// At schedules decide to run as a separate decision.
 	At(when task.Instant, decide func()) *task.Timer
-	// Append adds a record. A nil value removes the key.
+	// Append adds a record to the decision. A nil value is a tombstone.
 	Append(key, value []byte)
-	// Respond has f called when the decision is committed, or with an error when that is not known.
+	// Respond calls f when the decision is committed, or with an error if the outcome is unknown.
 	Respond(f func(error))
-	// OnCommit has f called when the decision is committed, however long that takes. If this broker stops leading before, it is not called.
+	// OnCommit calls f when the decision is committed, without a timeout. If this broker loses
+	// leadership first, f is not called.
 	OnCommit(f func())
 }
 
-// Options are what transactions need besides their host.
+// Options holds the configuration and dependencies of Transactions.
 type Options struct {
 	MaxTimeout time.Duration // transaction.max.timeout.ms
 	Expiration time.Duration // transactional.id.expiration.ms
 	// ExpirationInterval is transaction.remove.expired.transaction.cleanup.interval.ms.
 	ExpirationInterval time.Duration
-	// MaxPartitionsBytes bounds what the names and numbers of one transaction's partitions take: its record has to fit into one batch.
+	// MaxPartitionsBytes limits the encoded size of one transaction's partitions, because its
+	// record must fit into one batch.
 	MaxPartitionsBytes int
-	// Version returns the finalised transaction.version.
+	// Version returns the finalized transaction.version.
 	Version func() int16
-	// WriteMarkers has the end written to all partitions of a transaction, and calls done when all have it.
+	// WriteMarkers writes the marker to all partitions of a transaction, and then calls the
+	// function.
 	WriteMarkers func(Marker, func())
 }
 
-// Marker is how a transaction ended, as markers say it.
+// Marker describes the markers that end a transaction.
 type Marker struct {
 	Producer  int64
 	Epoch     int16
 	Committed bool
-	Version   int16 // of the client's protocol
+	Version   int16 // the transaction version of the client
 	Topics    []protocol.AddPartitionsToTxnTopic
 }
 
-// state is where a transaction is. The numbers are those of Kafka's records.
+// state is the state of a transaction. The values are those of Kafka's records.
 type state int8
 
 const (
@@ -66,36 +70,37 @@ func (s state) String() string {
 	return [...]string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort"}[s]
 }
 
-// isPrepared says whether it is decided how the transaction ends, and some partitions may not know it yet.
+// isPrepared reports whether the outcome is decided, but some markers may not be written yet.
 func (s state) isPrepared() bool { return s == prepareCommit || s == prepareAbort }
 
 const (
 	noProducer = int64(-1)
 	noEpoch    = int16(-1)
-	// maxProducerEpoch is the last epoch that a producer gets. One more is left for the coordinator, to fence it.
+	// maxProducerEpoch is the highest epoch that a producer gets. The next one is reserved for
+	// fencing it.
 	maxProducerEpoch = int16(1<<15 - 2)
 )
 
-// transaction is what a transactional id stands for.
+// transaction is the state of a transactional ID.
 type transaction struct {
 	id                 string
 	producerID         int64
-	previousProducerID int64 // the producer id before this one
-	nextProducerID     int64 // the one that follows when the transaction has ended, since epochs have run out
+	previousProducerID int64
+	nextProducerID     int64 // takes over when this transaction ends, if the epochs are exhausted
 	epoch              int16
 	lastEpoch          int16 // the previous epoch, if its producer may still retry with it
 	timeout            time.Duration
 	state              state
-	topics             ordered.Map[string, []int32] // ascending partitions
-	startTimestamp     int64                        // by the wall clock, in milliseconds; -1: it has not begun
+	topics             ordered.Map[string, []int32] // topic → sorted partitions
+	startTimestamp     int64                        // wall-clock time in milliseconds; -1 if not started
 	updateTimestamp    int64
-	clientVersion      int16 // of the client's protocol
+	clientVersion      int16 // the transaction version of the client
 
-	transitions int // so far: what was begun before one does not count after it
+	transitions int // counts state transitions, to invalidate callbacks from earlier states
 	timer       *task.Timer
 }
 
-// Transactions is the transactions of one partition of __transaction_state.
+// Transactions is the transaction coordinator for one partition of __transaction_state.
 type Transactions struct {
 	host    Host
 	options Options
@@ -103,18 +108,19 @@ type Transactions struct {
 	ages    env.RetentionClock
 }
 
-// New returns the transactions of an empty log.
+// New returns the state for an empty log.
 func New(host Host, o Options) *Transactions { return &Transactions{host: host, options: o} }
 
-// recordOverheadBytes is more than what a record takes besides the names in it.
+// recordOverheadBytes is an upper bound on the size of a record without its names.
 const recordOverheadBytes = 4 << 10
 
-// MaxDecisionBytes bounds what one decision appends besides what its request brings along: the record of a transaction with all its partitions.
+// MaxDecisionBytes returns an upper bound on what one decision appends in addition to the data of
+// its request: a transaction's record with all its partitions.
 func (s *Transactions) MaxDecisionBytes() int {
 	return recordOverheadBytes + s.options.MaxPartitionsBytes
 }
 
-// Resigned has nothing to do: nobody waits here for a later decision.
+// Resigned does nothing, because no request waits for a later decision.
 func (s *Transactions) Resigned(error) {}
 
 // Loaded resumes the transactions of the log. An ongoing one gets the rest of its timeout, and the
@@ -135,7 +141,8 @@ func (s *Transactions) Loaded() {
 	s.scheduleExpiry()
 }
 
-// transitionTo writes down what the transaction has become. Its time runs from when it begins.
+// transitionTo changes the transaction's state and writes its record. The timeout starts when the
+// transaction becomes ongoing.
 func (s *Transactions) transitionTo(t *transaction, to state) {
 	staysOngoing := t.state == ongoing && to == ongoing
 	t.state, t.updateTimestamp = to, int64(s.host.Wall())
@@ -153,8 +160,8 @@ func (s *Transactions) transitionTo(t *transaction, to state) {
 	}
 }
 
-// remainingTimeout returns the rest of the timeout by the recorded start. The start may come from another
-// broker's clock, so the result never exceeds the whole timeout.
+// remainingTimeout returns the time left according to the recorded start. The start may come from
+// another broker's clock, so the result is capped at the full timeout.
 func (t *transaction) remainingTimeout(wall env.Timestamp) time.Duration {
 	elapsed := int64(wall) - t.startTimestamp - 1 // both times are truncated to milliseconds
 	return t.timeout - time.Duration(min(max(elapsed, 0), t.timeout.Milliseconds()))*time.Millisecond
@@ -171,9 +178,10 @@ func (s *Transactions) startTimeout(t *transaction, delay time.Duration) {
 	})
 }
 
-// fenceAndAbort aborts the transaction in a new epoch, so that its producer can neither write to it nor commit
-// it. Under transaction.version 2 the abort counts as the producer's own (KIP-890): an EndTxn that
-// aborts or an InitProducerId with the previous epoch is a retry, and returns the new epoch.
+// fenceAndAbort aborts the transaction in a new epoch, so that its producer can neither write to it
+// nor commit it. Under transaction.version 2 the abort counts as the producer's own (KIP-890): an
+// EndTxn that aborts or an InitProducerId with the previous epoch is a retry, and returns the new
+// epoch.
 func (s *Transactions) fenceAndAbort(t *transaction) {
 	t.lastEpoch, t.clientVersion = noEpoch, 0
 	canBump := t.epoch <= maxProducerEpoch
@@ -190,7 +198,8 @@ func (s *Transactions) fenceAndAbort(t *transaction) {
 	s.sendMarkers(t)
 }
 
-// sendMarkers has the markers go out when the decision that is being made is committed, and completes the transaction when all are written.
+// sendMarkers sends the markers once the current decision is committed, and completes the
+// transaction when all are written.
 func (s *Transactions) sendMarkers(t *transaction) {
 	end := Marker{
 		Producer: t.producerID, Epoch: t.epoch, Committed: t.state == prepareCommit, Version: t.clientVersion, Topics: t.partitions(),
@@ -227,13 +236,12 @@ func (t *transaction) partitions() (all []protocol.AddPartitionsToTxnTopic) {
 	return all
 }
 
-// hasPartition says whether the partition is in the transaction.
+// hasPartition reports whether the partition is in the transaction.
 func (t *transaction) hasPartition(topic string, partition int32) bool {
 	_, found := slices.BinarySearch(t.topics.At(topic), partition)
 	return found
 }
 
-// addPartition puts a partition into the transaction.
 func (t *transaction) addPartition(topic string, partition int32) {
 	all := t.topics.At(topic)
 	if i, found := slices.BinarySearch(all, partition); !found {

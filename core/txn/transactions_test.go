@@ -13,7 +13,7 @@ import (
 	"barnabas/core/task"
 )
 
-// fakeHost is a Host whose decisions are committed at once.
+// fakeHost is a Host that commits every decision immediately.
 type fakeHost struct {
 	t              *testing.T
 	loop           *task.Loop
@@ -23,12 +23,12 @@ type fakeHost struct {
 	responses      []func(error)
 	onCommit       []func()
 	markers        []Marker
-	pendingMarkers []func() // of ends whose markers are not written yet
+	pendingMarkers []func() // callbacks of marker writes in flight
 	machine        *Transactions
 	nextProducerID int64
-	failure        error         // of every commit
+	failure        error         // returned by every commit
 	version        int16         // transaction.version
-	skew           time.Duration // of the wall clock
+	skew           time.Duration // added to the wall clock
 }
 
 func newFakeHost(t *testing.T) *fakeHost {
@@ -100,7 +100,7 @@ func (d *fakeHost) advance(span time.Duration) {
 	}
 }
 
-// completeMarkers has all markers that are on their way be written.
+// completeMarkers completes all marker writes in flight.
 func (d *fakeHost) completeMarkers() {
 	marked := d.pendingMarkers
 	d.pendingMarkers = nil
@@ -120,7 +120,7 @@ func formatResult(producer int64, epoch int16, err error) string {
 	return fmt.Sprintf("%d/%d", producer, epoch)
 }
 
-// init asks for the id "shop", as a producer that has an epoch already or none.
+// init calls InitProducerID for the transactional ID "shop", with or without an existing epoch.
 func (d *fakeHost) init(producer int64, epoch int16) (text string) {
 	m := protocol.NewInitProducerIdRequest()
 	m.TransactionalId, m.TransactionTimeoutMs, m.ProducerId, m.ProducerEpoch = protocol.String("shop"), 30_000, producer, epoch
@@ -194,7 +194,8 @@ func TestANewProducerFencesTheOld(t *testing.T) {
 	d.expect("its answer was lost", d.init(1001, 2), "1001/3")
 }
 
-// Another coordinator has given the producer a newer epoch, and this one does not know yet that it is none any more.
+// Another coordinator has given the producer a newer epoch, and this one does not know yet that it
+// was replaced.
 func TestAReplacedCoordinatorFencesNobody(t *testing.T) {
 	d := newFakeHost(t)
 	d.expect("the first", d.init(-1, -1), "1001/0")
@@ -236,7 +237,7 @@ func TestATransactionEndsWithItsTime(t *testing.T) {
 	d.expect("its producer", d.add(1001, 0), "PRODUCER_FENCED")
 }
 
-// Whoever coordinates next goes on where the log ends.
+// A new coordinator resumes from the state in the log.
 func TestANewCoordinatorEndsWhatWasDecided(t *testing.T) {
 	d := newFakeHost(t)
 	d.init(-1, -1)
@@ -287,7 +288,7 @@ func TestEachEndHasItsEpoch(t *testing.T) {
 	d.expect("the next producer id", d.add(1002, 0), "1002/0")
 }
 
-// A transaction's record has to fit into one batch, however small the journal is.
+// A transaction's record must fit into one batch, however small the journal is.
 func TestPartitionsOfATransactionAreBounded(t *testing.T) {
 	d := newFakeHost(t)
 	d.expect("the first producer", d.init(-1, -1), "1001/0")
