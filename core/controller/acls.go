@@ -8,10 +8,11 @@ import (
 	"barnabas/core/security"
 )
 
-// maxACLsPerRequest is how many ACLs one request may make or remove, as in Kafka.
+// maxACLsPerRequest limits the ACLs that one request may create or delete, as in Kafka.
 const maxACLsPerRequest = 10_000
 
-// CreateACLs adds rules. One that is there is not added again. Rules that deny come first: if others are lost, nobody may do too much.
+// CreateACLs adds the ACLs that do not exist yet. DENY entries are written first, so that losing
+// the later records cannot grant too much access.
 func (c *Controller) CreateACLs(m *protocol.CreateAclsRequest) (records []protocol.Record, response *protocol.CreateAclsResponse) {
 	response = protocol.NewCreateAclsResponse()
 	var allows []protocol.Record
@@ -49,7 +50,7 @@ func aclOf(m *protocol.AclCreation) security.ACL {
 	}
 }
 
-// checkACL refuses what Kafka's controllers refuse.
+// checkACL validates an ACL by the rules of Kafka's controller.
 func checkACL(m *protocol.AclCreation, a security.ACL) *apiError {
 	switch {
 	case !a.Resource.IsKnown() || a.Resource == security.ResourceAny:
@@ -70,7 +71,7 @@ func checkACL(m *protocol.AclCreation, a security.ACL) *apiError {
 	return nil
 }
 
-// newACLID draws an id that no ACL has.
+// newACLID generates an unused ACL ID.
 func (c *Controller) newACLID(index int) protocol.UUID {
 	for try := uint64(0); ; try++ {
 		id := protocol.UUID(c.random.UUID(env.StreamACLID, uint64(c.image.End), uint64(index), try))
@@ -80,7 +81,8 @@ func (c *Controller) newACLID(index int) protocol.UUID {
 	}
 }
 
-// DeleteACLs removes the rules that filters find. Rules that allow go first: if others stay, nobody may do too much.
+// DeleteACLs deletes the ACLs that match the filters. ALLOW entries are deleted first, so that
+// losing the later records cannot grant too much access.
 func (c *Controller) DeleteACLs(m *protocol.DeleteAclsRequest) (records []protocol.Record, response *protocol.DeleteAclsResponse) {
 	response = protocol.NewDeleteAclsResponse()
 	var denies []protocol.Record
@@ -117,7 +119,7 @@ func (c *Controller) DeleteACLs(m *protocol.DeleteAclsRequest) (records []protoc
 		}
 		response.FilterResults = append(response.FilterResults, row)
 	}
-	if len(removed) > maxACLsPerRequest { // a part of them could be overlooked in a long answer
+	if len(removed) > maxACLsPerRequest { // a partial result could go unnoticed in a long response
 		response.FilterResults = nil
 		for range m.Filters {
 			row := protocol.NewDeleteAclsFilterResult()

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// AlterPartition changes the in-sync replicas of partitions, as their leader asks.
+// AlterPartition handles a leader's request to change the ISR of its partitions.
 func (c *Controller) AlterPartition(m *protocol.AlterPartitionRequest) (records []protocol.Record, response *protocol.AlterPartitionResponse) {
 	response = protocol.NewAlterPartitionResponse()
 	if b, ok := c.image.Brokers.Get(m.BrokerId); !ok || b.Epoch != m.BrokerEpoch {
@@ -26,7 +26,7 @@ func (c *Controller) AlterPartition(m *protocol.AlterPartitionRequest) (records 
 				records = append(records, change...)
 				if after.Leader == m.BrokerId {
 					row.LeaderId, row.LeaderEpoch, row.Isr, row.PartitionEpoch = after.Leader, after.LeaderEpoch, after.ISR, after.PartitionEpoch
-				} else { // the change has ended a move, and who asked is no replica any more
+				} else { // the change completed a reassignment that removed the requesting broker
 					row.ErrorCode = protocol.ErrNewLeaderElected
 				}
 			}
@@ -37,8 +37,9 @@ func (c *Controller) AlterPartition(m *protocol.AlterPartitionRequest) (records 
 	return records, response
 }
 
-// validateISRChange says whether the broker may give a partition these in-sync replicas. A replica comes back with the broker epoch of the
-// process that has caught up: a later one may have lost what that one had (KIP-903).
+// validateISRChange checks that the broker may give a partition this ISR. Each replica must be
+// named with the broker epoch of the process that caught up, because a later incarnation may have
+// lost records (KIP-903).
 func (c *Controller) validateISRChange(leader int32, topic protocol.UUID, request *protocol.AlterPartitionRequestPartitionData) (*partitionChange, protocol.Error) {
 	p := c.image.Partition(topic, request.PartitionIndex)
 	switch {
@@ -47,13 +48,13 @@ func (c *Controller) validateISRChange(leader int32, topic protocol.UUID, reques
 	case p == nil:
 		return nil, protocol.ErrUnknownTopicOrPartition
 	case request.LeaderEpoch > p.LeaderEpoch || request.PartitionEpoch > p.PartitionEpoch:
-		return nil, protocol.ErrNotController // the broker knows more than this controller
+		return nil, protocol.ErrNotController // the broker has newer metadata than this controller
 	}
 	if code := checkLeadership(p, leader, request); code != protocol.ErrNone {
 		return nil, code
 	}
 	members := request.NewIsrWithEpochs
-	for _, id := range request.NewIsr { // version 2 names no epochs
+	for _, id := range request.NewIsr { // version 2 has no broker epochs
 		members = append(members, protocol.BrokerState{BrokerId: id, BrokerEpoch: c.brokerEpoch(id)})
 	}
 	t, recovering := c.newPartitionChange(p), request.LeaderRecoveryState == leaderRecovering
@@ -76,8 +77,8 @@ func (c *Controller) validateISRChange(leader int32, topic protocol.UUID, reques
 	return t, protocol.ErrNone
 }
 
-// checkLeadership fences a request that is not from the partition's current leader, or that is based
-// on an outdated partition epoch.
+// checkLeadership fences a request that is not from the partition's current leader, or that is
+// based on an outdated partition epoch.
 func checkLeadership(p *metadata.Partition, leader int32, request *protocol.AlterPartitionRequestPartitionData) protocol.Error {
 	if mutant.On(mutant.DeposedObeyed) {
 		return protocol.ErrNone
@@ -93,7 +94,7 @@ func checkLeadership(p *metadata.Partition, leader int32, request *protocol.Alte
 	return protocol.ErrNone
 }
 
-// brokerEpoch returns the epoch of a broker that is registered, or -1.
+// brokerEpoch returns the epoch of a registered broker, or -1.
 func (c *Controller) brokerEpoch(broker int32) int64 {
 	if b, ok := c.image.Brokers.Get(broker); ok {
 		return b.Epoch

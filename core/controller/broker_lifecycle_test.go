@@ -8,7 +8,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// sendRegistration registers a broker by its request, and returns the answer. Its data are in directory dir.
+// sendRegistration sends a BrokerRegistration for a broker with log directory dir, and returns the
+// response.
 func (r *harness) sendRegistration(id int32, process, dir byte, previous int64, isAlive bool) *protocol.BrokerRegistrationResponse {
 	m := protocol.NewBrokerRegistrationRequest()
 	m.BrokerId, m.IncarnationId, m.PreviousBrokerEpoch, m.LogDirs = id, protocol.UUID{process}, previous, []protocol.UUID{{1, 15: dir}}
@@ -17,7 +18,7 @@ func (r *harness) sendRegistration(id int32, process, dir byte, previous int64, 
 	return response
 }
 
-// A broker that may have lost something is in sync with nobody, except where nobody else is.
+// A broker that may have lost records leaves every ISR, except where it is the last member.
 func TestABrokerThatLostSomethingLeavesTheISR(t *testing.T) {
 	for _, whole := range []bool{true, false} {
 		r := newHarness(t, 3)
@@ -52,7 +53,8 @@ func TestTwoBrokersOfOneIDAreToldApart(t *testing.T) {
 	}
 }
 
-// heartbeat sends one, and says what came of it. If the broker stops, the others know who leads now or they don't.
+// heartbeat sends a heartbeat and describes the response. stops requests a controlled shutdown, and
+// known says that the other brokers have seen the new leaders.
 func (r *harness) heartbeat(id int32, epoch, offset int64, stops, known bool) string {
 	m := protocol.NewBrokerHeartbeatRequest()
 	m.BrokerId, m.BrokerEpoch, m.CurrentMetadataOffset, m.WantShutDown = id, epoch, offset, stops
@@ -93,7 +95,8 @@ func TestHeartbeats(t *testing.T) {
 	}
 }
 
-// A leader's wish counts only if it knows how the partition stands, and for replicas that live under the epoch they caught up in.
+// An ISR change is accepted only from a leader with current epochs, and only for active replicas
+// whose broker epoch is the one in which they caught up.
 func TestAlterPartition(t *testing.T) {
 	r := newHarness(t, 5)
 	r.create(assigned("t", []int32{1, 2, 3, 5}))

@@ -10,25 +10,28 @@ import (
 	"barnabas/core/record"
 )
 
-// Registration is a broker's incarnation that asks to take part.
+// Registration describes a broker incarnation that asks to register.
 type Registration struct {
 	ID          int32
 	Incarnation protocol.UUID
 	EndPoints   []protocol.BrokerEndpoint
 	LogDirs     []protocol.UUID
 	Rack        protocol.NullString
-	Features    []protocol.BrokerFeature // that it knows; none: it does not say
-	// NoKnownLoss says that the broker knows of no loss since its previous incarnation registered (rule S10).
+	Features    []protocol.BrokerFeature // the features that it supports; empty if it does not report them
+	// NoKnownLoss is set if the broker knows of no data loss since its previous incarnation
+	// registered (rule S10).
 	NoKnownLoss bool
-	// Unverified says that no clean shutdown proves that, and that the broker can report its logs.
+	// Unverified is set if no clean shutdown confirms NoKnownLoss, and the broker can report its
+	// logs.
 	Unverified bool
 }
 
 // Register registers a broker's new incarnation as fenced, and ends the previous one's leaderships.
-// A broker with a sign of loss leaves each ISR and ELR (withdraw). Any other stays, even while it is
-// fenced, until a live leader removes it: otherwise partitions would wait for the last broker to
-// return after a power loss. Replicas that stay are unverified unless the shutdown was clean. end is
-// the offset of the first record; the offset of the registration record is the broker epoch.
+// A broker with a sign of data loss leaves each ISR and ELR (see withdrawReplica). Any other stays,
+// even while it is fenced, until a live leader removes it: otherwise partitions would wait for the
+// last broker to return after a power loss. Replicas that stay are unverified unless the shutdown
+// was clean. end is the offset of the first record; the offset of the registration record is the
+// broker epoch.
 func (c *Controller) Register(r Registration, end record.Offset) (records []protocol.Record, epoch int64) {
 	records = c.retireBroker(r.ID, func(t *partitionChange) {
 		newDisk := c.hasNewDirectory(&r, t.current)
@@ -50,7 +53,7 @@ func (c *Controller) Register(r Registration, end record.Offset) (records []prot
 	register := &protocol.RegisterBrokerRecord{}
 	register.Default()
 	register.BrokerId, register.IncarnationId, register.BrokerEpoch = r.ID, r.Incarnation, epoch
-	register.Rack = r.Rack // null if there is none; an empty one is one, to clients
+	register.Rack = r.Rack // null if there is none, because clients treat an empty string as a rack
 	register.EndPoints, register.LogDirs, register.Fenced = r.EndPoints, r.LogDirs, true
 	if register.Features = r.Features; len(r.Features) == 0 {
 		register.Features = []protocol.BrokerFeature{{
@@ -60,14 +63,16 @@ func (c *Controller) Register(r Registration, end record.Offset) (records []prot
 	return append(records, versioned(registrationRecordVersion, register)), epoch
 }
 
-// BrokerRegistration answers a broker that asks to take part. lives says whether the incarnation that is registered has been heard of
-// lately. If it has, and its data are elsewhere, then two brokers were given one id. If its data are the same, a former process of the broker may have asked.
+// BrokerRegistration handles a broker's registration request. isAlive reports whether the
+// registered incarnation has sent a heartbeat recently. If it has and its log directory differs,
+// two brokers have the same ID. If the directory is the same, the request may come from an earlier
+// process of the broker.
 func (c *Controller) BrokerRegistration(
 	m *protocol.BrokerRegistrationRequest, end record.Offset, isAlive bool,
 ) (records []protocol.Record, response *protocol.BrokerRegistrationResponse) {
 	response = protocol.NewBrokerRegistrationResponse()
 	old, known := c.image.Brokers.Get(m.BrokerId)
-	if known && old.Incarnation == m.IncarnationId { // it did not get the answer
+	if known && old.Incarnation == m.IncarnationId { // a retry after a lost response
 		response.BrokerEpoch = old.Epoch
 		return nil, response
 	}
@@ -98,11 +103,12 @@ func (c *Controller) BrokerRegistration(
 	return records, response
 }
 
-// BrokerHeartbeat answers a broker that lives. One that is fenced may lead once it knows its own registration: before that, it would
-// act on leaderships of its predecessor (rule S6).
+// BrokerHeartbeat handles a broker's heartbeat. A fenced broker is unfenced once it has replayed
+// its own registration; before that, it would act on its predecessor's leaderships (rule S6).
 //
-// One that wants to stop first gives away what it leads, and goes on telling clients who leads now. When all others know that, it is
-// fenced, and may stop. handedOver says whether they do.
+// In a controlled shutdown the broker first gives up its leaderships, and keeps serving metadata so
+// that clients find the new leaders. Once all other brokers have seen the change, which handedOver
+// reports, it is fenced and may stop.
 func (c *Controller) BrokerHeartbeat(
 	m *protocol.BrokerHeartbeatRequest, handedOver func() bool,
 ) (records []protocol.Record, response *protocol.BrokerHeartbeatResponse) {
@@ -134,7 +140,8 @@ func (c *Controller) BrokerHeartbeat(
 	return records, response
 }
 
-// Fence takes a broker out of service: it leads nothing and is in sync with nobody, except where it is the last one that is.
+// Fence fences a broker. It loses its leaderships and leaves every ISR, except where it is the last
+// member.
 func (c *Controller) Fence(id int32) []protocol.Record {
 	b, ok := c.image.Brokers.Get(id)
 	if !ok || b.Fenced {
@@ -143,8 +150,8 @@ func (c *Controller) Fence(id int32) []protocol.Record {
 	return append(c.retireBroker(id, leaveISR(id)), fenceChangeRecord(b, 1))
 }
 
-// FenceChunk returns the next changes of so many partitions at most with which a broker is taken out of service. The last piece fences it, and
-// then that is all.
+// FenceChunk is Fence in chunks: it returns the changes for at most limit partitions. The last
+// chunk fences the broker and has all set.
 func (c *Controller) FenceChunk(id int32, limit int) (records []protocol.Record, all bool) {
 	b, ok := c.image.Brokers.Get(id)
 	if !ok || b.Fenced {
@@ -156,8 +163,8 @@ func (c *Controller) FenceChunk(id int32, limit int) (records []protocol.Record,
 	return append(records, fenceChangeRecord(b, 1)), true
 }
 
-// Unfence lets the broker lead: it gets the partitions without a leader in whose ISR it is. Leader epochs rise with it, so
-// a restart never leads on in an old epoch (rule S6).
+// Unfence unfences a broker, and elects it for the leaderless partitions whose ISR it is in. This
+// bumps their leader epochs, so a restarted broker never leads in an old epoch (rule S6).
 func (c *Controller) Unfence(id int32) []protocol.Record {
 	b, ok := c.image.Brokers.Get(id)
 	if !ok || !b.Fenced {
@@ -178,7 +185,7 @@ func (c *Controller) Unfence(id int32) []protocol.Record {
 	return records
 }
 
-// LeaderCount returns how many partitions the broker leads.
+// LeaderCount returns the number of partitions that the broker leads.
 func (c *Controller) LeaderCount(id int32) (led int) {
 	for _, topic := range c.image.Topics.All {
 		for _, p := range topic.Partitions.All {
@@ -204,7 +211,8 @@ func fenceChangeRecord(b *metadata.Broker, fenced int8) protocol.Record {
 	return versioned(brokerChangeVersion, change)
 }
 
-// leaveISR takes a replica out of those that are in sync. The last one stays, unless it becomes eligible instead.
+// leaveISR returns an update that removes a replica from the ISR. The last member stays, unless it
+// moves to the ELR instead.
 func leaveISR(id int32) func(*partitionChange) {
 	return func(t *partitionChange) {
 		if isr := metadata.Except(t.isr, []int32{id}); len(isr) > 0 || t.controller.isELREnabled() {
@@ -213,13 +221,14 @@ func leaveISR(id int32) func(*partitionChange) {
 	}
 }
 
-// retireBroker returns the changes of partitions that a broker leads or is a replica of, when it goes and does to each of them what goes says.
-// Another replica that has everything and is alive leads then, or nobody.
+// retireBroker applies update to each partition of a departing broker, and returns the resulting
+// records. Leadership moves to another active replica that has all committed records, if there is
+// one.
 func (c *Controller) retireBroker(id int32, update func(*partitionChange)) []protocol.Record {
 	return c.retireBrokerUpTo(id, math.MaxInt, update)
 }
 
-// retireBrokerUpTo does that for so many partitions at most.
+// retireBrokerUpTo is like retireBroker, but changes at most limit partitions.
 func (c *Controller) retireBrokerUpTo(id int32, limit int, update func(*partitionChange)) (records []protocol.Record) {
 	for _, topic := range c.image.Topics.All {
 		for _, p := range topic.Partitions.All {

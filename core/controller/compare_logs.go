@@ -19,7 +19,7 @@ import (
 // brokerLogReports is what one broker process has reported to this controller.
 type brokerLogReports struct {
 	brokerEpoch    int64
-	firstHeartbeat task.Instant // its first heartbeat
+	firstHeartbeat task.Instant
 	logs           map[partitionKey]*logReport
 }
 
@@ -33,12 +33,12 @@ type logReport struct {
 	metadata.LogSummary
 	broker     int32
 	receivedAt task.Instant // when it was first received for this leader epoch
-	announced  bool         // the operator was told that the partition is waiting
+	announced  bool         // the wait has been logged
 }
 
 // ReportLogs takes the log summaries of an accepted heartbeat, and elects leaders for those of its
-// partitions that can be decided now. An election waits for more reports for at most timeout. The
-// lines are for the operator.
+// partitions that can be decided now. An election waits at most timeout for more reports. It also
+// returns lines for the controller's log.
 func (c *Controller) ReportLogs(
 	broker int32, summaries []metadata.LogSummary, now task.Instant, timeout time.Duration,
 ) (records []protocol.Record, lines []string) {
@@ -101,7 +101,8 @@ func (from *brokerLogReports) add(broker int32, s metadata.LogSummary, now task.
 	return r
 }
 
-// reportsOf returns the current reports of the replicas that could lead, in the order of the replicas.
+// reportsOf returns the current reports of the replicas that could lead, in the order of the
+// replicas.
 func (c *Controller) reportsOf(p *metadata.Partition) (reports []*logReport) {
 	for _, id := range p.Replicas {
 		from := c.reporters.At(id)
@@ -140,9 +141,10 @@ func (c *Controller) bestLog(p *metadata.Partition, reports []*logReport, deadli
 	return compareWithNonMembers(best, reports, complete)
 }
 
-// compareWithNonMembers compares the log of the only member with those of replicas that had left the ISR. They
-// may have what the member lost, but they may also have a divergent suffix that was never committed.
-// It returns nil if only a replica that has not reported can tell which is the case.
+// compareWithNonMembers compares the log of the only member with those of replicas that had left
+// the ISR. They may have what the member lost, but they may also have a divergent suffix that was
+// never committed. It returns nil if only a replica that has not reported can tell which is the
+// case.
 func compareWithNonMembers(member *logReport, reports []*logReport, complete bool) *logReport {
 	others := filterReports(reports, func(r *logReport) bool { return r != member && !r.Corrupt })
 	extensions := filterReports(others, func(r *logReport) bool { return r.Covers(&member.LogSummary) })
@@ -154,7 +156,8 @@ func compareWithNonMembers(member *logReport, reports []*logReport, complete boo
 			return best
 		}
 	}
-	// A divergent log wins if its records are from an epoch after all that the member's history has seen.
+	// A divergent log wins if its records are from an epoch after all that the member's history has
+	// seen.
 	seen := member.LatestEpoch()
 	for _, r := range extensions {
 		seen = max(seen, r.LatestEpoch())
@@ -197,7 +200,8 @@ func (c *Controller) electLog(p *metadata.Partition, best *logReport, reports []
 	return records
 }
 
-// bestReportedReplica returns the replica with the most complete reported log, for an unclean election.
+// bestReportedReplica returns the replica with the most complete reported log, for an unclean
+// election.
 func (c *Controller) bestReportedReplica(p *metadata.Partition) (broker int32, ok bool) {
 	reports := c.reportsOf(p)
 	members := filterReports(reports, func(r *logReport) bool { return p.IsInISROrELR(r.broker) })

@@ -34,7 +34,8 @@ func logOf(end record.Offset, epochs ...int) metadata.LogSummary {
 	return s
 }
 
-// reportLogs has the brokers with a log of t-0 report it, and returns what the controller logs.
+// reportLogs reports the given logs of t-0 from their brokers, and returns what the controller
+// logs.
 func (r *harness) reportLogs(logs map[int32]metadata.LogSummary, at time.Duration) (lines []string) {
 	for id := int32(1); id <= 3; id++ {
 		if s, ok := logs[id]; ok {
@@ -52,7 +53,7 @@ func (r *harness) leaderAndISR() string {
 	return fmt.Sprintf("%d%v", r.partition("t", 0).Leader, r.partition("t", 0).ISR)
 }
 
-// All brokers are fenced in the order of their ids, and those with a log return after a crash.
+// All brokers are fenced in ID order, and those with a log return after a crash.
 func TestLogComparison(t *testing.T) {
 	type logs = map[int32]metadata.LogSummary
 	corrupt := func(s metadata.LogSummary) metadata.LogSummary { s.Corrupt = true; return s }
@@ -60,9 +61,9 @@ func TestLogComparison(t *testing.T) {
 	full, old := logOf(100, 0, 0), logOf(10, 0, 0)
 	for _, c := range []struct {
 		name         string
-		minISR       string // this number of brokers, fenced last, stay eligible
+		minISR       string // this many brokers, the last to be fenced, stay eligible
 		logs         logs
-		now, timeout string // leader and ISR at once, and after the timeout
+		now, timeout string // leader and ISR immediately, and after the timeout
 	}{
 		{"identical logs", "3", logs{1: full, 2: full, 3: full}, "1[1 2 3]", ""},
 		{"one is restored", "3", logs{1: old, 2: full, 3: full}, "2[2 3]", ""},
@@ -143,7 +144,8 @@ func TestUnverifiedReplicaIsElectedOnlyAfterConfirmation(t *testing.T) {
 	}
 }
 
-// A leader that is fenced stays eligible while the rest of the ISR is unverified, whatever min.insync.replicas is.
+// A leader that is fenced stays eligible while the rest of the ISR is unverified, whatever
+// min.insync.replicas is.
 func TestFencedLeaderStaysEligibleBesideUnverifiedReplicas(t *testing.T) {
 	r := newHarness(t, 2)
 	r.create(assigned("t", []int32{1, 2}))

@@ -21,14 +21,14 @@ const (
 	operationSubtract int8 = 3
 )
 
-// configOp is what is asked for one setting.
+// configOp is one requested change of a config.
 type configOp struct {
 	name      string
 	operation int8
 	value     protocol.NullString
 }
 
-// configResource names what is altered.
+// configResource identifies a resource that has configs.
 type configResource struct {
 	kind int8
 	name string
@@ -50,13 +50,13 @@ func (r configResource) String() string {
 	return fmt.Sprintf("resource %q of type %d", r.name, r.kind)
 }
 
-// resourceOps is what a request asks for one resource.
+// resourceOps holds a request's changes for one resource.
 type resourceOps struct {
 	resource configResource
 	ops      []configOp
 }
 
-// IncrementalAlterConfigs changes some settings of topics and brokers: for each resource all that is asked, or nothing.
+// IncrementalAlterConfigs changes individual configs. The changes for each resource are atomic.
 func (c *Controller) IncrementalAlterConfigs(m *protocol.IncrementalAlterConfigsRequest) (
 	records []protocol.Record, response *protocol.IncrementalAlterConfigsResponse,
 ) {
@@ -77,7 +77,7 @@ func (c *Controller) IncrementalAlterConfigs(m *protocol.IncrementalAlterConfigs
 	return records, response
 }
 
-// AlterConfigs replaces all settings of topics and brokers that they have of their own: those that are not named are
+// AlterConfigs replaces all dynamic configs of each resource. Configs that the request omits are
 // deleted.
 func (c *Controller) AlterConfigs(m *protocol.AlterConfigsRequest) (records []protocol.Record, response *protocol.AlterConfigsResponse) {
 	all := make([]resourceOps, len(m.Resources))
@@ -106,8 +106,8 @@ func (c *Controller) AlterConfigs(m *protocol.AlterConfigsRequest) (records []pr
 	return records, response
 }
 
-// alterResources decides about each resource and answers it; the records are those of all that may be altered, or none when this is
-// only asked.
+// alterResources validates each resource's changes and reports its result. It returns the records
+// for all valid resources, or none if the request is validate-only.
 func (c *Controller) alterResources(
 	all []resourceOps, validateOnly bool, respond func(res configResource, code protocol.Error, text protocol.NullString),
 ) (records []protocol.Record) {
@@ -122,7 +122,7 @@ func (c *Controller) alterResources(
 	for _, a := range all {
 		var given []string
 		for _, alteration := range a.ops {
-			if alteration.operation != operationDelete { // tools send the value there, too
+			if alteration.operation != operationDelete { // tools send a value with DELETE too
 				bytes += listBytes(a.resource.kind, alteration.name, alteration.value)
 				given = append(given, alteration.name)
 			}
@@ -144,7 +144,8 @@ func (c *Controller) alterResources(
 	return records
 }
 
-// ignoredConfigsMessage tells who gives settings which of them do nothing here. Clients show it or pass over it.
+// ignoredConfigsMessage returns a warning that names the accepted configs that have no effect in
+// Barnabas. Clients may display or ignore it.
 func ignoredConfigsMessage(resourceType int8, names []string) protocol.NullString {
 	ignored := slices.DeleteFunc(names, func(name string) bool { return config.HasEffect(resourceType, name) })
 	if len(ignored) == 0 {
@@ -153,8 +154,9 @@ func ignoredConfigsMessage(resourceType int8, names []string) protocol.NullStrin
 	return protocol.String("kept, without effect here: " + strings.Join(ignored, ", "))
 }
 
-// maxListConfigBytes bounds the lists in one request, in bytes: to look at long ones takes long, and everybody waits meanwhile. Other settings
-// don't count: tools that mirror a cluster send all those of all topics at once.
+// maxListConfigBytes limits the total size of list-valued configs in one request, because
+// validating long lists blocks the controller. Other configs are not limited, since mirroring tools
+// send the configs of all topics at once.
 const maxListConfigBytes = 512 << 10
 
 func checkListBytes(bytes int) *apiError {
@@ -164,7 +166,7 @@ func checkListBytes(bytes int) *apiError {
 	return nil
 }
 
-// listBytes returns what a setting takes of maxListConfigBytes.
+// listBytes returns how much a config counts toward maxListConfigBytes.
 func listBytes(resourceType int8, name string, value protocol.NullString) int {
 	if config.TypeOf(resourceType, name) != config.List {
 		return 0
@@ -172,7 +174,8 @@ func listBytes(resourceType int8, name string, value protocol.NullString) int {
 	return len(value.Value)
 }
 
-// alterResource returns the records that change a resource's settings; what changes nothing has none.
+// alterResource returns the records that change a resource's configs. Unchanged values produce no
+// record.
 func (c *Controller) alterResource(res configResource, alterations []configOp, isDuplicate bool) ([]protocol.Record, *apiError) {
 	if isDuplicate {
 		return nil, apiErrorf(protocol.ErrInvalidRequest, "%s is named twice in this request", res)
@@ -225,7 +228,7 @@ func (c *Controller) alterResource(res configResource, alterations []configOp, i
 	return records, nil
 }
 
-// checkGroupConfig refuses a group's settings that contradict each other, or the brokers'.
+// checkGroupConfig rejects group configs that conflict with each other or with the broker configs.
 func (c *Controller) checkGroupConfig(group string, newValues map[string]protocol.NullString) *apiError {
 	own := func(name string) (string, bool) {
 		if value, ok := newValues[name]; ok {
@@ -239,7 +242,7 @@ func (c *Controller) checkGroupConfig(group string, newValues map[string]protoco
 	return nil
 }
 
-// checkTopicConfig refuses a topic's settings that contradict each other, or the brokers'.
+// checkTopicConfig rejects topic configs that conflict with each other or with the broker configs.
 func (c *Controller) checkTopicConfig(topic string, own func(name string) (string, bool)) *apiError {
 	if err := c.brokerConfig("").OfTopic(own).Check(); err != nil {
 		return apiErrorf(protocol.ErrInvalidConfig, "topic %q: %v", topic, err)
@@ -247,7 +250,8 @@ func (c *Controller) checkTopicConfig(topic string, own func(name string) (strin
 	return nil
 }
 
-// brokerConfig returns the settings of a broker, or "" for what all have, with what the metadata say.
+// brokerConfig returns the effective config of a broker, or the cluster-wide default for "",
+// including dynamic configs.
 func (c *Controller) brokerConfig(broker string) *config.Settings {
 	return c.options.Config.With(
 		func(name string) (string, bool) { return c.image.BrokerSetting(broker, name) },
@@ -255,8 +259,8 @@ func (c *Controller) brokerConfig(broker string) *config.Settings {
 	)
 }
 
-// checkShareStateTopicConfig refuses a setting of the topic that holds the states of share groups with which records would go that are needed yet. Its coordinators
-// delete what nobody needs.
+// checkShareStateTopicConfig rejects configs of __share_group_state that would delete records that
+// are still needed. The share coordinators prune that topic themselves.
 func checkShareStateTopicConfig(res configResource, name string, value protocol.NullString) *apiError {
 	needed := map[string]string{"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1"}[name]
 	if res.kind != metadata.ResourceTopic || res.name != protocol.ShareGroupState.String() || needed == "" || value.Valid && value.Value == needed {
@@ -279,12 +283,12 @@ func (c *Controller) checkResource(res configResource) *apiError {
 		if res.name == "" {
 			return apiErrorf(protocol.ErrInvalidRequest, "there are no settings of groups in general: those are the brokers'")
 		}
-		return nil // it may come later
+		return nil // the group may be created later
 	case metadata.ResourceClientMetrics:
 		if res.name == "" {
 			return apiErrorf(protocol.ErrInvalidRequest, "there are no settings of client metrics in general: name a subscription")
 		}
-		return nil // its settings make it
+		return nil // setting a config creates the subscription
 	case metadata.ResourceBroker:
 		if res.name == "" {
 			return nil
@@ -302,7 +306,7 @@ func (c *Controller) checkResource(res configResource) *apiError {
 	return apiErrorf(protocol.ErrInvalidRequest, "settings of resource type %d can't be altered here, only of 2 (topic), 4 (broker), 16 (client metrics) and 32 (group)", res.kind)
 }
 
-// dynamicConfig returns what the resource itself was given.
+// dynamicConfig returns the value that is set on the resource itself.
 func (c *Controller) dynamicConfig(res configResource, name string) (string, bool) {
 	given, ok := c.image.Configs.Get(metadata.ResourceOf(res.kind, res.name))
 	if !ok {
@@ -311,14 +315,16 @@ func (c *Controller) dynamicConfig(res configResource, name string) (string, boo
 	return given.Values.Get(name)
 }
 
-// alteredValue returns the value that an alteration leads to; null: none of its own.
+// alteredValue returns the value that results from an operation, or null if the config is unset.
 func (c *Controller) alteredValue(res configResource, a configOp) (protocol.NullString, *apiError) {
 	if a.name == minISRConfig && res.kind == metadata.ResourceBroker && res.name != "" && a.operation != operationDelete && c.isELREnabled() {
 		return a.value, apiErrorf(protocol.ErrInvalidConfig, "%s: min.insync.replicas is the same for all brokers: set it for all, or for topics", res)
 	}
 	if a.operation == operationDelete {
 		if res.kind == metadata.ResourceTopic {
-			return protocol.NullString{}, nil // what it does not have is gone, known or not: tools that mirror topics ask for that
+			// deleting an unset config succeeds even if it is unknown, which mirroring tools rely
+			// on
+			return protocol.NullString{}, nil
 		}
 		return protocol.NullString{}, c.checkConfigName(res, a.name)
 	}
@@ -349,7 +355,7 @@ func (c *Controller) alteredValue(res configResource, a configOp) (protocol.Null
 		}
 	}
 	if res.kind == metadata.ResourceBroker && !config.HasEffect(res.kind, a.name) {
-		return protocol.String(value), nil // kept and shown, no more
+		return protocol.String(value), nil // stored and described, but without effect
 	}
 	if err := c.validateConfig(res.kind, a.name, value); err != nil {
 		return a.value, apiErrorf(protocol.ErrInvalidConfig, "%s: %v", res, err)
@@ -357,7 +363,7 @@ func (c *Controller) alteredValue(res configResource, a configOp) (protocol.Null
 	return protocol.String(value), nil
 }
 
-// validateConfig says what is wrong with giving a resource of this type the setting.
+// validateConfig validates a config value for a resource type.
 func (c *Controller) validateConfig(resourceType int8, name, value string) error {
 	switch resourceType {
 	case metadata.ResourceTopic:
@@ -370,7 +376,8 @@ func (c *Controller) validateConfig(resourceType int8, name, value string) error
 	return c.options.Config.ValidateBrokerConfig(name, value)
 }
 
-// checkConfigName refuses settings that can't be altered. What the resource has, though nobody knows it, can still be deleted.
+// checkConfigName rejects configs that cannot be altered. An unknown config that is set on the
+// resource can still be deleted.
 func (c *Controller) checkConfigName(res configResource, name string) *apiError {
 	if _, ok := c.dynamicConfig(res, name); ok {
 		return nil
@@ -397,7 +404,7 @@ func (c *Controller) checkConfigName(res configResource, name string) *apiError 
 		res, name)
 }
 
-// listValue returns the words that a list holds now, whoever gave them.
+// listValue returns the effective elements of a list-valued config, from whichever source.
 func (c *Controller) listValue(res configResource, name string) []string {
 	if res.kind == metadata.ResourceTopic {
 		return c.brokerConfig("").OfTopic(func(name string) (string, bool) { return c.image.Setting(res.name, name) }).List(name)
@@ -415,7 +422,7 @@ func (c *Controller) listValue(res configResource, name string) []string {
 	return c.brokerConfig(res.name).ListValues(name)
 }
 
-// editList adds the words to a list, those that it does not have, or takes them away.
+// editList appends the missing elements to a list, or removes the elements from it.
 func editList(list, words []string, add bool) string {
 	known := make(map[string]bool) // lists may be long
 	if !add {

@@ -1,11 +1,16 @@
-// Package controller decides about metadata: requests in, records and an answer out.
+// Package controller implements the KRaft controller's logic: it turns requests into metadata
+// records and responses.
 //
-// It is a state machine over the image of what has been appended to the metadata log. Its verbs change nothing; records
-// do, through Replay, at the leader when they are appended and nowhere else. Answers may be sent when the records are
-// committed.
+// It is a state machine over the image of all records appended to the metadata log, committed or
+// not. Request handlers do not change the image. The caller appends the records that they return,
+// and applies them with Replay, which happens only on the active controller. A response may be sent
+// once its records are committed.
 //
-// It knows no time: who is silent for too long is decided by its caller, who then has the broker fenced. Its caller also tells it which
-// brokers have no room for records.
+// The package has no clock. The caller detects expired broker sessions and calls Fence, and it
+// reports which brokers have full disks.
+//
+// Every change to a partition's leader, ISR or replicas goes through partitionChange, in
+// partition_change.go.
 package controller
 
 import (
@@ -21,80 +26,82 @@ import (
 	"barnabas/core/record"
 )
 
-// Options are the controller's defaults for new topics, and what it may finalise.
+// Options holds the defaults for new topics and the controller's other configuration.
 type Options struct {
 	NumPartitions     int32
 	ReplicationFactor int16
-	// ValidateConfig says whether a topic may have the setting.
+	// ValidateConfig validates a topic config.
 	ValidateConfig func(name, value string) error
-	// Config are what the brokers were started with, which what is altered stands upon.
+	// Config is the static broker configuration, which dynamic configs override.
 	Config *config.Settings
-	// IsController says whether the node is a controller, which has settings too. Nil: brokers alone have.
+	// IsController reports whether a node is a controller, which can have dynamic configs too. If
+	// it is nil, only brokers can.
 	IsController func(node int32) bool
 }
 
-// The versions its records are written in.
+// The record versions that the controller writes.
 const (
 	partitionRecordVersion    = 1
 	registrationRecordVersion = 3
 	partitionChangeVersion    = 1
-	partitionChangeELRVersion = 2 // with eligible leader replicas; only where Kafka has written some
+	partitionChangeELRVersion = 2 // for changes that include eligible leader replicas
 	brokerChangeVersion       = 2
 )
 
-// leaderRecovering says in the metadata that a leader was elected without having been in sync. Kafka's leaders then say that they
-// have recovered; here nobody has to.
+// leaderRecovering marks a leader that was elected from outside the ISR. In Kafka the leader then
+// reports that it has recovered; Barnabas does not require that.
 const leaderRecovering int8 = 1
 
-// producerIDBlockSize is how many producer ids a broker gets at once, as in Kafka.
+// producerIDBlockSize is the number of producer IDs allocated to a broker at a time, as in Kafka.
 const producerIDBlockSize = 1000
 
-// Controller decides about metadata.
+// Controller turns requests into metadata records.
 type Controller struct {
 	image          metadata.Image
 	random         env.Random
 	options        Options
-	fullBrokers    ordered.Map[int32, bool] // brokers without room for records
-	awaitedBrokers ordered.Map[int32, bool] // brokers of which nothing was heard since a move was asked for
+	fullBrokers    ordered.Map[int32, bool] // brokers whose disks are full
+	awaitedBrokers ordered.Map[int32, bool] // brokers that have sent no heartbeat since a reassignment was requested
 
 	reporters ordered.Map[int32, *brokerLogReports] // the logs that brokers have reported
 }
 
-// New returns a controller that knows nothing; replay the log into it.
+// New returns a controller with an empty image. The caller then replays the log into it.
 func New(random env.Random, o Options) *Controller { return &Controller{random: random, options: o} }
 
 // SetReplicationFactor changes the default replication factor of new topics.
 func (c *Controller) SetReplicationFactor(factor int16) { c.options.ReplicationFactor = factor }
 
-// Replay applies a batch of the log.
+// Replay applies a batch from the log.
 func (c *Controller) Replay(batch []byte) error {
 	err := c.image.ApplyBatch(batch)
 	c.image.TakeChanged()
 	return err
 }
 
-// Restore begins with a snapshot: the state below end. Requires: nothing was replayed before.
+// Restore loads a snapshot of the state below end. Requires: nothing has been replayed.
 func (c *Controller) Restore(batches [][]byte, end record.Offset) error {
 	err := c.image.Restore(batches, end)
 	c.image.TakeChanged()
 	return err
 }
 
-// ResetTo forgets what was appended and not committed: the controller goes on from this image, which is committed.
+// ResetTo discards uncommitted state, and continues from the given committed image.
 func (c *Controller) ResetTo(image *metadata.Image) {
 	c.image, c.fullBrokers, c.awaitedBrokers = *image.Copy(), ordered.Map[int32, bool]{}, ordered.Map[int32, bool]{}
 	c.reporters = ordered.Map[int32, *brokerLogReports]{}
 }
 
-// Image returns what has been appended. It must not be changed.
+// Image returns the image of all appended records. The caller must not modify it.
 func (c *Controller) Image() *metadata.Image { return &c.image }
 
 func versioned(version int16, m protocol.Message) protocol.Record {
 	return protocol.Record{Message: m, Version: version}
 }
 
-// Bootstrap returns the records of a cluster's first start, or none. A metadata transaction that its leader did not end is
-// aborted, as Kafka does it. given are the records that the log directory was formatted with, if it was.
+// Bootstrap returns the records that initialize a new cluster, or none. As in Kafka, it aborts a
+// metadata transaction that the previous leader left open. formatted holds the bootstrap records of
+// the log directory, if it was formatted with any.
 func (c *Controller) Bootstrap(formatted ...protocol.Record) (records []protocol.Record) {
 	if c.image.InTransaction() {
 		abort := &protocol.AbortTransactionRecord{Reason: protocol.String("the leader that began it is gone")}
@@ -122,7 +129,7 @@ func (c *Controller) Bootstrap(formatted ...protocol.Record) (records []protocol
 	), c.clusterMinISRRecords()...)
 }
 
-// AllocateProducerIDs gives the broker the next block of ids.
+// AllocateProducerIDs allocates the next block of producer IDs to a broker.
 func (c *Controller) AllocateProducerIDs(broker int32) (records []protocol.Record, first, end int64) {
 	first = c.image.NextProducerID
 	end = first + producerIDBlockSize
@@ -137,7 +144,7 @@ func (c *Controller) AllocateProducerIDs(broker int32) (records []protocol.Recor
 	return []protocol.Record{versioned(0, block)}, first, end
 }
 
-// String describes the controller's state in a line.
+// String summarizes the controller's state in one line.
 func (c *Controller) String() string {
 	return fmt.Sprintf("%d topics, %d brokers, end %d", c.image.Topics.Len(), c.image.Brokers.Len(), c.image.End)
 }

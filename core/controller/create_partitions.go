@@ -5,7 +5,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// CreatePartitions adds partitions to topics: to each topic all that is asked, or none.
+// CreatePartitions adds partitions to topics, atomically per topic.
 func (c *Controller) CreatePartitions(m *protocol.CreatePartitionsRequest) (records []protocol.Record, response *protocol.CreatePartitionsResponse) {
 	response = protocol.NewCreatePartitionsResponse()
 	named := make(map[string]int)
@@ -61,7 +61,8 @@ func (c *Controller) addPartitions(request *protocol.CreatePartitionsTopic, isDu
 	return records, nil
 }
 
-// assignNewPartitions returns the replicas of the partitions to add: as many each as the topic's first has.
+// assignNewPartitions returns the replicas of the new partitions, with the replication factor of
+// the topic's first partition.
 func (c *Controller) assignNewPartitions(request *protocol.CreatePartitionsTopic, t *metadata.Topic, added int, brokers []BrokerLoad) ([][]int32, *apiError) {
 	var others [][]int32
 	for _, p := range t.Partitions.All {

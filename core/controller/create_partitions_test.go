@@ -6,7 +6,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// The bound of 10,000 partitions is that of one request: a topic grows beyond it with another one.
+// The limit of 10,000 partitions applies per request, so a topic can exceed it with further
+// requests.
 func TestATopicGrowsBeyondWhatOneRequestAdds(t *testing.T) {
 	r := newHarness(t, 1)
 	if row := r.create(topic("many", 10_000, 1)); row.ErrorCode != protocol.ErrNone {

@@ -11,10 +11,12 @@ import (
 	"barnabas/core/protocol"
 )
 
-// maxPartitionsPerRequest is how many partitions one request may add, as in Kafka. A topic may have more: they come with several requests.
+// maxPartitionsPerRequest limits the partitions that one request may add, as in Kafka. A topic can
+// get more through several requests.
 const maxPartitionsPerRequest = 10_000
 
-// CreateTopics makes topics, each one or none. Records of all of them are one batch.
+// CreateTopics creates topics, each of which succeeds or fails as a whole. The records of all
+// topics form one batch.
 func (c *Controller) CreateTopics(m *protocol.CreateTopicsRequest) (records []protocol.Record, response *protocol.CreateTopicsResponse) {
 	response = &protocol.CreateTopicsResponse{}
 	count := make(map[string]int)
@@ -51,7 +53,7 @@ func (c *Controller) CreateTopics(m *protocol.CreateTopicsRequest) (records []pr
 	return records, response
 }
 
-// apiError is why a topic is not made.
+// apiError is an error code with a message, for one item of a request.
 type apiError struct {
 	code    protocol.Error
 	message string
@@ -63,7 +65,7 @@ func apiErrorf(code protocol.Error, format string, args ...any) *apiError {
 	return &apiError{code, fmt.Sprintf(format, args...)}
 }
 
-// checkTopicName says whether a topic may be called so.
+// checkTopicName validates the name of a new topic.
 func checkTopicName(name string) *apiError {
 	if err := metadata.CheckTopicName(name); err != nil {
 		return apiErrorf(protocol.ErrInvalidTopicException, "%v", err)
@@ -74,11 +76,11 @@ func checkTopicName(name string) *apiError {
 	return nil
 }
 
-// creationContext is what new topics meet.
+// creationContext is the state shared by the topics of one CreateTopics request.
 type creationContext struct {
 	defaults  *config.Settings
 	colliding map[string]string // see collidingTopics
-	brokers   []BrokerLoad      // for the replicas of all
+	brokers   []BrokerLoad      // broker loads, updated as replicas are placed
 }
 
 func (c *Controller) createTopic(request *protocol.CreatableTopic, isDuplicate bool, row *protocol.CreatableTopicResult, index int,
@@ -119,7 +121,8 @@ func (c *Controller) createTopic(request *protocol.CreatableTopic, isDuplicate b
 		}))
 	}
 	settings := ctx.defaults.OfTopic(func(name string) (string, bool) { v, ok := given[name]; return v, ok })
-	if err := settings.Check(); err != nil && related { // a topic is not refused because the brokers' defaults contradict each other
+	// a conflict among the brokers' defaults does not fail the topic
+	if err := settings.Check(); err != nil && related {
 		return nil, apiErrorf(protocol.ErrInvalidConfig, "topic %q: %v", request.Name, err)
 	}
 	for i, replicas := range assignments {
@@ -132,13 +135,15 @@ func (c *Controller) createTopic(request *protocol.CreatableTopic, isDuplicate b
 	return records, nil
 }
 
-// maxTopicsWithHints is of how many topics an answer says which setting may have been meant: to compare a name with all others takes long.
+// maxTopicsWithHints limits the topics per response that get a "did you mean" hint for an unknown
+// config, because computing one is expensive.
 const maxTopicsWithHints = 100
 
-// maxTopicsWithConfigs is of how many topics an answer tells the settings: they are many times as long as the request.
+// maxTopicsWithConfigs limits the topics per response whose configs are returned, because they are
+// many times larger than the request.
 const maxTopicsWithConfigs = 1000
 
-// describeConfigs returns the settings as who makes a topic is told them (KIP-525).
+// describeConfigs returns a topic's configs for the CreateTopics response (KIP-525).
 func describeConfigs(settings config.TopicSettings) (rows []protocol.CreatableTopicConfigs) {
 	for _, d := range settings.Describe() {
 		rows = append(rows, protocol.CreatableTopicConfigs{
@@ -148,7 +153,8 @@ func describeConfigs(settings config.TopicSettings) (rows []protocol.CreatableTo
 	return rows
 }
 
-// newPartition is the record of a new partition: all of its replicas that may lead are in sync, and the first leads.
+// newPartition returns the record of a new partition. Its active replicas form the ISR, and the
+// first of them leads.
 func (c *Controller) newPartition(topic protocol.UUID, id int32, replicas []int32) *protocol.PartitionRecord {
 	partition := &protocol.PartitionRecord{}
 	partition.Default()
@@ -160,8 +166,8 @@ func (c *Controller) newPartition(topic protocol.UUID, id int32, replicas []int3
 	return partition
 }
 
-// collidingTopics returns the topics whose names differ from those that are asked for only in . and _, as Kafka forbids, by their plain
-// names. It is one look at all topics, however many are asked for.
+// collidingTopics returns the existing topics whose names differ from a requested name only in '.'
+// and '_', which Kafka forbids, keyed by metricName. It scans the topics once per request.
 func (c *Controller) collidingTopics(all []protocol.CreatableTopic) map[string]string {
 	requested, colliding := make(map[string]bool), make(map[string]string)
 	for i := range all {
@@ -180,10 +186,10 @@ func (c *Controller) collidingTopics(all []protocol.CreatableTopic) map[string]s
 	return colliding
 }
 
-// metricName returns a topic's name as metrics have it.
+// metricName returns a topic's name as it appears in Kafka's metrics.
 func metricName(name string) string { return strings.ReplaceAll(name, ".", "_") }
 
-// activeBrokers returns those of the brokers that may lead.
+// activeBrokers returns the brokers among ids that are active.
 func (c *Controller) activeBrokers(ids []int32) []int32 {
 	var alive []int32
 	for _, id := range ids {
@@ -194,7 +200,7 @@ func (c *Controller) activeBrokers(ids []int32) []int32 {
 	return alive
 }
 
-// newTopicID draws an id nobody has, and none of those Kafka keeps for itself.
+// newTopicID generates an unused topic ID that Kafka does not reserve.
 func (c *Controller) newTopicID(index int) protocol.UUID {
 	for try := uint64(0); ; try++ {
 		id := protocol.UUID(c.random.UUID(env.StreamTopicID, uint64(c.image.End), uint64(index), try))
@@ -223,7 +229,7 @@ func (c *Controller) assignReplicas(request *protocol.CreatableTopic, brokers []
 	return placePartitions(brokers, nil, int(partitions), int(factor))
 }
 
-// manualAssignment checks an assignment given by the client.
+// manualAssignment validates and returns the client's replica assignment.
 func (c *Controller) manualAssignment(request *protocol.CreatableTopic) ([][]int32, *apiError) {
 	if request.NumPartitions != -1 || request.ReplicationFactor != -1 {
 		return nil, apiErrorf(protocol.ErrInvalidRequest, "topic %q gives an assignment and also partitions or a replication factor", request.Name)
@@ -244,7 +250,7 @@ func (c *Controller) manualAssignment(request *protocol.CreatableTopic) ([][]int
 	return all, nil
 }
 
-// checkReplicas says what is wrong with a partition's brokers as a client gave them.
+// checkReplicas validates a partition's replicas in a manual assignment.
 func (c *Controller) checkReplicas(partition int, ids []int32) *apiError {
 	for k, id := range ids {
 		if _, ok := c.image.Brokers.Get(id); !ok || slices.Contains(ids[:k], id) {

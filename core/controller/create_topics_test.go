@@ -36,7 +36,7 @@ func TestATopicIsMadeOrRefusedWithTheReason(t *testing.T) {
 	)
 	f(topic("plain", 1, 1), none)
 	f(topic("a.b_c-D9", 1, 1), none)
-	f(topic("a_b.c-D9", 1, 1), name) // the same, in metrics
+	f(topic("a_b.c-D9", 1, 1), name) // collides in metric names
 	f(topic("...", 1, 1), none)
 	f(topic(strings.Repeat("n", 249), 1, 1), none)
 	f(topic(strings.Repeat("n", 250), 1, 1), name)
@@ -152,7 +152,7 @@ func TestPartitionsAreSpreadAndLedByTheirFirstReplica(t *testing.T) {
 	}
 }
 
-// A broker that is away leads no new partition, and gets a replica only where there is no other broker left.
+// A fenced broker leads no new partition, and gets a replica only if no other broker is left.
 func TestAFencedBrokerGetsNewPartitionsLast(t *testing.T) {
 	r := newHarness(t, 3)
 	r.register(2) // a new incarnation, not unfenced yet
@@ -200,7 +200,7 @@ func TestTopicsAreDeletedByNameOrID(t *testing.T) {
 	}
 	records, response := r.c.DeleteTopics(m)
 	r.append(records)
-	const twice = protocol.ErrInvalidRequest // Kafka deletes none of these, and has one row for what stands there twice
+	const twice = protocol.ErrInvalidRequest // Kafka deletes none of these, and returns one result per duplicate
 	want := []protocol.Error{
 		protocol.ErrNone, protocol.ErrNone, protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId,
 		twice, twice, twice, protocol.ErrInvalidRequest, protocol.ErrInvalidRequest, protocol.ErrUnknownTopicOrPartition,

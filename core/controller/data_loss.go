@@ -7,8 +7,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// DescribeDataLoss says in lines what records that are not appended yet cost: partitions that wait for a disk that is gone, and those that go on with
-// less than they had.
+// DescribeDataLoss returns log lines for the data loss implied by records that are about to be
+// appended: partitions that wait for a lost disk, and partitions that continue with records
+// missing.
 func (c *Controller) DescribeDataLoss(records []protocol.Record) (lines []string) {
 	for _, r := range records {
 		m, ok := r.Message.(*protocol.PartitionChangeRecord)
@@ -32,7 +33,8 @@ func (c *Controller) DescribeDataLoss(records []protocol.Record) (lines []string
 	return lines
 }
 
-// orCurrent returns a list of a change, or what it was if the change does not have it.
+// orCurrent returns a list from a change record, or the current list if the record leaves it
+// unchanged.
 func orCurrent(changed, was []int32) []int32 {
 	if changed == nil {
 		return was

@@ -6,7 +6,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// DeleteTopics removes topics by name or id. What is named twice, in whichever way, is not deleted: somebody has mixed something up.
+// DeleteTopics deletes topics by name or ID. A topic that is named twice, in either way, is not
+// deleted, because the request is probably a mistake.
 func (c *Controller) DeleteTopics(m *protocol.DeleteTopicsRequest) (records []protocol.Record, response *protocol.DeleteTopicsResponse) {
 	response = &protocol.DeleteTopicsResponse{}
 	named, found := make(map[protocol.DeleteTopicState]int), make(map[*metadata.Topic]int)
@@ -18,7 +19,7 @@ func (c *Controller) DeleteTopics(m *protocol.DeleteTopicsRequest) (records []pr
 	for _, request := range m.Topics {
 		times := named[request]
 		if named[request] = 0; times == 0 {
-			continue // one row says it
+			continue // duplicates get a single result
 		}
 		row := protocol.DeletableTopicResult{Name: request.Name, TopicId: request.TopicId}
 		t := c.topicToDelete(&request)
@@ -44,7 +45,8 @@ func (c *Controller) topicToDelete(request *protocol.DeleteTopicState) *metadata
 	return c.image.Topic(request.TopicId)
 }
 
-// checkDeletion says why a topic is not deleted: twice is one that stands in the request twice, known one that is also named in another way.
+// checkDeletion returns why a topic cannot be deleted. twice is set if the request repeats the
+// entry, and known if it also names the topic in the other way.
 func checkDeletion(request *protocol.DeleteTopicState, t *metadata.Topic, twice, known bool) *apiError {
 	switch {
 	case request.Name.Valid && !request.TopicId.IsZero():

@@ -7,34 +7,38 @@ import (
 	"barnabas/core/protocol"
 )
 
-// The metadata name the log directory of each replica. So the controller knows a broker that comes back with another disk: it has
-// nothing of its partitions. When it was the last one that had everything, the partition waits for the disk that is gone. To elect the
-// broker all the same would have the other replicas cut what they have.
+// The metadata records the log directory of each replica, so the controller can tell that a broker
+// has returned with a new, empty disk. If that broker had the last complete replica, the partition
+// waits for the lost disk. Electing the broker anyway would make the other replicas truncate their
+// logs.
 //
-// A replica that gets a new disk while nobody leads has nothing until somebody does, and its directory is noted as lost until then. When
-// all replicas of a partition are so, there is nothing to wait for, and the partition begins empty.
+// A replica that gets a new disk while the partition has no leader stays empty until there is one,
+// and its directory is recorded as lost until then. If that is true of all replicas, there is
+// nothing to wait for, and the partition restarts empty.
 
-// The log directories that Kafka keeps for itself.
+// Directory IDs that Kafka reserves.
 var (
-	unassignedDirectory = protocol.UUID{15: 1} // not known
+	unassignedDirectory = protocol.UUID{15: 1} // the directory is unknown
 	lostDirectory       = protocol.UUID{15: 2}
 )
 
-// isAssignedDirectory says whether a partition's directory names one.
+// isAssignedDirectory reports whether the ID names a real directory.
 func isAssignedDirectory(directory protocol.UUID) bool {
 	return !directory.IsZero() && directory != unassignedDirectory && directory != lostDirectory &&
 		directory != metadata.UnverifiedDirectory()
 }
 
-// withdrawReplica has the replica of a broker that registers anew leave those that have everything, since it may have lost some of it. As long as
-// it has its disk it stays if it is the last one: nobody else has more, and after a power cut all bytes may be there (rule S10). If the last
-// one turns out to have a new disk, one that left before and has its own leads instead.
+// withdrawReplica removes the replica of a re-registering broker from the ISR and the ELR, because
+// it may have lost records. The last such replica stays if it still has its disk: no other replica
+// has more, and after a power loss all its data may be intact (rule S10). If the last one turns out
+// to have a new disk, a replica that left earlier and still has its disk leads instead.
 func (t *partitionChange) withdrawReplica(id int32, newDisk bool) {
 	isr, elr := metadata.Except(t.isr, []int32{id}), metadata.Except(t.elr, []int32{id})
 	switch hasAll := len(isr)+len(elr) < len(t.isr)+len(t.elr); {
 	case hasAll && len(isr)+len(elr) > 0:
 		t.isr, t.elr, t.withdrawn = isr, elr, []int32{id}
-		if !newDisk && t.controller.isELREnabled() { // it may have almost everything, and leads when those that are left turn out to have nothing
+		// it may be nearly complete, and leads if the remaining replicas turn out to be empty
+		if !newDisk && t.controller.isELREnabled() {
 			t.lastKnownELR = append(metadata.Except(t.lastKnownELR, t.withdrawn), id)
 		}
 	case hasAll && newDisk:
@@ -45,7 +49,8 @@ func (t *partitionChange) withdrawReplica(id int32, newDisk bool) {
 	}
 }
 
-// markLost notes that a replica has nothing. If it had nothing before, this may be the disk that it had at first.
+// markLost records that a replica is empty. If it was already marked, the new disk may be its
+// original one.
 func (t *partitionChange) markLost(id int32) {
 	directory := lostDirectory
 	if was := t.directoryOf(id); len(t.directories) > 0 && (was == lostDirectory || was == unassignedDirectory) {
@@ -63,7 +68,7 @@ func (t *partitionChange) setDirectory(id int32, directory protocol.UUID) {
 	}
 }
 
-// directoryOf returns the log directory in which a replica has what it has.
+// directoryOf returns the log directory that holds a replica's data.
 func (t *partitionChange) directoryOf(id int32) protocol.UUID {
 	if at := slices.Index(t.current.Replicas, id); at >= 0 && at < len(t.directories) {
 		return t.directories[at]
@@ -71,19 +76,20 @@ func (t *partitionChange) directoryOf(id int32) protocol.UUID {
 	return unassignedDirectory
 }
 
-// hasOriginalDirectory says whether the broker of a replica has the log directory in which the replica was.
+// hasOriginalDirectory reports whether a replica's broker still has the replica's log directory.
 func (t *partitionChange) hasOriginalDirectory(id int32) bool {
 	b, ok := t.controller.image.Brokers.Get(id)
 	return ok && slices.Contains(b.LogDirs, t.directoryOf(id))
 }
 
-// mayHaveRecords says whether the replica may have records: its disk is that on which it was in sync, or nobody knows.
+// mayHaveRecords reports whether the replica still has the disk on which it was in sync, or whether
+// that is unknown.
 func (t *partitionChange) mayHaveRecords(id int32) bool {
 	directory := t.directoryOf(id)
 	return t.hasOriginalDirectory(id) || !isAssignedDirectory(directory) && directory != lostDirectory
 }
 
-// allReplicasEmpty says whether no replica has anything.
+// allReplicasEmpty reports whether every replica has lost its data.
 func (t *partitionChange) allReplicasEmpty() bool {
 	for _, id := range t.replicas {
 		_, isRegistered := t.controller.image.Brokers.Get(id)
@@ -95,8 +101,8 @@ func (t *partitionChange) allReplicasEmpty() bool {
 	return true
 }
 
-// nextDirectories returns the log directories of the partition's replicas, as they are under this leader. Those of new replicas are their
-// brokers' only ones, and so are those of replicas that have everything, or have had it until now.
+// nextDirectories returns the replicas' log directories after the change, given the new leader. New
+// replicas, and replicas that are or just were complete, get their broker's only directory.
 func (t *partitionChange) nextDirectories(leader int32) []protocol.UUID {
 	all := make([]protocol.UUID, len(t.replicas))
 	for i, id := range t.replicas {
@@ -104,19 +110,19 @@ func (t *partitionChange) nextDirectories(leader int32) []protocol.UUID {
 		b, ok := t.controller.image.Brokers.Get(id)
 		isInSyncOrNew := slices.Contains(t.isr, id) || t.current.IsInISR(id) || slices.Contains(t.current.ELR, id) || !slices.Contains(t.current.Replicas, id)
 		switch {
-		case t.isUnverified(id) && t.isInISROrELR(id): // the mark stays
+		case t.isUnverified(id) && t.isInISROrELR(id): // keep the unverified marker
 		case t.isUnverified(id):
 			all[i] = t.controller.directoryFor(id)
 		case isInSyncOrNew && ok && len(b.LogDirs) > 0 && !slices.Contains(b.LogDirs, all[i]):
 			all[i] = b.LogDirs[0]
-		case all[i] == lostDirectory && leader != metadata.NoLeader: // it begins to copy what the leader has
+		case all[i] == lostDirectory && leader != metadata.NoLeader: // it starts to replicate from the leader
 			all[i] = unassignedDirectory
 		}
 	}
 	return all
 }
 
-// directoryFor returns the log directory that a new replica gets: its broker's only one.
+// directoryFor returns the log directory for a new replica, which is its broker's only one.
 func (c *Controller) directoryFor(id int32) protocol.UUID {
 	if b, ok := c.image.Brokers.Get(id); ok && len(b.LogDirs) > 0 {
 		return b.LogDirs[0]
@@ -124,8 +130,8 @@ func (c *Controller) directoryFor(id int32) protocol.UUID {
 	return unassignedDirectory
 }
 
-// hasNewDirectory says whether a broker that registers has none of the log directories that it had, in general and for a partition of which
-// it is a replica.
+// hasNewDirectory reports whether a registering broker has none of its previous log directories.
+// If its last registration lists none, the directory of its replica of p decides.
 func (c *Controller) hasNewDirectory(r *Registration, p *metadata.Partition) bool {
 	had := c.newPartitionChange(p).directoryOf(r.ID)
 	old, known := c.image.Brokers.Get(r.ID)

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// restart registers a broker again, with the log directory that has this number, and takes it into service.
+// restart registers a broker again with the numbered log directory, and unfences it.
 func (r *harness) restart(id int32, disk byte, whole bool) {
 	records, _ := r.c.Register(controller.Registration{
 		ID: id, Incarnation: protocol.UUID{byte(id), byte(len(r.log))}, LogDirs: []protocol.UUID{{1, 15: disk}}, NoKnownLoss: whole,
@@ -17,23 +17,23 @@ func (r *harness) restart(id int32, disk byte, whole bool) {
 	r.append(r.c.Unfence(id))
 }
 
-// setFeatureLevel gives a feature another level.
+// setFeatureLevel sets the level of a feature.
 func (r *harness) setFeatureLevel(feature string, level int16) {
 	r.append([]protocol.Record{{Message: &protocol.FeatureLevelRecord{Name: feature, FeatureLevel: level}}})
 }
 
-// Every broker of t-0 stops, in this order, and comes back. Who comes back with another disk than before makes nobody cut what it has, also
-// where the cluster does not list eligible replicas.
+// The brokers of t-0 stop in order, and return. A broker that returns with a new disk never causes
+// other replicas to truncate, even if ELR is disabled.
 func TestWhoComesBackWithAnotherDisk(t *testing.T) {
 	type back struct {
 		id    int32
-		disk  byte // 1, 2 and 3 are those that the brokers had
+		disk  byte // 1, 2 and 3 are the brokers' original disks
 		whole bool
 	}
 	for name, c := range map[string]struct {
 		replicas, stops []int32
 		back            []back
-		want            string // who leads after each of them, and who is in sync
+		want            string // the leader after each restart, and the ISR
 	}{
 		"all with theirs":                          {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 1, true}, {2, 2, true}, {3, 3, true}}, "-1[3] -1[3] 3[3]"},
 		"after a power cut":                        {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 1, false}, {2, 2, false}, {3, 3, false}}, "-1[3] -1[3] 3[3]"},

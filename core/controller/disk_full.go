@@ -8,13 +8,14 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A broker whose disk is full can be read from, but takes no records. It says so in its heartbeats, where it lists its data folder among
-// the offline ones. Partitions are then led by replicas in sync that have room. Where all are full the leader stays: clients can still read,
-// and delete records.
+// A broker with a full disk serves reads but accepts no records. It reports this in its heartbeats,
+// by listing its data directory as offline. Leadership then moves to ISR members that have space.
+// If all are full, the leader stays, so that clients can still read and delete records.
 //
-// Who is full is not in the metadata. A new controller learns it with the next heartbeats.
+// Full disks are not recorded in the metadata. A new controller learns of them from the next
+// heartbeats.
 
-// SetDiskFull notes whether a broker has no room for records, and says whether that is new.
+// SetDiskFull records whether a broker's disk is full, and reports whether that changed.
 func (c *Controller) SetDiskFull(broker int32, full bool) bool {
 	if c.fullBrokers.At(broker) == full {
 		return false
@@ -27,10 +28,10 @@ func (c *Controller) SetDiskFull(broker int32, full bool) bool {
 	return true
 }
 
-// IsDiskFull says whether a broker has no room for records.
+// IsDiskFull reports whether a broker's disk is full.
 func (c *Controller) IsDiskFull(broker int32) bool { return c.fullBrokers.At(broker) }
 
-// MoveLeadersOffFullDisks has partitions that brokers without room lead be led by others, as far as these may lead them.
+// MoveLeadersOffFullDisks moves leadership from brokers with full disks to other eligible replicas.
 func (c *Controller) MoveLeadersOffFullDisks() (records []protocol.Record) {
 	if mutant.On(mutant.FullLeadsOn) {
 		return nil
@@ -46,7 +47,7 @@ func (c *Controller) MoveLeadersOffFullDisks() (records []protocol.Record) {
 	return records
 }
 
-// fullDisksLast returns the brokers in their order, but those without room last.
+// fullDisksLast returns the brokers in the same order, but with full disks last.
 func (c *Controller) fullDisksLast(brokers []int32) []int32 {
 	if c.fullBrokers.Len() == 0 {
 		return brokers

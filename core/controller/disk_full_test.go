@@ -6,7 +6,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Who has no room leads only what nobody else in sync can, and gets no replicas that others can take.
+// A broker with a full disk leads only if no other ISR member can, and gets a replica only if no
+// other broker can take it.
 func TestWhoHasNoRoomLeadsWhatNobodyElseCan(t *testing.T) {
 	r := newHarness(t, 3)
 	r.create(assigned("t", []int32{1, 2, 3}))

@@ -7,14 +7,14 @@ import (
 	"barnabas/core/protocol"
 )
 
-// The types of elections.
+// The election types.
 const (
-	electionPreferred int8 = 0 // the first replica shall lead
-	electionUnclean   int8 = 1 // where nobody leads anybody shall, whatever is lost by it
+	electionPreferred int8 = 0 // elect the first replica
+	electionUnclean   int8 = 1 // elect any replica of a leaderless partition, accepting data loss
 )
 
-// ElectLeaders gives partitions the leaders that a client wants them to have. Who asks for all partitions is not told of those
-// that need no election.
+// ElectLeaders handles a request for preferred or unclean elections. A request for all partitions
+// gets no result for those that need no election.
 func (c *Controller) ElectLeaders(m *protocol.ElectLeadersRequest) (records []protocol.Record, response *protocol.ElectLeadersResponse) {
 	response = protocol.NewElectLeadersResponse()
 	if m.ElectionType != electionPreferred && m.ElectionType != electionUnclean {
@@ -61,8 +61,9 @@ func (c *Controller) ElectLeaders(m *protocol.ElectLeadersRequest) (records []pr
 	return records, response
 }
 
-// electLeader returns who is to lead the partition, or why nothing changes. An unclean election takes a replica that has its disk, if one
-// is there. Who asks for all partitions can't mean to have one begin empty while other replicas are away.
+// electLeader returns the new leader of a partition, or why there is no election. An unclean
+// election prefers a replica that still has its disk. A request for all partitions never restarts a
+// partition empty while other replicas are offline.
 func (c *Controller) electLeader(topic string, partition int32, election int8, all bool) (p *metadata.Partition, leader int32, err *apiError) {
 	if t, ok := c.image.Topics.Get(topic); ok {
 		p = t.Partitions.At(partition)

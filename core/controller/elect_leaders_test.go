@@ -8,7 +8,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// elect asks for an election, of all partitions if none are named, and returns what was answered and who leads then.
+// elect requests an election, for all partitions if none are given, and returns the results and the
+// leaders.
 func (r *harness) elect(election int8, partitions ...int32) string {
 	m := protocol.NewElectLeadersRequest()
 	m.ElectionType, m.TopicPartitions = election, nil
@@ -33,7 +34,7 @@ func (r *harness) elect(election int8, partitions ...int32) string {
 	return text
 }
 
-// setISR writes who is in sync.
+// setISR writes a partition's ISR.
 func (r *harness) setISR(partition int32, isr ...int32) {
 	change := protocol.NewPartitionChangeRecord()
 	change.PartitionId, change.TopicId, change.Isr = partition, r.partition("t", partition).TopicID, isr

@@ -7,13 +7,14 @@ import (
 	"barnabas/core/mutant"
 )
 
-// electLeader returns who leads, or that nobody does. The leader stays if it may. Who has no room for records leads only where no other can. It notes in the target what follows from that.
+// electLeader returns the partition's leader, or NoLeader, and updates the change accordingly. The
+// current leader stays if it is eligible. A broker with a full disk leads only if no other can.
 func (t *partitionChange) electLeader() int32 {
 	if t.forcedLeader != metadata.NoLeader && slices.Contains(t.replicas, t.forcedLeader) {
 		if t.isEligible(t.forcedLeader) {
 			return t.electClean(t.forcedLeader)
 		}
-		return t.electUnclean(t.forcedLeader) // it brings the partition back, and nobody else has more from now on
+		return t.electUnclean(t.forcedLeader) // it restores the partition, and its log becomes authoritative
 	}
 	for _, id := range t.controller.fullDisksLast(append([]int32{t.current.Leader}, t.replicas...)) {
 		if t.isEligible(id) && t.isActive(id) {
@@ -31,7 +32,7 @@ func (t *partitionChange) electLeader() int32 {
 	return metadata.NoLeader
 }
 
-// electClean notes that who leads is in sync.
+// electClean ensures that the elected replica is in the ISR.
 func (t *partitionChange) electClean(id int32) int32 {
 	if !t.hasVerifiedISR() { // an eligible replica replaces the unverified ones, which become eligible
 		t.isr, t.elr = []int32{id}, slices.Concat(t.elr, t.isr)
@@ -39,15 +40,15 @@ func (t *partitionChange) electClean(id int32) int32 {
 	return id
 }
 
-// electUnclean notes that what the leader has is what the partition has from now on.
+// electUnclean makes the elected replica's log authoritative, accepting data loss.
 func (t *partitionChange) electUnclean(id int32) int32 {
 	t.isr, t.elr, t.recovering = []int32{id}, nil, true
 	t.markVerified(id)
 	return id
 }
 
-// isEligible reports whether the replica is known to have every committed record: it is verified, and
-// is in the ISR, or in the ELR (KIP-966) while the ISR has no verified member.
+// isEligible reports whether the replica is known to have every committed record: it is verified,
+// and is in the ISR, or in the ELR (KIP-966) while the ISR has no verified member.
 func (t *partitionChange) isEligible(id int32) bool {
 	if mutant.On(mutant.UncleanElected) {
 		return true

@@ -5,15 +5,16 @@ import (
 	"barnabas/core/protocol"
 )
 
-// With unclean.leader.election.enable a partition would rather lose records than be without a leader. Kafka has another replica lead in the
-// moment in which the last one in sync goes. Here that is decided a little later, and a broker that is only started anew keeps its lead: the
-// caller asks when a broker was found dead, when settings have changed, and every few seconds.
+// With unclean.leader.election.enable, a partition prefers data loss to having no leader. Kafka
+// elects another replica as soon as the last ISR member is gone. Barnabas decides slightly later,
+// so that a broker that merely restarts keeps its leadership. The caller invokes ElectUnclean when
+// a broker's session expires, when configs change, and every few seconds.
 
-// uncleanElectionConfig is a topic's, or of brokers for all topics.
+// uncleanElectionConfig is a topic config with a broker-level default.
 const uncleanElectionConfig = "unclean.leader.election.enable"
 
-// ElectUnclean has partitions that nobody leads be led by replicas that are there, where the settings allow the loss. It changes so many at
-// most. A partition waits if all that are there have lost their disks.
+// ElectUnclean elects active replicas for at most limit leaderless partitions whose config allows
+// unclean elections. A partition keeps waiting if all its active replicas have lost their disks.
 func (c *Controller) ElectUnclean(limit int) (records []protocol.Record) {
 	for name, topic := range c.image.Topics.All {
 		isAllowed := false
@@ -40,7 +41,7 @@ func (c *Controller) ElectUnclean(limit int) (records []protocol.Record) {
 	return records
 }
 
-// allowsUncleanElection says whether a topic's partitions may go on without records that only other replicas have.
+// allowsUncleanElection reports whether unclean elections are enabled for a topic.
 func (c *Controller) allowsUncleanElection(topic string) bool {
 	return c.options.Config.OfTopic(func(name string) (string, bool) {
 		if text, ok := c.image.Setting(topic, name); ok {

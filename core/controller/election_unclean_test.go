@@ -8,7 +8,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// setConfig gives a resource a setting; "": takes it away.
+// setConfig sets the config on a resource, or deletes it if value is empty.
 func (r *harness) setConfig(kind int8, resourceName, value string) {
 	m := &protocol.ConfigRecord{ResourceType: kind, ResourceName: resourceName, Name: "unclean.leader.election.enable"}
 	if value != "" {
@@ -17,7 +17,7 @@ func (r *harness) setConfig(kind int8, resourceName, value string) {
 	r.append([]protocol.Record{{Message: m}})
 }
 
-// TestATopicMayLoseRecords takes the only broker in sync away, and looks who leads under which settings.
+// TestATopicMayLoseRecords fences the only ISR member, and checks the leader under various configs.
 func TestATopicMayLoseRecords(t *testing.T) {
 	const ofTopic, ofBroker = 2, 4
 	for _, c := range []struct {

@@ -9,17 +9,19 @@ import (
 	"barnabas/core/protocol"
 )
 
-// While fewer than min.insync.replicas are in sync, nothing is committed. So a replica that leaves them then still has everything that is
-// committed, and may lead when nobody is in sync. The metadata list such replicas as eligible (KIP-966). For that, controller and leaders
-// have to mean the same min.insync.replicas: it stands in the metadata, and when it changes the lists are cleared with the same batch.
+// While the ISR is smaller than min.insync.replicas, nothing is committed. A replica that leaves
+// the ISR in that state therefore still has every committed record, and may lead if the ISR becomes
+// empty. The metadata lists such replicas as eligible leader replicas, the ELR (KIP-966). This
+// requires the controller and the leaders to agree on min.insync.replicas, so its value is stored
+// in the metadata, and the batch that changes it also clears the ELRs.
 
 const minISRConfig = "min.insync.replicas"
 
-// isELREnabled says whether the cluster lists eligible replicas.
+// isELREnabled reports whether the cluster tracks eligible leader replicas.
 func (c *Controller) isELREnabled() bool { return c.image.Features.At(metadata.FeatureELR) > 0 }
 
-// populateELR adds those that are not in sync any more to the eligible replicas. They stay there while too few are in sync to commit
-// anything.
+// populateELR adds the replicas that leave the ISR to the ELR. They stay there while the ISR is too
+// small to commit anything.
 func (t *partitionChange) populateELR() {
 	if !t.controller.isELREnabled() {
 		return
@@ -33,17 +35,18 @@ func (t *partitionChange) populateELR() {
 	t.elr = elr
 }
 
-// pruneELR takes out of the lists who is not eligible any more, under the leader that was elected.
+// pruneELR removes the replicas that are no longer eligible, given the elected leader.
 func (t *partitionChange) pruneELR(leader int32) {
 	t.elr = metadata.Except(t.elr, append(metadata.Except(t.elr, t.replicas), t.isr...))
-	settled := len(metadata.Except(t.replicas, t.adding)) // leaders count so, too: those that a move adds count from its end on
+	// as on the leader, adding replicas count only once the reassignment completes
+	settled := len(metadata.Except(t.replicas, t.adding))
 	commits := len(t.isr) >= min(t.controller.guaranteedMinISR(t.current.Topic), settled)
 	if mutant.On(mutant.EligibleForEver) {
 		commits = false
 	}
 	commits = commits && (leader != metadata.NoLeader || !slices.ContainsFunc(t.isr, t.isUnverified))
 	if len(t.isr) > 0 && (!t.controller.isELREnabled() || commits) {
-		t.elr = nil // what these commit may be missing there
+		t.elr = nil // the ELR may lack what this ISR commits
 	}
 	switch {
 	case leader != metadata.NoLeader || len(t.isr) > 0 && !t.controller.isELREnabled():
@@ -53,7 +56,8 @@ func (t *partitionChange) pruneELR(leader int32) {
 	}
 }
 
-// minISR returns a topic's min.insync.replicas. It looks at this one setting alone: thousands of partitions may change at once.
+// minISR returns a topic's min.insync.replicas. It resolves only this config, because thousands of
+// partitions may change at once.
 func (c *Controller) minISR(topic string) int {
 	if n := c.dynamicMinISR(topic); n > 0 {
 		return n
@@ -61,11 +65,11 @@ func (c *Controller) minISR(topic string) int {
 	return c.options.Config.Int(minISRConfig)
 }
 
-// guaranteedMinISR returns the min.insync.replicas that no leader goes below: what the metadata say. Leaders may have been started with any
-// other, so without a word there it is 1.
+// guaranteedMinISR returns a lower bound on the min.insync.replicas that leaders use. That is the
+// dynamic config, or 1 if there is none, because static configs may differ between brokers.
 func (c *Controller) guaranteedMinISR(topic string) int { return max(c.dynamicMinISR(topic), 1) }
 
-// dynamicMinISR returns what the metadata say, or 0.
+// dynamicMinISR returns the value in the metadata, or 0.
 func (c *Controller) dynamicMinISR(topic string) int {
 	text, given := c.image.Setting(topic, minISRConfig)
 	if !given {
@@ -77,8 +81,8 @@ func (c *Controller) dynamicMinISR(topic string) int {
 	return 0
 }
 
-// clusterMinISRRecords returns the records that give all brokers the same min.insync.replicas, from the metadata, if it is more than 1. Without them
-// each broker would follow the settings that it was started with.
+// clusterMinISRRecords returns the records that make min.insync.replicas a cluster-wide dynamic
+// config, if it is above 1. Without them each broker would use its static config.
 func (c *Controller) clusterMinISRRecords() (records []protocol.Record) {
 	set := func(broker string, value protocol.NullString) {
 		records = append(records, versioned(0, &protocol.ConfigRecord{
@@ -96,8 +100,9 @@ func (c *Controller) clusterMinISRRecords() (records []protocol.Record) {
 	return records
 }
 
-// clearELRRecords returns the records that go with a change of min.insync.replicas, of a topic or, with no name, of all brokers. Replicas that
-// were eligible may lack what is committed from now on. Where nobody leads nothing is, and they stay.
+// clearELRRecords returns the records that must accompany a change of min.insync.replicas for a
+// topic, or for the cluster if topic is empty. Replicas in the ELR may lack what is committed from
+// now on. A leaderless partition commits nothing, so it keeps its ELR.
 func (c *Controller) clearELRRecords(topic string) []protocol.Record {
 	if !c.isELREnabled() {
 		return nil

@@ -7,13 +7,13 @@ import (
 	"barnabas/core/protocol"
 )
 
-// describeLists tells who leads t-0, and who is in sync, eligible and waited for.
+// describeLists describes the leader, ISR, ELR and last known ELR of t-0.
 func (r *harness) describeLists() string {
 	p := r.partition("t", 0)
 	return fmt.Sprintf("%d%v%v%v", p.Leader, p.ISR, p.ELR, p.LastKnownELR)
 }
 
-// alterMinISR changes the setting, of t or of all brokers.
+// alterMinISR sets min.insync.replicas for topic t or for all brokers.
 func (r *harness) alterMinISR(kind int8, name, value string) protocol.Error {
 	m := protocol.NewIncrementalAlterConfigsRequest()
 	m.Resources = []protocol.IncrementalAlterConfigsResource{{ResourceType: kind, ResourceName: name, Configs: []protocol.IncrementalAlterableConfig{{
@@ -24,7 +24,8 @@ func (r *harness) alterMinISR(kind int8, name, value string) protocol.Error {
 	return response.Responses[0].ErrorCode
 }
 
-// A replica that leaves while too few are in sync to commit anything is eligible, and leads when nobody is in sync (KIP-966).
+// A replica that leaves an ISR below min.insync.replicas joins the ELR, and leads if the ISR
+// becomes empty (KIP-966).
 func TestEligibleReplicas(t *testing.T) {
 	fence := func(id int32) func(*harness) { return func(r *harness) { r.append(r.c.Fence(id)) } }
 	restart := func(id int32, disk byte, whole bool) func(*harness) {
@@ -100,7 +101,7 @@ func TestEligibleReplicas(t *testing.T) {
 	}
 }
 
-// Leaders and the controller have to mean the same min.insync.replicas.
+// Leaders and the controller must agree on min.insync.replicas.
 func TestMinISRIsTheSameForAllBrokers(t *testing.T) {
 	r := newHarness(t, 1)
 	if code := r.alterMinISR(4, "1", "2"); code != protocol.ErrInvalidConfig {

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A broker of Kafka's that stops in order leaves the ISR empty and itself among the eligible replicas (KIP-966).
+// After a controlled shutdown, Kafka leaves the ISR empty and the broker in the ELR (KIP-966).
 func TestAnEligibleReplicaLeadsAgain(t *testing.T) {
 	for _, c := range []struct {
 		isr, elr []int32

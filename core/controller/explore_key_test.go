@@ -8,13 +8,13 @@ import (
 	"barnabas/fuzz/replicas"
 )
 
-// Key leaves out what only grows: epochs count by how they differ.
+// Key fingerprints the state. Epochs grow without bound, so only their relative order is included.
 func (w *model) Key() uint64 {
 	p, epochs := w.partition(), w.ranks()
 	now := struct {
 		Leader                     int32
 		Replicas, Adding, Removing [3]bool
-		Order                      [3]int8 // in which replicas are elected
+		Order                      [3]int8 // the election order of the replicas
 		ISR, ELR, Last, Fenced     [3]bool
 		Disks                      [3]uint8
 		Recovering                 bool
@@ -43,7 +43,7 @@ func (w *model) Key() uint64 {
 		}
 		own.Replica.Metadata.LeaderEpoch, own.Replica.Metadata.PartitionEpoch = epochs.rank(own.Replica.Metadata.LeaderEpoch), epochs.since(p, own.Replica.Metadata.PartitionEpoch)
 		own.Replica.Log = epochs.ranked(own.Replica.Log)
-		if !own.Replica.IsLeader() { // what only a leader goes by
+		if !own.Replica.IsLeader() { // clear the state that only a leader uses
 			own.Replica.Metadata.ISR, own.Replica.Metadata.Replicas, own.Replica.Metadata.PartitionEpoch, own.Replica.Metadata.Processes = nil, nil, 0, nil
 		}
 		now.Brokers[i] = own
@@ -63,13 +63,13 @@ func (w *model) Key() uint64 {
 		}
 		now.Asked = append(now.Asked, q)
 	}
-	return explore.FingerprintOf(&now)[0] // the order of the replicas tells them apart, so no other names are tried
+	return explore.FingerprintOf(&now)[0] // replica order distinguishes the brokers, so there is no symmetry reduction
 }
 
-// age returns 0 for the process that is registered, and -1 for all before.
+// age returns 0 for the registered process, and -1 for all earlier ones.
 func (w *model) age(id int32, process int64) int64 { return max(-1, process-w.epochOf(id)) }
 
-// epochRanks are the leader epochs that somebody knows, in order.
+// epochRanks holds the leader epochs that occur in the state, sorted.
 type epochRanks []int32
 
 func (w *model) ranks() (all epochRanks) {
@@ -100,7 +100,7 @@ func (r epochRanks) ranked(log []replicas.Record) []replicas.Record {
 	return log
 }
 
-// since returns 0 for the present epoch of the partition, and -1 for all before.
+// since returns 0 for the partition's current epoch, and -1 for all earlier ones.
 func (r epochRanks) since(p *metadata.Partition, epoch int32) int32 {
 	return max(-1, epoch-p.PartitionEpoch)
 }

@@ -15,8 +15,9 @@ import (
 	"barnabas/fuzz/replicas"
 )
 
-// model is a partition of three brokers, in which everything that may happen does, in every order. The controller is the real one, and
-// the replicas are a plain model. Nobody waits for a certain time: whoever is slow may be taken for dead at any moment.
+// model is a partition on three brokers, for exhaustive exploration of all event orders. It uses
+// the real controller and a simplified model of the replicas. There is no clock, so any broker may
+// be considered dead at any moment.
 type model struct {
 	rules     *modelRules
 	c         *controller.Controller
@@ -31,7 +32,7 @@ type modelRules struct {
 	bug    bug
 }
 
-// bug is one that is put into the model, to see that a judge notices.
+// bug is a defect injected into the model, to verify that the checker detects it.
 type bug uint8
 
 const (
@@ -42,11 +43,11 @@ const (
 	formerProcessCounts
 )
 
-// eventBudget is what may still happen.
+// eventBudget limits the events that may still occur.
 type eventBudget struct {
 	Records  int8
 	Restarts int8
-	Disks    int8 // that are lost with a restart
+	Disks    int8 // disks lost in a restart
 	Fences   int8
 	Moves    int8
 }
@@ -58,7 +59,7 @@ type modelBroker struct {
 	Process uint8
 }
 
-// alterPartitionRequest is a request of a leader for other in-sync replicas. It may arrive late, or never.
+// alterPartitionRequest is a leader's request to change the ISR. It may be delayed or lost.
 type alterPartitionRequest struct {
 	From                        int32
 	BrokerEpoch                 int64
@@ -95,7 +96,7 @@ func (w *model) partition() *metadata.Partition {
 	return w.c.Image().Topics.At(modelTopic).Partitions.At(0)
 }
 
-// write has records be committed.
+// write commits metadata records.
 func (w *model) write(records []protocol.Record) {
 	if len(records) == 0 {
 		return
@@ -116,7 +117,8 @@ func (w *model) write(records []protocol.Record) {
 	w.c = c
 }
 
-// register has a broker's new process take part. isWhole says that it has all that the one before promised.
+// register registers a broker's new process. isWhole is set if it has all records that its
+// predecessor acknowledged.
 func (w *model) register(i int, isWhole bool) {
 	b := w.brokers[i]
 	id := b.Replica.ID
@@ -128,7 +130,7 @@ func (w *model) register(i int, isWhole bool) {
 	b.Replica.Process = epoch
 }
 
-// deliverMetadata tells a broker the newest metadata.
+// deliverMetadata delivers the latest metadata to a broker.
 func (w *model) deliverMetadata(i int) {
 	p := w.partition()
 	w.cloneBroker(i).Replica.ApplyMetadata(replicas.Partition{
@@ -137,7 +139,7 @@ func (w *model) deliverMetadata(i int) {
 	})
 }
 
-// processes returns who is registered.
+// processes returns the registered processes.
 func (w *model) processes() (all []replicas.Process) {
 	for _, b := range w.brokers {
 		all = append(all, replicas.Process{ID: b.Replica.ID, Epoch: w.epochOf(b.Replica.ID)})
@@ -150,11 +152,11 @@ func (w *model) cloneBroker(i int) *modelBroker {
 	return w.brokers[i]
 }
 
-// What may happen, to a broker or to a question. Some name a second broker.
+// The events that can happen to a broker or a request. Some involve a second broker.
 const (
 	appends explore.Move = iota << 8
 	fetches
-	reports // it fetches, and gets no answer
+	reports // it fetches, but the response is lost
 	learns
 	requestsISRExpansion
 	requestsISRShrink
@@ -214,7 +216,7 @@ func (w *model) Moves(into []explore.Move) []explore.Move {
 	return into
 }
 
-// canJoinISR says whether a leader may ask for a follower to be in sync.
+// canJoinISR reports whether a leader may request a follower's addition to the ISR.
 func (w *model) canJoinISR(r *replicas.Replica, f replicas.Follower) bool {
 	return r.MayJoin(f.ID) || w.rules.bug == joinsEarly && f.End >= r.HighWatermark ||
 		w.rules.bug == formerProcessCounts && f.End >= max(r.EpochStart, r.HighWatermark)
@@ -237,7 +239,8 @@ func (w *model) After(m explore.Move) (*model, error) {
 		}
 		r, leader := &w.cloneBroker(i).Replica, int(w.brokers[i].Replica.Metadata.Leader-explore.A)
 		r.Fetch(&w.cloneBroker(leader).Replica, limit)
-		r.DurableEnd, r.HighWatermark = int32(len(r.Log)), 0 // what it knows of the high watermark may be old when it comes to lead
+		// its high watermark may be stale when it becomes the leader
+		r.DurableEnd, r.HighWatermark = int32(len(r.Log)), 0
 	case learns:
 		w.deliverMetadata(i)
 	case requestsISRExpansion, requestsISRShrink:
@@ -262,7 +265,7 @@ func (w *model) After(m explore.Move) (*model, error) {
 	return w, w.check()
 }
 
-// sendAlterPartition has a leader ask for one replica more or less to be in sync.
+// sendAlterPartition makes a leader request that one replica be added to or removed from the ISR.
 func (w *model) sendAlterPartition(i int, other int32) {
 	r := &w.cloneBroker(i).Replica
 	isr := metadata.Except(r.Metadata.ISR, []int32{other})
@@ -281,7 +284,8 @@ func (w *model) sendAlterPartition(i int, other int32) {
 
 func (w *model) epochOf(id int32) int64 { return w.c.Image().Brokers.At(id).Epoch }
 
-// handleAlterPartition has the controller decide. What it agrees to comes with the metadata; only one refusal says that nothing has changed.
+// handleAlterPartition delivers a request to the controller. The leader learns of an accepted
+// change from the metadata. Only one error code proves that nothing has changed.
 func (w *model) handleAlterPartition(q alterPartitionRequest) {
 	m := protocol.NewAlterPartitionRequest()
 	m.BrokerId, m.BrokerEpoch = q.From, q.BrokerEpoch
@@ -303,7 +307,8 @@ func (w *model) handleAlterPartition(q alterPartitionRequest) {
 	}
 }
 
-// restart has a new process take the place of a broker's. Its replica leads again when it has learned of a new epoch.
+// restart replaces a broker's process. Its replica leads again only after it has learned of a new
+// epoch.
 func (w *model) restart(i int, kind explore.Move) {
 	w.budget.Restarts--
 	b := w.cloneBroker(i)
@@ -321,7 +326,7 @@ func (w *model) restart(i int, kind explore.Move) {
 	w.register(i, kind == restarts)
 }
 
-// reassign has the partition leave a broker, or come to it.
+// reassign moves the partition off a broker or onto it.
 func (w *model) reassign(i int) {
 	id, target := explore.A+int32(i), w.partition().Target()
 	wanted := metadata.Except(target, []int32{id})

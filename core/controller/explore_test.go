@@ -17,8 +17,8 @@ var (
 	three = []int32{explore.A, explore.B, explore.C}
 )
 
-// In every order of what brokers, the controller and the network do, whoever may lead has all that was committed, and somebody leads if
-// somebody may.
+// In every interleaving of brokers, controller and network, each eligible replica has all committed
+// records, and the partition has a leader if any replica is eligible.
 func TestSmallPartitions(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it visits 50,000 states")
@@ -50,7 +50,7 @@ func TestSmallPartitions(t *testing.T) {
 	}
 }
 
-// Each of these bugs loses a record that was committed. The smallest world in which it does finds it.
+// Each of these bugs loses a committed record, and is detected in the smallest model where it can.
 func TestSmallPartitionsFindBugs(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -74,7 +74,8 @@ func TestSmallPartitionsFindBugs(t *testing.T) {
 	}
 }
 
-// check checks that whoever may lead has everything that was committed, and that somebody leads if somebody may.
+// check verifies that each eligible replica has all committed records, and that the partition has a
+// leader if any replica is eligible.
 func (w *model) check() error {
 	for _, b := range w.brokers {
 		if r := &b.Replica; r.IsLeader() && int(r.HighWatermark) > len(w.committed) {

@@ -9,22 +9,23 @@ import (
 	"barnabas/core/protocol"
 )
 
-// How the level of a feature may change.
+// The upgrade types of UpdateFeatures.
 const (
 	upgrade         int8 = 1
-	safeDowngrade   int8 = 2 // to a level that can say all that the metadata say
+	safeDowngrade   int8 = 2 // a downgrade that loses no metadata
 	unsafeDowngrade int8 = 3
 )
 
-// KRaft is the feature kraft.version. The quorum carries it out, since its level stands in control records of the metadata log.
+// KRaft describes the feature kraft.version. The quorum implements it, because its level is stored
+// in control records of the metadata log.
 type KRaft struct {
 	Level int16
-	// Check says why the quorum can't have another level now, or nil.
+	// Check returns an error if the quorum cannot change to the level now.
 	Check func(level int16) error
 }
 
-// UpdateFeatures changes the levels of features: all that is asked, or nothing. raise is the level that the quorum is to give kraft.version
-// before the records are appended; 0: none.
+// UpdateFeatures changes feature levels atomically. raise is the kraft.version that the quorum must
+// adopt before the records are appended, or 0.
 func (c *Controller) UpdateFeatures(m *protocol.UpdateFeaturesRequest, kraft KRaft) (
 	records []protocol.Record, raise int16, response *protocol.UpdateFeaturesResponse,
 ) {
@@ -67,14 +68,14 @@ func (c *Controller) UpdateFeatures(m *protocol.UpdateFeaturesRequest, kraft KRa
 	return records, raise, response
 }
 
-// checkFeature says why a feature can't change as is asked. version is the metadata.version after the request.
+// checkFeature validates one feature update. version is the metadata.version after the request.
 func (c *Controller) checkFeature(u *protocol.FeatureUpdateKey, kraft KRaft, version int16) error {
 	f, known := metadata.FindFeature(u.Feature)
 	was, upgradeType := c.image.Features.At(u.Feature), u.UpgradeType
 	if u.Feature == metadata.FeatureKRaft {
 		was, f.Max = kraft.Level, max(f.Max, kraft.Level)
 	}
-	if u.AllowDowngrade { // as version 0 says it
+	if u.AllowDowngrade { // the field of version 0
 		upgradeType = safeDowngrade
 	}
 	switch level := u.MaxVersionLevel; {
@@ -82,7 +83,7 @@ func (c *Controller) checkFeature(u *protocol.FeatureUpdateKey, kraft KRaft, ver
 		return fmt.Errorf("there is no type %d of upgrades", upgradeType)
 	case !known && was == 0:
 		return errors.New("there is no such feature here")
-	case !known && level > was: // Kafka has left it in the metadata
+	case !known && level > was: // a feature that Kafka left in the metadata
 		return fmt.Errorf("only levels up to %d are known here", was)
 	case known && (level < f.Min || level > f.Max):
 		return fmt.Errorf("only levels %d to %d are known here", f.Min, f.Max)
@@ -105,7 +106,8 @@ func (c *Controller) checkFeature(u *protocol.FeatureUpdateKey, kraft KRaft, ver
 	return c.checkBrokerSupport(u.Feature, u.MaxVersionLevel)
 }
 
-// checkDowngrade says whether all that the metadata may say now can be said in an older version.
+// checkDowngrade returns an error if the older metadata.version cannot represent all records of the
+// current one.
 func checkDowngrade(was, version int16) error {
 	for v := was; v > version; v-- {
 		if metadata.ChangesRecords(v) {
@@ -115,7 +117,7 @@ func checkDowngrade(was, version int16) error {
 	return nil
 }
 
-// checkBrokerSupport says which registered broker does not know the level.
+// checkBrokerSupport returns an error if a registered broker does not support the level.
 func (c *Controller) checkBrokerSupport(feature string, level int16) error {
 	for id, b := range c.image.Brokers.All {
 		if level > 0 && !supportsFeature(b.Features, feature, level) {
@@ -134,8 +136,9 @@ func supportsFeature(features []protocol.BrokerFeature, name string, level int16
 	return false
 }
 
-// checkRegisteredFeatures says which level of the cluster a broker that registers does not know. The first released version names no features,
-// and may take part in every cluster that it has served.
+// checkRegisteredFeatures returns an error if a registering broker does not support one of the
+// cluster's feature levels. The first release reports no features, and may join any cluster that it
+// has served.
 func (c *Controller) checkRegisteredFeatures(features []protocol.BrokerFeature) error {
 	for _, f := range metadata.Features() {
 		if level := c.image.Features.At(f.Name); len(features) > 0 && level > 0 && !supportsFeature(features, f.Name, level) {

@@ -9,7 +9,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// updateFeatures asks for levels of features, in one request, and returns what is wrong with them, and what is to become of kraft.version.
+// updateFeatures sends one UpdateFeatures request, and returns its error and the kraft.version to
+// raise to.
 func (r *harness) updateFeatures(how int8, validateOnly bool, kraft int16, levels ...protocol.FeatureUpdateKey) (string, int16) {
 	m := protocol.NewUpdateFeaturesRequest()
 	m.ValidateOnly = validateOnly
@@ -31,13 +32,13 @@ func TestUpdateFeatures(t *testing.T) {
 		return protocol.FeatureUpdateKey{Feature: name, MaxVersionLevel: level}
 	}
 	r := newHarness(t, 2)
-	old := protocol.NewBrokerRegistrationRequest() // of the first release, which names no features
+	old := protocol.NewBrokerRegistrationRequest() // from the first release, which reports no features
 	old.BrokerId, old.IncarnationId = 2, protocol.UUID{42}
 	for _, c := range []struct {
 		how  int8
 		dry  bool
 		of   []protocol.FeatureUpdateKey
-		want string // the error; none: the last one has its level afterwards
+		want string // the error; if empty, the last feature must have its new level
 	}{
 		{up, false, []protocol.FeatureUpdateKey{level("group.version", 1)}, ""},
 		{up, false, []protocol.FeatureUpdateKey{level("group.version", 0)}, "group.version can't be 0: it is 1 now, and lower only with a downgrade"},
@@ -67,7 +68,8 @@ func TestUpdateFeatures(t *testing.T) {
 	}
 }
 
-// A broker that does not know what the cluster does can't take part. One of the first release names nothing, and goes on.
+// A broker that does not support the cluster's features cannot register. A broker of the first
+// release reports none, and is accepted.
 func TestABrokerThatDoesNotKnowAFeature(t *testing.T) {
 	r := newHarness(t, 1)
 	for _, c := range []struct {

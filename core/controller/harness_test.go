@@ -13,10 +13,10 @@ import (
 	"barnabas/core/record"
 )
 
-// testingT is what testing and rapid have in common here.
+// testingT is the part of testing.T and rapid.T that the harness uses.
 type testingT interface{ Fatal(...any) }
 
-// harness is a controller and the log of what it decided.
+// harness is a controller with its metadata log.
 type harness struct {
 	t   testingT
 	c   *controller.Controller
@@ -35,7 +35,7 @@ func newController() *controller.Controller {
 	})
 }
 
-// newHarness returns a controller with so many brokers registered and unfenced, 1 to count.
+// newHarness returns a controller with brokers 1 to count registered and unfenced.
 func newHarness(t testingT, count int) *harness {
 	r := &harness{t: t, c: newController()}
 	r.append(r.c.Bootstrap())
@@ -77,7 +77,7 @@ func (r *harness) register(id int32) (epoch int64) {
 	return epoch
 }
 
-// create asks for one topic and writes what comes of it.
+// create creates one topic and appends the resulting records.
 func (r *harness) create(topic protocol.CreatableTopic) protocol.CreatableTopicResult {
 	return r.createAll(false, topic)[0]
 }
@@ -90,12 +90,12 @@ func (r *harness) createAll(validateOnly bool, topics ...protocol.CreatableTopic
 	return response.Topics
 }
 
-// topic is a request for a topic.
+// topic returns a request for a topic.
 func topic(name string, partitions int32, factor int16) protocol.CreatableTopic {
 	return protocol.CreatableTopic{Name: name, NumPartitions: partitions, ReplicationFactor: factor}
 }
 
-// assigned is a request for a topic with these replicas, partition by partition.
+// assigned returns a request for a topic with a manual replica assignment.
 func assigned(name string, partitions ...[]int32) protocol.CreatableTopic {
 	t := topic(name, -1, -1)
 	for i, replicas := range partitions {
@@ -108,7 +108,7 @@ func (r *harness) partition(topic string, partition int32) *metadata.Partition {
 	return r.c.Image().Topics.At(topic).Partitions.At(partition)
 }
 
-// describe writes an image out, so that two can be compared.
+// describe formats an image for comparison.
 func describe(i *metadata.Image) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "end %d, next producer id %d\n", i.End, i.NextProducerID)
@@ -132,7 +132,7 @@ func describe(i *metadata.Image) string {
 	return text.String()
 }
 
-// features are those that a broker of this version knows.
+// features returns the features that a broker of this version supports.
 func features() (all []protocol.BrokerFeature) {
 	for _, f := range metadata.Features() {
 		all = append(all, protocol.BrokerFeature{Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max})

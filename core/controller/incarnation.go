@@ -7,13 +7,16 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A broker that is killed and started again at once may register before the request arrives that its former process has sent. So the incarnation id
-// says how often the broker's data folder was opened. Ids of older versions are random, and say nothing.
+// A broker that is killed and restarted immediately may register before its previous process's
+// request arrives. The incarnation ID therefore includes how often the data directory has been
+// opened. IDs from older releases are random and carry no order.
 
-// incarnationPrefix begins every incarnation id with a number. The number and random bytes follow.
+// incarnationPrefix marks an incarnation ID that has a counter. The counter and random bytes
+// follow.
 var incarnationPrefix = []byte("Nth\x00")
 
-// IncarnationID returns the incarnation id of the process that has opened its data folder for that time.
+// IncarnationID returns the incarnation ID of a process, given how often its data directory has
+// been opened.
 func IncarnationID(opened uint64, random protocol.UUID) (id protocol.UUID) {
 	copy(id[:], incarnationPrefix)
 	binary.BigEndian.PutUint32(id[len(incarnationPrefix):], uint32(opened))
@@ -21,7 +24,7 @@ func IncarnationID(opened uint64, random protocol.UUID) (id protocol.UUID) {
 	return id
 }
 
-// isOlderIncarnation says whether the process opened a data folder before the other one opened the same.
+// isOlderIncarnation reports whether process opened the data directory before other did.
 func isOlderIncarnation(process, other protocol.UUID) bool {
 	return bytes.HasPrefix(process[:], incarnationPrefix) && bytes.HasPrefix(other[:], incarnationPrefix) && bytes.Compare(process[:8], other[:8]) < 0
 }

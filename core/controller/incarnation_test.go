@@ -7,8 +7,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A broker was killed and started again. The registration that its former process has sent arrives last. While the new process lives, the former one
-// does not take its place. If the new one is silent, an older state of the disk may have come back.
+// A broker is killed and restarted, and its previous process's registration arrives last. It must
+// not replace the new process while that is alive. If the new one is unresponsive, the disk may
+// have been restored to an older state.
 func TestAFormerProcessDoesNotReplaceItsSuccessor(t *testing.T) {
 	r := newHarness(t, 2)
 	ask := func(process protocol.UUID, isAlive bool) protocol.Error {

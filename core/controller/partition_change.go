@@ -7,31 +7,35 @@ import (
 	"barnabas/core/protocol"
 )
 
-// partitionChange is how a partition shall be from now on. What differs from how it is becomes one record, so that every way in which a
-// partition changes follows the same rules:
+// partitionChange builds the next state of a partition, like Kafka's PartitionChangeBuilder. The
+// difference from the current state becomes one record, so every kind of change follows the same
+// rules:
 //
-//   - A move ends with the change that completes it.
-//   - The leader stays if it still may lead. Else another replica that has everything leads, or nobody (elect).
-//   - When a replica goes, the leader's epoch rises: whoever still knows the old replicas is told off.
-//   - The last replica in sync stays in sync, as long as it has its disk: nobody else has more (withdraw).
+//   - A reassignment ends with the change that completes it.
+//   - The leader stays if it is still eligible. Otherwise another replica with all committed
+//     records leads, if there is one (electLeader).
+//   - Removing a replica bumps the leader epoch, which fences requests based on the old replicas.
+//   - The last ISR member stays in the ISR as long as it has its disk, because no other replica has
+//     more (withdrawReplica).
 type partitionChange struct {
 	controller   *Controller
 	current      *metadata.Partition
-	replicas     []int32 // those that are wanted, in order of preference, and then those that leave with the end of a move
-	adding       []int32 // replicas that a move brings in
-	removing     []int32 // replicas that leave when it ends
+	replicas     []int32 // the target replicas in order of preference, followed by those being removed
+	adding       []int32 // replicas that a reassignment adds
+	removing     []int32 // replicas that are removed when it completes
 	isr          []int32
-	elr          []int32         // they have everything too, and lead when nobody is in sync
-	lastKnownELR []int32         // whom the partition waits for, when nobody has everything
-	withdrawn    []int32         // who may have lost something, and is not eligible
-	directories  []protocol.UUID // the log directory of each replica that was.Replicas has
+	elr          []int32         // complete replicas outside the ISR, which lead if it is empty
+	lastKnownELR []int32         // the replicas to wait for if none is known to be complete
+	withdrawn    []int32         // replicas that may have lost records, and are not eligible
+	directories  []protocol.UUID // the log directory of each of the partition's current replicas
 	recovering   bool
 	isActive     func(broker int32) bool
-	forceRecord  bool  // a record says so also if nothing changes: requests that are still on their way are refused then
-	forcedLeader int32 // who leads, also if it is not in sync; NoLeader: by the rules
+	forceRecord  bool  // write a record even without a change, to fence requests in flight
+	forcedLeader int32 // leads even if it is not in the ISR; NoLeader for a normal election
 }
 
-// newPartitionChange returns one that changes nothing, unless the partition's leader can't lead any more.
+// newPartitionChange returns a change that does nothing, unless the current leader is no longer
+// eligible.
 func (c *Controller) newPartitionChange(p *metadata.Partition) *partitionChange {
 	return &partitionChange{
 		controller: c, current: p, replicas: p.Replicas, adding: p.Adding, removing: p.Removing, recovering: p.Recovering,
@@ -39,13 +43,13 @@ func (c *Controller) newPartitionChange(p *metadata.Partition) *partitionChange 
 	}
 }
 
-// isActive says whether the broker is in service.
+// isActive reports whether the broker is registered, unfenced and not shutting down.
 func (c *Controller) isActive(broker int32) bool {
 	b, ok := c.image.Brokers.Get(broker)
 	return ok && !b.Fenced && !b.Stopping
 }
 
-// build returns the record that makes the partition so, or none if it is, and the partition as it is then.
+// build returns the change record, or none if nothing changes, and the resulting partition.
 func (t *partitionChange) build() ([]protocol.Record, metadata.Partition) {
 	t.maybeCompleteReassignment()
 	t.populateELR()
@@ -92,7 +96,7 @@ func (t *partitionChange) build() ([]protocol.Record, metadata.Partition) {
 	return []protocol.Record{versioned(version, change)}, after
 }
 
-// nonNil returns a list that says in a record that there is none, instead of nothing.
+// nonNil returns an empty list for nil, because in a change record null means unchanged.
 func nonNil(ids []int32) []int32 {
 	if ids == nil {
 		return []int32{}

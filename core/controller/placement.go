@@ -6,29 +6,31 @@ import (
 	"barnabas/core/protocol"
 )
 
-// BrokerLoad is a broker, as whoever gives partitions their replicas sees it.
+// BrokerLoad describes a broker for replica placement.
 type BrokerLoad struct {
 	Broker int32
-	Rack   string // "" is one, too
-	Away   bool   // it is not in service, or has no room: it gets what no other can take, and leads nothing
-	// Replicas and Leads are how many it has of all topics, and of how many it is the first one, which leads if it can.
+	Rack   string // the empty string counts as a rack too
+	Away   bool   // inactive or full: it gets a replica only if no other broker can, and never leads
+	// Replicas and Leads count its replicas and preferred leaderships across all topics.
 	Replicas, Leads int
 }
 
-// Placement gives the partitions of one topic their replicas. What counts is, in this order: the replicas of a partition are in as many
-// racks as possible; the topic is spread evenly over the brokers; all topics together are.
+// Placement assigns replicas to the partitions of one topic. Its goals, in order of priority: each
+// partition spans as many racks as possible, the topic is balanced across the brokers, and all
+// topics together are balanced.
 type Placement struct {
 	brokers       []BrokerLoad
-	load          []topicLoad    // what each place has of this topic
-	failoverPairs map[[2]int]int // how often the second place comes after the first one: it leads when that dies
-	lastLeader    int            // the place that is to lead what was placed last
-	indexOf       map[int32]int  // the place of a broker
+	load          []topicLoad    // this topic's load, by broker index
+	failoverPairs map[[2]int]int // how often the second broker follows the first, and so leads if that one fails
+	lastLeader    int            // index of the preferred leader of the last placed partition
+	indexOf       map[int32]int  // broker ID → index
 }
 
-// topicLoad is what a place has of a topic.
+// topicLoad is one broker's share of a topic.
 type topicLoad struct{ replicas, leaders int }
 
-// NewPlacement returns one over these brokers, for a topic whose other partitions have these replicas. Places are counted on.
+// NewPlacement returns a placement on these brokers for a topic whose existing partitions have the
+// replicas in others. Placing partitions updates the brokers' counts.
 func NewPlacement(brokers []BrokerLoad, others [][]int32) *Placement {
 	p := &Placement{brokers: brokers, load: make([]topicLoad, len(brokers)), failoverPairs: make(map[[2]int]int), lastLeader: -1, indexOf: make(map[int32]int)}
 	for i := range brokers {
@@ -40,7 +42,7 @@ func NewPlacement(brokers []BrokerLoad, others [][]int32) *Placement {
 	return p
 }
 
-// addLoad adds a partition's replicas to what their places have, or takes them off with -1.
+// addLoad adds a partition's replicas to their brokers' load (by 1) or subtracts them (by -1).
 func (p *Placement) addLoad(replicas []int32, by int, everywhere bool) {
 	for i, id := range replicas {
 		at, ok := p.indexOf[id]
@@ -61,7 +63,8 @@ func (p *Placement) addLoad(replicas []int32, by int, everywhere bool) {
 	}
 }
 
-// Assign returns the replicas of a new partition, or nil if there are too few brokers, or none that may lead.
+// Assign returns the replicas of a new partition, or nil if there are too few brokers or none can
+// lead.
 func (p *Placement) Assign(factor int) []int32 {
 	if factor < 1 || factor > len(p.brokers) {
 		return nil
@@ -88,13 +91,13 @@ func (p *Placement) Assign(factor int) []int32 {
 	return replicas
 }
 
-// placementCost says how bad a choice is. The first numbers weigh most.
+// placementCost is the cost of a choice, compared lexicographically.
 type placementCost [6]int
 
 func (c placementCost) less(other placementCost) bool { return slices.Compare(c[:], other[:]) < 0 }
 
-// cost is that of giving the next replica of a partition to a place, after those that were chosen. Where all else is equal, places take
-// turns.
+// cost returns the cost of placing a partition's next replica on a broker, given those already
+// chosen. Ties are broken round robin.
 func (p *Placement) cost(at int, chosen []int) placementCost {
 	broker, load := &p.brokers[at], &p.load[at]
 	if len(chosen) == 0 {
@@ -112,12 +115,12 @@ func (p *Placement) cost(at int, chosen []int) placementCost {
 	return placementCost{sameRack, unavailable, load.replicas, broker.Replicas, p.failoverPairs[[2]int{chosen[0], at}], p.distance(chosen[len(chosen)-1], at)}
 }
 
-// distance returns how many places on from one another is, going round.
+// distance returns the number of steps from one broker index to another, wrapping around.
 func (p *Placement) distance(from, to int) int {
 	return (to - from - 1 + len(p.brokers)) % len(p.brokers)
 }
 
-// placementBrokers returns the brokers, and what they have: one look at all partitions, however many are to be made.
+// placementBrokers returns the brokers with their load. It scans the partitions once per request.
 func (c *Controller) placementBrokers() []BrokerLoad {
 	brokers, at := make([]BrokerLoad, 0, c.image.Brokers.Len()), make(map[int32]int)
 	hasRoom := func(id int32) bool { return c.isActive(id) && !c.IsDiskFull(id) }
@@ -144,7 +147,8 @@ func (c *Controller) placementBrokers() []BrokerLoad {
 	return brokers
 }
 
-// placePartitions gives so many new partitions of a topic their replicas. The others are those that it has.
+// placePartitions assigns replicas to new partitions of a topic. others holds the replicas of its
+// existing partitions.
 func placePartitions(brokers []BrokerLoad, others [][]int32, partitions, factor int) ([][]int32, *apiError) {
 	if factor < 1 || factor > len(brokers) {
 		return nil, apiErrorf(protocol.ErrInvalidReplicationFactor, "replication factor %d: %d brokers are available", factor, len(brokers))

@@ -2,12 +2,13 @@ package controller
 
 import "slices"
 
-// Rebalance says which replicas partitions of a topic should have, given those that they have: as many as factor says for each, or as many as
-// before if that is 0. They go away from brokers that are no places, and else only where the topic, or all topics, are spread more evenly by
-// it, or a partition over more racks. What is on a broker that is away stays there, and nothing new comes to it. It returns nil for a
-// partition that would need more brokers than there are.
+// Rebalance returns a balanced assignment for a topic's partitions, given the current one. Each
+// partition gets factor replicas, or keeps its count if factor is 0. Replicas move off brokers that
+// are not in the placement. Otherwise they move only to improve the balance of the topic or the
+// cluster, or a partition's rack diversity. A broker that is Away keeps its replicas and gets no
+// new ones. The result is nil for a partition that needs more brokers than there are.
 //
-// The placement has to know these partitions already.
+// The placement must have been created with these partitions.
 func (p *Placement) Rebalance(now [][]int32, factor int) [][]int32 {
 	all := make([][]int32, len(now))
 	for i := range now {
@@ -33,13 +34,13 @@ func (p *Placement) Rebalance(now [][]int32, factor int) [][]int32 {
 	return all
 }
 
-// replace counts other replicas of a partition than before.
+// replace updates the load for a partition whose replicas change.
 func (p *Placement) replace(before, after []int32) {
 	p.addLoad(before, -1, true)
 	p.addLoad(after, 1, true)
 }
 
-// resize returns so many replicas, with as many of those that there are as possible.
+// resize returns count replicas, keeping as many of the current ones as possible.
 func (p *Placement) resize(now []int32, count int) []int32 {
 	var chosen []int
 	for _, id := range now {
@@ -49,7 +50,7 @@ func (p *Placement) resize(now []int32, count int) []int32 {
 	}
 	for len(chosen) > count {
 		worst, highest := 0, placementCost{}
-		for i := len(chosen) - 1; i >= 0; i-- { // the last one goes, where all else is equal
+		for i := len(chosen) - 1; i >= 0; i-- { // on a tie, drop the last replica
 			others := slices.Delete(slices.Clone(chosen), i, i+1)
 			if c := p.cost(chosen[i], others); i == len(chosen)-1 || highest.lessLoad(c) {
 				worst, highest = i, c
@@ -75,7 +76,7 @@ func (p *Placement) resize(now []int32, count int) []int32 {
 	return p.brokerIDs(chosen)
 }
 
-// lessLoad compares racks, who is away, and what brokers have, and leaves out what only breaks a tie.
+// lessLoad compares costs by rack, availability and load, ignoring the tie breakers.
 func (c placementCost) lessLoad(other placementCost) bool {
 	return slices.Compare(c[:4], other[:4]) < 0
 }
@@ -88,13 +89,14 @@ func (p *Placement) brokerIDs(brokers []int) []int32 {
 	return ids
 }
 
-// improveReplicas returns a better choice for one partition, which differs in one replica, or nil.
+// improveReplicas returns a better assignment for one partition that differs in one replica, or
+// nil.
 func (p *Placement) improveReplicas(now []int32) []int32 {
 	chosen := make([]int, len(now))
 	for i, id := range now {
 		chosen[i] = p.indexOf[id]
 	}
-	for i, from := range slices.Backward(chosen) { // so that the leader stays if it can
+	for i, from := range slices.Backward(chosen) { // backward, so that the leader stays if possible
 		if to := p.betterBroker(chosen, from); to >= 0 {
 			better := slices.Clone(now)
 			better[i] = p.brokers[to].Broker
@@ -104,14 +106,14 @@ func (p *Placement) improveReplicas(now []int32) []int32 {
 	return nil
 }
 
-// leaderTransfer is a partition whose first replica could be another one.
+// leaderTransfer is a possible change of a partition's preferred leader.
 type leaderTransfer struct{ partition, from int }
 
-// balanceLeaders has one place lead one partition less and another one more, and says whether it could. Others may have to pass partitions on
-// between these two, and lead as many as before.
+// balanceLeaders moves one preferred leadership from a more loaded broker to a less loaded one, and
+// reports whether it could. The move may pass through other brokers, whose counts stay the same.
 func (p *Placement) balanceLeaders(all [][]int32) bool {
 	for from := range p.brokers {
-		by := make(map[int]leaderTransfer) // how each place is reached
+		by := make(map[int]leaderTransfer) // the transfer that reaches each broker
 		for queue := []int{from}; len(queue) > 0; queue = queue[1:] {
 			for i, replicas := range all {
 				if len(replicas) == 0 || p.indexOf[replicas[0]] != queue[0] {
@@ -135,7 +137,7 @@ func (p *Placement) balanceLeaders(all [][]int32) bool {
 	return false
 }
 
-// shiftLeaders has each place on the way from one to another lead a partition of the one before it.
+// shiftLeaders applies the leader transfers along the path between two brokers.
 func (p *Placement) shiftLeaders(all [][]int32, by map[int]leaderTransfer, from, to int) {
 	for to != from {
 		h := by[to]
@@ -147,14 +149,14 @@ func (p *Placement) shiftLeaders(all [][]int32, by map[int]leaderTransfer, from,
 	}
 }
 
-// betterBroker returns the place that should have a partition's replica instead of one that has it, or -1.
+// betterBroker returns the index of a broker that should take over a partition's replica, or -1.
 func (p *Placement) betterBroker(chosen []int, from int) int {
 	best, bestGain := -1, 0
 	for to := range p.brokers {
 		if p.brokers[from].Away || p.brokers[to].Away || slices.Contains(chosen, to) {
 			continue
 		}
-		gain := 0 // racks
+		gain := 0 // in distinct racks
 		if p.brokers[to].Rack != p.brokers[from].Rack {
 			gain = p.countRacks(chosen, from, to) - p.countRacks(chosen, from, from)
 		}
@@ -169,11 +171,12 @@ func (p *Placement) betterBroker(chosen []int, from int) int {
 	return best
 }
 
-// isUneven says whether something should change places between two brokers, of which one has so much more of a topic, and of all. It gets
-// more even each time, so there is an end.
+// isUneven reports whether to move load between two brokers, given the differences in their load
+// for the topic and for all topics. Every such move improves the balance, so rebalancing
+// terminates.
 func isUneven(ofTopic, ofAll int) bool { return ofTopic > 1 || ofTopic == 1 && ofAll > 1 }
 
-// countRacks returns in how many racks the places are, if one of them were another.
+// countRacks returns the number of racks that the brokers span if from is replaced by to.
 func (p *Placement) countRacks(brokers []int, from, to int) int {
 	seen := make(map[string]bool, len(brokers))
 	for _, at := range brokers {

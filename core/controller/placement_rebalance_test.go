@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// rebalance spreads a topic over these racks, and returns what its partitions should have.
+// rebalance rebalances a topic over brokers in these racks, and returns the new assignment.
 func rebalance(racks []string, factor int, now [][]int32) [][]int32 {
 	all := brokersInRacks(racks...)
 	for i := range all {
@@ -51,7 +51,8 @@ func TestSpread(t *testing.T) {
 	}
 }
 
-// Whatever there was, the topic is spread evenly afterwards, over racks first, and there is nothing more to do.
+// From any initial assignment, the result is balanced, racks first, and a second rebalance changes
+// nothing.
 func TestSpreadIsEvenAndStays(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		count := rapid.IntRange(1, 6).Draw(rt, "brokers")

@@ -7,7 +7,7 @@ import (
 	"barnabas/core/controller"
 )
 
-// brokersInRacks are brokers 1, 2, … in these racks. Those in a rack with a star are away.
+// brokersInRacks returns brokers 1, 2, … in these racks. A star marks a broker as Away.
 func brokersInRacks(racks ...string) (all []controller.BrokerLoad) {
 	for i, rack := range racks {
 		away := rack[len(rack)-1] == '*'
@@ -44,7 +44,8 @@ func TestPlacement(t *testing.T) {
 	}
 }
 
-// Topics with one partition are led by all brokers in turn, and partitions that are added fill up what is uneven.
+// Single-partition topics get their leaders round robin, and added partitions go to the least
+// loaded brokers.
 func TestNewPartitionsGoWhereThereAreFewest(t *testing.T) {
 	r := newHarness(t, 3)
 	leads := make(map[int32]int)

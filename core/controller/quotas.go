@@ -8,7 +8,7 @@ import (
 	"barnabas/core/quota"
 )
 
-// AlterClientQuotas sets quotas, and takes them away. Each entity gets all that is asked for it, or nothing.
+// AlterClientQuotas sets and removes quotas, atomically per entity.
 func (c *Controller) AlterClientQuotas(m *protocol.AlterClientQuotasRequest) (
 	records []protocol.Record, response *protocol.AlterClientQuotasResponse,
 ) {
@@ -39,7 +39,7 @@ func (c *Controller) AlterClientQuotas(m *protocol.AlterClientQuotasRequest) (
 	return records, response
 }
 
-// quotaEntity returns the entity as records have it, with names of its own.
+// quotaEntity converts an entity for a record, copying its strings.
 func quotaEntity(request []protocol.AlterClientQuotasRequestEntityData) []protocol.QuotaEntity {
 	entity := make([]protocol.QuotaEntity, len(request))
 	for i, e := range request {
@@ -49,7 +49,7 @@ func quotaEntity(request []protocol.AlterClientQuotasRequestEntityData) []protoc
 	return entity
 }
 
-// alterQuotas returns the records of what changes for one entity.
+// alterQuotas returns the records for one entity's changes.
 func (c *Controller) alterQuotas(request *protocol.AlterClientQuotasRequestEntryData) (records []protocol.Record, err *apiError) {
 	entity := quotaEntity(request.Entity)
 	if err := checkQuotaEntity(entity); err != nil {
@@ -79,7 +79,7 @@ func (c *Controller) alterQuotas(request *protocol.AlterClientQuotasRequestEntry
 	return records, nil
 }
 
-// checkQuotaEntity refuses what Kafka's controllers refuse.
+// checkQuotaEntity validates an entity by the rules of Kafka's controller.
 func checkQuotaEntity(entity []protocol.QuotaEntity) *apiError {
 	if len(entity) == 0 {
 		return apiErrorf(protocol.ErrInvalidRequest, "a quota needs a user or a client id that it is for")
@@ -104,7 +104,7 @@ func checkQuotaEntity(entity []protocol.QuotaEntity) *apiError {
 	return nil
 }
 
-// checkQuota does that with a value.
+// checkQuota validates a quota's key and value by the rules of Kafka's controller.
 func checkQuota(key string, value float64) *apiError {
 	kind, known := quota.KindOf(key)
 	switch {

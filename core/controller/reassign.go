@@ -8,15 +8,17 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A partition moves to other brokers in two changes. The first one adds the new replicas to the old ones, and notes which are new and
-// which shall leave. The new ones copy the log from the leader and come to be in sync, as any replica that was away does. The change
-// that puts the last of them in sync is the second one: with it the old ones leave. So at any time everybody in sync has all that is
-// committed, and a move that takes long, or is given up, loses nothing.
+// A reassignment takes two changes. The first adds the new replicas to the old ones, and records
+// which are being added and removed. The new replicas then catch up with the leader and join the
+// ISR, like any lagging replica. The change that adds the last of them to the ISR also removes the
+// old ones. Every ISR member thus has all committed records at all times, and a slow or canceled
+// reassignment loses nothing.
 //
-// Without those that are added a partition's replicas are what they were before the move. Without those that leave they are what is
-// asked for. A replica that one move was adding and the next one does not want is both.
+// The replicas without the adding ones are the original assignment, and the replicas without the
+// removing ones are the target. A replica that one reassignment was adding and the next one omits
+// is in both lists.
 
-// AlterPartitionReassignments has partitions moved to other replicas, or ends moves that are under way.
+// AlterPartitionReassignments starts or cancels reassignments.
 func (c *Controller) AlterPartitionReassignments(
 	m *protocol.AlterPartitionReassignmentsRequest,
 ) (records []protocol.Record, response *protocol.AlterPartitionReassignmentsResponse) {
@@ -45,7 +47,7 @@ func (c *Controller) AlterPartitionReassignments(
 	return records, response
 }
 
-// planReassignment returns a partition, and how it shall be to become what is asked for.
+// planReassignment returns a partition and the change that starts or cancels its reassignment.
 func (c *Controller) planReassignment(topic string, wanted *protocol.ReassignablePartition, factorMayChange bool) (*metadata.Partition, *partitionChange, *apiError) {
 	known, ok := c.image.Topics.Get(topic)
 	if !ok {
@@ -72,8 +74,8 @@ func (c *Controller) planReassignment(topic string, wanted *protocol.Reassignabl
 	return p, t, nil
 }
 
-// checkReassignment says why a partition can't be moved to these replicas. Brokers that are away may be among them: the move ends when they
-// have come back.
+// checkReassignment validates the target replicas of a reassignment. They may include fenced
+// brokers; the reassignment then completes when those return.
 func (c *Controller) checkReassignment(p *metadata.Partition, replicas []int32, factorMayChange bool) *apiError {
 	if len(replicas) == 0 {
 		return apiErrorf(protocol.ErrInvalidReplicaAssignment, "%s-%d needs at least one replica", p.Topic, p.ID)
@@ -92,7 +94,8 @@ func (c *Controller) checkReassignment(p *metadata.Partition, replicas []int32, 
 	return nil
 }
 
-// cancelReassignment gives a partition the replicas that it had before its move. They are in the order in which the move left them.
+// cancelReassignment restores a partition's original replicas, in the order that the reassignment
+// left them in.
 func (c *Controller) cancelReassignment(p *metadata.Partition) (*partitionChange, *apiError) {
 	if !p.IsMoving() {
 		return nil, apiErrorf(protocol.ErrNoReassignmentInProgress, "%s-%d is not being moved", p.Topic, p.ID)
@@ -107,13 +110,16 @@ func (c *Controller) cancelReassignment(p *metadata.Partition) (*partitionChange
 	return t, nil
 }
 
-// maybeCompleteReassignment ends the move of a partition when the replicas that it adds are in sync. Others that stay may be away meanwhile, or nobody
-// could be moved from a broker that is gone. There are three exceptions, in which the old ones are still needed:
+// maybeCompleteReassignment completes a reassignment once the adding replicas are in the ISR. Other
+// target replicas may be offline, or else replicas could not be moved off a dead broker. In three
+// cases the old replicas are still needed:
 //
-//   - The partition gets fewer replicas than it had. Then those that stay are in sync before others leave, as in Kafka.
-//   - Fewer would stay in sync than there are now, and fewer than min.insync.replicas. Records were acknowledged because so many
-//     brokers have them. Kafka would end the move.
-//   - One that stays in sync may have died, with its disk, before the controller missed it (AwaitAllHeartbeats). Kafka would end the move here, too.
+//   - The replication factor decreases. As in Kafka, the remaining replicas must be in sync before
+//     the others leave.
+//   - The ISR would shrink, to below min.insync.replicas. Records were acknowledged on the basis of
+//     that many copies. Kafka would complete the reassignment.
+//   - A remaining ISR member may have died and lost its disk without the controller having noticed
+//     yet (see AwaitAllHeartbeats). Kafka would complete the reassignment here too.
 func (t *partitionChange) maybeCompleteReassignment() {
 	if len(t.adding)+len(t.removing) == 0 {
 		return
@@ -131,29 +137,32 @@ func (t *partitionChange) maybeCompleteReassignment() {
 	if len(isr) < len(t.isr) && slices.ContainsFunc(isr, t.controller.awaitedBrokers.At) {
 		return
 	}
-	if slices.ContainsFunc(isr, t.isUnverified) { // the replicas that leave may have the only complete logs
+	if slices.ContainsFunc(isr, t.isUnverified) { // the removing replicas may have the only complete logs
 		return
 	}
 	t.replicas, t.isr, t.adding, t.removing = stay, isr, nil, nil
 }
 
-// AwaitAllHeartbeats has moves wait for a sign of life of the brokers that keep the partition, before others delete what they have of it. A broker counts
-// as in sync for a while after it died. The caller calls this when moves are asked for, and when it begins to decide.
+// AwaitAllHeartbeats makes reassignments wait for a heartbeat from the brokers that keep the
+// partition before other brokers delete their replicas, because a dead broker stays in the ISR for
+// a while. It must be called when reassignments are requested, and when the controller becomes
+// active.
 func (c *Controller) AwaitAllHeartbeats() {
 	for id := range c.image.Brokers.All {
 		c.awaitedBrokers.Set(id, true)
 	}
 }
 
-// OnHeartbeat is told of a heartbeat. It says whether moves may have waited for that.
+// OnHeartbeat records a broker's heartbeat, and reports whether reassignments may have been waiting
+// for it.
 func (c *Controller) OnHeartbeat(broker int32) bool {
 	waited := c.awaitedBrokers.At(broker)
 	c.awaitedBrokers.Delete(broker)
 	return waited
 }
 
-// CompleteReassignments ends moves that nothing holds up any more, though no replica has come to be in sync since: a broker may have been heard of, or
-// a topic's min.insync.replicas be lower now.
+// CompleteReassignments completes the reassignments that became unblocked without an ISR change,
+// because a heartbeat arrived or min.insync.replicas was lowered.
 func (c *Controller) CompleteReassignments() (records []protocol.Record) {
 	for _, topic := range c.image.Topics.All {
 		for _, p := range topic.Partitions.All {

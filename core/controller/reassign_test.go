@@ -9,7 +9,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// reassign asks for t-0 to be moved to the replicas, or back with none, and returns what was answered.
+// reassign reassigns t-0 to the replicas, or cancels if there are none, and returns the result.
 func (r *harness) reassign(replicas ...int32) string {
 	p := protocol.NewReassignablePartition()
 	p.Replicas = replicas
@@ -28,7 +28,7 @@ func (r *harness) reassignAll(partitions ...protocol.ReassignablePartition) stri
 	return strings.Join(codes, " ")
 }
 
-// alterISR has the leader of t-0 ask for these replicas to be in sync, and returns what was answered.
+// alterISR requests this ISR as the leader of t-0, and returns the result.
 func (r *harness) alterISR(isr ...int32) string { return r.alterISRAt(r.partition("t", 0), isr) }
 
 func (r *harness) alterISRAt(p *metadata.Partition, isr []int32) string {
@@ -44,7 +44,7 @@ func (r *harness) alterISRAt(p *metadata.Partition, isr []int32) string {
 	return strings.Split(response.Topics[0].Partitions[0].ErrorCode.Error(), ":")[0]
 }
 
-// describePartition tells how t-0 stands.
+// describePartition describes the state of t-0.
 func (r *harness) describePartition() string {
 	p := r.partition("t", 0)
 	text := fmt.Sprintf("%v in sync %v led by %d(%d)", p.Replicas, p.ISR, p.Leader, p.LeaderEpoch)
@@ -62,7 +62,7 @@ func (r *harness) describePartition() string {
 	return text
 }
 
-// step is what happens to t-0, what is answered to it, and how the partition stands then.
+// step is an action on t-0, with the expected result and partition state.
 type step struct {
 	what, response, want string
 	do                   func(r *harness) string

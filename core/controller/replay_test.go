@@ -12,8 +12,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Any sequence of verbs leaves a log that another controller replays to the same image, and no producer id is given twice
-// on the way, also when the controller is replaced by one that only knows the log.
+// After any sequence of operations, replaying the log yields the same image. No producer ID is
+// allocated twice, even across controller failovers.
 func TestReplayingTheLogGivesTheSameImage(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := newHarness(rt, 2)
@@ -90,7 +90,7 @@ func TestReplayingTheLogGivesTheSameImage(t *testing.T) {
 	})
 }
 
-// replayed returns a controller that knows nothing but the log.
+// replayed returns a controller built only from the log.
 func replayed(t *rapid.T, log [][]byte) *controller.Controller {
 	c := newController()
 	for _, batch := range log {
@@ -101,7 +101,8 @@ func replayed(t *rapid.T, log [][]byte) *controller.Controller {
 	return c
 }
 
-// checkImage holds what must be so in every image: leaders are in the ISR, the ISR is among the replicas, epochs fit each other.
+// checkImage verifies the invariants of an image: the leader is in the ISR, the ISR is a subset of
+// the replicas, and the epochs are consistent.
 func checkImage(t *rapid.T, r *harness) {
 	for name, topic := range r.c.Image().Topics.All {
 		for id, p := range topic.Partitions.All {

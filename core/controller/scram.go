@@ -5,14 +5,14 @@ import (
 	"barnabas/core/security"
 )
 
-// scramAlteration is what a request asks for one user.
+// scramAlteration holds a request's changes for one user.
 type scramAlteration struct {
 	records []protocol.Record
 	err     *apiError
-	seen    map[int8]bool // mechanisms
+	seen    map[int8]bool // by mechanism
 }
 
-// AlterUserScramCredentials gives users passwords, and takes them away. Each user gets all that is asked for it, or nothing.
+// AlterUserScramCredentials sets and deletes SCRAM credentials, atomically per user.
 func (c *Controller) AlterUserScramCredentials(m *protocol.AlterUserScramCredentialsRequest) (
 	records []protocol.Record, response *protocol.AlterUserScramCredentialsResponse,
 ) {

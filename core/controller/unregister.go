@@ -9,7 +9,7 @@ import (
 // UnregisterBroker deletes a broker's registration, so that it gets no new replicas and no longer
 // constrains feature upgrades. The broker loses its leaderships and leaves each ISR and ELR, except
 // where it is the last complete replica: that partition waits for it. Replica assignments do not
-// change. The records may be committed in pieces; the registration is deleted by the last one.
+// change. The records may be committed in chunks; the last one deletes the registration.
 func (c *Controller) UnregisterBroker(
 	m *protocol.UnregisterBrokerRequest,
 ) ([]protocol.Record, *protocol.UnregisterBrokerResponse) {

@@ -10,8 +10,8 @@ import (
 // A replica becomes unverified when its broker registers after an unclean shutdown. It is verified
 // again when a leader names it in an ISR, or by a log comparison (compare_logs.go).
 
-// markUnverified marks a member of the ISR or the ELR. The only replica of a partition has nothing
-// to be compared with, so a single broker starts at once.
+// markUnverified marks a member of the ISR or the ELR. A partition's only replica has nothing to be
+// compared with, so a single broker starts immediately.
 func (t *partitionChange) markUnverified(id int32) {
 	if mutant.On(mutant.CrashedReplicaTrusted) {
 		return
