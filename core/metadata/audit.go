@@ -8,7 +8,8 @@ import (
 	"barnabas/core/security"
 )
 
-// Audit looks whether topics, ACLs and quotas are found as the records have them, and whether partitions can be as they are.
+// Audit checks that the indexes of topics, ACLs and quotas match their records, and that every
+// partition is consistent.
 func (i *Image) Audit(a *assert.Audit) {
 	if len(i.byID) != i.Topics.Len() {
 		a.Failf("there are %d topics, and %d are found by their ids", i.Topics.Len(), len(i.byID))

@@ -10,22 +10,27 @@ import (
 	"barnabas/core/security"
 )
 
-// Kept is what the metadata say and this version does not act on yet. It is Apache Kafka's as much as ours: nothing of it is
-// forgotten, and a folder that goes back to Kafka has it in the same records. The broker names it at every start, because an operator
-// may rely on it. Kafka does the same with ACLs as long as no authorizer is set: it keeps them and asks nobody. To refuse such metadata
-// would make the folder of every secured cluster unreadable. What comes after Kafka 4.3 is refused before anything is changed.
+// Kept holds the metadata other than brokers, topics, configs and features: ACLs, SCRAM
+// credentials, quotas, delegation tokens and the ZooKeeper migration state.
+//
+// Some of it has no effect in Barnabas: IP quotas, delegation tokens, and, as in Kafka, ACLs while
+// no authorizer is configured. It is preserved all the same, so that a data directory that goes
+// back to Kafka has the same records, and because rejecting it would make the directory of every
+// secured cluster unreadable. The broker logs it at every start, because an operator may rely on
+// it. Metadata newer than Kafka 4.3 is rejected before anything is modified.
 type Kept struct {
-	ACLs        ordered.Map[string, *protocol.AccessControlEntryRecord] // by id
+	ACLs        ordered.Map[string, *protocol.AccessControlEntryRecord] // by ID
 	Credentials ordered.Map[string, *protocol.UserScramCredentialRecord]
-	Quotas      ordered.Map[string, *protocol.ClientQuotaRecord]     // those of one entity beside each other
-	Tokens      ordered.Map[string, *protocol.DelegationTokenRecord] // by id
+	Quotas      ordered.Map[string, *protocol.ClientQuotaRecord]     // the keys of one entity are adjacent
+	Tokens      ordered.Map[string, *protocol.DelegationTokenRecord] // by ID
 	Controllers ordered.Map[int32, *protocol.RegisterControllerRecord]
-	Migration   *protocol.ZkMigrationStateRecord // Kafka 4 has no ZooKeeper; it keeps the record for clusters that came from it
+	Migration   *protocol.ZkMigrationStateRecord // Kafka 4 keeps this record for clusters that migrated from ZooKeeper
 
-	// Rules are the ACLs, as who decides needs them. They count where an authorizer is set.
+	// Rules holds the ACLs, indexed for the authorizer. They apply only if an authorizer is
+	// configured.
 	Rules  security.Rules
-	Limits quota.Limits // what the quotas say, as who holds clients back needs it
-	// RulesVersion is another number after each change of them.
+	Limits quota.Limits // the client quotas, indexed for throttling
+	// RulesVersion changes whenever Rules does.
 	RulesVersion  int64
 	rulesChanged  bool
 	usersChanged  bool
@@ -35,7 +40,7 @@ type Kept struct {
 	lastUserGeneration int64
 }
 
-// TakeRulesChanged says whether ACLs came or went since the last call.
+// TakeRulesChanged reports whether ACLs were added or removed since the last call.
 func (k *Kept) TakeRulesChanged() bool {
 	changed := k.rulesChanged
 	k.rulesChanged = false
@@ -50,7 +55,7 @@ func (k *Kept) setACL(m *protocol.AccessControlEntryRecord) {
 	k.rulesChanged = true
 }
 
-// removeACL says whether there was one.
+// removeACL removes an ACL and reports whether it existed.
 func (k *Kept) removeACL(id protocol.UUID) bool {
 	m, ok := k.ACLs.Get(id.String())
 	if !ok {
@@ -63,7 +68,7 @@ func (k *Kept) removeACL(id protocol.UUID) bool {
 	return true
 }
 
-// apply takes a record over that changes what is kept; it says whether it was one.
+// apply applies a record if it is of a type that Kept holds, and reports whether it is.
 func (k *Kept) apply(m protocol.Message) (known bool, err error) {
 	switch m := m.(type) {
 	case *protocol.AccessControlEntryRecord:
@@ -94,10 +99,11 @@ func (k *Kept) apply(m protocol.Message) (known bool, err error) {
 
 func credentialKey(mechanism int8, user string) string { return fmt.Sprintf("%d:%s", mechanism, user) }
 
-// String says what is kept and may have no effect here, or nothing.
+// String is Idle for a broker without an authorizer.
 func (k *Kept) String() string { return k.Idle(false) }
 
-// Idle says what is kept and has no effect here, or nothing. ACLs have one where an authorizer is set.
+// Idle describes the stored metadata that has no effect in Barnabas, or returns "" if there is
+// none. ACLs have an effect if hasAuthorizer is set.
 func (k *Kept) Idle(hasAuthorizer bool) string {
 	acls := k.ACLs.Len()
 	if hasAuthorizer {

@@ -8,8 +8,8 @@ import (
 	"barnabas/core/record"
 )
 
-// transaction is a metadata transaction that is open (KIP-868): its records count together when it ends, or never. Only Apache
-// Kafka writes them, when a cluster begins.
+// transaction is an open metadata transaction (KIP-868). Its records take effect together when it
+// ends, or not at all. Only Apache Kafka writes them, when it bootstraps a cluster.
 type transaction struct{ records []pendingRecord }
 
 type pendingRecord struct {
@@ -17,11 +17,11 @@ type pendingRecord struct {
 	offset record.Offset
 }
 
-// InTransaction says that the log ends in the middle of a metadata transaction. Whoever leads then must abort it, as nobody can
-// end it any more.
+// InTransaction reports whether the log ends inside a metadata transaction. A new leader must abort
+// it, because it can no longer be completed.
 func (i *Image) InTransaction() bool { return i.openTxn != nil }
 
-// ApplyBatch applies the records of one whole batch of the metadata log. Control batches count for their offsets only.
+// ApplyBatch applies one batch of the metadata log. Control batches only advance the end offset.
 func (i *Image) ApplyBatch(batch []byte) error {
 	h, err := record.ParseHeader(batch)
 	if err != nil {
@@ -49,7 +49,7 @@ func (i *Image) applyRecords(batch []byte, h *record.Header) error {
 	})
 }
 
-// applyOrBuffer applies a record, or keeps it until its transaction ends.
+// applyOrBuffer applies a record, or buffers it until its transaction ends.
 func (i *Image) applyOrBuffer(r protocol.Record, offset record.Offset) error {
 	switch r.Message.(type) {
 	case *protocol.BeginTransactionRecord:
@@ -84,8 +84,9 @@ func (i *Image) applyOrBuffer(r protocol.Record, offset record.Offset) error {
 	return i.Apply(r, offset)
 }
 
-// Restore makes the image what a snapshot's batches say: the state below end. All topics count as changed, those too that are gone.
-// Errors: records that don't fit each other; a snapshot of less than the image has. Then the image stays as it is.
+// Restore replaces the image with a snapshot of the state below end. All topics, including deleted
+// ones, are reported as changed. It fails, leaving the image unchanged, if the records are
+// inconsistent or the snapshot is older than the image.
 func (i *Image) Restore(batches [][]byte, end record.Offset) error {
 	if end < i.End {
 		return fmt.Errorf("a snapshot of what lies below offset %d, and all below %d is known", end, i.End)

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/record"
 )
 
-// batchOf is one batch of the metadata log.
+// batchOf returns a batch of the metadata log.
 func batchOf(t *testing.T, base record.Offset, messages ...protocol.Message) []byte {
 	t.Helper()
 	b := record.NewBuilder(nil, 0, 1)
@@ -27,7 +27,7 @@ func featureRecord(name string) *protocol.FeatureLevelRecord {
 	return &protocol.FeatureLevelRecord{Name: name, FeatureLevel: 1}
 }
 
-// A transaction's records count when it has ended, all together, and those of an aborted one never.
+// A transaction's records take effect together when it ends, and never if it is aborted.
 func TestATransactionCountsWhenItEnds(t *testing.T) {
 	i := &Image{}
 	apply := func(messages ...protocol.Message) {
@@ -75,7 +75,7 @@ func TestTransactionsDoNotNest(t *testing.T) {
 	}
 }
 
-// What has no effect here yet is kept as it is said, and can be taken back.
+// Metadata that has no effect in Barnabas is preserved unchanged, and can be removed.
 func TestWhatIsNotServedIsKept(t *testing.T) {
 	acl := &protocol.AccessControlEntryRecord{Id: protocol.UUID{1}, Principal: "User:a"}
 	scram := &protocol.UserScramCredentialRecord{Name: "a", Mechanism: 1, Iterations: 4096}
@@ -110,7 +110,7 @@ func TestWhatIsNotServedIsKept(t *testing.T) {
 	}
 }
 
-// Kafka writes level 0 for a feature that a cluster has given up, or never took up.
+// Kafka writes level 0 for a feature that was disabled or never enabled.
 func TestAFeatureAtLevelZeroIsNoFeature(t *testing.T) {
 	i := imageOf(t, featureRecord("a"), featureRecord("b"), &protocol.FeatureLevelRecord{Name: "a"}, &protocol.FeatureLevelRecord{Name: "c"})
 	if i.Features.Len() != 1 || i.Features.At("b") != 1 {
@@ -136,7 +136,7 @@ func TestEligibleReplicasAreCleared(t *testing.T) {
 	}
 }
 
-// An image that begins with a snapshot goes on with the log from the snapshot's end.
+// An image restored from a snapshot continues with the log at the snapshot's end offset.
 func TestAnImageBeginsWithASnapshot(t *testing.T) {
 	i := &Image{}
 	if err := i.Restore([][]byte{batchOf(t, 0, topicRecord(), partitionRecord(0)), batchOf(t, 2, featureRecord("a"))}, 100); err != nil {
@@ -154,7 +154,8 @@ func TestAnImageBeginsWithASnapshot(t *testing.T) {
 	if err := i.Restore(nil, 100); err == nil {
 		t.Error("an image went back")
 	}
-	// Who was away goes on with a newer snapshot. Of what it does not have any more the topics' replicas are told, too.
+	// A broker that fell behind restores a newer snapshot. Topics that it no longer contains are
+	// reported as changed too.
 	other := &protocol.TopicRecord{Name: "other", TopicId: protocol.UUID{9}}
 	i.TakeChanged()
 	if err := i.Restore([][]byte{batchOf(t, 0, other)}, 200); err != nil || i.End != 200 || i.Topics.Len() != 1 || i.Features.Len() != 0 {

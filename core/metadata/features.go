@@ -1,34 +1,36 @@
 package metadata
 
-// Feature is something that all nodes of a cluster do or none does (KIP-584). Its level stands in the metadata, and an operator raises it
-// when all nodes know it. Until then a cluster can be served by the version that made it.
+// Feature is a versioned, cluster-wide capability (KIP-584). Its level is stored in the metadata,
+// and an operator raises it once all nodes support it. Until then the release that created the
+// cluster can still serve it.
 type Feature struct {
 	Name               string
-	Min, Max           int16 // the levels that are known here; 0: the cluster does without
-	MinMetadataVersion int16 // the metadata.version without which its highest level is refused
+	Min, Max           int16 // the supported levels; 0 means disabled
+	MinMetadataVersion int16 // the metadata.version that its highest level requires
 }
 
-// The features.
+// The feature names.
 const (
 	FeatureMetadata = "metadata.version"
-	FeatureKRaft    = "kraft.version" // its level stands in control records of the metadata log
+	FeatureKRaft    = "kraft.version" // its level is stored in control records of the metadata log
 	FeatureGroup    = "group.version"
-	// From 2 on each end of a transaction gives its producer a new epoch, and brokers put partitions into transactions (KIP-890).
+	// From level 2 on, every transaction bumps the producer epoch, and brokers add partitions to
+	// transactions implicitly (KIP-890).
 	FeatureTransaction = "transaction.version"
 	FeatureELR         = "eligible.leader.replicas.version"
 	FeatureShare       = "share.version"   // share groups (KIP-932)
-	FeatureStreams     = "streams.version" // groups of Kafka Streams' own protocol (KIP-1071)
+	FeatureStreams     = "streams.version" // streams groups (KIP-1071)
 )
 
-// MetadataVersionMax is the newest metadata.version whose records are known here: that of Kafka 4.3.
+// MetadataVersionMax is the highest supported metadata.version, that of Kafka 4.3.
 const MetadataVersionMax = 30
 
-// Features returns those that are known here, by name.
+// Features returns the supported features, sorted by name.
 func Features() []Feature {
 	return []Feature{
 		{Name: FeatureELR, Max: 1, MinMetadataVersion: 23},
 		{Name: FeatureGroup, Max: 1},
-		{Name: FeatureKRaft, Max: 1}, // as far as core/quorum can raise it
+		{Name: FeatureKRaft, Max: 1}, // the highest level that core/quorum supports
 		{Name: FeatureMetadata, Min: 7, Max: MetadataVersionMax},
 		{Name: FeatureShare, Max: 1},
 		{Name: FeatureStreams, Max: 1},
@@ -36,7 +38,7 @@ func Features() []Feature {
 	}
 }
 
-// FindFeature returns the feature of that name, if it is known here.
+// FindFeature returns the supported feature with this name.
 func FindFeature(name string) (Feature, bool) {
 	for _, f := range Features() {
 		if f.Name == name {
@@ -46,7 +48,8 @@ func FindFeature(name string) (Feature, bool) {
 	return Feature{}, false
 }
 
-// ChangesRecords says whether records are written in a metadata.version that the one before does not know.
+// ChangesRecords reports whether a metadata.version introduces records that the previous one cannot
+// read.
 func ChangesRecords(version int16) bool {
 	switch version {
 	case 7, 8, 11, 13, 14, 15, 17, 23, 30:
@@ -55,15 +58,16 @@ func ChangesRecords(version int16) bool {
 	return false
 }
 
-// HasConsumerProtocol says whether the cluster serves the consumer protocol of KIP-848. Clusters whose metadata don't name the feature have
-// always done so; it ends when an operator takes group.version back to 0.
+// HasConsumerProtocol reports whether the consumer protocol (KIP-848) is enabled. It is enabled in
+// clusters whose metadata lacks the feature, as it always has been, until an operator sets
+// group.version to 0.
 func (i *Image) HasConsumerProtocol() bool {
 	level, named := i.Features.Get(FeatureGroup)
 	return !named || level > 0
 }
 
-// HasShareGroups says whether the cluster serves share groups.
+// HasShareGroups reports whether share groups are enabled.
 func (i *Image) HasShareGroups() bool { return i.Features.At(FeatureShare) > 0 }
 
-// HasStreamsGroups says whether the cluster serves groups of Kafka Streams' own protocol.
+// HasStreamsGroups reports whether streams groups are enabled.
 func (i *Image) HasStreamsGroups() bool { return i.Features.At(FeatureStreams) > 0 }

@@ -1,8 +1,10 @@
-// Package metadata is the image: what the records of __cluster_metadata add up to.
+// Package metadata implements the metadata image: the cluster state that results from the records
+// of __cluster_metadata.
 //
-// An Image is built by applying committed records in order, and by nothing else. The controller keeps one of its own that
-// is ahead by what it has appended and not committed yet; a broker's is what was published to it. Record types and
-// encodings are Kafka's own, and nothing of ours is ever among them (rule K2).
+// An Image changes only by applying records in log order. A broker's image has the committed
+// records that were published to it. The controller has its own image, which also includes the
+// records that it has appended but not committed yet. All record types and encodings are Kafka's;
+// Barnabas adds none (rule K2).
 package metadata
 
 import (
@@ -22,8 +24,8 @@ const NoLeader int32 = -1
 
 // Image is the state of the cluster after the records below End.
 type Image struct {
-	End            record.Offset // after the last applied batch
-	TopicsEnd      record.Offset // after the last record with which a topic or a partition came or went
+	End            record.Offset // the offset after the last applied batch
+	TopicsEnd      record.Offset // the offset after the last record that added or removed a topic or partition
 	Topics         ordered.Map[string, *Topic]
 	Brokers        ordered.Map[int32, *Broker]
 	Configs        ordered.Map[Resource, *Config]
@@ -31,19 +33,19 @@ type Image struct {
 	NextProducerID int64
 	Kept           Kept
 
-	openTxn *transaction // a metadata transaction that has not ended
+	openTxn *transaction // the open metadata transaction, if any
 	byID    map[protocol.UUID]*Topic
 	changed []protocol.UUID
 
-	brokersChanged bool // their settings
+	brokersChanged bool // broker configs have changed
 }
 
-// TakeChanged returns the ids of the topics touched since the last call, in order; an id may come twice, and a topic may
-// be gone.
+// TakeChanged returns the IDs of the topics that changed since the last call, in order and without
+// duplicates. Some may have been deleted.
 func (i *Image) TakeChanged() []protocol.UUID {
 	seen := make(map[protocol.UUID]bool, len(i.changed))
 	var changed []protocol.UUID
-	for _, id := range i.changed { // there is one for each partition
+	for _, id := range i.changed { // changed has an entry per partition change
 		if !seen[id] {
 			seen[id] = true
 			changed = append(changed, id)
@@ -53,32 +55,33 @@ func (i *Image) TakeChanged() []protocol.UUID {
 	return changed
 }
 
-// Topic is one topic.
+// Topic is a topic with its partitions.
 type Topic struct {
 	Name       string
 	ID         protocol.UUID
 	Partitions ordered.Map[int32, *Partition]
 }
 
-// Partition is one partition as the controller sees it.
+// Partition is the controller's state of a partition.
 type Partition struct {
-	ID             int32
-	TopicID        protocol.UUID
-	Topic          string
-	Replicas       []int32
-	ISR            []int32
-	ELR            []int32         // not in sync any more, but with all that was committed: Kafka keeps them (KIP-966)
-	LastKnownELR   []int32         // replicas that lost something; not used here
-	Adding         []int32         // replicas that a reassignment adds; they are among Replicas
-	Removing       []int32         // replicas that a reassignment takes away
-	Directories    []protocol.UUID // of the log directories, one for each of Replicas; empty: not known
-	Recovering     bool            // the leader was elected without having been in sync
+	ID       int32
+	TopicID  protocol.UUID
+	Topic    string
+	Replicas []int32
+	ISR      []int32
+	// eligible leader replicas: outside the ISR, but with all committed records (KIP-966)
+	ELR            []int32
+	LastKnownELR   []int32         // former ISR or ELR members that may have lost records
+	Adding         []int32         // replicas that a reassignment is adding; a subset of Replicas
+	Removing       []int32         // replicas that a reassignment is removing
+	Directories    []protocol.UUID // the log directory of each replica; empty if unknown
+	Recovering     bool            // the leader was elected from outside the ISR
 	Leader         int32
 	LeaderEpoch    int32
 	PartitionEpoch int32
 }
 
-// Broker is one registered broker.
+// Broker is a registered broker.
 type Broker struct {
 	ID          int32
 	Epoch       int64 // the offset of its registration record
@@ -89,11 +92,11 @@ type Broker struct {
 	Rack        protocol.NullString
 	Features    []protocol.BrokerFeature
 	Stopping    bool            // it is in controlled shutdown
-	Cordoned    []protocol.UUID // log directories that take no new replicas; nil: not known
-	Migrating   bool            // it ran with ZooKeeper
+	Cordoned    []protocol.UUID // log directories that accept no new replicas; nil if unknown
+	Migrating   bool            // it is migrating from ZooKeeper
 }
 
-// Resource types of configs, as on the wire.
+// The config resource types, with their protocol values.
 const (
 	ResourceTopic         = config.ResourceTopic
 	ResourceBroker        = config.ResourceBroker
@@ -102,23 +105,23 @@ const (
 	ResourceGroup         = config.ResourceGroup
 )
 
-// Resource names what has settings: its type's number, a colon, its name.
+// Resource identifies a resource that has configs, as "type:name".
 type Resource string
 
-// ResourceOf returns the resource.
+// ResourceOf returns the resource with this type and name.
 func ResourceOf(kind int8, name string) Resource { return Resource(fmt.Sprintf("%d:%s", kind, name)) }
 
-// Name returns the resource's name, if it is of this type.
+// Name returns the resource's name, if it has this type.
 func (r Resource) Name(kind int8) (string, bool) {
 	return strings.CutPrefix(string(r), string(ResourceOf(kind, "")))
 }
 
-// Config is the settings of one resource.
+// Config holds the dynamic configs of one resource.
 type Config struct {
 	Values ordered.Map[string, string]
 }
 
-// Topic returns the topic with the id, or nil.
+// Topic returns the topic with this ID, or nil.
 func (i *Image) Topic(id protocol.UUID) *Topic { return i.byID[id] }
 
 // Partition returns the partition, or nil.
@@ -129,7 +132,7 @@ func (i *Image) Partition(id protocol.UUID, partition int32) *Partition {
 	return nil
 }
 
-// Setting returns the value of a topic's setting and whether it has one of its own.
+// Setting returns the value of a topic config, and whether it is set on the topic.
 func (i *Image) Setting(topic, name string) (string, bool) {
 	c, ok := i.Configs.Get(ResourceOf(ResourceTopic, topic))
 	if !ok {
@@ -138,8 +141,8 @@ func (i *Image) Setting(topic, name string) (string, bool) {
 	return c.Values.Get(name)
 }
 
-// BrokerSetting returns the value that a broker's setting is given here, and whether it is: by the broker's id, or "" for
-// what all brokers are given.
+// BrokerSetting returns the value of a dynamic broker config, and whether it is set. broker is a
+// broker ID, or "" for the cluster-wide default.
 func (i *Image) BrokerSetting(broker, name string) (string, bool) {
 	c, ok := i.Configs.Get(ResourceOf(ResourceBroker, broker))
 	if !ok {
@@ -148,7 +151,7 @@ func (i *Image) BrokerSetting(broker, name string) (string, bool) {
 	return c.Values.Get(name)
 }
 
-// GroupSetting returns the value of a group's setting and whether it has one of its own.
+// GroupSetting returns the value of a group config, and whether it is set on the group.
 func (i *Image) GroupSetting(group, name string) (string, bool) {
 	c, ok := i.Configs.Get(ResourceOf(ResourceGroup, group))
 	if !ok {
@@ -157,14 +160,15 @@ func (i *Image) GroupSetting(group, name string) (string, bool) {
 	return c.Values.Get(name)
 }
 
-// TakeBrokersChanged says whether brokers' settings were touched since the last call.
+// TakeBrokersChanged reports whether broker configs have changed since the last call.
 func (i *Image) TakeBrokersChanged() bool {
 	changed := i.brokersChanged
 	i.brokersChanged = false
 	return changed
 }
 
-// Apply applies one record. Errors: a record that does not fit what came before; an unknown type.
+// Apply applies one record. It fails if the record has an unknown type or is inconsistent with the
+// image.
 func (i *Image) Apply(r protocol.Record, offset record.Offset) error {
 	switch r.Message.(type) {
 	case *protocol.TopicRecord, *protocol.PartitionRecord, *protocol.RemoveTopicRecord:
@@ -184,7 +188,7 @@ func (i *Image) Apply(r protocol.Record, offset record.Offset) error {
 	case *protocol.ProducerIdsRecord:
 		i.NextProducerID = m.NextProducerId
 	case *protocol.FeatureLevelRecord:
-		if m.FeatureLevel == 0 && m.Name != FeatureGroup { // the cluster has given the feature up
+		if m.FeatureLevel == 0 && m.Name != FeatureGroup { // the feature was disabled
 			i.Features.Delete(m.Name)
 			break
 		}
@@ -244,10 +248,11 @@ func (i *Image) addPartition(m *protocol.PartitionRecord) error {
 	return nil
 }
 
-// leaderUnchanged is the leader of a PartitionChangeRecord that does not change it.
+// leaderUnchanged is the Leader of a PartitionChangeRecord that does not change the leader.
 const leaderUnchanged int32 = -2
 
-// changePartition replaces the partition, so that who holds the old one keeps seeing what it saw.
+// changePartition replaces the partition with a modified copy, so that existing references do not
+// change.
 func (i *Image) changePartition(m *protocol.PartitionChangeRecord) error {
 	old := i.Partition(m.TopicId, m.PartitionId)
 	if old == nil {
@@ -294,8 +299,8 @@ func (i *Image) changePartition(m *protocol.PartitionChangeRecord) error {
 	return nil
 }
 
-// clearELR forgets the eligible leader replicas of a topic, or of all with no name. It is a change of each partition that had
-// some.
+// clearELR clears the ELRs of a topic, or of all topics if topic is empty. It counts as a change of
+// each partition that had one.
 func (i *Image) clearELR(topic string) {
 	for name, t := range i.Topics.All {
 		if topic != "" && topic != name {
@@ -352,7 +357,7 @@ func (i *Image) setConfig(m *protocol.ConfigRecord) {
 	}
 }
 
-// changeBroker replaces the broker, like changePartition.
+// changeBroker replaces the broker with a modified copy, like changePartition.
 func (i *Image) changeBroker(m *protocol.BrokerRegistrationChangeRecord) error {
 	old, ok := i.Brokers.Get(m.BrokerId)
 	if !ok {
@@ -386,7 +391,7 @@ func (i *Image) setFenced(id int32, fenced bool) error {
 	return nil
 }
 
-// IsInISR says whether the broker is among the in-sync replicas.
+// IsInISR reports whether the broker is in the ISR.
 func (p *Partition) IsInISR(broker int32) bool { return slices.Contains(p.ISR, broker) }
 
 // IsEligible reports whether the broker may be elected: its replica is verified, and is in the ISR,

@@ -36,7 +36,7 @@ func registerRecord(id int32, epoch int64) *protocol.RegisterBrokerRecord {
 	return &protocol.RegisterBrokerRecord{BrokerId: id, BrokerEpoch: epoch, Fenced: true, LogDirs: []protocol.UUID{{7}}}
 }
 
-// imageOf returns the image after the messages.
+// imageOf returns the image that results from the messages.
 func imageOf(t *testing.T, messages ...protocol.Message) *Image {
 	t.Helper()
 	i := &Image{}
@@ -177,7 +177,7 @@ func TestBrokersAreFencedAndReplaced(t *testing.T) {
 	}
 }
 
-// batch makes a batch of the metadata log.
+// batch returns a batch of the metadata log.
 func batch(t *testing.T, base record.Offset, attributes record.Attributes, messages ...protocol.Message) []byte {
 	b := record.NewBuilder(nil, attributes, 1)
 	for _, m := range messages {

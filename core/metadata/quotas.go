@@ -10,21 +10,21 @@ import (
 	"barnabas/core/quota"
 )
 
-// The types of Kafka's quota entities.
+// Kafka's quota entity types.
 const (
 	QuotaUser     = "user"
 	QuotaClientID = "client-id"
 	QuotaIP       = "ip"
 )
 
-// TakeQuotasChanged says whether quotas came, went or have another value since the last call.
+// TakeQuotasChanged reports whether quotas have changed since the last call.
 func (k *Kept) TakeQuotasChanged() bool {
 	changed := k.quotasChanged
 	k.quotasChanged = false
 	return changed
 }
 
-// setQuota takes over a record that sets or removes one quota.
+// setQuota applies a record that sets or removes one quota.
 func (k *Kept) setQuota(m *protocol.ClientQuotaRecord) {
 	k.quotasChanged = true
 	kind, isKnown := quota.KindOf(m.Key)
@@ -42,12 +42,12 @@ func (k *Kept) setQuota(m *protocol.ClientQuotaRecord) {
 	}
 }
 
-// Quota returns a quota that is there, or nil.
+// Quota returns the record of a quota, or nil.
 func (k *Kept) Quota(entity []protocol.QuotaEntity, key string) *protocol.ClientQuotaRecord {
 	return k.Quotas.At(QuotaName(entity) + key)
 }
 
-// QuotaName returns the same for the same entity, in whichever order its parts are named.
+// QuotaName returns a canonical name for an entity, regardless of the order of its components.
 func QuotaName(entity []protocol.QuotaEntity) string {
 	if len(entity) > 1 {
 		entity = slices.Clone(entity)
@@ -64,7 +64,8 @@ func QuotaName(entity []protocol.QuotaEntity) string {
 	return name.String()
 }
 
-// ClientEntity returns which clients a quota entity stands for. It may stand for none: for an address, or for what nobody knows here.
+// ClientEntity converts a quota entity to the clients that it applies to. isClient is false for IP
+// entities and unknown entity types.
 func ClientEntity(entity []protocol.QuotaEntity) (of quota.Entity, isClient bool) {
 	for _, e := range entity {
 		part := quota.Part{Which: quota.Each}
@@ -83,10 +84,10 @@ func ClientEntity(entity []protocol.QuotaEntity) (of quota.Entity, isClient bool
 	return of, len(entity) > 0
 }
 
-// ClientQuotas returns how many quotas hold clients back.
+// ClientQuotas returns the number of quotas that are enforced.
 func (k *Kept) ClientQuotas() int { return k.Quotas.Len() - k.unenforcedQuotas() }
 
-// unenforcedQuotas returns how many quotas are kept that have no effect.
+// unenforcedQuotas returns the number of stored quotas that have no effect.
 func (k *Kept) unenforcedQuotas() (n int) {
 	for _, m := range k.Quotas.All {
 		if _, isClient := ClientEntity(m.Entity); !isClient {

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/security"
 )
 
-// TakeUsersChanged says whether users came, went or have another password since the last call.
+// TakeUsersChanged reports whether SCRAM credentials have changed since the last call.
 func (k *Kept) TakeUsersChanged() bool {
 	changed := k.usersChanged
 	k.usersChanged = false
@@ -38,13 +38,14 @@ func (k *Kept) newUserGeneration(key string) {
 	k.userGenerations.Set(key, k.lastUserGeneration)
 }
 
-// Life returns a number that a user keeps with a new password, and that nobody else gets who is called so later. 0: there is no such user.
+// Life returns a user's generation, or 0 if there is no such user. It survives password changes,
+// but differs for a user that is deleted and created again.
 func (k *Kept) Life(kind security.Scram, user string) int64 {
 	return k.userGenerations.At(credentialKey(int8(kind), user))
 }
 
-// inheritFrom takes over the lives of users from what was known before a snapshot. Whoever has another password by now may be somebody else, who got
-// the name while this broker was away.
+// inheritFrom carries user generations over from the image before a snapshot. A user whose password
+// differs gets a new generation, because it may have been deleted and created again in between.
 func (k *Kept) inheritFrom(before *Kept) {
 	k.userGenerations, k.lastUserGeneration = ordered.Map[string, int64]{}, before.lastUserGeneration
 	for key, m := range k.Credentials.All {
@@ -64,7 +65,7 @@ func (k *Kept) removeCredential(mechanism int8, user string) {
 	k.usersChanged = true
 }
 
-// Credential returns what a user's password is checked with, if the user has one of this kind.
+// Credential returns a user's credential for a SCRAM mechanism, if there is one.
 func (k *Kept) Credential(kind security.Scram, user string) (security.Credential, bool) {
 	m, ok := k.Credentials.Get(credentialKey(int8(kind), user))
 	if !ok {

@@ -8,7 +8,8 @@ import (
 	"barnabas/core/security"
 )
 
-// Whoever is made again under a name is somebody else, also for a broker that only sees a snapshot of it.
+// A user that is deleted and created again gets a new generation, even on a broker that sees only a
+// snapshot.
 func TestAUserWhoIsMadeAgainIsAnother(t *testing.T) {
 	user := func(password string) protocol.Message {
 		return &protocol.UserScramCredentialRecord{Name: "alice", Mechanism: 1, Salt: []byte("salt"), StoredKey: []byte(password), Iterations: 4096}

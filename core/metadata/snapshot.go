@@ -8,8 +8,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Records returns records that add up to this image when they are applied to an empty one, in Kafka's order. Nothing that a record
-// can say is forgotten: who has only these knows what everybody else knows. Requires: no metadata transaction is open.
+// Records returns the records that rebuild this image from an empty one, in Kafka's order. They
+// preserve every field, so a snapshot is equivalent to the log. Requires: no metadata transaction
+// is open.
 func (i *Image) Records() (records []protocol.Record) {
 	assert.That(i.openTxn == nil, "no records are written in the middle of a metadata transaction")
 	add := func(version int16, m protocol.Message) {
@@ -48,7 +49,7 @@ func (i *Image) Records() (records []protocol.Record) {
 	return records
 }
 
-// parts is the reverse of ResourceOf.
+// parts is the inverse of ResourceOf.
 func (r Resource) parts() (kind int8, name string) {
 	number, name, _ := strings.Cut(string(r), ":")
 	n, err := strconv.ParseInt(number, 10, 8)
@@ -56,8 +57,8 @@ func (r Resource) parts() (kind int8, name string) {
 	return int8(n), name
 }
 
-// record returns the broker's registration as it stands, in the least version that can say it: a cluster whose metadata.version is
-// old has no later ones.
+// record returns the broker's current registration, in the lowest record version that can represent
+// it, because an old metadata.version does not allow later ones.
 func (b *Broker) record() (version int16, m *protocol.RegisterBrokerRecord) {
 	switch {
 	case b.Cordoned != nil:
@@ -76,7 +77,7 @@ func (b *Broker) record() (version int16, m *protocol.RegisterBrokerRecord) {
 	}
 }
 
-// record returns the partition as it stands, in the least version that can say it.
+// record returns the partition's current state, in the lowest record version that can represent it.
 func (p *Partition) record() (version int16, m *protocol.PartitionRecord) {
 	m = &protocol.PartitionRecord{
 		PartitionId: p.ID, TopicId: p.TopicID, Replicas: p.Replicas, Isr: p.ISR, RemovingReplicas: p.Removing, AddingReplicas: p.Adding,
@@ -115,7 +116,7 @@ func (k *Kept) records(add func(int16, protocol.Message)) {
 	}
 }
 
-// Copy returns an image that says the same and changes on its own.
+// Copy returns an independent copy of the image.
 func (i *Image) Copy() *Image {
 	open := i.openTxn
 	i.openTxn = nil

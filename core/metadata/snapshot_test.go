@@ -11,7 +11,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// fillRandom draws every field of v, which is a message or a part of one. A list is nil or has elements.
+// fillRandom randomizes every field of v, which is a message or a part of one. Lists are either nil
+// or non-empty.
 func fillRandom(rng *rand.Rand, v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:
@@ -46,18 +47,18 @@ func fillRandom(rng *rand.Rand, v reflect.Value) {
 	}
 }
 
-// randomized fills the message in.
+// randomized fills the message with random values.
 func randomized[M protocol.Message](rng *rand.Rand, m M) M {
 	fillRandom(rng, reflect.ValueOf(m))
 	return m
 }
 
-// randomRecords draws records of every kind that says how something stands.
+// randomRecords generates random records of every type that holds state.
 func randomRecords(rng *rand.Rand) (all []protocol.Message) {
 	add := func(m protocol.Message) { all = append(all, m) }
 	for range 3 {
 		feature := randomized(rng, &protocol.FeatureLevelRecord{})
-		feature.FeatureLevel++ // 0 says that there is none
+		feature.FeatureLevel++ // level 0 would remove the feature
 		add(feature)
 		add(randomized(rng, &protocol.RegisterBrokerRecord{}))
 		add(randomized(rng, &protocol.RegisterControllerRecord{}))
@@ -83,7 +84,7 @@ func randomRecords(rng *rand.Rand) (all []protocol.Message) {
 	return all
 }
 
-// newestVersion is the newest version of the records that have several.
+// newestVersion returns the highest version of a record type.
 func newestVersion(m protocol.Message) int16 {
 	switch m.(type) {
 	case *protocol.RegisterBrokerRecord:
@@ -94,7 +95,7 @@ func newestVersion(m protocol.Message) int16 {
 	return 0
 }
 
-// encodeSorted returns the records in their newest version, in order of their bytes: one of the same key comes later and counts.
+// encodeSorted encodes the records in their highest version, and sorts the encodings.
 func encodeSorted(t *testing.T, all []protocol.Message) (out []string) {
 	t.Helper()
 	for _, m := range all {
@@ -108,7 +109,7 @@ func encodeSorted(t *testing.T, all []protocol.Message) (out []string) {
 	return out
 }
 
-// snapshotRecords returns the image's records as who reads them sees them.
+// snapshotRecords returns the image's records after an encoding round trip.
 func snapshotRecords(t *testing.T, i *Image) (all []protocol.Message) {
 	t.Helper()
 	for _, r := range i.Records() {
@@ -125,7 +126,8 @@ func snapshotRecords(t *testing.T, i *Image) (all []protocol.Message) {
 	return all
 }
 
-// An image that forgets a field looks right until the log behind it is cut. So what is compared are records, with every field drawn.
+// An image that drops a field looks correct until the log is replaced by a snapshot. The test
+// therefore compares records, with every field randomized.
 func TestAnImageForgetsNothing(t *testing.T) {
 	for seed := range uint64(300) {
 		rng := rand.New(rand.NewPCG(seed, 1))
@@ -141,7 +143,7 @@ func TestAnImageForgetsNothing(t *testing.T) {
 	}
 }
 
-// firstDifference shows the first record that is in one list alone.
+// firstDifference returns the first record that is in only one of the lists.
 func firstDifference(got, want []string) string {
 	for i, of := range [][]string{got, want} {
 		for _, p := range of {
@@ -154,7 +156,7 @@ func firstDifference(got, want []string) string {
 	return "some are missing"
 }
 
-// What a change says of a partition or a broker is in its record afterwards, field by field.
+// Every field of a partition or broker change appears in the snapshot record afterwards.
 func TestAChangeIsNotForgotten(t *testing.T) {
 	for seed := range uint64(100) {
 		rng := rand.New(rand.NewPCG(seed, 2))

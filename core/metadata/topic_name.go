@@ -2,10 +2,11 @@ package metadata
 
 import "fmt"
 
-// maxTopicNameLength is the longest topic name: a folder's name must hold it, a dash and a partition number.
+// maxTopicNameLength is the maximum length of a topic name. A directory name must fit it, a dash
+// and a partition number.
 const maxTopicNameLength = 249
 
-// CheckTopicName says what is wrong with a topic's name, as Kafka's rules have it.
+// CheckTopicName validates a topic name by Kafka's rules.
 func CheckTopicName(name string) error {
 	if name == "" || name == "." || name == ".." || len(name) > maxTopicNameLength {
 		return fmt.Errorf("topic name %q: want 1 to %d characters, and . and .. are none", name, maxTopicNameLength)

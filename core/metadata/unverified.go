@@ -6,13 +6,13 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A broker that did not shut down cleanly can't prove that its replicas are complete: a snapshot of
-// a running broker looks exactly like a crash. Its replicas keep their place in the ISR or the ELR,
-// so nothing is committed without them, but they are unverified and are not elected on trust (rule
-// S10). The state is recorded as a reserved directory id, which needs no record type of our own.
+// A broker that did not shut down cleanly cannot prove that its replicas are complete, because a
+// disk snapshot of a running broker looks exactly like a crash. Its replicas stay in the ISR or the
+// ELR, so nothing is committed without them, but they are unverified and are not elected on trust
+// (rule S10). The state is recorded as a reserved directory ID, which needs no new record type.
 
-// UnverifiedDirectory returns the directory id that marks a replica as unverified. Kafka reserves
-// the first hundred ids, and uses the first three.
+// UnverifiedDirectory returns the directory ID that marks a replica as unverified. Kafka reserves
+// the first hundred IDs, and uses the first three.
 func UnverifiedDirectory() protocol.UUID { return protocol.UUID{15: 99} }
 
 // Unverified returns the members of the ISR and the ELR whose logs may lack committed records.
@@ -41,7 +41,7 @@ func (p *Partition) AwaitsLogComparison() bool {
 
 // The values of BrokerRegistrationRequest.Shutdown: how the broker's previous process ended.
 const (
-	ShutdownUnreported int8 = iota // the broker is of a release that does not report its logs
+	ShutdownUnreported int8 = iota // the broker's release does not report its logs
 	ShutdownClean
 	ShutdownUnclean
 )

@@ -2,25 +2,25 @@ package quota
 
 import "strings"
 
-// Kind is what a limit is about.
+// Kind is a quota type.
 type Kind uint8
 
-// What clients may do only so much of.
+// The quota types.
 const (
-	Produce   Kind = iota // bytes of requests
-	Consume               // bytes of records
-	Requests              // percent of the time in which one processor works on requests
-	Mutations             // partitions that are made and deleted
-	NumKinds              // how many there are
+	Produce   Kind = iota // bytes of produce requests
+	Consume               // bytes of fetched records
+	Requests              // request processing time, in percent of one CPU
+	Mutations             // partitions created or deleted
+	NumKinds              // the number of quota types
 )
 
-// configNames are those of Kafka, in its requests and records.
+// configNames holds Kafka's quota keys.
 var configNames = [NumKinds]string{"producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate"}
 
-// String returns Kafka's name of the limit.
+// String returns Kafka's key for the quota type.
 func (k Kind) String() string { return configNames[k] }
 
-// KindOf returns what the limit with Kafka's name is about.
+// KindOf returns the quota type for one of Kafka's keys.
 func KindOf(name string) (Kind, bool) {
 	for k := range NumKinds {
 		if configNames[k] == name {
@@ -30,41 +30,41 @@ func KindOf(name string) (Kind, bool) {
 	return 0, false
 }
 
-// IsWhole says whether Kafka takes only whole numbers for such a limit.
+// IsWhole reports whether Kafka accepts only integers for this quota type.
 func (k Kind) IsWhole() bool { return k == Produce || k == Consume }
 
-// Part names users, or client ids, that a limit holds for.
+// Part is the user or the client ID component of an Entity.
 type Part struct {
 	Which Which
-	Name  string // of one
+	Name  string // set if Which is One
 }
 
-// Which says which of them.
+// Which says how a Part matches.
 type Which uint8
 
-// Whom a limit can be for.
+// The ways in which a Part can match.
 const (
-	Any  Which = iota // it does not matter which
-	One               // the one with the name
-	Each              // each that has no limit by its name
+	Any  Which = iota // the entity has no such component
+	One               // the given name
+	Each              // the default, for each name without its own quota
 )
 
-// Entity is whom a limit is for.
+// Entity identifies the clients that a quota applies to.
 type Entity struct{ User, Client Part }
 
-// precedence is that in which limits are looked for. The first that there is counts, as in Kafka.
+// precedence is the lookup order of entities. As in Kafka, the first match applies.
 var precedence = [...]struct{ user, client Which }{
 	{One, One}, {One, Each}, {One, Any}, {Each, One}, {Each, Each}, {Each, Any}, {Any, One}, {Any, Each},
 }
 
-// Limits are all that there are. The zero value has none.
+// Limits holds all client quotas. The zero value has none.
 type Limits struct {
 	rates map[limitKey]Rate
-	count [NumKinds][len(precedence)]int // so many of each are there
-	total [NumKinds]int                  // and so many in all
+	count [NumKinds][len(precedence)]int // the number of quotas per type and precedence level
+	total [NumKinds]int                  // the number of quotas per type
 }
 
-// Has says whether anybody has such a limit.
+// Has reports whether any quota of this type exists.
 func (l *Limits) Has(kind Kind) bool { return l.total[kind] > 0 }
 
 type limitKey struct {
@@ -72,7 +72,7 @@ type limitKey struct {
 	entity Entity
 }
 
-// Set sets a limit.
+// Set sets a quota.
 func (l *Limits) Set(kind Kind, entity Entity, rate Rate) {
 	l.Remove(kind, entity)
 	if l.rates == nil {
@@ -83,7 +83,7 @@ func (l *Limits) Set(kind Kind, entity Entity, rate Rate) {
 	l.total[kind]++
 }
 
-// Remove takes a limit away, if it is there.
+// Remove removes a quota if it exists.
 func (l *Limits) Remove(kind Kind, entity Entity) {
 	if _, ok := l.rates[limitKey{kind, entity}]; ok {
 		delete(l.rates, limitKey{kind, entity})
@@ -98,17 +98,17 @@ func (l *Limits) counter(kind Kind, entity Entity) *int {
 			return &l.count[kind][i]
 		}
 	}
-	return new(int) // for nobody: it is never found
+	return new(int) // the entity matches no client
 }
 
-// bucketKey says who shares what a limit allows.
+// bucketKey identifies the clients that share a quota.
 type bucketKey struct {
 	kind   Kind
 	entity Entity
 }
 
-// find returns the limit that holds for a client, if there is one, and who shares it: all clients of a user, all with a client id, or all of
-// the user with the client id.
+// find returns the quota that applies to a client, if any, and the clients that share it: those
+// with the same user, the same client ID, or both.
 func (l *Limits) find(kind Kind, user, client string) (key bucketKey, rate Rate, found bool) {
 	for i, which := range precedence {
 		if l.count[kind][i] == 0 {
@@ -135,7 +135,7 @@ func (l *Limits) find(kind Kind, user, client string) (key bucketKey, rate Rate,
 	return bucketKey{}, 0, false
 }
 
-// clone returns the same with names of its own: those of a request are in memory that is used again.
+// clone copies the key's strings, because a request's buffer is reused.
 func (a bucketKey) clone() bucketKey {
 	a.entity.User.Name, a.entity.Client.Name = strings.Clone(a.entity.User.Name), strings.Clone(a.entity.Client.Name)
 	return a

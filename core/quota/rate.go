@@ -1,5 +1,6 @@
-// Package quota knows how much clients may do, and what they have done: the limits that operators set for users and client ids, and the
-// account of each client that one of them holds for. It holds nobody back; who answers clients asks it and does that.
+// Package quota implements client quotas. [Limits] holds the rates that operators set for users and
+// client IDs, and [Tracker] records usage in token buckets and computes throttle times. The request
+// handlers do the throttling.
 package quota
 
 import (
@@ -8,40 +9,41 @@ import (
 	"time"
 )
 
-// Amount is how much somebody does, in millionths: of a byte, of a percent of one processor's second, of a partition.
+// Amount is a usage in millionths of a unit: a byte, a percent of a CPU second, or a partition.
 type Amount int64
 
-// million is how many millionths are one.
+// million is the Amount of one unit.
 const million = 1_000_000
 
-// Of returns the amount of n whole things.
+// Of returns the Amount of n units.
 func Of(n int) Amount { return Amount(min(int64(n), math.MaxInt64/million) * million) }
 
-// OfTime returns the amount of a processor's time, in percent.
+// OfTime returns the Amount of a CPU time, in percent of a second.
 func OfTime(d time.Duration) Amount { return Amount(100 * d / (time.Second / million)) }
 
-// Whole returns how many whole things that is.
+// Whole returns the number of whole units.
 func (a Amount) Whole() int { return int(a / million) }
 
-// Rate is an amount in a second, and at least 1.
+// Rate is an Amount per second. It is at least 1.
 type Rate int64
 
-// Unlimited is the greatest rate. Whatever is above it, in the metadata, is taken for it.
+// Unlimited is the highest rate. Larger values in the metadata are clamped to it.
 const Unlimited Rate = math.MaxInt64
 
-// The parts of a double.
+// The layout of a float64.
 const (
 	fractionBits = 52
 	exponentBits = 11
 	exponentBias = 1<<(exponentBits-1) - 1
 )
 
-// RateOf reads a double above 0, as Kafka's requests and records have rates. It takes the double's bits apart instead of calculating with it.
+// RateOf converts a positive float64, as in Kafka's requests and records, to a Rate. It works on
+// the bits, without floating-point arithmetic.
 func RateOf(value float64) Rate {
 	all := math.Float64bits(value)
 	fraction, exponent := all&(1<<fractionBits-1), int(all>>fractionBits)&(1<<exponentBits-1)
 	switch exponent {
-	case 1<<exponentBits - 1: // infinite
+	case 1<<exponentBits - 1: // infinity
 		return Unlimited
 	case 0:
 		exponent = 1
@@ -49,7 +51,7 @@ func RateOf(value float64) Rate {
 		fraction |= 1 << fractionBits
 	}
 	high, low := bits.Mul64(fraction, million)
-	shift := exponent - exponentBias - fractionBits // the value is fraction times 2 to that
+	shift := exponent - exponentBias - fractionBits // the value is fraction × 2^shift
 	switch {
 	case shift > 0 && (high > 0 || bits.Len64(low)+shift > 63):
 		return Unlimited
@@ -66,19 +68,20 @@ func RateOf(value float64) Rate {
 	return max(Rate(low), 1)
 }
 
-// infinityBits are the bits of the greatest double. What is below 0, or no number, has greater ones.
+// infinityBits is the bit pattern of +Inf. Negative numbers and NaNs have larger patterns.
 const infinityBits = (1<<exponentBits - 1) << fractionBits
 
-// IsAboveZero says whether a double is a number above 0.
+// IsAboveZero reports whether value is a positive number.
 func IsAboveZero(value float64) bool {
 	all := math.Float64bits(value)
 	return all > 0 && all <= infinityBits
 }
 
-// IsSame says whether two doubles are the same.
+// IsSame reports whether two float64 values have the same bits.
 func IsSame(a, b float64) bool { return math.Float64bits(a) == math.Float64bits(b) }
 
-// IsWhole says whether a double above 0 is a whole number that an int64 has room for, or the next one: no double tells the two apart.
+// IsWhole reports whether a positive float64 is an integer of at most 2^63, which a float64 cannot
+// distinguish from the largest int64.
 func IsWhole(value float64) bool {
 	all := math.Float64bits(value)
 	fraction, exponent := all&(1<<fractionBits-1), int(all>>fractionBits)-exponentBias
@@ -91,10 +94,11 @@ func IsWhole(value float64) bool {
 	return exponent < 63 || exponent == 63 && fraction == 0
 }
 
-// maxThrottle is what the use of one thing may take at most, so that a rate that was far too small is no sentence for ever.
+// maxThrottle limits the throttle time for one use, so that a rate that was set far too low does
+// not block a client forever.
 const maxThrottle = time.Hour
 
-// durationFor returns how long the rate needs for an amount.
+// durationFor returns the time that an amount takes at this rate.
 func (r Rate) durationFor(n Amount) time.Duration {
 	high, low := bits.Mul64(uint64(max(n, 0)), uint64(time.Second))
 	if high >= uint64(r) {
@@ -107,7 +111,7 @@ func (r Rate) durationFor(n Amount) time.Duration {
 	return time.Duration(min(whole, uint64(maxThrottle)))
 }
 
-// amountIn returns how much the rate allows in a time.
+// amountIn returns the amount that this rate allows in d.
 func (r Rate) amountIn(d time.Duration) Amount {
 	high, low := bits.Mul64(uint64(r), uint64(max(d, 0)))
 	if high >= uint64(time.Second) {

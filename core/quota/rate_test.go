@@ -10,7 +10,7 @@ import (
 	_ "barnabas/fuzz/seeded"
 )
 
-// What the bits of a double say is what exact arithmetic says.
+// RateOf agrees with exact arithmetic.
 func TestRatesAreReadExactly(t *testing.T) {
 	check := func(t interface{ Errorf(string, ...any) }, value float64) {
 		exact := new(big.Float).SetPrec(200).SetFloat64(value)

@@ -6,23 +6,26 @@ import (
 	"barnabas/core/task"
 )
 
-// Window is over which time a rate is an average, as the settings quota.window.num and quota.window.size.seconds say.
+// Window is the period over which a rate is averaged: quota.window.num and
+// quota.window.size.seconds.
 type Window struct {
 	Count int
 	Size  time.Duration
 }
 
-// maxBurst is how long somebody may save up what it does not use. The last window is the one that goes on.
+// maxBurst returns for how long a client may accumulate unused quota. The current window does not
+// count.
 func (w Window) maxBurst() time.Duration { return time.Duration(max(w.Count-1, 1)) * w.Size }
 
-// Tracker has an account for each client that has a limit and has done something lately.
+// Tracker has a token bucket for each recently active client with a quota.
 //
-// In an account stands until when the rate needs for what was done. Before now there is something saved up, and after now it was too much.
+// A bucket stores the time at which its usage so far is paid off at its rate. A time in the past
+// means that the client has credit, and a time in the future that it has exceeded its quota.
 type Tracker struct {
 	Window  Window
 	buckets map[bucketKey]*bucket
-	all     []*bucket // in the order in which they began
-	evictAt int       // so many
+	all     []*bucket // in order of creation
+	evictAt int       // the number of buckets that triggers the next eviction
 }
 
 type bucket struct {
@@ -31,10 +34,10 @@ type bucket struct {
 	paidUntil task.Instant
 }
 
-// minEvictionSize is how many accounts there are at least before any is dropped.
+// minEvictionSize is the number of buckets below which none is evicted.
 const minEvictionSize = 100
 
-// bucketFor returns the account of a client at this moment, or nil if it has no limit.
+// bucketFor returns a client's bucket as of now, or nil if it has no quota.
 func (b *Tracker) bucketFor(l *Limits, now task.Instant, kind Kind, user, client string) *bucket {
 	shared, rate, found := l.find(kind, user, client)
 	if !found {
@@ -57,7 +60,7 @@ func (b *Tracker) bucketFor(l *Limits, now task.Instant, kind Kind, user, client
 	return a
 }
 
-// setRate has another rate hold. What was too much, or is saved up, stays the same amount.
+// setRate changes the rate, preserving the amount of debt or credit.
 func (a *bucket) setRate(now task.Instant, rate Rate) {
 	if a.paidUntil > now {
 		a.paidUntil = now.Add(rate.durationFor(a.rate.amountIn(a.paidUntil.Sub(now))))
@@ -67,7 +70,8 @@ func (a *bucket) setRate(now task.Instant, rate Rate) {
 	a.rate = rate
 }
 
-// evictIdle drops accounts that say no more than a new one would: clients choose their ids, and may have a new one each time.
+// evictIdle drops the buckets that are equivalent to new ones. Clients choose their own IDs, and
+// may use a new one each time.
 func (b *Tracker) evictIdle(now task.Instant) {
 	if len(b.all) < max(b.evictAt, minEvictionSize) {
 		return
@@ -84,7 +88,7 @@ func (b *Tracker) evictIdle(now task.Instant) {
 	b.all, b.evictAt = kept, 2*len(kept)
 }
 
-// Record notes what a client has done, and returns how long it should do nothing now.
+// Record records a client's usage, and returns its throttle time.
 func (b *Tracker) Record(l *Limits, now task.Instant, kind Kind, user, client string, n Amount) time.Duration {
 	a := b.bucketFor(l, now, kind, user, client)
 	if a == nil {
@@ -94,8 +98,8 @@ func (b *Tracker) Record(l *Limits, now task.Instant, kind Kind, user, client st
 	return max(a.paidUntil.Sub(now), 0)
 }
 
-// Remaining returns how much a client may do now. If it is nothing, wait says how long it should do nothing, so that it may do something worth
-// while then: as much as in one window.
+// Remaining returns how much a client may use now. If that is nothing, wait is the time until it
+// has accumulated one window's worth.
 func (b *Tracker) Remaining(l *Limits, now task.Instant, kind Kind, user, client string) (left Amount, wait time.Duration) {
 	a := b.bucketFor(l, now, kind, user, client)
 	if a == nil {

@@ -17,7 +17,7 @@ var (
 
 func named(name string) Part { return Part{One, name} }
 
-// The first limit of Kafka's order counts, and who shares it is all that it is for.
+// The first matching quota in Kafka's order applies, and all clients of its entity share it.
 func TestTheMostExactLimitCounts(t *testing.T) {
 	order := []Entity{
 		{named("a"), named("c")}, {named("a"), defaultPart}, {named("a"), anyPart}, {defaultPart, named("c")}, {defaultPart, defaultPart}, {defaultPart, anyPart}, {anyPart, named("c")}, {anyPart, defaultPart},
@@ -55,7 +55,8 @@ func TestTheMostExactLimitCounts(t *testing.T) {
 	})
 }
 
-// Whoever waits as long as it is told does no more in any time than the rate allows, beside what it had saved up and its last request.
+// A client that honors its throttle times never exceeds the rate, apart from its burst credit and
+// its last request.
 func TestNobodyGetsMoreThanTheRate(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rate := Rate(rapid.Int64Range(1, 1<<40).Draw(t, "rate"))
@@ -76,7 +77,8 @@ func TestNobodyGetsMoreThanTheRate(t *testing.T) {
 	})
 }
 
-// A consumer whose answers have no more than it may get comes as far as the rate allows, also where a single batch is more than that.
+// A consumer whose fetches are limited to its remaining quota achieves the full rate, even if a
+// single batch exceeds the quota.
 func TestWhoWaitsGoesOn(t *testing.T) {
 	for _, batch := range []int{10, 1000, 100_000} {
 		b, now := Tracker{Window: Window{11, time.Second}}, task.Instant(time.Hour)
@@ -98,7 +100,7 @@ func TestWhoWaitsGoesOn(t *testing.T) {
 	}
 }
 
-// What was too much stays so, and is waited for at the new rate.
+// Existing debt is preserved, and is paid off at the new rate.
 func TestAnotherRateHoldsAtOnce(t *testing.T) {
 	b, now := Tracker{Window: Window{2, time.Second}}, task.Instant(time.Hour)
 	var l Limits
@@ -117,7 +119,7 @@ func TestAnotherRateHoldsAtOnce(t *testing.T) {
 	}
 }
 
-// Clients choose their ids. Those that are not heard of any more leave nothing behind.
+// Clients choose their own IDs, so the buckets of idle clients must be evicted.
 func TestAccountsAreDropped(t *testing.T) {
 	b, now := Tracker{Window: Window{11, time.Second}}, task.Instant(time.Hour)
 	var l Limits
