@@ -6,9 +6,10 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// This file has the moves that take several steps, or let time pass.
+// This file has the actions that take several steps or let time pass.
 
-// idle lets time pass in which members only show that they live, mostly by heartbeats. At times one of them is silent.
+// idle lets time pass while members only keep their sessions alive, mostly with heartbeats.
+// Sometimes one member is unresponsive.
 func (g *group) idle() {
 	if g.unit != shortUnit {
 		return
@@ -43,7 +44,7 @@ func (g *group) commitAs(m *member) {
 	g.commit(r, scenario.Latest)
 }
 
-// awaitDeadline waits until the next time limit ends, or the next two.
+// awaitDeadline waits until the next one or two deadlines expire.
 func (g *group) awaitDeadline() {
 	for range g.Between(1, 2) {
 		if _, a := g.nextDeadline(); a != nil && g.unit == shortUnit {
@@ -52,7 +53,7 @@ func (g *group) awaitDeadline() {
 	}
 }
 
-// slowRebalance has rebalances in which members are told late, and then mostly take their time.
+// slowRebalance runs rebalances in which members are notified late, and most then rejoin slowly.
 func (g *group) slowRebalance() {
 	for range 2 {
 		g.rebalance()
@@ -65,21 +66,22 @@ func (g *group) slowRebalance() {
 	g.awaitDeadline()
 }
 
-// ageOffsets lets a good part of the offsets' retention pass.
+// ageOffsets lets a large part of the offset retention pass.
 func (g *group) ageOffsets() { g.advanceTo(g.now() + time.Duration(g.Between(5, 40))*time.Second) }
 
-// joinAndRebalance has a member of the classic protocol join, and its generation begin.
+// joinAndRebalance joins a classic member and completes the rebalance.
 func (g *group) joinAndRebalance() {
 	g.joinNewMember()
 	g.rebalance()
 }
 
-// leaveAll has all members leave.
+// leaveAll makes all members leave.
 func (g *group) leaveAll() {
 	g.stepEach(func(*member) bool { return true }, func(m *member) { g.leave([]memberIdentity{m.memberIdentity}) })
 }
 
-// deleteAndRecreate deletes the group while it waits for a client, and makes it again. No time limit of the deleted group may touch the next one.
+// deleteAndRecreate deletes the group while it has a pending member, and creates it again. No timer
+// of the deleted group may affect the new one.
 func (g *group) deleteAndRecreate() {
 	g.leaveAll()
 	g.deleteGroups()
@@ -89,7 +91,8 @@ func (g *group) deleteAndRecreate() {
 	g.joinAndRebalance()
 }
 
-// stallCoordinator has the coordinator stand still until all time limits are over. Members had no chance to be heard, so it must give none of them up at once.
+// stallCoordinator pauses the coordinator past all deadlines. It could not receive heartbeats, so
+// it must not expire any member as soon as it resumes.
 func (g *group) stallCoordinator() {
 	g.Step("the coordinator stands still")
 	g.Freeze(g.coordinator())

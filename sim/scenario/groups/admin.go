@@ -9,9 +9,10 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// An operator's requests name several groups. A broker answers for those that it coordinates, and says NOT_COORDINATOR of the others.
+// Admin requests name several groups. A broker handles those that it coordinates, and returns
+// NOT_COORDINATOR for the others.
 
-// withRandomOthers returns this group and some others, in a drawn order.
+// withRandomOthers returns this group and some others, in random order.
 func (g *group) withRandomOthers() (groups []*group, ids []string) {
 	for _, o := range scenario.Shuffled(g, g.groups) {
 		if o == g || g.OneIn(2) {
@@ -68,7 +69,7 @@ func (g *group) deleteGroups() {
 	})
 }
 
-// The versions of ListGroups from which on it has the groups' states, and their types.
+// The first versions of ListGroups with group states, and with group types.
 const listStatesVersion, listTypesVersion = 4, 5
 
 func (g *group) listGroups() {
@@ -111,7 +112,7 @@ func (s *harness) checkList(broker int32, r *protocol.ListGroupsRequest, version
 	s.expectSameSet(fmt.Sprintf("the groups of broker %d", broker), got, want)
 }
 
-// sendToWrongCoordinator sends each request about a group to a broker that is not its coordinator.
+// sendToWrongCoordinator sends each kind of group request to a broker that is not the coordinator.
 func (g *group) sendToWrongCoordinator() {
 	t := scenario.Pick(g, g.topics...)
 	if len(g.Brokers()) == 1 || g.id == "" || !t.exists() {

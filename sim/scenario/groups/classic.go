@@ -9,8 +9,9 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model of a classic group knows its state, its generation, which requests wait, and what the group's latest record says. It judges the answer to
-// a waiting request at the moment when that is due. It takes a new leader from the answers, since any member that has joined may lead.
+// The model of a classic group tracks its state, its generation, the pending requests and the
+// group's latest record. It checks the response to a pending request at the moment that it is due.
+// It learns a new leader from the responses, because any member that has joined may be chosen.
 
 type state int
 
@@ -32,31 +33,31 @@ type generationState struct {
 	generation                 int32
 	protocolType, protocolName string
 	leader                     string
-	emptiedAt                  timeRange // when the last member went
+	emptiedAt                  timeRange // when the last member left
 }
 
 type classicState struct {
 	generationState
 	state                   state
-	isInitial, hasNewMember bool // the rebalance began in an empty group; a member came during its present delay
+	isInitial, hasNewMember bool // the rebalance started in an empty group; a member joined during the current delay
 	pendingMembers          []pendingMember
 	joinTimer, syncTimer    *deadline
 	subscribedTopics        []string // the topics of this generation
-	hasKnownSubscriptions   bool     // the coordinator knows these topics
+	hasKnownSubscriptions   bool     // the coordinator knows the subscribed topics
 	persisted               generationState
 	persistedMembers        []member
 }
 
-// pendingMember is a member id that was given out, and has not been joined with.
+// pendingMember is a member ID that was issued but has not joined yet.
 type pendingMember struct {
 	id       string
 	deadline *deadline
 }
 
-// classicMemberState is what a member has in a classic group.
+// classicMemberState is the state of a member in a classic group.
 type classicMemberState struct {
 	assignment                 []byte
-	awaitingJoin, awaitingSync *call // that wait
+	awaitingJoin, awaitingSync *call // pending requests
 	isNew, isUnsynced          bool
 	heartbeatTracker
 }
@@ -70,12 +71,13 @@ func (m *member) metadata(name string) []byte {
 	return nil
 }
 
-// isSupportedByAll says whether all members of the classic protocol have a protocol.
+// isSupportedByAll reports whether all classic members support a protocol.
 func (g *group) isSupportedByAll(name string) bool {
 	return g.findMember(func(m *member) bool { return m.isClassic() && m.metadata(name) == nil }) == nil
 }
 
-// selectProtocol returns the protocol that most members prefer among those that all have. A tie goes by name.
+// selectProtocol returns the protocol with the most votes among those that all members support.
+// Ties are broken by name.
 func (g *group) selectProtocol() string {
 	var votes []string
 	for _, m := range g.members {
@@ -102,7 +104,8 @@ func (g *group) rebalanceTimeout() (highest time.Duration) {
 
 func hasJoined(m *member) bool { return m.awaitingJoin != nil }
 
-// maybeRebalance follows a change of the members: a rebalance begins, or the one under way may end.
+// maybeRebalance models a membership change, which starts a rebalance or may complete the current
+// one.
 func (g *group) maybeRebalance() {
 	if g.state != preparing {
 		g.prepareRebalance()
@@ -128,7 +131,8 @@ func (g *group) prepareRebalance() {
 	}
 }
 
-// delayInitialRebalance is the initial delay. It is repeated while members keep coming, up to the rebalance timeout.
+// delayInitialRebalance models the initial delay, which is extended while members keep joining, up
+// to the rebalance timeout.
 func (g *group) delayInitialRebalance(delay, left time.Duration) {
 	g.hasNewMember = false
 	g.joinTimer = g.newDeadline(delay, func() {
@@ -140,7 +144,8 @@ func (g *group) delayInitialRebalance(delay, left time.Duration) {
 	})
 }
 
-// completeJoin goes on without the dynamic members that have not joined. Static ones stay.
+// completeJoin starts a generation without the dynamic members that have not joined. Static members
+// stay.
 func (g *group) completeJoin() {
 	g.Step("%s: the rebalance after generation %d ends", g.id, g.generation)
 	g.members = g.filterMembers(func(m *member) bool { return m.awaitingJoin != nil || m.instanceID.Valid })
@@ -194,7 +199,7 @@ func (g *group) removeClassic(m *member) {
 	g.removeMember(m)
 }
 
-// joinResponse returns what a member is told of the present generation.
+// joinResponse returns a member's expected response for the current generation.
 func (g *group) joinResponse(m *member, version int16) protocol.JoinGroupResponse {
 	want := protocol.JoinGroupResponse{
 		GenerationId: g.generation, ProtocolType: ifVersion(version, 7, protocol.String(g.protocolType)), ProtocolName: protocol.String(g.protocolName),
@@ -215,7 +220,7 @@ func (g *group) checkJoinResponse(c *call, want protocol.JoinGroupResponse) {
 	scenario.Same(g.Run, "the answer to JoinGroup", *got, want)
 }
 
-// checkSyncResponse judges the answer to a member's SyncGroup, if one waits.
+// checkSyncResponse checks the response to a member's pending SyncGroup, if any.
 func (g *group) checkSyncResponse(m *member, code protocol.Error) {
 	c := m.awaitingSync
 	if c == nil {
@@ -233,7 +238,8 @@ func (g *group) checkSyncResponse(m *member, code protocol.Error) {
 	})
 }
 
-// persist notes what the next coordinator will know. Of each member's protocols that is the chosen one alone.
+// persist records the state that a new coordinator would load. It includes only the selected
+// protocol of each member.
 func (g *group) persist() {
 	g.persisted, g.persistedMembers = g.generationState, nil
 	for _, m := range g.members {
@@ -244,7 +250,7 @@ func (g *group) persist() {
 	}
 }
 
-// restoreClassic makes the group what its latest record says.
+// restoreClassic resets the group to its latest record.
 func (g *group) restoreClassic() {
 	g.classicState, g.members = classicState{generationState: g.persisted, persisted: g.persisted, persistedMembers: g.persistedMembers}, nil
 	for _, m := range g.persistedMembers {

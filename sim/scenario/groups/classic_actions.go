@@ -8,7 +8,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// This file draws the requests of members that speak the classic protocol.
+// This file generates the requests of classic members.
 
 func (g *group) joinRequest(w memberIdentity, protocols []protocol.JoinGroupRequestProtocol) *protocol.JoinGroupRequest {
 	r := &protocol.JoinGroupRequest{
@@ -23,7 +23,8 @@ func (g *group) joinRequest(w memberIdentity, protocols []protocol.JoinGroupRequ
 	return r
 }
 
-// mutateJoin at times gives a JoinGroup a value at a bound, or one that may not fit the group.
+// mutateJoin sometimes gives a JoinGroup a boundary value, or one that may be incompatible with the
+// group.
 func (g *group) mutateJoin(r *protocol.JoinGroupRequest) *protocol.JoinGroupRequest {
 	switch lowest, highest := minSession*g.unit, maxSession*g.unit; g.Below(24) {
 	case 0, 1, 2:
@@ -41,7 +42,8 @@ func (g *group) randomProtocols() []protocol.JoinGroupRequestProtocol {
 	return g.subscriptionProtocols(names, g.randomTopicNames(), nil)
 }
 
-// joinNewMember has a client without a member id join. If it is given one, it mostly comes back with it.
+// joinNewMember joins without a member ID. If the client is issued one, it usually joins again with
+// it.
 func (g *group) joinNewMember() {
 	client, id := g.randomClientID(), ""
 	r := g.mutateJoin(g.joinRequest(memberIdentity{instanceID: g.randomInstanceID()}, g.randomProtocols()))
@@ -53,7 +55,7 @@ func (g *group) joinNewMember() {
 	}
 }
 
-// joinExistingMember has a member join again, or somebody who has an id and is none.
+// joinExistingMember rejoins as a member, or joins with an ID that is not a member's.
 func (g *group) joinExistingMember() {
 	g.step(func() {
 		members := g.filterMembers((*member).isClassic)
@@ -66,7 +68,7 @@ func (g *group) joinExistingMember() {
 	})
 }
 
-// currentProtocols returns a member's protocols with the partitions that it says it has now.
+// currentProtocols returns a member's protocols with its currently owned partitions.
 func (g *group) currentProtocols(m *member) []protocol.JoinGroupRequestProtocol {
 	s, ok := decodeSubscription(m.protocols[0].Metadata)
 	if !ok {
@@ -83,7 +85,8 @@ func (g *group) currentProtocols(m *member) []protocol.JoinGroupRequestProtocol 
 	return g.subscriptionProtocols(names, s.Topics, has)
 }
 
-// syncRequest returns a SyncGroup that is right for a member. Any member brings an assignment along, and only the leader's may count.
+// syncRequest returns a valid SyncGroup for a member. Every member sends an assignment, but only
+// the leader's may take effect.
 func (g *group) syncRequest(w memberIdentity) *protocol.SyncGroupRequest {
 	r := &protocol.SyncGroupRequest{GroupId: g.id, GenerationId: g.generationOf(w), MemberId: w.id, GroupInstanceId: w.instanceID, Assignments: g.randomAssignment()}
 	if m := g.member(w.id); m != nil && m.isClassic() && g.generationOf(w) > 0 && !g.OneIn(4) {
@@ -92,7 +95,8 @@ func (g *group) syncRequest(w memberIdentity) *protocol.SyncGroupRequest {
 	return r
 }
 
-// randomAssignment draws an assignment of all partitions. At times it leaves a member out, names a stranger, or has user data.
+// randomAssignment generates an assignment of all partitions. Sometimes it omits a member, names an
+// unknown one, or has user data.
 func (g *group) randomAssignment() (rows []protocol.SyncGroupRequestAssignment) {
 	parts := make([]partitionSet, len(g.members)+1)
 	for i := range parts {
@@ -143,7 +147,8 @@ func (g *group) leaveSome() {
 	})
 }
 
-// rebalance has the members of the classic protocol do what the group waits for. At times one of them does not.
+// rebalance makes the classic members send the requests that the group is waiting for. Sometimes
+// one member does not.
 func (g *group) rebalance() {
 	skipped := g.randomSender(func(*member) bool { return g.OneIn(12) }).id
 	if g.state == preparing {

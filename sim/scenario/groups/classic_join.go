@@ -9,20 +9,21 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// joinCall is a JoinGroup that was sent.
+// joinCall is a JoinGroup in flight.
 type joinCall struct {
 	*call
 	memberIdentity
 	request *protocol.JoinGroupRequest
 }
 
-// The versions of JoinGroup from which on a dynamic member is given its id first, and a leader may be told to assign nothing.
+// The first versions of JoinGroup with MEMBER_ID_REQUIRED, and with SkipAssignment.
 const memberIDRequiredVersion, skipAssignmentVersion = 4, 9
 
 // newMemberJoinTimeout is how long a member may wait for its first generation.
 const newMemberJoinTimeout = 5 * time.Minute
 
-// join sends a JoinGroup and has the model follow. It returns the member id that the client is told to join with, or "".
+// join sends a JoinGroup and updates the model. It returns the member ID that the client must join
+// again with, or "".
 func (g *group) join(client string, r *protocol.JoinGroupRequest) (required string) {
 	version := g.randomVersion(r, r.GroupInstanceId, 5)
 	g.Step("%s: JoinGroup v%d of %q, instance %q, with %d protocols", g.id, version, r.MemberId, r.GroupInstanceId.Value, len(r.Protocols))
@@ -71,7 +72,8 @@ func (g *group) joinClassic(j joinCall) (required string) {
 	return ""
 }
 
-// hasCapacityFor says whether group.max.size lets a member join, or a new one. During a rebalance only those count that have joined.
+// hasCapacityFor reports whether group.max.size admits a member, or a new one if m is nil. During a
+// rebalance only the members that have joined count.
 func (g *group) hasCapacityFor(m *member) bool {
 	if g.state == preparing {
 		return m != nil && m.awaitingJoin != nil || len(g.filterMembers(hasJoined)) < g.intConfig("group.max.size")
@@ -79,7 +81,7 @@ func (g *group) hasCapacityFor(m *member) bool {
 	return m != nil || len(g.members) < g.intConfig("group.max.size")
 }
 
-// sharesProtocol says whether the client has a protocol that all members have.
+// sharesProtocol reports whether the client has a protocol that all members support.
 func (g *group) sharesProtocol(j joinCall) bool {
 	return slices.ContainsFunc(j.request.Protocols, func(p protocol.JoinGroupRequestProtocol) bool { return g.isSupportedByAll(p.Name) })
 }
@@ -95,7 +97,8 @@ func (g *group) expectMemberIDRequired(j joinCall) string {
 	return id
 }
 
-// checkNewMemberID returns a member id that the coordinator has made. Nobody may have had it before.
+// checkNewMemberID checks that a member ID from the coordinator was never used before, and returns
+// it.
 func (g *group) checkNewMemberID(id string) string {
 	if id == "" || slices.ContainsFunc(g.knownMembers, func(w memberIdentity) bool { return w.id == id }) {
 		g.Wrong("a new member has the id %q, which is not new", id)
@@ -103,7 +106,8 @@ func (g *group) checkNewMemberID(id string) string {
 	return id
 }
 
-// discoverMemberID finds the id of the member that has just joined. Its own answer may still wait.
+// discoverMemberID finds the ID of the member that has just joined, whose response may still be
+// pending.
 func (g *group) discoverMemberID() string {
 	for _, m := range g.describeClassic(g.coordinator(), scenario.Latest, g.id)[0].Members {
 		if g.member(m.MemberId) == nil {
@@ -120,7 +124,7 @@ func (g *group) removePendingMember(id string) (was bool) {
 	return len(g.pendingMembers) < before
 }
 
-// updateMember gives the member what the request says of it.
+// updateMember updates the member from the request.
 func (j joinCall) updateMember(m *member) {
 	m.protocols, m.sessionTimeout, m.rebalanceTimeout = j.request.Protocols, fromMilliseconds(j.request.SessionTimeoutMs), fromMilliseconds(j.request.RebalanceTimeoutMs)
 	if j.version == 0 {
@@ -143,7 +147,8 @@ func (g *group) addNewMember(id string, j joinCall) {
 	g.maybeRebalance()
 }
 
-// rejoin follows a member that joins with its id. If it brings nothing new, the generation goes on, unless the leader of a stable group asks.
+// rejoin models a member that joins with its ID. If nothing changed, the generation continues,
+// unless the member is the leader of a stable group.
 func (g *group) rejoin(j joinCall) {
 	m, code := g.validateMember(j.memberIdentity)
 	if m == nil {
@@ -160,7 +165,8 @@ func (g *group) rejoin(j joinCall) {
 	g.maybeRebalance()
 }
 
-// replaceStaticClassic follows a static member's next process. A stable group goes on without a rebalance, if the vote stays the same.
+// replaceStaticClassic models the restart of a static member. A stable group does not rebalance
+// unless the selected protocol would change.
 func (g *group) replaceStaticClassic(old *member, j joinCall) {
 	id, leads := g.discoverMemberID(), g.leader == old.id
 	g.expectError(old.awaitingJoin, protocol.ErrFencedInstanceId)

@@ -2,13 +2,14 @@ package groups
 
 import "time"
 
-// A member's rebalance timeout begins when it is told of the rebalance. One that has not been told is waited for until its next heartbeat is overdue.
-// So the model knows when each member was told, and how often it sends heartbeats.
+// A member's rebalance timeout starts when it is notified of the rebalance. The coordinator waits
+// for a member that has not been notified until its next heartbeat is overdue. The model therefore
+// tracks each member's notification time and heartbeat interval.
 
 type heartbeatTracker struct {
 	last       timeRange // its latest heartbeat, or the start of its generation
 	isFirst    bool      // it has sent no heartbeat in this generation
-	interval   timeRange // between its latest two heartbeats
+	interval   timeRange // between its last two heartbeats
 	isNotified bool
 	notifiedAt timeRange
 }
@@ -28,7 +29,8 @@ func (p *heartbeatTracker) markNotified(at timeRange) {
 	}
 }
 
-// defaultHeartbeatInterval is how often a member is taken to send heartbeats until it has sent two. All sessions here are more than three times as long.
+// defaultHeartbeatInterval is a member's assumed interval until it has sent two heartbeats. All
+// session timeouts in these scenarios are more than three times as long.
 const defaultHeartbeatInterval = 3 * time.Second
 
 func (g *group) joinDeadline(m *member) timeRange {
@@ -41,7 +43,7 @@ func (g *group) joinDeadline(m *member) timeRange {
 	return timeRange{m.last.from + m.interval.from*3/2, m.last.to + m.interval.to*3/2}
 }
 
-// onJoinTimeout begins the next generation, unless a member still has time to join.
+// onJoinTimeout starts the next generation, unless a member's join deadline has not passed yet.
 func (g *group) onJoinTimeout() {
 	until := g.decidedAt
 	for _, m := range g.members {

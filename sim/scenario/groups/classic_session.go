@@ -7,7 +7,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// findClassic is find for SyncGroup and Heartbeat, which name a generation.
+// findClassic returns the member of a SyncGroup or Heartbeat, which also names a generation, or the
+// expected error.
 func (g *group) findClassic(w memberIdentity, generation int32) (*member, protocol.Error) {
 	m, code := g.validateMember(w)
 	switch {
@@ -21,7 +22,7 @@ func (g *group) findClassic(w memberIdentity, generation int32) (*member, protoc
 	return m, protocol.ErrNone
 }
 
-// protocolOf returns the protocol type and the protocol that are right in a member's SyncGroup.
+// protocolOf returns the protocol type and name that a member's SyncGroup must have.
 func (g *group) protocolOf(m *member) (protocolType, name protocol.NullString) {
 	if g.consumer != nil {
 		return protocol.String(consumerProtocolType), protocol.String(m.protocols[0].Name)
@@ -29,7 +30,7 @@ func (g *group) protocolOf(m *member) (protocolType, name protocol.NullString) {
 	return protocol.String(g.protocolType), protocol.String(g.protocolName)
 }
 
-// sync sends a SyncGroup and has the model follow.
+// sync sends a SyncGroup and updates the model.
 func (g *group) sync(r *protocol.SyncGroupRequest) {
 	version := g.randomVersion(r, r.GroupInstanceId, 3)
 	r.ProtocolType, r.ProtocolName = ifVersion(version, 5, r.ProtocolType), ifVersion(version, 5, r.ProtocolName)
@@ -59,7 +60,7 @@ func (g *group) sync(r *protocol.SyncGroupRequest) {
 	}
 }
 
-// applyAssignment takes the leader's assignment. Members that it leaves out get nothing.
+// applyAssignment applies the leader's assignment. Members that it omits get an empty one.
 func (g *group) applyAssignment(parts []protocol.SyncGroupRequestAssignment) {
 	for _, m := range g.members {
 		m.assignment = nil
@@ -72,7 +73,7 @@ func (g *group) applyAssignment(parts []protocol.SyncGroupRequestAssignment) {
 	g.persist()
 }
 
-// classicHeartbeat sends a Heartbeat and has the model follow.
+// classicHeartbeat sends a Heartbeat and updates the model.
 func (g *group) classicHeartbeat(w memberIdentity, generation int32) {
 	r := &protocol.HeartbeatRequest{GroupId: g.id, GenerationId: generation, MemberId: w.id, GroupInstanceId: w.instanceID}
 	g.Step("%s: Heartbeat of %s in generation %d", g.id, w.id, generation)
@@ -92,10 +93,10 @@ func (g *group) classicHeartbeat(w memberIdentity, generation int32) {
 	g.Expect(response, code)
 }
 
-// batchLeaveVersion is the version of LeaveGroup from which on it names several members.
+// batchLeaveVersion is the first version of LeaveGroup that names several members.
 const batchLeaveVersion = 3
 
-// leave sends a LeaveGroup and has the model follow.
+// leave sends a LeaveGroup and updates the model.
 func (g *group) leave(all []memberIdentity) {
 	r := &protocol.LeaveGroupRequest{GroupId: g.id}
 	version := g.randomVersion(r, all[0].instanceID, batchLeaveVersion)
@@ -117,7 +118,8 @@ func (g *group) leave(all []memberIdentity) {
 	scenario.Same(g.Run, "the answer to LeaveGroup", *response, want)
 }
 
-// removeLeaving removes those of a LeaveGroup that may leave. A static member may be named by its group.instance.id alone.
+// removeLeaving removes the valid members of a LeaveGroup. A static member may be identified by its
+// group.instance.id alone.
 func (g *group) removeLeaving(all []memberIdentity) (rows []protocol.MemberResponse) {
 	var removed []*member
 	for _, w := range all {

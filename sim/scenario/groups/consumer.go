@@ -9,26 +9,28 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model of a group of the new protocol (KIP-848) knows when a group epoch must begin, and how each member gets from its partitions to those of
-// the target. The epoch's number and the target are free. So it takes them from the group's description, and judges them there (target.go).
+// The model of a consumer group (KIP-848) predicts when the group epoch must increase, and how each
+// member reconciles toward its target. The epoch's value and the target assignment are up to the
+// coordinator, so the model reads them from the group's description and checks them separately
+// (target.go).
 
 type consumerGroupState struct {
 	epoch, assignmentEpoch int32
-	unobservedEpochs       int    // epochs that have begun since the latest description
-	topicsSignature        string // what members read when the latest epoch began
+	unobservedEpochs       int    // epoch bumps since the last description
+	topicsSignature        string // the subscribed topics as of the last epoch bump
 }
 
-// The member epochs with which a member leaves: for good, or for a while.
+// The member epochs for leaving permanently and temporarily.
 const leaveEpoch, staticLeaveEpoch = -1, -2
 
-// consumerMemberState is what a member has in a group of the new protocol.
+// consumerMemberState is the state of a member in a consumer group.
 type consumerMemberState struct {
-	topicNames                 []string // in ascending order
+	topicNames                 []string // sorted
 	regex, rack, assignor      protocol.NullString
 	epoch, previousEpoch       int32
 	assigned, revoking, target partitionSet
-	hasUnreleased              bool      // others still had partitions of its target when it last asked
-	rebalanceTimer             *deadline // by then it has to give up partitions, or to join or sync
+	hasUnreleased              bool      // other members still owned partitions of its target at its last heartbeat
+	rebalanceTimer             *deadline // deadline to revoke partitions, or to join or sync
 }
 
 func (m *member) isSubscribedTo(topic string) bool {
@@ -41,7 +43,7 @@ func (m *member) isSubscribedTo(topic string) bool {
 
 func (m *member) subscription() string { return fmt.Sprint(m.topicNames, m.regex.Value) }
 
-// updateGroupEpoch begins a group epoch if members have changed, or the topics that they read.
+// updateGroupEpoch bumps the group epoch if the members or their subscribed topics have changed.
 func (g *group) updateGroupEpoch(changed bool) {
 	read := ""
 	for _, t := range g.topics {
@@ -54,7 +56,8 @@ func (g *group) updateGroupEpoch(changed bool) {
 	}
 }
 
-// discoverTarget takes the epoch and the target from the description, if an epoch has begun.
+// discoverTarget reads the epoch and the target assignment from the description after an epoch
+// bump.
 func (g *group) discoverTarget() {
 	c := g.consumer
 	if c.unobservedEpochs == 0 {
@@ -70,7 +73,7 @@ func (g *group) discoverTarget() {
 	c.unobservedEpochs = 0
 }
 
-// unownedPartitions returns the partitions of a member's target that nobody has.
+// unownedPartitions returns the partitions of a member's target that have no owner.
 func (g *group) unownedPartitions(m *member) partitionSet {
 	free := m.target
 	for _, other := range g.members {
@@ -79,8 +82,9 @@ func (g *group) unownedPartitions(m *member) partitionSet {
 	return free
 }
 
-// reconcile brings a member as far as its partitions allow. It stays in its epoch until it has given up what the target takes from it. Then it gets
-// what nobody has. owned is what it says it has, or nil.
+// reconcile moves a member as far toward its target as possible. The member stays in its epoch
+// until it has revoked the partitions that are not in its target, and then receives the unowned
+// ones. owned is what it reports, or nil.
 func (g *group) reconcile(m *member, owned partitionSet) {
 	holds := func(some partitionSet) bool {
 		return len(some) > 0 && (owned == nil || len(some.difference(owned)) < len(some))
@@ -105,12 +109,12 @@ func (g *group) reconcile(m *member, owned partitionSet) {
 	}
 }
 
-// startRebalanceTimer begins a member's rebalance timeout.
+// startRebalanceTimer starts a member's rebalance timeout.
 func (g *group) startRebalanceTimer(m *member) {
 	m.rebalanceTimer = g.newDeadline(m.rebalanceTimeout, func() { g.expireMember(m, "its rebalance timeout") })
 }
 
-// replaceStaticConsumer gives the partitions of a static member to its next process.
+// replaceStaticConsumer transfers a static member's partitions to its new process.
 func (g *group) replaceStaticConsumer(old *member, id string) *member {
 	m := *old
 	m.id, m.epoch, m.previousEpoch, m.assigned, m.revoking, m.rebalanceTimer = id, 0, 0, old.assigned.withEpoch(0), nil, nil
@@ -131,7 +135,8 @@ func (g *group) removeConsumers(removed ...*member) {
 	}
 }
 
-// restoreConsumer follows a new coordinator. It knows all of the group, and begins the time limits anew.
+// restoreConsumer models a coordinator change, which preserves the group's state and restarts its
+// timers.
 func (g *group) restoreConsumer() {
 	for _, m := range g.members {
 		g.resetSessionTimer(m)

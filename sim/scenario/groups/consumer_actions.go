@@ -8,7 +8,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// This file draws the requests of members that speak the new protocol.
+// This file generates the requests of members that use the consumer protocol.
 
 func usesConsumerProtocol(m *member) bool { return !m.isClassic() }
 
@@ -38,7 +38,7 @@ func (g *group) randomizeSubscription(r *heartbeatRequest) {
 	}
 }
 
-// randomizeOptions at times has a heartbeat say what its member may change without a rebalance.
+// randomizeOptions sometimes sets the heartbeat fields that may change without a rebalance.
 func (g *group) randomizeOptions(r *heartbeatRequest, oneIn int) {
 	if g.OneIn(oneIn) {
 		r.RackId = protocol.String(scenario.Pick(g, "rack-a", "rack-b"))
@@ -51,7 +51,8 @@ func (g *group) randomizeOptions(r *heartbeatRequest, oneIn int) {
 	}
 }
 
-// joinConsumerMember has a client join: a new one, the next process of a static member, or a member that has given up its partitions.
+// joinConsumerMember joins a new client, a restarted static member, or a member that has abandoned
+// its partitions.
 func (g *group) joinConsumerMember() {
 	g.step(func() {
 		w := memberIdentity{g.unique(scenario.Pick(g, "a", "m", "z")), g.randomInstanceID()}
@@ -75,7 +76,8 @@ func (g *group) joinConsumerMember() {
 	})
 }
 
-// randomOwned draws what a member says it has. Of what it has to give up, that is nothing, some, or all.
+// randomOwned returns the partitions that a member reports as owned, including none, some or all of
+// those pending revocation.
 func (g *group) randomOwned(m *member) partitionSet {
 	owned := m.assigned.union(nil)
 	if revoking := m.revoking.sorted(); len(revoking) > 0 && g.OneIn(2) {
@@ -86,7 +88,8 @@ func (g *group) randomOwned(m *member) partitionSet {
 	return owned
 }
 
-// sendRandomHeartbeat has a member send a heartbeat in a right or wrong epoch. fill adds to the request.
+// sendRandomHeartbeat sends a member's heartbeat with a valid or invalid epoch. fill completes the
+// request.
 func (g *group) sendRandomHeartbeat(fill func(r *heartbeatRequest)) {
 	g.step(func() {
 		w, client := g.randomSender(usesConsumerProtocol), anyClient
@@ -119,7 +122,7 @@ func (g *group) resubscribe() {
 	})
 }
 
-// leaveConsumerMember has a member leave. A static one mostly does so for a while.
+// leaveConsumerMember makes a member leave. A static member usually leaves temporarily.
 func (g *group) leaveConsumerMember() {
 	g.step(func() {
 		w := g.randomSender(usesConsumerProtocol)
@@ -131,7 +134,7 @@ func (g *group) leaveConsumerMember() {
 	})
 }
 
-// converge has all members do as they are told, for some rounds.
+// converge makes all members follow their assignments for several rounds.
 func (g *group) converge() {
 	for range g.Between(1, 3) {
 		g.stepEach((*member).isActive, func(m *member) {
@@ -148,7 +151,8 @@ func (g *group) converge() {
 	}
 }
 
-// alterTimeouts gives the group a session timeout and a heartbeat interval of its own. They count from each member's next heartbeat on.
+// alterTimeouts overrides the group's session timeout and heartbeat interval. They apply from each
+// member's next heartbeat.
 func (g *group) alterTimeouts() {
 	g.step(func() {
 		g.sessionTimeout, g.heartbeatInterval = g.randomTimeout(minSession, maxSession), fromMilliseconds(int32(g.Between(1000, 9000)))
@@ -158,7 +162,7 @@ func (g *group) alterTimeouts() {
 	})
 }
 
-// sendInvalidHeartbeats sends heartbeats that make no sense in themselves. They must change nothing.
+// sendInvalidHeartbeats sends malformed heartbeats, which must change nothing.
 func (g *group) sendInvalidHeartbeats() {
 	mutations := []func(r *heartbeatRequest){
 		func(r *heartbeatRequest) { r.MemberId = scenario.Pick(g, "", " ") },

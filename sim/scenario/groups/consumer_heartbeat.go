@@ -10,12 +10,12 @@ type (
 	heartbeatResponse = protocol.ConsumerGroupHeartbeatResponse
 )
 
-// newHeartbeat returns a ConsumerGroupHeartbeat that brings nothing new.
+// newHeartbeat returns a ConsumerGroupHeartbeat with no optional fields.
 func (g *group) newHeartbeat(w memberIdentity, epoch int32) *heartbeatRequest {
 	return &heartbeatRequest{GroupId: g.id, MemberId: w.id, InstanceId: w.instanceID, MemberEpoch: epoch, RebalanceTimeoutMs: -1}
 }
 
-// heartbeat sends a ConsumerGroupHeartbeat that makes sense in itself, and has the model follow.
+// heartbeat sends a well-formed ConsumerGroupHeartbeat and updates the model.
 func (g *group) heartbeat(client string, r *heartbeatRequest) {
 	version := int16(g.Below(2))
 	if r.SubscribedTopicRegex.Valid {
@@ -56,12 +56,13 @@ func (g *group) heartbeatError(r *heartbeatRequest) protocol.Error {
 	case r.MemberEpoch == m.epoch:
 		return protocol.ErrNone
 	case r.MemberEpoch == m.previousEpoch && m.epoch != staticLeaveEpoch && r.TopicPartitions != nil && len(ownedPartitionsOf(r).difference(m.assigned)) == 0:
-		return protocol.ErrNone // the answer with the present epoch was lost
+		return protocol.ErrNone // the response with the current epoch was lost
 	}
 	return protocol.ErrFencedMemberEpoch
 }
 
-// joinError returns what a client is told that joins. It may be a member already, and a member may hold its group.instance.id.
+// joinError returns the expected error for a join. m is the existing member with that ID, and
+// holder the one with that group.instance.id; either may be nil.
 func (g *group) joinError(m, holder *member) protocol.Error {
 	switch {
 	case g.consumer == nil && !g.canUpgrade():
@@ -74,7 +75,7 @@ func (g *group) joinError(m, holder *member) protocol.Error {
 	return protocol.ErrNone
 }
 
-// ownedPartitionsOf returns the partitions that a heartbeat says its member has, or nil if it does not say.
+// ownedPartitionsOf returns the owned partitions of a heartbeat, or nil if it omits them.
 func ownedPartitionsOf(r *heartbeatRequest) (owned partitionSet) {
 	if r.TopicPartitions != nil {
 		owned = partitionSet{}
@@ -119,7 +120,8 @@ func (g *group) applyHeartbeat(client string, r *heartbeatRequest, response *hea
 	}
 }
 
-// getOrAddMember returns the member that an accepted request speaks for. It may take the place of a static member, or be new.
+// getOrAddMember returns the member of an accepted request, which may be new or replace a static
+// member.
 func (g *group) getOrAddMember(w memberIdentity) (m *member, isNew bool) {
 	if m = g.member(w.id); m != nil {
 		return m, false
@@ -132,7 +134,7 @@ func (g *group) getOrAddMember(w memberIdentity) (m *member, isNew bool) {
 	return m, true
 }
 
-// applyRequest gives the member what a heartbeat says of it. What the heartbeat leaves out stays as it is.
+// applyRequest updates the member from a heartbeat. Omitted fields are unchanged.
 func (m *member) applyRequest(r *heartbeatRequest) {
 	if r.RebalanceTimeoutMs >= 0 {
 		m.rebalanceTimeout = fromMilliseconds(r.RebalanceTimeoutMs)

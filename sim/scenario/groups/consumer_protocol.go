@@ -5,7 +5,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// Consumers of the classic protocol embed their subscriptions and assignments in bytes, which begin with a version.
+// Classic consumers embed their subscriptions and assignments as version-prefixed bytes.
 
 const (
 	maxConsumerProtocolVersion = 3
@@ -28,7 +28,8 @@ func decodeVersioned(b []byte, into protocol.Message) (version int16, ok bool) {
 	return version, r.Err() == nil
 }
 
-// subscriptionProtocols returns protocols of these names, each with other bytes for the same subscription.
+// subscriptionProtocols returns protocols with these names, each with different bytes for the same
+// subscription.
 func (s *harness) subscriptionProtocols(names, topics []string, owned partitionSet) (all []protocol.JoinGroupRequestProtocol) {
 	version := int16(s.Below(maxConsumerProtocolVersion + 1))
 	v := protocol.ConsumerProtocolSubscription{Topics: topics, GenerationId: -1}
@@ -53,7 +54,7 @@ func decodeSubscription(metadata []byte) (s subscription, ok bool) {
 	return s, ok
 }
 
-// ownedPartitions returns the partitions that a subscription says its member has.
+// ownedPartitions returns the owned partitions in a subscription.
 func (s *harness) ownedPartitions(v subscription, epoch int32) partitionSet {
 	owned := partitionSet{}
 	for _, row := range v.OwnedPartitions {
@@ -80,7 +81,7 @@ func (s *harness) decodeAssignment(assignment []byte, epoch int32) (all partitio
 	return all, len(v.UserData) > 0
 }
 
-// byName returns partitions by their topics' names, without those of topics that are gone.
+// byName groups partitions by topic name, omitting deleted topics.
 func (s *harness) byName(all partitionSet) (rows []protocol.ConsumerProtocolAssignmentTopicPartition) {
 	for _, row := range all.rows() {
 		if t := s.topicByID(row.TopicId); t != nil && t.exists() {

@@ -9,9 +9,10 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// A new coordinator knows a group from the log alone. While it reads the log, it may refuse requests, but must not answer from a part of it.
+// A new coordinator knows a group only from the log. While it loads, it may reject requests, but
+// must not respond from partial state.
 
-// coordinatorTerm tells one coordinator of a partition from the next.
+// coordinatorTerm distinguishes successive coordinators of a partition.
 type coordinatorTerm struct {
 	process *core.Broker
 	epoch   int32
@@ -21,12 +22,13 @@ func (g *group) term() coordinatorTerm {
 	return coordinatorTerm{g.Process(g.coordinator()), g.Partition(offsetsTopic, g.partition()).LeaderEpoch}
 }
 
-// randomFollower draws a broker that is not the coordinator.
+// randomFollower returns a random broker other than the coordinator.
 func (g *group) randomFollower() int32 {
 	return scenario.Pick(g, slices.DeleteFunc(g.Brokers(), func(id int32) bool { return id == g.coordinator() })...)
 }
 
-// changeCoordinator has another process coordinate the group, at times after the log was compacted.
+// changeCoordinator moves the group to another coordinator process, sometimes after compacting the
+// log.
 func (g *group) changeCoordinator() {
 	if g.OneIn(2) {
 		g.step(g.compact)
@@ -38,7 +40,7 @@ func (g *group) changeCoordinator() {
 	}
 }
 
-// compact has the brokers look for logs to compact, for as long as a pass takes.
+// compact triggers log compaction on the brokers, and waits for one pass.
 func (s *harness) compact() {
 	s.Step("compact the log")
 	s.Set(scenario.BrokerSettings, "", "log.cleaner.backoff.ms", "40")
@@ -60,7 +62,8 @@ func (g *group) reload() {
 	})
 }
 
-// restartOnlyBroker restarts the only broker. It returns as soon as that one leads, when it may still be reading its log.
+// restartOnlyBroker restarts the only broker. It returns as soon as the broker leads, possibly
+// while it is still loading.
 func (s *harness) restartOnlyBroker(id int32) {
 	s.End(id)
 	s.BeginStart(id)
@@ -70,7 +73,8 @@ func (s *harness) restartOnlyBroker(id int32) {
 	s.Calm()
 }
 
-// withFailover has the models follow a fault. Requests that waited at a former coordinator must be over.
+// withFailover injects a fault and updates the models. Requests pending at the previous coordinator
+// must have completed.
 func (s *harness) withFailover(fault func()) {
 	var terms []coordinatorTerm
 	for _, g := range s.groups {
@@ -105,7 +109,8 @@ func (g *group) restore() {
 	}
 }
 
-// awaitLoad waits until all coordinators have read their logs, and returns the first list of groups that each broker gave.
+// awaitLoad waits until all coordinators have loaded, and returns each broker's first successful
+// ListGroups response.
 func (s *harness) awaitLoad() (lists []*protocol.ListGroupsResponse) {
 	for _, broker := range s.Brokers() {
 		s.Within(scenario.Patience, func() string {
@@ -122,7 +127,7 @@ func (s *harness) awaitLoad() (lists []*protocol.ListGroupsResponse) {
 	return lists
 }
 
-// fetchWhileLoading asks a broker that may be loading for the offsets of a group.
+// fetchWhileLoading fetches a group's offsets from a broker that may be loading.
 func (s *harness) fetchWhileLoading(broker int32) {
 	g := scenario.Pick(s, s.groups...)
 	if response := s.sendOffsetFetch(broker, scenario.Latest, g.allOffsetsQuery())[0]; response.ErrorCode != protocol.ErrCoordinatorLoadInProgress {

@@ -2,31 +2,32 @@ package groups
 
 import "time"
 
-// The model knows each time limit of a group, but only as a span: a client does not see the instant at which the coordinator decides. A walk sends
-// no request near a limit. It looks at the groups just before the span, and again just after it.
+// The model knows each deadline of a group only as a time range, because a client cannot observe
+// when the coordinator handles a request. A walk sends no request near a deadline. It checks the
+// groups just before the range, and again just after it.
 
-// timeRange is the time in which something happens, counted from the start of the play.
+// timeRange bounds the time of an event, measured from the start of the run.
 type timeRange struct{ from, to time.Duration }
 
 func (a timeRange) plus(d time.Duration) timeRange { return timeRange{a.from + d, a.to + d} }
 
 func latest(a, b timeRange) timeRange { return timeRange{max(a.from, b.from), max(a.to, b.to)} }
 
-// deadline is a time limit.
+// deadline is the model of one of the coordinator's timers.
 type deadline struct {
 	at       timeRange
-	fire     func() // has the model do what the coordinator does then
-	commutes bool   // of two such alarms it does not matter which rings first
+	fire     func() // applies the timer's effect to the model
+	commutes bool   // the order of two such deadlines does not matter
 }
 
 const (
-	checkTime = 150 * time.Millisecond // a look at the groups takes less
-	stepTime  = 2 * time.Second        // a step takes less
+	checkTime = 150 * time.Millisecond // upper bound on the duration of a check
+	stepTime  = 2 * time.Second        // upper bound on the duration of a step
 )
 
 func (s *harness) now() time.Duration { return s.Now().Sub(0) }
 
-// newDeadline returns an alarm that counts from the present decision.
+// newDeadline returns a deadline that is d after the current request.
 func (s *harness) newDeadline(d time.Duration, fire func()) *deadline {
 	return &deadline{at: s.decidedAt.plus(d), fire: fire}
 }
@@ -48,7 +49,8 @@ func (s *harness) nextDeadline() (of *group, next *deadline) {
 	return of, next
 }
 
-// advanceTo lets time pass until then, and further until no limit is near. Then it checks these groups, or all if a limit has ended.
+// advanceTo waits until the given time, and further until no deadline is near. It then checks the
+// touched groups, or all groups if a deadline expired.
 func (s *harness) advanceTo(until time.Duration, touched ...*group) {
 	for !s.isAmbiguous {
 		g, a := s.nextDeadline()
@@ -71,7 +73,8 @@ func (s *harness) advanceTo(until time.Duration, touched ...*group) {
 	}
 }
 
-// isOrderAmbiguous says whether another alarm may ring before this one, and lead to something else.
+// isOrderAmbiguous reports whether another deadline may fire before this one, with a different
+// result.
 func (g *group) isOrderAmbiguous(a *deadline) bool {
 	for _, b := range g.deadlines() {
 		if b != a && b.at.from <= a.at.to && !(a.commutes && b.commutes) {
@@ -81,7 +84,7 @@ func (g *group) isOrderAmbiguous(a *deadline) bool {
 	return false
 }
 
-// deadlines returns the time limits that run.
+// deadlines returns the pending deadlines.
 func (g *group) deadlines() (all []*deadline) {
 	add := func(a *deadline, commutes bool) {
 		if a != nil {
@@ -91,7 +94,8 @@ func (g *group) deadlines() (all []*deadline) {
 	}
 	isMixed := g.consumer != nil && len(g.filterMembers((*member).isClassic)) > 0
 	for _, m := range g.members {
-		if m.isNew || m.awaitingJoin == nil && m.awaitingSync == nil { // who waits for the coordinator is not silent
+		// a member with a pending request does not expire
+		if m.isNew || m.awaitingJoin == nil && m.awaitingSync == nil {
 			add(m.sessionTimer, !isMixed && !m.isNew)
 		}
 		add(m.rebalanceTimer, !isMixed)

@@ -7,7 +7,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// checkGroups compares groups with their descriptions. No request may have an answer that is not due.
+// checkGroups compares the models with the groups' descriptions, and checks that no request got a
+// premature response.
 func (s *harness) checkGroups(groups []*group) {
 	for _, g := range groups {
 		version := g.Version(&protocol.DescribeGroupsRequest{}, 4, scenario.Latest)
@@ -53,7 +54,8 @@ func (s *harness) describeConsumer(broker int32, version int16, ids ...string) [
 	return rows
 }
 
-// groupNotFoundVersion is the version of DescribeGroups from which on a group that does not exist is an error.
+// groupNotFoundVersion is the first version of DescribeGroups that returns an error for an unknown
+// group.
 const groupNotFoundVersion = 6
 
 func (g *group) checkClassicDescription(d protocol.DescribeGroupsDescribedGroup, version int16) {
@@ -107,7 +109,8 @@ func (g *group) checkConsumerDescription(d description, version int16) {
 	}
 }
 
-// describedMember returns a member's row in ConsumerGroupDescribe. Partitions that it has yet to give up are still its own.
+// describedMember returns a member's expected entry in ConsumerGroupDescribe, which includes
+// partitions pending revocation.
 func (g *group) describedMember(m *member, version int16) protocol.ConsumerGroupDescribeMember {
 	partitions := func(all partitionSet) (a protocol.ConsumerGroupDescribeAssignment) {
 		for _, row := range g.byName(all.filter(func(p topicPartition) bool { return g.topicByID(p.topic) != nil })) {

@@ -6,15 +6,15 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model knows from when on each offset may expire, by Kafka's rules (KIP-211, KIP-496). The offset must be gone one sweep later. So must a group
-// that has neither members nor offsets.
+// The model computes when each offset may expire, by Kafka's rules (KIP-211, KIP-496). The offset
+// must be gone one sweep later, and so must a group without members and offsets.
 
-// expiryInterval returns offsets.retention.check.interval.ms, or 0 where no sweep comes during a play.
+// expiryInterval returns offsets.retention.check.interval.ms, or 0 if no sweep occurs during a run.
 func (s *harness) expiryInterval() time.Duration {
 	return s.durationConfig("offsets.retention.check.interval.ms")
 }
 
-// retentionStart returns from when the retention of an offset counts, or false if the offset must stay.
+// retentionStart returns when an offset's retention period starts, or false if it must not expire.
 func (g *group) retentionStart(topic string, c committedOffset) (timeRange, bool) {
 	switch {
 	case g.consumer == nil && g.protocolType == "": // it never had members
@@ -52,7 +52,8 @@ func (g *group) expiryDeadlines() (all []*deadline) {
 	return all
 }
 
-// jumpClockForward sets the clock far ahead after a commit. The offset must still stay for its retention, and no longer. The other groups are left alone.
+// jumpClockForward moves the wall clock far ahead after a commit. The offset must still last
+// exactly its retention, and other groups must be unaffected.
 func (g *group) jumpClockForward() {
 	g.groups = []*group{g}
 	g.leaveAll()

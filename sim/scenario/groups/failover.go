@@ -5,7 +5,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// A coordinator must tell nobody of a decision that its followers lack: the next coordinator may not know of it.
+// A coordinator must not expose state that its followers lack, because the next coordinator may not
+// have it.
 
 func failover(r *scenario.Run) {
 	g := newHarness(r, 1).groups[0]
@@ -21,7 +22,8 @@ func failover(r *scenario.Run) {
 	g.changeCoordinator()
 }
 
-// sendUncommitted sends a request that changes the group, and behind it requests that would show the change.
+// sendUncommitted sends a request that changes the group, followed by requests that would expose
+// the change.
 func (g *group) sendUncommitted(change protocol.Message) (calls []*call) {
 	calls = append(calls, g.sendDeferred(anyClient, change, scenario.Latest))
 	for _, r := range []protocol.Message{
@@ -34,7 +36,8 @@ func (g *group) sendUncommitted(change protocol.Message) (calls []*call) {
 	return calls
 }
 
-// stallFollower has a commit wait for followers that stand still. It fails after offsets.commit.timeout.ms, and counts when they are back.
+// stallFollower pauses the followers during a commit. The commit fails after
+// offsets.commit.timeout.ms, but takes effect when they resume.
 func (g *group) stallFollower() {
 	g.Step("a follower of the coordinator stands still")
 	id, r, timeout := g.randomFollower(), g.adminCommit(g.topics[1], 1), g.durationConfig("offsets.commit.timeout.ms")
@@ -53,7 +56,8 @@ func (g *group) stallFollower() {
 	g.commitOne(r, nil, namedPartition{g.topics[1].name, 0}, r.Topics[0].Partitions[0])
 }
 
-// isolateCoordinator has a coordinator decide while it reaches no other broker. Nothing of that counts, also when it is the coordinator again.
+// isolateCoordinator sends requests to a coordinator that is isolated from the other brokers. None
+// may take effect, even if it becomes the coordinator again.
 func (g *group) isolateCoordinator() {
 	old, t := g.coordinator(), g.topics[1]
 	change := scenario.Pick[protocol.Message](g, g.adminCommit(t, 1), g.joinHeartbeat(memberIdentity{id: "unheard"}, t.name), &protocol.DeleteGroupsRequest{GroupsNames: []string{g.id}},
@@ -73,13 +77,14 @@ func (g *group) isolateCoordinator() {
 	g.withFailover(func() { g.Lead(offsetsTopic, g.partition(), old) })
 }
 
-// recreateTopicDuringFailover deletes a topic and makes another of its name while the group has no coordinator. The offsets in the log are not of the new one.
+// recreateTopicDuringFailover deletes and recreates a topic while the group has no coordinator. The
+// offsets in the log must not apply to the new topic.
 func (g *group) recreateTopicDuringFailover() {
 	if g.coordinator() == g.Controller() {
 		g.withFailover(func() { g.Lead(offsetsTopic, g.partition(), g.randomFollower()) })
 	}
 	t, other := g.topics[1], g.topics[2]
-	g.step(func() { g.commit(g.adminCommit(other, 1), scenario.Latest) }) // so the group stays in any case
+	g.step(func() { g.commit(g.adminCommit(other, 1), scenario.Latest) }) // keeps the group from being deleted
 	g.withFailover(func() {
 		id, partitions := g.coordinator(), t.partitions
 		g.Kill(id)

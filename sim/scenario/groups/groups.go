@@ -1,7 +1,8 @@
-// Package groups has the scenarios about consumer groups and committed offsets.
+// Package groups has the scenarios for classic groups, consumer groups and committed offsets.
 //
-// Most of them are walks over one model (model.go), and differ in the moves that they draw. The model knows both protocols, the way from one to the
-// other, the offsets, and every time limit. After each request it is compared with the answer, and with the group's description.
+// Most are random walks over one model (model.go), and differ in their actions. The model covers
+// both protocols, the migration between them, the offsets and every timeout. After each request it
+// is compared with the response and with the group's description.
 package groups
 
 import (
@@ -24,19 +25,20 @@ func All() []scenario.Scenario {
 	}
 }
 
-// A member's timeouts are multiples of a unit. With the short one they end during a play, and with the long one they do not.
+// Member timeouts are multiples of a unit. With the short unit they expire during a run, and with
+// the long one they do not.
 const (
 	shortUnit = time.Second
 	longUnit  = 100 * time.Second
 )
 
-// The bounds of sessions and of rebalance timeouts, in units.
+// The bounds of session and rebalance timeouts, in units.
 const (
 	minSession, maxSession     = 10, 40
 	minRebalance, maxRebalance = 6, 20
 )
 
-// timeoutSetup mostly draws one broker, whose time costs little to simulate.
+// timeoutSetup usually chooses a single broker, for which long waits are cheap to simulate.
 func timeoutSetup(d *scenario.Draws) scenario.Setup {
 	if d.OneIn(5) {
 		return baseSetup(d, 3, longUnit)
@@ -67,7 +69,8 @@ func largeSetup(d *scenario.Draws) scenario.Setup {
 		"group.consumer.assignment.interval.ms", scenario.Pick(d, "1000", "3000"))
 }
 
-// baseSetup draws the settings that the model reads, and those that have __consumer_offsets compacted soon.
+// baseSetup chooses the configs that the model reads, and those that make __consumer_offsets
+// compact quickly.
 func baseSetup(d *scenario.Draws, brokers int, unit time.Duration) scenario.Setup {
 	lowest, highest := formatMillis(minSession*unit), formatMillis(maxSession*unit)
 	return scenario.Setup{Brokers: brokers}.With(

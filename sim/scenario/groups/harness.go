@@ -12,28 +12,29 @@ import (
 
 const offsetsTopic = "__consumer_offsets"
 
-// harness is what the models of all groups share: the topics, the connections, and the time.
+// harness holds what all group models share: the topics, the connections and the clock.
 type harness struct {
 	*scenario.Run
 	groups        []*group
 	topics        []*topic
 	conns         []*clientConn
-	unit          time.Duration // of the members' timeouts
-	decidedAt     timeRange     // when the coordinator made the decision that the model follows now
-	lastRequestAt timeRange     // when it decided on the latest request
-	isAmbiguous   bool          // the model can't tell in which order time limits end, so the walk is over
-	commonTopics  []string      // the topics that nearly all members read; none: each reads others
-	serial        int           // makes names and values that differ from all before
+	unit          time.Duration // the unit of member timeouts
+	decidedAt     timeRange     // when the coordinator handled the event that the model is applying
+	lastRequestAt timeRange     // when it handled the latest request
+	isAmbiguous   bool          // the order of deadlines is ambiguous, which ends the walk
+	commonTopics  []string      // the topics that most members subscribe to; if empty, each chooses its own
+	serial        int           // counter for unique names and values
 }
 
-// newHarness makes the topics, and the models of so many groups.
+// newHarness creates the topics and the given number of group models.
 func newHarness(r *scenario.Run, groups int) *harness {
 	s := &harness{Run: r}
 	s.unit = s.durationConfig("group.min.session.timeout.ms") / minSession
 	if s.createTopics(); s.OneIn(2) {
 		s.commonTopics = s.randomTopicNames()
 	}
-	names := []string{"readers", "grüppchen", "billing-🧾-service", "polygenelubricants", "r"} // Java's hash of the fourth is the least int32
+	// the Java hash code of the fourth is the minimum int32
+	names := []string{"readers", "grüppchen", "billing-🧾-service", "polygenelubricants", "r"}
 	if groups > 3 {
 		names = append(names, "")
 	}
@@ -57,7 +58,7 @@ func (s *harness) durationConfig(configName string) time.Duration {
 	return time.Duration(s.intConfig(configName)) * time.Millisecond
 }
 
-// randomTimeout draws a time from least to most units.
+// randomTimeout returns a random duration from lowest to highest units.
 func (s *harness) randomTimeout(lowest, highest int) time.Duration {
 	return time.Duration(s.Between(lowest*1000, highest*1000)) * (s.unit / 1000)
 }
@@ -67,7 +68,7 @@ func (s *harness) unique(prefix string) string {
 	return prefix + strconv.Itoa(s.serial)
 }
 
-// partition returns the group's partition of __consumer_offsets, by Java's hash of its name.
+// partition returns the group's partition of __consumer_offsets, from the Java hash code of its ID.
 func (g *group) partition() int32 {
 	var hash int32
 	for _, unit := range utf16.Encode([]rune(g.id)) {
@@ -78,21 +79,22 @@ func (g *group) partition() int32 {
 
 func (g *group) coordinator() int32 { return g.Leader(offsetsTopic, g.partition()) }
 
-// clientConn is a connection that carries one request at a time, since a request that waits holds up those behind it.
+// clientConn is a connection with one request in flight, because a pending request blocks those
+// behind it.
 type clientConn struct {
 	conn   *scenario.Conn
 	client string
 	last   *scenario.Sent
 }
 
-// call is a request that may still wait for its answer.
+// call is a request whose response may still be pending.
 type call struct {
 	*scenario.Sent
 	version int16
 	client  string
 }
 
-// anyClient is the client id of requests in which it does not matter.
+// anyClient is the client ID for requests in which it does not matter.
 const anyClient = "red"
 
 func (s *harness) randomClientID() string { return scenario.Pick(s, anyClient, "blue") }
@@ -107,10 +109,11 @@ func (s *harness) send(broker int32, client string, request protocol.Message, ve
 	return &call{Sent: l.last, version: version, client: client}
 }
 
-// decisionTime is longer than a request takes to be decided on.
+// decisionTime is an upper bound on the time until the coordinator has handled a request.
 const decisionTime = 60 * time.Millisecond
 
-// sendDeferred sends the coordinator a request whose answer may wait for other members. It returns when the coordinator has decided on it.
+// sendDeferred sends a request whose response may wait for other members. It returns once the
+// coordinator has handled the request.
 func (g *group) sendDeferred(client string, request protocol.Message, version int16) *call {
 	from := g.now()
 	c := g.send(g.coordinator(), client, request, version)
@@ -121,7 +124,7 @@ func (g *group) sendDeferred(client string, request protocol.Message, version in
 	return c
 }
 
-// roundTrip sends the coordinator a request, and returns its answer.
+// roundTrip sends a request to the coordinator and returns the response.
 func roundTrip[T protocol.Message](g *group, client string, request protocol.Message, version int16) T {
 	from := g.now()
 	response := scenario.Answer[T](g.send(g.coordinator(), client, request, version).Sent)
@@ -134,7 +137,7 @@ func (s *harness) recordDecision(from time.Duration) {
 	s.lastRequestAt = s.decidedAt
 }
 
-// responseOf returns an answer that is due.
+// responseOf returns a response that is due.
 func responseOf[T protocol.Message](s *harness, c *call) T {
 	s.Within(time.Second, func() string {
 		if c.Ended == 0 {
@@ -145,14 +148,14 @@ func responseOf[T protocol.Message](s *harness, c *call) T {
 	return scenario.Answer[T](c.Sent)
 }
 
-// expectError judges a request that must have got this error by now. There may be none.
+// expectError checks that a request, if there is one, has completed with this error code.
 func (s *harness) expectError(c *call, code protocol.Error) {
 	if c != nil {
 		s.Expect(responseOf[protocol.Message](s, c), code)
 	}
 }
 
-// ifVersion returns the value if the version has a place for it, and else the zero value.
+// ifVersion returns the value if the version has the field, and otherwise the zero value.
 func ifVersion[T any](version, first int16, value T) (sent T) {
 	if version >= first {
 		return value
@@ -160,7 +163,7 @@ func ifVersion[T any](version, first int16, value T) (sent T) {
 	return sent
 }
 
-// expectSameSet is scenario.Same for rows whose order is free.
+// expectSameSet is like scenario.Same, but ignores order.
 func (s *harness) expectSameSet(what string, got, want []string) {
 	scenario.Same(s.Run, what, slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want)))
 }

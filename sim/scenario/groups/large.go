@@ -15,7 +15,7 @@ func largeGroup(r *scenario.Run) {
 	scenario.Pick(r, g.manyPartitions, g.manyOffsets, g.oversizedMembers)()
 }
 
-// manyOffsets has more offsets go with their topic than one decision removes.
+// manyOffsets deletes a topic with more offsets than one decision can remove.
 func (g *group) manyOffsets() {
 	t := g.topics[0]
 	g.createTopic(t, int32(g.Between(60, 130)))
@@ -32,10 +32,12 @@ func (g *group) manyOffsets() {
 	g.changeCoordinator()
 }
 
-// oversizedBytes is more than a group may bring along, which is an eighth of a segment of the journal here. A batch still takes it.
+// oversizedBytes exceeds the group size limit, which here is an eighth of a journal segment, but
+// still fits into a batch.
 const oversizedBytes = 1<<17 + 1
 
-// oversizedMembers has a member, and then a leader, bring more than fits into the group's record. The group must go on without that.
+// oversizedMembers sends a subscription, and then an assignment, that are too large for the group's
+// record. The group must reject them and continue.
 func (g *group) oversizedMembers() {
 	for len(g.members) == 0 {
 		g.joinNewMember()
@@ -66,10 +68,12 @@ func (g *group) commitOversized() {
 	g.Expect(roundTrip[*protocol.OffsetCommitResponse](g, anyClient, r, scenario.Latest), protocol.ErrInvalidCommitOffsetSize)
 }
 
-// backgroundAssignmentPartitions is how many partitions a group needs for its targets to be made apart from its heartbeats.
+// backgroundAssignmentPartitions is the partition count at which a group's assignment is computed
+// in the background.
 const backgroundAssignmentPartitions = 1000
 
-// manyPartitions has members come while a target is due. Each time the group must get one for all of them, one interval after the former.
+// manyPartitions joins members while an assignment is pending. Each assignment must cover all of
+// them, and come one interval after the previous one.
 func (g *group) manyPartitions() {
 	t := g.topics[0]
 	g.createTopic(t, backgroundAssignmentPartitions)
@@ -90,7 +94,8 @@ func (g *group) manyPartitions() {
 	}
 }
 
-// joinLargeGroup has a member join while the target may be behind the group's epoch. The model only notes who reads what.
+// joinLargeGroup joins a member while the target assignment may lag behind the group epoch. The
+// model records only the subscription.
 func (g *group) joinLargeGroup(w memberIdentity, t *topic) {
 	g.Step("%s joins a large group", w.id)
 	g.Expect(roundTrip[*heartbeatResponse](g, anyClient, g.joinHeartbeat(w, t.name), scenario.Latest))

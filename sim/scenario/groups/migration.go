@@ -7,14 +7,15 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model knows when a group changes its protocol, and what its members keep then. It also knows members of the classic protocol in a group of the
-// new one: their generation is their member epoch, and the coordinator assigns their partitions.
+// The model predicts when a group is converted between the protocols, and what its members keep. It
+// also covers classic members of a consumer group, whose generation is their member epoch and whose
+// partitions the coordinator assigns.
 
 func (s *harness) policyAllows(direction string) bool {
 	return slices.Contains([]string{direction, "bidirectional"}, s.Setting("group.consumer.migration.policy"))
 }
 
-// canUpgrade says whether a classic group takes a member of the new protocol.
+// canUpgrade reports whether a classic group accepts a member that uses the consumer protocol.
 func (g *group) canUpgrade() bool {
 	isOpaque := func(m *member) bool {
 		_, ok := decodeSubscription(m.chosenMetadata(g.protocolName))
@@ -25,7 +26,8 @@ func (g *group) canUpgrade() bool {
 		g.policyAllows("upgrade") && g.protocolType == consumerProtocolType && len(g.members) < g.intConfig("group.consumer.max.size") && g.findMember(isOpaque) == nil
 }
 
-// chosenMetadata returns the metadata of the chosen protocol, or of the member's first if it lacks that one.
+// chosenMetadata returns the member's metadata for the selected protocol, or for its first protocol
+// if it lacks that one.
 func (m *member) chosenMetadata(chosen string) []byte {
 	if metadata := m.metadata(chosen); metadata != nil {
 		return metadata
@@ -33,7 +35,8 @@ func (m *member) chosenMetadata(chosen string) []byte {
 	return m.protocols[0].Metadata
 }
 
-// upgrade has the group speak the new protocol. Members keep what they were assigned, or else what they say they have.
+// upgrade converts the group to a consumer group. Members keep their assignments or, lacking one,
+// the partitions that they report as owned.
 func (g *group) upgrade() {
 	taken := partitionSet{}
 	for _, m := range g.members {
@@ -53,16 +56,18 @@ func (g *group) upgrade() {
 	g.consumer, g.classicState = &consumerGroupState{epoch: g.generation, topicsSignature: "not known"}, classicState{}
 }
 
-// shouldDowngrade says whether these are the last members of the new protocol, and the others go on as a classic group.
+// shouldDowngrade reports whether removing these members leaves only classic members, which
+// continue as a classic group.
 func (g *group) shouldDowngrade(removed ...*member) bool {
 	left := g.filterMembers(func(m *member) bool { return !slices.Contains(removed, m) })
 	return slices.ContainsFunc(removed, usesConsumerProtocol) && !slices.ContainsFunc(left, usesConsumerProtocol) &&
 		len(left) > 0 && len(left) <= g.intConfig("group.max.size") && g.policyAllows("downgrade")
 }
 
-// downgrade has the group speak the classic protocol. Its record gives each member its target, and the first member the lead. A rebalance follows.
+// downgrade converts the group to a classic group. Its record assigns each member its target, and
+// makes the first member the leader. A rebalance follows.
 func (g *group) downgrade() {
-	g.isAmbiguous = g.consumer.unobservedEpochs > 0 // the model has not seen the target
+	g.isAmbiguous = g.consumer.unobservedEpochs > 0 // the model has not seen the target assignment
 	g.generationState = generationState{generation: g.consumer.epoch, protocolType: consumerProtocolType, protocolName: g.selectProtocol(), leader: g.members[0].id}
 	for _, m := range g.members {
 		m.classicMemberState = classicMemberState{assignment: g.classicAssignment(m, m.target)}
@@ -78,7 +83,7 @@ func (g *group) downgrade() {
 	g.prepareRebalance()
 }
 
-// subscribedOnly returns the partitions of topics that exist, and that members read.
+// subscribedOnly returns the partitions of existing, subscribed topics.
 func (g *group) subscribedOnly(all partitionSet) partitionSet {
 	var read []protocol.UUID
 	for _, t := range g.topics {
@@ -89,13 +94,14 @@ func (g *group) subscribedOnly(all partitionSet) partitionSet {
 	return all.filter(func(p topicPartition) bool { return slices.Contains(read, p.topic) })
 }
 
-// classicAssignment returns partitions as an assignment in the version of the member's subscription.
+// classicAssignment encodes partitions as an assignment, in the version of the member's
+// subscription.
 func (g *group) classicAssignment(m *member, all partitionSet) []byte {
 	s, _ := decodeSubscription(m.protocols[0].Metadata)
 	return g.encodeAssignment(g.subscribedOnly(all), s.version, false)
 }
 
-// joinConsumer follows a JoinGroup in a group of the new protocol that has members.
+// joinConsumer models a JoinGroup in a non-empty consumer group.
 func (g *group) joinConsumer(j joinCall) (required string) {
 	m, holder := g.member(j.id), g.staticMember(j.instanceID)
 	_, code := g.validateMember(j.memberIdentity)
@@ -152,12 +158,13 @@ func (g *group) syncConsumer(m *member, c *call, r *protocol.SyncGroupRequest) {
 		protocol.SyncGroupResponse{ProtocolType: r.ProtocolType, ProtocolName: r.ProtocolName, Assignment: g.classicAssignment(m, m.assigned)})
 }
 
-// mustRejoin says whether a member of the classic protocol has to join again: for another epoch, to give up partitions, or to get all that it lacks.
+// mustRejoin reports whether a classic member must rejoin: for a new epoch, to revoke partitions,
+// or to receive the rest of its target.
 func (g *group) mustRejoin(m *member) bool {
 	return m.epoch < g.consumer.assignmentEpoch || len(m.revoking) > 0 || m.hasUnreleased && len(g.unownedPartitions(m)) == len(m.target.difference(m.assigned))
 }
 
-// startJoinTimer begins a member's rebalance timeout, unless it runs.
+// startJoinTimer starts a member's rebalance timeout, unless it is already running.
 func (g *group) startJoinTimer(m *member) {
 	if m.rebalanceTimer == nil {
 		g.startRebalanceTimer(m)

@@ -9,23 +9,24 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model of a group knows its members and its offsets. The group speaks the classic protocol (classic.go), unless it has a consumer
-// (consumer.go). Members keep their models when the group changes its protocol (migration.go).
+// The model of a group tracks its members and offsets. It is a classic group (classic.go) unless
+// its consumer field is set (consumer.go). Members keep their models when the group is converted
+// (migration.go).
 
 type group struct {
 	*harness
 	id      string
-	members []*member // by id
+	members []*member // sorted by ID
 	offsets map[namedPartition]committedOffset
 	classicState
 	consumer *consumerGroupState
 
-	sessionTimeout, heartbeatInterval time.Duration    // of members of the new protocol
-	commonProtocolType                string           // the protocol type with which most members join
-	knownMembers                      []memberIdentity // all that were ever given a member id
+	sessionTimeout, heartbeatInterval time.Duration    // for the consumer protocol
+	commonProtocolType                string           // the protocol type that most members join with
+	knownMembers                      []memberIdentity // every client that was ever issued a member ID
 }
 
-// memberIdentity is how a request names a member.
+// memberIdentity is how a request identifies a member.
 type memberIdentity struct {
 	id         string
 	instanceID protocol.NullString
@@ -34,18 +35,18 @@ type memberIdentity struct {
 type member struct {
 	memberIdentity
 	client           string
-	rebalanceTimeout time.Duration // its rebalance timeout
-	sessionTimer     *deadline     // ends its session
+	rebalanceTimeout time.Duration
+	sessionTimer     *deadline // expires its session
 	protocols        []protocol.JoinGroupRequestProtocol
-	sessionTimeout   time.Duration // of a member with protocols
+	sessionTimeout   time.Duration // classic members only
 	classicMemberState
 	consumerMemberState
 }
 
-// isClassic says whether the member speaks the classic protocol, in whatever group.
+// isClassic reports whether the member uses the classic protocol, in either group type.
 func (m *member) isClassic() bool { return len(m.protocols) > 0 }
 
-// isActive says whether the member speaks the new protocol, and has not left for a while.
+// isActive reports whether the member uses the consumer protocol and has not left temporarily.
 func (m *member) isActive() bool { return !m.isClassic() && m.epoch != staticLeaveEpoch }
 
 func newGroup(s *harness, id string) *group {
@@ -65,13 +66,13 @@ func (g *group) resetIfUnused() {
 	}
 }
 
-// reset removes a group that has no members.
+// reset removes an empty group.
 func (g *group) reset() {
 	g.classicState, g.consumer = classicState{}, nil
 	clear(g.offsets)
 }
 
-// isIdle says whether the group has no members, and waits for none.
+// isIdle reports whether the group has neither members nor pending members.
 func (g *group) isIdle() bool {
 	return len(g.members) == 0 && g.state == empty && len(g.pendingMembers) == 0
 }
@@ -91,7 +92,7 @@ func (g *group) member(id string) *member {
 	return g.findMember(func(m *member) bool { return m.id == id })
 }
 
-// staticMember returns the member that has a group.instance.id, or nil.
+// staticMember returns the member with this group.instance.id, or nil.
 func (g *group) staticMember(instanceID protocol.NullString) *member {
 	return g.findMember(func(m *member) bool { return instanceID.Valid && m.instanceID == instanceID })
 }
@@ -108,7 +109,7 @@ func (g *group) removeMember(m *member) {
 	g.members = g.filterMembers(func(other *member) bool { return other != m })
 }
 
-// validateMember returns the member that a request may speak for, or the error that the request gets.
+// validateMember returns the member that a request identifies, or the expected error.
 func (g *group) validateMember(w memberIdentity) (*member, protocol.Error) {
 	m, holder := g.member(w.id), g.staticMember(w.instanceID)
 	switch {
@@ -120,7 +121,7 @@ func (g *group) validateMember(w memberIdentity) (*member, protocol.Error) {
 	return m, protocol.ErrNone
 }
 
-// resetSessionTimer begins a member's session anew.
+// resetSessionTimer restarts a member's session timeout.
 func (g *group) resetSessionTimer(m *member) {
 	session := g.sessionTimeout
 	if m.isClassic() {
@@ -129,7 +130,7 @@ func (g *group) resetSessionTimer(m *member) {
 	m.sessionTimer = g.newDeadline(session, func() { g.expireMember(m, "its session") })
 }
 
-// expireMember takes a member out whose time is up.
+// expireMember removes a member whose timeout has expired.
 func (g *group) expireMember(m *member, limit string) {
 	g.Step("%s: %s is given up after %s", g.id, m.id, limit)
 	if g.consumer != nil {
@@ -140,7 +141,7 @@ func (g *group) expireMember(m *member, limit string) {
 	g.maybeRebalance()
 }
 
-// isSubscribedTo says whether members may read the topic.
+// isSubscribedTo reports whether any member may be subscribed to the topic.
 func (g *group) isSubscribedTo(topic string) bool {
 	if g.consumer != nil {
 		return g.findMember(func(m *member) bool { return m.isSubscribedTo(topic) }) != nil
@@ -148,7 +149,7 @@ func (g *group) isSubscribedTo(topic string) bool {
 	return len(g.members) > 0 && (!g.hasKnownSubscriptions || slices.Contains(g.subscribedTopics, topic))
 }
 
-// randomNonMember draws somebody who is no member, and mostly was one.
+// randomNonMember returns an identity that is not a member, usually that of a former one.
 func (g *group) randomNonMember() memberIdentity {
 	removed := slices.DeleteFunc(slices.Clone(g.knownMembers), func(w memberIdentity) bool { return g.member(w.id) != nil })
 	if len(removed) == 0 {
@@ -157,7 +158,8 @@ func (g *group) randomNonMember() memberIdentity {
 	return scenario.Pick(g, removed[max(0, len(removed)-3):]...)
 }
 
-// randomSender mostly draws one of the wanted members. At times it draws a stranger, or a member with another one's group.instance.id, or without its own.
+// randomSender usually returns one of the wanted members. Sometimes it returns a non-member, or a
+// member with a wrong or missing group.instance.id.
 func (g *group) randomSender(wanted func(*member) bool) memberIdentity {
 	members := g.filterMembers(wanted)
 	if len(members) == 0 || g.OneIn(8) {
@@ -170,7 +172,7 @@ func (g *group) randomSender(wanted func(*member) bool) memberIdentity {
 	return w
 }
 
-// randomInstanceID draws a group.instance.id, or none.
+// randomInstanceID returns a random group.instance.id, or null.
 func (g *group) randomInstanceID() protocol.NullString {
 	if g.Below(5) < 2 {
 		return protocol.String(scenario.Pick(g, "east", "west", "north"))
@@ -178,7 +180,7 @@ func (g *group) randomInstanceID() protocol.NullString {
 	return protocol.NullString{}
 }
 
-// generationOf returns the generation or member epoch that is right for a member.
+// generationOf returns a member's correct generation or member epoch.
 func (g *group) generationOf(w memberIdentity) int32 {
 	if m := g.member(w.id); m != nil && g.consumer != nil {
 		return m.epoch
@@ -186,12 +188,13 @@ func (g *group) generationOf(w memberIdentity) int32 {
 	return g.generation
 }
 
-// randomGeneration mostly draws the generation or member epoch that is right.
+// randomGeneration returns a generation or member epoch that is usually correct.
 func (g *group) randomGeneration(w memberIdentity) int32 {
 	return g.generationOf(w) + scenario.Pick[int32](g, 0, 0, 0, 0, 0, 0, 0, -1, -1, 1)
 }
 
-// randomVersion draws a version of a request, which has a place for a group.instance.id from some version on.
+// randomVersion returns a random version of a request, at least minInstanceVersion if it must carry
+// a group.instance.id.
 func (g *group) randomVersion(request protocol.Message, instanceID protocol.NullString, minInstanceVersion int16) int16 {
 	if !instanceID.Valid {
 		minInstanceVersion = 0
@@ -202,7 +205,7 @@ func (g *group) randomVersion(request protocol.Message, instanceID protocol.Null
 	return g.Version(request, minInstanceVersion, scenario.Latest)
 }
 
-// mostVoted returns the names that have the most votes, in ascending order.
+// mostVoted returns the names with the most votes, sorted.
 func mostVoted(votes []string) (names []string) {
 	counts, highest := make(map[string]int), 0
 	for _, name := range votes {

@@ -10,9 +10,10 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The model knows each committed offset with its leader epoch, its metadata and its time. It also knows who may commit or delete which offsets.
+// The model tracks each committed offset with its leader epoch, metadata and commit time. It also
+// predicts which commits and deletions are allowed.
 
-// namedPartition is a partition of the topic that has this name now.
+// namedPartition is a partition of the topic that currently has this name.
 type namedPartition struct {
 	topic     string
 	partition int32
@@ -23,10 +24,11 @@ type committedOffset struct {
 	leaderEpoch int32
 	metadata    string
 	committedAt timeRange
-	retention   time.Duration // of its own; below 0: none
+	retention   time.Duration // the offset's own retention; negative if none
 }
 
-// The versions of OffsetCommit at which it changes. OffsetFetch has member epochs and topic ids from the same ones on.
+// The versions at which OffsetCommit changes. OffsetFetch gets member epochs and topic IDs in the
+// same versions.
 const (
 	lastRetentionVersion = 4
 	leaderEpochVersion   = 6
@@ -36,7 +38,7 @@ const (
 
 func formatResult(n namedPartition, code protocol.Error) string { return fmt.Sprint(n, code) }
 
-// adminCommit returns an operator's commit of one offset for the first partitions of a topic.
+// adminCommit returns an admin client's commit of one offset for the first partitions of a topic.
 func (g *group) adminCommit(t *topic, partitions int32) *protocol.OffsetCommitRequest {
 	g.serial++
 	row := protocol.OffsetCommitRequestTopic{Name: t.name, TopicId: t.id}
@@ -47,7 +49,8 @@ func (g *group) adminCommit(t *topic, partitions int32) *protocol.OffsetCommitRe
 	return &protocol.OffsetCommitRequest{GroupId: g.id, GenerationIdOrMemberEpoch: -1, RetentionTimeMs: -1, Topics: []protocol.OffsetCommitRequestTopic{row}}
 }
 
-// randomPartitions draws some partitions of a topic, and at times one that it does not have.
+// randomPartitions returns random partitions of a topic, sometimes including one that does not
+// exist.
 func (s *harness) randomPartitions(t *topic) []int32 {
 	var all []int32
 	for partition := range t.partitions {
@@ -59,7 +62,8 @@ func (s *harness) randomPartitions(t *topic) []int32 {
 	return scenario.Some(s, all)
 }
 
-// randomMetadata draws an offset's metadata, often at the limit. Kafka counts its characters as Java does.
+// randomMetadata returns random offset metadata, often at the size limit, which Kafka measures in
+// Java characters.
 func (s *harness) randomMetadata(mayBeTooLong bool) protocol.NullString {
 	limit := s.intConfig("offset.metadata.max.bytes")
 	text := scenario.Pick(s, "", s.unique("m"), s.unique("m"), strings.Repeat("x", limit), strings.Repeat("é", limit), strings.Repeat("🧾", limit/2))
@@ -69,7 +73,8 @@ func (s *harness) randomMetadata(mayBeTooLong bool) protocol.NullString {
 	return protocol.NullString{Value: text, Valid: text != "" || s.OneIn(2)}
 }
 
-// commitSome has a member, a stranger or an operator commit offsets. A member of the new protocol often does so in an earlier epoch.
+// commitSome commits offsets as a member, a non-member or an admin client. A consumer-protocol
+// member often uses an earlier epoch.
 func (g *group) commitSome() {
 	g.step(func() {
 		r := &protocol.OffsetCommitRequest{GroupId: g.id, GenerationIdOrMemberEpoch: -1, RetentionTimeMs: -1}
@@ -84,7 +89,8 @@ func (g *group) commitSome() {
 		if g.consumer != nil && !g.OneIn(5) {
 			version = g.Version(r, memberEpochVersion, scenario.Latest)
 		}
-		// The record of an offset with a retention of its own has no topic id, so another coordinator may take it for one of a topic made anew.
+		// The record of an offset with its own retention has no topic ID, so a new coordinator may
+		// apply it to a recreated topic.
 		if version <= lastRetentionVersion && g.expiryInterval() > 0 && g.OneIn(2) {
 			r.RetentionTimeMs = scenario.Pick[int64](g, 0, 20_000, 45_000, 100_000)
 		}
@@ -100,7 +106,8 @@ func (g *group) randomOffsets(t *topic, version int16) protocol.OffsetCommitRequ
 	for _, partition := range g.randomPartitions(t) {
 		p := protocol.OffsetCommitRequestPartition{
 			PartitionIndex: partition, CommittedOffset: int64(g.Below(20)) << scenario.Pick(g, 0, 8, 40), CommittedLeaderEpoch: -1,
-			CommittedMetadata: g.randomMetadata(g.exists()), // whether a commit that fails in all rows makes a group is free
+			// it is unspecified whether a commit that fails entirely creates the group
+			CommittedMetadata: g.randomMetadata(g.exists()),
 		}
 		if version >= leaderEpochVersion {
 			p.CommittedLeaderEpoch = int32(g.Between(-1, 6))
@@ -110,7 +117,7 @@ func (g *group) randomOffsets(t *topic, version int16) protocol.OffsetCommitRequ
 	return row
 }
 
-// commit sends an OffsetCommit and has the model follow.
+// commit sends an OffsetCommit and updates the model.
 func (g *group) commit(r *protocol.OffsetCommitRequest, version int16) {
 	g.Step("%s: OffsetCommit v%d of %q in generation %d", g.id, version, r.MemberId, r.GenerationIdOrMemberEpoch)
 	response := roundTrip[*protocol.OffsetCommitResponse](g, anyClient, r, version)
@@ -142,8 +149,8 @@ func (g *group) commit(r *protocol.OffsetCommitRequest, version int16) {
 	g.expectSameSet("the answer to OffsetCommit", got, want)
 }
 
-// validateCommit returns the member that commits, or the error of all partitions. A group without members takes offsets from anybody who claims no
-// generation.
+// validateCommit returns the committing member, or the error for all partitions. An empty group
+// accepts any commit without a generation.
 func (g *group) validateCommit(r *protocol.OffsetCommitRequest, version int16) (*member, protocol.Error) {
 	generation, m := r.GenerationIdOrMemberEpoch, g.member(r.MemberId)
 	switch {
@@ -176,8 +183,8 @@ func (m *member) staleEpochError() protocol.Error {
 	return protocol.ErrStaleMemberEpoch
 }
 
-// hasStalePartition reports whether a partition fails the whole request. An earlier epoch is good
-// for the partitions that the member has had ever since (KIP-1251).
+// hasStalePartition reports whether a partition fails the whole request. An earlier epoch is valid
+// for the partitions that the member has owned since then (KIP-1251).
 func (g *group) hasStalePartition(r *protocol.OffsetCommitRequest, m *member) bool {
 	epoch := r.GenerationIdOrMemberEpoch
 	for _, row := range r.Topics {
@@ -196,7 +203,7 @@ func (g *group) isTooLarge(p protocol.OffsetCommitRequestPartition) bool {
 	return len(utf16.Encode([]rune(p.CommittedMetadata.Value))) > g.intConfig("offset.metadata.max.bytes")
 }
 
-// commitOne takes one offset of a committer. In a classic group a commit counts as a sign of life.
+// commitOne applies the commit of one offset. In a classic group a commit also renews the session.
 func (g *group) commitOne(r *protocol.OffsetCommitRequest, m *member, n namedPartition, p protocol.OffsetCommitRequestPartition) protocol.Error {
 	if m != nil && g.consumer == nil {
 		g.resetSessionTimer(m)
@@ -208,7 +215,7 @@ func (g *group) commitOne(r *protocol.OffsetCommitRequest, m *member, n namedPar
 	return protocol.ErrNone
 }
 
-// deleteOffsets has an operator delete offsets. Those of topics that members read must stay.
+// deleteOffsets sends an OffsetDelete. Offsets of subscribed topics must remain.
 func (g *group) deleteOffsets() {
 	g.step(func() {
 		r, wantErr := &protocol.OffsetDeleteRequest{GroupId: g.id}, protocol.ErrNone

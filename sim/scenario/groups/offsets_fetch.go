@@ -7,7 +7,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The versions of OffsetFetch from which on it can ask for all offsets, tells leader epochs, can ask for stable offsets, and names several groups.
+// The first versions of OffsetFetch with all-topics requests, leader epochs, RequireStable, and
+// multiple groups.
 const fetchAllVersion, fetchLeaderEpochVersion, requireStableVersion, multiGroupVersion = 2, 5, 7, 8
 
 type (
@@ -19,7 +20,8 @@ func (g *group) allOffsetsQuery() offsetQuery { return offsetQuery{GroupId: g.id
 
 func (g *group) fetchSome() { g.step(func() { g.fetch(g.coordinator()) }) }
 
-// fetch asks a broker for drawn offsets of this group, and of others if the version allows.
+// fetch fetches random offsets of this group from a broker, and of other groups if the version
+// allows.
 func (g *group) fetch(broker int32) {
 	version, groups := g.randomVersion(&protocol.OffsetFetchRequest{}, protocol.NullString{}, 0), []*group{g}
 	if version >= multiGroupVersion {
@@ -51,7 +53,7 @@ func (g *group) randomQuery(version int16) offsetQuery {
 	return q
 }
 
-// sendOffsetFetch sends an OffsetFetch, and returns the answer in the form of the latest version.
+// sendOffsetFetch sends an OffsetFetch, and returns the response in the form of the latest version.
 func (s *harness) sendOffsetFetch(broker int32, version int16, queries ...offsetQuery) []offsetResult {
 	r := &protocol.OffsetFetchRequest{RequireStable: ifVersion(version, requireStableVersion, s.OneIn(2))}
 	if version >= multiGroupVersion {

@@ -10,13 +10,14 @@ import (
 	"barnabas/core/protocol"
 )
 
-// topicPartition is a partition of the topic with this id.
+// topicPartition identifies a partition by topic ID.
 type topicPartition struct {
 	topic     protocol.UUID
 	partition int32
 }
 
-// partitionSet is a set of partitions. Where a member has them, each comes with the member epoch in which it got it.
+// partitionSet is a set of partitions. For owned partitions, the value is the member epoch in which
+// each was assigned.
 type partitionSet map[topicPartition]int32
 
 func (a partitionSet) has(p topicPartition) bool {
@@ -30,14 +31,14 @@ func (a partitionSet) add(topic protocol.UUID, partitions []int32, epoch int32) 
 	}
 }
 
-// addNamed is add for a topic that was named, and may be gone.
+// addNamed is like add, for a topic that may have been deleted.
 func (a partitionSet) addNamed(t *topic, partitions []int32, epoch int32) {
 	if t.exists() {
 		a.add(t.id, partitions, epoch)
 	}
 }
 
-// filter returns the wanted partitions. The function is called in no certain order.
+// filter returns the wanted partitions. It calls the function in no particular order.
 func (a partitionSet) filter(wanted func(topicPartition) bool) partitionSet {
 	b := partitionSet{}
 	for p, epoch := range a {
@@ -59,7 +60,7 @@ func (a partitionSet) union(b partitionSet) partitionSet {
 	return all
 }
 
-// withEpoch returns the same partitions with another member epoch.
+// withEpoch returns the same partitions with another assignment epoch.
 func (a partitionSet) withEpoch(epoch int32) partitionSet {
 	b := partitionSet{}
 	for p := range a {
@@ -74,7 +75,7 @@ func (a partitionSet) sorted() []topicPartition {
 	})
 }
 
-// rows returns the partitions by topic. The list is never nil.
+// rows groups the partitions by topic. The result is never nil.
 func (a partitionSet) rows() []protocol.ConsumerGroupHeartbeatRequestTopicPartitions {
 	rows := []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
 	for _, p := range a.sorted() {

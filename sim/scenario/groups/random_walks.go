@@ -6,7 +6,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// action is something that a walk may do to a group. Its weight says how often.
+// action is a step that a walk may take on a group, with a relative weight.
 type action struct {
 	weight int
 	run    func(g *group)
@@ -106,10 +106,10 @@ func expiryWalk(r *scenario.Run) {
 	})
 }
 
-// maxWalkTime bounds the virtual time of a walk, which costs events even while nothing happens.
+// maxWalkTime limits the simulated time of a walk, because even idle time costs events.
 const maxWalkTime = 7 * time.Minute
 
-// randomWalk draws so many moves. At the end the groups must be what the log makes of them.
+// randomWalk takes count random actions. At the end, reloading the log must reproduce the groups.
 func (s *harness) randomWalk(count int, actions []action) {
 	var weighted []func(*group)
 	for _, m := range actions {
@@ -132,7 +132,8 @@ func (s *harness) randomWalk(count int, actions []action) {
 	s.drainPendingRequests()
 }
 
-// drainPendingRequests leaves no request behind that waits for other members: it would count as a leak of the broker.
+// drainPendingRequests completes the requests that wait for other members, which would otherwise be
+// reported as a leak in the broker.
 func (s *harness) drainPendingRequests() {
 	for _, g := range s.groups {
 		g.leaveAll()
@@ -142,7 +143,7 @@ func (s *harness) drainPendingRequests() {
 	}
 }
 
-// step has one request sent and judged. Then it compares the group with its description.
+// step sends and checks one request, and then compares the group with its description.
 func (g *group) step(act func()) {
 	if g.isAmbiguous {
 		return
@@ -152,7 +153,8 @@ func (g *group) step(act func()) {
 	g.advanceTo(0, g)
 }
 
-// stepEach is a step for each member, in a drawn order. It leaves out members that are gone when their turn comes.
+// stepEach takes a step for each wanted member, in random order. It skips members that were removed
+// in the meantime.
 func (g *group) stepEach(wanted func(*member) bool, act func(*member)) {
 	for _, m := range scenario.Shuffled(g, g.members) {
 		if g.member(m.id) == m && wanted(m) {

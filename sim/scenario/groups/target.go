@@ -8,8 +8,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// Which member gets which partition is free. A target must give each partition that members read to one of its readers, and have the properties of
-// its assignor.
+// The exact assignment is unspecified. A target assignment must give each subscribed partition to
+// one of its subscribers, and have the properties of its assignor.
 
 type description = protocol.ConsumerGroupDescribeDescribedGroup
 
@@ -21,7 +21,8 @@ func describedPartitions(a protocol.ConsumerGroupDescribeAssignment) partitionSe
 	return all
 }
 
-// adoptTarget judges a described target, and gives it to the members. If isNext, it was made from the one that they have.
+// adoptTarget checks a described target assignment and stores it in the members. isNext is set if
+// it was computed from their current one.
 func (g *group) adoptTarget(d description, isNext bool) {
 	kept := make([]partitionSet, len(g.members))
 	for i, m := range g.members {
@@ -57,7 +58,7 @@ func (g *group) isAssignable(m *member, p topicPartition) bool {
 	return t != nil && t.has(p.partition) && m.isSubscribedTo(t.name)
 }
 
-// ownersOf returns who is to have each partition of a topic that members read.
+// ownersOf returns the target owner of each partition of a subscribed topic.
 func (g *group) ownersOf(t *topic) (owners []*member) {
 	for partition := range t.partitions {
 		all := g.filterMembers(func(m *member) bool { return m.target.has(topicPartition{t.id, partition}) })
@@ -69,8 +70,9 @@ func (g *group) ownersOf(t *topic) (owners []*member) {
 	return owners
 }
 
-// checkRanges wants one range for each reader, all of nearly one length. Static members come in the order of their instance ids, so that they keep
-// their ranges across restarts. Topics with the same readers and as many partitions have the same layout, so that they can be joined.
+// checkRanges requires one range per subscriber, all of nearly equal length. Static members are
+// ordered by instance ID, so that they keep their ranges across restarts. Topics with the same
+// subscribers and partition count have the same layout, so that they can be joined.
 func (g *group) checkRanges(t *topic, subscribers, owners []*member, layouts map[string]string) {
 	var lengths []int
 	key, layout := fmt.Sprint(t.partitions), ""
@@ -97,7 +99,8 @@ func (g *group) checkRanges(t *topic, subscribers, owners []*member, layouts map
 	layouts[key] = layout
 }
 
-// checkBalance wants that no partition could go to a reader that has two fewer than its owner.
+// checkBalance requires that no partition could move to a subscriber with two fewer partitions than
+// its owner.
 func (g *group) checkBalance(t *topic, subscribers, owners []*member) {
 	for _, owner := range owners {
 		for _, m := range subscribers {
@@ -108,8 +111,8 @@ func (g *group) checkBalance(t *topic, subscribers, owners []*member) {
 	}
 }
 
-// checkStickiness is about members that all read the same. Only those lose partitions that had two more than another. With one topic, nobody both
-// loses and gains.
+// checkStickiness applies when all members have the same subscription. Only members that had two
+// more partitions than another may lose any. With one topic, no member both loses and gains.
 func (g *group) checkStickiness(kept []partitionSet) {
 	if g.findMember(func(m *member) bool { return m.subscription() != g.members[0].subscription() }) != nil {
 		return
@@ -123,7 +126,8 @@ func (g *group) checkStickiness(kept []partitionSet) {
 	}
 }
 
-// checkAssignor wants the assignor that most members name, or the first of the setting if none does.
+// checkAssignor requires the assignor with the most votes, or the first configured one if no member
+// has a preference.
 func (g *group) checkAssignor(name string) {
 	var votes []string
 	for _, m := range g.filterMembers(func(m *member) bool { return m.assignor.Valid }) {

@@ -8,7 +8,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// topic is a name that groups read. While no topic has it, it has no partitions, and an id that is unknown to the cluster.
+// topic is a topic name that groups subscribe to. While the topic does not exist, it has no
+// partitions and an ID that the cluster does not know.
 type topic struct {
 	name       string
 	id         protocol.UUID
@@ -19,7 +20,8 @@ func (t *topic) exists() bool { return t.partitions > 0 }
 
 func (t *topic) has(partition int32) bool { return partition >= 0 && partition < t.partitions }
 
-// createTopics makes all topics but one. Their names are parts of each other, so that a regular expression has to match whole names.
+// createTopics creates all topics but one. Their names are substrings of each other, to test that
+// regular expressions match whole names.
 func (s *harness) createTopics() {
 	for i, name := range scenario.Shuffled(s, []string{"orders", "orders-eu", "old-orders", "pay"}) {
 		t := &topic{name: name, id: protocol.UUID{9, byte(i)}}
@@ -34,7 +36,7 @@ func (s *harness) createTopic(t *topic, partitions int32) {
 	t.id, t.partitions = s.MakeTopic(t.name, partitions), partitions
 }
 
-// deleteTopic deletes a topic. Its offsets go with it, and so do groups that consisted of them alone.
+// deleteTopic deletes a topic, and with it its offsets and the groups that had nothing else.
 func (s *harness) deleteTopic(t *topic) {
 	s.Step("delete %s", t.name)
 	s.DeleteTopic(t.name)
@@ -57,7 +59,7 @@ func (s *harness) topicByID(id protocol.UUID) *topic {
 	return nil
 }
 
-// resolveTopicName returns the name of the topic in a row of an answer, which has the name or the id.
+// resolveTopicName returns the name of a topic that a response identifies by name or by ID.
 func (s *harness) resolveTopicName(name string, id protocol.UUID) string {
 	if t := s.topicByID(id); t != nil {
 		return t.name
@@ -74,7 +76,7 @@ func (s *harness) allPartitions() (all []topicPartition) {
 	return all
 }
 
-// randomTopicNames draws what a member subscribes to. Often that is what other members have drawn, too.
+// randomTopicNames returns a random subscription, often the same as that of other members.
 func (s *harness) randomTopicNames() (names []string) {
 	if s.commonTopics != nil && !s.OneIn(12) {
 		return s.commonTopics
@@ -85,8 +87,8 @@ func (s *harness) randomTopicNames() (names []string) {
 	return scenario.Shuffled(s, names)
 }
 
-// changeTopic makes, grows, deletes or replaces a topic. A group of the new protocol must notice that with its next heartbeat, also after a change
-// of coordinator.
+// changeTopic creates, expands, deletes or recreates a topic. A consumer group must notice at its
+// next heartbeat, even after a coordinator change.
 func (g *group) changeTopic() {
 	if g.isAmbiguous || slices.ContainsFunc(g.groups, func(o *group) bool {
 		return o.consumer != nil && len(o.members) > 0 && o.findMember((*member).isActive) == nil

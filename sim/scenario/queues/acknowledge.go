@@ -7,7 +7,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// randomAcks draws what a member says of some of its partitions. At times a part of that is wrong.
+// randomAcks returns random acknowledgements for some of a member's partitions. Some may be
+// invalid.
 func (w *harness) randomAcks(s *session) (all []partitionAcks) {
 	for _, q := range scenario.Shuffled(w, s.sharePartitions()) {
 		a, held := partitionAcks{partition: q}, q.acquiredBy(s)
@@ -28,7 +29,8 @@ func (w *harness) randomAcks(s *session) (all []partitionAcks) {
 	return all
 }
 
-// randomValidAcks says something of some of the held records. It may repeat what lies below the start.
+// randomValidAcks acknowledges some of the held records. It may repeat offsets below the start
+// offset.
 func (w *harness) randomValidAcks(q *sharePartition, held []int64) partitionAcks {
 	from := w.Below(len(held)) * w.Below(2)
 	chosen := held[from:]
@@ -58,7 +60,7 @@ func (w *harness) randomValidAcks(q *sharePartition, held []int64) partitionAcks
 	return a
 }
 
-// addAck adds what is said of the next offset, mostly to the last batch if it fits there.
+// addAck adds an acknowledgement for the next offset, usually to the last batch if it is adjacent.
 func (w *harness) addAck(a *partitionAcks, offset int64, kind int8) {
 	n := len(a.batches)
 	if n == 0 || a.batches[n-1].LastOffset+1 != offset || w.OneIn(10) {
@@ -75,7 +77,8 @@ func (w *harness) addAck(a *partitionAcks, offset int64, kind int8) {
 	b.LastOffset = offset
 }
 
-// randomInvalidAcks accepts the held records and one that is not the member's, or says something that makes no sense. Nothing of it may count.
+// randomInvalidAcks accepts the held records plus one that the member does not hold, or is
+// malformed. None of it may take effect.
 func (w *harness) randomInvalidAcks(q *sharePartition, held []int64) partitionAcks {
 	a, open := partitionAcks{partition: q, wantErrors: []protocol.Error{protocol.ErrInvalidRecordState}}, q.unfinished()
 	if len(held) > 0 && w.OneIn(2) {
@@ -91,7 +94,7 @@ func (w *harness) randomInvalidAcks(q *sharePartition, held []int64) partitionAc
 		return a
 	}
 	other := others[w.Below(min(len(others), 8))]
-	if len(held) == 0 || other > held[len(held)-1] { // it may lie beyond all that this leader has given out
+	if len(held) == 0 || other > held[len(held)-1] { // it may be beyond every offset that this leader has delivered
 		a.wantErrors = append(a.wantErrors, protocol.ErrInvalidRequest)
 	}
 	for _, offset := range slices.Sorted(slices.Values(append(held, other))) {
@@ -120,7 +123,8 @@ func (w *harness) randomMalformedAcks(q *sharePartition, offset int64) partition
 	return a
 }
 
-// acknowledge sends a ShareAcknowledge, compares the answer with the model, and has the model follow. Requires: avoidDeadlines was called.
+// acknowledge sends a ShareAcknowledge, checks the response and updates the model. Requires:
+// avoidDeadlines was called.
 func (w *harness) acknowledge(s *session, all []partitionAcks, closes bool) {
 	request := s.acknowledgeRequest(s.nextEpoch(), all...)
 	if closes {
@@ -166,7 +170,8 @@ func (w *harness) acknowledgedRow(response *protocol.ShareAcknowledgeResponse, q
 	return nil
 }
 
-// checkAcks compares the code of one partition with the model, and has the model do what counts.
+// checkAcks checks one partition's error code, and applies successful acknowledgements to the
+// model.
 func (w *harness) checkAcks(s *session, a partitionAcks, code protocol.Error, when window) {
 	if a.wantErrors != nil {
 		if !slices.Contains(a.wantErrors, code) {

@@ -10,7 +10,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// topicPartition names a partition as an assignment does.
+// topicPartition identifies a partition in an assignment.
 type topicPartition struct {
 	Topic     protocol.UUID
 	Partition int32
@@ -44,7 +44,7 @@ func describedPartitions(a protocol.ShareGroupDescribeAssignment) (all []topicPa
 	return sortedPartitions(all)
 }
 
-// partitionsOf returns the partitions that these topics have now.
+// partitionsOf returns the current partitions of these topics.
 func (c *membershipModel) partitionsOf(topics []string) (all []topicPartition) {
 	for _, name := range topics {
 		if t := c.Image().Topics.At(name); t != nil {
@@ -54,12 +54,13 @@ func (c *membershipModel) partitionsOf(topics []string) (all []topicPartition) {
 	return all
 }
 
-// existing leaves out the partitions of deleted topics.
+// existing omits the partitions of deleted topics.
 func (c *membershipModel) existing(all []topicPartition) []topicPartition {
 	return slices.DeleteFunc(slices.Clone(all), func(p topicPartition) bool { return c.Image().Topic(p.Topic) == nil })
 }
 
-// converge has members send heartbeats until all are in one epoch, and each partition that one of them reads is assigned.
+// converge sends heartbeats until all members are in the same epoch and every subscribed partition
+// is assigned.
 func (c *membershipModel) converge() {
 	c.Step("all members send heartbeats")
 	c.Within(scenario.Patience/2, func() string {
@@ -81,7 +82,7 @@ func (c *membershipModel) converge() {
 	}
 }
 
-// membersOn returns how many members are assigned a partition.
+// membersOn returns the number of members that are assigned a partition.
 func (c *membershipModel) membersOn(p topicPartition) (n int) {
 	for _, m := range c.members {
 		if slices.Contains(m.assigned, p) {
@@ -91,8 +92,9 @@ func (c *membershipModel) membersOn(p topicPartition) (n int) {
 	return n
 }
 
-// checkBalance requires that a member does not idle. Nobody has two partitions more than it, if it could take one of them. Where all read the same,
-// no partition has two members more than another one.
+// checkBalance requires that a member is not idle, and that no member has two more partitions if
+// this one could take one of them. If all subscriptions are equal, the member counts of partitions
+// differ by at most one.
 func (c *membershipModel) checkBalance(m *member) {
 	readable := c.partitionsOf(m.topics)
 	if len(m.assigned) == 0 && len(readable) > 0 {
@@ -114,7 +116,8 @@ func (c *membershipModel) isHomogeneous() bool {
 	return !slices.ContainsFunc(c.members, func(m *member) bool { return !slices.Equal(m.topics, c.members[0].topics) })
 }
 
-// checkStickiness has one more member join a group that has partitions enough. The others give it some. To even out the topics, each may get one other.
+// checkStickiness adds a member to a group that has enough partitions. The others give up some, and
+// each may gain at most one other to balance the topics.
 func (c *membershipModel) checkStickiness() {
 	c.converge()
 	topics := c.members[0].topics

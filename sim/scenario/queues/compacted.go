@@ -9,7 +9,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// compactedLog has compaction take records away before and after they were given out. The group gets each of the others once, and comes to the end.
+// compactedLog lets compaction remove records before and after their delivery. The group must
+// receive each remaining record once, and reach the end of the log.
 func compactedLog(l *fixture) {
 	s := l.newSession("reader")
 	l.Set(scenario.TopicSettings, l.topic, "internal.segment.bytes", "1")
@@ -39,7 +40,8 @@ func compactedLog(l *fixture) {
 	l.awaitStart(l.end())
 }
 
-// acceptNext fetches, accepts the records that come, and says of the other acquired offsets that they are gaps. It returns the records.
+// acceptNext fetches, accepts the records that it receives, and acknowledges the other acquired
+// offsets as gaps. It returns the records.
 func (l *fixture) acceptNext(s *session) (records []delivery) {
 	response := scenario.Answer[*protocol.ShareFetchResponse](l.poll(s, l.Between(1, 4), responseTime))
 	l.Expect(response)

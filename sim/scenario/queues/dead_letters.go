@@ -16,7 +16,7 @@ const (
 	deadLetterPrefix = "dead."
 )
 
-// deadLetter is the copy of a record that a group has given up.
+// deadLetter is a record in a dead-letter topic.
 type deadLetter struct {
 	offset      int64
 	count       int16
@@ -27,7 +27,8 @@ func sortedDeadLetters(all []deadLetter) []deadLetter {
 	return slices.SortedStableFunc(slices.Values(all), func(a, b deadLetter) int { return cmp.Compare(a.offset, b.offset) })
 }
 
-// deadLetterTopic returns a group's dead-letter topic. A name that had to be folded ends with a digest.
+// deadLetterTopic returns a group's dead-letter topic. A name that had to be sanitized ends with a
+// digest.
 func deadLetterTopic(g *group) string {
 	if !strings.Contains(g.name, ":") {
 		return deadLetterPrefix + g.name
@@ -36,7 +37,8 @@ func deadLetterTopic(g *group) string {
 	return fmt.Sprintf("%s%s--%x", deadLetterPrefix, strings.ReplaceAll(g.name, ":", "_"), digest[:8])
 }
 
-// readDeadLetters returns the dead letters of a queue by their offsets. Each must be its record, with headers that say where it comes from.
+// readDeadLetters returns a share partition's dead letters, ordered by offset. Each must equal its
+// source record, with headers that identify the source.
 func readDeadLetters(r *scenario.Run, q *sharePartition) (all []deadLetter) {
 	topic := r.Image().Topics.At(deadLetterTopic(q.group))
 	if topic == nil {

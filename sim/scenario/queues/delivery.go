@@ -1,6 +1,6 @@
 package queues
 
-// The scenarios here are walks that differ in their settings, and in the steps that they add.
+// The scenarios in this file are random walks that differ in their configs and extra actions.
 
 import (
 	"time"
@@ -8,7 +8,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// basicDelivery has few tries and short locks, which change while members have records.
+// basicDelivery uses low delivery limits and short locks, which change while members hold records.
 func basicDelivery(r *scenario.Run) {
 	w := newHarness(r, scenario.Pick(r, []int{1}, []int{1}, []int{2}, []int{2, 1})...)
 	for _, g := range w.groups {
@@ -34,7 +34,7 @@ func (w *harness) changeConfig() {
 	}
 }
 
-// limits has more records than a group may work on, and offsets that nobody may get.
+// limits exceeds the record lock limit, and includes offsets that must not be delivered.
 func limits(r *scenario.Run) {
 	w := newHarness(r, scenario.Pick(r, 1, 1, 2))
 	w.maxBatchRecords = scenario.Pick(r, 4, 60, 60)
@@ -56,7 +56,7 @@ func (w *harness) transact() {
 	}
 }
 
-// deleteRecords moves the start of a log, mostly to where a group is working.
+// deleteRecords advances the log start offset, usually into a group's in-flight records.
 func (w *harness) deleteRecords() {
 	w.awaitAllPersisted()
 	q := scenario.Pick(w, w.sharePartitions...)
@@ -77,7 +77,7 @@ func retriesSetup(d *scenario.Draws) scenario.Setup {
 	return s.With(deadLetterConfig, deadLetterPrefix)
 }
 
-// retries has members fail often. At the end the dead letters are compared with the model.
+// retries makes members fail often, and finally compares the dead letters with the model.
 func retries(r *scenario.Run) {
 	w := newHarness(r, r.Between(1, 3))
 	w.maxBatchRecords, w.ackTypes = 4, []int8{release, release, release, release, release, reject, accept, gap}

@@ -7,7 +7,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// leaderTerm is one leader epoch in one process. Locks do not outlast it.
+// leaderTerm is one leader epoch in one process. Locks do not outlive it.
 type leaderTerm struct {
 	epoch   int32
 	process *core.Broker
@@ -18,7 +18,7 @@ func (w *harness) leaderTermOf(q *sharePartition) leaderTerm {
 	return leaderTerm{p.LeaderEpoch, w.Process(p.Leader)}
 }
 
-// injectFault gives a partition another leader, or shakes its leader or one of its coordinators.
+// injectFault changes a partition's leader, or disrupts its leader or one of its coordinators.
 func (w *harness) injectFault() {
 	q, changesLeader := scenario.Pick(w, w.sharePartitions...), len(w.Brokers()) > 1 && !w.OneIn(3)
 	if !changesLeader && w.restartsLeft == 0 {
@@ -46,7 +46,8 @@ func (w *harness) injectFault() {
 	}
 }
 
-// releaseFinalDeliveries releases the records that would be copied if their locks ended. A fault in the middle of that may make a second copy.
+// releaseFinalDeliveries releases the records that would be dead-lettered if their locks expired,
+// because a fault during the copy could duplicate them.
 func (w *harness) releaseFinalDeliveries() {
 	for _, q := range w.sharePartitions {
 		for offset := range int64(len(q.records)) {
@@ -58,7 +59,7 @@ func (w *harness) releaseFinalDeliveries() {
 	}
 }
 
-// disruptBroker shakes a broker. The sessions end that lose their connections.
+// disruptBroker disrupts a broker, and ends the sessions that lose their connections.
 func (w *harness) disruptBroker(id int32) {
 	w.restartsLeft--
 	var before []*core.Broker
@@ -74,7 +75,8 @@ func (w *harness) disruptBroker(id int32) {
 	}
 }
 
-// dropLocks makes all locked records available. A delivery counts only if the former leader saw it end, and the share state tells whether it did.
+// dropLocks makes all acquired records available. A delivery counts only if the previous leader saw
+// it end, which the share state shows.
 func (w *harness) dropLocks(q *sharePartition) {
 	state := readPersisted(w.Run, q)
 	for offset := range int64(len(q.records)) {

@@ -9,18 +9,19 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// fetchSpec is what a member wants of one ShareFetch.
+// fetchSpec describes one ShareFetch.
 type fetchSpec struct {
 	adds, forgets []*sharePartition
 	acks          []partitionAcks
 	closes        bool
-	maxRecords    int32 // records
+	maxRecords    int32
 }
 
-// longWait is the wait of a fetch that must be answered long before.
+// longWait is the maximum wait of a fetch that must complete much sooner.
 const longWait = 8 * time.Second
 
-// fetch sends a ShareFetch, compares the answer with the model, and has the model follow. Requires: avoidDeadlines was called.
+// fetch sends a ShareFetch, checks the response and updates the model. Requires: avoidDeadlines was
+// called.
 func (w *harness) fetch(s *session, f fetchSpec) {
 	request := w.fetchRequest(s, f)
 	w.Step("%v fetches %d records in epoch %d for %d ms: adds %v, forgets %v, says %v", s, f.maxRecords, request.ShareSessionEpoch, request.MaxWaitMs,
@@ -49,7 +50,7 @@ func (w *harness) fetch(s *session, f fetchSpec) {
 	}
 }
 
-// fetchRequest draws the options of a fetch, and notes what the session wants from now on.
+// fetchRequest returns a fetch with random options, and updates the session's partitions.
 func (w *harness) fetchRequest(s *session, f fetchSpec) *protocol.ShareFetchRequest {
 	epoch := s.nextEpoch()
 	if f.closes {
@@ -83,14 +84,14 @@ func (w *harness) fetchRequest(s *session, f fetchSpec) *protocol.ShareFetchRequ
 	return request
 }
 
-// hasDataFor says whether a fetch of the session has records or an error to bring.
+// hasDataFor reports whether a fetch in the session would return records or an error.
 func (w *harness) hasDataFor(s *session) bool {
 	return slices.ContainsFunc(s.fetched, func(q *sharePartition) bool {
 		return w.partitionError(s, q) != protocol.ErrNone || len(q.acquirable()) > 0
 	})
 }
 
-// send draws the version of a request, and at times takes another connection than the session's.
+// send sends a request in a random version, sometimes on a connection other than the session's.
 func (w *harness) send(s *session, request protocol.Message, renews bool) *scenario.Sent {
 	conn, version := s.conn, w.Version(request, 0, scenario.Latest)
 	if renews {
@@ -102,7 +103,7 @@ func (w *harness) send(s *session, request protocol.Message, renews bool) *scena
 	return conn.Send(request, version)
 }
 
-// partitionError returns why the session's broker does not serve a queue.
+// partitionError returns the error that the session's broker must return for a share partition.
 func (w *harness) partitionError(s *session, q *sharePartition) protocol.Error {
 	switch {
 	case q.isDeleted:
@@ -121,7 +122,7 @@ func (w *harness) requireRow(response *protocol.ShareFetchResponse, q *sharePart
 	return row
 }
 
-// checkFetchResponse compares the records and errors of an answer with the model.
+// checkFetchResponse compares the records and errors of a response with the model.
 func (w *harness) checkFetchResponse(s *session, request *protocol.ShareFetchRequest, response *protocol.ShareFetchResponse, when window) {
 	maxRecords, given, bytes, batches := int(request.MaxRecords), 0, 0, 0
 	for _, t := range response.Responses {
@@ -158,7 +159,7 @@ func (w *harness) checkFetchResponse(s *session, request *protocol.ShareFetchReq
 	}
 }
 
-// isLongPoll says whether a fetch waits for records.
+// isLongPoll reports whether a fetch waits for records.
 func isLongPoll(request *protocol.ShareFetchRequest) bool {
 	for _, t := range request.Topics {
 		if slices.ContainsFunc(t.Partitions, func(p protocol.ShareFetchFetchPartition) bool { return len(p.AcknowledgementBatches) > 0 }) {
@@ -168,8 +169,9 @@ func isLongPoll(request *protocol.ShareFetchRequest) bool {
 	return request.ShareSessionEpoch != finalEpoch && request.MaxRecords > 0
 }
 
-// checkDeliveries requires the first of the free records, each with its next count. The answer may end with any batch, and else where a limit
-// says. The partition had room for left records at least.
+// checkDeliveries requires a prefix of the acquirable records, each with its next delivery count.
+// The response may end at any batch boundary, or where a limit requires. The partition had room for
+// at least left records.
 func (w *harness) checkDeliveries(q *sharePartition, got []delivery, maxRecords, left int) {
 	free, n := q.acquirable(), len(got)
 	var allowed []delivery
@@ -184,7 +186,7 @@ func (w *harness) checkDeliveries(q *sharePartition, got []delivery, maxRecords,
 	}
 }
 
-// checkBatches requires the batches of the acquired records and no others, and returns their number.
+// checkBatches requires exactly the batches of the acquired records, and returns their number.
 func (w *harness) checkBatches(q *sharePartition, row *protocol.ShareFetchPartitionData) int {
 	batches, err := scenario.ParseBatches(row.Records.Bytes)
 	if err != nil {
@@ -205,7 +207,8 @@ func (w *harness) checkBatches(q *sharePartition, row *protocol.ShareFetchPartit
 	return len(batches)
 }
 
-// checkLeaderHint requires that a broker which does not lead names the one that does, and its address.
+// checkLeaderHint requires that a broker that is not the leader returns the leader's ID and
+// address.
 func (w *harness) checkLeaderHint(q *sharePartition, named protocol.ShareFetchLeaderIdAndEpoch, nodes []protocol.ShareFetchNodeEndpoint) {
 	if q.isDeleted {
 		return

@@ -8,14 +8,15 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// fixture is one queue for a directed passage, which says itself what each fetch must bring.
+// fixture is one share partition for a scripted test case, which states what each fetch must
+// return.
 type fixture struct {
 	*scenario.Run
 	*sharePartition
 	sessions []*session
 }
 
-// newFixture has a group begin with the first record of a partition.
+// newFixture starts a group at the first record of a partition.
 func newFixture(r *scenario.Run, name string, p *partition) *fixture {
 	l := &fixture{Run: r, sharePartition: &sharePartition{partition: p, group: newGroup(r, name)}}
 	l.group.setConfig(r, "share.auto.offset.reset", "earliest")
@@ -23,20 +24,20 @@ func newFixture(r *scenario.Run, name string, p *partition) *fixture {
 	return l
 }
 
-// newSession returns a session with the partition's leader, which begins with its first fetch.
+// newSession returns a session with the partition leader. Its first fetch opens it.
 func (l *fixture) newSession(member string) *session {
 	l.sessions = append(l.sessions, newSession(l.Run, l.group, member, l.leader(l.Run)))
 	return l.sessions[len(l.sessions)-1]
 }
 
-// poll sends a fetch that waits, and does not wait for the answer.
+// poll sends a long-polling fetch without waiting for the response.
 func (l *fixture) poll(s *session, maxRecords int, wait time.Duration) *scenario.Sent {
 	request := s.fetchRequest(s.nextEpoch(), []*sharePartition{l.sharePartition}, nil)
 	request.MaxRecords, request.MaxWaitMs = int32(maxRecords), int32(wait.Milliseconds())
 	return s.conn.Send(request, scenario.Latest)
 }
 
-// deliveries returns what a fetch has brought.
+// deliveries returns the records that a fetch acquired.
 func (l *fixture) deliveries(sent *scenario.Sent) []delivery {
 	response := scenario.Answer[*protocol.ShareFetchResponse](sent)
 	l.Expect(response)
@@ -46,7 +47,8 @@ func (l *fixture) deliveries(sent *scenario.Sent) []delivery {
 	return nil
 }
 
-// expect requires that a fetch brings the offsets from first to last with this count, and returns when it got them.
+// expect requires that a fetch acquires the offsets from first to last with this delivery count,
+// and returns when it did.
 func (l *fixture) expect(sent *scenario.Sent, first, last int64, count int16) window {
 	var want []delivery
 	for offset := first; offset <= last; offset++ {
@@ -56,43 +58,43 @@ func (l *fixture) expect(sent *scenario.Sent, first, last int64, count int16) wi
 	return window{sent.At, sent.Ended}
 }
 
-// fetchRange has a session fetch the offsets from first to last, which are in one batch.
+// fetchRange fetches the offsets from first to last, which must be in one batch.
 func (l *fixture) fetchRange(s *session, first, last int64, count int16) window {
 	return l.expect(l.poll(s, int(last-first+1), longWait), first, last, count)
 }
 
-// acknowledgeRange has acknowledgements count, and returns when they did.
+// acknowledgeRange acknowledges a range, requires success, and returns when it took effect.
 func (l *fixture) acknowledgeRange(s *session, first, last int64, kind int8) window {
 	sent := s.sendAcks(acksOf(l.sharePartition, first, last, kind))
 	l.Expect(scenario.Answer[*protocol.ShareAcknowledgeResponse](sent))
 	return window{sent.At, sent.Ended}
 }
 
-// maxWakeDelay is how long a fetch may take to hear of what it waits for.
+// maxWakeDelay is how long a waiting fetch may take to complete after its event.
 const maxWakeDelay = 300 * time.Millisecond
 
-// expectWithin requires that an answer came within a window, or soon after it.
+// expectWithin requires that a response arrived within a window, or shortly after.
 func (l *fixture) expectWithin(what string, at task.Instant, due window) {
 	if at < due.from || at > due.to.Add(maxWakeDelay) {
 		l.Wrong("%s comes %v after the earliest time for it, and may take %v", what, at.Sub(due.from), due.to.Sub(due.from)+maxWakeDelay)
 	}
 }
 
-// timed returns when something happened that the scenario does.
+// timed runs do and returns its time window.
 func (l *fixture) timed(do func()) window {
 	start := l.Now()
 	do()
 	return window{start, l.Now()}
 }
 
-// awaitStart waits until the share state begins at an offset.
+// awaitStart waits until the persisted start offset is start.
 func (l *fixture) awaitStart(start int64) {
 	l.Within(scenario.Patience, func() string {
 		return diff("the start of the share state", readPersisted(l.Run, l.sharePartition).StartOffset, start)
 	})
 }
 
-// closeSessions ends all sessions.
+// closeSessions closes all sessions.
 func (l *fixture) closeSessions() {
 	for _, s := range l.sessions {
 		s.conn.Close()

@@ -1,7 +1,8 @@
 package queues
 
-// The model of a partition knows each offset of its log: the batch that has it, its age, and whether it is a marker or part of a transaction.
-// A record's value follows from its place, so the model need not keep it.
+// The model of a partition tracks each offset of its log: its batch, its age, and whether it is a
+// marker or part of a transaction. A record's value is derived from its position, so the model need
+// not store it.
 
 import (
 	"fmt"
@@ -19,7 +20,7 @@ type partition struct {
 	index     int32
 	entries   []entry // by offset
 	start     int64
-	producer  *scenario.Producer // of the partition's transactions; nil: it has had none
+	producer  *scenario.Producer // writes the partition's transactions; nil until the first one
 	isDeleted bool
 }
 
@@ -32,13 +33,13 @@ type entry struct {
 type entryKind int8
 
 const (
-	dataEntry entryKind = iota // or committed
+	dataEntry entryKind = iota // non-transactional or committed
 	openTxnEntry
 	abortedEntry
 	markerEntry
 )
 
-// createTopic makes a topic, and returns its partitions.
+// createTopic creates a topic and returns its partitions.
 func createTopic(r *scenario.Run, name string, count int, settings ...string) (all []*partition) {
 	id := r.MakeTopic(name, int32(count), settings...)
 	for i := range int32(count) {
@@ -58,7 +59,6 @@ func (p *partition) leader(r *scenario.Run) int32 {
 	return r.Leader(p.topic, p.index)
 }
 
-// lastStableOffset returns the last stable offset.
 func (p *partition) lastStableOffset() int64 {
 	for at, e := range p.entries {
 		if e.kind == openTxnEntry {
@@ -68,7 +68,7 @@ func (p *partition) lastStableOffset() int64 {
 	return p.end()
 }
 
-// recordAt returns the record that the partition has at an offset.
+// recordAt returns the record at an offset.
 func (p *partition) recordAt(at int64) scenario.Record {
 	return scenario.Record{
 		Offset: at, Time: p.entries[at].time, Key: fmt.Append(nil, at), Value: fmt.Appendf(nil, "%v@%d", p, at),
@@ -76,7 +76,7 @@ func (p *partition) recordAt(at int64) scenario.Record {
 	}
 }
 
-// newBatch adds a batch of so many records to the model, and returns it.
+// newBatch adds a batch of count records to the model, and returns it.
 func (p *partition) newBatch(r *scenario.Run, count int, age time.Duration, kind entryKind) *scenario.Batch {
 	b, first := &scenario.Batch{Codec: scenario.Codec(r.Below(4))}, p.end()
 	for i := range int64(count) {
@@ -86,21 +86,21 @@ func (p *partition) newBatch(r *scenario.Run, count int, age time.Duration, kind
 	return b
 }
 
-// write appends a batch of so many records.
+// write appends a batch of count records.
 func (p *partition) write(r *scenario.Run, count int, age time.Duration) {
 	first := p.end()
 	r.Step("write %d records to %v at %d", count, p, first)
 	scenario.Same(r, "the offset of a batch", r.Write(p.topic, p.index, p.newBatch(r, count, age, dataEntry)), first)
 }
 
-// The last versions in which a producer adds partitions itself, and keeps its epoch.
+// The last versions in which a producer adds partitions explicitly and keeps its epoch.
 const (
 	addVersion     = 3
 	endVersion     = 3
 	produceVersion = 11
 )
 
-// writeTransactional appends a batch within a transaction, which it begins if none is open.
+// writeTransactional appends a transactional batch, starting a transaction if none is open.
 func (p *partition) writeTransactional(r *scenario.Run, count int) {
 	id := p.String()
 	r.Step("write %d records to %v at %d within a transaction", count, p, p.end())
@@ -124,7 +124,7 @@ func (p *partition) writeTransactional(r *scenario.Run, count int) {
 	p.producer.Sequence += int32(count)
 }
 
-// endTransaction ends the open transaction, if there is one, and waits for its marker.
+// endTransaction ends the open transaction, if any, and waits for its marker.
 func (p *partition) endTransaction(r *scenario.Run, commits bool) {
 	if p.lastStableOffset() == p.end() {
 		return
@@ -145,7 +145,7 @@ func (p *partition) endTransaction(r *scenario.Run, commits bool) {
 	})
 }
 
-// deleteBefore has the log start at an offset.
+// deleteBefore advances the log start offset.
 func (p *partition) deleteBefore(r *scenario.Run, at int64) {
 	r.Step("delete the records of %v before %d", p, at)
 	request := &protocol.DeleteRecordsRequest{TimeoutMs: 10_000, Topics: []protocol.DeleteRecordsTopic{{
@@ -155,7 +155,7 @@ func (p *partition) deleteBefore(r *scenario.Run, at int64) {
 	p.start = at
 }
 
-// diff says how two values differ, or "".
+// diff describes how two values differ, or returns "".
 func diff[T comparable](what string, got, want T) string {
 	if got == want {
 		return ""

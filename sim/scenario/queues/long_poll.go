@@ -1,6 +1,6 @@
 package queues
 
-// The passages here have fetches wait. Each has a group and a topic of its own.
+// The test cases in this file cover long-polling fetches. Each has its own group and topic.
 
 import (
 	"fmt"
@@ -29,7 +29,8 @@ func longPolls(r *scenario.Run) {
 	}
 }
 
-// redelivery has a record come back again and again, in all ways. A fetch that waits must get it when its wait for the next try is over.
+// redelivery releases a record repeatedly, in every possible way. A waiting fetch must receive it
+// when its backoff ends.
 func redelivery(l *fixture) {
 	l.group.setLockDuration(l.Run, randomDuration(l.Run, 1000, 3000))
 	l.write(l.Run, 1, 0)
@@ -48,7 +49,7 @@ func redelivery(l *fixture) {
 	}
 }
 
-// releaseRandomly has the first record come back in a drawn way, and returns when it does.
+// releaseRandomly releases the first record in a random way, and returns when that happens.
 func (l *fixture) releaseRandomly(s *session, got window) window {
 	way := l.Below(5)
 	l.Step("the record comes back in way %d", way)
@@ -62,12 +63,13 @@ func (l *fixture) releaseRandomly(s *session, got window) window {
 	case 3:
 		request := s.fetchRequest(s.nextEpoch(), nil, nil)
 		request.ForgottenTopicsData = []protocol.ShareFetchForgottenTopic{{TopicId: l.id, Partitions: []int32{l.index}}}
-		l.deliveries(s.conn.Send(request, scenario.Latest)) // the lock outlasts the forgotten partition
+		l.deliveries(s.conn.Send(request, scenario.Latest)) // forgetting the partition does not release the lock
 	}
 	return got.after(l.group.lockDuration)
 }
 
-// lockLimitFreed has a group hold all the records it may. A fetch that waits gets as many as are finished, and a released one without its wait.
+// lockLimitFreed makes a group reach its record lock limit. A waiting fetch receives as many
+// records as are completed, and a released record without its backoff.
 func lockLimitFreed(l *fixture) {
 	limit, done := int64(l.Between(100, 104)), int64(l.Between(1, 5))
 	l.group.setMaxRecordLocks(l.Run, int(limit))
@@ -82,7 +84,8 @@ func lockLimitFreed(l *fixture) {
 	l.expectWithin("the only record that can be given out", l.fetchRange(next, 3, 3, 2).to, back)
 }
 
-// batchSplitAmongFetches has several fetches wait for one batch. Each gets its part at once.
+// batchSplitAmongFetches makes several fetches wait for one batch. Each receives its share
+// immediately.
 func batchSplitAmongFetches(l *fixture) {
 	var all []*scenario.Sent
 	for i := range l.Between(2, maxSessions) {
@@ -105,7 +108,8 @@ func batchSplitAmongFetches(l *fixture) {
 	scenario.Same(l.Run, "the offsets of all members", offsets, l.unfinished())
 }
 
-// minBytes has a fetch wait for some bytes. A batch that has them ends it at once, and a smaller one does not.
+// minBytes sends a fetch with MinBytes. A large enough batch completes it immediately, and a
+// smaller one does not.
 func minBytes(l *fixture) {
 	s, wait := l.newSession("greedy"), randomDuration(l.Run, 1000, 3000)
 	request := s.fetchRequest(s.nextEpoch(), []*sharePartition{l.sharePartition}, nil)
@@ -120,7 +124,8 @@ func minBytes(l *fixture) {
 	l.expectWithin("a fetch that waits for bytes", l.expect(sent, 0, l.end()-1, 1).to, due)
 }
 
-// partitionFairness has a member take single records of several partitions. None of them may wait until the others are empty.
+// partitionFairness fetches single records from several partitions. No partition may starve until
+// the others are empty.
 func partitionFairness(l *fixture) {
 	count := l.Between(2, 4)
 	l.GrowTopic(l.topic, int32(count))
@@ -143,8 +148,9 @@ func partitionFairness(l *fixture) {
 	scenario.Same(l.Run, "how many partitions never had their turn", len(unserved), 0)
 }
 
-// brokerStall has the broker stand still beyond the end of two locks. Members could not be heard, so the time from the end of the first lock on
-// does not count, and the second lock is not over yet.
+// brokerStall pauses the broker past the deadlines of two locks. It could not receive
+// acknowledgements, so the time after the first deadline does not count, and the second lock must
+// still be held.
 func brokerStall(l *fixture) {
 	l.group.setLockDuration(l.Run, time.Second)
 	l.write(l.Run, 2, 0)
@@ -161,7 +167,7 @@ func brokerStall(l *fixture) {
 	l.fetchRange(l.newSession("next"), 0, 0, 2)
 }
 
-// sessionLimit begins as many sessions as the broker takes. Only one that ends or is replaced makes room.
+// sessionLimit opens the maximum number of sessions. Only closing or replacing one frees a slot.
 func sessionLimit(l *fixture) {
 	for i := range maxSessions {
 		l.deliveries(l.poll(l.newSession(fmt.Sprint("one", i)), 1, 0))
@@ -176,7 +182,8 @@ func sessionLimit(l *fixture) {
 	l.deliveries(l.poll(l.newSession("more"), 1, 0))
 }
 
-// afterMarkers has a fetch of committed records wait behind many aborted batches, until the transaction after them commits.
+// afterMarkers makes a read_committed fetch wait behind many aborted batches, until the next
+// transaction commits.
 func afterMarkers(l *fixture) {
 	l.group.setConfig(l.Run, "share.isolation.level", "read_committed")
 	for range scenario.Pick(l, 1, 20) {

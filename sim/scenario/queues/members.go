@@ -1,7 +1,7 @@
 package queues
 
-// The model here knows the members of one share group: what each has said of itself, its epochs, the partitions that it was told, and when its
-// session ends. Who gets which partition is free, so assignments are judged by their properties.
+// The model in this file tracks the members of one share group: their metadata, epochs, assignments
+// and session deadlines. The exact assignment is unspecified, so only its properties are checked.
 
 import (
 	"fmt"
@@ -24,14 +24,14 @@ type member struct {
 	topics               []string
 	epoch, previousEpoch int32
 	assigned             []topicPartition
-	lastHeartbeat        window // when its session began anew
+	lastHeartbeat        window // when its session was last renewed
 }
 
 type membershipModel struct {
 	*scenario.Run
 	members                           []*member
 	sessionTimeout, heartbeatInterval time.Duration
-	epoch                             int32 // of the group, as it was described last
+	epoch                             int32 // the group epoch in the last description
 	joined, restartsLeft              int
 }
 
@@ -85,7 +85,7 @@ func (c *membershipModel) roundTrip(request *protocol.ShareGroupHeartbeatRequest
 	return sendToGroupCoordinator[*protocol.ShareGroupHeartbeatResponse](c.Run, groupName, request)
 }
 
-// send sends a heartbeat that must go well, and takes over what the answer says.
+// send sends a heartbeat that must succeed, and applies the response to the model.
 func (c *membershipModel) send(m *member, request *protocol.ShareGroupHeartbeatRequest) {
 	request.GroupId, request.MemberId, m.lastHeartbeat.from = groupName, m.id, c.Now()
 	response := c.roundTrip(request)
@@ -114,7 +114,8 @@ func (c *membershipModel) heartbeat(m *member) {
 	c.send(m, &protocol.ShareGroupHeartbeatRequest{MemberEpoch: m.epoch})
 }
 
-// heartbeatAll has all members but one send a heartbeat, if their last one is older than this.
+// heartbeatAll sends a heartbeat for every member, except one, whose last heartbeat is older than
+// age.
 func (c *membershipModel) heartbeatAll(except *member, age time.Duration) {
 	for _, m := range c.members {
 		if m != except && c.Now().Sub(m.lastHeartbeat.from) >= age {
@@ -136,14 +137,14 @@ func (c *membershipModel) joinWith(topics []string) {
 		c.Expect(c.roundTrip(request), protocol.ErrGroupMaxSizeReached)
 		return
 	}
-	if c.epoch++; len(c.members) == 0 { // the coordinator may have forgotten an empty group
+	if c.epoch++; len(c.members) == 0 { // the coordinator may have removed an empty group
 		c.epoch = 0
 	}
 	c.send(m, request)
 	c.members = append(c.members, m)
 }
 
-// fillGroup has members join until one is refused. Those that are there may still join again.
+// fillGroup joins members until one is rejected. Existing members can still rejoin.
 func (c *membershipModel) fillGroup() {
 	for range maxGroupSize + 1 - len(c.members) {
 		c.join()
@@ -167,7 +168,8 @@ func (c *membershipModel) remove(m *member) {
 	c.Expect(c.roundTrip(&protocol.ShareGroupHeartbeatRequest{GroupId: groupName, MemberId: m.id, MemberEpoch: m.epoch}), protocol.ErrUnknownMemberId)
 }
 
-// changeMember has a member read other topics or name another rack. It may join again for that, or have missed its last epoch.
+// changeMember changes a member's subscription or rack. It may rejoin to do so, or use its previous
+// epoch.
 func (c *membershipModel) changeMember(m *member) {
 	request := &protocol.ShareGroupHeartbeatRequest{MemberEpoch: scenario.Pick(c, m.epoch, m.epoch, m.previousEpoch, 0)}
 	if request.MemberEpoch == 0 || c.OneIn(2) {
@@ -183,7 +185,7 @@ func (c *membershipModel) changeMember(m *member) {
 	c.send(m, request)
 }
 
-// sendInvalidRequest sends a request that must be refused, and change nothing.
+// sendInvalidRequest sends a request that must be rejected and change nothing.
 func (c *membershipModel) sendInvalidRequest(m *member) {
 	request, code := &protocol.ShareGroupHeartbeatRequest{GroupId: groupName, MemberId: m.id, MemberEpoch: m.epoch}, protocol.ErrInvalidRequest
 	var sent protocol.Message = request
@@ -212,7 +214,7 @@ func (c *membershipModel) sendInvalidRequest(m *member) {
 	c.Expect(sendToGroupCoordinator[protocol.Message](c.Run, groupName, sent), code)
 }
 
-// changeTopic makes, grows or deletes a topic. Topic a stays.
+// changeTopic creates, expands or deletes a topic. Topic a is never deleted.
 func (c *membershipModel) changeTopic() {
 	name := scenario.Pick(c, "a", "b", "c")
 	c.Step("topic %s changes", name)
@@ -226,7 +228,8 @@ func (c *membershipModel) changeTopic() {
 	}
 }
 
-// disruptCoordinator has the coordinator read its log again. The group must be the same, and each session begins anew.
+// disruptCoordinator makes the coordinator reload its log. The group must be unchanged, and every
+// session restarts.
 func (c *membershipModel) disruptCoordinator() {
 	if c.restartsLeft--; c.restartsLeft < 0 {
 		return
@@ -239,7 +242,7 @@ func (c *membershipModel) disruptCoordinator() {
 	for _, m := range c.members {
 		m.lastHeartbeat = window{start, c.Now()}
 	}
-	if after.GroupEpoch > before.GroupEpoch { // the new coordinator may be the first to notice that a topic is gone
+	if after.GroupEpoch > before.GroupEpoch { // the new coordinator may be the first to notice a deleted topic
 		c.converge()
 		return
 	}
@@ -252,7 +255,7 @@ func (c *membershipModel) disruptCoordinator() {
 	scenario.Same(c.Run, "the group after heartbeats that bring nothing new", c.describe(), before)
 }
 
-// expireSession has a member send nothing. It must stay for its session timeout, and no longer.
+// expireSession stops a member's heartbeats. It must stay for exactly its session timeout.
 func (c *membershipModel) expireSession(m *member) {
 	c.Step("%s is silent", m.id)
 	due := m.lastHeartbeat.after(c.sessionTimeout)
@@ -266,7 +269,7 @@ func (c *membershipModel) expireSession(m *member) {
 	c.remove(m)
 }
 
-// describe compares what ShareGroupDescribe and ListGroups say with the model.
+// describe compares ShareGroupDescribe and ListGroups with the model.
 func (c *membershipModel) describe() protocol.ShareGroupDescribeDescribedGroup {
 	row := sendToGroupCoordinator[*protocol.ShareGroupDescribeResponse](c.Run, groupName, &protocol.ShareGroupDescribeRequest{GroupIds: []string{groupName}}).Groups[0]
 	state := "Stable"

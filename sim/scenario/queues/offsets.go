@@ -1,6 +1,7 @@
 package queues
 
-// The steps here decide where a group begins. Members read in sessions alone, so the group is empty unless a step has one join.
+// The actions in this file set a group's start offsets. Consumers use share sessions without
+// joining, so the group is empty unless an action joins a member.
 
 import (
 	"slices"
@@ -47,7 +48,8 @@ func (w *harness) changeAutoOffsetReset(g *group) {
 	g.setConfig(w.Run, "share.auto.offset.reset", g.autoOffsetReset)
 }
 
-// joinGroup has a member join a group, and waits until it is assigned so many partitions. It returns what has the member leave.
+// joinGroup joins a member and waits until it is assigned the given number of partitions. It
+// returns a function that makes the member leave.
 func joinGroup(r *scenario.Run, group string, topics []string, partitions int) (leave func()) {
 	request := &protocol.ShareGroupHeartbeatRequest{GroupId: group, MemberId: "visitor", SubscribedTopicNames: topics}
 	r.Within(scenario.Patience, func() string {
@@ -62,7 +64,8 @@ func joinGroup(r *scenario.Run, group string, topics []string, partitions int) (
 	}
 }
 
-// join has a member come and go, which gives all partitions of its topics a state. A new partition of a known topic is read from its beginning.
+// join makes a member join and leave, which initializes all partitions of its topics. A new
+// partition of a known topic starts at its first record.
 func (w *harness) join(g *group, topics []string) {
 	w.Step("a member of %s reads %v", g.name, topics)
 	count := 0
@@ -80,7 +83,7 @@ func (w *harness) join(g *group, topics []string) {
 	joinGroup(w.Run, g.name, topics, count)()
 }
 
-// resolveStart has the leader decide where a group begins, if it has yet to.
+// resolveStart makes the leader choose the start offset, if it has not done so yet.
 func (w *harness) resolveStart(q *sharePartition) {
 	if q.startState != startUnresolved || w.isAmbiguous {
 		return
@@ -100,7 +103,7 @@ func (w *harness) resolveStart(q *sharePartition) {
 	w.awaitPersisted(q)
 }
 
-// alterOffsets has the group begin elsewhere in some partitions, and names some that do not exist.
+// alterOffsets resets the start offsets of some partitions, and also names some that do not exist.
 func (w *harness) alterOffsets(g *group) {
 	request, want := &protocol.AlterShareGroupOffsetsRequest{GroupId: g.name}, make(map[topicPartition]protocol.Error)
 	var changes []func()
@@ -136,8 +139,9 @@ func (w *harness) alterOffsets(g *group) {
 	w.awaitPersisted(scenario.Pick(w, w.sharePartitionsOf(g)...))
 }
 
-// prepareReset closes the sessions of a queue, and returns what has the model follow the reset. At times the sessions stay. Then what a member
-// says of a record from before the reset must not count.
+// prepareReset closes a share partition's sessions, and returns a function that applies the reset
+// to the model. Sometimes the sessions stay open, in which case acknowledgements of records from
+// before the reset must fail.
 func (w *harness) prepareReset(q *sharePartition, start int64) (follow func()) {
 	if s, _ := q.anyHolder(); s == nil || start < 0 || w.OneIn(3) {
 		w.closeSessionsOf(q)
@@ -153,7 +157,7 @@ func (w *harness) prepareReset(q *sharePartition, start int64) (follow func()) {
 	}
 }
 
-// dropStates closes the sessions of queues whose states are about to be deleted.
+// dropStates closes the sessions of share partitions whose state is about to be deleted.
 func (w *harness) dropStates(sharePartitions []*sharePartition) {
 	for _, q := range sharePartitions {
 		w.closeSessionsOf(q)
@@ -164,7 +168,8 @@ func (w *harness) dropStates(sharePartitions []*sharePartition) {
 	}
 }
 
-// deleteOffsets has the group forget some topics. A group without any state may be forgotten itself, so a member joins it then.
+// deleteOffsets deletes the group's state for some topics. A group without any state may be
+// removed, so a member then joins it.
 func (w *harness) deleteOffsets(g *group) {
 	request, want, got := &protocol.DeleteShareGroupOffsetsRequest{GroupId: g.name}, make(map[string]protocol.Error), make(map[string]protocol.Error)
 	var dropped []*sharePartition
@@ -206,14 +211,14 @@ func (w *harness) checkDropped(g *group, dropped []*sharePartition) {
 	w.keepAlive(g)
 }
 
-// keepAlive has a member join a group that has no state, since its coordinator may forget such a group.
+// keepAlive joins a member to a group without state, which its coordinator might otherwise remove.
 func (w *harness) keepAlive(g *group) {
 	if !hasStates(w.sharePartitionsOf(g)) {
 		w.join(g, scenario.Some(w, w.topics()))
 	}
 }
 
-// alterNonEmptyGroup asks for changes while the group has a member.
+// alterNonEmptyGroup requests changes while the group has a member.
 func (w *harness) alterNonEmptyGroup(g *group) {
 	q := scenario.Pick(w, w.sharePartitionsOf(g)...)
 	leave := joinGroup(w.Run, g.name, []string{"unknown"}, 0)
@@ -228,7 +233,7 @@ func (w *harness) alterNonEmptyGroup(g *group) {
 	w.awaitPersisted(q)
 }
 
-// growTopic adds a partition, which has records before any group knows of it.
+// growTopic adds a partition, and writes to it before any group knows of it.
 func (w *harness) growTopic() {
 	of := scenario.Pick(w, w.partitions...)
 	p := &partition{topic: of.topic, id: of.id, index: int32(len(w.sharePartitionsIn(w.groups[0], of.topic)))}
@@ -238,7 +243,7 @@ func (w *harness) growTopic() {
 	p.write(w.Run, 2, 0)
 }
 
-// recreateTopic deletes a topic under its readers, and makes another one of the same name.
+// recreateTopic deletes a topic while it is being consumed, and creates another with the same name.
 func (w *harness) recreateTopic() {
 	name := scenario.Pick(w, w.topics()...)
 	w.Step("topic %s is deleted and made again", name)

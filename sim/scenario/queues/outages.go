@@ -1,7 +1,7 @@
 package queues
 
-// The passages here take a broker away in the middle of things. Node 1 is the controller alone. The share states and the dead letters have one
-// replica, so nobody takes the place of their broker.
+// The test cases in this file stop or isolate a broker during an operation. Node 1 is a dedicated
+// controller. The share state and dead-letter topics have one replica, so they cannot fail over.
 
 import (
 	"slices"
@@ -17,7 +17,8 @@ func outagesSetup(*scenario.Draws) scenario.Setup {
 		"share.coordinator.state.topic.min.isr", "1", "offsets.topic.num.partitions", "1")
 }
 
-// outage is a queue whose partition has two replicas. The third broker keeps its share state.
+// outage is a share partition whose partition has two replicas. The third broker is its share
+// coordinator.
 type outage struct {
 	*fixture
 	coordinator, first, second int32
@@ -38,15 +39,16 @@ func outages(r *scenario.Run) {
 	}
 }
 
-// restartBroker starts a broker again, and waits until the cluster is calm.
+// restartBroker restarts a broker, and waits until the cluster is healthy.
 func (o *outage) restartBroker(id int32) {
 	o.Step("broker %d comes back", id)
 	o.Start(id)
 	o.Calm()
 }
 
-// coordinatorDown has a member acknowledge while the share coordinator is away. No answer may say that this counts before it is back. When the write
-// is overdue, nothing more is given out. If the leader changes meanwhile, the member hears that.
+// coordinatorDown acknowledges records while the share coordinator is down. No response may report
+// success before it is back. Once the write is overdue, delivery pauses. If the leader changes
+// meanwhile, the member gets an error that says so.
 func coordinatorDown(o *outage) {
 	s := o.newSession("one")
 	o.fetchRange(s, 0, 2, 1)
@@ -75,7 +77,7 @@ func coordinatorDown(o *outage) {
 	o.checkLag(4)
 }
 
-// checkLag waits for the lag. The group's coordinator may have no replica of the partition.
+// checkLag waits for the expected lag. The group coordinator may have no replica of the partition.
 func (o *outage) checkLag(want int64) {
 	request := &protocol.DescribeShareGroupOffsetsRequest{Groups: []protocol.DescribeShareGroupOffsetsRequestGroup{{GroupId: o.group.name}}}
 	o.Within(scenario.Patience, func() string {
@@ -86,8 +88,9 @@ func (o *outage) checkLag(want int64) {
 	})
 }
 
-// deposedLeader cuts the leader off from the controller and its follower, but not from the share coordinator. Once the next leader has read the
-// state, nothing counts that members say to the former one.
+// deposedLeader isolates the leader from the controller and its follower, but not from the share
+// coordinator. Once the new leader has read the state, acknowledgements sent to the old one must
+// fail.
 func deposedLeader(o *outage) {
 	old := o.newSession("one")
 	o.fetchRange(old, 0, 3, 1)
@@ -108,8 +111,8 @@ func deposedLeader(o *outage) {
 	o.checkLag(4)
 }
 
-// deadLetterTopicDown has a member reject records while their copies can't be written. The records are not over before there are copies, and nobody gets
-// them again, also from another leader.
+// deadLetterTopicDown rejects records while the dead-letter topic is unavailable. They stay
+// incomplete until they are copied, and are never redelivered, even by another leader.
 func deadLetterTopicDown(o *outage) {
 	o.MakeTopicOn(deadLetterTopic(o.group), [][]int32{{o.second}})
 	s := o.newSession("one")
@@ -140,8 +143,8 @@ func deadLetterTopicDown(o *outage) {
 	scenario.Same(o.Run, "the offsets of the dead letters", slices.Compact(copied), []int64{0, 1})
 }
 
-// delayedInitialization has a new group join while the share coordinator is away. It is assigned nothing until its state can be begun. A reset that can't be
-// written must say so.
+// delayedInitialization joins a new group while the share coordinator is down. Nothing is assigned
+// until the state can be initialized. A reset that cannot be written must return an error.
 func delayedInitialization(o *outage) {
 	o.Step("the share coordinator ends")
 	o.End(o.coordinator)
@@ -159,7 +162,7 @@ func delayedInitialization(o *outage) {
 		o.Start(coordinator)
 	}
 	o.restartBroker(o.coordinator)
-	want := protocol.ErrInvalidRequest // the deletion goes on by itself
+	want := protocol.ErrInvalidRequest // the deletion continues in the background
 	if change == alter {
 		want = protocol.ErrNone
 	}
@@ -171,7 +174,8 @@ func delayedInitialization(o *outage) {
 	joinGroup(o.Run, late.group.name, []string{o.topic}, 1)()
 }
 
-// leaderChangeDuringFetch moves the leader, or deletes the topic, while a fetch waits. The member must hear of that at once.
+// leaderChangeDuringFetch moves the leader or deletes the topic while a fetch is waiting. The fetch
+// must fail immediately.
 func leaderChangeDuringFetch(o *outage) {
 	s := o.newSession("one")
 	o.fetchRange(s, 0, 5, 1)

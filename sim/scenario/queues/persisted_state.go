@@ -1,6 +1,7 @@
 package queues
 
-// This file compares the model of a queue with what outlives its leader: the share state, and what DescribeShareGroupOffsets makes of it.
+// This file compares the model of a share partition with its persisted state, and with
+// DescribeShareGroupOffsets.
 
 import (
 	"cmp"
@@ -11,21 +12,21 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The states of records, as Kafka numbers them.
+// The delivery states, with Kafka's values.
 const (
 	available    int8 = 0
 	acknowledged int8 = 2
 	archived     int8 = 4
 )
 
-// persistedState is a share state as its coordinator tells it.
+// persistedState is a share partition's state, as read from its coordinator.
 type persistedState protocol.ReadShareGroupStatePartitionResult
 
 func stateKey(group string, p *partition) string {
 	return fmt.Sprintf("%s:%v:%d", group, p.id, p.index)
 }
 
-// readPersisted reads a queue's share state as nobody in particular, which fences no leader.
+// readPersisted reads a share partition's state without a leader epoch, which fences no leader.
 func readPersisted(r *scenario.Run, q *sharePartition) *persistedState {
 	request := &protocol.ReadShareGroupStateRequest{GroupId: q.group.name, Topics: []protocol.ReadStateData{{
 		TopicId: q.id, Partitions: []protocol.ReadShareGroupStatePartitionData{{Partition: q.index, LeaderEpoch: -1}},
@@ -34,7 +35,7 @@ func readPersisted(r *scenario.Run, q *sharePartition) *persistedState {
 	return (*persistedState)(&response.Results[0].Partitions[0])
 }
 
-// at returns what the state says of an offset. The count of a record that is done matters to nobody.
+// at returns the persisted state of an offset. The delivery count of a complete record is ignored.
 func (s *persistedState) at(offset int64) recordState {
 	for _, b := range s.StateBatches {
 		if offset >= b.FirstOffset && offset <= b.LastOffset && b.DeliveryState == available {
@@ -46,7 +47,8 @@ func (s *persistedState) at(offset int64) recordState {
 	return recordState{isDone: offset < s.StartOffset}
 }
 
-// diff says how the state differs from the model, or "". A delivery counts in the state when it has ended.
+// diff describes how the state differs from the model, or returns "". A delivery is persisted only
+// once it has ended.
 func (s *persistedState) diff(q *sharePartition) string {
 	switch {
 	case q.startState == uninitialized:
@@ -71,7 +73,7 @@ func (s *persistedState) diff(q *sharePartition) string {
 	return ""
 }
 
-// lag returns how many offsets of the log are not done.
+// lag returns the number of incomplete offsets in the log.
 func (s *persistedState) lag(q *sharePartition) (n int64) {
 	for offset := range q.end() {
 		if !s.at(offset).isDone {
@@ -81,7 +83,8 @@ func (s *persistedState) lag(q *sharePartition) (n int64) {
 	return n
 }
 
-// awaitPersisted waits until the share state of a queue is as the model says, and the group's offsets tell the same.
+// awaitPersisted waits until a share partition's persisted state and described offsets match the
+// model.
 func (w *harness) awaitPersisted(q *sharePartition) {
 	w.Within(scenario.Patience/2, func() string {
 		w.avoidDeadlines()
@@ -93,7 +96,7 @@ func (w *harness) awaitPersisted(q *sharePartition) {
 	q.isDirty = false
 }
 
-// awaitAllPersisted waits until everything is written that no answer has confirmed.
+// awaitAllPersisted waits until all changes that no response has confirmed are persisted.
 func (w *harness) awaitAllPersisted() {
 	for !w.isAmbiguous {
 		w.avoidDeadlines()
@@ -121,7 +124,7 @@ func (w *harness) diffPersisted(q *sharePartition) string {
 	return reason
 }
 
-// describeOffsets asks for the offsets of all partitions of a group, or of some, and returns the row of one.
+// describeOffsets describes all or some partitions of a group, and returns the result for one.
 func (w *harness) describeOffsets(q *sharePartition) protocol.DescribeShareGroupOffsetsResponsePartition {
 	requested := protocol.DescribeShareGroupOffsetsRequestGroup{GroupId: q.group.name}
 	if q.startState == uninitialized || w.OneIn(2) {

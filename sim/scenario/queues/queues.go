@@ -1,4 +1,4 @@
-// Package queues has the scenarios about share groups.
+// Package queues has the scenarios for share groups (KIP-932).
 package queues
 
 import (
@@ -23,7 +23,7 @@ func All() []scenario.Scenario {
 	}
 }
 
-// baseSetup draws mostly a single broker. It lets groups have short locks and very long ones.
+// baseSetup usually chooses a single broker. It allows very short and very long locks.
 func baseSetup(d *scenario.Draws) scenario.Setup {
 	return withLockBounds(scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 3)})
 }
@@ -38,18 +38,18 @@ const longLock = 20 * time.Minute
 
 func millis(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }
 
-// durationConfig returns a setting of the brokers, or 0.
+// durationConfig returns a broker config as a duration, or 0.
 func durationConfig(r *scenario.Run, configName string) time.Duration {
 	n, _ := strconv.Atoi(r.Setting(configName))
 	return time.Duration(n) * time.Millisecond
 }
 
-// randomDuration draws a time between so many milliseconds.
+// randomDuration returns a random duration from lowest to highest milliseconds.
 func randomDuration(r *scenario.Run, lowest, highest int) time.Duration {
 	return time.Duration(r.Between(lowest, highest)) * time.Millisecond
 }
 
-// action is something that a walk may do, and how often it does that beside its other steps.
+// action is a step that a walk may take, with a relative weight.
 type action struct {
 	weight int
 	run    func()

@@ -1,9 +1,11 @@
 package queues
 
-// A walk has sessions read queues at random. Its model knows the logs, the queues, and which partitions each session wants.
+// In a walk, share sessions consume share partitions at random. The model tracks the logs, the
+// share partitions and each session's partitions.
 //
-// A client knows only within a window when a lock ends. So the walk sends nothing near such a window. If a slow answer reaches into one all the
-// same, the model can't say what is right, and the walk ends there.
+// A client knows a lock's deadline only within a window, so the walk sends nothing near such a
+// window. If a slow response overlaps one anyway, the expected result is ambiguous and the walk
+// ends.
 
 import (
 	"slices"
@@ -20,18 +22,18 @@ type harness struct {
 	partitions      []*partition
 	sharePartitions []*sharePartition
 	sessions        []*session
-	ackTypes        []int8 // of acknowledgements, as often as they are drawn
-	maxBatchRecords int    // records of one batch
-	restartsLeft    int    // that are left
-	isAmbiguous     bool   // an answer was too slow for the model
+	ackTypes        []int8 // acknowledgement types, repeated according to their weight
+	maxBatchRecords int
+	restartsLeft    int
+	isAmbiguous     bool // a response was too slow for the model
 }
 
 const (
-	responseTime = 120 * time.Millisecond // is more than most answers take
-	timerSlack   = 5 * time.Millisecond   // is how late a timer may be
+	responseTime = 120 * time.Millisecond // exceeds most response times
+	timerSlack   = 5 * time.Millisecond   // how late a timer may fire
 )
 
-// newHarness draws one or two groups, and topics of so many partitions.
+// newHarness creates one or two groups, and topics with these partition counts.
 func newHarness(r *scenario.Run, partitions ...int) *harness {
 	w := &harness{Run: r, maxBatchRecords: 6, restartsLeft: 2, ackTypes: []int8{accept, accept, release, release, reject, renew, gap}}
 	for _, name := range []string{"work:ers", "work"}[:scenario.Pick(r, 1, 1, 2)] {
@@ -43,7 +45,7 @@ func newHarness(r *scenario.Run, partitions ...int) *harness {
 	return w
 }
 
-// newGroup returns a group that has the settings of the brokers.
+// newGroup returns a group with the brokers' default configs.
 func newGroup(r *scenario.Run, name string) *group {
 	return &group{
 		name: name, lockDuration: 30 * time.Second, deliveryLimit: 5, maxRecordLocks: 2000, renewEnabled: true, autoOffsetReset: "latest",
@@ -71,7 +73,7 @@ func (g *group) setMaxRecordLocks(r *scenario.Run, limit int) {
 	g.setConfig(r, "share.partition.max.record.locks", strconv.Itoa(limit))
 }
 
-// addPartitions has the model know of new partitions.
+// addPartitions adds partitions to the model.
 func (w *harness) addPartitions(partitions ...*partition) {
 	w.partitions = append(w.partitions, partitions...)
 	for _, p := range partitions {
@@ -85,7 +87,7 @@ func (w *harness) sharePartitionsOf(g *group) []*sharePartition {
 	return slices.DeleteFunc(slices.Clone(w.sharePartitions), func(q *sharePartition) bool { return q.group != g })
 }
 
-// randomWalk has all groups begin, takes so many steps, and has the groups finish all records.
+// randomWalk initializes all groups, takes count steps, and then drains all share partitions.
 func (w *harness) randomWalk(count int, more ...action) {
 	for _, g := range w.groups {
 		w.join(g, w.topics())
@@ -105,7 +107,8 @@ func (w *harness) randomWalk(count int, more ...action) {
 	}
 }
 
-// avoidDeadlines lets time pass until no lock or wait is about to end, and has the model end those that are over.
+// avoidDeadlines waits until no lock or backoff is about to expire, and expires the past ones in
+// the model.
 func (w *harness) avoidDeadlines() {
 	for {
 		for _, q := range w.sharePartitions {
@@ -119,7 +122,8 @@ func (w *harness) avoidDeadlines() {
 	}
 }
 
-// checkAmbiguous says whether a lock or a wait of these queues may have ended since avoidDeadlines. That ends the walk.
+// checkAmbiguous reports whether a lock or backoff of these share partitions may have expired since
+// avoidDeadlines, which ends the walk.
 func (w *harness) checkAmbiguous(sharePartitions []*sharePartition) bool {
 	if !w.isAmbiguous && nextDeadline(sharePartitions).from <= w.Now() {
 		w.Step("the model has lost track of a lock or a wait")
@@ -128,7 +132,7 @@ func (w *harness) checkAmbiguous(sharePartitions []*sharePartition) bool {
 	return w.isAmbiguous
 }
 
-// wait lets time pass: a little, or until shortly before the next lock or wait ends, or until just after that.
+// wait lets time pass: briefly, until shortly before the next deadline, or until just after it.
 func (w *harness) wait() {
 	span := randomDuration(w.Run, 50, 600)
 	if next := nextDeadline(w.sharePartitions); next.from != task.Never && !w.OneIn(3) {
@@ -142,7 +146,8 @@ func (w *harness) write() {
 	scenario.Pick(w, w.partitions...).write(w.Run, w.Between(1, w.maxBatchRecords), scenario.Pick(w, 0, 2*time.Hour, 4*time.Hour))
 }
 
-// drain has one member accept all that is left of a queue. Then the group must stand at the end of the log.
+// drain makes one member accept all remaining records. The start offset must then be the log end
+// offset.
 func (w *harness) drain(q *sharePartition) {
 	if w.resolveStart(q); w.isAmbiguous || q.startState != startResolved {
 		return

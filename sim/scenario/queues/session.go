@@ -12,13 +12,13 @@ import (
 type session struct {
 	group     *group
 	member    string
-	conn      *scenario.Conn // on which it was begun
+	conn      *scenario.Conn // the connection that opened it
 	epoch     int32          // of its next request
 	fetched   []*sharePartition
 	forgotten []*sharePartition // no longer fetched, but the member keeps its locks in them
 }
 
-// The types of acknowledgements, and the epoch that closes a session.
+// The acknowledgement types, and the epoch that closes a session.
 const (
 	gap int8 = iota
 	accept
@@ -29,19 +29,19 @@ const (
 	finalEpoch = -1
 )
 
-// renewVersion is the first version in which members renew locks.
+// renewVersion is the first version with lock renewal.
 const renewVersion = 2
 
-// partitionAcks is what a member says of the records of one partition.
+// partitionAcks holds a member's acknowledgements for one partition.
 type partitionAcks struct {
 	partition  *sharePartition
 	batches    []ackBatch
-	wantErrors []protocol.Error // one of these is the answer; none: the acknowledgements count
+	wantErrors []protocol.Error // the acceptable errors; empty if the acknowledgements must succeed
 }
 
 type ackBatch = protocol.ShareAcknowledgeAcknowledgementBatch
 
-// acksOf says the same of all offsets from first to last.
+// acksOf acknowledges all offsets from first to last with one type.
 func acksOf(q *sharePartition, first, last int64, kind int8) partitionAcks {
 	return partitionAcks{partition: q, batches: []ackBatch{{FirstOffset: first, LastOffset: last, AcknowledgeTypes: []int8{kind}}}}
 }
@@ -71,13 +71,14 @@ func (s *session) String() string {
 // sharePartitions returns the share partitions in which the member may hold locks.
 func (s *session) sharePartitions() []*sharePartition { return slices.Concat(s.fetched, s.forgotten) }
 
-// nextEpoch returns the epoch of the next request, and counts it.
+// nextEpoch returns the epoch of the next request, and increments it.
 func (s *session) nextEpoch() int32 {
 	s.epoch++
 	return s.epoch - 1
 }
 
-// fetchRequest returns a request that names these queues, and those of the acknowledgements. It does not wait.
+// fetchRequest returns a non-blocking fetch for these share partitions and those of the
+// acknowledgements.
 func (s *session) fetchRequest(epoch int32, named []*sharePartition, all []partitionAcks) *protocol.ShareFetchRequest {
 	request := protocol.NewShareFetchRequest()
 	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(s.group.name), protocol.String(s.member), epoch
@@ -122,12 +123,12 @@ func (s *session) acknowledgeRequest(epoch int32, all ...partitionAcks) *protoco
 	return request
 }
 
-// sendAcks sends acknowledgements in the session's next epoch, and does not wait for the answer.
+// sendAcks sends acknowledgements in the session's next epoch, without waiting for the response.
 func (s *session) sendAcks(all ...partitionAcks) *scenario.Sent {
 	return s.conn.Send(s.acknowledgeRequest(s.nextEpoch(), all...), scenario.Latest)
 }
 
-// delivery is a record that a member has got.
+// delivery is a record that a member has acquired.
 type delivery struct {
 	Offset int64
 	Count  int16
@@ -142,7 +143,7 @@ func deliveriesIn(row *protocol.ShareFetchPartitionData) (all []delivery) {
 	return all
 }
 
-// rowOf returns what an answer says of a queue, or nil.
+// rowOf returns a response's entry for a share partition, or nil.
 func rowOf(response *protocol.ShareFetchResponse, q *sharePartition) *protocol.ShareFetchPartitionData {
 	for _, t := range response.Responses {
 		for i := range t.Partitions {

@@ -1,6 +1,6 @@
 package queues
 
-// The steps here begin, use and end the sessions of a walk.
+// The actions in this file open, use and close the sessions of a walk.
 
 import (
 	"slices"
@@ -10,7 +10,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// openSession begins a session in place of the member's last one with that broker, whose locks it inherits.
+// openSession opens a session that replaces the member's previous one with that broker, and
+// inherits its locks.
 func (w *harness) openSession(g *group, member string, broker int32, wants []*sharePartition) *session {
 	at := slices.IndexFunc(w.sessions, func(s *session) bool { return s.group == g && s.member == member && s.conn.Broker == broker })
 	if at >= 0 && g.retryBackoff > 0 {
@@ -28,7 +29,8 @@ func (w *harness) openSession(g *group, member string, broker int32, wants []*sh
 		w.sessions = slices.Delete(w.sessions, at, at+1)
 	}
 	w.sessions = append(w.sessions, s)
-	w.fetch(s, fetchSpec{adds: wants, maxRecords: max(1, w.randomMaxRecords())}) // a fetch for none loads no state
+	// a fetch of zero records does not load the state
+	w.fetch(s, fetchSpec{adds: wants, maxRecords: max(1, w.randomMaxRecords())})
 	return s
 }
 
@@ -36,7 +38,7 @@ func (w *harness) randomMaxRecords() int32 {
 	return int32(scenario.Pick(w, 0, defaultMaxRecords, 1, 2, 3, 4, 8, w.maxBatchRecords, 2*w.maxBatchRecords))
 }
 
-// fetchSome has a member fetch, in a new session or in one that may forget and add partitions.
+// fetchSome fetches in a new session, or in an existing one that may forget and add partitions.
 func (w *harness) fetchSome() {
 	q := scenario.Pick(w, w.sharePartitions...)
 	if q.startState != startResolved {
@@ -64,7 +66,7 @@ func (w *harness) fetchSome() {
 	w.fetch(s, f)
 }
 
-// acknowledgeSome has a member say something of its records.
+// acknowledgeSome acknowledges some of a member's records.
 func (w *harness) acknowledgeSome() {
 	for _, s := range scenario.Shuffled(w, w.sessions) {
 		if all := w.randomAcks(s); len(all) > 0 {
@@ -74,7 +76,7 @@ func (w *harness) acknowledgeSome() {
 	}
 }
 
-// removeSession has the model end a session.
+// removeSession ends a session in the model.
 func (w *harness) removeSession(s *session, when window) {
 	for _, q := range s.sharePartitions() {
 		q.releaseAll(s, when)
@@ -88,7 +90,7 @@ func (w *harness) closeSession(s *session) {
 	}
 }
 
-// closeSessionsOf closes the sessions that want a queue.
+// closeSessionsOf closes the sessions that use a share partition.
 func (w *harness) closeSessionsOf(q *sharePartition) {
 	for _, s := range slices.Clone(w.sessions) {
 		if slices.Contains(s.sharePartitions(), q) {
@@ -97,7 +99,7 @@ func (w *harness) closeSessionsOf(q *sharePartition) {
 	}
 }
 
-// endSession ends a session in one of the three ways. Its broker must not know it afterwards.
+// endSession ends a session in one of three ways. The broker must not know it afterwards.
 func (w *harness) endSession() {
 	if len(w.sessions) == 0 {
 		return
@@ -121,7 +123,7 @@ func (w *harness) endSession() {
 	}
 }
 
-// sendInvalidSessionRequest sends a request that the session must refuse as a whole, and that changes nothing.
+// sendInvalidSessionRequest sends a request that must be rejected as a whole and change nothing.
 func (w *harness) sendInvalidSessionRequest() {
 	if len(w.sessions) == 0 {
 		return

@@ -1,7 +1,8 @@
 package queues
 
-// The scenario here speaks to the share coordinator as brokers do. Its model knows each state: both epochs, the start, the number of done
-// offsets, and the state and count of each offset.
+// The scenario in this file sends the share coordinator the requests that brokers send. The model
+// tracks each share partition's state and leader epochs, start offset and complete count, and the
+// delivery state and count of each offset.
 
 import (
 	"slices"
@@ -16,7 +17,7 @@ const (
 	shareStateTopic = "__share_group_state"
 	coldAfter       = 600 * time.Millisecond
 	pruneEvery      = 400 * time.Millisecond
-	modeledOffsets  = 40 // the model knows the offsets below
+	modeledOffsets  = 40 // the model covers the offsets below this
 )
 
 type shareState struct {
@@ -29,7 +30,7 @@ type shareState struct {
 	offsets            [modeledOffsets]offsetState
 }
 
-// offsetState is what a state says of one offset.
+// offsetState is the persisted state of one offset.
 type offsetState struct {
 	State int8
 	Count int16
@@ -68,18 +69,18 @@ func sendToShareCoordinator[T protocol.Message](k *coordinatorModel, request pro
 	return scenario.AskCoordinator[T](k.Run, scenario.OfShare, stateKey("a", k.states[0].partition), request, scenario.Latest)
 }
 
-// randomStates draws states of one group.
+// randomStates returns random share partitions of one group.
 func (k *coordinatorModel) randomStates() []*shareState {
 	group := scenario.Pick(k, k.states...).group
 	return scenario.Some(k, slices.DeleteFunc(slices.Clone(k.states), func(s *shareState) bool { return s.group != group }))
 }
 
-// randomEpochNear draws an epoch that is mostly the present one.
+// randomEpochNear returns an epoch that is usually the current one.
 func (k *coordinatorModel) randomEpochNear(epoch int32) int32 {
 	return epoch + scenario.Pick[int32](k, 0, 0, 0, 0, 0, 1, 2, -1)
 }
 
-// leaderError returns the answer to a leader in this epoch.
+// leaderError returns the expected error for a leader with this epoch.
 func (s *shareState) leaderError(leaderEpoch int32) protocol.Error {
 	switch {
 	case !s.exists:
@@ -106,7 +107,8 @@ func (k *coordinatorModel) initialize() {
 	scenario.Same(k.Run, "the codes of initialized states", got, want)
 }
 
-// initialize begins each epoch once. A start offset above 0 raises the leader epoch to that of the partition.
+// initialize applies each state epoch once. A start offset above 0 raises the leader epoch to the
+// partition's.
 func (s *shareState) initialize(epoch int32, start int64, leaderEpoch int32) protocol.Error {
 	switch {
 	case epoch < 0:
@@ -145,7 +147,7 @@ func (k *coordinatorModel) sendWrite(some []*shareState, rows []protocol.WriteSh
 	scenario.Same(k.Run, "the codes of written states", got, want)
 }
 
-// randomWrite draws batches near the start. At times they overlap.
+// randomWrite returns random batches near the start offset, which sometimes overlap.
 func (k *coordinatorModel) randomWrite(s *shareState) protocol.WriteShareGroupStatePartitionData {
 	row := protocol.WriteShareGroupStatePartitionData{
 		Partition: s.index, StateEpoch: min(k.randomEpochNear(s.epoch), s.epoch), LeaderEpoch: k.randomEpochNear(s.leaderEpoch),
@@ -167,7 +169,8 @@ func (k *coordinatorModel) randomWrite(s *shareState) protocol.WriteShareGroupSt
 	return row
 }
 
-// write merges what a leader has decided. The start never falls. Of two marks the one with the greater count is the later one, and then the done one.
+// write merges a leader's update. The start offset never decreases. Of two states of an offset, the
+// higher delivery count wins, and then the terminal state.
 func (s *shareState) write(row *protocol.WriteShareGroupStatePartitionData) protocol.Error {
 	if code := s.leaderError(row.LeaderEpoch); code != protocol.ErrNone {
 		return code
@@ -196,7 +199,7 @@ func (s *shareState) write(row *protocol.WriteShareGroupStatePartitionData) prot
 
 func (k *coordinatorModel) read() { k.readAs(k.randomStates(), k.randomEpochNear) }
 
-// readAs reads states as a leader, which fences those before it.
+// readAs reads states as a leader, which fences earlier leaders.
 func (k *coordinatorModel) readAs(some []*shareState, epochOf func(int32) int32) {
 	request := &protocol.ReadShareGroupStateRequest{GroupId: some[0].group}
 	for _, s := range some {
@@ -252,7 +255,7 @@ func (k *coordinatorModel) delete() {
 	*s = shareState{partition: s.partition, group: s.group}
 }
 
-// disruptCoordinator has the coordinator read its log again, and compares all states.
+// disruptCoordinator makes the coordinator reload its log, and compares all states.
 func (k *coordinatorModel) disruptCoordinator() {
 	if k.restartsLeft--; k.restartsLeft < 0 {
 		return

@@ -1,7 +1,8 @@
 package queues
 
-// The model of a queue knows what one group has done with each offset of one partition: its state, its delivery count, who has it, and when its
-// lock or its wait for the next try ends. Some offsets are void: nobody may get them, and the leader passes them over whenever it comes to them.
+// The model of a share partition tracks each offset's delivery state, delivery count, holder, and
+// lock or backoff deadline. Some offsets are undeliverable, and the leader skips them whenever it
+// reaches them.
 
 import (
 	"fmt"
@@ -11,7 +12,7 @@ import (
 	"barnabas/core/task"
 )
 
-// group is a share group with the settings that are in force.
+// group is a share group with its effective configs.
 type group struct {
 	name                          string
 	lockDuration                  time.Duration
@@ -21,24 +22,24 @@ type group struct {
 	readsCommitted                bool
 	autoOffsetReset               string
 	retryBackoff, maxRetryBackoff time.Duration
-	hasDeadLetterTopic            bool // there is a topic for its dead letters
+	hasDeadLetterTopic            bool
 }
 
 type sharePartition struct {
 	*partition
 	group       *group
 	startState  startState
-	records     []recordState // by offset; the ones behind were never touched
-	deadLetters []deadLetter  // that the dead-letter topic must have
-	isDirty     bool          // something has changed that no answer has confirmed
+	records     []recordState // by offset; later offsets were never delivered
+	deadLetters []deadLetter  // the expected contents of the dead-letter topic
+	isDirty     bool          // has changes that no response has confirmed
 }
 
-// startState says how far a group is with beginning to read a partition.
+// startState is the initialization state of a share partition.
 type startState int8
 
 const (
 	uninitialized   startState = iota // there is no share state
-	startUnresolved                   // the leader has yet to decide where the group begins
+	startUnresolved                   // the leader has yet to choose the start offset
 	startResolved
 )
 
@@ -46,15 +47,15 @@ type recordState struct {
 	deliveryCount int16
 	isDone        bool
 	holder        *session
-	deadline      window // when its lock ends, or its wait
+	deadline      window // when its lock or backoff expires
 }
 
-// window is when something happens, as far as a client can know. The zero value stands for never.
+// window bounds the time of an event, as a client sees it. The zero value means never.
 type window struct{ from, to task.Instant }
 
 func (w window) after(d time.Duration) window { return window{w.from.Add(d), w.to.Add(d)} }
 
-// Why a record came back, in the words of dead letters.
+// The release reasons, as dead-letter headers spell them.
 const (
 	released    = "released"
 	rejected    = "rejected"
@@ -73,7 +74,7 @@ func (q *sharePartition) at(offset int64) *recordState {
 	return &q.records[offset]
 }
 
-// resetTo forgets everything, and has the group begin at an offset. At -1 the leader has yet to decide.
+// resetTo discards all state and sets the start offset. -1 leaves the choice to the leader.
 func (q *sharePartition) resetTo(start int64) {
 	if q.records, q.startState = nil, startResolved; start < 0 {
 		q.startState = startUnresolved
@@ -83,19 +84,20 @@ func (q *sharePartition) resetTo(start int64) {
 	}
 }
 
-// isFiltered says whether the log has nothing for the group at an offset.
+// isFiltered reports whether the log has no record for the group at an offset.
 func (q *sharePartition) isFiltered(offset int64) bool {
 	kind := q.entries[offset].kind
 	return offset < q.start || kind == markerEntry || kind == abortedEntry && q.group.readsCommitted
 }
 
-// isUndeliverable says whether an offset is hidden, or was tried more often than the group allows by now.
+// isUndeliverable reports whether an offset is filtered, or has exceeded the current delivery
+// limit.
 func (q *sharePartition) isUndeliverable(offset int64) bool {
 	r := q.at(offset)
 	return q.isFiltered(offset) || r.holder == nil && r.deliveryCount >= q.group.deliveryLimit
 }
 
-// unfinished returns the offsets that members have yet to finish.
+// unfinished returns the offsets that members have yet to complete.
 func (q *sharePartition) unfinished() (offsets []int64) {
 	for offset := range q.end() {
 		if !q.at(offset).isDone && !q.isUndeliverable(offset) {
@@ -105,7 +107,7 @@ func (q *sharePartition) unfinished() (offsets []int64) {
 	return offsets
 }
 
-// acquirable returns the offsets that the next fetch may get, in their order.
+// acquirable returns the offsets that the next fetch may acquire, in order.
 func (q *sharePartition) acquirable() []int64 {
 	open, end := q.unfinished(), q.end()
 	if q.group.readsCommitted {
@@ -116,7 +118,7 @@ func (q *sharePartition) acquirable() []int64 {
 	})
 }
 
-// acquiredBy returns the offsets that are locked for a session.
+// acquiredBy returns the offsets that a session holds.
 func (q *sharePartition) acquiredBy(s *session) (offsets []int64) {
 	for offset, r := range q.records {
 		if r.holder == s {
@@ -126,7 +128,8 @@ func (q *sharePartition) acquiredBy(s *session) (offsets []int64) {
 	return offsets
 }
 
-// anyHolder returns a session that has a record which the log has too, and that record's offset.
+// anyHolder returns a session that holds a record that is still in the log, and that record's
+// offset.
 func (q *sharePartition) anyHolder() (*session, int64) {
 	for offset, r := range q.records {
 		if r.holder != nil && int64(offset) >= q.start {
@@ -136,8 +139,9 @@ func (q *sharePartition) anyHolder() (*session, int64) {
 	return nil, 0
 }
 
-// batchLimit returns how many of these records one answer may have, if the member asks for most. From half of its tries on, each failure of a
-// record halves the number. Its last try is for the record alone.
+// batchLimit returns how many of these records one response may contain, given maxRecords. From
+// half the delivery limit on, each failure of a record halves the number. On its last attempt a
+// record is delivered alone.
 func (q *sharePartition) batchLimit(offsets []int64, maxRecords int) int {
 	limit, half := maxRecords, (q.group.deliveryLimit+1)/2
 	for i, offset := range offsets {
@@ -153,7 +157,7 @@ func (q *sharePartition) batchLimit(offsets []int64, maxRecords int) int {
 	return len(offsets)
 }
 
-// acquire locks a record for a session. The leader has passed over all that is hidden before it.
+// acquire locks a record for a session. The leader has skipped all filtered offsets before it.
 func (q *sharePartition) acquire(offset int64, s *session, when window) {
 	r := q.at(offset)
 	r.deliveryCount, r.holder, r.deadline = r.deliveryCount+1, s, when.after(q.group.lockDuration)
@@ -164,7 +168,7 @@ func (q *sharePartition) acquire(offset int64, s *session, when window) {
 	}
 }
 
-// release makes a record available after its wait, or gives it up after its last try.
+// release makes a record available after its backoff, or archives it after its last attempt.
 func (q *sharePartition) release(offset int64, reason string, when window) {
 	r, g := q.at(offset), q.group
 	if r.deliveryCount >= g.deliveryLimit {
@@ -184,7 +188,8 @@ func (q *sharePartition) archive(offset int64, reason string) {
 	q.isDirty = q.isDirty || q.group.hasDeadLetterTopic
 }
 
-// releaseAll gives back what a session has. A leader forgets the waits of a queue that nobody reads, so they may end sooner then.
+// releaseAll releases a session's records. A leader drops the backoffs of a share partition without
+// consumers, so they may end early.
 func (q *sharePartition) releaseAll(s *session, when window) {
 	for _, offset := range q.acquiredBy(s) {
 		q.release(offset, memberGone, when)
@@ -193,15 +198,15 @@ func (q *sharePartition) releaseAll(s *session, when window) {
 	q.onPartitionDropped(when)
 }
 
-// onPartitionDropped notes that a session may have dropped the share partition, which ends its retry delays
-// unless a member holds locks.
+// onPartitionDropped notes that a session may have dropped the share partition, which ends its
+// retry delays unless a member holds locks.
 func (q *sharePartition) onPartitionDropped(when window) {
 	if other, _ := q.anyHolder(); other == nil {
 		q.relaxBackoffs(when.from)
 	}
 }
 
-// relaxBackoffs notes that the waits of records may end at any time from now on.
+// relaxBackoffs records that the backoffs may end at any time from now on.
 func (q *sharePartition) relaxBackoffs(now task.Instant) {
 	for i := range q.records {
 		if r := &q.records[i]; r.holder == nil && r.deadline != (window{}) {
@@ -210,7 +215,7 @@ func (q *sharePartition) relaxBackoffs(now task.Instant) {
 	}
 }
 
-// expire ends the locks and waits that are surely over.
+// expire ends the locks and backoffs that have certainly expired.
 func (q *sharePartition) expire(now task.Instant) {
 	for offset := range q.end() {
 		for r := q.at(offset); r.deadline != (window{}) && r.deadline.to < now; {
@@ -224,7 +229,7 @@ func (q *sharePartition) expire(now task.Instant) {
 	}
 }
 
-// nextDeadline returns when the first lock or wait of the queues may end.
+// nextDeadline returns when the first lock or backoff of the share partitions may expire.
 func nextDeadline(sharePartitions []*sharePartition) window {
 	next := window{task.Never, task.Never}
 	for _, q := range sharePartitions {

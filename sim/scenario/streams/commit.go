@@ -7,7 +7,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// commit has a member commit offsets in some epoch. In an earlier one that is right for the partitions that it has worked on ever since.
+// commit commits a member's offsets with a random epoch. An earlier epoch is valid for the
+// partitions that it has owned since then.
 func (g *group) commit(m *member) {
 	request := protocol.NewOffsetCommitRequest()
 	epoch := max(1, scenario.Pick(g, m.epoch, m.epoch+1, m.epoch-1, m.previousEpoch, m.previousEpoch-1))
@@ -46,7 +47,7 @@ func (g *group) expectedCommitError(m *member, epoch int32, topic string, partit
 	return protocol.ErrStaleMemberEpoch
 }
 
-// fetchOffsets requires that a member reads offsets in its present epoch alone.
+// fetchOffsets requires that a member can fetch offsets only with its current epoch.
 func (g *group) fetchOffsets(m *member, epoch int32) {
 	requested, code := protocol.OffsetFetchRequestGroup{GroupId: applicationID, MemberId: protocol.String(m.id), MemberEpoch: epoch}, protocol.ErrNone
 	if g.OneIn(4) {
@@ -57,7 +58,7 @@ func (g *group) fetchOffsets(m *member, epoch int32) {
 	g.Expect(sendToCoordinator[*protocol.OffsetFetchResponse](g.Run, applicationID, &protocol.OffsetFetchRequest{Groups: []protocol.OffsetFetchRequestGroup{requested}}), code)
 }
 
-// deleteOffset requires that offsets stay while the application reads their topic.
+// deleteOffset requires that offsets cannot be deleted while the application consumes their topic.
 func (g *group) deleteOffset(topic string) {
 	code := protocol.ErrNone
 	if slices.ContainsFunc(g.topology.Subtopologies, func(s subtopology) bool { return slices.Contains(s.SourceTopics, topic) }) {

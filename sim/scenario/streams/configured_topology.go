@@ -1,7 +1,8 @@
 package streams
 
-// The model here knows what a topology comes to with the topics that there are, as KIP-1071 says: its tasks, the partitions of its internal
-// topics, and the status if it can't run. It requires that each subtopology stands behind those that write to it.
+// The model in this file evaluates a topology against the existing topics, following KIP-1071: its
+// tasks, the partition counts of its internal topics, and its status if it cannot run.
+// Subtopologies must be in topological order.
 
 import (
 	"cmp"
@@ -18,9 +19,9 @@ type (
 )
 
 type configuredTopology struct {
-	statuses []int8      // none: the application can run
-	tasks    taskSet     // if it can
-	internal []topicInfo // with the partitions that they need
+	statuses []int8      // empty if the application can run
+	tasks    taskSet     // set if it can run
+	internal []topicInfo // with their required partition counts
 }
 
 func configureTopology(r *scenario.Run, t *topology) (l configuredTopology) {
@@ -53,7 +54,8 @@ func configureTopology(r *scenario.Run, t *topology) (l configuredTopology) {
 	return l
 }
 
-// upstreamCounts returns the partition counts that reach a subtopology. Co-partitioning has no part in them.
+// upstreamCounts returns the partition counts that reach a subtopology. Co-partitioning has no part
+// in them.
 func upstreamCounts(r *scenario.Run, s *subtopology, written map[string][]int32) (counts []int32) {
 	for _, name := range s.SourceTopics {
 		counts = append(counts, partitionsOf(r, name))
@@ -68,7 +70,7 @@ func upstreamCounts(r *scenario.Run, s *subtopology, written map[string][]int32)
 	return counts
 }
 
-// addSubtopology notes the internal topics of a subtopology, and returns the number of its tasks.
+// addSubtopology records the internal topics of a subtopology, and returns its task count.
 func (l *configuredTopology) addSubtopology(r *scenario.Run, s *subtopology, written map[string][]int32) (count int32, fits bool) {
 	between := slices.Clone(s.RepartitionSourceTopics)
 	for i := range between {
@@ -99,8 +101,8 @@ func (l *configuredTopology) addSubtopology(r *scenario.Run, s *subtopology, wri
 	return count, true
 }
 
-// copartition gives joined repartition topics the number of partitions that is fixed for one of the group, or else the greatest.
-// For that, a topic that exists counts with the partitions that it has.
+// copartition gives co-partitioned repartition topics the partition count that is fixed for one of
+// the group, or else the largest. An existing topic contributes its actual count.
 func copartition(r *scenario.Run, s *subtopology, g protocol.StreamsGroupHeartbeatCopartitionGroup, between []topicInfo) (fits bool) {
 	var fixed []int32
 	var number int32
@@ -122,8 +124,8 @@ func copartition(r *scenario.Run, s *subtopology, g protocol.StreamsGroupHeartbe
 	return len(slices.Compact(fixed)) <= 1
 }
 
-// checkTopology compares a described topology with the one that a member has brought. Topics are in the order of their names, and the
-// internal topics of a runnable topology have their partition counts.
+// checkTopology compares a described topology with the one that a member submitted. Topics are
+// sorted by name, and the internal topics of a runnable topology have their partition counts.
 func checkTopology(r *scenario.Run, got *protocol.StreamsGroupDescribeTopology, want *topology) {
 	l := configureTopology(r, want)
 	described := func(topics []topicInfo) []topicInfo {

@@ -1,8 +1,9 @@
 package streams
 
-// The model of a group knows its topology and its members: what each has said of itself, its epochs, the tasks that it has and has to give up,
-// and when it is given up. The target is free, so the model reads it from StreamsGroupDescribe, and judges its properties (target.go). From the
-// target follows each answer to a heartbeat.
+// The model of a group tracks its topology and members: their metadata, epochs, owned and revoking
+// tasks, and deadlines. The exact target assignment is unspecified, so the model reads it from
+// StreamsGroupDescribe and checks its properties (target.go). The target determines every heartbeat
+// response.
 
 import (
 	"fmt"
@@ -21,29 +22,30 @@ type group struct {
 	standbyReplicas        int
 	initialDelay           time.Duration // streams.initial.rebalance.delay.ms
 	epoch, assignmentEpoch int32
-	inputsSignature        string // the topics and the number of standbys, as of that epoch
+	inputsSignature        string // the topics and the number of standbys at that epoch
 	isDelayed              bool
-	isReady                bool // the topics were in order at the last heartbeat
-	isShuttingDown         bool // a member has asked all to end
+	isReady                bool // the topics were valid at the last heartbeat
+	isShuttingDown         bool // a member has requested an application shutdown
 	joined, restartsLeft   int
 }
 
 type member struct {
 	id, process, rack, tag string
-	port                   uint16 // of its endpoint; 0: it has none
+	port                   uint16 // of its endpoint; 0 if it has none
 	topologyEpoch          int32
-	rebalanceTimeout       time.Duration // its rebalance timeout
+	rebalanceTimeout       time.Duration
 
 	epoch, previousEpoch       int32
 	assigned, revoking, target taskSet
-	assignmentEpochs           map[assignedTask]int32 // the epoch in which it got each task
-	lastHeartbeat, revokedAt   window                 // when its session began anew, and when it was told to give up tasks
+	assignmentEpochs           map[assignedTask]int32 // the epoch in which each task was assigned
+	// when its session was last renewed, and when it was told to revoke tasks
+	lastHeartbeat, revokedAt window
 
 	endpointEpoch int32
-	endpoints     []string // as it was told last
+	endpoints     []string // as last received
 }
 
-// window is when something happened, as far as a client can know.
+// window bounds the time of an event, as a client sees it.
 type window struct{ from, to task.Instant }
 
 func (m *member) owned() taskSet { return m.assigned.with(m.revoking...) }
@@ -54,7 +56,8 @@ func (m *member) newHeartbeat() *protocol.StreamsGroupHeartbeatRequest {
 	return request
 }
 
-// send sends a heartbeat that must go well, and compares the answer and the group with the model. If the heartbeat reports tasks, it reports has.
+// send sends a heartbeat that must succeed, and compares the response and the group with the model.
+// has holds the owned tasks, if the heartbeat reports any.
 func (g *group) send(m *member, request *protocol.StreamsGroupHeartbeatRequest, has taskSet, changes bool) {
 	start, had := g.Now(), m.assigned
 	response := sendToCoordinator[*protocol.StreamsGroupHeartbeatResponse](g.Run, applicationID, request)
@@ -65,7 +68,7 @@ func (g *group) send(m *member, request *protocol.StreamsGroupHeartbeatRequest, 
 	g.reconcile(m, request.ActiveTasks != nil, has)
 	if isRetry := request.MemberEpoch > 0 && request.MemberEpoch != epoch; !isRetry &&
 		(!slices.Equal(had, m.assigned) || !slices.Equal(revoking, m.revoking)) {
-		m.previousEpoch = epoch // the member has shown that it knows this epoch
+		m.previousEpoch = epoch // the member has confirmed this epoch
 	}
 	scenario.Same(g.Run, "the id and epoch of a member", []any{response.MemberId, response.MemberEpoch}, []any{m.id, m.epoch})
 	if response.ActiveTasks != nil || request.MemberEpoch != m.epoch || !slices.Equal(had, m.assigned) {
@@ -80,8 +83,8 @@ func (g *group) send(m *member, request *protocol.StreamsGroupHeartbeatRequest, 
 	g.checkDescription(row)
 }
 
-// observeEpochs reads the epochs and the target after something that has the coordinator look at the topics. The epoch grows if, and only if,
-// something has changed.
+// observeEpochs reads the epochs and the target assignment after an event that makes the
+// coordinator check the topics. The epoch must increase if and only if something changed.
 func (g *group) observeEpochs(changes bool) protocol.StreamsGroupDescribeDescribedGroup {
 	row, known := describeGroup(g.Run, applicationID), fmt.Sprint(g.standbyReplicas)
 	scenario.Same(g.Run, "the error of the described group", row.ErrorCode, protocol.ErrNone)
@@ -106,7 +109,8 @@ func (g *group) observeEpochs(changes bool) protocol.StreamsGroupDescribeDescrib
 	return row
 }
 
-// reconcile has a member first give up what the target takes from it. Then it comes to the target's epoch, and gets what is free.
+// reconcile makes a member revoke the tasks that are not in its target. It then advances to the
+// assignment epoch and receives the released tasks.
 func (g *group) reconcile(m *member, reports bool, has taskSet) {
 	stillHas := func(s taskSet) bool { return len(s) > 0 && (!reports || slices.ContainsFunc(s, has.has)) }
 	toRevoke := m.assigned.difference(m.target)
@@ -128,7 +132,8 @@ func (g *group) reconcile(m *member, reports bool, has taskSet) {
 	}
 }
 
-// isReleased says whether a member may get a task. One member works on it at a time, and one thread of a process has it in any role.
+// isReleased reports whether a member may take a task. A task has one active owner at a time, and
+// at most one owner per process in any role.
 func (g *group) isReleased(m *member, d assignedTask) bool {
 	return !slices.ContainsFunc(g.members, func(other *member) bool {
 		holds := other.owned()
@@ -150,7 +155,8 @@ func (g *group) checkStatuses(m *member, response *protocol.StreamsGroupHeartbea
 	}
 }
 
-// checkEndpoints requires that a member knows at which endpoint each partition is, from this answer or from an earlier one.
+// checkEndpoints requires that a member knows each partition's endpoint, from this response or an
+// earlier one.
 func (g *group) checkEndpoints(m *member, response *protocol.StreamsGroupHeartbeatResponse) {
 	if m.endpointEpoch = response.EndpointInformationEpoch; response.PartitionsByUserEndpoint != nil {
 		m.endpoints = nil
@@ -183,7 +189,7 @@ func (g *group) endpoints() (all []string) {
 	return all
 }
 
-// topicsOf returns the topics that a task reads.
+// topicsOf returns the topics that a task consumes.
 func (g *group) topicsOf(d assignedTask) []string {
 	for _, s := range g.topology.Subtopologies {
 		if s.SubtopologyId == d.subtopology {
@@ -193,7 +199,7 @@ func (g *group) topicsOf(d assignedTask) []string {
 	return nil
 }
 
-// state returns Kafka's name of where the group stands.
+// state returns Kafka's name for the group's state.
 func (g *group) state() string {
 	switch {
 	case len(g.members) == 0:

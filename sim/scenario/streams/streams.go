@@ -1,4 +1,4 @@
-// Package streams has the scenarios about the groups of Kafka Streams.
+// Package streams has the scenarios for streams groups (KIP-1071).
 package streams
 
 import (
@@ -24,7 +24,7 @@ const (
 	sessionTimeout = 12 * time.Second
 )
 
-// The statuses in heartbeats, as Kafka numbers them.
+// The heartbeat status codes, with Kafka's values.
 const (
 	staleTopology int8 = iota
 	missingSourceTopics
@@ -34,7 +34,8 @@ const (
 	assignmentDelayed
 )
 
-// baseSetup draws mostly a single broker. Its journal has room for a group with a thousand tasks.
+// baseSetup usually chooses a single broker. Its journal has space for a group with a thousand
+// tasks.
 func baseSetup(d *scenario.Draws) scenario.Setup {
 	return scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 1, 3)}.With("group.streams.max.size", strconv.Itoa(maxGroupSize),
 		"group.streams.min.session.timeout.ms", "1000", "group.streams.session.timeout.ms", millis(sessionTimeout),
@@ -53,7 +54,7 @@ func describeGroup(r *scenario.Run, group string) protocol.StreamsGroupDescribeD
 	return sendToCoordinator[*protocol.StreamsGroupDescribeResponse](r, group, &protocol.StreamsGroupDescribeRequest{GroupIds: []string{group}}).Groups[0]
 }
 
-// joinRequest returns the first heartbeat of a member that says no more than it must.
+// joinRequest returns a member's first heartbeat, with only the required fields.
 func joinRequest(group, id string, t *topology) *protocol.StreamsGroupHeartbeatRequest {
 	request := protocol.NewStreamsGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.Topology, request.ProcessId = group, id, t, protocol.String(id)
@@ -69,7 +70,7 @@ func statusesIn(response *protocol.StreamsGroupHeartbeatResponse) (codes []int8)
 	return codes
 }
 
-// partitionsOf returns how many partitions a topic has, or 0.
+// partitionsOf returns a topic's partition count, or 0.
 func partitionsOf(r *scenario.Run, topic string) int32 {
 	if t := r.Image().Topics.At(topic); t != nil {
 		return int32(t.Partitions.Len())

@@ -7,7 +7,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// adoptTarget judges a new target beside the one before, and has the model take it over.
+// adoptTarget checks a new target assignment against the previous one, and stores it in the model.
 func (g *group) adoptTarget(row protocol.StreamsGroupDescribeDescribedGroup) {
 	all := configureTopology(g.Run, g.topology).tasks
 	var before []taskSet
@@ -26,7 +26,8 @@ func (g *group) adoptTarget(row protocol.StreamsGroupDescribeDescribedGroup) {
 	}
 }
 
-// checkBalance requires that members work on as many tasks as the others or one more, and that no more tasks move than that takes.
+// checkBalance requires that the members' numbers of active tasks differ by at most one, and that
+// no more tasks move than necessary.
 func (g *group) checkBalance(count int, before []taskSet) {
 	lowest, more := count/len(g.members), count%len(g.members)
 	var kept, keepable int
@@ -42,8 +43,8 @@ func (g *group) checkBalance(count int, before []taskSet) {
 	scenario.Same(g.Run, "how many active tasks stay with their members", kept, keepable)
 }
 
-// checkStandbys requires as many standbys as the setting says and the processes allow, each in a process of its own. A standby does not move to
-// a member without one while its process stays free.
+// checkStandbys requires as many standbys as configured and as the processes allow, each in a
+// separate process. A standby must not move to a new member while its process remains available.
 func (g *group) checkStandbys(d assignedTask, before []taskSet) {
 	var processes, holding []string
 	var isNew bool
@@ -56,7 +57,7 @@ func (g *group) checkStandbys(d assignedTask, before []taskSet) {
 	}
 	slices.Sort(processes)
 	slices.Sort(holding)
-	standbys := 0 // of a stateless task
+	standbys := 0 // for a stateless task
 	if slices.ContainsFunc(g.topology.Subtopologies, func(s subtopology) bool {
 		return s.SubtopologyId == d.subtopology && len(s.StateChangelogTopics) > 0
 	}) {
@@ -72,7 +73,8 @@ func (g *group) checkStandbys(d assignedTask, before []taskSet) {
 	}
 }
 
-// checkTaskMove requires that a task which moves goes to a member with its standby, unless that one has no room.
+// checkTaskMove requires that a task that moves goes to a member with its standby, unless that
+// member is full.
 func (g *group) checkTaskMove(d assignedTask, before []taskSet) {
 	isCold := func(i int, d assignedTask) bool { return !before[i].has(d) && !before[i].has(d.standby()) }
 	owner := slices.IndexFunc(g.members, func(m *member) bool { return m.target.has(d) })

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// assignedTask is a task in a role: a member works on it, or keeps a standby.
+// assignedTask is an active or standby task.
 type assignedTask struct {
 	subtopology string
 	partition   int32
@@ -26,7 +26,7 @@ func (d assignedTask) active() assignedTask { return assignedTask{d.subtopology,
 
 func (d assignedTask) standby() assignedTask { return assignedTask{d.subtopology, d.partition, true} }
 
-// taskSet is a sorted list of duties. It is never changed once it is made.
+// taskSet is a sorted, immutable list of tasks.
 type taskSet []assignedTask
 
 func compareTasks(a, b assignedTask) int {
@@ -59,7 +59,7 @@ func (s taskSet) actives() taskSet {
 
 type taskIDs = protocol.StreamsGroupHeartbeatRequestTaskIds
 
-// taskSetOf reads the lists of an answer.
+// taskSetOf converts the task lists of a response.
 func taskSetOf[T protocol.StreamsGroupHeartbeatResponseTaskIds | protocol.StreamsGroupDescribeTaskIds](active, standby []T) (s taskSet) {
 	for role, rows := range [][]T{active, standby} {
 		for _, row := range rows {
@@ -71,7 +71,7 @@ func taskSetOf[T protocol.StreamsGroupHeartbeatResponseTaskIds | protocol.Stream
 	return s.with()
 }
 
-// setOwnedTasks has a heartbeat say that its member has these tasks.
+// setOwnedTasks reports these tasks as owned in a heartbeat.
 func (s taskSet) setOwnedTasks(request *protocol.StreamsGroupHeartbeatRequest) {
 	request.ActiveTasks, request.StandbyTasks, request.WarmupTasks = []taskIDs{}, []taskIDs{}, []taskIDs{}
 	for _, d := range s {

@@ -1,6 +1,6 @@
 package streams
 
-// The steps of the walk over one group. model.go has its model.
+// This file has the actions of the random walk over one group. The model is in model.go.
 
 import (
 	"fmt"
@@ -11,7 +11,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// stepTime is more than a heartbeat takes, with the look at the group after it.
+// stepTime is an upper bound on a heartbeat and the check that follows it.
 const stepTime = 200 * time.Millisecond
 
 func tasks(r *scenario.Run) {
@@ -37,7 +37,7 @@ func tasks(r *scenario.Run) {
 	g.converge()
 }
 
-// randomSourceTopology returns a topology whose subtopologies read source topics alone.
+// randomSourceTopology returns a topology whose subtopologies consume only source topics.
 func (g *group) randomSourceTopology(epoch int32) *topology {
 	t, names := &topology{Epoch: epoch}, scenario.Shuffled(g, sourceTopics())
 	for _, id := range scenario.Some(g, []string{"0", "1"}) {
@@ -51,9 +51,10 @@ func (g *group) randomSourceTopology(epoch int32) *topology {
 	return t
 }
 
-// joinFirstMembers has the first members join, with any topology. The group waits for more members as long as its setting says.
+// joinFirstMembers joins the first members, with any topology. The group waits for more members for
+// its initial rebalance delay.
 func (g *group) joinFirstMembers() {
-	if describeGroup(g.Run, applicationID).ErrorCode != protocol.ErrNone { // the coordinator may forget an empty group
+	if describeGroup(g.Run, applicationID).ErrorCode != protocol.ErrNone { // the coordinator may remove an empty group
 		g.epoch, g.assignmentEpoch = 0, 0
 	}
 	if g.topology == nil || g.OneIn(2) {
@@ -72,7 +73,7 @@ func (g *group) joinFirstMembers() {
 	}
 }
 
-// join has a member join. It may have an older topology, or another one that the group refuses.
+// join joins a member. It may have an older topology, or a different one that the group rejects.
 func (g *group) join() {
 	t, code := g.topology, protocol.ErrNone
 	switch {
@@ -102,7 +103,7 @@ func (g *group) joinWith(t *topology) {
 	g.send(m, g.joinHeartbeat(m, t), nil, true)
 }
 
-// joinHeartbeat returns the first heartbeat of a member. The order of subtopologies means nothing.
+// joinHeartbeat returns a member's first heartbeat. The order of subtopologies is irrelevant.
 func (g *group) joinHeartbeat(m *member, t *topology) *protocol.StreamsGroupHeartbeatRequest {
 	request := joinRequest(applicationID, m.id, &topology{Epoch: t.Epoch, Subtopologies: scenario.Shuffled(g, t.Subtopologies)})
 	request.ProcessId, request.RebalanceTimeoutMs, m.endpoints = protocol.String(m.process), int32(m.rebalanceTimeout.Milliseconds()), nil
@@ -112,7 +113,8 @@ func (g *group) joinHeartbeat(m *member, t *topology) *protocol.StreamsGroupHear
 	return request
 }
 
-// rejoin has a member give up all tasks, and join again. If it is alone, it may bring the next topology.
+// rejoin makes a member abandon its tasks and rejoin. If it is the only member, it may submit the
+// next topology.
 func (g *group) rejoin(m *member) {
 	if len(g.members) == 1 && g.OneIn(2) {
 		g.topology = g.randomSourceTopology(g.topology.Epoch + 1)
@@ -123,7 +125,8 @@ func (g *group) rejoin(m *member) {
 	g.send(m, g.joinHeartbeat(m, g.topology), nil, changes)
 }
 
-// heartbeat has a member send a heartbeat. It reports nothing, or that it has given up none, one or all of the tasks that it should.
+// heartbeat sends a member's heartbeat. It reports no tasks, or that it has revoked none, one or
+// all of those pending revocation.
 func (g *group) heartbeat(m *member) {
 	if g.OneIn(3) {
 		g.Step("%s reports nothing", m.id)
@@ -141,14 +144,16 @@ func (g *group) reportTasks(m *member, epoch int32, has taskSet) {
 	g.send(m, request, has, false)
 }
 
-// retryInPreviousEpoch has a member speak in the epoch before its present one. That is right as long as it has no task that it should not have.
+// retryInPreviousEpoch sends a heartbeat with the member's previous epoch, which is valid if it
+// owns a subset of its assignment.
 func (g *group) retryInPreviousEpoch(m *member) {
 	if m.previousEpoch > 0 {
 		g.reportTasks(m, m.previousEpoch, m.assigned.filter(func(assignedTask) bool { return g.OneIn(2) }))
 	}
 }
 
-// heartbeatAll has all members but one give up what they should, if they were told or seen so long ago.
+// heartbeatAll makes every member, except one, complete its revocations if its last heartbeat or
+// revocation is older than age.
 func (g *group) heartbeatAll(except *member, age time.Duration) {
 	for _, m := range g.members {
 		if m != except && (g.Now().Sub(m.lastHeartbeat.from) >= age || len(m.revoking) > 0 && g.Now().Sub(m.revokedAt.from) >= age) {
@@ -157,7 +162,7 @@ func (g *group) heartbeatAll(except *member, age time.Duration) {
 	}
 }
 
-// converge has all members do as they are told. Three rounds must be enough.
+// converge makes all members follow their assignments. Three rounds must suffice.
 func (g *group) converge() {
 	for range 3 {
 		g.heartbeatAll(nil, 0)
@@ -171,7 +176,7 @@ func (g *group) converge() {
 	}
 }
 
-// changeMember has a member name another rack or tag, or ask the whole application to end.
+// changeMember changes a member's rack or tags, or requests an application shutdown.
 func (g *group) changeMember(m *member) {
 	request, before := m.newHeartbeat(), m.rack+m.tag
 	switch g.Below(3) {
@@ -188,7 +193,7 @@ func (g *group) changeMember(m *member) {
 	g.send(m, request, nil, m.rack+m.tag != before)
 }
 
-// leave has a member leave. At times it asks the whole application to end with it.
+// leave makes a member leave, sometimes with a request to shut the application down.
 func (g *group) leave(m *member) {
 	request := m.newHeartbeat()
 	request.MemberEpoch, request.ShutdownApplication = leaveEpoch, g.OneIn(5)
@@ -207,7 +212,8 @@ func (g *group) remove(m *member) {
 	g.checkDescription(describeGroup(g.Run, applicationID))
 }
 
-// restartApplication has all members leave. The group may be deleted then, and nothing of it may come back.
+// restartApplication makes all members leave. The group may then be deleted, and none of its state
+// may reappear.
 func (g *group) restartApplication() {
 	deletion := &protocol.DeleteGroupsRequest{GroupsNames: []string{applicationID}}
 	g.Expect(sendToCoordinator[*protocol.DeleteGroupsResponse](g.Run, applicationID, deletion), protocol.ErrNonEmptyGroup)
@@ -223,7 +229,7 @@ func (g *group) restartApplication() {
 	}
 }
 
-// sendInvalidHeartbeat sends a heartbeat that must be refused, and change nothing.
+// sendInvalidHeartbeat sends a heartbeat that must be rejected and change nothing.
 func (g *group) sendInvalidHeartbeat(m *member) {
 	request, code, all := m.newHeartbeat(), protocol.ErrFencedMemberEpoch, configureTopology(g.Run, g.topology).tasks
 	m.assigned.setOwnedTasks(request)
@@ -247,7 +253,8 @@ func (g *group) sendInvalidHeartbeat(m *member) {
 	g.checkDescription(describeGroup(g.Run, applicationID))
 }
 
-// changeTopic grows a source topic or deletes it. One that comes back is no smaller, so the tasks that members report still exist.
+// changeTopic expands or deletes a source topic. A recreated topic is no smaller, so the tasks that
+// members report still exist.
 func (g *group) changeTopic() {
 	name := scenario.Pick(g, sourceTopics()...)
 	count := partitionsOf(g.Run, name)
@@ -270,7 +277,8 @@ func (g *group) changeStandbys() {
 	g.Set(scenario.GroupSettings, applicationID, "streams.num.standby.replicas", fmt.Sprint(g.standbyReplicas))
 }
 
-// disruptCoordinator has the coordinator read its log again. The group must be the same, and all times begin anew. The wish to end is in memory alone.
+// disruptCoordinator makes the coordinator reload its log. The group must be unchanged, and all
+// timers restart. A shutdown request is not persisted.
 func (g *group) disruptCoordinator() {
 	if g.restartsLeft--; g.restartsLeft < 0 {
 		return
@@ -287,7 +295,8 @@ func (g *group) disruptCoordinator() {
 	}
 }
 
-// expireMember has a member keep the tasks that it should give up, or else be silent. It must stay for its timeout, and no longer.
+// expireMember makes a member ignore its revocations, or stop sending heartbeats. It must stay for
+// exactly its timeout.
 func (g *group) expireMember(m *member) {
 	if at := slices.IndexFunc(g.members, func(m *member) bool { return len(m.revoking) > 0 }); at >= 0 {
 		m = g.members[at]

@@ -1,6 +1,7 @@
 package streams
 
-// The scenario here has one member bring a drawn topology. Topics come, grow and go, and the member must always hear what the layout says.
+// In the scenario in this file, one member submits a random topology. While topics are created,
+// expanded and deleted, its responses must always match the configured topology.
 
 import (
 	"fmt"
@@ -12,7 +13,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// singleMemberApp is an application with one member, which gives up at once what it is told to.
+// singleMemberApp is an application with one member, which revokes tasks immediately.
 type singleMemberApp struct {
 	*scenario.Run
 	topology *topology
@@ -55,7 +56,8 @@ func topologies(r *scenario.Run) {
 	}
 }
 
-// randomTopology draws subtopologies, each of which may read what earlier ones write. Their names are in another order.
+// randomTopology returns random subtopologies, each of which may consume the output of earlier
+// ones. Their names are not in that order.
 func randomTopology(r *scenario.Run) *topology {
 	t, names := &topology{Epoch: int32(r.Below(3))}, scenario.Shuffled(r, []string{"0", "1", "2", "3"})
 	for _, id := range names[:r.Between(1, 4)] {
@@ -96,7 +98,8 @@ func randomInternalTopic(r *scenario.Run, name string) topicInfo {
 	return topic
 }
 
-// randomRepartitionTopic draws a repartition topic, and has some subtopologies write to it.
+// randomRepartitionTopic returns a random repartition topic, and makes some subtopologies write to
+// it.
 func randomRepartitionTopic(r *scenario.Run, t *topology, name string) topicInfo {
 	topic, isFixed := randomInternalTopic(r, name), r.OneIn(4)
 	for i, at := 0, r.Below(len(t.Subtopologies)); i < len(t.Subtopologies); i++ {
@@ -126,10 +129,11 @@ func (a *singleMemberApp) heartbeat(group, id string) *protocol.StreamsGroupHear
 	return a.send(request)
 }
 
-// runUntilStable mends what keeps the application from running, one thing after the other. Some topologies can't be mended.
+// runUntilStable fixes whatever blocks the application, one problem at a time. Some topologies
+// cannot be fixed.
 func (a *singleMemberApp) runUntilStable() {
 	for range 4 {
-		a.Sleep(100 * time.Millisecond) // for the topics that are being made
+		a.Sleep(100 * time.Millisecond) // for the topics being created
 		a.Settle()
 		l := configureTopology(a.Run, a.topology)
 		a.Step("the layout is %+v of %+v", l, a.topology)
@@ -152,7 +156,7 @@ func (a *singleMemberApp) runUntilStable() {
 	}
 }
 
-// awaitInternal waits for the internal topics, which must be made as the topology says.
+// awaitInternal waits for the internal topics, which must be created as the topology specifies.
 func (a *singleMemberApp) awaitInternal(l configuredTopology) {
 	for _, want := range l.internal {
 		a.Within(5*time.Second, func() string {
@@ -174,7 +178,8 @@ func (a *singleMemberApp) awaitInternal(l configuredTopology) {
 	}
 }
 
-// repairTopics makes the missing sources, deletes the internal topics of a wrong size, or gives all sources the same size.
+// repairTopics creates the missing source topics, deletes internal topics with a wrong partition
+// count, or gives all source topics the same count.
 func (a *singleMemberApp) repairTopics(l configuredTopology) {
 	a.Sleep(100 * time.Millisecond)
 	var highest int32
@@ -195,7 +200,7 @@ func (a *singleMemberApp) repairTopics(l configuredTopology) {
 	}
 }
 
-// sendInvalidJoin sends a first heartbeat with one mistake. No group may come of it.
+// sendInvalidJoin sends a first heartbeat with one error. It must not create a group.
 func (a *singleMemberApp) sendInvalidJoin() {
 	t := &topology{Subtopologies: []subtopology{{SubtopologyId: "0", SourceTopics: []string{"in0"}}}}
 	request, s := joinRequest(applicationID, "one", t), &t.Subtopologies[0]
@@ -237,7 +242,8 @@ func (a *singleMemberApp) sendInvalidJoin() {
 	scenario.Same(a.Run, "the answer for a group that nobody has joined", describeGroup(a.Run, applicationID).ErrorCode, protocol.ErrGroupIdNotFound)
 }
 
-// uncreatableTopic needs a topic with more replicas than there are brokers. The status must say so, until the application comes with fewer.
+// uncreatableTopic requests a topic with more replicas than there are brokers. The status must
+// report that until the application requests fewer.
 func uncreatableTopic(r *scenario.Run) {
 	const group, changelog = "greedy", "greedy-changelog"
 	r.MakeTopic(group, 1)
@@ -257,7 +263,8 @@ func uncreatableTopic(r *scenario.Run) {
 	a.awaitInternal(configureTopology(r, a.topology))
 }
 
-// manyTasks has so many tasks that the coordinator divides them apart from its loop. Members come meanwhile, and all must get their part.
+// manyTasks has enough tasks for a background assignment. Members join meanwhile, and all must get
+// their share.
 func manyTasks(r *scenario.Run) {
 	const group, partitions, subtopologies = "large", 12, 84
 	r.MakeTopic(group, partitions)

@@ -1,6 +1,6 @@
 package transactions
 
-// This file compares what consumers and operators see of a partition with the model.
+// This file compares a partition, as consumers and admin clients see it, with the model.
 
 import (
 	"cmp"
@@ -20,7 +20,7 @@ func (w *harness) checkPartition(p *partition) {
 	}
 }
 
-// checkFetch fetches a drawn range, mostly of committed records.
+// checkFetch fetches a random range, usually with read_committed.
 func (w *harness) checkFetch(p *partition) {
 	request, limit := w.FetchRequest(p.topic, p.index, 0), p.end
 	if !w.OneIn(4) {
@@ -66,8 +66,9 @@ func (w *harness) checkBatches(what string, p *partition, from int64, batches []
 	}
 }
 
-// checkAborted judges the list of aborted transactions in a fetch. It must have all that reach into the range, each once.
-// It may have later ones, but none that ended before the range: a consumer would leave out the producer's next transaction.
+// checkAborted checks the aborted transactions in a fetch response. It must list each one that
+// overlaps the range, once. It may list later ones, but none that ended before the range, or a
+// consumer would skip the producer's next transaction.
 func (w *harness) checkAborted(what string, p *partition, from, last int64, listed []protocol.FetchAbortedTransaction) {
 	left := slices.Clone(listed)
 	for _, a := range p.aborted {
@@ -87,7 +88,7 @@ func (w *harness) checkAborted(what string, p *partition, from, last int64, list
 	}
 }
 
-// producers returns what DescribeProducers must say.
+// producers returns the expected result of DescribeProducers.
 func (p *partition) producers() (all []protocol.ProducerState) {
 	for _, id := range slices.Sorted(maps.Keys(p.producerStates)) {
 		k := p.producerStates[id]
@@ -99,7 +100,7 @@ func (p *partition) producers() (all []protocol.ProducerState) {
 	return all
 }
 
-// describeProducers asks a drawn in-sync replica.
+// describeProducers sends DescribeProducers to a random in-sync replica.
 func (w *harness) describeProducers(p *partition) []protocol.ProducerState {
 	const missing = 99
 	request := &protocol.DescribeProducersRequest{Topics: []protocol.DescribeProducersTopicRequest{{Name: p.topic, PartitionIndexes: []int32{missing, p.index}}}}
@@ -111,14 +112,15 @@ func (w *harness) describeProducers(p *partition) []protocol.ProducerState {
 	return row.ActiveProducers
 }
 
-// txnOutcome is what the markers of one transaction say.
+// txnOutcome is the expected content of a transaction's markers.
 type txnOutcome struct {
 	identity
 	commits     bool
-	coordinator int32 // the least epoch of a coordinator that may write them
+	coordinator int32 // the lowest coordinator epoch that may write them
 }
 
-// readMarkers reads the markers that stand at the model's end of a partition. There must be one, and a coordinator may have repeated it.
+// readMarkers reads the markers at the end of the partition's model. There must be one, which a
+// coordinator may have repeated.
 func (w *harness) readMarkers(p *partition, e txnOutcome, coordinatorMax int32) {
 	end := p.end
 	for _, b := range w.ReadBatches(p.topic, p.index, end, false) {

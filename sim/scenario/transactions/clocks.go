@@ -7,7 +7,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// clocksSetup is a single broker that forgets unused transactional ids and offsets within the hours of a play.
+// clocksSetup is a single broker that expires unused transactional IDs and offsets within the hours
+// of a run.
 func clocksSetup(d *scenario.Draws) scenario.Setup {
 	const minute = 60_000
 	return scenario.Setup{Brokers: 1}.With("transaction.max.timeout.ms", randomNumber(d, 300*minute, 400*minute), "offsets.retention.minutes", "20",
@@ -23,7 +24,7 @@ func clocks(r *scenario.Run) {
 		w.expireTransaction(w.randomTxnModel(), g)
 	}
 	switch {
-	case w.OneIn(2): // an hour takes as long to simulate as several other plays
+	case w.OneIn(2): // an hour costs as much to simulate as several other runs
 	case w.expiration() > idExpiryInterval.Milliseconds() && w.OneIn(2):
 		w.jumpClockForward()
 	default:
@@ -33,7 +34,8 @@ func clocks(r *scenario.Run) {
 
 func (w *harness) expiration() int64 { return int64(w.intConfig("transactional.id.expiration.ms", 0)) }
 
-// jumpClockForward sets the broker's clock ahead by more than transactional ids are kept. That must not make them expire.
+// jumpClockForward moves the broker's clock ahead by more than transactional.id.expiration.ms. That
+// must not expire any ID.
 func (w *harness) jumpClockForward() {
 	w.disruptLeader(w.randomTxnModel().coordinatorPartition())
 	w.Step("the clock is set ahead")
@@ -42,8 +44,9 @@ func (w *harness) jumpClockForward() {
 	w.checkTxnIDs()
 }
 
-// expireTransaction lets a transaction time out. Its timeout runs from its first partition on, also across a
-// restart of the coordinator. Afterwards its producer cannot commit, but can abort or get a new epoch.
+// expireTransaction lets a transaction time out. The timeout starts with its first partition, and
+// continues across a coordinator restart. Afterwards its producer cannot commit, but can abort or
+// get a new epoch.
 func (w *harness) expireTransaction(t *txnModel, g *group) {
 	timeout, p := time.Duration(w.Between(20_000, 40_000))*time.Millisecond, scenario.Pick(w, w.partitions...)
 	w.initProducer(t, noProducer, int32(timeout.Milliseconds()))
@@ -82,10 +85,11 @@ func (w *harness) expireTransaction(t *txnModel, g *group) {
 	w.checkAll()
 }
 
-// idExpiryInterval is how often a coordinator looks for transactional ids that have expired.
+// idExpiryInterval is how often a coordinator checks for expired transactional IDs.
 const idExpiryInterval = time.Hour
 
-// expireIDs leaves transactional ids unused. One has a transaction open all the time, which keeps the id and the group's offset from expiring.
+// expireIDs leaves transactional IDs unused. One has an open transaction throughout, which keeps
+// the ID and the group's offset from expiring.
 func (w *harness) expireIDs(g *group) {
 	open, idle, used := w.txnModels[0], w.txnModels[1:], make(map[*txnModel]int64)
 	w.replaceProducer(open)
@@ -123,7 +127,8 @@ func (w *harness) expireIDs(g *group) {
 	w.checkAll()
 }
 
-// checkIDExpiry checks that a transactional id is forgotten neither early nor late. The coordinator checks at each full hour.
+// checkIDExpiry checks that a transactional ID expires neither early nor late. The coordinator
+// checks on every full hour.
 func (w *harness) checkIDExpiry(t *txnModel, used int64) {
 	due, lastCheck := used+w.expiration(), w.Wall()-w.Wall()%idExpiryInterval.Milliseconds()
 	switch isGone := w.describe(t).ErrorCode == protocol.ErrTransactionalIdNotFound; {

@@ -14,7 +14,8 @@ func compactionSetup(d *scenario.Draws) scenario.Setup {
 	return withoutVerification(scenario.Setup{Brokers: scenario.Pick(d, 1, 2), Voters: 1}).With("log.cleaner.backoff.ms", "100")
 }
 
-// compaction is a walk through overlapping transactions in a compacted partition. The model keeps all records, and knows which may be gone.
+// compaction is a random walk over overlapping transactions in a compacted partition. The model
+// keeps all records, and knows which may have been removed.
 func compaction(r *scenario.Run) {
 	w := newHarness(r)
 	w.MakeTopicOn("keys", [][]int32{{1}}, "cleanup.policy", "compact", "segment.ms", randomNumber(w, 10, 100), "min.cleanable.dirty.ratio", "0",
@@ -42,7 +43,8 @@ func compaction(r *scenario.Run) {
 	}
 }
 
-// checkCompacted reads the committed records from a drawn offset. Each was committed, and the newest of each key is among them.
+// checkCompacted reads with read_committed from a random offset. Every record must be committed,
+// and the newest of each key must be present.
 func (w *harness) checkCompacted(p *partition) {
 	from := scenario.Pick(w, 0, int64(w.Below(int(p.lastStableOffset())+1)))
 	read, all := w.Read(p.topic, p.index, from, true), p.committed()
@@ -61,7 +63,8 @@ func (w *harness) checkCompacted(p *partition) {
 	}
 }
 
-// awaitCompaction closes the last segment. If no transaction is open, all aborted records must go then.
+// awaitCompaction rolls the active segment. If no transaction is open, compaction must then remove
+// all aborted records.
 func (w *harness) awaitCompaction(p *partition) {
 	w.Sleep(250 * time.Millisecond)
 	w.produce(nil, w.randomNewProduceVersion(), w.randomBatch(p, noProducer, false))
@@ -82,14 +85,15 @@ func (w *harness) awaitCompaction(p *partition) {
 	w.checkCompacted(p)
 }
 
-// reassignCompacted moves the partition to a broker that learns all from what compaction has left. That must still tell how each producer goes on.
+// reassignCompacted moves the partition to a broker that replicates only the compacted log, from
+// which it must still recover every producer's state.
 func (w *harness) reassignCompacted(p *partition) {
 	for _, id := range slices.Sorted(maps.Keys(p.producerStates)) {
 		if w.OneIn(2) {
 			w.endUncoordinated(p, identity{id: id})
 		}
 	}
-	for range 4 { // a marker goes two passes after the batches of its transaction
+	for range 4 { // a marker is removed two passes after the batches of its transaction
 		w.awaitCompaction(p)
 	}
 	w.Step("%v moves to broker 2", p)
@@ -99,7 +103,7 @@ func (w *harness) reassignCompacted(p *partition) {
 	w.checkFetch(p)
 	needed := func(all []protocol.ProducerState) []protocol.ProducerState {
 		for i := range all {
-			all[i].LastTimestamp, all[i].CoordinatorEpoch = 0, 0 // a marker that has them may be gone
+			all[i].LastTimestamp, all[i].CoordinatorEpoch = 0, 0 // the marker that held them may be gone
 		}
 		return all
 	}

@@ -1,6 +1,7 @@
 package transactions
 
-// This file has what consumers do with the groups whose offsets are committed in transactions. A group has one member at most.
+// This file has the consumer actions for groups whose offsets are committed in transactions. A
+// group has at most one member.
 
 import (
 	"fmt"
@@ -19,7 +20,7 @@ const (
 	consumer   groupType = "consumer"
 )
 
-// member is how a request names a member.
+// member is how a request identifies a member.
 type member struct {
 	id         string
 	instance   protocol.NullString
@@ -37,7 +38,8 @@ func (w *harness) createGroup(k groupType) *group {
 	return g
 }
 
-// join has the member join, or change its subscription. That brings a new generation. The member reads none of the scenario's topics.
+// join joins the member or changes its subscription, which starts a new generation. The member
+// subscribes to none of the scenario's topics.
 func (w *harness) join(g *group) {
 	w.Step("the member of %s joins", g.name)
 	w.serial++
@@ -70,7 +72,8 @@ func (w *harness) joinClassic(g *group, subscription string) {
 	}, txnCommitMemberVersion))
 }
 
-// randomMember draws how a producer names the member: rightly, not at all, or with a mistake.
+// randomMember returns how a producer identifies the member: correctly, not at all, or with an
+// error.
 func (w *harness) randomMember(g *group) member {
 	m := g.member
 	switch w.Below(10) {
@@ -95,7 +98,7 @@ func (w *harness) randomMember(g *group) member {
 	return m
 }
 
-// memberErrors returns the codes with which the group may refuse offsets in the name of a member, or nil.
+// memberErrors returns the errors with which the group may reject offsets for this member, or nil.
 func (g *group) memberErrors(m member) []protocol.Error {
 	switch {
 	case m == noMember:
@@ -112,10 +115,11 @@ func (g *group) memberErrors(m member) []protocol.Error {
 	return nil
 }
 
-// lastTopicNameVersion is the last version of OffsetCommit and OffsetFetch that names topics.
+// lastTopicNameVersion is the last version of OffsetCommit and OffsetFetch that identifies topics
+// by name.
 const lastTopicNameVersion = 9
 
-// commitOffset commits the offset of a drawn partition, outside of any transaction.
+// commitOffset commits the offset of a random partition, outside any transaction.
 func (w *harness) commitOffset(g *group) {
 	p, at := scenario.Pick(w, w.partitions...).topicPartition, w.randomPosition()
 	w.Step("%s commits %+v for %v", g.name, at, p)
@@ -128,10 +132,10 @@ func (w *harness) commitOffset(g *group) {
 	g.committed[p] = at
 }
 
-// deleteOffset deletes the offset of a drawn partition. The offsets that open transactions have for it go too.
+// deleteOffset deletes the offset of a random partition, including those in open transactions.
 func (w *harness) deleteOffset(g *group) {
 	if g.groupType == classic || g.groupType == memberless && len(g.committed) == 0 {
-		return // such a group is refused as a whole
+		return // the request fails as a whole for such a group
 	}
 	p := scenario.Pick(w, w.partitions...).topicPartition
 	w.Step("the offset of %s for %v is deleted", g.name, p)
@@ -143,13 +147,14 @@ func (w *harness) deleteOffset(g *group) {
 	g.pending = slices.DeleteFunc(g.pending, func(s pendingOffset) bool { return s.place == p })
 }
 
-// fetchedOffset is one row of an answer to OffsetFetch.
+// fetchedOffset is one partition of an OffsetFetch response.
 type fetchedOffset struct {
 	position
 	code protocol.Error
 }
 
-// checkOffsets fetches the group's offsets with RequireStable and without. A fetch that names no partitions brings those with a committed offset.
+// checkOffsets fetches the group's offsets with and without RequireStable. A fetch without
+// partitions returns those that have a committed offset.
 func (w *harness) checkOffsets(g *group) {
 	for _, stable := range []bool{true, false} {
 		want, named := make(map[topicPartition]fetchedOffset), !w.OneIn(3)
@@ -169,7 +174,7 @@ func (w *harness) checkOffsets(g *group) {
 	}
 }
 
-// fetchOffsets sends OffsetFetch, in the form for one group or in that for several.
+// fetchOffsets sends an OffsetFetch, in the single-group or the multi-group form.
 func (w *harness) fetchOffsets(g *group, named, stable bool) map[topicPartition]fetchedOffset {
 	const requireStableVersion = 7
 	requested := protocol.OffsetFetchRequestGroup{GroupId: g.name, MemberEpoch: -1}

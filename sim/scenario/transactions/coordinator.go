@@ -7,7 +7,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// coordinator is a walk through all requests of transactional producers.
+// coordinator is a random walk over all requests of transactional producers.
 func coordinator(r *scenario.Run) {
 	w := newHarness(r)
 	w.createTopic("left", 2)
@@ -31,7 +31,7 @@ func coordinator(r *scenario.Run) {
 	)
 }
 
-// bumpEpoch has a producer ask for its next epoch (KIP-360), at times twice, or with a timeout that is not allowed.
+// bumpEpoch requests a producer's next epoch (KIP-360), sometimes twice or with an invalid timeout.
 func (w *harness) bumpEpoch() {
 	t := w.randomTxnModel()
 	producer, timeoutMs := w.randomProducer(t), w.randomTimeout()
@@ -44,7 +44,7 @@ func (w *harness) bumpEpoch() {
 	}
 }
 
-// addSome adds or verifies drawn partitions, at times with a wrong one among them.
+// addSome adds or verifies random partitions, sometimes including an invalid one.
 func (w *harness) addSome() {
 	t := w.randomTxnModel()
 	var partitions []topicPartition
@@ -57,7 +57,8 @@ func (w *harness) addSome() {
 	w.addPartitions(t, w.randomProducer(t), !w.OneIn(3), scenario.Shuffled(w, partitions)...)
 }
 
-// writeWithoutAdding writes without adding partitions first. Some batches are repeated, out of order, or outside of the transaction.
+// writeWithoutAdding produces without adding partitions first. Some batches are duplicates, out of
+// order or non-transactional.
 func (w *harness) writeWithoutAdding() {
 	t := w.randomTxnModel()
 	producer := w.randomProducer(t)
@@ -68,7 +69,8 @@ func (w *harness) writeWithoutAdding() {
 	w.produce(t, scenario.Pick(w, w.randomOldProduceVersion(), w.randomNewProduceVersion()), writes...)
 }
 
-// endTwice repeats an EndTxn whose answer was lost, at times at another coordinator, or with the other outcome.
+// endTwice retries an EndTxn as if its response were lost, sometimes at a new coordinator or with
+// the opposite outcome.
 func (w *harness) endTwice() {
 	t := w.randomTxnModel()
 	e := w.randomEnd(w.currentProducer(t))
@@ -82,7 +84,8 @@ func (w *harness) endTwice() {
 	w.awaitComplete(t)
 }
 
-// endAndWrite has a producer of the newer protocol write as soon as EndTxn is answered. Its batch must wait for the markers.
+// endAndWrite produces under transaction version 2 as soon as EndTxn returns. The batch must wait
+// for the markers.
 func (w *harness) endAndWrite() {
 	t, p := w.randomTxnModel(), scenario.Pick(w, w.partitions...)
 	w.writeTransactional(t, p)
@@ -90,7 +93,8 @@ func (w *harness) endAndWrite() {
 	w.produce(t, w.randomNewProduceVersion(), w.randomBatch(p, t.current, true))
 }
 
-// sendZombieRequests has the latest zombie send a drawn request, at times just after it was replaced.
+// sendZombieRequests sends a random request from the latest zombie, sometimes right after it was
+// fenced.
 func (w *harness) sendZombieRequests() {
 	t, p := w.randomTxnModel(), scenario.Pick(w, w.partitions...)
 	if w.currentProducer(t); len(t.zombies) == 0 || w.OneIn(2) {
@@ -109,7 +113,8 @@ func (w *harness) sendZombieRequests() {
 	}
 }
 
-// deleteTopicInTransaction deletes a topic that is in a transaction, and at times makes a smaller one of that name. The transaction must end all the same.
+// deleteTopicInTransaction deletes a topic that is in a transaction, and sometimes recreates it
+// with fewer partitions. The transaction must still complete.
 func (w *harness) deleteTopicInTransaction() {
 	t, name := w.randomTxnModel(), fmt.Sprint(scenario.Pick(w, "early", "short"), w.Now())
 	w.MakeTopic(name, 2)
@@ -134,7 +139,8 @@ func (w *harness) sendInvalidRequests() {
 	expectError := func(broker int32, request protocol.Message, code protocol.Error) {
 		w.Expect(scenario.Ask[protocol.Message](w.To(broker), request, scenario.Latest), code)
 	}
-	home, ahead := w.leader(t.coordinatorPartition()), identity{producer.id, producer.epoch + 1} // as after a loss of the coordinator's records
+	// as after a loss of the coordinator's records
+	home, ahead := w.leader(t.coordinatorPartition()), identity{producer.id, producer.epoch + 1}
 	expectError(home, initRequest(t, ahead, w.randomTimeout()), protocol.ErrProducerFenced)
 	expectError(home, w.randomEnd(ahead).request(t), protocol.ErrProducerFenced)
 	expectError(home, initRequest(&txnModel{}, noProducer, w.randomTimeout()), protocol.ErrInvalidRequest)

@@ -1,6 +1,6 @@
 package transactions
 
-// This file compares what operators see of transactional ids with the model.
+// This file compares transactional IDs, as admin clients see them, with the model.
 
 import (
 	"fmt"
@@ -48,7 +48,7 @@ func (w *harness) checkTxnID(t *txnModel) {
 	scenario.Same(w.Run, "the partitions of "+t.name, partitions, t.partitions)
 }
 
-// pattern is a regular expression, with what it says of a transactional id as a whole.
+// pattern is a regular expression, with the expected result of matching a whole transactional ID.
 type pattern struct {
 	text    string
 	matches func(name string) bool
@@ -63,10 +63,10 @@ func (w *harness) randomPattern() pattern {
 	)
 }
 
-// unknownState is the name of no state.
+// unknownState is not the name of any transaction state.
 const unknownState = "Napping"
 
-// randomListRequest draws a ListTransactions with some of the filters that its version has.
+// randomListRequest returns a ListTransactions with some of the filters that its version supports.
 func (w *harness) randomListRequest(version int16) (*protocol.ListTransactionsRequest, pattern) {
 	request, p := protocol.NewListTransactionsRequest(), pattern{"", func(string) bool { return true }}
 	if w.OneIn(2) {
@@ -87,7 +87,8 @@ func (w *harness) randomListRequest(version int16) (*protocol.ListTransactionsRe
 	return request, p
 }
 
-// checkList asks all brokers for a list with drawn filters. Requires: the transactional ids were checked since they last changed.
+// checkList lists transactions on all brokers, with random filters. Requires: the transactional IDs
+// were checked since they last changed.
 func (w *harness) checkList() {
 	version := scenario.Pick[int16](w, 0, 1, 2, 2)
 	request, p := w.randomListRequest(version)
@@ -117,7 +118,7 @@ func (w *harness) checkList() {
 	}
 }
 
-// matchesFilter says whether a filter lets a value through. An empty one lets all through.
+// matchesFilter reports whether the value is in the filter. An empty filter matches everything.
 func matchesFilter[T comparable](filter []T, value T) bool {
 	return len(filter) == 0 || slices.Contains(filter, value)
 }

@@ -1,6 +1,7 @@
 package transactions
 
-// In this file a broker is lost while a transaction ends. Each broker keeps one partition alone, and all three keep another one.
+// In this file a broker fails while a transaction completes. Each broker has the only replica of
+// one partition, and another partition is replicated on all three.
 
 import (
 	"fmt"
@@ -11,7 +12,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// faultsSetup is a cluster whose controller outlasts any faults of its three brokers. At times coordinators wait only shortly for followers.
+// faultsSetup is a cluster whose controller survives any faults of its three brokers. Sometimes
+// coordinators have a short commit timeout.
 func faultsSetup(d *scenario.Draws) scenario.Setup {
 	s := scenario.Setup{Brokers: 4, Voters: 1, Apart: true}
 	if d.OneIn(5) {
@@ -20,7 +22,7 @@ func faultsSetup(d *scenario.Draws) scenario.Setup {
 	return s
 }
 
-// markerTime is long enough for markers to be written, and too short for brokers to miss each other.
+// markerTime is long enough to write markers, and too short for brokers to detect a failure.
 const markerTime = 300 * time.Millisecond
 
 func faults(r *scenario.Run) {
@@ -35,7 +37,8 @@ func faults(r *scenario.Run) {
 	w.createTxnIDs(1)
 	t, g := w.txnModels[0], w.createGroup(memberless)
 	all := []func(*txnModel){w.isolateCoordinator, w.stopPartitionLeader, w.delayMarkerCommit, w.crashWhileEnding}
-	if w.Setting("offsets.commit.timeout.ms") != "" { // after the other faults any request might time out, with an unknown outcome
+	// after the other faults any request might time out, with an unknown outcome
+	if w.Setting("offsets.commit.timeout.ms") != "" {
 		all = []func(*txnModel){w.delayPrepareCommit}
 	}
 	for _, fault := range scenario.Shuffled(w, all) {
@@ -52,17 +55,18 @@ func faults(r *scenario.Run) {
 	}
 }
 
-// partitionOnlyOn returns the partition that a broker keeps alone.
+// partitionOnlyOn returns the partition whose only replica is on the broker.
 func (w *harness) partitionOnlyOn(broker int32) *partition {
 	return w.partitions[1+slices.Index(w.Brokers(), broker)]
 }
 
-// otherBrokers returns the other two brokers, in a drawn order.
+// otherBrokers returns the other two brokers, in random order.
 func (w *harness) otherBrokers(broker int32) []int32 {
 	return scenario.Shuffled(w, slices.DeleteFunc(w.Brokers(), func(id int32) bool { return id == broker }))
 }
 
-// endOrFence has the producer end its transaction, or a new producer abort it. It returns the EndTxn, which in the second case is a zombie's.
+// endOrFence ends the transaction, or aborts it by starting a new producer. It returns the EndTxn,
+// which in the second case is a zombie's.
 func (w *harness) endOrFence(t *txnModel) endTxn {
 	e := w.randomEnd(t.current)
 	if w.OneIn(4) {
@@ -73,7 +77,8 @@ func (w *harness) endOrFence(t *txnModel) endTxn {
 	return e
 }
 
-// isolateCoordinator cuts the coordinator off, and has it decide what its successor never learns. Nothing may follow from that, not even in its own partition.
+// isolateCoordinator isolates the coordinator, and sends it requests that its successor never sees.
+// They must have no effect, even on the partitions that it leads.
 func (w *harness) isolateCoordinator(t *txnModel) {
 	coordinator, e := w.leader(t.coordinatorPartition()), w.randomEnd(t.current)
 	request, version := protocol.Message(e.request(t)), e.version
@@ -101,7 +106,8 @@ func (w *harness) isolateCoordinator(t *txnModel) {
 	w.endTransaction(t, e)
 }
 
-// stopPartitionLeader ends a transaction while one of its partitions has no leader. It must not be complete before that one is back.
+// stopPartitionLeader ends a transaction while one of its partitions has no leader. The transaction
+// must not complete until the leader is back.
 func (w *harness) stopPartitionLeader(t *txnModel) {
 	away := scenario.Pick(w, w.Brokers()...)
 	w.Step("broker %d ends", away)
@@ -124,7 +130,7 @@ func (w *harness) stopPartitionLeader(t *txnModel) {
 	w.endTransaction(t, e)
 }
 
-// awaitMarker waits until consumers of a partition are past the transaction.
+// awaitMarker waits until the partition's last stable offset is past the transaction.
 func (w *harness) awaitMarker(p *partition) {
 	w.Within(scenario.Patience, func() string {
 		if w.Offset(p.topic, p.index, scenario.End, true) <= p.end {
@@ -134,7 +140,8 @@ func (w *harness) awaitMarker(p *partition) {
 	})
 }
 
-// checkPrepared checks a transaction whose markers can't all be written. Producers must be told to try again.
+// checkPrepared checks a transaction whose markers cannot all be written. Producers must get a
+// retriable error.
 func (w *harness) checkPrepared(t *txnModel, e endTxn) {
 	w.Sleep(markerTime)
 	w.checkTxnID(t)
@@ -150,7 +157,8 @@ func (w *harness) checkPrepared(t *txnModel, e endTxn) {
 	w.checkTxnID(t)
 }
 
-// writeTooEarly sends the first batch of the next transaction. Older clients know only NOT_ENOUGH_REPLICAS as a reason to try again.
+// writeTooEarly sends the first batch of the next transaction. Older clients retry only on
+// NOT_ENOUGH_REPLICAS.
 func (w *harness) writeTooEarly(t *txnModel, p *partition) {
 	w.awaitMarker(p)
 	version, want := w.randomOldProduceVersion(), []protocol.Error{protocol.ErrNotEnoughReplicas}
@@ -161,7 +169,8 @@ func (w *harness) writeTooEarly(t *txnModel, p *partition) {
 	w.Expect(scenario.Ask[*protocol.ProduceResponse](w.To(w.leader(p.topicPartition)), w.produceRequest(t, w.randomBatch(p, t.current, true)), version), want...)
 }
 
-// delayMarkerCommit keeps a marker from one follower. Until the marker is committed, consumers and the coordinator must take the transaction for open.
+// delayMarkerCommit keeps a marker from reaching one follower. Until it is committed, consumers and
+// the coordinator must treat the transaction as open.
 func (w *harness) delayMarkerCommit(t *txnModel) {
 	p, coordinator := w.partitions[0], w.leader(t.coordinatorPartition())
 	others := w.otherBrokers(coordinator)
@@ -183,7 +192,8 @@ func (w *harness) delayMarkerCommit(t *txnModel) {
 	w.Mend()
 }
 
-// crashWhileEnding kills a broker just after EndTxn was sent. A decision that was acknowledged holds, and the producer may repeat its request.
+// crashWhileEnding kills a broker right after EndTxn is sent. An acknowledged outcome must hold,
+// and the producer may retry.
 func (w *harness) crashWhileEnding(t *txnModel) {
 	coordinator, epoch, e := w.leader(t.coordinatorPartition()), w.coordinatorEpoch(t), w.randomEnd(t.current)
 	lost := scenario.Pick(w, coordinator, scenario.Pick(w, w.Brokers()...))
@@ -198,7 +208,8 @@ func (w *harness) crashWhileEnding(t *txnModel) {
 	w.retryEnd(t, e, epoch, sent)
 }
 
-// delayPrepareCommit keeps a decision from one follower until EndTxn has timed out. The markers must go out when the decision is committed, and not before.
+// delayPrepareCommit keeps the Prepare record from reaching one follower until EndTxn has timed
+// out. The markers must be sent once that record is committed, and not before.
 func (w *harness) delayPrepareCommit(t *txnModel) {
 	coordinator, epoch, e := w.leader(t.coordinatorPartition()), w.coordinatorEpoch(t), w.randomEnd(t.current)
 	follower := w.otherBrokers(coordinator)[0]
@@ -211,7 +222,7 @@ func (w *harness) delayPrepareCommit(t *txnModel) {
 	w.retryEnd(t, e, epoch, sent)
 }
 
-// retryEnd sends an EndTxn again until it is acknowledged, and once more when the transaction is complete.
+// retryEnd retries an EndTxn until it succeeds, and once more after the transaction is complete.
 func (w *harness) retryEnd(t *txnModel, e endTxn, epoch int32, sent *scenario.Sent) {
 	w.Calm()
 	response, err := sent.Wait()

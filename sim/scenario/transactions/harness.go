@@ -18,7 +18,7 @@ const (
 	internalPartitions = 2
 )
 
-// topicPartition names a partition.
+// topicPartition identifies a partition.
 type topicPartition struct {
 	topic string
 	index int32
@@ -30,7 +30,8 @@ func comparePartitions(a, b topicPartition) int {
 	return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.index, b.index))
 }
 
-// partitionFor returns the partition of an internal topic that has a name in ASCII. Kafka goes by Java's hash of the name.
+// partitionFor returns the partition of an internal topic for an ASCII key. Kafka uses the key's
+// Java hash code.
 func partitionFor(topic, name string) topicPartition {
 	var hash int32
 	for _, c := range name {
@@ -39,20 +40,20 @@ func partitionFor(topic, name string) topicPartition {
 	return topicPartition{topic, max(hash, -hash) % internalPartitions}
 }
 
-// harness is the models of one play.
+// harness holds the models of one run.
 type harness struct {
 	*scenario.Run
 	partitions []*partition
 	txnModels  []*txnModel
 	groups     []*group
-	issuedIDs  map[int64]bool // the producer ids that the cluster has given out
-	serial     int            // counts records and offsets, so that each has a value of its own
+	issuedIDs  map[int64]bool // the producer IDs that the cluster has issued
+	serial     int            // counter for unique record values and offsets
 	stepStart  int64          // by the brokers' clocks
 }
 
 func newHarness(r *scenario.Run) *harness { return &harness{Run: r, issuedIDs: make(map[int64]bool)} }
 
-// trackTopic makes models of a new topic's partitions.
+// trackTopic creates the models of a new topic's partitions.
 func (w *harness) trackTopic(topic string) {
 	for index := range int32(w.Image().Topics.At(topic).Partitions.Len()) {
 		w.partitions = append(w.partitions, &partition{
@@ -61,18 +62,18 @@ func (w *harness) trackTopic(topic string) {
 	}
 }
 
-// createTopic makes a topic, and models of its partitions.
+// createTopic creates a topic and the models of its partitions.
 func (w *harness) createTopic(name string, partitions int, settings ...string) {
 	w.MakeTopic(name, int32(partitions), settings...)
 	w.trackTopic(name)
 }
 
-// randomNumber draws a number for a setting.
+// randomNumber returns one of the values, formatted for a config.
 func randomNumber(d scenario.Drawer, values ...int) string {
 	return strconv.Itoa(scenario.Pick(d, values...))
 }
 
-// intConfig returns the number that the brokers were started with, or the default.
+// intConfig returns the value of a static broker config, or the default.
 func (w *harness) intConfig(name string, otherwise int) int {
 	if n, err := strconv.Atoi(w.Setting(name)); err == nil {
 		return n
@@ -82,31 +83,32 @@ func (w *harness) intConfig(name string, otherwise int) int {
 
 func (w *harness) leader(p topicPartition) int32 { return w.Leader(p.topic, p.index) }
 
-// toLeader returns what finds the connection to a partition's leader.
+// toLeader returns a function that finds the connection to a partition's leader.
 func (w *harness) toLeader(p topicPartition) func() *scenario.Conn {
 	return func() *scenario.Conn { return w.To(w.leader(p)) }
 }
 
-// sendToCoordinator sends a request to the coordinator that leads a partition, and tries again until that one has read its log.
+// sendToCoordinator sends a request to the leader of an internal partition, and retries until it
+// has loaded.
 func sendToCoordinator[T protocol.Message](w *harness, at topicPartition, request protocol.Message, version int16) T {
 	return scenario.AskAgain[T](w.toLeader(at), request, version,
 		protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress)
 }
 
-// expectError reports a code that is none of the right ones.
+// expectError reports a violation unless got is one of the wanted codes.
 func (w *harness) expectError(what string, got protocol.Error, want ...protocol.Error) {
 	if !slices.Contains(want, got) {
 		w.Wrong("%s is answered with %v, and right is %v", what, got, want)
 	}
 }
 
-// action is one kind of steps in a walk.
+// action is a kind of step in a walk.
 type action struct {
 	weight int
 	run    func()
 }
 
-// randomWalk takes so many drawn steps. After each it checks the transactional ids, and one partition.
+// randomWalk takes random steps. After each it checks the transactional IDs and one partition.
 func (w *harness) randomWalk(steps int, actions ...action) {
 	var weighted []func()
 	for _, m := range actions {
@@ -120,10 +122,11 @@ func (w *harness) randomWalk(steps int, actions ...action) {
 	w.checkAll()
 }
 
-// disruptLeader gives a partition another leader, or has its leader lose its memory. Everything must be as it was.
+// disruptLeader changes a partition's leader, or makes the leader lose its in-memory state. Nothing
+// observable may change.
 func (w *harness) disruptLeader(p topicPartition) {
 	w.Step("the leader of %v is shaken", p)
-	w.Calm() // markers would be written again if the record that completes their transaction were lost
+	w.Calm() // markers would be rewritten if their transaction's Complete record were lost
 	if replicas := w.Partition(p.topic, p.index).ISR; len(replicas) > 1 && w.OneIn(2) {
 		w.Lead(p.topic, p.index, scenario.Pick(w, replicas...))
 		w.Calm()
@@ -133,7 +136,7 @@ func (w *harness) disruptLeader(p topicPartition) {
 	w.checkAfterRecovery()
 }
 
-// checkAfterRecovery checks everything after coordinators may have read their logs again.
+// checkAfterRecovery checks all state after coordinators may have reloaded their logs.
 func (w *harness) checkAfterRecovery() {
 	for _, t := range w.txnModels {
 		t.reload()

@@ -1,7 +1,7 @@
 package transactions
 
-// In this file partitions do not ask coordinators about batches, and the scenario writes the markers itself.
-// So transactions overlap in any way, and those that get no marker hang.
+// In this file partition verification is disabled, and the scenario writes the markers itself.
+// Transactions can therefore overlap in any way, and those without a marker hang.
 
 import (
 	"fmt"
@@ -11,7 +11,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// withoutVerification lets producers of the older protocol begin transactions that no coordinator knows.
+// withoutVerification lets old-protocol producers start transactions that no coordinator knows.
 func withoutVerification(s scenario.Setup) scenario.Setup {
 	return s.With("transaction.partition.verification.enable", "false")
 }
@@ -20,10 +20,11 @@ func markersSetup(d *scenario.Draws) scenario.Setup {
 	return withoutVerification(baseSetup(d)).With("transaction.max.timeout.ms", randomNumber(d, 5_000, 70_000))
 }
 
-// uncoordinatedTxnID is the transactional id of producers that have no coordinator.
+// uncoordinatedTxnID returns the transactional ID of producers that have no coordinator.
 func uncoordinatedTxnID() *txnModel { return &txnModel{name: "loose"} }
 
-// markers is a walk through overlapping transactions in one or two partitions with many segments.
+// markers is a random walk over overlapping transactions in one or two partitions with many
+// segments.
 func markers(r *scenario.Run) {
 	w := newHarness(r)
 	w.createTopic("values", w.Between(1, 2), "segment.ms", randomNumber(w, 5, 40, 1_000_000))
@@ -38,7 +39,8 @@ func markers(r *scenario.Run) {
 		action{2, func() { w.disruptLeader(choice().topicPartition) }},
 		action{1, func() { w.truncateMarkers(choice(), producers) }},
 	)
-	if len(w.Nodes()) == 1 || w.maxTimeout() < 60_000 && w.OneIn(2) { // minutes of three brokers are costly
+	// simulating three brokers for minutes is expensive
+	if len(w.Nodes()) == 1 || w.maxTimeout() < 60_000 && w.OneIn(2) {
 		w.hangTransactions(producers)
 	}
 	for _, producer := range producers {
@@ -64,11 +66,11 @@ func (w *harness) writeUncoordinated(p *partition, producer identity) {
 // marker is one marker in a WriteTxnMarkers.
 type marker struct {
 	txnOutcome
-	bumped     bool // under transaction.version 2, where each end has a new epoch
+	bumped     bool // under transaction.version 2, where every marker has a new epoch
 	partitions []*partition
 }
 
-// randomMarker draws a marker that a partition takes.
+// randomMarker returns a random marker that the partition accepts.
 func (w *harness) randomMarker(p *partition, producer identity) marker {
 	m := marker{txnOutcome{p.withCurrentEpoch(producer), w.OneIn(2), int32(w.Below(2))}, w.OneIn(3), []*partition{p}}
 	if k := p.producerStates[producer.id]; k != nil {
@@ -84,7 +86,8 @@ func (w *harness) endUncoordinated(p *partition, producer identity) {
 	w.writeMarkers(w.randomMarker(p, producer))
 }
 
-// writeIrregularMarkers sends one marker for each partition, or one for all. Their epochs may be too old. An operator's tool sends -1 for the coordinator's.
+// writeIrregularMarkers sends one marker per partition, or one for all. Their epochs may be stale.
+// Admin tools send -1 as the coordinator epoch.
 func (w *harness) writeIrregularMarkers(producers []identity) {
 	var all []marker
 	for _, p := range w.randomColocatedPartitions() {
@@ -100,11 +103,12 @@ func (w *harness) writeIrregularMarkers(producers []identity) {
 	w.writeMarkers(all...)
 }
 
-// validateMarker returns why a partition refuses a marker.
+// validateMarker returns the expected error for a marker.
 func (p *partition) validateMarker(m marker) protocol.Error {
 	switch k := p.producerStates[m.id]; {
 	case k == nil:
-	case m.epoch < k.epoch, m.bumped && p.hasOpenTransaction(m.identity): // the second is a late marker of the transaction before
+	// the second is a late marker of the previous transaction
+	case m.epoch < k.epoch, m.bumped && p.hasOpenTransaction(m.identity):
 		return protocol.ErrInvalidProducerEpoch
 	case m.coordinator >= 0 && m.coordinator < k.coordinatorEpoch:
 		return protocol.ErrTransactionCoordinatorFenced
@@ -127,7 +131,8 @@ func markersRequest(all ...marker) *protocol.WriteTxnMarkersRequest {
 	return request
 }
 
-// writeMarkers sends WriteTxnMarkers. Requires: the partitions have one leader, and each gets one marker.
+// writeMarkers sends WriteTxnMarkers. Requires: the partitions have the same leader, and each gets
+// one marker.
 func (w *harness) writeMarkers(all ...marker) {
 	w.Step("write the markers %+v", markersRequest(all...).Markers)
 	response := scenario.Ask[*protocol.WriteTxnMarkersResponse](w.To(w.leader(all[0].partitions[0].topicPartition)), markersRequest(all...), scenario.Latest)
@@ -143,13 +148,15 @@ func (w *harness) writeMarkers(all ...marker) {
 	}
 }
 
-// deleteRecords moves the start of a partition, mostly by a little. At times it lands on a marker, or just after one.
+// deleteRecords advances the log start offset, usually slightly. Sometimes it lands on a marker or
+// just after one.
 func (w *harness) deleteRecords(p *partition) {
 	to := p.start + int64(w.Below(int(p.end-p.start)/w.Between(1, 3)+1))
 	if len(p.aborted) > 0 && w.OneIn(2) {
 		to = max(p.start, scenario.Pick(w, p.aborted...).marker+int64(w.Between(-1, 1)))
 	}
-	// A replica begins anew if it lags behind the start, or is truncated to it. Then it rightly forgets the producers of deleted records.
+	// A replica resets its log if it lags behind the log start offset or is truncated to it. It
+	// then legitimately forgets the producers of deleted records.
 	if w.Calm(); len(w.Nodes()) > 1 {
 		to = max(p.start, min(to, p.end-1))
 	}
@@ -161,7 +168,8 @@ func (w *harness) deleteRecords(p *partition) {
 	p.start = to
 }
 
-// truncateMarkers has a leader begin, go on with and end transactions in a part of its log that it truncates later.
+// truncateMarkers starts, continues and ends transactions in a part of the leader's log that is
+// truncated later.
 func (w *harness) truncateMarkers(p *partition, producers []identity) {
 	var requests []protocol.Message
 	for _, producer := range scenario.Some(w, producers) {
@@ -175,14 +183,16 @@ func (w *harness) truncateMarkers(p *partition, producers []identity) {
 	w.writeToIsolatedLeader(p, requests)
 }
 
-// A leader aborts a transaction that no coordinator knows when it has been open for a minute longer than any may be. It looks once a minute.
+// A leader aborts a transaction that no coordinator knows once it has been open for a minute longer
+// than the maximum timeout. It checks once a minute.
 const (
 	hangMargin   = time.Minute
 	hangInterval = time.Minute
 )
 
-// hangTransactions leaves open a transaction whose producer no coordinator knows. The leader must abort it, neither early nor late. It must also abort
-// one in another partition whose producer is known, since the coordinator has no transaction there and will send no marker.
+// hangTransactions leaves open a transaction whose producer no coordinator knows. The leader must
+// abort it, neither early nor late. It must also abort one in another partition whose producer is
+// known, since the coordinator has no transaction there and will send no marker.
 func (w *harness) hangTransactions(producers []identity) {
 	p, unknown := w.partitions[0], producers[0]
 	for _, one := range w.partitions {
@@ -199,7 +209,7 @@ func (w *harness) hangTransactions(producers []identity) {
 		hanging[other] = known
 	}
 	w.writeUncoordinated(p, unknown)
-	if len(w.Nodes()) == 1 && w.OneIn(2) { // the time of the producer's next transaction begins anew
+	if len(w.Nodes()) == 1 && w.OneIn(2) { // the clock restarts for the producer's next transaction
 		w.Sleep(hangInterval)
 		w.endUncoordinated(p, unknown)
 		w.writeUncoordinated(p, unknown)

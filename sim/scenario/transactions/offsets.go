@@ -1,7 +1,8 @@
 package transactions
 
-// The model of a group knows its committed offsets, those that wait for the end of a transaction, and in which order all were written.
-// Of two offsets for one partition the one counts that was written later, whenever its transaction ends.
+// The model of a group tracks its committed offsets, those pending in transactions, and the order
+// in which they were written. Of two offsets for a partition, the one written later wins,
+// regardless of when its transaction ends.
 
 import (
 	"fmt"
@@ -20,7 +21,7 @@ type group struct {
 	pending   []pendingOffset
 }
 
-// position is a committed offset. Offsets rise in the order in which they are written.
+// position is a committed offset. Offsets increase in the order in which they are written.
 type position struct {
 	offset   int64
 	epoch    int32
@@ -49,7 +50,7 @@ func (g *group) endTransaction(producer int64, commits bool) {
 	g.pending = slices.DeleteFunc(g.pending, func(s pendingOffset) bool { return s.producer == producer })
 }
 
-// maxMetadataBytes is offset.metadata.max.bytes in the scenario about offsets.
+// maxMetadataBytes is offset.metadata.max.bytes in the offsets scenario.
 const maxMetadataBytes = 12
 
 func offsetsSetup(d *scenario.Draws) scenario.Setup {
@@ -57,13 +58,14 @@ func offsetsSetup(d *scenario.Draws) scenario.Setup {
 		"group.consumer.session.timeout.ms", "600000", "group.consumer.max.session.timeout.ms", "600000")
 }
 
-// offsets is a walk in which producers and consumers commit offsets for the same few partitions.
+// offsets is a random walk in which producers and consumers commit offsets for the same few
+// partitions.
 func offsets(r *scenario.Run) {
 	w := newHarness(r)
 	w.createTopic("left", 2)
 	w.createTopic("right", 1)
 	w.createTxnIDs(2)
-	if t := w.randomTxnModel(); w.OneIn(3) { // the first request about any group makes the topic of offsets
+	if t := w.randomTxnModel(); w.OneIn(3) { // the first request for any group creates __consumer_offsets
 		w.addOffsets(t, w.currentProducer(t), &group{name: "first"})
 	}
 	for _, k := range scenario.Shuffled(w, []groupType{memberless, classic, consumer})[:2] {
@@ -104,7 +106,8 @@ func (w *harness) addOffsets(t *txnModel, producer identity, g *group) {
 	w.Expect(response, errorForVersion(t.addOrVerify(producer, g.coordinatorPartition(), true, start), version, producerFencedVersion))
 }
 
-// writeLateMarker sends the group's partition a marker of the transaction before an open one. The open one must go on.
+// writeLateMarker sends the group's partition a marker of the previous transaction. The open
+// transaction must be unaffected.
 func (w *harness) writeLateMarker(g *group) {
 	for _, t := range w.txnModels {
 		if slices.ContainsFunc(g.pending, func(s pendingOffset) bool { return s.producer == t.current.id }) {
@@ -118,17 +121,19 @@ func (w *harness) writeLateMarker(g *group) {
 	}
 }
 
-// The versions of TxnOffsetCommit from which on it has leader epochs, names a member, and adds the group to the transaction.
+// The first versions of TxnOffsetCommit that have leader epochs, identify a member, and add the
+// group to the transaction implicitly.
 const (
 	txnCommitLeaderEpochVersion = 2
 	txnCommitMemberVersion      = 3
 	txnCommitImplicitAddVersion = 5
 )
 
-// txnCommitAbortableVersion is the first version of TxnOffsetCommit that knows TRANSACTION_ABORTABLE.
+// txnCommitAbortableVersion is the first version of TxnOffsetCommit that supports
+// TRANSACTION_ABORTABLE.
 const txnCommitAbortableVersion = 4
 
-// txnOffsetCommit is a TxnOffsetCommit.
+// txnOffsetCommit describes a TxnOffsetCommit request.
 type txnOffsetCommit struct {
 	who     identity
 	as      member
@@ -136,7 +141,8 @@ type txnOffsetCommit struct {
 	rows    []pendingOffset
 }
 
-// txnCommitSome has a drawn producer commit offsets in its transaction. Some rows are wrong, and some producers do not add the group first.
+// txnCommitSome commits offsets in a random producer's transaction. Some partitions are invalid,
+// and some producers do not add the group first.
 func (w *harness) txnCommitSome(g *group) {
 	t := w.randomTxnModel()
 	s := txnOffsetCommit{who: w.randomProducer(t), as: noMember, version: scenario.Pick(w, int16(w.Below(txnCommitImplicitAddVersion)), txnCommitImplicitAddVersion-1, txnCommitImplicitAddVersion)}
@@ -159,7 +165,7 @@ func (w *harness) txnCommitSome(g *group) {
 	w.txnCommit(t, g, s)
 }
 
-// txnCommitOne has a producer of the newer protocol commit an offset in its transaction.
+// txnCommitOne commits one offset in a transaction, under transaction version 2.
 func (w *harness) txnCommitOne(t *txnModel, g *group, p topicPartition) {
 	producer := w.currentProducer(t)
 	w.txnCommit(t, g, txnOffsetCommit{producer, noMember, txnCommitImplicitAddVersion, []pendingOffset{{producer.id, p, w.randomPosition()}}})
@@ -205,7 +211,7 @@ func (w *harness) txnCommit(t *txnModel, g *group, s txnOffsetCommit) {
 	}
 }
 
-// expectedTxnCommitErrors returns the codes that are right for one row of a TxnOffsetCommit.
+// expectedTxnCommitErrors returns the acceptable codes for one partition of a TxnOffsetCommit.
 func (w *harness) expectedTxnCommitErrors(t *txnModel, g *group, s txnOffsetCommit, row pendingOffset) []protocol.Error {
 	if w.Partition(row.place.topic, row.place.index) == nil {
 		return []protocol.Error{protocol.ErrUnknownTopicOrPartition}
@@ -222,7 +228,8 @@ func (w *harness) expectedTxnCommitErrors(t *txnModel, g *group, s txnOffsetComm
 	default:
 		return []protocol.Error{code}
 	}
-	// An earlier member epoch is checked for each valid row (KIP-1251). The member owns no partition, so any such row fails the request.
+	// An earlier member epoch is checked for each valid partition (KIP-1251). The member owns none,
+	// so any such partition fails the request.
 	isEarlier := g.groupType == consumer && s.as.id == g.member.id && s.as.generation < g.member.generation
 	hasValidRow := slices.ContainsFunc(s.rows, func(other pendingOffset) bool {
 		return w.Partition(other.place.topic, other.place.index) != nil && len(other.metadata) <= maxMetadataBytes

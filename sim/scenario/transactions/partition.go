@@ -1,7 +1,8 @@
 package transactions
 
-// The model of a partition knows every batch that was appended, where the log starts, and which transactions were aborted.
-// Of each producer it knows the epoch, the last five batches, the last marker, and where its open transaction begins.
+// The model of a partition tracks every appended batch, the log start offset and the aborted
+// transactions. For each producer it tracks the epoch, the last five batches, the last marker and
+// the first offset of its open transaction.
 
 import (
 	"encoding/binary"
@@ -21,18 +22,20 @@ type partition struct {
 	start, end     int64
 	aborted        []abortedTxn
 	producerStates map[int64]*producerState
-	compacted      bool // batches may be gone
+	compacted      bool // compaction may have removed batches
 	attempts       map[identity]firstSequenceAttempt
 }
 
-// firstSequenceAttempt has the lowest sequences with which a producer that the partition does not know has tried to
-// begin a transaction. Only the leader that saw an attempt remembers it, and only until it restarts.
+// firstSequenceAttempt holds the lowest sequences with which a producer that the partition does not
+// know has tried to start a transaction. Only the leader that saw an attempt remembers it, and only
+// until it restarts.
 type firstSequenceAttempt struct {
 	ever   int32
 	recent int32 // since the last restart or leader change; math.MaxInt32 if there was no attempt
 }
 
-// recordAttempt records that the leader asks the coordinator about a transaction that begins at sequence.
+// recordAttempt records that the leader verifies a transaction that starts at sequence with the
+// coordinator.
 func (p *partition) recordAttempt(producer identity, sequence int32) {
 	a, ok := p.attempts[producer]
 	if !ok {
@@ -41,8 +44,8 @@ func (p *partition) recordAttempt(producer identity, sequence int32) {
 	p.attempts[producer] = firstSequenceAttempt{min(a.ever, sequence), min(a.recent, sequence)}
 }
 
-// overtakes reports whether the batch must be rejected, and whether it may be, because an earlier batch
-// of its producer was rejected and will be retried.
+// overtakes reports whether the batch must be rejected, and whether it may be, because an earlier
+// batch of its producer was rejected and will be retried.
 func (p *partition) overtakes(b *scenario.Batch) (must, may bool) {
 	a, ok := p.attempts[identityOf(b)]
 	if !ok || p.producerStates[b.Producer.ID] != nil {
@@ -51,24 +54,25 @@ func (p *partition) overtakes(b *scenario.Batch) (must, may bool) {
 	return b.Producer.Sequence > a.recent, b.Producer.Sequence > a.ever
 }
 
-// abortedTxn is a transaction that has records in the partition, and an abort marker.
+// abortedTxn is a transaction with records and an abort marker in the partition.
 type abortedTxn struct{ producer, first, marker int64 }
 
-// producerState is what a partition remembers of a producer.
+// producerState is a partition's state for one producer.
 type producerState struct {
 	epoch            int16
 	window           []*scenario.Batch // of this epoch, oldest first
 	markerTimestamp  int64             // the time of its last marker, or -1
-	coordinatorEpoch int32             // the coordinator's epoch in that marker, or -1
-	openTxnOffset    int64             // where its open transaction begins, or -1
+	coordinatorEpoch int32             // the coordinator epoch in that marker, or -1
+	openTxnOffset    int64             // the first offset of its open transaction, or -1
 }
 
-// sequenceAfter returns the sequence that comes so many records later. After the greatest one comes 0.
+// sequenceAfter returns the sequence after the given number of records, wrapping around to 0.
 func sequenceAfter(sequence int32, records int) int32 {
 	return int32((int64(sequence) + int64(records)) & math.MaxInt32)
 }
 
-// last returns the sequence of the producer's newest record, and the time of its last sign of life. Each is -1 if there is none.
+// last returns the sequence of the producer's newest record, and the time of its last batch or
+// marker. Each is -1 if there is none.
 func (k *producerState) last() (sequence int32, at int64) {
 	if len(k.window) == 0 {
 		return -1, k.markerTimestamp
@@ -77,7 +81,7 @@ func (k *producerState) last() (sequence int32, at int64) {
 	return sequenceAfter(b.Producer.Sequence, len(b.Records)-1), max(b.MaxTime, k.markerTimestamp)
 }
 
-// nextSequence returns the sequence with which a producer goes on.
+// nextSequence returns a producer's next sequence.
 func (p *partition) nextSequence(producer identity) int32 {
 	k := p.producerStates[producer.id]
 	if k == nil {
@@ -90,13 +94,14 @@ func (p *partition) nextSequence(producer identity) int32 {
 	return sequenceAfter(last, 1)
 }
 
-// hasOpenTransaction says whether a producer has a transaction open in its epoch.
+// hasOpenTransaction reports whether a producer has an open transaction in its epoch.
 func (p *partition) hasOpenTransaction(producer identity) bool {
 	k := p.producerStates[producer.id]
 	return k != nil && k.openTxnOffset >= 0 && k.epoch == producer.epoch
 }
 
-// validateBatch returns the batch that a producer's batch repeats, or why it is refused. An unknown producer may begin with any sequence.
+// validateBatch returns the batch that b duplicates, or the expected error. An unknown producer may
+// start with any sequence.
 func (p *partition) validateBatch(b *scenario.Batch) (repeated *scenario.Batch, code protocol.Error) {
 	producer := identityOf(b)
 	k := p.producerStates[producer.id]
@@ -120,7 +125,7 @@ func (p *partition) validateBatch(b *scenario.Batch) (repeated *scenario.Batch, 
 	return nil, protocol.ErrNone
 }
 
-// append gives a batch or a marker the next offsets.
+// append assigns the next offsets to a batch or marker.
 func (p *partition) append(b *scenario.Batch) {
 	b.First = p.end
 	for i := range b.Records {
@@ -152,7 +157,6 @@ func (p *partition) append(b *scenario.Batch) {
 	k.window = append(k.window[max(0, len(k.window)-windowBatches+1):], b)
 }
 
-// lastStableOffset returns the last stable offset.
 func (p *partition) lastStableOffset() int64 {
 	end := p.end
 	for _, k := range p.producerStates {
@@ -163,7 +167,7 @@ func (p *partition) lastStableOffset() int64 {
 	return max(end, p.start)
 }
 
-// committed returns the records that a consumer of committed records gets, if none was deleted.
+// committed returns the records that a read_committed consumer receives if none was deleted.
 func (p *partition) committed() (records []scenario.Record) {
 	stable := p.lastStableOffset()
 	for _, b := range p.batches {
@@ -177,7 +181,7 @@ func (p *partition) committed() (records []scenario.Record) {
 	return records
 }
 
-// identityOf returns who wrote a batch.
+// identityOf returns the producer of a batch.
 func identityOf(b *scenario.Batch) identity {
 	if b.Producer == nil {
 		return noProducer
@@ -185,7 +189,7 @@ func identityOf(b *scenario.Batch) identity {
 	return identity{b.Producer.ID, b.Producer.Epoch}
 }
 
-// coordinatorEpochOf returns the coordinator's epoch in a marker.
+// coordinatorEpochOf returns the coordinator epoch of a marker.
 func coordinatorEpochOf(marker *scenario.Batch) int32 {
 	return int32(binary.BigEndian.Uint32(marker.Records[0].Value[2:]))
 }

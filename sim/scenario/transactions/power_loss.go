@@ -21,12 +21,13 @@ type pipeline struct {
 }
 
 const (
-	pipelineName       = "pipeline" // of the topic, the group and the transactional id
+	pipelineName       = "pipeline" // of the topic, the group and the transactional ID
 	pipelinePartitions = 2
 )
 
-// powerLoss cuts the power of all brokers under durability=replicated, during and after transactions
-// that share their partitions with plain large appends. No part of a transaction may be lost.
+// powerLoss cuts the power of all brokers under durability=replicated, during and after
+// transactions that share their partitions with plain large appends. No part of a transaction may
+// be lost.
 func powerLoss(r *scenario.Run) {
 	r.MakeTopic(pipelineName, pipelinePartitions)
 	r.Coordinator(scenario.OfGroup, pipelineName)
@@ -43,7 +44,7 @@ func powerLoss(r *scenario.Run) {
 			r.LosePower()
 		}
 		p.commit()
-		// Unsynced plain records may be lost, which the invariants about replicas do not allow for.
+		// Unsynced plain records may be lost, which the replica invariants do not allow for.
 		if len(r.Nodes()) == 1 {
 			p.writePlain()
 		}

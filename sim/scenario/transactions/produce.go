@@ -1,6 +1,6 @@
 package transactions
 
-// This file sends batches, and judges the answers to Produce.
+// This file sends batches and checks the Produce responses.
 
 import (
 	"cmp"
@@ -13,19 +13,21 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The versions of Produce from which on a client knows TRANSACTION_ABORTABLE, and leaves it to brokers to add partitions (KIP-890).
+// The first versions of Produce that support TRANSACTION_ABORTABLE, and that add partitions to the
+// transaction implicitly (KIP-890).
 const (
 	produceAbortableVersion   = 11
 	produceImplicitAddVersion = 12
 )
 
-// partitionBatch is one row of a Produce.
+// partitionBatch is one partition's batch in a Produce request.
 type partitionBatch struct {
 	partition *partition
 	batch     *scenario.Batch
 }
 
-// randomBatch draws the batch with which a producer goes on. An unknown producer may begin just before its sequences wrap around.
+// randomBatch returns a producer's next batch. An unknown producer may start just before its
+// sequence wraps around.
 func (w *harness) randomBatch(p *partition, producer identity, transactional bool) partitionBatch {
 	b := &scenario.Batch{Transactional: transactional}
 	for range w.Between(1, 3) {
@@ -42,7 +44,8 @@ func (w *harness) randomBatch(p *partition, producer identity, transactional boo
 	return partitionBatch{p, b}
 }
 
-// randomIrregularBatch draws a batch that repeats one of the producer's last seven, at times with another length, or whose sequence is off by one.
+// randomIrregularBatch returns a duplicate of one of the producer's last seven batches, sometimes
+// with a different length, or a batch whose sequence is off by one.
 func (w *harness) randomIrregularBatch(p *partition, producer identity, transactional bool) partitionBatch {
 	one := w.randomBatch(p, producer, transactional)
 	own := slices.DeleteFunc(slices.Clone(p.batches), func(b *scenario.Batch) bool { return b.Control || identityOf(b) != producer })
@@ -58,7 +61,8 @@ func (w *harness) randomIrregularBatch(p *partition, producer identity, transact
 	return one
 }
 
-// produceRequest returns a request with these rows. Requires: their partitions have one leader.
+// produceRequest returns a request with these batches. Requires: their partitions have the same
+// leader.
 func (w *harness) produceRequest(t *txnModel, writes ...partitionBatch) *protocol.ProduceRequest {
 	var request *protocol.ProduceRequest
 	for _, one := range writes {
@@ -77,7 +81,8 @@ func (w *harness) produceRequest(t *txnModel, writes ...partitionBatch) *protoco
 	return request
 }
 
-// produce sends rows until the leader has reached the coordinator, and judges the answer. t is nil for batches outside of transactions.
+// produce sends batches, retrying until the leader has reached the coordinator, and checks the
+// response. t is nil for non-transactional batches.
 func (w *harness) produce(t *txnModel, version int16, writes ...partitionBatch) {
 	for _, one := range writes {
 		w.Step("%+v writes %d records to %v in version %d", one.batch.Producer, len(one.batch.Records), one.partition, version)
@@ -85,7 +90,7 @@ func (w *harness) produce(t *txnModel, version int16, writes ...partitionBatch) 
 	w.stepStart = w.Wall()
 	response := scenario.AskAgain[*protocol.ProduceResponse](w.toLeader(writes[0].partition.topicPartition), w.produceRequest(t, writes...), version,
 		protocol.ErrNotEnoughReplicas, protocol.ErrConcurrentTransactions)
-	if t != nil && t.isPrepared() { // the batch has waited for that
+	if t != nil && t.isPrepared() { // the batch has waited for the transaction to complete
 		w.awaitComplete(t)
 	}
 	w.checkProduceResponse(t, version, response, writes...)
@@ -123,7 +128,8 @@ func (w *harness) checkProduceResponse(t *txnModel, version int16, response *pro
 	}
 }
 
-// verificationError returns the code for the first batch of a transaction in a partition. The leader asks the coordinator about that batch.
+// verificationError returns the expected code for a transaction's first batch in a partition, which
+// the leader verifies with the coordinator.
 func (w *harness) verificationError(t *txnModel, version int16, one partitionBatch) protocol.Error {
 	if version < produceImplicitAddVersion && w.Setting("transaction.partition.verification.enable") == "false" {
 		return protocol.ErrNone
@@ -143,18 +149,19 @@ func (w *harness) verificationError(t *txnModel, version int16, one partitionBat
 	return code
 }
 
-// randomOldProduceVersion draws a version of Produce whose clients add partitions themselves.
+// randomOldProduceVersion returns a version of Produce whose clients add partitions explicitly.
 func (w *harness) randomOldProduceVersion() int16 {
 	return scenario.Pick(w, int16(w.Between(3, produceAbortableVersion)), produceAbortableVersion-1, produceAbortableVersion)
 }
 
-// randomNewProduceVersion draws a version of Produce whose clients do not.
+// randomNewProduceVersion returns a version of Produce that adds partitions implicitly.
 func (w *harness) randomNewProduceVersion() int16 {
 	return produceImplicitAddVersion + int16(w.Below(2))
 }
 
-// writeToIsolatedLeader cuts a partition's leader off, and sends it requests that no other replica gets. The leader truncates them when it is back.
-// Then it leads again, and must know nothing of them.
+// writeToIsolatedLeader isolates a partition's leader, and sends it requests that are never
+// replicated. The broker truncates them when it is back. It then leads again, and must have no
+// trace of them.
 func (w *harness) writeToIsolatedLeader(p *partition, requests []protocol.Message) {
 	if len(w.Partition(p.topic, p.index).ISR) < 3 {
 		return
@@ -175,8 +182,8 @@ func (w *harness) writeToIsolatedLeader(p *partition, requests []protocol.Messag
 	w.checkAfterRecovery()
 }
 
-// healIsolatedBroker waits until the broker that is cut off has been replaced, and lets it come back, at times in a new process.
-// None of the requests to it may have gone well.
+// healIsolatedBroker waits until the isolated broker has been replaced as leader, and reconnects
+// it, sometimes after a restart. None of the requests sent to it may have succeeded.
 func (w *harness) healIsolatedBroker(broker int32, sent []*scenario.Sent) {
 	w.Settle()
 	crashes := w.OneIn(3)
@@ -185,7 +192,9 @@ func (w *harness) healIsolatedBroker(broker int32, sent []*scenario.Sent) {
 	}
 	if w.Mend(); crashes {
 		w.Start(broker)
-		w.Sleep(4 * time.Second) // followers wait so long for answers from the old process, and would fall out of sync
+		// followers wait this long for responses from the old process, and would drop out of the
+		// ISR
+		w.Sleep(4 * time.Second)
 	}
 	w.Calm()
 	for _, s := range sent {

@@ -1,6 +1,6 @@
 package transactions
 
-// This file has what producers do in several scenarios.
+// This file has the producer actions that several scenarios share.
 
 import (
 	"slices"
@@ -15,7 +15,7 @@ import (
 // appendTime is long enough for a broker to append a batch.
 const appendTime = 20 * time.Millisecond
 
-// newProducers asks one broker for so many producer ids at once.
+// newProducers requests count producer IDs from one broker concurrently.
 func (w *harness) newProducers(count int) (all []identity) {
 	w.Step("%d producers ask for ids", count)
 	broker := scenario.Pick(w, w.Serving()...)
@@ -38,7 +38,8 @@ func (w *harness) newProducers(count int) (all []identity) {
 	return all
 }
 
-// createTxnIDs makes models of so many transactional ids. In half of the plays the first ones have nearly used up their epochs.
+// createTxnIDs creates the models of count transactional IDs. In half of the runs, the first ones
+// have nearly exhausted their epochs.
 func (w *harness) createTxnIDs(count int) {
 	for _, name := range scenario.Shuffled(w, []string{"pay", "pay-1", "pay-2", "repay", "ship"})[:count] {
 		w.txnModels = append(w.txnModels, newTxnModel(name))
@@ -55,7 +56,8 @@ func (w *harness) createTxnIDs(count int) {
 	w.checkTxnIDs()
 }
 
-// injectTxnRecord writes the record of a transactional id into the coordinator's log, as a repair tool does. It counts when the log is read again.
+// injectTxnRecord writes a transactional ID's record into the coordinator's log, as a repair tool
+// would. It takes effect when the log is reloaded.
 func (w *harness) injectTxnRecord(t *txnModel, producer identity) {
 	w.Step("%s belongs to %+v", t.name, producer)
 	t.replace(producer, noProducer)
@@ -67,10 +69,10 @@ func (w *harness) injectTxnRecord(t *txnModel, producer identity) {
 	w.Expect(scenario.Ask[*protocol.ProduceResponse](tool, w.ProduceRequest(stateTopic, t.coordinatorPartition().index, b.Bytes()), scenario.Latest))
 }
 
-// randomTimeout draws a timeout that no walk reaches, up to the greatest that is allowed.
+// randomTimeout returns a timeout that no walk reaches, up to the maximum allowed.
 func (w *harness) randomTimeout() int32 { return w.maxTimeout() - int32(w.Below(3)) }
 
-// currentProducer returns the producer that has a transactional id. If none has it, one takes it.
+// currentProducer returns the producer that owns a transactional ID, initializing one if needed.
 func (w *harness) currentProducer(t *txnModel) identity {
 	if !t.hasProducer {
 		w.initProducer(t, noProducer, w.randomTimeout())
@@ -78,7 +80,8 @@ func (w *harness) currentProducer(t *txnModel) identity {
 	return t.current
 }
 
-// randomProducer draws the producer that has a transactional id, or at times a zombie. Recent zombies are likelier.
+// randomProducer returns the producer that owns a transactional ID, or sometimes a zombie. Recent
+// zombies are more likely.
 func (w *harness) randomProducer(t *txnModel) identity {
 	if len(t.zombies) > 0 && w.OneIn(5) {
 		return t.zombies[max(0, len(t.zombies)-scenario.Pick(w, 1, 1, 2, 3))]
@@ -88,14 +91,14 @@ func (w *harness) randomProducer(t *txnModel) identity {
 
 func (w *harness) randomTxnModel() *txnModel { return scenario.Pick(w, w.txnModels...) }
 
-// randomColocatedPartitions draws partitions that have one leader.
+// randomColocatedPartitions returns random partitions with the same leader.
 func (w *harness) randomColocatedPartitions() []*partition {
 	some := scenario.Some(w, w.partitions)
 	leader := w.leader(some[0].topicPartition)
 	return slices.DeleteFunc(some, func(p *partition) bool { return w.leader(p.topicPartition) != leader })
 }
 
-// writeTransactional writes to partitions that have one leader, as a client of either protocol does.
+// writeTransactional writes to partitions with the same leader, under either transaction version.
 func (w *harness) writeTransactional(t *txnModel, partitions ...*partition) {
 	producer, version := w.currentProducer(t), w.randomNewProduceVersion()
 	var writes []partitionBatch
@@ -115,13 +118,14 @@ func (w *harness) writeTransactional(t *txnModel, partitions ...*partition) {
 	w.produce(t, version, writes...)
 }
 
-// endAndComplete has a drawn producer end the transaction, and waits until that is complete.
+// endAndComplete ends the transaction as a random producer, and waits until it is complete.
 func (w *harness) endAndComplete(t *txnModel) {
 	w.endTransaction(t, w.randomEnd(w.randomProducer(t)))
 	w.awaitComplete(t)
 }
 
-// replaceProducer starts a new producer with a transactional id. If a transaction is open, that is only aborted.
+// replaceProducer starts a new producer with a transactional ID. If a transaction is open, this
+// only aborts it.
 func (w *harness) replaceProducer(t *txnModel) {
 	w.initProducer(t, noProducer, w.randomTimeout())
 	w.awaitComplete(t)

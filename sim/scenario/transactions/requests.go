@@ -1,6 +1,6 @@
 package transactions
 
-// This file sends the requests of a transactional producer to its coordinator, and judges the answers.
+// This file sends a transactional producer's requests to its coordinator, and checks the responses.
 
 import (
 	"fmt"
@@ -10,19 +10,19 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The versions from which on requests have a feature.
+// The first request versions with each feature.
 const (
 	producerFencedVersion       = 2 // PRODUCER_FENCED, in most requests
-	initProducerIdentityVersion = 3 // InitProducerId names the producer that asks
+	initProducerIdentityVersion = 3 // InitProducerId carries the current producer ID and epoch
 	initProducerFencedVersion   = 4
-	batchedAddVersion           = 4 // AddPartitionsToTxn has the form in which brokers send it
-	epochBumpVersion            = 5 // EndTxn gives the producer a new epoch
+	batchedAddVersion           = 4 // AddPartitionsToTxn has the batched form that brokers send
+	epochBumpVersion            = 5 // EndTxn bumps the producer epoch
 )
 
 // defaultMaxTimeout is the default of transaction.max.timeout.ms.
 const defaultMaxTimeout = 900_000
 
-// errorForVersion returns a code as a version of a request has it.
+// errorForVersion returns the code that a request version uses for an error.
 func errorForVersion(code protocol.Error, version, since int16) protocol.Error {
 	if code == protocol.ErrProducerFenced && version < since {
 		return protocol.ErrInvalidProducerEpoch
@@ -34,12 +34,12 @@ func (w *harness) maxTimeout() int32 {
 	return int32(w.intConfig("transaction.max.timeout.ms", defaultMaxTimeout))
 }
 
-// coordinatorEpoch returns the leader epoch of the partition that has a transactional id.
+// coordinatorEpoch returns the leader epoch of a transactional ID's partition.
 func (w *harness) coordinatorEpoch(t *txnModel) int32 {
 	return int32(w.Partition(stateTopic, t.coordinatorPartition().index).LeaderEpoch)
 }
 
-// checkNewProducerID checks that an answer has a producer id that nobody had, with epoch 0.
+// checkNewProducerID checks that a response has an unused producer ID with epoch 0.
 func (w *harness) checkNewProducerID(producer identity) identity {
 	if producer.id < 0 || producer.epoch != 0 || w.issuedIDs[producer.id] {
 		w.Wrong("a producer gets %+v, and right is an id that nobody had, with epoch 0", producer)
@@ -48,7 +48,8 @@ func (w *harness) checkNewProducerID(producer identity) identity {
 	return producer
 }
 
-// checkNextIdentity checks the identity that follows the current one: the next epoch, or a new producer id if there is no next epoch.
+// checkNextIdentity checks the identity that follows the current one: the next epoch, or a new
+// producer ID if the epochs are exhausted.
 func (w *harness) checkNextIdentity(t *txnModel, got identity) identity {
 	if t.current == noProducer || t.current.epoch >= maxProducerEpoch {
 		return w.checkNewProducerID(got)
@@ -57,8 +58,8 @@ func (w *harness) checkNextIdentity(t *txnModel, got identity) identity {
 	return got
 }
 
-// checkRetry checks the identity in the response to a retry: the current one, or a new producer id if
-// the coordinator's abort took the last epoch.
+// checkRetry checks the identity in the response to a retry: the current one, or a new producer ID
+// if the coordinator's abort used the last epoch.
 func (w *harness) checkRetry(t *txnModel, request string, got identity) {
 	if t.current.epoch > maxProducerEpoch {
 		t.current = w.checkNewProducerID(got)
@@ -71,7 +72,8 @@ func initRequest(t *txnModel, producer identity, timeoutMs int32) *protocol.Init
 	return &protocol.InitProducerIdRequest{TransactionalId: protocol.String(t.name), TransactionTimeoutMs: timeoutMs, ProducerId: producer.id, ProducerEpoch: producer.epoch}
 }
 
-// initProducer sends InitProducerId. A new producer is nobody. If that aborts a transaction, the caller completes it.
+// initProducer sends InitProducerId, with noProducer for a new producer. If that aborts a
+// transaction, the caller must complete it.
 func (w *harness) initProducer(t *txnModel, producer identity, timeoutMs int32) {
 	request := initRequest(t, producer, timeoutMs)
 	version := w.Version(request, 0, scenario.Latest)
@@ -106,7 +108,7 @@ func (w *harness) initProducer(t *txnModel, producer identity, timeoutMs int32) 
 	t.state, t.timeoutMs, t.startTime, t.isStartEstimated, t.endBumped = empty, timeoutMs, -1, false, false
 }
 
-// topicsOf returns partitions as AddPartitionsToTxn names them.
+// topicsOf converts partitions for AddPartitionsToTxn.
 func topicsOf(partitions []topicPartition) (topics []protocol.AddPartitionsToTxnTopic) {
 	for _, p := range partitions {
 		if n := len(topics); n == 0 || topics[n-1].Name != p.topic {
@@ -130,7 +132,8 @@ func addRequest(t *txnModel, producer identity, adds bool, partitions []topicPar
 	}
 }
 
-// addPartitions sends AddPartitionsToTxn. Unless adds, it only verifies. One wrong partition keeps all others from being added.
+// addPartitions sends AddPartitionsToTxn, in verify-only mode unless adds is set. One invalid
+// partition prevents all others from being added.
 func (w *harness) addPartitions(t *txnModel, producer identity, adds bool, partitions ...topicPartition) {
 	version := int16(w.Below(batchedAddVersion))
 	if !adds || w.OneIn(4) {
@@ -163,7 +166,8 @@ func (w *harness) addPartitions(t *txnModel, producer identity, adds bool, parti
 	scenario.Same(w.Run, "the answer to AddPartitionsToTxn", got, want)
 }
 
-// addPartitionError returns why no transaction may have a partition. Only brokers add those of internal topics.
+// addPartitionError returns the error for a partition that no transaction may include. Only brokers
+// may add partitions of internal topics.
 func (w *harness) addPartitionError(p topicPartition, version int16) protocol.Error {
 	switch {
 	case p.topic == offsetsTopic && version < batchedAddVersion:
@@ -174,14 +178,14 @@ func (w *harness) addPartitionError(p topicPartition, version int16) protocol.Er
 	return protocol.ErrNone
 }
 
-// endTxn is an EndTxn.
+// endTxn describes an EndTxn request.
 type endTxn struct {
 	who     identity
 	commits bool
 	version int16
 }
 
-// randomEnd draws an EndTxn. Half of them are of the newer protocol.
+// randomEnd returns a random EndTxn. Half of them use transaction version 2.
 func (w *harness) randomEnd(producer identity) endTxn {
 	return endTxn{producer, w.OneIn(2), scenario.Pick(w, int16(w.Below(epochBumpVersion)), epochBumpVersion)}
 }
@@ -190,14 +194,14 @@ func (e endTxn) request(t *txnModel) *protocol.EndTxnRequest {
 	return &protocol.EndTxnRequest{TransactionalId: t.name, ProducerId: e.who.id, ProducerEpoch: e.who.epoch, Committed: e.commits}
 }
 
-// endTransaction sends EndTxn. If that ends a transaction, the caller completes it.
+// endTransaction sends EndTxn. If that ends a transaction, the caller must complete it.
 func (w *harness) endTransaction(t *txnModel, e endTxn) {
 	w.Step("%s ends its transaction: %+v", t.name, e)
 	w.stepStart = w.Wall()
 	w.checkEndResponse(t, e, w.coordinatorEpoch(t), sendToCoordinator[*protocol.EndTxnResponse](w, t.coordinatorPartition(), e.request(t), e.version))
 }
 
-// checkEndResponse judges the answer to EndTxn. The request was sent when the coordinator had that epoch.
+// checkEndResponse checks the response to an EndTxn that was sent in the given coordinator epoch.
 func (w *harness) checkEndResponse(t *txnModel, e endTxn, coordinator int32, response *protocol.EndTxnResponse) {
 	got, code, bumps := identity{response.ProducerId, response.ProducerEpoch}, t.validateProducer(e.who), e.version >= epochBumpVersion
 	switch isRepeat := bumps && e.who == t.retrier; {
@@ -210,7 +214,7 @@ func (w *harness) checkEndResponse(t *txnModel, e endTxn, coordinator int32, res
 		w.Expect(response, protocol.ErrInvalidTxnState)
 	case code != protocol.ErrNone:
 		w.Expect(response, errorForVersion(code, e.version, producerFencedVersion))
-	case bumps && (t.state == ongoing || !e.commits): // an abort without a transaction brings a new epoch, too
+	case bumps && (t.state == ongoing || !e.commits): // an abort without a transaction also bumps the epoch
 		w.Expect(response)
 		t.replace(w.checkNextIdentity(t, got), e.who)
 		t.prepare(txnOutcome{identity{e.who.id, e.who.epoch + 1}, e.commits, coordinator}, true, w.stepStart)
@@ -224,7 +228,8 @@ func (w *harness) checkEndResponse(t *txnModel, e endTxn, coordinator int32, res
 	}
 }
 
-// awaitComplete waits until a transaction that is ending is complete. Then all its partitions must have its marker.
+// awaitComplete waits until a prepared transaction is complete. All its partitions must then have
+// its marker.
 func (w *harness) awaitComplete(t *txnModel) {
 	if !t.isPrepared() {
 		return

@@ -10,17 +10,18 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// expiryInterval is how often partitions look for producers that have expired.
+// expiryInterval is how often partitions check for expired producers.
 const expiryInterval = 300 * time.Millisecond
 
 func sequencesSetup(d *scenario.Draws) scenario.Setup {
 	return withoutVerification(scenario.OneOrThree(d)).With("producer.id.expiration.check.interval.ms", fmt.Sprint(expiryInterval.Milliseconds()))
 }
 
-// producerIDBlockSize is how many producer ids a broker gets from the controller at once.
+// producerIDBlockSize is the number of producer IDs that the controller allocates to a broker at a
+// time.
 const producerIDBlockSize = 1000
 
-// sequences is a walk through the batches of idempotent producers.
+// sequences is a random walk over the batches of idempotent producers.
 func sequences(r *scenario.Run) {
 	w := newHarness(r)
 	w.createTopic("values", 1, "segment.ms", randomNumber(w, 5, 40, 1_000_000), "message.timestamp.type", scenario.Pick(w, "CreateTime", "CreateTime", "LogAppendTime"))
@@ -49,7 +50,7 @@ func sequences(r *scenario.Run) {
 	w.expireProducers(p)
 }
 
-// randomBatchSequence draws so many batches that follow each other.
+// randomBatchSequence returns count consecutive batches.
 func (w *harness) randomBatchSequence(p *partition, producer identity, count int) []partitionBatch {
 	run := []partitionBatch{w.randomBatch(p, producer, false)}
 	for len(run) < count {
@@ -60,7 +61,8 @@ func (w *harness) randomBatchSequence(p *partition, producer identity, count int
 	return run
 }
 
-// writeInFlight sends several batches without waiting for answers. At times one is left out, or sent twice.
+// writeInFlight sends several batches without waiting for responses. Sometimes one is omitted or
+// sent twice.
 func (w *harness) writeInFlight(p *partition, producer identity) {
 	run := w.randomBatchSequence(p, producer, w.Between(2, windowBatches))
 	switch at := w.Below(len(run)); w.Below(4) {
@@ -80,7 +82,7 @@ func (w *harness) writeInFlight(p *partition, producer identity) {
 	}
 }
 
-// changeEpoch writes in the epoch before or in a later one. A later one must begin with sequence 0.
+// changeEpoch writes with the previous epoch or a later one. A later epoch must start at sequence 0.
 func (w *harness) changeEpoch(p *partition, producer identity) {
 	next := w.randomBatch(p, producer, false)
 	next.batch.Producer.Epoch = max(0, producer.epoch+scenario.Pick[int16](w, -1, 1, 1, 2))
@@ -90,7 +92,7 @@ func (w *harness) changeEpoch(p *partition, producer identity) {
 	w.produce(nil, w.randomNewProduceVersion(), next)
 }
 
-// resendWindow repeats every batch of a producer that the partition must remember.
+// resendWindow resends every batch of a producer that the partition must remember.
 func (w *harness) resendWindow(p *partition, producer identity) {
 	if k := p.producerStates[producer.id]; k != nil {
 		for _, b := range k.window {
@@ -99,7 +101,8 @@ func (w *harness) resendWindow(p *partition, producer identity) {
 	}
 }
 
-// truncateBatches has a leader take batches that it truncates later, at times in a new epoch. They must not push others out of the window.
+// truncateBatches sends a leader batches that it truncates later, sometimes in a new epoch. They
+// must not evict other batches from the deduplication window.
 func (w *harness) truncateBatches(p *partition, producer identity) {
 	producer.epoch += scenario.Pick[int16](w, 0, 0, 1)
 	var requests []protocol.Message
@@ -110,7 +113,8 @@ func (w *harness) truncateBatches(p *partition, producer identity) {
 	w.resendWindow(p, producer)
 }
 
-// expireProducers lets producers be silent. A partition must forget each one in time after its last batch or marker, unless its transaction is open.
+// expireProducers leaves producers idle. A partition must expire each one on time after its last
+// batch or marker, unless it has an open transaction.
 func (w *harness) expireProducers(p *partition) {
 	more, ageMs := w.newProducers(4), int64(w.Between(1500, 3000))
 	open, ended, busy, timeless := more[0], more[1], more[2], w.randomBatch(p, more[3], false)
@@ -134,12 +138,13 @@ func (w *harness) expireProducers(p *partition) {
 	w.produce(nil, w.randomNewProduceVersion(), w.randomIrregularBatch(p, busy, false))
 }
 
-// checkExpiry takes the producers out of the model that a replica has forgotten. The setting has been in force since that time.
+// checkExpiry removes the producers that a replica has expired from the model. since is when the
+// config took effect.
 func (w *harness) checkExpiry(p *partition, since, ageMs int64) {
 	start, known := w.Wall(), w.describeProducers(p)
 	for _, id := range slices.Sorted(maps.Keys(p.producerStates)) {
 		_, last := p.producerStates[id].last()
-		if last < 0 { // a batch without a time ages from when it was written
+		if last < 0 { // a batch without a timestamp ages from its append time
 			last = since
 		}
 		isOpen, isKnown := p.producerStates[id].openTxnOffset >= 0, slices.ContainsFunc(known, func(s protocol.ProducerState) bool { return s.ProducerId == id })

@@ -1,7 +1,8 @@
-// Package transactions has the scenarios about transactions and idempotent producers.
+// Package transactions has the scenarios for transactions and idempotent producers.
 //
-// All scenarios share three models: of a partition (partition.go), of a transactional id (txn_model.go), and of a group's offsets (offsets.go).
-// A world has the models of one play. Its methods send a request, compare the answer with the models, and bring these up to date.
+// All scenarios share three models: of a partition (partition.go), of a transactional ID
+// (txn_model.go), and of a group's offsets (offsets.go). A harness holds the models of one run. Its
+// methods send a request, compare the response with the models, and update them.
 package transactions
 
 import "barnabas/sim/scenario"
@@ -26,7 +27,7 @@ func All() []scenario.Scenario {
 	}
 }
 
-// baseSetup draws a single broker, or at times three.
+// baseSetup chooses a single broker, or sometimes three.
 func baseSetup(d *scenario.Draws) scenario.Setup {
 	return scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 3)}
 }

@@ -1,7 +1,8 @@
 package transactions
 
-// The model of a transactional id knows which producer has it, which producers had it before, and which of these may repeat a request.
-// It knows the state of the transaction, its partitions, when it began, and what its markers must say.
+// The model of a transactional ID tracks its current producer, its earlier producers, and which of
+// those may retry a request. It also tracks the transaction's state, partitions and start time, and
+// the expected markers.
 
 import (
 	"math"
@@ -10,16 +11,16 @@ import (
 	"barnabas/core/protocol"
 )
 
-// identity is a producer id with an epoch.
+// identity is a producer ID with an epoch.
 type identity struct {
 	id    int64
 	epoch int16
 }
 
-// noProducer stands in requests and answers that name no producer.
+// noProducer is the identity in requests and responses that have no producer.
 var noProducer = identity{-1, -1}
 
-// maxProducerEpoch is the last epoch that a producer gets. The next one is for markers.
+// maxProducerEpoch is the highest epoch that a producer gets. The next one is reserved for markers.
 const maxProducerEpoch = math.MaxInt16 - 1
 
 // The states of a transaction, as DescribeTransactions names them.
@@ -33,18 +34,19 @@ const (
 )
 
 type txnModel struct {
-	name             string
-	current          identity   // nobody: the coordinator does not know the name
-	hasProducer      bool       // a producer was told the current identity
-	zombies          []identity // what producers were told before
-	retrier          identity   // the former one whose own request brought the current one, or nobody
-	endBumped        bool       // the last end of a transaction gave its producer a new epoch
-	state            string
-	timeoutMs        int32
-	partitions       []topicPartition // ascending
-	startTime        int64            // -1: no transaction has begun
-	isStartEstimated bool             // started is only the earliest possible time, until DescribeTransactions tells the true one
-	outcome          txnOutcome       // while the state is PrepareCommit or PrepareAbort
+	name        string
+	current     identity   // noProducer if the coordinator does not know the ID
+	hasProducer bool       // a producer has received the current identity
+	zombies     []identity // identities that producers received earlier
+	retrier     identity   // the previous identity, if its own request caused the bump; else noProducer
+	endBumped   bool       // the end of the last transaction bumped the epoch
+	state       string
+	timeoutMs   int32
+	partitions  []topicPartition // sorted
+	startTime   int64            // -1 if no transaction has started
+	// startTime is only a lower bound, until DescribeTransactions returns the actual time
+	isStartEstimated bool
+	outcome          txnOutcome // while the state is PrepareCommit or PrepareAbort
 }
 
 func newTxnModel(name string) *txnModel {
@@ -55,12 +57,13 @@ func (t *txnModel) coordinatorPartition() topicPartition { return partitionFor(s
 
 func (t *txnModel) isPrepared() bool { return t.state == prepareCommit || t.state == prepareAbort }
 
-// hasEnded says whether the last transaction is complete, with this outcome.
+// hasEnded reports whether the last transaction is complete with this outcome.
 func (t *txnModel) hasEnded(commits bool) bool {
 	return commits && t.state == completeCommit || !commits && t.state == completeAbort
 }
 
-// describedIdentity returns the identity that operators see. A new producer id shows only when the transaction of the old one is complete.
+// describedIdentity returns the identity that DescribeTransactions shows. A new producer ID appears
+// only once the old one's transaction is complete.
 func (t *txnModel) describedIdentity() identity {
 	if t.isPrepared() {
 		return t.outcome.identity
@@ -68,7 +71,7 @@ func (t *txnModel) describedIdentity() identity {
 	return t.current
 }
 
-// replace has another identity be the current one.
+// replace makes next the current identity.
 func (t *txnModel) replace(next, retrier identity) {
 	if t.hasProducer {
 		t.zombies = append(t.zombies, t.current)
@@ -76,8 +79,9 @@ func (t *txnModel) replace(next, retrier identity) {
 	t.current, t.retrier, t.hasProducer = next, retrier, true
 }
 
-// reload notes that the coordinator may have read its log again. The log says only of EndTxn who may repeat it.
-// So the answer to any other repeater is open, and that producer sends nothing more.
+// reload records that the coordinator may have reloaded its log. The log identifies the retrier
+// only for EndTxn, so the response to any other retry is unspecified, and that producer sends
+// nothing more.
 func (t *txnModel) reload() {
 	if !t.endBumped || t.state == ongoing {
 		t.zombies = slices.DeleteFunc(t.zombies, func(producer identity) bool { return producer == t.retrier })
@@ -85,7 +89,7 @@ func (t *txnModel) reload() {
 	}
 }
 
-// validateProducer returns why a producer may not work on the transaction now.
+// validateProducer returns the expected error for a producer's request on the transaction.
 func (t *txnModel) validateProducer(producer identity) protocol.Error {
 	switch {
 	case t.current == noProducer || producer.id != t.current.id:
@@ -98,7 +102,8 @@ func (t *txnModel) validateProducer(producer identity) protocol.Error {
 	return protocol.ErrNone
 }
 
-// addOrVerify puts a partition into the transaction if adds, and else only says whether the partition is in it.
+// addOrVerify adds a partition to the transaction if adds is set, and otherwise only verifies that
+// it is included.
 func (t *txnModel) addOrVerify(producer identity, p topicPartition, adds bool, now int64) protocol.Error {
 	if code := t.validateProducer(producer); code != protocol.ErrNone {
 		return code
@@ -116,7 +121,7 @@ func (t *txnModel) addOrVerify(producer identity, p topicPartition, adds bool, n
 	return protocol.ErrNone
 }
 
-// prepare notes how the transaction ends.
+// prepare records the transaction's outcome.
 func (t *txnModel) prepare(e txnOutcome, bumped bool, now int64) {
 	if t.state != ongoing {
 		t.startTime, t.isStartEstimated = now, true
