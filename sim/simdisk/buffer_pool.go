@@ -9,7 +9,7 @@ import (
 	"barnabas/core/env"
 )
 
-// poison fills memory that nobody may use.
+// poison is the byte that fills memory whose contents must not be used.
 const poison = 0xDB
 
 var poisonBlock = bytes.Repeat([]byte{poison}, env.BlockBytes)
@@ -20,15 +20,15 @@ func fillPoison(p []byte) {
 	}
 }
 
-// Of a large buffer the first block is poisoned whole, and of the others a stripe in each sector: memory that nobody may use is
-// not worth most of a run's memory traffic, and what is stored in it seldom fits between two stripes.
+// The first block of a buffer is poisoned completely, and later blocks get one stripe per sector.
+// Poisoning everything would account for most of a run's memory traffic, and a stray write rarely
+// fits between two stripes.
 const (
 	stripeBytes        = 64
 	stripeInterval     = 512
 	fullyPoisonedBytes = env.BlockBytes
 )
 
-// poisonBuffer poisons a buffer.
 func poisonBuffer(p []byte) {
 	fillPoison(p[:min(len(p), fullyPoisonedBytes)])
 	for at := fullyPoisonedBytes; at < len(p); at += stripeInterval {
@@ -36,7 +36,7 @@ func poisonBuffer(p []byte) {
 	}
 }
 
-// isPoisonIntact says whether nobody wrote to the poison.
+// isPoisonIntact reports whether p is unmodified since poisonBuffer.
 func isPoisonIntact(p []byte) bool {
 	if !bytes.Equal(p[:fullyPoisonedBytes], poisonBlock) {
 		return false
@@ -49,27 +49,27 @@ func isPoisonIntact(p []byte) bool {
 	return true
 }
 
-// buffer is one piece of memory from Buffer.
+// buffer is one allocation returned by Disk.Buffer.
 type buffer struct {
 	memory []byte
 	base   uintptr
 	inUse  bool
-	owners int // operations in progress that own a part of it
+	owners int // number of in-flight operations that use part of it
 }
 
-// bufferPool keeps the memory of one process and stops the run when it is used wrongly: freed twice, freed while an
-// operation owns it, written after it was freed, or not from here.
+// bufferPool manages the buffers of one process. It fails an assertion if a buffer is freed twice,
+// freed while an operation uses it, written after being freed, or was not allocated by this pool.
 type bufferPool struct {
 	machine *Machine
-	all     []*buffer // by address
+	all     []*buffer // sorted by address
 	free    []*buffer
 }
 
-// get returns memory of at least size bytes, whose content nobody may count on.
+// get returns a buffer of at least size bytes with undefined contents.
 func (b *bufferPool) get(size int, alive bool) []byte {
 	size = max(int(roundUpToBlock(int64(size))), env.BlockBytes)
 	if !alive {
-		return allocAligned(size) // of a dead process: nobody looks at it
+		return allocAligned(size) // a dead process's memory is not tracked
 	}
 	if got := popExactSize(&b.free, size); got != nil {
 		assert.That(isPoisonIntact(got.memory), "nobody writes to a freed buffer")
@@ -88,7 +88,7 @@ func (b *bufferPool) get(size int, alive bool) []byte {
 	return got.memory
 }
 
-// popExactSize takes the last buffer of exactly the size out of a list, or returns nil.
+// popExactSize removes and returns the last buffer in list with exactly the given size, or nil.
 func popExactSize(list *[]*buffer, size int) *buffer {
 	for i := len(*list) - 1; i >= 0; i-- {
 		if u := (*list)[i]; len(u.memory) == size {
@@ -99,7 +99,7 @@ func popExactSize(list *[]*buffer, size int) *buffer {
 	return nil
 }
 
-// put takes memory back and poisons it.
+// put frees a buffer and poisons it.
 func (b *bufferPool) put(p []byte) {
 	u := b.find(p)
 	assert.That(u != nil && u.base == address(p) && len(u.memory) == cap(p), "only a whole buffer is freed")
@@ -110,7 +110,7 @@ func (b *bufferPool) put(p []byte) {
 	b.free = append(b.free, u)
 }
 
-// find returns the buffer that p is part of, or nil.
+// find returns the buffer that contains p, or nil.
 func (b *bufferPool) find(p []byte) *buffer {
 	if cap(p) == 0 {
 		return nil
@@ -126,7 +126,7 @@ func (b *bufferPool) find(p []byte) *buffer {
 	return b.all[at]
 }
 
-// containsAligned says whether p is aligned memory in use from here.
+// containsAligned reports whether p is aligned and lies in an allocated buffer of this pool.
 func (b *bufferPool) containsAligned(p []byte) bool {
 	if len(p) == 0 {
 		return true
@@ -135,7 +135,7 @@ func (b *bufferPool) containsAligned(p []byte) bool {
 	return u != nil && u.inUse && (address(p)-u.base)%env.BlockBytes == 0
 }
 
-// pin notes that an operation owns its memory, which matters when that is a buffer.
+// pin records that o uses its memory, if that memory belongs to the pool.
 func (b *bufferPool) pin(o *operation) { b.addOwners(o.buf, 1) }
 
 func (b *bufferPool) unpin(o *operation) {
@@ -145,7 +145,7 @@ func (b *bufferPool) unpin(o *operation) {
 	}
 }
 
-// addOwners changes the number of operations that own memory.
+// addOwners adjusts the owner count of the buffer that contains p.
 func (b *bufferPool) addOwners(p []byte, by int) {
 	if len(p) > 0 {
 		if u := b.find(p); u != nil {
@@ -154,7 +154,7 @@ func (b *bufferPool) addOwners(p []byte, by int) {
 	}
 }
 
-// abandon gives the machine all memory of a dead process.
+// abandon moves all buffers of a dead process to the machine's free list.
 func (b *bufferPool) abandon() {
 	for _, u := range b.all {
 		u.inUse, u.owners = false, 0
@@ -165,8 +165,8 @@ func (b *bufferPool) abandon() {
 	b.all, b.free = nil, nil
 }
 
-// allocAligned returns memory aligned to a block. The allocator aligns such sizes already; should it ever not, the piece is
-// cut out of a larger one.
+// allocAligned returns block-aligned memory. Go's allocator already aligns these sizes; the
+// fallback slices a larger allocation.
 func allocAligned(size int) []byte {
 	p := make([]byte, size)
 	if address(p)%env.BlockBytes != 0 {
@@ -177,7 +177,8 @@ func allocAligned(size int) []byte {
 	return p
 }
 
-// address is only compared, so that no run depends on where memory lies.
+// address returns the address of p. Addresses are only compared, so runs do not depend on the
+// memory layout.
 func address(p []byte) uintptr { return uintptr(unsafe.Pointer(unsafe.SliceData(p))) }
 
 func compareBase(u *buffer, base uintptr) int {

@@ -6,8 +6,8 @@ import (
 	"barnabas/core/ordered"
 )
 
-// Clone returns a machine of its own in the same state, operations in progress included, without a process. Machines
-// share pages, which do not change; any thread may use the clone.
+// Clone returns an independent machine in the same state, including in-flight operations, with no
+// process attached. The two share immutable pages, so any goroutine may use the clone.
 func (m *Machine) Clone() *Machine {
 	m.ownsMaps = false
 	c := &Machine{
@@ -37,7 +37,7 @@ func (m *Machine) Clone() *Machine {
 	return c
 }
 
-// copier copies what one machine has, each inode once.
+// copier deep-copies a machine's inodes, each one once.
 type copier struct{ copied []*inode }
 
 func (a *copier) inode(f *inode) *inode {

@@ -15,7 +15,7 @@ import (
 
 var update = flag.Bool("update", false, "write the outcomes of crash stories anew")
 
-// testMachine is one machine with one node.
+// testMachine is a simulated disk attached to a single node.
 type testMachine struct {
 	kernel  *kernel.Kernel
 	node    *kernel.Node
@@ -37,7 +37,7 @@ func (r *testMachine) start() {
 	r.disk = r.machine.Disk(r.node.Incarnation())
 }
 
-// run runs a story to its end and stops the world in that instant.
+// run runs a function as a task and stops the simulation as soon as it returns.
 func (r *testMachine) run(run func(t *task.Task)) {
 	ended := false
 	r.loop.Go("story", func(t *task.Task) {
@@ -68,7 +68,8 @@ func TestConformance(t *testing.T) {
 	}
 }
 
-// TestCrashStories computes what each story may leave and compares it with what stands after it.
+// TestCrashStories computes the possible crash states of each conformance case and compares them
+// with the states that the case lists.
 func TestCrashStories(t *testing.T) {
 	kinds := []string{"process", "power ordered", "power posix-min", "power adversarial"}
 	for _, c := range envtest.DiskCrashes(t) {

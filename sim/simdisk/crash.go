@@ -7,40 +7,41 @@ import (
 	"barnabas/core/env"
 )
 
-// Crash is a way to stop without being asked.
+// Crash is a kind of unclean shutdown.
 type Crash uint8
 
-// The ways.
+// The kinds of crash.
 const (
-	ProcessDeath Crash = iota // P1: the process is gone, the page cache stays
-	PowerLoss                 // P2: what was not synced may be gone too
+	ProcessDeath Crash = iota // P1: the process dies; the page cache survives
+	PowerLoss                 // P2: unsynced data may be lost as well
 )
 
 func (c Crash) String() string { return [...]string{"process", "power"}[c] }
 
-// ProcessDied ends what the present process does with the disk. Operations that the device is done with keep their
-// effect; each one in progress takes effect wholly, partly or not. A WriteSync in progress may be there for whoever
-// reads it and yet not survive a power loss. Call it before the node's Kill, so that unwinding tasks change nothing.
+// ProcessDied simulates the death of the current process. Completed operations keep their effect,
+// and each in-flight operation takes effect fully, partly or not at all. An in-flight WriteSync may
+// become visible to reads without being durable. Call ProcessDied before the node's Kill, so that
+// unwinding tasks cannot modify the disk.
 func (m *Machine) ProcessDied() {
 	m.applyCompleted()
 	m.crash(ProcessDeath, m.newRandomChooser())
 }
 
-// PowerLost is ProcessDied, and of everything not synced each part is there or not, as the Strictness allows. What is
-// left is stable.
+// PowerLost simulates a power loss. In addition to the effects of ProcessDied, each piece of
+// unsynced state is kept or lost, as the Strictness allows. Everything that remains is durable.
 func (m *Machine) PowerLost() {
 	m.applyCompleted()
 	m.crash(PowerLoss, m.newRandomChooser())
 }
 
-// LoseCache drops what was not synced, as a power loss does, but keeps the boot id: the file system
-// failed and was mounted again.
+// LoseCache drops unsynced state like a power loss but keeps the boot ID, as if the file system had
+// failed and been remounted.
 func (m *Machine) LoseCache() {
 	m.PowerLost()
 	m.boots--
 }
 
-// crash applies one crash state, chosen by c.
+// crash puts the machine into the crash state that c chooses.
 func (m *Machine) crash(kind Crash, c crashChooser) {
 	m.undoUnconfirmedMisdirects()
 	for _, o := range m.pending[m.pendingHead:] {
@@ -67,7 +68,7 @@ func (m *Machine) crash(kind Crash, c crashChooser) {
 	m.recomputeUsage()
 }
 
-// recomputeUsage finds out what is used when no process is left that has files open.
+// recomputeUsage recomputes space usage and link counts after a crash has closed all files.
 func (m *Machine) recomputeUsage() {
 	m.usedBytes = 0
 	m.forEachInode(func(f *inode) {
@@ -77,7 +78,8 @@ func (m *Machine) recomputeUsage() {
 	m.root.countLinks()
 }
 
-// countLinks counts names; half a rename may leave two of one file.
+// countLinks counts the directory entries that refer to each inode. A half-applied rename can leave
+// a file with two.
 func (f *inode) countLinks() {
 	for _, e := range f.names.entries {
 		e.inode.links++
@@ -87,7 +89,7 @@ func (f *inode) countLinks() {
 	}
 }
 
-// interrupt decides what an operation in progress did when its process died.
+// interrupt decides the effect of an operation that was in flight when its process died.
 func (m *Machine) interrupt(o *operation, c crashChooser) {
 	m.clock++
 	switch o.kind {
@@ -105,7 +107,8 @@ func (m *Machine) interrupt(o *operation, c crashChooser) {
 	}
 }
 
-// interruptDirectWrite leaves a direct write durable, visible in whole or in part, or nothing of it.
+// interruptDirectWrite makes a direct write durable, or leaves a prefix of its blocks (possibly all
+// or none) in the page cache only.
 func (m *Machine) interruptDirectWrite(o *operation, c crashChooser) {
 	count := uint64(len(o.blocks))
 	if count == 0 {
@@ -122,7 +125,7 @@ func (m *Machine) interruptDirectWrite(o *operation, c crashChooser) {
 	}
 }
 
-// applyOrphaned applies an operation of a process that is not there any more. Its error is nobody's.
+// applyOrphaned applies an operation of a dead process and discards its error.
 func (m *Machine) applyOrphaned(o *operation) {
 	switch o.kind {
 	case OpWriteAt:
@@ -137,10 +140,11 @@ func (m *Machine) applyOrphaned(o *operation) {
 	}
 }
 
-// losePower applies a power loss: what was in progress is as good as unsynced, and direct writes are torn.
+// losePower applies a power loss. In-flight operations are treated as unsynced, and in-flight
+// direct writes are torn.
 func (m *Machine) losePower(pending []*operation, c crashChooser) {
 	for _, o := range pending {
-		if o.kind != OpSync && o.kind != OpSyncDir { // to survive is a choice below
+		if o.kind != OpSync && o.kind != OpSyncDir { // durability is chosen below
 			m.clock++
 			m.applyOrphaned(o)
 		}
@@ -165,15 +169,15 @@ func (m *Machine) losePower(pending []*operation, c crashChooser) {
 	}
 }
 
-// resolveDirChanges decides which changes of names are left and makes the outcome both the live and the stable tree. It
-// says whether any was lost.
+// resolveDirChanges chooses which unsynced directory changes survive and makes the result both the
+// live and the durable tree. It reports whether any change was lost.
 func (m *Machine) resolveDirChanges(c crashChooser) (lost bool) {
 	prefix := uint64(len(m.dirChanges))
 	if m.profile.Strictness == Ordered && prefix > 0 {
 		last := m.dirChanges[prefix-1]
 		prefix = c.choose(prefix+1, streamName, last.key, 0, 0)
 		if prefix < uint64(len(m.dirChanges)) && m.dirChanges[prefix].renameHalf == 1 {
-			prefix++ // a rename is whole
+			prefix++ // a rename is atomic
 		}
 	}
 	kept := false
@@ -199,7 +203,7 @@ func (m *Machine) resolveDirChanges(c crashChooser) (lost bool) {
 	return lost
 }
 
-// revertToDurable makes the stable names of a folder and all below it the live ones.
+// revertToDurable recursively replaces the live entries of a directory with its durable ones.
 func (f *inode) revertToDurable() {
 	f.names.entries = append(f.names.entries[:0], f.durableNames.entries...)
 	for _, e := range f.names.entries {
@@ -209,8 +213,8 @@ func (f *inode) revertToDurable() {
 	}
 }
 
-// resolveFile decides which length and which version of each unsynced block of a file are left. It says whether anything
-// was lost.
+// resolveFile chooses the surviving size of a file and the surviving version of each dirty block.
+// It reports whether anything was lost.
 func (m *Machine) resolveFile(f *inode, c crashChooser) (lost bool) {
 	size, clock := f.durableSize, uint64(0)
 	if n := len(f.unsyncedSizes); n > 0 {
@@ -236,7 +240,8 @@ func (m *Machine) resolveFile(f *inode, c crashChooser) (lost bool) {
 	return lost
 }
 
-// resolveBlock decides which version of a block is left when the file has the size that it got at clock.
+// resolveBlock chooses the surviving version of a block, given that the file keeps the size that
+// was set at clock.
 func (m *Machine) resolveBlock(f *inode, block int, size int64, clock uint64, c crashChooser) (lost bool) {
 	d := f.slots[block].dirty
 	low, high := 0, len(d.versions)
@@ -264,7 +269,8 @@ func (m *Machine) resolveBlock(f *inode, block int, size int64, clock uint64, c 
 	return at < len(d.versions)
 }
 
-// maybeTearBlock leaves a block torn or as garbage instead, where the file system is so bad and the draw says so.
+// maybeTearBlock occasionally tears a block or fills it with garbage, under Adversarial only. It
+// reports whether it did.
 func (m *Machine) maybeTearBlock(f *inode, block, at int, seq uint64, c crashChooser) bool {
 	if m.profile.Strictness != Adversarial {
 		return false
@@ -284,7 +290,7 @@ func (m *Machine) maybeTearBlock(f *inode, block, at int, seq uint64, c crashCho
 	return true
 }
 
-// keepVersion makes the at-th state of a block the only one.
+// keepVersion discards all states of a block except the one at index at.
 func (m *Machine) keepVersion(f *inode, block, at int) {
 	d := f.slots[block].dirty
 	left := d.at(at)
@@ -301,7 +307,8 @@ func (m *Machine) keepVersion(f *inode, block, at int) {
 	f.clearCorruption(block)
 }
 
-// lostFakeSync says whether a sync said wrongly that a newer state than the at-th was durable, and returns that.
+// lostFakeSync reports whether keeping the state at index at loses a version that a fake sync
+// reported as durable, and returns that version.
 func (d *dirtyBlock) lostFakeSync(at int) (promise *page, broken bool) {
 	if d.fakeSyncedClock == 0 || at > 0 && d.versions[at-1].clock >= d.fakeSyncedClock {
 		return nil, false
@@ -314,7 +321,7 @@ func (d *dirtyBlock) lostFakeSync(at int) (promise *page, broken bool) {
 	return nil, false
 }
 
-// at returns the i-th state of a block: the stable one, then the versions.
+// at returns state i of a block: 0 is the durable state, and the unsynced versions follow.
 func (d *dirtyBlock) at(i int) *page {
 	if i == 0 {
 		return d.durable
@@ -322,8 +329,9 @@ func (d *dirtyBlock) at(i int) *page {
 	return d.versions[i-1].page
 }
 
-// orderedBounds returns the states of a block that an ordered file system may leave with the length that was set at clock:
-// bytes reach the disk before a length that covers them, and a truncation after that length did not happen.
+// orderedBounds returns the range of block states that an Ordered file system may leave together
+// with the size that was set at clock. Data reaches the disk before a size that covers it, and a
+// later truncation cannot have been applied.
 func (d *dirtyBlock) orderedBounds(clock uint64) (low, high int) {
 	high = len(d.versions)
 	for i, v := range d.versions {
@@ -337,7 +345,7 @@ func (d *dirtyBlock) orderedBounds(clock uint64) (low, high int) {
 	return low, high
 }
 
-// dropBeyondEOF drops what lies beyond the file's length.
+// dropBeyondEOF discards data beyond the end of the file.
 func (m *Machine) dropBeyondEOF(f *inode) {
 	first := int(roundUpToBlock(f.size) / env.BlockBytes)
 	for block := first; block < len(f.slots); block++ {

@@ -6,34 +6,39 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// Exploration says how to crash a machine wherever its state changes, in every way its Strictness allows.
+// Exploration configures Explore, which crashes a machine at every state change in every way that
+// its Strictness allows.
 type Exploration struct {
-	// Kinds are the ways to crash; none is both.
+	// Kinds lists the kinds of crash to try. Nil means both.
 	Kinds []Crash
-	// CombinationsMax bounds the choices tried of one moment and one kind. Where there are more, as many samples are
-	// tried too. 0 is 1<<16.
+	// CombinationsMax limits the combinations of choices enumerated per crash point and kind. If
+	// there are more, the same number of random samples is tried as well. Zero means 1<<16.
 	CombinationsMax int
-	// Promised, if set, returns a number that changes whenever more must survive. A state is judged again for it.
+	// Promised, if set, returns a number that changes whenever the program guarantees that more
+	// data survives. A state is checked again for each value.
 	Promised func() uint64
-	// Judge says what is wrong with a state. It has a machine of its own that no process uses yet, attached to the old
-	// world. It may explore it in turn, which is how a recovery is crashed.
+	// Judge checks one crash state. It receives a private clone that no process uses yet and that
+	// is still attached to the original kernel. It may call Explore on the clone to crash the
+	// recovery too.
 	Judge func(left *Machine, kind Crash) error
-	// Seen holds the states judged before; explorations that share it judge none twice. Nil is a new one.
+	// Seen is the set of states already checked. Explorations that share it check no state twice.
+	// Nil means a new set.
 	Seen map[uint64]bool
 }
 
-// ExplorationResult is what an exploration did.
+// ExplorationResult summarizes an exploration.
 type ExplorationResult struct {
-	Moments      int // at which the state was another one
-	Combinations int // of choices, tried
-	States       int // judged
-	Incomplete   int // moments and kinds that had more combinations than were tried
+	Moments      int // crash points: instants at which the state had changed
+	Combinations int // combinations of choices tried
+	States       int // distinct states checked
+	Incomplete   int // (crash point, kind) pairs that were not fully enumerated
 	Wrong        []error
 }
 
-// Explore calls run, which has the machine's world go on, and crashes a copy of the machine at every moment: after every
-// operation the device is done with, and after every step of the machine's process. The first state that is wrong
-// ends the exploration, not the run. The machine forgets no version of a block or a length from now on.
+// Explore calls run, which must advance the simulation, and crashes a clone of the machine after
+// every completed operation and every step of the machine's process. The first failed check ends
+// the exploration, but run continues. From this call on, the machine keeps every unsynced version
+// of blocks and file sizes.
 func (m *Machine) Explore(e Exploration, run func()) ExplorationResult {
 	x := explorer{Exploration: e, machine: m, last: stateKey{clock: ^uint64(0)}}
 	if x.Kinds == nil {
@@ -63,7 +68,7 @@ func (m *Machine) Explore(e Exploration, run func()) ExplorationResult {
 	return x.result
 }
 
-// explorer is an exploration under way.
+// explorer is the state of a running exploration.
 type explorer struct {
 	Exploration
 	machine *Machine
@@ -71,13 +76,13 @@ type explorer struct {
 	result  ExplorationResult
 }
 
-// stateKey is what tells the states of one machine apart, as time goes on.
+// stateKey distinguishes the successive states of one machine.
 type stateKey struct {
 	clock, issued, promised uint64
 	inFlight                int
 }
 
-// checkMoment crashes the machine now, if it is not as it was.
+// checkMoment explores the current instant if the state has changed since the last call.
 func (x *explorer) checkMoment() {
 	m := x.machine
 	now := stateKey{clock: m.clock, issued: m.issued, inFlight: m.inFlight()}
@@ -94,7 +99,8 @@ func (x *explorer) checkMoment() {
 	}
 }
 
-// tryCrashes tries all combinations of choices, or as many as may be and samples.
+// tryCrashes enumerates the combinations of choices up to CombinationsMax, and adds random samples
+// if there are more.
 func (x *explorer) tryCrashes(kind Crash) {
 	m, chooser := x.machine, &exhaustiveChooser{}
 	tried := 0
@@ -117,7 +123,7 @@ func (x *explorer) tryCrashes(kind Crash) {
 	}
 }
 
-// checkState has one state judged, if it is new.
+// checkState crashes a clone and checks the result, unless that state was seen before.
 func (x *explorer) checkState(kind Crash, c crashChooser) {
 	x.result.Combinations++
 	left := x.machine.Clone()
@@ -134,16 +140,16 @@ func (x *explorer) checkState(kind Crash, c crashChooser) {
 	}
 }
 
-// exhaustiveChooser is an odometer that also takes every subset of the sectors of a torn write, and every order of what was in
-// progress. Where that is too much it is partial.
+// exhaustiveChooser is an enumerator that also enumerates the sector subsets of a torn write and
+// the orders of in-flight operations. It sets partial when there are too many of either.
 type exhaustiveChooser struct {
 	enumerator
 	partial bool
 }
 
 const (
-	maxSubsetUnits = 8 // units of a write whose subsets are taken
-	maxPermutedOps = 4 // operations whose orders are taken
+	maxSubsetUnits = 8 // largest write, in units, whose subsets are enumerated
+	maxPermutedOps = 4 // most operations whose orders are enumerated
 )
 
 func (e *exhaustiveChooser) unitSurvives(m *Machine, o *operation, unit, units uint64) bool {
@@ -158,7 +164,7 @@ func (e *exhaustiveChooser) garbageUnits(_ *Machine, o *operation, limit uint64)
 	return 1 + e.choose(limit, streamGarbage, o.key, o.seq, 0)
 }
 
-// reorder takes every order of the operations whose effects may depend on it.
+// reorder enumerates the permutations of the operations whose effects depend on their order.
 func (e *exhaustiveChooser) reorder(kind Crash, pending []*operation) {
 	var positions []int
 	for i, o := range pending {
@@ -179,7 +185,8 @@ func (e *exhaustiveChooser) reorder(kind Crash, pending []*operation) {
 
 const orderSensitiveKinds Kinds = 1<<OpOpen | 1<<OpMakeDir | 1<<OpRename | 1<<OpRemove | 1<<OpWriteAt | 1<<OpTruncate
 
-// fingerprint is a hash of everything that a later crash may bring to light: Hash leaves out history.
+// fingerprint hashes everything that a later crash could expose. Unlike Hash, it includes unsynced
+// versions.
 func (m *Machine) fingerprint() uint64 {
 	h := m.root.fingerprint()
 	for _, c := range m.dirChanges {

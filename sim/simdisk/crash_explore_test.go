@@ -12,27 +12,29 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// A sumStore is a program that keeps a sum: additions go to a log, a checkpoint sums them up in a new file that is renamed
-// over the old one, and a start adds what the log has and the checkpoint has not.
+// A is a small crash-safe program that maintains a sum. Additions are appended to a log. A
+// checkpoint writes the sum to a new file and renames it over the old one. Recovery replays the log
+// records that the checkpoint does not cover.
 type sumStore struct {
 	disk  *Disk
 	bugs  sumStoreBugs
 	log   env.File
-	sum   uint64 // of all additions acknowledged
-	added uint64 // their number
-	next  int64  // where in the log the next one goes
+	sum   uint64 // sum of all acknowledged additions
+	added uint64 // number of acknowledged additions
+	next  int64  // log offset of the next record
 	acked *uint64
 }
 
-// sumStoreBugs are what is to be found.
+// sumStoreBugs selects the deliberate bugs that the exploration must find.
 type sumStoreBugs struct {
-	replaysTwice    bool // recovery adds what it has added before
+	replaysTwice    bool // recovery replays records that the checkpoint covers
 	renamesUnsynced bool // the checkpoint is renamed before it is synced
-	truncatesEarly  bool // the log begins anew before the rename is durable
+	truncatesEarly  bool // the log is truncated before the rename is durable
 	acksEarly       bool // an addition is acknowledged before it is durable
 }
 
-// A record of the log is one block: its number and its amount. The checkpoint is a number and a sum.
+// encodePair encodes a one-block log record (sequence number, amount) or checkpoint (sequence
+// number, sum).
 func encodePair(a, b uint64) []byte {
 	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(nil, a), b)
 }
@@ -130,10 +132,10 @@ func (y *sumStore) checkpoint(s *task.Task) error {
 	return err
 }
 
-// amount is what the n-th addition adds.
+// amount returns the value of the nth addition.
 func amount(n uint64) uint64 { return 1 << n }
 
-// sumStoreRun is a world with a tally in it.
+// sumStoreRun is a simulation that runs a sumStore.
 type sumStoreRun struct {
 	*testMachine
 	store *sumStore
@@ -155,7 +157,7 @@ func newSumStoreRun(machine *Machine, seed uint64, s Strictness, bugs sumStoreBu
 	return w
 }
 
-// runStore opens the tally and adds so many.
+// runStore opens the store and performs the given number of additions.
 func (w *sumStoreRun) runStore(additions uint64) {
 	w.loop.Go("tally", func(s *task.Task) {
 		w.err = w.store.open(s)
@@ -172,7 +174,7 @@ func (w *sumStoreRun) runStore(additions uint64) {
 	}
 }
 
-// check says what is wrong with the sum found.
+// check verifies the recovered sum.
 func (y *sumStore) check(acked, issued uint64) error {
 	if y.added < acked || y.added > issued {
 		return fmt.Errorf("%d additions are left, %d were acknowledged, %d issued", y.added, acked, issued)
@@ -187,7 +189,7 @@ func (y *sumStore) check(acked, issued uint64) error {
 	return nil
 }
 
-// exploreSumStore crashes a tally wherever it can, and each recovery once more.
+// exploreSumStore crashes a sumStore at every point, and crashes each recovery again.
 func exploreSumStore(s Strictness, bugs sumStoreBugs) (done, again ExplorationResult) {
 	w := newSumStoreRun(nil, 1, s, bugs)
 	defer w.kernel.End()
@@ -228,7 +230,8 @@ func exploreSumStore(s Strictness, bugs sumStoreBugs) (done, again ExplorationRe
 }
 
 func TestExploringFindsWhatIsWrongWithARecovery(t *testing.T) {
-	// The numbers are the same in every run; a change of the disk that changes them is to be understood.
+	// These counts are deterministic. If a change to the disk model alters them, find out why
+	// before updating them.
 	want := map[Strictness][2]int{Ordered: {47, 196}, PosixMin: {56, 313}, Adversarial: {204, 2777}}
 	for _, s := range []Strictness{Ordered, PosixMin, Adversarial} {
 		began := time.Now()
@@ -252,15 +255,15 @@ func TestExploringFindsWhatIsWrongWithARecovery(t *testing.T) {
 	}
 }
 
-// TestEveryStateIsVisited counts the states of worlds so small that they can be counted by hand.
+// TestEveryStateIsVisited uses programs that are small enough to count their crash states by hand.
 func TestEveryStateIsVisited(t *testing.T) {
 	sectorsOf := func(n int) int { return 1 << n }
 	for _, c := range []struct {
 		name       string
 		strictness Strictness
 		kind       Crash
-		states     int // as they look
-		judged     int // with their history
+		states     int // distinct visible states
+		judged     int // distinct states, including unsynced versions
 		run        func(s *task.Task, d *Disk, f env.File)
 	}{
 		{"the sectors of a direct write", PosixMin, PowerLoss, sectorsOf(8), sectorsOf(8), func(_ *task.Task, d *Disk, f env.File) {
@@ -289,7 +292,7 @@ func TestEveryStateIsVisited(t *testing.T) {
 			d.Remove("f").Wait(s)
 		}},
 		{"orders", PosixMin, ProcessDeath, 4, 5, func(_ *task.Task, d *Disk, f env.File) {
-			f.WriteAt([]byte("bc"), 0) // nothing, either, or both: the order shows
+			f.WriteAt([]byte("bc"), 0) // neither write, either one, or both in either order
 			f.WriteAt([]byte("d"), 0)
 		}},
 	} {
@@ -341,7 +344,8 @@ func TestAnExplorationThatIsTooLargeSamples(t *testing.T) {
 	}
 }
 
-// TestEveryCompletionIsAMoment: also of operations that complete while their process does not step.
+// TestEveryCompletionIsAMoment checks that every completion is a crash point, even if the process
+// takes no step in between.
 func TestEveryCompletionIsAMoment(t *testing.T) {
 	r, f := newMachineWithFile(t, 1, PosixMin, 3)
 	done := r.machine.Explore(Exploration{

@@ -6,20 +6,24 @@ import (
 	"barnabas/core/env"
 )
 
-// crashChooser picks among what a crash may leave. Choice 0 is the least effect, the last one the most.
+// crashChooser makes the choices that determine a crash state. Choice 0 keeps the least, and the
+// last choice keeps the most.
 type crashChooser interface {
 	choose(n uint64, stream env.Stream, key, turn, which uint64) uint64
-	// rarely says yes to what should not happen to every block.
+	// rarely decides whether an effect occurs that should hit only a few blocks.
 	rarely(stream env.Stream, key, turn, which uint64) bool
-	// reorder brings what was in progress into the order in which it takes effect.
+	// reorder sorts the in-flight operations into the order in which they take effect.
 	reorder(kind Crash, flight []*operation)
-	// unitSurvives says whether one of the units of a direct write is new, when any may be.
+	// unitSurvives reports whether one unit of a torn direct write has the new data, when any
+	// subset of the units may.
 	unitSurvives(m *Machine, o *operation, unit, units uint64) bool
-	// garbageUnits returns how many units of a direct write are garbage, from 1 to most.
+	// garbageUnits returns how many units of a torn direct write are garbage, between 1 and the
+	// given limit.
 	garbageUnits(m *Machine, o *operation, most uint64) uint64
 }
 
-// randomChooser draws the choices of a run. Some crashes lose everything, some nothing, since both are rare otherwise.
+// randomChooser makes random choices. Some crashes are biased to lose everything or nothing,
+// because independent choices would rarely do either.
 type randomChooser struct {
 	random env.Random
 	id     uint64
@@ -68,8 +72,8 @@ func (randomChooser) garbageUnits(m *Machine, o *operation, limit uint64) uint64
 	return randomGarbageUnits(m, o, limit)
 }
 
-// randomUnitSurvives lets most long writes lack one piece only, as on a device that takes them in parts: then what stands at both ends
-// is good.
+// randomUnitSurvives makes most long writes lose a single contiguous range, as a device does that
+// splits a write into parts. Both ends of the write then look intact.
 func randomUnitSurvives(m *Machine, o *operation, unit, units uint64) bool {
 	random := func(n, which uint64) uint64 { return m.kernel.Random.Below(n, streamTear, m.id, o.key, o.seq, which) }
 	if units <= sectorsPerBlock || random(4, 4) == 0 {
@@ -83,7 +87,8 @@ func randomGarbageUnits(m *Machine, o *operation, limit uint64) uint64 {
 	return 1 + m.kernel.Random.Below(limit, streamGarbage, m.id, o.key, o.seq)
 }
 
-// enumerator makes the same choices in every combination, one a run. What needs too many, it draws.
+// enumerator walks through all combinations of choices, one per crash. Choices with too many
+// combinations are made at random.
 type enumerator struct {
 	choices, counts []uint64
 	at              int
@@ -114,7 +119,7 @@ func (*enumerator) garbageUnits(m *Machine, w *operation, limit uint64) uint64 {
 	return randomGarbageUnits(m, w, limit)
 }
 
-// next moves on to the next combination and says whether there is one.
+// next advances to the next combination and reports whether there is one.
 func (o *enumerator) next() bool {
 	last := o.at - 1
 	for last >= 0 && o.choices[last]+1 == o.counts[last] {
@@ -128,9 +133,9 @@ func (o *enumerator) next() bool {
 	return true
 }
 
-// CrashStates calls visit with every different state that a crash now may leave, each on a machine of its own that no
-// process uses yet. When that takes more than limit combinations it visits what limit keyed samples give, and says that
-// it is not complete. The machine itself does not change.
+// CrashStates calls visit for each distinct state that a crash at this instant can leave, passing a
+// private clone that no process uses yet. If there are more than limit combinations, it tries limit
+// random samples instead and returns complete == false. The machine itself is not crashed.
 func (m *Machine) CrashStates(kind Crash, limit int, visit func(*Machine)) (states int, complete bool) {
 	m.applyCompleted()
 	seen := map[uint64]bool{}
@@ -156,7 +161,7 @@ func (m *Machine) CrashStates(kind Crash, limit int, visit func(*Machine)) (stat
 	return len(seen), false
 }
 
-// countCombinations counts the combinations of choices, up to one more than limit.
+// countCombinations counts the combinations of choices, stopping at limit+1.
 func (m *Machine) countCombinations(kind Crash, limit int) int {
 	o := &enumerator{}
 	for count := 1; ; count++ {

@@ -6,7 +6,7 @@ import (
 	"barnabas/core/env"
 )
 
-// sectorBytes is what a device writes whole.
+// sectorBytes is the unit that a device writes atomically.
 const sectorBytes = 512
 
 const sectorsPerBlock = env.BlockBytes / sectorBytes
@@ -21,8 +21,8 @@ const (
 	tornGarbage
 )
 
-// tear leaves some of a direct write that was in progress when the power went (D3), and says whether that is neither
-// all nor nothing.
+// tear applies part of a direct write that was in flight at a power loss (D3). It reports whether
+// it chose a partial outcome, as opposed to all or nothing.
 func (m *Machine) tear(o *operation, c crashChooser) bool {
 	unit, shapes := sectorBytes, uint64(tornSubset+1)
 	switch m.profile.Strictness {
@@ -56,10 +56,10 @@ func (m *Machine) tear(o *operation, c crashChooser) bool {
 	return shape != tornNothing && shape != tornWhole
 }
 
-// tornWrite says which units of a write are new, and which are garbage.
+// tornWrite describes which units of a write have the new data and which are garbage.
 type tornWrite struct {
 	shape, units uint64
-	boundary     uint64 // prefix and garbage: units before it are new; suffix: units from it
+	boundary     uint64 // prefix, garbage: earlier units are new; suffix: units from here on are new
 	garbageUntil uint64
 }
 
@@ -75,7 +75,8 @@ func (m *Machine) planTear(o *operation, shape, units uint64, c crashChooser) to
 	return t
 }
 
-// unitOutcome says what became of a unit: old, new or garbage.
+// unitOutcome reports whether a unit has the new data or garbage. If neither, it keeps the old
+// data.
 func (m *Machine) unitOutcome(t tornWrite, o *operation, unit uint64, c crashChooser) (isNew, garbage bool) {
 	switch t.shape {
 	case tornWhole:
@@ -108,7 +109,7 @@ func (m *Machine) tearBlock(o *operation, i, unit int, t tornWrite, c crashChoos
 	m.putDurable(o.file, block, m.newPage(left[:]))
 }
 
-// fillGarbage fills p with noise.
+// fillGarbage fills p with deterministic random bytes.
 func (m *Machine) fillGarbage(p []byte, key, seq, which uint64) {
 	for at := 0; at < len(p); at += 8 {
 		binary.LittleEndian.PutUint64(p[at:], m.kernel.Random.Uint64(streamGarbage, m.id, key, seq, which, uint64(at)))

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// dirEntries are what a folder names, in ascending order. There are few, and they are copied often.
+// dirEntries holds the entries of a directory, sorted by name. It is a slice because directories
+// are small and copied often.
 type dirEntries struct{ entries []dirEntry }
 
 type dirEntry struct {
@@ -17,10 +18,10 @@ func (n *dirEntries) find(name string) (int, bool) {
 	return slices.BinarySearchFunc(n.entries, name, func(e dirEntry, name string) int { return strings.Compare(e.name, name) })
 }
 
-// Len returns how many there are.
+// Len returns the number of entries.
 func (n *dirEntries) Len() int { return len(n.entries) }
 
-// At returns what has the name, or nil.
+// At returns the inode with the given name, or nil.
 func (n *dirEntries) At(name string) *inode {
 	if at, ok := n.find(name); ok {
 		return n.entries[at].inode
@@ -28,7 +29,7 @@ func (n *dirEntries) At(name string) *inode {
 	return nil
 }
 
-// Set gives the name to an inode.
+// Set adds or replaces an entry.
 func (n *dirEntries) Set(name string, f *inode) {
 	at, ok := n.find(name)
 	if !ok {
@@ -37,14 +38,14 @@ func (n *dirEntries) Set(name string, f *inode) {
 	n.entries[at].inode = f
 }
 
-// Delete takes the name away, if something has it.
+// Delete removes an entry if it exists.
 func (n *dirEntries) Delete(name string) {
 	if at, ok := n.find(name); ok {
 		n.entries = slices.Delete(n.entries, at, at+1)
 	}
 }
 
-// All walks names in ascending order. They must not change in the walk.
+// All iterates over the entries in name order. They must not be modified during the iteration.
 func (n *dirEntries) All(yield func(string, *inode) bool) {
 	for _, e := range n.entries {
 		if !yield(e.name, e.inode) {

@@ -8,34 +8,35 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// lockFileName is the file that Lock makes in a folder.
+// lockFileName is the file that Lock creates in a directory.
 const lockFileName = ".lock"
 
-// dirChange is one name in one folder getting another meaning. A rename is two of one operation.
+// dirChange is an unsynced change to one directory entry. A rename consists of two.
 type dirChange struct {
 	dir        *inode
 	name       string
-	to         *inode // nil: the name is gone
-	clock      uint64 // equal in both halves of a rename
-	key        uint64 // of its draws
-	renameHalf uint64 // 1 in the second half of a rename, which follows its first
+	to         *inode // nil if the entry was removed
+	clock      uint64 // the same for both halves of a rename
+	key        uint64 // keys its random choices
+	renameHalf uint64 // 1 for the second half of a rename, which directly follows the first
 
-	markedClean bool // a failed sync marked it clean: no sync makes it stable any more
-	fakeSynced  bool // a sync said wrongly that it is stable
+	markedClean bool // a failed sync marked it clean, so later syncs skip it
+	fakeSynced  bool // a fake sync reported it as durable
 }
 
 func (m *Machine) newDir(path string) *inode {
 	return &inode{key: m.newInodeKey(path), isDir: true}
 }
 
-// newInodeKey returns the key of what is created at a path: it depends on the path and how often it was created.
+// newInodeKey returns the random key for a new inode. It depends only on the path and on how often
+// that path has been created.
 func (m *Machine) newInodeKey(path string) uint64 {
 	m.unshareMaps()
 	m.createCounts[path]++
 	return kernel.HashBytes([]byte(path)) + m.createCounts[path]*0x9e3779b97f4a7c15
 }
 
-// splitPath cuts a path into its names; "" and "." are the root.
+// splitPath splits a path into its components. Both "" and "." are the root.
 func splitPath(path string) []string {
 	var names []string
 	for name := range strings.SplitSeq(path, "/") {
@@ -46,7 +47,7 @@ func splitPath(path string) []string {
 	return names
 }
 
-// find returns what is at the path, or nil.
+// find returns the inode at path, or nil.
 func (m *Machine) find(path string) *inode {
 	at := m.root
 	for _, name := range splitPath(path) {
@@ -58,7 +59,7 @@ func (m *Machine) find(path string) *inode {
 	return at
 }
 
-// findDurable returns what has the path for its durable name, or nil.
+// findDurable returns the inode at path in the durable tree, or nil.
 func (m *Machine) findDurable(path string) *inode {
 	at := m.root
 	for _, name := range splitPath(path) {
@@ -69,7 +70,8 @@ func (m *Machine) findDurable(path string) *inode {
 	return at
 }
 
-// parent returns the folder of a path and the path's last name; a nil folder when it is not there.
+// parent returns the parent directory of path, or nil if it does not exist, and the last path
+// component.
 func (m *Machine) parent(path string) (*inode, string) {
 	names := splitPath(path)
 	if len(names) == 0 {
@@ -83,7 +85,7 @@ func (m *Machine) parent(path string) (*inode, string) {
 	return dir, names[last]
 }
 
-// setEntry gives a name a meaning that is not stable yet.
+// setEntry changes a directory entry and records the change as unsynced.
 func (m *Machine) setEntry(dir *inode, name string, to *inode, half uint64) {
 	if old := dir.names.At(name); old != nil {
 		old.links--
@@ -99,15 +101,16 @@ func (m *Machine) setEntry(dir *inode, name string, to *inode, half uint64) {
 	m.dirChanges = append(m.dirChanges, dirChange{dir: dir, name: name, to: to, clock: m.clock, key: key, renameHalf: half})
 }
 
-// releaseIfUnused takes a file's space back when nothing names it and nobody has it open. What a crash may still bring back
-// stays where it is.
+// releaseIfUnused releases a file's space once it has no links and is not open. The data is kept,
+// because a crash may bring the file back.
 func (m *Machine) releaseIfUnused(f *inode) {
 	if f.links == 0 && f.opens == 0 && !f.isDir {
 		m.usedBytes -= roundUpToBlock(f.size)
 	}
 }
 
-// syncDirChanges makes stable the changes of a folder, or of all folders, that were made by mark.
+// syncDirChanges makes the changes to dir up to submitClock durable. A nil dir means all
+// directories.
 func (m *Machine) syncDirChanges(dir *inode, submitClock uint64) {
 	left := m.dirChanges[:0]
 	for _, c := range m.dirChanges {
@@ -132,7 +135,7 @@ func (c dirChange) makeDurable() {
 	}
 }
 
-// applyToTree lets an operation on names take effect.
+// applyToTree applies a namespace operation.
 func (m *Machine) applyToTree(o *operation) {
 	switch o.kind {
 	case OpOpen:
@@ -234,7 +237,7 @@ func (m *Machine) rename(from, to string) error {
 	if existing != nil && (existing.isDir || f.isDir) {
 		return env.ErrExist
 	}
-	f.links++ // it stays in use between the halves
+	f.links++ // keep the file alive between the two halves
 	m.setEntry(source, oldName, nil, 0)
 	m.setEntry(target, newName, f, 1)
 	f.links--
@@ -266,7 +269,7 @@ func (m *Machine) syncDir(o *operation) error {
 	return nil
 }
 
-// lock takes a lock file, or the one in a folder.
+// lock acquires the given lock file, or the lock file of the given directory.
 func (m *Machine) lock(o *operation) error {
 	path := o.path
 	if f := m.find(path); f != nil && f.isDir {

@@ -9,8 +9,8 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// Disk is what one process sees of a machine's disk. Once the process is dead its operations are never submitted and
-// never complete.
+// Disk is one process's view of a Machine. After the process has died, its operations are not
+// submitted and never complete.
 type Disk struct {
 	machine     *Machine
 	incarnation int
@@ -35,7 +35,7 @@ func (d *Disk) newPathOp(kind Kind, path string) *operation {
 	return o
 }
 
-// start submits an operation that only succeeds or fails.
+// start submits an operation that returns only an error.
 func (d *Disk) start(o *operation) *task.Pending[task.Done] {
 	o.done = task.NewPending[task.Done](d.loop)
 	outcome := o.done
@@ -43,7 +43,7 @@ func (d *Disk) start(o *operation) *task.Pending[task.Done] {
 	return outcome
 }
 
-// submit hands the operation to the machine unless the process is dead.
+// submit passes the operation to the machine unless the process is dead.
 func (d *Disk) submit(o *operation) {
 	if d.alive() {
 		d.machine.applyCompleted()
@@ -61,7 +61,7 @@ func (d *Disk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
 	return outcome
 }
 
-// List returns the names in a folder.
+// List returns the names in a directory.
 func (d *Disk) List(dir string) *task.Pending[[]string] {
 	o := d.newPathOp(OpList, dir)
 	outcome := task.NewPending[[]string](d.loop)
@@ -70,47 +70,48 @@ func (d *Disk) List(dir string) *task.Pending[[]string] {
 	return outcome
 }
 
-// MakeFolder makes the folder and its parents.
+// MakeFolder creates a directory and any missing parents.
 func (d *Disk) MakeFolder(dir string) *task.Pending[task.Done] {
 	return d.start(d.newPathOp(OpMakeDir, dir))
 }
 
-// Rename gives a file or folder another name.
+// Rename renames a file or directory.
 func (d *Disk) Rename(from, to string) *task.Pending[task.Done] {
 	o := d.newPathOp(OpRename, from)
 	o.to = to
 	return d.start(o)
 }
 
-// Remove removes a file or an empty folder.
+// Remove removes a file or an empty directory.
 func (d *Disk) Remove(path string) *task.Pending[task.Done] {
 	return d.start(d.newPathOp(OpRemove, path))
 }
 
-// SyncDir makes the names in a folder stable.
+// SyncDir makes the entries of a directory durable.
 func (d *Disk) SyncDir(dir string) *task.Pending[task.Done] {
 	return d.start(d.newPathOp(OpSyncDir, dir))
 }
 
-// Lock takes the lock file at path, or the one in the folder at path.
+// Lock locks the file at path or, if path is a directory, its lock file.
 func (d *Disk) Lock(path string) *task.Pending[task.Done] { return d.start(d.newPathOp(OpLock, path)) }
 
-// Buffer returns zeroed memory.
+// Buffer returns block-aligned memory with undefined contents. It is poisoned to expose callers
+// that expect zeros.
 func (d *Disk) Buffer(size int) []byte { return d.buffers.get(size, d.alive()) }
 
-// FreeBuffer takes memory back.
+// FreeBuffer frees memory returned by Buffer.
 func (d *Disk) FreeBuffer(p []byte) {
 	if d.alive() {
 		d.buffers.put(p)
 	}
 }
 
-// Describe says that the disk is simulated.
+// Describe identifies the disk as simulated.
 func (d *Disk) Describe() env.DiskDescription {
 	return env.DiskDescription{FileSystem: "simulated", Backend: "simulated", Write: "simulated", Durable: true, Boot: strconv.Itoa(d.machine.boots)}
 }
 
-// File is a file a process has open.
+// File is an open file of a process.
 type File struct {
 	disk   *Disk
 	inode  *inode
@@ -129,7 +130,7 @@ func (f *File) newOp(kind Kind, memory []byte, offset int64) *operation {
 	return o
 }
 
-// Size returns the present length.
+// Size returns the current file size.
 func (f *File) Size() *task.Pending[int64] {
 	o := f.newOp(OpSize, nil, 0)
 	outcome := task.NewPending[int64](f.disk.loop)
@@ -138,12 +139,12 @@ func (f *File) Size() *task.Pending[int64] {
 	return outcome
 }
 
-// Modified returns when the file was last written, or 0 where the machine has no Wall.
+// Modified returns the time of the last write, or 0 if Machine.Wall is not set.
 func (f *File) Modified() *task.Pending[env.Timestamp] {
 	return task.Completed(f.disk.loop, f.inode.modified, nil)
 }
 
-// ReadAt reads at offset. Until it completes, p is overwritten with poison.
+// ReadAt reads into p at offset. p holds poison until the read completes.
 func (f *File) ReadAt(p []byte, offset int64) *task.Pending[int] {
 	o := f.newOp(OpReadAt, p, offset)
 	outcome := task.NewPending[int](f.disk.loop)
@@ -155,22 +156,22 @@ func (f *File) ReadAt(p []byte, offset int64) *task.Pending[int] {
 	return outcome
 }
 
-// ReadCached is ReadAt.
+// ReadCached is the same as ReadAt.
 func (f *File) ReadCached(p []byte, offset int64) *task.Pending[int] { return f.ReadAt(p, offset) }
 
-// View reads into memory of its own.
+// View reads a range into newly allocated memory.
 func (f *File) View(offset int64, size int, inspect env.ViewInspector) *task.Pending[env.View] {
 	return env.CopyView(f.disk.loop, f.disk, f, offset, size, inspect)
 }
 
-// WriteAt writes into the page cache.
+// WriteAt writes to the page cache.
 func (f *File) WriteAt(p []byte, offset int64) *task.Pending[task.Done] {
 	o := f.newOp(OpWriteAt, p, offset)
 	o.copied = append(o.copied[:0], p...)
 	return f.disk.start(o)
 }
 
-// WriteParts writes the parts into the page cache, one behind the other.
+// WriteParts writes the concatenated parts to the page cache.
 func (f *File) WriteParts(parts [][]byte, offset int64) *task.Pending[task.Done] {
 	assert.That(offset%env.BlockBytes == 0, "parts are whole blocks")
 	o := f.newOp(OpWriteAt, nil, offset)
@@ -186,12 +187,12 @@ func (f *File) WriteParts(parts [][]byte, offset int64) *task.Pending[task.Done]
 	return f.disk.start(o)
 }
 
-// WriteCached writes into the page cache, as WriteAt always does here.
+// WriteCached writes to the page cache. On the simulated disk it is the same as WriteAt.
 func (f *File) WriteCached(p []byte, offset int64) *task.Pending[task.Done] {
 	return f.WriteAt(p, offset)
 }
 
-// WriteSync writes to the device.
+// WriteSync is a direct write: the data is durable when it completes.
 func (f *File) WriteSync(p []byte, offset int64) *task.Pending[task.Done] {
 	assert.That(len(p)%env.BlockBytes == 0 && offset%env.BlockBytes == 0, "direct writes are whole blocks")
 	o := f.newOp(OpWriteSync, p, offset)
@@ -204,15 +205,15 @@ func (f *File) WriteSync(p []byte, offset int64) *task.Pending[task.Done] {
 	return f.disk.start(o)
 }
 
-// Truncate sets the length.
+// Truncate sets the file size.
 func (f *File) Truncate(size int64) *task.Pending[task.Done] {
 	return f.disk.start(f.newOp(OpTruncate, nil, size))
 }
 
-// Sync makes completed writes and the length stable.
+// Sync makes completed writes and the file size durable.
 func (f *File) Sync() *task.Pending[task.Done] { return f.disk.start(f.newOp(OpSync, nil, 0)) }
 
-// Close gives the file up. Operations in progress complete.
+// Close closes the file. In-flight operations still complete.
 func (f *File) Close() {
 	if f.closed || !f.disk.alive() {
 		return

@@ -1,28 +1,46 @@
-// Package simdisk simulates the disk of one machine: what it holds, how long it takes, and what a crash leaves of it.
+// Package simdisk simulates the disk of one machine: its contents, its latency, its faults, and
+// what survives a crash.
 //
-// A Machine is the disk itself and outlives processes. A Disk is what one process sees of it; it is inert once that
-// process is dead. Operations take keyed virtual time, so they complete in any order (fault D11). An operation takes
-// effect in the instant the device is done with it, also when its process is paused and learns of it much later:
-// whoever looks at the machine first settles what was done by then.
+// A [Machine] is the disk itself and outlives processes. A [Disk] is one process's view of it and
+// becomes inert when that process dies. Each operation takes a random amount of virtual time, so
+// operations complete in any order (fault D11). An operation takes effect when the device completes
+// it, even if the process is paused and learns of it much later: inspecting the machine first
+// applies all operations that are due.
 //
-// Every file has a stable image, which survives a power loss for sure, and above it the versions of each 4 KiB page
-// written since; its length has the same two levels, and so have the names in each folder, which only SyncDir makes
-// stable. A crash is a list of choices among what the Strictness allows:
+// # Crashes
 //
-//	the process dies      completed operations keep their effect; each one in progress took effect, or in part, or not
-//	the power is lost     of every unsynced page, length and name, one state since the last sync is left (D2); a
-//	                      WriteSync in progress is torn (D3)
+// Every file has a durable image, which always survives a power loss, and above it the unsynced
+// versions of each 4 KiB page. File sizes and directory entries have the same two levels; only
+// SyncDir makes entries durable. A crash is a sequence of choices among the outcomes that the
+// [Strictness] allows:
 //
-// The choices are keyed draws in a run. CrashStates takes them in every combination instead, with the same code, and
-// Explore does so at every moment of a run, with every subset of torn sectors and every order of what was in progress.
+//   - Process death: completed operations keep their effect. Each in-flight operation takes effect
+//     fully, partly or not at all.
+//   - Power loss: each unsynced page, size and entry reverts to one of its states since the last
+//     sync (D2), and an in-flight WriteSync is torn (D3).
 //
-// Faults are rules: which operations meet it and what becomes of them (Rule, Inject). They fail before, in the midst of
-// or after their effect (D5, D6, D7), lie about what is durable (D4), take one block for another (D10), or end the
-// process in that instant. The methods of fault_inject.go are the rules a world injects; package sweep fails every
-// operation of a program in turn. Damage is done to bytes at rest (D8, D9), and the machine knows what it
-// did for as long as it is there (Damaged, Undamaged), so that an oracle can tell damage from a bug. Snapshot and
-// Restore take a machine back (D13) or give it another one's disk (P4). What took effect is counted.
+// In a normal run the choices are random. [Machine.CrashStates] uses the same code to enumerate all
+// combinations. [Machine.Explore] does so at every point of a run, and also enumerates the subsets
+// of torn sectors and the orders of in-flight operations.
 //
-// Without rules nothing of this draws anything. It knows nothing of what files mean, and keeps no budget of faults that
-// are too many together: that is for the world.
+// # Faults
+//
+// A [Rule] selects operations and gives them an [Effect]. They can fail before, during or after
+// taking effect (D5, D6, D7), falsely report durability (D4), access the wrong block (D10), or
+// crash the process. Package sweep uses rules to fail each operation of a program in turn. Data at
+// rest can be corrupted (D8, D9). The machine tracks corruption until it is overwritten
+// ([Machine.Corruptions], [Machine.UncorruptedBytes]), so that a checker can tell it from a bug.
+// [Machine.Restore] rolls a disk back (D13) or replaces it with another machine's (P4). Every fault
+// that takes effect is counted under its ID in the simulator's fault matrix.
+//
+// Fault injection consumes no randomness unless a rule is installed. The package does not interpret
+// file contents and does not limit how many faults coincide; both are up to the caller.
+//
+// # Files
+//
+//   - machine.go, disk.go, operation*.go, profile.go: the API, and the scheduling of operations
+//   - inode.go, page.go, dir_*.go: live and durable state
+//   - crash*.go: crash states and their enumeration
+//   - fault_*.go: rules and corruption; fault_inject.go has the common rules
+//   - inspect.go, snapshot.go, clone.go, resources.go: access for checkers and tests
 package simdisk

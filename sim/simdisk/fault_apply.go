@@ -6,7 +6,7 @@ import (
 	"barnabas/core/env"
 )
 
-// applyFault applies an operation that meets a fault.
+// applyFault applies an operation that a rule has selected.
 func (m *Machine) applyFault(o *operation) {
 	switch i := o.fault; i.Effect {
 	case FailBefore:
@@ -32,12 +32,14 @@ func (m *Machine) applyFault(o *operation) {
 	}
 }
 
-// suppressesEffect says whether the operation that meets the fault does nothing even when a crash finishes it.
+// suppressesEffect reports whether the selected operation has no effect, even if a crash interrupts
+// it.
 func (i *Injection) suppressesEffect() bool {
 	return i != nil && (i.Effect == FailBefore || i.Effect == CrashBefore)
 }
 
-// discardResult drops what a process gets only from an operation that succeeds.
+// discardResult undoes the results that only a successful operation returns, such as a file handle
+// or a lock.
 func (m *Machine) discardResult(o *operation) {
 	switch o.kind {
 	case OpOpen:
@@ -51,12 +53,12 @@ func (m *Machine) discardResult(o *operation) {
 	o.result, o.listing = 0, nil
 }
 
-// randomPart draws how much of an operation is done that fails in its midst.
+// randomPart returns a random number below n for choosing the partial effect of a faulty operation.
 func (m *Machine) randomPart(n uint64, o *operation, which uint64) uint64 {
 	return m.kernel.Random.Below(n, streamPart, m.id, o.key, o.seq, uint64(o.kind), o.fault.Variant, which)
 }
 
-// performPartially does some of an operation.
+// performPartially applies a random part of an operation.
 func (m *Machine) performPartially(o *operation) {
 	switch o.kind {
 	case OpReadAt:
@@ -80,8 +82,8 @@ func (m *Machine) performPartially(o *operation) {
 	}
 }
 
-// writeSomeBlocks leaves some blocks of a direct write on the device: the first ones, or any; or some where only readers
-// see them.
+// writeSomeBlocks applies part of a direct write: a prefix or a random subset of its blocks
+// durably, or a prefix to the page cache only.
 func (m *Machine) writeSomeBlocks(o *operation) {
 	count := uint64(len(o.blocks))
 	shape, first := m.randomPart(3, o, 1), m.randomPart(count+1, o, 2)
@@ -99,17 +101,18 @@ func (m *Machine) writeSomeBlocks(o *operation) {
 	}
 }
 
-// The ways in which a block fares in a sync that fails.
+// The outcomes of a failed sync for one block.
 const (
 	failedSyncWritten = iota
 	failedSyncDirty
-	failedSyncMarkedClean // readers see it, no sync writes it any more
-	failedSyncDropped     // readers see what was there before
+	failedSyncMarkedClean // still visible to reads, but never written back
+	failedSyncDropped     // reads see the old contents
 	failedSyncOutcomes
 )
 
-// failSync lets a sync fail: of what it should have made stable each block is on the device, or still to be written, or
-// lost, of which readers may hear only after a power loss. Often all of them fare alike.
+// failSync applies a failed sync. Each block that it covers is written, stays dirty, or is lost,
+// and reads may not reveal the loss until after a power loss. The choice is often biased to treat
+// all blocks alike.
 func (m *Machine) failSync(o *operation) {
 	f := o.file
 	bias := m.randomPart(4, o, 0)
@@ -130,7 +133,7 @@ func (m *Machine) failSync(o *operation) {
 	f.dirtyBlocks = left
 }
 
-// failBlock lets a block fare in one way, and says whether it has unsynced versions left.
+// failBlock applies an outcome to one block and reports whether it still has unsynced versions.
 func (m *Machine) failBlock(f *inode, block int, submitClock, outcome uint64) bool {
 	d := f.slots[block].dirty
 	if d == nil {
@@ -140,7 +143,8 @@ func (m *Machine) failBlock(f *inode, block int, submitClock, outcome uint64) bo
 	if outcome == failedSyncWritten {
 		return m.syncBlock(f, block, submitClock)
 	}
-	if outcome == failedSyncDirty || d.versions[last].clock > submitClock { // what was written since is to be written, and has the rest in it
+	// a later write dirtied the whole block again
+	if outcome == failedSyncDirty || d.versions[last].clock > submitClock {
 		return true
 	}
 	if outcome == failedSyncMarkedClean {
@@ -154,8 +158,9 @@ func (m *Machine) failBlock(f *inode, block int, submitClock, outcome uint64) bo
 	return false
 }
 
-// failSyncDir lets a sync of a folder fail: names are stable, or not, or never will be by a sync. With an ordered
-// file system they are so together, and can be synced again.
+// failSyncDir applies a failed directory sync. Each change becomes durable, stays unsynced, or is
+// marked clean so that no later sync persists it. Under Ordered the changes share one outcome and
+// can be synced again.
 func (m *Machine) failSyncDir(o *operation) {
 	if m.profile.Strictness == Ordered {
 		if m.randomPart(2, o, 0) == 1 {
@@ -176,7 +181,7 @@ func (m *Machine) failSyncDir(o *operation) {
 	}
 }
 
-// fakeSync lets a sync succeed that makes nothing durable.
+// fakeSync completes a sync successfully without making anything durable.
 func (m *Machine) fakeSync(o *operation) {
 	faked := false
 	switch o.kind {
@@ -245,7 +250,7 @@ func (m *Machine) fakeDirSync(o *operation) (faked bool) {
 	return faked
 }
 
-// scheduleCrash has the machine or its process end when the operation is due.
+// scheduleCrash crashes the process or the machine when the operation is due.
 func (m *Machine) scheduleCrash(o *operation) {
 	m.kernel.At(o.due, func() {
 		if !o.disk.alive() {

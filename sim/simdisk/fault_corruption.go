@@ -5,41 +5,42 @@ import (
 	"barnabas/core/env"
 )
 
-// Target is one block of a file at rest.
+// Target identifies one block of a file.
 type Target struct {
 	Path  string
 	Block int
 }
 
-// Corruption is what a fault did to what was durable, or was said to be.
+// Corruption describes a fault's damage to data that was durable or was reported as durable.
 type Corruption struct {
-	Fault string // the row of the fault matrix
-	Path  string // of a name that is lost: the name alone
-	// Block is the file's block, or one of the next two.
+	Fault string // ID in the fault matrix
+	Path  string // for a lost directory entry, only its name
+	// Block is the index of the block in the file, or CorruptLength or CorruptName.
 	Block int
 }
 
-// The damage that is not of a block.
+// Values of Corruption.Block for corrupt metadata.
 const (
 	CorruptLength = -1
 	CorruptName   = -2
 )
 
-// blockCorruption is damage as the file has it, by block.
+// blockCorruption is an inode's record of one corrupt block.
 type blockCorruption struct {
 	fault      string
-	original   *page // what should be there
+	original   *page // the correct contents
 	unreadable bool
 }
 
-// clearCorruption forgets a block's damage, since it was written anew.
+// clearCorruption forgets the corruption of a block that has been overwritten.
 func (f *inode) clearCorruption(block int) {
 	if f.corruption.Len() > 0 {
 		f.corruption.Delete(block)
 	}
 }
 
-// recordCorruption notes that a stable block is not what it should be. What it should be stays what it was.
+// recordCorruption marks a durable block as corrupt. If it is corrupt already, the original
+// contents on record are kept.
 func (m *Machine) recordCorruption(f *inode, block int, h blockCorruption) {
 	if old, ok := f.corruption.Get(block); ok {
 		h.original = old.original
@@ -47,7 +48,7 @@ func (m *Machine) recordCorruption(f *inode, block int, h blockCorruption) {
 	f.corruption.Set(block, h)
 }
 
-// Corruptions lists the damage that was not written over since, by path and block.
+// Corruptions lists the corruption that has not been overwritten, sorted by path and block.
 func (m *Machine) Corruptions() (all []Corruption) {
 	m.applyCompleted()
 	m.walk(false, func(path string, f *inode) {
@@ -58,7 +59,7 @@ func (m *Machine) Corruptions() (all []Corruption) {
 	return append(all, m.lostNames...)
 }
 
-// UncorruptedBytes returns what Bytes would if there were no damage within the file.
+// UncorruptedBytes is like Bytes, but with corrupt blocks replaced by their correct contents.
 func (m *Machine) UncorruptedBytes(path string) ([]byte, bool) {
 	p, ok := m.Bytes(path)
 	if !ok {
@@ -74,8 +75,8 @@ func (m *Machine) UncorruptedBytes(path string) ([]byte, bool) {
 	return p, true
 }
 
-// Blocks lists the blocks that hold something durable other than zeros, of the files whose durable name fits the
-// pattern, by path: what damage may be aimed at.
+// Blocks lists the candidates for corruption: the durable nonzero blocks of the files whose durable
+// path matches pattern, sorted by path.
 func (m *Machine) Blocks(pattern string) (all []Target) {
 	m.applyCompleted()
 	m.walk(true, func(path string, f *inode) {
@@ -91,7 +92,7 @@ func (m *Machine) Blocks(pattern string) (all []Target) {
 	return all
 }
 
-// targetInode returns the file whose durable name the target has, or nil when the block is not there.
+// targetInode returns the file at the target's durable path, or nil if the block does not exist.
 func (m *Machine) targetInode(t Target) *inode {
 	m.applyCompleted()
 	f := m.findDurable(t.Path)
@@ -101,7 +102,8 @@ func (m *Machine) targetInode(t Target) *inode {
 	return f
 }
 
-// Unreadable makes reads of a block fail with env.ErrIO until it is written anew (fault D8). It says whether it is there.
+// Unreadable makes reads of a block fail with env.ErrIO until it is overwritten (fault D8). It
+// reports whether the block exists.
 func (m *Machine) Unreadable(t Target) bool {
 	f := m.targetInode(t)
 	if f == nil {
@@ -112,18 +114,18 @@ func (m *Machine) Unreadable(t Target) bool {
 	return true
 }
 
-// Rot is a way for bytes at rest to go bad.
+// Rot is a kind of silent corruption of data at rest.
 type Rot uint8
 
-// The ways.
+// The kinds of silent corruption.
 const (
-	FlipBit    Rot = iota // any one bit
-	ZeroSector            // any sector
+	FlipBit    Rot = iota // flip a random bit
+	ZeroSector            // zero a random sector
 	ZeroBlock
-	Noise // in any sector
+	Noise // write random bytes in a random sector
 )
 
-// Rot damages a block at rest (fault D9). It says whether any byte is another one now.
+// Rot corrupts a durable block (fault D9). It reports whether any byte changed.
 func (m *Machine) Rot(t Target, how Rot) bool {
 	f := m.targetInode(t)
 	if f == nil {
@@ -157,8 +159,8 @@ func (m *Machine) Rot(t Target, how Rot) bool {
 	return true
 }
 
-// Flip turns one bit of a file at rest over, in the byte at the offset (fault D9). It says whether that was possible: what is not synced yet
-// is no rest.
+// Flip flips one bit of the durable byte at offset (fault D9). It reports whether it did; unsynced
+// data cannot be flipped.
 func (m *Machine) Flip(path string, offset int64) bool {
 	block := int(offset / env.BlockBytes)
 	f := m.targetInode(Target{path, block})
@@ -172,7 +174,8 @@ func (m *Machine) Flip(path string, offset int64) bool {
 	return true
 }
 
-// corruptBlock puts a page where another one is durable. Unsynced versions stay, and are what is read.
+// corruptBlock replaces the durable page of a block. Unsynced versions are kept, and reads still
+// see them.
 func (m *Machine) corruptBlock(f *inode, block int, p *page, fault string) {
 	f.ensureSlots(block + 1)
 	s := &f.slots[block]
@@ -184,7 +187,8 @@ func (m *Machine) corruptBlock(f *inode, block int, p *page, fault string) {
 	}
 }
 
-// Remove takes a file at rest away for good, as another program would. It says whether the file was there. Requires: no process uses the machine.
+// Remove durably deletes a file, as an external program would, and reports whether it existed. No
+// process may be using the machine.
 func (m *Machine) Remove(path string) bool {
 	assert.That(len(m.disks) == 0, "a file is removed at rest")
 	err := m.remove(path)
@@ -193,8 +197,8 @@ func (m *Machine) Remove(path string) bool {
 	return err == nil
 }
 
-// Rewrite changes a file at rest in any way: change gets its bytes and returns those that will be there, of any length.
-// It says whether the file is there. Requires: no process uses the machine.
+// Rewrite replaces the contents of a file with the result of change, which may have any length. It
+// reports whether the file exists. No process may be using the machine.
 func (m *Machine) Rewrite(path string, change func([]byte) []byte) bool {
 	assert.That(len(m.disks) == 0, "a file is rewritten at rest")
 	p, ok := m.Bytes(path)
@@ -221,7 +225,8 @@ func (m *Machine) Rewrite(path string, change func([]byte) []byte) bool {
 	return true
 }
 
-// read reads bytes at offset and returns how many there are, unless one of their blocks is unreadable.
+// read reads into p at offset and returns the byte count. It fails if a block in the range is
+// unreadable.
 func (m *Machine) read(f *inode, p []byte, offset int64) (int64, error) {
 	if f.corruption.Len() > 0 && len(p) > 0 {
 		last := min(offset+int64(len(p)), f.size) - 1
@@ -234,15 +239,16 @@ func (m *Machine) read(f *inode, p []byte, offset int64) (int64, error) {
 	return f.read(p, offset), nil
 }
 
-// unreadable says whether the device cannot give the block and nobody has it in memory.
+// unreadable reports whether the device cannot read the block and the page cache has no copy.
 func (f *inode) unreadable(block int64) bool {
 	return f.corruption.Len() > 0 && f.corruption.At(int(block)).unreadable && f.isClean(int(block))
 }
 
-// isClean says whether reads of a block see what is durable.
+// isClean reports whether reads of a block return its durable contents.
 func (f *inode) isClean(block int) bool { return block >= len(f.slots) || f.slots[block].dirty == nil }
 
-// edgesReadable says whether the blocks at both ends of a range can be written in part, for which they must be read first.
+// edgesReadable reports whether the partial blocks at both ends of a range are readable, which a
+// read-modify-write requires.
 func (f *inode) edgesReadable(from, to int64) bool {
 	return (from%env.BlockBytes == 0 || !f.unreadable(from/env.BlockBytes)) &&
 		(to%env.BlockBytes == 0 || !f.unreadable(to/env.BlockBytes))

@@ -10,7 +10,7 @@ import (
 	"barnabas/core/task"
 )
 
-// diskOf puts the process away and returns the machine at rest.
+// powerOff ends the process and returns the idle machine.
 func (r *testMachine) powerOff() *Machine {
 	r.machine.PowerLost()
 	r.node.Kill()
@@ -68,12 +68,13 @@ func TestAnUnreadableBlockFailsUntilItIsWritten(t *testing.T) {
 			mustFail(t, s, f.ReadAt(p, 1), env.ErrIO)
 			mustFail(t, s, f.ReadAt(p[:1], 2*env.BlockBytes-1), env.ErrIO)
 			mustFail(t, s, f.ReadAt(p, 1), env.ErrIO)
-			mustFail(t, s, f.WriteAt([]byte("x"), env.BlockBytes+7), env.ErrIO) // the rest would have to be read
+			// a partial write must read the block first
+			mustFail(t, s, f.WriteAt([]byte("x"), env.BlockBytes+7), env.ErrIO)
 			mustFail(t, s, f.Truncate(env.BlockBytes+7), env.ErrIO)
 			mustWait(t, s, f.WriteAt(filledBlocks(r.disk, 1, 'x'), env.BlockBytes))
-			mustWait(t, s, f.ReadAt(p, env.BlockBytes)) // from memory
+			mustWait(t, s, f.ReadAt(p, env.BlockBytes)) // served from the page cache
 		})
-		// What was not synced is gone in some states, and the block as bad as before.
+		// In some crash states the unsynced write is lost, and the block is unreadable again.
 		bad := 0
 		r.machine.CrashStates(PowerLoss, 64, func(m *Machine) { bad += len(m.Corruptions()) })
 		if bad != 1 {
@@ -150,7 +151,7 @@ func TestBytesRotAtRest(t *testing.T) {
 	}
 }
 
-// diffRange returns the first and last place where two slices differ.
+// diffRange returns the first and last index at which two slices differ.
 func diffRange(a, b []byte) (first, last int) {
 	first, last = -1, -1
 	for i := range b {
@@ -164,7 +165,7 @@ func diffRange(a, b []byte) (first, last int) {
 	return first, last
 }
 
-// TestRotUnderUnsyncedBytes: what the page cache has is well until a power loss.
+// TestRotUnderUnsyncedBytes checks that the page cache hides corruption until a power loss.
 func TestRotUnderUnsyncedBytes(t *testing.T) {
 	r, f := newMachineWithFile(t, 1, PosixMin, 1)
 	r.run(func(s *task.Task) { mustWait(t, s, f.WriteAt([]byte("x"), 0)) })
@@ -215,7 +216,8 @@ func TestAFileIsRewrittenAtRest(t *testing.T) {
 	})
 }
 
-// TestMisdirectedWrites: one block of a write lands on another block, and its place keeps what it had.
+// TestMisdirectedWrites checks that one block of a write lands on another block, while the intended
+// block keeps its old contents.
 func TestMisdirectedWrites(t *testing.T) {
 	for _, way := range []string{"direct", "synced", "other file"} {
 		seen := map[string]bool{}
@@ -252,7 +254,7 @@ func TestMisdirectedWrites(t *testing.T) {
 				t.Fatalf("%s: left %s, and says it should be something else", way, render(r.machine))
 			}
 		}
-		// Which block is lost, and onto which other one it falls.
+		// The possible pairs of lost block and overwritten block.
 		want := map[string][]string{
 			"direct":     {"f=a*4096,x*8192", "f=x*4096,b*4096,x*4096"},
 			"synced":     {"f=a*4096,x*4096,c*4096", "f=a*4096,x*8192", "f=x*4096,b*4096,c*4096", "f=x*4096,b*4096,x*4096"},
@@ -276,7 +278,7 @@ func TestMisdirectedReads(t *testing.T) {
 		r.machine.Inject(Rule{Kinds: Of(OpReadAt), Effect: Misdirect, Times: 1})
 		r.run(func(s *task.Task) {
 			p := make([]byte, 2)
-			for i := range 2 { // the second read is right
+			for i := range 2 { // the second read is correct
 				if n := mustWait(t, s, f.ReadAt(p, env.BlockBytes-1)); n != 2 {
 					t.Fatalf("read %d", n)
 				}
@@ -326,7 +328,7 @@ func TestAMachineIsRestored(t *testing.T) {
 			t.Errorf("what is restored is not durable: %q", got)
 		}
 		r.start()
-		r.run(func(s *task.Task) { // and lives on without changing the snapshot
+		r.run(func(s *task.Task) { // later writes must not change the snapshot
 			g := mustWait(t, s, r.disk.Open("f", env.OpenCreate))
 			mustWait(t, s, g.WriteSync(filledBlocks(r.disk, 1, 'z'), 0))
 			mustWait(t, s, r.disk.SyncDir(""))
@@ -338,7 +340,7 @@ func TestAMachineIsRestored(t *testing.T) {
 	}
 }
 
-// TestClonesAreApart: machines share pages, and nothing else.
+// TestClonesAreApart checks that clones share only immutable pages.
 func TestClonesAreApart(t *testing.T) {
 	r, f := newMachineWithFile(t, 1, Adversarial, 2)
 	r.run(func(s *task.Task) {
@@ -367,7 +369,8 @@ func TestClonesAreApart(t *testing.T) {
 	}
 }
 
-// TestAClonesHistoryIsItsOwn: what a crash may leave of it does not depend on what its origin does later.
+// TestAClonesHistoryIsItsOwn checks that a clone's crash states do not depend on later changes to
+// the original.
 func TestAClonesHistoryIsItsOwn(t *testing.T) {
 	r, f := newMachineWithFile(t, 1, PosixMin, 1)
 	r.run(func(s *task.Task) {
@@ -390,8 +393,8 @@ func TestAClonesHistoryIsItsOwn(t *testing.T) {
 	}
 }
 
-// A crash visits the files of a clone as it would visit those of the machine itself, which earlier crashes have visited: what is not
-// synced may be lost.
+// A crash of a clone must visit all its files, even if earlier crashes of the original visited
+// them. Otherwise unsynced data would always survive.
 func TestAPowerLossOfACloneTakesWhatIsNotSynced(t *testing.T) {
 	r := newTestMachine(1, Plain(PosixMin))
 	r.run(func(s *task.Task) {
@@ -415,7 +418,8 @@ func TestAPowerLossOfACloneTakesWhatIsNotSynced(t *testing.T) {
 	}
 }
 
-// TestStrayWritesNeedAWitness: of a rule that wants one, a write went astray only if another one to its file followed it.
+// TestStrayWritesNeedAWitness checks that with Rule.Witnessed a write stays misdirected only if a
+// later write to the same file follows it.
 func TestStrayWritesNeedAWitness(t *testing.T) {
 	for _, witness := range []string{"none", "under way", "later"} {
 		r, f := newMachineWithFile(t, 3, PosixMin, 4)
@@ -423,7 +427,8 @@ func TestStrayWritesNeedAWitness(t *testing.T) {
 			r.machine.Inject(Rule{Kinds: Of(OpWriteSync), Effect: Misdirect, Times: 1, Witnessed: true})
 			stray := f.WriteSync(filledBlocks(r.disk, 2, 'x'), 0)
 			if witness == "under way" {
-				mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 1, 'y'), 3*env.BlockBytes)) // of one who did not know yet
+				// submitted before the misdirected write completed
+				mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 1, 'y'), 3*env.BlockBytes))
 			}
 			mustWait(t, s, stray)
 			if witness == "later" {

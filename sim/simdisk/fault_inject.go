@@ -5,26 +5,26 @@ import (
 	"barnabas/core/task"
 )
 
-// FakeSyncs lets one in so many syncs of the files, all with oneIn 1, succeed until then without making anything
-// durable (fault D4). An honest sync later makes durable what they did not.
+// FakeSyncs makes one in oneIn syncs of the matching files succeed without making anything durable,
+// until the given time (fault D4). A later real sync still persists the data.
 func (m *Machine) FakeSyncs(files string, until task.Instant, oneIn uint64) *Injection {
 	return m.Inject(Rule{Kinds: Syncs, Files: files, Until: until, OneIn: oneIn, Effect: FakeSync})
 }
 
-// FailSync lets the next sync of the files fail. What it should have made durable is on the device, or lost, in parts
-// (fault D5). The sync after it succeeds.
+// FailSync fails the next sync of the matching files (fault D5). Parts of the data that it covers
+// may be written or lost. The following sync succeeds.
 func (m *Machine) FailSync(files string) *Injection {
 	return m.Inject(Rule{Kinds: Syncs, Files: files, Times: 1, Effect: FailPartly, Fault: "D5"})
 }
 
-// Fail lets one in so many operations of the kinds on the files fail with env.ErrIO until then, with a part of their
-// effect (fault D6).
+// Fail fails one in oneIn operations of the given kinds on the matching files with env.ErrIO, until
+// the given time (fault D6). They take partial effect.
 func (m *Machine) Fail(kinds Kinds, files string, until task.Instant, oneIn uint64) *Injection {
 	return m.Inject(Rule{Kinds: kinds, Files: files, Until: until, OneIn: oneIn, Effect: FailPartly, Fault: "D6"})
 }
 
-// MakeReadOnly refuses every change with env.ErrReadOnly until then (fault D7). A folder that is there, and a sync that
-// has nothing to do, are no change.
+// MakeReadOnly fails all modifications with env.ErrReadOnly until the given time (fault D7).
+// Creating an existing directory and syncing clean data are not modifications.
 func (m *Machine) MakeReadOnly(until task.Instant) *Injection {
 	i := m.Inject(Rule{Kinds: Changes, Until: until, Effect: FailBefore, Error: env.ErrReadOnly})
 	i.exempt = m.changesNothing
@@ -44,23 +44,24 @@ func (m *Machine) changesNothing(o *operation) bool {
 	return false
 }
 
-// ExhaustDescriptors refuses everything that needs a new descriptor with env.ErrTooManyFiles until then (fault D7).
+// ExhaustDescriptors fails every operation that needs a new file descriptor with
+// env.ErrTooManyFiles, until the given time (fault D7).
 func (m *Machine) ExhaustDescriptors(until task.Instant) *Injection {
 	return m.Inject(Rule{Kinds: Descriptors, Until: until, Effect: FailBefore, Error: env.ErrTooManyFiles})
 }
 
-// Fill leaves no more than free bytes to be had until then (fault D7): somebody else took the rest. A write that needs
-// more does what fits, in some cases. With nothing free no file or folder is made either. What files give back in
-// the meantime can be had again.
+// Fill limits the available space to free bytes until the given time, as if another program had
+// used the rest (fault D7). A write that does not fit is sometimes a short write. With no space
+// left, creating a file or directory fails too. Space freed in the meantime can be reused.
 func (m *Machine) Fill(until task.Instant, free int64) {
 	m.applyCompleted()
 	m.fullUntil, m.fullBytes = until, m.usedBytes+free
 }
 
-// isFull says whether a Fill lasts.
+// isFull reports whether a Fill is in effect.
 func (m *Machine) isFull() bool { return m.fullUntil > 0 && m.kernel.Now() < m.fullUntil }
 
-// freeBytes returns how many bytes can be had; it is only asked when there is a bound.
+// freeBytes returns the available space. It is only called when there is a limit.
 func (m *Machine) freeBytes() int64 {
 	limit := int64(1) << 62
 	if m.profile.Capacity > 0 {
@@ -72,7 +73,8 @@ func (m *Machine) freeBytes() int64 {
 	return limit - m.usedBytes
 }
 
-// allocate accounts for a file's change of length and says env.ErrNoSpace when it does not fit.
+// allocate accounts for a change of file size. It returns env.ErrNoSpace if the new size does not
+// fit.
 func (m *Machine) allocate(from, to int64) error {
 	more := roundUpToBlock(to) - roundUpToBlock(from)
 	if more > 0 && (m.profile.Capacity > 0 || m.fullUntil > 0) && more > m.freeBytes() {
@@ -83,7 +85,7 @@ func (m *Machine) allocate(from, to int64) error {
 	return nil
 }
 
-// allocateName says env.ErrNoSpace when not even a name can be had.
+// allocateName returns env.ErrNoSpace if there is no space for a directory entry.
 func (m *Machine) allocateName() error {
 	if m.fullUntil > 0 && m.isFull() && m.freeBytes() <= 0 {
 		m.countFault("D7")
@@ -92,7 +94,7 @@ func (m *Machine) allocateName() error {
 	return nil
 }
 
-// shortWriteBytes returns how much of a write to a file fits on a full disk when it is one that does what it can.
+// shortWriteBytes returns how many bytes a write to a full disk stores before it fails.
 func (m *Machine) shortWriteBytes(f *inode, offset int64, length int, seq uint64) int {
 	if m.fullUntil == 0 || !m.isFull() || !m.kernel.Random.OneIn(2, streamPart, m.id, f.key, seq) {
 		return 0

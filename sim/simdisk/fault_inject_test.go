@@ -10,7 +10,8 @@ import (
 	"barnabas/core/task"
 )
 
-// newMachineWithFile returns a rig whose file f has so many durable blocks of letters from 'a' on, open.
+// newMachineWithFile returns a machine and its open file "f", which has count durable blocks filled
+// with 'a', 'b' and so on.
 func newMachineWithFile(t *testing.T, seed uint64, s Strictness, count int) (*testMachine, env.File) {
 	t.Helper()
 	r := newTestMachine(seed, Plain(s))
@@ -25,7 +26,7 @@ func newMachineWithFile(t *testing.T, seed uint64, s Strictness, count int) (*te
 	return r, f
 }
 
-// powerLossOutcomes returns what a power loss may leave, in order.
+// powerLossOutcomes returns the sorted states that a power loss can leave.
 func powerLossOutcomes(m *Machine) (outcomes []string) {
 	m.CrashStates(PowerLoss, 1<<12, func(m *Machine) { outcomes = append(outcomes, render(m)) })
 	slices.Sort(outcomes)
@@ -68,7 +69,7 @@ func TestALieIsNotDurable(t *testing.T) {
 			lying := r.machine.FakeSyncs("", r.kernel.Now()+1e9, 1)
 			r.run(func(s *task.Task) {
 				if name != "growing" && name != "direct write" {
-					mustWait(t, s, f.Sync()) // a lie about nothing is none
+					mustWait(t, s, f.Sync()) // a fake sync of clean data does not count
 				}
 				if lying.Fired != 0 {
 					t.Error("it lied about nothing")
@@ -103,7 +104,8 @@ func TestALieIsNotDurable(t *testing.T) {
 	}
 }
 
-// TestAnHonestSyncKeepsAPromise: what was written while it was in progress changes nothing about that.
+// TestAnHonestSyncKeepsAPromise checks that a real sync persists fake-synced data, even with a
+// concurrent write.
 func TestAnHonestSyncKeepsAPromise(t *testing.T) {
 	r, f := newMachineWithFile(t, 1, PosixMin, 1)
 	r.machine.Inject(Rule{Kinds: Of(OpSync), Times: 1, Effect: FakeSync})
@@ -124,7 +126,8 @@ func TestAnHonestSyncKeepsAPromise(t *testing.T) {
 	}
 }
 
-// TestWhatFailsBeforeDoesNothingInACrashEither: a crash does not finish what the device will refuse.
+// TestWhatFailsBeforeDoesNothingInACrashEither checks that a crash does not apply an operation that
+// FailBefore has selected.
 func TestWhatFailsBeforeDoesNothingInACrashEither(t *testing.T) {
 	for _, kind := range []Crash{ProcessDeath, PowerLoss} {
 		r, f := newMachineWithFile(t, 1, PosixMin, 1)
@@ -142,9 +145,10 @@ func TestWhatFailsBeforeDoesNothingInACrashEither(t *testing.T) {
 	}
 }
 
-// TestASyncAfterAFailedOneProvesNothing: what fsync does on Linux, and what is allowed beyond it.
+// TestASyncAfterAFailedOneProvesNothing covers the behavior of fsync on Linux and the other
+// outcomes that the disk's contract allows.
 func TestASyncAfterAFailedOneProvesNothing(t *testing.T) {
-	var read, durable [3]int // of two blocks, how many new ones a reader sees, and a power loss leaves
+	var read, durable [3]int // by the number of new blocks (of two) that reads see and that survive a power loss
 	for seed := range uint64(200) {
 		r, f := newMachineWithFile(t, seed, PosixMin, 2)
 		failing := r.machine.FailSync("f")
@@ -160,7 +164,7 @@ func TestASyncAfterAFailedOneProvesNothing(t *testing.T) {
 		read[bytes.Count(content, []byte("x"))/env.BlockBytes]++
 		kept, _ := r.machine.DurableBytes("f")
 		durable[bytes.Count(kept, []byte("x"))/env.BlockBytes]++
-		r.run(func(s *task.Task) { // whoever writes anew is safe
+		r.run(func(s *task.Task) { // rewriting the data is safe
 			mustWait(t, s, f.WriteAt(filledBlocks(r.disk, 2, 'y'), 0))
 			mustWait(t, s, f.Sync())
 		})
@@ -180,7 +184,8 @@ func TestASyncAfterAFailedOneProvesNothing(t *testing.T) {
 	}
 }
 
-// TestAFailedSyncSparesWhatCameAfterIt: that is still to be written, and the next sync does.
+// TestAFailedSyncSparesWhatCameAfterIt checks that a write made after a failed sync began stays
+// dirty, and that the next sync persists it.
 func TestAFailedSyncSparesWhatCameAfterIt(t *testing.T) {
 	for seed := range uint64(40) {
 		r, f := newMachineWithFile(t, seed, PosixMin, 1)
@@ -383,7 +388,7 @@ func TestADiskFillsUpAndEmpties(t *testing.T) {
 			mustFail(t, s, r.disk.Open("e", env.OpenNew), env.ErrNoSpace)
 			mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 2, 'y'), 0))
 			mustWait(t, s, r.disk.Rename("f", "h"))
-			mustWait(t, s, f.Truncate(0)) // what is given back can be had
+			mustWait(t, s, f.Truncate(0)) // freed space can be reused
 			mustWait(t, s, g.WriteSync(filledBlocks(r.disk, 2, 'z'), env.BlockBytes))
 			s.Sleep(r.kernel.Now() + 2e9)
 			mustWait(t, s, g.WriteSync(filledBlocks(r.disk, 9, 'z'), 0))

@@ -6,7 +6,8 @@ import (
 	"barnabas/core/env"
 )
 
-// misdirect lets an operation take one block for another (fault D10). When there is no other it goes well.
+// misdirect makes an operation access the wrong block (fault D10). If no other block exists, the
+// operation runs normally.
 func (m *Machine) misdirect(o *operation) {
 	switch o.kind {
 	case OpReadAt:
@@ -18,7 +19,8 @@ func (m *Machine) misdirect(o *operation) {
 	}
 }
 
-// chooseOtherBlock draws a block that holds something durable, other than one of the file.
+// chooseOtherBlock chooses a random durable nonzero block outside the range [from, to) of the
+// operation's file.
 func (m *Machine) chooseOtherBlock(o *operation, from, to int) (f *inode, block int, ok bool) {
 	pattern := o.fault.Onto
 	var choice []Target
@@ -60,7 +62,7 @@ func (m *Machine) misdirectRead(o *operation) {
 	}
 }
 
-// misdirectWrite writes all blocks of a direct write but one, which it writes elsewhere.
+// misdirectWrite applies a direct write, but sends one of its blocks to the wrong location.
 func (m *Machine) misdirectWrite(o *operation) {
 	first := int(o.offset / env.BlockBytes)
 	f, block, ok := m.chooseOtherBlock(o, first, first+len(o.blocks))
@@ -84,19 +86,21 @@ func (m *Machine) misdirectWrite(o *operation) {
 	}
 }
 
-// misdirectedWrite is a block of a direct write that is not where it should be, and that nothing which is tells of yet.
+// misdirectedWrite is a misdirected block of a direct write that no later write to the file has
+// confirmed yet. See Rule.Witnessed.
 type misdirectedWrite struct {
 	file  *inode
 	block int
 	clock uint64
 }
 
-// confirmMisdirectedWrites is told of a direct write that went well: whoever issued it knew of those that were done by then.
+// confirmMisdirectedWrites is called for each successful direct write. It confirms the misdirected
+// writes to the same file that had completed before o was submitted.
 func (m *Machine) confirmMisdirectedWrites(o *operation) {
 	m.misdirectedWrites = slices.DeleteFunc(m.misdirectedWrites, func(s misdirectedWrite) bool { return s.file == o.file && s.clock <= o.submitClock })
 }
 
-// undoUnconfirmedMisdirects puts the blocks where they should be that went astray and have no witness.
+// undoUnconfirmedMisdirects writes unconfirmed misdirected blocks to their intended location.
 func (m *Machine) undoUnconfirmedMisdirects() {
 	for _, s := range m.misdirectedWrites {
 		if h, ok := s.file.corruption.Get(s.block); ok && h.fault == "D10" && s.block < len(s.file.slots) && s.file.slots[s.block].dirty == nil {
@@ -107,8 +111,8 @@ func (m *Machine) undoUnconfirmedMisdirects() {
 	m.misdirectedWrites = nil
 }
 
-// misdirectSync syncs a file, but for one block that goes elsewhere. Whoever reads the file before a power loss sees it
-// where it should be.
+// misdirectSync syncs a file, but sends one block to the wrong location. Reads see the correct data
+// until a power loss.
 func (m *Machine) misdirectSync(o *operation) {
 	f := o.file
 	slices.Sort(f.dirtyBlocks)

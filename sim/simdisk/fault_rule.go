@@ -8,20 +8,20 @@ import (
 	"barnabas/core/task"
 )
 
-// Effect is what becomes of an operation that meets a fault.
+// Effect is what a rule does to the operations that it selects.
 type Effect uint8
 
-// The effects. Crashing ends the process, or the machine, in the instant the operation would have been done; nobody is
-// told of it.
+// The effects. A crash effect kills the process or the machine when the operation is due, and the
+// operation never completes.
 const (
-	FailBefore  Effect = iota // it fails and did nothing
-	FailPartly                // it fails and did a part, which is drawn; a sync spoils what it should have made durable
-	FailAfter                 // it fails and did everything
-	FakeSync                  // of Syncs: it succeeds and made nothing durable
-	Misdirect                 // of a read, a direct write or a sync: it succeeds and takes one block for another
-	CrashBefore               // it did nothing
-	CrashDuring               // it was in progress
-	CrashAfter                // it did everything
+	FailBefore  Effect = iota // fails with no effect
+	FailPartly                // fails with a random partial effect; a sync may lose the data it covers
+	FailAfter                 // fails after taking full effect
+	FakeSync                  // Syncs only: succeeds without making anything durable
+	Misdirect                 // reads, direct writes and syncs only: succeeds, but on the wrong block
+	CrashBefore               // crashes before the operation has any effect
+	CrashDuring               // crashes while the operation is in flight
+	CrashAfter                // crashes after the operation took full effect
 )
 
 func (e Effect) String() string {
@@ -31,54 +31,57 @@ func (e Effect) String() string {
 	}[e]
 }
 
-// Crashes says whether the effect is the end of the process.
+// Crashes reports whether the effect kills the process.
 func (e Effect) Crashes() bool { return e >= CrashBefore }
 
 func (e Effect) fails() bool { return e <= FailAfter }
 
-// Rule is a fault and which operations meet it. They are matched when they are submitted, in the order of the program.
+// Rule describes a fault and the operations it applies to. Operations are matched at submission, in
+// program order.
 type Rule struct {
-	Kinds Kinds        // which kinds; 0 is all
-	Files string       // a pattern as Match takes it: which files
-	Class string       // as Class gives it: which files; "" is all
-	First uint64       // the number of the first matching operation that meets it; 0 and 1 are the first one
-	Times uint64       // how many meet it; 0 is no bound
-	OneIn uint64       // each meets it with this chance; 0 and 1 are always
-	Until task.Instant // when the rule ends by itself; 0 is never
-	Large int          // only operations that move at least so many bytes
+	Kinds Kinds        // operation kinds; 0 means all
+	Files string       // file pattern, see Match
+	Class string       // file class, see Class; "" means all
+	First uint64       // first match to select, counted from 1; 0 means 1
+	Times uint64       // maximum number of operations to select; 0 means no limit
+	OneIn uint64       // select each match with probability 1/OneIn; 0 means always
+	Until task.Instant // expiry time; 0 means never
+	Large int          // minimum operation size in bytes
 
-	Longer time.Duration // how much longer than others one takes that meets it
+	Longer time.Duration // extra latency of a selected operation
 
-	// Variant gives other draws to an effect that is partly drawn.
+	// Variant varies the random choices of a partly random effect.
 	Variant uint64
 
 	Effect Effect
-	Error  error  // of the effects that fail; nil is env.ErrIO
-	Crash  Crash  // of the effects that crash
-	Onto   string // of Misdirect: a pattern of the files where the wrong block lies; "" is the file itself
-	// Witnessed, of Misdirect: a direct write that went astray has not, if its process ends before another one to the same file
-	// followed it. A journal can't tell such a write from one that was never issued, whatever it does (rule O3).
+	Error  error  // for Fail effects; nil means env.ErrIO
+	Crash  Crash  // for Crash effects
+	Onto   string // for Misdirect: pattern of the files with the wrong block; "" means the same file
+	// Witnessed applies to Misdirect. If set, a misdirected direct write is repaired if the process
+	// dies before a later direct write to the same file follows it. No journal could distinguish
+	// such a write from one that was never issued (rule O3).
 	Witnessed bool
-	Fault     string // as what it is counted; "" is the row of the fault matrix that fits
+	Fault     string // ID under which the fault is counted; "" derives it from the rule
 }
 
-// Injection is a rule in force on a machine.
+// Injection is a rule that is installed on a machine.
 type Injection struct {
 	Rule
-	// Met counts the operations that matched, Fired those on which it took effect: a lie about nothing is none.
+	// Met counts the operations that matched the rule, and Fired those on which it took effect. A
+	// fake sync of clean data does not count as fired.
 	Met, Fired uint64
 
-	number   uint64 // among those of the machine
+	number   uint64 // sequence number among the machine's rules
 	selected uint64
 	ended    bool
-	exempt   func(*operation) bool // of those that match, which go well nevertheless
+	exempt   func(*operation) bool // matching operations to leave alone
 }
 
-// End takes the rule back. What has met it is not spared.
+// End removes the rule. Operations that it has already selected are still affected.
 func (i *Injection) End() { i.ended = true }
 
-// Inject puts a rule in force, for all processes of the machine. When an operation could meet several, it meets the one
-// that was injected first.
+// Inject installs a rule for all processes of the machine. If several rules would select an
+// operation, the oldest wins.
 func (m *Machine) Inject(r Rule) *Injection {
 	assert.That(r.Effect != FakeSync || r.Kinds.subsetOf(Syncs), "only syncs lie")
 	assert.That(r.Effect != Misdirect || r.Kinds.subsetOf(misdirectableKinds), "only reads, direct writes and syncs go astray")
@@ -96,7 +99,7 @@ func (m *Machine) Inject(r Rule) *Injection {
 
 const misdirectableKinds = 1<<OpReadAt | 1<<OpWriteSync | 1<<OpSync
 
-// faultID is the row of the fault matrix that the rule belongs to.
+// faultID returns the rule's ID in the fault matrix.
 func (r *Rule) faultID() string {
 	switch {
 	case r.Effect.Crashes():
@@ -113,7 +116,8 @@ func (r *Rule) faultID() string {
 	return "D6"
 }
 
-// EndFaults ends every rule and every window, and the noting of sites. Damage that is done stays.
+// EndFaults removes all rules, ends any Fill or SlowDown, and stops recording sites. Existing
+// corruption remains.
 func (m *Machine) EndFaults() {
 	m.siteCounts = nil
 	for _, i := range m.rules {
@@ -123,7 +127,7 @@ func (m *Machine) EndFaults() {
 	m.fullUntil, m.slowUntil = 0, 0
 }
 
-// matchRule returns the rule that an operation meets, or nil.
+// matchRule returns the rule that selects o, or nil.
 func (m *Machine) matchRule(o *operation) (matched *Injection) {
 	left := m.rules[:0]
 	for _, i := range m.rules {
@@ -149,7 +153,7 @@ func (i *Injection) matches(o *operation) bool {
 	return i.Kinds.Has(o.kind) && o.bytes() >= i.Large && (i.Class == "" || i.Class == Class(o.name())) && Match(i.Files, o.name())
 }
 
-// selects says whether the rule wants the matching operation it has met last.
+// selects reports whether the rule selects its most recent match.
 func (i *Injection) selects(m *Machine) bool {
 	if i.Met < i.First || i.Times > 0 && i.selected >= i.Times {
 		return false
@@ -157,7 +161,7 @@ func (i *Injection) selects(m *Machine) bool {
 	return i.OneIn <= 1 || m.kernel.Random.OneIn(i.OneIn, streamFault, m.id, i.number, i.Met)
 }
 
-// markFired notes that the fault of an operation took effect.
+// markFired records that a rule took effect.
 func (m *Machine) markFired(i *Injection) {
 	i.Fired++
 	m.countFault(i.Fault)

@@ -55,7 +55,8 @@ func TestRulesMeetWhatTheyMatch(t *testing.T) {
 	}
 }
 
-// TestTheFirstRuleGoesFirst: an operation meets one rule, and the others have seen it.
+// TestTheFirstRuleGoesFirst checks that only the first rule selects an operation, and that later
+// rules still count it as a match.
 func TestTheFirstRuleGoesFirst(t *testing.T) {
 	r, f := newMachineWithFile(t, 1, PosixMin, 1)
 	first := r.machine.Inject(Rule{Times: 2, Effect: FailBefore, Error: env.ErrReadOnly})
@@ -83,7 +84,7 @@ func TestClasses(t *testing.T) {
 	}
 }
 
-// TestARuleCrashes crashes a write in every way and looks at what a reader would see.
+// TestARuleCrashes crashes a write with each crash effect and checks what a reader sees afterward.
 func TestARuleCrashes(t *testing.T) {
 	for _, c := range []struct {
 		effect Effect
@@ -127,7 +128,7 @@ func TestARuleCrashes(t *testing.T) {
 				t.Fatalf("%v: asked for %v", c, asked)
 			}
 			seen[render(r.machine)] = true
-			r.start() // and the next process works
+			r.start() // the next process must work normally
 			r.run(func(s *task.Task) {
 				mustWait(t, s, mustWait(t, s, r.disk.Open("f", env.OpenExisting)).Size())
 			})
@@ -143,7 +144,8 @@ func TestARuleCrashes(t *testing.T) {
 	}
 }
 
-// TestFaultyWorldsRunTwiceAlike: a seed with many faults is like itself, and a rule that never fires changes nothing.
+// TestFaultyWorldsRunTwiceAlike checks that a run with many faults is deterministic, and that a
+// rule that never fires changes nothing.
 func TestFaultyWorldsRunTwiceAlike(t *testing.T) {
 	run := func(seed uint64, inject func(m *Machine)) string {
 		r := newTestMachine(seed, RandomProfile(env.NewRandom(seed, 3), 0))
@@ -184,7 +186,7 @@ func TestFaultyWorldsRunTwiceAlike(t *testing.T) {
 	}
 }
 
-// runMixedOps does a bit of everything, whatever comes of it.
+// runMixedOps performs a mix of operations and ignores their errors.
 func runMixedOps(s *task.Task, d *Disk) {
 	for i := range 6 {
 		name := string(rune('a' + i%3))

@@ -5,18 +5,18 @@ import (
 	"strings"
 )
 
-// Site is one operation of a program, named so that another run of it finds it again: the Nth of its kind on files of
+// Site identifies one operation of a program across runs: the Nth operation of its kind on files of
 // its class.
 type Site struct {
 	Kind  Kind
 	Class string
-	Nth   uint64 // from 1
+	Nth   uint64 // counted from 1
 }
 
-// RecordSites has the machine note the site of every operation from now on, until EndFaults.
+// RecordSites makes the machine record the site of every operation until EndFaults.
 func (m *Machine) RecordSites() { m.siteCounts = map[Site]uint64{} }
 
-// Sites returns the sites noted, in the order the operations were submitted.
+// Sites returns the recorded sites in submission order.
 func (m *Machine) Sites() []Site { return m.sites }
 
 func (m *Machine) recordSite(o *operation) {
@@ -26,7 +26,8 @@ func (m *Machine) recordSite(o *operation) {
 	m.sites = append(m.sites, site)
 }
 
-// Class names the kind of file that a path is: its last name, with # for every number in it. The root is "/".
+// Class returns the class of a path: its base name with every number replaced by #. The class of
+// the root is "/".
 func Class(name string) string {
 	if name = path.Base(name); name == "." {
 		return "/"
@@ -46,8 +47,9 @@ func Class(name string) string {
 	return class.String()
 }
 
-// Match says whether a file fits a pattern of package path: the last name of its path, or the whole path if the pattern
-// has a slash. The empty pattern fits every file.
+// Match reports whether a path matches a pattern in the syntax of path.Match. The pattern applies
+// to the base name, or to the whole path if it contains a slash. The empty pattern matches
+// everything.
 func Match(pattern, name string) bool {
 	if pattern == "" {
 		return true

@@ -7,51 +7,51 @@ import (
 	"barnabas/core/ordered"
 )
 
-// inode is a file or a folder, apart from its names.
+// inode is a file or directory, independent of its names.
 type inode struct {
-	key   uint64 // of its draws
-	seq   uint64 // operations begun on it
+	key   uint64 // keys its random choices
+	seq   uint64 // number of operations submitted on it
 	opens int
-	links int // live names
+	links int // number of live directory entries that refer to it
 
-	// Of a file. Blocks beyond the length may hold what a crash can bring back.
+	// File state. Slots beyond the file size may hold data that a crash can bring back.
 	slots       []blockSlot
-	dirtyBlocks []int // blocks with unsynced versions; may name one twice or one that is clean again
+	dirtyBlocks []int // blocks with unsynced versions; may contain duplicates and clean blocks
 	size        int64
-	// modified is when it was last written, see Machine.Wall.
+	// modified is the time of the last write. See Machine.Wall.
 	modified      env.Timestamp
-	durableSize   int64         // the length that survives for sure
-	unsyncedSizes []sizeVersion // lengths since then; the last is size
-	// fakeSyncedClock is the clock of the newest length of which a sync said wrongly that it is durable; 0: none.
+	durableSize   int64         // the size as of the last sync
+	unsyncedSizes []sizeVersion // sizes since the last sync; the last one equals size
+	// fakeSyncedClock is the clock of the newest size that a fake sync reported as durable, or 0.
 	fakeSyncedClock uint64
 	corruption      ordered.Map[int, blockCorruption] // by block
 
-	// Of a folder: names as they are, and as they survive for sure.
+	// Directory state: the live entries and the durable entries.
 	isDir        bool
 	names        dirEntries
 	durableNames dirEntries
 
-	visitGeneration uint64 // the last one of the machine's that visited it
-	clonedAs        *inode // while its machine is being cloned
+	visitGeneration uint64 // Machine.visitGeneration of the last traversal that visited it
+	clonedAs        *inode // its copy, while the machine is being cloned
 }
 
-// sizeVersion is one length of a file since the last sync.
+// sizeVersion is a size that a file has had since the last sync.
 type sizeVersion struct {
 	size  int64
 	clock uint64
 	seq   uint64
 }
 
-// maxSizeVersions bounds the history of a length, as maxBlockVersions does of a block.
+// maxSizeVersions limits the number of unsynced sizes per file, like maxBlockVersions for blocks.
 const maxSizeVersions = 16
 
-// nextSeq returns the number of the file's next operation.
+// nextSeq returns the sequence number of the file's next operation.
 func (f *inode) nextSeq() uint64 {
 	f.seq++
 	return f.seq
 }
 
-// ensureSlots makes room for so many blocks.
+// ensureSlots grows the file to at least count slots.
 func (f *inode) ensureSlots(count int) {
 	if count <= len(f.slots) {
 		return
@@ -69,7 +69,7 @@ func (f *inode) block(at int) *page {
 	return nil
 }
 
-// resize notes a new length that is not stable.
+// resize sets the live size and records it as unsynced.
 func (m *Machine) resize(f *inode, size int64, seq uint64) {
 	if size == f.size {
 		return
@@ -81,7 +81,7 @@ func (m *Machine) resize(f *inode, size int64, seq uint64) {
 	f.unsyncedSizes = append(f.unsyncedSizes, sizeVersion{size, m.clock, seq})
 }
 
-// read copies bytes at offset and returns how many there are.
+// read copies the data at offset into p and returns the byte count.
 func (f *inode) read(p []byte, offset int64) int64 {
 	end := min(offset+int64(len(p)), f.size)
 	for at := offset; at < end; {
@@ -93,7 +93,7 @@ func (f *inode) read(p []byte, offset int64) int64 {
 	return max(end-offset, 0)
 }
 
-// write puts bytes into the page cache.
+// write writes p to the page cache.
 func (m *Machine) write(f *inode, p []byte, offset int64, seq uint64) error {
 	end := offset + int64(len(p))
 	if len(p) == 0 {
@@ -135,14 +135,14 @@ func (m *Machine) write(f *inode, p []byte, offset int64, seq uint64) error {
 	return nil
 }
 
-// touch gives the file the time.
+// touch updates the file's modification time.
 func (m *Machine) touch(f *inode) {
 	if m.Wall != nil {
 		f.modified = m.Wall()
 	}
 }
 
-// writeSync puts an operation's blocks onto the device; it gives them up.
+// writeSync makes the blocks of a direct write durable and takes ownership of them.
 func (m *Machine) writeSync(o *operation) error {
 	f := o.file
 	length := len(o.blocks) * env.BlockBytes
@@ -160,7 +160,7 @@ func (m *Machine) writeSync(o *operation) error {
 	return nil
 }
 
-// growDurably makes a file at least so long, and that durable.
+// growDurably durably extends a file to at least end bytes.
 func (m *Machine) growDurably(f *inode, end int64) error {
 	if end > f.size {
 		if err := m.allocate(f.size, end); err != nil {
@@ -173,7 +173,8 @@ func (m *Machine) growDurably(f *inode, end int64) error {
 	return nil
 }
 
-// raiseUnsyncedSizes lifts the unsynced lengths to the stable one, which no crash can go below.
+// raiseUnsyncedSizes raises the unsynced sizes to the durable size, because no crash can leave
+// less.
 func (f *inode) raiseUnsyncedSizes() {
 	same := true
 	for i := range f.unsyncedSizes {
@@ -185,7 +186,7 @@ func (f *inode) raiseUnsyncedSizes() {
 	}
 }
 
-// truncate sets the length. What was beyond it is zero when the file grows again.
+// truncate sets the file size. The removed range reads as zeros if the file grows again.
 func (m *Machine) truncate(f *inode, size int64, seq uint64) error {
 	if size == f.size {
 		return nil
@@ -211,7 +212,7 @@ func (m *Machine) truncate(f *inode, size int64, seq uint64) error {
 	return nil
 }
 
-// sync makes stable what had completed when the sync began: bytes and length.
+// sync makes the writes and size changes durable that had completed when the sync was submitted.
 func (m *Machine) sync(f *inode, submitClock uint64) {
 	slices.Sort(f.dirtyBlocks)
 	left := f.dirtyBlocks[:0]

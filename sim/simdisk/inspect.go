@@ -5,7 +5,7 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// walk visits what is below the root in the order of paths, folders before what is in them.
+// walk visits everything below the root in path order, each directory before its contents.
 func (m *Machine) walk(durable bool, visit func(path string, f *inode)) {
 	m.root.walk("", durable, visit)
 }
@@ -23,7 +23,7 @@ func (f *inode) walk(prefix string, durable bool, visit func(path string, f *ino
 	}
 }
 
-// forEachInode visits everything below the root once, in the order of paths.
+// forEachInode visits each inode below the root once, in path order.
 func (m *Machine) forEachInode(visit func(f *inode)) {
 	m.visitGeneration++
 	m.root.forEach(m.visitGeneration, visit)
@@ -42,10 +42,10 @@ func (f *inode) forEach(round uint64, visit func(f *inode)) {
 	}
 }
 
-// Files returns the paths of all files as a process sees them, in ascending order of their names, folder by folder.
+// Files returns the paths of all live files, depth first and sorted by name within each directory.
 func (m *Machine) Files() []string { return m.files(false) }
 
-// Names returns the names in a folder as a process sees them, in ascending order; none if there is no such folder.
+// Names returns the sorted live names in a directory, or nothing if it does not exist.
 func (m *Machine) Names(dir string) (names []string) {
 	m.applyCompleted()
 	if f := m.find(dir); f != nil {
@@ -56,8 +56,8 @@ func (m *Machine) Names(dir string) (names []string) {
 	return names
 }
 
-// DurableFiles returns the paths of the files whose names are stable. A change of names that is not synced yet may
-// still take one away.
+// DurableFiles returns the paths of the files in the durable tree. An unsynced directory change may
+// still remove one of them in a crash.
 func (m *Machine) DurableFiles() []string { return m.files(true) }
 
 func (m *Machine) files(durable bool) (paths []string) {
@@ -70,16 +70,17 @@ func (m *Machine) files(durable bool) (paths []string) {
 	return paths
 }
 
-// Bytes returns what a process would read of the file at path, and whether there is one.
+// Bytes returns the contents that a process would read from the file at path, and whether the file
+// exists.
 func (m *Machine) Bytes(path string) ([]byte, bool) { return m.BytesIn(path, newBytes) }
 
-// DurableBytes returns the stable image of the file whose stable name is path, and whether there is one: the bytes and
-// the length of the last sync. Later writes may be on the disk too, but nobody may rely on them.
+// DurableBytes returns the contents, as of the last sync, of the file at path in the durable tree,
+// and whether the file exists. Later writes may survive a crash too, but that is not guaranteed.
 func (m *Machine) DurableBytes(path string) ([]byte, bool) { return m.DurableBytesIn(path, newBytes) }
 
 func newBytes(size int) []byte { return make([]byte, size) }
 
-// BytesIn is Bytes in memory that take gives, with any content.
+// BytesIn is like Bytes but gets its memory from take, which need not zero it.
 func (m *Machine) BytesIn(path string, take func(size int) []byte) ([]byte, bool) {
 	m.applyCompleted()
 	f := m.find(path)
@@ -91,7 +92,7 @@ func (m *Machine) BytesIn(path string, take func(size int) []byte) ([]byte, bool
 	return p, true
 }
 
-// DurableBytesIn is DurableBytes in memory that take gives, with any content.
+// DurableBytesIn is like DurableBytes but gets its memory from take, which need not zero it.
 func (m *Machine) DurableBytesIn(path string, take func(size int) []byte) ([]byte, bool) {
 	m.applyCompleted()
 	f := m.findDurable(path)
@@ -109,7 +110,7 @@ func (m *Machine) DurableBytesIn(path string, take func(size int) []byte) ([]byt
 	return p, true
 }
 
-// Hash returns a hash of the whole state: names, lengths and bytes, live and stable.
+// Hash returns a hash of all live and durable names, sizes and contents.
 func (m *Machine) Hash() uint64 {
 	m.applyCompleted()
 	h := uint64(len(m.dirChanges))

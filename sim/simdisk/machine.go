@@ -9,68 +9,70 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// Machine is the disk of one machine of the world. It stays when processes die.
+// Machine is the disk of one simulated machine. It outlives processes.
 type Machine struct {
-	// Counted, if set, is called when a fault took effect, with the row of the fault matrix: "D1" to "D13".
+	// Counted, if set, is called when a fault takes effect, with its ID in the fault matrix, such
+	// as "D1".
 	Counted func(kind string)
-	// OnCrash, if set, ends the process, or all of the machine, when a rule says so: it calls ProcessDied or PowerLost and
-	// kills the node. Without it the machine does just that.
+	// OnCrash, if set, is called when a rule crashes the process or the machine. It must call
+	// ProcessDied or PowerLost and kill the node, which is also the default behavior.
 	OnCrash func(Crash)
-	// Told, if set, is called when an operation begins, is done, or is met by a crash.
+	// Told, if set, is called when an operation is submitted, completes, or is interrupted by a
+	// crash.
 	Told func(Progress)
-	// Statistics of the whole life of the machine.
+	// Counters over the machine's lifetime.
 	Operations, Syncs, BytesWritten, BytesRead uint64
 
-	// Wall, if not nil, is the clock that files get their times from.
+	// Wall, if set, is the clock for file modification times.
 	Wall func() env.Timestamp
 
 	kernel  *kernel.Kernel
 	node    *kernel.Node
 	id      uint64
 	profile Profile
-	boots   int // how often the power was lost
+	boots   int // number of power losses
 
 	root         *inode
-	createCounts map[string]uint64 // how often a path was created, so that a file's key does not depend on other files
-	pathSeqs     map[string]uint64 // operations on each path
-	// ownsMaps is false when a clone has the two maps too, and neither may change them.
+	createCounts map[string]uint64 // creations per path; keeps a file's key independent of other files
+	pathSeqs     map[string]uint64 // number of operations per path
+	// ownsMaps is false while the two maps above are shared with a clone and must not be modified.
 	ownsMaps        bool
-	dirChanges      []dirChange // of names, not yet stable, in the order they were made
-	visitGeneration uint64      // counts visits of all inodes
-	clock           uint64      // counts effects; versions and changes carry it
+	dirChanges      []dirChange // unsynced directory changes, oldest first
+	visitGeneration uint64      // incremented by each traversal of all inodes
+	clock           uint64      // logical clock that stamps versions and directory changes
 	usedBytes       int64
 
-	disks        []*Disk // of the present incarnation
+	disks        []*Disk // the current incarnation's views
 	locks        []*inode
-	pending      []*operation // in progress, by due time; those before pendingHead are settled
+	pending      []*operation // sorted by due time; those before pendingHead have been applied
 	pendingHead  int
 	issued       uint64
-	maxCompleted uint64 // the highest number among settled operations
+	maxCompleted uint64 // highest number of any applied operation
 
 	slowUntil   task.Instant
 	slowFactor  int64
 	slowCounted bool
 
-	faultCounts       map[string]uint64 // faults that took effect
+	faultCounts       map[string]uint64 // faults that took effect, by ID
 	rules             []*Injection
-	injected          uint64 // rules, ever
+	injected          uint64 // number of rules ever injected
 	fullUntil         task.Instant
-	fullBytes         int64 // that may be used until then
+	fullBytes         int64 // space limit until fullUntil
 	corruptionCount   uint64
-	recentWrites      [4]DirectWrite // the last direct writes that succeeded, the newest first
+	recentWrites      [4]DirectWrite // latest successful direct writes, newest first
 	lostNames         []Corruption
 	misdirectedWrites []misdirectedWrite
-	hasCleanChanges   bool // some changes of names are marked clean
+	hasCleanChanges   bool // some dirChanges are marked clean
 
-	siteCounts map[Site]uint64 // if sites are noted
+	siteCounts map[Site]uint64 // non-nil while sites are recorded
 	sites      []Site
 
-	exhaustive bool   // no history is bounded
-	onApplied  func() // called after each operation that took effect
+	exhaustive bool   // keep all unsynced versions; set by Explore
+	onApplied  func() // called after each operation is applied
 
-	freePages   [len(pageSizeClasses)][]*page // free
-	freeOps     []*operation                  // free
-	freeBuffers []*buffer                     // of dead incarnations, free
+	freePages   [len(pageSizeClasses)][]*page // by size class
+	freeOps     []*operation
+	freeBuffers []*buffer // left by dead processes
 }
 
 // New returns an empty disk for the node's processes.
@@ -81,18 +83,19 @@ func New(k *kernel.Kernel, node *kernel.Node, profile Profile) *Machine {
 	return m
 }
 
-// Attach gives the machine to another node, which may be of another world. Requires: no process uses it.
+// Attach attaches the machine to a node, possibly of another kernel. No process may be using the
+// machine.
 func (m *Machine) Attach(k *kernel.Kernel, node *kernel.Node) {
 	assert.That(m.inFlight() == 0, "a machine in use stays where it is")
 	m.kernel, m.node, m.id = k, node, uint64(node.ID)
 }
 
-// Disk returns the disk as a process of the incarnation sees it. Two of one incarnation are two processes of the
-// machine: they share files, not locks or buffers.
+// Disk returns the view of a process of the given incarnation. Two views of one incarnation act as
+// two processes: they share files, but not locks or buffers.
 func (m *Machine) Disk(incarnation int) *Disk {
 	assert.That(m.node.Alive() && incarnation == m.node.Incarnation(), "only a living process has a disk")
 	if len(m.disks) > 0 && m.disks[0].incarnation != incarnation {
-		m.ProcessDied() // nobody said how the last one ended
+		m.ProcessDied() // the previous process's death was not reported
 	}
 	d := &Disk{machine: m, incarnation: incarnation, loop: m.node.Loop()}
 	d.buffers.machine = m
@@ -100,31 +103,31 @@ func (m *Machine) Disk(incarnation int) *Disk {
 	return d
 }
 
-// unshareMaps copies the maps that a clone has too. Call it before every change of them.
+// unshareMaps copies the maps that are shared with a clone. Call it before modifying them.
 func (m *Machine) unshareMaps() {
 	if !m.ownsMaps {
 		m.createCounts, m.pathSeqs, m.ownsMaps = maps.Clone(m.createCounts), maps.Clone(m.pathSeqs), true
 	}
 }
 
-// Profile returns how fast and strict the disk is.
+// Profile returns the disk's speed and strictness.
 func (m *Machine) Profile() Profile { return m.profile }
 
-// SetCapacity changes what fits; 0 is no bound (fault D7).
+// SetCapacity sets the disk's capacity; 0 means unlimited (fault D7).
 func (m *Machine) SetCapacity(bytes int64) { m.profile.Capacity = bytes }
 
-// Used returns the bytes files take, in whole blocks, holes included.
+// Used returns the space that files occupy, rounded up to blocks and including holes.
 func (m *Machine) Used() int64 {
 	m.applyCompleted()
 	return m.usedBytes
 }
 
-// SlowDown makes operations submitted before until so many times slower (fault D1).
+// SlowDown multiplies the latency of operations submitted before until by factor (fault D1).
 func (m *Machine) SlowDown(until task.Instant, factor int64) {
 	m.slowUntil, m.slowFactor, m.slowCounted = until, max(factor, 1), false
 }
 
-// countSlowdown counts a window once, when it first slowed something.
+// countSlowdown counts a slowdown once, when it first delays an operation.
 func (m *Machine) countSlowdown() {
 	if !m.slowCounted {
 		m.slowCounted = true
@@ -132,7 +135,7 @@ func (m *Machine) countSlowdown() {
 	}
 }
 
-// FaultCount returns how often a fault took effect on the machine, by its row of the fault matrix.
+// FaultCount returns how often the fault with the given ID took effect on the machine.
 func (m *Machine) FaultCount(fault string) uint64 { return m.faultCounts[fault] }
 
 func (m *Machine) countFault(kind string) {
@@ -145,7 +148,8 @@ func (m *Machine) countFault(kind string) {
 	}
 }
 
-// InFlight returns how many operations are in progress: a crash now is worth more than a crash of an idle disk.
+// InFlight returns the number of in-flight operations. Crashing a busy disk tests more than
+// crashing an idle one.
 func (m *Machine) InFlight() int {
 	m.applyCompleted()
 	return m.inFlight()
@@ -153,7 +157,7 @@ func (m *Machine) InFlight() int {
 
 func (m *Machine) inFlight() int { return len(m.pending) - m.pendingHead }
 
-// submit starts an operation: it will be settled at its due time, and the process told.
+// submit schedules an operation to be applied and delivered to the process at its due time.
 func (m *Machine) submit(o *operation) {
 	m.issued++
 	m.Operations++
@@ -182,7 +186,7 @@ func (m *Machine) submit(o *operation) {
 	m.node.Deliver(o.due, kernel.KindDisk, true, o.digestPayload(), o)
 }
 
-// applyCompleted lets what the device has done by now take effect, in the order it was done.
+// applyCompleted applies the operations that are due, in completion order.
 func (m *Machine) applyCompleted() {
 	if m.kernel == nil {
 		return
@@ -212,5 +216,4 @@ func (m *Machine) applyCompleted() {
 	}
 }
 
-// roundUpToBlock rounds up to whole blocks.
 func roundUpToBlock(size int64) int64 { return (size + env.BlockBytes - 1) &^ (env.BlockBytes - 1) }

@@ -19,14 +19,14 @@ func mustWait[T any](t *testing.T, s *task.Task, p *task.Pending[T]) T {
 	return value
 }
 
-// filledBlocks returns a buffer of the disk filled with one byte.
+// filledBlocks returns a disk buffer of count blocks filled with c.
 func filledBlocks(d *Disk, count int, c byte) []byte {
 	p := d.Buffer(count * env.BlockBytes)
 	copy(p, bytes.Repeat([]byte{c}, len(p)))
 	return p
 }
 
-// mustPanic expects the run to stop with an assertion.
+// mustPanic expects run to fail an assertion.
 func mustPanic(t *testing.T, want string, run func()) {
 	t.Helper()
 	defer func() {
@@ -57,7 +57,7 @@ func TestMisuseStopsTheRun(t *testing.T) {
 			p := d.Buffer(1)
 			p[0] = 'a'
 			w := f.WriteSync(p, 0)
-			p[4000]++ // among the zeros at the end
+			p[4000]++ // within the trailing zeros
 			mustWait(t, s, w)
 		}},
 		{"a write owns its bytes", func(t *testing.T, s *task.Task, d *Disk, f env.File) {
@@ -106,7 +106,7 @@ func TestMisuseStopsTheRun(t *testing.T) {
 	}
 }
 
-// writeJournal writes blocks one after another and returns how many were acknowledged when the story is cut.
+// writeJournal writes blocks sequentially and counts the completed writes in acknowledged.
 func writeJournal(t *testing.T, s *task.Task, d *Disk, acknowledged *int) {
 	f := mustWait(t, s, d.Open("journal", env.OpenCreate))
 	mustWait(t, s, f.WriteSync(d.Buffer(64<<10), 0))
@@ -119,7 +119,8 @@ func writeJournal(t *testing.T, s *task.Task, d *Disk, acknowledged *int) {
 	}
 }
 
-// TestAcknowledgedSurvives crashes a writer at every microsecond, in every strictness, and again after a restart.
+// TestAcknowledgedSurvives crashes a writer at 17 µs intervals under every strictness, and again
+// after a restart.
 func TestAcknowledgedSurvives(t *testing.T) {
 	for _, strictness := range []Strictness{Ordered, PosixMin, Adversarial} {
 		for at := task.Instant(0); at < 5_000_000; at += 17_001 {
@@ -145,7 +146,7 @@ func TestAcknowledgedSurvives(t *testing.T) {
 	}
 }
 
-// startMixedOps does a bit of everything and leaves much in progress.
+// startMixedOps submits a mix of operations and leaves many in flight.
 func startMixedOps(t *testing.T, s *task.Task, d *Disk) {
 	f := mustWait(t, s, d.Open("a", env.OpenCreate))
 	g := mustWait(t, s, d.Open("b", env.OpenCreate))
@@ -158,7 +159,8 @@ func startMixedOps(t *testing.T, s *task.Task, d *Disk) {
 	d.Rename("a", "c")
 }
 
-// TestCrashesAreAmongTheStates draws many crashes of one state and looks whether CrashStates has them all.
+// TestCrashesAreAmongTheStates checks that random crashes of one state only yield states that
+// CrashStates lists.
 func TestCrashesAreAmongTheStates(t *testing.T) {
 	bodies := []func(s *task.Task, d *Disk){
 		func(s *task.Task, d *Disk) {
@@ -179,7 +181,7 @@ func TestCrashesAreAmongTheStates(t *testing.T) {
 	}
 	for i, run := range bodies {
 		for _, kind := range []Crash{ProcessDeath, PowerLoss} {
-			for _, strictness := range []Strictness{Ordered, PosixMin} { // Adversarial has too many to list
+			for _, strictness := range []Strictness{Ordered, PosixMin} { // Adversarial has too many states to enumerate
 				checkCrashesAreEnumerated(t, i, run, kind, strictness)
 			}
 		}
@@ -191,7 +193,8 @@ func checkCrashesAreEnumerated(t *testing.T, number int, run func(s *task.Task, 
 	for seed := range uint64(10) {
 		r := newTestMachine(seed, Plain(strictness))
 		r.run(func(s *task.Task) { run(s, r.disk) })
-		// Which sectors a torn subset has is one draw of the seed, so each seed has states of its own.
+		// The sectors of a torn subset are chosen at random, so each seed has its own set of
+		// states.
 		states := map[string]bool{}
 		_, complete := r.machine.CrashStates(kind, 1<<12, func(m *Machine) { states[render(m)] = true })
 		if !complete {
@@ -259,7 +262,7 @@ func TestADeadProcessDoesNothing(t *testing.T) {
 	r.run(func(s *task.Task) { f = mustWait(t, s, r.disk.Open("f", env.OpenNew)) })
 	old := r.disk
 	p := old.Buffer(4096)
-	last := func() { // what an unwinding task may still do
+	last := func() { // calls that an unwinding task might still make
 		f.WriteSync(p, 0)
 		f.WriteAt([]byte("x"), 0)
 		f.Close()
@@ -279,7 +282,7 @@ func TestADeadProcessDoesNothing(t *testing.T) {
 		if size := mustWait(t, s, g.Size()); size != 0 {
 			t.Errorf("a dead process wrote %d bytes", size)
 		}
-		mustWait(t, s, r.disk.Lock("f")) // and its locks are gone
+		mustWait(t, s, r.disk.Lock("f")) // the dead process's locks are released
 	})
 }
 
@@ -292,7 +295,7 @@ func TestCapacity(t *testing.T) {
 		if _, err := f.WriteAt([]byte("x"), 16<<10).Wait(s); !errors.Is(err, env.ErrNoSpace) {
 			t.Errorf("got %v", err)
 		}
-		mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 4, 'b'), 0)) // in place is always possible
+		mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 4, 'b'), 0)) // overwriting needs no space
 		mustWait(t, s, r.disk.Rename("f", "g"))
 		mustWait(t, s, r.disk.Remove("g"))
 		if used := r.machine.Used(); used != 16<<10 {
@@ -305,7 +308,8 @@ func TestCapacity(t *testing.T) {
 	})
 }
 
-// TestAPausedProcessStillWrites: the device finishes what it was given, whether or not anyone listens.
+// TestAPausedProcessStillWrites checks that submitted operations take effect while the process is
+// paused.
 func TestAPausedProcessStillWrites(t *testing.T) {
 	r := newTestMachine(1, Plain(PosixMin))
 	r.run(func(s *task.Task) {
@@ -350,7 +354,8 @@ func benchmarkWriteSync(b *testing.B, blocks int) {
 func BenchmarkWriteSync4K(b *testing.B)  { benchmarkWriteSync(b, 1) }
 func BenchmarkWriteSync16K(b *testing.B) { benchmarkWriteSync(b, 4) }
 
-// BenchmarkKernelOnly is the same rhythm without a disk: what of the cost is not ours.
+// BenchmarkKernelOnly runs the same event pattern without a disk, to measure the kernel's share of
+// the cost.
 func BenchmarkKernelOnly(b *testing.B) {
 	r := newTestMachine(1, Plain(PosixMin))
 	b.ReportAllocs()

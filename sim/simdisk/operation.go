@@ -10,26 +10,27 @@ import (
 	"barnabas/core/task"
 )
 
-// operation is one request to the disk on its way. It is the input that tells the process, too.
+// operation is one in-flight disk request. It is also the kernel input that delivers the completion
+// to the process.
 type operation struct {
 	disk        *Disk
 	kind        Kind
-	number      uint64 // among all of the machine
-	key         uint64 // of its file, or of its path
-	seq         uint64 // among those of its key
-	submitClock uint64 // the machine's clock when it was submitted: what a sync covers
+	number      uint64 // sequence number within the machine
+	key         uint64 // random key of its file or path
+	seq         uint64 // sequence number within key
+	submitClock uint64 // Machine.clock at submission; bounds what a sync covers
 	due         task.Instant
-	fault       *Injection // what it meets, or nil
+	fault       *Injection // the rule that selected it, or nil
 
 	file   *inode
 	path   string
 	to     string
 	mode   env.OpenMode
 	offset int64
-	buf    []byte   // the caller's, owned until completion
-	parts  [][]byte // the same, when there are several: memory is then the copy
-	copied []byte   // its bytes at submission, for buffered writes
-	blocks []*page  // its bytes at submission, for direct ones
+	buf    []byte   // the caller's memory, owned by the operation until completion
+	parts  [][]byte // the caller's memory for WriteParts; buf is then a copy
+	copied []byte   // buffered writes: the data at submission
+	blocks []*page  // direct writes: the data at submission
 
 	done       *task.Pending[task.Done]
 	sizeResult *task.Pending[int64]
@@ -43,15 +44,15 @@ type operation struct {
 	handle  *File
 }
 
-// bytes returns how many bytes the operation moves.
+// bytes returns the operation's size.
 func (o *operation) bytes() int { return len(o.buf) }
 
-// digestPayload is the operation in the digest.
+// digestPayload returns the operation's contribution to the run's digest.
 func (o *operation) digestPayload() uint64 {
 	return o.key ^ o.seq*0x9e3779b97f4a7c15 ^ uint64(o.kind)<<56 ^ uint64(o.offset)<<20 ^ uint64(len(o.buf))
 }
 
-// What describes the operation that is done.
+// What describes the completed operation.
 func (o *operation) What() string {
 	text := o.kind.String() + " " + o.name()
 	if len(o.buf) > 0 {
@@ -63,7 +64,7 @@ func (o *operation) What() string {
 	return text
 }
 
-// Happen tells the process.
+// Happen delivers the completion to the process.
 func (o *operation) Happen() {
 	d := o.disk
 	m := d.machine
@@ -99,13 +100,13 @@ func (o *operation) completeOpen() {
 	o.openResult.Complete(o.handle, nil)
 }
 
-// name is what the operation's errors call its file.
+// name returns the file name used in the operation's errors.
 func (o *operation) name() string {
 	if o.handle != nil {
 		return o.handle.path
 	}
 	if o.path == "" {
-		return "." // as a real disk says
+		return "." // as the real disk reports it
 	}
 	return o.path
 }
@@ -114,7 +115,7 @@ var errorClasses = []error{
 	env.ErrNotExist, env.ErrExist, env.ErrLocked, env.ErrNoSpace, env.ErrIO, env.ErrReadOnly, env.ErrTooManyFiles, env.ErrPermission,
 }
 
-// errorClass numbers the errors for the digest.
+// errorClass maps an error to a number for the digest.
 func errorClass(err error) uint64 {
 	if err == nil {
 		return 0
@@ -127,7 +128,7 @@ func errorClass(err error) uint64 {
 	return 99
 }
 
-// apply lets an operation take effect.
+// apply applies a completed operation, including any injected fault.
 func (m *Machine) apply(o *operation) {
 	m.clock++
 	if o.kind == OpWriteAt || o.kind == OpWriteSync {
@@ -144,7 +145,7 @@ func (m *Machine) apply(o *operation) {
 	o.disk.buffers.unpin(o)
 }
 
-// perform has the effect that the operation is there for.
+// perform applies the operation's normal effect.
 func (m *Machine) perform(o *operation) {
 	switch o.kind {
 	case OpSize:
@@ -168,7 +169,8 @@ func (m *Machine) perform(o *operation) {
 	}
 }
 
-// checkOwnership stops the run when the caller changed bytes that a write owned: a device may read them at any time.
+// checkOwnership fails an assertion if the caller modified the buffer of an in-flight write, since
+// a device may read it at any time.
 func (o *operation) checkOwnership() {
 	if o.disk.dead {
 		return
@@ -188,7 +190,7 @@ func (o *operation) checkOwnership() {
 	}
 }
 
-// newOperation returns an operation of the disk, from the free list if there is one.
+// newOperation returns an operation for d, reusing one from the free list if possible.
 func (m *Machine) newOperation(d *Disk, kind Kind) *operation {
 	var o *operation
 	if last := len(m.freeOps) - 1; last >= 0 {
@@ -201,7 +203,7 @@ func (m *Machine) newOperation(d *Disk, kind Kind) *operation {
 	return o
 }
 
-// recycle keeps an operation for reuse. Requires: it was delivered.
+// recycle puts an operation on the free list. It must have been delivered.
 func (m *Machine) recycle(o *operation) {
 	copied, list := o.copied[:0], o.blocks[:0]
 	if cap(copied) > 1<<20 {

@@ -1,6 +1,6 @@
 package simdisk
 
-// Kind is what an operation does.
+// Kind is the type of a disk operation.
 type Kind uint8
 
 // The kinds of operations.
@@ -27,20 +27,21 @@ func (k Kind) String() string {
 	}[k]
 }
 
-// Kinds is a set of kinds. The empty one stands for all.
+// Kinds is a set of operation kinds. The empty set matches all kinds.
 type Kinds uint16
 
-// The sets that belong together.
+// Common sets of kinds.
 const (
-	// Syncs say that something is durable.
+	// Syncs are the operations that guarantee durability.
 	Syncs = 1<<OpSync | 1<<OpSyncDir | 1<<OpWriteSync
-	// Changes are what a read-only file system refuses. Open is among them, because files are opened for writing.
+	// Changes are the operations that a read-only file system rejects. They include Open, because
+	// files are opened for writing.
 	Changes = Syncs | 1<<OpOpen | 1<<OpMakeDir | 1<<OpRename | 1<<OpRemove | 1<<OpLock | 1<<OpWriteAt | 1<<OpTruncate
-	// Descriptors are what a process without a free descriptor cannot do.
+	// Descriptors are the operations that need a free file descriptor.
 	Descriptors = 1<<OpOpen | 1<<OpList | 1<<OpSyncDir | 1<<OpLock
 )
 
-// Of returns the set of some kinds.
+// Of returns the set of the given kinds.
 func Of(all ...Kind) (s Kinds) {
 	for _, k := range all {
 		s |= 1 << k
@@ -48,8 +49,8 @@ func Of(all ...Kind) (s Kinds) {
 	return s
 }
 
-// Has says whether the set holds the kind.
+// Has reports whether the set matches k.
 func (s Kinds) Has(k Kind) bool { return s == 0 || s>>k&1 == 1 }
 
-// subsetOf says whether all kinds of the set are in another one.
+// subsetOf reports whether s is a nonempty subset of other.
 func (s Kinds) subsetOf(other Kinds) bool { return s != 0 && s&^other == 0 }

@@ -1,24 +1,24 @@
 package simdisk
 
-// Progress is how far an operation is, for whoever watches the disk. It changes nothing.
+// Progress reports the stage of an operation to an observer. Observing does not affect the run.
 type Progress struct {
 	Stage  Stage
-	Number uint64 // of the operation, among all of the machine
+	Number uint64 // the operation's sequence number within the machine
 	Kind   Kind
 	Path   string
 	Offset int64
-	Memory []byte // that is read or written. It is the process's: who is told keeps and changes none of it
-	Err    error  // of one that is Done
+	Memory []byte // the process's buffer; observers must not retain or modify it
+	Err    error  // set at stage Done
 }
 
-// Stage is where an operation is.
+// Stage is a step in the life of an operation.
 type Stage uint8
 
-// The stages.
+// The stages of an operation.
 const (
 	Submitted   Stage = iota
-	Done              // and the process is told
-	Interrupted       // by the end of the process or of the power: it did all, a part, or nothing
+	Done              // completed; the process is notified
+	Interrupted       // by a crash; it took effect fully, partly or not at all
 )
 
 func (m *Machine) reportProgress(o *operation, stage Stage) {

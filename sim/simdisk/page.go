@@ -8,20 +8,20 @@ import (
 	"barnabas/core/env"
 )
 
-// blockData is all bytes of one block of a file.
+// blockData is the full contents of one block.
 type blockData [env.BlockBytes]byte
 
 var zeros blockData
 
-// page is the bytes of one block, without the zeros at its end, of which most blocks of a journal have many. It does not
-// change once it is in a file. A nil page is all zeros.
+// page stores one block without its trailing zeros, which are common in journal blocks. A page is
+// immutable once it is part of a file. A nil page is all zeros.
 type page struct {
 	bytes  []byte
-	sum    uint32 // of the whole block, once it is shared
-	shared bool   // several machines have it: nobody recycles it
+	sum    uint32 // checksum of the whole block; set when the page is shared
+	shared bool   // may belong to several machines, so it is never recycled
 }
 
-// copyTo fills p with the block's bytes from an offset on.
+// copyTo fills to with the block's contents, starting at offset from.
 func (p *page) copyTo(to []byte, from int) {
 	n := 0
 	if p != nil && from < len(p.bytes) {
@@ -30,13 +30,13 @@ func (p *page) copyTo(to []byte, from int) {
 	clear(to[n:])
 }
 
-// data returns the block's bytes.
+// data returns the block's full contents.
 func (p *page) data() (b blockData) {
 	p.copyTo(b[:], 0)
 	return b
 }
 
-// equal says whether the block has these bytes. Requires: p is a whole block.
+// equal reports whether the page has the given contents, which must be a whole block.
 func (p *page) equal(to []byte) bool {
 	if p == nil {
 		return bytes.Equal(to, zeros[:])
@@ -45,7 +45,7 @@ func (p *page) equal(to []byte) bool {
 	return bytes.Equal(to[:n], p.bytes) && bytes.Equal(to[n:], zeros[n:])
 }
 
-// checksum uses the checksum because the machine computes it itself, at many bytes a cycle.
+// checksum hashes the block with a CRC, which is fast because the CPU computes it in hardware.
 func (p *page) checksum() uint32 {
 	switch {
 	case p == nil:
@@ -58,7 +58,7 @@ func (p *page) checksum() uint32 {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// share makes the page fit to be in several machines, which may be used by different threads from then on.
+// share marks the page as shared, so that machines on different goroutines can use it.
 func (p *page) share() *page {
 	if p != nil && !p.shared {
 		p.sum, p.shared = p.checksum(), true
@@ -66,10 +66,10 @@ func (p *page) share() *page {
 	return p
 }
 
-// pageSizeClasses are the sizes of the memory of pages; free ones are kept apart by them.
+// pageSizeClasses are the allocation sizes of pages. Each has its own free list.
 var pageSizeClasses = [...]int{128, 512, 1024, 2048, env.BlockBytes}
 
-// pageSizeClass returns the number of the smallest size that is enough.
+// pageSizeClass returns the index of the smallest class that fits size.
 func pageSizeClass(size int) int {
 	at := 0
 	for pageSizeClasses[at] < size {
@@ -78,7 +78,7 @@ func pageSizeClass(size int) int {
 	return at
 }
 
-// newPage returns a page with these bytes, padded with zeros; nil when all are zero.
+// newPage returns a page with the given contents, padded with zeros, or nil if they are all zero.
 func (m *Machine) newPage(from []byte) *page {
 	if from = trimZeros(from); len(from) == 0 {
 		return nil
@@ -86,7 +86,7 @@ func (m *Machine) newPage(from []byte) *page {
 	return m.allocPage(from)
 }
 
-// allocPage is newPage that returns a page also for zeros.
+// allocPage is like newPage but never returns nil.
 func (m *Machine) allocPage(from []byte) *page {
 	from = trimZeros(from)
 	at := pageSizeClass(len(from))
@@ -103,7 +103,7 @@ func (m *Machine) allocPage(from []byte) *page {
 	return p
 }
 
-// freePage recycles a page that no file has any more.
+// freePage recycles a page that no file refers to.
 func (m *Machine) freePage(p *page) {
 	if p != nil && !p.shared {
 		at := pageSizeClass(cap(p.bytes))
@@ -111,7 +111,7 @@ func (m *Machine) freePage(p *page) {
 	}
 }
 
-// trimZeros returns p up to its last byte that is not zero.
+// trimZeros returns p without its trailing zeros.
 func trimZeros(p []byte) []byte {
 	for len(p) >= sectorBytes && bytes.Equal(p[len(p)-sectorBytes:], zeros[:sectorBytes]) {
 		p = p[:len(p)-sectorBytes]
@@ -125,7 +125,7 @@ func trimZeros(p []byte) []byte {
 	return p
 }
 
-// truncatePage returns the page with zeros from an offset on. It gives p up.
+// truncatePage returns a page like p but zeroed from the given offset on. It takes ownership of p.
 func (m *Machine) truncatePage(p *page, from int) *page {
 	if p == nil || len(p.bytes) <= from {
 		return p
@@ -135,13 +135,14 @@ func (m *Machine) truncatePage(p *page, from int) *page {
 	return c
 }
 
-// blockSlot is one block of a file: what reads see, and what else a crash may leave.
+// blockSlot is one block of a file: the live page that reads see, and the other states that a crash
+// may leave.
 type blockSlot struct {
 	live  *page
-	dirty *dirtyBlock // nil when live is stable
+	dirty *dirtyBlock // nil if live is durable
 }
 
-// durable returns the block's state that survives for sure.
+// durable returns the block's durable page.
 func (s *blockSlot) durable() *page {
 	if s.dirty != nil {
 		return s.dirty.durable
@@ -149,27 +150,28 @@ func (s *blockSlot) durable() *page {
 	return s.live
 }
 
-// dirtyBlock is a block with unsynced versions, of which the last is live.
+// dirtyBlock holds the unsynced versions of a block. The last one is live.
 type dirtyBlock struct {
 	durable         *page
 	versions        []blockVersion
-	fakeSyncedClock uint64 // clock of the newest version of which a sync said wrongly that it is durable; 0: none
+	fakeSyncedClock uint64 // clock of the newest version that a fake sync reported as durable, or 0
 }
 
-// blockVersion is one state of a block since the last sync.
+// blockVersion is a state that a block has had since the last sync.
 type blockVersion struct {
 	page        *page
 	clock       uint64
 	seq         uint64
-	withResize  bool // it came with a change of the length: Ordered keeps or loses both
-	truncation  bool // truncation, not data
-	markedClean bool // a failed sync marked it clean: no sync writes it any more
+	withResize  bool // written together with a size change; Ordered keeps both if it keeps the size
+	truncation  bool // produced by a truncation rather than a write
+	markedClean bool // a failed sync marked it clean, so later syncs skip it
 }
 
-// maxBlockVersions bounds a block's history; a block rewritten more often forgets the states in the middle.
+// maxBlockVersions limits the unsynced versions of a block. Beyond it, intermediate versions are
+// dropped.
 const maxBlockVersions = 4
 
-// putVersion makes p the live version of the file's block.
+// putVersion makes v the live version of a block.
 func (m *Machine) putVersion(f *inode, at int, v blockVersion) {
 	f.ensureSlots(at + 1)
 	s := &f.slots[at]
@@ -184,12 +186,12 @@ func (m *Machine) putVersion(f *inode, at int, v blockVersion) {
 	s.live = v.page
 }
 
-// dropVersions drops versions from the history.
+// dropVersions removes the versions in [from, to).
 func (d *dirtyBlock) dropVersions(from, to int) {
 	d.versions = append(d.versions[:from], d.versions[to:]...)
 }
 
-// putDurable makes p the only version of the file's block.
+// putDurable makes p the live and durable page of a block, discarding all other versions.
 func (m *Machine) putDurable(f *inode, at int, p *page) {
 	f.ensureSlots(at + 1)
 	s := &f.slots[at]
@@ -206,7 +208,8 @@ func (m *Machine) putDurable(f *inode, at int, p *page) {
 	f.clearCorruption(at)
 }
 
-// syncBlock makes the newest version as of mark stable and says whether unsynced ones are left.
+// syncBlock makes the newest version as of submitClock durable. It reports whether unsynced
+// versions remain.
 func (m *Machine) syncBlock(f *inode, block int, submitClock uint64) bool {
 	s := &f.slots[block]
 	if s.dirty == nil {

@@ -7,7 +7,7 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// The streams of the disk's draws.
+// Random streams for latency and crashes.
 const (
 	streamLatency = kernel.StreamDisk + iota
 	streamProfile
@@ -21,46 +21,50 @@ const (
 	streamSample
 )
 
-// The streams of the draws of faults.
+// Random streams for injected faults.
 const (
 	streamFault = kernel.StreamDiskFault + iota
 	streamPart
 	streamRot
 )
 
-// Strictness says which crash states a file system may leave.
+// Strictness determines which crash states the file system can leave.
 type Strictness uint8
 
 const (
-	// Ordered is a file system that journals its metadata and writes data first, as ext4 does by default: names change
-	// in the order they were changed, a file never has a length without the bytes, and a page is whole.
+	// Ordered models a file system that journals metadata and writes data first, like ext4 by
+	// default. Directory changes persist in order, a file size never persists without its data, and
+	// pages are atomic.
 	Ordered Strictness = iota
-	// PosixMin promises what POSIX does: what was not synced is there or not, in any combination, and direct writes
-	// tear between sectors. A rename is whole.
+	// PosixMin guarantees only what POSIX does. Unsynced changes survive in any combination, and
+	// direct writes tear at sector boundaries. Renames are atomic.
 	PosixMin
-	// Adversarial is PosixMin where also buffered pages tear, bytes never written are garbage, and of a rename one half
-	// may be left.
+	// Adversarial is weaker than PosixMin: buffered pages can tear too, unwritten ranges can
+	// contain garbage, and half of a rename can survive.
 	Adversarial
 )
 
 func (s Strictness) String() string { return [...]string{"ordered", "posix-min", "adversarial"}[s] }
 
-// Profile is how fast and how strict a disk is.
+// Profile describes the speed and strictness of a disk.
 type Profile struct {
 	Strictness Strictness
-	// Call is the time of an operation that the page cache serves, Read of a read, Sync of one that reaches the device.
+	// Call is the latency of an operation served by the page cache, Read that of a read, and Sync
+	// that of an operation that reaches the device.
 	Call, Read, Sync time.Duration
 	// BytesPerMicrosecond is the device's bandwidth.
 	BytesPerMicrosecond int64
-	// Jitter is the largest keyed addition to an operation's time, in percent.
+	// Jitter is the maximum random increase of an operation's latency, in percent.
 	Jitter int64
-	// SlowOneIn makes one in so many operations up to SlowFactor times slower, so that others overtake it (D11).
+	// One in SlowOneIn operations is up to SlowFactor times slower, so that others overtake it
+	// (D11).
 	SlowOneIn, SlowFactor int64
-	// Capacity is what fits, in bytes, or 0 for no bound. Beyond it writes that grow a file get ErrNoSpace.
+	// Capacity is the disk size in bytes, or 0 for unlimited. Writes that would exceed it fail with
+	// ErrNoSpace.
 	Capacity int64
 }
 
-// Plain returns a disk like a good SSD of a virtual machine.
+// Plain returns a profile similar to a good SSD in a virtual machine.
 func Plain(s Strictness) Profile {
 	return Profile{
 		Strictness: s, Call: 4 * time.Microsecond, Read: 60 * time.Microsecond, Sync: 150 * time.Microsecond,
@@ -68,7 +72,8 @@ func Plain(s Strictness) Profile {
 	}
 }
 
-// RandomProfile returns the disk a seed gives a machine: from a fast local one to a slow remote one, with any strictness.
+// RandomProfile returns a machine's profile for a seed, ranging from a fast local disk to a slow
+// remote one, with any strictness.
 func RandomProfile(r env.Random, machine uint64) Profile {
 	p := Plain(Strictness(r.Below(3, streamProfile, machine, 0)))
 	p.Sync = time.Duration(30+r.Below(30, streamProfile, machine, 1)) * time.Microsecond << r.Below(8, streamProfile, machine, 2)
@@ -80,7 +85,7 @@ func RandomProfile(r env.Random, machine uint64) Profile {
 	return p
 }
 
-// latency draws how long an operation takes.
+// latency returns the randomized latency of an operation.
 func (m *Machine) latency(o *operation) time.Duration {
 	p := &m.profile
 	d := p.Call
@@ -103,6 +108,6 @@ func (m *Machine) latency(o *operation) time.Duration {
 	return min(d, maxLatency)
 }
 
-// maxLatency is the longest an operation takes, however slow the disk and however it limps: beyond that a real one would
-// have failed it, and a cluster could not be expected to settle in time.
+// maxLatency caps the latency of an operation, including slowdowns. A real disk would fail a slower
+// operation, and a cluster could not be expected to converge in time.
 const maxLatency = 3 * time.Second

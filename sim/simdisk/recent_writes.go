@@ -7,15 +7,15 @@ import (
 	"barnabas/core/task"
 )
 
-// DirectWrite is a direct write that was done.
+// DirectWrite describes a completed direct write.
 type DirectWrite struct {
 	Path   string
-	Block  int // the first
+	Block  int // index of the first block
 	Blocks int
 	At     task.Instant
 }
 
-// recordWrite takes note of a direct write, of which the last few are remembered.
+// recordWrite adds a direct write to the short list of recent writes.
 func (m *Machine) recordWrite(o *operation) {
 	if o.handle == nil {
 		return
@@ -24,8 +24,8 @@ func (m *Machine) recordWrite(o *operation) {
 	m.recentWrites[0] = DirectWrite{o.handle.path, int(o.offset / env.BlockBytes), len(o.buf) / env.BlockBytes, o.due}
 }
 
-// LastWrites returns the last direct writes to files of the pattern, as far as they are remembered, in the order in which
-// they were done. A process that is gone leaves none.
+// LastWrites returns those of the few most recent direct writes that match pattern, oldest first. A
+// crash clears the list.
 func (m *Machine) LastWrites(pattern string) (all []DirectWrite) {
 	m.applyCompleted()
 	for _, w := range m.recentWrites {

@@ -2,14 +2,14 @@ package simdisk
 
 import "slices"
 
-// Resources is what the processes of a machine have taken from its disk, and not given back.
+// Resources describes the disk resources that a machine's processes currently hold.
 type Resources struct {
-	Memory  int      // bytes from Buffer
-	Files   int      // that are open
-	Removed []string // the paths by which those were opened that have no name any more
+	Memory  int      // bytes allocated with Buffer
+	Files   int      // number of open files
+	Removed []string // original paths of the open files that have been unlinked
 }
 
-// HeldResources returns that.
+// HeldResources returns the resources that the machine's processes have not released.
 func (m *Machine) HeldResources() (h Resources) {
 	for _, d := range m.disks {
 		for _, u := range d.buffers.all {
@@ -27,7 +27,7 @@ func (m *Machine) HeldResources() (h Resources) {
 	return h
 }
 
-// removeOpenFile notes that a file is not open any more.
+// removeOpenFile removes f from the list of open files.
 func (d *Disk) removeOpenFile(f *File) {
 	d.openFiles = slices.DeleteFunc(d.openFiles, func(other *File) bool { return other == f })
 }

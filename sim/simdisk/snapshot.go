@@ -5,18 +5,18 @@ import (
 	"barnabas/core/env"
 )
 
-// Snapshot is what a machine's disk held durably at some time. The zero Snapshot is an empty disk. It does not change,
-// and any machine can be restored to it.
+// Snapshot is an immutable copy of a disk's durable state. Any machine can be restored to it. The
+// zero Snapshot is an empty disk.
 type Snapshot struct{ root *inode }
 
-// Snapshot returns the durable image of the disk: names, lengths and bytes that a power loss now would leave for sure.
+// Snapshot returns the disk's durable names, sizes and contents.
 func (m *Machine) Snapshot() Snapshot {
 	m.applyCompleted()
 	return Snapshot{m.root.durableCopy(map[*inode]*inode{})}
 }
 
-// Restore makes the disk what it was when the snapshot was taken (fault D13), or what another machine's was (P4).
-// Requires: no process uses the machine.
+// Restore replaces the disk's contents with a snapshot of the same machine (fault D13) or of
+// another one (P4). No process may be using the machine.
 func (m *Machine) Restore(s Snapshot) {
 	assert.That(len(m.disks) == 0, "a disk is restored at rest")
 	if s.root == nil {
@@ -30,7 +30,8 @@ func (m *Machine) Restore(s Snapshot) {
 	m.countFault("D13")
 }
 
-// durableCopy copies an inode and all that it names for sure, once, as a power loss leaves it that takes what it may.
+// durableCopy recursively copies the durable state of an inode, as left by a power loss that loses
+// all unsynced data. Each inode is copied once.
 func (f *inode) durableCopy(copies map[*inode]*inode) *inode {
 	if c := copies[f]; c != nil {
 		return c

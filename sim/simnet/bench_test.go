@@ -10,7 +10,7 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// echoHandler sends every frame back from memory it keeps.
+// echoHandler echoes every frame from a buffer that it reuses.
 type echoHandler struct {
 	conn  env.Conn
 	parts [][]byte
@@ -26,7 +26,7 @@ func (p *echoHandler) OnFrame(f *env.Frame) {
 
 func (p *echoHandler) OnClose(error) {}
 
-// BenchmarkChunk is one chunk from a send to its frame's handler, with the kernel's share.
+// BenchmarkChunk measures one chunk from Send to the frame handler, including the kernel's share.
 func BenchmarkChunk(b *testing.B) {
 	for _, c := range []struct {
 		name   string
@@ -59,7 +59,7 @@ func BenchmarkChunk(b *testing.B) {
 	}
 }
 
-// BenchmarkKernelOnly is the kernel's share of BenchmarkChunk.
+// BenchmarkKernelOnly measures the kernel's share of BenchmarkChunk.
 func BenchmarkKernelOnly(b *testing.B) {
 	w := newTestNetwork(1, 2)
 	w.kernel.AfterStep = nil
@@ -80,7 +80,8 @@ func BenchmarkKernelOnly(b *testing.B) {
 	}
 }
 
-// BenchmarkSetUp is the network's share of making a world: 5 brokers that listen, 8 clients that each dial one.
+// BenchmarkSetUp measures the network's share of setting up a run: 5 brokers listen, and 8 clients
+// dial one each.
 func BenchmarkSetUp(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {

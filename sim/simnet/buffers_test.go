@@ -40,7 +40,7 @@ func TestSendBufferFillsWhenThePeerDoesNotRead(t *testing.T) {
 	w := newTestNetwork(1, 2)
 	server, client := w.connectPair(t)
 	server.hold = true
-	const sends = 100 // of 10 KB: more than the window
+	const sends = 100 // 10 KB each, which exceeds the window
 	sent := 0
 	w.do(1, func() {
 		for i := range sends {
@@ -65,7 +65,8 @@ func TestSendBufferFillsWhenThePeerDoesNotRead(t *testing.T) {
 	}
 }
 
-// A chunk that comes after a release, and before the stream goes on, keeps its place behind what waits.
+// A chunk that arrives after a frame is released but before reading resumes must queue behind the
+// backlog.
 func TestBacklogKeepsItsOrder(t *testing.T) {
 	for seed := range uint64(20) {
 		w := newTestNetwork(seed, 2)

@@ -10,7 +10,7 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// heavyFaults is every fault at once that a connection survives, and often.
+// heavyFaults enables, at high rates, every fault that a connection survives.
 var heavyFaults = simnet.Faults{
 	DelayMin: 100 * time.Microsecond, DelayMean: 2 * time.Millisecond, TailIn: 50, ChunkPercent: 60, SlowPercent: 20,
 }
@@ -28,7 +28,7 @@ func runConformance(t *testing.T, seed uint64, faults simnet.Faults) {
 	})
 }
 
-// testNetwork is some nodes with one network.
+// testNetwork is a set of nodes on one network.
 type testNetwork struct {
 	kernel    *kernel.Kernel
 	net       *simnet.Network
@@ -71,7 +71,7 @@ func (w *testNetwork) do(node int, f func()) {
 	}
 }
 
-// runUntil says whether cond came true within virtual time.
+// runUntil reports whether cond became true within d of virtual time.
 func (w *testNetwork) runUntil(d time.Duration, cond func() bool) bool {
 	w.cond, w.met = cond, false
 	defer func() { w.cond = nil }()

@@ -11,60 +11,61 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// connEnd is one process's end of a connection: what it sends, what it has received, and how it ends.
+// connEnd is one process's end of a connection.
 type connEnd struct {
 	endpoint      *endpoint
 	host          *host
-	index         int // in place.ends
+	index         int // in host.conns
 	peer          *connEnd
-	number        uint64 // the connection's, twice, plus one for the end that was dialled
+	number        uint64 // twice the connection's number, plus 1 for the accepting end
 	options       env.ConnOptions
 	handler       env.ConnHandler
 	local, remote string
-	openAt        task.Instant // when the process hears of the connection
+	openAt        task.Instant // when the process learns of the connection
 
 	// Sending.
 	sendQueue        []queuedSend
-	headOffset       int // bytes of out[0] that have left
-	queuedBytes      int // that have not left
+	headOffset       int // bytes of sendQueue[0] already transmitted
+	queuedBytes      int // bytes not yet transmitted
 	dirty            bool
-	sentCallbacks    []func() // of what has left
-	bytesSent        int64    // bytes that have left
-	inFlight         int      // of them, not yet read by the peer
-	chunksSent       uint64   // that have left
-	tail             *chunk   // the last one, while it is on its way
+	sentCallbacks    []func() // callbacks of transmitted sends
+	bytesSent        int64    // bytes transmitted
+	inFlight         int      // bytes transmitted but not yet read by the peer
+	chunksSent       uint64   // chunks transmitted
+	tail             *chunk   // the last chunk, while it is in flight
 	lastArrival      task.Instant
-	stalled          []*chunk // held back by a block
+	stalled          []*chunk // held back by Network.Block
 	pumpDeferred     bool
-	slowNanosPerByte uint64 // nanoseconds a byte takes a slow reader; zero: not slow
+	slowNanosPerByte uint64 // read time per byte if the peer is a slow reader, else 0
 
 	// Receiving.
 	splitter      env.Splitter
 	onRelease     func(*env.Frame)
 	heldFrames    int
-	bytesReceived int64 // bytes
-	receiveLimit  int64 // bytes after which the stream is lost
+	bytesReceived int64
+	receiveLimit  int64 // stream offset beyond which data is lost
 	backlog       []*chunk
 	resuming      bool
 
-	// Ending.
+	// Closing.
 	closing          bool // Close was called
-	finSent          bool // the peer has been, or will be, told that nothing more comes
-	sendClosed       bool // nothing is sent any more
+	finSent          bool // a FIN or reset has been sent or scheduled
+	sendClosed       bool // further sends are dropped
 	closed           bool // OnClose was called
-	peerDeathNoticed bool // a send found the peer gone
-	lingering        bool // closing, and the time it has for what is queued runs
+	peerDeathNoticed bool // a send discovered that the peer is dead
+	lingering        bool // closing, and the linger timer for queued data is running
 	cause            error
 }
 
-// queuedSend is one Send on its way.
+// queuedSend is a Send that has not been fully transmitted.
 type queuedSend struct {
 	parts [][]byte
 	bytes int
 	sent  func()
 }
 
-// ErrReset is the end of a connection that a fault broke, or the death of the other process. Who closes one in order is told apart by it.
+// ErrReset is the close cause when a fault broke the connection or the peer process died, as
+// opposed to an orderly close.
 var ErrReset = fmt.Errorf("%w: connection reset", env.ErrClosed)
 
 var errResetMidFrame = fmt.Errorf("%w inside a frame", ErrReset)
@@ -87,19 +88,20 @@ func newConnEnd(p *endpoint, number uint64, options env.ConnOptions) *connEnd {
 	return e
 }
 
-// ID tells the connection apart, also from its other end.
+// ID returns a unique ID. The two ends of a connection have different IDs.
 func (e *connEnd) ID() uint64 { return e.number }
 
-// LocalAddress is our end.
+// LocalAddress returns the address of this end.
 func (e *connEnd) LocalAddress() string { return e.local }
 
-// RemoteAddress is the peer's end.
+// RemoteAddress returns the address of the other end.
 func (e *connEnd) RemoteAddress() string { return e.remote }
 
-// Peer is what Certify said of the node that dialled, or what the client itself shows on this connection (see Shows).
+// Peer returns the certificate subject of the dialing side: the one chosen for this connection with
+// ListenerForSubject, or else the node's (see Network.SetSubject).
 func (e *connEnd) Peer() string {
 	if e.number&1 == 0 {
-		return "" // this end dialled
+		return "" // this end dialed
 	}
 	if subject, shows := strings.CutPrefix(e.peer.options.Listener, subjectPrefix); shows {
 		return subject
@@ -107,7 +109,7 @@ func (e *connEnd) Peer() string {
 	return e.peer.host.subject
 }
 
-// Allow has other options hold from the next frame on.
+// Allow changes the connection's options, starting with the next frame.
 func (e *connEnd) Allow(options env.ConnOptions) {
 	e.options = options
 	e.splitter.SetMaxFrameBytes(options.FrameBytesMax)
@@ -115,13 +117,14 @@ func (e *connEnd) Allow(options env.ConnOptions) {
 
 const subjectPrefix = "as "
 
-// ListenerForSubject returns the listener to name in the options of a dial whose connection is to have another subject than the node.
+// ListenerForSubject returns the listener name to put in the dial options so that the connection
+// presents subject instead of the node's own.
 func ListenerForSubject(subject string) string { return subjectPrefix + subject }
 
-// BytesSent returns how much has left.
+// BytesSent returns the number of bytes transmitted.
 func (e *connEnd) BytesSent() int64 { return e.bytesSent }
 
-// Send queues bytes that leave after the step.
+// Send queues data, which is transmitted at the end of the step.
 func (e *connEnd) Send(parts [][]byte, sent func()) {
 	if e.endpoint.dead {
 		return
@@ -130,7 +133,7 @@ func (e *connEnd) Send(parts [][]byte, sent func()) {
 		switch {
 		case sent == nil:
 		case len(e.sendQueue) > 0:
-			e.sendQueue = append(e.sendQueue, queuedSend{sent: sent}) // after those before it
+			e.sendQueue = append(e.sendQueue, queuedSend{sent: sent}) // keep the callbacks in order
 		default:
 			e.sentCallbacks = append(e.sentCallbacks, sent)
 			e.scheduleSentCallbacks(1)
@@ -146,7 +149,7 @@ func (e *connEnd) Send(parts [][]byte, sent func()) {
 	e.markDirty()
 }
 
-// Close ends the connection after what was queued before has left.
+// Close closes the connection after the queued data has been transmitted.
 func (e *connEnd) Close() {
 	if !e.closing && !e.closed && !e.endpoint.dead {
 		e.closing = true
@@ -161,7 +164,7 @@ func (e *connEnd) markDirty() {
 	}
 }
 
-// scheduleClose has the process hear of the end at when.
+// scheduleClose schedules the delivery of the close to the process.
 func (e *connEnd) scheduleClose(when task.Instant, cause error) {
 	if e.cause == nil {
 		e.cause = cause
@@ -169,17 +172,18 @@ func (e *connEnd) scheduleClose(when task.Instant, cause error) {
 	e.host.node.Deliver(max(when, e.openAt+1), kernel.KindConnection, false, e.number, (*closeEvent)(e))
 }
 
-// closeEvent is an end as the input that ends it.
+// closeEvent is the kernel input that closes a connEnd.
 type closeEvent connEnd
 
-// What describes the end.
+// What describes the close.
 func (in *closeEvent) What() string {
 	return fmt.Sprintf("%s to %s ends: %v", in.local, in.remote, in.cause)
 }
 
 func (in *closeEvent) Happen() { (*connEnd)(in).handleClose() }
 
-// handleClose is the connection's end as its process sees it. What the step has sent before leaves first.
+// handleClose delivers the close to the process. Data sent earlier in the step is transmitted
+// first.
 func (e *connEnd) handleClose() {
 	if e.closed {
 		return
@@ -194,13 +198,13 @@ func (e *connEnd) handleClose() {
 	e.finish()
 }
 
-// finish gives everything back and calls OnClose, if there is anybody to call.
+// finish releases the connection's resources and calls OnClose if there is a handler.
 func (e *connEnd) finish() {
 	e.closed, e.sendClosed = true, true
 	n := e.host.network
 	e.sendFIN()
 	for _, c := range e.backlog {
-		if c != nil { // nil: it is being read
+		if c != nil { // nil while it is being read
 			n.chunks.put(c)
 		}
 	}
@@ -238,7 +242,7 @@ func (e *connEnd) unlink() {
 	e.host.conns = ends[:len(ends)-1]
 }
 
-// sendFIN tells the peer, in the stream's order, that nothing more comes.
+// sendFIN sends end of stream to the peer, ordered after the data.
 func (e *connEnd) sendFIN() {
 	if e.finSent {
 		return
@@ -252,7 +256,7 @@ func (e *connEnd) sendFIN() {
 	e.transmit(c)
 }
 
-// reset breaks the connection for both ends. Some of what is on its way still arrives.
+// reset breaks the connection at both ends. Some in-flight data may still arrive.
 func (e *connEnd) reset() {
 	n := e.host.network
 	for i, side := range []*connEnd{e, e.peer} {
@@ -266,13 +270,14 @@ func (e *connEnd) reset() {
 	}
 }
 
-// loseInFlight loses a drawn part of what is on its way to the end. What was lost before stays lost.
+// loseInFlight drops a random suffix of the data in flight to this end. Data lost earlier stays
+// lost.
 func (e *connEnd) loseInFlight() {
 	flying := uint64(e.peer.bytesSent - e.bytesReceived)
 	e.receiveLimit = min(e.receiveLimit, e.bytesReceived+int64(e.host.network.kernel.Random.Below(flying+1, streamClose, e.number, flying, 7)))
 }
 
-// onPeerDied is called when the peer's process has died: the end will be told, or it is left half-open.
+// onPeerDied handles the death of the peer process: this end is either notified or left half-open.
 func (e *connEnd) onPeerDied() {
 	n := e.host.network
 	if e.endpoint.dead || e.closed {
@@ -300,7 +305,8 @@ func (e *connEnd) onPeerDied() {
 	e.scheduleClose(n.now().Add(wait), ErrReset)
 }
 
-// noticePeerDeath has an end whose peer is dead hear of it, because it sent something or because the silence was noticed.
+// noticePeerDeath notifies this end that its peer is dead, after it has sent something or the
+// half-open time has expired.
 func (e *connEnd) noticePeerDeath() {
 	if e.peerDeathNoticed || e.closed || e.endpoint.dead {
 		return
@@ -309,14 +315,14 @@ func (e *connEnd) noticePeerDeath() {
 	n := e.host.network
 	there, back := n.link(e.host, e.peer.host), n.link(e.peer.host, e.host)
 	if there.blocked+back.blocked > 0 {
-		e.peerDeathNoticed = false // nobody answers; a later send may find out
+		e.peerDeathNoticed = false // the peer is unreachable; a later send may notice
 		return
 	}
 	random := n.kernel.Random.Uint64(streamClose, e.number, 1001)
 	e.scheduleClose(n.now().Add(n.delay(there, random)+n.delay(back, random>>1)), ErrReset)
 }
 
-// fail ends the connection because the peer sent what can't be a frame.
+// fail closes the connection because the peer sent an invalid frame.
 func (e *connEnd) fail(err error) {
 	if e.cause == nil || errors.Is(err, env.ErrFrameLength) {
 		e.cause = err

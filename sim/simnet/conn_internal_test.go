@@ -13,7 +13,7 @@ type discardHandler struct{}
 func (discardHandler) OnFrame(f *env.Frame) { f.Release() }
 func (discardHandler) OnClose(error)        {}
 
-// Connections that ended leave nothing behind that grows.
+// Closed connections must not leak state.
 func TestEndedConnectionsAreForgotten(t *testing.T) {
 	k := kernel.New(env.NewRandom(1, 2))
 	n := New(k)

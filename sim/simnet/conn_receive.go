@@ -7,7 +7,7 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// What describes the chunk by its length and its way, and a frame that begins with it by its API key.
+// What describes the chunk's length and direction and, if it starts a frame, the API key.
 func (c *chunk) What() string {
 	text := fmt.Sprintf("%d from %s to %s", len(c.bytes), c.from.local, c.to.local)
 	if c.fin {
@@ -19,13 +19,13 @@ func (c *chunk) What() string {
 	return text
 }
 
-// Stream returns a part of what a node sends on one of its connections. The two ends of a connection have numbers that differ in the last
-// bit. The caller keeps and changes none of the bytes.
+// Stream returns the sending node, the ID of its connection end, and the chunk's data. The IDs of
+// the two ends differ in the lowest bit. The caller must not retain or modify the data.
 func (c *chunk) Stream() (from *kernel.Node, end uint64, bytes []byte) {
 	return c.from.host.node, c.from.number, c.bytes
 }
 
-// Happen is the arrival of a chunk at its end's process.
+// Happen delivers the chunk to the receiving process.
 func (c *chunk) Happen() {
 	e := c.to
 	if c.from.tail == c {
@@ -42,7 +42,7 @@ func (c *chunk) Happen() {
 	}
 }
 
-// truncateChunk drops what lies behind the point where the stream was lost.
+// truncateChunk drops the part of the chunk beyond receiveLimit.
 func (e *connEnd) truncateChunk(c *chunk) {
 	if left := e.receiveLimit - c.streamOffset; left < int64(len(c.bytes)) {
 		c.bytes = c.bytes[:max(left, 0)]
@@ -54,10 +54,11 @@ func (e *connEnd) receiveFull() bool {
 	return e.heldFrames >= e.options.FramesHeldMax && !e.discardsInput()
 }
 
-// discardsInput says that nobody wants frames any more.
+// discardsInput reports whether incoming data is dropped because this end is closing or closed.
 func (e *connEnd) discardsInput() bool { return e.closing || e.closed }
 
-// read takes the chunk's frames. It says whether all of it was taken; if not, the caller lets the rest wait for room.
+// read passes the chunk's frames to the handler and reports whether the whole chunk was consumed.
+// If not, the caller keeps the rest in the backlog.
 func (e *connEnd) read(c *chunk) bool {
 	for c.consumed < len(c.bytes) && !e.discardsInput() {
 		if e.receiveFull() {
@@ -90,7 +91,7 @@ func (e *connEnd) endCause() error {
 	return env.ErrClosed
 }
 
-// recycle gives the chunk back, and its bytes' room to the sender.
+// recycle returns the chunk to the pool and opens the sender's window by its size.
 func (e *connEnd) recycle(c *chunk) {
 	size := len(c.bytes)
 	e.host.network.chunks.put(c)
@@ -111,7 +112,7 @@ func (e *connEnd) deliver(f *env.Frame) {
 	e.handler.OnFrame(f)
 }
 
-// releaseFrame takes a frame's memory back and goes on reading if the stream waited for it.
+// releaseFrame frees a frame and resumes reading if the stream was waiting for memory.
 func (e *connEnd) releaseFrame(f *env.Frame) {
 	n := e.host.network
 	n.frames.Give(f)
@@ -123,7 +124,7 @@ func (e *connEnd) releaseFrame(f *env.Frame) {
 	}
 }
 
-// resumeEvent is an end as the input that goes on reading its backlog.
+// resumeEvent is the kernel input that resumes reading a connEnd's backlog.
 type resumeEvent connEnd
 
 func (in *resumeEvent) Happen() {
@@ -135,7 +136,7 @@ func (in *resumeEvent) Happen() {
 			e.backlog[0] = c
 			break
 		}
-		if len(e.backlog) > 0 { // if this was the end, nothing is left
+		if len(e.backlog) > 0 { // empty if the connection has closed
 			e.backlog = e.backlog[1:]
 		}
 	}

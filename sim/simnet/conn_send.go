@@ -11,23 +11,23 @@ import (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// chunk is bytes of a stream on their way: what one read of the receiver gives.
+// chunk is a piece of a stream in flight: the data that one read by the receiver returns.
 type chunk struct {
 	from, to     *connEnd
 	bytes        []byte
-	consumed     int // bytes already taken by the splitter
+	consumed     int // bytes already consumed by the splitter
 	streamOffset int64
 	arrival      task.Instant
-	fin          bool // nothing comes after it
+	fin          bool // end of stream
 }
 
-// maxSplits is how many pieces are cut off one write; what is left then goes as a whole.
+// maxSplits limits how many chunks are split off one write. The remainder is sent in one piece.
 const maxSplits = 4
 
-// key tells a direction of a connection apart in draws.
+// key identifies this direction of the connection in random choices.
 func (e *connEnd) key() uint64 { return e.number }
 
-// pump lets leave what the window has room for.
+// pump transmits as much queued data as the window allows.
 func (e *connEnd) pump() {
 	if e.closed || e.endpoint.dead {
 		return
@@ -44,7 +44,7 @@ func (e *connEnd) pump() {
 		done += e.write(size)
 	}
 	if e.queuedBytes == 0 {
-		done += e.dequeue(nil, 0) // sends of nothing are done too
+		done += e.dequeue(nil, 0) // empty sends complete too
 	}
 	if done > 0 {
 		e.scheduleSentCallbacks(done)
@@ -54,7 +54,7 @@ func (e *connEnd) pump() {
 	}
 }
 
-// pumpClose tells the peer of the end when all has left, and gives up on a peer that does not read.
+// pumpClose sends the FIN once the queue is empty, and times out if the peer does not read.
 func (e *connEnd) pumpClose() {
 	n := e.host.network
 	if e.queuedBytes == 0 {
@@ -72,7 +72,7 @@ func (e *connEnd) pumpClose() {
 	}
 }
 
-// chunkSize draws how much of size leaves as one chunk (N8).
+// chunkSize chooses how many of size bytes to send as one chunk (N8).
 func (e *connEnd) chunkSize(size int) int {
 	n := e.host.network
 	if n.faults.ChunkPercent == 0 {
@@ -84,7 +84,7 @@ func (e *connEnd) chunkSize(size int) int {
 	}
 	n.countFault("N8")
 	random >>= 8
-	if random&7 == 0 { // the rest leaves a little later
+	if random&7 == 0 { // the rest is sent slightly later
 		e.pumpDeferred = true
 		n.kernel.At(n.now().Add(time.Duration(random>>8&0xFFFFF)), func() {
 			e.pumpDeferred = false
@@ -95,7 +95,8 @@ func (e *connEnd) chunkSize(size int) int {
 	return int(1 + (random>>24)%limit)
 }
 
-// write sends size bytes as one chunk and returns how many sends with a callback are done with them.
+// write transmits size bytes as one chunk and returns how many sends with a callback that
+// completes.
 func (e *connEnd) write(size int) int {
 	n := e.host.network
 	if t := e.tail; t != nil && e.mergeable(t, size) {
@@ -112,7 +113,7 @@ func (e *connEnd) write(size int) int {
 	return done
 }
 
-// mergeable says whether bytes that leave now may arrive with the chunk before.
+// mergeable reports whether size more bytes can be appended to the in-flight chunk t.
 func (e *connEnd) mergeable(t *chunk, size int) bool {
 	n := e.host.network
 	l := n.link(e.host, e.peer.host)
@@ -124,7 +125,8 @@ func (e *connEnd) mergeable(t *chunk, size int) bool {
 		n.faults.ChunkPercent/2)
 }
 
-// dequeue copies size bytes of out into the chunk. Only now are they sent, so a change before shows.
+// dequeue copies size bytes from the send queue into the chunk. Copying this late exposes callers
+// that modify a buffer before its send completes.
 func (e *connEnd) dequeue(c *chunk, size int) (done int) {
 	e.queuedBytes -= size
 	e.inFlight += size
@@ -161,7 +163,7 @@ func (e *connEnd) dequeue(c *chunk, size int) (done int) {
 	return done
 }
 
-// copy adds size bytes of parts, from skip on.
+// copy appends size bytes of parts, starting at offset skip.
 func (c *chunk) copy(parts [][]byte, skip, size int) {
 	for _, p := range parts {
 		if skip >= len(p) {
@@ -177,7 +179,7 @@ func (c *chunk) copy(parts [][]byte, skip, size int) {
 	}
 }
 
-// transmit sends a chunk on its way, unless the way is blocked or it gets lost.
+// transmit puts a chunk in flight, unless the link is blocked or the chunk is lost.
 func (e *connEnd) transmit(c *chunk) {
 	n := e.host.network
 	c.from, c.to = e, e.peer
@@ -195,7 +197,7 @@ func (e *connEnd) transmit(c *chunk) {
 	if n.faults.LossIn > 0 {
 		lost, stall := e.maybeLose()
 		if lost {
-			e.tail = nil // what leaves now must not arrive with what was before the gap
+			e.tail = nil // later data must not be merged into a chunk before the gap
 			return
 		}
 		when = when.Add(stall)
@@ -203,7 +205,8 @@ func (e *connEnd) transmit(c *chunk) {
 	e.scheduleArrival(c, when)
 }
 
-// maybeLose draws whether the chunk is lost (N2). One that is sent again arrives late; else the connection is reset.
+// maybeLose decides whether a chunk is lost (N2). A lost chunk is either retransmitted and arrives
+// late, or the connection is reset.
 func (e *connEnd) maybeLose() (lost bool, stall time.Duration) {
 	n := e.host.network
 	random := n.kernel.Random.Uint64(streamLoss, e.key(), e.chunksSent)
@@ -219,7 +222,7 @@ func (e *connEnd) maybeLose() (lost bool, stall time.Duration) {
 	return false, stallMin + randomDuration(random>>1, stallSpread)
 }
 
-// scheduleArrival delivers the chunk to the peer's process, after everything sent before it.
+// scheduleArrival schedules the chunk's delivery to the peer, after all earlier chunks.
 func (e *connEnd) scheduleArrival(c *chunk, when task.Instant) {
 	if e.peer.endpoint.dead {
 		e.noticePeerDeath()
@@ -240,7 +243,8 @@ func (e *connEnd) scheduleArrival(c *chunk, when task.Instant) {
 	e.peer.host.node.Deliver(when, kind, false, payload, c)
 }
 
-// retransmit sends what a block had held back. The process may have closed its end, or died, meanwhile.
+// retransmit sends the chunks that a Block held back. The sender may have closed the connection or
+// died in the meantime.
 func (e *connEnd) retransmit() {
 	n := e.host.network
 	stalled := e.stalled
@@ -250,18 +254,18 @@ func (e *connEnd) retransmit() {
 		random := n.kernel.Random.Uint64(streamLoss, e.key(), e.chunksSent, 2)
 		wait := n.delay(l, random)
 		if i == 0 {
-			wait += randomDuration(random, time.Second) // until the sender tries again
+			wait += randomDuration(random, time.Second) // retransmission timeout
 		}
 		e.scheduleArrival(c, n.now().Add(wait))
 	}
 }
 
-// randomDuration draws a time below d.
+// randomDuration maps a random number to a duration below d.
 func randomDuration(random uint64, d time.Duration) time.Duration {
 	return time.Duration(random % uint64(d))
 }
 
-// sentEvent is the input that says that the oldest count sends are done.
+// sentEvent is the kernel input that completes the oldest count sends.
 type sentEvent struct {
 	end   *connEnd
 	count int
@@ -281,7 +285,7 @@ func (e *connEnd) scheduleSentCallbacks(count int) {
 	e.host.node.Deliver(n.now().Add(wait), kernel.KindBytes, true, e.number, in)
 }
 
-// What describes how many sends are done.
+// What describes how many sends completed.
 func (in *sentEvent) What() string { return fmt.Sprintf("%d sent", in.count) }
 
 func (in *sentEvent) Happen() {

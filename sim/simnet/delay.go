@@ -5,17 +5,18 @@ import (
 	"time"
 )
 
-// exponential turns a draw into an exponentially distributed time with the mean given, in whole numbers: -ln(u) is
-// ln 2 times the leading zeros of u, and the rest of the logarithm is taken as a straight line between powers of two.
+// exponential maps a random number to an exponentially distributed duration with the given mean,
+// using only integer arithmetic. It computes -ln(u) as ln 2 times the leading zeros of u,
+// interpolating linearly between powers of two.
 func exponential(random uint64, mean time.Duration) time.Duration {
 	const (
 		unit = 1 << 16
 		ln2  = 45426 // × unit
-		// scale takes back what the straight line adds to the mean.
+		// scale corrects the bias that the interpolation adds to the mean.
 		scale = 62_800 // × unit
 	)
 	zeros := bits.LeadingZeros64(random | 1)
-	fraction := random << (zeros + 1) >> 48 // the 16 bits after the first one
+	fraction := random << (zeros + 1) >> 48 // the 16 bits after the leading 1
 	log2 := uint64(zeros)*unit + (unit - fraction)
 	factor := log2 * ln2 / unit * scale / unit
 	if mean < 1<<32 {
@@ -24,7 +25,7 @@ func exponential(random uint64, mean time.Duration) time.Duration {
 	return mean / unit * time.Duration(factor)
 }
 
-// delay draws how long a chunk takes over the link.
+// delay returns the randomized latency of a chunk on the link.
 func (n *Network) delay(l *link, random uint64) time.Duration {
 	d := l.minDelay + exponential(random, l.meanDelay)
 	if in := n.faults.TailIn; in > 0 && bits.RotateLeft64(random*0x9e3779b97f4a7c15, 32)%in == 0 {
@@ -34,5 +35,5 @@ func (n *Network) delay(l *link, random uint64) time.Duration {
 	return d
 }
 
-// percentChance says yes so many times in a hundred.
+// percentChance returns true with the given probability in percent.
 func percentChance(random, percent uint64) bool { return random%100 < percent }

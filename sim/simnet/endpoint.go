@@ -11,7 +11,7 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// endpoint is the network as one process sees it.
+// endpoint is one process's view of the network.
 type endpoint struct {
 	host       *host
 	loop       *task.Loop
@@ -19,7 +19,7 @@ type endpoint struct {
 	heldFrames int // frames that the process has not released
 }
 
-// listener is one port of a process that takes connections.
+// listener is a port on which a process accepts connections.
 type listener struct {
 	endpoint *endpoint
 	port     int
@@ -28,12 +28,12 @@ type listener struct {
 	open     bool
 }
 
-// complete has f called in the process soon, as the completion of what it asked for.
+// complete schedules f to run in the process as the completion of an asynchronous call.
 func (p *endpoint) complete(when task.Instant, payload uint64, f func()) {
 	p.host.node.Deliver(when, kernel.KindConnection, true, payload, kernel.Call(f))
 }
 
-// Listen takes connections at the port of address, whatever its host.
+// Listen accepts connections on the port of address. The host part is ignored.
 func (p *endpoint) Listen(
 	address string, options env.ConnOptions, accept func(env.Conn) env.ConnHandler,
 ) *task.Pending[env.Listener] {
@@ -76,10 +76,10 @@ func (l *listener) register(address string) error {
 	return nil
 }
 
-// Address returns the address by which every node can dial the listener.
+// Address returns the address at which any node can dial the listener.
 func (l *listener) Address() string { return l.endpoint.host.address(l.port) }
 
-// Close takes no more connections.
+// Close stops accepting connections.
 func (l *listener) Close() {
 	if l.endpoint.dead {
 		return
@@ -137,7 +137,7 @@ type dialAttempt struct {
 	pending  *task.Pending[env.Conn]
 }
 
-// Dial connects to a port of the node that has the host name.
+// Dial connects to a port of the node with the given host name.
 func (p *endpoint) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
 	checkOptions(options)
 	d := &dialAttempt{
@@ -176,7 +176,7 @@ func (d *dialAttempt) fail(when task.Instant, err error) {
 	d.endpoint.complete(when, d.number, func() { d.pending.Complete(nil, err) })
 }
 
-// sendSYN sends the request to connect.
+// sendSYN sends the connection request.
 func (d *dialAttempt) sendSYN(to *host) {
 	from := d.endpoint.host
 	n := from.network
@@ -202,7 +202,8 @@ func (d *dialAttempt) sendSYN(to *host) {
 	})
 }
 
-// connect makes the two ends. The taking side knows at once, the dialling one when the answer is there.
+// connect creates both ends. The accepting side learns of the connection immediately, and the
+// dialing side when the reply arrives.
 func (d *dialAttempt) connect(l *listener, back task.Instant) {
 	to := l.endpoint.host
 	n := to.network

@@ -28,7 +28,7 @@ func TestPeersOfADeadProcessAreTold(t *testing.T) {
 	}
 }
 
-// What a write adds to a chunk that is on its way to a dead process finds the process dead all the same.
+// A send must detect a dead peer even if it is merged into a chunk that is already in flight.
 func TestHalfOpenIsLearnedByAnySend(t *testing.T) {
 	for seed := range uint64(20) {
 		w := newTestNetwork(seed, 2)
@@ -66,7 +66,8 @@ func TestCloseGivesUpOnAPeerThatDoesNotRead(t *testing.T) {
 	}
 }
 
-// What a step sends before it hears of the end leaves, and is done in a later step.
+// Data sent in the step that delivers the close is still transmitted, and its callback runs in a
+// later step.
 func TestEndInTheStepThatSends(t *testing.T) {
 	for seed := range uint64(20) {
 		w := newTestNetwork(seed, 2)
@@ -134,7 +135,8 @@ func TestHalfOpen(t *testing.T) {
 	}
 }
 
-// What a dying process had sent arrives in part: all, some, none of it, and cut anywhere.
+// The last data of a dying process arrives fully, partly or not at all, and can be truncated at any
+// byte.
 func TestDeathCutsTheStream(t *testing.T) {
 	var none, some, all, inside int
 	for seed := range uint64(200) {
@@ -161,7 +163,7 @@ func TestDeathCutsTheStream(t *testing.T) {
 			some++
 		}
 		if seed%2 == 0 && strings.Contains(server.err.Error(), "inside a frame") {
-			inside++ // though it was sent as one chunk
+			inside++ // although it was sent as one chunk
 		}
 	}
 	if none == 0 || some == 0 || all == 0 || inside == 0 {
@@ -178,7 +180,8 @@ func checkPrefix(t *testing.T, got [][]byte, size int) {
 	}
 }
 
-// A process sends on until it hears of the reset, and some of that may be lost too. What comes after the first gap never arrives.
+// A process keeps sending until it learns of the reset, and more data may be lost. Nothing after
+// the first gap may arrive.
 func TestNothingArrivesAfterAGap(t *testing.T) {
 	cut := 0
 	for seed := range uint64(100) {
@@ -276,7 +279,7 @@ func TestBlockStallsAndUnblockGoesOn(t *testing.T) {
 	checkPrefix(t, server.got, 100)
 }
 
-// What a block held back is nothing to a process that came after the one that sent it.
+// Data held back by a Block must not affect the process that replaces the sender.
 func TestABlockOutlivesWhoSent(t *testing.T) {
 	w := newTestNetwork(1, 2)
 	server, client := w.connectPair(t)

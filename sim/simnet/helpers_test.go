@@ -7,7 +7,7 @@ import (
 	"barnabas/core/env"
 )
 
-// recordingConn keeps what happened to one end of a connection.
+// recordingConn records the events on one end of a connection.
 type recordingConn struct {
 	conn env.Conn
 	got  [][]byte

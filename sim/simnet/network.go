@@ -1,19 +1,25 @@
-// Package simnet is the simulated Network: byte streams between the nodes of a kernel.
+// Package simnet simulates the network: byte streams between the nodes of a kernel.
 //
-// It is like TCP where Kafka's clients and brokers can tell: bytes of one connection arrive in order or not at all, in
-// pieces of any size; connections do not wait for each other; a send buffer fills up when the peer does not read; an
-// end may learn late, or only by sending, that the other one is gone.
+// It behaves like TCP as far as Kafka clients and brokers can tell. Bytes on a connection arrive in
+// order or not at all, in chunks of any size. Connections are independent of each other. The send
+// buffer fills up if the peer does not read. One end may learn late, or only by sending, that the
+// other is gone.
 //
-//	Send ─ Flush (after the step) → chunk ─ delay → Node.Deliver → splitter → frames → handler
-//	                  └ the window is full: the rest waits, and so does its sent ←┘ room again
+//	Send -> Flush (end of step) -> chunk -> delay -> Node.Deliver -> splitter -> frames -> handler
 //
-// Everything is decided by keyed draws (connection, direction, number of the chunk), so a run depends on nothing else,
-// and one fault less leaves the other draws as they were.
+// While the window is full, the remaining data and its sent callbacks wait for the peer to read.
 //
-// Memory of frames is overwritten when they are released, so that a use after it shows; bytes that were sent are copied
-// only when they leave, so that a change before sent shows too.
+// Every random choice is keyed by connection, direction and chunk number. A run therefore depends
+// on nothing else, and removing one fault does not change the other choices.
 //
-// What it does not do: it decides no fault's time. Partitions, deaths and intensities come from outside.
+// Released frames are poisoned to expose use after release. Sent data is copied only when it is
+// transmitted, to expose callers that modify a buffer before its sent callback.
+//
+// The package does not schedule faults. The caller injects partitions and process deaths and sets
+// the fault rates.
+//
+// Start with [Network] and [Faults] in network.go. endpoint.go has Listen and Dial, and conn*.go
+// has the connections.
 package simnet
 
 import (
@@ -25,7 +31,8 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// The network's streams of randomness. The last key but one is a connection's direction, see end.key.
+// The network's random streams. The second-to-last key is the connection's direction; see
+// connEnd.key.
 const (
 	streamDelay env.Stream = kernel.StreamNetwork + iota
 	streamLink
@@ -37,26 +44,28 @@ const (
 	streamDial
 )
 
-// Faults are how badly the network behaves. The zero value is a calm local network. N1 and so on are the rows of the
-// simulator's fault matrix.
+// Faults sets the network's fault rates. The zero value is a healthy local network. N1, N2 and N8
+// are IDs in the simulator's fault matrix.
 type Faults struct {
-	// DelayMin and DelayMean are the least delay of a link, and the mean of what an exponential draw adds (N1). Each link
-	// has its own, up to half more or less. Zero: a local network.
+	// DelayMin is a link's minimum latency, and DelayMean the mean of an exponentially distributed
+	// addition (N1). Each link varies them by up to 50%. Zero means a local network.
 	DelayMin, DelayMean time.Duration
-	// TailIn is in how many chunks one takes fifty times as long (N1). Zero: none.
+	// TailIn makes one in TailIn chunks take fifty times as long (N1). Zero disables it.
 	TailIn uint64
-	// LossIn is in how many chunks one is lost: the connection stalls until it is sent again, or is reset (N2). Zero:
-	// none.
+	// LossIn loses one in LossIn chunks. The connection stalls until the chunk is retransmitted, or
+	// is reset (N2). Zero disables it.
 	LossIn uint64
-	// ChunkPercent is how many of a hundred writes are split, merged with the one before, or leave in part (N8).
+	// ChunkPercent is the percentage of writes that are split, merged with the previous write, or
+	// partly deferred (N8).
 	ChunkPercent uint64
-	// SlowPercent is how many of a hundred connection directions have a slow reader (N8).
+	// SlowPercent is the percentage of connection directions that have a slow reader (N8).
 	SlowPercent uint64
-	// HalfOpenPercent is how many of a hundred connections to a dead process go unnoticed until the survivor sends, or for
-	// as long as HalfOpenMax (N8). Zero HalfOpenMax: a minute.
+	// HalfOpenPercent is the percentage of connections to a dead process that stay half-open until
+	// the survivor sends, or for up to HalfOpenMax (N8). A zero HalfOpenMax means one minute.
 	HalfOpenPercent uint64
 	HalfOpenMax     time.Duration
-	// WindowBytes is how much may be sent and not yet read, of one direction of a connection. Zero: 256 KiB.
+	// WindowBytes limits the data sent but not yet read, per direction of a connection. Zero means
+	// 256 KiB.
 	WindowBytes int
 }
 
@@ -72,61 +81,63 @@ const (
 	lingerTimeout    = 3 * time.Second // as in package net
 	dialTimeout      = 10 * time.Second
 	windowBytes      = 256 << 10
-	firstPort        = 32768 // for dialling ends and port 0
+	firstPort        = 32768 // for ephemeral ports
 )
 
-// Network is the network of one world. Make one with New.
+// Network is the network of one simulation. Create it with New.
 type Network struct {
-	// OnFault, if set, is called each time a fault took effect, with its row of the fault matrix.
+	// OnFault, if set, is called whenever a fault takes effect, with its ID in the fault matrix.
 	OnFault func(kind string)
-	// OnBlocked, if set, is called each time a Block keeps something from arriving.
+	// OnBlocked, if set, is called whenever a Block stops something from arriving.
 	OnBlocked func(from, to *kernel.Node)
-	// Sent counts the bytes that ends have sent.
+	// Sent counts the bytes transmitted on all connections.
 	Sent uint64
-	// DialTimeout is how long a dial waits for an answer.
+	// DialTimeout is how long a dial waits for a reply.
 	DialTimeout time.Duration
 
 	kernel         *kernel.Kernel
 	faults         Faults
-	hosts          []*host // by node
+	hosts          []*host // indexed by node ID
 	names          map[string]*host
 	frames         framePool
 	chunks         chunkPool
 	freeSentEvents []*sentEvent
 }
 
-// host is what the network knows of a node: its present process's endpoint and connections.
+// host is the network's state for one node, including the endpoint and connections of its current
+// process.
 type host struct {
 	network   *Network
 	node      *kernel.Node
 	name      string
-	subject   string // see Certify
+	subject   string // see SetSubject
 	endpoint  *endpoint
-	dirty     []*connEnd // have something to send, or to close
-	conns     []*connEnd // of the present process
+	dirty     []*connEnd // connections with a pending send or close
+	conns     []*connEnd // connections of the current process
 	listeners []*listener
 	lastPort  int
 	dials     uint64
-	links     []link // to each place, by node
+	links     []link // outgoing links, indexed by node ID
 }
 
-// link is one way between two places.
+// link is one direction between two hosts.
 type link struct {
 	initialized         bool
 	minDelay, meanDelay time.Duration
 	blocked             int
-	waiting             []*connEnd // hold chunks back because of a block
+	waiting             []*connEnd // connections with chunks held back by a Block
 }
 
-// New returns the network of a world. Nodes come into it with Endpoint.
+// New returns an empty network. Nodes join it through Endpoint.
 func New(k *kernel.Kernel) *Network {
 	return &Network{kernel: k, DialTimeout: dialTimeout, names: make(map[string]*host)}
 }
 
-// Faults returns the intensities in force.
+// Faults returns the current fault rates.
 func (n *Network) Faults() Faults { return n.faults }
 
-// SetFaults changes how the network behaves from now on. Without half-open connections the present ones are noticed.
+// SetFaults changes the fault rates. Disabling half-open connections makes the existing ones notice
+// their dead peers.
 func (n *Network) SetFaults(f Faults) {
 	n.faults = f
 	for _, p := range n.hosts {
@@ -144,14 +155,16 @@ func (n *Network) SetFaults(f Faults) {
 	}
 }
 
-// Endpoint returns the network as the node's present process sees it. When that process has died it does nothing more.
+// Endpoint returns the network as seen by the node's current process. It becomes inert when that
+// process dies.
 func (n *Network) Endpoint(node *kernel.Node) env.Network {
 	p := n.hostFor(node)
 	p.endpoint = &endpoint{host: p, loop: node.Loop()}
 	return p.endpoint
 }
 
-// HeldResources returns how many connections the node's process has, and how many frames it has not released of connections that have ended.
+// HeldResources returns the number of connections of the node's process, and the number of frames
+// from closed connections that it has not released.
 func (n *Network) HeldResources(node *kernel.Node) (connections, frames int) {
 	p := n.hostFor(node)
 	frames = p.endpoint.heldFrames
@@ -161,13 +174,15 @@ func (n *Network) HeldResources(node *kernel.Node) (connections, frames int) {
 	return len(p.conns), frames
 }
 
-// Name gives the node a host name to be dialled by, besides n0, n1 and so on.
+// Name adds a host name for the node, in addition to the default n0, n1 and so on.
 func (n *Network) Name(node *kernel.Node, host string) { n.names[host] = n.hostFor(node) }
 
-// SetSubject gives the node a certificate, as it were: who takes a connection of the node is told this subject.
+// SetSubject sets the subject of the node's simulated client certificate. The accepting end of the
+// node's connections gets it from Peer.
 func (n *Network) SetSubject(node *kernel.Node, subject string) { n.hostFor(node).subject = subject }
 
-// TransferNames gives the names of one node to another. The first one keeps its connections, and nobody finds it any more.
+// TransferNames moves the host names of former to next. The former node keeps its connections but
+// can no longer be dialed.
 func (n *Network) TransferNames(former, next *kernel.Node) {
 	p, q := n.hostFor(former), n.hostFor(next)
 	for host, at := range n.names {
@@ -178,7 +193,7 @@ func (n *Network) TransferNames(former, next *kernel.Node) {
 	q.name, p.name = p.name, "former-"+p.name
 }
 
-// HostOf returns the name the node is known by.
+// HostOf returns the node's host name.
 func (n *Network) HostOf(node *kernel.Node) string { return n.hostFor(node).name }
 
 func (n *Network) hostFor(node *kernel.Node) *host {
@@ -193,7 +208,7 @@ func (n *Network) hostFor(node *kernel.Node) *host {
 	return p
 }
 
-// Flush sends what the node's step queued. It belongs into the node's EndOfStep.
+// Flush transmits the data that the node queued during its step. Call it from the node's EndOfStep.
 func (n *Network) Flush(node *kernel.Node) {
 	p := n.hostFor(node)
 	for i, e := range p.dirty {
@@ -204,8 +219,9 @@ func (n *Network) Flush(node *kernel.Node) {
 	p.dirty = p.dirty[:0]
 }
 
-// ProcessDied ends the node's present process: what it still does has no effect, its listeners are gone, and its peers
-// learn of it sooner or later. Some of what it had sent is lost. Call before Node.Kill.
+// ProcessDied simulates the death of the node's current process. Its further calls have no effect,
+// its listeners close, and its peers find out eventually. Some data in flight is lost. Call
+// ProcessDied before Node.Kill.
 func (n *Network) ProcessDied(node *kernel.Node) {
 	p := n.hostFor(node)
 	if p.endpoint == nil || p.endpoint.dead {
@@ -220,10 +236,11 @@ func (n *Network) ProcessDied(node *kernel.Node) {
 	p.conns, p.dirty, p.listeners = p.conns[:0], p.dirty[:0], nil
 }
 
-// Block has nothing sent from one node to the other arrive: bytes wait, dials find no answer. It nests.
+// Block partitions the network in one direction: data is held back, and dials get no reply. Calls
+// nest.
 func (n *Network) Block(from, to *kernel.Node) { n.link(n.hostFor(from), n.hostFor(to)).blocked++ }
 
-// Unblock takes one Block back. What waited is sent again.
+// Unblock undoes one Block. Held-back data is retransmitted.
 func (n *Network) Unblock(from, to *kernel.Node) {
 	p, q := n.hostFor(from), n.hostFor(to)
 	l := n.link(p, q)
@@ -238,12 +255,12 @@ func (n *Network) Unblock(from, to *kernel.Node) {
 	}
 }
 
-// Blocked says whether something sent from one node to the other would not arrive now.
+// Blocked reports whether traffic from one node to the other is blocked.
 func (n *Network) Blocked(from, to *kernel.Node) bool {
 	return n.link(n.hostFor(from), n.hostFor(to)).blocked > 0
 }
 
-// Reset breaks every connection between two nodes; bytes on their way are lost.
+// Reset breaks all connections between two nodes. Data in flight may be lost.
 func (n *Network) Reset(a, b *kernel.Node) {
 	q := n.hostFor(b)
 	for _, e := range n.hostFor(a).conns {
@@ -264,7 +281,7 @@ func (n *Network) link(from, to *host) *link {
 	return l
 }
 
-// initLink draws a link's delays: what the faults say, up to half more or less.
+// initLink chooses a link's latencies within 50% of the configured ones.
 func (n *Network) initLink(l *link, from, to *host) {
 	l.initialized = true
 	if from == to {
@@ -286,7 +303,8 @@ func (n *Network) countFault(kind string) {
 	}
 }
 
-// window returns how much may be sent and not yet read: one that has become smaller may be exceeded by what is on its way.
+// window returns the limit on data sent but not yet read. Data in flight can exceed it after it has
+// been lowered.
 func (n *Network) window() int {
 	if n.faults.WindowBytes > 0 {
 		return n.faults.WindowBytes

@@ -7,26 +7,26 @@ import (
 	"barnabas/core/env"
 )
 
-// framePool pools frames by size, in powers of two.
+// framePool pools frames in power-of-two size classes.
 type framePool struct {
 	free        [sizeClasses][]*env.Frame
-	pooledBytes int // bytes in free
+	pooledBytes int // total size of the free frames
 }
 
 const (
 	minSizeClass   = 6 // 64 bytes
 	sizeClasses    = 32
 	maxPooledBytes = 32 << 20
-	// Poison is what the memory of a released frame is filled with.
+	// Poison is the byte that fills a released frame.
 	Poison = 0xDB
 )
 
-// poison is never written to.
+// poison is read-only.
 var poison = bytes.Repeat([]byte{Poison}, 4096)
 
 func sizeClass(size int) int { return max(minSizeClass, bits.Len(uint(max(size, 1)-1))) }
 
-// Take returns a frame of size bytes with any content.
+// Take returns a frame of size bytes with undefined contents.
 func (m *framePool) Take(size int) *env.Frame {
 	class := sizeClass(size)
 	list := m.free[class]
@@ -41,7 +41,7 @@ func (m *framePool) Take(size int) *env.Frame {
 	return f
 }
 
-// Give takes a frame back and spoils it.
+// Give poisons a frame and returns it to the pool.
 func (m *framePool) Give(f *env.Frame) {
 	for p := f.Bytes; len(p) > 0; {
 		p = p[copy(p, poison):]
@@ -57,7 +57,7 @@ func (m *framePool) Give(f *env.Frame) {
 	}
 }
 
-// chunkPool keeps emptied chunks apart by size, so that small writes do not hold large memory.
+// chunkPool pools chunks by size, so that small writes do not pin large buffers.
 type chunkPool [4][]*chunk
 
 func chunkClass(size int) (class, capacity int) {
@@ -73,7 +73,7 @@ func chunkClass(size int) (class, capacity int) {
 	}
 }
 
-// get returns an empty chunk with room for size bytes.
+// get returns an empty chunk with capacity for size bytes.
 func (p *chunkPool) get(size int) *chunk {
 	class, capacity := chunkClass(size)
 	list := p[class]

@@ -9,14 +9,15 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// runRandomTraffic is some traffic under every fault, with deaths, blocks and resets. It checks what a network owes everybody.
+// runRandomTraffic runs traffic under all faults, including process deaths, partitions and resets,
+// and checks the network's guarantees.
 func runRandomTraffic(t *testing.T, seed uint64) (digest uint64, counted map[string]int) {
 	counted = map[string]int{}
 	w := newTestNetwork(seed, 4)
 	faults := heavyFaults
 	faults.LossIn, faults.HalfOpenPercent = 300, 50
 	sizes, burst := uint64(20_000), 1
-	if seed%2 == 1 { // connections end while several chunks with whole frames leave at once
+	if seed%2 == 1 { // close connections while several chunks of whole frames are transmitted together
 		faults.LossIn, faults.ChunkPercent, sizes, burst = 30, 100, 60, 6
 	}
 	w.net.SetFaults(faults)
@@ -98,7 +99,8 @@ func runRandomTraffic(t *testing.T, seed uint64) (digest uint64, counted map[str
 	return w.kernel.Digest(), counted
 }
 
-// checkedConn is an end that sends numbered frames and checks that those of its peer come in order, without a gap.
+// checkedConn sends numbered frames and checks that the peer's frames arrive in order and without
+// gaps.
 type checkedConn struct {
 	t          *testing.T
 	node       int

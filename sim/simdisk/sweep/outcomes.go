@@ -5,11 +5,11 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Outcome is what becomes of the operation that is failed.
+// Outcome is the fault to inject at a site.
 type Outcome struct {
 	Effect simdisk.Effect
-	Error  error         // of the effects that fail
-	Crash  simdisk.Crash // of the effects that crash
+	Error  error         // for Fail effects
+	Crash  simdisk.Crash // for Crash effects
 }
 
 func (o Outcome) String() string {
@@ -22,10 +22,11 @@ func (o Outcome) String() string {
 	return o.Effect.String() + " (" + o.Error.Error() + ")"
 }
 
-// Legal returns every outcome that core/env allows an operation of the kind, lies and misdirection apart.
+// Legal returns every outcome that core/env allows for an operation kind, except fake syncs and
+// misdirected I/O.
 func Legal(k simdisk.Kind) []Outcome { return append(Failing(k), Crashing(k)...) }
 
-// Failing returns the outcomes that are errors.
+// Failing returns the outcomes in which the operation returns an error.
 func Failing(k simdisk.Kind) (all []Outcome) {
 	for _, effect := range []simdisk.Effect{simdisk.FailBefore, simdisk.FailPartly, simdisk.FailAfter} {
 		for _, err := range []error{env.ErrIO, env.ErrNoSpace, env.ErrReadOnly, env.ErrTooManyFiles} {
@@ -37,11 +38,11 @@ func Failing(k simdisk.Kind) (all []Outcome) {
 	return all
 }
 
-// Crashing returns the outcomes that are the end of the process, or of the machine.
+// Crashing returns the outcomes in which the process or the machine crashes.
 func Crashing(k simdisk.Kind) (all []Outcome) {
 	for _, effect := range []simdisk.Effect{simdisk.CrashBefore, simdisk.CrashDuring, simdisk.CrashAfter} {
 		if effect != simdisk.CrashBefore && readOnlyKinds.Has(k) {
-			continue // it has no effect of which there could be more or less
+			continue // it changes nothing, so the crash point makes no difference
 		}
 		for _, crash := range []simdisk.Crash{simdisk.ProcessDeath, simdisk.PowerLoss} {
 			all = append(all, Outcome{Effect: effect, Crash: crash})
@@ -52,17 +53,18 @@ func Crashing(k simdisk.Kind) (all []Outcome) {
 
 var (
 	readOnlyKinds = simdisk.Of(simdisk.OpList, simdisk.OpSize, simdisk.OpReadAt, simdisk.OpLock)
-	// partialKinds are the operations of which a part can have happened.
+	// partialKinds are the operations that can take partial effect.
 	partialKinds = simdisk.Of(
 		simdisk.OpReadAt, simdisk.OpWriteAt, simdisk.OpWriteSync, simdisk.OpSync, simdisk.OpSyncDir)
-	// allocatingKinds are those that may need space.
+	// allocatingKinds are the operations that can run out of space.
 	allocatingKinds = simdisk.Of(
 		simdisk.OpOpen, simdisk.OpMakeDir, simdisk.OpRename, simdisk.OpLock, simdisk.OpWriteAt, simdisk.OpWriteSync,
 		simdisk.OpTruncate, simdisk.OpSync)
 	writeKinds = simdisk.Of(simdisk.OpWriteAt, simdisk.OpWriteSync, simdisk.OpSync)
 )
 
-// isLegal says whether core/env allows an operation of the kind to fail so.
+// isLegal reports whether core/env allows an operation of kind k to fail with this effect and
+// error.
 func isLegal(k simdisk.Kind, effect simdisk.Effect, err error) bool {
 	if effect == simdisk.FailPartly && !partialKinds.Has(k) || effect == simdisk.FailAfter && readOnlyKinds.Has(k) {
 		return false

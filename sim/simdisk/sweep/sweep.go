@@ -1,11 +1,13 @@
-// Package sweep fails every disk operation of a program in every way, one at a time.
+// Package sweep injects every possible fault into every disk operation of a program, one fault per
+// run.
 //
-// It first runs the program without a fault and notes the sites: every operation, as the Nth of its kind on files of its
-// class. Then it runs it again for each site and each Outcome that is legal there, and has the caller judge what became
-// of it. A fault that does not take effect is an error of the sweep, since then nothing was tried. The program must
-// therefore be deterministic up to the fault.
+// It first runs the program without faults and records each operation as a site: the Nth operation
+// of its kind on files of its class. It then reruns the program for each site and each legal
+// [Outcome], and the caller checks the result. A fault that does not fire counts as a failure,
+// because that run tested nothing. The program must therefore be deterministic up to the fault.
 //
-// It knows nothing of the program and of what is right. It does not combine faults.
+// The package knows nothing about the program or its expected results, and it does not combine
+// faults.
 package sweep
 
 import (
@@ -17,27 +19,29 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Run runs the program once, in a new world that is the same every time, and returns what is wrong with the outcome. It
-// calls arm with the machine under test before the part that is swept, and the machine's EndFaults after it, before it
-// looks at the outcome. What was started and not waited for by then may not meet its fault. Whatever the program does
-// about a fault is its own business: that it gives up is no error unless the caller says so.
+// Run runs the program once in a fresh, deterministic simulation and returns an error if the result
+// is wrong. It must call arm with the machine under test before the part to sweep, and the
+// machine's EndFaults after that part and before checking the result. Operations that have not been
+// waited for by then may miss their fault. The sweep does not prescribe how the program handles a
+// fault: giving up is a failure only if Run returns an error.
 type Run func(arm func(*simdisk.Machine)) error
 
-// Options bound a sweep.
+// Options limits a sweep.
 type Options struct {
-	// Keep says which sites are swept; nil is all.
+	// Keep selects the sites to sweep. Nil selects all.
 	Keep func(simdisk.Site) bool
-	// PerClass bounds the sites of each kind and class: the first ones, the last, and others evenly between. 0 is all.
+	// PerClass limits the sites per kind and class to the first few, the last, and evenly spaced
+	// ones in between. Zero means no limit.
 	PerClass int
-	// Outcomes are tried at a site; nil is Legal.
+	// Outcomes returns the outcomes to try at a site. Nil means Legal.
 	Outcomes func(simdisk.Kind) []Outcome
-	// Variants is how often an outcome is tried that is partly drawn; 0 is 3.
+	// Variants is the number of tries for an outcome that is partly random. Zero means 3.
 	Variants int
-	// FailuresMax ends the sweep; 0 is 10.
+	// FailuresMax is the number of failures after which the sweep stops. Zero means 10.
 	FailuresMax int
 }
 
-// Try is one run with a fault.
+// Try is one run with one fault.
 type Try struct {
 	Site    simdisk.Site
 	Outcome Outcome
@@ -48,23 +52,24 @@ func (t Try) String() string {
 	return fmt.Sprintf("%v %d of %s %v, variant %d", t.Site.Kind, t.Site.Nth, t.Site.Class, t.Outcome, t.Variant)
 }
 
-// Failure is a try that went wrong.
+// Failure is a try that failed.
 type Failure struct {
 	Try
 	Err error
 }
 
-// Report is what a sweep did.
+// Report summarizes a sweep.
 type Report struct {
-	Operations int // of the program
-	Sites      int // swept
+	Operations int // operations in the fault-free run
+	Sites      int // sites swept
 	Tries      int
-	Fired      int // tries whose fault took effect; the others are failures
+	Fired      int // tries whose fault fired; the others count as failures
 	Rows       []Row
 	Failures   []Failure
 }
 
-// Row counts the tries of one kind and class with one outcome, in the order they were first tried.
+// Row counts the tries for one kind, class and outcome. Rows are listed in order of their first
+// try.
 type Row struct {
 	Kind    simdisk.Kind
 	Class   string
@@ -72,10 +77,10 @@ type Row struct {
 	Fired   int
 }
 
-// ErrNotFired says that the fault of a try did not take effect.
+// ErrNotFired means that the fault of a try did not take effect.
 var ErrNotFired = errors.New("the fault did not take effect")
 
-// Over sweeps a program. It returns an error when the program does not even run without a fault.
+// Over sweeps a program. It returns an error if the fault-free run fails.
 func Over(o Options, run Run) (r Report, err error) {
 	if o.Outcomes == nil {
 		o.Outcomes = Legal
@@ -111,7 +116,7 @@ func Over(o Options, run Run) (r Report, err error) {
 	return r, nil
 }
 
-// variants is how often an outcome is tried at a site.
+// variants returns the number of tries per site for an outcome.
 func (o Options) variants(outcome Outcome) uint64 {
 	if outcome.Effect == simdisk.FailPartly {
 		return uint64(o.Variants)
@@ -142,7 +147,7 @@ func (t Try) rule() simdisk.Rule {
 	}
 }
 
-// row returns the row of a try.
+// row returns the row that counts t.
 func (r *Report) row(t Try) *Row {
 	for i := range r.Rows {
 		if row := &r.Rows[i]; row.Kind == t.Site.Kind && row.Class == t.Site.Class && row.Outcome == t.Outcome {
@@ -153,7 +158,7 @@ func (r *Report) row(t Try) *Row {
 	return &r.Rows[len(r.Rows)-1]
 }
 
-// runRecovering runs the program and returns a panic as an error.
+// runRecovering runs the program and converts a panic into an error.
 func runRecovering(run Run, arm func(*simdisk.Machine)) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -163,7 +168,7 @@ func runRecovering(run Run, arm func(*simdisk.Machine)) (err error) {
 	return run(arm)
 }
 
-// chooseSites returns the sites to sweep, in the order of the program.
+// chooseSites returns the sites to sweep, in program order.
 func (o Options) chooseSites(all []simdisk.Site) (chosen []simdisk.Site) {
 	counts := map[simdisk.Site]uint64{}
 	group := func(s simdisk.Site) simdisk.Site { return simdisk.Site{Kind: s.Kind, Class: s.Class} }
@@ -178,19 +183,20 @@ func (o Options) chooseSites(all []simdisk.Site) (chosen []simdisk.Site) {
 	return chosen
 }
 
-// sampled says whether the nth of so many is swept: half of those there may be are the first ones, the rest is spread.
+// sampled reports whether to sweep the nth of count sites. Half of the budget goes to the first
+// sites, and the rest is spread evenly.
 func (o Options) sampled(nth, count uint64) bool {
 	limit := uint64(o.PerClass)
 	if limit == 0 || count <= limit || nth == count || nth <= limit/2 {
 		return true
 	}
-	spread := limit - limit/2 // one of them is the last
+	spread := limit - limit/2 // includes the last site
 	rest := count - limit/2
-	at := nth - limit/2 // from 1
+	at := nth - limit/2 // counted from 1
 	return at*spread/rest != (at-1)*spread/rest
 }
 
-// String is the report as lines, one a row, and the failures.
+// String formats the report as one line per row, followed by the failures.
 func (r Report) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d operations, %d sites, %d tries, %d fired, %d failures\n",

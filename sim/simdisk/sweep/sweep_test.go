@@ -15,12 +15,12 @@ import (
 	"barnabas/sim/simdisk/sweep"
 )
 
-// numberWriter is a program that writes numbers into a file and says how many are durable.
+// numberWriter is a program that writes numbers to a file and tracks how many are durable.
 type numberWriter struct {
 	bug   string
 	disk  *simdisk.Disk
 	acked uint64
-	err   error // why it gave up
+	err   error // the error that stopped it
 }
 
 const numberCount = 6
@@ -60,7 +60,7 @@ func (w *numberWriter) write(s *task.Task) error {
 	return nil
 }
 
-// read returns how many numbers are there.
+// read returns how many numbers the file contains.
 func (w *numberWriter) read(s *task.Task) (uint64, error) {
 	f, err := w.disk.Open("data/numbers-7", env.OpenExisting).Wait(s)
 	if errors.Is(err, env.ErrNotExist) {
@@ -81,7 +81,8 @@ func (w *numberWriter) read(s *task.Task) (uint64, error) {
 	return count, nil
 }
 
-// writeAndRecover is the scribe's life: it writes, the power goes, and what it said must be there.
+// writeAndRecover runs a numberWriter, cuts the power, and checks that everything it acknowledged
+// survived.
 func writeAndRecover(bug string) sweep.Run {
 	return func(arm func(*simdisk.Machine)) error {
 		k := kernel.New(env.NewRandom(5, 5))
@@ -125,7 +126,7 @@ func TestASweepFailsEveryOperation(t *testing.T) {
 	if err != nil || len(r.Failures) > 0 {
 		t.Fatalf("%v\n%v", err, r)
 	}
-	// make folder, open, two syncs of folders, six writes and six syncs.
+	// One MakeFolder, one Open, two SyncDirs, six writes and six syncs.
 	if r.Operations != 16 || r.Sites != 16 || r.Fired != r.Tries {
 		t.Errorf("%v", r)
 	}
@@ -156,7 +157,7 @@ func TestASweepFindsWhatIsWrong(t *testing.T) {
 	} {
 		r, err := sweep.Over(sweep.Options{FailuresMax: 1}, writeAndRecover(bug))
 		if err != nil && bug == "folder" && strings.Contains(err.Error(), want) {
-			continue // no fault is needed for that one
+			continue // this bug shows without a fault
 		}
 		if err != nil || len(r.Failures) == 0 || !strings.Contains(r.Failures[0].Err.Error(), want) {
 			t.Errorf("%s: %v\n%v", bug, err, r)
@@ -167,7 +168,7 @@ func TestASweepFindsWhatIsWrong(t *testing.T) {
 func TestAFaultThatDoesNotFireIsAFailure(t *testing.T) {
 	arms := 0
 	r, err := sweep.Over(sweep.Options{FailuresMax: 3}, func(arm func(*simdisk.Machine)) error {
-		if arms++; arms > 1 { // another program than the one that was listed
+		if arms++; arms > 1 { // behave differently from the recording run
 			return writeAndRecover("folder")(func(m *simdisk.Machine) {
 				arm(m)
 				m.EndFaults()
