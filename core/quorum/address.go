@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// joinAddress returns HOST:PORT; an IPv6 host stands in brackets.
+// joinAddress returns HOST:PORT, with an IPv6 host in brackets.
 func joinAddress(host string, port uint16) string {
 	if strings.ContainsRune(host, ':') {
 		host = "[" + host + "]"
@@ -13,7 +13,7 @@ func joinAddress(host string, port uint16) string {
 	return host + ":" + strconv.Itoa(int(port))
 }
 
-// splitAddress is the reverse.
+// splitAddress is the inverse of joinAddress.
 func splitAddress(address string) (host string, port int32) {
 	colon := strings.LastIndexByte(address, ':')
 	n, err := strconv.ParseUint(address[colon+1:], 10, 16)

@@ -10,7 +10,8 @@ import (
 	"barnabas/core/task"
 )
 
-// replay gives everything in the log to the state machine: where this node is the only voter, all of it is committed.
+// replay applies the whole log to the state machine. It is for a sole voter, whose whole log is
+// committed.
 func (q *Quorum) replay(t *task.Task) error {
 	for q.applied < q.log.End() {
 		err := q.applyNextBatches(q.log.End())
@@ -24,8 +25,9 @@ func (q *Quorum) replay(t *task.Task) error {
 	return nil
 }
 
-// applyNextBatches gives the state machine what is next in the log, up to the limit, and not much at once: others work in between.
-// Errors: storage.ErrNotInMemory; the disk's; a batch that does not fit.
+// applyNextBatches applies the next batches below limit to the state machine, at most
+// LimitCommitted bytes of them. Errors: storage.ErrNotInMemory, disk errors, and batches that fail
+// to apply.
 func (q *Quorum) applyNextBatches(limit record.Offset) error {
 	slice := &storage.Slice{}
 	if err := q.log.Read(slice, max(q.applied, q.log.Start()), limit, q.env.Limits.Of(env.LimitCommitted), true); err != nil {
@@ -50,7 +52,7 @@ func (q *Quorum) applyNextBatches(limit record.Offset) error {
 	return nil
 }
 
-// applyCommitted gives the state machine what was committed, and ends what waited for that.
+// applyCommitted applies newly committed records and completes the appends that wait for them.
 func (q *Quorum) applyCommitted() {
 	if q.applying || q.failed != nil {
 		return
@@ -75,7 +77,7 @@ func (q *Quorum) applyCommitted() {
 	q.snapshotIfDue()
 }
 
-// resumeApply goes on with apply after something was loaded.
+// resumeApply continues applyCommitted after a disk read.
 func (q *Quorum) resumeApply(err error) {
 	q.applying = false
 	if err != nil {
@@ -86,7 +88,7 @@ func (q *Quorum) resumeApply(err error) {
 	q.applyCommitted()
 }
 
-// completePendingCommits tells those who waited for what the state machine now has.
+// completePendingCommits completes the appends whose records have been applied.
 func (q *Quorum) completePendingCommits() {
 	if !q.isActiveLeader && q.node.IsEstablished() && q.applied > q.node.EpochStart() {
 		q.isActiveLeader = true

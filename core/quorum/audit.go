@@ -5,12 +5,13 @@ import (
 	"barnabas/core/record"
 )
 
-// Committed returns up to where this node takes the log for committed, and whether it leads and has committed a record of its own epoch.
+// Committed returns this node's high watermark, and whether it is a leader that has committed a
+// record of its own epoch.
 func (q *Quorum) Committed() (end record.Offset, isEstablished bool) {
 	return q.node.Committed(), q.node.IsEstablished()
 }
 
-// Audit looks whether everybody is answered who waits for what has happened.
+// Audit checks that nothing is still waiting for an event that has already happened.
 func (q *Quorum) Audit(a *assert.Audit) {
 	if q.isShutDown() {
 		return

@@ -9,8 +9,9 @@ import (
 	"barnabas/core/task"
 )
 
-// Bootstrap returns the records that a cluster begins with if `kafka-storage format` has made the log directory: levels of features,
-// and what its flags asked for, as users with passwords. Errors: the file is damaged; the disk's.
+// Bootstrap returns the initial records of a log directory that `kafka-storage format` created:
+// feature levels, and whatever its flags added, such as SCRAM users. Errors: a corrupt file, and
+// disk errors.
 func Bootstrap(t *task.Task, d *storage.Directory) (records []protocol.Record, err error) {
 	p, err := d.BootstrapRecords(t)
 	if err != nil || len(p) == 0 {

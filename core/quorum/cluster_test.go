@@ -19,7 +19,7 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// cluster is several voters, each on a machine of its own.
+// cluster is a set of voters, each on its own simulated machine.
 type cluster struct {
 	*simworld.World
 	t      *testing.T
@@ -35,11 +35,11 @@ type voter struct {
 	dir              *storage.Directory
 	quorum           *quorum.Quorum
 	joined           bool
-	committed        [][]byte // as the present process's state machine was told
+	committed        [][]byte // batches applied by the current process
 	leads            bool
 	logLines         []string
-	snapshots        int     // that it was given
-	configuredVoters []int32 // the voters of its settings
+	snapshots        int     // number of snapshots restored
+	configuredVoters []int32 // controller.quorum.voters
 	observes         bool
 	openErr          error
 }
@@ -48,7 +48,7 @@ func newCluster(t *testing.T, seed uint64, count int) *cluster {
 	return newClusterWithSnapshots(t, seed, count, 0)
 }
 
-// newClusterWithSnapshots is newCluster with snapshots of the metadata, after so many bytes each.
+// newClusterWithSnapshots is newCluster with a metadata snapshot every snapshotBytes.
 func newClusterWithSnapshots(t *testing.T, seed uint64, count int, snapshotBytes int64) *cluster {
 	w := &cluster{World: simworld.New(env.NewRandom(seed, 7)), t: t, snapshotBytes: snapshotBytes}
 	for range count {
@@ -65,14 +65,14 @@ func newClusterWithSnapshots(t *testing.T, seed uint64, count int, snapshotBytes
 	return w
 }
 
-// addObserver adds a node to the world that observes, and knows the first one's address.
+// addObserver adds an observer that knows only the first node's address.
 func (w *cluster) addObserver() *voter {
 	v := &voter{cluster: w, id: int32(len(w.voters) + 1), machine: w.Add(simdisk.Plain(simdisk.PosixMin)), observes: true}
 	w.voters = append(w.voters, v)
 	return v
 }
 
-// waitUntil lets time pass until it holds.
+// waitUntil advances time until the condition holds.
 func (w *cluster) waitUntil(what string, holds func() bool) {
 	w.t.Helper()
 	for limit := w.Kernel.Now().Add(time.Minute); !holds(); w.advance(10 * time.Millisecond) {
@@ -158,7 +158,7 @@ func (v *voter) crash(power bool) {
 
 func (w *cluster) advance(d time.Duration) { w.Kernel.Run(w.Kernel.Now().Add(d)) }
 
-// awaitLeader waits until a voter leads that the others follow.
+// awaitLeader waits for a leader that the other voters follow.
 func (w *cluster) awaitLeader() *voter {
 	w.t.Helper()
 	for limit := w.Kernel.Now().Add(time.Minute); w.Kernel.Now() < limit; w.advance(10 * time.Millisecond) {
@@ -177,7 +177,7 @@ func (w *cluster) awaitLeader() *voter {
 	return nil
 }
 
-// append has the voter append a record each, and notes in told which are committed.
+// append appends one record per name, and adds the names of committed ones to told.
 func (v *voter) append(told *[]string, all ...string) {
 	v.machine.Do(func() {
 		for _, name := range all {
@@ -190,7 +190,8 @@ func (v *voter) append(told *[]string, all ...string) {
 	})
 }
 
-// checkAgreement checks that what was committed anywhere is the same, and has all that somebody was told of.
+// checkAgreement checks that all nodes committed the same records, including every acknowledged
+// one.
 func (w *cluster) checkAgreement(told []string) {
 	w.t.Helper()
 	var longest []string
@@ -211,7 +212,8 @@ func (w *cluster) checkAgreement(told []string) {
 	}
 }
 
-// The leader dies again and again, with or without its disk's cache. The others go on, and nothing that was committed is lost.
+// The leader crashes repeatedly, with and without a power loss. The others continue, and no
+// committed record is lost.
 func TestThreeVotersSurviveTheirLeader(t *testing.T) {
 	for seed := range uint64(20) {
 		w := newCluster(t, seed, 3)
@@ -244,7 +246,7 @@ func TestThreeVotersSurviveTheirLeader(t *testing.T) {
 	}
 }
 
-// A leader that is cut off stops leading, and what it appended since is gone when it comes back.
+// A partitioned leader resigns, and its uncommitted records are truncated when it rejoins.
 func TestALeaderThatIsCutOffResigns(t *testing.T) {
 	w := newCluster(t, 5, 3)
 	old := w.awaitLeader()
@@ -280,7 +282,8 @@ func TestALeaderThatIsCutOffResigns(t *testing.T) {
 	}
 }
 
-// A node of three whose settings do not name the others any more is still one of three: the log says who votes, and where they are.
+// One of three voters remains one of three after its config stops listing the others: the log
+// defines the voters and their addresses.
 func TestAVoterOfSeveralDoesNotStandAlone(t *testing.T) {
 	w := newCluster(t, 6, 3)
 	v := w.awaitLeader()
@@ -293,7 +296,7 @@ func TestAVoterOfSeveralDoesNotStandAlone(t *testing.T) {
 	}
 }
 
-// Two of three voters that wait for the third, to found a cluster, say so.
+// Two of three voters that wait for the third to bootstrap the cluster log the reason.
 func TestAVoterSaysWhatKeepsItFromALeader(t *testing.T) {
 	w := newCluster(t, 7, 3)
 	w.voters[2].crash(false)

@@ -8,7 +8,7 @@ import (
 // topicName is the topic of the metadata log.
 const topicName = "__cluster_metadata"
 
-// handleDescribeQuorum answers a node that asks for the same. Only the leader knows it.
+// handleDescribeQuorum handles DescribeQuorum from another node. Only the leader can respond.
 //
 // Key 55, versions 0–2 (flexible).
 func (q *Quorum) handleDescribeQuorum(r *wire.Request, m *protocol.DescribeQuorumRequest) {
@@ -25,7 +25,7 @@ func (q *Quorum) handleDescribeQuorum(r *wire.Request, m *protocol.DescribeQuoru
 	r.Respond(answer, nil)
 }
 
-// WithoutDirectories takes out what versions 0 and 1 have no place for.
+// WithoutDirectories clears the directory IDs, which versions 0 and 1 cannot carry.
 func WithoutDirectories(m *protocol.DescribeQuorumResponse) {
 	for i := range m.Topics {
 		for k := range m.Topics[i].Partitions {
@@ -39,7 +39,7 @@ func WithoutDirectories(m *protocol.DescribeQuorumResponse) {
 	}
 }
 
-// Describe tells how the metadata log stands, to who asks for its one partition. Others are unknown.
+// Describe returns the state of the metadata partition. Any other partition is reported as unknown.
 func (q *Quorum) Describe(m *protocol.DescribeQuorumRequest) *protocol.DescribeQuorumResponse {
 	response := protocol.NewDescribeQuorumResponse()
 	for i := range m.Topics {
@@ -62,8 +62,9 @@ func (q *Quorum) Describe(m *protocol.DescribeQuorumRequest) *protocol.DescribeQ
 	return response
 }
 
-// describePartition fills the row in. The leader has always just fetched from itself. Directories are told with kraft.version=1 alone: who sees one
-// takes the voters for a set that can be changed (KIP-853).
+// describePartition fills in the partition's response. The leader is always reported as caught up.
+// Directory IDs are included only with kraft.version=1, because clients take them to mean a dynamic
+// voter set (KIP-853).
 func (q *Quorum) describePartition(row *protocol.DescribeQuorumResponsePartitionData) {
 	row.LeaderEpoch, row.LeaderId = q.node.Epoch()
 	if !q.isActiveLeader {

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/storage"
 )
 
-// What is not committed yet is above the high watermark, and a directory that is offline has no quorum.
+// Uncommitted records are above the high watermark, and an offline directory yields an error.
 func TestDescribe(t *testing.T) {
 	r := newSingleVoter(t, 1, storage.Fsync)
 	r.start()

@@ -11,15 +11,16 @@ import (
 	"barnabas/core/storage"
 )
 
-// electionStore is the node's state on its way to the disk, and what may not leave before it is there (rule S9).
+// electionStore tracks writes of the election state, and defers messages until the state is durable
+// (rule S9).
 type electionStore struct {
 	written         raft.State
-	writtenSequence uint64 // of the last state that was written
-	durableSequence uint64 // of the last one that is durable
+	writtenSequence uint64 // of the last state submitted to the journal
+	durableSequence uint64 // of the last durable state
 	deferred        []deferredSend
 }
 
-// deferredSend is a request or an answer that leaves when a state is durable.
+// deferredSend is a request or response that is sent once a given state is durable.
 type deferredSend struct {
 	sequence uint64
 	send     func()
@@ -50,13 +51,14 @@ func (q *Quorum) persistElectionState() {
 	})
 }
 
-// storedVoters is what a node remembers of who votes when its log does not say so any more.
+// storedVoters is the voter set as kept in the journal, for when the log no longer contains it.
 type storedVoters struct {
 	known  bool
 	voters []int32
 }
 
-// encodeElectionState returns a state as the journal keeps it. When the log was cut, who votes follows: number uint16, each id int32.
+// encodeElectionState returns the journal's encoding of a state. Once the log has been trimmed, the
+// voters follow it: a uint16 count and an int32 for each ID.
 func (q *Quorum) encodeElectionState(s raft.State) []byte {
 	p := s.Encode()
 	if !q.storedVoters.known {
@@ -70,7 +72,7 @@ func (q *Quorum) encodeElectionState(s raft.State) []byte {
 	return p
 }
 
-// decodeElectionState is the reverse.
+// decodeElectionState is the inverse of encodeElectionState.
 func decodeElectionState(p []byte) (s raft.State, m storedVoters, err error) {
 	state, rest := p, []byte(nil)
 	if len(p) > raft.StateBytes {
@@ -89,7 +91,7 @@ func decodeElectionState(p []byte) (s raft.State, m storedVoters, err error) {
 	return s, m, nil
 }
 
-// persistVoters has who votes stand in the journal, before anything that cuts the log.
+// persistVoters writes the voter set to the journal. Call it before anything that trims the log.
 func (q *Quorum) persistVoters() {
 	if ids := q.voterHistory.current().voterIDs(); !q.storedVoters.known || !slices.Equal(ids, q.storedVoters.voters) {
 		q.storedVoters = storedVoters{true, ids}
@@ -97,10 +99,10 @@ func (q *Quorum) persistVoters() {
 	}
 }
 
-// isDurable says whether everything this node has decided on is durable.
+// isDurable reports whether the latest election state is durable.
 func (v *electionStore) isDurable() bool { return v.durableSequence == v.writtenSequence }
 
-// whenDurable calls send when what the node has decided on is durable.
+// whenDurable calls send once the current election state is durable.
 func (q *Quorum) whenDurable(send func()) {
 	if q.election.isDurable() {
 		send()
@@ -109,8 +111,8 @@ func (q *Quorum) whenDurable(send func()) {
 	q.election.deferred = append(q.election.deferred, deferredSend{q.election.writtenSequence, send})
 }
 
-// QuorumStateOf returns what Kafka's quorum-state says of a vote in the form that the journal keeps.
-// Errors: it is none.
+// QuorumStateOf converts the journal's encoding of the election state to the contents of Kafka's
+// quorum-state file. Errors: the encoding is invalid.
 func QuorumStateOf(vote []byte) (storage.QuorumState, error) {
 	s, _, err := decodeElectionState(vote)
 	return storage.QuorumState{
@@ -118,7 +120,7 @@ func QuorumStateOf(vote []byte) (storage.QuorumState, error) {
 	}, err
 }
 
-// EncodeQuorumState is the reverse of QuorumStateOf.
+// EncodeQuorumState is the inverse of QuorumStateOf.
 func EncodeQuorumState(s storage.QuorumState) []byte {
 	return raft.State{
 		Epoch: int32(s.LeaderEpoch), LeaderID: s.LeaderID, VotedID: s.VotedID, VotedDirectory: s.VotedDirectory,

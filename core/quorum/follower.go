@@ -17,12 +17,12 @@ const (
 	fetchBackoff = 50 * time.Millisecond
 )
 
-// fetchWait is how long a leader may wait for news before it answers: not so long that this node takes it for dead.
+// fetchWait is how long the leader may delay a fetch. It stays well below the fetch timeout.
 func (q *Quorum) fetchWait() time.Duration { return min(fetchWaitMax, q.options.FetchTimeout/2) }
 
 func (q *Quorum) fetchBytes() int { return q.env.Limits.Of(env.LimitMetadataFetch) }
 
-// runFetchLoop fetches the log from whoever leads, for as long as this node takes part.
+// runFetchLoop fetches the log from the current leader until shutdown.
 func (q *Quorum) runFetchLoop(t *task.Task) {
 	for !q.isShutDown() {
 		if q.needsLeaderDiscovery() {
@@ -76,7 +76,8 @@ func (q *Quorum) fetchRequest(f raft.Fetch) *protocol.FetchRequest {
 	return m
 }
 
-// handleFetchResponse applies a leader's answer, and returns the snapshot to take, if there is one. After an error it is better to wait a little.
+// handleFetchResponse applies the leader's response and returns the snapshot to install, if any.
+// The caller backs off after an error.
 func (q *Quorum) handleFetchResponse(f raft.Fetch, m *protocol.FetchResponse) (snapshot storage.MetadataSnapshot, err error) {
 	if m.ErrorCode != protocol.ErrNone {
 		return snapshot, m.ErrorCode
@@ -120,7 +121,7 @@ func (q *Quorum) handleFetchResponse(f raft.Fetch, m *protocol.FetchResponse) (s
 	return snapshot, err
 }
 
-// failOnLostCommits ends this node's part: the leader lacks what was committed here.
+// failOnLostCommits shuts this node down because the leader lacks records that are committed here.
 func (q *Quorum) failOnLostCommits(leader int32, end record.Offset) error {
 	err := fmt.Errorf("the metadata log of node %d ends at offset %d of this node's, and more was committed: "+
 		"a majority of the voters has lost its log", leader, end)
@@ -129,7 +130,7 @@ func (q *Quorum) failOnLostCommits(leader int32, end record.Offset) error {
 	return err
 }
 
-// appendFetched appends what a leader sent (rule S8).
+// appendFetched validates and appends fetched batches (rule S8).
 func (q *Quorum) appendFetched(batches []byte) error {
 	if len(batches) == 0 {
 		return nil

@@ -13,7 +13,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// Handle answers a request of another voter, and says whether it was one.
+// Handle handles a quorum request, and reports whether r was one.
 func (q *Quorum) Handle(r *wire.Request) bool {
 	switch m := r.Message.(type) {
 	case *protocol.VoteRequest:
@@ -40,7 +40,8 @@ func (q *Quorum) Handle(r *wire.Request) bool {
 	return true
 }
 
-// validateRequest says why a request can't be meant for this voter: NONE if it can.
+// validateRequest checks that a request is addressed to this cluster and voter, and that the node
+// is running.
 func (q *Quorum) validateRequest(cluster protocol.NullString, voter int32) protocol.Error {
 	switch {
 	case q.isShutDown():
@@ -53,13 +54,13 @@ func (q *Quorum) validateRequest(cluster protocol.NullString, voter int32) proto
 	return protocol.ErrNone
 }
 
-// respondWhenDurable answers when what the node has decided on is durable.
+// respondWhenDurable sends the response once the election state is durable.
 func (q *Quorum) respondWhenDurable(r *wire.Request, m protocol.Message) {
 	q.processNodeOutput()
 	q.whenDurable(func() { r.Respond(m, nil) })
 }
 
-// handleVote answers a candidate.
+// handleVote handles Vote.
 //
 // Key 52, versions 0–2 (flexible).
 func (q *Quorum) handleVote(r *wire.Request, m *protocol.VoteRequest) {
@@ -85,7 +86,7 @@ func (q *Quorum) handleVote(r *wire.Request, m *protocol.VoteRequest) {
 	q.respondWhenDurable(r, response)
 }
 
-// handleBeginEpoch answers a voter that leads.
+// handleBeginEpoch handles BeginQuorumEpoch.
 //
 // Key 53, versions 0–1 (flexible from 1).
 func (q *Quorum) handleBeginEpoch(r *wire.Request, m *protocol.BeginQuorumEpochRequest) {
@@ -107,7 +108,7 @@ func (q *Quorum) handleBeginEpoch(r *wire.Request, m *protocol.BeginQuorumEpochR
 	q.respondWhenDurable(r, response)
 }
 
-// handleEndEpoch answers a leader that leads no more.
+// handleEndEpoch handles EndQuorumEpoch.
 //
 // Key 54, versions 0–1 (flexible from 1).
 func (q *Quorum) handleEndEpoch(r *wire.Request, m *protocol.EndQuorumEpochRequest) {
@@ -141,16 +142,16 @@ func errorCode(err error) protocol.Error {
 	return code
 }
 
-// delayedFetch is a fetch of a voter that waits for news.
+// delayedFetch is a replica's fetch that waits for new records or a new high watermark.
 type delayedFetch struct {
 	request   *wire.Request
 	fetch     raft.Fetch
-	committed record.Offset // that the replica knows of
+	committed record.Offset // the high watermark known to the replica
 	deadline  task.Instant
 	timer     task.Timer
 }
 
-// handleFetch answers a replica that asks for the metadata log: at once if there is news for it.
+// handleFetch handles Fetch for the metadata log. It delays the response if there is nothing new.
 //
 // Key 1, versions 13–18 (flexible).
 func (q *Quorum) handleFetch(r *wire.Request, m *protocol.FetchRequest) {
@@ -185,7 +186,7 @@ func (q *Quorum) handleFetch(r *wire.Request, m *protocol.FetchRequest) {
 	}
 }
 
-// scheduleFetchCheck looks at the fetches that wait, when what is happening now is over.
+// scheduleFetchCheck schedules a check of the delayed fetches for after the current event.
 func (q *Quorum) scheduleFetchCheck() {
 	if len(q.delayedFetches) > 0 && !q.fetchCheckScheduled {
 		q.fetchCheckScheduled = true
@@ -196,14 +197,15 @@ func (q *Quorum) scheduleFetchCheck() {
 func (q *Quorum) completeDelayedFetches() {
 	waiting := q.delayedFetches
 	q.fetchCheckScheduled, q.delayedFetches = false, nil
-	for _, p := range waiting { // an answer may let the next request of its connection in
+	for _, p := range waiting { // a response may start its connection's next request
 		if !q.tryCompleteFetch(p, q.node.PeekFetch(p.fetch)) {
 			q.delayedFetches = append(q.delayedFetches, p)
 		}
 	}
 }
 
-// tryCompleteFetch answers a fetch if there is news for the replica, or its time is over. It says whether it did.
+// tryCompleteFetch responds to a fetch if there is something new or its deadline has passed, and
+// reports whether it did.
 func (q *Quorum) tryCompleteFetch(p *delayedFetch, a raft.FetchResponse) bool {
 	if p.request.Closed() {
 		p.timer.Stop()
@@ -227,7 +229,7 @@ func (q *Quorum) tryCompleteFetch(p *delayedFetch, a raft.FetchResponse) bool {
 	}
 	p.timer.Stop()
 	response := fetchResponse(a, slice)
-	if a.Error != protocol.ErrNone { // it may look for the leader
+	if a.Error != protocol.ErrNone { // the replica may be looking for the leader
 		response.NodeEndpoints = q.endpointOf(a.Leader)
 	}
 	if a.NeedsSnapshot {
@@ -237,7 +239,7 @@ func (q *Quorum) tryCompleteFetch(p *delayedFetch, a raft.FetchResponse) bool {
 	return true
 }
 
-// endpointOf tells where a leader is, if that is known.
+// endpointOf returns the leader's endpoint, if it is known.
 func (q *Quorum) endpointOf(leader int32) []protocol.FetchNodeEndpoint {
 	address, known := q.options.Address, q.options.Address != ""
 	if leader != q.options.Self {
@@ -250,7 +252,7 @@ func (q *Quorum) endpointOf(leader int32) []protocol.FetchNodeEndpoint {
 	return []protocol.FetchNodeEndpoint{{NodeId: leader, Host: host, Port: port}}
 }
 
-// setSnapshotID names the snapshot to take. There may be none for a moment, if the last one was damaged.
+// setSnapshotID names the snapshot to fetch. There may briefly be none if the last one was corrupt.
 func (q *Quorum) setSnapshotID(row *protocol.FetchPartitionData) {
 	if n := len(q.snapshots.retained); n > 0 {
 		row.SnapshotId = protocol.FetchSnapshotId{EndOffset: int64(q.snapshots.retained[n-1].End), Epoch: int32(q.snapshots.retained[n-1].Epoch)}

@@ -12,9 +12,10 @@ import (
 	"barnabas/core/task"
 )
 
-// CheckTakeover reads a metadata log that Apache Kafka left, and says why this node can't go on with it: it must have been the
-// only voter and the only broker, with one log directory, and every record must have a meaning here. A log that has not begun may name
-// several voters. Nothing is changed. ACLs that would count no more take a word of consent the first time.
+// CheckTakeover reads a metadata log written by Apache Kafka and returns why this node cannot take
+// it over. The node must have been the only voter and the only broker, with one log directory, and
+// every record must be supported. An empty log may name several voters. ACLs that would no longer
+// be enforced need explicit consent on the first takeover. Nothing is modified.
 func CheckTakeover(t *task.Task, d *storage.Directory, self int32, ignoreACLs bool) error {
 	x := &takeoverChecker{self: self, directory: d.Identity.Directory}
 	log := d.Find(protocol.MetadataTopicID(), 0)
@@ -50,7 +51,7 @@ func CheckTakeover(t *task.Task, d *storage.Directory, self int32, ignoreACLs bo
 	return nil
 }
 
-// applyBootstrapRecords looks at what a cluster begins with that has no records yet.
+// applyBootstrapRecords applies the bootstrap checkpoint of a cluster whose log is still empty.
 func (x *takeoverChecker) applyBootstrapRecords(t *task.Task, d *storage.Directory) error {
 	records, err := Bootstrap(t, d)
 	for _, r := range records {
@@ -61,11 +62,11 @@ func (x *takeoverChecker) applyBootstrapRecords(t *task.Task, d *storage.Directo
 	return err
 }
 
-// takeoverChecker is a state machine that looks and forgets.
+// takeoverChecker is a throwaway state machine that validates the log.
 type takeoverChecker struct {
 	self       int32
 	directory  [16]byte
-	isEmptyLog bool // the log has no record yet
+	isEmptyLog bool
 	image      metadata.Image
 }
 
@@ -99,7 +100,7 @@ func (x *takeoverChecker) checkControlBatch(batch []byte) error {
 	return walkControls(batch, &h, x.checkControlRecord)
 }
 
-// walkControls decodes the control records of a batch. Their messages begin with their own version.
+// walkControls decodes the control records of a batch. Each value starts with its own version.
 func walkControls(batch []byte, h *record.Header, f func(protocol.Message) error) error {
 	return record.Walk(batch[record.HeaderBytes:h.Length], h.Count, func(r *record.Record) error {
 		control, err := protocol.ControlType(r.Key)
@@ -117,7 +118,7 @@ func walkControls(batch []byte, h *record.Header, f func(protocol.Message) error
 	})
 }
 
-// checkControlRecord looks at the voters that a control record names.
+// checkControlRecord rejects a control record that names another voter.
 func (x *takeoverChecker) checkControlRecord(m protocol.Message) error {
 	if x.isEmptyLog {
 		return nil
@@ -143,7 +144,7 @@ func (x *takeoverChecker) otherVoterError(voter int32) error {
 	return fmt.Errorf("node %d votes on the metadata beside node %d: a quorum of several can't be joined yet", voter, x.self)
 }
 
-// checkFeatures looks at what the cluster has finalised.
+// checkFeatures rejects an unsupported metadata.version.
 func (x *takeoverChecker) checkFeatures() error {
 	if v := x.image.Features.At(metadata.FeatureMetadata); v > metadata.MetadataVersionMax {
 		return fmt.Errorf("the cluster's metadata.version is %d, of a Kafka after 4.3: up to %d is known here", v, metadata.MetadataVersionMax)
@@ -151,7 +152,7 @@ func (x *takeoverChecker) checkFeatures() error {
 	return nil
 }
 
-// checkBrokers looks at who is registered.
+// checkBrokers rejects other registered brokers and multiple log directories.
 func (x *takeoverChecker) checkBrokers() error {
 	for id, b := range x.image.Brokers.All {
 		if id != x.self {

@@ -7,16 +7,17 @@ import (
 	"barnabas/core/protocol"
 )
 
-// maxKRaftVersion is the greatest kraft.version that is known here. From 1 on the log names the voters with their folders, and they can be changed.
+// maxKRaftVersion is the highest supported kraft.version. From level 1 on, the log records each
+// voter's directory ID and the voter set can change.
 const maxKRaftVersion = 1
 
-// KRaftVersion returns the level of kraft.version, as the log says it.
+// KRaftVersion returns the level of kraft.version in the log.
 func (q *Quorum) KRaftVersion() int16 { return q.voterHistory.current().version }
 
-// ErrKRaftVersion is why kraft.version can't have another level.
+// ErrKRaftVersion is returned for a kraft.version change that is not possible.
 var ErrKRaftVersion = errors.New("kraft.version can't be that")
 
-// CheckKRaftVersion says why the quorum can't have another level now, or nil.
+// CheckKRaftVersion returns why kraft.version cannot be set to level now, or nil.
 func (q *Quorum) CheckKRaftVersion(level int16) error {
 	if level == q.KRaftVersion() {
 		return nil
@@ -28,7 +29,8 @@ func (q *Quorum) CheckKRaftVersion(level int16) error {
 	return err
 }
 
-// RaiseKRaftVersion gives the quorum another level, and calls done when that is committed, or can't be.
+// RaiseKRaftVersion upgrades kraft.version, and calls done when the upgrade is committed or has
+// failed.
 func (q *Quorum) RaiseKRaftVersion(level int16, done func(error)) {
 	err := q.CheckKRaftVersion(level)
 	if q.isShutDown() || !q.isActiveLeader {
@@ -49,7 +51,8 @@ func (q *Quorum) RaiseKRaftVersion(level int16, done func(error)) {
 	q.pendingCommits = append(q.pendingCommits, pendingCommit{q.log.End(), done})
 }
 
-// votersWithDirectories returns the present voters with their folders, which are known from what they fetch, and with where they are.
+// votersWithDirectories returns the current voters with their endpoints and directory IDs. The IDs
+// are learned from their fetches.
 func (q *Quorum) votersWithDirectories() (all []protocol.VotersRecordVoter, err error) {
 	for _, id := range q.voterHistory.current().voterIDs() {
 		v := protocol.VotersRecordVoter{VoterId: id, KRaftVersionFeature: protocol.KRaftVersionFeature{MaxSupportedVersion: maxKRaftVersion}}
@@ -68,7 +71,7 @@ func (q *Quorum) votersWithDirectories() (all []protocol.VotersRecordVoter, err 
 	return all, nil
 }
 
-// endpoints returns Kafka's form of a voter's address.
+// endpoints converts a voter's address to Kafka's endpoint list.
 func (q *Quorum) endpoints(address string) []protocol.VotersRecordEndpoint {
 	if address == "" {
 		return nil
@@ -77,7 +80,8 @@ func (q *Quorum) endpoints(address string) []protocol.VotersRecordEndpoint {
 	return []protocol.VotersRecordEndpoint{{Name: q.options.Listener, Host: host, Port: uint16(port)}}
 }
 
-// upgradeNewCluster has a new cluster of several voters begin with the greatest level, once the leader that founds it has heard of all of them.
+// upgradeNewCluster upgrades a new multi-voter cluster to the highest kraft.version, once every
+// voter has fetched from its first leader.
 func (q *Quorum) upgradeNewCluster() {
 	if !q.isFirstLeader || !q.isActiveLeader || q.IsSoleVoter() {
 		return

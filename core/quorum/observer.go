@@ -6,10 +6,11 @@ import (
 	"barnabas/core/task"
 )
 
-// An observer is told by nobody who leads. It asks the nodes that it knows, one after the other. Each answers with the leader that it
-// knows, and with its address; one that has no error to tell leads itself.
+// Leaders do not announce themselves to observers, so an observer probes the nodes it knows in
+// turn. Each responds with the leader it knows and that leader's address. A node that responds
+// without an error is the leader.
 
-// needsLeaderDiscovery says whether this node has to ask who leads, or where the leader is.
+// needsLeaderDiscovery reports whether this node has to probe for the leader or its address.
 func (q *Quorum) needsLeaderDiscovery() bool {
 	leader := q.Leader()
 	return len(q.peers) > 0 && leader != q.options.Self && q.peerOf(leader) == nil && (leader != raft.NoVoter || !q.node.IsVoter())
@@ -22,7 +23,7 @@ func DescribeRequest() *protocol.DescribeQuorumRequest {
 	return m
 }
 
-// queryVoters asks the leader who votes.
+// queryVoters requests the voter set from the leader.
 func (q *Quorum) queryVoters(t *task.Task, leader int32) error {
 	p := q.peerOf(leader)
 	if p == nil {
@@ -40,7 +41,7 @@ func (q *Quorum) queryVoters(t *task.Task, leader int32) error {
 	return nil
 }
 
-// probeForLeader asks the next node who leads.
+// probeForLeader asks the next peer for the current leader.
 func (q *Quorum) probeForLeader(t *task.Task) {
 	p := q.peers[q.probeCount%len(q.peers)]
 	q.probeCount++
@@ -59,7 +60,7 @@ func (q *Quorum) probeForLeader(t *task.Task) {
 	}
 }
 
-// handleProbeResponse takes over what a node says of the leader.
+// handleProbeResponse records the leader and address that a peer reports.
 func (q *Quorum) handleProbeResponse(p *peer, m *protocol.FetchResponse) error {
 	switch {
 	case m.ErrorCode == protocol.ErrInconsistentClusterId:

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Observers follow a quorum of one that they know by an address alone: from its beginning, from a snapshot, and again after either died.
-// They never lead, whoever is gone.
+// Observers follow a sole voter known only by its address: from the start of the log, from a
+// snapshot, and after either side crashes. They never become leader.
 func TestObserversFollowASingleVoter(t *testing.T) {
 	for seed := range uint64(8) {
 		w := newClusterWithSnapshots(t, seed, 1, int64(seed%2)*1500)
@@ -48,7 +48,7 @@ func TestObserversFollowASingleVoter(t *testing.T) {
 	}
 }
 
-// A folder whose log names its node as the only voter goes on as that, whatever the settings say, also when the log was cut.
+// A sole voter remains one regardless of its config, even after the log is trimmed.
 func TestAQuorumOfOneStaysOne(t *testing.T) {
 	for _, snapshotBytes := range []int64{0, 700} {
 		w := newClusterWithSnapshots(t, 1, 1, snapshotBytes)
@@ -75,7 +75,8 @@ func TestAQuorumOfOneStaysOne(t *testing.T) {
 	}
 }
 
-// A new folder founds no cluster that its settings give to others.
+// A node with an empty directory does not bootstrap a cluster whose configured voters are other
+// nodes.
 func TestANewNodeFoundsNoClusterOfOthers(t *testing.T) {
 	w := newCluster(t, 1, 1)
 	v := w.addObserver()

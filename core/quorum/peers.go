@@ -7,17 +7,19 @@ import (
 	"barnabas/core/wire"
 )
 
-// Where the voters are is said by the settings, by the log with kraft.version=1, and by any node that knows the leader.
+// Voter addresses come from the config, from the log with kraft.version=1, and from any node that
+// knows the leader.
 
-// peer is another node. Fetches wait for news, and would hold up what comes behind them: they have a connection of their own.
+// peer is another node. Fetches use a separate connection, because a long poll would block the
+// requests behind it.
 type peer struct {
 	voter       Voter
 	rpcClient   *wire.Peer
 	fetchClient *wire.Peer
-	lastErr     error // that the last request met; nil: it was answered, or there was none
+	lastErr     error // of the last request; nil if it succeeded or none was sent
 }
 
-// addConfiguredPeers takes over what the settings say of where others are.
+// addConfiguredPeers adds the configured voters and bootstrap servers.
 func (q *Quorum) addConfiguredPeers() {
 	for _, v := range q.options.Voters {
 		if v.ID != q.options.Self {
@@ -33,7 +35,7 @@ func (q *Quorum) addConfiguredPeers() {
 	q.addPeersFromLog()
 }
 
-// addPeersFromLog adds the voters that only the log places.
+// addPeersFromLog adds the voters whose address is known only from the log.
 func (q *Quorum) addPeersFromLog() {
 	if e := q.voterHistory.current(); e.record != nil {
 		for _, v := range e.record.Voters {
@@ -51,7 +53,7 @@ func (q *Quorum) addPeer(v Voter) {
 	})
 }
 
-// peerOf returns the node's peer, or nil where nobody knows where it is.
+// peerOf returns the node's peer, or nil if its address is unknown.
 func (q *Quorum) peerOf(node int32) *peer {
 	for _, p := range q.peers {
 		if p.voter.ID == node && node != raft.NoVoter {
@@ -61,14 +63,14 @@ func (q *Quorum) peerOf(node int32) *peer {
 	return nil
 }
 
-// setPeerAddress notes where a node is.
+// setPeerAddress records a node's address.
 func (q *Quorum) setPeerAddress(node int32, address string) {
 	old := q.peerOf(node)
 	if old != nil && old.voter.Address == address {
 		return
 	}
 	if old != nil {
-		old.voter.ID = raft.NoVoter // somebody may still be waiting for it
+		old.voter.ID = raft.NoVoter // stays open for requests in flight
 	}
 	for _, p := range q.peers {
 		if p.voter.ID == raft.NoVoter && p.voter.Address == address {

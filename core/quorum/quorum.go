@@ -1,10 +1,15 @@
-// Package quorum runs the metadata log: __cluster_metadata-0, ordered by raft, kept by storage.
+// Package quorum runs the metadata log, __cluster_metadata-0. It connects the Raft state machine of
+// core/raft to the log in core/storage and to the other nodes.
 //
-// One of the voters leads. What it appends is committed when a majority of the voters has it durably, whatever the durability
-// setting says (rule S9). The state machine above is given every batch when it is committed. At the leader it is also told of each
-// batch when it is appended, because a controller decides on what it has appended.
+// One voter is the leader. Its appends are committed once they are durable on a majority of the
+// voters, regardless of the durability config (rule S9). The StateMachine receives every batch when
+// it is committed. On the leader it also receives each batch when it is appended, because the
+// controller bases its decisions on uncommitted records too. A sole voter works the same way, as a
+// majority of one.
 //
-// A single voter works in the same way, and has nobody to wait for.
+// quorum.go has the life cycle and appends, handlers.go serves requests, and follower.go and
+// raft_driver.go send them. The voter_*.go files track and change the voter set (KIP-853), and
+// snapshot*.go write, serve and install snapshots (KIP-630).
 package quorum
 
 import (
@@ -23,60 +28,65 @@ import (
 	"barnabas/core/task"
 )
 
-// StateMachine is told what the log holds, in order.
+// StateMachine receives the contents of the log in order.
 type StateMachine interface {
-	// Restored is called before anything else if there is a snapshot: what the log held below its end. It is called again when this
-	// node was away for so long that the leader has only a snapshot of what came meanwhile.
+	// Restored is called first if there is a snapshot. It is called again if this node falls so far
+	// behind that it has to install the leader's snapshot.
 	Restored(s Snapshot) error
-	// Committed is called once for every batch.
+	// Committed is called once for each committed batch.
 	Committed(batch []byte) error
-	// Records returns what all that was committed adds up to; ok is false in the middle of a metadata transaction. Nobody changes what
-	// the records hold.
+	// Records returns the committed state as records for a snapshot. ok is false in the middle of a
+	// metadata transaction. The returned records must not be modified afterwards.
 	Records() (records []protocol.Record, ok bool)
-	// BecameLeader is called when this node may append: everything before is committed, and the state machine was given it.
+	// BecameLeader is called when this node may append: all earlier records are committed and
+	// applied.
 	BecameLeader()
-	// Appended is called for each batch that Append takes, before Append returns.
+	// Appended is called for each batch that Append accepts, before Append returns.
 	Appended(batch []byte) error
-	// Resigned is called when this node leads no more. What was appended and not committed may be gone.
+	// Resigned is called when this node loses leadership. Uncommitted appends may be lost.
 	Resigned()
 }
 
-// LogName is the folder name of the metadata log.
+// LogName is the directory name of the metadata log.
 const LogName = topicName + "-0"
 
-// Voter is one of those who decide what is committed.
+// Voter is a voter's ID and address.
 type Voter struct {
 	ID      int32
-	Address string // host:port, where it takes the requests of other voters
+	Address string // host:port of its controller listener
 }
 
-// Options say who votes, and how patient they are.
+// Options configure a node's role in the quorum, its timeouts and its snapshots.
 type Options struct {
 	Self int32
-	// Voters are those that the settings name, in ascending order. They found a cluster; a log that has begun says itself who votes, and
-	// then the settings only say where they are.
+	// Voters are the configured voters in ascending order. They bootstrap a new cluster. Once the
+	// log exists it defines the voter set, and these only supply addresses.
 	Voters []Voter
-	// Bootstrap are HOST:PORT of nodes that know who leads. A node whose log is new joins these, unless the settings have it vote.
+	// Bootstrap lists HOST:PORT of nodes that know the leader. A node with an empty log joins them
+	// unless it is a configured voter.
 	Bootstrap  []string
-	IsObserver bool   // this node is not meant to vote
-	Formatted  bool   // Kafka's tool has made the folder: if it names no voters, the node joins those that are there
-	Address    string // HOST:PORT that other nodes reach this one's controller at; "": not known
+	IsObserver bool   // process.roles does not include controller
+	Formatted  bool   // kafka-storage formatted the directory; if it names no voters, the node joins the existing ones
+	Address    string // HOST:PORT at which other nodes reach this controller, or "" if unknown
 	Listener   string // the name of that listener
-	AutoJoin   bool   // this node becomes a voter as soon as it has the log
-	// FetchTimeout is how long a follower goes on without its leader, and ElectionTimeout how long an election may take.
+	AutoJoin   bool   // the node adds itself as a voter once it has caught up
+	// FetchTimeout is how long a follower waits for its leader before it starts an election.
+	// ElectionTimeout is how long an election may take.
 	FetchTimeout, ElectionTimeout time.Duration
 	FrameBytesMax                 int
-	// OnLeader, if not nil, is told of each voter that this node finds to lead.
+	// OnLeader, if not nil, is called whenever this node learns of a different leader.
 	OnLeader func(leader int32)
-	// A snapshot is written when so many bytes were committed since the last one, and when it is so old; zero: not for that reason.
+	// A snapshot is written after SnapshotBytes of committed records, or SnapshotInterval after the
+	// last one. Zero disables either trigger.
 	SnapshotBytes    int64
 	SnapshotInterval time.Duration
-	// The log begins a new file when one has so many bytes, or is so old: only whole ones go. Zero: Kafka's defaults.
+	// The log rolls a segment at this size or age; only whole segments are deleted. Zero selects
+	// Kafka's defaults.
 	SegmentBytes int
 	SegmentAge   time.Duration
 }
 
-// Quorum is one node's part in a metadata log: a voter's, or that of an observer, which only follows.
+// Quorum is one node's replica of the metadata log, as a voter or an observer.
 type Quorum struct {
 	env       env.Env
 	options   Options
@@ -87,46 +97,45 @@ type Quorum struct {
 	election  electionStore
 	peers     []*peer
 
-	networkStarted   bool // to other nodes: they vote too, or this one observes
+	networkStarted   bool // false while this node is the sole voter
 	storedVoters     storedVoters
-	probeCount       int                                  // how many nodes were asked who leads
-	voterProgress    ordered.Map[int32, *replicaProgress] // of voters
+	probeCount       int // selects the next peer to probe for the leader
+	voterProgress    ordered.Map[int32, *replicaProgress]
 	observerProgress ordered.Map[int32, *replicaProgress]
 	voterHistory     voterHistory
-	isFirstLeader    bool // this node leads the first epoch of its cluster
+	isFirstLeader    bool // this node leads the cluster's first epoch
 	registration     voterRegistration
 	snapshots        snapshotState
 
-	applied             record.Offset // the state machine was given everything below
+	applied             record.Offset // all records below have been applied to the state machine
 	applying            bool
-	lastKnownLeader     int32 // who was found to lead last
-	leaderEpoch         int32 // the epoch that this node has begun as its leader; 0: none
-	isActiveLeader      bool  // the state machine knows it
-	caughtUp            bool  // with what a leader called committed, since the start
+	lastKnownLeader     int32
+	leaderEpoch         int32 // the epoch that this node leads, or 0
+	isActiveLeader      bool  // the state machine has been told BecameLeader
+	caughtUp            bool  // has reached a leader's high watermark since startup
 	stateChanged        *task.Signal
 	joined              *task.Signal
 	pendingCommits      []pendingCommit
 	delayedFetches      []*delayedFetch
-	fetchCheckScheduled bool // the parked fetches are about to be looked at
+	fetchCheckScheduled bool // completeDelayedFetches is queued on the loop
 	failed              error
 	stopped             bool
 }
 
-// pendingCommit is what is not committed yet.
+// pendingCommit is an append that waits to be committed and applied.
 type pendingCommit struct {
 	end  record.Offset
 	done func(error)
 }
 
-// ErrResigned is the end of what waits at a leader that leads no more: it may be committed all the same.
+// ErrResigned completes pending appends when the leader resigns. They may still be committed.
 var ErrResigned = fmt.Errorf("%w: the node that decided leads the metadata quorum no more, and nobody knows whether the others have it", protocol.ErrRequestTimedOut)
 
-// ErrNotLeading is returned where another voter leads, or none. Nothing was appended.
+// ErrNotLeading is returned if this node is not the leader. Nothing was appended.
 var ErrNotLeading = fmt.Errorf("%w: another node leads the metadata quorum, or none does", protocol.ErrNotController)
 
-// Open opens the log, and begins to take part as soon as other voters reach this one; see Join. Where this node is the only voter,
-// everything it has is given to the state machine first.
-// Errors: a log that contradicts itself; the disk's.
+// Open opens the log and starts participating in the quorum; see Join. A sole voter first applies
+// its whole log to the state machine. Errors: an inconsistent log, and disk errors.
 func Open(t *task.Task, e env.Env, d *storage.Directory, o Options, machine StateMachine) (*Quorum, error) {
 	q := &Quorum{env: e, options: o, directory: d, machine: machine, stateChanged: task.NewSignal(e.Loop), joined: task.NewSignal(e.Loop)}
 	q.log = d.Find(protocol.MetadataTopicID(), 0)
@@ -148,7 +157,8 @@ func Open(t *task.Task, e env.Env, d *storage.Directory, o Options, machine Stat
 	}
 	q.snapshots.lastWritten = e.Loop.Now()
 	if n := len(q.snapshots.retained); n > 0 && q.isLogBehindSnapshot(q.snapshots.retained[n-1]) {
-		// A crash came between a leader's snapshot and the end of the log that it replaces; or one of Kafka's took the log's end.
+		// A crash interrupted the installation of a leader's snapshot, or Kafka lost the log's tail
+		// in a crash.
 		q.log.Reset(q.applied)
 	}
 	if err := q.readVoters(t); err != nil {
@@ -173,7 +183,7 @@ func Open(t *task.Task, e env.Env, d *storage.Directory, o Options, machine Stat
 	return q, nil
 }
 
-// startNetworking begins to talk to other nodes when there are some that matter.
+// startNetworking starts ticks and fetching, unless this node is the sole voter.
 func (q *Quorum) startNetworking() {
 	if q.networkStarted || q.IsSoleVoter() {
 		return
@@ -184,13 +194,13 @@ func (q *Quorum) startNetworking() {
 	q.env.Loop.Go("follow the metadata", q.runFetchLoop)
 }
 
-// isLogBehindSnapshot says whether the log lacks what a snapshot has.
+// isLogBehindSnapshot reports whether the snapshot covers records that the log lacks.
 func (q *Quorum) isLogBehindSnapshot(s storage.MetadataSnapshot) bool {
 	latest := raftLog{q}.LastEpoch()
 	return s.End > 0 && (s.Epoch > latest || s.Epoch == latest && s.End > q.log.End())
 }
 
-// Join waits until this node leads, or has what was committed when it found a leader.
+// Join waits until this node is the leader or has caught up with a leader's high watermark.
 func (q *Quorum) Join(t *task.Task) error {
 	for pause := noLeaderFirstWarning; q.failed == nil && !q.isActiveLeader && !q.caughtUp; {
 		if !q.joined.Wait(t, q.env.Loop.Now().Add(pause)) && !q.stopped {
@@ -201,24 +211,24 @@ func (q *Quorum) Join(t *task.Task) error {
 	return q.failed
 }
 
-// IsSoleVoter says whether this node is the only voter.
+// IsSoleVoter reports whether this node is the only voter.
 func (q *Quorum) IsSoleVoter() bool {
 	voters := q.voterHistory.current().voters()
 	return len(voters) == 1 && voters[0].Is(q.options.Self, q.directory.Identity.Directory)
 }
 
-// IsObserver says whether this node only follows.
+// IsObserver reports whether this node follows the log without voting.
 func (q *Quorum) IsObserver() bool { return !q.node.IsVoter() }
 
-// VoterCount returns how many nodes vote, as far as this node knows.
+// VoterCount returns the number of voters as known to this node.
 func (q *Quorum) VoterCount() int {
 	if n := len(q.voterHistory.current().voterIDs()); n > 0 {
 		return n
 	}
-	return max(len(q.options.Voters), len(q.options.Bootstrap), 1) // as many as it was told of
+	return max(len(q.options.Voters), len(q.options.Bootstrap), 1) // estimated from the config
 }
 
-// AddressOf returns where the controller of another node is.
+// AddressOf returns the controller address of another node.
 func (q *Quorum) AddressOf(node int32) (address string, known bool) {
 	if p := q.peerOf(node); p != nil {
 		return p.voter.Address, true
@@ -226,7 +236,7 @@ func (q *Quorum) AddressOf(node int32) (address string, known bool) {
 	return "", false
 }
 
-// Controllers returns the voters, as far as this node knows where they are. Its own address may be "".
+// Controllers returns the voters whose addresses are known. This node's own address may be "".
 func (q *Quorum) Controllers() (all []Voter) {
 	for _, v := range q.node.Voters() {
 		if address, known := q.AddressOf(v.ID); known || v.ID == q.options.Self {
@@ -236,26 +246,26 @@ func (q *Quorum) Controllers() (all []Voter) {
 	return all
 }
 
-// Epoch returns the present epoch.
+// Epoch returns the current epoch.
 func (q *Quorum) Epoch() int32 {
 	epoch, _ := q.node.Epoch()
 	return epoch
 }
 
-// Leader returns the voter that leads, or raft.NoVoter.
+// Leader returns the current leader, or raft.NoVoter.
 func (q *Quorum) Leader() int32 {
 	_, leader := q.node.Epoch()
 	return leader
 }
 
-// IsLeader says whether this node may append.
+// IsLeader reports whether this node may append.
 func (q *Quorum) IsLeader() bool { return q.isActiveLeader }
 
-// End returns the offset the next record will have.
+// End returns the log end offset.
 func (q *Quorum) End() record.Offset { return q.log.End() }
 
-// processNodeOutput does what the caller of a node owes it after every call: it writes its state, sends its requests, and acts on what was
-// committed.
+// processNodeOutput must follow every call to the Raft node. It persists the election state, sends
+// queued requests and applies committed records.
 func (q *Quorum) processNodeOutput() {
 	q.persistElectionState()
 	epoch, leader := q.node.Epoch()
@@ -283,7 +293,7 @@ func (q *Quorum) processNodeOutput() {
 	q.scheduleFetchCheck()
 }
 
-// onResigned ends what waits at a leader that leads no more.
+// onResigned fails the pending appends after a loss of leadership.
 func (q *Quorum) onResigned() {
 	q.leaderEpoch = 0
 	if q.isActiveLeader {
@@ -297,9 +307,10 @@ func (q *Quorum) onResigned() {
 	}
 }
 
-// Append appends records as one batch; done is called when they are committed, or why they can't be. No records are committed
-// when all before them are: who decided to append nothing did so for what may not be committed yet, and an answer would tell of it
-// (as of a topic that is gone, while it is still served). Errors go to done: NOT_CONTROLLER from a node that does not lead, or is
+// Append appends the records as one batch, and calls done when they are committed or have failed.
+// An empty append completes when all earlier appends are committed: the caller may have based its
+// decision on uncommitted records, and its response would reveal them (for example, that a topic is
+// deleted while it is still served). done gets NOT_CONTROLLER if this node is not the leader or is
 // stopping.
 func (q *Quorum) Append(records []protocol.Record, done func(error)) {
 	switch {
@@ -316,7 +327,7 @@ func (q *Quorum) Append(records []protocol.Record, done func(error)) {
 		if err == nil {
 			err = q.append(batch)
 		}
-		if errors.Is(err, storage.ErrStopping) { // nothing was appended, and the next leader can be asked
+		if errors.Is(err, storage.ErrStopping) { // nothing was appended, so the caller can retry on the next leader
 			err = fmt.Errorf("%w: %w", protocol.ErrNotController, err)
 		}
 		if err != nil {
@@ -352,8 +363,8 @@ func (q *Quorum) append(batch []byte) error {
 	return err
 }
 
-// appendLeaderChange begins the epoch with its control record; nothing of an earlier epoch is acted on before it is
-// committed.
+// appendLeaderChange starts the epoch with a LeaderChange record. Records of earlier epochs take
+// effect only once it is committed.
 func (q *Quorum) appendLeaderChange() error {
 	message := &protocol.LeaderChangeMessage{Version: 0, LeaderId: q.options.Self}
 	e := q.voterHistory.current()
@@ -364,7 +375,7 @@ func (q *Quorum) appendLeaderChange() error {
 		message.GrantingVoters = append(message.GrantingVoters, protocol.LeaderChangeVoter{VoterId: id})
 	}
 	messages := []protocol.Message{message}
-	if q.log.End() == 0 { // what the folder was made with is each voter's own, and others learn it from the log
+	if q.log.End() == 0 { // bootstrap state is local to each voter, so the others learn it from the log
 		messages, q.isFirstLeader = append(messages, e.controlRecords()...), e.version == 0
 	}
 	if updated := q.votersWithOwnEndpoint(e); updated != nil {
@@ -373,7 +384,8 @@ func (q *Quorum) appendLeaderChange() error {
 	return q.appendControl(messages...)
 }
 
-// votersWithOwnEndpoint returns the record of the voters with this node's present address, or nil if that is what the log says.
+// votersWithOwnEndpoint returns the voters record updated with this node's address, or nil if it is
+// already current.
 func (q *Quorum) votersWithOwnEndpoint(e voterSet) *protocol.VotersRecord {
 	endpoints := q.endpoints(q.options.Address)
 	if e.record == nil || len(endpoints) == 0 {
@@ -393,7 +405,8 @@ func (q *Quorum) onDurable() {
 	q.processNodeOutput()
 }
 
-// Fail ends everything that waits: the log directory is offline, or the log can't be followed any more.
+// Fail fails all pending appends, because the log directory is offline or the log can no longer be
+// followed.
 func (q *Quorum) Fail(err error) {
 	if q.failed != nil {
 		return
@@ -408,7 +421,7 @@ func (q *Quorum) Fail(err error) {
 	q.stateChanged.Raise()
 }
 
-// Stop hands leadership over, and takes no more part.
+// Stop hands over leadership and stops participating.
 func (q *Quorum) Stop() {
 	if q.stopped {
 		return
@@ -421,7 +434,8 @@ func (q *Quorum) Stop() {
 	q.stateChanged.Raise()
 }
 
-// isShutDown says whether this node takes no more part: a log directory that is closed or offline takes no votes.
+// isShutDown reports whether the node has stopped or failed. A closed or offline log directory
+// cannot persist votes.
 func (q *Quorum) isShutDown() bool { return q.stopped || q.failed != nil }
 
 var errLogGap = errors.New("the metadata log has a hole")

@@ -25,17 +25,17 @@ type singleVoter struct {
 	durability storage.Durability
 	directory  *storage.Directory
 	quorum     *quorum.Quorum
-	beforeOpen func(*task.Task, env.Disk, *storage.Directory) // with the directory, before the quorum opens
+	beforeOpen func(*task.Task, env.Disk, *storage.Directory) // called before the quorum opens
 	options    quorum.Options
 
-	checkpointBytes     int // of the journal; 0: as often as can be
+	checkpointBytes     int // journal checkpoint interval; 0: as often as possible
 	logger              env.Logger
 	allowOpenError      bool
 	openErr             error
 	restored            quorum.Snapshot
-	appended            [][]byte // as the present process's state machine was told
+	appended            [][]byte // batches reported to the current process's state machine
 	committed           [][]byte
-	committedAtElection int // how much was committed when it began to lead
+	committedAtElection int // number of committed batches when it became leader
 }
 
 func newSingleVoter(t *testing.T, seed uint64, d storage.Durability) *singleVoter {
@@ -52,7 +52,7 @@ func (r *singleVoter) Records() ([]protocol.Record, bool) {
 	return recordsOf(r.t, r.restored.Batches, r.committed), true
 }
 
-// recordsOf returns the records of batches, which are what a state machine of these tests knows.
+// recordsOf returns the records of the batches, which are the whole state of a test state machine.
 func recordsOf(t *testing.T, all ...[][]byte) (records []protocol.Record) {
 	for _, batch := range slices.Concat(all...) {
 		h, err := record.Check(batch)
@@ -129,15 +129,15 @@ func (r *singleVoter) advance(d time.Duration) { r.machine.Kernel.Run(r.machine.
 
 func (r *singleVoter) crash(power bool) { r.machine.Crash(power) }
 
-// inStep has f run within a step.
+// inStep runs f within a step.
 func (r *singleVoter) inStep(f func()) { r.machine.Do(f) }
 
-// namedRecord is a record that can be told from others.
+// namedRecord returns a record that is identified by the name.
 func namedRecord(name string) []protocol.Record {
 	return []protocol.Record{{Message: &protocol.FeatureLevelRecord{Name: name, FeatureLevel: 1}}}
 }
 
-// recordNames are the records of batches; leader changes show as their epoch.
+// recordNames returns the names of the batches' records. A leader change appears as its epoch.
 func recordNames(t *testing.T, batches [][]byte) (all []string) {
 	t.Helper()
 	for _, batch := range batches {
@@ -177,7 +177,7 @@ func (r *singleVoter) wantCommitted(when string, want ...string) {
 	}
 }
 
-// append appends a record each, and returns what was told to be committed so far.
+// append appends one record per name, and adds the names of committed ones to told.
 func (r *singleVoter) append(told *[]string, all ...string) {
 	r.inStep(func() {
 		for _, name := range all {
@@ -248,7 +248,7 @@ func TestBatchesAreCommittedInOrderWhenTheyAreStable(t *testing.T) {
 	}
 }
 
-// Who appends nothing may have decided so for what was appended before, and is told when that is committed.
+// An empty append may depend on earlier appends, so it completes only when those are committed.
 func TestNoRecordsAreCommittedWithThoseBefore(t *testing.T) {
 	r := newSingleVoter(t, 2, storage.Fsync)
 	r.start()
@@ -270,15 +270,15 @@ func TestNoRecordsAreCommittedWithThoseBefore(t *testing.T) {
 	}
 }
 
-// What was committed is there after any crash, in order and without gaps, whatever the durability of data is (rule S9);
-// what was not may be there or not, but never without what came before it.
+// Committed records survive any crash in order and without gaps, regardless of the durability
+// config (rule S9). Of the uncommitted records, only a prefix may survive.
 func TestACrashTakesNothingThatWasCommitted(t *testing.T) {
 	lost, kept := 0, 0
 	for seed := range uint64(60) {
 		for _, d := range []storage.Durability{storage.Fsync, storage.Replicated} {
 			r := newSingleVoter(t, seed, d)
 			r.start()
-			all := []string{"epoch 1"} // that was ever appended and may be there
+			all := []string{"epoch 1"} // every appended record that may have survived
 			var told []string
 			for start := range 3 {
 				for i := range int(seed%4) + 1 {
@@ -291,7 +291,7 @@ func TestACrashTakesNothingThatWasCommitted(t *testing.T) {
 				r.crash((seed+uint64(start))%2 == 0)
 				r.start()
 				got := recordNames(t, r.committed)
-				found := len(got) - 1 // the last is this start's leader change
+				found := len(got) - 1 // the last record is this start's leader change
 				if found < must || found > len(all) || !slices.Equal(got[:found], all[:found]) {
 					t.Fatalf("seed %d, %s, start %d: found %v; %d of %v were committed", seed, d, start, got, must, all)
 				}

@@ -12,7 +12,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// raftLog is the log as a raft node sees it.
+// raftLog adapts the storage log and the snapshots to raft.Log.
 type raftLog struct{ q *Quorum }
 
 func (l raftLog) Start() record.Offset      { return l.q.log.Start() }
@@ -42,7 +42,7 @@ func (l raftLog) EpochEnd(epoch record.LeaderEpoch) (record.LeaderEpoch, record.
 	return l.q.log.Epochs().EndOf(epoch, l.End())
 }
 
-// tickInterval is the unit of a raft node's patience.
+// tickInterval is the unit of the Raft node's timeouts.
 const tickInterval = 100 * time.Millisecond
 
 func (q *Quorum) raftOptions() raft.Options {
@@ -59,7 +59,7 @@ func (q *Quorum) raftOptions() raft.Options {
 	return o
 }
 
-// scheduleTick lets time pass for the node. Time in which the loop stood still counts as one tick.
+// scheduleTick ticks the node periodically. A stall of the loop counts as one tick.
 func (q *Quorum) scheduleTick() {
 	q.env.Loop.At(q.env.Loop.Now().Add(tickInterval), func() {
 		if !q.isShutDown() {
@@ -70,7 +70,7 @@ func (q *Quorum) scheduleTick() {
 	})
 }
 
-// The versions of the requests between voters, which are those of Kafka 4.3.
+// The request versions used between voters, as in Kafka 4.3.
 const (
 	voteVersion          = 2
 	beginEpochVersion    = 1
@@ -84,7 +84,7 @@ const (
 	updateVoterVersion = 0
 )
 
-// sendRequests sends what the node wants to tell others, when its state is durable.
+// sendRequests sends the node's queued requests once its election state is durable.
 func (q *Quorum) sendRequests() {
 	for _, r := range q.node.TakeRequests() {
 		if q.isShutDown() {
@@ -98,7 +98,7 @@ func (q *Quorum) send(r raft.Request) {
 	message, version := q.encodeRequest(r)
 	p := q.peerOf(r.To)
 	if p == nil {
-		return // nobody has said yet where the voter is
+		return // the voter's address is not known yet
 	}
 	p.rpcClient.Send(message, version, q.options.ElectionTimeout).Then(func(reply *wire.Reply, err error) {
 		p.lastErr = err
@@ -122,7 +122,7 @@ func (q *Quorum) send(r raft.Request) {
 	})
 }
 
-// encodeRequest returns Kafka's form of a request.
+// encodeRequest converts a Raft request to a Kafka protocol message.
 func (q *Quorum) encodeRequest(r raft.Request) (protocol.Message, int16) {
 	cluster := protocol.String(q.directory.Identity.ClusterID)
 	switch {
@@ -157,7 +157,8 @@ func (q *Quorum) encodeRequest(r raft.Request) (protocol.Message, int16) {
 	}
 }
 
-// decodeResponse takes a voter's answer apart. An epoch that is fenced is an answer: it comes with the newer one.
+// decodeResponse converts a voter's response. FENCED_LEADER_EPOCH is not an error here, because it
+// carries the newer epoch.
 func decodeResponse(m protocol.Message) (a raft.Response, err error) {
 	code := protocol.ErrUnknownServerError
 	switch m := m.(type) {
@@ -183,16 +184,16 @@ func decodeResponse(m protocol.Message) (a raft.Response, err error) {
 	return a, nil
 }
 
-// errOtherCluster is the trouble with a voter whose folder was made for another cluster.
+// errOtherCluster is recorded for a peer whose data directory has another cluster ID.
 var errOtherCluster = errors.New("it belongs to another cluster")
 
-// A node that finds no leader says why after a while, and again and again.
+// A node that finds no leader logs the reason after a delay, and then periodically.
 const (
 	noLeaderFirstWarning    = 10 * time.Second
 	noLeaderWarningInterval = time.Minute
 )
 
-// DescribeNoLeader says what keeps this node from finding a leader.
+// DescribeNoLeader explains why this node has not found a leader.
 func (q *Quorum) DescribeNoLeader() string {
 	text := "no leader of the metadata is found yet"
 	for _, p := range q.peers {

@@ -10,13 +10,14 @@ import (
 	"barnabas/core/wire"
 )
 
-// replicaProgress is what the leader remembers of a voter's fetches, for operators and for voter changes.
+// replicaProgress is the leader's record of a replica's fetches, for DescribeQuorum and voter
+// changes.
 type replicaProgress struct {
 	directory            protocol.UUID
-	lastFetchTime        env.Timestamp // when it last fetched; -1: it has not in this epoch
-	lastCaughtUpTime     env.Timestamp // when it last had all that the log had at that time; -1: not in this epoch
-	leaderEndAtLastFetch record.Offset // of the log when it last fetched
-	endOffset            record.Offset // of the log, by then
+	lastFetchTime        env.Timestamp // -1 before its first fetch in this epoch
+	lastCaughtUpTime     env.Timestamp // when it last had the leader's whole log; -1 if never in this epoch
+	leaderEndAtLastFetch record.Offset
+	endOffset            record.Offset // the replica's last fetch offset
 
 	lastFetchArrival task.Instant     // when the last fetch arrived, on the monotonic clock
 	connection       *wire.Connection // of the last fetch
@@ -26,7 +27,8 @@ func (q *Quorum) resetProgress() {
 	q.voterProgress, q.observerProgress = ordered.Map[int32, *replicaProgress]{}, ordered.Map[int32, *replicaProgress]{}
 }
 
-// recordFetch remembers a voter's fetch. Who asks for what lies behind the end of the last time had caught up with that time.
+// recordFetch records a replica's fetch. A replica that has reached the leader's end offset as of
+// its previous fetch was caught up at that time.
 func (q *Quorum) recordFetch(f raft.Fetch, c *wire.Connection) {
 	all := &q.observerProgress
 	if q.isVoter(f.Replica, f.Directory) {
@@ -55,13 +57,15 @@ func (q *Quorum) isLive(id int32) bool {
 		ok && !seen.connection.Closed() && q.env.Loop.Now().Sub(seen.lastFetchArrival) < 2*fetchWaitMax
 }
 
-// maxObservers bounds how many observers are remembered, and observerExpiryMs for how long one is that does not fetch any more.
+// maxObservers bounds the observers that are tracked. An observer that has not fetched for
+// observerExpiryMs is no longer described.
 const (
 	maxObservers     = 10_000
 	observerExpiryMs = 5 * 60 * 1000
 )
 
-// progressOf returns what is known of a replica, or nil for who is none.
+// progressOf returns or creates a replica's entry. It returns nil for an invalid ID, for this node,
+// and if the table is full.
 func (q *Quorum) progressOf(all *ordered.Map[int32, *replicaProgress], id int32) *replicaProgress {
 	if seen, ok := all.Get(id); ok {
 		return seen

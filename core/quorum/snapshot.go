@@ -12,25 +12,28 @@ import (
 	"barnabas/core/task"
 )
 
-// Every node writes a snapshot of its metadata now and then, in Apache Kafka's form (KIP-630), and drops the log below the snapshot
-// before it. A start goes on from the newest one that is whole, and who lacks what a leader has dropped takes the leader's snapshot.
+// Every node periodically writes a metadata snapshot in Apache Kafka's format (KIP-630), and trims
+// the log up to the previous snapshot. Startup restores the newest intact snapshot. A node that
+// lacks records that the leader has trimmed installs the leader's snapshot.
 //
-// All metadata would be lost in these ways:
+// Each of these hazards would lose all metadata:
 //
-//   - The snapshot is not durable. After a failed sync no later one proves anything (rule S15), so only a snapshot that the present
-//     process has made without an error allows a cut.
-//   - The log's folder is not vouched for. A start whose checkpoint does not call the folder durable makes it anew, and removes what is
-//     in it. So both checkpoints must say so first (storage.Log.AwaitDirCheckpointed).
-//   - The snapshot rots. The one before it is kept, and the log from there on.
-//   - The cut is inside a metadata transaction, or above what is committed.
+//   - The snapshot is not durable. After a failed sync, later syncs prove nothing (rule S15), so
+//     only a snapshot that this process wrote without an error allows trimming.
+//   - The log's directory is not checkpointed. Startup recreates, and so empties, a directory that
+//     the checkpoint does not list as durable. Both checkpoints must list it first
+//     (storage.Log.AwaitDirCheckpointed).
+//   - The snapshot becomes corrupt. The previous snapshot and the log since then are retained.
+//   - The log is trimmed inside a metadata transaction, or above the high watermark.
 
-// Snapshot is the metadata that the records below End add up to, as batches of records of the same types.
+// Snapshot is the metadata state that results from the records below End, as batches of metadata
+// records.
 type Snapshot struct {
 	End     record.Offset
-	Batches [][]byte // control batches too: they name the voters
+	Batches [][]byte // includes the control batches, which name the voters
 }
 
-// errCorruptSnapshot is a snapshot that is not whole.
+// errCorruptSnapshot is returned for a truncated or corrupt snapshot.
 var errCorruptSnapshot = errors.New("the snapshot is damaged")
 
 // The types of a snapshot's first and last control record.
@@ -39,8 +42,9 @@ const (
 	controlSnapshotFooter = 4
 )
 
-// restoreSnapshot has the state machine begin with the newest usable snapshot, and returns where the replay goes on: at the log's
-// start if there is none. Errors: the log's start needs one; the disk's.
+// restoreSnapshot loads the newest usable snapshot and returns the offset at which replay
+// continues, which is 0 if there is none. Errors: the log is trimmed and no snapshot reaches its
+// start; disk errors.
 func (q *Quorum) restoreSnapshot(t *task.Task) (record.Offset, error) {
 	names, err := q.log.Snapshots(t)
 	if err != nil {
@@ -49,7 +53,7 @@ func (q *Quorum) restoreSnapshot(t *task.Task) (record.Offset, error) {
 	var corruption error
 	for i, name := range names {
 		if name.End < q.log.Start() {
-			break // what lies between it and the log is gone
+			break // there is a gap between this snapshot and the log
 		}
 		p, err := q.log.ReadSnapshot(t, name)
 		if err != nil && !errors.Is(err, env.ErrIO) {
@@ -80,8 +84,8 @@ func (q *Quorum) restoreSnapshot(t *task.Task) (record.Offset, error) {
 	return 0, nil
 }
 
-// loadSnapshot gives the state machine a snapshot. Before kraft.version=1 it does not say who votes. Then voters don't change, and what the log or
-// the journal said before goes on.
+// loadSnapshot passes a snapshot to the state machine. Before kraft.version=1 a snapshot has no
+// voter set; the voters are static then, so those from the log or the journal stay in effect.
 func (q *Quorum) loadSnapshot(s Snapshot) error {
 	var history voterHistory
 	for _, batch := range s.Batches {
@@ -102,15 +106,15 @@ func (q *Quorum) loadSnapshot(s Snapshot) error {
 	return q.machine.Restored(s)
 }
 
-// logLine tells the operator. Who only examines a folder has nobody to tell.
+// logLine writes to the broker log. There is none during CheckTakeover.
 func (q *Quorum) logLine(line string) {
 	if q.env.Talk != nil {
 		q.env.Talk.Say(line)
 	}
 }
 
-// parseSnapshot takes a snapshot's file apart and checks that it is whole: every batch by its checksum, one after the other
-// without a gap, from a header to a footer. Errors: errCorruptSnapshot.
+// parseSnapshot splits a snapshot file into batches and validates it: correct checksums, contiguous
+// offsets, a header first and a footer last. Errors: errCorruptSnapshot.
 func parseSnapshot(name storage.MetadataSnapshot, p []byte) (s Snapshot, err error) {
 	s.End = name.End
 	var kinds []int16

@@ -14,7 +14,8 @@ import (
 func offsetOf(n int64) record.Offset     { return record.Offset(n) }
 func epochOf(n int32) record.LeaderEpoch { return record.LeaderEpoch(n) }
 
-// installSnapshot takes over the snapshot that a leader names, because its log begins behind what this node has.
+// installSnapshot downloads and installs the leader's snapshot, because the leader has trimmed
+// records that this node lacks.
 func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name storage.MetadataSnapshot) error {
 	if name.End < q.node.Committed() {
 		return q.failOnLostCommits(leader, name.End)
@@ -36,7 +37,7 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 		return err
 	}
 	if q.isShutDown() || q.node.Role() == raft.Leader || name.End < q.node.Committed() {
-		return protocol.ErrNotLeaderOrFollower // it stays, and does no harm: all that it has is committed
+		return protocol.ErrNotLeaderOrFollower // the stored snapshot is harmless: it holds only committed records
 	}
 	if err := q.loadSnapshot(s); err != nil {
 		return err
@@ -51,7 +52,7 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 	return q.log.DeleteSnapshots(t, name.End)
 }
 
-// downloadSnapshot fetches a snapshot, part by part.
+// downloadSnapshot fetches a snapshot in chunks.
 func (q *Quorum) downloadSnapshot(t *task.Task, f raft.Fetch, leader int32, name storage.MetadataSnapshot) (p []byte, err error) {
 	for size := int64(1); int64(len(p)) < size; {
 		m := protocol.NewFetchSnapshotRequest()

@@ -12,17 +12,18 @@ import (
 	"barnabas/core/wire"
 )
 
-// cachedSnapshot is one that others are taking over. It is read and checked once, and stays in memory for as long as they ask for parts.
+// cachedSnapshot is a snapshot that other nodes are downloading. It is read and validated once, and
+// stays in memory while they request chunks.
 type cachedSnapshot struct {
 	name  storage.MetadataSnapshot
 	bytes []byte
 	timer task.Timer
 }
 
-// snapshotCacheTimeout is how long a snapshot stays in memory that nobody asks for.
+// snapshotCacheTimeout is how long a cached snapshot is kept after the last request.
 const snapshotCacheTimeout = 30 * time.Second
 
-// handleFetchSnapshot answers a replica that asks for a part of a snapshot.
+// handleFetchSnapshot handles FetchSnapshot.
 //
 // Key 59, versions 0–1 (flexible).
 func (q *Quorum) handleFetchSnapshot(r *wire.Request, m *protocol.FetchSnapshotRequest) {
@@ -73,7 +74,8 @@ func (q *Quorum) handleFetchSnapshot(r *wire.Request, m *protocol.FetchSnapshotR
 	})
 }
 
-// snapshotToSend returns the bytes of a snapshot. One that is damaged is given up, and another one is written in its place.
+// snapshotToSend returns the bytes of a snapshot. A corrupt snapshot is discarded and a new one is
+// written.
 func (q *Quorum) snapshotToSend(t *task.Task, name storage.MetadataSnapshot) ([]byte, protocol.Error) {
 	s := &q.snapshots
 	s.cached.timer.Stop()
@@ -94,7 +96,7 @@ func (q *Quorum) snapshotToSend(t *task.Task, name storage.MetadataSnapshot) ([]
 	if err != nil {
 		if i := slices.Index(s.retained, name); i >= 0 {
 			s.retained = slices.Delete(slices.Clone(s.retained), i, i+1)
-			s.bytesSinceLast = max(s.bytesSinceLast, q.options.SnapshotBytes) // the next one is due
+			s.bytesSinceLast = max(s.bytesSinceLast, q.options.SnapshotBytes) // makes a new snapshot due
 			q.logLine(LogName + "/" + name.String() + " can't be given to other nodes, and is written anew: " + err.Error())
 			q.snapshotIfDue()
 		}

@@ -13,7 +13,7 @@ import (
 	"barnabas/core/task"
 )
 
-// controlBatch is a batch of one control record, at the offset.
+// controlBatch returns a batch with one control record at the offset.
 func controlBatch(t *testing.T, base record.Offset, m protocol.Message) []byte {
 	t.Helper()
 	value, err := protocol.AppendControl(nil, m, 0)
@@ -25,7 +25,7 @@ func controlBatch(t *testing.T, base record.Offset, m protocol.Message) []byte {
 	return b.Finish(base)
 }
 
-// snapshotFile is the file of a snapshot that holds one named record for each name.
+// snapshotFile returns a snapshot with one record per name.
 func snapshotFile(t *testing.T, all ...string) []byte {
 	t.Helper()
 	p := controlBatch(t, 0, &protocol.SnapshotHeaderRecord{})
@@ -43,7 +43,7 @@ func snapshotFile(t *testing.T, all ...string) []byte {
 	return append(p, controlBatch(t, next, &protocol.SnapshotFooterRecord{})...)
 }
 
-// The newest snapshot that is whole comes first, and the log from its end on after it.
+// Startup restores the newest intact snapshot and then replays the log from its end.
 func TestAReplayBeginsWithTheNewestSnapshot(t *testing.T) {
 	const five, nine = "00000000000000000005-0000000001.checkpoint", "00000000000000000009-0000000001.checkpoint"
 	whole, torn := snapshotFile(t, "a", "b"), snapshotFile(t, "c")
@@ -51,8 +51,8 @@ func TestAReplayBeginsWithTheNewestSnapshot(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		files   map[string][]byte
-		start   record.Offset // of the log, which holds nothing
-		end     record.Offset // what is restored
+		start   record.Offset // of the empty log
+		end     record.Offset // of the restored snapshot
 		names   []string
 		refused string
 	}{

@@ -12,21 +12,21 @@ import (
 	"barnabas/core/task"
 )
 
-// snapshotState is what a node knows of its snapshots, and when the next one is due.
+// snapshotState tracks a node's snapshots and when the next one is due.
 type snapshotState struct {
-	retained       []storage.MetadataSnapshot // ascending; the last one was found whole, or written by this process
-	bytesSinceLast int64                      // of the log since the last one
-	lastWritten    task.Instant               // when that was written
-	maxTimestamp   env.Timestamp              // of what the state machine was given
+	retained       []storage.MetadataSnapshot // oldest first; the last one was validated or written by this process
+	bytesSinceLast int64                      // applied since the last snapshot
+	lastWritten    task.Instant
+	maxTimestamp   env.Timestamp // of the applied records
 	writing        bool
-	lastFailure    string // why the last one could not be written, as it was told
+	lastFailure    string // the last logged write error, to avoid repeating it
 	cached         cachedSnapshot
 }
 
-// snapshotRetryInterval is how long after a failed one the next snapshot is tried.
+// snapshotRetryInterval is the backoff after a failed snapshot write.
 const snapshotRetryInterval = time.Minute
 
-// snapshotIfDue begins to write a snapshot, if enough was committed since the last one, or if that is long ago.
+// snapshotIfDue starts writing a snapshot if the size or time threshold has been reached.
 func (q *Quorum) snapshotIfDue() {
 	s, o := &q.snapshots, &q.options
 	now := q.env.Loop.Now()
@@ -50,12 +50,12 @@ func (q *Quorum) snapshotIfDue() {
 	})
 }
 
-// writeSnapshot writes down what is committed, and cuts the log.
+// writeSnapshot writes the committed state to a snapshot and trims the log.
 func (q *Quorum) writeSnapshot(t *task.Task) error {
 	s := &q.snapshots
 	records, ok := q.machine.Records()
 	if !ok {
-		return nil // in the middle of a metadata transaction: it ends soon
+		return nil // a metadata transaction is open, and will end soon
 	}
 	name := storage.MetadataSnapshot{End: q.applied, Epoch: q.epochBefore(q.applied)}
 	bytes := s.bytesSinceLast
@@ -69,13 +69,14 @@ func (q *Quorum) writeSnapshot(t *task.Task) error {
 		return err
 	}
 	if n := len(s.retained); n > 0 && s.retained[n-1].End >= name.End {
-		return nil // a leader's snapshot was taken over meanwhile
+		return nil // a leader's snapshot was installed in the meantime
 	}
 	s.retained = append(s.retained, name)
 	return q.trimLog(t)
 }
 
-// trimLog has the log begin where the snapshot before the newest one ends: should that one rot, nothing is lost.
+// trimLog advances the log start to the end of the second-newest snapshot, so that corruption of
+// the newest loses nothing.
 func (q *Quorum) trimLog(t *task.Task) error {
 	if len(q.snapshots.retained) < 2 {
 		return nil
@@ -85,7 +86,7 @@ func (q *Quorum) trimLog(t *task.Task) error {
 	}
 	kept := q.snapshots.retained
 	if len(kept) < 2 {
-		return nil // see above
+		return nil // changed during the wait
 	}
 	kept = kept[len(kept)-2:]
 	q.snapshots.retained = kept
@@ -96,7 +97,8 @@ func (q *Quorum) trimLog(t *task.Task) error {
 	return q.log.DeleteSnapshots(t, kept[0].End)
 }
 
-// epochBefore returns the epoch of the record before an offset. Requires: the log has it, or begins there.
+// epochBefore returns the epoch of the record before an offset. Requires: the log contains that
+// record or starts at the offset.
 func (q *Quorum) epochBefore(offset record.Offset) record.LeaderEpoch {
 	if offset == q.log.Start() {
 		return raftLog{q}.EpochBeforeStart()
@@ -104,8 +106,8 @@ func (q *Quorum) epochBefore(offset record.Offset) record.LeaderEpoch {
 	return q.log.Epochs().At(offset - 1)
 }
 
-// encodeSnapshot returns the bytes of a snapshot's file: a header and what the log says of the quorum, the records, and a footer. One batch of
-// records is written in a step (rule T2).
+// encodeSnapshot returns the contents of a snapshot file: a header with the quorum's control
+// records, the metadata records, and a footer. It encodes one batch per step (rule T2).
 func (q *Quorum) encodeSnapshot(t *task.Task, name storage.MetadataSnapshot, records []protocol.Record) ([]byte, error) {
 	now := int64(q.env.Clock.Wall())
 	header := &protocol.SnapshotHeaderRecord{LastContainedLogTimestamp: int64(q.snapshots.maxTimestamp)}
@@ -132,7 +134,7 @@ func (q *Quorum) encodeSnapshot(t *task.Task, name storage.MetadataSnapshot, rec
 	return p, err
 }
 
-// appendControls appends a batch of control records, and returns where the next one begins.
+// appendControls appends a batch of control records to p, and also returns the next offset.
 func appendControls(
 	p []byte, base record.Offset, epoch record.LeaderEpoch, now int64, messages []protocol.Message,
 ) ([]byte, record.Offset, error) {

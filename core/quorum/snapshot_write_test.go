@@ -12,12 +12,13 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// recordValues are the records of batches, without what the log says of the quorum.
+// recordValues returns the records of the batches, without control records.
 func recordValues(t *testing.T, all ...[][]byte) []string {
 	return slices.DeleteFunc(recordNames(t, slices.Concat(all...)), func(name string) bool { return strings.HasPrefix(name, "epoch ") })
 }
 
-// snapshotFiles returns the names of the snapshots that are in the log's folder, and how many others there are of them.
+// snapshotFiles returns the names of the complete snapshots in the log's directory, and the number
+// of other snapshot files.
 func (r *singleVoter) snapshotFiles() (snapshots []string, others int) {
 	for _, name := range r.machine.Disk.Files() {
 		switch {
@@ -31,8 +32,8 @@ func (r *singleVoter) snapshotFiles() (snapshots []string, others int) {
 	return snapshots, others
 }
 
-// Snapshots are written again and again, and the log is cut behind them. Wherever a crash comes, everything that was committed is there
-// afterwards.
+// Snapshots are written and the log is trimmed repeatedly. A crash at any point loses no committed
+// record.
 func TestACrashWhileASnapshotIsWrittenLosesNothing(t *testing.T) {
 	cuts, restored := 0, 0
 	for seed := range uint64(60) {
@@ -71,7 +72,8 @@ func TestACrashWhileASnapshotIsWrittenLosesNothing(t *testing.T) {
 	}
 }
 
-// A start makes the log's folder anew if no checkpoint says that it is there. No snapshot is lost in that which the log needs.
+// Startup recreates a log directory that no checkpoint lists. That must not delete a snapshot that
+// the log depends on.
 func TestTheLogIsNotCutBeforeItsFolderIsKnown(t *testing.T) {
 	for cut := range 50 {
 		r := newSingleVoter(t, 1, storage.Fsync)
@@ -99,7 +101,8 @@ func TestTheLogIsNotCutBeforeItsFolderIsKnown(t *testing.T) {
 	}
 }
 
-// When the newest snapshot rots, the one before it and the log have everything, and the operator is told.
+// If the newest snapshot is corrupt, the previous one and the log restore everything, and a warning
+// is logged.
 func TestADamagedSnapshotIsPassedOver(t *testing.T) {
 	r := newSingleVoter(t, 3, storage.Fsync)
 	said := &logLines{}
@@ -138,7 +141,8 @@ type logLines []string
 func (l *logLines) Say(line string) { *l = append(*l, line) }
 func (l *logLines) Fail(err error)  { *l = append(*l, err.Error()) }
 
-// A voter that was away for so long that the others have dropped what it lacks goes on from a snapshot; so does one with a new disk.
+// A voter that has fallen behind the others' log start installs a snapshot, and so does a voter
+// with a new disk.
 func TestAVoterThatIsFarBehindTakesASnapshot(t *testing.T) {
 	for seed := range uint64(12) {
 		w := newClusterWithSnapshots(t, seed, 3, 1500)
@@ -159,7 +163,7 @@ func TestAVoterThatIsFarBehindTakesASnapshot(t *testing.T) {
 			away.machine.ReplaceDisk(simdisk.Plain(simdisk.PosixMin))
 		}
 		away.start()
-		if seed%3 == 0 { // it is cut off in the middle
+		if seed%3 == 0 { // interrupt the download
 			w.advance(time.Duration(seed+1) * 7 * time.Millisecond)
 			away.crash(seed%2 == 0)
 			away.start()
@@ -170,7 +174,7 @@ func TestAVoterThatIsFarBehindTakesASnapshot(t *testing.T) {
 		if got := recordValues(t, away.committed); away.snapshots == 0 || len(got) != 81 {
 			t.Fatalf("seed %d: after %d snapshots the voter has %d records of 81; it said %q", seed, away.snapshots, len(got), away.logLines)
 		}
-		// It counts in full: without the leader the other two go on.
+		// The voter counts toward the majority: it and the third voter continue without the leader.
 		w.awaitLeader().crash(true)
 		w.awaitLeader().append(&told, "last")
 		w.advance(time.Second)
@@ -180,7 +184,7 @@ func TestAVoterThatIsFarBehindTakesASnapshot(t *testing.T) {
 	}
 }
 
-// A leader whose snapshot has rotted gives it to nobody, and writes another one.
+// A leader does not serve a corrupt snapshot, and writes a new one.
 func TestADamagedSnapshotIsGivenToNobody(t *testing.T) {
 	w := newClusterWithSnapshots(t, 1, 3, 1500)
 	leader := w.awaitLeader()

@@ -11,10 +11,12 @@ import (
 	"barnabas/core/task"
 )
 
-// Voters change one at a time (KIP-853), and only with kraft.version=1: then a record names them with their folders. A change is appended when
-// the one before is committed, and is committed by those who vote after it.
+// Voters change one at a time (KIP-853), and only with kraft.version=1, where a VotersRecord lists
+// them with their directory IDs. A change is appended once the previous one is committed, and is
+// committed by the new voter set.
 
-// voterChangeTimeout is how long a change waits for what has to come first, and to be committed. Kafka's tools wait longer.
+// voterChangeTimeout bounds the wait for a change's preconditions and its commit. Kafka's tools
+// wait longer.
 const (
 	voterChangeTimeout       = 20 * time.Second
 	voterChangeRetryInterval = 50 * time.Millisecond
@@ -23,7 +25,7 @@ const (
 	livenessWait = 2 * time.Second
 )
 
-// changeResult is what somebody is told who asked for other voters.
+// changeResult is the error code and message for a voter change request.
 type changeResult struct {
 	code protocol.Error
 	text string
@@ -33,13 +35,15 @@ func rejectChange(code protocol.Error, format string, values ...any) *changeResu
 	return &changeResult{code, fmt.Sprintf(format, values...)}
 }
 
-// AddVoter makes an observer a voter, when it has all of the log.
+// AddVoter promotes an observer to a voter once it has caught up.
 //
 // Key 80, versions 0–1 (flexible).
 //
-//   - The answer comes when a majority has the change, or with version 1 and without AckWhenCommitted when it is in the leader's log.
-//   - DUPLICATE_VOTER: the node votes, with this folder or with another one, which has to be removed first.
-//   - REQUEST_TIMED_OUT: another change is under way, or the node does not keep up.
+//   - The response is sent when the change is committed. In version 1 without AckWhenCommitted, it
+//     is sent when the leader has appended it.
+//   - DUPLICATE_VOTER: the node is already a voter. If its directory ID differs, that voter has to
+//     be removed first.
+//   - REQUEST_TIMED_OUT: another change is in progress, or the node has not caught up.
 func (q *Quorum) AddVoter(m *protocol.AddRaftVoterRequest, done func(*protocol.AddRaftVoterResponse)) {
 	voter := protocol.VotersRecordVoter{
 		VoterId: m.VoterId, VoterDirectoryId: m.VoterDirectoryId, KRaftVersionFeature: protocol.KRaftVersionFeature{MaxSupportedVersion: maxKRaftVersion},
@@ -69,7 +73,8 @@ func (q *Quorum) AddVoter(m *protocol.AddRaftVoterRequest, done func(*protocol.A
 	})
 }
 
-// RemoveVoter makes a voter an observer. A leader that removes itself leads until that is committed.
+// RemoveVoter makes a voter an observer. A leader that removes itself leads until that is
+// committed.
 //
 // Key 81, version 0 (flexible).
 //
@@ -102,7 +107,7 @@ func (q *Quorum) RemoveVoter(m *protocol.RemoveRaftVoterRequest, done func(*prot
 }
 
 // checkLiveMajority rejects a removal unless a majority of the remaining voters is live. Before
-// rejectAt the outcome is REQUEST_TIMED_OUT, which change retries.
+// rejectAt the result is REQUEST_TIMED_OUT, which changeVoters retries.
 func (q *Quorum) checkLiveMajority(removed int32, left []protocol.VotersRecordVoter, rejectAt task.Instant) *changeResult {
 	var down []int32
 	for _, v := range left {
@@ -128,14 +133,15 @@ func (o changeResult) message() protocol.NullString {
 	return protocol.String(o.text)
 }
 
-// isObserverCaughtUp says whether a replica has lately had all that the log had then.
+// isObserverCaughtUp reports whether an observer has recently reached the log end.
 func (q *Quorum) isObserverCaughtUp(id int32, directory protocol.UUID) bool {
 	seen, ok := q.observerProgress.Get(id)
 	patience := 2 * max(q.options.FetchTimeout, fetchWaitMax).Milliseconds()
 	return ok && seen.directory == directory && seen.lastCaughtUpTime >= 0 && int64(q.env.Clock.Wall())-int64(seen.lastCaughtUpTime) < patience
 }
 
-// changeVoters appends a record that names other voters, as soon as that is possible, and tells what came of it.
+// changeVoters appends the voter set that decide returns, retrying until that is possible or the
+// timeout expires, and passes the result to done.
 func (q *Quorum) changeVoters(cluster protocol.NullString, timeout time.Duration, awaitCommit bool, decide func() ([]protocol.VotersRecordVoter, *changeResult), done func(changeResult)) {
 	if cluster.Valid && cluster.Value != "" && cluster.Value != q.directory.Identity.ClusterID {
 		done(changeResult{protocol.ErrInconsistentClusterId, "this cluster is " + q.directory.Identity.ClusterID})
@@ -161,7 +167,7 @@ func (q *Quorum) changeVoters(cluster protocol.NullString, timeout time.Duration
 	})
 }
 
-// checkCanChangeVoters says why the voters can't be changed now.
+// checkCanChangeVoters returns why the voter set cannot be changed now, or nil.
 func (q *Quorum) checkCanChangeVoters() (none []protocol.VotersRecordVoter, why *changeResult) {
 	e := q.voterHistory.current()
 	switch {
@@ -175,7 +181,8 @@ func (q *Quorum) checkCanChangeVoters() (none []protocol.VotersRecordVoter, why 
 	return nil, nil
 }
 
-// appendVoters appends the record that names the voters, and calls done when it is committed.
+// appendVoters appends a VotersRecord. It calls done when the record is committed, or immediately
+// without awaitCommit.
 func (q *Quorum) appendVoters(voters []protocol.VotersRecordVoter, awaitCommit bool, limit task.Instant, done func(changeResult)) {
 	before := q.voterHistory.current().voterIDs()
 	if err := q.appendControl(&protocol.VotersRecord{Voters: voters}); err != nil {
@@ -207,7 +214,7 @@ func (q *Quorum) appendVoters(voters []protocol.VotersRecordVoter, awaitCommit b
 	}})
 }
 
-// appendControl appends control records as the leader, and goes by them.
+// appendControl appends control records as the leader and applies them to the voter set.
 func (q *Quorum) appendControl(messages ...protocol.Message) error {
 	p, _, err := appendControls(nil, q.log.End(), record.LeaderEpoch(q.leaderEpoch), int64(q.env.Clock.Wall()), messages)
 	if err == nil {
@@ -223,7 +230,7 @@ func (q *Quorum) appendControl(messages ...protocol.Message) error {
 	return err
 }
 
-// isVoter says whether the replica is one of the voters.
+// isVoter reports whether the replica is in the voter set.
 func (q *Quorum) isVoter(id int32, directory protocol.UUID) bool {
 	return slices.ContainsFunc(q.node.Voters(), func(v raft.Voter) bool { return v.Is(id, directory) })
 }

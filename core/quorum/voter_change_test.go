@@ -12,10 +12,10 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// directoryID returns the id of the folder that a node votes with.
+// directoryID returns the node's directory ID.
 func (v *voter) directoryID() protocol.UUID { return v.dir.Identity.Directory }
 
-// upgradeKRaftVersion has the leader raise kraft.version to 1.
+// upgradeKRaftVersion upgrades kraft.version to 1.
 func (w *cluster) upgradeKRaftVersion() {
 	w.t.Helper()
 	raised := false
@@ -30,7 +30,7 @@ func (w *cluster) upgradeKRaftVersion() {
 	w.waitUntil("kraft.version is 1", func() bool { return raised })
 }
 
-// addVoter has the leader add a voter, and returns what it answers.
+// addVoter sends AddRaftVoter to the leader and returns the error code.
 func (w *cluster) addVoter(v *voter) protocol.Error {
 	w.t.Helper()
 	m := protocol.NewAddRaftVoterRequest()
@@ -45,7 +45,7 @@ func (w *cluster) addVoter(v *voter) protocol.Error {
 	return code
 }
 
-// removeVoter has the leader remove a voter, and returns what it answers.
+// removeVoter sends RemoveRaftVoter to the leader and returns the error code.
 func (w *cluster) removeVoter(id int32, directory protocol.UUID) protocol.Error {
 	w.t.Helper()
 	m := protocol.NewRemoveRaftVoterRequest()
@@ -59,7 +59,8 @@ func (w *cluster) removeVoter(id int32, directory protocol.UUID) protocol.Error 
 	return code
 }
 
-// A single voter becomes three, and then it may die. It may also be removed while it leads.
+// After a sole voter has grown to three, the first one can crash, or be removed while it is the
+// leader.
 func TestASingleVoterBecomesThree(t *testing.T) {
 	for _, snapshotBytes := range []int64{0, 700} {
 		w := newClusterWithSnapshots(t, 1, 1, snapshotBytes)
@@ -102,7 +103,7 @@ func TestASingleVoterBecomesThree(t *testing.T) {
 		if !leader.quorum.IsObserver() || leader.quorum.VoterCount() != 2 || len(told) != 32 {
 			t.Errorf("the removed leader observes: %t, of %d voters; %d records are committed", leader.quorum.IsObserver(), leader.quorum.VoterCount(), len(told))
 		}
-		for _, v := range w.voters { // all know it also after a start
+		for _, v := range w.voters { // the voter set survives a restart
 			v.crash(true)
 			v.start()
 		}
@@ -112,7 +113,8 @@ func TestASingleVoterBecomesThree(t *testing.T) {
 	}
 }
 
-// Three voters begin with kraft.version=1. One with a new disk is another one: it follows, and takes its former place by itself.
+// Three voters start with kraft.version=1. A voter with a new disk is a different voter: it
+// observes, and then replaces its former entry automatically.
 func TestANewDiskTakesItsPlace(t *testing.T) {
 	w := newClusterWithSnapshots(t, 2, 3, 900)
 	w.waitUntil("kraft.version is 1", func() bool { return w.awaitLeader().quorum.KRaftVersion() == 1 })
@@ -138,7 +140,8 @@ func TestANewDiskTakesItsPlace(t *testing.T) {
 	}
 }
 
-// Voters come and go while nodes crash, lose their power and are cut off. What was committed stays, and all agree.
+// Voters are added and removed during crashes, power losses and partitions. Committed records
+// survive, and all nodes agree.
 func TestVotersChangeUnderFaults(t *testing.T) {
 	changes := 0
 	for seed := range uint64(12) {
@@ -185,7 +188,7 @@ func TestVotersChangeUnderFaults(t *testing.T) {
 	}
 }
 
-// anyLeader returns a node that leads for all it knows, or nil.
+// anyLeader returns a node that believes it is the leader, or nil.
 func (w *cluster) anyLeader() *voter {
 	for _, v := range w.voters {
 		if v.leads {
@@ -208,7 +211,7 @@ func removeVoterRequest(v *voter) protocol.Message {
 	return m
 }
 
-// requestChange asks for other voters, and counts what is committed.
+// requestChange requests a voter change and counts it if it is committed.
 func (v *voter) requestChange(m protocol.Message, changes *int) {
 	count := func(code protocol.Error) {
 		if code == protocol.ErrNone {
@@ -225,7 +228,8 @@ func (v *voter) requestChange(m protocol.Message, changes *int) {
 	})
 }
 
-// Leaders remove themselves until one voter is left. It leads, also if its process ends before it has.
+// Leaders remove themselves until one voter is left. That voter becomes leader, even if it restarts
+// first.
 func TestTheLastVoterLeads(t *testing.T) {
 	for seed := range uint64(4) {
 		w := newCluster(t, 200+seed, 3)
@@ -251,8 +255,8 @@ func TestTheLastVoterLeads(t *testing.T) {
 	}
 }
 
-// A leader of two removes itself, and ends before the other one has the record. Only together can they go on: the one has more of the log, and
-// the other one is the voter.
+// The leader of two voters removes itself and crashes before the other has the record. Progress
+// needs both: one has the longer log, and the other is the remaining voter.
 func TestALeaderThatRemovedItselfIsNeeded(t *testing.T) {
 	for _, restarts := range []bool{false, true} {
 		w := newCluster(t, 300, 3)
@@ -284,7 +288,7 @@ func TestALeaderThatRemovedItselfIsNeeded(t *testing.T) {
 	}
 }
 
-// A voter that stood still, and whose place another node has taken, does not take it back while that one is away.
+// A voter that stalled and was replaced does not reclaim its entry while the replacement is down.
 func TestAFormerVoterGivesWay(t *testing.T) {
 	w := newCluster(t, 400, 3)
 	w.waitUntil("kraft.version is 1", func() bool { return w.awaitLeader().quorum.KRaftVersion() == 1 })
@@ -307,5 +311,5 @@ func TestAFormerVoterGivesWay(t *testing.T) {
 	}
 }
 
-// pastReplaceTimeout is longer than a voter may be silent before another node takes its place.
+// pastReplaceTimeout exceeds the time after which an unresponsive voter can be replaced.
 const pastReplaceTimeout = 6 * time.Second

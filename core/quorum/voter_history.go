@@ -11,23 +11,25 @@ import (
 	"barnabas/core/task"
 )
 
-// The log says who votes. With kraft.version=1 a record of its own names the voters with their folders, and another one replaces it when
-// they change (KIP-853). Before that, the first record of each epoch names them, and they stay the same. What was appended counts,
-// committed or not, so a node has to go back to what stood before when it cuts its log.
+// The log defines the voter set. With kraft.version=1, a VotersRecord lists the voters with their
+// directory IDs, and each change appends a new one (KIP-853). Before that, the first record of each
+// epoch lists them and they never change. An appended record applies before it is committed, so
+// truncating the log has to restore the previous voter set.
 
-// voterSet is who votes, by one record of the log.
+// voterSet is the set of voters according to one log record.
 type voterSet struct {
-	end        record.Offset          // behind the record; what a snapshot, the journal or the settings say is as old as the log
+	// of the record; a set from a snapshot, the journal or the config precedes the whole log
+	end        record.Offset
 	version    int16                  // kraft.version
 	record     *protocol.VotersRecord // nil before kraft.version=1
-	ids        []int32                // then these; nil: it is not known
-	fromConfig bool                   // by the settings alone: the cluster begins
+	ids        []int32                // used if record is nil; nil if unknown
+	fromConfig bool                   // the cluster is bootstrapping
 }
 
-// voterHistory is what the log has said of the quorum, the oldest first. The first one is as old as what is committed and applied.
+// voterHistory lists the log's voter sets, oldest first. The first one is committed and applied.
 type voterHistory []voterSet
 
-// current returns who votes.
+// current returns the voter set in effect.
 func (c voterHistory) current() voterSet {
 	if len(c) == 0 {
 		return voterSet{}
@@ -35,7 +37,7 @@ func (c voterHistory) current() voterSet {
 	return c[len(c)-1]
 }
 
-// at returns who voted by what the log had below the offset.
+// at returns the voter set defined by the records below the offset.
 func (c voterHistory) at(offset record.Offset) (e voterSet) {
 	for i, said := range c {
 		if i == 0 || said.end <= offset {
@@ -45,7 +47,7 @@ func (c voterHistory) at(offset record.Offset) (e voterSet) {
 	return e
 }
 
-// truncate forgets what was said behind the offset, and says whether there was something.
+// truncate drops the voter sets above the offset, and reports whether there were any.
 func (c *voterHistory) truncate(offset record.Offset) bool {
 	n := len(*c)
 	for len(*c) > 1 && c.current().end > offset {
@@ -54,17 +56,17 @@ func (c *voterHistory) truncate(offset record.Offset) bool {
 	return len(*c) < n
 }
 
-// discardBefore forgets what was replaced before the offset. Nothing below it is ever cut off.
+// discardBefore drops voter sets that were superseded below the offset, which is never truncated.
 func (c *voterHistory) discardBefore(offset record.Offset) {
 	for len(*c) > 1 && (*c)[1].end <= offset {
 		*c = (*c)[1:]
 	}
 }
 
-// isKnown says whether something names the voters.
+// isKnown reports whether the voters are known.
 func (e voterSet) isKnown() bool { return e.record != nil || e.ids != nil }
 
-// voters returns those who vote, in ascending order.
+// voters returns the voters in ascending order of ID.
 func (e voterSet) voters() (all []raft.Voter) {
 	if e.record == nil {
 		for _, id := range e.ids {
@@ -79,7 +81,7 @@ func (e voterSet) voters() (all []raft.Voter) {
 	return all
 }
 
-// voterIDs returns their ids.
+// voterIDs returns the voters' IDs in ascending order.
 func (e voterSet) voterIDs() (ids []int32) {
 	for _, v := range e.voters() {
 		ids = append(ids, v.ID)
@@ -87,7 +89,7 @@ func (e voterSet) voterIDs() (ids []int32) {
 	return ids
 }
 
-// controlRecords returns control records that say the same.
+// controlRecords returns the control records that encode this voter set.
 func (e voterSet) controlRecords() (all []protocol.Message) {
 	if e.version > 0 {
 		all = append(all, &protocol.KRaftVersionRecord{KRaftVersion: e.version})
@@ -98,7 +100,7 @@ func (e voterSet) controlRecords() (all []protocol.Message) {
 	return all
 }
 
-// applyBatch takes over what a batch of the log says of the quorum, and says whether that is something new.
+// applyBatch applies the control records of a batch, and reports whether they added a voter set.
 func (c *voterHistory) applyBatch(batch []byte, h *record.Header, end record.Offset) (bool, error) {
 	if !h.Attributes.IsControl() {
 		return false, nil
@@ -131,8 +133,8 @@ func leaderChangeVoterIDs(m *protocol.LeaderChangeMessage) (ids []int32) {
 	return ids
 }
 
-// readVoters looks for what the log says of the quorum. What is below the newest snapshot is read only where the last epoch begins: before
-// kraft.version=1 the snapshot does not say who votes.
+// readVoters builds the voter history from the log. Below the newest snapshot it reads only the
+// start of the last epoch, because before kraft.version=1 a snapshot has no voter set.
 func (q *Quorum) readVoters(t *task.Task) error {
 	at := max(q.applied, q.log.Start())
 	if all := q.log.Epochs().All(); len(all) > 0 && all[len(all)-1].Start < at && q.voterHistory.current().record == nil {
@@ -154,7 +156,7 @@ func (q *Quorum) readVoters(t *task.Task) error {
 	return nil
 }
 
-// readControls notes what some batches say of the quorum, and returns where they end.
+// readControls adds the next batches to the voter history, and returns their end offset.
 func (q *Quorum) readControls(t *task.Task, at record.Offset, bytes int) (record.Offset, error) {
 	slice := &storage.Slice{}
 	err := q.log.Read(slice, at, q.log.End(), bytes, true)
@@ -179,7 +181,7 @@ func (q *Quorum) readControls(t *task.Task, at record.Offset, bytes int) (record
 	return slice.End, nil
 }
 
-// applyVoterRecords takes over what batches say of the quorum that were appended now.
+// applyVoterRecords applies the voter changes in newly appended batches.
 func (q *Quorum) applyVoterRecords(batches []byte) error {
 	changed := false
 	for len(batches) > 0 {
@@ -199,10 +201,10 @@ func (q *Quorum) applyVoterRecords(batches []byte) error {
 	return nil
 }
 
-// votersChanged has the node go by what the log says now.
+// votersChanged passes the current voter set to the Raft node and connects to new voters.
 func (q *Quorum) votersChanged() {
 	e := q.voterHistory.current()
-	if q.caughtUp || q.isActiveLeader { // else it has just started, perhaps with a disk that was away
+	if q.caughtUp || q.isActiveLeader { // otherwise it has just started, possibly from an outdated disk
 		q.registration.wasVoter = q.registration.wasVoter || slices.Contains(q.node.Voters(), raft.Voter{ID: q.options.Self, Directory: q.directory.Identity.Directory})
 	}
 	q.node.SetVoters(e.voters(), e.end)

@@ -10,24 +10,26 @@ import (
 	"barnabas/core/wire"
 )
 
-// A node that is meant to vote sees to its own place among the voters, when the log names them with their folders. It says where it is if that
-// has changed. If it has a new disk, it takes the place of the voter that it was: that one is removed, and this one is added when it has the
-// log. Both are changes of the voters, so a majority of them decides, and none of them is the disk that is lost.
+// With kraft.version=1, a node with the controller role maintains its own entry in the voter set.
+// It updates its endpoint when that changes. After a disk replacement it removes its former entry,
+// and adds itself once it has caught up. Both steps are ordinary voter changes, so they are
+// committed by a majority that does not include the lost disk.
 
 const (
-	voterReplaceTimeout  = 5 * time.Second // how long a voter has to be silent before another folder takes its place
+	voterReplaceTimeout  = 5 * time.Second // how long a voter must be unresponsive before a new directory replaces it
 	registrationInterval = time.Second
 )
 
-// voterRegistration is how far a node is with that.
+// voterRegistration is the state of that process.
 type voterRegistration struct {
 	inFlight    bool
 	nextAttempt task.Instant
-	mustRejoin  bool // it was removed with its former folder, and is to be added with this one
-	wasVoter    bool // this process was one of the voters that the log names
+	mustRejoin  bool // the former entry was removed, and this directory has to be added
+	wasVoter    bool // this process has been in the log's voter set
 }
 
-// maintainRegistration asks the leader for what is due. It does not wait for the answer: the leader may need this node's fetches for it.
+// maintainRegistration sends the next request that this node's entry needs. It does not wait for
+// the response, because the leader may need this node's fetches to commit the change.
 func (q *Quorum) maintainRegistration(leader int32) {
 	e, now := q.voterHistory.current(), q.env.Loop.Now()
 	if e.record == nil || !q.caughtUp || q.options.IsObserver || q.registration.inFlight || now < q.registration.nextAttempt || q.peerOf(leader) == nil {
@@ -45,7 +47,8 @@ func (q *Quorum) maintainRegistration(leader int32) {
 		m.Listeners = []protocol.AddRaftVoterListener{protocol.AddRaftVoterListener(endpoints[0])}
 		q.sendRegistrationRequest(leader, m, addVoterVersion, nil)
 	case e.record.Voters[i].VoterDirectoryId != q.directory.Identity.Directory && q.registration.wasVoter:
-		// This process stood still, and was given up. If it took the place back, two nodes would take it from each other.
+		// This process stalled and was replaced. If it reclaimed the entry, two nodes would keep
+		// replacing each other.
 		err := fmt.Errorf("another node with node.id=%d has taken the place of this one among the voters", q.options.Self)
 		q.Fail(err)
 		q.env.Talk.Fail(err)
@@ -68,7 +71,7 @@ func (q *Quorum) maintainRegistration(leader int32) {
 	}
 }
 
-// sendRegistrationRequest asks the leader, and gives its answer to then.
+// sendRegistrationRequest sends a request to the leader and passes the response to then.
 func (q *Quorum) sendRegistrationRequest(leader int32, m protocol.Message, version int16, then func(protocol.Message)) {
 	q.registration.inFlight = true
 	q.peerOf(leader).rpcClient.Send(m, version, voterChangeTimeout+voterReplaceTimeout).Then(func(reply *wire.Reply, err error) {
@@ -83,7 +86,7 @@ func (q *Quorum) sendRegistrationRequest(leader int32, m protocol.Message, versi
 	})
 }
 
-// isVoterUnresponsive says whether a voter has not been heard of for long.
+// isVoterUnresponsive reports whether a voter has not fetched for voterReplaceTimeout.
 func isVoterUnresponsive(m *protocol.DescribeQuorumResponse, id int32, directory protocol.UUID) bool {
 	if m.ErrorCode != protocol.ErrNone || len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 1 {
 		return false
@@ -100,7 +103,7 @@ func isVoterUnresponsive(m *protocol.DescribeQuorumResponse, id int32, directory
 	})
 }
 
-// UpdateVoter notes where a voter is now.
+// UpdateVoter updates a voter's endpoints.
 //
 // Key 82, version 0 (flexible).
 func (q *Quorum) UpdateVoter(m *protocol.UpdateRaftVoterRequest) *protocol.UpdateRaftVoterResponse {

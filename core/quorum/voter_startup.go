@@ -9,10 +9,11 @@ import (
 	"barnabas/core/raft"
 )
 
-// Who votes stands in the log. The settings only say it of a log that has not begun, and where the voters are. A node that followed its
-// settings against its log could lead a second cluster beside the others.
+// The log defines the voter set. The config defines it only for an empty log, and otherwise just
+// supplies addresses. A node that followed its config instead of its log could cause a split brain.
 
-// CheckBootstrap says why a node with a new folder must not begin: it would found a cluster that its settings give to others.
+// CheckBootstrap returns an error if process.roles and controller.quorum.voters disagree about this
+// node, so that with an empty directory it would bootstrap a cluster of its own.
 func (o *Options) CheckBootstrap() error {
 	isNamed := slices.ContainsFunc(o.Voters, func(v Voter) bool { return v.ID == o.Self })
 	switch {
@@ -27,7 +28,8 @@ func (o *Options) CheckBootstrap() error {
 	return nil
 }
 
-// initVoters decides who votes when this node starts: the log says it, or the journal if that part of the log was cut, or the settings.
+// initVoters determines the voter set at startup: from the log, from the journal if that part of
+// the log was trimmed, or else from the config.
 func (q *Quorum) initVoters() error {
 	e := q.voterHistory.current()
 	if !e.isKnown() && !q.storedVoters.known {
@@ -53,7 +55,8 @@ func (q *Quorum) initVoters() error {
 	return nil
 }
 
-// initVotersFromConfig goes by the settings: the log is new, or one of Apache Kafka's that does not say it.
+// initVotersFromConfig takes the voters from the config, for an empty log or an Apache Kafka log
+// that does not list them.
 func (q *Quorum) initVotersFromConfig() error {
 	o := &q.options
 	if err := o.CheckBootstrap(); err != nil {
@@ -63,7 +66,7 @@ func (q *Quorum) initVotersFromConfig() error {
 	switch {
 	case slices.Contains(ids, o.Self):
 	case len(o.Bootstrap) > 0, (o.IsObserver || o.Formatted) && len(o.Voters) > 0:
-		ids = nil // they are learned from who leads
+		ids = nil // learned from the leader
 	default:
 		ids = []int32{o.Self}
 	}
@@ -78,7 +81,8 @@ func voterIDs(voters []Voter) (ids []int32) {
 	return ids
 }
 
-// learnVoters asks the leader who votes. Before kraft.version=1 a snapshot does not say it, and the log behind the snapshot may not either.
+// learnVoters takes the voters from the leader's DescribeQuorum response. Before kraft.version=1,
+// neither a snapshot nor the log after it has to list them.
 func (q *Quorum) learnVoters(m *protocol.DescribeQuorumResponse) {
 	if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 1 || m.Topics[0].Partitions[0].ErrorCode != protocol.ErrNone ||
 		q.voterHistory.current().isKnown() {

@@ -17,20 +17,20 @@ type entry struct {
 	value int
 }
 
-// member is one voter with its disk. What it writes becomes durable later, in the order in which it was written.
+// member is one voter and its disk. Its writes become durable later, in order.
 type member struct {
 	id              int32
 	node            *Node // nil while it is down
 	log             []entry
-	start           int // what lies below is in a snapshot, and hidden from the node
+	start           int // entries below start are in a snapshot and hidden from the node
 	durableEnd      int
 	truncations     int
 	disk            disk
 	writes          []write
-	written         State // the last state that was given to the disk
+	written         State // the last state submitted to the disk
 	deferred        []deferredMessage
-	lastLeaderEpoch int32 // the last epoch in which it was seen to lead
-	checkedEnd      int   // how much of its committed log was compared
+	lastLeaderEpoch int32 // the last epoch in which it was the leader
+	checkedEnd      int   // the end of the committed prefix that has been checked
 }
 
 type disk struct {
@@ -40,12 +40,12 @@ type disk struct {
 }
 
 type write struct {
-	log    bool // it is of the log, not of the vote
+	log    bool // writes the log rather than the election state
 	change func(*disk)
 	done   func()
 }
 
-// deferredMessage is a message that leaves when the state is durable.
+// deferredMessage is a message that is sent once the state is durable.
 type deferredMessage struct {
 	state State
 	send  func()
@@ -78,7 +78,7 @@ func (m *member) EpochEnd(epoch record.LeaderEpoch) (record.LeaderEpoch, record.
 	return epoch, m.Start()
 }
 
-// cluster is some voters, and a network that loses, repeats and reorders.
+// cluster is a set of voters on a network that drops, duplicates and reorders messages.
 type cluster struct {
 	t        *testing.T
 	name     string
@@ -88,7 +88,7 @@ type cluster struct {
 	starts   uint64
 	next     int
 
-	snapshots int // that were taken over
+	snapshots int // number of snapshots installed
 	trimsLogs bool
 
 	leaders   map[int32]int32 // by epoch
@@ -124,7 +124,7 @@ func (c *cluster) start(m *member) {
 	c.afterCall(m)
 }
 
-// crash ends a voter. Of what was not durable yet, some of the first writes may be there all the same.
+// crash kills a voter. A prefix of its unsynced writes may survive.
 func (c *cluster) crash(m *member) {
 	for _, w := range m.writes[:c.random.IntN(len(m.writes)+1)] {
 		w.change(&m.disk)
@@ -144,7 +144,7 @@ func (c *cluster) sync(m *member) {
 	c.afterCall(m)
 }
 
-// afterCall does what the caller of a node owes it after every call.
+// afterCall persists the node's state and sends its requests, as required after every call.
 func (c *cluster) afterCall(m *member) {
 	if s := m.node.State(); s != m.written {
 		m.written = s
@@ -167,7 +167,7 @@ func (c *cluster) afterCall(m *member) {
 	c.checkCommitted(m)
 }
 
-// send has a message leave when the state it tells of is durable.
+// send sends a message once the state that it reflects is durable.
 func (c *cluster) send(m *member, f func()) {
 	if m.disk.state == m.written && len(m.deferred) == 0 {
 		c.inFlight = append(c.inFlight, f)
@@ -198,7 +198,7 @@ func (c *cluster) truncate(m *member, end int) {
 	}})
 }
 
-// deliver brings a request to its voter, and the answer back.
+// deliver passes a request to its target and the response back to the sender.
 func (c *cluster) deliver(from *member, r Request) {
 	to := c.members[r.To-1]
 	if to.node == nil {
@@ -217,7 +217,7 @@ func (c *cluster) deliver(from *member, r Request) {
 	asker := from.node
 	c.send(to, func() {
 		if from.node != asker || asker == nil {
-			return // the process that asked is gone
+			return // the sender has restarted
 		}
 		if r.Vote != nil {
 			from.node.HandleVoteResponse(r.Vote, r.To, answer)
@@ -228,7 +228,7 @@ func (c *cluster) deliver(from *member, r Request) {
 	})
 }
 
-// fetch has a follower ask its leader.
+// fetch sends a follower's next Fetch to its leader.
 func (c *cluster) fetch(m *member) {
 	if m.node == nil {
 		return
@@ -280,7 +280,7 @@ func (c *cluster) handleFetchResponse(m *member, f Fetch, a FetchResponse, recor
 	c.afterCall(m)
 }
 
-// trimLog has a voter's log begin behind some of what is committed.
+// trimLog replaces a committed prefix of a voter's log with a snapshot.
 func (c *cluster) trimLog(m *member) {
 	if m.node != nil {
 		start := m.start + c.random.IntN(int(m.node.Committed())-m.start+1)
@@ -289,7 +289,7 @@ func (c *cluster) trimLog(m *member) {
 	}
 }
 
-// restore has a voter's log begin with a snapshot.
+// restore replaces a voter's log with a snapshot.
 func (c *cluster) restore(m *member, snapshot []entry) {
 	end := len(snapshot)
 	if end < int(m.node.Committed()) {
@@ -297,12 +297,13 @@ func (c *cluster) restore(m *member, snapshot []entry) {
 	}
 	m.log, m.start, m.durableEnd = snapshot, end, end
 	m.truncations++
-	m.disk.log, m.disk.start = slices.Clone(snapshot), end // it is taken when it is durable, and what was on its way to the log is void
+	// a snapshot is installed once durable, and supersedes pending log writes
+	m.disk.log, m.disk.start = slices.Clone(snapshot), end
 	m.writes = slices.DeleteFunc(m.writes, func(w write) bool { return w.log })
 	m.node.OnSnapshotInstalled(record.Offset(end))
 }
 
-// checkLeader checks that an epoch has one leader, and that it has everything that was committed.
+// checkLeader checks election safety and leader completeness.
 func (c *cluster) checkLeader(m *member, epoch int32) {
 	if other, ok := c.leaders[epoch]; ok {
 		c.t.Fatalf("%s: epoch %d has the leaders %d and %d", c.name, epoch, other, m.id)
@@ -313,7 +314,7 @@ func (c *cluster) checkLeader(m *member, epoch int32) {
 	}
 }
 
-// checkCommitted checks that what a voter calls committed is what all others do, and survives its crash.
+// checkCommitted checks that a voter's committed prefix is durable and agrees with all others.
 func (c *cluster) checkCommitted(m *member) {
 	end := int(m.node.Committed())
 	if end > len(m.disk.log) || end < m.checkedEnd {
@@ -330,7 +331,7 @@ func (c *cluster) checkCommitted(m *member) {
 	m.checkedEnd = end
 }
 
-// checkLogs checks that two logs that have a record of one epoch at one offset are the same up to there.
+// checkLogs checks log matching: logs with the same epoch at an offset are equal up to that offset.
 func (c *cluster) checkLogs() {
 	for i, a := range c.members {
 		for _, b := range c.members[:i] {
@@ -346,7 +347,7 @@ func (c *cluster) checkLogs() {
 	}
 }
 
-// propose has whoever leads append a record.
+// propose appends a record if the member is the leader.
 func (c *cluster) propose(m *member) {
 	if m.node != nil && m.node.Role() == Leader {
 		c.next++
@@ -355,17 +356,17 @@ func (c *cluster) propose(m *member) {
 	}
 }
 
-// step does one thing at random.
+// step performs one random action.
 func (c *cluster) step(crashes bool) {
 	m := c.members[c.random.IntN(len(c.members))]
 	switch n := c.random.IntN(100); {
 	case n < 40 && len(c.inFlight) > 0:
 		i := c.random.IntN(len(c.inFlight))
 		f := c.inFlight[i]
-		if c.random.IntN(10) > 0 { // else it comes again
+		if c.random.IntN(10) > 0 { // otherwise the message is duplicated
 			c.inFlight = slices.Delete(c.inFlight, i, i+1)
 		}
-		if c.random.IntN(10) > 0 { // else it is lost
+		if c.random.IntN(10) > 0 { // otherwise the message is dropped
 			f()
 		}
 	case n < 60:
@@ -391,7 +392,8 @@ func (c *cluster) step(crashes bool) {
 	}
 }
 
-// runUntilCommitted lets time pass without faults, and returns how many ticks it took until a record was committed everywhere.
+// runUntilCommitted runs without faults and returns the ticks until a record is committed on all
+// voters.
 func (c *cluster) runUntilCommitted(ticks int) int {
 	c.next++
 	mark := c.next
@@ -430,8 +432,8 @@ func (c *cluster) runUntilCommitted(ticks int) int {
 	return -1
 }
 
-// Whatever gets lost, repeated or overtaken, and whoever crashes: an epoch has one leader, what is committed stays, and a majority
-// that lives agrees on more.
+// Under message loss, duplication, reordering and crashes, each epoch has one leader, committed
+// records survive, and a live majority makes progress.
 func TestVotersAgree(t *testing.T) {
 	seeds, steps := 1500, 1500
 	if testing.Short() {
@@ -442,7 +444,7 @@ func TestVotersAgree(t *testing.T) {
 		for seed := range uint64(seeds) {
 			c := newCluster(t, voters, seed)
 			c.trimsLogs = seed%2 > 0
-			if seed%3 > 0 { // a cluster is founded when all its voters are there
+			if seed%3 > 0 { // bootstrapping needs all voters
 				if c.runUntilCommitted(200) < 0 {
 					t.Fatalf("%s: nobody leads at first", c.name)
 				}
@@ -472,8 +474,9 @@ func TestVotersAgree(t *testing.T) {
 	}
 }
 
-// stopMinority leaves some voters down, at most so many that the others can go on, starts all others, and returns how many are down.
-// Voters without records don't count: they wait for a leader to take them in.
+// stopMinority keeps at most a minority down, starts the other voters and returns how many are
+// down. Voters with empty logs do not count toward the majority: they must first catch up with a
+// leader.
 func (c *cluster) stopMinority() (down int) {
 	useful := 0
 	for _, m := range c.members {

@@ -5,8 +5,9 @@ import (
 	"testing"
 )
 
-// A record of an earlier epoch may be on a majority and still be replaced: a voter that has a later one may be elected. It counts only
-// with a record of the leader's own epoch behind it (KAFKA-12619).
+// A record of an earlier epoch can be on a majority and still be overwritten, because a voter with
+// a later epoch can be elected. It is committed only together with a record of the leader's own
+// epoch (KAFKA-12619).
 func TestRecordsOfEarlierEpochsAreCommittedWithOneOfThisEpoch(t *testing.T) {
 	c := newCluster(t, 3, 1)
 	leader := c.members[0]
@@ -31,7 +32,7 @@ func TestRecordsOfEarlierEpochsAreCommittedWithOneOfThisEpoch(t *testing.T) {
 	}
 }
 
-// soleVoterRole returns what a node does at its start that is the only voter, and whose last leader has removed itself.
+// soleVoterRole returns the initial role of a sole voter whose last leader removed itself.
 func soleVoterRole(t *testing.T) Role {
 	c := newCluster(t, 1, 1)
 	last := c.members[0]
@@ -47,7 +48,7 @@ func TestTheLastVoterStands(t *testing.T) {
 	}
 }
 
-// A leader whose disk hangs commits nothing. It makes room for one whose disk works.
+// A leader with a stalled disk cannot commit, so it resigns in favor of a healthy voter.
 func TestALeaderWhoseDiskHangsResigns(t *testing.T) {
 	c := newCluster(t, 3, 4)
 	if c.runUntilCommitted(200) < 0 {
@@ -57,7 +58,7 @@ func TestALeaderWhoseDiskHangsResigns(t *testing.T) {
 	old := c.members[slices.IndexFunc(c.members, leads)]
 	c.propose(old)
 	writes := old.writes
-	for range 100 { // of the others only, and the leader takes part but for its disk
+	for range 100 { // the leader still exchanges messages, but only the other disks sync
 		old.writes = nil
 		old.node.Tick()
 		c.afterCall(old)

@@ -1,14 +1,18 @@
-// Package raft elects a leader and decides which records of the metadata log are committed. It does no I/O and asks no clock.
+// Package raft elects a leader and decides which records of the metadata log are committed. It is a
+// pure state machine: it does no I/O and reads no clock.
 //
-// A Node is one voter. Its caller gives it ticks, the requests and answers of other voters, and news of the log; the node
-// changes its state and says what to send. The requests are those of Kafka's KRaft (KIP-595, KIP-996): Vote, with a pre-vote
-// first, BeginQuorumEpoch, EndQuorumEpoch and Fetch. Followers fetch the log; nobody sends it to them.
+// A Node is one voter or observer. The caller feeds it ticks, requests and responses from other
+// nodes, and changes of the log; the node updates its state and queues requests to send. The
+// protocol is Kafka's KRaft (KIP-595, KIP-996): Vote (preceded by a pre-vote), BeginQuorumEpoch,
+// EndQuorumEpoch and Fetch. Replication is pull-based: followers fetch from the leader.
 //
-// Whoever runs a node keeps three rules:
+// The caller must follow these rules:
 //
-//   - After every call it looks at State. If that has changed, it makes the new one durable, and lets no request and no answer
-//     leave before that. Then it calls Persisted.
-//   - What is below the log's stable end survives a crash. The node vouches for nothing else (rule S2).
-//   - What is below Committed stays for ever; nothing else may be shown to anybody.
-//   - Who votes is what the newest record in the log says of it, committed or not: SetVoters is told when that changes.
+//   - After every call, check State. If it has changed, make it durable before sending any request
+//     or response, and then call OnPersisted.
+//   - Records below the log's durable end offset must survive a crash. The node acknowledges
+//     nothing beyond it (rule S2).
+//   - Records below Committed are permanent. Later records must not be exposed.
+//   - The newest voters record in the log defines the voter set, committed or not. Call SetVoters
+//     when it changes.
 package raft

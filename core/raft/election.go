@@ -7,8 +7,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// startPreVote asks the other voters whether they would vote for this one. A voter that was cut off learns in this way that the others
-// have a leader, and disturbs nobody (KIP-996).
+// startPreVote asks the other voters whether they would vote for this node. A voter that was
+// partitioned learns that the others have a leader, without disrupting it (KIP-996).
 func (n *Node) startPreVote() {
 	n.transitionTo(Prospective)
 	if n.IsVoter() {
@@ -18,7 +18,7 @@ func (n *Node) startPreVote() {
 	n.tallyVotes()
 }
 
-// startElection begins an epoch and asks for votes in it.
+// startElection starts a new epoch and requests votes in it.
 func (n *Node) startElection() {
 	n.state.Epoch++
 	n.state.LeaderID, n.state.VotedID, n.state.VotedDirectory = NoVoter, n.options.ID, n.options.Directory
@@ -37,14 +37,14 @@ func (n *Node) requestVotes(pre bool) {
 	}
 }
 
-// OnPersisted says that this state is durable. A candidate's own vote counts from then on.
+// OnPersisted tells the node that s is durable. A candidate's own vote counts only from then on.
 func (n *Node) OnPersisted(s State) {
 	if n.role == Candidate && s == n.state && n.IsVoter() {
 		n.recordVote(n.options.ID, true)
 	}
 }
 
-// HandleVoteResponse takes over what a voter answered to a Vote.
+// HandleVoteResponse processes a voter's response to a Vote.
 func (n *Node) HandleVoteResponse(request *Vote, from int32, a Response) {
 	n.observeEpoch(a.Epoch, a.Leader)
 	role := Candidate
@@ -56,7 +56,7 @@ func (n *Node) HandleVoteResponse(request *Vote, from int32, a Response) {
 	}
 }
 
-// recordVote notes a vote, once.
+// recordVote records a vote and ignores duplicates.
 func (n *Node) recordVote(from int32, granted bool) {
 	if !slices.ContainsFunc(n.votes, func(v voteResult) bool { return v.voter == from }) {
 		n.votes = append(n.votes, voteResult{from, granted})
@@ -64,7 +64,7 @@ func (n *Node) recordVote(from int32, granted bool) {
 	}
 }
 
-// tallyVotes looks whether the votes decide.
+// tallyVotes changes the role if the votes so far decide the election or pre-vote.
 func (n *Node) tallyVotes() {
 	granted, needed := 0, n.majority()
 	for _, v := range n.votes {
@@ -73,8 +73,9 @@ func (n *Node) tallyVotes() {
 		}
 	}
 	if n.state.IsNewVoter || n.log.End() == 0 {
-		// Only if all voters have nothing is there nothing to lose: then they found a cluster. This voter may have voted before, and the
-		// others may have committed records since. One of them that has lost its disk would vote for it now.
+		// An empty log can win only unanimously, which bootstraps a cluster. This voter may have
+		// voted before and lost its disk, and the others may have committed records since. A second
+		// voter that has lost its disk would give it a majority.
 		needed = len(n.voters)
 	}
 	switch rejected := len(n.votes) - granted; {
@@ -87,7 +88,7 @@ func (n *Node) tallyVotes() {
 	}
 }
 
-// abandonPreVote ends a pre-vote that was lost. If there was a leader, the voter tries to fetch from it again.
+// abandonPreVote ends a lost pre-vote. If there was a leader, the node resumes fetching from it.
 func (n *Node) abandonPreVote() {
 	if n.state.LeaderID != NoVoter {
 		n.transitionTo(Follower)
@@ -96,7 +97,7 @@ func (n *Node) abandonPreVote() {
 	}
 }
 
-// HandleVote answers a candidate.
+// HandleVote responds to a candidate's Vote or pre-vote.
 func (n *Node) HandleVote(v Vote) Response {
 	if !n.isEligibleVoter(v) {
 		return n.response(false)
@@ -106,7 +107,7 @@ func (n *Node) HandleVote(v Vote) Response {
 		return n.response(false)
 	}
 	if v.PreVote {
-		// A follower that has fetched from its leader knows that there is no need for another one.
+		// A follower that has fetched from its leader knows that no new leader is needed.
 		return n.response(n.role != Leader && !(n.role == Follower && n.hasFetchedFromLeader))
 	}
 	hasVoted := n.state.VotedID != NoVoter
@@ -124,8 +125,9 @@ func (n *Node) HandleVote(v Vote) Response {
 	return n.response(true)
 }
 
-// isEligibleVoter says whether this node may give the vote. A candidate that names its folder has a log that names the voters with theirs. That log
-// counts, since it may be newer than this node's. Else both must be voters by what this node knows.
+// isEligibleVoter reports whether this node may vote on the request. If the candidate names this
+// node's directory ID, the candidate's voter set applies, because its log may be newer. Otherwise
+// both nodes must be in this node's voter set.
 func (n *Node) isEligibleVoter(v Vote) bool {
 	if v.VoterDirectory != (protocol.UUID{}) {
 		return Voter{n.options.ID, v.VoterDirectory}.Is(n.options.ID, n.options.Directory)
@@ -133,9 +135,10 @@ func (n *Node) isEligibleVoter(v Vote) bool {
 	return n.IsVoter() && slices.ContainsFunc(n.voters, func(voter Voter) bool { return voter.Is(v.Candidate, v.Directory) })
 }
 
-// isCandidateUpToDate says whether the candidate's log has everything that this voter's has. For a new voter that says nothing if the
-// candidate has a log: the new voter may have had more before it lost its disk. It has not if the candidate led in the epoch in
-// which this voter gave it its vote, and has crashed since.
+// isCandidateUpToDate reports whether the candidate's log is at least as up to date as this
+// voter's. A new voter cannot compare logs with a nonempty candidate, because it may have had more
+// records before losing its disk. The exception is a candidate that won the epoch in which this
+// voter voted for it and has since crashed: that proves that this voter had nothing to lose.
 func (n *Node) isCandidateUpToDate(v Vote) bool {
 	if n.state.IsNewVoter && v.Epoch == n.state.Epoch && v.Candidate == n.state.VotedID && int32(v.LastEpoch) == v.Epoch {
 		n.state.IsNewVoter = false
@@ -154,8 +157,7 @@ func (n *Node) response(granted bool) Response {
 	return Response{Epoch: n.state.Epoch, Leader: n.state.LeaderID, Granted: granted}
 }
 
-// HandleBeginEpoch answers a voter that says that it leads.
-// Errors: FENCED_LEADER_EPOCH.
+// HandleBeginEpoch processes a new leader's announcement. Errors: FENCED_LEADER_EPOCH.
 func (n *Node) HandleBeginEpoch(b BeginEpoch) (Response, error) {
 	if b.Epoch < n.state.Epoch {
 		return n.response(false), protocol.ErrFencedLeaderEpoch
@@ -164,8 +166,8 @@ func (n *Node) HandleBeginEpoch(b BeginEpoch) (Response, error) {
 	return n.response(false), nil
 }
 
-// HandleEndEpoch answers a leader that leads no more. The successors stand one after the other.
-// Errors: FENCED_LEADER_EPOCH.
+// HandleEndEpoch processes a leader's resignation. The successors campaign in the listed order, one
+// election timeout apart. Errors: FENCED_LEADER_EPOCH.
 func (n *Node) HandleEndEpoch(e EndEpoch) (Response, error) {
 	if e.Epoch < n.state.Epoch {
 		return n.response(false), protocol.ErrFencedLeaderEpoch
@@ -180,5 +182,5 @@ func (n *Node) HandleEndEpoch(e EndEpoch) (Response, error) {
 	return n.response(false), nil
 }
 
-// HandleEpochResponse takes over what a voter answered to a BeginEpoch or an EndEpoch.
+// HandleEpochResponse processes the response to a BeginEpoch, an EndEpoch or a DiscoveryFetch.
 func (n *Node) HandleEpochResponse(a Response) { n.observeEpoch(a.Epoch, a.Leader) }

@@ -6,7 +6,7 @@ import (
 	"barnabas/fuzz/explore"
 )
 
-// voteTwice returns whether a voter gives its vote to two candidates who ask in the same epoch, one after the other.
+// voteTwice reports whether a voter grants its vote to each of two candidates in the same epoch.
 func voteTwice() (first, second bool) {
 	voter := &newModel(&modelConfig{maxEpoch: 3}, eventBudget{}, bootstrappedDisks()).voters[2].Node
 	ask := func(candidate int32) bool {

@@ -2,7 +2,7 @@ package raft
 
 import "testing"
 
-// loseDisk takes a voter's disk away, and ends it.
+// loseDisk crashes a voter and erases its disk.
 func (c *cluster) loseDisk(m *member) {
 	if m.node != nil {
 		c.crash(m)
@@ -10,7 +10,8 @@ func (c *cluster) loseDisk(m *member) {
 	m.disk = disk{state: Initial()}
 }
 
-// A voter that lost its disk may have held the only other copy of what is committed. It helps nobody to lead who lacks that.
+// A voter that lost its disk may have held the only other copy of committed records, so it must not
+// elect a candidate that lacks them.
 func TestAVoterThatLostItsDiskElectsNobody(t *testing.T) {
 	for seed := range uint64(100) {
 		c := newCluster(t, 3, seed)
@@ -40,7 +41,8 @@ func TestAVoterThatLostItsDiskElectsNobody(t *testing.T) {
 	}
 }
 
-// Two empty voters of three don't found a cluster anew: the third may have one.
+// Two empty voters out of three must not bootstrap a new cluster: the third may hold an existing
+// log.
 func TestAClusterIsFoundedByAllItsVoters(t *testing.T) {
 	c := newCluster(t, 3, 1)
 	c.crash(c.members[0])
@@ -55,7 +57,7 @@ func TestAClusterIsFoundedByAllItsVoters(t *testing.T) {
 		c.loseDisk(m)
 		c.start(m)
 	}
-	c.crash(c.members[0]) // a leader that goes on would take them in
+	c.crash(c.members[0]) // a surviving leader would catch them up
 	c.start(c.members[0])
 	if c.runUntilCommitted(200) >= 0 {
 		t.Fatal("two voters lost their disks, and the cluster goes on as if nothing were lost")

@@ -15,7 +15,7 @@ func voterName(id int32) string {
 	return string(rune('A' + id - explore.A))
 }
 
-// checkLeader checks that an epoch has one leader, and that it has everything that was committed.
+// checkLeader checks election safety and leader completeness.
 func (w *model) checkLeader(k *modelVoter) error {
 	epoch := k.Node.state.Epoch
 	past := *w.history
@@ -24,7 +24,7 @@ func (w *model) checkLeader(k *modelVoter) error {
 		return fmt.Errorf("epoch %d has the leaders %s and %s", epoch, voterName(other), voterName(k.ID))
 	}
 	past.Leaders[epoch] = k.ID
-	before := 0 // who learns late that it leads has nothing of later epochs
+	before := 0 // a leader that learns of its election late lacks commits of later epochs
 	for before < len(past.CommitEpochs) && past.CommitEpochs[before] < epoch {
 		before++
 	}
@@ -34,8 +34,8 @@ func (w *model) checkLeader(k *modelVoter) error {
 	return nil
 }
 
-// checkVoter checks that what a voter calls committed is what all others do, and that its log agrees with theirs up to the last record
-// that both have of one epoch.
+// checkVoter checks that a voter's committed prefix agrees with all others, and checks log
+// matching.
 func (w *model) checkVoter(k *modelVoter) error {
 	end, truth := int(k.Node.Committed()), w.history.Committed
 	if end > k.durableEnd {
@@ -65,7 +65,7 @@ func (w *model) checkVoter(k *modelVoter) error {
 	return nil
 }
 
-// vote has a voter answer a candidate.
+// vote delivers a Vote to a voter.
 func (w *model) vote(k *modelVoter, v Vote) Response {
 	if w.config.bug == preVoteUnchecked && v.PreVote && v.Epoch == k.Node.state.Epoch {
 		v.LastEpoch, v.End = 99, 99
@@ -73,7 +73,7 @@ func (w *model) vote(k *modelVoter, v Vote) Response {
 	return k.Node.HandleVote(v)
 }
 
-// checkPreVote checks that a voter which would vote for a candidate does so when it is asked next.
+// checkPreVote checks that a voter that grants a pre-vote would also grant the real vote.
 func (w *model) checkPreVote(k *modelVoter, v Vote) error {
 	voter := explore.Copy(k)
 	voter.Node.log = voter
@@ -84,7 +84,8 @@ func (w *model) checkPreVote(k *modelVoter, v Vote) error {
 	return nil
 }
 
-// commitOlderEpochs is the bug of a leader that calls committed what a majority has, also of epochs before its own.
+// commitOlderEpochs injects a bug: the leader commits records of earlier epochs once a majority has
+// them.
 func (w *model) commitOlderEpochs(k *modelVoter) {
 	if w.config.bug != olderEpochCounted || k.Node.Role() != Leader {
 		return

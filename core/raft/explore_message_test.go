@@ -8,13 +8,13 @@ import (
 	"barnabas/fuzz/explore"
 )
 
-// message is a request, and then its answer.
+// message is a request in flight, and later its response.
 type message struct {
 	From, To      int32
 	Request       Request
 	Fetch         *Fetch
 	HasResponse   bool
-	Abandoned     bool // who asked does not wait for the answer any more
+	Abandoned     bool // the sender no longer waits for the response
 	Response      Response
 	FetchResponse FetchResponse
 	Records       []modelRecord
@@ -27,7 +27,7 @@ type hashedMessage struct {
 
 func hashMessage(l message) hashedMessage { return hashedMessage{&l, explore.FingerprintOf(&l)} }
 
-// abandonFetch has a follower wait for an answer no more.
+// abandonFetch makes a follower stop waiting for a fetch response.
 func (w *model) abandonFetch(l hashedMessage) {
 	if !l.HasResponse {
 		request := *l.message
@@ -36,7 +36,7 @@ func (w *model) abandonFetch(l hashedMessage) {
 	}
 }
 
-// send has a letter leave when the state that it tells of is durable.
+// send sends a message once the state that it reflects is durable.
 func (w *model) send(k *modelVoter, l message) {
 	if k.isDurable() || w.config.bug == voteSentBeforeSync {
 		w.transmit(k, hashMessage(l))
@@ -52,7 +52,7 @@ func (w *model) transmit(k *modelVoter, l hashedMessage) {
 	}
 }
 
-// deliver gives a request to whom it asks, or an answer to who asked.
+// deliver passes a request to its target, or a response to the sender.
 func (w *model) deliver(l hashedMessage) error {
 	if l.HasResponse {
 		i := int(l.From - explore.A)
@@ -76,7 +76,7 @@ func (w *model) deliver(l hashedMessage) error {
 	case l.Fetch != nil:
 		answer.FetchResponse = k.Node.HandleFetch(*l.Fetch)
 		if a := answer.FetchResponse; a.Error == protocol.ErrNone && !a.Diverges {
-			answer.Records = slices.Clone(k.Log[l.Fetch.Offset:min(len(k.Log), int(l.Fetch.Offset)+1)]) // the next one alone
+			answer.Records = slices.Clone(k.Log[l.Fetch.Offset:min(len(k.Log), int(l.Fetch.Offset)+1)]) // one record per fetch
 		}
 		w.commitOlderEpochs(k)
 	case r.Vote != nil:
@@ -118,13 +118,14 @@ func (w *model) handleFetchResponse(k *modelVoter, l hashedMessage) error {
 	return nil
 }
 
-// isFetching says whether the voter waits for the answer to this Fetch.
+// isFetching reports whether the voter awaits the response to this Fetch.
 func (w *model) isFetching(k *modelVoter, f Fetch) bool {
 	waits := func(l hashedMessage) bool { return l.Fetch != nil && *l.Fetch == f && l.From == k.ID && !l.Abandoned }
 	return slices.ContainsFunc(w.messages, waits) || slices.ContainsFunc(k.Deferred, waits)
 }
 
-// pruneMessages drops what makes no difference any more, so that more states are equal.
+// pruneMessages drops messages that can no longer have an effect, so that more states compare
+// equal.
 func (w *model) pruneMessages() {
 	oldest := w.config.maxEpoch
 	for _, k := range w.voters {
@@ -141,8 +142,8 @@ func (w *model) pruneMessages() {
 	w.history, w.sharedFingerprint = &now.History, explore.FingerprintOf(&now)
 }
 
-// mayGrant says whether a request may still get what it asks for from the voter that it goes to. If not, its answer can at most say
-// that there is a later epoch, and others say that too.
+// mayGrant reports whether the voter can still grant the request. If not, the response could only
+// announce a later epoch, which other messages do too.
 func (k *modelVoter) mayGrant(l *message) bool {
 	n := &k.Node
 	switch v := l.Request.Vote; {
@@ -155,7 +156,7 @@ func (k *modelVoter) mayGrant(l *message) bool {
 	}
 }
 
-// learnsFrom says whether an answer may still change something at the voter that asked.
+// learnsFrom reports whether a response can still change the state of the requesting voter.
 func (k *modelVoter) learnsFrom(l *message) bool {
 	n := &k.Node
 	epoch, leader := l.Response.Epoch, l.Response.Leader
@@ -168,7 +169,7 @@ func (k *modelVoter) learnsFrom(l *message) bool {
 	switch v := l.Request.Vote; {
 	case l.Fetch != nil:
 		return l.Fetch.Epoch == n.state.Epoch
-	case v == nil || !l.Response.Granted || v.Epoch < n.state.Epoch: // a refusal does what impatience does
+	case v == nil || !l.Response.Granted || v.Epoch < n.state.Epoch: // a rejection has the same effect as a timeout
 		return false
 	default:
 		return v.PreVote || n.role == Candidate

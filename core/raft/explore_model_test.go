@@ -8,8 +8,9 @@ import (
 	"barnabas/fuzz/explore"
 )
 
-// model is a world of three voters, in which everything that may happen does, in every order. Time is no part of it: whoever waits
-// for something may lose patience at any moment. A message that is lost is one that never comes.
+// model is a three-voter cluster for exhaustive model checking: every possible event happens in
+// every order. Time is not modeled, so any timeout can fire at any moment. A lost message is one
+// that is never delivered.
 type model struct {
 	config            *modelConfig
 	voters            [3]*modelVoter
@@ -17,25 +18,28 @@ type model struct {
 	messages          []hashedMessage
 	history           *history
 	budget            *eventBudget
-	sharedFingerprint *explore.Fingerprint // of past and left
+	sharedFingerprint *explore.Fingerprint // of history and budget
 }
 
-// modelConfig are what all states of a world have in common.
+// modelConfig holds the parameters that all states of a model share.
 type modelConfig struct {
-	maxEpoch int32 // nobody stands for a later one
-	// preVotes has voters ask whether they would be elected before they stand. Without them more elections happen, and what must
-	// not happen does not depend on them.
+	maxEpoch int32 // no voter campaigns for a later epoch
+	// preVotes enables the pre-vote phase. Without it there are more elections, and safety must not
+	// depend on it.
 	preVotes bool
-	// delayedResponses has answers arrive at any time. Otherwise they arrive when they are given, and only requests are under way for long.
+	// delayedResponses lets responses arrive at any time. Otherwise they arrive immediately, and
+	// only requests are delayed.
 	delayedResponses bool
-	// slowDisks have a sync take any time, and what is not synced is lost with a crash. Otherwise a voter has always synced.
+	// slowDisks lets a sync take any time, and a crash loses unsynced writes. Otherwise every write
+	// is synced immediately.
 	slowDisks bool
-	// skipDurabilityCheck has nobody compare what a voter told with what it remembers: other judges may notice.
+	// skipDurabilityCheck disables the check that announced state is durable, so that other checks
+	// have to catch the bug.
 	skipDurabilityCheck bool
 	bug                 bug
 }
 
-// bug is one that other implementations of Raft had.
+// bug is a known bug of other Raft implementations.
 type bug uint8
 
 const (
@@ -46,21 +50,21 @@ const (
 	votersChangedTwice
 )
 
-// eventBudget is what may still happen.
+// eventBudget bounds how many more events of each kind can happen.
 type eventBudget struct {
-	Timeouts         int // of voters that wait, or of leaders that hear nothing
-	Records          int // that leaders are given
-	Crashes          int // a voter that crashes starts again at once; if it shall be away, nothing comes to it
-	Disks            int // that are lost with a crash
-	Changes          int // of who votes, by one voter each
-	AbandonedFetches int // answers of leaders to a Fetch that the follower does not wait for
+	Timeouts         int // election, fetch and check-quorum timeouts
+	Records          int // proposed to leaders
+	Crashes          int // a crashed voter restarts immediately; downtime is modeled by delivering nothing to it
+	Disks            int // lost in a crash
+	Changes          int // additions or removals of one voter
+	AbandonedFetches int // fetch responses that the follower stops waiting for
 }
 
-// history is what the judges know.
+// history is the state of the checkers.
 type history struct {
 	Leaders      [8]int32      // by epoch
 	Committed    []modelRecord // everything that was ever committed
-	CommitEpochs []int32       // the epoch in which each of them was
+	CommitEpochs []int32       // the epoch in which each record was committed
 }
 
 type sharedState struct {
@@ -68,7 +72,7 @@ type sharedState struct {
 	Budget  eventBudget
 }
 
-// newModel returns a world whose voters begin with these disks.
+// newModel returns the initial state for the given disks.
 func newModel(r *modelConfig, l eventBudget, disks [3]modelDisk) *model {
 	w := &model{config: r, history: &history{}, budget: &l}
 	for i, d := range disks {
@@ -84,7 +88,7 @@ func newModel(r *modelConfig, l eventBudget, disks [3]modelDisk) *model {
 	return w
 }
 
-// What may happen. The rest of a move's number says to which voter or letter.
+// The kinds of moves. The low byte of a move selects the voter or message.
 const (
 	moveDeliver explore.Move = iota << 8
 	moveAbandonFetch
@@ -141,7 +145,7 @@ func (w *model) Moves(moves []explore.Move) []explore.Move {
 	return moves
 }
 
-// After returns the world in which a move has happened.
+// After returns the state that results from a move.
 func (w *model) After(m explore.Move) (*model, error) {
 	after := *w
 	w = &after
@@ -207,7 +211,7 @@ func (w *model) apply(m explore.Move) error {
 	return w.afterCall(i)
 }
 
-// mutableVoter returns a voter that this world may change.
+// mutableVoter returns a copy of a voter that this state may modify.
 func (w *model) mutableVoter(i int) *modelVoter {
 	k := explore.Copy(w.voters[i])
 	k.Node.log = k
@@ -221,7 +225,7 @@ func (w *model) mutableBudget() *eventBudget {
 	return &l
 }
 
-// Key tells worlds apart.
+// Key returns a hash that identifies the state.
 func (w *model) Key() uint64 {
 	parts := make([]*explore.Fingerprint, 0, 24)
 	parts = append(parts, w.fingerprints[:]...)

@@ -11,7 +11,7 @@ import (
 
 var exploreMaxStates = flag.Int("explore.most", 0, "let more happen in the small worlds, and visit at most so many states of each")
 
-// bootstrappedDisks are those of a cluster in which everybody has the first record.
+// bootstrappedDisks returns disks that all hold the first record.
 func bootstrappedDisks() (disks [3]modelDisk) {
 	for i := range disks {
 		disks[i] = modelDisk{state: State{Epoch: 1, LeaderID: NoVoter, VotedID: NoVoter}, log: []modelRecord{{epoch: 1}}}
@@ -19,7 +19,7 @@ func bootstrappedDisks() (disks [3]modelDisk) {
 	return disks
 }
 
-// disksWithVotersRecord are those of a cluster whose first record names the voters with their data folders.
+// disksWithVotersRecord returns disks whose first record lists the voters with their directory IDs.
 func disksWithVotersRecord() (disks [3]modelDisk) {
 	first := modelRecord{epoch: 1}
 	for i := range disks {
@@ -31,7 +31,7 @@ func disksWithVotersRecord() (disks [3]modelDisk) {
 	return disks
 }
 
-// emptyDisks are those of a cluster that is yet to be founded.
+// emptyDisks returns the disks of a cluster that has not been bootstrapped.
 func emptyDisks() (disks [3]modelDisk) {
 	for i := range disks {
 		disks[i].state = Initial()
@@ -39,11 +39,11 @@ func emptyDisks() (disks [3]modelDisk) {
 	return disks
 }
 
-// In every order of messages, crashes and lost patience an epoch has one leader, which has all that was committed before, what is
-// committed stays, votes are remembered, and logs that agree on one record agree on all before it.
+// In every order of messages, crashes and timeouts: each epoch has one leader, the leader has all
+// earlier commits, committed records survive, votes are durable, and logs match.
 //
-// Where the log names voters without their data folders, a cluster loses a disk only while it is founded. Later, a voter that has lost
-// its disk has also forgotten which epochs it has entered, and so may help a leader of an older one.
+// If the voter set has no directory IDs, a disk is lost only during bootstrap. A voter that loses
+// its disk later also forgets its epoch, and could then support the leader of an older one.
 func TestSmallWorlds(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it visits 100,000 states")
@@ -78,7 +78,8 @@ func TestSmallWorlds(t *testing.T) {
 	}
 }
 
-// Each of these bugs was in an implementation of Raft once. The smallest world in which it does harm finds it.
+// Each of these bugs once existed in a Raft implementation. The smallest model in which it does
+// harm must find it.
 func TestSmallWorldsFindBugs(t *testing.T) {
 	for _, c := range []struct {
 		name  string

@@ -14,10 +14,10 @@ import (
 type modelRecord struct {
 	epoch  record.LeaderEpoch
 	value  int
-	voters [3]Voter // if the record says who votes
+	voters [3]Voter // set in a voters record
 }
 
-// String returns the record's epoch, and what else is known of it.
+// String returns the record's epoch and contents.
 func (r modelRecord) String() string {
 	text := fmt.Sprintf("epoch %d", r.epoch)
 	if r.value != 0 {
@@ -31,24 +31,24 @@ func (r modelRecord) String() string {
 	return text
 }
 
-// modelDisk is what a disk holds.
+// modelDisk is a voter's durable state.
 type modelDisk struct {
 	state State
 	log   []modelRecord
 }
 
-// modelVoter is a voter and its disk. What it has written since the last sync is one commit of the journal: a crash leaves all of it or
-// nothing.
+// modelVoter is a voter and its disk. Its writes since the last sync form one journal commit, so a
+// crash keeps all of them or none.
 type modelVoter struct {
 	ID              int32
 	Node            Node
 	Log             []modelRecord
 	durableEnd      int
 	Disk            modelDisk
-	Deferred        []hashedMessage // they leave when the state is durable
-	Announced       State           // the last one that others heard of
-	LostDisks       uint8           // how many disks
-	LastLeaderEpoch int32           // the last epoch in which it was seen to lead
+	Deferred        []hashedMessage // sent once the state is durable
+	Announced       State           // the last state that other voters have seen
+	LostDisks       uint8
+	LastLeaderEpoch int32 // the last epoch in which it was the leader
 }
 
 func (k *modelVoter) Start() record.Offset                 { return 0 }
@@ -72,7 +72,7 @@ func (k *modelVoter) EpochEnd(epoch record.LeaderEpoch) (record.LeaderEpoch, rec
 	return epoch, 0
 }
 
-// directory returns the id of the voter's data folder. Those of one node differ.
+// directory returns the voter's directory ID, which changes with each lost disk.
 func (k *modelVoter) directory() protocol.UUID { return protocol.UUID{0: byte(k.ID), 8: k.LostDisks} }
 
 func (k *modelVoter) isDurable() bool { return k.Disk.state == k.Node.State() }
@@ -90,7 +90,7 @@ func (w *model) start(k *modelVoter) {
 	}, k.Disk.state, k)
 }
 
-// votersIn returns who votes by the newest record that says so, and where that ends.
+// votersIn returns the voters of the newest voters record, and that record's end offset.
 func votersIn(log []modelRecord) (voters []Voter, end record.Offset) {
 	all := [3]Voter{{ID: explore.A}, {ID: explore.B}, {ID: explore.C}}
 	for i, r := range log {
@@ -106,7 +106,7 @@ func votersIn(log []modelRecord) (voters []Voter, end record.Offset) {
 	return voters, end
 }
 
-// changeVoters has a leader add a voter, or remove one.
+// changeVoters makes a leader add or remove a voter.
 func (w *model) changeVoters(k *modelVoter, i int) {
 	w.mutableBudget().Changes--
 	changed := modelRecord{epoch: record.LeaderEpoch(k.Node.state.Epoch)}
@@ -121,7 +121,7 @@ func (w *model) changeVoters(k *modelVoter, i int) {
 	k.Log = append(k.Log, changed)
 }
 
-// mayChange says whether a leader may change who votes.
+// mayChange reports whether a leader may change the voter set.
 func (w *model) mayChange(k *modelVoter) bool {
 	n := &k.Node
 	return n.MayChangeVoters() || w.config.bug == votersChangedTwice && n.IsEstablished()
@@ -165,7 +165,8 @@ func (w *model) sync(k *modelVoter) {
 	k.Node.OnDurable()
 }
 
-// afterCall does what the caller of a node owes it after every call, judges, and forgets what makes no difference any more.
+// afterCall persists the node's state, sends its requests, checks the invariants and normalizes the
+// voter.
 func (w *model) afterCall(i int) error {
 	k := w.voters[i]
 	n := &k.Node
@@ -181,7 +182,7 @@ func (w *model) afterCall(i int) error {
 			k.Log = append(k.Log, modelRecord{epoch: record.LeaderEpoch(n.state.Epoch)})
 		}
 		for _, r := range n.TakeRequests() {
-			if r.Begin == nil { // it may come at any time: see Moves
+			if r.Begin == nil { // a BeginEpoch can arrive at any time; see Moves
 				w.send(k, message{From: k.ID, To: r.To, Request: r})
 			}
 		}
@@ -201,16 +202,17 @@ func (w *model) afterCall(i int) error {
 	return nil
 }
 
-// normalize drops what a voter knows that makes no difference any more.
+// normalize clears state that can no longer have an effect, so that more states compare equal.
 func (k *modelVoter) normalize(r *modelConfig, l *eventBudget) {
 	n := &k.Node
 	n.ticks, n.timeoutTicks, n.timeoutCount, n.lastDurableEnd, n.stalledTicks, n.grantingVoters = 0, 0, 0, 0, 0, nil
 	for i := range n.replicas {
 		n.replicas[i].ticksSinceFetch = 0
 	}
-	n.hasFetchedFromLeader = n.hasFetchedFromLeader && r.preVotes // only pre-votes ask for it
+	n.hasFetchedFromLeader = n.hasFetchedFromLeader && r.preVotes // only pre-votes read it
 	if n.role != Leader {
-		k.LastLeaderEpoch, n.epochStart, n.committed = 0, 0, 0 // what is committed was judged, and is learned again
+		// the committed offset has been checked and will be learned again
+		k.LastLeaderEpoch, n.epochStart, n.committed = 0, 0, 0
 	}
 	if l.Crashes == 0 || !r.slowDisks {
 		k.Announced = State{}

@@ -7,7 +7,7 @@ import (
 	"barnabas/core/record"
 )
 
-// HandleFetch answers a replica that asks for the log, and notes what it has.
+// HandleFetch responds to a replica's Fetch and records its progress.
 func (n *Node) HandleFetch(f Fetch) FetchResponse {
 	a := n.PeekFetch(f)
 	i := slices.IndexFunc(n.replicas, func(r replicaState) bool { return r.voter.Is(f.Replica, f.Directory) })
@@ -24,7 +24,8 @@ func (n *Node) HandleFetch(f Fetch) FetchResponse {
 	return a
 }
 
-// PeekFetch says what Fetch would answer, and changes nothing: for a replica that has waited for news.
+// PeekFetch returns the response to a Fetch without recording progress. It is used for delayed
+// fetches.
 func (n *Node) PeekFetch(f Fetch) FetchResponse {
 	a := FetchResponse{Epoch: n.state.Epoch, Leader: n.state.LeaderID, HighWatermark: -1}
 	switch {
@@ -39,7 +40,7 @@ func (n *Node) PeekFetch(f Fetch) FetchResponse {
 	case f.Offset > 0 && f.LastEpoch >= 0:
 		epoch, end := n.log.EpochEnd(f.LastEpoch)
 		if epoch < 0 {
-			a.Error = protocol.ErrOffsetOutOfRange // no replica of this log has an epoch that its leader does not know
+			a.Error = protocol.ErrOffsetOutOfRange // a replica of this log cannot have an epoch that the leader lacks
 		} else if epoch != f.LastEpoch || end < f.Offset {
 			a.Diverges, a.DivergingEpoch, a.DivergingEnd = true, epoch, end
 		}
@@ -52,14 +53,15 @@ func (n *Node) PeekFetch(f Fetch) FetchResponse {
 	return a
 }
 
-// needsSnapshot says whether the replica misses records from before this log's start. Those that it has there may be others than this log
-// had; the epoch of the last one tells.
+// needsSnapshot reports whether the replica lacks records below this log's start. Its records there
+// may also have diverged, which the epoch of its last record reveals.
 func (n *Node) needsSnapshot(f Fetch) bool {
 	start, before := n.log.Start(), n.log.EpochBeforeStart()
 	return f.Offset < start || start > 0 && (f.Offset == start && f.LastEpoch != before || f.LastEpoch < before)
 }
 
-// HandleFetchSnapshot says whether a replica may be sent a part of a snapshot, and notes that it lives.
+// HandleFetchSnapshot checks whether a replica may be sent a snapshot chunk, and counts the request
+// as a sign of life.
 func (n *Node) HandleFetchSnapshot(epoch, replica int32, directory protocol.UUID) protocol.Error {
 	switch {
 	case epoch < n.state.Epoch:
@@ -77,17 +79,19 @@ func (n *Node) HandleFetchSnapshot(epoch, replica int32, directory protocol.UUID
 	return protocol.ErrNone
 }
 
-// OnSnapshotChunk notes that the leader of the epoch has sent a part of its snapshot.
+// OnSnapshotChunk resets the fetch timeout after the epoch's leader has sent a snapshot chunk.
 func (n *Node) OnSnapshotChunk(epoch int32) {
 	if n.role == Follower && n.state.Epoch == epoch {
 		n.ticks, n.hasFetchedFromLeader = 0, true
 	}
 }
 
-// OnSnapshotInstalled says that the log begins with a snapshot now, which has committed records only. Requires: this node does not lead.
+// OnSnapshotInstalled tells the node that a snapshot, which holds only committed records, has
+// replaced its log. Requires: this node is not the leader.
 func (n *Node) OnSnapshotInstalled(end record.Offset) { n.committed = max(n.committed, end) }
 
-// highWatermarkForReplicas is what replicas are told to be committed.
+// highWatermarkForReplicas returns the high watermark for fetch responses, or -1 if it is not known
+// yet.
 func (n *Node) highWatermarkForReplicas() record.Offset {
 	if !n.IsEstablished() {
 		return -1
@@ -95,7 +99,8 @@ func (n *Node) highWatermarkForReplicas() record.Offset {
 	return n.committed
 }
 
-// NextFetch returns what to ask the leader for, and whether to ask: a follower does, when all that it has is stable.
+// NextFetch returns the next Fetch for the leader. ok is true only for a follower whose whole log
+// is durable.
 func (n *Node) NextFetch() (leader int32, f Fetch, ok bool) {
 	if n.role != Follower || n.log.DurableEnd() < n.log.End() {
 		return NoVoter, Fetch{}, false
@@ -105,26 +110,27 @@ func (n *Node) NextFetch() (leader int32, f Fetch, ok bool) {
 	}, true
 }
 
-// DiscoveryFetch returns a Fetch for a node that may lead, or know who does. Its answer goes to Told: nothing else of it counts.
+// DiscoveryFetch returns a Fetch for finding the leader. Only the epoch and leader of the response
+// are used; pass them to HandleEpochResponse.
 func (n *Node) DiscoveryFetch() Fetch {
 	return Fetch{
 		Epoch: n.state.Epoch, Replica: n.options.ID, Directory: n.options.Directory, Offset: n.log.DurableEnd(), LastEpoch: n.log.LastEpoch(),
 	}
 }
 
-// FetchAction says what to do with a leader's answer.
+// FetchAction tells the caller what to do with a fetch response.
 type FetchAction uint8
 
 const (
-	Ignore   FetchAction = iota // it is of no use any more
-	Append                      // the records, if there are some, and then call Caught
-	Truncate                    // the log to the offset that comes with it
+	Ignore   FetchAction = iota // the response is stale or has an error
+	Append                      // append the records, if any, and call UpdateCommitted
+	Truncate                    // truncate the log to the returned offset
 	InstallSnapshot
-	CommittedDiverged // the leader lacks records that were committed here: this node can't go on
+	CommittedDiverged // fatal: the leader lacks records that are committed here
 )
 
-// HandleFetchResponse takes over what the leader answered, and says what to do with it. An answer to what this node would not ask any more
-// changes nothing in the log (KAFKA-18991).
+// HandleFetchResponse processes the leader's response and returns the action to take. A response to
+// an outdated request does not change the log (KAFKA-18991).
 func (n *Node) HandleFetchResponse(request Fetch, a FetchResponse) (FetchAction, record.Offset) {
 	n.observeEpoch(a.Epoch, a.Leader)
 	_, now, ok := n.NextFetch()
@@ -136,7 +142,8 @@ func (n *Node) HandleFetchResponse(request Fetch, a FetchResponse) (FetchAction,
 	case a.NeedsSnapshot:
 		return InstallSnapshot, 0
 	case a.Diverges:
-		// Our own end of the largest epoch that the leader knows too, or the leader's end of it, whichever is less (KIP-279).
+		// Truncate to the smaller of the local and the leader's end offset of the diverging epoch
+		// (KIP-279).
 		epoch, end := n.log.EpochEnd(a.DivergingEpoch)
 		if epoch < 0 {
 			end = n.log.Start()
@@ -149,8 +156,8 @@ func (n *Node) HandleFetchResponse(request Fetch, a FetchResponse) (FetchAction,
 	return Append, 0
 }
 
-// UpdateCommitted is told what the leader of this epoch said to be committed, when the records that came with it were appended, and again
-// when they are stable.
+// UpdateCommitted applies the high watermark from the epoch's leader. Call it after appending the
+// records of the same response. The committed offset never passes the local durable end offset.
 func (n *Node) UpdateCommitted(epoch int32, committed record.Offset) {
 	if n.role != Follower || epoch != n.state.Epoch {
 		return

@@ -5,7 +5,7 @@ import (
 	"barnabas/core/record"
 )
 
-// Request is one request to another voter. One of the pointers is set.
+// Request is a request to another voter. Exactly one of the pointers is set.
 type Request struct {
 	To    int32
 	Vote  *Vote
@@ -13,55 +13,56 @@ type Request struct {
 	End   *EndEpoch
 }
 
-// Vote asks for a vote, or whether it would be given (PreVote).
+// Vote requests a vote, or with PreVote asks whether one would be granted.
 type Vote struct {
-	Epoch          int32 // of the candidate: its own for a vote, the present one for a pre-vote
+	Epoch          int32 // the candidate's new epoch, or the current one for a pre-vote
 	Candidate      int32
 	Directory      protocol.UUID
-	VoterDirectory protocol.UUID      // the folder that the voter who is asked votes with; zero: any
+	VoterDirectory protocol.UUID      // the recipient's directory ID in the voter set; zero matches any
 	LastEpoch      record.LeaderEpoch // of the candidate's last record
 	End            record.Offset      // of the candidate's log
 	PreVote        bool
 }
 
-// BeginEpoch tells a voter who leads.
+// BeginEpoch announces a new leader to a voter.
 type BeginEpoch struct {
 	Epoch, Leader int32
 }
 
-// EndEpoch tells a voter that the leader of the epoch leads no more.
+// EndEpoch tells a voter that the epoch's leader has resigned.
 type EndEpoch struct {
 	Epoch, Leader int32
-	Successors    []int32 // the voter that has most of the log comes first
+	Successors    []int32 // longest log first
 }
 
-// Response is what a voter answers: its epoch, that epoch's leader or NoVoter, and to a Vote whether it is granted.
+// Response carries a voter's epoch, that epoch's leader or NoVoter, and whether a Vote was granted.
 type Response struct {
 	Epoch, Leader int32
 	Granted       bool
 }
 
-// Fetch asks a leader for the log from an offset on. Everything below it is durable at the replica.
+// Fetch requests the leader's log from Offset on. All records below Offset are durable on the
+// replica.
 type Fetch struct {
 	Epoch     int32
 	Replica   int32
 	Directory protocol.UUID // of the replica
 	Offset    record.Offset
-	LastEpoch record.LeaderEpoch // of the record before the offset; -1: there is none
+	LastEpoch record.LeaderEpoch // of the record before Offset, or -1
 }
 
-// FetchResponse says what a leader has to say to a Fetch. Records are none of a node's business: if there is no error, no
-// divergence and no snapshot to take, its caller adds those from the offset on.
+// FetchResponse is the leader's response to a Fetch, without records. Unless it reports an error, a
+// divergence or a snapshot, the caller adds the records from the fetch offset on.
 type FetchResponse struct {
 	Error         protocol.Error
 	Epoch, Leader int32
-	// HighWatermark is the end of what is committed; -1 where the leader does not know it yet.
+	// HighWatermark is the end of the committed records, or -1 if the leader does not know it yet.
 	HighWatermark record.Offset
-	// If Diverges is set, the replica's log has records that the leader's does not have. The leader's has no more of
-	// DivergingEpoch than what is below DivergingEnd.
+	// Diverges means that the replica has records that the leader lacks. In the leader's log,
+	// DivergingEpoch ends at DivergingEnd.
 	Diverges       bool
 	DivergingEpoch record.LeaderEpoch
 	DivergingEnd   record.Offset
-	// NeedsSnapshot says that the leader's log begins behind the offset.
+	// NeedsSnapshot means that the fetch offset is below the leader's log start offset.
 	NeedsSnapshot bool
 }

@@ -9,44 +9,47 @@ import (
 	"barnabas/core/record"
 )
 
-// Log is what a node asks about its log.
+// Log is a node's read-only view of its log.
 type Log interface {
 	Start() record.Offset
-	End() record.Offset        // of what was appended
-	DurableEnd() record.Offset // of what survives a crash
-	// LastEpoch returns the epoch of the last record, also where a snapshot has taken its place, or -1.
+	End() record.Offset        // log end offset
+	DurableEnd() record.Offset // records below it survive a crash
+	// LastEpoch returns the epoch of the last record, even if a snapshot has replaced it, or -1.
 	LastEpoch() record.LeaderEpoch
-	// EpochBeforeStart returns the epoch of the last record before the start, which a snapshot has; -1: there is none, or it is not known.
+	// EpochBeforeStart returns the epoch of the last record in the snapshot that precedes the log,
+	// or -1 if there is none or it is unknown.
 	EpochBeforeStart() record.LeaderEpoch
-	// EpochEnd returns the largest epoch in the log that is not above this one, and the offset where it ends.
+	// EpochEnd returns the largest epoch in the log that is at most the given one, and its end
+	// offset.
 	EpochEnd(epoch record.LeaderEpoch) (record.LeaderEpoch, record.Offset)
 }
 
-// Options say who a node is, and how many ticks it is patient for.
+// Options hold a node's identity, its initial voter set and its timeouts in ticks.
 type Options struct {
 	ID        int32
 	Directory protocol.UUID
-	Voters    []Voter // as the log names them when the node starts; see SetVoters
+	Voters    []Voter // from the log at startup; see SetVoters
 	VotersEnd record.Offset
-	WasVoter  bool // the record before named this node, too
+	WasVoter  bool // the previous voter set included this node
 	Random    env.Random
-	// FetchTicks is how long a follower goes on without an answer of its leader before it asks for votes.
-	// A leader that hears nothing of a majority for one and a half times as long resigns.
+	// FetchTicks is how long a follower waits for a fetch response before it starts a pre-vote. A
+	// leader resigns if no majority has fetched for 1.5 times as long.
 	FetchTicks int
-	// ElectionTicks is how long an election may take. A voter waits that long, and up to as long again, before it stands.
+	// ElectionTicks is the election timeout. A voter waits between one and two times as long before
+	// it campaigns.
 	ElectionTicks int
-	// Committed is the end of what is known to be committed when the node starts: there is a snapshot of it.
+	// Committed is the offset known to be committed at startup because a snapshot covers it.
 	Committed record.Offset
 }
 
-// Role is what a node is in its epoch.
+// Role is a node's role in its epoch.
 type Role uint8
 
 const (
 	Unattached  Role = iota // knows no leader
 	Follower                // fetches from the leader
-	Prospective             // asks whether it would be elected; nothing has changed yet
-	Candidate               // asks for votes, in an epoch of its own
+	Prospective             // runs a pre-vote; the epoch has not changed yet
+	Candidate               // requests votes in a new epoch
 	Leader
 )
 
@@ -55,7 +58,7 @@ func (r Role) String() string {
 	return [...]string{"unattached", "follower", "prospective", "candidate", "leader"}[r]
 }
 
-// Node is one voter, or an observer: that follows whoever leads, and neither votes nor stands.
+// Node is a voter or an observer. An observer follows the leader but neither votes nor campaigns.
 type Node struct {
 	options Options
 	log     Log
@@ -63,39 +66,39 @@ type Node struct {
 	role    Role
 
 	voters         []Voter
-	votersEnd      record.Offset // of the record that names them
-	isBeingRemoved bool          // this node is none of them any more, and was until that record
+	votersEnd      record.Offset // end offset of the record that defines voters
+	isBeingRemoved bool          // that record removed this node
 
-	ticks                int // since the role began, or since the leader answered
-	timeoutTicks         int // after so many ticks the node asks for votes, or gives up doing so
+	ticks                int // since the last role change or response from the leader
+	timeoutTicks         int // the node starts or abandons an election when ticks reaches this
 	timeoutCount         uint64
-	hasFetchedFromLeader bool // from this leader, with success: then it is known to live
+	hasFetchedFromLeader bool // a fetch from the current leader succeeded, so it is known to be alive
 	votes                []voteResult
 
-	grantingVoters []int32        // at a leader: the voters that elected it
-	replicas       []replicaState // at a leader: the other voters
-	lastDurableEnd record.Offset  // at a leader: its log's stable end as of the last tick
-	stalledTicks   int            // ticks for which that has not moved, though there was more to make stable
+	grantingVoters []int32        // leader only: the voters that elected it
+	replicas       []replicaState // leader only: the other voters
+	lastDurableEnd record.Offset  // leader only: the durable end offset at the last tick
+	stalledTicks   int            // ticks without progress while records awaited a sync
 	epochStart     record.Offset
 	committed      record.Offset
 	outbox         []Request
 }
 
-// voteResult is what a voter answered to the present question.
+// voteResult is one voter's response in the current election or pre-vote.
 type voteResult struct {
 	voter   int32
 	granted bool
 }
 
-// replicaState is what a leader knows of another voter.
+// replicaState is the leader's view of another voter.
 type replicaState struct {
 	voter           Voter
-	endOffset       record.Offset // it has everything below, durably; -1: it has not fetched in this epoch
-	ticksSinceFetch int           // ticks since its last fetch
+	endOffset       record.Offset // durable end offset, or -1 before its first fetch in this epoch
+	ticksSinceFetch int
 }
 
-// New returns a node that starts with this state. A node that led in the state's epoch does not lead on: it may have lost
-// records of that epoch that it gave offsets to (KAFKA-10527).
+// New returns a node with the given persisted state. A node that was the leader of that epoch does
+// not resume leadership: it may have lost records to which it had assigned offsets (KAFKA-10527).
 func New(o Options, state State, log Log) *Node {
 	n := &Node{options: o, log: log, state: state, committed: o.Committed, voters: o.Voters, votersEnd: o.VotersEnd}
 	n.isBeingRemoved = o.WasVoter && !n.IsVoter()
@@ -118,37 +121,39 @@ func New(o Options, state State, log Log) *Node {
 	}
 	n.state.LeaderID = NoVoter
 	n.transitionTo(Unattached)
-	n.timeoutTicks -= o.ElectionTicks // to ask early disturbs nobody, and a cluster that starts has no leader yet
+	n.timeoutTicks -= o.ElectionTicks // an early pre-vote is harmless, and a starting cluster has no leader yet
 	if isAlone {
-		// Nobody else could have another log, and there is nobody to wait for.
+		// A sole voter's durable log is committed, and it can elect itself immediately.
 		n.committed, n.timeoutTicks = log.DurableEnd(), 0
 	}
 	return n
 }
 
-// State returns what must be durable before anything leaves.
+// State returns the state that must be durable before any message is sent.
 func (n *Node) State() State { return n.state }
 
-// Role returns what the node is.
+// Role returns the node's current role.
 func (n *Node) Role() Role { return n.role }
 
-// Epoch returns the present epoch, and its leader or NoVoter.
+// Epoch returns the current epoch, and its leader or NoVoter.
 func (n *Node) Epoch() (epoch, leader int32) { return n.state.Epoch, n.state.LeaderID }
 
-// Committed returns the end of what is committed as far as this node knows. It never falls.
+// Committed returns the high watermark as known to this node. It never decreases.
 func (n *Node) Committed() record.Offset { return n.committed }
 
-// EpochStart returns where the log ended when this node was elected. Requires: it leads.
+// EpochStart returns the log end offset at the time of the election. Requires: this node is the
+// leader.
 func (n *Node) EpochStart() record.Offset { return n.epochStart }
 
-// IsEstablished says that this node leads, and that a record of its epoch is committed. Before that, the leader does not know
-// which records of earlier epochs are committed.
+// IsEstablished reports whether this node is the leader and has committed a record of its epoch.
+// Until then it does not know which records of earlier epochs are committed.
 func (n *Node) IsEstablished() bool { return n.role == Leader && n.committed > n.epochStart }
 
-// GrantingVoters returns the voters that elected this node. Requires: it leads.
+// GrantingVoters returns the voters that elected this node. Requires: it is the leader.
 func (n *Node) GrantingVoters() []int32 { return n.grantingVoters }
 
-// VoterEnd returns how far another voter has the log durably, or -1 where this node does not know or does not lead.
+// VoterEnd returns another voter's durable end offset, or -1 if it is unknown or this node is not
+// the leader.
 func (n *Node) VoterEnd(voter int32) record.Offset {
 	for _, r := range n.replicas {
 		if r.voter.ID == voter {
@@ -158,7 +163,7 @@ func (n *Node) VoterEnd(voter int32) record.Offset {
 	return -1
 }
 
-// TakeRequests returns what to send since the last call.
+// TakeRequests returns and clears the queued requests.
 func (n *Node) TakeRequests() []Request {
 	requests := n.outbox
 	n.outbox = nil
@@ -178,15 +183,15 @@ func (n *Node) transitionTo(r Role) {
 	}
 }
 
-// randomElectionTimeout returns a time that differs from voter to voter and from try to try, so that two voters do not go on standing
-// against each other.
+// randomElectionTimeout returns a timeout that differs by voter and attempt, to break split votes.
 func (n *Node) randomElectionTimeout() int {
 	n.timeoutCount++
 	maxJitter := uint64(n.options.ElectionTicks)
 	return n.options.ElectionTicks + int(n.options.Random.Below(maxJitter, env.StreamElection, uint64(n.options.ID), n.timeoutCount))
 }
 
-// observeEpoch takes over an epoch that somebody else knows, or the present one's leader. A leader of an older epoch resigns with it.
+// observeEpoch adopts a newer epoch, or learns the leader of the current one. A leader of an older
+// epoch steps down.
 func (n *Node) observeEpoch(epoch, leader int32) {
 	if leader == n.options.ID {
 		leader = NoVoter
@@ -200,7 +205,8 @@ func (n *Node) observeEpoch(epoch, leader int32) {
 	n.replicas = nil
 	n.state.Epoch, n.state.LeaderID = epoch, leader
 	if leader != NoVoter && leader == n.state.VotedID {
-		n.state.IsNewVoter = false // a new voter votes for who has nothing, and that one was elected by all: nobody had more
+		// new voters elect only empty logs, and those win only unanimously, so no record was lost
+		n.state.IsNewVoter = false
 	}
 	if leader == NoVoter {
 		n.transitionTo(Unattached)
@@ -209,7 +215,7 @@ func (n *Node) observeEpoch(epoch, leader int32) {
 	}
 }
 
-// Tick says that time has passed.
+// Tick advances the node's logical clock.
 func (n *Node) Tick() {
 	n.ticks++
 	if n.role == Leader {
@@ -220,7 +226,7 @@ func (n *Node) Tick() {
 		return
 	}
 	if !n.canCampaign() {
-		n.state.LeaderID = NoVoter // another node may know who leads now
+		n.state.LeaderID = NoVoter // the observer has to discover the leader again
 		n.transitionTo(Unattached)
 		return
 	}
@@ -233,8 +239,9 @@ func (n *Node) Tick() {
 	}
 }
 
-// tickLeader reminds voters that are silent who leads, and resigns when a majority is. Otherwise a leader that is cut off would
-// go on leading the brokers that still reach it (KAFKA-15489).
+// tickLeader resends BeginEpoch to voters that do not fetch, and steps down unless a majority
+// fetches (check quorum). Otherwise a partitioned leader would keep serving the brokers that still
+// reach it (KAFKA-15489).
 func (n *Node) tickLeader() {
 	if n.resignIfRemoved() {
 		return
@@ -258,7 +265,8 @@ func (n *Node) tickLeader() {
 	}
 }
 
-// isDiskStalled says whether this leader's disk hangs: it can't commit anything, and another voter may.
+// isDiskStalled reports whether the leader's disk has stalled. Such a leader cannot commit, but
+// another voter could.
 func (n *Node) isDiskStalled() bool {
 	if stable := n.log.DurableEnd(); stable == n.log.End() || stable != n.lastDurableEnd {
 		n.lastDurableEnd, n.stalledTicks = stable, 0
@@ -268,14 +276,16 @@ func (n *Node) isDiskStalled() bool {
 	return n.stalledTicks > n.options.FetchTicks*3/2
 }
 
-// stepDown stops leading. The epoch has no other leader, and this node has voted in it for itself.
+// stepDown gives up leadership. No other node can lead this epoch, and this node keeps its vote for
+// itself.
 func (n *Node) stepDown() {
 	n.state.LeaderID = NoVoter
 	n.replicas = nil
 	n.transitionTo(Unattached)
 }
 
-// Resign stops leading, if this node leads, because it is about to end. The voter that has most of the log is asked to stand first.
+// Resign hands over leadership before a shutdown, if this node is the leader. The voter with the
+// longest log is asked to campaign first.
 func (n *Node) Resign() {
 	if n.role != Leader {
 		return
@@ -293,8 +303,8 @@ func (n *Node) Resign() {
 	n.timeoutTicks += 2 * n.options.ElectionTicks
 }
 
-// becomeLeader begins to lead in the present epoch. The caller appends a record of the epoch at once: nothing before it counts as
-// committed until that one does (KAFKA-12619).
+// becomeLeader starts leading the current epoch. The caller must append a record of the epoch
+// immediately: earlier records are committed only together with it (KAFKA-12619).
 func (n *Node) becomeLeader() {
 	n.state.LeaderID, n.state.IsNewVoter = n.options.ID, false
 	n.grantingVoters = nil
@@ -313,14 +323,15 @@ func (n *Node) sendBeginEpoch(v Voter) {
 	n.outbox = append(n.outbox, Request{To: v.ID, Begin: &BeginEpoch{Epoch: n.state.Epoch, Leader: n.options.ID}})
 }
 
-// OnDurable says that the log's stable end has moved.
+// OnDurable tells the node that the log's durable end offset has advanced.
 func (n *Node) OnDurable() {
 	if n.role == Leader {
 		n.advanceCommitted()
 	}
 }
 
-// advanceCommitted commits what a majority has durably, once that reaches into this epoch.
+// advanceCommitted commits the records that are durable on a majority, once they include one of
+// this epoch.
 func (n *Node) advanceCommitted() {
 	var ends []record.Offset
 	if n.IsVoter() {
@@ -334,7 +345,8 @@ func (n *Node) advanceCommitted() {
 	if mutant.On(mutant.MetadataCommittedAlone) {
 		needed--
 	}
-	// No node shows what it might lose itself, also if a majority of the others has it.
+	// The leader never exposes records that are not durable locally, even if a majority of the
+	// others has them.
 	if end := min(n.log.DurableEnd(), ends[len(ends)-needed]); end > n.epochStart {
 		n.committed = max(n.committed, end)
 	}

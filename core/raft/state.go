@@ -7,18 +7,19 @@ import (
 	"barnabas/core/protocol"
 )
 
-// NoVoter is the id of nobody.
+// NoVoter is the ID used when there is no leader or no vote.
 const NoVoter int32 = -1
 
-// State is what a voter must remember: it is written whole, and durable before anybody hears of it (rules S9, J8).
+// State is a voter's persistent election state. It is written atomically, and is durable before any
+// message reflects it (rules S9, J8).
 type State struct {
 	Epoch          int32
 	LeaderID       int32
 	VotedID        int32
 	VotedDirectory protocol.UUID
-	// IsNewVoter says that this voter has never had the log. It may be a voter that lost its disk, and with it committed records and the
-	// votes it gave. So it does not help anybody to lead who has records, until it has copied the log from a leader, or knows that
-	// all voters had nothing when it voted.
+	// IsNewVoter means that this voter has never had the log. It may have lost its disk, and with
+	// it committed records and earlier votes. It therefore votes for no candidate with a nonempty
+	// log until it has caught up with a leader, or knows that all logs were empty when it voted.
 	IsNewVoter bool
 }
 
@@ -27,13 +28,14 @@ func Initial() State { return State{LeaderID: NoVoter, VotedID: NoVoter} }
 
 const (
 	stateVersion         = 1
-	stateVersionNewVoter = 2 // the same, of a voter that is new
+	stateVersionNewVoter = 2 // same layout, with IsNewVoter set
 )
 
-// StateBytes is how many bytes Encode returns.
+// StateBytes is the size of an encoded State.
 const StateBytes = 2 + 4 + 4 + 4 + 16
 
-// Encode returns the state as the journal keeps it: version, epoch, leader, voted id, voted directory.
+// Encode returns the journal's encoding of the state: version, epoch, leader, voted ID, voted
+// directory.
 func (s State) Encode() []byte {
 	version := uint16(stateVersion)
 	if s.IsNewVoter {
@@ -46,7 +48,7 @@ func (s State) Encode() []byte {
 	return append(p, s.VotedDirectory[:]...)
 }
 
-// Decode reads what Encode wrote; nil is the initial state.
+// Decode is the inverse of Encode. nil decodes to the initial state.
 func Decode(p []byte) (State, error) {
 	if p == nil {
 		return Initial(), nil

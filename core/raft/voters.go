@@ -8,19 +8,20 @@ import (
 	"barnabas/core/record"
 )
 
-// Who votes stands in the log (KIP-853). The newest record that names the voters counts from the moment in which it is appended, committed
-// or not: the leader that wrote it counts by it already. Two sets of voters that follow each other differ by one voter, so a majority of one
-// always has somebody in common with a majority of the other.
+// The log defines the voter set (KIP-853). The newest voters record applies as soon as it is
+// appended, committed or not, even on the leader that wrote it. Consecutive voter sets differ by
+// one voter, so their majorities always overlap.
 
-// Voter is one of those who elect the leader, and decide what is committed.
+// Voter identifies a member of the voter set.
 type Voter struct {
 	ID int32
-	// Directory is the data folder that the voter votes with. One with a new disk has forgotten its votes and its log, and is somebody else.
-	// Zero stands for any folder: before kraft.version 1 the log does not say it.
+	// Directory is the ID of the voter's data directory. A node with a new disk has lost its votes
+	// and its log, and is a different voter. Zero matches any directory: before kraft.version=1 the
+	// log does not record it.
 	Directory protocol.UUID
 }
 
-// Is says whether the node with this folder is the voter.
+// Is reports whether the node with this ID and directory is the voter.
 func (v Voter) Is(id int32, directory protocol.UUID) bool {
 	if mutant.On(mutant.NewDiskVotes) {
 		return v.ID == id
@@ -28,8 +29,8 @@ func (v Voter) Is(id int32, directory protocol.UUID) bool {
 	return v.ID == id && (v.Directory == directory || v.Directory == protocol.UUID{})
 }
 
-// SetVoters tells who votes by the newest record in the log that says so; end is where that record ends. The caller tells it after it has
-// appended such a record, and after it has cut one off.
+// SetVoters sets the voters from the newest voters record, whose end offset is end. Call it after
+// appending such a record and after truncating one.
 func (n *Node) SetVoters(voters []Voter, end record.Offset) {
 	voted := n.canCampaign()
 	n.voters, n.votersEnd = voters, end
@@ -46,7 +47,8 @@ func (n *Node) SetVoters(voters []Voter, end record.Offset) {
 	}
 }
 
-// rebuildReplicaStates returns what this leader knows of the other voters, and tells new ones that it leads.
+// rebuildReplicaStates returns the leader's state for each other voter, and sends BeginEpoch to new
+// ones.
 func (n *Node) rebuildReplicaStates() (all []replicaState) {
 	for _, v := range n.voters {
 		if v.Is(n.options.ID, n.options.Directory) {
@@ -62,22 +64,24 @@ func (n *Node) rebuildReplicaStates() (all []replicaState) {
 	return all
 }
 
-// Voters returns who votes, as far as this node knows.
+// Voters returns the voter set as known to this node.
 func (n *Node) Voters() []Voter { return n.voters }
 
-// IsVoter says whether this node is a voter. One that is none follows whoever leads.
+// IsVoter reports whether this node is a voter rather than an observer.
 func (n *Node) IsVoter() bool {
 	return slices.ContainsFunc(n.voters, func(v Voter) bool { return v.Is(n.options.ID, n.options.Directory) })
 }
 
-// canCampaign says whether this node may ask for votes. One that is being removed may, until that is committed, and does not count its own. It may
-// be the only one that has the record which removes it, and then it would elect no voter whose log is shorter.
+// canCampaign reports whether this node may request votes. A voter that is being removed may do so
+// until the removal is committed, without counting its own vote. It may hold the only copy of the
+// removal record, and would then reject every other candidate for having a shorter log.
 func (n *Node) canCampaign() bool {
 	return n.IsVoter() || n.isBeingRemoved && n.committed < n.votersEnd
 }
 
-// MayChangeVoters says whether this node may append a record that adds or removes one voter. It leads, and has committed a record of its
-// epoch, so no change of an earlier leader can turn up any more; and the last change is committed.
+// MayChangeVoters reports whether this node may append a record that adds or removes one voter. It
+// must be the leader and have committed a record of its epoch, so that no change by an earlier
+// leader can reappear, and the previous change must be committed.
 func (n *Node) MayChangeVoters() bool {
 	if mutant.On(mutant.VotersChangedTwice) {
 		return n.IsEstablished()
@@ -85,7 +89,8 @@ func (n *Node) MayChangeVoters() bool {
 	return n.IsEstablished() && n.votersEnd <= n.committed
 }
 
-// resignIfRemoved has a leader that is no voter any more resign, when that is committed. Until then it leads, and does not count itself.
+// resignIfRemoved resigns once the leader's own removal is committed. Until then it leads without
+// counting itself toward a majority.
 func (n *Node) resignIfRemoved() bool {
 	if n.IsVoter() || n.committed < n.votersEnd {
 		return false

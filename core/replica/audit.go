@@ -7,7 +7,8 @@ import (
 	"barnabas/core/metadata"
 )
 
-// Audit compares the replicas with the image, which they were applied to, and looks whether everybody is told who waits for them.
+// Audit checks the replicas against the metadata image that was applied to them, and checks that no
+// waiter has missed a wakeup.
 func (m *Manager) Audit(a *assert.Audit, image *metadata.Image) {
 	if m.stopped {
 		return
@@ -56,7 +57,7 @@ func (m *Manager) Audit(a *assert.Audit, image *metadata.Image) {
 	}
 }
 
-// auditMetadata compares what the replica keeps of the metadata with them.
+// auditMetadata checks the replica's cached metadata against the image.
 func (p *Partition) auditMetadata(a *assert.Audit, known *metadata.Partition) {
 	name := p.Log.Name
 	if p.leader != known.Leader || int32(p.epoch) != known.LeaderEpoch || p.isrState.partitionEpoch != known.PartitionEpoch ||
@@ -85,7 +86,8 @@ func (p *Partition) auditMetadata(a *assert.Audit, known *metadata.Partition) {
 	}
 }
 
-// auditWaiters looks for requests that wait for what has happened, and for replicas that nobody fetches any more.
+// auditWaiters checks for requests that should have completed, and for followers that are no longer
+// fetched.
 func (p *Partition) auditWaiters(a *assert.Audit) {
 	name, f := p.Log.Name, &p.fetchState
 	for _, q := range []struct {
@@ -116,7 +118,7 @@ func (p *Partition) auditWaiters(a *assert.Audit) {
 	}
 }
 
-// auditConfigs compares what is kept of a topic's settings with them.
+// auditConfigs checks the cached configs against the topic's current ones.
 func (m *Manager) auditConfigs(a *assert.Audit, t *metadata.Topic) {
 	for id := range t.Partitions.All {
 		p := m.partitions[Key{t.ID, id}]
@@ -126,11 +128,11 @@ func (m *Manager) auditConfigs(a *assert.Audit, t *metadata.Topic) {
 		if p.Rules != m.options.ProduceConfigOf(t.Name) || p.minISR != m.options.MinISROf(t.Name) || !p.Log.HasConfig(m.options.LogConfigOf(t.Name)) {
 			a.Failf("%s does not go by the settings of its topic", p.Log.Name)
 		}
-		return // the others get the same
+		return // all partitions of a topic get the same configs
 	}
 }
 
-// count returns how many still wait.
+// count returns the number of active waits.
 func (q *waitQueue) count() (n int) {
 	for _, w := range q.waits[q.head:] {
 		if w.active {
@@ -140,7 +142,7 @@ func (q *waitQueue) count() (n int) {
 	return n
 }
 
-// hasDue says whether somebody waits for an offset that is reached.
+// hasDue reports whether an active wait's offset has been reached.
 func (q *waitQueue) hasDue(reached int64) bool {
 	return slices.ContainsFunc(q.waits[q.head:], func(w *Wait) bool { return w.active && int64(w.offset) <= reached })
 }

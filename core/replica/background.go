@@ -9,8 +9,8 @@ import (
 	"barnabas/core/task"
 )
 
-// startBackgroundTasks starts what the manager does of its own accord, until Stop. Followers let segments go as leaders do: what one
-// of them still holds is no reason for another to keep it.
+// startBackgroundTasks starts retention, ISR shrinking and producer expiration, which run until
+// Stop. Each replica enforces retention independently, whether leader or follower.
 func (m *Manager) startBackgroundTasks() {
 	o := &m.options
 	m.env.Loop.Go("retention", func(t *task.Task) {
@@ -24,14 +24,15 @@ func (m *Manager) startBackgroundTasks() {
 	})
 }
 
-// runPeriodically calls do with every partition after the delay, and again and again with the interval between.
+// runPeriodically calls do for every partition after the delay, and then at the interval.
 func (m *Manager) runPeriodically(t *task.Task, delay, interval time.Duration, do func(*Partition)) {
 	for t.Sleep(m.after(delay)); !m.stopped; t.Sleep(m.after(interval)) {
 		m.forEachPartition(t, do)
 	}
 }
 
-// forEachPartition goes by log numbers, since partitions come and go while it lets others work: a step looks at a few of them (rule T2).
+// forEachPartition calls do for a few partitions per step (rule T2). It iterates by log number,
+// because partitions may be added or removed between steps.
 func (m *Manager) forEachPartition(t *task.Task, do func(*Partition)) {
 	atOnce := m.env.Limits.Of(env.LimitBackgroundPartitions)
 	for next := storage.LogNumber(0); ; t.Yield() {
@@ -48,22 +49,25 @@ func (m *Manager) forEachPartition(t *task.Task, do func(*Partition)) {
 	}
 }
 
-// enforceRetention lets segments go, but no record that is not committed. Who waits below the new start is told.
+// enforceRetention deletes expired segments below the high watermark, and wakes fetches if the log
+// start has advanced.
 func (p *Partition) enforceRetention() {
 	if p.Log.ApplyRetention(p.manager.env.Clock.Wall(), p.highWatermark) > 0 {
 		p.onLogStartAdvanced()
 	}
 }
 
-// expireProducers forgets producers that have been silent for long.
+// expireProducers removes the state of idle producers.
 func (p *Partition) expireProducers() {
 	p.Log.ExpireProducers(p.manager.env.Clock.Wall(), p.manager.options.ProducerExpiration())
 }
 
-// onLogStartAdvanced wakes fetches: one below the start must say so, and followers move their own.
+// onLogStartAdvanced wakes fetches: those below the new start must fail, and followers advance
+// their own start.
 func (p *Partition) onLogStartAdvanced() {
 	p.visibilityWatchers.wakeWithProbe(p.manager.env.Probe, env.ProbeFetchWokenByStart)
 }
 
-// Stop ends what the manager does of its own accord: a log directory that is closing takes no more entries.
+// Stop ends the background tasks and fetchers, because a closing log directory accepts no more
+// writes.
 func (m *Manager) Stop() { m.stopped = true }

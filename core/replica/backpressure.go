@@ -14,8 +14,8 @@ import (
 // request until the congestion is over. A partition is congested while
 //
 //   - an in-sync follower has more than a window of bytes left to fetch;
-//   - an in-sync follower has not caught up for a quarter of replica.lag.time.max.ms: the backlog is
-//     drained, because only reaching the log end keeps the follower in the ISR; or
+//   - an in-sync follower has not caught up for a quarter of replica.lag.time.max.ms: the backlog
+//     is drained, because only reaching the log end keeps the follower in the ISR; or
 //   - a follower outside the ISR is catching up, and producers have appended a window more than
 //     half of what it has fetched.
 //
@@ -23,10 +23,11 @@ import (
 // has not stopped.
 
 const (
-	// catchUpFetchTimeout is how long producers wait for the next fetch of a follower outside the ISR. A
-	// follower that needs longer for one fetch is too slow to be waited for.
+	// catchUpFetchTimeout is how long producers wait for the next fetch of a follower outside the
+	// ISR. A follower that needs longer for one fetch is too slow to be waited for.
 	catchUpFetchTimeout = time.Second
-	// congestionPollInterval is how often paused producers are checked for deadlines and stalled followers.
+	// congestionPollInterval is how often paused producers are checked for deadlines and stalled
+	// followers.
 	congestionPollInterval = 50 * time.Millisecond
 )
 
@@ -46,7 +47,7 @@ type catchUp struct {
 	until task.Instant // the follower counts as stalled from then on
 
 	reads      int          // pending disk reads of the leader that the follower waits for
-	readsUntil task.Instant // producers stop waiting for those reads then
+	readsUntil task.Instant // when producers stop waiting for those reads
 }
 
 // pausedProducer is a connection that waits for one partition.
@@ -155,7 +156,7 @@ func (p *Partition) isCongested() bool {
 			if m.backpressure.catchUps[id].debt > window && p.isCatchingUp(id, f) {
 				return true
 			}
-		case now.Sub(f.lastFetchTime) > stallTimeout: // stalled
+		case now.Sub(f.lastFetchTime) > stallTimeout: // the follower has stalled
 		case f.backlog.bytes > window, now.Sub(f.lastCaughtUpTime) > stallTimeout:
 			return true
 		}

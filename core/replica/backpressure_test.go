@@ -25,8 +25,8 @@ type wideLeader struct {
 	loop       *task.Loop
 	replicas   *replica.Manager
 	altered    []*protocol.AlterPartitionRequest
-	paused     int // producers
-	batchBytes int // that a batch counts for
+	paused     int // number of paused producers
+	batchBytes int // bytes charged per batch
 }
 
 const (

@@ -9,33 +9,34 @@ import (
 	"barnabas/core/task"
 )
 
-// changeLog is which partitions changed here and were not spoken of yet. They are, a little later: in a line for what this broker
-// is to them then, and one for their replicas in sync, however many there are. A start, or the end of another broker,
-// changes thousands at once.
+// changeLog collects partition changes and logs them in batches: one line per role and one for ISR
+// changes, regardless of the number of partitions. A startup or a broker failure changes thousands
+// at once.
 type changeLog struct {
 	manager    *Manager
 	changed    []*Partition
-	removed    changeLine   // partitions that were moved to other brokers
-	lastFlush  task.Instant // when there were some last
+	removed    changeLine // partitions reassigned to other brokers
+	lastFlush  task.Instant
 	hasFlushed bool
 }
 
-// unloggedChange is what is to be said of a partition.
+// unloggedChange holds a partition's changes that have not been logged yet.
 type unloggedChange struct {
 	listed      bool
-	roleChanged bool    // it has another leader, or epoch
-	previousISR []int32 // the replicas in sync that were spoken of last; nil: they did not change
+	roleChanged bool    // the leader or leader epoch changed
+	previousISR []int32 // the ISR before the change, or nil if it is unchanged
 }
 
-// maxPartitionsPerLine are named in a line, and the others counted. After a change it takes changeLogDelay until it is said, so that what
-// happens together is said together, and from then on changeLogInterval.
+// A line names at most maxPartitionsPerLine partitions and counts the rest. A change is logged
+// after changeLogDelay, so that related changes share a line, and flushes are at least
+// changeLogInterval apart.
 const (
 	maxPartitionsPerLine = 5
 	changeLogDelay       = 200 * time.Millisecond
 	changeLogInterval    = 5 * time.Second
 )
 
-// add notes a change of the partition.
+// add queues the partition for logging and returns its pending changes.
 func (n *changeLog) add(p *Partition) *unloggedChange {
 	if p.unlogged.listed {
 		return &p.unlogged
@@ -46,7 +47,7 @@ func (n *changeLog) add(p *Partition) *unloggedChange {
 	return &p.unlogged
 }
 
-// scheduleFlush has it said soon what changes from now on.
+// scheduleFlush schedules a flush unless one is already pending.
 func (n *changeLog) scheduleFlush() {
 	if len(n.changed)+len(n.removed.partitions) > 0 {
 		return
@@ -58,16 +59,16 @@ func (n *changeLog) scheduleFlush() {
 	n.manager.env.Loop.At(at, n.flush)
 }
 
-// addRemoved notes that a partition is on other brokers now.
+// addRemoved records that a partition was reassigned to other brokers.
 func (n *changeLog) addRemoved(p *Partition, replicas []int32) {
 	n.scheduleFlush()
 	n.removed.add(p, "on %d", replicas)
 }
 
-// logRoleChange has it said what this broker is to the partition now.
+// logRoleChange queues a log entry for the partition's new role.
 func (p *Partition) logRoleChange() { p.manager.changeLog.add(p).roleChanged = true }
 
-// logISRChange has it said which replicas are in sync now, if these are others.
+// logISRChange queues a log entry if the ISR has changed.
 func (p *Partition) logISRChange(before []int32) {
 	if before == nil || slices.Equal(before, p.isr) {
 		return
@@ -77,7 +78,7 @@ func (p *Partition) logISRChange(before []int32) {
 	}
 }
 
-// flush says it.
+// flush logs the pending changes.
 func (n *changeLog) flush() {
 	n.hasFlushed, n.lastFlush = true, n.manager.env.Loop.Now()
 	var leads, follows, leaderless, inSync changeLine
@@ -85,7 +86,7 @@ func (n *changeLog) flush() {
 		u := p.unlogged
 		n.changed[i], p.unlogged = nil, unloggedChange{}
 		if n.manager.byNumber.At(p.Log.Number) != p {
-			continue // dropped meanwhile
+			continue // dropped in the meantime
 		}
 		switch {
 		case !u.roleChanged:
@@ -109,7 +110,7 @@ func (n *changeLog) flush() {
 	n.removed = changeLine{}
 }
 
-// changeLine is what happened alike to some partitions.
+// changeLine lists the partitions with one kind of change.
 type changeLine struct {
 	partitions []string
 	omitted    int

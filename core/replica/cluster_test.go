@@ -20,38 +20,38 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// cluster is brokers of a simulated world that hold one partition. Its metadata is written by the story.
+// cluster is a set of simulated brokers with one partition. The test script writes its metadata.
 type cluster struct {
 	*simworld.World
-	verbose   bool // what brokers say of partitions is heard
+	verbose   bool // include the brokers' partition log lines in the output
 	brokers   []*broker
 	client    *simworld.Machine
 	env       env.Env // of the client
 	log       [][]byte
 	image     metadata.Image
 	topic     protocol.UUID
-	sent      int      // produces so far, for their names
-	events    []string // what happened since the last command
-	violation string   // an invariant that did not hold
+	sent      int      // produce requests so far, used to name them
+	events    []string // since the last command
+	violation string   // the violated invariant, if any
 }
 
-// broker is one machine and what runs on it.
+// broker is one machine and its process.
 type broker struct {
 	cluster           *cluster
 	id                int32
 	machine           *simworld.Machine
 	settings          *config.Settings
 	process           *node
-	incarnations      int // processes so far
+	incarnations      int // processes started so far
 	ready             bool
 	metadataArrival   task.Instant  // when the newest metadata arrives
-	lastHighWatermark record.Offset // the high watermark last seen, in one process and epoch
+	lastHighWatermark record.Offset // within one process and leader epoch
 	epoch             record.LeaderEpoch
 }
 
 const topicName = "t"
 
-// newCluster starts count brokers that are all replicas, and in sync, of a partition without a leader.
+// newCluster starts count brokers as the in-sync replicas of a leaderless partition.
 func newCluster(count int, minISR string, topic map[string]string) *cluster {
 	c := &cluster{World: simworld.New(env.NewRandom(7, 7)), topic: protocol.UUID{1, 2, 3}}
 	c.Network.DialTimeout = 50 * time.Millisecond
@@ -110,7 +110,7 @@ func (c *cluster) logEvent(format string, args ...any) {
 	c.events = append(c.events, fmt.Sprintf(format, args...))
 }
 
-// append writes one batch of metadata, which every broker that is up learns at once.
+// append writes one metadata batch and publishes it to all running brokers.
 func (c *cluster) append(records ...protocol.Record) {
 	b := record.NewBuilder(nil, 0, 1)
 	for _, r := range records {
@@ -134,14 +134,14 @@ func (c *cluster) append(records ...protocol.Record) {
 
 func (c *cluster) partition() *metadata.Partition { return c.image.Partition(c.topic, 0) }
 
-// change changes the partition's leader (-2: not) and its ISR (nil: not).
+// change sets the partition's leader (unless it is -2) and its ISR (unless it is nil).
 func (c *cluster) change(leader int32, isr []int32) {
 	change := protocol.NewPartitionChangeRecord()
 	change.TopicId, change.PartitionId, change.Leader, change.Isr = c.topic, 0, leader, isr
 	c.append(protocol.Record{Message: change, Version: 1})
 }
 
-// start starts a process on the machine and registers it, which ends the leadership of the one before.
+// start starts and registers a process, which ends the previous process's leadership.
 func (b *broker) start() {
 	e := b.machine.Start()
 	e.Clock, e.Probe, e.Talk = clock{e.Loop}, probe{b}, logger{b}
@@ -149,7 +149,7 @@ func (b *broker) start() {
 	b.process = openNode(e, b.settings, b.address(), b.register)
 }
 
-// incarnation names the present process.
+// incarnation returns the ID of the current process.
 func (b *broker) incarnation() protocol.UUID { return protocol.UUID{byte(b.id), byte(b.incarnations)} }
 
 func (b *broker) register() {
@@ -169,13 +169,13 @@ func (b *broker) register() {
 
 func (b *broker) publish(batch []byte) {
 	process, incarnation := b.process, b.incarnation()
-	b.metadataArrival = max(b.metadataArrival, b.cluster.Kernel.Now()) + 1 // in order
+	b.metadataArrival = max(b.metadataArrival, b.cluster.Kernel.Now()) + 1 // keeps batches in order
 	b.machine.Node.Deliver(b.metadataArrival, kernel.KindControl, false, 0, kernel.Call(func() {
 		process.publish(batch, incarnation)
 	}))
 }
 
-// crash ends the process, and with power what the machine has not synced.
+// crash kills the process. With power set, unsynced data is lost too.
 func (b *broker) crash(power bool) {
 	b.machine.Crash(power)
 	b.ready, b.process = false, nil
@@ -190,7 +190,7 @@ func (b *broker) partition() *replica.Partition {
 	return b.process.replicas.Find(b.cluster.topic, 0)
 }
 
-// checkInvariants holds the ends of a replica against each other after every step of its broker.
+// checkInvariants checks the order of a replica's offsets after each step of its broker.
 func (c *cluster) checkInvariants(n *kernel.Node) {
 	if n == c.client.Node {
 		return
@@ -213,7 +213,7 @@ func (c *cluster) checkInvariants(n *kernel.Node) {
 	b.lastHighWatermark, b.epoch = high, epoch
 }
 
-// send sends a request over a connection of its own, so that no request waits for another.
+// send sends a request on a new connection, so that requests do not block each other.
 func (c *cluster) send(to int32, m protocol.Message, version int16, done func(protocol.Message, error)) {
 	address := c.brokers[to-1].address()
 	c.client.Node.Deliver(c.Kernel.Now(), kernel.KindControl, false, 0, kernel.Call(func() {
@@ -230,7 +230,7 @@ func (c *cluster) send(to int32, m protocol.Message, version int16, done func(pr
 	}))
 }
 
-// probe hears of cuts: how many there were is part of some stories.
+// probe reports truncations, which some scripts expect in their output.
 type probe struct{ b *broker }
 
 func (p probe) Chance(env.BuggifyPoint) bool { return false }
@@ -252,12 +252,12 @@ func (t logger) Say(line string) {
 
 func (t logger) Fail(reason error) { t.b.cluster.logEvent("%d fails: %v", t.b.id, reason) }
 
-// clock begins at 0, as the timestamps of the stories do.
+// clock starts at 0, like the timestamps in the scripts.
 type clock struct{ loop *task.Loop }
 
 func (c clock) Wall() env.Timestamp { return env.Timestamp(c.loop.Now() / 1e6) }
 
-// values returns the records of batches, in order.
+// values returns the record values of the batches, in order.
 func values(batches []byte) (all []string) {
 	for len(batches) > 0 {
 		h, err := record.Check(batches)

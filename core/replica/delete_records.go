@@ -10,12 +10,13 @@ import (
 	"barnabas/core/storage"
 )
 
-// ToHighWatermark asks DeleteRecords for everything that is committed.
+// ToHighWatermark makes DeleteRecords delete all committed records.
 const ToHighWatermark record.Offset = -1
 
-// DeleteRecords moves the start of a log that is led here to the offset, if it is not there yet, and returns the offset:
-// of ToHighWatermark, what that is. The records are gone for clients at once, but for good only when AwaitDeleted says so.
-// Errors: NOT_LEADER_OR_FOLLOWER; OFFSET_OUT_OF_RANGE above the high watermark; KAFKA_STORAGE_ERROR.
+// DeleteRecords advances the leader's log start offset to the given offset and returns that offset,
+// with ToHighWatermark resolved. Clients stop seeing the records immediately, but the deletion is
+// permanent only when AwaitDeleted completes. Errors: NOT_LEADER_OR_FOLLOWER; OFFSET_OUT_OF_RANGE
+// above the high watermark; KAFKA_STORAGE_ERROR.
 func (p *Partition) DeleteRecords(to record.Offset) (record.Offset, error) {
 	if p.role != roleLeader {
 		return -1, protocol.ErrNotLeaderOrFollower
@@ -43,9 +44,9 @@ func (p *Partition) DeleteRecords(to record.Offset) (record.Offset, error) {
 	return to, nil
 }
 
-// LowWatermark returns the offset below which no live replica holds a record any more, also after a crash of all of them;
-// -1 while one has not said where its log starts. An in-sync replica counts even while its broker is fenced, as it is right after a restart: it may
-// be the next leader. Requires: this broker leads.
+// LowWatermark returns the minimum durable log start offset of the live replicas, or -1 while one
+// has not reported its own. An ISR member counts even while fenced, as it is just after a restart,
+// because it may become the next leader. Requires: this broker is the leader.
 func (p *Partition) LowWatermark() record.Offset {
 	low := p.Log.DurableStart()
 	if mutant.On(mutant.DeletionOfLeaderAlone) {
@@ -60,9 +61,9 @@ func (p *Partition) LowWatermark() record.Offset {
 	return low
 }
 
-// AwaitDeleted has done called when the low watermark has reached the offset: at once, or later. done gets
-// NOT_LEADER_OR_FOLLOWER when this broker stops leading before, KAFKA_STORAGE_ERROR when its log directory fails. The
-// returned wait may be given up.
+// AwaitDeleted calls done, possibly immediately, when the low watermark reaches the offset. done
+// gets NOT_LEADER_OR_FOLLOWER if this broker loses leadership first, and KAFKA_STORAGE_ERROR if its
+// log directory fails. The returned wait can be canceled.
 func (p *Partition) AwaitDeleted(to record.Offset, done func(error)) *Wait {
 	if p.LowWatermark() >= to {
 		done(nil)
@@ -74,14 +75,15 @@ func (p *Partition) AwaitDeleted(to record.Offset, done func(error)) *Wait {
 	return w
 }
 
-// completeDeleteWaits ends the waits that the low watermark has reached.
+// completeDeleteWaits completes the waits that the low watermark has reached.
 func (p *Partition) completeDeleteWaits() {
 	if p.role == roleLeader && p.deleteWaits.hasWaits() {
 		p.deleteWaits.completeUpTo(p.LowWatermark())
 	}
 }
 
-// recheckDeleteWaits looks again at every wait for a low watermark: a replica that is down does not count.
+// recheckDeleteWaits reevaluates all waits for a low watermark, because a replica that has gone
+// down no longer holds it back.
 func (m *Manager) recheckDeleteWaits() {
 	for _, number := range slices.Clone(m.deleting.Keys()) {
 		p := m.deleting.At(number)

@@ -1,12 +1,18 @@
-// Package replica decides what is committed: leaders, followers, in-sync replicas, high watermarks.
+// Package replica implements partition replication: leaders, followers, the ISR and high
+// watermarks. Manager corresponds to Kafka's ReplicaManager.
 //
-// A Partition is one replica of a partition on this broker. As a leader it counts its followers by the stable ends they
-// report and itself by its own (rules S2, S3):
+// A Partition is this broker's replica of one partition. A leader tracks its own durable end offset
+// and those that its followers report (rules S2, S3):
 //
-//	high watermark = least stable end over the maximal ISR, while the ISR has min.insync.replicas members
+//	high watermark = minimum durable end offset in the maximal ISR
 //
-// As a follower it is fed by a fetcher, one task per leading broker, which asks at the stable end, appends what comes, and
-// asks again when a commit has made it stable. Truncation is by leader epoch (KIP-101, KIP-279), never by high watermark.
+// The high watermark advances only while the ISR has min.insync.replicas members. See isr.go for
+// ISR changes and backpressure.go for the pacing of producers.
 //
-// Requests that wait are parked here as plain rows: produces by the end they wait for, fetches as watchers.
+// Followers are fed by one fetcher task per leader broker (fetcher*.go). It fetches at the durable
+// end offset, appends the records, and fetches again once they are durable. Truncation uses leader
+// epochs (KIP-101, KIP-279), never the high watermark.
+//
+// Delayed requests, which Kafka keeps in a purgatory, wait on the partition (waiters.go): produces
+// in queues ordered by offset, and fetches as watchers.
 package replica

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/storage"
 )
 
-// Whoever asks first whether a batch fits is told the same as whoever appends it: a code of Kafka's, or to wait.
+// CheckAppend and Append return the same errors: a Kafka error code, or storage.ErrBusy.
 func TestAppendErrorsHaveCodes(t *testing.T) {
 	for _, c := range []struct{ from, want error }{
 		{nil, nil},

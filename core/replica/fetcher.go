@@ -7,29 +7,31 @@ import (
 	"barnabas/core/wire"
 )
 
-// fetchVersion is the Fetch version between brokers: topic ids, replica state, high watermark (KIP-1166).
+// fetchVersion is the inter-broker Fetch version, which has topic IDs, the replica state and the
+// high watermark (KIP-1166).
 const fetchVersion = 18
 
-// fetcher copies from one leading broker everything that this broker follows there. It does so in a fetch session (KIP-227): a request names
-// only the partitions of which it asks something else than before, and costs nothing for the others, however many they are.
+// fetcher replicates all partitions that this broker follows from one leader broker. It uses an
+// incremental fetch session (KIP-227): a request lists only the partitions whose fetch parameters
+// have changed, so idle partitions cost nothing.
 type fetcher struct {
 	manager *Manager
 	leader  int32
-	wake    *task.Signal // something may be fetchable: a new partition, or a commit that moved a stable end
+	wake    *task.Signal // raised when a partition is added or a durable end offset advances
 	peer    *wire.Peer
-	address string // that the peer is at
+	address string // of peer
 
-	sessionID          int32        // that the leader has, or had; 0: none
-	sessionEpoch       int32        // of the next request; 0: it names everything, and begins a session
-	sessionSize        int          // how many partitions the session has
-	dirty              []*Partition // of which the next request may ask something else
-	forgotten          []Key        // that the session has, and that are not asked for any more
+	sessionID          int32        // 0 if there is no session
+	sessionEpoch       int32        // of the next request; 0 requests a full fetch and a new session
+	sessionSize        int          // number of partitions in the session
+	dirty              []*Partition // partitions whose fetch parameters may have changed
+	forgotten          []Key        // partitions to remove from the session
 	delayed            []delayedPartition
-	awaitsJournalSpace bool // a partition rests because the journal was busy, and onJournalSpace will be called
-	requestsISRLeave   bool // the last request has rows of replicas that ask to leave the in-sync ones
+	awaitsJournalSpace bool // a partition is delayed by a full journal, and onJournalSpace is registered
+	requestsISRLeave   bool // a replica in the last request asks to leave the ISR
 }
 
-// fetcherOf returns the fetcher for the leading broker, started if there was none.
+// fetcherOf returns the fetcher for a leader broker, starting one if necessary.
 func (m *Manager) fetcherOf(leader int32) *fetcher {
 	f, ok := m.fetchers.Get(leader)
 	if !ok {
@@ -40,8 +42,8 @@ func (m *Manager) fetcherOf(leader int32) *fetcher {
 	return f
 }
 
-// run asks, appends, waits until what it appended is stable, and asks again, until the manager stops: then it neither appends
-// nor cuts any more, since a log directory that is closing takes no entries.
+// run fetches, appends and waits for durability in a loop. Once the manager has stopped it neither
+// appends nor truncates, because a closing log directory accepts no writes.
 func (f *fetcher) run(t *task.Task) {
 	for !f.manager.stopped {
 		f.resumeDelayed()
@@ -52,7 +54,7 @@ func (f *fetcher) run(t *task.Task) {
 				until = f.manager.after(0)
 			}
 			if durable {
-				f.requestFullFetch() // nothing is followed there now, and the leader was not told
+				f.requestFullFetch() // the session is empty, but the leader has not been told
 			}
 			f.wake.Wait(t, until)
 			continue
@@ -65,7 +67,7 @@ func (f *fetcher) run(t *task.Task) {
 		}
 		reply, err := peer.Send(request, fetchVersion, f.manager.options.RequestTimeout).Wait(t)
 		if err != nil {
-			f.requestFullFetch() // nobody knows whether the leader has counted the request
+			f.requestFullFetch() // the leader may or may not have advanced the session epoch
 			t.Sleep(f.manager.after(f.manager.options.FetchBackoff))
 			continue
 		}
@@ -86,13 +88,13 @@ func (f *fetcher) run(t *task.Task) {
 	}
 }
 
-// leaderPeer returns the way to the leader, or nil if nobody knows where it is.
+// leaderPeer returns the connection to the leader, or nil if its address is unknown.
 func (f *fetcher) leaderPeer() *wire.Peer {
 	address, known := f.manager.options.AddressOf(f.leader)
 	if !known {
 		return nil
 	}
-	if f.peer != nil && f.address != address { // the broker came back elsewhere
+	if f.peer != nil && f.address != address { // the broker has restarted at another address
 		f.peer.Close()
 		f.peer = nil
 	}

@@ -10,7 +10,7 @@ import (
 	"barnabas/core/storage"
 )
 
-// handleResponse applies an answer, partition by partition.
+// handleResponse applies a fetch response to each of its partitions.
 func (f *fetcher) handleResponse(response *protocol.FetchResponse) {
 	for i := range response.Responses {
 		topic := &response.Responses[i]
@@ -31,14 +31,16 @@ func (f *fetcher) handleResponse(response *protocol.FetchResponse) {
 	}
 }
 
-// expectsResponseFrom says whether an answer for the partition counts: only if the replica is still as it was when it asked (KAFKA-18991, KAFKA-13207).
+// expectsResponseFrom reports whether a response still applies: the replica must be unchanged since
+// the request (KAFKA-18991, KAFKA-13207).
 func (p *Partition) expectsResponseFrom(f *fetcher) bool {
 	a := &p.fetchState
 	return a.fetcher == f && a.inSession && !a.leavingISR && p.role == roleFollower && int32(p.epoch) == a.lastSent.CurrentLeaderEpoch &&
 		int64(p.Log.End()) == a.lastSent.FetchOffset
 }
 
-// handleFetchedPartition applies what a leader answered for one partition, and says whether to wait before asking for it again.
+// handleFetchedPartition applies one partition of a response, and reports whether to back off
+// before fetching it again.
 func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (backOff bool) {
 	probe := p.manager.env.Probe
 	switch {
@@ -47,7 +49,8 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 	case row.ErrorCode != protocol.ErrNone:
 		return true
 	case row.DivergingEpoch.EndOffset >= 0 && row.DivergingEpoch.Epoch >= 0:
-		// Our own end of the largest epoch that the leader knows too, or the leader's end of it, whichever is less (KIP-279).
+		// Truncate to the smaller of the local and the leader's end offset of the diverging epoch
+		// (KIP-279).
 		epoch, end := p.Log.Epochs().EndOf(record.LeaderEpoch(row.DivergingEpoch.Epoch), p.Log.End())
 		if mutant.On(mutant.LeadersEndAlone) {
 			end = p.Log.End()
@@ -69,7 +72,7 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 		p.diskFull = errors.Is(err, storage.ErrFull)
 		p.fetchState.journalBusy = errors.Is(err, storage.ErrBusy)
 		if err != nil {
-			if !lacked && !p.fetchState.journalBusy { // the disk stays full for long
+			if !lacked && !p.fetchState.journalBusy { // a full disk is logged only once
 				p.manager.env.Talk.Say("replica of " + p.Log.Name + ": " + err.Error())
 			}
 			return !p.wantsToLeaveISR()
@@ -86,14 +89,15 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 	return false
 }
 
-// updateFollowerHighWatermark moves the high watermark as far as this replica has what the leader said is committed. The leader says so once.
+// updateFollowerHighWatermark advances the high watermark to the leader's, capped at the durable
+// end offset. It runs again after each sync, because the leader sends each value only once.
 func (p *Partition) updateFollowerHighWatermark() {
 	if hw := min(p.fetchState.leaderHighWatermark, p.Log.DurableEnd()); hw > p.highWatermark {
 		p.setHighWatermark(hw)
 	}
 }
 
-// dropFutureEpochs leaves out batches of an epoch above the one we fetched in (rule S8).
+// dropFutureEpochs drops the batches whose leader epoch is above that of the fetch (rule S8).
 func (p *Partition) dropFutureEpochs(batches []byte) []byte {
 	for at := 0; at < len(batches); {
 		h, err := record.ParseHeader(batches[at:])
@@ -105,7 +109,8 @@ func (p *Partition) dropFutureEpochs(batches []byte) []byte {
 	return batches
 }
 
-// handleOutOfRange handles a leader whose log does not hold our end: ours is empty of it, or beyond it.
+// handleOutOfRange handles OFFSET_OUT_OF_RANGE. If the local log ends below the leader's start, it
+// restarts there. Otherwise the fetcher backs off.
 func (p *Partition) handleOutOfRange(leaderStart record.Offset) (backOff bool) {
 	if leaderStart > p.Log.End() {
 		p.Log.Reset(leaderStart)

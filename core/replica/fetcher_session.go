@@ -12,19 +12,22 @@ import (
 	"barnabas/core/wire"
 )
 
-// fetchState is how a replica stands in the fetches to its leader.
+// fetchState is a follower replica's state in its fetcher's session.
 type fetchState struct {
-	fetcher             *fetcher                // nil: it follows nobody
-	isDirty             bool                    // the next request may ask something else of it
-	inSession           bool                    // the leader knows its row
-	isDelayed           bool                    // it is left out for a while
-	journalBusy         bool                    // the journal had no room for the last response, so the rest ends when it has
-	leavingISR          bool                    // the row says that the replica lacks something; what comes is not for it
-	lastSent            protocol.FetchPartition // as it was named last
-	leaderHighWatermark record.Offset           // the leader's high watermark, as it was told last; this replica may have less
+	fetcher   *fetcher // nil unless the replica is a follower
+	isDirty   bool     // its fetch parameters may have changed
+	inSession bool     // the leader's session contains it
+	isDelayed bool     // it is temporarily excluded from fetches
+	// the journal was full for the last response; the delay ends when it has space
+	journalBusy bool
+	// it fetches below the high watermark to leave the ISR, and ignores the response
+	leavingISR          bool
+	lastSent            protocol.FetchPartition
+	leaderHighWatermark record.Offset // as last received; may exceed this replica's log end
 }
 
-// delayedPartition is a partition that is left out until then, since it could not be fetched, or was copied too fast.
+// delayedPartition is a partition that is not fetched until the given time, because of an error or
+// throttling.
 type delayedPartition struct {
 	partition *Partition
 	until     task.Instant
@@ -36,8 +39,8 @@ func (p *Partition) startFollowing(f *fetcher) {
 	f.wake.Raise()
 }
 
-// stopFollowing has the fetcher from the partition's leader go on without it: it may be waiting until this log is stable, and nobody else
-// would tell it that it need not.
+// stopFollowing removes the partition from its fetcher. It also wakes the fetcher, which may be
+// waiting for this log to become durable.
 func (p *Partition) stopFollowing() {
 	if f := p.fetchState.fetcher; f != nil {
 		f.removeFromSession(p)
@@ -46,7 +49,8 @@ func (p *Partition) stopFollowing() {
 	}
 }
 
-// markFetchDirty has the next request look at what it asks of the partition. Call it when anything changed that a row says.
+// markFetchDirty makes the next request recompute the partition's fetch parameters. Call it
+// whenever one of them may have changed.
 func (p *Partition) markFetchDirty() {
 	if f := p.fetchState.fetcher; f != nil && !p.fetchState.isDirty && !p.fetchState.isDelayed {
 		p.fetchState.isDirty = true
@@ -54,7 +58,7 @@ func (p *Partition) markFetchDirty() {
 	}
 }
 
-// removeFromSession has the session go on without the partition.
+// removeFromSession removes the partition from the fetch session.
 func (f *fetcher) removeFromSession(p *Partition) {
 	if p.fetchState.inSession {
 		p.fetchState.inSession = false
@@ -63,7 +67,7 @@ func (f *fetcher) removeFromSession(p *Partition) {
 	}
 }
 
-// delay leaves a partition out until then. The others are fetched meanwhile.
+// delay excludes a partition from fetches until the given time. Other partitions are unaffected.
 func (f *fetcher) delay(p *Partition, until task.Instant) {
 	f.removeFromSession(p)
 	p.fetchState.isDelayed = true
@@ -71,7 +75,7 @@ func (f *fetcher) delay(p *Partition, until task.Instant) {
 	f.delayed = slices.Insert(f.delayed, at, delayedPartition{p, until})
 }
 
-// resumeDelayed has those partitions asked for again that have rested.
+// resumeDelayed resumes the partitions whose delay has expired.
 func (f *fetcher) resumeDelayed() {
 	for len(f.delayed) > 0 && f.delayed[0].until <= f.manager.env.Loop.Now() {
 		p := f.delayed[0].partition
@@ -83,7 +87,7 @@ func (f *fetcher) resumeDelayed() {
 	}
 }
 
-// awaitJournalSpace ends the partition's rest early if it only waits for room in the journal.
+// awaitJournalSpace ends the partition's delay early if it is only waiting for journal space.
 func (f *fetcher) awaitJournalSpace(p *Partition) {
 	if p.fetchState.journalBusy && !f.awaitsJournalSpace {
 		f.awaitsJournalSpace = true
@@ -112,17 +116,18 @@ func (f *fetcher) nextResume() task.Instant {
 	return f.delayed[0].until
 }
 
-// requestFullFetch has the next request name everything, and begin a session.
+// requestFullFetch makes the next request a full fetch that creates a new session.
 func (f *fetcher) requestFullFetch() { f.sessionEpoch = 0 }
 
-// updateSession takes over what an answer says of the session, and says whether the request was served.
+// updateSession updates the session ID and epoch from a response. It returns false if the fetcher
+// should back off.
 func (f *fetcher) updateSession(response *protocol.FetchResponse) bool {
 	switch {
 	case response.ErrorCode != protocol.ErrNone:
 		began := f.sessionEpoch == 0
 		f.sessionID, f.sessionEpoch = 0, 0
-		return !began // one that the leader does not know any more begins anew at once
-	case response.SessionId == 0: // there is no room for one
+		return !began // an evicted session is recreated immediately
+	case response.SessionId == 0: // the leader's session cache is full
 		f.sessionID, f.sessionEpoch = 0, 0
 	case f.sessionEpoch == 1<<31-1:
 		f.sessionEpoch = 1
@@ -133,8 +138,8 @@ func (f *fetcher) updateSession(response *protocol.FetchResponse) bool {
 	return true
 }
 
-// buildRequest returns what to ask, unless something is not stable yet: a follower asks at its stable end (rule S2), and says where its log
-// starts, so it does not ask while a commit with either is still under way.
+// buildRequest returns the next request, or false while a log's end or start offset is not durable
+// yet. A follower reports only durable offsets (rule S2).
 func (f *fetcher) buildRequest() (request *protocol.FetchRequest, durable bool) {
 	if f.sessionEpoch == 0 {
 		f.resetSession()
@@ -155,11 +160,13 @@ func (f *fetcher) buildRequest() (request *protocol.FetchRequest, durable bool) 
 	return request, true
 }
 
-// shortFetchWaitMs bounds how long the leader parks a fetch while other partitions wait for the next one.
+// shortFetchWaitMs bounds how long the leader parks a fetch while other partitions wait for the
+// next one.
 const shortFetchWaitMs = 20
 
-// addSessionChanges adds as many changes of the session as fit into one request (rule T7), and reports whether
-// all did. The others are first in the next request. Without a session the partitions take turns.
+// addSessionChanges adds as many changes of the session as fit into one request (rule T7), and
+// reports whether all did. The others are first in the next request. Without a session the
+// partitions take turns.
 func (f *fetcher) addSessionChanges(request *protocol.FetchRequest) (isComplete bool) {
 	const rowMax = 2 // elements: a topic and a partition
 	room := wire.ElementsMax(f.manager.env.Limits, protocol.KeyFetch, f.manager.options.FrameBytesMax)
@@ -188,7 +195,7 @@ func (f *fetcher) addSessionChanges(request *protocol.FetchRequest) (isComplete 
 	return len(touched)+len(f.forgotten) == 0
 }
 
-// resetSession has everything named again.
+// resetSession marks all partitions for inclusion in a full fetch.
 func (f *fetcher) resetSession() {
 	f.sessionSize, f.forgotten = 0, nil
 	for _, p := range f.manager.byNumber.All {
@@ -218,7 +225,8 @@ func (f *fetcher) newRequest() *protocol.FetchRequest {
 	return request
 }
 
-// addPartition adds the partition's row to the request, unless the leader knows it, and returns how many elements it added.
+// addPartition adds the partition to the request unless the session already has the same
+// parameters, and returns the number of array elements added.
 func (f *fetcher) addPartition(request *protocol.FetchRequest, p *Partition) (elements int) {
 	row := protocol.NewFetchPartition()
 	row.Partition, row.CurrentLeaderEpoch, row.FetchOffset = p.ID, int32(p.epoch), int64(p.fetchOffset())
@@ -227,9 +235,9 @@ func (f *fetcher) addPartition(request *protocol.FetchRequest, p *Partition) (el
 	if p.fetchState.leavingISR = p.wantsToLeaveISR(); p.fetchState.leavingISR {
 		row.FetchOffset = int64(p.highWatermark - 1)
 		f.requestsISRLeave = true
-		p.markFetchDirty() // it stays so until this replica is out of sync
+		p.markFetchDirty() // repeat until this replica is out of the ISR
 	}
-	if p.fetchState.leavingISR || p.diskFull { // one batch is enough to see whether that is over
+	if p.fetchState.leavingISR || p.diskFull { // one batch is enough to see whether the condition persists
 		row.PartitionMaxBytes = 1
 	}
 	if p.fetchState.inSession && row == p.fetchState.lastSent {

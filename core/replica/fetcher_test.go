@@ -17,13 +17,13 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// A follower asks its leader for the next records when what it has is stable. If one of its partitions is moved away before that, the others are
-// followed all the same.
+// A follower fetches again only when its logs are durable. If a partition is reassigned away during
+// that wait, the others must still be fetched.
 func TestAPartitionThatLeavesDoesNotStopTheOthers(t *testing.T) {
 	machine := simworld.New(env.NewRandom(3, 4)).Add(simdisk.Plain(simdisk.Ordered))
 	e := machine.Start()
 	s := settings(map[string]string{"journal.segment.bytes": "65536", "message.max.bytes": "16384", "journal.commit.max.bytes": "16384"})
-	asked := 0 // how often the fetcher wanted to reach the leader
+	asked := 0 // connection attempts of the fetcher
 	var replicas *replica.Manager
 	e.Loop.Go("open", func(task *task.Task) {
 		directory, err := storage.Open(task, e, core.StorageOptions(core.Options{Settings: s, Dir: "data"}))

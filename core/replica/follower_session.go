@@ -5,45 +5,46 @@ import (
 	"barnabas/core/task"
 )
 
-// Session is a follower's fetch session (KIP-227), as the leader counts it. Each of its fetches is one of all its partitions, also of
-// those that it does not name: they are fetched at the offset at which the follower named them last (rule S2). Partitions are not told of
-// such a fetch. They look when it matters.
+// Session is the leader's view of a follower's fetch session (KIP-227). Each incremental fetch
+// counts for all partitions of the session, at the offsets that the follower last sent (rule S2).
+// Omitted partitions are not notified; they consult the session when needed.
 type Session struct {
 	manager       *Manager
 	follower      int32
 	brokerEpoch   int64
-	lastFetchTime task.Instant // when the last fetch came
+	lastFetchTime task.Instant
 }
 
-// NewSession returns the session of a broker's process, which fetches now.
+// NewSession returns a session for a broker incarnation, and records its first fetch.
 func (m *Manager) NewSession(follower int32, brokerEpoch int64) *Session {
 	s := &Session{manager: m, follower: follower, brokerEpoch: brokerEpoch}
 	s.Fetched()
 	return s
 }
 
-// Fetched notes a fetch. Those of a former process do not count (rule S18).
+// Fetched records a fetch, unless it has a stale broker epoch (rule S18).
 func (s *Session) Fetched() {
 	if known := s.manager.options.BrokerEpochOf; known == nil || s.brokerEpoch >= known(s.follower) {
 		s.lastFetchTime = s.manager.env.Loop.Now()
 	}
 }
 
-// AddToSession has each fetch of the session count for this partition, until the follower leaves it out. It follows FollowerFetched.
+// AddToSession makes every fetch of the session count for this partition. Call it after
+// FollowerFetched.
 func (p *Partition) AddToSession(s *Session) {
 	if f := p.followers.At(s.follower); f != nil {
 		f.session = s
 	}
 }
 
-// RemoveFromSession is told that the session goes on without the partition.
+// RemoveFromSession undoes AddToSession.
 func (p *Partition) RemoveFromSession(s *Session) {
 	if f := p.followers.At(s.follower); f != nil && f.session == s {
 		f.lastCaughtUpTime, f.session = p.lastCaughtUp(f), nil
 	}
 }
 
-// lastCaughtUp returns when the follower last had everything that was there.
+// lastCaughtUp returns when the follower last had the leader's whole log.
 func (p *Partition) lastCaughtUp(f *follower) task.Instant {
 	if mutant.On(mutant.UnnamedIsSilent) {
 		return f.lastCaughtUpTime
@@ -54,7 +55,8 @@ func (p *Partition) lastCaughtUp(f *follower) task.Instant {
 	return f.lastCaughtUpTime
 }
 
-// updateCaughtUpTimes notes, before the log grows, until when the followers had everything.
+// updateCaughtUpTimes credits caught-up followers with their session's latest fetch. Call it before
+// an append.
 func (p *Partition) updateCaughtUpTimes() {
 	if p.appendedInStep {
 		return

@@ -13,29 +13,29 @@ import (
 	"barnabas/core/wire"
 )
 
-// A leader watches which followers keep up, and asks the controller to change the in-sync replicas (KIP-497). From the moment in
-// which it asks for a replica to be added, it lets nothing be committed without that replica: the controller may have agreed, and may
-// elect it, before this leader hears of it. So the high watermark is that of the maximal ISR: the one that is known to be committed,
-// and all that were asked for since (rule S3).
+// A leader tracks its followers' progress and asks the controller to change the ISR (KIP-497). Once
+// it has asked to add a replica, it commits nothing without that replica: the controller may accept
+// the change and elect the replica before the leader learns of it. The high watermark is therefore
+// computed over the maximal ISR, which is the committed ISR plus all pending additions (rule S3).
 
-// isrState is what a leader knows of the in-sync replicas beyond the committed ones.
+// isrState is a leader's state for pending ISR changes.
 type isrState struct {
 	partitionEpoch int32
-	joining        []int32 // replicas that the controller was asked to add, and may have
-	changeQueued   bool    // the partition is among those to ask for
+	joining        []int32 // requested additions that the controller may have accepted
+	changeQueued   bool    // the partition is in isrChanges.due
 }
 
-// fetchProgress is how a follower keeps up.
+// fetchProgress is the leader's record of a follower's fetches.
 type fetchProgress struct {
-	brokerEpoch          int64         // of the process that fetched last
-	lastCaughtUpTime     task.Instant  // when it last had everything that the leader had then
-	lastFetchTime        task.Instant  // when it last fetched
-	leaderEndAtLastFetch record.Offset // where the leader's log ended at that time
-	session              *Session      // of its fetches; nil: each of them names the partition
+	brokerEpoch          int64        // of the last fetch
+	lastCaughtUpTime     task.Instant // when it last had the leader's whole log
+	lastFetchTime        task.Instant
+	leaderEndAtLastFetch record.Offset
+	session              *Session // nil if every fetch lists the partition
 }
 
-// recordFetch takes a fetch into account. A follower whose offset is where the log ended at its fetch before had caught up at that time: under
-// load it never reaches the end of the moment.
+// recordFetch records a fetch. A follower that has reached the leader's end offset as of its
+// previous fetch was caught up at that time. Under load it never reaches the current end.
 func (w *fetchProgress) recordFetch(now task.Instant, offset, end record.Offset) {
 	switch {
 	case offset >= end:
@@ -46,9 +46,10 @@ func (w *fetchProgress) recordFetch(now task.Instant, offset, end record.Offset)
 	w.lastFetchTime, w.leaderEndAtLastFetch = now, end
 }
 
-// CheckFollower says whether a fetch comes from the process that is registered for the broker. What a former process has is not what the
-// present one has, and must not count for it (rule S18). A process that this leader has not heard of yet is a newer one.
-// Errors: UNKNOWN_TOPIC_OR_PARTITION from who has no replica; NOT_LEADER_OR_FOLLOWER from a former process.
+// CheckFollower checks that a fetch comes from the broker's registered incarnation. The log of a
+// previous incarnation must not be credited to the current one (rule S18). A broker epoch that the
+// leader does not know yet is newer, and is accepted. Errors: UNKNOWN_TOPIC_OR_PARTITION if the
+// broker is not a replica; NOT_LEADER_OR_FOLLOWER for a stale broker epoch.
 func (p *Partition) CheckFollower(id int32, brokerEpoch int64) error {
 	f := p.followers.At(id)
 	if f == nil {
@@ -63,15 +64,19 @@ func (p *Partition) CheckFollower(id int32, brokerEpoch int64) error {
 		return protocol.ErrNotLeaderOrFollower
 	}
 	if brokerEpoch > f.brokerEpoch && !p.isVerifiedInSync(id) {
-		f.durableEnd = -1 // the follower has restarted and may have lost records; its end is unknown until a fetch of it is accepted
+		// the follower has restarted and may have lost records; its end is unknown until a fetch of
+		// it is accepted
+		f.durableEnd = -1
 	}
 	f.brokerEpoch = brokerEpoch
 	return nil
 }
 
-// canJoinISR says whether a follower has all that is committed, and is the process that the controller knows (KIP-903). Before the log's end
-// as of the election is reached, this leader does not know what is committed (KAFKA-7128). One that is silent still has what it had, and would be
-// taken out again at once.
+// canJoinISR reports whether a follower has all committed records and is the incarnation that the
+// controller knows (KIP-903). It must also have reached the start of the leader's epoch, because
+// below that the leader does not know the true high watermark (KAFKA-7128). A follower that has
+// stopped fetching is excluded even if it is caught up, since it would be removed again
+// immediately.
 func (p *Partition) canJoinISR(id int32, f *follower) bool {
 	o := &p.manager.options
 	if mutant.On(mutant.JoinTogether) && slices.ContainsFunc(p.replicas, func(other int32) bool {
@@ -88,19 +93,20 @@ func (p *Partition) canJoinISR(id int32, f *follower) bool {
 	return hasCommitted && !p.isLagging(f) && o.IsAlive(id) && f.brokerEpoch == o.BrokerEpochOf(id)
 }
 
-// isLagging says whether a follower has not caught up for too long.
+// isLagging reports whether a follower has not caught up within replica.lag.time.max.ms.
 func (p *Partition) isLagging(f *follower) bool {
 	return p.manager.env.Loop.Now().Sub(p.lastCaughtUp(f)) > p.manager.options.LagMax
 }
 
-// canStayInISR says whether a leader goes on counting on a replica that is in sync. A broker that came back with everything may be in sync while
-// it is fenced: after a power cut it may have what others lack. But somebody leads now, and the controller takes no request that names a
-// fenced replica: then no other could leave either.
+// canStayInISR reports whether an ISR member may remain. A restarted broker can be in the ISR while
+// fenced, because after a power loss it may hold records that the others lack. Once there is a
+// leader it must be removed: the controller rejects any ISR that includes a fenced replica, which
+// would block all other removals.
 func (p *Partition) canStayInISR(id int32, f *follower) bool {
 	return p.manager.options.IsAlive(id) && !p.isLagging(f) && !p.lacksCommitted(f.durableEnd)
 }
 
-// desiredISR returns the in-sync replicas that a leader wants: in the order of the replicas.
+// desiredISR returns the ISR that the leader wants, in replica order.
 func (p *Partition) desiredISR() (isr []int32) {
 	for _, id := range p.replicas {
 		f := p.followers.At(id)
@@ -111,7 +117,7 @@ func (p *Partition) desiredISR() (isr []int32) {
 	return isr
 }
 
-// maybeAlterISR has the controller asked if the in-sync replicas should be others.
+// maybeAlterISR queues an AlterPartition request if the ISR should change.
 func (p *Partition) maybeAlterISR() {
 	if p.role != roleLeader || p.isrState.changeQueued || p.manager.options.AlterPartition == nil {
 		return
@@ -122,8 +128,9 @@ func (p *Partition) maybeAlterISR() {
 	}
 }
 
-// needsISRChange says whether the controller has to be asked: the in-sync replicas should be others, or nobody knows whether it has added one
-// that was asked for and should not be in sync any more. Until that is known nothing is committed without that replica.
+// needsISRChange reports whether an AlterPartition request is needed: the ISR should change, has
+// unverified members, or has a pending addition with an unknown outcome. Until that outcome is
+// known, nothing is committed without the replica.
 func (p *Partition) needsISRChange() bool {
 	wanted := p.desiredISR()
 	return len(wanted) != len(p.isr) || !containsAll(p.isr, wanted) || len(p.isrState.joining) > 0 || p.hasUnverifiedISR()
@@ -133,22 +140,22 @@ func containsAll(all, some []int32) bool {
 	return !slices.ContainsFunc(some, func(id int32) bool { return !slices.Contains(all, id) })
 }
 
-// isrChanges are partitions whose in-sync replicas should change. A round sends all that are due, in as many
-// requests as it takes (rule T7), one request at a time.
+// isrChanges batches AlterPartition requests. A round covers all due partitions in as many requests
+// as needed (rule T7), with one in flight at a time.
 type isrChanges struct {
 	manager  *Manager
 	due      ordered.Map[storage.LogNumber, *Partition]
-	round    []*Partition // of the current round
-	sent     int          // how many of them are in requests already
+	round    []*Partition // partitions of the current round
+	sent     int          // index of the first partition in round that has not been sent
 	inFlight bool
 }
 
-// HasPendingISRChanges says whether the controller was asked to change in-sync replicas that are led here, or is about to be.
+// HasPendingISRChanges reports whether an AlterPartition request is queued or in flight.
 func (m *Manager) HasPendingISRChanges() bool {
 	return m.isrChanges.inFlight || m.isrChanges.due.Len() > 0
 }
 
-// isrRetryBackoff is how long to wait after the controller could not be asked.
+// isrRetryBackoff is the pause after each round of AlterPartition requests.
 const isrRetryBackoff = 200 * time.Millisecond
 
 func (c *isrChanges) add(p *Partition) {
@@ -158,7 +165,7 @@ func (c *isrChanges) add(p *Partition) {
 	}
 }
 
-// startRound asks for all that is due.
+// startRound starts a round with all due partitions.
 func (c *isrChanges) startRound() {
 	m := c.manager
 	if c.inFlight || c.due.Len() == 0 || m.stopped {
@@ -219,9 +226,10 @@ func (c *isrChanges) sendNext() bool {
 	return true
 }
 
-// handleResponse takes the controller's answer over. What it agreed to comes with the metadata. A replica that was asked for goes on counting
-// until then, but for one answer: INELIGIBLE_REPLICA alone says that the partition is as this leader knows it, and was not changed. Others
-// may come because the same was asked before, with success, and the answer got lost.
+// handleResponse processes an AlterPartition response. Accepted changes arrive through the
+// metadata, and pending additions stay in the maximal ISR until then. Only INELIGIBLE_REPLICA
+// clears them, because it proves that the partition is unchanged. Other errors can result from
+// retrying a request that succeeded but whose response was lost.
 func (c *isrChanges) handleResponse(request *protocol.AlterPartitionRequest, response *protocol.AlterPartitionResponse) {
 	m := c.manager
 	if mutant.On(mutant.UnansweredISRIsFinal) && response.ErrorCode == protocol.ErrRequestTimedOut {
@@ -253,7 +261,7 @@ func (c *isrChanges) handleResponse(request *protocol.AlterPartitionRequest, res
 	})
 }
 
-// isUnchangedSince says whether the partition has not changed since the request.
+// isUnchangedSince reports whether the partition's epochs still match the request.
 func isUnchangedSince(request *protocol.AlterPartitionRequest, p *Partition) bool {
 	for _, topic := range request.Topics {
 		for i := range topic.Partitions {
@@ -265,15 +273,15 @@ func isUnchangedSince(request *protocol.AlterPartitionRequest, p *Partition) boo
 	return false
 }
 
-// applyPartitionEpoch takes over a change of the partition. Any change settles what was asked for before: the controller agreed with it, or
-// will refuse it as being about an older state.
+// applyPartitionEpoch records a new partition epoch. That resolves all pending additions: the
+// controller has either accepted them or will reject them as stale.
 func (p *Partition) applyPartitionEpoch(partitionEpoch int32) {
 	if partitionEpoch != p.isrState.partitionEpoch {
 		p.isrState.partitionEpoch, p.isrState.joining = partitionEpoch, nil
 	}
 }
 
-// maximalISR returns everybody who may be in sync for all that this leader knows.
+// maximalISR returns the committed ISR plus the pending additions.
 func (p *Partition) maximalISR() []int32 {
 	if len(p.isrState.joining) == 0 {
 		return p.isr

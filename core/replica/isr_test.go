@@ -16,13 +16,13 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// leader is a broker that leads a partition alone, and has asked the controller to take broker 2 into the in-sync replicas.
+// leader is the only ISR member of a partition, with a pending request to add broker 2.
 type leader struct {
 	machine          *simworld.Machine
 	replicas         *replica.Manager
 	partition        *replica.Partition
 	respond          func(*protocol.AlterPartitionResponse)
-	requestedISRSize int // how many in-sync replicas the controller was asked for last
+	requestedISRSize int // in the last AlterPartition request
 	fenced           bool
 	image            metadata.Image
 }
@@ -72,20 +72,20 @@ func newLeader(t *testing.T) *leader {
 	return l
 }
 
-// inStep has f run within a step of the broker, and lets some time pass.
+// inStep runs f within a step of the broker, and then advances time.
 func (l *leader) inStep(f func()) {
 	l.machine.Do(f)
 	l.machine.Kernel.Run(l.machine.Kernel.Now().Add(100 * time.Millisecond))
 }
 
-// From the moment in which a leader asks for a replica to be in sync, nothing is committed without it. Only an answer that says that no
-// controller has agreed, or ever will, ends that. Others may come because it has agreed, and this leader does not know the outcome yet:
-// it may even have another leader by now.
+// Once a leader has asked to add a replica, nothing is committed without it. Only a response that
+// proves that no controller has accepted or will accept the change ends that. Other errors may
+// follow an accepted change, and there may even be a new leader by then.
 func TestARefusalThatMayBeAnAgreement(t *testing.T) {
 	for code, alone := range map[protocol.Error]bool{
 		protocol.ErrIneligibleReplica:       true,
-		protocol.ErrNewLeaderElected:        false, // the change has ended a move, and this broker is no replica any more
-		protocol.ErrInvalidUpdateVersion:    false, // the same was asked before, and the answer got lost
+		protocol.ErrNewLeaderElected:        false, // the change completed a reassignment that removed this broker
+		protocol.ErrInvalidUpdateVersion:    false, // a retry of a request whose response was lost
 		protocol.ErrFencedLeaderEpoch:       false,
 		protocol.ErrInvalidRequest:          false,
 		protocol.ErrUnknownTopicOrPartition: false,
@@ -117,7 +117,8 @@ func TestARefusalThatMayBeAnAgreement(t *testing.T) {
 	}
 }
 
-// A follower that is silent is not taken back into the in-sync replicas for what it had: it would leave them and come back for ever.
+// A follower that has stopped fetching does not rejoin the ISR on its old offset. It would leave
+// and rejoin forever.
 func TestASilentFollowerDoesNotJoin(t *testing.T) {
 	for _, silent := range []bool{false, true} {
 		l := newLeader(t)
@@ -141,7 +142,8 @@ func TestASilentFollowerDoesNotJoin(t *testing.T) {
 	}
 }
 
-// A replica that is in sync while its broker is fenced leaves, however well it keeps up. Otherwise no other one could leave either.
+// A fenced replica is removed from the ISR even if it is caught up. Otherwise it would block all
+// other removals.
 func TestAFencedReplicaDoesNotStayInSync(t *testing.T) {
 	for _, fenced := range []bool{false, true} {
 		l := newLeader(t)
@@ -165,7 +167,8 @@ func TestAFencedReplicaDoesNotStayInSync(t *testing.T) {
 	}
 }
 
-// A broker that has just started again is fenced for a moment, and may stay in sync. If it led next, it would serve the deleted records again.
+// A restarted broker is briefly fenced and may stay in the ISR. If it became leader, it would serve
+// the deleted records again.
 func TestDeletedRecordsAreNotGoneWhileAFencedReplicaInSyncHasThem(t *testing.T) {
 	l := newLeader(t)
 	topic := protocol.UUID{1}
@@ -182,7 +185,8 @@ func TestDeletedRecordsAreNotGoneWhileAFencedReplicaInSyncHasThem(t *testing.T) 
 	}
 }
 
-// A new process may have an empty disk, and its first fetch may be refused as out of range. What the process before it had does not count for it.
+// A new incarnation may have an empty disk, and its first fetch may be out of range. The previous
+// incarnation's offset must not count for it.
 func TestANewProcessDoesNotJoinForWhatTheFormerOneHad(t *testing.T) {
 	l := newLeader(t)
 	refusal := protocol.NewAlterPartitionResponse()

@@ -14,7 +14,7 @@ import (
 	"barnabas/core/task"
 )
 
-// Options bound replication; they are Kafka's settings of these names.
+// Options configure replication and connect the manager to the rest of the broker.
 type Options struct {
 	Self              int32
 	FetchBytesMax     int           // replica.fetch.response.max.bytes
@@ -24,18 +24,20 @@ type Options struct {
 	RequestTimeout    time.Duration
 	AddressOf         func(broker int32) (string, bool)
 	FrameBytesMax     int
-	// BrokerEpochOf returns the broker epoch of a registered broker, or -1; this one's is that of its present process.
+	// BrokerEpochOf returns the epoch of a registered broker, or -1. For this broker it is that of
+	// the current process.
 	BrokerEpochOf func(broker int32) int64
-	// AlterPartition asks the controller to change in-sync replicas; nil: they are others' business. Its answer always comes.
+	// AlterPartition sends the request to the controller, and always calls back with a response. If
+	// it is nil, the manager does not change ISRs.
 	AlterPartition func(*protocol.AlterPartitionRequest, func(*protocol.AlterPartitionResponse))
 	LagMax         time.Duration // replica.lag.time.max.ms
-	// IsAlive says whether the broker is registered and not fenced.
+	// IsAlive reports whether the broker is registered and not fenced.
 	IsAlive func(broker int32) bool
 	// MinISROf returns a topic's min.insync.replicas.
 	MinISROf func(topic string) int
-	// LogConfigOf returns the settings of a topic's logs.
+	// LogConfigOf returns a topic's log config.
 	LogConfigOf         func(topic string) storage.LogConfig
-	ProduceConfigOf     func(topic string) ProduceConfig // for produced batches
+	ProduceConfigOf     func(topic string) ProduceConfig
 	ThrottledReplicasOf func(topic string) ThrottledReplicas
 	LeaderRate          func() int64         // leader.replication.throttled.rate
 	FollowerRate        func() int64         // follower.replication.throttled.rate
@@ -45,8 +47,9 @@ type Options struct {
 	ProducerInterval    time.Duration        // producer.id.expiration.check.interval.ms
 }
 
-// OnLeaderChange has f called for every replica here that has another leader or another leader epoch, or was dropped. For a replica
-// that leads on in a later epoch it is called too: what was built on the epoch before does not count any more.
+// OnLeaderChange registers f to be called when a local replica is dropped or its leader or leader
+// epoch changes. That includes a leader that stays leader in a new epoch, because state from the
+// previous epoch is then invalid.
 func (m *Manager) OnLeaderChange(f func(*Partition)) { m.onLeaderChange = f }
 
 func (m *Manager) notifyLeaderChange(p *Partition) {
@@ -55,13 +58,13 @@ func (m *Manager) notifyLeaderChange(p *Partition) {
 	}
 }
 
-// Key names a partition.
+// Key identifies a partition.
 type Key struct {
 	Topic     protocol.UUID
 	Partition int32
 }
 
-// Manager holds the replicas of a broker and applies the image to them.
+// Manager holds a broker's replicas and applies metadata changes to them.
 type Manager struct {
 	env            env.Env
 	options        Options
@@ -71,11 +74,11 @@ type Manager struct {
 	byNumber       ordered.Map[storage.LogNumber, *Partition]
 	fetchers       ordered.Map[int32, *fetcher]
 	appendedInStep []*Partition
-	notifying      bool                                       // who waits, of what has grown
-	afterNotify    []func()                                   // due after that
-	deleting       ordered.Map[storage.LogNumber, *Partition] // may have waits for their low watermark
+	notifying      bool                                       // wakeAppendWatchers is running
+	afterNotify    []func()                                   // callbacks to run when it has finished
+	deleting       ordered.Map[storage.LogNumber, *Partition] // partitions that may have DeleteRecords waits
 	stopped        bool
-	traffic        ordered.Map[string, *Traffic] // by topic and id
+	traffic        ordered.Map[string, *Traffic] // by topic name and ID
 	changeLog      changeLog
 	isrChanges     isrChanges
 
@@ -83,13 +86,13 @@ type Manager struct {
 
 	unverified    []*Partition // have unverified replicas, as of the last Apply
 	dataLosses    int64
-	leaderQuota   replicationQuota // of slowed partitions that lead here, together
-	followerQuota replicationQuota // of those that follow
-	// onLeaderChange, if not nil, is told of partitions whose leader or epoch changed.
+	leaderQuota   replicationQuota // shared by all throttled leader replicas
+	followerQuota replicationQuota // shared by all throttled follower replicas
+	// onLeaderChange is the callback of OnLeaderChange, or nil.
 	onLeaderChange func(*Partition)
 }
 
-// NewManager returns a manager for the directory's logs. It leads and follows nothing before Apply.
+// NewManager returns a manager for the directory's logs. It has no replicas until Apply is called.
 func NewManager(e env.Env, directory *storage.Directory, o Options) *Manager {
 	m := &Manager{
 		env: e, options: o, self: o.Self, directory: directory, partitions: make(map[Key]*Partition),
@@ -102,18 +105,19 @@ func NewManager(e env.Env, directory *storage.Directory, o Options) *Manager {
 	return m
 }
 
-// Directory returns the log directory the replicas are in.
+// Directory returns the log directory of the replicas.
 func (m *Manager) Directory() *storage.Directory { return m.directory }
 
-// Find returns the replica here, or nil.
+// Find returns the local replica, or nil.
 func (m *Manager) Find(topic protocol.UUID, partition int32) *Partition {
 	return m.partitions[Key{topic, partition}]
 }
 
-// Len returns how many replicas are here.
+// Len returns the number of local replicas.
 func (m *Manager) Len() int { return m.byNumber.Len() }
 
-// Next returns the replica whose log has the next number after this one, or nil: for who lets others work in between.
+// Next returns the replica with the next higher log number, or nil. It allows iteration across
+// steps.
 func (m *Manager) Next(after storage.LogNumber) *Partition {
 	numbers := m.byNumber.Keys()
 	i, _ := slices.BinarySearch(numbers, after+1)
@@ -123,13 +127,13 @@ func (m *Manager) Next(after storage.LogNumber) *Partition {
 	return m.byNumber.At(numbers[i])
 }
 
-// Numbers returns the numbers of the logs of the replicas here, ascending.
+// Numbers returns the log numbers of the local replicas in ascending order.
 func (m *Manager) Numbers() []storage.LogNumber { return slices.Clone(m.byNumber.Keys()) }
 
-// ByNumber returns the replica with this log, or nil.
+// ByNumber returns the replica with this log number, or nil.
 func (m *Manager) ByNumber(n storage.LogNumber) *Partition { return m.byNumber.At(n) }
 
-// All walks the replicas here by the number of their logs.
+// All iterates over the local replicas by log number.
 func (m *Manager) All(yield func(*Partition) bool) {
 	for _, p := range m.byNumber.All {
 		if !yield(p) {
@@ -138,8 +142,8 @@ func (m *Manager) All(yield func(*Partition) bool) {
 	}
 }
 
-// AfterNotifications has f called when all who wait were told of what is happening now: a fetch that is told of one partition after another looks
-// once.
+// AfterNotifications calls f once all watchers have been notified of the current event, so that a
+// fetch that is woken by several partitions is evaluated only once.
 func (m *Manager) AfterNotifications(f func()) {
 	if m.notifying {
 		m.afterNotify = append(m.afterNotify, f)
@@ -148,7 +152,7 @@ func (m *Manager) AfterNotifications(f func()) {
 	}
 }
 
-// wakeAppendWatchers wakes the fetches of followers, once a step for all that was appended.
+// wakeAppendWatchers wakes follower fetches once per step, for all appends of that step.
 func (m *Manager) wakeAppendWatchers() {
 	m.notifying = true
 	for i, p := range m.appendedInStep {
@@ -165,9 +169,9 @@ func (m *Manager) wakeAppendWatchers() {
 	m.afterNotify = m.afterNotify[:0]
 }
 
-// Apply makes the replicas of the topics what the image says: made, dropped, leading or following. After Stop it does nothing: a
-// directory that is being closed takes no entries, and the next start finds what the image says by then. Requests go by the image, so
-// a topic that is gone is not served meanwhile.
+// Apply creates, drops or changes the role of the topics' replicas to match the image. After Stop
+// it does nothing: a closing directory accepts no writes, and the next startup applies the image.
+// Requests consult the image, so a deleted topic is not served in the meantime.
 func (m *Manager) Apply(image *metadata.Image, topics []protocol.UUID) {
 	if m.stopped {
 		return
@@ -197,7 +201,7 @@ func (m *Manager) applyPartition(partition *metadata.Partition, minISR int, conf
 	key := Key{partition.TopicID, partition.ID}
 	p := m.partitions[key]
 	if !slices.Contains(partition.Replicas, m.self) {
-		if p != nil { // whoever is in sync has all that is committed, and this broker is not needed any more
+		if p != nil { // reassigned away; the new ISR has all committed records
 			m.changeLog.addRemoved(p, partition.Replicas)
 			m.drop(p)
 		}
@@ -215,7 +219,7 @@ func (m *Manager) applyPartition(partition *metadata.Partition, minISR int, conf
 	return p
 }
 
-// open finds or makes the partition's log.
+// open creates the replica, and its log if there is none.
 func (m *Manager) open(key Key, topic string) *Partition {
 	log := m.directory.Find(key.Topic, key.Partition)
 	if log == nil {
@@ -262,8 +266,8 @@ func (m *Manager) drop(p *Partition) {
 	m.notifyLeaderChange(p)
 }
 
-// DropStrays drops logs of topics that the image does not know, and of partitions that were moved to other brokers. Requires: the image
-// holds everything that was committed when this broker started.
+// DropStrays deletes the logs of unknown topics and of partitions reassigned to other brokers.
+// Requires: the image includes everything that was committed when this broker started.
 func (m *Manager) DropStrays(image *metadata.Image) {
 	var strays []*storage.Log
 	for _, l := range m.directory.Logs().All {
@@ -286,7 +290,7 @@ func (m *Manager) DropStrays(image *metadata.Image) {
 	}
 }
 
-// Fail answers everything that waits: the log directory is offline.
+// Fail stops the manager and fails all waits, because the log directory is offline.
 func (m *Manager) Fail() {
 	m.Stop()
 	for _, p := range m.byNumber.All {

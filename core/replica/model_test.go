@@ -12,7 +12,8 @@ import (
 	"barnabas/fuzz/replicas"
 )
 
-// The plain model of replicas tells the stories too, as far as it knows their commands, and each replica must stand as it says.
+// The reference model runs the same scripts, as far as it supports their commands, and each replica
+// must match its state.
 func TestThePlainModelTellsTheStories(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil {
@@ -30,9 +31,9 @@ func TestThePlainModelTellsTheStories(t *testing.T) {
 			command, _, _ := strings.Cut(line, " ")
 			if !slices.Contains(modelCommands, command) {
 				if slices.Contains(otherCommands, command) {
-					break // the model knows nothing of that
+					break // not supported by the model
 				}
-				continue // a remark, or what came of a command
+				continue // a comment, or a command's output
 			}
 			came := s.runCommand(line)
 			if !m.applyCommand(&s, line) {
@@ -60,7 +61,7 @@ var (
 	otherCommands = []string{"replicas", "fence", "delete"}
 )
 
-// referenceModel is a cluster of modelled replicas.
+// referenceModel is a cluster of modeled replicas.
 type referenceModel struct {
 	all      []*replicas.Replica
 	isDown   map[int]bool
@@ -69,7 +70,7 @@ type referenceModel struct {
 	minISR   int32
 }
 
-// applyCommand does to the model what a command did to the brokers. It returns false if it does not know how.
+// applyCommand applies a script command to the model. It returns false for an unsupported command.
 func (m *referenceModel) applyCommand(s *script, line string) bool {
 	patient := false
 	switch s.words[0] {
@@ -96,7 +97,7 @@ func (m *referenceModel) applyCommand(s *script, line string) bool {
 		m.isolated[[2]int{s.number(1), s.number(2)}] = s.words[0] == "cut"
 	case "crash", "power":
 		m.isDown[s.number(1)] = true
-	case "start": // what was not stable may be gone or not, and high watermarks are not kept
+	case "start": // unsynced records may or may not survive, and high watermarks are not persisted
 		r := m.all[s.number(1)-1]
 		if int(r.DurableEnd) < len(r.Log) {
 			return false
@@ -113,7 +114,8 @@ func (m *referenceModel) applyCommand(s *script, line string) bool {
 	return true
 }
 
-// converge has everybody learn, sync and fetch. A slow disk syncs only what is given time.
+// converge lets all replicas apply metadata, sync and fetch. A slow disk syncs only if patient is
+// set.
 func (m *referenceModel) converge(s *script, patient bool) {
 	p := s.partition()
 	now := replicas.Partition{
@@ -135,7 +137,7 @@ func (m *referenceModel) converge(s *script, patient bool) {
 	}
 }
 
-// state describes a replica as the brokers do, without its records.
+// state formats a replica like broker.state, without its records.
 func (m *referenceModel) state(i int) string {
 	r := m.all[i]
 	does := fmt.Sprintf("follows %d", r.Metadata.Leader)

@@ -17,8 +17,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// node is one process of a broker without a controller: its replicas, their log directory, and what answers requests. A story writes its
-// metadata.
+// node is a broker process without a controller: its replicas, log directory and request handlers.
+// The script writes its metadata.
 type node struct {
 	env      env.Env
 	settings *config.Settings
@@ -27,7 +27,7 @@ type node struct {
 	handlers *api.Handlers
 }
 
-// openNode starts one, which listens at the address when it is ready.
+// openNode starts a node, which listens on the address once it is ready.
 func openNode(e env.Env, s *config.Settings, address string, ready func()) *node {
 	n := &node{env: e, settings: s}
 	e.Loop.Go("start", func(t *task.Task) {
@@ -109,8 +109,8 @@ func (n *node) addressOf(id int32) (string, bool) {
 	return fmt.Sprintf("%s:%d", b.EndPoints[0].Host, b.EndPoints[0].Port), true
 }
 
-// publish has the node learn a batch of the metadata. Once they say that this process is registered, they count for its replicas: before, it
-// would lead in an epoch of the process before it.
+// publish applies a metadata batch. The replicas see the metadata only once this process is
+// registered; otherwise it would lead in an epoch of the previous process.
 func (n *node) publish(batch []byte, incarnation protocol.UUID) {
 	if err := n.image.ApplyBatch(batch); err != nil {
 		panic(err)

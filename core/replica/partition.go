@@ -15,17 +15,17 @@ import (
 	"barnabas/core/storage"
 )
 
-// Acks says what an answer to a produce request waits for.
+// Acks is a produce request's acks value, which determines what the response waits for.
 type Acks int16
 
-// The three settings of a producer.
+// The valid acks values.
 const (
 	AcksNone   Acks = 0
 	AcksLeader Acks = 1
 	AcksAll    Acks = -1
 )
 
-// role is what this broker is to a partition.
+// role is this broker's role for a partition.
 type role uint8
 
 const (
@@ -34,10 +34,10 @@ const (
 	roleFollower
 )
 
-// follower is what a leader knows of one of its followers.
+// follower is the leader's state for one follower.
 type follower struct {
-	durableEnd   record.Offset // what it last fetched from; -1 before it did in this epoch
-	durableStart record.Offset // where its log starts, as it last said; -1 before it did
+	durableEnd   record.Offset // its last fetch offset, or -1 before its first fetch in this epoch
+	durableStart record.Offset // its last reported log start offset, or -1
 	backlog      backlog
 	fetchProgress
 }
@@ -47,27 +47,27 @@ type Partition struct {
 	Topic string
 	ID    int32
 	Log   *storage.Log
-	Rules ProduceConfig // for produced batches
+	Rules ProduceConfig
 
 	manager            *Manager
 	traffic            *Traffic // of its topic
 	role               role
 	leader             int32
 	epoch              record.LeaderEpoch
-	epochStart         record.Offset // the log's end when we became leader
-	diskFull           bool          // a follower's disk had none for what the leader sent last
+	epochStart         record.Offset // the log end offset when this broker became leader
+	diskFull           bool          // follower only: the last append failed because the disk is full
 	isr                []int32
 	replicas           []int32
-	replicationFactor  int // how many replicas it has, or had before its move
+	replicationFactor  int // excludes replicas that a reassignment is adding
 	minISR             int
 	followers          ordered.Map[int32, *follower]
 	highWatermark      record.Offset
-	durableWaits       waitQueue   // acks=1
-	commitWaits        waitQueue   // acks=all
-	deleteWaits        waitQueue   // deletions
-	visibilityWatchers watcherList // woken when what consumers may see changes, or leadership
-	appendWatchers     watcherList // woken when the end grows
-	appendedInStep     bool        // appended to in this step
+	durableWaits       waitQueue   // acks=1 produces
+	commitWaits        waitQueue   // acks=all produces
+	deleteWaits        waitQueue   // DeleteRecords requests
+	visibilityWatchers watcherList // woken when the visible range or the leader changes
+	appendWatchers     watcherList // woken when the log end advances
+	appendedInStep     bool
 	unlogged           unloggedChange
 	fetchState         fetchState
 	isrState           isrState
@@ -77,27 +77,28 @@ type Partition struct {
 	verification verification
 }
 
-// Leader returns the leading broker's id and the epoch, as this broker knows them.
+// Leader returns the leader's ID and epoch as known to this broker.
 func (p *Partition) Leader() (int32, record.LeaderEpoch) { return p.leader, p.epoch }
 
-// IsLeader says whether this broker leads.
+// IsLeader reports whether this broker is the leader.
 func (p *Partition) IsLeader() bool { return p.role == roleLeader }
 
-// HighWatermark returns the high watermark: exclusive, never above the stable end here.
+// HighWatermark returns the high watermark, which never exceeds the local durable end offset.
 func (p *Partition) HighWatermark() record.Offset { return p.highWatermark }
 
-// VisibleEnd returns the end of what a consumer may be sent (rule S4).
+// VisibleEnd returns the offset below which consumers may read (rule S4).
 func (p *Partition) VisibleEnd() record.Offset { return min(p.highWatermark, p.Log.DurableEnd()) }
 
-// LastStableOffset returns the end of what a consumer of committed records may be sent: the last stable offset. Every transaction that began
-// below it has ended.
+// LastStableOffset returns the offset below which read_committed consumers may read. Every
+// transaction that started below it has ended.
 func (p *Partition) LastStableOffset() record.Offset { return p.Log.LastStableOffset(p.VisibleEnd()) }
 
-// EpochStart returns where the present leader epoch began. Below it the true high watermark may not be known yet.
+// EpochStart returns the start offset of the current leader epoch. Until the high watermark reaches
+// it, the true high watermark may be unknown.
 func (p *Partition) EpochStart() record.Offset { return p.epochStart }
 
-// CheckLeader says whether a client with this view of the epoch (-1: none) may be served by this broker as the leader.
-// Errors: NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH.
+// CheckLeader checks that this broker is the leader in the client's epoch (-1 matches any). Errors:
+// NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH.
 func (p *Partition) CheckLeader(epoch int32) error {
 	if epoch >= 0 && record.LeaderEpoch(epoch) < p.epoch {
 		p.manager.env.Probe.Sometimes(env.ProbeEpochFenced)
@@ -112,8 +113,8 @@ func (p *Partition) CheckLeader(epoch int32) error {
 	return nil
 }
 
-// CheckReplica says whether a client with this view of the epoch may read here: from the leader, or from a follower that knows the same
-// leader. Errors: as CheckLeader.
+// CheckReplica is like CheckLeader, but also accepts a follower in the same epoch. It is for
+// consumer reads.
 func (p *Partition) CheckReplica(epoch int32) error {
 	if err := p.CheckLeader(epoch); p.role != roleFollower || !errors.Is(err, protocol.ErrNotLeaderOrFollower) {
 		return err
@@ -121,17 +122,17 @@ func (p *Partition) CheckReplica(epoch int32) error {
 	return nil
 }
 
-// Appended says where a batch went.
+// Appended is the result of an append.
 type Appended struct {
 	Base      record.Offset
-	End       record.Offset // what to wait for
-	Duplicate bool          // it repeats one that is there: Base, End and Timestamp are of the first
-	Timestamp int64         // only then: the greatest of its records
+	End       record.Offset // the offset that the acknowledgment waits for
+	Duplicate bool          // the batch is a retry; Base, End and Timestamp describe the original
+	Timestamp int64         // the original's max timestamp; set only for a duplicate
 }
 
-// Append appends a client's batch, or finds that it repeats one. p is copied.
-// Errors: NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS, the producer's, MESSAGE_TOO_LARGE, KAFKA_STORAGE_ERROR; storage.ErrBusy: try
-// again when there is room.
+// Append appends a copy of a client's batch, or detects that it is a duplicate. Errors:
+// NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS, producer epoch and sequence errors,
+// MESSAGE_TOO_LARGE, KAFKA_STORAGE_ERROR. After storage.ErrBusy, retry with AwaitJournalSpace.
 func (p *Partition) Append(batch []byte, h record.Header, acks Acks) (Appended, error) {
 	if p.role != roleLeader {
 		return Appended{}, protocol.ErrNotLeaderOrFollower
@@ -162,18 +163,19 @@ func (p *Partition) Append(batch []byte, h record.Header, acks Acks) (Appended, 
 	return Appended{Base: base, End: p.Log.End()}, nil
 }
 
-// appendError is what clients are told when the log does not take a batch.
+// appendError maps a log error to the error for clients.
 func appendError(err error) error {
 	switch {
 	case err == nil || errors.Is(err, storage.ErrBusy) || errors.Is(err, protocol.ErrMessageTooLarge):
 		return err
-	case errors.Is(err, storage.ErrStopping): // as in Kafka, whose brokers hand their partitions over first
+	case errors.Is(err, storage.ErrStopping): // as in Kafka, where a stopping broker first gives up leadership
 		return fmt.Errorf("%w: %w", protocol.ErrNotLeaderOrFollower, err)
 	}
 	return fmt.Errorf("%w: %w", protocol.ErrKafkaStorageError, err)
 }
 
-// CheckAppend says whether a batch of this size can be appended now with acks=all: in the same step it then is. Errors: as Append.
+// CheckAppend checks whether a batch of this size can be appended with acks=all. The result holds
+// for the rest of the step. Errors: as for Append.
 func (p *Partition) CheckAppend(bytes int) error {
 	if p.role != roleLeader {
 		return protocol.ErrNotLeaderOrFollower
@@ -184,11 +186,12 @@ func (p *Partition) CheckAppend(bytes int) error {
 	return appendError(p.Log.CheckCapacity(bytes))
 }
 
-// AwaitJournalSpace has f called once, in a later step, when an append that was refused for want of room should be tried again.
+// AwaitJournalSpace calls f once, in a later step, when an append that failed with storage.ErrBusy
+// should be retried.
 func (p *Partition) AwaitJournalSpace(f func()) { p.manager.directory.AwaitCapacity(f) }
 
-// Await ends the wait when the acknowledgement is due: at once, or when what it waits for has happened. Its error is
-// NOT_LEADER_OR_FOLLOWER when this broker stops leading before.
+// Await completes the wait, possibly immediately, when the append may be acknowledged. The wait
+// fails with NOT_LEADER_OR_FOLLOWER if this broker loses leadership first.
 func (p *Partition) Await(a Appended, acks Acks, w *Wait) {
 	queue := &p.durableWaits
 	reached := p.Log.DurableEnd()
@@ -209,7 +212,8 @@ func (p *Partition) Await(a Appended, acks Acks, w *Wait) {
 	queue.add(w, a.End)
 }
 
-// fetchingISRCount returns how many replicas in sync this leader has heard of, with itself.
+// fetchingISRCount returns the number of ISR members that have fetched in this epoch, including the
+// leader.
 func (p *Partition) fetchingISRCount() int {
 	n := 1
 	for _, id := range p.isr {
@@ -220,12 +224,12 @@ func (p *Partition) fetchingISRCount() int {
 	return n
 }
 
-// effectiveMinISR returns how many replicas must be in sync: min.insync.replicas, but no more than there are. Those that a move adds count
-// from its end on: a partition takes records while it is moved.
+// effectiveMinISR returns min.insync.replicas, capped at the replication factor. Replicas added by
+// a reassignment count only once it completes, so that the partition stays writable.
 func (p *Partition) effectiveMinISR() int { return min(p.minISR, p.replicationFactor) }
 
-// markAppended remembers that followers have something to fetch; they are woken at the end of the step, so that one answer
-// carries all of it.
+// markAppended schedules the wakeup of follower fetches for the end of the step, so that one
+// response carries all appends of the step.
 func (p *Partition) markAppended() {
 	if !p.appendedInStep {
 		p.appendedInStep = true
@@ -233,7 +237,7 @@ func (p *Partition) markAppended() {
 	}
 }
 
-// onDurable is told that the log's stable end moved, or its stable start.
+// onDurable is called when the log's durable end or start offset has advanced.
 func (p *Partition) onDurable() {
 	switch p.role {
 	case roleLeader:
@@ -250,7 +254,7 @@ func (p *Partition) onDurable() {
 	}
 }
 
-// advanceHighWatermark moves the high watermark as far as the ISR allows (rule S3).
+// advanceHighWatermark advances the high watermark as far as the maximal ISR allows (rule S3).
 func (p *Partition) advanceHighWatermark() {
 	if p.role != roleLeader || len(p.isr) < p.effectiveMinISR() {
 		return
@@ -287,8 +291,8 @@ func (p *Partition) setHighWatermark(to record.Offset) {
 	p.visibilityWatchers.wakeWithProbe(p.manager.env.Probe, env.ProbeFetchWokenByHighWatermark)
 }
 
-// FollowerFetched is told that a follower fetched from the offset: everything below it is stable there (rule S2), and so
-// is the start of its log, or -1 if it did not say.
+// FollowerFetched records a follower's fetch offset and log start offset, both of which are durable
+// on the follower (rule S2). The start is -1 if it was not reported.
 func (p *Partition) FollowerFetched(id int32, durableEnd, durableStart record.Offset) {
 	f := p.followers.At(id)
 	if f == nil || durableEnd > p.Log.End() {
@@ -309,7 +313,8 @@ func (p *Partition) FollowerFetched(id int32, durableEnd, durableStart record.Of
 	p.maybeVerifyISR()
 }
 
-// FollowerOffsets returns where the follower's log starts and ends, as it last reported to this leader; the end is -1 if it did not.
+// FollowerOffsets returns the follower's last reported log start and end offsets. The end is -1 if
+// it has not fetched.
 func (p *Partition) FollowerOffsets(id int32) (start, end record.Offset) {
 	if f := p.followers.At(id); f != nil {
 		return f.durableStart, f.durableEnd
@@ -317,18 +322,19 @@ func (p *Partition) FollowerOffsets(id int32) (start, end record.Offset) {
 	return -1, -1
 }
 
-// ISR returns the in-sync replicas as this broker knows them.
+// ISR returns the in-sync replicas as known to this broker.
 func (p *Partition) ISR() []int32 { return p.isr }
 
-// ReplicaCounts returns, of a leader, how many replicas are in sync, how many there are, and how many acks=all needs.
+// ReplicaCounts returns a leader's ISR size, its number of replicas and its effective
+// min.insync.replicas.
 func (p *Partition) ReplicaCounts() (inSync, replicas, least int) {
 	return len(p.isr), len(p.replicas), p.effectiveMinISR()
 }
 
-// IsInSync says whether the broker is one of them.
+// IsInSync reports whether the broker is in the ISR.
 func (p *Partition) IsInSync(id int32) bool { return slices.Contains(p.isr, id) }
 
-// applyMetadata takes over what the image says of the partition.
+// applyMetadata applies the partition's state from the metadata image.
 func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 	before := p.isr
 	p.replicas, p.isr, p.minISR, p.replicationFactor = m.Replicas, m.ISR, minISR, len(m.Before())
@@ -388,7 +394,8 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 	p.manager.notifyLeaderChange(p)
 }
 
-// becomeLeader begins the epoch in the log at once, even if nothing will be written in it (KAFKA-7415).
+// becomeLeader records the new epoch in the log immediately, even if no record is ever written in
+// it (KAFKA-7415).
 func (p *Partition) becomeLeader() {
 	p.role = roleLeader
 	p.epochStart, p.chargedEnd = p.Log.End(), 0
@@ -400,7 +407,8 @@ func (p *Partition) becomeLeader() {
 	p.advanceHighWatermark()
 }
 
-// addMissingFollowers makes a leader know all of its followers: a move adds some within an epoch. When one goes, there is a new epoch.
+// addMissingFollowers creates the leader's state for new followers. A reassignment adds replicas
+// within a leader epoch, whereas a removal starts a new epoch.
 func (p *Partition) addMissingFollowers() {
 	for _, id := range p.replicas {
 		if _, known := p.followers.Get(id); p.role == roleLeader && id != p.manager.self && !known {

@@ -2,16 +2,18 @@ package replica
 
 import "barnabas/core/compress"
 
-// ProduceConfig are what a topic asks of the batches that clients produce to it, ready for the hot path: they are read from the
-// settings once, when the metadata changes.
+// ProduceConfig caches the topic configs that apply to produced batches, for the hot path. It is
+// rebuilt when the metadata changes.
 type ProduceConfig struct {
 	MessageBytesMax int // max.message.bytes
-	SegmentBytesMax int // segment.bytes: a batch fits into a segment
+	SegmentBytesMax int // segment.bytes: a batch must fit into a segment
 	KeyRequired     bool
 	LogAppendTime   bool
-	// BeforeMax and AfterMax are how many milliseconds a CreateTime may differ from the broker's time.
+	// BeforeMax and AfterMax bound the difference between a CreateTime and the broker's clock, in
+	// milliseconds.
 	BeforeMax, AfterMax int64
-	// AsProduced keeps batches as they came; else they are stored with Codec at Level.
+	// AsProduced keeps the producer's compression. Otherwise batches are stored with Codec at
+	// Level.
 	AsProduced bool
 	Codec      compress.Codec
 	Level      int

@@ -7,11 +7,12 @@ import (
 	"barnabas/core/record"
 )
 
-// A follower whose log is damaged copies it anew from its leader (rules S11, S12). Before it cuts anything, nobody may count on it any
-// more. So it first tells the leader that it lacks something which is committed, by where it fetches from. No replica that is in sync says
-// that otherwise, so the leader has the controller take it out of the in-sync ones. When the follower learns of that, it empties its log.
+// A follower repairs a corrupt log by replicating it again from the leader (rules S11, S12). It
+// must leave the ISR before it discards anything. To do so it fetches below the high watermark,
+// which an in-sync replica never does otherwise, and the leader asks the controller to remove it.
+// Once the follower sees the new ISR, it empties its log.
 
-// resetIfCorrupt empties the log if it is damaged, and this replica is not in sync.
+// resetIfCorrupt empties a corrupt log if this replica is not in the ISR.
 func (p *Partition) resetIfCorrupt() {
 	if p.manager.options.AlterPartition == nil || len(p.Log.CorruptRanges()) == 0 || slices.Contains(p.isr, p.manager.self) {
 		return
@@ -21,17 +22,18 @@ func (p *Partition) resetIfCorrupt() {
 	p.highWatermark = p.Log.Start()
 }
 
-// wantsToLeaveISR says whether the replica wants to be out of sync: to be copied anew, or because its disk has no room, and everybody would wait
-// for it. It stays while too few others are in sync: it may be needed, and most of what it has is good.
+// wantsToLeaveISR reports whether the follower should leave the ISR, either to repair its log or
+// because its full disk would block all commits. It stays if the ISR would fall below the minimum:
+// it may be needed, and most of its data is intact.
 func (p *Partition) wantsToLeaveISR() bool {
 	return (len(p.Log.CorruptRanges()) > 0 || p.diskFull) && p.manager.options.AlterPartition != nil && slices.Contains(p.isr, p.manager.self) &&
 		len(p.isr) > p.effectiveMinISR() && p.highWatermark > p.Log.Start()
 }
 
-// leaveISRBackoff is how long a follower waits between two requests with which it asks to leave.
+// leaveISRBackoff is the pause between fetches that ask to leave the ISR.
 const leaveISRBackoff = 20 * time.Millisecond
 
-// lacksCommitted says whether a follower has said that it lacks what is committed.
+// lacksCommitted reports whether a follower's fetch offset is known and below the high watermark.
 func (p *Partition) lacksCommitted(durableEnd record.Offset) bool {
 	return durableEnd >= 0 && durableEnd < p.highWatermark
 }

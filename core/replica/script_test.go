@@ -20,7 +20,8 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write what the stories say now into their files")
 
-// Stories are told by the files in testdata: blocks of commands, "----", and what came of them. See tell for the commands.
+// The scripts in testdata consist of blocks of commands, a "----" line and the expected output. See
+// runCommand for the commands.
 func TestStories(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {
@@ -44,7 +45,7 @@ func TestStories(t *testing.T) {
 	}
 }
 
-// difference shows the first line that differs, and what surrounds it.
+// difference returns the first differing line with its context.
 func difference(want, got string) string {
 	w, g := strings.Split(want, "\n"), strings.Split(got, "\n")
 	for i := range min(len(w), len(g)) {
@@ -55,7 +56,7 @@ func difference(want, got string) string {
 	return got
 }
 
-// runScript tells a story and returns its text with what came of it.
+// runScript runs a script and returns its text with the actual output.
 func runScript(text string) string {
 	var s script
 	var out []string
@@ -76,28 +77,28 @@ func runScript(text string) string {
 	return strings.Join(out, "\n\n") + "\n"
 }
 
-// script is a cluster and the words of the present command.
+// script is a cluster and the parsed current command.
 type script struct {
 	*cluster
 	words   []string
 	options map[string]string
 }
 
-// runCommand runs one command and some time, and returns what came of it. The commands:
+// runCommand runs one command, advances time and returns the output. The commands are:
 //
-//	cluster COUNT [aloud] min=N [SETTING=V]  start brokers 1 to COUNT; the partition needs N in sync, and its topic may have
-//	                                 settings. Aloud: what they say of partitions is heard, too
-//	elect N, isr N..., fence N       write the metadata
-//	replicas N... [adding=N,…] [removing=N,…] [isr=N,…] [leader=N]   do so for a partition that is moved
-//	produce [at=N] [acks=all|1] [producer=P seq=S] [time=MS] [timeout=D] VALUE...   one batch, to the leader
+//	cluster COUNT [aloud] min=N [CONFIG=V]  start brokers 1 to COUNT with min.insync.replicas=N
+//	                                 and topic configs; aloud includes the brokers' partition logs
+//	elect N, isr N..., fence N       write metadata
+//	replicas N... [adding=N,…] [removing=N,…] [isr=N,…] [leader=N]   write a reassignment
+//	produce [at=N] [acks=all|1] [producer=P seq=S] [time=MS] [timeout=D] VALUE...   one batch
 //	fetch at=N [offset=O] [epoch=E], latest at=N    as a consumer
-//	earliest at=N                    where the log starts
-//	delete [at=N] [offset=O] [timeout=D]   records below the offset, or all that are committed
-//	slow N, fast N                   commits begun from now on take three seconds, or not
-//	cut N M, heal N M                nothing arrives between two brokers, or again
-//	crash N, power N, start N        end the process, or with the power; start one
-//	tick D                           let time pass; every other command takes 20ms
-//	state                            show every replica
+//	earliest at=N                    list the log start offset
+//	delete [at=N] [offset=O] [timeout=D]   delete records below the offset or the high watermark
+//	slow N, fast N                   make new journal commits take three seconds, or undo that
+//	cut N M, heal N M                partition two brokers, or reconnect them
+//	crash N, power N, start N        kill the process, cut the power, or start the broker
+//	tick D                           advance time; every other command takes 20ms
+//	state                            print every replica
 func (s *script) runCommand(line string) []string {
 	s.words, s.options = nil, make(map[string]string)
 	for word := range strings.FieldsSeq(line) {
@@ -189,7 +190,7 @@ func (s *script) number(word int) int {
 
 func (s *script) broker(word int) *broker { return s.brokers[s.number(word)-1] }
 
-// option returns the number of an option.
+// option returns the value of a numeric option.
 func (s *script) option(name string, otherwise int64) int64 {
 	n, err := strconv.ParseInt(s.options[name], 10, 64)
 	if err != nil {
@@ -198,7 +199,7 @@ func (s *script) option(name string, otherwise int64) int64 {
 	return n
 }
 
-// replicas gives the partition other ones.
+// replicas changes the partition's replica assignment.
 func (s *script) replicas() {
 	change := protocol.NewPartitionChangeRecord()
 	change.TopicId, change.PartitionId, change.Leader = s.topic, 0, int32(s.option("leader", -2))
@@ -212,7 +213,7 @@ func (s *script) replicas() {
 	s.append(protocol.Record{Message: change, Version: 1})
 }
 
-// list returns the numbers of an option, none if it is not given.
+// list returns the values of a list option, or nil if it is absent.
 func (s *script) list(name string) []int32 {
 	all := []int32{}
 	for word := range strings.SplitSeq(s.options[name], ",") {
@@ -284,7 +285,7 @@ func (s *script) fetch() {
 	})
 }
 
-// listOffsets asks for the latest offset (-1) or the earliest (-2).
+// listOffsets requests the latest (-1) or the earliest (-2) offset.
 func (s *script) listOffsets(timestamp int64) {
 	m := protocol.NewListOffsetsRequest()
 	row := protocol.NewListOffsetsPartition()
@@ -334,7 +335,7 @@ func (s *script) delete() {
 	}
 }
 
-// state describes the replica in a line.
+// state describes the replica in one line.
 func (b *broker) state() string {
 	p := b.partition()
 	if p == nil && b.ready {
@@ -363,7 +364,7 @@ func (b *broker) state() string {
 		b.id, does, epoch, p.Log.DurableEnd(), p.Log.End(), p.HighWatermark(), strings.Join(epochs, " "), all))
 }
 
-// contents reads the log, from disk what is not in memory.
+// contents returns the log's records, reading from disk if necessary.
 func (b *broker) contents(l *storage.Log) (all []string) {
 	done := false
 	b.machine.Node.Loop().Go("read", func(t *task.Task) {

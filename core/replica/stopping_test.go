@@ -8,7 +8,8 @@ import (
 	"barnabas/core/record"
 )
 
-// A data folder that is being closed takes no entries: a broker that stops neither follows a leader any more, nor becomes one.
+// A closing data directory accepts no writes, so a stopping broker neither replicates nor becomes
+// leader.
 func TestAStoppingBrokerChangesNoLog(t *testing.T) {
 	c := newCluster(2, "1", nil)
 	c.advance(time.Second)

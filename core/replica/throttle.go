@@ -7,17 +7,18 @@ import (
 	"barnabas/core/task"
 )
 
-// ThrottledReplicas says which replicas of a topic are copied slowly while they are not in sync (KIP-73): those that are being moved, for instance, so
-// that clients keep most of the network and the disks.
+// ThrottledReplicas selects the replicas of a topic whose replication is throttled while they are
+// out of the ISR (KIP-73). That leaves most network and disk bandwidth to clients during a
+// reassignment.
 type ThrottledReplicas struct {
 	Leaders   func(partition, broker int32) bool // leader.replication.throttled.replicas; nil: none
 	Followers func(partition, broker int32) bool // follower.replication.throttled.replicas; nil: none
 }
 
-// replicaThrottle is the same of one replica.
+// replicaThrottle is ThrottledReplicas evaluated for one local replica.
 type replicaThrottle struct {
 	asLeader, asFollower bool
-	followers            func(partition, broker int32) bool // Slowed.Followers
+	followers            func(partition, broker int32) bool // ThrottledReplicas.Followers
 }
 
 func (p *Partition) setThrottle(s ThrottledReplicas) {
@@ -25,18 +26,20 @@ func (p *Partition) setThrottle(s ThrottledReplicas) {
 	p.throttle = replicaThrottle{s.Leaders != nil && s.Leaders(p.ID, self), s.Followers != nil && s.Followers(p.ID, self), s.Followers}
 }
 
-// isThrottled reports whether the leader or the follower throttles the follower while it is out of sync.
+// isThrottled reports whether the leader or the follower throttles the follower while it is out of
+// sync.
 func (p *Partition) isThrottled(follower int32) bool {
 	return p.throttle.asLeader || p.throttle.followers != nil && p.throttle.followers(p.ID, follower)
 }
 
-// replicationQuota bounds the bytes that are copied in a second. A batch goes as a whole, and what it took too much is waited for afterwards.
+// replicationQuota limits replicated bytes per second. Batches are never split, so any excess
+// delays the next fetch.
 type replicationQuota struct {
-	rate        func() int64 // bytes a second; nil: no bound
-	availableAt task.Instant // from when on there is room
+	rate        func() int64 // bytes per second; nil means unlimited
+	availableAt task.Instant // when replication may continue
 }
 
-// record notes that so many bytes were copied now.
+// record charges replicated bytes to the quota.
 func (q *replicationQuota) record(now task.Instant, bytes int) {
 	if q.rate == nil || bytes == 0 {
 		return
@@ -44,19 +47,20 @@ func (q *replicationQuota) record(now task.Instant, bytes int) {
 	rate := max(q.rate(), 1)
 	seconds, rest := int64(bytes)/rate, int64(bytes)%rate
 	takes := time.Duration(min(seconds, int64(maxThrottleDelay/time.Second))) * time.Second
-	if rate <= 1<<33 { // else the rest takes less than a nanosecond a byte, and might not fit
+	if rate <= 1<<33 { // avoids overflow; at higher rates the remainder is negligible
 		takes += time.Duration(rest * int64(time.Second) / rate)
 	}
 	q.availableAt = max(q.availableAt, now).Add(takes)
 }
 
-// maxThrottleDelay is the longest that one answer holds up the next, so that a small rate that is raised soon has its effect.
+// maxThrottleDelay caps the delay caused by one response, so that raising a low rate takes effect
+// quickly.
 const maxThrottleDelay = 10 * time.Second
 
-// isExceeded says whether nothing may be copied now.
+// isExceeded reports whether replication has to wait.
 func (q *replicationQuota) isExceeded(now task.Instant) bool { return q.availableAt > now }
 
-// maxBytes returns how many bytes may be copied at once: those of a second.
+// maxBytes returns the size limit of one fetch: one second's worth of the quota.
 func (q *replicationQuota) maxBytes() int {
 	if q.rate == nil {
 		return math.MaxInt32
@@ -64,7 +68,8 @@ func (q *replicationQuota) maxBytes() int {
 	return int(min(max(q.rate(), 1), math.MaxInt32))
 }
 
-// throttleFetch notes what this follower has copied, and says until when it has to wait if that was too much.
+// throttleFetch charges fetched bytes to the follower quota, and returns whether and until when to
+// wait.
 func (p *Partition) throttleFetch(bytes int) (until task.Instant, waits bool) {
 	if !p.throttle.asFollower || p.IsInSync(p.manager.self) {
 		return 0, false
@@ -74,11 +79,11 @@ func (p *Partition) throttleFetch(bytes int) (until task.Instant, waits bool) {
 	return q.availableAt, q.isExceeded(now)
 }
 
-// catchUpFactor is how many times replica.fetch.max.bytes a follower outside the ISR fetches at once,
-// so that it is faster than the in-sync followers, which set the pace of acks=all producers.
+// catchUpFactor is how many times replica.fetch.max.bytes a follower outside the ISR fetches at
+// once, so that it is faster than the in-sync followers, which set the pace of acks=all producers.
 const catchUpFactor = 4
 
-// maxFetchBytes returns how many bytes this follower asks for at once.
+// maxFetchBytes returns the follower's fetch size for this partition.
 func (p *Partition) maxFetchBytes() int32 {
 	most := p.manager.options.PartitionBytesMax
 	switch {
@@ -91,7 +96,8 @@ func (p *Partition) maxFetchBytes() int32 {
 	return int32(most)
 }
 
-// ReplicationAllowance returns how many bytes a follower may be sent now. It is 0 when too much was copied just before.
+// ReplicationAllowance returns how many bytes a follower may be sent now. It is 0 while the leader
+// quota is exceeded.
 func (p *Partition) ReplicationAllowance(follower int32) int {
 	q := &p.manager.leaderQuota
 	switch {
@@ -103,7 +109,7 @@ func (p *Partition) ReplicationAllowance(follower int32) int {
 	return q.maxBytes()
 }
 
-// CountReplicated notes what a follower is sent.
+// CountReplicated records the bytes sent to a follower, for throttling and backpressure.
 func (p *Partition) CountReplicated(follower int32, bytes int) {
 	if f := p.followers.At(follower); f != nil {
 		f.backlog.sent, f.backlog.sentAt = bytes, p.manager.env.Loop.Now()

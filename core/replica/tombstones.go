@@ -6,9 +6,10 @@ import (
 	"barnabas/core/record"
 )
 
-// minReplicaEnd returns up to where every replica has the log, as far as this broker knows: a leader knows what its followers last said, and
-// nothing of one that has not fetched yet. Compaction keeps records that delete a key above it, or a replica that has the key already
-// would never learn of that. Followers know nothing of each other, and go by delete.retention.ms alone.
+// minReplicaEnd returns the minimum durable end offset of the followers, counting one that has not
+// fetched as 0. Compaction retains tombstones above it; otherwise a replica that already has the
+// key would never see the deletion. Followers do not know each other's offsets and rely on
+// delete.retention.ms alone.
 func (p *Partition) minReplicaEnd() record.Offset {
 	least := record.Offset(math.MaxInt64)
 	if p.role == roleLeader {

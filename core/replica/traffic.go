@@ -7,8 +7,8 @@ import (
 	"barnabas/core/record"
 )
 
-// Traffic counts what clients wrote to and read from a topic here, since the broker's start or the topic's making.
-// Repetitions by idempotent producers are not counted again.
+// Traffic counts a topic's traffic on this broker since the broker started or the topic was
+// created. Duplicates from idempotent producers are not counted.
 type Traffic struct {
 	ProducedRecords, ProducedBytes, ProducedBatches int64
 	FetchedBytes                                    int64 // by consumers
@@ -30,7 +30,8 @@ func (p *Partition) CountFetched(bytes int, toFollower bool) {
 	}
 }
 
-// Traffic walks the topics that have replicas here, in ascending order. What is given goes on counting.
+// Traffic iterates over the topics with local replicas in ascending order. The yielded counters are
+// live.
 func (m *Manager) Traffic(yield func(topic string, t *Traffic) bool) {
 	for key, t := range m.traffic.All {
 		topic, _, _ := strings.Cut(key, keySeparator)
@@ -40,10 +41,11 @@ func (m *Manager) Traffic(yield func(topic string, t *Traffic) bool) {
 	}
 }
 
-// keySeparator is in no topic's name. A topic that was deleted and made anew may be there twice for a moment.
+// keySeparator cannot occur in a topic name. Keys include the ID because a deleted and recreated
+// topic may briefly exist twice.
 const keySeparator = "/"
 
-// trafficOf returns the topic's counts.
+// trafficOf returns the topic's counters, creating them if necessary.
 func (m *Manager) trafficOf(topic string, id protocol.UUID) *Traffic {
 	key := topic + keySeparator + id.String()
 	t, found := m.traffic.Get(key)
@@ -58,7 +60,7 @@ func (m *Manager) dropTraffic(topic string, id protocol.UUID) {
 	m.traffic.Delete(topic + keySeparator + id.String())
 }
 
-// Add adds the counts of another.
+// Add adds the counters of more to t.
 func (t *Traffic) Add(more *Traffic) {
 	t.ProducedRecords += more.ProducedRecords
 	t.ProducedBytes += more.ProducedBytes

@@ -12,20 +12,22 @@ import (
 // none, every replica reports its log to the controller.
 
 const (
-	// summariesPerHeartbeat bounds a heartbeat, and the elections that the controller decides for it.
+	// summariesPerHeartbeat bounds a heartbeat, and the elections that the controller decides for
+	// it.
 	summariesPerHeartbeat = 500
 	// summaryEpochs is how many of a log's newest leader epochs a summary lists.
 	summaryEpochs = 16
 )
 
-// verification is a partition's share of that work.
+// verification is a partition's state for verifying replicas.
 type verification struct {
 	unverified []int32 // as in the metadata
 	listed     bool    // in Manager.unverified
 	summaryDue bool
 }
 
-// applyUnverified takes the unverified replicas from the metadata. Call it before the leader epoch is applied.
+// applyUnverified takes the unverified replicas from the metadata. Call it before the leader epoch
+// is applied.
 func (p *Partition) applyUnverified(m *metadata.Partition) {
 	v := &p.verification
 	wasAwaiting := len(v.unverified) > 0 && p.epoch == record.LeaderEpoch(m.LeaderEpoch)
@@ -37,7 +39,8 @@ func (p *Partition) applyUnverified(m *metadata.Partition) {
 	}
 }
 
-// isVerifiedInSync reports whether the broker is in the ISR and known to have every committed record.
+// isVerifiedInSync reports whether the broker is in the ISR and known to have every committed
+// record.
 func (p *Partition) isVerifiedInSync(id int32) bool {
 	return slices.Contains(p.isr, id) && !slices.Contains(p.verification.unverified, id)
 }
@@ -47,7 +50,8 @@ func (p *Partition) hasUnverifiedISR() bool {
 	return slices.ContainsFunc(p.verification.unverified, p.IsInSync)
 }
 
-// maybeVerifyISR has the ISR reviewed once an unverified member's new process has fetched and is unfenced.
+// maybeVerifyISR triggers an ISR change once an unverified member's new process has fetched and is
+// unfenced.
 func (p *Partition) maybeVerifyISR() {
 	if p.role != roleLeader {
 		return

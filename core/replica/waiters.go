@@ -8,32 +8,32 @@ import (
 	"barnabas/core/record"
 )
 
-// Wait is one request that waits for an offset to be reached: a produce for an end, a deletion for a start. It may wait
-// again when it is over.
+// Wait is a request that waits for an offset: a produce for an end offset, or a DeleteRecords for a
+// start offset. It can be reused after it completes.
 type Wait struct {
 	offset record.Offset
 	done   func(error)
 	active bool
 }
 
-// NewWait returns a wait that calls done when it ends, each time.
+// NewWait returns a wait that calls done each time it completes.
 func NewWait(done func(error)) *Wait { return &Wait{done: done} }
 
-// Cancel forgets the wait: done is not called any more. Giving up a nil wait, or one that is over, does nothing. What was
-// given up must not wait again: it may still be in a queue.
+// Cancel prevents done from being called. It does nothing for a nil or completed wait. A canceled
+// wait must not be reused, because it may still be queued.
 func (w *Wait) Cancel() {
 	if w != nil {
 		w.active = false
 	}
 }
 
-// waitQueue are waits in ascending order of their offsets, so that an advance pops a prefix.
+// waitQueue holds waits in ascending order of offset, so that an advance pops a prefix.
 type waitQueue struct {
 	waits []*Wait
-	head  int // rows before are gone
+	head  int // index of the first queued wait
 }
 
-// add adds a wait. Offsets mostly come in order; that of a duplicate may belong further ahead.
+// add inserts a wait. Offsets mostly arrive in order, but a duplicate batch may belong earlier.
 func (q *waitQueue) add(w *Wait, offset record.Offset) {
 	w.offset, w.active = offset, true
 	if q.head == len(q.waits) || q.head >= 64 && 2*q.head > len(q.waits) {
@@ -47,10 +47,10 @@ func (q *waitQueue) add(w *Wait, offset record.Offset) {
 	}
 }
 
-// hasWaits says whether anything waits.
+// hasWaits reports whether the queue is nonempty.
 func (q *waitQueue) hasWaits() bool { return q.head < len(q.waits) }
 
-// completeUpTo ends the waits for what is up to the offset, and says whether there were any.
+// completeUpTo completes the waits up to the offset, and reports whether there were any.
 func (q *waitQueue) completeUpTo(offset record.Offset) (ended bool) {
 	for q.head < len(q.waits) && q.waits[q.head].offset <= offset {
 		w := q.waits[q.head]
@@ -62,7 +62,7 @@ func (q *waitQueue) completeUpTo(offset record.Offset) (ended bool) {
 	return ended
 }
 
-// failAll ends all waits with the error.
+// failAll completes all waits with the error.
 func (q *waitQueue) failAll(err error) {
 	rows := q.waits[q.head:]
 	*q = waitQueue{}
@@ -78,21 +78,21 @@ func (w *Wait) finish(err error) {
 	}
 }
 
-// Watcher is a parked fetch, on the lists of all partitions it asked for. It is a level: once notified it looks again at
-// everything, and parks anew if it must.
+// Watcher is a delayed fetch, registered with each of its partitions. It is level-triggered: when
+// notified, the fetch reevaluates all partitions and registers again if necessary.
 type Watcher struct {
 	Notify   func()
-	Of       *WatcherGroup // nil: it is alone
+	Of       *WatcherGroup // nil if it belongs to no group
 	canceled bool
 }
 
-// WatcherGroup are given up together.
+// WatcherGroup cancels several watchers at once.
 type WatcherGroup struct{ canceled bool }
 
-// Cancel has none of them notified again.
+// Cancel stops notifications for all watchers of the group.
 func (w *WatcherGroup) Cancel() { w.canceled = true }
 
-// Cancel has the watcher never notified again. Giving up a nil watcher does nothing.
+// Cancel stops notifications for the watcher. It does nothing for a nil watcher.
 func (w *Watcher) Cancel() {
 	if w != nil {
 		w.canceled = true
@@ -103,14 +103,14 @@ func (w *Watcher) isCanceled() bool { return w.canceled || w.Of != nil && w.Of.c
 
 type watcherList struct {
 	list    []*Watcher
-	pruneAt int // at this length, those that are over are thrown out
+	pruneAt int // length at which canceled watchers are removed
 }
 
-// watchersMin is the length below which nobody cares.
+// watchersMin is the length below which a list is not pruned.
 const watchersMin = 16
 
-// add puts a watcher on the list. Fetches that ended otherwise stay on the lists of quiet partitions until there are as
-// many of them as of live ones, so that a list is never much longer than it must be, at amortised constant cost.
+// add registers a watcher. Canceled watchers stay on the lists of idle partitions until the list
+// has doubled, which bounds its length at amortized constant cost.
 func (w *watcherList) add(x *Watcher) {
 	if len(w.list) >= max(w.pruneAt, watchersMin) {
 		w.list = slices.DeleteFunc(w.list, (*Watcher).isCanceled)
@@ -119,7 +119,7 @@ func (w *watcherList) add(x *Watcher) {
 	w.list = append(w.list, x)
 }
 
-// wakeWithProbe notifies everybody on the list for a reason that a campaign wants to see.
+// wakeWithProbe is wake, and also hits a coverage probe if the list is nonempty.
 func (w *watcherList) wakeWithProbe(probe env.Probe, reason env.CoverageProbe) {
 	if len(w.list) > 0 {
 		probe.Sometimes(reason)
@@ -127,7 +127,8 @@ func (w *watcherList) wakeWithProbe(probe env.Probe, reason env.CoverageProbe) {
 	}
 }
 
-// wake notifies everybody on the list. Who parks again while being notified is on the new list, not on the one walked.
+// wake notifies all watchers. A watcher that registers again during its notification joins a new
+// list.
 func (w *watcherList) wake() {
 	if len(w.list) == 0 {
 		return
@@ -144,10 +145,10 @@ func (w *watcherList) wake() {
 	}
 }
 
-// Watch has the watcher notified once when consumers may see more, or leadership changed.
+// Watch notifies the watcher once, when the range visible to consumers or the leader changes.
 func (p *Partition) Watch(x *Watcher) { p.visibilityWatchers.add(x) }
 
-// WatchAppends has the watcher notified once when the log grew (at the end of that step), or when Watch would.
+// WatchAppends is like Watch, but also notifies at the end of a step that appended to the log.
 func (p *Partition) WatchAppends(x *Watcher) {
 	p.appendWatchers.add(x)
 	p.visibilityWatchers.add(x)
