@@ -9,14 +9,14 @@ const (
 	authorizerConfig = "authorizer.class.name"
 	superUsersConfig = "super.users"
 
-	// StandardAuthorizer is the name of Kafka's authorizer that keeps its ACLs in the metadata. What it does is built in here.
+	// StandardAuthorizer is the class name of Kafka's KRaft authorizer, whose behavior is built in.
 	StandardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 )
 
-// HasAuthorizer says whether ACLs decide who may do what.
+// HasAuthorizer reports whether ACLs are enforced.
 func (s *Settings) HasAuthorizer() bool { return s.String(authorizerConfig) != "" }
 
-// SuperUsers returns who may do everything, each as TYPE:NAME.
+// SuperUsers returns the principals that bypass ACLs, each as TYPE:NAME.
 func (s *Settings) SuperUsers() (all []string) {
 	for _, user := range strings.Split(s.String(superUsersConfig), ";") {
 		if user = strings.TrimSpace(user); user != "" {
@@ -29,7 +29,8 @@ func (s *Settings) SuperUsers() (all []string) {
 	return all
 }
 
-// checkAuthorizer refuses an authorizer that is not built in: without it, the broker would be open to those whom it refuses.
+// checkAuthorizer rejects any other authorizer class. Ignoring it would admit the clients that it
+// denies.
 func (s *Settings) checkAuthorizer() error {
 	if class := s.String(authorizerConfig); class != "" && class != StandardAuthorizer {
 		return fmt.Errorf("%s: there are no classes of Java here; the only authorizer is %s", s.describe(authorizerConfig), StandardAuthorizer)
@@ -42,7 +43,7 @@ func (s *Settings) checkAuthorizer() error {
 	return nil
 }
 
-// warnDryRun tells of rules that refuse nothing.
+// warnDryRun warns that authorizer.trial disables ACL enforcement.
 func (s *Settings) warnDryRun() []Warning {
 	if !s.Bool("authorizer.trial") {
 		return nil
@@ -53,7 +54,7 @@ func (s *Settings) warnDryRun() []Warning {
 	return []Warning{"authorizer.trial is set: ACLs refuse nothing, and the log says what they would refuse"}
 }
 
-// warnNoSuperUsers tells of a broker whose ACLs nobody may change.
+// warnNoSuperUsers warns if there is an authorizer but no super user to manage its ACLs.
 func (s *Settings) warnNoSuperUsers() []Warning {
 	if !s.HasAuthorizer() || len(s.SuperUsers()) > 0 {
 		return nil

@@ -6,11 +6,11 @@ import (
 	"testing"
 )
 
-// An authorizer that is not built in would close nothing, and so a start refuses it.
+// An unsupported authorizer would enforce nothing, so startup rejects it.
 func TestRightsAreReadOrRefused(t *testing.T) {
 	for _, c := range []struct {
 		given []string
-		want  string // of the error, or of the users
+		want  string // the error, or the super users
 	}{
 		{[]string{authorizerConfig + "=" + StandardAuthorizer, "super.users=User:admin; User:CN=a,O=b;"}, "[User:admin User:CN=a,O=b]"},
 		{[]string{authorizerConfig + "=com.example.Own"}, "the only authorizer is " + StandardAuthorizer},

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// clientMetricsRules are the settings of Kafka's subscriptions to clients' metrics (KIP-714), in ascending order of names. They
-// have no effect here, and are kept and shown.
+// clientMetricsRules are the configs of client metrics subscriptions (KIP-714), sorted by name.
+// They are stored and described but have no effect.
 var clientMetricsRules = []struct {
 	name string
 	rule Rule
@@ -17,7 +17,7 @@ var clientMetricsRules = []struct {
 	{"interval.ms", between(Int, 100, 3_600_000)}, {"match", Rule{Type: List}}, {"metrics", Rule{Type: List}},
 }
 
-// clientMatchKeys is what a subscription may tell clients apart by.
+// clientMatchKeys are the client properties that a subscription can match on.
 var clientMatchKeys = []string{
 	"client_instance_id", "client_id", "client_software_name", "client_software_version", "client_source_address", "client_source_port",
 }
@@ -31,7 +31,7 @@ func findClientMetrics(name string) (Rule, bool) {
 	return Rule{}, false
 }
 
-// ValidateClientMetrics says what is wrong with giving a subscription to clients' metrics the setting.
+// ValidateClientMetrics validates one config of a client metrics subscription.
 func ValidateClientMetrics(name, text string) error {
 	rule, found := findClientMetrics(name)
 	if !found {
@@ -47,7 +47,7 @@ func ValidateClientMetrics(name, text string) error {
 	return nil
 }
 
-// checkMatch refuses words that are not NAME=EXPRESSION.
+// checkMatch checks that each entry has the form NAME=EXPRESSION.
 func checkMatch(words []string) error {
 	for _, word := range words {
 		by, expression, isPair := strings.Cut(word, "=")
@@ -56,7 +56,8 @@ func checkMatch(words []string) error {
 		}
 		_, err := syntax.Parse(strings.TrimSpace(expression), syntax.Perl)
 		var bad *syntax.Error
-		if errors.As(err, &bad) && bad.Code != syntax.ErrInvalidPerlOp { // Java's expressions have more operators
+		// Java's regular expressions have more operators
+		if errors.As(err, &bad) && bad.Code != syntax.ErrInvalidPerlOp {
 			return fmt.Errorf("holds %q: %w", word, err)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// clusterRows are settings of clusters of several brokers.
+// clusterRows are the configs for multi-broker clusters.
 var clusterRows = []Row{
 	{
 		Name: "process.roles", Rule: Rule{Type: List}, Default: "broker,controller",
@@ -67,28 +67,30 @@ var clusterRows = []Row{
 	},
 }
 
-// RackAwareSelector is the one class of Kafka's for replica.selector.class that has an effect here.
+// RackAwareSelector is the only value of replica.selector.class that has an effect.
 const RackAwareSelector = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
 
-// Voter is a node that decides about the metadata.
+// Voter is an entry of controller.quorum.voters.
 type Voter struct {
 	ID      int32
 	Address string // HOST:PORT
 }
 
-// Voters returns the nodes that controller.quorum.voters names, in ascending order.
+// Voters returns the entries of controller.quorum.voters, sorted by ID.
 func (s *Settings) Voters() []Voter { return slices.Clone(s.voters) }
 
-// IsVoter says whether this node is meant to vote on the metadata.
+// IsVoter reports whether this node has the controller role.
 func (s *Settings) IsVoter() bool {
 	roles := s.List("process.roles")
 	return len(roles) == 0 || containsFold(roles, "controller")
 }
 
-// IsBroker says whether this node keeps records. One that has a listener for clients does, whatever its roles are called.
+// IsBroker reports whether this node hosts partitions. Any node with a client listener does,
+// regardless of process.roles.
 func (s *Settings) IsBroker() bool { return len(s.listeners) > 0 }
 
-// WithVoterCount returns the settings of a node in a cluster with so many voters: new topics get as many replicas, up to three, unless that is set.
+// WithVoterCount returns the settings with default.replication.factor defaulting to the number of
+// voters, up to three.
 func (s *Settings) WithVoterCount(voters int) *Settings {
 	i := rowIndex("default.replication.factor")
 	factor := int64(max(1, min(maxDefaultReplicas, voters)))
@@ -103,11 +105,11 @@ func (s *Settings) WithVoterCount(voters int) *Settings {
 	return &now
 }
 
-// ControllerListeners returns the listeners to open for other voters.
+// ControllerListeners returns the controller listeners that this node opens.
 func (s *Settings) ControllerListeners() []Listener { return slices.Clone(s.controllerListeners) }
 
-// ControllerListener returns the listener where this node reaches controllers: the first one that is named for them, which it may not open
-// itself. Its address is the others'.
+// ControllerListener returns the listener that this node uses to connect to controllers: the first
+// of controller.listener.names. It has no address, and this node may not open it itself.
 func (s *Settings) ControllerListener() Listener {
 	l := Listener{Name: "CONTROLLER", Protocol: Plaintext}
 	names := s.List("controller.listener.names")
@@ -120,7 +122,8 @@ func (s *Settings) ControllerListener() Listener {
 	return l
 }
 
-// IsOwnController says whether a HOST:PORT is certainly that of a listener for controllers here, opened or not. A machine may have more names.
+// IsOwnController reports whether HOST:PORT certainly refers to a controller listener of this node,
+// open or not. It does not recognize other names of the same machine.
 func (s *Settings) IsOwnController(address string) bool {
 	host, port := splitHostPort(address)
 	for _, text := range s.List("listeners") {
@@ -148,10 +151,11 @@ func splitHostPort(address string) (host, port string) {
 	return strings.Trim(address[:colon], "[]"), address[colon+1:]
 }
 
-// maxDefaultReplicas is how many replicas a new topic has unless a setting says otherwise, in a cluster that has as many nodes.
+// maxDefaultReplicas caps the default replication factor that WithVoterCount derives.
 const maxDefaultReplicas = 3
 
-// readVoters finds the nodes that vote. Whether this one does is the folder's to say, once it has begun.
+// readVoters parses controller.quorum.voters. Once the metadata log exists, it decides whether this
+// node votes.
 func (s *Settings) readVoters() error {
 	const name = "controller.quorum.voters"
 	for _, text := range s.List(name) {

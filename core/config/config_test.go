@@ -11,7 +11,7 @@ import (
 	"barnabas/core/env"
 )
 
-// pairs makes what flags --set would: "name=value" each.
+// pairs converts "name=value" texts to pairs, as --set does.
 func pairs(texts ...string) []Pair {
 	var all []Pair
 	for _, text := range texts {
@@ -21,7 +21,7 @@ func pairs(texts ...string) []Pair {
 	return all
 }
 
-// TestParse gives one setting each time and shows what is in force, or what is said.
+// TestParse checks the effective value, or the error, for one config at a time.
 func TestParse(t *testing.T) {
 	for _, c := range []struct{ given, want string }{
 		{"node.id=7", "node.id=7 (flag --set)"},
@@ -30,7 +30,7 @@ func TestParse(t *testing.T) {
 		{"broker.id=7 node.id=8", "node.id=8 (flag --set)"},
 		{"node.id=8 broker.id=7", "node.id=8 (flag --set)"},
 		{"node.id=1 node.id=2", "node.id=2 (flag --set)"},
-		{"node.id=x node.id=2", "node.id=2 (flag --set)"}, // only the last one counts
+		{"node.id=x node.id=2", "node.id=2 (flag --set)"}, // the last value wins
 		{"node.id=-1", "node.id=-1 (flag --set) is too small: take 0 or more"},
 		{"node.id=2147483648", "node.id=2147483648 (flag --set) is out of bounds: take 0 to 2147483647"},
 		{"node.id=99999999999999999999", "node.id=99999999999999999999 (flag --set) is out of bounds: take 0 to 2147483647"},
@@ -52,7 +52,8 @@ func TestParse(t *testing.T) {
 				"(journal.max.bytes=134217728 (flag --set)): take at most 15663104, or start the broker with journal.max.bytes=134250496",
 		},
 		{"message.max.bytes=15663104 journal.max.bytes=134217728", "message.max.bytes=15663104 (flag --set)"},
-		{"message.max.bytes=2147483647", "message.max.bytes=2147483647 (flag --set)"}, // no request is as large
+		// capped by the request size limit
+		{"message.max.bytes=2147483647", "message.max.bytes=2147483647 (flag --set)"},
 		{
 			"journal.commit.max.bytes=16777216", "journal.commit.max.bytes=16777216 (flag --set) is more than half of journal.segment.bytes=16777216 (default): " +
 				"a commit must fit into a segment; lower the one to 8388608 or raise the other to 33554432 at least",
@@ -77,7 +78,7 @@ func TestParse(t *testing.T) {
 				"one chunk is filled while another is written; lower the one to 524288 or raise the other to 16777216 at least",
 		},
 		{"queued.max.request.bytes=100000", "queued.max.request.bytes=100000 (flag --set)"},
-		{"queued.max.request.bytes=0", "queued.max.request.bytes=0 (flag --set)"}, // no bound, in Kafka too
+		{"queued.max.request.bytes=0", "queued.max.request.bytes=0 (flag --set)"}, // unlimited, as in Kafka
 		{"queued.max.request.bytes=1000", "queued.max.request.bytes=1000 (flag --set) is too small to work with: take 65536 or more, or -1 for no bound"},
 		{"queued.max.request.bytes=1000 socket.request.max.bytes=1000", "queued.max.request.bytes=1000 (flag --set)"},
 		{"log.dir=/a", "log.dirs=/a (flag --set)"},
@@ -122,7 +123,7 @@ func TestSettingsWithoutEffectAreWarnedOfOnce(t *testing.T) {
 	}
 }
 
-// advertisedBy returns what clients of each listener are told.
+// advertisedBy returns the advertised address of each listener.
 func advertisedBy(s *Settings) (all []string) {
 	for _, l := range s.Listeners() {
 		all = append(all, l.Advertised)
@@ -264,7 +265,7 @@ func TestGetters(t *testing.T) {
 	}
 }
 
-// TestTable holds the tables to their own rules.
+// TestTable checks the tables against their own rules.
 func TestTable(t *testing.T) {
 	if blockBytes != env.BlockBytes {
 		t.Error("blockBytes differs from env.BlockBytes")
@@ -340,9 +341,9 @@ func TestValidateTopicConfig(t *testing.T) {
 	for _, c := range []struct{ name, value, want string }{
 		{"max.message.bytes", "1000", ""},
 		{"max.message.bytes", "x", "max.message.bytes=x is no whole number; write digits only"},
-		{"max.message.bytes", "10485760", ""}, // many take this one
+		{"max.message.bytes", "10485760", ""}, // a common value
 		{"max.message.bytes", "20971520", ""},
-		{"max.message.bytes", "2147483647", ""}, // no request is as large
+		{"max.message.bytes", "2147483647", ""}, // capped by the request size limit
 		{"min.insync.replicas", "0", "min.insync.replicas=0 is too small: take 1 or more"},
 		{"cleanup.policy", "", ""},
 		{"cleanup.policy", "compact, delete", ""},
@@ -382,7 +383,7 @@ func TestNearest(t *testing.T) {
 		{"strat", []string{"sim", "start", "version"}, "start"},
 		{"sta", []string{"stat", "start"}, "stat"},
 		{"", []string{"abc", "x"}, "x"},
-		{"ab", []string{"a", "b"}, "a"}, // the first of equals
+		{"ab", []string{"a", "b"}, "a"}, // ties go to the first
 		{"ba", []string{"bxx", "ab"}, "ab"},
 		{"key", []string{"help", "key-separator"}, "key-separator"},
 		{"top", []string{"stop", "topology", "topic"}, "topic"},
@@ -396,7 +397,7 @@ func TestNearest(t *testing.T) {
 	}
 }
 
-// A node whose settings name its own controller as the way to others has no others.
+// A node whose bootstrap server is its own controller has no other nodes to join.
 func TestTheOwnControllerIsKnown(t *testing.T) {
 	for _, c := range []struct {
 		listener, address string

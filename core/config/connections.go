@@ -7,7 +7,7 @@ import (
 
 const perIPOverrides = "max.connections.per.ip.overrides"
 
-// ConnectionsPerIP returns the addresses with a bound of their own on their connections.
+// ConnectionsPerIP returns the entries of max.connections.per.ip.overrides.
 func (s *Settings) ConnectionsPerIP() (map[string]int, error) {
 	most, err := connectionsPerIP(s.List(perIPOverrides))
 	if err != nil {
@@ -16,7 +16,7 @@ func (s *Settings) ConnectionsPerIP() (map[string]int, error) {
 	return most, nil
 }
 
-// connectionsPerIP reads ADDRESS:NUMBER words.
+// connectionsPerIP parses ADDRESS:NUMBER entries.
 func connectionsPerIP(words []string) (map[string]int, error) {
 	most := map[string]int{}
 	for _, word := range words {
@@ -37,11 +37,12 @@ func connectionsPerIP(words []string) (map[string]int, error) {
 	return most, nil
 }
 
-// minRequestMemory has room for some hundred small requests at once. A larger one is let in by itself.
+// minRequestMemory holds a few hundred small requests at once. A larger request is admitted on its
+// own.
 const minRequestMemory = 64 << 10
 
-// checkRequestMemory sees to it that requests don't have to wait for each other. Kafka wants room for the largest request, and
-// takes 0 for no bound.
+// checkRequestMemory rejects a queued.max.request.bytes so small that it would serialize requests.
+// Kafka requires room for the largest request, and also treats 0 as unlimited.
 func (s *Settings) checkRequestMemory() error {
 	most, least := s.Long("queued.max.request.bytes"), int64(min(minRequestMemory, s.Int("socket.request.max.bytes")))
 	if most <= 0 || most >= least {

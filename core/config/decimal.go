@@ -7,17 +7,18 @@ import (
 	"strings"
 )
 
-// Decimal fractions are read digit by digit: core decides nothing by floats.
+// Decimals are parsed digit by digit, because core bases no decision on floating point.
 
-// millionths returns a ratio that checkRatio has accepted. What lies beyond the sixth digit is cut off.
+// millionths converts a ratio that checkRatio has accepted to millionths, truncating further
+// digits.
 func millionths(text string) int64 {
 	whole, fraction, _ := strings.Cut(text, ".")
 	n, _ := strconv.ParseInt("0"+whole+(fraction + "000000")[:6], 10, 64)
 	return n
 }
 
-// parseAmount reads a number that may have a fraction and an exponent, as Kafka prints doubles, and returns its whole part, or the
-// greatest there is.
+// parseAmount parses a number with an optional fraction and exponent, as Kafka prints doubles. It
+// returns the integer part, saturating at the largest int64.
 func parseAmount(text string, least int64) (int64, error) {
 	mantissa, exponent, hasExponent := strings.Cut(strings.ToUpper(text), "E")
 	whole, fraction, _ := strings.Cut(mantissa, ".")

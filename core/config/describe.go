@@ -2,7 +2,7 @@ package config
 
 import "slices"
 
-// Description is a setting as clients are shown it.
+// Description is one config in a DescribeConfigs response.
 type Description struct {
 	Name     string
 	Value    string
@@ -12,31 +12,32 @@ type Description struct {
 	Meaning  string
 	// IsSensitive hides the value whatever its type: a config provider supplied it.
 	IsSensitive bool
-	// Synonyms are the places its value could come from, in falling order of precedence; the first is where it does.
+	// Synonyms are the possible sources of the value, highest precedence first. The first one is in
+	// effect.
 	Synonyms []DescribedSynonym
 }
 
-// DescribedSynonym is one of those places.
+// DescribedSynonym is one source of a config's value.
 type DescribedSynonym struct {
 	Name, Value string
 	Source      DescribedSource
 }
 
-// DescribedSource is where a value comes from, by Kafka's numbers.
+// DescribedSource is Kafka's ConfigSource.
 type DescribedSource int8
 
-// The sources there are so far.
+// The supported config sources.
 const (
 	SourceTopic          DescribedSource = 1
-	SourceDynamicBroker  DescribedSource = 2 // the metadata say it for this broker
-	SourceDynamicDefault DescribedSource = 3 // the metadata say it for all brokers
-	SourceBroker         DescribedSource = 4 // the broker was started with it
+	SourceDynamicBroker  DescribedSource = 2 // dynamic config of this broker
+	SourceDynamicDefault DescribedSource = 3 // dynamic cluster-wide default
+	SourceBroker         DescribedSource = 4 // static config
 	SourceDefault        DescribedSource = 5
 	SourceClientMetrics  DescribedSource = 7
 	SourceGroup          DescribedSource = 8
 )
 
-// Describe describes the broker's settings, in the table's order.
+// Describe describes the broker configs in table order.
 func (s *Settings) Describe() []Description {
 	all := make([]Description, len(brokerTable))
 	for i, row := range brokerTable {
@@ -52,8 +53,8 @@ func (s *Settings) Describe() []Description {
 	return all
 }
 
-// Describe describes the topic's settings, in ascending order of names. Those for tests are left out unless the topic has
-// them.
+// Describe describes the topic's configs, sorted by name. Test-only configs are omitted unless they
+// are set.
 func (t TopicSettings) Describe() []Description {
 	var all []Description
 	for _, row := range topicTable {
@@ -80,8 +81,8 @@ func (t TopicSettings) Describe() []Description {
 	return all
 }
 
-// synonyms returns what of these has a value: what the metadata say comes first, for this broker and then for all; then
-// what the broker was started with, then the table.
+// synonyms returns the values of the given broker configs by precedence: dynamic per-broker,
+// dynamic cluster-wide, static, default.
 func (s *Settings) synonyms(of ...Synonym) []DescribedSynonym {
 	var own, all, given, defaults []DescribedSynonym
 	for _, synonym := range of {

@@ -1,19 +1,21 @@
-// Package config is the table of settings: every name, its type, default and bounds, and what it means.
+// Package config defines, parses and validates broker, topic and group configs. The tables in
+// rows*.go give each config's name, type, default, valid range and documentation.
 //
-// A setting carries Kafka's own name where Kafka has one. It comes from a flag, a BARNABAS_… environment variable, a
-// properties file or the table, and remembers which. Three kinds of names exist:
+// A config has Kafka's name if Kafka has an equivalent. Its value comes from a flag, a BARNABAS_…
+// environment variable, a properties file or the default, and records that origin. Names fall into
+// three classes:
 //
-//	with effect      rows of the table; a value out of bounds is refused
-//	known to Kafka   accepted, and named together in one warning: nothing here reads them
-//	unknown          refused, with the nearest name that exists; in a file, only warned of
+//	supported   a row of the table; an invalid value is rejected
+//	ignored     known to Kafka but without effect here; listed together in one warning
+//	unknown     rejected with a spelling suggestion; in a file, only a warning
 //
-// A Kafka config that restricts access is never merely warned of: it takes effect or is rejected.
+// A Kafka config that restricts access is never ignored: it takes effect or is rejected.
 //
-// Reading is two pure steps: Properties and Environment turn text into pairs, Parse turns pairs into Settings. Pairs come
-// in rising order of precedence, so a later one wins.
+// Parsing has two pure steps. Properties and Environment turn text into pairs, and Parse turns
+// pairs into Settings. A later pair overrides an earlier one. The package itself reads no files and
+// no environment. Settings are immutable; With returns a copy with the dynamic configs from the
+// metadata applied.
 //
-// Every row also carries the values the simulator draws from (Draw), so a new setting is tried under faults without
-// anybody remembering to.
-//
-// What it does not do: it reads no file and no environment. Settings never change: With makes new ones of what the metadata say.
+// Each row also lists the values that the simulator chooses from (RandomPairs), so new configs are
+// tested under faults automatically.
 package config

@@ -6,10 +6,12 @@ import (
 	"strings"
 )
 
-// This file is about what the cluster's metadata may change while a broker runs, for one broker or for all of them: the
-// defaults of topics' settings, and the rows that say so. What else a broker is given counts until it is started anew.
+// Dynamic configs are stored in the cluster metadata, per broker or cluster-wide, and can change
+// while a broker runs. They are the defaults of topic configs and the rows marked Dynamic. All
+// other configs need a restart.
 
-// layer is what the metadata say, by the places of the table; the places without a value are not given.
+// layer holds one level of dynamic configs, indexed like brokerTable. Absent entries have
+// isExplicit unset.
 type layer []entry
 
 func (l layer) at(i int) (entry, bool) {
@@ -19,7 +21,7 @@ func (l layer) at(i int) (entry, bool) {
 	return l[i], true
 }
 
-// IsDynamic says whether the setting may change while a broker runs.
+// IsDynamic reports whether the config can change while a broker runs.
 func IsDynamic(name string) bool {
 	if i := findRow(name); i >= 0 && brokerTable[i].Name == name && brokerTable[i].Dynamic {
 		return true
@@ -31,7 +33,7 @@ func IsDynamic(name string) bool {
 	return ok
 }
 
-// HasEffect says whether a setting has an effect here; the others are Kafka's. of is the type of what has the setting.
+// HasEffect reports whether this broker implements the config. of is the resource type.
 func HasEffect(of int8, name string) bool {
 	switch of {
 	case ResourceTopic:
@@ -48,8 +50,8 @@ func HasEffect(of int8, name string) bool {
 	return false
 }
 
-// dynamicTopicRow returns the topic's setting that the broker's is the default of, by its first name: log.retention.ms is
-// dynamic, log.retention.hours is not.
+// dynamicTopicRow returns the topic config whose primary broker synonym is name. For example,
+// log.retention.ms is dynamic but log.retention.hours is not.
 func dynamicTopicRow(name string) (TopicRow, bool) {
 	for i := range topicTable {
 		if of := topicTable[i].Broker; len(of) > 0 && of[0].Name == name {
@@ -59,8 +61,9 @@ func dynamicTopicRow(name string) (TopicRow, bool) {
 	return TopicRow{}, false
 }
 
-// With returns the settings with what the metadata say on top: values for this broker alone, and below them values for all
-// brokers. What may not change, or can't be read, counts as not given, as a controller that allows more may have let it in.
+// With returns the static settings overlaid with the cluster-wide dynamic configs (all) and then
+// this broker's (own). Invalid or read-only values are skipped, because a more permissive
+// controller may have accepted them.
 func (s *Settings) With(own, all func(name string) (string, bool)) *Settings {
 	start := s.staticValues()
 	staticOfListeners := s.overrides
@@ -78,7 +81,8 @@ func (s *Settings) With(own, all func(name string) (string, bool)) *Settings {
 	return with
 }
 
-// applyListenerLayer applies the dynamic configs that have the prefix of one of this node's listeners.
+// applyListenerLayer applies the dynamic configs that have the prefix of one of this node's
+// listeners.
 func (s *Settings) applyListenerLayer(given func(name string) (string, bool)) {
 	for _, l := range s.AllListeners() {
 		for i := range brokerTable {
@@ -98,7 +102,7 @@ func (s *Settings) applyListenerLayer(given func(name string) (string, bool)) {
 	}
 }
 
-// staticValues returns the values that the process was started with.
+// staticValues returns the values that the process started with.
 func (s *Settings) staticValues() []entry {
 	if s.static != nil {
 		return s.static
@@ -106,7 +110,7 @@ func (s *Settings) staticValues() []entry {
 	return s.values
 }
 
-// applyLayer puts a layer on top of the values.
+// applyLayer applies one level of dynamic configs and returns it.
 func (s *Settings) applyLayer(given func(name string) (string, bool)) layer {
 	l := make(layer, len(brokerTable))
 	for i := range brokerTable {
@@ -128,8 +132,8 @@ func (s *Settings) applyLayer(given func(name string) (string, bool)) layer {
 	return l
 }
 
-// ValidateBrokerConfig says what is wrong with giving a running broker the setting. What may not change is another matter:
-// see IsDynamic.
+// ValidateBrokerConfig validates a value for a dynamic broker config. It does not check that the
+// config is dynamic; see IsDynamic.
 func (s *Settings) ValidateBrokerConfig(name, text string) error {
 	i := findRow(name)
 	if _, row, ok := splitListenerOverride(name); ok {
@@ -160,13 +164,13 @@ func (s *Settings) ValidateBrokerConfig(name, text string) error {
 	return nil
 }
 
-// IsKnown says whether a broker may be given the setting.
+// IsKnown reports whether name is a supported or ignored broker config.
 func IsKnown(name string) bool { return findRow(name) >= 0 || isIgnored(name) }
 
 // IsDescribed reports whether Describe and DescribeDefaults cover the broker config.
 func IsDescribed(name string) bool { return findRow(name) >= 0 }
 
-// ListValues returns the words of a broker's list, or none.
+// ListValues returns the elements of a broker config of type List, or nil.
 func (s *Settings) ListValues(name string) []string {
 	if i := findRow(name); i >= 0 {
 		return slices.Clone(s.values[i].list)
@@ -177,7 +181,7 @@ func (s *Settings) ListValues(name string) []string {
 	return nil
 }
 
-// DescribeDefaults describes what the metadata say for all brokers.
+// DescribeDefaults describes the cluster-wide dynamic configs.
 func (s *Settings) DescribeDefaults() []Description {
 	var all []Description
 	for i, row := range brokerTable {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// layerOf is a layer of NAME=VALUE words.
+// layerOf returns a lookup function for space-separated NAME=VALUE pairs.
 func layerOf(words string) func(string) (string, bool) {
 	given := map[string]string{}
 	for _, word := range strings.Fields(words) {
@@ -25,10 +25,11 @@ func TestWhatTheMetadataSayLiesOnTop(t *testing.T) {
 		{"", "", "5000 4: 5000(4) 1048588(5)"},
 		{"", "message.max.bytes=6000", "6000 3: 6000(3) 5000(4) 1048588(5)"},
 		{"message.max.bytes=7000", "message.max.bytes=6000", "7000 2: 7000(2) 6000(3) 5000(4) 1048588(5)"},
-		{"message.max.bytes=many", "message.max.bytes=-1", "5000 4: 5000(4) 1048588(5)"}, // a controller let it in
+		// invalid, but accepted by a controller
+		{"message.max.bytes=many", "message.max.bytes=-1", "5000 4: 5000(4) 1048588(5)"},
 	} {
 		s := start.With(layerOf(c.own), layerOf(c.all))
-		s = s.With(layerOf(c.own), layerOf(c.all)) // upon the start, whatever was on top before
+		s = s.With(layerOf(c.own), layerOf(c.all)) // always overlays the static values
 		got := ""
 		for _, d := range s.Describe() {
 			if d.Name != "message.max.bytes" {
@@ -46,7 +47,7 @@ func TestWhatTheMetadataSayLiesOnTop(t *testing.T) {
 	if start.Int("message.max.bytes") != 5000 {
 		t.Error("the settings of the start changed")
 	}
-	// Milliseconds win over the hours of the start; hours do not change.
+	// A dynamic value in milliseconds overrides the static one in hours, which is not dynamic.
 	s := start.With(layerOf("log.retention.ms=7 node.id=9"), layerOf("log.retention.hours=2"))
 	topic := s.OfTopic(layerOf(""))
 	if topic.Milliseconds("retention.ms") != 7 || s.Int("log.retention.hours") != 1 || s.Int("node.id") != start.Int("node.id") {
@@ -92,7 +93,7 @@ func TestWhatMayChangeWhileABrokerRuns(t *testing.T) {
 	}
 }
 
-// What Kafka changes on a running broker changes here, too, but for where it listens, and how clients log in there.
+// Kafka's dynamic broker configs are dynamic here too, except for listeners and authentication.
 func TestWhatKafkaChangesChangesHere(t *testing.T) {
 	forEachKafkaConfig(t, func(of, name, _, when string) {
 		if of != "broker" || findRow(name) < 0 || name == "listeners" || name == "listener.security.protocol.map" || strings.HasPrefix(name, "sasl.") ||
@@ -113,7 +114,7 @@ func TestAGroupsTimes(t *testing.T) {
 	for _, c := range []struct{ own, want string }{
 		{"", "30s 5s 1s"},
 		{"consumer.session.timeout.ms=45000 consumer.heartbeat.interval.ms=7000 consumer.assignment.interval.ms=0", "45s 7s 0s"},
-		{"consumer.session.timeout.ms=1000 consumer.heartbeat.interval.ms=100000", "20s 15s 1s"}, // the bounds were others
+		{"consumer.session.timeout.ms=1000 consumer.heartbeat.interval.ms=100000", "20s 15s 1s"}, // set under different bounds
 		{"consumer.session.timeout.ms=soon", "30s 5s 1s"},
 	} {
 		times := broker.OfGroup(layerOf(c.own)).Times("consumer")

@@ -9,11 +9,12 @@ import (
 
 const environmentPrefix = "BARNABAS_"
 
-// clientVariables are BARNABAS_BOOTSTRAP_SERVER and BARNABAS_COMMAND_CONFIG, which tell commands how to reach a broker, and the broker nothing.
+// clientVariables are the suffixes of the environment variables that configure client commands
+// rather than the broker.
 var clientVariables = []string{"BOOTSTRAP_SERVER", "COMMAND_CONFIG"}
 
-// Environment returns the settings among environment variables ("NAME=value"): BARNABAS_LOG_SEGMENT_BYTES is
-// log.segment.bytes. They come in ascending order of their names.
+// Environment returns the configs among "NAME=value" environment variables, sorted by name. For
+// example, BARNABAS_LOG_SEGMENT_BYTES sets log.segment.bytes.
 func Environment(variables []string) []Pair {
 	var pairs []Pair
 	for _, variable := range variables {
@@ -31,19 +32,19 @@ func Environment(variables []string) []Pair {
 	return pairs
 }
 
-// kafkaPrefix is what the variables begin with that Kafka's container images read.
+// kafkaPrefix is the prefix of the variables that Kafka's container images read.
 const kafkaPrefix = "KAFKA_"
 
-// imagePrefixes follow KAFKA_ in the other variables with which container images configure a broker,
-// its stores and its users.
+// imagePrefixes follow KAFKA_ in the other variables with which container images configure a
+// broker, its stores and its users.
 var imagePrefixes = []string{
 	"CFG_", "LISTENER_NAME_", "CONFIG_PROVIDERS_", "SSL_", "SASL_", "TLS_", "CERTIFICATE_", "CLIENT_", "INTER_BROKER_",
 	"CONTROLLER_", "PRINCIPAL_", "CREATE_TOPIC_POLICY_", "ALTER_CONFIG_POLICY_",
 }
 
-// WarnKafkaVariables names the variables that would give a setting in Kafka's container images: who moves from one finds a broker that
-// listens elsewhere, and nothing that says why. Others beginning alike, as KAFKA_HOME, are no settings. The text is empty if there
-// is none.
+// WarnKafkaVariables warns of variables that would set a config in Kafka's container images.
+// Without it, a user who migrates from one would find the broker misconfigured with no explanation.
+// Other variables, such as KAFKA_HOME, are not listed. The warning is empty if there are none.
 func WarnKafkaVariables(variables []string) Warning {
 	var names []string
 	for _, variable := range variables {
@@ -61,12 +62,13 @@ func WarnKafkaVariables(variables []string) Warning {
 		"; settings are called " + environmentPrefix + "... instead of " + kafkaPrefix + "...")
 }
 
-// configNameOf returns the name of the setting that a variable stands for.
+// configNameOf converts a variable name without its prefix to a config name.
 func configNameOf(rest string) string { return strings.ToLower(strings.ReplaceAll(rest, "_", ".")) }
 
-// isServiceLink tells the variables that Kubernetes sets in every container near a service called barnabas or barnabas-something.
-// Refusing them as unknown settings would keep a broker from starting beside its own services. No setting is called like them; a
-// port is one only with an address for its value, so that a mistyped setting is not passed over.
+// isServiceLink recognizes the variables that Kubernetes injects for a service named barnabas or
+// barnabas-*. Rejecting them as unknown configs would stop a broker from starting next to its own
+// services. A variable ending in PORT matches only if its value is a URL, so that a mistyped config
+// is still reported.
 func isServiceLink(rest, value string) bool {
 	words := strings.Split(rest, "_")
 	for i, word := range words {

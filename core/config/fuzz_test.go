@@ -2,7 +2,7 @@ package config
 
 import "testing"
 
-// FuzzProperties reads any text as a file of settings: it is refused, or it gives pairs that Parse judges. Neither panics.
+// FuzzProperties checks that neither Properties nor Parse panics on any text.
 func FuzzProperties(f *testing.F) {
 	f.Add("node.id=1\n# a comment\nlog.retention.ms = 500\n")
 	f.Add("a\\\n  b=c\\u0041\n!x\n")

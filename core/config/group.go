@@ -6,18 +6,18 @@ import (
 	"time"
 )
 
-// GroupRow is one setting that a group may have of its own, as Kafka 4.3 has them.
+// GroupRow defines a per-group config of Kafka 4.3.
 type GroupRow struct {
 	Name string
 	Rule Rule
-	// Broker is the setting that holds for groups that have none of their own. "": Default does.
+	// Broker is the broker config that supplies the default. If it is empty, Default applies.
 	Broker, Default string
 
-	minConfig, maxConfig string // the broker's settings between which it has to lie; "": none
-	doc                  string // "": that of the broker's setting
+	minConfig, maxConfig string // broker configs that bound the value; "" for no bound
+	doc                  string // "" to use that of the broker config
 }
 
-// Meaning says what the setting does.
+// Meaning returns the config's documentation.
 func (r GroupRow) Meaning() string {
 	if r.doc != "" {
 		return r.doc
@@ -25,7 +25,7 @@ func (r GroupRow) Meaning() string {
 	return brokerTable[rowIndex(r.Broker)].Meaning
 }
 
-// boundedGroupRow returns the row of a setting that brokers have too, between bounds.
+// boundedGroupRow returns a group config whose default, minimum and maximum are broker configs.
 func boundedGroupRow(kind, rest string, rule Rule) GroupRow {
 	return GroupRow{
 		Name: kind + "." + rest, Rule: rule, Broker: "group." + kind + "." + rest,
@@ -35,7 +35,7 @@ func boundedGroupRow(kind, rest string, rule Rule) GroupRow {
 
 const offsetResetConfig = "share.auto.offset.reset"
 
-// groupTable is in ascending order of names.
+// groupTable is sorted by name.
 var groupTable = []GroupRow{
 	boundedGroupRow("consumer", "assignment.interval.ms", atLeast(Duration, 0)),
 	boundedGroupRow("consumer", "heartbeat.interval.ms", atLeast(Duration, 1)),
@@ -68,7 +68,7 @@ var groupTable = []GroupRow{
 	boundedGroupRow("streams", "session.timeout.ms", atLeast(Duration, 1)),
 }
 
-// GroupRows returns every setting of groups, in ascending order of names.
+// GroupRows returns all group configs, sorted by name.
 func GroupRows() []GroupRow { return slices.Clone(groupTable) }
 
 func findGroup(name string) (GroupRow, bool) {
@@ -79,7 +79,7 @@ func findGroup(name string) (GroupRow, bool) {
 	return groupTable[i], true
 }
 
-// parse turns text into a value, or says what would be right.
+// parse parses and validates a value.
 func (r GroupRow) parse(text string) (value, error) {
 	v, err := r.Rule.parse(text)
 	if err == nil && r.Name == offsetResetConfig {
@@ -88,7 +88,7 @@ func (r GroupRow) parse(text string) (value, error) {
 	return v, err
 }
 
-// clamp returns the nearest value that the broker allows.
+// clamp limits a value to the broker's bounds.
 func (r GroupRow) clamp(s *Settings, n int64) int64 {
 	if r.minConfig != "" {
 		n = max(n, s.values[rowIndex(r.minConfig)].number)
@@ -99,7 +99,7 @@ func (r GroupRow) clamp(s *Settings, n int64) int64 {
 	return n
 }
 
-// describeBounds names the bounds with their values.
+// describeBounds returns the end of an error message about a value outside the bounds.
 func (r GroupRow) describeBounds(s *Settings) string {
 	if r.minConfig == "" {
 		return "is more than " + s.describe(r.maxConfig)
@@ -107,22 +107,24 @@ func (r GroupRow) describeBounds(s *Settings) string {
 	return fmt.Sprintf("does not lie between %s and %s", s.describe(r.minConfig), s.describe(r.maxConfig))
 }
 
-// GroupSettings are the settings of one group: its own, else the broker's.
+// GroupSettings are one group's configs, falling back to the broker's.
 type GroupSettings struct {
 	broker    *Settings
 	overrides func(name string) (string, bool)
 }
 
-// OfGroup returns the settings of a group that was given those that own returns.
+// OfGroup returns the settings of a group whose overrides are looked up with own.
 func (s *Settings) OfGroup(own func(name string) (string, bool)) GroupSettings {
 	return GroupSettings{s, own}
 }
 
-// GroupTimes say how long a member may be silent, how often it shows itself, and how long a large group waits between two assignments.
+// GroupTimes holds a group's session timeout, heartbeat interval, and the minimum interval between
+// assignments of a large group.
 type GroupTimes struct{ Session, Heartbeat, AssignmentInterval time.Duration }
 
-// Times returns those of a group of a kind: consumer, share or streams. The broker's bounds may have changed since the group was given its
-// own: what lies outside counts as the nearest bound, and a session that would not outlast a heartbeat counts as not given.
+// Times returns the timing configs for a group type: consumer, share or streams. The broker's
+// bounds may have changed since the overrides were set, so values are clamped. If the session
+// timeout does not exceed the heartbeat interval, both fall back to the broker's.
 func (g GroupSettings) Times(kind string) GroupTimes {
 	t := GroupTimes{
 		Session: g.Duration(kind + ".session.timeout.ms"), Heartbeat: g.Duration(kind + ".heartbeat.interval.ms"),
@@ -135,7 +137,7 @@ func (g GroupSettings) Times(kind string) GroupTimes {
 	return t
 }
 
-// effective returns the value of a setting. The nearest bound counts for what lies outside.
+// effective returns a config's value, clamped to the broker's bounds.
 func (g GroupSettings) effective(name string) value {
 	row, _ := findGroup(name)
 	if text, given := g.overrides(name); given {
@@ -151,27 +153,27 @@ func (g GroupSettings) effective(name string) value {
 	return v
 }
 
-// Duration returns a setting of type Duration.
+// Duration returns a config of type Duration.
 func (g GroupSettings) Duration(name string) time.Duration {
 	return milliseconds(g.effective(name).number)
 }
 
-// Int returns a setting of type Int.
+// Int returns a config of type Int.
 func (g GroupSettings) Int(name string) int { return int(g.effective(name).number) }
 
-// Bool returns a setting of type Bool.
+// Bool returns a config of type Bool.
 func (g GroupSettings) Bool(name string) bool { return g.effective(name).number == 1 }
 
-// String returns a setting of type String or Enum.
+// String returns a config of type String or Enum.
 func (g GroupSettings) String(name string) string { return g.effective(name).text }
 
-// OffsetReset returns where a share group begins with a partition that it has not read yet.
+// OffsetReset returns the group's share.auto.offset.reset.
 func (g GroupSettings) OffsetReset() OffsetReset {
 	reset, _ := parseOffsetReset(g.String(offsetResetConfig))
 	return reset
 }
 
-// ValidateGroupConfig says what is wrong with giving a group the setting.
+// ValidateGroupConfig validates one group config.
 func (s *Settings) ValidateGroupConfig(name, text string) error {
 	row, found := findGroup(name)
 	if !found {
@@ -191,7 +193,7 @@ func (s *Settings) ValidateGroupConfig(name, text string) error {
 	return nil
 }
 
-// Check says which settings in force contradict each other.
+// Check returns an error if the group's effective configs conflict.
 func (g GroupSettings) Check() error {
 	for _, kind := range []string{"consumer", "share", "streams"} {
 		session, heartbeat := kind+".session.timeout.ms", kind+".heartbeat.interval.ms"
@@ -203,7 +205,7 @@ func (g GroupSettings) Check() error {
 	return nil
 }
 
-// Describe describes the group's settings, in ascending order of names.
+// Describe describes the group's configs, sorted by name.
 func (g GroupSettings) Describe() []Description {
 	var all []Description
 	for _, row := range groupTable {

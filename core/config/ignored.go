@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// legacyConfigs are settings that files of Kafka brokers may still have, though Kafka 4.3 does not define them: most went with version 4.0,
-// and those of the authorizer were never defined. What told an old broker where to listen is in legacyAddressConfigs.
+// legacyConfigs may still appear in broker config files although Kafka 4.3 does not define them;
+// most were removed in 4.0. See also legacyAddressConfigs.
 var legacyConfigs = []string{
 	"broker.id.generation.enable",
 	"control.plane.listener.name",
@@ -21,19 +21,19 @@ var legacyConfigs = []string{
 	"reserved.broker.max.id",
 }
 
-// legacyPrefixes are the beginnings of more of them.
+// legacyPrefixes are the prefixes of further legacy configs.
 var legacyPrefixes = []string{"password.encoder.", "zookeeper."}
 
-// isLegacyConfig says whether the name is one of those.
+// isLegacyConfig reports whether name is a config that Kafka has removed.
 func isLegacyConfig(name string) bool {
 	return slices.Contains(legacyConfigs, name) || hasAnyPrefix(name, legacyPrefixes)
 }
 
-// ignoredPrefixes are the beginnings of names that Kafka lets its users make up: settings of one listener, and of
-// plug-ins. Nothing here reads them either.
+// ignoredPrefixes start the user-defined names of listener and plugin configs. Those that no other
+// rule recognizes are ignored.
 var ignoredPrefixes = []string{"config.providers.", "listener.name.", "rlmm.config.", "rsm.config."}
 
-// findIgnored returns the row of a setting of Kafka's brokers that nothing here reads.
+// findIgnored returns the row of an ignored broker config.
 func findIgnored(name string) (ignoredRow, bool) {
 	i, found := slices.BinarySearchFunc(ignoredConfigs, name, func(r ignoredRow, name string) int { return strings.Compare(r.name, name) })
 	if !found {
@@ -42,13 +42,13 @@ func findIgnored(name string) (ignoredRow, bool) {
 	return ignoredConfigs[i], true
 }
 
-// isIgnored says whether Kafka knows the name and nothing here reads it.
+// isIgnored reports whether Kafka accepts the name and this broker ignores it.
 func isIgnored(name string) bool {
 	_, found := findIgnored(name)
 	return found || hasAnyPrefix(name, ignoredPrefixes)
 }
 
-// hasAnyPrefix says whether the name goes on behind one of the beginnings.
+// hasAnyPrefix reports whether name starts with, and is longer than, one of the prefixes.
 func hasAnyPrefix(name string, beginnings []string) bool {
 	return slices.ContainsFunc(beginnings, func(start string) bool {
 		return strings.HasPrefix(name, start) && len(name) > len(start)

@@ -7,11 +7,11 @@ import (
 	"strings"
 )
 
-// loginModule is what a JAAS text says, as in
+// loginModule is a parsed JAAS entry, such as
 //
 //	org.apache.kafka.common.security.scram.ScramLoginModule required username="admin" password="secret";
 //
-// No error of this file shows a part of the text: there are passwords in it.
+// Errors in this file never quote option values, which may be passwords.
 type loginModule struct {
 	class   string
 	options []jaasOption
@@ -29,7 +29,7 @@ func (m *loginModule) option(name string) string {
 	return ""
 }
 
-// readJAAS reads a text with one login module, as Kafka does.
+// readJAAS parses a JAAS config with exactly one login module, as Kafka does.
 func readJAAS(text string) (m loginModule, err error) {
 	words, err := tokenizeJAAS(text, "=;")
 	if err != nil {
@@ -63,7 +63,7 @@ func parseModule(words []jaasToken) (m loginModule, err error) {
 	return m, nil
 }
 
-// jaasToken is a word, or a mark between words: an equals sign or a semicolon.
+// jaasToken is a word or a punctuation character.
 type jaasToken struct {
 	text          string
 	isPunctuation bool
@@ -71,8 +71,8 @@ type jaasToken struct {
 
 func (w jaasToken) is(mark string) bool { return w.isPunctuation && w.text == mark }
 
-// tokenizeJAAS splits the text at white space and at the given marks, and drops comments. A word may be
-// quoted, with backslash escapes.
+// tokenizeJAAS splits the text at white space and at the punctuation in marks, and drops comments.
+// A word may be quoted, with backslash escapes.
 func tokenizeJAAS(text, marks string) (words []jaasToken, err error) {
 	const space = " \t\f\r\n"
 	for text != "" {
@@ -116,7 +116,7 @@ func tokenizeJAAS(text, marks string) (words []jaasToken, err error) {
 	return words, nil
 }
 
-// scanQuoted returns the word that begins with a quote, and where it ends, or -1.
+// scanQuoted returns the quoted word at begin and its end index, or -1 if it is unterminated.
 func scanQuoted(text string, begin int) (word string, end int) {
 	var b strings.Builder
 	for i := begin + 1; i < len(text); i++ {
@@ -133,7 +133,7 @@ func scanQuoted(text string, begin int) (word string, end int) {
 	return "", -1
 }
 
-// loginModules are the classes whose meaning is built in, by the mechanisms that they are for.
+// loginModules maps each supported SASL mechanism to Kafka's login module class.
 var loginModules = map[string]string{
 	"PLAIN":         "org.apache.kafka.common.security.plain.PlainLoginModule",
 	oauthMechanism:  "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule",
@@ -141,8 +141,9 @@ var loginModules = map[string]string{
 	"SCRAM-SHA-512": "org.apache.kafka.common.security.scram.ScramLoginModule",
 }
 
-// restrictTo checks the module against the mechanism, and removes and returns the options that Kafka's
-// own module would ignore. An option that changes Kafka's behavior and is not implemented is an error.
+// restrictTo checks the module against the mechanism, and removes and returns the options that
+// Kafka's own module would ignore. An option that changes Kafka's behavior and is not implemented
+// is an error.
 func (m *loginModule) restrictTo(mechanism string) (ignored []string, err error) {
 	if m.class != loginModules[mechanism] {
 		return nil, fmt.Errorf("names the class %s; for %s there is only %s", printable(m.class), mechanism, loginModules[mechanism])
@@ -168,7 +169,7 @@ func (m *loginModule) restrictTo(mechanism string) (ignored []string, err error)
 	return ignored, nil
 }
 
-// ClientLogin returns how a client logs in, by its settings.
+// ClientLogin returns the SASL credentials in a client's properties.
 func ClientLogin(settings map[string]string) (*Login, error) {
 	mechanism := settings["sasl.mechanism"]
 	if mechanism == oauthMechanism {
@@ -190,7 +191,7 @@ func ClientLogin(settings map[string]string) (*Login, error) {
 	return &Login{Mechanism: mechanism, User: m.option("username"), Password: m.option("password")}, nil
 }
 
-// JAAS returns the text for clients that log in so.
+// JAAS returns the sasl.jaas.config value for these credentials.
 func (l *Login) JAAS() string {
 	quote := strings.NewReplacer(`\`, `\\`, `"`, `\"`)
 	return fmt.Sprintf(`%s required username="%s" password="%s";`, loginModules[l.Mechanism], quote.Replace(l.User), quote.Replace(l.Password))

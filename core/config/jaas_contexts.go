@@ -8,8 +8,8 @@ import (
 )
 
 // This file selects the login module for each SASL mechanism of each listener. As in Kafka, the
-// listener's sasl.jaas.config comes first, then the JAAS file's section LISTENER.KafkaServer, and then
-// its section KafkaServer.
+// listener's sasl.jaas.config comes first, then the JAAS file's section LISTENER.KafkaServer, and
+// then its section KafkaServer.
 
 const (
 	// JAASFileConfig is the path of a JAAS file. It has the name of Java's system property.
@@ -83,7 +83,8 @@ func hasPropertyReference(value string) bool {
 	return strings.Contains(rest, "}")
 }
 
-// mechanismsInUse returns the mechanisms that this node accepts or authenticates with on a listener.
+// mechanismsInUse returns the mechanisms that this node accepts or authenticates with on a
+// listener.
 func (s *Settings) mechanismsInUse(l Listener) (mechanisms []string) {
 	if l.Address != "" {
 		mechanisms = slices.Clone(s.Mechanisms(l.Name))
@@ -139,7 +140,8 @@ func (s *Settings) readLoginModules(content Pair) (warnings []Warning, err error
 	return slices.Compact(warnings), errors.Join(errs...)
 }
 
-// findLoginModule returns the parsed JAAS config of a mechanism, or nil, and its source for messages.
+// findLoginModule returns the parsed JAAS config of a mechanism, or nil, and its source for
+// messages.
 func (s *Settings) findLoginModule(file jaasFile, listener, mechanism string) (j *jaasConfig, source string, err error) {
 	if i := slices.IndexFunc(s.jaas, func(j jaasConfig) bool { return j.listener == listener && j.mechanism == mechanism }); i >= 0 {
 		j = &s.jaas[i]

@@ -7,8 +7,9 @@ import (
 )
 
 // This file handles configs with a listener prefix. listener.name.outside.ssl.client.auth overrides
-// ssl.client.auth on the listener OUTSIDE, and listener.name.outside.plain.connections.max.reauth.ms
-// applies to one SASL mechanism of that listener.
+// ssl.client.auth on the listener OUTSIDE, and
+// listener.name.outside.plain.connections.max.reauth.ms applies to one SASL mechanism of that
+// listener.
 
 const listenerNamePrefix = "listener.name."
 
@@ -23,8 +24,9 @@ func (o *listenerOverride) name() string {
 	return listenerNamePrefix + o.scope + "." + brokerTable[o.row].Name
 }
 
-// splitScope splits listener.name.SCOPE.BASE, where BASE is a known config. Any other name is returned
-// as base with an empty scope. The split is by suffix because a listener name may contain dots.
+// splitScope splits listener.name.SCOPE.BASE, where BASE is a known config. Any other name is
+// returned as base with an empty scope. The split is by suffix because a listener name may contain
+// dots.
 func splitScope(name string) (scope, base string) {
 	rest, ok := strings.CutPrefix(name, listenerNamePrefix)
 	for i := 1; ok && i < len(rest); i++ {
@@ -93,7 +95,8 @@ func (s *Settings) listenerValue(listener, name string) value {
 	return s.values[i].value
 }
 
-// mechanismValue is listenerValue for a config that one SASL mechanism of the listener can override.
+// mechanismValue is listenerValue for a config that one SASL mechanism of the listener can
+// override.
 func (s *Settings) mechanismValue(listener, mechanism, name string) value {
 	if o := s.findOverride(listener+"."+mechanism, rowIndex(name)); o != nil {
 		return o.value
@@ -101,7 +104,8 @@ func (s *Settings) mechanismValue(listener, mechanism, name string) value {
 	return s.listenerValue(listener, name)
 }
 
-// ListenerValue returns the listener's own value of a config, or else the broker's. The config must exist.
+// ListenerValue returns the listener's own value of a config, or else the broker's. The config must
+// exist.
 func (s *Settings) ListenerValue(listener, name string) string {
 	return s.listenerValue(listener, name).text
 }
@@ -148,8 +152,9 @@ func (s *Settings) isUsed(o *listenerOverride) bool {
 	})
 }
 
-// warnUnusedScopes names the configs whose prefix matches no listener or no mechanism. Kafka ignores
-// them too, and one file often serves nodes with different listeners, so they are not errors.
+// warnUnusedScopes names the configs whose prefix matches no listener or no mechanism. Kafka
+// ignores them too, and one file often serves nodes with different listeners, so they are not
+// errors.
 func (s *Settings) warnUnusedScopes() []Warning {
 	var unused, listeners []string
 	for _, l := range s.AllListeners() {

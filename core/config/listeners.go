@@ -7,18 +7,18 @@ import (
 	"strings"
 )
 
-// Listener is an address where clients and other brokers connect.
+// Listener is a named endpoint for clients, brokers or controllers.
 type Listener struct {
-	Name       string // in capitals, as in Kafka: it is the same at all brokers
-	Address    string // the HOST:PORT to listen on; no host: every interface; port 0: a free one
-	Advertised string // the HOST:PORT that others are told; "": the one that a client came in on; port 0: the one that is listened on
+	Name       string // upper case, as in Kafka; the same on all brokers
+	Address    string // HOST:PORT to bind; an empty host is every interface, and port 0 is a free port
+	Advertised string // HOST:PORT in metadata; "" is the address the client dialed, and port 0 the bound port
 	Protocol   Protocol
 }
 
-// Protocol is what is spoken on a listener: a name of listener.security.protocol.map.
+// Protocol is a security protocol, as in listener.security.protocol.map.
 type Protocol string
 
-// The protocols. Those with TLS hide what is said. Those with SASL begin with who the client is.
+// The security protocols.
 const (
 	Plaintext     Protocol = "PLAINTEXT"
 	TLS           Protocol = "SSL"
@@ -26,23 +26,24 @@ const (
 	SASLTLS       Protocol = "SASL_SSL"
 )
 
-// HasTLS says whether the protocol is spoken within TLS.
+// HasTLS reports whether the protocol uses TLS.
 func (p Protocol) HasTLS() bool { return p == TLS || p == SASLTLS }
 
-// Number is how Kafka's records write it.
+// Number returns Kafka's SecurityProtocol ID.
 func (p Protocol) Number() int16 {
 	return int16(max(0, slices.Index([]Protocol{Plaintext, TLS, SASLPlaintext, SASLTLS}, p)))
 }
 
-// PlainListener returns the only listener of a broker that has one, at the address.
+// PlainListener returns a single PLAINTEXT listener at the address.
 func PlainListener(address string) []Listener {
 	return []Listener{{Name: string(Plaintext), Address: address, Protocol: Plaintext}}
 }
 
-// Listeners returns where to listen for clients and brokers, in the order of the setting. Several may have one name.
+// Listeners returns the listeners for clients and brokers, in configured order. Several may share a
+// name.
 func (s *Settings) Listeners() []Listener { return slices.Clone(s.listeners) }
 
-// ListenAddresses returns the HOST:PORT of each of them.
+// ListenAddresses returns the HOST:PORT of each of Listeners.
 func (s *Settings) ListenAddresses() (all []string) {
 	for _, l := range s.listeners {
 		all = append(all, l.Address)
@@ -50,10 +51,10 @@ func (s *Settings) ListenAddresses() (all []string) {
 	return all
 }
 
-// InterBroker returns the place in Listeners of the one over which brokers reach each other.
+// InterBroker returns the index in Listeners of the inter-broker listener.
 func (s *Settings) InterBroker() int { return s.interBroker }
 
-// readListeners finds the addresses to listen on.
+// readListeners parses the listener configs.
 func (s *Settings) readListeners() ([]Warning, error) {
 	protocols, err := s.protocolMap()
 	if err != nil {
@@ -88,7 +89,8 @@ func (s *Settings) readListeners() ([]Warning, error) {
 	return warnings, errors.Join(s.readAdvertised(), s.readInterBroker())
 }
 
-// protocolForControllers returns what is spoken on a listener for controllers, or why it is not opened.
+// protocolForControllers returns a controller listener's protocol, or the reason why it is not
+// opened.
 func (s *Settings) protocolForControllers(name string, protocols []string) (protocol Protocol, why string) {
 	if !s.IsVoter() {
 		return "", "process.roles does not have this node vote"
@@ -117,7 +119,7 @@ func (s *Settings) controllerProtocol(name string, protocols []string) (Protocol
 	return protocol, err
 }
 
-// readAdvertised finds what clients of each listener are told.
+// readAdvertised parses advertised.listeners.
 func (s *Settings) readAdvertised() error {
 	var errs []error
 	for _, text := range s.List("advertised.listeners") {
@@ -143,14 +145,15 @@ func (s *Settings) readAdvertised() error {
 	return errors.Join(errs...)
 }
 
-// readInterBroker finds the listener for brokers: the one that is named, the one called like the protocol that is named, or else the one
-// called PLAINTEXT, as in Kafka. Where no listener is called so, it is the first.
+// readInterBroker selects the inter-broker listener. As in Kafka, that is
+// inter.broker.listener.name, or the listener named after security.inter.broker.protocol, or the
+// one named PLAINTEXT. If neither config is set and there is no such listener, it is the first.
 func (s *Settings) readInterBroker() error {
 	const byName, byProtocol = "inter.broker.listener.name", "security.inter.broker.protocol"
 	name, protocol := s.String(byName), s.String(byProtocol)
 	setting, wanted := byName, name
 	switch {
-	case len(s.listeners) == 0: // only controllers listen here
+	case len(s.listeners) == 0: // a controller-only node
 		return nil
 	case name != "" && protocol != "":
 		return fmt.Errorf("%s and %s: take only one of them", s.describe(byName), s.describe(byProtocol))
@@ -167,7 +170,7 @@ func (s *Settings) readInterBroker() error {
 	return nil
 }
 
-// checkAdvertised says what is wrong with an address to tell clients.
+// checkAdvertised rejects a wildcard or empty host.
 func checkAdvertised(address string) error {
 	switch host := address[:strings.LastIndexByte(address, ':')]; host {
 	case "", "0.0.0.0", "[::]":
@@ -176,7 +179,7 @@ func checkAdvertised(address string) error {
 	return nil
 }
 
-// splitListener takes NAME://HOST:PORT apart.
+// splitListener splits NAME://HOST:PORT.
 func splitListener(text string) (name, address string, err error) {
 	name, address, found := strings.Cut(text, "://")
 	if !found || name == "" {
@@ -185,7 +188,7 @@ func splitListener(text string) (name, address string, err error) {
 	return name, address, CheckAddress(address)
 }
 
-// CheckAddress says what is wrong with HOST:PORT, if anything is. The host may be empty; an IPv6 one stands in brackets.
+// CheckAddress validates HOST:PORT. The host may be empty, and an IPv6 address must be in brackets.
 func CheckAddress(address string) error {
 	colon := strings.LastIndexByte(address, ':')
 	if colon < 0 {
@@ -202,7 +205,7 @@ func CheckAddress(address string) error {
 	return nil
 }
 
-// protocolMap returns listener names and what each stands for, in turn.
+// protocolMap returns listener.security.protocol.map as alternating names and protocols.
 func (s *Settings) protocolMap() ([]string, error) {
 	var flat []string
 	for _, pair := range s.List("listener.security.protocol.map") {
@@ -215,7 +218,7 @@ func (s *Settings) protocolMap() ([]string, error) {
 	return flat, nil
 }
 
-// supportedProtocols are the protocols that a listener may speak.
+// supportedProtocols are the valid security protocols.
 var supportedProtocols = []Protocol{Plaintext, TLS, SASLPlaintext, SASLTLS}
 
 func joinProtocols(protocols []Protocol) string {
@@ -226,7 +229,7 @@ func joinProtocols(protocols []Protocol) string {
 	return strings.Join(words[:len(words)-1], ", ") + " and " + words[len(words)-1]
 }
 
-// protocolOf returns what is spoken on a listener.
+// protocolOf returns a listener's security protocol.
 func (s *Settings) protocolOf(name string, protocols []string) (Protocol, error) {
 	for i := 0; i < len(protocols); i += 2 {
 		switch {

@@ -7,15 +7,15 @@ import (
 	"time"
 )
 
-// OffsetReset is where a share group begins to read a partition.
+// OffsetReset is where a share group starts reading a partition. The zero value means latest.
 type OffsetReset struct {
 	Earliest   bool
-	ByDuration time.Duration // 0, unless it begins with what is not older than that
+	ByDuration time.Duration // if nonzero, start at the first record within this age
 }
 
 const byDuration = "by_duration:"
 
-// parseOffsetReset reads a value of share.auto.offset.reset.
+// parseOffsetReset parses a value of share.auto.offset.reset.
 func parseOffsetReset(text string) (OffsetReset, error) {
 	switch back, timed := strings.CutPrefix(text, byDuration); {
 	case timed:
@@ -29,7 +29,7 @@ func parseOffsetReset(text string) (OffsetReset, error) {
 	return OffsetReset{}, errors.New("is none of earliest, latest, by_duration:PT1H")
 }
 
-// parseISODuration reads a time as ISO 8601 writes it, in days and smaller units: P1DT2H, PT0.5S.
+// parseISODuration parses an ISO 8601 duration in days or smaller units, such as P1DT2H or PT0.5S.
 func parseISODuration(text string) (sum time.Duration, err error) {
 	wrong := errors.New("has no time behind by_duration: that ISO 8601 knows; write PT1H for an hour, P1D for a day")
 	rest, begins := strings.CutPrefix(strings.ToUpper(text), "P")

@@ -2,7 +2,7 @@ package config
 
 import "fmt"
 
-// Source is the kind of place a value comes from.
+// Source is the kind of a value's origin.
 type Source uint8
 
 // The sources.
@@ -14,13 +14,13 @@ const (
 	FromSimulation
 )
 
-// Origin says where a value comes from.
+// Origin records where a value came from.
 type Origin struct {
 	Source Source
 	Name   string // of the file, the environment variable or the flag
-	Line   int    // in the file, from 1
-	// Reference is the value as it was written, if a config provider or another file supplied the actual
-	// value. Listings and messages show it instead of the value.
+	Line   int    // in the file, starting at 1
+	// Reference is the value as it was written, if a config provider or another file supplied the
+	// actual value. Listings and messages show it instead of the value.
 	Reference string
 }
 
@@ -40,11 +40,11 @@ func (o Origin) String() string {
 	}
 }
 
-// Pair is a setting that was given, not checked yet.
+// Pair is a config name and value before validation.
 type Pair struct {
 	Name, Value string
 	Origin      Origin
 }
 
-// Warning is a line for the operator that is no reason to stop.
+// Warning is a nonfatal message for the operator.
 type Warning string

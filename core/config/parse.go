@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// Parse checks pairs, which come in rising order of precedence: the last one of a name counts. The error names
-// everything that is wrong, one thing a line, and how to put it right. An unknown name in a file is no error but a warning: files
-// hold settings of vendors and of plug-ins, too.
+// Parse validates the pairs and returns the settings. The last pair with a given name wins. The
+// error lists every problem on its own line, with its remedy. An unknown name in a file is only a
+// warning, because files also hold vendor and plugin configs.
 func Parse(pairs []Pair) (*Settings, []Warning, error) {
 	given := make(map[string]Pair, len(pairs))
-	var ignored []string    // names without effect, as they come
-	var unknownPairs []Pair // of files, with names that nobody here knows
+	var ignored []string    // in input order
+	var unknownPairs []Pair // unknown names from files
 	var errs []error
 	s := &Settings{values: make([]entry, len(brokerTable))}
 	for _, p := range pairs {
@@ -54,11 +54,11 @@ func Parse(pairs []Pair) (*Settings, []Warning, error) {
 	return s, slices.Concat(warnIgnored(ignored), s.warnInsecure(pairs, ignored), warnUnknown(unknownPairs), s.warnUnusedScopes(), more), nil
 }
 
-// Defaults returns the settings of a broker that was given none.
+// Defaults returns the default settings.
 func Defaults() *Settings {
 	s, _, err := Parse(nil)
 	if err != nil {
-		panic(err) // the table contradicts itself
+		panic(err) // the table's defaults are inconsistent
 	}
 	return s
 }

@@ -27,8 +27,8 @@ var conventionalProviders = []string{"env", "file", "dir", "directory"}
 // Placeholder is ${provider:path:key} or ${provider:key} within a value.
 type Placeholder struct{ Provider, Path, Key string }
 
-// Expand replaces each placeholder of a declared or conventional provider with the result of lookup.
-// Replacements are not expanded again.
+// Expand replaces each placeholder of a declared or conventional provider with the result of
+// lookup. Replacements are not expanded again.
 func Expand(value string, declared []string, lookup func(Placeholder) (string, error)) (string, error) {
 	var b strings.Builder
 	for {

@@ -8,12 +8,13 @@ import (
 	"unicode/utf8"
 )
 
-// Properties reads a properties file as Java does: `key=value`, `key: value` or `key value` a line; lines that begin
-// with # or ! are comments; a backslash at the end of a line goes on in the next one; \t, \n, \r, \f, \uXXXX and a
-// backslash before any other character stand for what they say. file names the text in errors and origins.
+// Properties parses a Java properties file. Each line is `key=value`, `key: value` or `key value`;
+// lines that start with # or ! are comments; and a trailing backslash continues the line. The
+// escapes are \t, \n, \r, \f and \uXXXX, and a backslash before any other character yields that
+// character. file is the name used in errors and origins.
 func Properties(file, text string) ([]Pair, error) {
 	var pairs []Pair
-	text = strings.TrimPrefix(text, "\uFEFF") // some editors begin a file with it
+	text = strings.TrimPrefix(text, "\uFEFF") // byte-order mark
 	lines := strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n")
 	for i := 0; i < len(lines); i++ {
 		line := trimLeft(lines[i])
@@ -29,7 +30,7 @@ func Properties(file, text string) ([]Pair, error) {
 			line += trimLeft(lines[i])
 		}
 		if line == "" {
-			continue // nothing but backslashes that go on to blank lines
+			continue // only continuations of blank lines
 		}
 		pair, err := readProperty(line, at)
 		if err != nil {
@@ -44,7 +45,7 @@ const blanks = " \t\f"
 
 func trimLeft(line string) string { return strings.TrimLeft(line, blanks) }
 
-// hasContinuation says whether a line ends with a backslash that is not itself escaped.
+// hasContinuation reports whether a line ends with an unescaped backslash.
 func hasContinuation(line string) bool {
 	slashes := len(line) - len(strings.TrimRight(line, `\`))
 	return slashes%2 == 1
@@ -57,7 +58,7 @@ func readProperty(line string, at Origin) (Pair, error) {
 		return Pair{}, err
 	}
 	if key == "" {
-		return Pair{}, fmt.Errorf("no name before %q; write name=value", line[:1]) // behind it may stand a password
+		return Pair{}, fmt.Errorf("no name before %q; write name=value", line[:1]) // the rest may be a password
 	}
 	rest := trimLeft(line[end:])
 	if rest != "" && (rest[0] == '=' || rest[0] == ':') {
@@ -67,7 +68,7 @@ func readProperty(line string, at Origin) (Pair, error) {
 	return Pair{Name: key, Value: value, Origin: at}, err
 }
 
-// keyEnd is where the key ends: at the first separator that no backslash precedes.
+// keyEnd returns the index of the first unescaped separator.
 func keyEnd(line string) int {
 	for i := 0; i < len(line); i++ {
 		switch {

@@ -1,8 +1,10 @@
 package config
 
-// RandomPairs returns settings for a simulated broker. choose picks one of n values for the setting called name.
+// RandomPairs returns random configs for a simulated broker. choose picks one of n values for the
+// named config.
 //
-// Sizes are drawn one by one, so that every row has its own key, and then lowered to what the others allow.
+// Each config is chosen independently, keyed by its name. Sizes are then clamped to satisfy their
+// constraints.
 func RandomPairs(choose func(name string, n int) int) []Pair {
 	var pairs []Pair
 	for _, row := range brokerTable {

@@ -119,7 +119,8 @@ func (s *Settings) checkRestrictions(pairs []Pair) error {
 	return errors.Join(errs...)
 }
 
-// lacksListenerPrefix reports whether the name is MECHANISM.BASE for a config that is read per mechanism.
+// lacksListenerPrefix reports whether the name is MECHANISM.BASE for a config that is read per
+// mechanism.
 func lacksListenerPrefix(name string) bool {
 	mechanism, base, _ := strings.Cut(name, ".")
 	if loginModules[strings.ToUpper(mechanism)] == "" {
@@ -144,8 +145,9 @@ func effectivePairs(pairs []Pair) (effective []Pair) {
 	return effective
 }
 
-// IsIgnoredRestriction reports whether a broker config in the metadata restricts access in Kafka and
-// is not applied here. AlterConfigs rejects these, but Kafka or an older release may have stored one.
+// IsIgnoredRestriction reports whether a broker config in the metadata restricts access in Kafka
+// and is not applied here. AlterConfigs rejects these, but Kafka or an older release may have
+// stored one.
 func IsIgnoredRestriction(name, value string) bool {
 	if p, _ := findPlugin(name); p != nil {
 		return p.check(value) != nil
@@ -158,8 +160,8 @@ var trustConfigs = []string{
 	"ssl.truststore.location", "ssl.truststore.certificates", "ssl.client.auth", "ssl.enabled.protocols", "ssl.cipher.suites",
 }
 
-// CheckDynamicRestriction rejects an AlterConfigs value that would be stored without being enforced.
-// broker is the node id, or "" for the cluster-wide default.
+// CheckDynamicRestriction rejects an AlterConfigs value that would be stored without being
+// enforced. broker is the node id, or "" for the cluster-wide default.
 func (s *Settings) CheckDynamicRestriction(broker, name, value string) error {
 	if p, _ := findPlugin(name); p != nil {
 		if err := p.check(value); err != nil {

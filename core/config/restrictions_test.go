@@ -9,12 +9,13 @@ import (
 	"time"
 )
 
-// securityRelated matches every Kafka config that might restrict access. One that Kafka adds later fails
-// the tests below until it takes effect, is rejected, or is listed in unrestrictive.
+// securityRelated matches every Kafka config that might restrict access. One that Kafka adds later
+// fails the tests below until it takes effect, is rejected, or is listed in unrestrictive.
 var securityRelated = regexp.MustCompile(
 	`^(ssl|sasl|security|principal|authorizer|delegation)\.|connection|policy\.class|quota\.callback|^early\.start`)
 
-// unrestrictive gives the reason why ignoring a config, or those with a prefix, admits nobody whom Kafka denies.
+// unrestrictive gives the reason why ignoring a config, or those with a prefix, admits nobody whom
+// Kafka denies.
 var unrestrictive = map[string]string{
 	"delegation.token.":                     "delegation tokens are never accepted",
 	"early.start.listeners":                 "no client is served before the ACLs are loaded",

@@ -2,38 +2,41 @@ package config
 
 import "slices"
 
-// Row is one setting that has an effect.
+// Row defines a supported broker config.
 type Row struct {
 	Name    string
-	Alias   string // another name, read when Name is not given; "" for none
+	Alias   string // alternative name, used if Name is not set; "" for none
 	Rule    Rule
-	Default string // "" for a number: it has no value unless it is given one
+	Default string // "" for a number means unset by default
 	Meaning string
-	// Dynamic says that the setting may change while a broker runs. So may those that are defaults of topics' settings.
+	// Dynamic means that the config can change while a broker runs. Defaults of topic configs are
+	// dynamic without this flag.
 	Dynamic bool
-	// PerListener says that listener.name.LISTENER. may stand before the name. Then the value holds for that listener alone.
+	// PerListener means that a listener can override the config with the prefix
+	// listener.name.LISTENER.
 	PerListener bool
 	// Mechanisms lists the SASL mechanisms that can override the listener's value, with the prefix
 	// listener.name.LISTENER.MECHANISM.
 	Mechanisms []string
-	// Simulation is what the simulator draws from; nil where the topology decides or nothing would change.
+	// Simulation lists the values that the simulator chooses from. It is nil if the topology
+	// determines the value or it makes no difference.
 	Simulation []string
 }
 
-// Rows returns the table, ordered by theme.
+// Rows returns all supported broker configs, grouped by subject.
 func Rows() []Row { return slices.Clone(brokerTable) }
 
 const (
-	blockBytes = 4096 // as env.BlockBytes: the journal writes directly
+	blockBytes = 4096 // equals env.BlockBytes; the journal uses direct I/O
 	kib        = 1 << 10
 	mib        = 1 << 20
 	gib        = 1 << 30
 )
 
-// DefaultDataDir is the data folder when nothing else is given, in the folder the broker was started in.
+// DefaultDataDir is the default data directory, relative to the working directory.
 const DefaultDataDir = "barnabas-data"
 
-// brokerTable is all rows, ordered by theme.
+// brokerTable holds all supported broker configs, grouped by subject.
 var brokerTable = slices.Concat(
 	brokerRows, tlsRows, saslRows, quotaRows, clusterRows, metadataRows, groupRows, shareGroupRows, shareStateRows, streamsGroupRows, transactionRows, journalRows, logRows,
 	compactionRows,
@@ -253,12 +256,12 @@ var journalRows = []Row{
 	},
 }
 
-// isOptional says whether the setting may be without a value.
+// isOptional reports whether the config can be unset.
 func (r Row) isOptional() bool { return r.Default == "" && r.Rule.isNumber() }
 
-// findRow returns the place of the row that name, or its alias, belongs to, or -1.
+// findRow returns the index of the row with this name or alias, or -1.
 func findRow(name string) int {
-	for i := range brokerTable { // no row is copied: brokers look here all the time
+	for i := range brokerTable { // by index, to avoid copying rows on a hot path
 		if name == brokerTable[i].Name || brokerTable[i].Alias != "" && name == brokerTable[i].Alias {
 			return i
 		}
@@ -266,7 +269,7 @@ func findRow(name string) int {
 	return -1
 }
 
-// knownNames returns every name that is no error: of the table, then those Kafka alone knows.
+// knownNames returns the supported config names, followed by the ignored ones.
 func knownNames() []string {
 	var all []string
 	for _, r := range brokerTable {

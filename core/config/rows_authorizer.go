@@ -1,6 +1,6 @@
 package config
 
-// authorizerRows are the settings of who may do what.
+// authorizerRows are the authorization configs.
 var authorizerRows = []Row{
 	{
 		Name: authorizerConfig, Rule: Rule{Type: String}, Default: "",

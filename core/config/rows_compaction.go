@@ -1,9 +1,9 @@
 package config
 
-// doubleMax is the greatest number of a double, by which Kafka says that there is no bound.
+// doubleMax is Java's Double.MAX_VALUE, which Kafka uses for "unlimited".
 const doubleMax = "1.7976931348623157E308"
 
-// compactionRows are the settings of compaction (cleanup.policy=compact).
+// compactionRows are the configs of log compaction (cleanup.policy=compact).
 var compactionRows = []Row{
 	{
 		Name: "log.cleaner.enable", Rule: Rule{Type: Bool}, Default: "true",

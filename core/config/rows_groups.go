@@ -1,6 +1,6 @@
 package config
 
-// groupRows are the settings of consumer groups and of the offsets they commit.
+// groupRows are the configs of consumer groups and committed offsets.
 var groupRows = []Row{
 	{
 		Name: "group.min.session.timeout.ms", Rule: atLeast(Duration, 1), Default: "6000",

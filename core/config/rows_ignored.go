@@ -1,23 +1,23 @@
 package config
 
-// ignoredRow is what Kafka says of a broker's setting that nothing here reads.
+// ignoredRow is Kafka's definition of a broker config that has no effect here.
 type ignoredRow struct {
 	name       string
 	kind       Type
 	updateMode updateMode
 }
 
-// updateMode says when a setting of Kafka's may be given another value.
+// updateMode is Kafka's dynamic update mode of a config.
 type updateMode uint8
 
 const (
-	readOnly    updateMode = iota // only where a broker is started
-	perBroker                     // while a broker runs, for that one
-	clusterWide                   // while a broker runs, for that one or for all
+	readOnly    updateMode = iota // needs a restart
+	perBroker                     // dynamic for one broker
+	clusterWide                   // dynamic for one broker or for all
 )
 
-// ignoredConfigs are the broker settings of Kafka 4.3 that nothing here reads, in ascending order. A setting that comes
-// to have an effect moves to the table.
+// ignoredConfigs are the broker configs of Kafka 4.3 that have no effect here, sorted by name. A
+// config moves to brokerTable once it is implemented.
 var ignoredConfigs = []ignoredRow{
 	{"add.partitions.to.txn.retry.backoff.max.ms", Int, readOnly},
 	{"add.partitions.to.txn.retry.backoff.ms", Int, readOnly},

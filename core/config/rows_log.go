@@ -1,9 +1,11 @@
 package config
 
-// logRows are the settings of partition logs. Those that a topic may have too are the defaults of its own, see TopicRow.
+// logRows are the configs of partition logs. Those with a topic equivalent supply its default; see
+// TopicRow.
 //
-// The simulator draws sizes and times so small that within a minute logs roll, lose their oldest segments and forget
-// producers (rule O4). Only cleanup.policy and the settings in hours and minutes stay out of it.
+// The simulated sizes and times are small enough that logs roll, delete segments and expire
+// producers within a minute (rule O4). Only cleanup.policy and the configs in hours and minutes are
+// not randomized.
 var logRows = []Row{
 	{
 		Name: "log.segment.bytes", Rule: atLeast(Int, mib), Default: "1073741824",

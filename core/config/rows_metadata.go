@@ -1,6 +1,6 @@
 package config
 
-// metadataRows are the settings of the metadata log, and of the rights that it holds.
+// metadataRows are the configs of the metadata log and of authorization.
 var metadataRows = append(authorizerRows, []Row{
 	{
 		Name: "metadata.log.max.record.bytes.between.snapshots", Rule: atLeast(Long, 1), Default: "20971520",

@@ -1,6 +1,6 @@
 package config
 
-// quotaRows are the settings of what clients may do only so much of.
+// quotaRows are the configs of client quotas.
 var quotaRows = []Row{
 	{
 		Name: "quota.window.num", Rule: atLeast(Int, 1), Default: "11",

@@ -5,7 +5,7 @@ var (
 	oauthOnly     = []string{oauthMechanism}
 )
 
-// saslRows say how clients prove who they are.
+// saslRows are the configs of SASL authentication.
 var saslRows = []Row{
 	{
 		Name: "sasl.enabled.mechanisms", Rule: Rule{Type: List}, Default: "SCRAM-SHA-256,SCRAM-SHA-512", PerListener: true,

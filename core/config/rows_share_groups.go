@@ -2,7 +2,8 @@ package config
 
 import "slices"
 
-// rowsWithBounds returns a broker's setting that groups may have of their own, and the two between which all of them have to lie.
+// rowsWithBounds returns the broker default of a per-group config, and the two configs that bound
+// it.
 func rowsWithBounds(kind, rest string, rule Rule, value, least, most, meaning string, dynamic bool) []Row {
 	return []Row{
 		{Name: "group." + kind + "." + rest, Rule: rule, Default: value, Meaning: meaning, Dynamic: dynamic},
@@ -11,7 +12,7 @@ func rowsWithBounds(kind, rest string, rule Rule, value, least, most, meaning st
 	}
 }
 
-// shareGroupRows are the settings of share groups (KIP-932).
+// shareGroupRows are the configs of share groups (KIP-932).
 var shareGroupRows = slices.Concat(
 	rowsWithBounds("share", "session.timeout.ms", atLeast(Duration, 1), "45000", "45000", "60000",
 		"how long a member of a share group may be silent before it is given up", false),

@@ -1,6 +1,6 @@
 package config
 
-// shareStateRows are the settings of what is kept of share groups' records (KIP-932).
+// shareStateRows are the configs of the share coordinator (KIP-932).
 var shareStateRows = []Row{
 	{
 		Name: "group.share.max.share.sessions", Rule: atLeast(Int, 1), Default: "2000",

@@ -2,7 +2,7 @@ package config
 
 import "slices"
 
-// streamsGroupRows are the settings of groups of Kafka Streams' own protocol (KIP-1071).
+// streamsGroupRows are the configs of streams groups (KIP-1071).
 var streamsGroupRows = slices.Concat(
 	rowsWithBounds("streams", "session.timeout.ms", atLeast(Duration, 1), "45000", "45000", "60000",
 		"how long a member of a streams group may be silent before its tasks go to others", false),

@@ -1,6 +1,6 @@
 package config
 
-// tlsRows say how connections are encrypted, and by which certificates both sides are known.
+// tlsRows are the configs of TLS, key stores and trust stores.
 var tlsRows = []Row{
 	{
 		Name: "ssl.keystore.location", Rule: Rule{Type: String}, Default: "", PerListener: true, Dynamic: true,

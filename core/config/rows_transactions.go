@@ -1,6 +1,6 @@
 package config
 
-// transactionRows are the settings of transactions.
+// transactionRows are the configs of transactions.
 var transactionRows = []Row{
 	{
 		Name: "transaction.max.timeout.ms", Rule: atLeast(Duration, 1), Default: "900000",

@@ -8,36 +8,36 @@ import (
 	"strings"
 )
 
-// Type is how a setting's text is read.
+// Type is the type of a config's value.
 type Type uint8
 
-// The types.
+// The config types.
 const (
-	Int      Type = iota // a whole number of 32 bits
-	Long                 // a whole number of 64 bits
-	Duration             // milliseconds, a whole number of 64 bits
-	Bool                 // true or false, in any case
+	Int      Type = iota // 32-bit integer
+	Long                 // 64-bit integer
+	Duration             // milliseconds, as a 64-bit integer
+	Bool                 // true or false, case-insensitive
 	String
-	List   // words with commas between; empty: none
+	List   // comma-separated; may be empty
 	Enum   // one of Values
-	Ratio  // a decimal fraction from 0 to 1
-	Amount // a number that may have a fraction and an exponent; what counts is its whole part
+	Ratio  // decimal from 0 to 1
+	Amount // number with optional fraction and exponent; only the integer part is used
 
-	// Only settings that have no effect here are of these types, so nothing reads their texts.
+	// Values of the following types are not parsed.
 
-	Short    // a whole number of 16 bits
+	Short    // 16-bit integer
 	Double   // any number
-	Class    // a name of Java's
-	Password // nobody is told it
-	Unknown  // nobody here knows the name
+	Class    // Java class name
+	Password // never shown
+	Unknown  // the config name is unknown
 )
 
-// Rule says which texts a setting takes.
+// Rule defines the valid values of a config.
 type Rule struct {
 	Type     Type
-	Min, Max int64    // of numbers, both inclusive
-	Multiple int64    // numbers must be a multiple of it; 0: any number
-	Values   []string // of an Enum; of a List, which words it may hold, or nil for any
+	Min, Max int64    // inclusive range of a number
+	Multiple int64    // a number must be a multiple of this, unless it is 0
+	Values   []string // values of an Enum; for a List, the allowed elements, or nil for any
 }
 
 const (
@@ -58,21 +58,21 @@ func atLeast(t Type, low int64) Rule {
 	return between(t, low, longMax)
 }
 
-// isNumber says whether texts of the rule are whole numbers.
+// isNumber reports whether the rule's values are integers.
 func (r Rule) isNumber() bool { return r.Type == Int || r.Type == Long || r.Type == Duration }
 
 func oneOf(values ...string) Rule { return Rule{Type: Enum, Values: values} }
 
 func listOf(values ...string) Rule { return Rule{Type: List, Values: values} }
 
-// value is a text that was read.
+// value is a parsed config value.
 type value struct {
 	text   string
-	number int64 // of a Bool, 1 for true; of a Ratio, millionths
+	number int64 // 1 for a true Bool; millionths for a Ratio
 	list   []string
 }
 
-// parse turns text into a value, or says what would be right.
+// parse parses and validates a value. The error continues a sentence that starts with name=value.
 func (r Rule) parse(text string) (value, error) {
 	text = strings.TrimSpace(text)
 	v := value{text: text}
@@ -145,7 +145,7 @@ func (r Rule) parseList(text string) ([]string, error) {
 	return words, nil
 }
 
-// checkRatio reads digits instead of a float: core decides nothing by floats.
+// checkRatio validates a ratio digit by digit, because core avoids floating point.
 func checkRatio(text string) error {
 	whole, fraction, _ := strings.Cut(text, ".")
 	digits := func(s string) bool { return strings.Trim(s, "0123456789") == "" }

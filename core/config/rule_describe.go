@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// Name names the type, as Kafka's documentation does where it has it.
+// Name returns the type's name, as in Kafka's documentation where that has one.
 func (t Type) Name() string {
 	return [...]string{"int", "long", "ms", "boolean", "string", "list", "one of", "decimal", "double", "short", "double", "class", "password", "unknown"}[t]
 }
 
-// ValidValues says in words which texts the rule takes.
+// ValidValues describes the values that the rule accepts.
 func (r Rule) ValidValues() string {
 	switch r.Type {
 	case Int, Long, Duration:
@@ -50,7 +50,7 @@ func (r Rule) describeRange() string {
 	return text
 }
 
-// IgnoredConfigs returns the names of Kafka's broker settings that nothing here reads, in ascending order.
+// IgnoredConfigs returns the sorted names of Kafka's broker configs that have no effect here.
 func IgnoredConfigs() []string {
 	all := make([]string, len(ignoredConfigs))
 	for i, row := range ignoredConfigs {

@@ -8,30 +8,32 @@ import (
 	"time"
 )
 
-// Administrator is the user of admin.password. It lives in the settings, not in the metadata: a new cluster has somebody who may make users,
-// and whoever may restart a broker can always come in again.
+// Administrator is the user defined by admin.password. It lives in the config rather than the
+// metadata, so that a new cluster has a user who can create others, and an operator who can restart
+// a broker can always regain access.
 const Administrator = "admin"
 
-// User is a user whose password stands in the settings.
+// User is a user whose password is in the config.
 type User struct {
 	Name, Password string
-	// Mechanism is the only one with which the user may log in; "": any that is enabled.
+	// Mechanism restricts the user to one SASL mechanism. "" allows any enabled one.
 	Mechanism string
 }
 
-// Login is how this node logs in to others.
+// Login holds the SASL credentials for outgoing connections.
 type Login struct {
 	Mechanism, User, Password string
-	// Token is the address of the file with the token, instead of user and password (OAUTHBEARER): file:/PATH.
+	// Token is the file: URL of an OAUTHBEARER token, used instead of a user and password.
 	Token string
 }
 
-// HasSASL says whether the protocol begins with who the client is.
+// HasSASL reports whether the protocol uses SASL authentication.
 func (p Protocol) HasSASL() bool { return p == SASLPlaintext || p == SASLTLS }
 
-// jaasConfig is a text for one mechanism of one listener: listener.name.LISTENER.MECHANISM.sasl.jaas.config.
+// jaasConfig is the JAAS config for one mechanism of one listener:
+// listener.name.LISTENER.MECHANISM.sasl.jaas.config.
 type jaasConfig struct {
-	listener, mechanism string // in capitals
+	listener, mechanism string // upper case
 	pair                Pair
 	module              loginModule
 	isFromFile          bool
@@ -39,7 +41,7 @@ type jaasConfig struct {
 
 const jaasSuffix = ".sasl.jaas.config"
 
-// splitJAASName finds the listener and the mechanism that such a name is of.
+// splitJAASName returns the listener and the mechanism in the name of a JAAS config.
 func splitJAASName(name string) (listener, mechanism string, ok bool) {
 	rest, isOfListener := strings.CutPrefix(name, listenerNamePrefix)
 	rest, isJAAS := strings.CutSuffix(rest, jaasSuffix)
@@ -50,20 +52,21 @@ func splitJAASName(name string) (listener, mechanism string, ok bool) {
 	return strings.ToUpper(rest[:dot]), strings.ToUpper(rest[dot+1:]), true
 }
 
-// addJAASConfig keeps such a text. It is read only where the mechanism is enabled.
+// addJAASConfig stores a JAAS config. It is parsed later, and only if its mechanism is in use.
 func (s *Settings) addJAASConfig(p Pair) {
 	listener, mechanism, _ := splitJAASName(p.Name)
 	s.jaas = slices.DeleteFunc(s.jaas, func(j jaasConfig) bool { return j.listener == listener && j.mechanism == mechanism })
 	s.jaas = append(s.jaas, jaasConfig{listener: listener, mechanism: mechanism, pair: p})
 }
 
-// Mechanisms returns how clients of a listener may log in.
+// Mechanisms returns the SASL mechanisms enabled on a listener.
 func (s *Settings) Mechanisms(listener string) []string {
 	return s.listenerValue(listener, "sasl.enabled.mechanisms").list
 }
 
-// Users returns the configured users who may log in on a listener. The username of a SCRAM JAAS
-// config is one only on a listener for nodes, which authenticate each other before they have the metadata.
+// Users returns the configured users of a listener. The username of a SCRAM JAAS config counts only
+// on inter-broker and controller listeners, because nodes authenticate each other before they have
+// the metadata.
 func (s *Settings) Users(listener string) (users []User) {
 	if password := s.AdminPassword(); password != "" {
 		users = append(users, User{Name: Administrator, Password: password})
@@ -84,10 +87,11 @@ func (s *Settings) Users(listener string) (users []User) {
 	return users
 }
 
-// AdminPassword returns the administrator's, or "" if there is none.
+// AdminPassword returns the value of admin.password, or "".
 func (s *Settings) AdminPassword() string { return s.values[rowIndex("admin.password")].text }
 
-// Login returns how this node logs in on a listener of other nodes, or nil where nobody asks. mechanism is the setting that says how.
+// Login returns this node's credentials for another node's listener, or nil if it has no SASL.
+// mechanism is the name of the config that selects the mechanism.
 func (s *Settings) Login(l Listener, mechanism string) *Login {
 	if !l.Protocol.HasSASL() {
 		return nil
@@ -101,13 +105,13 @@ func (s *Settings) Login(l Listener, mechanism string) *Login {
 	return login
 }
 
-// The settings that say how nodes log in to each other.
+// The configs that select the SASL mechanism between nodes.
 const (
 	InterBrokerMechanism = "sasl.mechanism.inter.broker.protocol"
 	ControllerMechanism  = "sasl.mechanism.controller.protocol"
 )
 
-// checkSASL refuses ways to log in that are not here, where they would count.
+// checkSASL validates the SASL configs that are in use.
 func (s *Settings) checkSASL() error {
 	var errs []error
 	for _, l := range slices.Concat(s.listeners, s.controllerListeners) {
@@ -124,7 +128,7 @@ func (s *Settings) checkSASL() error {
 	return errors.Join(errs...)
 }
 
-// isCluster says whether the settings name other nodes.
+// isCluster reports whether the config names other nodes.
 func (s *Settings) isCluster() bool {
 	return len(s.voters) > 1 || len(s.List("controller.quorum.bootstrap.servers")) > 0
 }
@@ -147,7 +151,7 @@ func (s *Settings) checkListenerSASL(l Listener) error {
 	return errors.Join(errs...)
 }
 
-// checkNodeCredentials sees to it that this node can say who it is where other nodes ask.
+// checkNodeCredentials checks that this node can authenticate to other nodes on the listener.
 func (s *Settings) checkNodeCredentials(l Listener, mechanism string) error {
 	login := s.Login(l, mechanism)
 	switch {
@@ -164,8 +168,8 @@ func (s *Settings) checkNodeCredentials(l Listener, mechanism string) error {
 	return nil
 }
 
-// SessionMax returns how long a user's SASL session lasts before re-authentication; 0 means no limit.
-// Nodes do not re-authenticate, so the users that they authenticate as have no limit.
+// SessionMax returns how long a user's SASL session lasts before re-authentication; 0 means no
+// limit. Nodes do not re-authenticate, so the users that they authenticate as have no limit.
 func (s *Settings) SessionMax(l Listener, mechanism, user string) time.Duration {
 	isNode := func(on Listener, mechanismConfig string) bool {
 		login := s.Login(on, mechanismConfig)
@@ -178,7 +182,7 @@ func (s *Settings) SessionMax(l Listener, mechanism, user string) time.Duration 
 	return milliseconds(s.mechanismValue(l.Name, mechanism, "connections.max.reauth.ms").number)
 }
 
-// MaxUnauthenticatedBytes returns how long a request on a listener may be before the client has logged in.
+// MaxUnauthenticatedBytes returns the maximum size of a request before authentication.
 func (s *Settings) MaxUnauthenticatedBytes(listener string) int {
 	return int(s.listenerValue(listener, "sasl.server.max.receive.size").number)
 }

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// This file is about tokens: texts that somebody whom the settings name has signed, and by which clients log in with OAUTHBEARER.
+// This file handles the configs of SASL/OAUTHBEARER, in which clients authenticate with signed
+// JWTs.
 
 const (
 	oauthMechanism = "OAUTHBEARER"
@@ -20,18 +21,18 @@ const (
 	fileScheme = "file:"
 )
 
-// OAuth say which tokens a listener takes.
+// OAuth holds a listener's rules for validating tokens.
 type OAuth struct {
 	JWKSURL   string                   // the URL of the JWKS: https://, http:// or file:
 	Refresh   time.Duration            // how often the JWKS is fetched over HTTP
 	TLS       func(name string) string // the ssl.* options of the JAAS config, for the connection to the JWKS endpoint
-	Audiences []string                 // each is for one of these
+	Audiences []string                 // a token must name one of these
 	Issuer    string
 	Subject   string        // the claim that names the user
-	Skew      time.Duration // between clocks
+	Skew      time.Duration // tolerated clock skew
 }
 
-// OAuth returns which tokens the listener takes. ok is false if it takes none.
+// OAuth returns the listener's OAUTHBEARER config. ok is false if the mechanism is not enabled.
 func (s *Settings) OAuth(l Listener) (t OAuth, ok bool) {
 	if l.Address == "" || !usesOAuth(s, l) {
 		return t, false
@@ -64,7 +65,8 @@ func (s *Settings) warnPlainJWKS() (warnings []Warning) {
 	return warnings
 }
 
-// checkOAuth sees to it that not everybody's tokens are taken. Kafka takes unsigned ones where no keys are named.
+// checkOAuth requires a JWKS, an audience and an issuer. Kafka, in contrast, accepts unsigned
+// tokens if no JWKS is configured.
 func (s *Settings) checkOAuth(listener string) error {
 	var errs []error
 	of := func(name string) string { return s.mechanismValue(listener, oauthMechanism, name).text }
@@ -85,7 +87,7 @@ func (s *Settings) checkOAuth(listener string) error {
 	return errors.Join(errs...)
 }
 
-// oauthLogin returns how a client logs in whose token stands in a file.
+// oauthLogin returns the credentials of a client whose token is in a file.
 func oauthLogin(url string) (*Login, error) {
 	if !strings.HasPrefix(url, fileScheme) {
 		return nil, fmt.Errorf("sasl.mechanism=%s needs sasl.oauthbearer.token.endpoint.url=file:/PATH, which names the file with the token; it says %q",

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// oauthConfigs are the settings by which a broker of Apache Kafka's takes tokens.
+// oauthConfigs enable OAUTHBEARER on an Apache Kafka broker.
 var oauthConfigs = []string{
 	"listeners=CLIENTS://localhost:9092", "listener.security.protocol.map=CLIENTS:SASL_SSL",
 	"listener.name.clients.sasl.enabled.mechanisms=OAUTHBEARER",
@@ -32,7 +32,7 @@ func TestKafkasSettingsOfTokensAreRead(t *testing.T) {
 	}
 }
 
-// Where tokens are taken, a start says whose. Otherwise anybody could make one.
+// OAUTHBEARER requires a configured token issuer. Otherwise any client could forge a token.
 func TestTokensOfEverybodyAreRefused(t *testing.T) {
 	for change, want := range map[string]string{
 		"sasl.oauthbearer.jwks.endpoint.url=":                                  "does not say who signs them",

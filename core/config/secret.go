@@ -2,10 +2,11 @@ package config
 
 import "strings"
 
-// This file is about what nobody may be told: passwords, and values of settings that nobody here knows, since those may be passwords
-// too. They are kept, as Kafka keeps them. Whatever shows a setting to anybody asks here first.
+// This file redacts sensitive values: passwords, and the values of unknown configs, which may be
+// passwords too. As in Kafka, they are stored but never shown. All code that shows a config value
+// must go through this file.
 
-// What has settings, by Kafka's numbers.
+// Kafka's config resource types.
 const (
 	ResourceTopic         int8 = 2
 	ResourceBroker        int8 = 4
@@ -14,13 +15,13 @@ const (
 	ResourceGroup         int8 = 32
 )
 
-// redacted stands where a secret would.
+// redacted replaces a sensitive value.
 const redacted = "[hidden]"
 
-// IsSecret says whether nobody may be told a value of this type.
+// IsSecret reports whether values of this type are sensitive.
 func (t Type) IsSecret() bool { return t == Password || t == Unknown }
 
-// redact returns a value of the row as anybody may see it. That there is none is no secret.
+// redact returns a value of the row for display. An empty value is not hidden.
 func (r Row) redact(text string) string {
 	if text != "" && r.Rule.Type.IsSecret() {
 		return redacted
@@ -28,7 +29,7 @@ func (r Row) redact(text string) string {
 	return text
 }
 
-// Redact returns the value of a setting as anybody may see it. of is the type of what has the setting.
+// Redact returns a config value for display. of is the resource type.
 func Redact(of int8, name, value string) string {
 	if TypeOf(of, name).IsSecret() {
 		return redacted
@@ -36,7 +37,7 @@ func Redact(of int8, name, value string) string {
 	return value
 }
 
-// TypeOf returns the type of a setting, or Unknown.
+// TypeOf returns the type of a config, or Unknown.
 func TypeOf(of int8, name string) Type {
 	switch of {
 	case ResourceTopic:
@@ -57,8 +58,9 @@ func TypeOf(of int8, name string) Type {
 	return Unknown
 }
 
-// brokerConfigType returns the type of a broker's setting. Kafka's brokers may have most for one listener alone, and some for one mechanism
-// of it: listener.name.LISTENER.ssl.key.password, listener.name.LISTENER.MECHANISM.sasl.jaas.config.
+// brokerConfigType returns the type of a broker config. It accepts listener and mechanism prefixes,
+// as in listener.name.LISTENER.ssl.key.password and
+// listener.name.LISTENER.MECHANISM.sasl.jaas.config.
 func brokerConfigType(name string) Type {
 	if i := findRow(name); i >= 0 {
 		return brokerTable[i].Rule.Type

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// forEachKafkaConfig calls each for every setting that Kafka 4.3 has: whose it is, its name, its type, and for a broker's when it changes.
-// cmd/barnabas/compat/kafka/configs writes the file.
+// forEachKafkaConfig calls each with the resource, name, type and (for brokers) update mode of
+// every config of Kafka 4.3. cmd/barnabas/compat/kafka/configs generates the file.
 func forEachKafkaConfig(t *testing.T, each func(of, name, kind, changes string)) {
 	t.Helper()
 	text, err := os.ReadFile("testdata/kafka-settings.txt")
@@ -20,13 +20,14 @@ func forEachKafkaConfig(t *testing.T, each func(of, name, kind, changes string))
 	}
 }
 
-// kafkaTypeNames are Kafka's names of the types. What is a number or a text to Kafka may have narrower bounds here.
+// kafkaTypeNames are Kafka's names for the types. Some of Kafka's numbers and strings have narrower
+// types here.
 var kafkaTypeNames = map[Type]string{
 	Int: "INT SHORT LONG", Long: "LONG", Duration: "LONG INT", Bool: "BOOLEAN", String: "STRING", List: "LIST STRING", Enum: "STRING",
 	Ratio: "DOUBLE", Amount: "DOUBLE", Short: "SHORT", Double: "DOUBLE", Class: "CLASS", Password: "PASSWORD",
 }
 
-// TestKafkasSettingsAreWhatKafkaSays holds the tables to Kafka's own definitions.
+// TestKafkasSettingsAreWhatKafkaSays checks the tables against Kafka's own definitions.
 func TestKafkasSettingsAreWhatKafkaSays(t *testing.T) {
 	numbers := map[string]int8{"broker": ResourceBroker, "topic": ResourceTopic, "group": ResourceGroup, "client-metrics": ResourceClientMetrics}
 	words := map[updateMode]string{readOnly: "read-only", perBroker: "per-broker", clusterWide: "cluster-wide"}

@@ -7,74 +7,74 @@ import (
 	"barnabas/core/assert"
 )
 
-// Settings are the checked values of one broker. Nothing changes them.
+// Settings are the validated, immutable configs of one broker.
 //
-// A getter's name is the programmer's: asking for one that is not in the table, or as another type, is a broken
-// assertion. Every name that a getter is asked for stands in the table, so that it is documented and simulated.
+// The getters panic if the name is not in the table or has another type. That ensures that every
+// config in use is documented and simulated.
 type Settings struct {
-	values              []entry // of the table's rows, in its order
+	values              []entry // indexed like brokerTable
 	listeners           []Listener
-	interBroker         int        // the place among them of the one for brokers
-	voters              []Voter    // none: a broker of its own
-	controllerListeners []Listener // where it takes the requests of other voters
+	interBroker         int        // index in listeners
+	voters              []Voter    // empty for a standalone broker
+	controllerListeners []Listener // those that this node opens
 	overrides           []listenerOverride
 	jaas                []jaasConfig
 
-	// Of settings with what the metadata say on top, see With.
-	static                    []entry // what the process was started with
+	// The following are set by With.
+	static                    []entry // values at startup
 	staticOverrides           []listenerOverride
-	brokerLayer, clusterLayer layer // what is said for this broker, and for all
+	brokerLayer, clusterLayer layer // dynamic configs
 }
 
 type entry struct {
 	value
 	origin     Origin
-	isExplicit bool // it is not the table's
-	unset      bool // it has no value: it was given none, and the table has none
+	isExplicit bool // set by the user rather than defaulted
+	unset      bool // not set, and without a default
 }
 
-// Setting is a value in force, for listings.
+// Setting is an effective config value, for listings.
 type Setting struct {
 	Name, Value string
 	Origin      Origin
 }
 
-// Has says whether the setting has a value; most have one always.
+// Has reports whether the config has a value. Only optional numbers can lack one.
 func (s *Settings) Has(name string) bool { return !s.values[rowIndex(name)].unset }
 
 // IsExplicit reports whether the value was configured, rather than being the default.
 func (s *Settings) IsExplicit(name string) bool { return s.values[rowIndex(name)].isExplicit }
 
-// Int returns a setting of type Int.
+// Int returns a config of type Int.
 func (s *Settings) Int(name string) int { return int(s.get(name, Int).number) }
 
-// Long returns a setting of type Long.
+// Long returns a config of type Long.
 func (s *Settings) Long(name string) int64 { return s.get(name, Long).number }
 
-// Duration returns a setting of type Duration; a negative one means never.
+// Duration returns a config of type Duration. A negative value means never.
 func (s *Settings) Duration(name string) time.Duration {
 	return milliseconds(s.get(name, Duration).number)
 }
 
-// Bool returns a setting of type Bool.
+// Bool returns a config of type Bool.
 func (s *Settings) Bool(name string) bool { return s.get(name, Bool).number == 1 }
 
-// Amount returns the whole part of a setting of type Amount.
+// Amount returns the integer part of a config of type Amount.
 func (s *Settings) Amount(name string) int64 { return s.get(name, Amount).number }
 
-// String returns a setting of type String or Enum.
+// String returns a config of type String or Enum.
 func (s *Settings) String(name string) string { return s.get(name, String, Enum).text }
 
-// List returns the words of a setting of type List.
+// List returns the elements of a config of type List.
 func (s *Settings) List(name string) []string { return slices.Clone(s.get(name, List).list) }
 
-// DataDir returns the data folder.
+// DataDir returns the data directory.
 func (s *Settings) DataDir() string { return s.get("log.dirs", List).list[0] }
 
-// Origin says where the setting's value comes from.
+// Origin returns where the config's value came from.
 func (s *Settings) Origin(name string) Origin { return s.values[rowIndex(name)].origin }
 
-// All returns every setting in the table's order, as anybody may see it, and then those of single listeners.
+// All returns all configs in table order, followed by the listener overrides. Secrets are redacted.
 func (s *Settings) All() []Setting {
 	all := make([]Setting, len(brokerTable))
 	for i, e := range s.values {
@@ -104,7 +104,7 @@ func rowIndex(name string) int {
 	return i
 }
 
-// milliseconds saturates: 292 years are as good as any longer time.
+// milliseconds converts to a Duration, saturating at about 292 years.
 func milliseconds(n int64) time.Duration {
 	const most = int64(longMax / time.Millisecond)
 	return time.Duration(min(max(n, -most), most)) * time.Millisecond

@@ -11,7 +11,7 @@ func TestProperties(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"", ""},
 		{"a=b", "1 a=b"},
-		{"a = b ", "1 a=b "}, // as in Java, blanks at the end belong to the value
+		{"a = b ", "1 a=b "}, // as in Java, trailing blanks are part of the value
 		{"a:b\r\nc d\n\te\tf", "1 a=b; 2 c=d; 3 e=f"},
 		{"# no\n  ! no\n\na=b#c", "4 a=b#c"},
 		{"a=b=c", "1 a=b=c"},
@@ -82,7 +82,7 @@ func TestVariablesOfKafkasImagesAreWarnedOf(t *testing.T) {
 	}
 }
 
-// TestKafkasOwnFile starts from the essence of the server.properties that Kafka ships.
+// TestKafkasOwnFile parses the essentials of the server.properties that ships with Kafka.
 func TestKafkasOwnFile(t *testing.T) {
 	given, err := Properties("server.properties", `
 process.roles=broker,controller
@@ -110,7 +110,7 @@ log.retention.hours=168
 	}
 }
 
-// TestAnOldKafkasFile starts from a file of the days of ZooKeeper.
+// TestAnOldKafkasFile parses a config file from the ZooKeeper era.
 func TestAnOldKafkasFile(t *testing.T) {
 	given, err := Properties("server.properties", `
 broker.id=3
@@ -130,7 +130,7 @@ super.users=User:admin
 	}
 }
 
-// TestAFormerAddressIsNotPassedOver: a broker that listens somewhere else than its file says is not found by its clients.
+// A legacy address config is an error: clients would not find a broker that listens elsewhere.
 func TestAFormerAddressIsNotPassedOver(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"port=9093", "port (f line 1): there is no such setting any more; write listeners=PLAINTEXT://HOST:PORT"},
@@ -150,7 +150,7 @@ func TestAFormerAddressIsNotPassedOver(t *testing.T) {
 	}
 }
 
-// TestUnknownNamesInAFileAreWarnedOfOnce: a file also holds what belongs to a vendor or to a plug-in.
+// Unknown names in a file yield one warning, because files also hold vendor and plugin configs.
 func TestUnknownNamesInAFileAreWarnedOfOnce(t *testing.T) {
 	given, err := Properties("server.properties", `
 num.partitions=3

@@ -5,12 +5,13 @@ import (
 	"strings"
 )
 
-// maxCompareBytes is how much of a name is compared: it takes long, and a stranger may have sent the name.
+// maxCompareBytes bounds the compared prefix, because the comparison is slow and the name may come
+// from a client.
 const maxCompareBytes = 64
 
-// Nearest returns the name that takes the fewest edits (a letter added, left out, replaced, or two swapped) to reach
-// from name, the first of several. If some begin with name, it is one of them: who writes key means key-separator, not help.
-// Requires: names is not empty.
+// Nearest returns the candidate with the smallest edit distance (insertion, deletion, substitution
+// or transposition) to name; ties go to the first. Candidates that start with name take priority,
+// so that "key" suggests key-separator rather than help. Requires: names is not empty.
 func Nearest(name string, names []string) string {
 	name = name[:min(len(name), maxCompareBytes)]
 	longer := slices.DeleteFunc(slices.Clone(names), func(n string) bool { return !strings.HasPrefix(n, name) })
@@ -26,8 +27,8 @@ func Nearest(name string, names []string) string {
 	return best
 }
 
-// Near returns the nearest name if it is near enough that it was probably meant: it begins with what was written, or one letter in
-// four has to change at most. A farther name would lead away from the right one.
+// Near returns the nearest candidate if it is a plausible correction: it starts with name, or
+// differs in at most one letter out of four. A more distant suggestion would mislead.
 func Near(name string, names []string) (nearest string, found bool) {
 	if name == "" || len(names) == 0 || len(name) > maxCompareBytes {
 		return "", false
@@ -37,7 +38,7 @@ func Near(name string, names []string) (nearest string, found bool) {
 	return nearest, begins || editDistance(name, nearest) <= max(1, len(name)/4)
 }
 
-// Hint is the end of an error about a name that is not there: the nearest one, or nothing.
+// Hint returns a spelling suggestion to append to an error message, or "".
 func Hint(name string, names []string) string {
 	if nearest, found := Near(name, names); found {
 		return "; the nearest is " + nearest
@@ -45,7 +46,7 @@ func Hint(name string, names []string) string {
 	return ""
 }
 
-// editDistance is the number of edits between a and b, by bytes: names are ASCII.
+// editDistance returns the edit distance between a and b in bytes. Names are ASCII.
 func editDistance(a, b string) int {
 	before, above, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range above {

@@ -8,28 +8,28 @@ import (
 	"barnabas/core/assert"
 )
 
-// TopicRow is one setting of a topic, as Kafka 4.3 has them.
+// TopicRow defines a topic config of Kafka 4.3.
 type TopicRow struct {
 	Name    string
-	About   string // its meaning; "": that of the broker's setting
+	About   string // documentation; "" to use that of the broker config
 	Rule    Rule
-	Default string    // "" for a number: it has no value unless it is given one
-	Broker  []Synonym // the broker's settings that give the default instead: the first that has a value
-	Effect  bool      // whether it has an effect here; the others are kept and shown, no more
+	Default string    // "" for a number means unset by default
+	Broker  []Synonym // broker configs that override Default; the first with a value wins
+	Effect  bool      // false if the config is only stored and described
 }
 
-// Synonym is the broker's setting that a topic's falls back to.
+// Synonym is a broker config that a topic config falls back to.
 type Synonym struct {
 	Name   string
-	Factor int64 // of numbers: from the broker's unit to the topic's
+	Factor int64 // converts a number from the broker's unit to the topic's
 }
 
 func synonymOf(name string) []Synonym { return []Synonym{{name, 1}} }
 
-// isOptional says whether the setting may be without a value.
+// isOptional reports whether the config can be unset.
 func (r TopicRow) isOptional() bool { return r.Default == "" && r.Rule.isNumber() }
 
-// Meaning says what the setting does.
+// Meaning returns the config's documentation.
 func (r TopicRow) Meaning() string {
 	about := r.About
 	if about == "" {
@@ -46,10 +46,10 @@ const (
 	msPerHour   = 60 * msPerMinute
 )
 
-// TopicRows returns every topic setting, in ascending order of names.
+// TopicRows returns all topic configs, sorted by name.
 func TopicRows() []TopicRow { return slices.Clone(topicTable) }
 
-// FindTopic returns the topic setting called name.
+// FindTopic returns the topic config with the given name.
 func FindTopic(name string) (TopicRow, bool) {
 	if i := findTopic(name); i >= 0 {
 		return topicTable[i], true
@@ -57,7 +57,7 @@ func FindTopic(name string) (TopicRow, bool) {
 	return TopicRow{}, false
 }
 
-// findTopic returns the place of the topic setting called name, or -1.
+// findTopic returns the index of a topic config, or -1.
 func findTopic(name string) int {
 	for i := range topicTable {
 		if topicTable[i].Name == name {
@@ -67,14 +67,14 @@ func findTopic(name string) int {
 	return -1
 }
 
-// topicRowIndex returns the place of a topic's setting, which the programmer knows to be there.
+// topicRowIndex returns the index of a topic config that must exist.
 func topicRowIndex(name string) int {
 	i := findTopic(name)
 	assert.That(i >= 0, "a topic's setting that is asked for stands in the table")
 	return i
 }
 
-// ValidateTopicConfig says what is wrong with a topic's setting, in words for the one who sent it.
+// ValidateTopicConfig validates one topic config. The error is worded for the client.
 func ValidateTopicConfig(name, text string) error {
 	row, found := FindTopic(name)
 	if !found {
@@ -100,7 +100,7 @@ func ValidateTopicConfig(name, text string) error {
 	return nil
 }
 
-// ValidateTopicConfig says what is wrong with a topic's setting on this broker.
+// ValidateTopicConfig validates one topic config, including against this broker's limits.
 func (s *Settings) ValidateTopicConfig(name, text string) error {
 	if err := ValidateTopicConfig(name, text); err != nil {
 		return err
@@ -113,7 +113,8 @@ func (s *Settings) ValidateTopicConfig(name, text string) error {
 	return s.checkMessageSize(name+"="+v.text, v.number)
 }
 
-// Replicas returns what a throttled.replicas setting says of a partition's replica on a broker, or nil if it names none.
+// Replicas returns a predicate for the replicas that a throttled.replicas config lists, or nil if
+// it is empty.
 func (t TopicSettings) Replicas(name string) func(partition, broker int32) bool {
 	words := t.List(name)
 	if len(words) == 0 {
@@ -124,7 +125,7 @@ func (t TopicSettings) Replicas(name string) func(partition, broker int32) bool 
 	}
 }
 
-// checkReplicas checks the words of a throttled.replicas setting: PARTITION:BROKER, or one * for all.
+// checkReplicas validates a throttled.replicas list: PARTITION:BROKER entries, or a single *.
 func checkReplicas(words []string) error {
 	if len(words) == 1 && words[0] == "*" {
 		return nil

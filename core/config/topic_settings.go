@@ -9,49 +9,50 @@ import (
 	"barnabas/core/assert"
 )
 
-// TopicSettings are the settings of one topic: its own, else the broker's, else the table's.
+// TopicSettings are one topic's configs, falling back to the broker's and then to the defaults.
 //
-// As with Settings, asking for a name that is not in the table, or as another type, is a broken assertion.
+// As with Settings, the getters panic if the name is not in the table or has another type.
 type TopicSettings struct {
 	broker    *Settings
 	overrides func(name string) (string, bool)
 }
 
-// OfTopic returns the settings of a topic that was given those that own returns. One that can't be read, which a
-// controller that allows more may have let in, counts as not given.
+// OfTopic returns the settings of a topic whose overrides are looked up with own. An invalid
+// override is skipped, because a more permissive controller may have accepted it.
 func (s *Settings) OfTopic(own func(name string) (string, bool)) TopicSettings {
 	return TopicSettings{s, own}
 }
 
-// Has says whether the setting has a value; most have one always.
+// Has reports whether the config has a value. Only optional numbers can lack one.
 func (t TopicSettings) Has(name string) bool {
 	return !t.effective(topicTable[topicRowIndex(name)]).unset
 }
 
-// Int returns a setting of type Int.
+// Int returns a config of type Int.
 func (t TopicSettings) Int(name string) int { return int(t.get(name, Int).number) }
 
-// Long returns a setting of type Long.
+// Long returns a config of type Long.
 func (t TopicSettings) Long(name string) int64 { return t.get(name, Long).number }
 
-// Duration returns a setting of type Duration; a negative one means never.
+// Duration returns a config of type Duration. A negative value means never.
 func (t TopicSettings) Duration(name string) time.Duration {
 	return milliseconds(t.get(name, Duration).number)
 }
 
-// Bool returns a setting of type Bool.
+// Bool returns a config of type Bool.
 func (t TopicSettings) Bool(name string) bool { return t.get(name, Bool).number == 1 }
 
-// Milliseconds returns a setting of type Duration as it was given, for what is compared with records' timestamps.
+// Milliseconds returns a config of type Duration without conversion, for comparison with record
+// timestamps.
 func (t TopicSettings) Milliseconds(name string) int64 { return t.get(name, Duration).number }
 
-// Millionths returns a setting of type Ratio.
+// Millionths returns a config of type Ratio.
 func (t TopicSettings) Millionths(name string) int64 { return t.get(name, Ratio).number }
 
-// String returns a setting of type String or Enum.
+// String returns a config of type String or Enum.
 func (t TopicSettings) String(name string) string { return t.get(name, String, Enum).text }
 
-// List returns the words of a setting of type List.
+// List returns the elements of a config of type List.
 func (t TopicSettings) List(name string) []string { return slices.Clone(t.get(name, List).list) }
 
 func (t TopicSettings) get(name string, types ...Type) value {
@@ -62,7 +63,7 @@ func (t TopicSettings) get(name string, types ...Type) value {
 	return found.value
 }
 
-// effective returns the value that counts.
+// effective returns the value in effect.
 func (t TopicSettings) effective(row TopicRow) entry {
 	if v, ok := t.explicitValue(row); ok {
 		return entry{value: v}
@@ -80,13 +81,13 @@ func (t TopicSettings) effective(row TopicRow) entry {
 	return entry{value: v}
 }
 
-// compactionLagConfigs are the settings that are checked together.
+// compactionLagConfigs are validated against each other.
 var compactionLagConfigs = []string{"min.compaction.lag.ms", "max.compaction.lag.ms"}
 
-// HasCrossConstraint says whether a topic's setting is checked together with others, see Check.
+// HasCrossConstraint reports whether a topic config is validated against others; see Check.
 func HasCrossConstraint(name string) bool { return slices.Contains(compactionLagConfigs, name) }
 
-// Check says which of the settings in force contradict each other.
+// Check returns an error if the topic's effective configs conflict.
 func (t TopicSettings) Check() error {
 	if least, most := t.Milliseconds(compactionLagConfigs[0]), t.Milliseconds(compactionLagConfigs[1]); least > most {
 		return fmt.Errorf("%s=%d is more than %s=%d: no record could be compacted in time", compactionLagConfigs[0], least, compactionLagConfigs[1], most)
@@ -94,7 +95,7 @@ func (t TopicSettings) Check() error {
 	return nil
 }
 
-// explicitValue returns what the topic itself was given.
+// explicitValue returns the topic's own valid override.
 func (t TopicSettings) explicitValue(row TopicRow) (value, bool) {
 	text, ok := t.overrides(row.Name)
 	if !ok {
@@ -104,10 +105,10 @@ func (t TopicSettings) explicitValue(row TopicRow) (value, bool) {
 	return v, err == nil
 }
 
-// convert turns the broker's value into the topic's unit.
+// convert converts the broker's value to the topic config's unit.
 func (s Synonym) convert(e entry) entry {
 	if s.Factor != 1 {
-		e.number *= s.Factor // of 32 bits before, so this fits
+		e.number *= s.Factor // cannot overflow: the value has 32 bits
 		e.text = strconv.FormatInt(e.number, 10)
 	}
 	return e

@@ -9,7 +9,8 @@ import (
 	"barnabas/core/assert"
 )
 
-// topicWith returns the settings of a topic that was given what own says, on a broker that was given what broker says.
+// topicWith returns the settings of a topic with the overrides own, on a broker with the configs
+// broker.
 func topicWith(t *testing.T, broker, own string) TopicSettings {
 	t.Helper()
 	s, _, err := Parse(pairs(strings.Fields(broker)...))
@@ -26,7 +27,8 @@ func topicWith(t *testing.T, broker, own string) TopicSettings {
 	})
 }
 
-// TestTopicSettings shows what counts for a topic: its own, then the broker's in Kafka's order, then the table.
+// TestTopicSettings checks precedence: the topic override, the broker synonyms in Kafka's order,
+// the default.
 func TestTopicSettings(t *testing.T) {
 	for _, c := range []struct{ broker, own, want string }{
 		{"", "", "retention 168h0m0s, -1; roll 168h0m0s, 0s; segment 1073741824 false; index 4096, 10485760; delay 1m0s; [delete]"},
@@ -51,7 +53,7 @@ func TestTopicSettings(t *testing.T) {
 			"retention 10ms, 11; roll 12ms, 13ms; segment 2000001 true; index 14, 15; delay 16ms; []",
 		},
 		{"", "retention.ms=soon segment.bytes=1", "retention 168h0m0s, -1; roll 168h0m0s, 0s; segment 1073741824 false; " +
-			"index 4096, 10485760; delay 1m0s; [delete]"}, // not ours to read
+			"index 4096, 10485760; delay 1m0s; [delete]"}, // invalid overrides are skipped
 	} {
 		s := topicWith(t, c.broker, c.own)
 		got := fmt.Sprintf("retention %v, %d; roll %v, %v; segment %d %t; index %d, %d; delay %v; %v",
@@ -79,7 +81,7 @@ func TestTopicSettings(t *testing.T) {
 	}
 }
 
-// TestDescribe shows where values come from and what else they could be.
+// TestDescribe checks the sources and synonyms of described configs.
 func TestDescribe(t *testing.T) {
 	s := topicWith(t, "log.retention.hours=1 log.retention.minutes=5 node.id=7 log.dir=/a", "segment.bytes=2000000")
 	of := func(all []Description, name string) string {
@@ -117,12 +119,12 @@ func TestDescribe(t *testing.T) {
 	}
 }
 
-// TestSettle shows that sizes set after drawing are made to agree again.
+// TestSettle checks that ClampSizes restores the size constraints after a random value is replaced.
 func TestSettle(t *testing.T) {
-	drawn := RandomPairs(func(_ string, n int) int { return n - 1 }) // the largest of everything
+	drawn := RandomPairs(func(_ string, n int) int { return n - 1 }) // the largest value of each config
 	for i := range drawn {
 		if drawn[i].Name == "journal.max.bytes" {
-			drawn[i].Value = "1100000" // no multiple of anything
+			drawn[i].Value = "1100000" // not block-aligned
 		}
 	}
 	ClampSizes(drawn)

@@ -6,16 +6,16 @@ import (
 	"strings"
 )
 
-// legacyAddressConfigs told an old Kafka broker where to listen, unless listeners did. Nothing reads them any more.
+// legacyAddressConfigs set the listen address of old Kafka brokers that had no listeners config.
 var legacyAddressConfigs = []string{"advertised.host.name", "advertised.port", "host.name", "port"}
 
-// isLegacyListenAddress says whether the name is meant to decide where this broker listens. A warning is not enough then: the broker
-// would listen somewhere else, and its clients would not find it.
+// isLegacyListenAddress reports whether the config is meant to set the listen address. That needs
+// an error rather than a warning: the broker would listen elsewhere, and clients would not find it.
 func isLegacyListenAddress(name string, given []Pair) bool {
 	return slices.Contains(legacyAddressConfigs, name) && findPair(given, "listeners") == nil
 }
 
-// unknownConfigError is the error for a name that no setting has.
+// unknownConfigError returns the error for an unknown config name.
 func unknownConfigError(p Pair) error {
 	if slices.Contains(legacyAddressConfigs, p.Name) {
 		return fmt.Errorf("%s (%v): there is no such setting any more; write listeners=PLAINTEXT://HOST:PORT", p.Name, p.Origin)
@@ -23,8 +23,8 @@ func unknownConfigError(p Pair) error {
 	return fmt.Errorf("%s (%v): there is no such setting%s", p.Name, p.Origin, Hint(p.Name, knownNames()))
 }
 
-// warnUnknown names settings in files that nobody here knows, all in one line. Most belong to a vendor or to a plug-in. A name that
-// is nearly one of ours is more likely a slip, so the name that was probably meant stands beside it.
+// warnUnknown lists the unknown configs from files in one line. Most belong to vendors or plugins.
+// A name close to a known one is probably a typo, and gets a suggestion.
 func warnUnknown(pairs []Pair) []Warning {
 	var words []string
 	var seen []string
@@ -45,7 +45,7 @@ func warnUnknown(pairs []Pair) []Warning {
 	return []Warning{Warning("unknown settings in " + pairs[0].Origin.Name + " that have no effect: " + strings.Join(words, ", "))}
 }
 
-// printable is the name as it can stand in one line: a properties file may have any character in a name.
+// printable quotes a name if necessary, since a properties file can put any character in one.
 func printable(name string) string {
 	if quoted := fmt.Sprintf("%q", name); quoted != `"`+name+`"` {
 		return quoted

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// validate checks what no row can check alone.
+// validate checks the constraints that span several configs, and parses the compound ones.
 func (s *Settings) validate(jaasFile Pair) ([]Warning, error) {
 	s.capDefault("journal.checkpoint.bytes", "journal.max.bytes", 4)
 	var errs []error
@@ -39,7 +39,7 @@ func (s *Settings) validate(jaasFile Pair) ([]Warning, error) {
 	return slices.Concat(warnings, s.warnNoSuperUsers(), s.warnDryRun()), errors.Join(append(errs, err)...)
 }
 
-// capDefault lowers a setting that nobody gave to what the larger one leaves room for.
+// capDefault lowers the default of small to at most large divided by parts.
 func (s *Settings) capDefault(small, large string, parts int64) {
 	e := &s.values[rowIndex(small)]
 	most := s.values[rowIndex(large)].number / parts
@@ -49,7 +49,8 @@ func (s *Settings) capDefault(small, large string, parts int64) {
 	e.number, e.text = most, strconv.FormatInt(most, 10)
 }
 
-// checkRetention refuses a time of zero, as Kafka does. It is of whichever of the three settings counts.
+// checkRetention rejects a retention time of zero, as Kafka does, in whichever of the three
+// synonyms is in effect.
 func (s *Settings) checkRetention() error {
 	for _, synonym := range topicTable[topicRowIndex("retention.ms")].Broker {
 		switch i := rowIndex(synonym.Name); {
@@ -63,7 +64,7 @@ func (s *Settings) checkRetention() error {
 	return nil
 }
 
-// describe returns name=value and where it comes from.
+// describe returns name=value with its origin, for messages.
 func (s *Settings) describe(name string) string {
 	e := s.values[rowIndex(name)]
 	if e.unset {

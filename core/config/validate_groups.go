@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// checkGroups checks what members of groups are told, as Kafka does: each value against its bounds, and that several heartbeats fit into a
-// session.
+// checkGroups validates the group defaults as Kafka does: each against its bounds, and each
+// heartbeat interval against its session timeout.
 func (s *Settings) checkGroups() error {
 	var errs []error
 	for _, row := range groupTable {

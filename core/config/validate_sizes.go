@@ -5,14 +5,15 @@ import (
 	"strconv"
 )
 
-// sizeConstraint says that a size has to fit several times into another one.
+// sizeConstraint requires the config large to be at least ratio times the config small.
 type sizeConstraint struct {
 	small, large string
 	ratio        int64
 	reason       string
 }
 
-// sizeConstraints come in such an order that lowering one small size after the other keeps those before.
+// sizeConstraints are ordered so that lowering each small size in turn preserves the earlier
+// constraints.
 var sizeConstraints = []sizeConstraint{
 	{"journal.segment.bytes", "journal.max.bytes", 8, "some segments are written while others wait to be used again"},
 	{"journal.checkpoint.bytes", "journal.max.bytes", 4, "the journal goes on while a checkpoint makes room"},
@@ -21,12 +22,12 @@ var sizeConstraints = []sizeConstraint{
 	{"arena.chunk.bytes", "arena.max.bytes", 2, "one chunk is filled while another is written"},
 }
 
-// maxSmall returns the greatest small size that goes with the large one.
+// maxSmall returns the largest valid small size for the given large one.
 func (b sizeConstraint) maxSmall(large int64) int64 {
 	n := large / b.ratio
 	multiple := brokerTable[rowIndex(b.small)].Rule.Multiple
 	if b.small == "message.max.bytes" {
-		multiple = blockBytes / 2 // half of a segment, which is whole blocks
+		multiple = blockBytes / 2 // half a segment, and segments are block-aligned
 	}
 	if multiple > 0 {
 		n -= n % multiple
@@ -34,7 +35,7 @@ func (b sizeConstraint) maxSmall(large int64) int64 {
 	return n
 }
 
-// fractionName names the fraction.
+// fractionName returns 1/ratio in words.
 func (b sizeConstraint) fractionName() string {
 	switch b.ratio {
 	case 2:
@@ -46,18 +47,20 @@ func (b sizeConstraint) fractionName() string {
 	}
 }
 
-// MessageBytesMax returns the largest batch that the journal takes. The journal's segments become larger for large batches, but not
-// larger than an eighth of journal.max.bytes. A batch has to fit into one with its commit, and with the table of the commit before, which
-// may be nearly as large as commits may be. Half a segment is taken in any case.
+// MessageBytesMax returns the largest batch that the journal accepts. Journal segments grow for
+// large batches, up to an eighth of journal.max.bytes. A batch must fit into one segment together
+// with its commit and the previous commit's table, which can be nearly journal.commit.max.bytes.
+// Half a segment is always accepted.
 func (s *Settings) MessageBytesMax() int {
 	segment := max(s.Int("journal.segment.bytes"), int(min(s.Long("journal.max.bytes")/8, gib))&^(blockBytes-1))
 	return max(segment/2, segment-s.Int("journal.commit.max.bytes")-commitOverheadBytes)
 }
 
-// commitOverheadBytes is room for what else a commit has: its header, one long entry, and the zeros between.
+// commitOverheadBytes covers the rest of a commit: its header, one long entry and padding.
 const commitOverheadBytes = 64 * kib
 
-// checkMessageSize says what is wrong with a bound on batches. What is larger than a request never arrives, so it need not fit.
+// checkMessageSize checks that batches up to the given limit fit into the journal. The limit is
+// capped at the maximum request size, since larger batches never arrive.
 func (s *Settings) checkMessageSize(what string, given int64) error {
 	coming, most := min(given, int64(s.Int("socket.request.max.bytes"))), s.MessageBytesMax()
 	if coming <= int64(most) {
@@ -67,14 +70,15 @@ func (s *Settings) checkMessageSize(what string, given int64) error {
 		what, s.describe("journal.max.bytes"), most, s.journalBytesFor(int(coming)))
 }
 
-// journalBytesFor returns a journal.max.bytes that takes such a batch.
+// journalBytesFor returns a journal.max.bytes that is large enough for a batch of the given size.
 func (s *Settings) journalBytesFor(message int) int {
 	return 8 * ((min(2*message, message+s.Int("journal.commit.max.bytes")+commitOverheadBytes) + blockBytes - 1) &^ (blockBytes - 1))
 }
 
 func (s *Settings) checkSizeConstraint(b sizeConstraint) error {
 	if b.small == "message.max.bytes" {
-		return s.checkMessageSize(s.describe(b.small), int64(s.Int(b.small))) // which Settle lowers to half of what segments may become
+		// ClampSizes lowers it to half the largest segment
+		return s.checkMessageSize(s.describe(b.small), int64(s.Int(b.small)))
 	}
 	least, most := s.values[rowIndex(b.small)].number, s.values[rowIndex(b.large)].number
 	if least <= most/b.ratio {
@@ -84,7 +88,8 @@ func (s *Settings) checkSizeConstraint(b sizeConstraint) error {
 		s.describe(b.small), b.fractionName(), s.describe(b.large), b.reason, b.maxSmall(most), b.ratio*least)
 }
 
-// ClampSizes lowers sizes among the pairs to what others among them allow, so that Parse takes them. A name comes once.
+// ClampSizes lowers the sizes among the pairs until they satisfy sizeConstraints. Requires: names
+// are unique.
 func ClampSizes(pairs []Pair) {
 	for _, b := range sizeConstraints {
 		small, large := findPair(pairs, b.small), findPair(pairs, b.large)
@@ -99,7 +104,7 @@ func ClampSizes(pairs []Pair) {
 	}
 }
 
-// findPair returns the pair called name, or nil.
+// findPair returns the pair with the given name, or nil.
 func findPair(pairs []Pair, name string) *Pair {
 	for i := range pairs {
 		if pairs[i].Name == name {

@@ -6,13 +6,14 @@ import (
 	"strings"
 )
 
-// This file warns those who come from a broker that is closed, where their settings close nothing here. Where a listener would be opened that
-// can't be closed as they say, the start is refused. It goes well where the settings of a closed broker have no effect, or give way to others,
-// as those of a file do to --listen.
+// This file warns users who migrate from a secured broker when their security configs have no
+// effect here. A listener that cannot be secured as configured is a startup error. The warning
+// covers the remaining cases: security configs that are ignored or overridden, for example a file's
+// listeners by --listen.
 
 const insecureNotice = "whoever reaches this broker can read, write and delete everything"
 
-// warnInsecure names the settings by which a broker of Kafka's would be closed, and this one is not.
+// warnInsecure lists the configs that would secure a Kafka broker but do not secure this one.
 func (s *Settings) warnInsecure(given []Pair, unread []string) []Warning {
 	var warnings []Warning
 	words, lacks := s.unusedSecureListeners(given), "there is neither TLS nor SASL, and "+insecureNotice
@@ -24,7 +25,9 @@ func (s *Settings) warnInsecure(given []Pair, unread []string) []Warning {
 	case s.hasSASL():
 		lacks = "there is no TLS, and who is between clients and this broker reads what they say"
 	}
-	isIdle := func(p Pair) bool { // one is enough: the others stand in the warning of settings without effect, or mean nothing alone
+	// one example is enough: the others are in the warning of ignored configs, or mean nothing
+	// alone
+	isIdle := func(p Pair) bool {
 		isUsed := s.hasTLS() && strings.Contains(p.Name, "ssl.") || s.hasSASL() && strings.Contains(p.Name, "sasl.")
 		return isTransportSecurityConfig(p.Name) && (slices.Contains(unread, p.Name) || !isUsed)
 	}
@@ -41,17 +44,18 @@ func (s *Settings) warnInsecure(given []Pair, unread []string) []Warning {
 	return append(warnings, Warning(fmt.Sprintf("%s %s nothing here: %s", strings.Join(words, ", "), verb, lacks)))
 }
 
-// hasSASL says whether any listener asks who clients are.
+// hasSASL reports whether any listener uses SASL.
 func (s *Settings) hasSASL() bool {
 	return slices.ContainsFunc(s.AllListeners(), func(l Listener) bool { return l.Protocol.HasSASL() })
 }
 
-// hasTLS says whether any listener speaks within TLS.
+// hasTLS reports whether any listener uses TLS.
 func (s *Settings) hasTLS() bool {
 	return slices.ContainsFunc(s.AllListeners(), func(l Listener) bool { return l.Protocol.HasTLS() })
 }
 
-// unusedSecureListeners returns the listeners with TLS or SASL that were named anywhere, and are not opened so.
+// unusedSecureListeners returns the TLS or SASL listeners that some pair defines but that are not
+// opened that way.
 func (s *Settings) unusedSecureListeners(given []Pair) []string {
 	return slices.DeleteFunc(secureListeners(given), func(word string) bool {
 		return slices.ContainsFunc(slices.Concat(s.listeners, s.controllerListeners), func(l Listener) bool {
@@ -60,7 +64,8 @@ func (s *Settings) unusedSecureListeners(given []Pair) []string {
 	})
 }
 
-// isTransportSecurityConfig says whether the setting tells Kafka how to encrypt or authenticate: everywhere, on one listener, or for one mechanism of it.
+// isTransportSecurityConfig reports whether name is an ssl.* or sasl.* config, with or without a
+// listener or mechanism prefix.
 func isTransportSecurityConfig(name string) bool {
 	rest, ofListener := strings.CutPrefix(name, "listener.name.")
 	if ofListener {
@@ -70,9 +75,9 @@ func isTransportSecurityConfig(name string) bool {
 	return hasAnyPrefix(rest, []string{"ssl.", "sasl."}) || ofListener && strings.HasPrefix(ofMechanism, "sasl.")
 }
 
-// secureListeners returns the listeners with TLS or SASL that were named anywhere, also where another value counts.
+// secureListeners returns the TLS or SASL listeners that any pair defines, even an overridden one.
 func secureListeners(given []Pair) []string {
-	protocols := make(map[string]string) // by names of listeners; one that is not PLAINTEXT anywhere stays so
+	protocols := make(map[string]string) // by listener name; a secure protocol in any pair wins
 	for _, p := range given {
 		if p.Name == "listener.security.protocol.map" {
 			for _, pair := range strings.Split(p.Value, ",") {
@@ -102,7 +107,7 @@ func secureListeners(given []Pair) []string {
 	return words
 }
 
-// isSecureProtocol says whether Kafka encrypts or authenticates where the protocol is spoken.
+// isSecureProtocol reports whether the protocol uses TLS or SASL.
 func isSecureProtocol(protocol string) bool {
 	return slices.Contains([]string{"SSL", "SASL_PLAINTEXT", "SASL_SSL"}, protocol)
 }

@@ -5,25 +5,25 @@ import (
 	"testing"
 )
 
-// Whoever moves a secured broker here is told, in a line of its own, that nothing is closed.
+// A user who migrates a secured broker gets a separate warning if it is not secured here.
 func TestAStartWarnsWhereKafkaWouldBeClosed(t *testing.T) {
 	const plain = "listeners=PLAINTEXT://localhost:0"
 	for _, c := range []struct {
 		given []string
-		want  string // how the warning begins; "": there is none
+		want  string // prefix of the warning; "" for none
 	}{
 		{[]string{authorizerConfig + "=" + StandardAuthorizer, "super.users=User:admin", "num.io.threads=3"}, ""},
 		{[]string{"sasl.enabled.mechanisms=PLAIN"}, "sasl.enabled.mechanisms closes nothing here"},
 		{[]string{"listener.name.outside.ssl.keystore.location=/a"}, "listener.name.outside.ssl.keystore.location closes"},
 		{[]string{"listener.name.outside.plain.sasl.jaas.config=a", "ssl.client.auth=required"}, "listener.name.outside.plain.sasl.jaas.config closes"},
-		// What a file says gives way to a flag.
+		// A flag overrides the file.
 		{[]string{"listeners=SSL://:9093,PLAINTEXT://:9092", plain}, "listener SSL closes nothing here"},
 		{[]string{"listeners=SSL://:9093", "ssl.client.auth=required", plain}, "listener SSL, ssl.client.auth close nothing"},
 		{
 			[]string{"listener.security.protocol.map=OUTSIDE:SASL_SSL", "listeners=outside://:9093", "listener.security.protocol.map=PLAINTEXT:PLAINTEXT", plain},
 			"listener OUTSIDE closes",
 		},
-		// The file that comes with Kafka names protocols that no listener speaks.
+		// Kafka's sample file maps protocols that no listener uses.
 		{[]string{"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL", plain}, ""},
 		{[]string{"listener.name.ssl.max.connections=3"}, ""},
 	} {

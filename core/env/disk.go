@@ -6,128 +6,135 @@ import (
 	"barnabas/core/task"
 )
 
-// BlockBytes is the unit of direct writes: buffers, offsets and lengths given to WriteSync are multiples of it.
+// BlockBytes is the alignment of direct I/O: the buffers, offsets and lengths of WriteSync are
+// multiples of it.
 const BlockBytes = 4096
 
-// Disk is the files of one machine. Paths use forward slashes and are relative to what the host decides.
+// Disk is the file system of one machine. Paths use forward slashes and are relative to a root that
+// the host chooses.
 //
-// Ordering: operations that are in progress together may take effect in any order. What is durable: bytes after a
-// WriteSync or a Sync that covers them completed; a file's presence, absence or name after SyncDir of its folder
-// completed. Everything else may or may not be there after a power loss, in any combination; after the death of the
-// process alone, completed operations keep their effect.
+// Concurrent operations may take effect in any order. Bytes are durable once a WriteSync or a Sync
+// that covers them has completed. The creation, removal or renaming of a file is durable once
+// SyncDir of its directory has completed. After a power loss, any combination of other changes may
+// be missing. After a process crash, all completed operations remain in effect.
 type Disk interface {
 	// Open opens the file at path for reading and writing.
 	// Errors: ErrNotExist without OpenCreate, ErrExist with OpenNew.
 	Open(path string, mode OpenMode) *task.Pending[File]
-	// List returns the names in a folder in ascending order. Errors: ErrNotExist.
+	// List returns the sorted names in a directory. Errors: ErrNotExist.
 	List(folder string) *task.Pending[[]string]
-	// MakeFolder makes the folder and its parents; one that is there is no error.
+	// MakeFolder creates a directory and its parents. An existing directory is not an error.
 	MakeFolder(folder string) *task.Pending[task.Done]
-	// Rename gives a file or folder another name and replaces a file that has it.
+	// Rename renames a file or directory, replacing an existing file.
 	Rename(from, to string) *task.Pending[task.Done]
-	// Remove removes a file or an empty folder. Errors: ErrNotExist.
+	// Remove removes a file or an empty directory. Errors: ErrNotExist.
 	Remove(path string) *task.Pending[task.Done]
-	// SyncDir makes creations, renames and removals in the folder durable.
+	// SyncDir makes creations, renames and removals in the directory durable.
 	SyncDir(folder string) *task.Pending[task.Done]
-	// Lock takes the folder for this process until it ends. What a dead owner wrote has landed by then, or never will: that may take
-	// a while. Errors: ErrLocked when another process has it.
+	// Lock locks the directory until this process exits. It may take a while, because it completes
+	// only when no write of a dead previous owner can still land. Errors: ErrLocked if another
+	// process holds the lock.
 	Lock(path string) *task.Pending[task.Done]
-	// Buffer returns memory of any content outside the garbage collector's care, aligned to BlockBytes, its size rounded up to
-	// a multiple of it. FreeBuffer gives it back; using it after that is a fault.
+	// Buffer returns uninitialized memory outside the Go heap, aligned to BlockBytes and rounded up
+	// to a multiple of it. FreeBuffer releases it; any later use is a bug.
 	Buffer(size int) []byte
 	FreeBuffer(p []byte)
-	// Describe says what the disk is made of, for the operator: what a sync is worth depends on it.
+	// Describe describes the storage for the operator, since it determines what a sync guarantees.
 	Describe() DiskDescription
 }
 
-// OpenMode says what Open does about a missing or present file.
+// OpenMode determines how Open treats a missing or existing file.
 type OpenMode uint8
 
-// The ways to open a file.
+// The open modes.
 const (
-	OpenExisting OpenMode = iota // the file must be there
-	OpenCreate                   // make it if it is not there
-	OpenNew                      // it must not be there
+	OpenExisting OpenMode = iota // the file must exist
+	OpenCreate                   // create the file if it is missing
+	OpenNew                      // the file must not exist
 )
 
-// File is one open file. ReadAt and WriteAt of disjoint ranges may be in progress together.
+// File is an open file. Reads and writes of disjoint ranges may be concurrent.
 type File interface {
-	// Size returns the file's present length in bytes.
+	// Size returns the file's current length in bytes.
 	Size() *task.Pending[int64]
-	// Modified returns when the file's bytes were last written, by the machine's clock.
+	// Modified returns the file's modification time.
 	Modified() *task.Pending[Timestamp]
-	// ReadAt reads len(p) bytes at offset, fewer only at the file's end (which is no error).
+	// ReadAt reads len(p) bytes at offset. A short read occurs only at the end of the file and is
+	// not an error.
 	ReadAt(p []byte, offset int64) *task.Pending[int]
-	// ReadCached is ReadAt for who wants the bytes, and not to know what the device has: they may come from the operating system's
-	// cache.
-	ReadCached(p []byte, offset int64) *task.Pending[int]
-	// View brings size bytes at offset into memory for who sends them. inspect looks at them before, apart from the loop: it is pure,
-	// and keeps none of them. Fewer bytes come only at the file's end. Errors: the disk's, and that of inspect.
-	// Nobody writes there before it completes, or what it shows may be of no use.
-	View(offset int64, size int, inspect ViewInspector) *task.Pending[View]
-	// WriteAt writes p at offset, growing the file as needed. Completed, it survives the process, not a power loss. Whole
-	// blocks from Buffer may go past the operating system's cache: it is meant for what is written in bulk and seldom read
-	// soon.
-	WriteAt(p []byte, offset int64) *task.Pending[task.Done]
-	// WriteParts is WriteAt of parts that follow each other in the file. The parts, and the list of them, are the operation's
-	// until it completes. Requires: each is whole blocks in memory from Buffer, and the offset a multiple of BlockBytes.
-	WriteParts(parts [][]byte, offset int64) *task.Pending[task.Done]
-	// WriteCached is WriteAt through the operating system's cache: it completes when the bytes have been copied there, and
-	// the device gets them later, at the latest with Sync. It is meant for small writes that somebody waits for, and that a
-	// power loss may take (durability=replicated). Until a Sync, nothing is known of when, and in what order, blocks reach
+	// ReadCached is like ReadAt, but may be served from the page cache. It does not show what is on
 	// the device.
+	ReadCached(p []byte, offset int64) *task.Pending[int]
+	// View makes size bytes at offset available in memory for sending, fewer only at the end of the
+	// file. inspect runs on them first, off the loop; it must be pure and must not retain them. The
+	// range must not be written before View completes. Errors: disk errors and that of inspect.
+	View(offset int64, size int, inspect ViewInspector) *task.Pending[View]
+	// WriteAt writes p at offset, growing the file as needed. Once completed, it survives a process
+	// crash but not a power loss. Whole blocks from Buffer may bypass the page cache, so it suits
+	// bulk data that is rarely read soon.
+	WriteAt(p []byte, offset int64) *task.Pending[task.Done]
+	// WriteParts is a vectored WriteAt. The operation owns the parts and the slice until it
+	// completes. Requires: each part is whole blocks from Buffer, and the offset is a multiple of
+	// BlockBytes.
+	WriteParts(parts [][]byte, offset int64) *task.Pending[task.Done]
+	// WriteCached writes through the page cache and completes once the bytes are copied there.
+	// Until a Sync, they reach the device at any time and in any order. It suits small
+	// latency-sensitive writes that a power loss may discard (durability=replicated).
 	WriteCached(p []byte, offset int64) *task.Pending[task.Done]
-	// WriteSync writes p at offset; completed, the bytes and the size they need are durable.
-	// Requires: memory from Buffer, and offset and length multiples of BlockBytes.
+	// WriteSync writes p at offset and completes when the bytes and the file size are durable.
+	// Requires: memory from Buffer, and an offset and length that are multiples of BlockBytes.
 	WriteSync(p []byte, offset int64) *task.Pending[task.Done]
-	// Truncate sets the file's length; what it grows by reads as zero.
+	// Truncate sets the file's length. An extension reads as zeros.
 	Truncate(size int64) *task.Pending[task.Done]
-	// Sync makes completed writes and the size durable. After an error the fate of unsynced bytes is unknown, and a
-	// second Sync proves nothing.
+	// Sync makes completed writes and the size durable. After an error the state of unsynced bytes
+	// is unknown, and a later successful Sync proves nothing about them.
 	Sync() *task.Pending[task.Done]
-	// Close gives the file up. Operations in progress complete.
+	// Close closes the file. Operations in progress still complete.
 	Close()
 }
 
-// DiskDescription is what a disk says of itself.
+// DiskDescription describes a disk's file system and write path.
 type DiskDescription struct {
-	FileSystem string // its type's name: ext4, xfs, tmpfs, simulated, …
+	FileSystem string // ext4, xfs, tmpfs, simulated, …
 	Backend    string // posix, io_uring, simulated
-	// Write says how WriteSync is done: "O_DIRECT|O_DSYNC", "pwrite+fdatasync", …
+	// Write names the implementation of WriteSync: "O_DIRECT|O_DSYNC", "pwrite+fdatasync", …
 	Write string
-	// Durable is false where a completed WriteSync survives no power loss (tmpfs, ramfs).
+	// Durable is false if even a completed WriteSync is lost on power loss (tmpfs, ramfs).
 	Durable bool
-	// Boot tells one run of the machine's system from the next: what was written and not synced is there as long as it lasts. "": not
-	// known.
+	// Boot identifies the current boot of the machine, or is "" if unknown. Unsynced writes remain
+	// visible as long as it is unchanged.
 	Boot string
 }
 
-// Errors of a disk, told apart with errors.Is. Anything else a disk returns is to be taken for ErrIO.
+// Disk errors, to be tested with errors.Is. Treat any other error as ErrIO.
 //
-// One rule goes before what each error says for itself: when Sync or SyncDir fails, with whatever error, the fate of
-// what it should have covered is unknown, and that a later one succeeds proves nothing. Only bytes that were written
-// anew and then synced are durable.
+// One rule overrides the descriptions below: if Sync or SyncDir fails with any error, the state of
+// everything it should have covered is unknown, and a later success proves nothing. Only bytes that
+// are rewritten and then synced are durable.
 var (
-	// ErrNotExist, ErrExist and ErrLocked answer a question about names. Nothing happened, and the disk is well.
+	// ErrNotExist, ErrExist and ErrLocked concern a path. Nothing has changed, and the disk is
+	// healthy.
 	ErrNotExist = errors.New("no such file or folder")
 	ErrExist    = errors.New("the file exists")
 	ErrLocked   = errors.New("another process uses it")
-	// ErrNoSpace says that the device or a quota is full (ENOSPC, EDQUOT). A change of names did not happen. Of a write
-	// any part may be there, and the file may have grown; writing the same bytes to the same place once more is safe,
-	// and succeeds when there is room again. What exists can be read, overwritten in place and removed.
+	// ErrNoSpace means that the device or a quota is full (ENOSPC, EDQUOT). A directory operation
+	// had no effect. A write may be partial and may have grown the file; repeating it is safe, and
+	// succeeds once there is space. Existing data can be read, overwritten in place and removed.
 	ErrNoSpace = errors.New("no space left on the device")
-	// ErrReadOnly says that the file system takes no changes (EROFS), often because it failed before: what was not
-	// synced by then may be lost. The refused operation did nothing. To repeat it helps only after someone has mended
-	// and mounted the file system. Files are opened for writing, so Open is refused too; those that are open can be read.
+	// ErrReadOnly means that the file system is read-only (EROFS), often after an earlier failure
+	// that may have lost unsynced data. The operation had no effect, and retrying helps only after
+	// a repair and remount. Open fails too, because files are opened for writing; open files remain
+	// readable.
 	ErrReadOnly = errors.New("the file system is read-only")
-	// ErrTooManyFiles says that the process or the machine has no more descriptors (EMFILE, ENFILE). Open, List, SyncDir
-	// and Lock need one, and a file may for the first transfer that goes another way than the last one, through the system's cache or
-	// past it. Nothing happened, no file was made, and it may well succeed once files were closed.
+	// ErrTooManyFiles means that the process or system is out of file descriptors (EMFILE, ENFILE).
+	// Open, List, SyncDir and Lock need one, and so may a file that switches between buffered and
+	// direct I/O. The operation had no effect, and may succeed once files are closed.
 	ErrTooManyFiles = errors.New("too many open files")
-	// ErrPermission says that this user may not do it (EACCES, EPERM). Nothing happened.
+	// ErrPermission means that access was denied (EACCES, EPERM). The operation had no effect.
 	ErrPermission = errors.New("permission denied")
-	// ErrIO says that the device failed. A read returned nothing of use, changed nothing, and may fail again for as long
-	// as the place is not written anew. Of a write any part may be there, in any order. A change of names may have
-	// happened or not; List tells what a process sees of it, SyncDir must follow before anything is durable.
+	// ErrIO means that the device failed. A failed read returned no usable data, and may keep
+	// failing until the range is rewritten. A failed write may be partial, in any order. A
+	// directory operation may or may not have happened: List shows the visible state, and only
+	// SyncDir makes it durable.
 	ErrIO = errors.New("input/output error")
 )

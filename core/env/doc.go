@@ -1,13 +1,12 @@
-// Package env is everything outside the broker: time, disk, network, randomness.
+// Package env defines the broker's interfaces to the outside: time, disk, network and randomness.
 //
-// The interfaces stand here, at their consumer; the real world (net, disk) and the simulated one (sim) point inward and
-// implement them. core is built against this package alone, so the same bytes of code run in both.
+// The production adapters (net, disk) and the simulator (sim) implement them. core depends only on
+// this package, so the same code runs in both.
 //
-// Every operation that may take time returns a *task.Pending and completes exactly once, as an input of a later step.
-// Until it completes, it owns the buffers it was given. An operation of a world that was made inert (a killed broker)
-// never completes.
+// Every operation that can block returns a *task.Pending and completes exactly once, as an input of
+// a later step. It owns its buffers until then. Operations of a killed broker never complete.
 //
-// What it does not do: it decides nothing, retries nothing and buffers nothing.
+// The package has no policy: it does not retry or buffer.
 package env
 
 import (
@@ -16,7 +15,7 @@ import (
 	"barnabas/core/task"
 )
 
-// Env is the world of one broker process. The host builds one for each incarnation.
+// Env is the environment of one broker process. The host creates one for each incarnation.
 type Env struct {
 	Loop    *task.Loop
 	Clock   Clock
@@ -27,40 +26,43 @@ type Env struct {
 	Secrets Secrets
 	Probe   Probe
 	Talk    Logger
-	Limits  Limits // none in the real world
-	// Elapsed returns how long the present step has taken until now. Only metrics ask: nothing may be decided by it. Nil: no time passes
-	// within a step, as in the simulator.
+	Limits  Limits // empty in production
+	// Elapsed returns the real time spent in the current step. It is for metrics only and must not
+	// influence any decision. Nil means that steps take no time, as in the simulator.
 	Elapsed func() time.Duration
 }
 
-// Timestamp is wall-clock time in milliseconds since the Unix epoch, the unit of Kafka's records. It may jump.
+// Timestamp is wall-clock time in milliseconds since the Unix epoch, the unit of Kafka's records.
+// It may jump.
 type Timestamp int64
 
-// Clock tells the time of day. Monotonic time comes from the loop.
+// Clock provides wall-clock time. Monotonic time comes from the loop.
 type Clock interface {
-	// Wall returns the time of day of the present step. It stands still within a step.
+	// Wall returns the wall-clock time of the current step. It is constant within a step.
 	Wall() Timestamp
 }
 
-// Secrets gives bytes nobody can foresee: nonces, salts, tokens, session ids (rule T5). Identifiers come from Random.
+// Secrets provides unpredictable bytes for nonces, salts, tokens and session IDs (rule T5). Other
+// identifiers come from Random.
 type Secrets interface {
 	// Fill overwrites p.
 	Fill(p []byte)
 }
 
-// Probe is where core meets the simulator on purpose. In the real world Chance is always false and Sometimes does
-// nothing.
+// Probe is core's instrumentation for the simulator: buggify points and coverage probes. In
+// production, Chance is always false and Sometimes does nothing.
 type Probe interface {
-	// Chance says whether the rare path at site should be taken now.
+	// Chance reports whether to take the rare path at a buggify point.
 	Chance(site BuggifyPoint) bool
-	// Sometimes notes that a state worth reaching was reached; a campaign lists the marks it never saw.
+	// Sometimes records that a coverage probe was hit. A campaign lists the probes that it never
+	// hit.
 	Sometimes(mark CoverageProbe)
 }
 
-// Logger is how a broker speaks to its operator: one line a change of state.
+// Logger is the broker's log for operators, with one line per state change.
 type Logger interface {
-	// Say writes one line without a line end.
+	// Say logs one line, given without a newline.
 	Say(line string)
-	// Fail says why the broker can't go on and asks the host to end the process. It returns.
+	// Fail reports a fatal error and asks the host to end the process. It returns to the caller.
 	Fail(reason error)
 }

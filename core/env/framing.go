@@ -5,49 +5,52 @@ import (
 	"fmt"
 )
 
-// FrameMemory is where a Splitter puts what it cuts. It belongs to the network, which decides about pooling.
+// FrameMemory allocates a Splitter's frames. The network implements it and decides on pooling.
 type FrameMemory interface {
-	// Take returns a frame whose Bytes are size long, with any content.
+	// Take returns a frame with size uninitialized bytes.
 	Take(size int) *Frame
-	// Give takes back a frame that was never delivered.
+	// Give frees a frame that was never delivered.
 	Give(f *Frame)
 }
 
-// Splitter cuts a byte stream into frames. Both worlds use it, so a stream means the same in both. It reads no state
-// but its own, and after an error the stream can't be understood any more.
+// Splitter splits a byte stream into frames. The real and the simulated network share it, so they
+// parse streams identically. It cannot be used after an error.
 type Splitter struct {
 	frameBytesMax int
 	memory        FrameMemory
 	length        [frameLengthBytes]byte
 	lengthFilled  int
 	frame         *Frame // the one being filled, or nil
-	size, filled  int    // how long it will be, and how much of it is there
-	largestFrame  int    // the longest so far
+	size, filled  int    // of the current frame: its total and its received bytes
+	largestFrame  int
 }
 
 const frameLengthBytes = 4
 
-// A length is only a claim. Memory for it is taken in growing pieces, so a peer can't make us hold much more than
-// growFactor times what it really sent. A stream that had large frames before is given more at once, which saves copies.
+// A length prefix is untrusted, so the buffer grows as bytes arrive: a peer cannot make the broker
+// hold much more than growFactor times what it has sent. A stream that has had large frames starts
+// with a larger buffer, which saves copies.
 //
-// The first frame of a connection may be as long as any other. Kafka allows that where nobody authenticates, and some producers begin
-// with a large Produce request. Where clients authenticate, frames before that are held to sasl.server.max.receive.size.
+// The first frame of a connection may be as large as any other. Kafka allows that on listeners
+// without authentication, and some producers start with a large Produce request. With SASL, frames
+// before authentication are limited to sasl.server.max.receive.size.
 const (
 	initialBufferBytes    = 4 << 10
 	maxInitialBufferBytes = 4 << 20
 	growFactor            = 16
 )
 
-// NewSplitter returns a splitter at the start of a stream. A frame of more than frameBytesMax bytes is an error.
+// NewSplitter returns a splitter at the start of a stream. A frame of more than frameBytesMax bytes
+// is an error.
 func NewSplitter(frameBytesMax int, memory FrameMemory) Splitter {
 	return Splitter{frameBytesMax: frameBytesMax, memory: memory}
 }
 
-// SetMaxFrameBytes has the next frames be at most so long.
+// SetMaxFrameBytes changes the size limit for subsequent frames.
 func (s *Splitter) SetMaxFrameBytes(frameBytesMax int) { s.frameBytesMax = frameBytesMax }
 
-// Next takes bytes of the stream until one frame is whole, and returns it with the bytes not taken. A nil frame without
-// an error means that p is used up. Errors: ErrFrameLength.
+// Next consumes p until a frame is complete, and returns the frame and the remaining bytes. A nil
+// frame without an error means that p is exhausted. Errors: ErrFrameLength.
 func (s *Splitter) Next(p []byte) (f *Frame, rest []byte, err error) {
 	if s.frame == nil {
 		n := copy(s.length[s.lengthFilled:], p)
@@ -68,7 +71,7 @@ func (s *Splitter) Next(p []byte) (f *Frame, rest []byte, err error) {
 	return s.takeFrame(), p, nil
 }
 
-// beginFrame starts the frame whose length is there.
+// beginFrame validates the length prefix and allocates the frame.
 func (s *Splitter) beginFrame() error {
 	size := int64(int32(binary.BigEndian.Uint32(s.length[:])))
 	if size < 0 || size > int64(s.frameBytesMax) {
@@ -79,15 +82,16 @@ func (s *Splitter) beginFrame() error {
 	return nil
 }
 
-// LengthError is an ErrFrameLength: the length, which is what a peer that speaks another protocol begins with.
+// LengthError is an ErrFrameLength with the invalid length, which may be the first bytes of another
+// protocol.
 type LengthError struct {
 	Length  int64
 	Max     int
 	bytes   [frameLengthBytes]byte
-	isFirst bool // no frame came before
+	isFirst bool // this was the stream's first frame
 }
 
-// Is says that it is an ErrFrameLength.
+// Is makes the error match ErrFrameLength.
 func (e *LengthError) Is(target error) bool { return target == ErrFrameLength }
 
 func (e *LengthError) Error() string {
@@ -98,7 +102,7 @@ func (e *LengthError) Error() string {
 	return fmt.Sprintf("%v: %d, at most %d are allowed (socket.request.max.bytes)", ErrFrameLength, e.Length, e.Max)
 }
 
-// GuessProtocol guesses the protocol of a peer whose first bytes are no frame, or returns "".
+// GuessProtocol returns the protocol that the peer appears to speak, or "".
 func (e *LengthError) GuessProtocol() string {
 	b := e.bytes
 	switch {
@@ -119,11 +123,11 @@ func (e *LengthError) GuessProtocol() string {
 	return ""
 }
 
-// HTTP is what a LengthError says of a peer that speaks it.
+// HTTP is the result of GuessProtocol for an HTTP/1 request.
 const HTTP = "HTTP"
 
-// Unfilled returns memory for the next bytes of the present frame, or nothing between frames. A host may read the stream
-// straight into it and then call Filled, which saves large frames a copy.
+// Unfilled returns the buffer for the next bytes of the current frame, or nil between frames.
+// Reading directly into it and then calling Filled saves large frames a copy.
 func (s *Splitter) Unfilled() []byte {
 	if s.frame == nil {
 		return nil
@@ -137,7 +141,8 @@ func (s *Splitter) Unfilled() []byte {
 	return s.frame.Bytes[s.filled:]
 }
 
-// Filled says that the next n bytes of the stream are in the memory of Gap. It returns the frame if it is whole.
+// Filled records that n bytes were read into the buffer from Unfilled. It returns the frame if it
+// is complete.
 func (s *Splitter) Filled(n int) *Frame {
 	s.filled += n
 	return s.takeFrame()
@@ -152,10 +157,10 @@ func (s *Splitter) takeFrame() *Frame {
 	return f
 }
 
-// Partial says whether the stream stands inside a frame: an end here cuts it.
+// Partial reports whether the stream is in the middle of a frame.
 func (s *Splitter) Partial() bool { return s.frame != nil || s.lengthFilled > 0 }
 
-// Drop gives the memory of an unfinished frame back. The stream is over.
+// Drop frees a partial frame at the end of the stream.
 func (s *Splitter) Drop() {
 	if s.frame != nil {
 		s.memory.Give(s.frame)

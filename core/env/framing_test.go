@@ -10,7 +10,7 @@ import (
 	"barnabas/core/env"
 )
 
-// countingMemory counts what is out.
+// countingMemory counts outstanding allocations.
 type countingMemory struct{ out, largest int }
 
 func (m *countingMemory) Take(size int) *env.Frame {
@@ -25,7 +25,7 @@ func frameOf(payload []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(payload))), payload...)
 }
 
-// payloadOf is size bytes that differ from place to place.
+// payloadOf returns size bytes that vary by position.
 func payloadOf(size int) []byte {
 	p := make([]byte, size)
 	for i := range p {
@@ -95,7 +95,7 @@ func TestSplitterRefusesLengthsOutOfBounds(t *testing.T) {
 	}
 }
 
-// A peer that claims much and sends little must not make us take memory for the claim.
+// A large length prefix with little data must not cause a large allocation.
 func TestSplitterTakesMemoryAsBytesArrive(t *testing.T) {
 	memory := &countingMemory{}
 	s := env.NewSplitter(100<<20, memory)
@@ -166,7 +166,7 @@ func BenchmarkSplitter(b *testing.B) {
 	}
 }
 
-// reusingMemory has room for one frame.
+// reusingMemory reuses the buffer of a single frame.
 type reusingMemory struct {
 	frame  env.Frame
 	buffer [1 << 16]byte

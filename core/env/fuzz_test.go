@@ -5,14 +5,15 @@ import (
 	"testing"
 )
 
-// heap is frame memory without a bound.
+// heap is unbounded frame memory.
 type heap struct{ held int }
 
 func (h *heap) Take(n int) *Frame { h.held++; return &Frame{Bytes: make([]byte, n)} }
 func (h *heap) Give(*Frame)       { h.held-- }
 
-// FuzzSplitter cuts a stream into frames, once as a whole and once in pieces: the frames are the same, and so is the error.
-// Whatever a length claims, no more memory is taken than was sent, but for the first piece and growth.
+// FuzzSplitter checks that a stream yields the same frames and error whether it arrives whole or in
+// pieces. Apart from the initial buffer and its growth factor, no more memory is allocated than was
+// sent.
 func FuzzSplitter(f *testing.F) {
 	f.Add([]byte{0, 0, 0, 2, 1, 2, 0, 0, 0, 0, 0, 0, 0, 1, 9}, uint8(1))
 	f.Add([]byte{0x7f, 0xff, 0xff, 0xff, 1}, uint8(3))

@@ -1,9 +1,10 @@
 package env
 
-// Limit is a constant of core that small worlds would never reach. The simulator may draw a smaller one.
+// Limit is a randomized knob: a constant of core that small simulations would never reach, so the
+// simulator may choose a smaller value.
 type Limit uint8
 
-// The numLimits of core.
+// The knobs of core.
 const (
 	LimitUnsent               Limit = iota // unread response bytes above which a connection starts no further request
 	LimitQueuedBehindPoll                  // bytes queued behind a long poll above which it completes early
@@ -11,17 +12,19 @@ const (
 	LimitColdReads                         // partitions that are loaded at once for one fetch
 	LimitBackgroundPartitions              // partitions that background work visits in one step
 	LimitGroupLoad                         // bytes of a group coordinator's log that a step replays
-	LimitCommitted                         // bytes of the metadata log that its state machine is given at once
-	LimitKeyTable                          // upper bound on the bytes of compaction's key table
+	LimitCommitted                         // bytes of the metadata log that are applied at once
+	LimitKeyTable                          // upper bound on the bytes of compaction's offset map
 	LimitSnapshotPart                      // bytes of a metadata snapshot that a node fetches at once
 	LimitSnapshotBatch                     // bytes of a batch of such a snapshot
 	LimitSessions                          // partitions in all fetch sessions of clients together
-	LimitSessionIdle                       // milliseconds for which a fetch session keeps its place when others want it
-	LimitWritebackBytes                    // bytes of one write-back to a partition log, unless a single batch is larger (rule A2)
-	LimitCheckpointChunk                   // bytes of a checkpoint file that are checksummed, preallocated or read at once (rule T2)
-	LimitCarryWindow                       // bytes of journaled batches that recovery copies before it waits for a sync
-	LimitNodeElements                      // array elements in one request between nodes, if its API allows that many
-	LimitReplicaFetch                      // bytes of records in one response to a follower's fetch
+	LimitSessionIdle                       // milliseconds of idleness after which a fetch session can be evicted
+	// bytes of one write-back to a partition log, unless a single batch is larger (rule A2)
+	LimitWritebackBytes
+	// bytes of a checkpoint file that are checksummed, preallocated or read at once (rule T2)
+	LimitCheckpointChunk
+	LimitCarryWindow  // bytes of journaled batches that recovery copies before it waits for a sync
+	LimitNodeElements // array elements in one request between nodes, if its API allows that many
+	LimitReplicaFetch // bytes of records in one response to a follower's fetch
 
 	LimitColdRetained     // bytes in the cold read cache above which fully read runs are evicted
 	LimitColdCache        // capacity of the cold read cache in bytes
@@ -30,7 +33,7 @@ const (
 	LimitDirectWrite      // bytes of large appends in one write to a partition file, unless one batch is larger
 	LimitDirectRows       // batches in such a write; two journal entries of them must fit into a small segment
 	LimitDirectPending    // bytes of unwritten large appends above which producers wait
-	LimitManyLogs         // logs awaiting write-back from which more fillers run and producers wait for the oldest
+	LimitManyLogs         // logs awaiting write-back from which more workers run and producers wait for the oldest
 	LimitAgingScan        // stale entries that one search for the oldest such log reorders (rule T2)
 	LimitWalkLogs         // logs that a checkpoint or another pass over all logs visits in one step
 	LimitWalkRows         // rows that it encodes in one step; the segments and producers of a log are not split
@@ -49,11 +52,11 @@ const (
 	numLimits
 )
 
-// limitRow is a limit's name in plans, and its value in the real world.
+// limitRow holds a knob's name in plans and its values.
 type limitRow struct {
 	name       string
 	production int
-	minimum    int // with less a broker would take too long
+	minimum    int // lower values make a broker too slow
 }
 
 func limitRows() [numLimits]limitRow {
@@ -102,16 +105,16 @@ func AllLimits() (all []Limit) {
 // String returns the limit's name as it appears in plans.
 func (l Limit) String() string { return limitRows()[l].name }
 
-// Default returns the limit's value in the real world.
+// Default returns the limit's value in production.
 func (l Limit) Default() int { return limitRows()[l].production }
 
-// Min returns the least value with which brokers still get their work done in time.
+// Min returns the smallest value with which brokers still make timely progress.
 func (l Limit) Min() int { return limitRows()[l].minimum }
 
-// Limits are the values in force, by limit; zero, or none, is the usual one.
+// Limits holds overrides, indexed by Limit. A zero or missing entry selects the default.
 type Limits []int
 
-// Of returns the value of a limit. Look it up once: it does not change.
+// Of returns the value of a limit. The value never changes, so callers can cache it.
 func (all Limits) Of(l Limit) int {
 	if int(l) < len(all) && all[l] > 0 {
 		return all[l]

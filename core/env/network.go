@@ -6,47 +6,49 @@ import (
 	"barnabas/core/task"
 )
 
-// Network carries Kafka frames (a 4-byte big-endian length, then that many bytes) over byte streams.
+// Network carries Kafka frames (a 4-byte big-endian length, then that many bytes) over byte
+// streams.
 //
-// Cutting the stream into frames, and Inspect, happen before the loop: on the connection's goroutine in the real world,
-// at the delivery of bytes in the simulated one. Both are pure. Sending happens after the loop: what a step sends leaves
-// when the step has ended.
+// Framing and Inspect are pure and run off the loop: on the connection's goroutine in production,
+// and on delivery in the simulator. Data sent during a step is written when the step ends.
 type Network interface {
-	// Listen takes connections at address ("host:port", port 0 for a free one). accept runs as an input for each one and
-	// returns who handles it. Errors: the address is taken, or impossible.
+	// Listen accepts connections at address ("host:port", with port 0 for a free one). accept runs
+	// on the loop for each connection and returns its handler. Errors: the address is in use or
+	// invalid.
 	Listen(address string, options ConnOptions, accept func(Conn) ConnHandler) *task.Pending[Listener]
-	// Dial connects to address. The handler gets no frame before the outcome is there. Errors: refused, no answer.
+	// Dial connects to address. The handler receives no frame before the result. Errors:
+	// ErrRefused, ErrNoResponse.
 	Dial(address string, options ConnOptions, handler ConnHandler) *task.Pending[Conn]
 }
 
-// ConnOptions bound what a peer may do to us.
+// ConnOptions limit the resources that a peer can use.
 type ConnOptions struct {
-	FrameBytesMax int     // a longer frame, or a negative length, closes the connection
-	FramesHeldMax int     // frames delivered and not yet released; the stream is not read further beyond that
-	Inspect       Inspect // nil: no facts
-	// Listener names the listener whose settings say how the connection is encrypted, or that it is not: the one that is opened here, or
-	// the one of another broker that is dialled. "": nothing is encrypted.
+	FrameBytesMax int     // a longer frame or a negative length closes the connection
+	FramesHeldMax int     // reading pauses while this many delivered frames are unreleased
+	Inspect       Inspect // may be nil
+	// Listener names the listener whose TLS config applies: the local one for accepted connections,
+	// or the remote one for dialed connections. "" means no encryption.
 	Listener string
 }
 
-// Inspect derives facts from one frame (rule T6). It reads no state, keeps nothing of the frame and never waits. An error
-// is a fact like any other: the connection's handler decides what it means. last is what it found in the frame that had the
-// memory before, or nil: nobody looks at that any more, so its memory is Inspect's to use again.
+// Inspect preprocesses one frame off the loop (rule T6). It must not read shared state, retain the
+// frame or block. It returns errors as part of its result, for the handler to interpret. last is
+// the result for the previous frame in the same memory, or nil; Inspect may reuse it.
 type Inspect func(frame []byte, last Facts) Facts
 
-// Facts is what Inspect found; wire and api know the concrete type. They go with the frame: nobody looks at them after its
-// Release. Facts that keep much memory of their own tell how much, so that the network counts it with the frame's, and does
-// not keep it.
+// Facts is the result of Inspect; wire and api know the concrete type. It is valid until its frame
+// is released. Facts that hold much memory implement Sized, so that the network charges it to the
+// frame and does not pool it.
 type Facts any
 
-// Sized is Facts that say how many bytes they keep.
+// Sized is implemented by Facts that report their memory use.
 type Sized interface{ MemoryBytes() int64 }
 
-// Listener is an address that takes connections.
+// Listener accepts connections at an address.
 type Listener interface {
-	// Address returns the address listened on, with the port that was taken.
+	// Address returns the bound address, with the actual port.
 	Address() string
-	// Close takes no more connections; those that stand are left alone.
+	// Close stops accepting connections. Existing ones stay open.
 	Close()
 }
 
@@ -56,38 +58,43 @@ const EmptySubject = "<empty>"
 
 // Conn is one connection.
 type Conn interface {
-	// ID tells connections of one process apart; it is never reused.
+	// ID is unique within the process and is never reused.
 	ID() uint64
-	// LocalAddress and RemoteAddress return "host:port" of either end. The local one is what the peer dialled.
+	// LocalAddress and RemoteAddress return "host:port" of each end. The local one is the address
+	// that the peer dialed.
 	LocalAddress() string
 	RemoteAddress() string
-	// Peer returns the subject of the certificate by which the client proved who it is, as Java writes it; "": it showed none.
-	// A certificate without a subject gives EmptySubject.
+	// Peer returns the subject of the client's verified certificate in Java's format, or "" if
+	// there is none. A certificate without a subject gives EmptySubject.
 	Peer() string
-	// Send queues bytes that leave, in order, after the step. The parts belong to the connection until sent is called, as
-	// an input of a later step, once and also when the connection is closed before. sent may be nil.
+	// Send queues bytes, which are written in order after the step. The connection owns the parts
+	// until sent is called. That happens exactly once, in a later step, even if the connection
+	// closes first. sent may be nil.
 	Send(parts [][]byte, sent func())
-	// BytesSent returns how much has left so far, also of what Send was given last: whether the peer takes anything.
+	// BytesSent returns the bytes written so far, including partial sends. It shows whether the
+	// peer is reading.
 	BytesSent() int64
-	// Allow replaces the options of the connection. Call it while a frame is held and no more may be: the new options hold from the next
-	// frame on.
+	// Allow replaces the connection's options from the next frame on. Call it while a frame is held
+	// and FramesHeldMax allows no more.
 	Allow(options ConnOptions)
-	// Close ends the connection after what was queued before has left, for which the peer has a few seconds. No frame is
-	// delivered any more. The handler is told through OnClose, like of any other end.
+	// Close closes the connection after flushing queued data, for which the peer gets a few
+	// seconds. No more frames are delivered. OnClose is called as for any other close.
 	Close()
 }
 
-// ConnHandler is told what happens on a connection.
+// ConnHandler receives a connection's events.
 type ConnHandler interface {
-	// OnFrame receives one frame, without its length. Whoever holds it calls Release once, then never looks at it again.
+	// OnFrame receives one frame without its length prefix. The receiver must call Release exactly
+	// once, and not use the frame afterwards.
 	OnFrame(f *Frame)
-	// OnClose is called once, last. err is nil when we closed it.
+	// OnClose is called exactly once, last. err is nil after a local Close.
 	OnClose(err error)
 }
 
-// PressureHandler is a ConnHandler that may have requests wait for news.
+// PressureHandler is implemented by a ConnHandler whose long polls can hold frame memory.
 type PressureHandler interface {
-	// OnMemoryPressure is called now and then while frames of others wait for memory that this connection's hold.
+	// OnMemoryPressure is called periodically while other connections wait for memory that this
+	// connection's frames hold.
 	OnMemoryPressure()
 }
 
@@ -95,13 +102,13 @@ type PressureHandler interface {
 type Frame struct {
 	Bytes []byte
 	Facts Facts
-	// Charge is the memory that the network counts for the frame; its own.
+	// Charge is the memory accounted for the frame. Only the network uses it.
 	Charge int64
-	// Free gives the memory back; set by the network. Callers use Release.
+	// Free is set by the network. Callers use Release.
 	Free func(f *Frame)
 }
 
-// Release gives the frame's memory back. Nothing that points into Bytes may be used afterwards.
+// Release frees the frame. Nothing that points into Bytes may be used afterwards.
 func (f *Frame) Release() {
 	if f.Free != nil {
 		free := f.Free
@@ -110,7 +117,7 @@ func (f *Frame) Release() {
 	}
 }
 
-// Errors of a network, told apart with errors.Is.
+// Network errors, to be tested with errors.Is.
 var (
 	ErrClosed       = errors.New("connection closed by the peer")
 	ErrFrameLength  = errors.New("frame length out of bounds")

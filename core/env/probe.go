@@ -1,37 +1,39 @@
 package env
 
-// BuggifyPoint is a place in core where the simulator may ask for the rare path.
+// BuggifyPoint is a place in core where the simulator can force a rare but legal path, as with
+// FoundationDB's BUGGIFY.
 type BuggifyPoint uint8
 
-// The numSites of core.
+// The buggify points of core.
 const (
-	BuggifyCommitEarly    BuggifyPoint = iota // seal a commit though the previous one is not stable yet
-	BuggifyCommitTiny                         // let only one entry into a commit
-	BuggifyFetchSpurious                      // wake a parked fetch without reason
-	BuggifyArenaDrop                          // drop every droppable chunk, so that reads go to the journal
-	BuggifyCheckpoint                         // fill everything and write a checkpoint, though there is room
-	BuggifyColdDrop                           // forget what was read from partition files
-	BuggifyYieldInLogScan                     // let other things happen in the middle of a walk through all logs
-	BuggifyYieldInRequest                     // let other things happen in the middle of a request
-	BuggifyAlignBatch                         // have a batch that is not large begin within a block of the journal as it will in its file
-	BuggifyDirectWrite                        // have a large append go to its file first, though the disk is not busy
-	BuggifyPoisonRead                         // lend a reader of records a copy, and spoil that as soon as he has looked at it
+	BuggifyCommitEarly    BuggifyPoint = iota // seal a journal commit before the previous one is durable
+	BuggifyCommitTiny                         // limit a journal commit to one entry
+	BuggifyFetchSpurious                      // wake a delayed fetch spuriously
+	BuggifyArenaDrop                          // drop all evictable arena chunks, so that reads go to the journal
+	BuggifyCheckpoint                         // write back all logs and checkpoint before it is necessary
+	BuggifyColdDrop                           // clear the cold read cache
+	BuggifyYieldInLogScan                     // yield during a pass over all logs
+	BuggifyYieldInRequest                     // yield while handling a request
+	// give a small batch the same block alignment in the journal as in its file
+	BuggifyAlignBatch
+	BuggifyDirectWrite // write a large append directly to its file even though the disk is idle
+	BuggifyPoisonRead  // give a reader a copy of the records, and overwrite it after use
 	numSites
 )
 
-// NumBuggifyPoints is the number of sites.
+// NumBuggifyPoints is the number of buggify points.
 const NumBuggifyPoints = int(numSites)
 
-// String returns the site's name as it appears in plans.
+// String returns the point's name as it appears in plans.
 func (s BuggifyPoint) String() string {
 	names := [numSites]string{"commit-early", "commit-tiny", "fetch-spurious", "arena-drop", "checkpoint", "cold-drop", "share-end", "turn", "batch-placed", "filed-first", "read-spoilt"}
 	return names[s]
 }
 
-// CoverageProbe is a state worth reaching in a campaign.
+// CoverageProbe marks a state that a simulation campaign should reach.
 type CoverageProbe uint8
 
-// The numMarks of core and of the simulator's nodes.
+// The coverage probes of core and of the simulator's nodes.
 const (
 	ProbeCommitDurable CoverageProbe = iota
 	ProbeCommitGrouped
@@ -77,53 +79,53 @@ const (
 	ProbeProduceHeld
 	ProbeCommitCarried
 	ProbeReadAhead
-	ProbeLogsLag                      // so far that producers wait
+	ProbeLogsLag                      // write-back lags so far that producers wait
 	ProbeProduceCompletedAtDurableEnd // acks=1
-	ProbeProduceLostLeader            // parked, and another broker leads now
-	ProbeProduceLostTopic             // parked, and the topic is deleted
+	ProbeProduceLostLeader            // leadership was lost while a produce waited
+	ProbeProduceLostTopic             // the topic was deleted while a produce waited
 	ProbeFetchWokenByHighWatermark
-	ProbeFetchWokenByAppend // a follower's
-	ProbeFetchWokenByLeader // another epoch began
+	ProbeFetchWokenByAppend // a follower's fetch
+	ProbeFetchWokenByLeader // a new leader epoch started
 	ProbeFetchWokenByStart  // records were deleted
 	ProbeFetchWokenByDeletion
-	ProbeFetchAbandoned // its connection is gone
-	ProbeFetchFailed    // answered with an error of a partition
+	ProbeFetchAbandoned // the connection closed
+	ProbeFetchFailed    // with a partition error
 	ProbeDeletionParked
 	ProbeDeletionCompleted
 	ProbeDeletionTimedOut
 	ProbeDeletionLostLeader
-	ProbeResponseMemoryFull  // what clients do not read has others wait
-	ProbeBatchChecksumReused // a commit takes over the checksum that a large batch has brought
-	ProbeWrittenBackInPlace  // whole blocks of a batch went to its file from where they lay in the journal's memory
-	ProbeSegmentsGrown       // the journal has larger segments from here on, for a large batch
+	ProbeResponseMemoryFull  // unread responses make other requests wait
+	ProbeBatchChecksumReused // a journal commit reuses a large batch's CRC
+	ProbeWrittenBackInPlace  // whole blocks were written back directly from the journal's memory
+	ProbeSegmentsGrown       // the journal's segment size grew for a large batch
 	ProbeCompacted
 	ProbeCompactionAborted
-	ProbeCompactionSkipped     // a segment that is damaged, or can't be opened
-	ProbeOffsetMapFull         // a log has more keys than one pass has room for
-	ProbeBlockRepaired         // that a crash may have torn
-	ProbeLargeAppendsWritten   // a file had large appends before the journal knew of them
-	ProbeLargeAppendsSynced    // files were synced, and the journal says so
-	ProbeLargeAppendsTruncated // a power loss had taken some that were not
-	ProbeLargeAppendsJournaled // the journal got them after all, because something else of their log was to be journalled
-	ProbeGroupsLoaded          // a new coordinator reads its groups from the disk
-	ProbeTransactionEnding     // a coordinator has written down how a transaction ends
-	ProbeMarkersSent           // … and that is committed
+	ProbeCompactionSkipped     // a segment is corrupt or cannot be opened
+	ProbeOffsetMapFull         // a log has more keys than fit into one compaction pass
+	ProbeBlockRepaired         // a block that a crash may have torn was rewritten
+	ProbeLargeAppendsWritten   // large appends reached a file before the journal
+	ProbeLargeAppendsSynced    // their files were synced, and the journal records that
+	ProbeLargeAppendsTruncated // a power loss discarded unsynced ones
+	ProbeLargeAppendsJournaled // they were journaled after all, because another entry of their log had to be
+	ProbeGroupsLoaded          // a new coordinator loads its groups from disk
+	ProbeTransactionEnding     // a coordinator has appended its decision to commit or abort
+	ProbeMarkersSent           // … and the decision is committed
 	ProbeMarkersPartlyWritten  // … and some partitions have their markers
-	ProbeMarkersWritten        // … and all of them
-	ProbeMarkerAppended        // a leader has the marker of a transaction, and others may not have it yet
-	ProbeTransactionVerified   // a leader was told that a partition is in a transaction, and has no record of it yet
-	ProbeOffsetsStaged         // a coordinator of groups has offsets that a transaction may commit
-	ProbeShareAcquired         // the leader of a partition has given records to a member of a share group, and written nothing of that
-	ProbeShareStateWriting     // … has sent what became of records to who keeps that, and has no answer
-	ProbeShareStateWritten     // who keeps the states of share groups has one committed, and has not answered
-	ProbeShareStateInitialized // the coordinator of a share group was told that states have begun, and has not written that down
+	ProbeMarkersWritten        // … and all partitions have them
+	ProbeMarkerAppended        // a leader has appended a marker that followers may lack
+	ProbeTransactionVerified   // a leader has verified that a partition is in a transaction, but has no batch of it yet
+	ProbeOffsetsStaged         // a group coordinator holds pending transactional offsets
+	ProbeShareAcquired         // a share consumer has acquired records, and no state is written yet
+	ProbeShareStateWriting     // a share state write is in flight
+	ProbeShareStateWritten     // the share coordinator has committed a state but not responded
+	ProbeShareStateInitialized // share states are initialized, but the group coordinator has not recorded that
 	numMarks
 )
 
-// NumCoverageProbes is the number of marks.
+// NumCoverageProbes is the number of coverage probes.
 const NumCoverageProbes = int(numMarks)
 
-// String returns the mark's name as it appears in a campaign's summary.
+// String returns the probe's name as it appears in a campaign's summary.
 func (m CoverageProbe) String() string {
 	names := [numMarks]string{
 		"commit-stable", "commit-grouped", "journal-rolled", "recovered-torn-tail", "recovered-clean", "cold-read",
@@ -146,10 +148,10 @@ func (m CoverageProbe) String() string {
 	return names[m]
 }
 
-// NoProbe is the probe of the real world.
+// NoProbe is the Probe used in production.
 type NoProbe struct{}
 
-// Chance is always false: the common path.
+// Chance always returns false.
 func (NoProbe) Chance(BuggifyPoint) bool { return false }
 
 // Sometimes does nothing.

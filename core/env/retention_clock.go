@@ -6,25 +6,27 @@ import (
 	"barnabas/core/task"
 )
 
-// RetentionClock guards what is removed when it is old by the time of day. That clock may be set while a process runs, by ten years forward, and then
-// everything seems old at once. What it was set forward is taken off all ages, until the clock has gone on evenly for as long as things are
-// kept: what is old by then is old by any clock.
+// RetentionClock protects time-based retention from wall-clock jumps. If the clock is set years
+// ahead, everything would seem to expire at once. RetentionClock subtracts forward jumps until the
+// clock has run steadily for a whole retention period, after which the data has expired by either
+// clock.
 type RetentionClock struct {
-	lastWall  Timestamp // as of the last look
+	lastWall  Timestamp // at the last call
 	lastCheck task.Instant
-	lastJump  task.Instant // when the clock was found to be set
-	jumpMs    int64        // milliseconds that it was set forward since
+	lastJump  task.Instant // when the last jump was detected
+	jumpMs    int64        // accumulated forward jumps
 }
 
-// maxClockDriftMs is how far, in milliseconds, the time of day may go another way than the loop's time between two looks.
+// maxClockDriftMs is the largest difference between wall-clock and monotonic progress that does not
+// count as a jump.
 const maxClockDriftMs = 60_000
 
-// Begin notes the time. It comes before the first look.
+// Begin sets the reference time. Call it before Now.
 func (a *RetentionClock) Begin(now task.Instant, wall Timestamp) {
 	*a = RetentionClock{lastWall: wall, lastCheck: now}
 }
 
-// Now returns the time of day by which the age of things counts that are kept for so long.
+// Now returns the wall-clock time to use for data with the retention period kept.
 func (a *RetentionClock) Now(now task.Instant, wall Timestamp, kept time.Duration) Timestamp {
 	drift := int64(wall-a.lastWall) - now.Sub(a.lastCheck).Milliseconds()
 	a.lastWall, a.lastCheck = wall, now

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/task"
 )
 
-// What the clock is set forward makes nothing older, in the next look or in any later one, until it has gone on evenly for long enough.
+// A forward clock jump ages nothing until the clock has run steadily for the retention period.
 func TestASetClockMakesNothingOld(t *testing.T) {
 	const year, kept = 365 * 24 * time.Hour, 10 * time.Hour
 	var a env.RetentionClock

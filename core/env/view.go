@@ -2,22 +2,23 @@ package env
 
 import "barnabas/core/task"
 
-// View is a part of a file in memory. It stays what it is until Release, also when the file is written to or shortened, or loses its
-// name.
+// View is a range of a file in memory. It stays unchanged until Release, even if the file is
+// written, truncated or removed.
 type View interface {
-	// Bytes are for calls of the system alone, such as those that send them: a program that reads them itself may be stopped by a
-	// device that can't give them once more. What is to be known of them, inspect has found.
+	// Bytes must only be passed to system calls, such as a socket write. They may be memory-mapped,
+	// so reading them directly can crash the process on a device error. Use the inspector's result
+	// instead.
 	Bytes() []byte
-	// Found is what inspect returned.
+	// Found returns the inspector's result.
 	Found() any
-	// Release gives the memory up. It is called once, on the loop.
+	// Release frees the view. Call it once, on the loop.
 	Release()
 }
 
-// ViewInspector is what a View's bytes are inspected with.
+// ViewInspector examines the bytes of a View off the loop.
 type ViewInspector func(p []byte) (found any, err error)
 
-// CopyView is View for a disk that has nothing better than to read into memory of its own.
+// CopyView implements File.View by reading into a buffer, for disks without memory mapping.
 func CopyView(loop *task.Loop, disk Disk, file File, offset int64, size int, inspect ViewInspector) *task.Pending[View] {
 	skip := int(offset % BlockBytes)
 	memory := disk.Buffer(skip + size)
@@ -38,7 +39,7 @@ func CopyView(loop *task.Loop, disk Disk, file File, offset int64, size int, ins
 	return viewed
 }
 
-// copiedView is a View in memory from Buffer.
+// copiedView is a View backed by Disk.Buffer.
 type copiedView struct {
 	disk      Disk
 	memory    []byte

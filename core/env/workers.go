@@ -2,31 +2,31 @@ package env
 
 import "barnabas/core/task"
 
-// Workers is computing that takes long, apart from the loop: opening compressed records, compressing them anew. It is pure,
-// as Inspect is: it reads and writes what it was given, and nothing else.
+// Workers runs CPU-heavy work off the loop, such as decompressing and recompressing records. Like
+// Inspect, the work must be pure: it touches only its own arguments.
 //
-// A few places bound how much of it goes on at once, and so the memory it takes. What is needed for it (a decompressor) is
-// kept by place: a place belongs to one user at a time. A decompressor takes up to 8 MiB, too much for each connection to have one, and
-// core has no locks for a pool of its own.
+// A fixed number of slots (places) bounds concurrency and memory. Each slot has one user at a time,
+// so resources such as a decompressor are kept per slot. A decompressor needs up to 8 MiB, which is
+// too much per connection, and core has no locks with which to pool them itself.
 type Workers interface {
-	// Places returns how many places there are.
+	// Places returns the number of slots.
 	Places() int
-	// Enter waits for a place and returns its number, counted from 0, which is the caller's until Leave. It is for what
-	// runs before the loop; the loop itself never calls it.
+	// Enter blocks for a free slot and returns its index. The caller owns it until Leave. It must
+	// not be called on the loop.
 	Enter() int
 	Leave(place int)
-	// Do has f called at a place, apart from the loop, and completes when it has returned. Until then f owns what it was
-	// given.
+	// Do runs f in a slot, off the loop, and completes when f has returned. Until then f owns the
+	// data it uses.
 	Do(f func(place int)) *task.Pending[task.Done]
 }
 
-// InlineWorkers is Work of one place in a world of one thread: it is done before Do returns.
+// InlineWorkers is a single-threaded Workers with one slot. Do runs its function before it returns.
 type InlineWorkers struct{ Loop *task.Loop }
 
 // Places returns 1.
 func (InlineWorkers) Places() int { return 1 }
 
-// Enter returns the one place.
+// Enter returns the only slot.
 func (InlineWorkers) Enter() int { return 0 }
 
 // Leave does nothing.

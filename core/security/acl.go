@@ -5,10 +5,10 @@ import (
 	"net/netip"
 )
 
-// Operation is what is done to a thing, by Kafka's number.
+// Operation is an ACL operation, with Kafka's numbering.
 type Operation int8
 
-// The operations. Any stands in filters alone, and All in rules.
+// The operations. Any is valid only in filters, and All is a wildcard in ACLs.
 const (
 	OperationAny Operation = iota + 1
 	OperationAll
@@ -27,10 +27,10 @@ const (
 	OperationTwoPhaseCommit
 )
 
-// Resource is a kind of thing, by Kafka's number.
+// Resource is a resource type, with Kafka's numbering.
 type Resource int8
 
-// The kinds of things.
+// The resource types.
 const (
 	ResourceAny Resource = iota + 1
 	ResourceTopic
@@ -41,10 +41,11 @@ const (
 	ResourceUser
 )
 
-// Pattern says how the name in a rule stands for names of things, by Kafka's number.
+// Pattern is a resource pattern type, with Kafka's numbering.
 type Pattern int8
 
-// The patterns. A literal * stands for all names. Any and Match stand in filters alone: Match finds each rule that counts for the name.
+// The pattern types. The literal * matches all names. Any and Match are valid only in filters;
+// Match selects every ACL that applies to the name.
 const (
 	PatternAny Pattern = iota + 1
 	PatternMatch
@@ -52,23 +53,23 @@ const (
 	PatternPrefixed
 )
 
-// Permission is whether a rule allows or denies, by Kafka's number.
+// Permission is an ACL permission type, with Kafka's numbering.
 type Permission int8
 
-// The permissions. Any stands in filters alone.
+// The permission types. Any is valid only in filters.
 const (
 	PermissionAny Permission = iota + 1
 	Deny
 	Allow
 )
 
-// ClusterName is the name of the one cluster there is, and Wildcard stands for every name, host or user.
+// ClusterName is the name of the cluster resource. Wildcard matches every name, host or user.
 const (
 	ClusterName = "kafka-cluster"
 	Wildcard    = "*"
 )
 
-// ACL is one rule: a principal at a host may, or may not, do something to what the pattern names.
+// ACL allows or denies an operation on a resource pattern to a principal from a host.
 type ACL struct {
 	Resource   Resource
 	Pattern    Pattern
@@ -79,14 +80,15 @@ type ACL struct {
 	Permission Permission
 }
 
-// Client is who asks, and from which address.
+// Client is the principal and source address of a request.
 type Client struct {
 	Principal Principal
 	Host      string
 }
 
-// appliesTo says whether the rule is about a client that does this. Who may read, write, delete or alter something may also describe it, and who
-// may alter settings may see them. A rule that denies implies nothing more.
+// appliesTo reports whether the ACL matches the client's host and the operation. Allowing Read,
+// Write, Delete or Alter implies Describe, and allowing AlterConfigs implies DescribeConfigs. A
+// Deny implies nothing.
 func (a *ACL) appliesTo(who *Client, o Operation) bool {
 	if !hostMatches(a.Host, who.Host) {
 		return false
@@ -107,8 +109,8 @@ func implies(allowed, o Operation) bool {
 	return false
 }
 
-// hostMatches says whether a rule for one host is about an address. An address of version 6 can be written in several ways, and one of version 4
-// also as one of version 6.
+// hostMatches reports whether an ACL's host matches an address. It compares parsed addresses,
+// because IPv6 has several notations and IPv4 addresses can be IPv4-mapped.
 func hostMatches(rule, host string) bool {
 	if rule == Wildcard || rule == host {
 		return true
@@ -121,7 +123,7 @@ func hostMatches(rule, host string) bool {
 	return err == nil && a.Unmap().WithZone("") == b.Unmap().WithZone("")
 }
 
-// String says what the rule says. Names are the texts of clients, and are quoted.
+// String describes the ACL. Names come from clients, so they are quoted.
 func (a ACL) String() string {
 	may := "may"
 	if a.Permission == Deny {
@@ -134,7 +136,7 @@ func (a ACL) String() string {
 	return text
 }
 
-// DescribeResource says what the rule is about.
+// DescribeResource describes the ACL's resource pattern.
 func (a ACL) DescribeResource() string {
 	switch {
 	case a.Resource == ResourceCluster:

@@ -6,23 +6,23 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Filter finds rules. A text that is null stands for all.
+// Filter selects ACLs. A null string matches any value.
 type Filter struct {
 	Resource   Resource
 	Pattern    Pattern
 	Name       protocol.NullString
-	Principal  protocol.NullString // as Kafka writes it: User:name
+	Principal  protocol.NullString // in Kafka's format, User:name
 	Host       protocol.NullString
 	Operation  Operation
 	Permission Permission
 }
 
-// IsKnown says whether all that the filter wants has a meaning here.
+// IsKnown reports whether all enum fields of the filter are valid.
 func (f *Filter) IsKnown() bool {
 	return f.Resource.IsKnown() && f.Pattern.IsKnown() && f.Operation.IsKnown() && f.Permission.IsKnown()
 }
 
-// Matches says whether the filter finds the rule.
+// Matches reports whether the filter selects the ACL.
 func (f *Filter) Matches(a *ACL) bool {
 	return (f.Resource == ResourceAny || f.Resource == a.Resource) &&
 		(f.Operation == OperationAny || f.Operation == a.Operation) &&

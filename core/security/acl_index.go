@@ -7,16 +7,17 @@ import (
 	"barnabas/core/ordered"
 )
 
-// Rules are all ACLs of a cluster, found by what they are about. Nothing that was decided is remembered: what the rules say now counts.
+// Rules indexes the ACLs of a cluster by resource and principal. Decisions are not cached, so
+// changes apply immediately.
 type Rules struct {
 	count                  int
-	countByResource        map[resourceKey]int                 // how many rules there are
-	byResourceAndPrincipal map[principalKey][]ACL              // the same rules, by whom they are about, too
-	byPrincipal            map[Principal][]ACL                 // the same, for who asks of all things at once
-	prefixLengths          map[Resource]*ordered.Map[int, int] // of the prefixes that there are, and how many have each
+	countByResource        map[resourceKey]int
+	byResourceAndPrincipal map[principalKey][]ACL
+	byPrincipal            map[Principal][]ACL                 // for AuthorizeByResourceType
+	prefixLengths          map[Resource]*ordered.Map[int, int] // number of prefixed ACLs for each prefix length
 }
 
-// resourceKey is what rules name. With prefixed, the name is the beginning of names.
+// resourceKey is an ACL's resource pattern.
 type resourceKey struct {
 	resource Resource
 	prefixed bool
@@ -32,10 +33,10 @@ func (a *ACL) resourceKey() resourceKey {
 	return resourceKey{a.Resource, a.Pattern == PatternPrefixed, a.Name}
 }
 
-// Len returns how many rules there are.
+// Len returns the number of ACLs.
 func (r *Rules) Len() int { return r.count }
 
-// Add adds a rule.
+// Add adds an ACL.
 func (r *Rules) Add(a ACL) {
 	if r.countByResource == nil {
 		r.countByResource, r.byResourceAndPrincipal, r.byPrincipal = make(map[resourceKey]int), make(map[principalKey][]ACL), make(map[Principal][]ACL)
@@ -56,7 +57,7 @@ func (r *Rules) Add(a ACL) {
 	}
 }
 
-// Remove removes a rule. Requires: it is there.
+// Remove removes an ACL. Requires: it exists.
 func (r *Rules) Remove(a ACL) {
 	r.count--
 	on := a.resourceKey()
@@ -89,17 +90,18 @@ func removeACL[K comparable](from map[K][]ACL, key K, a ACL) {
 	}
 }
 
-// Has says whether there is this very rule.
+// Has reports whether exactly this ACL exists.
 func (r *Rules) Has(a ACL) bool {
 	return slices.Contains(r.byResourceAndPrincipal[principalKey{a.resourceKey(), a.Principal}], a)
 }
 
-// CountLiteral returns how many rules name exactly this thing.
+// CountLiteral returns the number of literal ACLs with exactly this resource name.
 func (r *Rules) CountLiteral(kind Resource, name string) int {
 	return r.countByResource[resourceKey{kind, false, name}]
 }
 
-// forEachMatchingKey calls f with all that rules may name a thing by, until f says no: its own name, *, and each beginning of its name.
+// forEachMatchingKey calls f, until it returns false, with each pattern that could match a
+// resource: its literal name, *, and its prefixes.
 func (r *Rules) forEachMatchingKey(kind Resource, name string, f func(resourceKey) bool) {
 	if !f(resourceKey{kind, false, name}) || name != Wildcard && !f(resourceKey{kind, false, Wildcard}) {
 		return

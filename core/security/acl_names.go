@@ -12,13 +12,13 @@ var operationNames = []string{
 	OperationCreateTokens: "CreateTokens", OperationDescribeTokens: "DescribeTokens", OperationTwoPhaseCommit: "TwoPhaseCommit",
 }
 
-// String returns Kafka's word, as kafka-acls writes it.
+// String returns the operation's name as kafka-acls spells it.
 func (o Operation) String() string { return enumName(operationNames, int(o)) }
 
-// IsKnown says whether there is such an operation.
+// IsKnown reports whether o is a valid operation.
 func (o Operation) IsKnown() bool { return o >= OperationAny && o <= OperationTwoPhaseCommit }
 
-// OperationOf returns the operation that Kafka calls so, in any case.
+// OperationOf returns the operation with Kafka's name, ignoring case.
 func OperationOf(text string) (Operation, bool) {
 	for o := OperationAll; o <= OperationTwoPhaseCommit; o++ {
 		if strings.EqualFold(o.String(), text) {
@@ -33,16 +33,16 @@ var resourceNames = []string{
 	ResourceTransactionalID: "transactional id", ResourceDelegationToken: "delegation token", ResourceUser: "user",
 }
 
-// String returns a word for people.
+// String returns the resource type's name for messages.
 func (r Resource) String() string { return enumName(resourceNames, int(r)) }
 
-// IsKnown says whether there is such a kind.
+// IsKnown reports whether r is a valid resource type.
 func (r Resource) IsKnown() bool { return r >= ResourceAny && r <= ResourceUser }
 
-// IsKnown says whether there is such a pattern.
+// IsKnown reports whether p is a valid pattern type.
 func (p Pattern) IsKnown() bool { return p >= PatternAny && p <= PatternPrefixed }
 
-// IsKnown says whether there is such a permission.
+// IsKnown reports whether p is a valid permission type.
 func (p Permission) IsKnown() bool { return p >= PermissionAny && p <= Allow }
 
 func enumName(words []string, n int) string {

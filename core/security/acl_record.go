@@ -6,13 +6,13 @@ import (
 	"barnabas/core/protocol"
 )
 
-// PrincipalOf reads what Kafka writes: TYPE:NAME. Names may have colons.
+// PrincipalOf parses TYPE:NAME. The name may contain colons.
 func PrincipalOf(text string) Principal {
 	kind, name, _ := strings.Cut(text, ":")
 	return Principal{kind, name}
 }
 
-// ACLOf returns the rule that a record of the metadata holds.
+// ACLOf returns the ACL in a metadata record.
 func ACLOf(m *protocol.AccessControlEntryRecord) ACL {
 	return ACL{
 		Resource: Resource(m.ResourceType), Pattern: Pattern(m.PatternType), Name: m.ResourceName, Principal: PrincipalOf(m.Principal),
@@ -20,7 +20,7 @@ func ACLOf(m *protocol.AccessControlEntryRecord) ACL {
 	}
 }
 
-// Record returns the record that holds the rule.
+// Record returns the metadata record for the ACL.
 func (a ACL) Record(id protocol.UUID) *protocol.AccessControlEntryRecord {
 	return &protocol.AccessControlEntryRecord{
 		Id: id, ResourceType: int8(a.Resource), PatternType: int8(a.Pattern), ResourceName: a.Name, Principal: a.Principal.String(),

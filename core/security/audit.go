@@ -2,7 +2,7 @@ package security
 
 import "barnabas/core/assert"
 
-// Audit compares the rules with those that there should be.
+// Audit checks the index against the full list of ACLs.
 func (r *Rules) Audit(a *assert.Audit, all []ACL) {
 	fresh := Rules{}
 	for _, rule := range all {

@@ -2,32 +2,32 @@ package security
 
 import "barnabas/core/mutant"
 
-// Decision is whether something is allowed, and why.
+// Decision is the result of an authorization check.
 type Decision struct {
 	Allowed bool
 	Reason  Reason
-	Rule    ACL // that decides, if one does
+	Rule    ACL // the deciding ACL, if Reason is ByRule
 }
 
-// Reason says what decided.
+// Reason explains a Decision.
 type Reason uint8
 
-// What decides.
+// The reasons for a decision.
 const (
 	ByRule           Reason = iota
-	BySuperUser             // super users may do everything
-	ByNoRule                // there is no rule about the thing, for anybody: a setting says what holds then
-	ByNoMatchingRule        // there are rules about the thing, and none allows this
+	BySuperUser             // super users bypass ACLs
+	ByNoRule                // the resource has no ACLs, so AllowIfNoACL decides
+	ByNoMatchingRule        // the resource has ACLs, but none allows the operation
 )
 
-// Authorizer decides what clients may do, as Kafka's StandardAuthorizer does.
+// Authorizer evaluates ACLs like Kafka's StandardAuthorizer.
 type Authorizer struct {
 	SuperUsers []Principal
-	// AllowIfNoACL allows everything to everybody where no rule is about a thing.
+	// AllowIfNoACL is allow.everyone.if.no.acl.found.
 	AllowIfNoACL bool
 }
 
-// IsSuperUser says whether the principal may do everything.
+// IsSuperUser reports whether the principal bypasses ACLs.
 func (a *Authorizer) IsSuperUser(p Principal) bool {
 	for _, super := range a.SuperUsers {
 		if super == p {
@@ -39,7 +39,8 @@ func (a *Authorizer) IsSuperUser(p Principal) bool {
 
 var anyUser = Principal{UserType, Wildcard}
 
-// Authorize says whether a client may do something to a thing. A rule that denies wins, however general it is.
+// Authorize decides whether a client may perform an operation on a resource. A Deny always wins,
+// however general it is.
 func (a *Authorizer) Authorize(rules *Rules, who *Client, o Operation, kind Resource, name string) Decision {
 	if a.IsSuperUser(who.Principal) {
 		return Decision{Allowed: true, Reason: BySuperUser}
@@ -72,11 +73,11 @@ func (a *Authorizer) Authorize(rules *Rules, who *Client, o Operation, kind Reso
 	return v
 }
 
-// anyResourceName is the name that Kafka asks for first when a client wants to do something to any thing of a kind.
+// anyResourceName is the name that Kafka's authorizeByResourceType tries first.
 const anyResourceName = "hardcode"
 
-// AuthorizeByResourceType says whether there may be a thing of the kind to which the client may do it: one is allowed, and nothing denies all that the rule
-// allows.
+// AuthorizeByResourceType reports whether the client may perform the operation on at least one
+// resource of the type: some Allow applies that no Deny fully covers.
 func (a *Authorizer) AuthorizeByResourceType(rules *Rules, who *Client, o Operation, kind Resource) bool {
 	if a.Authorize(rules, who, o, kind, anyResourceName).Allowed {
 		return true
@@ -94,7 +95,7 @@ func (a *Authorizer) AuthorizeByResourceType(rules *Rules, who *Client, o Operat
 	return false
 }
 
-// deniesAll says whether nothing is left of what a rule allows.
+// deniesAll reports whether Deny ACLs cover every resource that the given ACL allows.
 func (r *Rules) deniesAll(who *Client, o Operation, rule *ACL) (all bool) {
 	if rule.Pattern != PatternPrefixed && rule.Name == Wildcard {
 		return false
@@ -108,7 +109,7 @@ func (r *Rules) deniesAll(who *Client, o Operation, rule *ACL) (all bool) {
 	return all
 }
 
-// denies says whether a rule about exactly this denies it.
+// denies reports whether an ACL with exactly this pattern denies the operation.
 func (r *Rules) denies(who *Client, o Operation, on resourceKey) bool {
 	for _, p := range [...]Principal{who.Principal, anyUser} {
 		for _, rule := range r.byResourceAndPrincipal[principalKey{on, p}] {

@@ -16,7 +16,7 @@ func topicACL(permission security.Permission, user string, o security.Operation,
 	}
 }
 
-// What Kafka's StandardAuthorizer says, one example for each of its rules.
+// One example for each rule of Kafka's StandardAuthorizer.
 func TestRulesDecideAsKafkas(t *testing.T) {
 	const literal, prefixed = security.PatternLiteral, security.PatternPrefixed
 	allow := func(o security.Operation, pattern security.Pattern, name string) security.ACL {
@@ -91,7 +91,7 @@ func TestRulesDecideAsKafkas(t *testing.T) {
 	}
 }
 
-// A thing that no rule names is open if a setting says so, until the first rule names it, for whomever that is.
+// With AllowIfNoACL, a resource is open until it has an ACL for any principal.
 func TestTheFirstRuleShutsOutAllOthers(t *testing.T) {
 	a, who := security.Authorizer{AllowIfNoACL: true}, security.Client{Principal: security.User("a")}
 	var rules security.Rules
@@ -111,7 +111,7 @@ func TestTheFirstRuleShutsOutAllOthers(t *testing.T) {
 	}
 }
 
-// referenceAuthorize decides by a loop over all rules.
+// referenceAuthorize decides by scanning all ACLs.
 func referenceAuthorize(rules []security.ACL, isOpen bool, who security.Client, o security.Operation, name string) bool {
 	named, allowed := false, false
 	for _, r := range rules {
@@ -132,7 +132,7 @@ func referenceAuthorize(rules []security.ACL, isOpen bool, who security.Client, 
 	return allowed || !named && isOpen
 }
 
-// The index finds what a loop over all rules finds, whatever was added and removed.
+// The index agrees with a scan of all ACLs after any additions and removals.
 func TestTheIndexMissesNoRule(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		user, name := rapid.SampledFrom([]string{"a", "b", "*"}), rapid.SampledFrom([]string{"*", "o", "or", "orders", "x", "ox"})
@@ -168,7 +168,7 @@ func TestTheIndexMissesNoRule(t *testing.T) {
 	})
 }
 
-// Something may be written if a rule allows it that nothing takes back as a whole.
+// Authorization by resource type succeeds if some Allow is not fully covered by a Deny.
 func TestWhoMayWriteToAnyTopic(t *testing.T) {
 	const literal, prefixed = security.PatternLiteral, security.PatternPrefixed
 	write := func(permission security.Permission, pattern security.Pattern, name string) security.ACL {

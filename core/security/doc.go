@@ -1,5 +1,10 @@
-// Package security knows who a client is, and how the client proves it.
+// Package security implements authentication and authorization.
 //
-// A Principal is who somebody is. ScramServer and ScramClient are the two sides of SCRAM (RFC 5802), and Credential is what a broker keeps
-// of a user's password. Nothing here waits, draws random numbers or looks at the state of a broker: callers hand in nonces and salts.
+// A Principal identifies a client. It comes from SASL (scram*.go, plain.go, oauthbearer.go) or from
+// a TLS certificate (PrincipalMapper). ScramServer and ScramClient are the two sides of SCRAM (RFC
+// 5802), and a Credential is what a broker stores for a password. An Authorizer checks operations
+// against the ACLs indexed in Rules.
+//
+// Nothing here blocks, generates random numbers or reads broker state: callers supply nonces and
+// salts.
 package security

@@ -2,26 +2,27 @@ package security
 
 import "fmt"
 
-// Login is how this process proves to others who it is. All connections that log in alike should share one: it remembers hashed passwords.
+// Login holds the SASL credentials for outgoing connections. Connections with the same credentials
+// should share one, because it caches salted passwords.
 type Login struct {
-	Mechanism      string // PLAIN, or the name of a Scram
+	Mechanism      string // PLAIN or a SCRAM mechanism
 	User, Password string
 
 	salted map[string][]byte // by salt and iterations
 }
 
-// saltedMax is how many hashed passwords are remembered. Each server may have a salt of its own.
+// saltedMax bounds the cache of salted passwords. Each server may use a different salt.
 const saltedMax = 64
 
 func saltedKey(salt []byte, iterations int) string { return fmt.Sprintf("%d %x", iterations, salt) }
 
-// Salted returns the password as it was hashed before, if it was.
+// Salted returns the cached salted password, if any.
 func (l *Login) Salted(salt []byte, iterations int) (salted []byte, known bool) {
 	salted, known = l.salted[saltedKey(salt, iterations)]
 	return salted, known
 }
 
-// Remember takes a hashed password for Salted.
+// Remember caches a salted password for Salted.
 func (l *Login) Remember(salt []byte, iterations int, salted []byte) {
 	if l.salted == nil || len(l.salted) >= saltedMax {
 		l.salted = make(map[string][]byte)

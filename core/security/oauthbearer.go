@@ -5,14 +5,15 @@ import (
 	"strings"
 )
 
-// Bearer is the mechanism with which a client shows a token that somebody else has signed (RFC 7628).
+// Bearer is the SASL mechanism in which a client presents a signed token (RFC 7628).
 const Bearer = "OAUTHBEARER"
 
-// ReadBearer reads the only message of a login with OAUTHBEARER. actsAs is the user that the client wants to be; "": the token's.
+// ReadBearer parses the client's OAUTHBEARER message. actsAs is the authorization ID, or "" for the
+// token's own user.
 //
 //	n,a=NAME,^Aauth=Bearer TOKEN^A^A
 //
-// There may be more pairs of names and values, which mean nothing here.
+// Other key-value pairs are ignored.
 func ReadBearer(message []byte) (token, actsAs string, err error) {
 	const separator = "\x01"
 	header, pairs, found := strings.Cut(string(message), separator)

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// Plain is the name of the mechanism in which a client sends its password (RFC 4616).
+// Plain is the SASL mechanism in which a client sends its password (RFC 4616).
 const Plain = "PLAIN"
 
-// ReadPlain returns who a client wants to be, and with which password.
+// ReadPlain parses the client's PLAIN message.
 func ReadPlain(message []byte) (user, password string, err error) {
 	if err := checkLength("the message of PLAIN", message, proofBytesMax); err != nil {
 		return "", "", err
@@ -26,8 +26,8 @@ func ReadPlain(message []byte) (user, password string, err error) {
 	return parts[1], parts[2], nil
 }
 
-// WritePlain returns the message of a client.
+// WritePlain returns the client's PLAIN message.
 func WritePlain(user, password string) []byte { return []byte("\x00" + user + "\x00" + password) }
 
-// SamePassword compares passwords. How long it takes tells nothing about them but their length.
+// SamePassword compares passwords in constant time. Timing reveals only their length.
 func SamePassword(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }

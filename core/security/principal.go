@@ -1,16 +1,16 @@
 package security
 
-// Principal is who a client is, as ACLs, quotas and super users name it.
+// Principal identifies a client in ACLs, quotas and super.users.
 type Principal struct{ Type, Name string }
 
-// UserType is the only type of principal that a broker gives to clients.
+// UserType is the only principal type that the broker assigns.
 const UserType = "User"
 
-// Anonymous is every client that nobody asked who it is.
+// Anonymous is the principal of unauthenticated clients.
 var Anonymous = Principal{UserType, "ANONYMOUS"}
 
 // User returns the principal of a user.
 func User(name string) Principal { return Principal{UserType, name} }
 
-// String returns the principal as Kafka writes it: User:name.
+// String returns the principal in Kafka's format, User:name.
 func (p Principal) String() string { return p.Type + ":" + p.Name }

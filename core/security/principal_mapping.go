@@ -7,24 +7,25 @@ import (
 	"strings"
 )
 
-// PrincipalMapper says what a client is called that shows a certificate, by the subject of that: the rules of ssl.principal.mapping.rules. They are
-// Kafka's, as Java applies them.
+// PrincipalMapper maps the subject of a client certificate to a user name. It implements Kafka's
+// ssl.principal.mapping.rules with Java's replacement semantics:
 //
 //	RULE:^CN=(.*?),OU=Sales.*$/$1/L,DEFAULT
 //
-// The first rule that matches the whole subject counts. $1 is what the first brackets enclose, L and U make letters small or large. DEFAULT is
-// the subject itself.
+// The first rule that matches the whole subject applies. $1 is the first capture group, L and U
+// convert to lower or upper case, and DEFAULT keeps the subject.
 type PrincipalMapper struct{ rules []mappingRule }
 
-// mappingRule is one of them. The zero value is DEFAULT.
+// mappingRule is one rule. The zero value is DEFAULT.
 type mappingRule struct {
-	fullMatch       *regexp.Regexp // matches all of a subject
-	emptyMatchAtEnd *regexp.Regexp // matches where the pattern finds nothing at the subject's end
+	fullMatch       *regexp.Regexp // matches a whole subject
+	emptyMatchAtEnd *regexp.Regexp // detects an empty match at the end of the subject
 	replacement     string
 	caseFlag        byte // L, U or 0
 }
 
-// ParsePrincipalMapper reads the rules. Errors: a rule that can't be read, or has a regular expression that only Java knows.
+// ParsePrincipalMapper parses the rules. Errors: a malformed rule, or a regular expression that
+// only Java supports.
 func ParsePrincipalMapper(text string) (*PrincipalMapper, error) {
 	m := &PrincipalMapper{}
 	for rest := strings.TrimSpace(text); rest != ""; {
@@ -43,7 +44,8 @@ func ParsePrincipalMapper(text string) (*PrincipalMapper, error) {
 	return m, nil
 }
 
-// cutRule reads the first rule, and returns what is behind its comma. Nothing between commas is no rule.
+// cutRule parses the first rule and returns the text after its comma. An empty entry yields a nil
+// rule.
 func cutRule(text string) (r *mappingRule, rest string, err error) {
 	body, isRule := strings.CutPrefix(text, "RULE:")
 	if !isRule {
@@ -76,7 +78,7 @@ func cutRule(text string) (r *mappingRule, rest string, err error) {
 	return r, strings.TrimSpace(rest), err
 }
 
-// cutSlash cuts at the first slash that no backslash precedes.
+// cutSlash cuts at the first unescaped slash.
 func cutSlash(text string) (before, after string, found bool) {
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
@@ -89,10 +91,10 @@ func cutSlash(text string) (before, after string, found bool) {
 	return text, "", false
 }
 
-// ErrNoRule is why a client with a certificate has no name.
+// ErrNoRule is returned if no rule matches a certificate's subject.
 var ErrNoRule = errors.New("none of ssl.principal.mapping.rules is for the certificate's subject")
 
-// Name returns what a client with the subject is called.
+// Name returns the user name for a subject.
 func (m *PrincipalMapper) Name(subject string) (string, error) {
 	for i := range m.rules {
 		if name, ok := m.rules[i].apply(subject); ok {
@@ -111,7 +113,8 @@ func (r *mappingRule) apply(subject string) (string, bool) {
 		return "", false
 	}
 	name := r.expand(r.fullMatch, found)
-	// Java replaces every match. A pattern such as (.*) matches once more, with nothing, where the subject ends.
+	// Java replaces every match, and a pattern such as (.*) also matches the empty string at the
+	// end.
 	if end := r.emptyMatchAtEnd.FindStringSubmatch(subject); subject != "" && end != nil && len(end[1]) == len(subject) {
 		name += r.expand(r.emptyMatchAtEnd, append([]string{""}, end[2:]...))
 	}
@@ -124,7 +127,8 @@ func (r *mappingRule) apply(subject string) (string, bool) {
 	return name, true
 }
 
-// expand puts what was found into the replacement. A number behind $ goes as far as there are groups; $4 of three groups is a text.
+// expand substitutes capture groups into the replacement. Digits after $ are consumed while they
+// name an existing group; with three groups, $4 is literal text.
 func (r *mappingRule) expand(by *regexp.Regexp, found []string) string {
 	var b strings.Builder
 	text := r.replacement

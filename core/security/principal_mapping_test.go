@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The names are Java's.
+// The expected names are those that Java produces.
 func TestMappingNamesClientsAsKafkaDoes(t *testing.T) {
 	const duke = "CN=Duke,OU=ServiceUsers,O=Org,C=US"
 	for _, c := range []struct{ rules, subject, want string }{
@@ -18,9 +18,9 @@ func TestMappingNamesClientsAsKafkaDoes(t *testing.T) {
 		{"RULE:^CN=(.*?),OU=(.*?),O=(.*?)$/$1x$4/", duke, "Dukex$4"},
 		{"RULE:CN=(\\w+),.*/$10/", duke, "Duke0"},
 		{"RULE:CN=(\\w+),.*/a\\/$1/", duke, "a/Duke"},
-		{"RULE:(.*)/x$1/", "a", "xax"}, // it matches once more at the end
+		{"RULE:(.*)/x$1/", "a", "xax"}, // a second, empty match at the end
 		{"RULE:^CN=(.*?),OU=Nobody.*$/$1/", duke, ErrNoRule.Error()},
-		{"RULE:CN=Du/$1/", duke, ErrNoRule.Error()}, // of the whole subject only
+		{"RULE:CN=Du/$1/", duke, ErrNoRule.Error()}, // a rule must match the whole subject
 	} {
 		m, err := ParsePrincipalMapper(c.rules)
 		if err != nil {

@@ -10,19 +10,19 @@ import (
 	"barnabas/core/assert"
 )
 
-// Scram is a kind of SCRAM (RFC 5802), by Kafka's number.
+// Scram is a SCRAM mechanism (RFC 5802), with Kafka's numbering.
 type Scram int8
 
-// The kinds that there are.
+// The SCRAM mechanisms.
 const (
 	ScramSHA256 Scram = 1
 	ScramSHA512 Scram = 2
 )
 
-// Scrams returns all kinds.
+// Scrams returns all SCRAM mechanisms.
 func Scrams() []Scram { return []Scram{ScramSHA256, ScramSHA512} }
 
-// FindScram returns the kind with the name, as in SCRAM-SHA-256.
+// FindScram returns the mechanism with the given name, such as SCRAM-SHA-256.
 func FindScram(name string) (Scram, bool) {
 	for _, s := range Scrams() {
 		if s.String() == name {
@@ -62,27 +62,29 @@ func (s Scram) mac(key []byte, text string) []byte {
 	return h.Sum(nil)
 }
 
-// A password is hashed so many times. Fewer make stolen credentials easy to try passwords on, and more would let one side keep the other
-// busy. Kafka has the same bounds.
+// The range of PBKDF2 iterations, as in Kafka. Fewer would make stolen credentials easy to
+// brute-force, and more would let one side exhaust the other's CPU.
 const (
 	IterationsMin = 4096
 	IterationsMax = 16384
 )
 
-// Salt hashes a password, which takes milliseconds. The bytes of the password are taken as they are, as Kafka does.
+// Salt returns the salted password, which takes milliseconds. As in Kafka, the password is not
+// normalized.
 func (s Scram) Salt(password string, salt []byte, iterations int) []byte {
 	salted, err := pbkdf2.Key(s.hash(), password, salt, iterations, s.hash()().Size())
 	assert.That(err == nil, "the length of the key is that of the hash")
 	return salted
 }
 
-// Credential is what a broker keeps of a user's password. It is enough to check the user's proofs, and not enough to make one.
+// Credential is what a broker stores for a password. It can verify a client's proof but cannot
+// produce one.
 type Credential struct {
 	Salt, StoredKey, ServerKey []byte
 	Iterations                 int
 }
 
-// Credential returns what to keep of a salted password.
+// Credential derives the stored credential from a salted password.
 func (s Scram) Credential(salted, salt []byte, iterations int) Credential {
 	return Credential{
 		Salt: salt, Iterations: iterations,
@@ -90,17 +92,17 @@ func (s Scram) Credential(salted, salt []byte, iterations int) Credential {
 	}
 }
 
-// Decoy returns a credential for a name that no user has. It looks like that of a user: with one secret, a name always has the same salt.
-// No password fits it.
+// Decoy returns a fake credential for an unknown user, to prevent user enumeration. For a given
+// secret, a name always gets the same salt. No password matches it.
 func (s Scram) Decoy(secret []byte, name string) Credential {
 	of := func(what string) []byte { return s.mac(secret, what+" "+s.String()+" "+name) }
 	return Credential{Salt: of("salt")[:SaltBytes], StoredKey: of("stored key"), ServerKey: of("server key"), Iterations: IterationsMin}
 }
 
-// SaltBytes is how long the salts are that we make.
+// SaltBytes is the length of generated salts.
 const SaltBytes = 24
 
-// Verify says whether a salted password is the one that the credential was made of.
+// Verify reports whether the salted password matches the credential.
 func (s Scram) Verify(c Credential, salted []byte) bool {
 	return hmac.Equal(s.Credential(salted, nil, 0).StoredKey, c.StoredKey)
 }

@@ -9,27 +9,28 @@ import (
 	"strings"
 )
 
-// ScramClient is the client's side of one login: First, Read, Prove, Check.
+// ScramClient is the client side of one SCRAM exchange. Call First, Read, Prove and Check in that
+// order.
 type ScramClient struct {
 	mechanism       Scram
 	nonce           string
-	clientFirstBare string // without the header
+	clientFirstBare string // without the GS2 header
 	serverFirst     string
-	serverSignature []byte // that the server has to give
+	serverSignature []byte // expected from the server
 }
 
-// gs2NoChannelBinding is what our clients say of channel binding.
+// gs2NoChannelBinding is the GS2 header of a client without channel binding.
 const gs2NoChannelBinding = "n,,"
 
-// NewScramClient returns one with a nonce that nobody could foresee.
+// NewScramClient starts an exchange. The nonce must be unpredictable.
 func NewScramClient(kind Scram, user, nonce string) *ScramClient {
 	return &ScramClient{mechanism: kind, nonce: nonce, clientFirstBare: "n=" + encodeName(user) + ",r=" + nonce}
 }
 
-// First returns the first message.
+// First returns the client-first message.
 func (c *ScramClient) First() []byte { return []byte(gs2NoChannelBinding + c.clientFirstBare) }
 
-// Read reads the server's challenge, which says how to hash the password.
+// Read parses the server-first message and returns its salt and iteration count.
 func (c *ScramClient) Read(challenge []byte) (salt []byte, iterations int, err error) {
 	c.serverFirst = string(challenge)
 	fields := strings.Split(c.serverFirst, ",")
@@ -53,7 +54,7 @@ func (c *ScramClient) Read(challenge []byte) (salt []byte, iterations int, err e
 	return salt, iterations, nil
 }
 
-// Prove returns the last message, which proves that the password is known.
+// Prove returns the client-final message with the proof.
 func (c *ScramClient) Prove(salted []byte) []byte {
 	last := "c=" + base64.StdEncoding.EncodeToString([]byte(gs2NoChannelBinding)) + ",r=" + c.nonce
 	authMessage := c.clientFirstBare + "," + c.serverFirst + "," + last
@@ -63,7 +64,7 @@ func (c *ScramClient) Prove(salted []byte) []byte {
 	return []byte(last + ",p=" + base64.StdEncoding.EncodeToString(proof))
 }
 
-// Check reads the server's last answer. It proves that the server knows the user's credential, too.
+// Check verifies the server-final message, which proves that the server has the user's credential.
 func (c *ScramClient) Check(serverFinal []byte) error {
 	encoded, ok := strings.CutPrefix(string(serverFinal), "v=")
 	signature, err := base64.StdEncoding.DecodeString(encoded)

@@ -2,7 +2,8 @@ package security
 
 import "testing"
 
-// TestANonceThatBeginsTwice: some releases of librdkafka write their own part of the nonce twice in the last message. Apache Kafka takes that.
+// Some librdkafka releases repeat their part of the nonce in the client-final message. Apache Kafka
+// accepts that.
 func TestANonceThatBeginsTwice(t *testing.T) {
 	salt := []byte("salt")
 	salted := ScramSHA256.Salt("secret", salt, IterationsMin)

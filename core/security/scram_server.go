@@ -10,18 +10,20 @@ import (
 	"barnabas/core/mutant"
 )
 
-// ErrAuthenticationFailed is the only answer to who does not prove who he is: nobody learns from it which users there are.
+// ErrAuthenticationFailed is the only error for bad credentials, so that it does not reveal which
+// users exist.
 var ErrAuthenticationFailed = errors.New("wrong user name or password")
 
-// ScramServer is the broker's side of one login: Begin, Challenge, Finish.
+// ScramServer is the broker side of one SCRAM exchange. Call BeginScram, Challenge and Finish in
+// that order.
 type ScramServer struct {
 	User string
 
 	mechanism       Scram
 	credential      Credential
-	gs2Header       string // what the client said of channel binding
+	gs2Header       string // the client's channel binding header
 	nonce           string
-	clientFirstBare string // the client's first message without the header
+	clientFirstBare string // the client-first message without that header
 	serverFirst     string
 }
 
@@ -39,7 +41,7 @@ func checkLength(what string, message []byte, limit int) error {
 	return nil
 }
 
-// BeginScram reads a client's first message, which says who it wants to be.
+// BeginScram parses the client-first message, which names the user.
 func BeginScram(kind Scram, message []byte) (*ScramServer, error) {
 	if err := checkLength("the first message of SCRAM", message, firstBytesMax); err != nil {
 		return nil, err
@@ -77,7 +79,7 @@ func BeginScram(kind Scram, message []byte) (*ScramServer, error) {
 	return s, nil
 }
 
-// Challenge returns the answer to the first message. nonce is what nobody could foresee.
+// Challenge returns the server-first message. The nonce must be unpredictable.
 func (s *ScramServer) Challenge(c Credential, nonce string) []byte {
 	s.credential = c
 	s.nonce += nonce
@@ -85,7 +87,8 @@ func (s *ScramServer) Challenge(c Credential, nonce string) []byte {
 	return []byte(s.serverFirst)
 }
 
-// Finish returns the answer to a client's last message, if that proves that the client knows the password, or else ErrRefused.
+// Finish verifies the client-final message and returns the server-final message. A wrong proof
+// yields ErrAuthenticationFailed.
 func (s *ScramServer) Finish(message []byte) ([]byte, error) {
 	if err := checkLength("the last message of SCRAM", message, proofBytesMax); err != nil {
 		return nil, err
@@ -102,7 +105,8 @@ func (s *ScramServer) Finish(message []byte) ([]byte, error) {
 		return nil, errors.New("the last message of SCRAM has a proof that is no base64")
 	case len(fields) < 2 || fields[0] != "c="+base64.StdEncoding.EncodeToString([]byte(s.gs2Header)):
 		return nil, errors.New("the last message of SCRAM does not say the same of channel binding as the first")
-	case !strings.HasPrefix(fields[1], "r=") || !strings.HasSuffix(fields[1], s.nonce): // many releases of librdkafka write their own part twice
+	// many librdkafka releases repeat their part of the nonce
+	case !strings.HasPrefix(fields[1], "r=") || !strings.HasSuffix(fields[1], s.nonce):
 		return nil, errors.New("the last message of SCRAM has another nonce")
 	}
 	authMessage := s.clientFirstBare + "," + s.serverFirst + "," + text[:at]
@@ -128,7 +132,7 @@ func xor(a, b []byte) []byte {
 	return c
 }
 
-// decodeName reads a user name, in which a comma is =2C and an equals sign =3D.
+// decodeName unescapes a user name: =2C is a comma and =3D an equals sign.
 func decodeName(text string) (string, error) {
 	rest := strings.ReplaceAll(strings.ReplaceAll(text, "=2C", ""), "=3D", "")
 	if text == "" || strings.Contains(rest, "=") {

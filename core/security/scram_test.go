@@ -12,7 +12,7 @@ import (
 	"barnabas/core/security"
 )
 
-// TestTheExampleOfTheRFC is the conversation of RFC 7677, section 3, byte for byte, on both sides.
+// TestTheExampleOfTheRFC replays the exchange in RFC 7677, section 3, byte for byte on both sides.
 func TestTheExampleOfTheRFC(t *testing.T) {
 	const (
 		first     = "n,,n=user,r=rOprNGfwEbeRWgbNEkqO"
@@ -49,7 +49,7 @@ func TestTheExampleOfTheRFC(t *testing.T) {
 	}
 }
 
-// trickyCredentials are names and passwords that are hard on a protocol of texts.
+// trickyCredentials are names and passwords that need escaping or are not ASCII.
 var trickyCredentials = [][2]string{{"billing", "secret"}, {"a,b=c", "p=1,q"}, {"=2C", "=3D"}, {"Jürgen", "grün"}, {"CN=a,O=b", " "}}
 
 var mechanisms = map[security.Scram]scram.HashGeneratorFcn{security.ScramSHA256: scram.SHA256, security.ScramSHA512: scram.SHA512}

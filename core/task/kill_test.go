@@ -29,7 +29,7 @@ func TestKillUnwindsTasksInStartOrder(t *testing.T) {
 	l.Kill()
 	n.want(t, "unwound pending", "unwound signal", "unwound sleep")
 
-	l.Kill() // once is enough
+	l.Kill() // Kill is idempotent
 	p.Complete(Done{}, nil)
 	s.Raise()
 	l.Go("after", func(*Task) { n.add("after") })

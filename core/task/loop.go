@@ -7,7 +7,7 @@ import (
 	"barnabas/core/assert"
 )
 
-// Instant is a point of monotonic time in nanoseconds since the host's own zero. It never goes back.
+// Instant is a monotonic time in nanoseconds since an origin that the host chooses.
 type Instant int64
 
 // Add returns the instant d later.
@@ -19,43 +19,45 @@ func (i Instant) Sub(j Instant) time.Duration { return time.Duration(i - j) }
 // Never is later than every instant.
 const Never Instant = 1<<63 - 1
 
-// Input is one thing that happened outside the loop and now reaches it.
+// Input is an external event that is delivered to the loop.
 type Input interface {
-	// Happen applies the input to the loop's state. It runs inside a step and does not wait.
+	// Happen applies the input. It runs within a step and must not wait.
 	Happen()
 }
 
-// Loop orders everything of one broker. It is not safe for concurrent use: its host calls it from one goroutine.
+// Loop is a broker's event loop. It is not safe for concurrent use: its host calls it from one
+// goroutine.
 type Loop struct {
 	now           Instant
 	ready         []*Task
 	tasks         []*Task // every live task, in start order
-	idle          []*Task // have ended, and get other stories
+	idle          []*Task // finished tasks, kept for reuse
 	maxIdle       int
 	continuations []continuation
 	timers        timerHeap
 	timerSequence uint64
 	hooks         []func()
-	pick          func(n int) int // which of n ready tasks goes next; nil means first in first out
+	pick          func(n int) int // selects the next of n ready tasks; nil means FIFO
 	dead          bool
 	stepping      bool
 	current       *Task
 	started       uint64
 }
 
-// NewLoop returns a loop whose time is now. pick chooses among n ready tasks (n ≥ 2); nil takes the first.
+// NewLoop returns a loop whose time is now. pick chooses among n ready tasks (n ≥ 2); nil takes the
+// first.
 func NewLoop(now Instant, pick func(n int) int) *Loop {
 	return &Loop{now: now, pick: pick}
 }
 
-// Now returns the time of the present step. It stands still within a step.
+// Now returns the time of the current step. It is constant within a step.
 func (l *Loop) Now() Instant { return l.now }
 
-// Dead says whether the loop was killed.
+// Dead reports whether the loop was killed.
 func (l *Loop) Dead() bool { return l.dead }
 
-// AtStepEnd registers a hook that runs at the end of every step, in the order of registration. Hooks make effects leave;
-// they may not wait and may not make tasks ready.
+// AtStepEnd registers a hook that runs at the end of every step, in registration order. Hooks flush
+// output; they must not wait or make tasks ready.
 func (l *Loop) AtStepEnd(hook func()) { l.hooks = append(l.hooks, hook) }
 
 // Later queues f to run in this step, or at the start of the next one when called between steps.
@@ -63,15 +65,15 @@ func (l *Loop) Later(f func()) { l.enqueue(call(f)) }
 
 func (l *Loop) enqueue(c continuation) { l.continuations = append(l.continuations, c) }
 
-// continuation is what Later queues, or an outcome whose continuations are due.
+// continuation is a function queued by Later, or a completed Pending whose callbacks are due.
 type continuation interface{ run() }
 
 type call func()
 
 func (c call) run() { c() }
 
-// Step handles what happened until now: completions, arrivals, due timers, ready tasks, hooks (rule T1).
-// A panic of a task comes out of Step as a *Panic with the task's own stack.
+// Step processes completions, arrivals, due timers, ready tasks and hooks, in that order (rule T1).
+// If a task panics, Step panics with a *Panic that has the task's stack.
 func (l *Loop) Step(now Instant, completions, arrivals []Input) {
 	if l.dead {
 		return
@@ -90,8 +92,8 @@ func (l *Loop) Step(now Instant, completions, arrivals []Input) {
 	l.stepping = false
 }
 
-// applyInputs applies inputs one by one; each one's continuations run before the next input, so that input order is the
-// only order.
+// applyInputs applies inputs one by one. Each input's continuations run before the next input, so
+// that input order alone determines the result.
 func (l *Loop) applyInputs(inputs []Input) {
 	l.runContinuations()
 	for _, in := range inputs {
@@ -100,8 +102,8 @@ func (l *Loop) applyInputs(inputs []Input) {
 	}
 }
 
-// maxWorkPerStep is how much one input may bring about within a step. What brings about itself again and again would otherwise go on
-// until there is no memory left, and time stands still meanwhile.
+// maxWorkPerStep bounds the continuations or task runs that one input can cause. Work that keeps
+// rescheduling itself would otherwise exhaust memory without time ever advancing.
 const maxWorkPerStep = 1 << 22
 
 func (l *Loop) runContinuations() {
@@ -128,7 +130,8 @@ func (l *Loop) runReady() {
 	}
 }
 
-// Busy says whether a step now would find work without any input: continuations or tasks queued between steps.
+// Busy reports whether continuations or tasks are queued, so that a step has work even without
+// input.
 func (l *Loop) Busy() bool { return len(l.continuations) > 0 || len(l.ready) > 0 }
 
 // NextDeadline returns when the earliest timer is due, or Never.
@@ -139,8 +142,8 @@ func (l *Loop) NextDeadline() Instant {
 	return l.timers.deadline()
 }
 
-// Kill ends the loop: nothing runs on it any more (rule T3). The host first makes the loop's world inert, so that what
-// the unwinding tasks' deferred functions do has no effect. Tasks unwind in start order.
+// Kill stops the loop permanently (rule T3). Tasks unwind in start order. The host must first
+// disconnect the loop's environment, so that their deferred functions have no external effect.
 func (l *Loop) Kill() {
 	if l.dead {
 		return
@@ -158,8 +161,8 @@ func (l *Loop) Kill() {
 	l.ready, l.continuations, l.hooks, l.timers = nil, nil, nil, timerHeap{}
 }
 
-// Panic is what a step panics with when one of its tasks did: the cause and the stack where it happened, which
-// iter.Pull would lose.
+// Panic is the value that Step panics with when a task has panicked. It preserves the task's stack,
+// which iter.Pull would lose.
 type Panic struct {
 	Task  string
 	Cause any

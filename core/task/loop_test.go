@@ -9,7 +9,7 @@ import (
 	"barnabas/core/assert"
 )
 
-// eventLog is what happened, in order.
+// eventLog records events in order.
 type eventLog []string
 
 func (n *eventLog) add(s string) { *n = append(*n, s) }
@@ -33,7 +33,7 @@ func inputs(f ...func()) (in []Input) {
 	return in
 }
 
-// expectAssertion expects an assertion to stop f.
+// expectAssertion checks that f fails an assertion.
 func expectAssertion(t *testing.T, want string, f func()) {
 	t.Helper()
 	defer func() {
@@ -103,7 +103,7 @@ func TestAContinuationNeverRunsInsideACompletion(t *testing.T) {
 	}
 }
 
-// What brings about itself within a step would go on for ever, unseen by all that counts time.
+// Work that keeps rescheduling itself within a step would never end, and no timeout would notice.
 func TestAStepEnds(t *testing.T) {
 	expectAssertion(t, "a step ends", func() {
 		l := NewLoop(0, nil)
@@ -174,14 +174,14 @@ func TestASignalIsALevel(t *testing.T) {
 		}
 	})
 	l.Step(0, nil, nil)
-	n.want(t, "raised") // once, though it was raised twice before anybody waited
+	n.want(t, "raised") // once, although it was raised twice before the wait
 	l.Step(9, nil, nil)
 	n.want(t)
 	l.Step(10, nil, nil)
 	n.want(t, "deadline")
 	l.Step(11, inputs(s.Raise), nil)
 	n.want(t, "raised")
-	// Raised in the step of the deadline it counts as raised, and is not there a second time.
+	// A signal raised in the step of the deadline counts as raised, and is consumed.
 	l.Step(21, nil, inputs(s.Raise))
 	n.want(t, "raised")
 	l.Step(30, nil, nil)
@@ -227,7 +227,8 @@ func TestReadyTasksRunAsTheyArePicked(t *testing.T) {
 		want []string
 	}{
 		{"in order", nil, []string{"a", "b", "c", "a", "b", "c"}},
-		{"the last one first", func(n int) int { return n - 1 }, []string{"c", "b", "a", "a", "b", "c"}}, // they are ready again in the order they yielded
+		// they become ready again in the order in which they yielded
+		{"the last one first", func(n int) int { return n - 1 }, []string{"c", "b", "a", "a", "b", "c"}},
 	} {
 		var n eventLog
 		l := NewLoop(0, c.pick)

@@ -5,8 +5,8 @@ import "barnabas/core/assert"
 // Done is the value of an operation that only succeeds or fails.
 type Done struct{}
 
-// Pending is the outcome of an operation that has been started. It completes exactly once, also when nobody waits for
-// it. Until then the operation owns the buffers it was given.
+// Pending is a future: the result of a started operation. It completes exactly once, even if
+// nothing waits for it. Until then the operation owns its buffers.
 type Pending[T any] struct {
 	loop     *Loop
 	done     bool
@@ -14,33 +14,34 @@ type Pending[T any] struct {
 	value    T
 	err      error
 	then     func(T, error)
-	more     []func(T, error) // after then: hardly ever any
+	more     []func(T, error) // further callbacks after then; rare
 	waiter   *Task
 	owner    Owner
 }
 
-// Owner is who made an outcome and wants its memory back.
+// Owner recycles the memory of a Pending.
 type Owner interface {
-	// TakeBack is told that nobody looks at the outcome any more.
+	// TakeBack is called when the Pending has been released.
 	TakeBack()
 }
 
-// NewPending returns an outcome that has not come yet.
+// NewPending returns an incomplete Pending.
 func NewPending[T any](l *Loop) *Pending[T] { return &Pending[T]{loop: l} }
 
-// Completed returns an outcome that is there already.
+// Completed returns a Pending that has already completed.
 func Completed[T any](l *Loop, value T, err error) *Pending[T] {
 	return &Pending[T]{loop: l, done: true, value: value, err: err}
 }
 
-// Begin makes an outcome that has not come yet of memory that its home keeps. Requires: it is new, or was released.
+// Begin initializes an incomplete Pending in memory that its owner manages. Requires: it is new or
+// has been released.
 func (p *Pending[T]) Begin(l *Loop, home Owner) {
 	assert.That(p.loop == nil || p.released, "memory of an outcome is used again when it was released")
 	*p = Pending[T]{loop: l, owner: home}
 }
 
-// Release says that nobody will look at the outcome again: where it has a home, its memory is used for another one. Only who
-// alone has the outcome may say so, and nobody has to. Whoever looks at it after all is stopped.
+// Release lets the owner, if any, reuse the Pending. It is optional, and only the sole holder may
+// call it. Any later use fails an assertion.
 func (p *Pending[T]) Release() {
 	assert.That(p.done && !p.released, "an outcome is released once, when it is there")
 	p.released = true
@@ -49,8 +50,8 @@ func (p *Pending[T]) Release() {
 	}
 }
 
-// Complete sets the outcome. Continuations are queued and the waiting task becomes ready; neither runs in here.
-// Requires: called on the loop, once.
+// Complete sets the result. It queues the callbacks and makes the waiting task ready, but runs
+// neither. Requires: called once, on the loop.
 func (p *Pending[T]) Complete(value T, err error) {
 	assert.That(!p.done, "an operation completes once")
 	p.done, p.value, p.err = true, value, err
@@ -63,7 +64,7 @@ func (p *Pending[T]) Complete(value T, err error) {
 	}
 }
 
-// run calls the continuations. The first may release the outcome, so nothing of it is read after that.
+// run calls the callbacks. The first may release the Pending, so no field is read after it.
 func (p *Pending[T]) run() {
 	then, more, value, err := p.then, p.more, p.value, p.err
 	p.then, p.more = nil, nil
@@ -73,7 +74,7 @@ func (p *Pending[T]) run() {
 	}
 }
 
-// Then has f called with the outcome, once it is there, as a continuation of the loop.
+// Then calls f with the result, as a continuation of the loop, once the Pending has completed.
 func (p *Pending[T]) Then(f func(T, error)) {
 	assert.That(!p.released, "an outcome is not used after its release")
 	switch {
@@ -87,13 +88,14 @@ func (p *Pending[T]) Then(f func(T, error)) {
 	}
 }
 
-// IsDone says whether the outcome is there.
+// IsDone reports whether the Pending has completed.
 func (p *Pending[T]) IsDone() bool {
 	assert.That(!p.released, "an outcome is not used after its release")
 	return p.done
 }
 
-// Wait suspends the task until the outcome is there, and returns it. At most one task waits for one outcome.
+// Wait suspends the task until the Pending has completed, and returns the result. At most one task
+// may wait for it.
 func (p *Pending[T]) Wait(t *Task) (T, error) {
 	assert.That(!p.released, "an outcome is not used after its release")
 	for !p.done {
@@ -104,15 +106,15 @@ func (p *Pending[T]) Wait(t *Task) (T, error) {
 	return p.value, p.err
 }
 
-// Take is Wait and Release: who alone has the outcome looks at it this once.
+// Take is Wait followed by Release.
 func (p *Pending[T]) Take(t *Task) (T, error) {
 	value, err := p.Wait(t)
 	p.Release()
 	return value, err
 }
 
-// Signal wakes one task. It is a level, not an edge: a notification that comes while nobody waits is remembered, so no
-// wake-up is lost.
+// Signal wakes one task. It is level-triggered: a signal that is raised while no task waits stays
+// raised, so no wakeup is lost.
 type Signal struct {
 	loop   *Loop
 	raised bool
@@ -131,8 +133,8 @@ func (s *Signal) Raise() {
 	}
 }
 
-// Wait suspends the task until the signal is raised or the deadline passes, lowers the signal, and says whether it was
-// raised.
+// Wait suspends the task until the signal is raised or the deadline passes. It clears the signal
+// and reports whether it was raised.
 func (s *Signal) Wait(t *Task, deadline Instant) bool {
 	if !s.raised {
 		assert.That(s.waiter == nil, "one task waits for a signal")

@@ -16,7 +16,7 @@ func TestContinuationsOfAnOutcomeRunInOrder(t *testing.T) {
 	n.want(t, "first is there", "second is there", "third is there", "after first", "after second", "after third")
 }
 
-// pooledPending is an outcome whose memory is used again.
+// pooledPending is a Pending whose memory is reused.
 type pooledPending struct {
 	Pending[int]
 	recycled int
@@ -31,7 +31,7 @@ func TestAReleasedOutcomeIsUsedAgain(t *testing.T) {
 	once := func(value int, _ error) {
 		sum += value
 		k.Release()
-		k.Begin(l, k) // at once: the continuation that runs is not the next one's
+		k.Begin(l, k) // immediate reuse must not mix up the callbacks
 	}
 	k.Begin(l, k)
 	complete := []Input{input(func() { k.Complete(2, nil) })}
@@ -125,7 +125,7 @@ func TestAStoryAfterAnotherTakesNoMemory(t *testing.T) {
 	if allocations := testing.AllocsPerRun(100, tell); told != 102*most || allocations != 0 {
 		t.Errorf("%d stories were told, and %d of them take %v objects", told, most, allocations)
 	}
-	for range 2 * most { // more than are kept
+	for range 2 * most { // more than the pool keeps
 		l.Go("task", story)
 	}
 	tell()

@@ -7,7 +7,7 @@ import (
 	"barnabas/core/assert"
 )
 
-// Task is one strand of sequential work on a loop.
+// Task is a coroutine on a loop.
 type Task struct {
 	loop   *Loop
 	name   string
@@ -15,18 +15,19 @@ type Task struct {
 	stop   func()
 	yield  func(struct{}) bool
 	failed *Panic
-	body   func(t *Task) // nil: it has ended
+	body   func(t *Task) // nil once it has finished
 	queued bool
 	id     uint64
-	timer  Timer  // of Sleep and Yield
-	wake   func() // makes it ready
+	timer  Timer  // for Sleep and Yield
+	wake   func() // makes the task ready
 }
 
-// killed is what a task that waits panics with when its loop is killed; the task's root swallows it.
+// killed is the panic value that unwinds a waiting task when its loop is killed. recoverAtRoot
+// swallows it.
 type killed struct{}
 
-// Go starts story as a task. It first runs later in the present step, or in the next step when called between steps.
-// The name appears in panics.
+// Go starts body as a task. It first runs later in the current step, or in the next step if called
+// between steps. The name appears in panics.
 func (l *Loop) Go(name string, body func(t *Task)) *Task {
 	t := l.idleTask()
 	t.name, t.body, t.id = name, body, l.started
@@ -39,11 +40,12 @@ func (l *Loop) Go(name string, body func(t *Task)) *Task {
 	return t
 }
 
-// KeepTasks has the loop keep so many tasks that have ended, and give them other stories: making a coroutine takes longer, and
-// more memory, than what many a story does. Requires: the loop is killed in the end, for a coroutine holds all it knows until then.
+// KeepTasks pools up to limit finished tasks for reuse, because creating a coroutine costs more
+// than many tasks do. Requires: the loop is eventually killed, since pooled coroutines keep their
+// references alive until then.
 func (l *Loop) KeepTasks(limit int) { l.maxIdle = limit }
 
-// idleTask returns a task without a story.
+// idleTask returns a pooled or new task without a body.
 func (l *Loop) idleTask() *Task {
 	if last := len(l.idle) - 1; last >= 0 {
 		t := l.idle[last]
@@ -58,14 +60,14 @@ func (l *Loop) idleTask() *Task {
 	return t
 }
 
-// run tells one story after the other, until one panics or the loop has no use for the task any more.
+// run runs successive bodies until one panics or the task is stopped.
 func (t *Task) run(yield func(struct{}) bool) {
 	t.yield = yield
 	for t.runBody() && yield(struct{}{}) {
 	}
 }
 
-// runBody tells the task's story, and says whether it came to its end.
+// runBody runs the task's body and reports whether it returned normally.
 func (t *Task) runBody() (ended bool) {
 	defer t.recoverAtRoot()
 	t.body(t)
@@ -73,7 +75,8 @@ func (t *Task) runBody() (ended bool) {
 	return true
 }
 
-// recoverAtRoot is the only recover of core (rule T3): it keeps the stack of a panic and ends a killed task quietly.
+// recoverAtRoot is the only recover in core (rule T3). It records the stack of a panic, and ends a
+// killed task silently.
 func (t *Task) recoverAtRoot() {
 	switch cause := recover().(type) {
 	case nil, killed:
@@ -122,7 +125,7 @@ func (l *Loop) resume(t *Task) {
 	}
 }
 
-// park gives the loop back until somebody makes the task ready. It panics with killed when the loop is killed.
+// park suspends the task until it is made ready. It panics with killed if the loop is killed.
 func (t *Task) park() {
 	t.assertCanWait()
 	if !t.yield(struct{}{}) {
@@ -130,7 +133,7 @@ func (t *Task) park() {
 	}
 }
 
-// assertCanWait stops who may not wait: a task that is being killed, or that does not run.
+// assertCanWait panics unless the task is running on a live loop.
 func (t *Task) assertCanWait() {
 	assert.That(t.loop.current == t || t.loop.dead, "only a running task waits")
 	if t.loop.dead {
@@ -138,7 +141,8 @@ func (t *Task) assertCanWait() {
 	}
 }
 
-// Yield lets every other ready task and the next step's inputs go first. Long work calls it between pieces (rule T2).
+// Yield lets the other ready tasks and the next step's inputs run first. Long work calls it between
+// chunks (rule T2).
 func (t *Task) Yield() {
 	t.Sleep(t.loop.now)
 }

@@ -2,17 +2,17 @@ package task
 
 import "barnabas/core/assert"
 
-// Timer is one call at one instant.
+// Timer calls a function once at a given instant.
 type Timer struct {
 	when      Instant
 	sequence  uint64
 	fire      func()
-	heapIndex int // place in the heap, or -1
+	heapIndex int // -1 if not in the heap
 	heap      *timerHeap
 }
 
-// At has fire called in the first step at or after when. Timers due in one step fire by instant, then in the order
-// they were set.
+// At calls fire in the first step at or after when. Timers that are due in the same step fire by
+// instant, and then in the order in which they were set.
 func (l *Loop) At(when Instant, fire func()) *Timer {
 	l.timerSequence++
 	t := &Timer{when: when, sequence: l.timerSequence, fire: fire, heap: &l.timers}
@@ -20,7 +20,7 @@ func (l *Loop) At(when Instant, fire func()) *Timer {
 	return t
 }
 
-// Arm sets a timer that is not set, as At does, without making one. t may be a timer's zero value.
+// Arm is like At, but reuses t, which must not be set. A zero Timer is valid.
 func (l *Loop) Arm(t *Timer, when Instant, fire func()) {
 	assert.That(!t.IsSet(), "a timer is set once at a time")
 	l.timerSequence++
@@ -28,7 +28,7 @@ func (l *Loop) Arm(t *Timer, when Instant, fire func()) {
 	l.timers.push(t)
 }
 
-// IsSet says whether the timer will fire.
+// IsSet reports whether the timer is pending.
 func (t *Timer) IsSet() bool { return t != nil && t.heap != nil && t.heapIndex >= 0 }
 
 // Stop keeps the timer from firing. Stopping a nil timer, or one that has fired, does nothing.
@@ -38,8 +38,8 @@ func (t *Timer) Stop() {
 	}
 }
 
-// fireTimers fires the timers that were due when it began; one that fire sets for now waits for the next step, so a
-// step ends.
+// fireTimers fires the timers that were due when it started. A timer that is set meanwhile waits
+// for the next step, so that the step terminates.
 func (l *Loop) fireTimers() {
 	last := l.timerSequence
 	for len(l.timers.items) > 0 {

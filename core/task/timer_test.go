@@ -47,14 +47,14 @@ func TestAStoppedTimerDoesNotFire(t *testing.T) {
 	for i := range 5 {
 		timers = append(timers, l.At(10, func() { n.add(fmt.Sprint(i)) }))
 	}
-	l.At(10, func() { timers[4].Stop() }) // set last, so too late
+	l.At(10, func() { timers[4].Stop() }) // set last, so it fires too late to stop the other
 	timers[0].Stop()
 	timers[3].Stop()
 	timers[3].Stop()
 	l.At(5, func() { timers[1].Stop() })
 	l.Step(10, nil, nil)
 	n.want(t, "2", "4")
-	timers[2].Stop() // it has fired
+	timers[2].Stop() // already fired
 	(*Timer)(nil).Stop()
 	l.Step(20, nil, nil)
 	n.want(t)

@@ -124,7 +124,7 @@ func checkDescription(t *testing.T, _ *task.Task, w *DiskHarness) {
 	}
 }
 
-// checkModel runs a random history, one operation at a time, beside a slice of bytes.
+// checkModel runs random operations sequentially and compares the file with a byte slice.
 func checkModel(t *testing.T, s *task.Task, w *DiskHarness) {
 	const steps, sizeMax = 400, 6 * env.BlockBytes
 	random := env.NewRandom(1, 2)
@@ -222,7 +222,7 @@ func fillWith(p []byte, c byte) {
 	}
 }
 
-// checkView asks for parts of a file, each twice, and changes the file while they are held.
+// checkView requests each of several ranges twice, and modifies the file while the views are held.
 func checkView(t *testing.T, s *task.Task, w *DiskHarness) {
 	file := mustOpen(t, s, w, "f")
 	defer file.Close()

@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// Stories write bytes as runs: "a*4096,.*10,b" is 4096 a, ten zeros and one b; "-" is nothing. "?" is noise, which is
-// only ever read.
+// Scripts write bytes as runs: "a*4096,.*10,b" is 4096 times a, ten zeros and one b. "-" is empty,
+// and "?" is garbage, which appears only in results.
 
 const diskSector = 512
 
-// parseRuns returns the bytes of a text of runs.
+// parseRuns converts runs to bytes.
 func parseRuns(text string) (p []byte) {
 	if text == "-" {
 		return nil
@@ -33,7 +33,8 @@ func parseRuns(text string) (p []byte) {
 	return p
 }
 
-// renderRuns is parseRuns backwards. Sectors that no story writes are shown as noise.
+// renderRuns is the inverse of parseRuns. Sectors that no script could have written appear as
+// garbage.
 func renderRuns(p []byte) string {
 	var shown []byte
 	for at := 0; at < len(p); at += diskSector {
@@ -70,7 +71,7 @@ func renderRun(c byte, count int) string {
 	return fmt.Sprintf("%s*%d", letter, count)
 }
 
-// isGarbage says whether a sector holds anything but letters and zeros.
+// isGarbage reports whether a sector holds anything but letters and zeros.
 func isGarbage(sector []byte) bool {
 	for _, c := range sector {
 		if c != 0 && (c < 'A' || c > 'z') {
@@ -80,7 +81,7 @@ func isGarbage(sector []byte) bool {
 	return false
 }
 
-// RenderDisk writes down the files of a disk in one line, for comparison.
+// RenderDisk formats the files of a disk as one line, for comparison.
 func RenderDisk(paths []string, contents [][]byte) string {
 	var files []string
 	for i, path := range paths {

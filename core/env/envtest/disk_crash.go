@@ -11,8 +11,9 @@ import (
 	"barnabas/core/task"
 )
 
-// DiskCrash is a story that ends in a crash: operations that were started and not waited for are in progress then.
-// After it stand the outcomes that the simulated disk allows, by the kind of crash. A real disk may show no other.
+// DiskCrash is a script that ends in a crash, with its started operations still in progress. It
+// lists the outcomes that the simulated disk allows for each kind of crash. A real disk must
+// produce one of them.
 type DiskCrash struct {
 	Name     string
 	file     string
@@ -20,7 +21,7 @@ type DiskCrash struct {
 	outcomes map[string][]string
 }
 
-// DiskCrashes returns all crash stories.
+// DiskCrashes returns all crash scripts.
 func DiskCrashes(t *testing.T) (crashes []*DiskCrash) {
 	for _, file := range diskFiles(t, "crashes") {
 		c := &DiskCrash{
@@ -41,7 +42,7 @@ func DiskCrashes(t *testing.T) (crashes []*DiskCrash) {
 	return crashes
 }
 
-// Run runs the story up to the crash.
+// Run runs the script up to the crash.
 func (c *DiskCrash) Run(s *task.Task, w *DiskHarness) error {
 	teller := newScriptRunner(w)
 	for _, line := range c.steps {
@@ -52,10 +53,10 @@ func (c *DiskCrash) Run(s *task.Task, w *DiskHarness) error {
 	return nil
 }
 
-// Outcomes returns what the simulated disk allows after a kind of crash.
+// Outcomes returns the allowed outcomes for a kind of crash.
 func (c *DiskCrash) Outcomes(kind string) []string { return c.outcomes[kind] }
 
-// Text returns the story's file with these outcomes, for writing it anew.
+// Text returns the script's file with the given outcomes, for regenerating it.
 func (c *DiskCrash) Text(kinds []string, outcomes map[string][]string) string {
 	text := strings.TrimRight(strings.Join(c.steps, "\n"), "\n") + "\n"
 	for _, kind := range kinds {
@@ -64,7 +65,7 @@ func (c *DiskCrash) Text(kinds []string, outcomes map[string][]string) string {
 	return text
 }
 
-// ReadDisk writes down all files of a world's folder, as RenderDisk does.
+// ReadDisk reads all files in the harness's directory and formats them with RenderDisk.
 func ReadDisk(s *task.Task, w *DiskHarness) (string, error) {
 	var paths []string
 	var contents [][]byte
@@ -82,7 +83,7 @@ func readDir(s *task.Task, w *DiskHarness, prefix string, visit func(string, []b
 	for _, name := range names {
 		content, err := readFile(s, w, prefix+name)
 		switch {
-		case errors.Is(err, env.ErrExist): // it is a folder
+		case errors.Is(err, env.ErrExist): // a directory
 			err = readDir(s, w, prefix+name+"/", visit)
 		case err == nil:
 			visit(prefix+name, content)

@@ -11,20 +11,20 @@ import (
 	"barnabas/core/task"
 )
 
-// A story is a text of one operation a line, with its outcome after "->" when that is not "ok":
+// A script has one operation per line, followed by "->" and its result unless that is "ok":
 //
 //	open HANDLE PATH existing|create|new     close HANDLE
 //	size HANDLE -> BYTES                     truncate HANDLE BYTES
-//	read HANDLE OFFSET BYTES -> RUNS         write HANDLE OFFSET RUNS      writesync HANDLE OFFSET RUNS
-//	writecached HANDLE OFFSET RUNS
+//	read HANDLE OFFSET BYTES -> RUNS         write HANDLE OFFSET RUNS
+//	writecached HANDLE OFFSET RUNS           writesync HANDLE OFFSET RUNS
 //	sync HANDLE                              syncdir PATH                  mkdir PATH
 //	list PATH -> NAMES                       rename PATH PATH              remove PATH
-//	lock PATH                                lock2 PATH                    (by another process)
-//	wait                                     for all that were started
+//	lock PATH                                lock2 PATH                    (from another process)
+//	wait                                     for all started operations
 //
-// "start" before an operation leaves it in progress until "wait".
+// The prefix "start" leaves an operation in progress until "wait".
 
-// scriptRunner is one story being run.
+// scriptRunner holds the state of a running script.
 type scriptRunner struct {
 	harness *DiskHarness
 	other   env.Disk
@@ -41,7 +41,7 @@ func newScriptRunner(w *DiskHarness) *scriptRunner {
 	return &scriptRunner{harness: w, files: map[string]env.File{}}
 }
 
-// runDiskScript runs a story file and reports every line that comes out otherwise.
+// runDiskScript runs a script file and reports each line with an unexpected result.
 func runDiskScript(t *testing.T, w *DiskHarness, file string) {
 	lines := diskLines(t, file)
 	w.Run(func(s *task.Task) {
@@ -54,7 +54,7 @@ func runDiskScript(t *testing.T, w *DiskHarness, file string) {
 	})
 }
 
-// runLine runs one line and returns what came out otherwise than it says.
+// runLine runs one line and returns its mismatches.
 func (d *scriptRunner) runLine(s *task.Task, line string) (wrong []string) {
 	line, _, _ = strings.Cut(line, "#")
 	text, want, given := strings.Cut(line, "->")
@@ -91,7 +91,7 @@ func (d *scriptRunner) wait(s *task.Task) (wrong []string) {
 	return wrong
 }
 
-// startOperation starts an operation and returns how to wait for its outcome.
+// startOperation starts an operation and returns a function that waits for its result.
 func (d *scriptRunner) startOperation(words []string) func(*task.Task) string {
 	disk, verb := d.harness.Disk, words[0]
 	arg := func(i int) string { return words[i] }
@@ -170,12 +170,12 @@ func (d *scriptRunner) writeSync(file env.File, content []byte, offset int64) fu
 	}
 }
 
-// awaitOK returns how to wait for an operation that only succeeds or fails.
+// awaitOK is awaitValue for an operation without a value.
 func awaitOK(p *task.Pending[task.Done]) func(*task.Task) string {
 	return awaitValue(p, func(task.Done) string { return "ok" })
 }
 
-// awaitValue returns how to wait for an operation and what to say of its value.
+// awaitValue returns a function that waits for an operation and formats its result.
 func awaitValue[T any](p *task.Pending[T], tell func(T) string) func(*task.Task) string {
 	return func(s *task.Task) string {
 		value, err := p.Wait(s)
@@ -186,7 +186,7 @@ func awaitValue[T any](p *task.Pending[T], tell func(T) string) func(*task.Task)
 	}
 }
 
-// errorName names what an error is.
+// errorName returns the name that scripts use for an error.
 func errorName(err error) string {
 	classes := []struct {
 		is   error

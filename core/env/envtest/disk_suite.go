@@ -13,18 +13,18 @@ import (
 //go:embed testdata/disk
 var diskData embed.FS
 
-// DiskHarness is a disk under test and what drives its loop.
+// DiskHarness is a disk under test and the driver of its loop.
 type DiskHarness struct {
 	Disk env.Disk
-	// Dir is where the suite works: there, empty, and its own. "" is the root.
+	// Dir is an existing, empty directory for the suite's exclusive use. "" is the root.
 	Dir string
-	// Run runs the story as a task of the disk's loop and returns when it has ended.
+	// Run runs the function as a task on the disk's loop and waits for it to finish.
 	Run func(story func(t *task.Task))
-	// Other returns the same files as another process of the machine sees them. It runs on the same loop.
+	// Other returns the same disk as seen by another process. It uses the same loop.
 	Other func() env.Disk
 }
 
-// Disk holds a disk to what env.Disk says. open gives a fresh world.
+// Disk runs the conformance suite for env.Disk. open returns a fresh harness.
 func Disk(t *testing.T, open func(t *testing.T) *DiskHarness) {
 	for _, file := range diskFiles(t, "stories") {
 		t.Run(strings.TrimSuffix(path.Base(file), ".txt"), func(t *testing.T) { runDiskScript(t, open(t), file) })
@@ -49,7 +49,7 @@ func Disk(t *testing.T, open func(t *testing.T) *DiskHarness) {
 	}
 }
 
-// path puts a path of a story below the world's folder.
+// path resolves a script's path within Dir.
 func (w *DiskHarness) path(p string) string {
 	if w.Dir == "" {
 		return p

@@ -1,6 +1,7 @@
-// Package envtest is what every world has to pass: the suites for env.Disk and env.Network.
+// Package envtest has the conformance suites for env.Disk and env.Network.
 //
-// A suite runs on the simulated implementation and on the real one, so that a broker sees no difference it could rely
-// on. Stories are text files under testdata; a crash story also lists what the simulated disk may leave, and the real
-// disk may leave nothing else. Adapters live in the tests of the implementations: this package imports none of them.
+// Each suite runs against both the simulated and the real implementation, so that the broker cannot
+// depend on a difference between them. The disk scripts are text files in testdata. A crash script
+// also lists the outcomes that the simulated disk allows, and the real disk must produce no others.
+// The harnesses live in the tests of the implementations, which this package does not import.
 package envtest

@@ -55,7 +55,7 @@ func sendsOfOneStepKeepOrder(t *testing.T, w *NetworkHarness) {
 			server.send(slices.Concat(f.Bytes, []byte(" now")))
 			late := slices.Concat(f.Bytes, []byte(" later"))
 			w.Server.Loop.Later(func() { server.send(late) })
-			if string(f.Bytes) == "b" { // a large answer between small ones takes another way out
+			if string(f.Bytes) == "b" { // a large response between small ones takes a different write path
 				server.send(pattern(7, 1<<20))
 			}
 		}
@@ -93,7 +93,7 @@ func closeFlushesWhatIsQueued(t *testing.T, w *NetworkHarness) {
 	for _, size := range []int{10, 3 << 20} {
 		server, client, listener := w.connectPair(t, defaultOptions(), defaultOptions())
 		sent := 0
-		w.Client.Do(func() { client.send(pattern(9, 5000)) }) // the closing side has something unread, or just read
+		w.Client.Do(func() { client.send(pattern(9, 5000)) }) // the closing side has unread or just-read data
 		w.Server.Do(func() {
 			for i := range 3 {
 				server.conn.Send([][]byte{frame(pattern(i, size))}, func() {
@@ -229,7 +229,7 @@ func partialFrameAtTheEndIsNoFrame(t *testing.T, w *NetworkHarness) {
 	})
 }
 
-// A peer that sends, then ends its half, still gets what the handler answers at once.
+// A peer that half-closes after sending still receives the handler's immediate responses.
 func responsesToLastFramesAreSent(t *testing.T, w *NetworkHarness) {
 	server, client, _ := w.connectPair(t, defaultOptions(), defaultOptions())
 	sent, steps := 0, 0

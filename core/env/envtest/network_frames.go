@@ -10,7 +10,8 @@ import (
 	"barnabas/core/env"
 )
 
-// Network runs the suite against a kind of world; open makes a fresh one and cleans it up with the test.
+// Network runs the conformance suite for env.Network. open returns a fresh harness that is cleaned
+// up with the test.
 func Network(t *testing.T, open func(t *testing.T) *NetworkHarness) {
 	for _, c := range []struct {
 		name string
@@ -44,7 +45,7 @@ func Network(t *testing.T, open func(t *testing.T) *NetworkHarness) {
 	}
 }
 
-// enableEcho sends every frame back.
+// enableEcho makes the peer send every frame back.
 func enableEcho(p *peer) *peer {
 	p.onFrame = func(f *env.Frame) { p.send(bytes.Clone(f.Bytes)) }
 	return p
@@ -134,7 +135,8 @@ func negativeLengthCloses(t *testing.T, w *NetworkHarness) {
 	expectFrameLengthError(t, w, server, client, 0)
 }
 
-// expectFrameLengthError waits for both ends of a connection whose server got some good frames, then a bad length.
+// expectFrameLengthError waits for both ends to close after the server has received some valid
+// frames and then an invalid length.
 func expectFrameLengthError(t *testing.T, w *NetworkHarness, server, client *peer, frames int) {
 	t.Helper()
 	w.Until(t, "both ends closing", func() bool { return server.closed > 0 && client.closed > 0 })

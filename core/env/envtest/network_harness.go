@@ -9,30 +9,30 @@ import (
 	"barnabas/core/task"
 )
 
-// NetworkHarness is two ends of a network, of the real world or of the simulated one.
+// NetworkHarness is a server and a client on a real or simulated network.
 type NetworkHarness struct {
-	// Host is where the server listens and the client dials: the part of an address before the port.
+	// Host is the host part of the server's address.
 	Host           string
 	Server, Client NetworkSide
-	// Until lets the world go on until cond holds, which it asks on the loops' thread after steps, and fails the test
-	// when it never does. what says what was waited for.
+	// Until runs the loops until cond holds, and fails the test if it never does. cond is evaluated
+	// on the loops' thread after steps, and what describes it.
 	Until func(t *testing.T, what string, cond func() bool)
 }
 
-// NetworkSide is one process: a loop and its network. Both sides may be the same.
+// NetworkSide is one process: a loop and its network. The server and the client may share one.
 type NetworkSide struct {
 	Loop    *task.Loop
 	Network env.Network
-	// Do has f run as an input of the loop, and returns when the step is over.
+	// Do runs f on the loop and returns when the step has ended.
 	Do func(f func())
 }
 
-// defaultOptions is what the suite's connections allow, unless a test says otherwise.
+// defaultOptions returns the suite's default connection options.
 func defaultOptions() env.ConnOptions {
 	return env.ConnOptions{FrameBytesMax: 8 << 20, FramesHeldMax: 64}
 }
 
-// peer is one end of a connection that keeps what happened to it. Everything of it belongs to the loops' thread.
+// peer is one end of a connection that records its events. Only the loops' thread may access it.
 type peer struct {
 	conn             env.Conn
 	got              [][]byte // copies of the frames, in order
@@ -72,13 +72,13 @@ func (p *peer) OnClose(err error) {
 	}
 }
 
-// releaseOne lets the oldest held frame go.
+// releaseOne releases the oldest held frame.
 func (p *peer) releaseOne() {
 	p.held[0].Release()
 	p.held = p.held[1:]
 }
 
-// frame is a payload with its length before it.
+// frame returns the payload with its length prefix.
 func frame(payload []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(payload))), payload...)
 }
@@ -89,7 +89,7 @@ func (p *peer) send(payload []byte) {
 	p.conn.Send([][]byte{f[:4], f[4:]}, nil)
 }
 
-// pattern is size bytes that depend on number and place.
+// pattern returns size bytes that depend on number and position.
 func pattern(number, size int) []byte {
 	p := make([]byte, size)
 	for i := range p {
@@ -98,7 +98,7 @@ func pattern(number, size int) []byte {
 	return p
 }
 
-// connectPair listens at a free port and dials it: the server's end, the client's end, and the listener.
+// connectPair listens on a free port and dials it. It returns both ends and the listener.
 func (w *NetworkHarness) connectPair(t *testing.T, serverOptions, clientOptions env.ConnOptions) (
 	server, client *peer, listener env.Listener,
 ) {
@@ -106,7 +106,7 @@ func (w *NetworkHarness) connectPair(t *testing.T, serverOptions, clientOptions 
 	server, client = &peer{}, &peer{}
 	listener = w.listen(t, "0", serverOptions, func(c env.Conn) env.ConnHandler {
 		if server.conn != nil {
-			return &peer{conn: c} // a later connection is not ours
+			return &peer{conn: c} // ignore later connections
 		}
 		server.conn = c
 		return server
@@ -159,7 +159,7 @@ func (w *NetworkHarness) tryDial(t *testing.T, address string, options env.ConnO
 	return err
 }
 
-// runSideTraffic lets some traffic pass on a connection of its own, so that what was going to happen has had its time.
+// runSideTraffic exchanges frames on a separate connection, to give pending events time to happen.
 func (w *NetworkHarness) runSideTraffic(t *testing.T, listener env.Listener) {
 	t.Helper()
 	other := &peer{}
@@ -172,5 +172,6 @@ func (w *NetworkHarness) runSideTraffic(t *testing.T, listener env.Listener) {
 	w.Until(t, "the end of the connection beside", func() bool { return other.closed == 1 })
 }
 
-// inspect runs f on the server's loop; both sides' state may be looked at, since nothing else runs meanwhile.
+// inspect runs f on the server's loop. f may read the state of both sides, because nothing else
+// runs meanwhile.
 func (w *NetworkHarness) inspect(f func()) { w.Server.Do(f) }
