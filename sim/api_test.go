@@ -11,7 +11,8 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// What was released of this package: programs of users name these fields, with these types. This file does not compile without one.
+// The released API of this package. User programs depend on these fields and their types, so this
+// file stops compiling if one of them changes.
 var (
 	_ func(sim.Options) sim.Result = sim.Run
 	_ func() []sim.Profile         = sim.Profiles
@@ -31,7 +32,7 @@ var (
 	_ = sim.Profile{Name: string(""), Doc: string("")}
 )
 
-// TestReleasedProfilesAreThere: plans and scripts of users name them.
+// User scripts refer to these profiles by name.
 func TestReleasedProfilesAreThere(t *testing.T) {
 	for _, name := range []string{"ailing", "calm", "cluster", "compaction", "full", "groups", "mendable", "reference", "reigns", "replicas", "settings", "single", "sound", "speed", "split", "strict", "swarm"} {
 		if !slices.ContainsFunc(sim.Profiles(), func(p sim.Profile) bool { return p.Name == name }) {

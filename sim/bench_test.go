@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// BenchmarkReference runs the reference load of rule O6: 5 brokers, 16 clients, 40 acks=all batches and 1 fault a second.
+// BenchmarkReference runs the reference load of rule O6: 5 brokers, 16 clients, and 40 acks=all
+// batches and 1 fault per second.
 func BenchmarkReference(b *testing.B) {
 	p := Draw(Options{Seed: 1, Virtual: 2 * time.Minute, Profile: "reference"})
 	for b.Loop() {

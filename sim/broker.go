@@ -22,50 +22,50 @@ import (
 
 const dataDir = "data"
 
-// broker is one broker's place in the world: its machine stays, its processes come and go.
+// broker is the simulator's state for one broker. Its machine and disk outlive its processes.
 type broker struct {
 	sim                   *simulation
 	id                    int32
 	host                  *simworld.Machine
-	node                  *kernel.Node     // of the host
+	node                  *kernel.Node     // the host's node
 	disk                  *simdisk.Machine // the host's disk
 	config                *config.Settings
-	runningConfig         *config.Settings  // of the present process
-	listeners             []config.Listener // of the present process
+	runningConfig         *config.Settings  // the config of the current process
+	listeners             []config.Listener // the listeners of the current process
 	process               *core.Broker
-	up                    bool          // ready, in the present process
-	formatted             bool          // it was ready once: there is a log directory
-	hasNewDisk            bool          // its disk was replaced, and it was not ready since
-	directoryID           protocol.UUID // the id of its data folder, as it was last seen; only where brokers elect their controller
-	diskLostInEpoch       int64         // the broker epoch in which it lost its disk while it was in sync; 0: in none
+	up                    bool          // the current process is ready
+	formatted             bool          // it has been ready before, so its log directory exists
+	hasNewDisk            bool          // its disk was replaced, and it has not been ready since
+	directoryID           protocol.UUID // last observed directory ID; only set in multi-broker runs
+	diskLostInEpoch       int64         // broker epoch in which it lost its disk while in an ISR, or 0
 	failure               error
 	starts                uint64
-	upSince               task.Instant // when the present process was ready, or the last one
+	upSince               task.Instant // when the latest process became ready
 	buggifyCounts         [env.NumBuggifyPoints]uint64
 	observed              observedState
-	diskAtStart           ledger.DiskContents // what the disk held when the present process started
-	lostPower             bool                // the last process ended with the power
-	lostAckedData         bool                // the power took what was acknowledged and not synced (durability=replicated)
-	clockShift            int64               // of its wall clock, in milliseconds
-	diskFaults            diskFaultState      // that its disk made
-	pausedUntil           task.Instant        // until when it stood still last
-	isZombie              bool                // another machine has taken its place
-	stopping              bool                // the present process is being stopped cleanly
-	stoppedAt             task.Instant        // when the last process that was being stopped cleanly ended
-	targetedCrash         *plan.Fault         // the last crash that was aimed at it
-	crashAfterTruncation  *plan.Fault         // that its next cut below what files have belongs to
-	crashAfterCreateTopic *plan.Fault         // that happens when a topic is made
-	failGroupLoad         *plan.Fault         // that happens when it reads consumer groups back from its disk
-	liveReader            *ledger.Reader      // of what a process reads
-	durableReader         *ledger.Reader      // of what survives for sure
-	requestFaults         fault.Set           // faults of requests
-	lastInjectedErrorAt   task.Instant        // when it last refused one because of these
-	activity              brokerActivity      // when a fault takes effect
-	injectedDisconnects   int                 // connections that these are to end, and whose clients have not heard of it
+	diskAtStart           ledger.DiskContents // disk contents when the current process started
+	lostPower             bool                // the previous process ended in a power loss
+	lostAckedData         bool                // a fault dropped acknowledged data, as durability=replicated allows
+	clockShift            int64               // wall clock error, in milliseconds
+	diskFaults            diskFaultState
+	pausedUntil           task.Instant   // when the latest pause ends
+	isZombie              bool           // another machine has replaced it
+	stopping              bool           // the current process is shutting down cleanly
+	stoppedAt             task.Instant   // when the latest clean shutdown ended
+	targetedCrash         *plan.Fault    // the latest crash that was armed on a disk operation
+	crashAfterTruncation  *plan.Fault    // fires at the next truncation of data that is already in files
+	crashAfterCreateTopic *plan.Fault    // fires when the next topic is created
+	failGroupLoad         *plan.Fault    // fires when it next loads consumer groups from disk
+	liveReader            *ledger.Reader // reads the disk as a process sees it
+	durableReader         *ledger.Reader // reads only what is guaranteed to survive a power loss
+	requestFaults         fault.Set
+	lastInjectedErrorAt   task.Instant   // when a request fault last returned an error
+	activity              brokerActivity // for feature-fault pair coverage
+	injectedDisconnects   int            // connections closed by request faults that clients have yet to notice
 	auditSchedule         auditSchedule
-	commitTracker         ledger.CommitTracker // of the present process
+	commitTracker         ledger.CommitTracker // journal commits of the current process
 
-	journalWrites []journalWrite // oldest first
+	journalWrites []journalWrite // in flight, oldest first
 }
 
 func newBroker(s *simulation, id int32, configs *config.Settings) *broker {
@@ -83,7 +83,7 @@ func newBroker(s *simulation, id int32, configs *config.Settings) *broker {
 	return b
 }
 
-// start starts a process on the machine as it is.
+// start starts a process on the machine's current disk.
 func (b *broker) start() {
 	s := b.sim
 	if b.isZombie {
@@ -101,7 +101,7 @@ func (b *broker) start() {
 	b.diskAtStart = b.readDisk()
 	b.checkDisk()
 	e := b.host.Start()
-	e.Loop.KeepTasks(4) // as a host does: the world's end kills them all
+	e.Loop.KeepTasks(4) // as in production; ending the run kills the pooled tasks
 	e.Clock, e.Probe, e.Talk, e.Limits = brokerClock{b, e.Loop}, brokerProbe{b}, brokerLogger{b}, s.plan.EnvLimits()
 	b.observed.resetForNewProcess()
 	b.commitTracker = ledger.CommitTracker{}
@@ -119,7 +119,7 @@ func (b *broker) start() {
 		o.Listeners = b.config.Listeners()
 		o.OnCommitted = func(batch []byte) { s.cluster.onMetadataCommitted(b, batch) }
 	}
-	if b.config.HasAuthorizer() { // clients may show who they are, as with certificates
+	if b.config.HasAuthorizer() { // TLS listeners let clients present a principal
 		o.Listeners = slices.Clone(o.Listeners)
 		for i := range o.Listeners {
 			if o.Listeners[i].Protocol != config.SASLPlaintext {
@@ -141,12 +141,12 @@ func (b *broker) onReady(err error) {
 	}
 	b.up, b.formatted, b.hasNewDisk, b.diskFaults.failedStarts = true, true, false, 0
 	b.upSince = b.sim.kernel.Now()
-	if b.sim.cluster == nil { // else that was done when the log directory was open: others have been heard since
+	if b.sim.cluster == nil { // in a cluster, recovery was checked before replication could change the logs
 		b.checkRecovery()
 	}
 }
 
-// onDiskFault counts a fault of the broker's disk.
+// onDiskFault counts a disk fault that took effect.
 func (b *broker) onDiskFault(kind string) {
 	if kind == "D5" || kind == "D6" {
 		b.markFaultActive(pairDiskError, b.sim.kernel.Now())
@@ -154,7 +154,7 @@ func (b *broker) onDiskFault(kind string) {
 	b.sim.countFault(kind)
 }
 
-// crash ends the process: kill -9, or with the power.
+// crash kills the process. If power is set, the machine also loses power.
 func (b *broker) crash(power bool) {
 	b.sim.cluster.killClone()
 	if b.sim.recorder != nil && b.process != nil {

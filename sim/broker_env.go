@@ -8,7 +8,7 @@ import (
 	"barnabas/sim/internal/rng"
 )
 
-// brokerClock is a broker's wall clock: virtual time since a fixed date, and however far faults have shifted it.
+// brokerClock is a broker's wall clock: virtual time since a fixed date, plus any injected skew.
 type brokerClock struct {
 	broker *broker
 	loop   *task.Loop
@@ -26,7 +26,8 @@ func (t brokerLogger) Say(line string) {
 	t.b.sim.trace(func() string { return fmt.Sprintf("broker %d says: %s", t.b.id, line) })
 }
 
-// Fail is a violation, unless the disk entitled the broker to give up.
+// Fail handles a fatal broker error. It is a violation unless a disk fault justifies it or the
+// process is a zombie.
 func (t brokerLogger) Fail(reason error) {
 	if t.b.failure = reason; t.b.isZombie {
 		t.b.terminateZombie(reason)
@@ -39,7 +40,8 @@ func (t brokerLogger) Fail(reason error) {
 	t.b.restartAfterFailure()
 }
 
-// brokerProbe takes rare paths: the plan turns some of the sites on, each of which then says yes once in a while.
+// brokerProbe implements buggify points and coverage probes. The plan enables some buggify points,
+// and each of those fires one time in eight.
 type brokerProbe struct{ b *broker }
 
 func (p brokerProbe) Chance(site env.BuggifyPoint) bool {

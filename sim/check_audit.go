@@ -9,30 +9,32 @@ import (
 	"barnabas/sim/internal/rng"
 )
 
-// Brokers keep much twice: counters, indexes, caches, timers and holds follow from other state. One that does not fit any more may do harm much
-// later, or in a way that looks like bad luck. So brokers are asked now and then to compute all of it anew (core.Broker.Audit), and more often
-// after a change of leaders, when most of it changes.
+// Brokers hold a lot of derived state: counters, indexes, caches, timers and references. If it
+// becomes inconsistent, the harm may appear much later or look like bad luck. The simulator
+// therefore has brokers recompute it periodically (core.Broker.Audit), and more often after a
+// leader change, when most of it changes.
 
-// maxAuditInterval is how far two audits are apart at most, half of that on average. After a change of leaders that is auditIntervalAfterElection, so many times.
+// The interval between two audits is uniformly random up to maxAuditInterval. After a leader
+// change, the next extraAuditsAfterElection intervals are at most auditIntervalAfterElection.
 const (
 	maxAuditInterval           = 3 * time.Second
 	auditIntervalAfterElection = 20 * time.Millisecond
 	extraAuditsAfterElection   = 1
 )
 
-// auditSchedule says when a broker is audited next.
+// auditSchedule tracks when a broker is audited next.
 type auditSchedule struct {
 	next      task.Instant
 	count     uint64
-	extraLeft int // so many are close to each other
+	extraLeft int // remaining audits with the short interval
 }
 
-// onLeaderChange has the broker be audited at once, and soon again.
+// onLeaderChange schedules an immediate audit, and another one soon after.
 func (s *auditSchedule) onLeaderChange(now task.Instant) {
 	s.next, s.extraLeft = now, extraAuditsAfterElection
 }
 
-// auditIfDue audits the broker after a step, if it is time.
+// auditIfDue audits the broker after a step if an audit is due.
 func (b *broker) auditIfDue() {
 	s, schedule := b.sim, &b.auditSchedule
 	now := s.kernel.Now()
@@ -56,7 +58,8 @@ func (b *broker) auditIfDue() {
 	}
 }
 
-// auditFollowers sees to it that a leader begins anew in each epoch: it knows nothing of a follower that has not heard of the epoch yet.
+// auditFollowers checks that a leader resets its follower state in each epoch: it must not know the
+// log end of a follower that has not yet learned of the epoch.
 func (c *cluster) auditFollowers(b *broker) {
 	if b.process.Replicas() == nil {
 		return
@@ -84,7 +87,7 @@ func (c *cluster) auditFollowers(b *broker) {
 	}
 }
 
-// findMemoryLeak says what the broker holds for clients that are gone, or nothing.
+// findMemoryLeak describes state that the broker retains for disconnected clients, or returns "".
 func (b *broker) findMemoryLeak() string {
 	a := assert.Audit{Quiet: true}
 	if b.process.Audit(&a); len(a.Found) > 0 {

@@ -13,36 +13,38 @@ import (
 	"barnabas/sim/plan"
 )
 
-// A cluster must go on when one fault stays for good. All others end, nobody writes any more, and nothing helps: whatever the other brokers can
-// finish without the one that is out, they must finish.
+// A cluster must stay available during one permanent fault. All other faults are healed and
+// producers have stopped, so no traffic helps the cluster along. The remaining brokers must
+// complete all work that does not need the affected one.
 
-// outageRecoveryTimeout is how long a cluster may take for that, and outageGroupsTimeout what consumer groups may take besides: their members may ask brokers that do
-// not answer.
+// outageRecoveryTimeout is how long the cluster may take to recover. Consumer groups get
+// outageGroupsTimeout in addition, because their members may contact unresponsive brokers.
 const (
 	outageRecoveryTimeout = 25 * time.Second
 	outageGroupsTimeout   = 60 * time.Second
 )
 
-// outageStablePeriod is how long all must be well for that: longer than any broker may be silent. A controller that takes all others for dead does so
-// one after the other.
+// outageStablePeriod is how long the cluster must stay healthy to pass. It exceeds every broker
+// session timeout, because a controller that wrongly considers all brokers dead fences them one at
+// a time.
 const outageStablePeriod = 5 * time.Second
 
-// outage is the fault that stays.
+// outage is the one fault that is not healed.
 type outage struct {
 	kind   outageKind
-	broker *broker // that it is about
-	peer   *broker // … and from whom that one is cut off; nil: not only from one
+	broker *broker // the affected broker
+	peer   *broker // the other end of the link for outageLinkDown, otherwise nil
 }
 
 type outageKind uint8
 
-// The faults that may stay.
+// The kinds of outage.
 const (
 	outagePaused outageKind = iota
 	outageIsolated
 	outageLinkDown
-	outageDown     // for good, as far as the others know
-	outageDiskFull // its disk is
+	outageDown // killed and not restarted
+	outageDiskFull
 	numOutageKinds
 )
 
@@ -50,10 +52,11 @@ func (o *outage) String() string {
 	return [...]string{"stands still", "is cut off", "is cut off from one other broker", "is gone", "has a full disk"}[o.kind]
 }
 
-// affects says whether the others can't expect anything of the broker.
+// affects reports whether the outage exempts the broker from making progress.
 func (o *outage) affects(id int32) bool { return id == o.broker.id || o.peer != nil && id == o.peer.id }
 
-// checkAvailabilityDuringOutage ends all faults but one, and judges what the others do.
+// checkAvailabilityDuringOutage heals all faults, injects one outage, and checks that the other
+// brokers recover.
 func (c *cluster) checkAvailabilityDuringOutage() {
 	s := c.sim
 	spare := c.dispensableBrokers()
@@ -65,12 +68,13 @@ func (c *cluster) checkAvailabilityDuringOutage() {
 	}
 	c.killClone()
 	if c.isVoterChangePending() || c.image.End == 0 || c.rewound != nil {
-		return // who can be done without is not known yet; and the first start needs all nodes
+		return // the voter set is not settled, and bootstrapping needs all nodes
 	}
 	c.inOutage = true
 	o := &outage{broker: spare[choose(len(spare), 0)], kind: outageKind(choose(int(numOutageKinds), 1))}
 	if o.kind == outageLinkDown && usesTransactions(s.plan) {
-		// A coordinator that does not hear that another one has taken its place tells offsets that are old by now, as in Kafka (docs/CLAIMS.md).
+		// A coordinator that does not learn that it was replaced returns stale offsets, as in Kafka
+		// (docs/CLAIMS.md).
 		o.kind = outageIsolated
 	}
 	s.healExcept(o.broker)
@@ -78,14 +82,15 @@ func (c *cluster) checkAvailabilityDuringOutage() {
 	since, begin, renewed := s.kernel.Now(), s.kernel.Now(), false
 	for !s.shouldStop() {
 		if o.kind == outagePaused && o.broker.node.Alive() {
-			o.broker.node.Pause() // also when an earlier pause ends
+			o.broker.node.Pause() // repeated, because the end of an earlier pause resumes the node
 		}
 		s.runUntil(s.kernel.Now().Add(100 * time.Millisecond))
 		if !slices.Contains(c.dispensableBrokers(), o.broker) {
-			return // a voter with a new disk has taken its place meanwhile
+			return // the voter set has changed: a voter now has a new disk
 		}
 		reason, timeout := c.pendingPartitionsDuring(o), outageRecoveryTimeout
-		if reason == "" && o.kind != outageLinkDown && !(o.kind == outageDiskFull && c.isSoleISRLeader(o.broker)) { // of groups nothing is asked where one link alone is cut
+		// groups need not progress if only one link is down
+		if reason == "" && o.kind != outageLinkDown && !(o.kind == outageDiskFull && c.isSoleISRLeader(o.broker)) {
 			reason, timeout = c.pendingGroupsDuringOutage(), outageRecoveryTimeout+outageGroupsTimeout
 		}
 		switch now := s.kernel.Now(); {
@@ -105,7 +110,8 @@ func (c *cluster) checkAvailabilityDuringOutage() {
 	}
 }
 
-// reassignAndRestart has an operator do what is due when a broker is gone: give its part of some partition to another one, and start a third anew.
+// reassignAndRestart acts like an operator during an outage: it reassigns some replicas of the
+// affected broker and restarts one of the other brokers.
 func (c *cluster) reassignAndRestart(o *outage, choose func(n int, which uint64) int) {
 	s := c.sim
 	var others []*broker
@@ -132,7 +138,7 @@ func (c *cluster) reassignAndRestart(o *outage, choose func(n int, which uint64)
 	s.crash(others[choose(len(others), 3)], false, planinfo.MaxDowntime/4)
 }
 
-// beginOutage has the fault happen. It lasts until everything is healed.
+// beginOutage injects the outage. It lasts until all faults are healed.
 func (c *cluster) beginOutage(o *outage, choose func(n int, which uint64) int) {
 	s, how := c.sim, plan.FromAll
 	switch o.kind {
@@ -162,7 +168,7 @@ func (c *cluster) beginOutage(o *outage, choose func(n int, which uint64) int) {
 	s.partitionFrom(o.broker, o.peer, &plan.Fault{Kind: plan.Split, Broker: o.broker.id, How: how, For: time.Hour})
 }
 
-// dispensableBrokers returns the brokers without any one of which the others can elect a controller.
+// dispensableBrokers returns the brokers whose individual loss still allows a controller election.
 func (c *cluster) dispensableBrokers() []*broker {
 	if len(c.voters()) >= 3 && c.allVotersCurrent() {
 		return c.sim.brokers
@@ -170,15 +176,18 @@ func (c *cluster) dispensableBrokers() []*broker {
 	return slices.DeleteFunc(slices.Clone(c.sim.brokers), func(b *broker) bool { return c.isVoter(b) })
 }
 
-// pendingPartitionsDuring says what the others have not finished, or nothing.
+// pendingPartitionsDuring describes a partition that has not recovered from the outage, or returns
+// "".
 func (c *cluster) pendingPartitionsDuring(o *outage) string {
-	isOut := o.kind != outageLinkDown && o.kind != outageDiskFull // that one may still lead what nobody writes to
+	isOut := o.kind != outageLinkDown && o.kind != outageDiskFull // otherwise it may still lead idle partitions
 	for name, t := range c.image.Topics.All {
 		for id, p := range t.Partitions.All {
 			switch {
-			case !slices.ContainsFunc(p.ISR, func(id int32) bool { return !o.affects(id) }): // nobody else has everything
+			// no other replica has all records
+			case !slices.ContainsFunc(p.ISR, func(id int32) bool { return !o.affects(id) }):
 			case p.AwaitsLogComparison() && len(slices.DeleteFunc(slices.Clone(p.Replicas), o.affects)) < 2 &&
-				slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), o.affects): // no second log confirms the unverified one (rule S10)
+				// no second log can confirm the unverified one (rule S10)
+				slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), o.affects):
 			case p.Leader == metadata.NoLeader || isOut && p.Leader == o.broker.id:
 				return fmt.Sprintf("%s-%d is led by %d, and in sync are %d", name, id, p.Leader, p.ISR)
 			case c.sim.leaderReplica(p) == nil:
@@ -195,7 +204,7 @@ func (c *cluster) pendingPartitionsDuring(o *outage) string {
 	return ""
 }
 
-// isSoleISRLeader says whether the broker leads a partition that no other one could lead.
+// isSoleISRLeader reports whether the broker leads a partition whose ISR has no other member.
 func (c *cluster) isSoleISRLeader(b *broker) bool {
 	for _, t := range c.image.Topics.All {
 		for _, p := range t.Partitions.All {
@@ -207,7 +216,8 @@ func (c *cluster) isSoleISRLeader(b *broker) bool {
 	return false
 }
 
-// pendingGroupsDuringOutage says what consumer groups have not finished, or nothing. They can't go on where too few replicas are left.
+// pendingGroupsDuringOutage describes a consumer group that has not settled, or returns "". Groups
+// are exempt if any partition is leaderless or under min ISR.
 func (c *cluster) pendingGroupsDuringOutage() string {
 	minISR := c.sim.brokers[0].config.Int("min.insync.replicas")
 	for _, t := range c.image.Topics.All {

@@ -13,13 +13,13 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// These are the invariants. What they rest on is the committed metadata, and the logs
-// of all brokers as they stand after each step.
+// The invariants of replication and of the metadata quorum. They are checked against the committed
+// metadata and the logs of all brokers after each step.
 
-// metadataKey is the metadata log's.
+// metadataKey identifies the metadata log.
 var metadataKey = logKey{topic: protocol.MetadataTopicID()}
 
-// checkQuorum judges the broker as a voter, after a step.
+// checkQuorum checks the broker's role in the metadata quorum after a step.
 func (b *broker) checkQuorum() {
 	c := b.sim.cluster
 	if b.process.Image().End == c.image.End {
@@ -30,7 +30,7 @@ func (b *broker) checkQuorum() {
 	if log == nil {
 		return
 	}
-	if log.End() < b.observed.metadataEnd { // a follower may cut what was never committed
+	if log.End() < b.observed.metadataEnd { // a follower may truncate uncommitted records
 		b.observed.durableEnds[metadataKey] = min(b.observed.durableEnds[metadataKey], log.End())
 	}
 	b.observed.metadataEnd = log.End()
@@ -48,8 +48,9 @@ func (b *broker) checkQuorum() {
 	b.checkNewLeaderCommit(q, epoch)
 }
 
-// checkNewLeaderCommit sees to it that a new leader takes nothing more for committed until a record of its own epoch is: the next leader may lack older ones,
-// though a majority has them.
+// checkNewLeaderCommit checks that a new Raft leader does not advance the commit offset until a
+// record of its own epoch is committed. The next leader may lack older records even if a majority
+// has them.
 func (b *broker) checkNewLeaderCommit(q *quorum.Quorum, epoch int32) {
 	committed, isEstablished := q.Committed()
 	if s := &b.observed; s.controllerEpoch != epoch {
@@ -60,11 +61,12 @@ func (b *broker) checkNewLeaderCommit(q *quorum.Quorum, epoch int32) {
 	}
 }
 
-// metadataCurrentAt returns when the broker at the address last knew all that was committed: now, if nothing was committed since.
+// metadataCurrentAt returns the latest time at which the broker at the address had all committed
+// metadata. That is now if it has all of it.
 func (s *simulation) metadataCurrentAt(address string) task.Instant {
 	b := s.brokerAt(address)
 	if zombie := s.zombieOf(b.id); zombie != nil {
-		b = zombie // it may be the one that answers
+		b = zombie // the zombie may be the process that responds
 	}
 	if b.process != nil && b.process.Image().End == s.cluster.image.End {
 		return s.kernel.Now()
@@ -72,7 +74,7 @@ func (s *simulation) metadataCurrentAt(address string) task.Instant {
 	return b.observed.metadataCurrentAt
 }
 
-// checkMajority sees to it that a majority of the voters has what is committed, durably.
+// checkMajority checks that committed metadata is durable on a majority of the voters.
 func (c *cluster) checkMajority(by *broker, end record.Offset) {
 	have, ends := 0, ""
 	voters := c.voters()
@@ -85,14 +87,15 @@ func (c *cluster) checkMajority(by *broker, end record.Offset) {
 	}
 	required := len(voters)/2 + 1
 	if q := by.process.Quorum(); q == nil || q.VoterCount() != len(voters) {
-		required = (len(voters) + 1) / 2 // a majority of those who vote next
+		required = (len(voters) + 1) / 2 // a majority of the next voter set
 	}
 	if have < required {
 		c.sim.reportInternalViolation("CommittedByMajority", fmt.Sprintf("broker %d takes the metadata up to %d for committed; durable at the voters is%s", by.id, end, ends))
 	}
 }
 
-// durableMetadataEnd returns how far the broker has the metadata log durably, or had when its process died.
+// durableMetadataEnd returns the durable end of the broker's metadata log, or its last known value
+// if no process is running.
 func (b *broker) durableMetadataEnd() record.Offset {
 	if b.process != nil && b.process.Directory() != nil {
 		if log := b.process.Directory().Find(protocol.MetadataTopicID(), 0); log != nil {
@@ -102,8 +105,8 @@ func (b *broker) durableMetadataEnd() record.Offset {
 	return b.observed.durableEnds[metadataKey]
 }
 
-// checkISRsHaveCommitted sees to it that all in-sync and eligible replicas of the topics, as they are committed, have what was ever committed there: the
-// controller may elect any of them.
+// checkISRsHaveCommitted checks that every ISR and ELR member of the topics has all records that
+// were ever committed, because the controller may elect any of them.
 func (c *cluster) checkISRsHaveCommitted(topics []protocol.UUID) {
 	for _, id := range topics {
 		t := c.image.Topic(id)
@@ -116,7 +119,7 @@ func (c *cluster) checkISRsHaveCommitted(topics []protocol.UUID) {
 	}
 }
 
-// checkISRHasCommitted does that for one partition.
+// checkISRHasCommitted is checkISRsHaveCommitted for one partition.
 func (c *cluster) checkISRHasCommitted(key logKey) {
 	p, committed := c.partition(key), c.sim.committed[key]
 	if p == nil {
@@ -125,10 +128,10 @@ func (c *cluster) checkISRHasCommitted(key logKey) {
 	for _, id := range slices.Concat(p.ISR, p.ELR) {
 		b := c.sim.broker(id)
 		if b.lostAckedData || c.hasUndetectedDiskLoss(b) {
-			continue // what it lost with the power it had reported rightly, under durability=replicated
+			continue // it reported its log end correctly before it lost data, as durability=replicated allows
 		}
 		if b.hasNewDisk && !p.IsInISR(id) {
-			continue // its disk was replaced, which ends its eligibility when it registers
+			continue // its disk was replaced; it leaves the ELR when it registers
 		}
 		if end, same := b.durableEndOf(key, committed); end < committed.end || !same {
 			missing := fmt.Sprintf("does not have offset %d on its disk", end)
@@ -141,7 +144,8 @@ func (c *cluster) checkISRHasCommitted(key logKey) {
 	}
 }
 
-// durableEndOf returns how far the broker has the partition durably, and whether that is the history of what was committed.
+// durableEndOf returns the durable end of the broker's replica, and whether its history matches the
+// committed one.
 func (b *broker) durableEndOf(key logKey, committed commitPoint) (end record.Offset, same bool) {
 	if b.process != nil && b.process.Directory() != nil {
 		if log := b.process.Directory().Find(key.topic, key.partition); log != nil {
@@ -151,7 +155,7 @@ func (b *broker) durableEndOf(key logKey, committed commitPoint) (end record.Off
 	return b.observed.durableEnds[key], true
 }
 
-// checkLeader judges a partition at a broker that leads it.
+// checkLeader checks the leader replica of a partition. began is set in the first step of an epoch.
 func (c *cluster) checkLeader(b *broker, p *replica.Partition, began bool) {
 	key := logKey{p.Log.TopicID, p.Log.Partition}
 	_, epoch := p.Leader()
@@ -168,7 +172,7 @@ func (c *cluster) checkLeader(b *broker, p *replica.Partition, began bool) {
 		c.onBecameLeader(b)
 	}
 	committed := c.sim.committed[key]
-	// What later leaders have committed is no business of a broker that learns late that it led in this epoch.
+	// A broker that learns late of its leadership need not have what later leaders committed.
 	if began && (!b.lostAckedData || c.isRewound(b)) && committed.committedInEpoch < epoch && (p.Log.End() < committed.end || committed.end > 0 && !committed.matches(p.Log)) {
 		c.sim.reportInternalViolation("LeaderHasCommitted", fmt.Sprintf("%s: all was committed up to offset %d, in epoch %d, and broker %d leads in epoch %d with other records, or none from offset %d on",
 			p.Log.Name, committed.end-1, committed.committedInEpoch, b.id, epoch, min(p.Log.End(), committed.end-1)))
@@ -181,7 +185,8 @@ func (c *cluster) checkLeader(b *broker, p *replica.Partition, began bool) {
 	}
 }
 
-// checkDisk compares the broker's disk with what was acknowledged, of the partitions with which it is in sync.
+// checkDisk checks that the broker's disk has all acknowledged records of the partitions whose ISR
+// it is in.
 func (c *cluster) checkDisk(b *broker, held ledger.DiskContents) {
 	c.sim.ledger.CheckDiskPartitions(fmt.Sprintf("broker %d's disk", b.id), held, func(name ledger.Partition) bool {
 		p := c.partitionByName(name)
@@ -189,12 +194,13 @@ func (c *cluster) checkDisk(b *broker, held ledger.DiskContents) {
 	})
 }
 
-// checkMetadataConverged sees to it that all brokers know the same metadata in the end, whether they learned them record by record or from a snapshot.
+// checkMetadataConverged checks that all brokers end up with the same metadata, whether they
+// replayed records or loaded a snapshot.
 func (c *cluster) checkMetadataConverged() {
 	want := encodeImage(&c.image)
 	for _, b := range c.sim.brokers {
 		if b.process == nil || b.process.Image().End != c.image.End {
-			continue // that it lags was judged
+			continue // lag is checked elsewhere
 		}
 		if got := encodeImage(b.process.Image()); !slices.Equal(got, want) {
 			at := 0
@@ -207,12 +213,12 @@ func (c *cluster) checkMetadataConverged() {
 	}
 }
 
-// encodeImage returns what the image holds as records, in bytes.
+// encodeImage returns the encoded records of the image.
 func encodeImage(image *metadata.Image) (all []string) {
 	for _, r := range image.Records() {
 		p, err := protocol.AppendRecord(nil, r)
 		if err != nil {
-			panic(err) // it was read from such bytes
+			panic(err) // the records were decoded from this format
 		}
 		all = append(all, string(p))
 	}

@@ -11,16 +11,18 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// A broker that closes a connection, or takes none, tells its client no reason, and the client tries again. So a broker that does this where
-// it should answer would do all that is promised, only later. The world knows every reason that there is.
+// A client retries when a broker closes or refuses a connection, and never learns the reason. A
+// broker that closes connections needlessly would therefore keep every guarantee and only be
+// slower. The simulator knows every legitimate reason and reports all other closes.
 
-// checkedNetwork is the network of a client, whose connections the world watches.
+// checkedNetwork wraps a client's network to check how its connections end.
 type checkedNetwork struct {
 	env.Network
 	sim *simulation
 }
 
-// Dial connects, and notes how that ends. Users are refused and removed, and judge that themselves.
+// Dial connects and checks the outcome. The SASL listener is exempt: its users are legitimately
+// rejected and deleted, and their workload checks that.
 func (n checkedNetwork) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
 	if strings.HasSuffix(address, fmt.Sprint(":", saslPort)) {
 		return n.Network.Dial(address, options, handler)
@@ -33,45 +35,48 @@ func (n checkedNetwork) Dial(address string, options env.ConnOptions, handler en
 	return pending
 }
 
-// checkedConn is one connection of a client.
+// checkedConn is one client connection.
 type checkedConn struct {
 	env.ConnHandler
 	sim            *simulation
 	broker         *broker
 	dialedAt       task.Instant
-	incarnation    uint64       // the broker's process
-	wasUp          bool         // … was ready then
-	lastResponseAt task.Instant // when the last answer came
+	incarnation    uint64 // of the broker process at dial time
+	wasUp          bool   // that process was ready at dial time
+	lastResponseAt task.Instant
 }
 
-// OnFrame passes an answer on.
+// OnFrame records the time of a response and forwards it.
 func (c *checkedConn) OnFrame(f *env.Frame) {
 	c.lastResponseAt = c.sim.kernel.Now()
 	c.ConnHandler.OnFrame(f)
 }
 
-// OnClose passes on that the connection ended.
+// OnClose checks the reason for the close and forwards it.
 func (c *checkedConn) OnClose(err error) {
 	c.checkClose(err)
 	c.ConnHandler.OnClose(err)
 }
 
-// brokerRestartedOrStopping says whether the broker's process is another one by now, or is being stopped, and so may neither take connections nor keep them.
+// brokerRestartedOrStopping reports whether the broker has gone down, restarted or begun to shut
+// down since the dial. It then need not accept or keep connections.
 func (c *checkedConn) brokerRestartedOrStopping() bool {
 	return c.broker.starts != c.incarnation || !c.broker.up || c.sim.wasStoppingSince(c.sim.addressOf(c.broker), c.dialedAt)
 }
 
-// checkDialError judges that nobody listens at the broker's address.
+// checkDialError reports a refused connection to a broker that should be listening.
 func (c *checkedConn) checkDialError(err error) {
 	if errors.Is(err, env.ErrRefused) && c.wasUp && !c.brokerRestartedOrStopping() {
 		c.sim.reportViolation("ClosedWithoutReason", fmt.Sprintf("broker %d takes no connections, and is not stopping", c.broker.id))
 	}
 }
 
-// idleTimeoutSlack is how much earlier than its client a broker may have heard the last request.
+// idleTimeoutSlack bounds how much earlier a broker's idle timer may have started than the
+// client's.
 const idleTimeoutSlack = 4 * time.Second
 
-// checkClose judges that the connection ended. What a fault breaks is reset.
+// checkClose reports a connection that the broker closed without a reason. Connections that a
+// network fault breaks are reset instead, and are exempt.
 func (c *checkedConn) checkClose(err error) {
 	_, mayBeRejected := c.ConnHandler.(interface{ MayBeRefused() })
 	if err == nil || errors.Is(err, simnet.ErrReset) || mayBeRejected || c.brokerRestartedOrStopping() {
@@ -81,7 +86,7 @@ func (c *checkedConn) checkClose(err error) {
 	if longest := c.broker.config.Duration("connections.max.idle.ms"); longest >= 0 && (quiet >= longest-idleTimeoutSlack || c.sim.mayBeDelayed(c.broker, longest)) {
 		return
 	}
-	if c.broker.injectedDisconnects > 0 { // on command
+	if c.broker.injectedDisconnects > 0 { // closed by a request fault
 		c.broker.injectedDisconnects--
 		return
 	}

@@ -13,10 +13,11 @@ import (
 	"barnabas/sim/plan"
 )
 
-// What clients have to know to tell whether a refusal has a cause.
+// Cluster state that clients need to decide whether an error response is justified.
 
-// leaderEpochAt names the time for which the broker at the address has led the partition. ok is false if it does not lead it, or does not know that.
-// Where there is one broker, it may not have made the partition yet.
+// leaderEpochAt returns the epoch in which the broker at the address leads the partition. ok is
+// false if the broker is not the leader or does not know yet that it is. It is always false with a
+// single broker, which may not have created the partition yet.
 func (s *simulation) leaderEpochAt(p ledger.Partition, address string) (number int32, ok bool) {
 	if s.cluster == nil || !s.isLeaderAt(p, address) {
 		return 0, false
@@ -24,7 +25,8 @@ func (s *simulation) leaderEpochAt(p ledger.Partition, address string) (number i
 	return s.cluster.partitionByName(p).LeaderEpoch, true
 }
 
-// wasUnderMinISR says whether fewer replicas of the partition were in sync, at any time since then, than min.insync.replicas asks for.
+// wasUnderMinISR reports whether the partition's ISR was smaller than min.insync.replicas at any
+// time since the given one.
 func (s *simulation) wasUnderMinISR(p ledger.Partition, since task.Instant) bool {
 	if s.cluster == nil {
 		return false
@@ -36,7 +38,8 @@ func (s *simulation) wasUnderMinISR(p ledger.Partition, since task.Instant) bool
 	return s.cluster.underMinISRUntil[logKey{is.TopicID, is.ID}] >= since
 }
 
-// trackAvailability notes which partitions of the topics, as they are committed, have too few replicas in sync, and which have no leader.
+// trackAvailability records which partitions of the topics are under min ISR, leaderless or waiting
+// for a log comparison, according to the committed metadata.
 func (c *cluster) trackAvailability(topics []protocol.UUID) {
 	for _, id := range topics {
 		t := c.image.Topic(id)
@@ -74,7 +77,7 @@ func (c *cluster) lacksSecondLog(p *metadata.Partition) bool {
 	return p.AwaitsLogComparison() && len(p.Replicas)-len(fenced) < 2 && slices.ContainsFunc(fenced, p.IsInISROrELR)
 }
 
-// shareStateUnconfirmedUntil implements the hook of that name.
+// shareStateUnconfirmedUntil implements client.Hooks.ShareStateUnconfirmedUntil.
 func (s *simulation) shareStateUnconfirmedUntil(key string) task.Instant {
 	if s.cluster == nil {
 		return 0
@@ -87,21 +90,24 @@ func (s *simulation) shareStateUnconfirmedUntil(key string) task.Instant {
 	return min(s.cluster.unconfirmedUntil[logKey{p.TopicID, p.ID}], s.kernel.Now())
 }
 
-// mayBeDelayedAt says whether something may have held up the broker at the address, or what it was sent, within the last so much time. Some worlds have
-// slow readers all the time.
+// mayBeDelayedAt reports whether a fault within the given period may have delayed the broker at the
+// address or its messages. Some runs have slow readers throughout.
 func (s *simulation) mayBeDelayedAt(address string, within time.Duration) bool {
 	return s.plan.Network.SlowPercent > 0 || s.mayBeDelayed(s.brokerAt(address), within)
 }
 
-// coordinatorLoadTimeout is how long a new coordinator may take to read the groups, or the transactions, of a partition.
+// coordinatorLoadTimeout is how long a new coordinator may take to load the groups or transactions
+// of a partition.
 const coordinatorLoadTimeout = 10 * time.Second
 
-// unjustifiedCoordinatorError says why a coordinator has no cause to answer so; see client.Hooks.
+// unjustifiedCoordinatorError explains why a coordinator had no reason to return the error, or
+// returns "". See client.Hooks.
 func (s *simulation) unjustifiedCoordinatorError(kind int8, key, address string, code protocol.Error, sentAt, current task.Instant) string {
 	b := s.brokerAt(address)
 	since, shard, isCoordinator := s.coordinatorSince(b, coordinatorTopic(kind), key)
 	isFull := s.plan.Has(plan.Full, 0) || s.cluster != nil && s.cluster.fullDiskBroker != nil && s.cluster.fullDiskBroker == b
-	isBroken := s.plan.MayEndDirectory() || isFull || s.hasCorruption() // what can't be written can't be decided
+	// a coordinator that cannot write is unavailable
+	isBroken := s.plan.MayEndDirectory() || isFull || s.hasCorruption()
 	if !isCoordinator || since > sentAt || isBroken || s.wasStoppingSince(address, sentAt) || s.injectedErrorSince(address, sentAt) {
 		return ""
 	}
@@ -121,20 +127,21 @@ func (s *simulation) unjustifiedCoordinatorError(kind int8, key, address string,
 	return "enough replicas were in sync all the time"
 }
 
-// wasCoordinatorSince says whether the broker at the address has coordinated that since then; see client.Hooks.
+// wasCoordinatorSince reports whether the broker at the address has been the coordinator for the
+// key since the given time. See client.Hooks.
 func (s *simulation) wasCoordinatorSince(kind int8, key, address string, then task.Instant) bool {
 	since, _, ok := s.coordinatorSince(s.brokerAt(address), coordinatorTopic(kind), key)
 	return ok && since <= then
 }
 
-// The kinds of coordinators.
+// The coordinator types, as FindCoordinator numbers them.
 const (
 	groupCoordinator       = 0
 	transactionCoordinator = 1
 	shareCoordinator       = 2
 )
 
-// coordinatorTopic returns the topic that holds what a kind of coordinators decides.
+// coordinatorTopic returns the internal topic of a coordinator type.
 func coordinatorTopic(kind int8) string {
 	switch kind {
 	case transactionCoordinator:
@@ -145,7 +152,8 @@ func coordinatorTopic(kind int8) string {
 	return offsetsTopic
 }
 
-// coordinatorSince returns since when the broker has coordinated what has that key, and known it, and the partition that holds it.
+// coordinatorSince returns since when the broker has known that it is the coordinator for the key,
+// and the partition that stores the key.
 func (s *simulation) coordinatorSince(b *broker, topic, key string) (since task.Instant, shard ledger.Partition, ok bool) {
 	if s.cluster == nil {
 		return b.upSince, shard, b.up && b.process.Image().Topics.At(topic) != nil
@@ -163,12 +171,12 @@ func (s *simulation) coordinatorSince(b *broker, topic, key string) (since task.
 	return led.since, shard, ok
 }
 
-// consumerSessionTimeout returns how long brokers wait for a sign of a member that speaks the new protocol.
+// consumerSessionTimeout returns the session timeout of the consumer protocol (KIP-848).
 func (s *simulation) consumerSessionTimeout() time.Duration {
 	return s.brokers[0].config.Duration("group.consumer.session.timeout.ms")
 }
 
-// trackFencing notes which brokers are out of service, as it is committed.
+// trackFencing records which brokers are fenced or unregistered in the committed metadata.
 func (c *cluster) trackFencing() {
 	for _, b := range c.sim.brokers {
 		registered, ok := c.image.Brokers.Get(b.id)

@@ -12,14 +12,15 @@ import (
 	"barnabas/sim/plan"
 )
 
-// Every answer to a client is looked at for refusals, whoever asked and whatever for: administrators, members and tools try again when they are
-// told that nobody can decide now, or go on without. The codes that say so need a cause. Answers to producers and consumers are judged where these
-// know more (client.judgeCause, client.judgeNotLeader).
+// Every response to a client is scanned for error codes. Admin clients, group members and tools
+// retry or carry on when the controller or a coordinator is unavailable, which would hide needless
+// errors. Each such error therefore needs a cause. Produce and Fetch responses are checked in
+// package client, which has more context for them.
 
-// errorWalker calls found with each error code in a value.
+// errorWalker calls found for each error code in a value.
 type errorWalker func(v reflect.Value, found func(protocol.Error))
 
-// newErrorWalker returns how to find the error codes in values of the type, or nil if it has none.
+// newErrorWalker returns a walker for values of the type, or nil if the type has no error codes.
 func (s *simulation) newErrorWalker(t reflect.Type) errorWalker {
 	if t == reflect.TypeFor[protocol.Error]() {
 		return func(v reflect.Value, found func(protocol.Error)) { found(protocol.Error(v.Int())) }
@@ -68,8 +69,8 @@ func (s *simulation) newStructErrorWalker(t reflect.Type) errorWalker {
 	}
 }
 
-// unjustifiedErrors judges the answer that the broker at the address has given to a client's request of that time. It knew all metadata at the other time.
-// Returned are the refusals that have no cause.
+// unjustifiedErrors describes the errors in a response that have no cause. sentAt is when the
+// request was sent, and current is when the broker at the address last had all committed metadata.
 func (s *simulation) unjustifiedErrors(address string, request, response protocol.Message, sentAt, current task.Instant) (without []string) {
 	key := request.APIKey()
 	if key == protocol.KeyProduce || key == protocol.KeyFetch {
@@ -96,17 +97,18 @@ func (s *simulation) unjustifiedErrors(address string, request, response protoco
 	return without
 }
 
-// unjustifiedError says why there is no cause for the code, or nothing.
+// unjustifiedError explains why the error has no cause, or returns "".
 func (s *simulation) unjustifiedError(address string, request protocol.Message, code protocol.Error, sentAt, current task.Instant) string {
 	if code == protocol.ErrUnknownServerError {
 		return "no request may be answered with that"
 	}
 	row := s.apiTable.Of(request)
 	switch m := request.(type) {
-	case *protocol.AddRaftVoterRequest, *protocol.RemoveRaftVoterRequest: // they wait for what a node does that may not be there
+	case *protocol.AddRaftVoterRequest, *protocol.RemoveRaftVoterRequest: // these wait for a node that may be down
 		return ""
 	case *protocol.InitializeShareGroupStateRequest, *protocol.ReadShareGroupStateRequest, *protocol.ReadShareGroupStateSummaryRequest,
-		*protocol.WriteShareGroupStateRequest, *protocol.DeleteShareGroupStateRequest: // their coordinator is that of a partition of a group
+		// these use the coordinator of a share partition, not of the group
+		*protocol.WriteShareGroupStateRequest, *protocol.DeleteShareGroupStateRequest:
 		return ""
 	case *protocol.FindCoordinatorRequest:
 		keys := m.CoordinatorKeys
@@ -131,10 +133,10 @@ func (s *simulation) unjustifiedError(address string, request protocol.Message, 
 	return ""
 }
 
-// groupIDOf returns the group that a request is about, if it is about one, and its coordinator alone decides.
+// groupIDOf returns the group ID of a request that involves only the group coordinator, or "".
 func groupIDOf(request protocol.Message) string {
 	v := reflect.ValueOf(request).Elem()
-	if v.FieldByName("TransactionalId").IsValid() { // what the transaction's coordinator says is passed on
+	if v.FieldByName("TransactionalId").IsValid() { // errors of the transaction coordinator are passed through
 		return ""
 	}
 	switch group := v.FieldByName("GroupId"); {
@@ -148,15 +150,15 @@ func groupIDOf(request protocol.Message) string {
 	}
 }
 
-// mayRejectAnything says whether something entitles the broker at the address to refuse whatever it was asked then: it has no room, its disk errs, it is
-// stopping or starting, or it was told to.
+// mayRejectAnything reports whether the broker at the address may fail any request sent at that
+// time: its disk may be full or failing, it is starting or stopping, or a request fault fired.
 func (s *simulation) mayRejectAnything(address string, sentAt task.Instant) bool {
 	b := s.brokerAt(address)
 	isFull := s.plan.Has(plan.Full, 0) || s.cluster != nil && s.cluster.fullDiskBroker != nil
 	return isFull || s.plan.MayEndDirectory() || s.hasCorruption() || !b.up || b.upSince > sentAt || s.wasStoppingSince(address, sentAt) || s.injectedErrorSince(address, sentAt)
 }
 
-// unjustifiedControllerError says why somebody can decide about metadata, or nothing.
+// unjustifiedControllerError explains why a controller should have been available, or returns "".
 func (s *simulation) unjustifiedControllerError(address string, sentAt task.Instant) string {
 	if s.mayRejectAnything(address, sentAt) {
 		return ""
@@ -170,14 +172,15 @@ func (s *simulation) unjustifiedControllerError(address string, sentAt task.Inst
 	return ""
 }
 
-// maxElectionTime is how long the effects of a fault may last for who asks the controller: until it is missed, another one is elected, and brokers
-// have heard of that.
+// maxElectionTime is how long a fault may affect requests to the controller: the time to detect the
+// failure, elect a new controller and inform the brokers.
 func (s *simulation) maxElectionTime() time.Duration {
 	config := s.brokers[0].config
 	return config.Duration("controller.quorum.fetch.timeout.ms") + 3*config.Duration("controller.quorum.election.timeout.ms") + failureDetectionSlack
 }
 
-// isFaultFreeSince says whether nothing has hindered any broker since then, nor the network between them.
+// isFaultFreeSince reports whether no fault has disrupted any broker or the network since the given
+// time.
 func (s *simulation) isFaultFreeSince(since task.Instant) bool {
 	if since < 0 || s.healed && s.healedAt > since {
 		return false
@@ -192,7 +195,8 @@ func (s *simulation) isFaultFreeSince(since task.Instant) bool {
 		(s.cluster == nil || !s.cluster.inOutage && !s.cluster.isVoterChangePending())
 }
 
-// unjustifiedFindCoordinatorError says why the broker at the address has no cause to say that nobody coordinates what has that key, or nothing.
+// unjustifiedFindCoordinatorError explains why the broker at the address should have found a
+// coordinator for the key, or returns "".
 func (s *simulation) unjustifiedFindCoordinatorError(address string, kind int8, key string, sentAt, current task.Instant) string {
 	if s.mayRejectAnything(address, sentAt) {
 		return ""
@@ -202,7 +206,7 @@ func (s *simulation) unjustifiedFindCoordinatorError(address string, kind int8, 
 	}
 	t := s.cluster.image.Topics.At(coordinatorTopic(kind))
 	if t == nil {
-		return s.unjustifiedControllerError(address, sentAt) // who asks first has the topic made
+		return s.unjustifiedControllerError(address, sentAt) // the first request creates the topic
 	}
 	p := t.Partitions.At(coordinatorPartition(key, t.Partitions.Len()))
 	if s.cluster.leaderlessUntil[logKey{p.TopicID, p.ID}] >= current || s.cluster.fencedUntil[p.Leader] >= current {

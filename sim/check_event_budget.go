@@ -9,23 +9,23 @@ import (
 	"barnabas/sim/plan"
 )
 
-// A run has a budget of events, in all and for each second of virtual time. A run that needs more turns in circles: somebody asks
-// again at once for what was just refused, or wakes up for nothing. The run is stopped there, so that a campaign goes on and
-// names the seed.
+// A run has a budget of events, in total and per second of virtual time. A run that exceeds it is
+// in a busy loop: a node retries a rejected request without backoff, or wakes up needlessly. The
+// run is stopped, so that the campaign can report the seed and continue.
 
-// The budget for one crowd of clients and brokers. The busiest worlds of the swarm need a quarter of it.
+// The budget for every nodesPerBudget clients and brokers. The busiest runs use a quarter of it.
 const (
-	baseEventBudget      = 3_000_000 // reading everything again at the end among them
-	eventBudgetPerSecond = 30_000    // that each second of the plan adds to it
-	maxEventsPerSecond   = 300_000   // in one second
+	baseEventBudget      = 3_000_000 // includes the final read
+	eventBudgetPerSecond = 30_000    // added for each second of the plan
+	maxEventsPerSecond   = 300_000
 	nodesPerBudget       = 16
 )
 
-// eventBudget is what a run may still cost.
+// eventBudget limits the number of events of a run.
 type eventBudget struct {
-	total, perSecond uint64 // events
+	total, perSecond uint64
 	windowStart      task.Instant
-	windowLimit      uint64 // events at which the present second is over its budget
+	windowLimit      uint64 // event count at which the current second exceeds its budget
 }
 
 func newEventBudget(p *plan.Plan) eventBudget {
@@ -36,7 +36,7 @@ func newEventBudget(p *plan.Plan) eventBudget {
 	}
 }
 
-// renew gives the kernel what it may do now.
+// renew sets the kernel's event limit for the current one-second window.
 func (b *eventBudget) renew(k *kernel.Kernel) {
 	if k.Now().Sub(b.windowStart) >= time.Second {
 		b.windowStart, b.windowLimit = k.Now(), k.Events+b.perSecond
@@ -44,7 +44,7 @@ func (b *eventBudget) renew(k *kernel.Kernel) {
 	k.EventsMax = min(b.total, b.windowLimit)
 }
 
-// checkEventBudget reports a run that is beyond its budget, and ends it.
+// checkEventBudget reports and aborts a run that has exceeded its budget.
 func (s *simulation) checkEventBudget() {
 	if !s.kernel.Exhausted() || s.aborted {
 		return

@@ -9,10 +9,11 @@ import (
 	"barnabas/sim/plan"
 )
 
-// finalReadTimeout is how long reading everything once more may take, on the slowest disk with the smallest fetches.
+// finalReadTimeout bounds the final read of all logs, on the slowest disk with the smallest
+// fetches.
 const finalReadTimeout = 5 * time.Minute
 
-// startFinalRead starts the client that reads every partition once more from its start.
+// startFinalRead starts the client that reads every partition again from its log start.
 func (s *simulation) startFinalRead() {
 	s.ledger.BeginFinalRead()
 	o := s.clientOptions(finalReaderID, 18)
@@ -29,7 +30,7 @@ func (s *simulation) startFinalRead() {
 	s.finalReader = s.startClient(o)
 }
 
-// pendingFinalRead says what the auditor has not read yet, or nothing.
+// pendingFinalRead describes what the final read has not covered yet, or returns "".
 func (s *simulation) pendingFinalRead() string {
 	if reason := s.pendingCompactedTopic(); reason != "" {
 		return reason
@@ -45,7 +46,7 @@ func (s *simulation) pendingFinalRead() string {
 			return "auditor of " + consumer.Partition().String() + " has not looked up all offsets by time, or not fetched from all spots"
 		}
 		if s.options.LedgerOff && consumer.AtEnd() {
-			continue // nobody knows better
+			continue // without the ledger, the broker's log end is all that is known
 		}
 		if reason := s.describeLag(consumer, "auditor"); reason != "" {
 			return reason
@@ -54,7 +55,7 @@ func (s *simulation) pendingFinalRead() string {
 	return ""
 }
 
-// checkFinalState judges what was read at the end.
+// checkFinalState checks the result of the final read, the metadata and all disks.
 func (s *simulation) checkFinalState() {
 	type row struct{ from, to int64 }
 	rows := make(map[ledger.Partition]row)

@@ -10,14 +10,16 @@ import (
 	"barnabas/sim/internal/rng"
 )
 
-// Porcupine judges some windows of the histories of some seeds, beside the fast checker, which judges all of every seed.
+// The fast checker covers the whole history of every seed. Porcupine cross-checks a few windows of
+// the history for some seeds.
 const (
 	porcupineOneIn   = 8 // seeds
-	porcupineWindows = 4 // of each partition
+	porcupineWindows = 4 // per partition
 	porcupineTimeout = 20 * time.Second
 )
 
-// checkHistory judges what clients saw. Nothing happens in the world any more, so the digest is what it would be without.
+// checkHistory checks the history of client operations. It runs no more events, so it does not
+// affect the digest.
 func (s *simulation) checkHistory() {
 	s.checkRacingAdmins()
 	s.checkTransactions()
@@ -27,7 +29,7 @@ func (s *simulation) checkHistory() {
 		report, err = linearizability.Examine(h, linearizability.Windows{Most: porcupineWindows, Patience: porcupineTimeout})
 	}
 	if err != nil {
-		panic(err) // the witness recorded nonsense
+		panic(err) // the witness recorded an invalid history
 	}
 	for i := range report.Findings {
 		f := &report.Findings[i]
@@ -39,13 +41,12 @@ func (s *simulation) checkHistory() {
 	}
 }
 
-// Two administrators make, alter and delete the same topic at once. Which answers are possible follows from all of them together, which is
-// what package linearizability judges.
-
-// racingAdminsCheckTimeout is how long Porcupine may take for one history, of some dozens of requests.
+// racingAdminsCheckTimeout is how long Porcupine may take for a history of a few dozen requests.
 const racingAdminsCheckTimeout = 20 * time.Second
 
-// checkRacingAdmins judges what all of them were told.
+// checkRacingAdmins checks the history of two admin clients that create, alter and delete the same
+// topic concurrently. Only the combined history determines which responses are valid, so it is
+// checked for linearizability.
 func (s *simulation) checkRacingAdmins() {
 	if len(s.racingAdminHistory) == 0 || s.hasCorruption() {
 		return
@@ -61,7 +62,7 @@ func (s *simulation) checkRacingAdmins() {
 	}
 }
 
-// checkTransactions judges what clients saw of them.
+// checkTransactions checks the history of the transactional workload.
 func (s *simulation) checkTransactions() {
 	if s.transactions == nil || s.hasCorruption() {
 		return

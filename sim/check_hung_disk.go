@@ -8,8 +8,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// A controller resigns when a journal write takes longer than controller.quorum.fetch.timeout.ms (rule S14).
-// A slow disk has such outliers without any fault in the plan, so they are measured.
+// A controller resigns when a journal write takes longer than controller.quorum.fetch.timeout.ms
+// (rule S14). A slow disk has such outliers without any fault in the plan, so they are measured.
 
 // journalWrite is a write or sync of the journal that is in flight.
 type journalWrite struct {
@@ -30,7 +30,7 @@ func (b *broker) trackJournalLatency(p simdisk.Progress) {
 	b.journalWrites = slices.DeleteFunc(b.journalWrites, func(write journalWrite) bool { return write.number == p.Number })
 }
 
-// markIfDiskHung counts a voter as hindered while one of its journal writes is overdue.
+// markIfDiskHung marks a voter as disrupted while one of its journal writes is overdue.
 func (b *broker) markIfDiskHung() {
 	s := b.sim
 	if len(b.journalWrites) == 0 {

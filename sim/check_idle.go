@@ -10,16 +10,19 @@ import (
 	"barnabas/sim/plan"
 )
 
-// Traffic hides who was not woken: the next request has him look again. So when all clients are gone, an operator does one thing, and then
-// nobody asks for anything. What follows from it the brokers must do by themselves.
+// Traffic hides lost wakeups, because the next request makes the broker re-examine its state. So
+// after all clients have stopped, an admin client triggers one change and disconnects. The brokers
+// must complete that change without any further requests.
 
-// idleProgressTimeout is how long the brokers may take, and idleAdminTime how long the operator is there.
+// idleProgressTimeout is how long the brokers may take, and idleAdminTime is how long the admin
+// client stays connected.
 const (
 	idleProgressTimeout = 30 * time.Second
 	idleAdminTime       = 2 * time.Second
 )
 
-// checkProgressWhileIdle has the operator move a partition or start a broker anew, and judges what becomes of it.
+// checkProgressWhileIdle reassigns a partition or restarts a broker, and checks that the cluster
+// settles without client traffic.
 func (c *cluster) checkProgressWhileIdle() {
 	s := c.sim
 	if s.shouldStop() {
@@ -51,7 +54,8 @@ func (c *cluster) checkProgressWhileIdle() {
 	}
 }
 
-// reassignRandomPartition moves a drawn partition to the brokers that follow its own, in half of the worlds, and says so.
+// reassignRandomPartition, in half of the runs, moves each replica of a random partition to the
+// next broker. It returns a description of the reassignment, or "" if there was none.
 func (c *cluster) reassignRandomPartition() string {
 	s := c.sim
 	choose := func(n int, which uint64) int {
@@ -76,12 +80,12 @@ func (c *cluster) reassignRandomPartition() string {
 	for _, id := range p.Replicas {
 		to = append(to, dataBrokers[(int(id-dataBrokers[0])+1)%len(dataBrokers)])
 	}
-	c.adminClient = nil // the one before is gone
+	c.adminClient = nil // the previous one has been killed
 	c.admin().Reassign(ledger.Partition{Topic: p.Topic, Index: p.ID}, to)
 	return fmt.Sprintf("%s-%d was moved from %d to %d", p.Topic, p.ID, p.Replicas, to)
 }
 
-// pendingIdleWork says what the brokers still have to do, or nothing.
+// pendingIdleWork describes work that the brokers have not finished, or returns "".
 func (c *cluster) pendingIdleWork() string {
 	for _, b := range c.sim.brokers {
 		if !b.up {

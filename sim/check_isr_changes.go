@@ -11,14 +11,15 @@ import (
 	"barnabas/sim/internal/planinfo"
 )
 
-// A replica that falls out of sync, or a broker that leads no more, is back soon, and no record is lost. So a broker that loses its place without
-// a cause would do all that is promised, only later, and with fewer copies meanwhile.
+// A replica that is removed from the ISR, or a broker that loses leadership, recovers soon and no
+// record is lost. Needless ISR shrinks and leader changes would therefore break no other invariant,
+// although they add latency and reduce redundancy. Each one needs a cause.
 
-// assignment is how a partition was led when its metadata last changed.
+// assignment is the leader, ISR and replicas of a partition as of its last metadata change.
 type assignment struct {
 	leader        int32
 	isr, replicas []int32
-	target        []int32 // of a move; nil: it does not move
+	target        []int32 // the target of the current reassignment, or nil
 }
 
 func assignmentOf(p *metadata.Partition) assignment {
@@ -33,10 +34,11 @@ func (l assignment) equal(q assignment) bool {
 	return l.leader == q.leader && slices.Equal(l.isr, q.isr) && slices.Equal(l.replicas, q.replicas) && slices.Equal(l.target, q.target)
 }
 
-// failureDetectionSlack is how long it takes at most from the end of a silence until others have agreed on what follows from it.
+// failureDetectionSlack bounds the time from the end of a disruption until the cluster has
+// committed the resulting changes.
 const failureDetectionSlack = 5 * time.Second
 
-// checkAssignmentChanges judges who has lost a place in partitions of these topics.
+// checkAssignmentChanges checks the ISR and leader changes of the topics' partitions.
 func (c *cluster) checkAssignmentChanges(topics []protocol.UUID) {
 	for _, id := range topics {
 		t := c.image.Topic(id)
@@ -65,8 +67,8 @@ func (c *cluster) checkAssignmentChanges(topics []protocol.UUID) {
 	}
 }
 
-// checkRemovalsJustified judges a change of one partition. Who is no replica of it any more was moved away, and operators and brokers give the leadership
-// back to the first replica.
+// checkRemovalsJustified checks one partition change. It exempts replicas that were reassigned
+// away, and leadership that returns to the preferred replica.
 func (c *cluster) checkRemovalsJustified(p *metadata.Partition, was assignment) {
 	for _, id := range was.isr {
 		if !p.IsInISR(id) && slices.Contains(p.Replicas, id) && c.hasCaughtUp(p, id, was.leader) && !c.mayBeRemoved(id, was.leader) {
@@ -78,7 +80,8 @@ func (c *cluster) checkRemovalsJustified(p *metadata.Partition, was assignment) 
 	}
 }
 
-// hasCaughtUp says whether the replica has everything that its leader has. One that has not may be slower than who writes.
+// hasCaughtUp reports whether the replica has everything that its leader has. A replica that is
+// behind may simply be slower than the producers.
 func (c *cluster) hasCaughtUp(p *metadata.Partition, id, leader int32) bool {
 	if leader == metadata.NoLeader {
 		return false
@@ -89,15 +92,16 @@ func (c *cluster) hasCaughtUp(p *metadata.Partition, id, leader int32) bool {
 	return has >= leaderEnd
 }
 
-// mayBeRemoved says whether something may have kept the broker from its leader, or from the controller, for as long as it takes to lose its place.
+// mayBeRemoved reports whether a fault may have separated the broker from its leader or the
+// controller for long enough to lose its ISR membership or leadership.
 func (c *cluster) mayBeRemoved(id, leader int32) bool {
 	s, configs := c.sim, c.sim.brokers[0].config
 	if c.inOutage || !planinfo.IsReliable(&s.plan.Network) {
-		return true // a fault stays, or the network is slower than who writes
+		return true // an outage is in effect, or the network may be slower than the producers
 	}
 	lag := configs.Duration("replica.lag.time.max.ms")
 	if lag < 2*configs.Duration("replica.fetch.wait.max.ms") || lag < configs.Duration("replica.fetch.backoff.ms") {
-		return true // followers fetch too seldom for that, or pause too long when they have asked a leader too early
+		return true // followers fetch too rarely for that lag limit, or back off too long after an early fetch
 	}
 	s.updateDisruptions()
 	progress := &s.progress

@@ -11,18 +11,19 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// What is right in the end may be slow, or cost many times as much, and nobody notices while others wait for faults anyway. So when all faults
-// and all clients are gone, one client tries each kind of operation. Each has its time then, and all together their cost.
+// An operation can be correct but needlessly slow or expensive, and faults would mask that. So
+// after all faults and clients have ended, a single client runs each kind of operation. Each
+// operation has a latency bound, and their total cost is checked too.
 
-// healthCheckTimeout is how long all of it may take at most.
+// healthCheckTimeout bounds the whole check.
 const healthCheckTimeout = 3 * time.Minute
 
-// checkIdleLatency has a client try everything, and judges how long that takes, and what it costs.
+// checkIdleLatency runs each kind of operation on the idle cluster and checks its latency and cost.
 func (s *simulation) checkIdleLatency() {
-	if s.shouldStop() || s.hasCorruption() || s.options.Costs { // whose figures are of the plan alone
+	if s.shouldStop() || s.hasCorruption() || s.options.Costs { // measured costs cover only the plan
 		return
 	}
-	s.runUntil(s.progress.partitionedUntil) // a follower may still wait for a dial that it began during a split
+	s.runUntil(s.progress.partitionedUntil) // a follower may still be waiting for a dial from during a partition
 	began := s.kernel.Now()
 	c := s.startClient(s.clientOptions(healthCheckID, 18))
 	configs := s.brokers[0].config
@@ -43,7 +44,8 @@ func (s *simulation) checkIdleLatency() {
 	})
 	for !s.shouldStop() && !u.Done() {
 		s.runUntil(s.kernel.Now().Add(20 * time.Millisecond))
-		if s.cluster != nil && s.cluster.lastLeaderChange >= began { // as first replicas get the leadership back: whom the client asks leads no more
+		// a preferred leader election made the client's metadata stale
+		if s.cluster != nil && s.cluster.lastLeaderChange >= began {
 			break
 		}
 		if s.kernel.Now().Sub(began) >= healthCheckTimeout {
@@ -54,16 +56,16 @@ func (s *simulation) checkIdleLatency() {
 	s.clientHosts[len(s.clientHosts)-1].Crash(false)
 }
 
-// How long an operation may take: so long, as long as so many syncs of the slowest disk, and as long as some of those that take longer there than
-// others.
+// The latency bound of an operation is a base allowance, plus a number of syncs of the slowest
+// disk, plus a few of that disk's outlier syncs.
 const (
 	baseLatencyAllowance  = 150 * time.Millisecond
 	syncsPerOperation     = 25
 	slowSyncsPerOperation = 5
 )
 
-// maxLatency returns how long an operation may take in a calm cluster. What is written may wait for a follower that has paused: because its journal was
-// full, or because the partition is new to it.
+// maxLatency returns the latency bound of an operation in a healthy cluster. A write may also wait
+// for a follower that is backing off, because its journal was full or the partition is new to it.
 func (s *simulation) maxLatency(what string) time.Duration {
 	limit := baseLatencyAllowance + s.diskLatencyAllowance()
 	isOfController := slices.Contains([]string{"make a topic", "find its leaders", "find the ends", "alter a setting", "delete the topic"}, what)
@@ -73,7 +75,7 @@ func (s *simulation) maxLatency(what string) time.Duration {
 	return limit
 }
 
-// diskLatencyAllowance returns how much of that is the disks'.
+// diskLatencyAllowance returns the part of the latency bound that depends on the disks.
 func (s *simulation) diskLatencyAllowance() (allowance time.Duration) {
 	for _, d := range s.plan.Disks {
 		allowance = max(allowance, d.Sync*time.Duration(syncsPerOperation+slowSyncsPerOperation*d.SlowFactor))
@@ -81,7 +83,7 @@ func (s *simulation) diskLatencyAllowance() (allowance time.Duration) {
 	return allowance
 }
 
-// sumTopicMetrics sums up what the metrics of all brokers say of a topic.
+// sumTopicMetrics sums a topic's metrics over all brokers.
 func (s *simulation) sumTopicMetrics(name string, done func(admin.TopicMetrics)) {
 	var sum admin.TopicMetrics
 	left := 0
@@ -106,7 +108,7 @@ func (s *simulation) sumTopicMetrics(name string, done func(admin.TopicMetrics))
 	}
 }
 
-// readMetrics has a broker's process count its metrics, in a task on its own loop.
+// readMetrics collects a broker's metrics in a task on the broker's own loop.
 func (s *simulation) readMetrics(b *broker, done func(core.Metrics)) {
 	process := b.process
 	b.node.Deliver(s.kernel.Now(), kernel.KindControl, false, 0, kernel.Call(func() {

@@ -7,14 +7,15 @@ import (
 	"time"
 )
 
-// At the end all clients go. What brokers still keep then must have a reason: the metadata, or a time for which they say that they keep it.
-// Nothing that is kept for nobody does harm at once, so no other judge sees it.
+// At the end of a run all clients disconnect. Whatever brokers still retain must be justified by
+// the metadata or by a configured retention time. A leak does no immediate harm, so no other
+// checker would find it.
 
-// leakTimeout is how long a broker may take to give up what nobody needs any more: longer than it waits for an answer of the controller. Files that
-// wait for their end longer than that, as settings may say, have a reason.
+// leakTimeout is how long a broker may take to release unneeded resources. It exceeds the timeout
+// of requests to the controller. Files whose deletion is delayed for longer by a config are exempt.
 const leakTimeout = 45 * time.Second
 
-// checkLeaks ends all clients, and judges what is kept.
+// checkLeaks kills all clients and checks that the brokers release their resources.
 func (s *simulation) checkLeaks() {
 	if s.shouldStop() || s.hasCorruption() {
 		return
@@ -37,7 +38,7 @@ func (s *simulation) checkLeaks() {
 	}
 }
 
-// findLeak says what a broker keeps for nobody, or nothing.
+// findLeak describes a resource that a broker retains needlessly, or returns "".
 func (s *simulation) findLeak() string {
 	for _, b := range s.brokers {
 		if b.process == nil || b.process.Directory() == nil {
@@ -62,7 +63,8 @@ func (s *simulation) findLeak() string {
 	return ""
 }
 
-// findOrphanDir returns a folder of a partition that the metadata do not give to this broker, or "". One that waits for its end has another name.
+// findOrphanDir returns a partition directory that the metadata does not assign to this broker, or
+// "". Directories that await deletion have the suffix -delete and are exempt.
 func (b *broker) findOrphanDir() string {
 	var needed []string
 	for _, t := range b.process.Image().Topics.All {

@@ -9,13 +9,14 @@ import (
 	"barnabas/sim/client"
 )
 
-// settleTimeout is how long after the last fault everything must have settled.
+// settleTimeout is how long the cluster may take to settle after the last fault.
 const settleTimeout = 30 * time.Second
 
-// readStallTimeout is how long a consumer may go without a record it could have before it counts as stuck.
+// readStallTimeout is how long readers may make no progress before they count as stuck.
 const readStallTimeout = 5 * time.Second
 
-// awaitSettled runs until everything has settled, or until that takes too long, which is a violation.
+// awaitSettled runs the simulation until unsettled returns "". Missing the deadline is a violation,
+// unless readers are still making progress.
 func (s *simulation) awaitSettled(deadline task.Instant, unsettled func() string) {
 	for !s.shouldStop() {
 		s.runUntil(s.kernel.Now().Add(100 * time.Millisecond))
@@ -35,8 +36,8 @@ func (s *simulation) awaitSettled(deadline task.Instant, unsettled func() string
 	}
 }
 
-// isMakingProgress says whether consumers moved in the last seconds, or replicas that copy a partition: one that asked for little at a time over
-// a slow network may take longer than the rest, as long as it does not stand still.
+// isMakingProgress reports whether consumers or followers have advanced in the last few seconds. A
+// reader with small fetches on a slow network may exceed the deadline as long as it does not stall.
 func (s *simulation) isMakingProgress() bool {
 	total := int64(0)
 	for _, c := range append(slices.Clone(s.clients), s.finalReader) {
@@ -58,13 +59,14 @@ func (s *simulation) isMakingProgress() bool {
 	return s.kernel.Now().Sub(s.readProgressAt) < readStallTimeout && s.kernel.Now() < task.Instant(0).Add(s.plan.Virtual+2*finalReadTimeout)
 }
 
-// pendingWork says what is not as it should be yet, or nothing.
+// pendingWork describes the first thing that has not settled yet, or returns "".
 func (s *simulation) pendingWork() string {
 	for _, b := range s.brokers {
 		if !b.up {
 			return fmt.Sprintf("broker %d is not up", b.id)
 		}
-		if s.zombieOf(b.id) != nil && s.plan.Keeps(int(b.id)) { // one that only votes may go on with its own folder
+		// a controller-only zombie may continue with its own directory
+		if s.zombieOf(b.id) != nil && s.plan.Keeps(int(b.id)) {
 			return fmt.Sprintf("a former process of broker %d has not ended", b.id)
 		}
 	}

@@ -13,62 +13,65 @@ import (
 	"barnabas/sim/plan"
 )
 
-// Nothing may stand still while enough replicas live, also before faults end. A broker that is stuck until the next fault has it start anew
-// passes every look at the end. So the world counts the time in which nothing hindered the brokers that clients need, and judges who has
-// waited through more of it than real brokers ever take.
+// Clients must make progress whenever enough replicas are healthy, even before faults end. A broker
+// that is stuck until the next fault restarts it would pass every end-of-run check. So the
+// simulator accumulates the time during which no fault disrupted the brokers of a partition, and
+// reports a client that waits through more of it than correct brokers ever need.
 
-// dialTimeout is how long after a split a dial that began within it waits for an answer.
+// dialTimeout is how long a dial that began during a network partition may hang after it heals.
 const dialTimeout = 10 * time.Second
 
-// maxRetransmitDelay is how long it takes at most until bytes that the network lost are sent again and have arrived, or late ones have.
+// maxRetransmitDelay bounds the time until lost or delayed bytes arrive.
 const maxRetransmitDelay = 4 * time.Second
 
-// progressTracker is what the world knows of who hinders whom, and who waits.
+// progressTracker tracks which brokers are disrupted by faults, and which clients are waiting.
 type progressTracker struct {
-	disruptedUntil   []task.Instant    // of each broker, until when, as far as is known
-	incarnations     []uint64          // of each broker, at the last look
-	partitionedUntil task.Instant      // until when splits hinder everybody
-	packetLoss       networkDisruption // bytes that the network lost
-	packetDelay      networkDisruption // … or had late
-	partitions       []partitionHealth // of the partitions that clients share; one where there is one broker
+	disruptedUntil   []task.Instant    // per broker, as far as is known
+	incarnations     []uint64          // per broker, at the last check
+	partitionedUntil task.Instant      // until when network partitions may affect any node
+	packetLoss       networkDisruption // lost bytes
+	packetDelay      networkDisruption // lost or delayed bytes
+	partitions       []partitionHealth // per partition of the shared topic; one entry with a single broker
 	checkedAt        task.Instant
 	producers        map[*client.Producer]waitState
 	consumers        map[*client.Consumer]waitState
 }
 
-// partitionHealth is how long nothing hindered the brokers that a partition needs.
+// partitionHealth accumulates the time during which no fault disrupted a partition's brokers.
 type partitionHealth struct {
 	leaderAndISR leaderAndISR
-	changedAt    task.Instant // when the leadership did
+	changedAt    task.Instant // when the leader or the ISR last changed
 	healthyTime  time.Duration
 }
 
-// leaderAndISR is who leads the partition that is judged, and who is in sync.
+// leaderAndISR is the leader, leader epoch and ISR of a partition.
 type leaderAndISR struct {
 	leader, epoch int32
 	isr           []int32
 }
 
-// networkDisruption is what the network did to messages, and until when the last of them may be on their way.
+// networkDisruption counts network faults of one kind, and tracks until when affected messages may
+// be in flight.
 type networkDisruption struct {
 	count uint64
 	until task.Instant
 }
 
-// update takes how often that has happened by now.
+// update takes the current total of such faults.
 func (s *networkDisruption) update(count uint64, now task.Instant) {
 	if count != s.count {
 		s.count, s.until = count, now.Add(maxRetransmitDelay)
 	}
 }
 
-// waitState is how somebody stood when the calm time was so much.
+// waitState is a waiting client's position, and the partition's healthy time when it got there.
 type waitState struct {
-	position    int64 // what tells one standstill from the next
+	position    int64 // changes whenever the client makes progress
 	healthyTime time.Duration
 }
 
-// recordFaultDisruption notes a fault that is about to happen. Clocks that go wrong may hinder nobody, and crashes are noticed when they happen.
+// recordFaultDisruption marks the target of an imminent fault as disrupted. Clock jumps and clones
+// must not disrupt a broker, and targeted crashes are detected when they happen.
 func (s *simulation) recordFaultDisruption(f *plan.Fault) {
 	if b := s.broker(f.Broker); b != nil && f.Kind != plan.Clock && f.Kind != plan.Aim && f.Kind != plan.Clone {
 		s.markDisrupted(b, s.kernel.Now().Add(f.For))
@@ -83,7 +86,7 @@ func (s *simulation) markDisrupted(b *broker, until task.Instant) {
 	progress.disruptedUntil[b.id-1] = max(progress.disruptedUntil[b.id-1], until)
 }
 
-// updateDisruptions notes what hinders whom now.
+// updateDisruptions records the disruptions that are in effect now.
 func (s *simulation) updateDisruptions() {
 	progress, now := &s.progress, s.kernel.Now()
 	isPartitioned := s.hasPartition()
@@ -119,17 +122,19 @@ func (s *simulation) updateDisruptions() {
 	}
 }
 
-// sharedPartition returns a partition of the topic that all clients of several brokers use, or nil where it is not made yet.
+// sharedPartition returns a partition of the topic that all clients of a multi-broker run use, or
+// nil if it does not exist yet.
 func (s *simulation) sharedPartition(index int32) *metadata.Partition {
 	return s.cluster.partitionByName(ledger.Partition{Topic: s.plan.Topics[0], Index: index})
 }
 
-// healthOf returns that of the brokers that the partition needs.
+// healthOf returns the health record of the partition.
 func (s *progressTracker) healthOf(p ledger.Partition) *partitionHealth {
 	return &s.partitions[min(int(p.Index), len(s.partitions)-1)]
 }
 
-// maxHalfOpenTime returns how long others may take their connections to a dead process for alive. Who is split from it is told nothing.
+// maxHalfOpenTime returns how long peers may keep half-open connections to a dead process. A peer
+// that is partitioned from the process receives no reset.
 func (s *simulation) maxHalfOpenTime(isPartitioned bool) time.Duration {
 	n := &s.plan.Network
 	switch {
@@ -141,7 +146,8 @@ func (s *simulation) maxHalfOpenTime(isPartitioned bool) time.Duration {
 	return n.HalfOpenMax
 }
 
-// partitionHealthySince returns since when nothing has hindered clients from writing to the partition and reading it, or Never if something does.
+// partitionHealthySince returns since when no fault has prevented producing to and consuming from
+// the partition, or Never if one does now.
 func (s *simulation) partitionHealthySince(index int) task.Instant {
 	progress, needed := &s.progress, []int32{1}
 	if len(s.brokers) > 1 {
@@ -161,9 +167,10 @@ func (s *simulation) partitionHealthySince(index int) task.Instant {
 	return since
 }
 
-// checkProgress counts the calm time since the last look, and reports who has waited through too much of it.
+// checkProgress adds the healthy time since the last check, and reports clients that have stalled
+// for too much of it.
 func (s *simulation) checkProgress() {
-	if s.healed || s.shouldStop() || s.hasCorruption() { // what is damaged is read again and again
+	if s.healed || s.shouldStop() || s.hasCorruption() { // consumers retry corrupt records indefinitely
 		return
 	}
 	s.updateDisruptions()
@@ -195,7 +202,8 @@ func (s *simulation) checkProgress() {
 	}
 }
 
-// checkRequestTimeout judges that a broker did not answer a request in time. The client closes the connection then, and tries again.
+// checkRequestTimeout reports a request that timed out although no fault disrupted the broker.
+// After a timeout, the client closes the connection and retries.
 func (s *simulation) checkRequestTimeout(address, request string, since task.Instant) {
 	if s.healed || s.hasCorruption() {
 		return
@@ -211,13 +219,14 @@ func (s *simulation) checkRequestTimeout(address, request string, since task.Ins
 	}
 }
 
-// votersDisruptedSince says whether something has hindered a broker that may be the controller: others ask it before they answer what concerns
-// the metadata.
+// votersDisruptedSince reports whether any voter was disrupted since the given time. Any voter may
+// be the controller, on which brokers depend for metadata requests.
 func (s *simulation) votersDisruptedSince(since task.Instant) bool {
 	return s.cluster != nil && slices.ContainsFunc(s.cluster.voters(), func(b *broker) bool { return s.progress.disruptedUntil[b.id-1] > since })
 }
 
-// mayBeDelayed says whether what the broker sent within the last so much time may have arrived much later.
+// mayBeDelayed reports whether a fault may have delayed the broker's messages within the given
+// period.
 func (s *simulation) mayBeDelayed(b *broker, within time.Duration) bool {
 	if s.healed {
 		return true
@@ -227,8 +236,9 @@ func (s *simulation) mayBeDelayed(b *broker, within time.Duration) bool {
 	return progress.disruptedUntil[b.id-1] > since || progress.partitionedUntil > since || progress.packetDelay.until > since
 }
 
-// replicationProgress returns how far followers have brought the high watermark. Where the network is bad they may be as far behind as it is slower than
-// producers, and a record that waits for them does not stand still as long as they move.
+// replicationProgress returns the high watermark if the network is unreliable, and otherwise 0. On
+// such a network followers can fall arbitrarily far behind, and a record that waits for them is not
+// stalled as long as they advance.
 func (s *simulation) replicationProgress(part ledger.Partition) int64 {
 	if len(s.brokers) == 1 || planinfo.IsReliable(&s.plan.Network) {
 		return 0
@@ -241,7 +251,8 @@ func (s *simulation) replicationProgress(part ledger.Partition) int64 {
 	return 0
 }
 
-// checkStalled notes how who stands, and reports it if it has stood so for too long.
+// checkStalled records a client's position, and reports the client if the position has not changed
+// for too much healthy time.
 func checkStalled[T comparable](s *simulation, all map[T]waitState, who T, part ledger.Partition, at int64, what func() string) {
 	calm := s.progress.healthOf(part).healthyTime
 	before, known := all[who]

@@ -11,7 +11,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// diskImage is the broker's log directory: what a process reads, or what is sure to survive.
+// diskImage returns the broker's log directory as a process would read it or, if durable is set, as
+// it is guaranteed to survive a power loss.
 func (b *broker) diskImage(durable bool) ledger.Image {
 	files, read := b.disk.Files, b.disk.BytesIn
 	if durable {
@@ -32,14 +33,15 @@ func (b *broker) diskImage(durable bool) ledger.Image {
 	}
 }
 
-// imageBuffer is what files of an image are read into, again and again: an image is read before the next one is made.
+// imageBuffer is reused memory for the files of a disk image. An image is read completely before
+// the next one is created.
 type imageBuffer struct {
 	bytes []byte
 	used  int
 }
 
 func (m *imageBuffer) alloc(size int) []byte {
-	if m.used+size > len(m.bytes) { // what was taken before stays with who has it
+	if m.used+size > len(m.bytes) { // earlier allocations keep the old buffer
 		m.bytes, m.used = make([]byte, max(2*len(m.bytes), size, 1<<20)), 0
 	}
 	p := m.bytes[m.used : m.used+size : m.used+size]
@@ -47,7 +49,7 @@ func (m *imageBuffer) alloc(size int) []byte {
 	return p
 }
 
-// readDisk reads what a process of the machine would find, with the ledger's own parser.
+// readDisk parses what a new process would find on the disk, using the ledger's independent parser.
 func (b *broker) readDisk() ledger.DiskContents {
 	held, err := b.liveReader.Read(b.diskImage(false))
 	b.checkLogStructure(err)
@@ -60,8 +62,9 @@ func (b *broker) checkLogStructure(err error) {
 	}
 }
 
-// checkDisk compares what the disk holds with what was acknowledged, at a moment when no process runs or all is at rest.
-// What counts is what a power loss leaves, whether or not there is one, unless the setting promises less.
+// checkDisk checks that the disk has all acknowledged records. No process may be running, or the
+// broker must be idle. With durability=fsync and truthful syncs, only data that would survive a
+// power loss counts.
 func (b *broker) checkDisk() {
 	s := b.sim
 	if b.lostAckedData || b.diskFaults.corrupted || b.diskFaults.lostSyncedData {
@@ -80,8 +83,8 @@ func (b *broker) checkDisk() {
 	s.ledger.CheckDisk(fmt.Sprintf("broker %d's disk", b.id), held)
 }
 
-// onDiskProgress judges that no commit of the journal calls an earlier one durable before that is synced. A power loss at the right moment would show
-// that too, but seldom comes then.
+// onDiskProgress checks that no journal commit declares an earlier commit durable before that one
+// is synced. A power loss would reveal this too, but rarely hits the right moment.
 func (b *broker) onDiskProgress(p simdisk.Progress) {
 	b.trackJournalLatency(p)
 	switch isWrite := p.Kind == simdisk.OpWriteAt || p.Kind == simdisk.OpWriteSync; {
@@ -98,10 +101,11 @@ func (b *broker) onDiskProgress(p simdisk.Progress) {
 	}
 }
 
-// checkRecovery compares what the process recovered with what it had promised, and with what its disk holds.
+// checkRecovery compares the recovered logs with their earlier durable ends and with the disk
+// contents.
 func (b *broker) checkRecovery() {
 	if b.diskFaults.corrupted {
-		return // what is served is judged, record by record
+		return // the records that it serves are still checked individually
 	}
 	if b.diskAtStart.CleanShutdown && !b.process.Directory().Recovered.Clean {
 		b.sim.reportInternalViolation("CleanStop", fmt.Sprintf("broker %d's journal ends with a clean stop, and its start did not find that", b.id))
@@ -110,7 +114,8 @@ func (b *broker) checkRecovery() {
 	for number, log := range b.process.Directory().Logs().All {
 		key := logKey{log.TopicID, log.Partition}
 		found[key] = true
-		// The stable end is what was recovered: requests that waited may have been appended in this very step.
+		// The durable end is what was recovered. The log end may include appends from this very
+		// step.
 		recovered := log.DurableEnd()
 		b.observed.trackLog(log)
 		if b.lostAckedData {
@@ -126,19 +131,22 @@ func (b *broker) checkRecovery() {
 			b.sim.reportInternalViolation("LogStructure", fmt.Sprintf(
 				"broker %d recovered %s from %d on; on its disk it starts at %d", b.id, log.Name, log.Start(), onDisk.Start))
 		}
-		// What a lying disk took is mended from the next commit, which the ledger's reader does not do.
+		// Recovery repairs data lost to a false sync from the next commit, which the ledger's
+		// parser does not do.
 		if isData := log.Name != "__cluster_metadata-0"; ok && isData && !b.diskFaults.lostSyncedData && onDisk.End != int64(recovered) {
 			b.sim.reportInternalViolation("LogStructure", fmt.Sprintf(
 				"broker %d recovered %s up to %d; its disk holds whole commits up to %d", b.id, log.Name, recovered, onDisk.End))
 		}
 	}
-	if deletes := b.sim.scenario != nil && b.sim.scenario.deletesTopics; !b.lostAckedData && !deletes { // the ledger is not told what a scenario deletes
+	// the ledger does not learn of a scenario's deletions
+	if deletes := b.sim.scenario != nil && b.sim.scenario.deletesTopics; !b.lostAckedData && !deletes {
 		b.checkMissingLogs(found)
 	}
 }
 
-// hasMetadataSnapshot says whether the disk has a snapshot of the metadata up to there. A process may have died before its journal said that the log
-// goes on from there, and the next one has it do so when it has read the snapshot.
+// hasMetadataSnapshot reports whether the disk has a metadata snapshot that ends at the offset. A
+// process may die before it journals that the log continues there. The next process then resets the
+// log after loading the snapshot.
 func (b *broker) hasMetadataSnapshot(end record.Offset) bool {
 	return slices.ContainsFunc(b.disk.Files(), func(path string) bool {
 		name, isIn := strings.CutPrefix(path, dataDir+"/__cluster_metadata-0/")
@@ -146,7 +154,8 @@ func (b *broker) hasMetadataSnapshot(end record.Offset) bool {
 	})
 }
 
-// checkFirstSegment sees to it that what lies wholly below a log's start is no part of it any more: its files may be gone.
+// checkFirstSegment checks that the log has no segment entirely below its start offset. The files
+// of such a segment may already be deleted.
 func (b *broker) checkFirstSegment(log *storage.Log) {
 	if base, end, bytes, ok := log.FirstSegment(); ok && (end < log.Start() || end == log.Start() && bytes > 0) {
 		b.sim.reportInternalViolation("LogStructure", fmt.Sprintf(
@@ -154,8 +163,8 @@ func (b *broker) checkFirstSegment(log *storage.Log) {
 	}
 }
 
-// checkRecordsDeleted judges a broker's word that records are gone for good: no replica in sync may show them again after a crash, whoever leads
-// then.
+// checkRecordsDeleted checks a successful DeleteRecords response: the new log start must be durable
+// on every in-sync replica, so that the records cannot reappear after a crash or failover.
 func (s *simulation) checkRecordsDeleted(p ledger.Partition, before int64) {
 	for _, b := range s.brokers {
 		if !b.up || b.lostAckedData || b.diskFaults.corrupted || b.diskFaults.lostSyncedData {
@@ -169,12 +178,12 @@ func (s *simulation) checkRecordsDeleted(p ledger.Partition, before int64) {
 	}
 }
 
-// checkMissingLogs reports logs that promised something and are gone as a whole.
+// checkMissingLogs reports logs that had durable records and are missing entirely after recovery.
 func (b *broker) checkMissingLogs(found map[logKey]bool) {
 	var missing []string
 	for key, promised := range b.observed.durableEnds {
 		if b.sim.cluster != nil && key != metadataKey && !b.sim.cluster.isInSync(b.id, key) {
-			continue // the partition may have been moved away
+			continue // the partition may have been reassigned
 		}
 		if promised > 0 && !found[key] && !b.sim.ledger.IsTopicDeleted(key.topic) {
 			missing = append(missing, fmt.Sprintf("topic %x partition %d up to %d", key.topic, key.partition, promised))

@@ -9,20 +9,22 @@ import (
 	"barnabas/core/task"
 )
 
-// logKey names a partition by the topic's id.
+// logKey identifies a partition by topic ID and index.
 type logKey struct {
 	topic     [16]byte
 	partition int32
 }
 
-// commitPoint is how far a partition was ever committed, and the epoch that wrote the last offset of that.
+// commitPoint is the highest offset ever committed in a partition, with the epoch of its last
+// record.
 type commitPoint struct {
 	end              record.Offset
-	writtenInEpoch   record.LeaderEpoch // or −1, where a log did not know it any more
-	committedInEpoch record.LeaderEpoch // of the leader who committed it, which may be a later one; only with several brokers
+	writtenInEpoch   record.LeaderEpoch // -1 if the log no longer had that epoch
+	committedInEpoch record.LeaderEpoch // may be later than writtenInEpoch; only set in multi-broker runs
 }
 
-// commitPointAt returns what a leader's log says of what is committed up to the end. All of that may be deleted already.
+// commitPointAt returns the commit point at the offset in a leader's log. The records before it may
+// already be deleted.
 func commitPointAt(log *storage.Log, end record.Offset) commitPoint {
 	if log.Start() >= end {
 		return commitPoint{end: end, writtenInEpoch: log.Epochs().Before()}
@@ -30,33 +32,35 @@ func commitPointAt(log *storage.Log, end record.Offset) commitPoint {
 	return commitPoint{end: end, writtenInEpoch: log.Epochs().At(end - 1)}
 }
 
-// matches says whether the log, which is long enough, has that history and not another one: a disk that was set back may have a
-// tail that was cut since. The same epoch at the same offset is the same history before it.
+// matches reports whether the log has the committed history. The log must reach c.end. A disk that
+// was rolled back may have a tail that has since been truncated elsewhere. Equal epochs at the same
+// offset imply equal history before it.
 func (c commitPoint) matches(log *storage.Log) bool {
 	return c.writtenInEpoch < 0 || log.Start() >= c.end || log.Epochs().At(c.end-1) == c.writtenInEpoch
 }
 
-// observedState remembers what a broker has shown, to see that it never takes it back.
+// observedState is what has been observed of a broker, to check that it never regresses.
 type observedState struct {
-	ledEpochs   map[logKey]ledEpoch          // the newest epoch each partition was led in, and by which process
-	durableEnds map[logKey]record.Offset     // outlives processes
-	logNumbers  map[logKey]storage.LogNumber // that promised it: a partition that was moved away and back has another one
-	replicas    []replicaState               // of the present process
+	ledEpochs   map[logKey]ledEpoch      // the latest epoch in which it led each partition
+	durableEnds map[logKey]record.Offset // kept across restarts
+	// the logs of durableEnds; a partition reassigned away and back has a new log
+	logNumbers map[logKey]storage.LogNumber
+	replicas   []replicaState // of the current process
 
-	recoveryChecked     bool          // its recovery was judged; only with several brokers
-	metadataEnd         record.Offset // of the metadata log, as it was last seen
-	controllerEpoch     int32         // the epoch of the metadata in which it led last
-	committedAtElection record.Offset // what it took for committed when that began
-	metadataCurrentAt   task.Instant  // when it last knew all metadata that were committed
+	recoveryChecked     bool          // only used in multi-broker runs
+	metadataEnd         record.Offset // last observed end of the metadata log
+	controllerEpoch     int32         // the latest epoch in which it led the metadata quorum
+	committedAtElection record.Offset // its commit offset at the start of that epoch
+	metadataCurrentAt   task.Instant  // when it last had all committed metadata
 }
 
-// ledEpoch is an epoch in which a process led.
+// ledEpoch is a leader epoch and the broker process that led in it.
 type ledEpoch struct {
 	epoch       record.LeaderEpoch
 	incarnation uint64
 }
 
-// replicaState is what was last seen of one replica.
+// replicaState is the last observed state of one replica.
 type replicaState struct {
 	log           *storage.Log
 	epoch         record.LeaderEpoch
@@ -64,8 +68,8 @@ type replicaState struct {
 	end           record.Offset
 	durableEnd    record.Offset
 	isr           []int32
-	resetPending  bool // the log was emptied, and that was not stable
-	// lastStableOffset is the last stable offset that a leader told of, or -1.
+	resetPending  bool // the log was reset, and the reset is not durable yet
+	// lastStableOffset is the LSO of a leader, or -1.
 	lastStableOffset record.Offset
 }
 
@@ -74,7 +78,7 @@ func (s *observedState) resetForNewProcess() {
 	s.controllerEpoch = 0
 }
 
-// trackLog notes whose promises count.
+// trackLog resets the recorded durable end if the partition now has a different log.
 func (s *observedState) trackLog(log *storage.Log) {
 	key := logKey{log.TopicID, log.Partition}
 	if number, known := s.logNumbers[key]; known && number != log.Number {
@@ -83,7 +87,8 @@ func (s *observedState) trackLog(log *storage.Log) {
 	s.logNumbers[key] = log.Number
 }
 
-// checkAfterStep judges the broker after a step: what may only grow has grown, and what is promised is backed.
+// checkAfterStep checks the broker after each step: offsets and epochs are monotonic, and committed
+// data is durable.
 func (b *broker) checkAfterStep() {
 	if b.process == nil || b.process.Replicas() == nil {
 		return
@@ -111,7 +116,7 @@ func (b *broker) checkAfterStep() {
 	}
 }
 
-// checkReplica judges one replica after a step of its broker. These checks run after every step, so they are cheap.
+// checkReplica checks one replica. It runs after every step of its broker, so it must be cheap.
 func (b *broker) checkReplica(prev *replicaState, p *replica.Partition) {
 	log := p.Log
 	_, epoch := p.Leader()
@@ -130,7 +135,8 @@ func (b *broker) checkReplica(prev *replicaState, p *replica.Partition) {
 		s.reportInternalViolation("EndsInOrder", fmt.Sprintf("broker %d, %s: start %d, stable end %d, end %d", b.id, log.Name, log.Start(), log.DurableEnd(), log.End()))
 	case high > log.DurableEnd():
 		s.reportInternalViolation("HighWatermarkStable", fmt.Sprintf("broker %d counts %s as committed up to offset %d, and has nothing on its disk from offset %d on", b.id, log.Name, high-1, log.DurableEnd()))
-	case high < prev.highWatermark && epoch == prev.epoch && !(s.cluster != nil && !p.IsLeader() && log.End() == log.Start()): // but for a damaged one that is copied anew
+	// except when a corrupt replica is re-replicated
+	case high < prev.highWatermark && epoch == prev.epoch && !(s.cluster != nil && !p.IsLeader() && log.End() == log.Start()):
 		s.reportInternalViolation("HighWatermarkMonotone", fmt.Sprintf("broker %d counted %s as committed up to offset %d, and in the same epoch, %d, no longer counts offset %d", b.id, log.Name, prev.highWatermark-1, epoch, high))
 	case log.End() < prev.end && p.IsLeader():
 		s.reportInternalViolation("LeaderAppendOnly", fmt.Sprintf("broker %d leads %s, had offset %d, and takes back all from offset %d on", b.id, log.Name, prev.end-1, log.End()))
@@ -139,7 +145,8 @@ func (b *broker) checkReplica(prev *replicaState, p *replica.Partition) {
 	case !p.IsLeader():
 	case s.cluster != nil:
 		s.cluster.checkLeader(b, p, epoch != prev.epoch)
-		if high > prev.highWatermark && isSameSlice(prev.isr, p.ISR()) { // else it may have been another one when that happened
+		// otherwise the ISR may have been different when it advanced
+		if high > prev.highWatermark && isSameSlice(prev.isr, p.ISR()) {
 			b.checkMinISR(p, high)
 		}
 	default:
@@ -152,8 +159,9 @@ func (b *broker) checkReplica(prev *replicaState, p *replica.Partition) {
 		s.recordCommitLatency(key, p, prev)
 	}
 	if p.IsLeader() {
-		// A process leads only in epochs that began after its registration, so never in one that an earlier process led in
-		// (rule S6). A disk that lost what it had confirmed may have lost the registration.
+		// A process leads only in epochs that began after its registration, so never in an epoch in
+		// which an earlier process led (rule S6). A disk that lost synced data may have lost the
+		// registration.
 		isIntact := !b.diskFaults.corrupted && !b.diskFaults.lostSyncedData
 		if led, ok := b.observed.ledEpochs[key]; ok && led.incarnation != b.starts && led.epoch >= epoch && isIntact {
 			s.reportInternalViolation("LedInOldEpoch", fmt.Sprintf("broker %d leads %s in epoch %d, as it did before it was restarted", b.id, log.Name, epoch))
@@ -161,7 +169,7 @@ func (b *broker) checkReplica(prev *replicaState, p *replica.Partition) {
 		b.observed.ledEpochs[key] = ledEpoch{epoch, b.starts}
 	}
 	if log.End() < prev.end {
-		// A follower may cut what was never committed; what was is committed for good.
+		// A follower may truncate uncommitted records, but never committed ones.
 		b.observed.durableEnds[key] = min(b.observed.durableEnds[key], log.End())
 		if b.isInSync(key) {
 			b.observed.durableEnds[key] = max(b.observed.durableEnds[key], s.committed[key].end)
@@ -173,17 +181,19 @@ func (b *broker) checkReplica(prev *replicaState, p *replica.Partition) {
 	*prev = replicaState{log, epoch, high, log.End(), log.DurableEnd(), p.ISR(), isResetPending(log), b.checkLastStableOffset(prev, p, epoch)}
 }
 
-// isResetPending says whether the log was emptied, to start where its leader's does, and that is not stable yet: until then a
-// follower tells nobody (rule S2), and its next process may find the old log.
+// isResetPending reports whether the log was reset to its leader's log start and the reset is not
+// durable yet. Until it is, the follower does not report the new offset (rule S2), and its next
+// process may recover the old log.
 func isResetPending(log *storage.Log) bool {
 	return log.DurableStart() < log.Start() && log.DurableEnd() == log.Start()
 }
 
-// isSameSlice says whether two ISRs are the same one, and not only alike.
+// isSameSlice reports whether two ISRs are the same slice, not merely equal.
 func isSameSlice(a, b []int32) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
 
-// checkMinISR sees to it that nothing is committed while fewer replicas are in sync than the setting asks for, or than there are without
-// those that a move adds (rule S3).
+// checkMinISR checks that the high watermark does not advance while the ISR is smaller than
+// min.insync.replicas. The minimum is capped at the replica count, excluding replicas that a
+// reassignment adds (rule S3).
 func (b *broker) checkMinISR(p *replica.Partition, high record.Offset) {
 	known := b.process.Image().Partition(p.Log.TopicID, p.Log.Partition)
 	if known == nil {
@@ -191,7 +201,7 @@ func (b *broker) checkMinISR(p *replica.Partition, high record.Offset) {
 	}
 	image := b.process.Image()
 	configs := b.config.OfTopic(func(name string) (string, bool) {
-		if value, ok := image.Setting(p.Topic, name); ok { // internal topics have their own
+		if value, ok := image.Setting(p.Topic, name); ok { // internal topics override it
 			return value, true
 		}
 		return image.BrokerSetting("", name) // the dynamic cluster default overrides the static config
@@ -202,7 +212,7 @@ func (b *broker) checkMinISR(p *replica.Partition, high record.Offset) {
 	}
 }
 
-// checkLastStableOffset judges that a leader takes back no last stable offset within its epoch.
+// checkLastStableOffset checks that a leader's LSO never decreases within an epoch, and returns it.
 func (b *broker) checkLastStableOffset(prev *replicaState, p *replica.Partition, epoch record.LeaderEpoch) record.Offset {
 	if b.sim.transactions == nil || !p.IsLeader() {
 		return -1

@@ -17,48 +17,49 @@ import (
 	"barnabas/sim/plan"
 )
 
-// Several brokers elect their controller, as real nodes do. Nobody outside writes metadata: what is committed is learned from the brokers, and
-// each of them must say the same (check_cluster.go).
+// In a multi-broker run the brokers elect their controller, as in production. The simulator never
+// writes metadata. It learns the committed metadata from the brokers, which must all agree on it
+// (check_cluster.go).
 
-// cluster is what is known of several brokers.
+// cluster is the simulator's view of a cluster with several brokers.
 type cluster struct {
 	sim                 *simulation
-	image               metadata.Image                // what is committed
-	batchHashes         map[record.Offset]uint64      // the hash of each committed batch, by its base offset
-	voterSet            []raft.Voter                  // who votes, as it is committed; with their data folders from kraft.version=1 on
-	growth              growth                        // of a cluster that began as a single broker
-	voterChangeDeadline task.Instant                  // until when a change of voters may begin that an operator has asked for
-	inOutage            bool                          // nobody changes who votes: a broker is out
-	controllers         map[int32]processID           // who led the metadata in each epoch
-	leaders             map[partitionEpoch]leaderTerm // who led each partition in each of its epochs
-	crashNextLeader     *plan.Fault                   // whose successor is to crash as well
-	adminClient         *client.Client                // the administrator who moves leaders, or nil
-	adminNode           *kernel.Node                  // of the mover
-	keptDown            *broker                       // that is not to come back before all is healed, or nil
-	fullDiskBroker      *broker                       // whose disk was the one that stayed full, or nil
-	rewound             *rewoundBroker                // or nil
-	clone               *clone                        // or nil
-	// underMinISRUntil is until when each partition had fewer replicas in sync than min.insync.replicas asks for: Never if it still has.
+	image               metadata.Image                // the committed metadata
+	batchHashes         map[record.Offset]uint64      // of each committed metadata batch, by base offset
+	voterSet            []raft.Voter                  // the committed voters; with directory IDs from kraft.version=1
+	growth              growth                        // for a cluster that began as a single broker
+	voterChangeDeadline task.Instant                  // until when a requested voter change may still begin
+	inOutage            bool                          // an outage is in effect, so voters must not change
+	controllers         map[int32]processID           // the quorum leader of each epoch
+	leaders             map[partitionEpoch]leaderTerm // the leader of each partition in each epoch
+	crashNextLeader     *plan.Fault                   // crashes the next broker that becomes a partition leader
+	adminClient         *client.Client                // started on first use; see admin
+	adminNode           *kernel.Node                  // the node of adminClient
+	keptDown            *broker                       // not restarted until all faults are healed; may be nil
+	fullDiskBroker      *broker                       // the target of outageDiskFull, or nil
+	rewound             *rewoundBroker                // may be nil
+	clone               *clone                        // may be nil
+	// underMinISRUntil is when each partition was last under min ISR, or Never if it still is.
 	underMinISRUntil map[logKey]task.Instant
-	// unconfirmedUntil is until when each partition waited for a second replica to confirm an
-	// unverified one (rule S10): Never if it still waits.
+	// unconfirmedUntil is when each partition last waited for a second replica to confirm an
+	// unverified one (rule S10), or Never if it still does.
 	unconfirmedUntil map[logKey]task.Instant
-	// leaderlessUntil is until when each partition had no leader: Never if it still has none.
+	// leaderlessUntil is when each partition last had no leader, or Never if it still has none.
 	leaderlessUntil map[logKey]task.Instant
-	assignments     map[logKey]assignment // who led each partition, and was in sync, when its metadata last changed
-	// lastLeaderChange is when a partition last got another leader.
+	assignments     map[logKey]assignment // as of each partition's last metadata change
+	// lastLeaderChange is when the leader of any partition last changed.
 	lastLeaderChange task.Instant
-	// fencedUntil is until when each broker was out of service: Never if it still is.
+	// fencedUntil is when each broker was last fenced or unregistered, or Never if it still is.
 	fencedUntil map[int32]task.Instant
 }
 
-// processID is a process of a broker.
+// processID identifies one process of a broker.
 type processID struct {
 	broker      int32
 	incarnation uint64
 }
 
-// leaderTerm is who leads in an epoch, and since when he knows it.
+// leaderTerm is the leader of an epoch, and when it learned of its leadership.
 type leaderTerm struct {
 	processID
 	since task.Instant
@@ -79,8 +80,9 @@ func newCluster(s *simulation) *cluster {
 	}
 }
 
-// onMetadataCommitted is given a batch that a broker takes for committed. Whoever says so first is believed if a majority of the voters has the
-// batch durably; all others must say the same.
+// onMetadataCommitted receives each metadata batch that a broker considers committed. The first
+// report of a batch is accepted if a majority of the voters has it durably. All later reports must
+// match it.
 func (c *cluster) onMetadataCommitted(b *broker, batch []byte) {
 	h, err := record.ParseHeader(batch)
 	if err != nil {
@@ -114,12 +116,12 @@ func (c *cluster) onMetadataCommitted(b *broker, batch []byte) {
 	c.trackFencing()
 }
 
-// partition returns the partition as it is committed, or nil.
+// partition returns the committed metadata of a partition, or nil.
 func (c *cluster) partition(key logKey) *metadata.Partition {
 	return c.image.Partition(protocol.UUID(key.topic), key.partition)
 }
 
-// partitionByName returns the partition that clients know by this name, or nil.
+// partitionByName returns the committed metadata of a partition by topic name, or nil.
 func (c *cluster) partitionByName(p ledger.Partition) *metadata.Partition {
 	if t := c.image.Topics.At(p.Topic); t != nil {
 		return t.Partitions.At(p.Index)
@@ -127,18 +129,19 @@ func (c *cluster) partitionByName(p ledger.Partition) *metadata.Partition {
 	return nil
 }
 
-// isInSync says whether the broker must hold all that was acknowledged of that partition: the only one always must.
+// isInSync reports whether the broker must have all acknowledged records of the partition. A single
+// broker always must.
 func (b *broker) isInSync(key logKey) bool {
 	return b.sim.cluster == nil || b.sim.cluster.isInSync(b.id, key)
 }
 
-// isInSync says whether the broker is one of the committed in-sync replicas.
+// isInSync reports whether the broker is in the committed ISR.
 func (c *cluster) isInSync(id int32, key logKey) bool {
 	p := c.partition(key)
 	return p != nil && p.IsInISR(id)
 }
 
-// pendingWork says what is not as it should be in a cluster without faults, or nothing.
+// pendingWork describes how the cluster differs from a fully healthy one, or returns "".
 func (c *cluster) pendingWork() string {
 	if c.growth.pending != "" {
 		return "the cluster is to grow, and " + c.growth.pending
@@ -161,7 +164,7 @@ func (c *cluster) pendingWork() string {
 	return ""
 }
 
-// totalDurableEnd returns how far all replicas have come, of all partitions together.
+// totalDurableEnd returns the sum of the durable ends of all replicas, as a measure of progress.
 func (c *cluster) totalDurableEnd() (total int64) {
 	for _, b := range c.sim.brokers {
 		if b.process == nil || b.process.Replicas() == nil {
@@ -174,7 +177,7 @@ func (c *cluster) totalDurableEnd() (total int64) {
 	return total
 }
 
-// activeController returns the broker that decides for the others where they elect it, or nil.
+// activeController returns the active controller of a multi-broker run, or nil.
 func (s *simulation) activeController() *broker {
 	if s.cluster == nil {
 		return nil
@@ -187,7 +190,8 @@ func (s *simulation) activeController() *broker {
 	return nil
 }
 
-// leaderReplica returns the partition at its leader, once he knows that he is.
+// leaderReplica returns the partition's replica on its leader, or nil if that broker does not know
+// yet that it leads.
 func (s *simulation) leaderReplica(p *metadata.Partition) *replica.Partition {
 	b := s.broker(p.Leader)
 	if b == nil || !b.up {

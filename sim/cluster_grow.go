@@ -14,26 +14,27 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// A cluster may begin as a single broker, as most do. Then an operator starts that one anew with the settings of a cluster, starts the others, has
-// them vote one after the other, and gives all partitions more replicas.
+// A cluster may begin as a single broker, as most real ones do. An operator then restarts it with a
+// cluster config, starts the other brokers, adds them as voters one at a time, and raises the
+// replication factor of all partitions.
 
-// growth is how far that is.
+// growth tracks the progress of growing a single broker into a cluster.
 type growth struct {
-	clusterConfig *config.Settings // that the first broker gets as one of several; nil: it has them
+	clusterConfig *config.Settings // for the first broker; nil once it has been assigned
 	fault         *plan.Fault
-	pending       string // what is not done yet, or nothing
+	pending       string // describes the remaining work, or ""
 }
 
-// growthPollInterval is how often the operator looks what is to be done next.
+// growthPollInterval is how often the operator tries the next step.
 const growthPollInterval = 300 * time.Millisecond
 
-// grownReplicationFactor is how many replicas all partitions get, where there are so many brokers.
+// grownReplicationFactor is the target replication factor, if there are enough brokers.
 const grownReplicationFactor = 3
 
-// defaultReplicationFactorConfig is the setting that a broker which begins alone does not have.
+// defaultReplicationFactorConfig is the config that a standalone first broker starts without.
 const defaultReplicationFactorConfig = "default.replication.factor"
 
-// staticConfig returns the value of a setting that every broker was started with, or nothing.
+// staticConfig returns the value of a config that every broker was started with, or "".
 func (s *simulation) staticConfig(name string) string {
 	if name == defaultReplicationFactorConfig && s.plan.Has(plan.Grow, 0) {
 		return ""
@@ -41,17 +42,17 @@ func (s *simulation) staticConfig(name string) string {
 	return s.plan.Value(name)
 }
 
-// startStandalone has the first broker begin without the others.
+// startStandalone configures the first broker to start without the others.
 func (c *cluster) startStandalone() {
 	first := c.sim.brokers[0]
 	configs, err := standaloneConfig(c.sim.plan)
 	if err != nil {
-		panic(err) // those of the cluster were good, and these are some of them
+		panic(err) // these are a subset of the cluster's valid configs
 	}
 	c.growth.clusterConfig, first.config = first.config, configs
 }
 
-// standaloneConfig are those of a broker that knows of no others.
+// standaloneConfig returns the config of a broker that is not part of a cluster.
 func standaloneConfig(p *plan.Plan) (*config.Settings, error) {
 	pairs := slices.DeleteFunc(planinfo.ConfigPairs(p), func(pair config.Pair) bool { return pair.Name == defaultReplicationFactorConfig })
 	set := func(name, value string) config.Pair {
@@ -66,10 +67,10 @@ func standaloneConfig(p *plan.Plan) (*config.Settings, error) {
 	return s, err
 }
 
-// startsAtBoot says whether the broker is there from the beginning.
+// startsAtBoot reports whether the broker starts at the beginning of the run.
 func (c *cluster) startsAtBoot(b *broker) bool { return c.growth.clusterConfig == nil || b.id == 1 }
 
-// beginGrowth has the operator begin.
+// beginGrowth starts the other brokers and begins to grow the cluster.
 func (c *cluster) beginGrowth(f *plan.Fault) {
 	s := c.sim
 	if c.growth.clusterConfig == nil {
@@ -83,7 +84,7 @@ func (c *cluster) beginGrowth(f *plan.Fault) {
 	c.pollGrowth()
 }
 
-// forceGrowth has a cluster grow that did not before its faults ended.
+// forceGrowth begins the growth if it did not begin before the faults ended.
 func (c *cluster) forceGrowth() {
 	for i := range c.sim.plan.Faults {
 		if f := &c.sim.plan.Faults[i]; f.Kind == plan.Grow {
@@ -101,7 +102,7 @@ func (c *cluster) pollGrowth() {
 	s.kernel.At(s.kernel.Now().Add(growthPollInterval), c.pollGrowth)
 }
 
-// growthStep does what is next, and returns what is not done yet.
+// growthStep performs the next step. It describes the remaining work, or returns "".
 func (c *cluster) growthStep() string {
 	s, f := c.sim, c.growth.fault
 	if first := s.brokers[0]; first.runningConfig != first.config {
@@ -120,7 +121,7 @@ func (c *cluster) growthStep() string {
 	return vote()
 }
 
-// addNextVoter has the next broker vote that is meant to.
+// addNextVoter adds the next broker that the plan designates as a voter.
 func (c *cluster) addNextVoter() string {
 	for _, b := range c.sim.brokers {
 		if c.sim.plan.Votes(int(b.id)) && !c.isVoter(b) {
@@ -131,7 +132,7 @@ func (c *cluster) addNextVoter() string {
 	return ""
 }
 
-// raiseReplicationFactor gives partitions the replicas that they lack.
+// raiseReplicationFactor reassigns the partitions that have too few replicas.
 func (c *cluster) raiseReplicationFactor() (pending string) {
 	var dataBrokers []int32
 	for _, b := range c.sim.brokers {
@@ -153,7 +154,7 @@ func (c *cluster) raiseReplicationFactor() (pending string) {
 	return pending
 }
 
-// extendReplicas returns those of a partition, and others behind them.
+// extendReplicas returns the partition's replicas, followed by additional brokers.
 func extendReplicas(p *metadata.Partition, dataBrokers []int32) []int32 {
 	all := slices.Clone(p.Replicas)
 	for i := range dataBrokers {

@@ -9,8 +9,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// Users come to a cluster while it is a single broker, and its brokers may log in to each other at the listener for users. So the first broker has
-// that listener from the beginning.
+// Users connect while the cluster is still a single broker, and the SASL listener may later be the
+// inter-broker listener. The first broker therefore has that listener from the start.
 func TestABrokerThatBeginsAloneHasAListenerForUsers(t *testing.T) {
 	p := &plan.Plan{Settings: []plan.Setting{
 		{Name: planinfo.AdminPasswordConfig, Value: "a password"},
@@ -29,7 +29,8 @@ func TestABrokerThatBeginsAloneHasAListenerForUsers(t *testing.T) {
 	}
 }
 
-// A client that asks for the settings of brokers expects of a broker that begins alone only what it was started with.
+// A client that describes broker configs must expect only those that a standalone broker started
+// with.
 func TestNobodyExpectsSettingsThatABrokerBeginsWithout(t *testing.T) {
 	p := &plan.Plan{Settings: []plan.Setting{{Name: defaultReplicationFactorConfig, Value: "3"}, {Name: "num.partitions", Value: "2"}}}
 	s := &simulation{plan: p}

@@ -8,10 +8,12 @@ import (
 	"barnabas/core/record"
 )
 
-// Who votes stands in the metadata log, and changes. A voter counts with the data folder that the log names. One that has a new disk only follows,
-// until the others have removed the lost folder and added the new one. Until then they can do without fewer of them.
+// The voter set is stored in the metadata log and can change. A voter is identified by its node ID
+// and directory ID. A voter with a new disk is only an observer until the quorum has removed the
+// old directory ID and added the new one. Meanwhile the quorum tolerates fewer failures.
 
-// voters returns the brokers that elect the controller: those that the log names, or before it begins those of the plan.
+// voters returns the brokers in the committed voter set, or the plan's voters before one is
+// committed.
 func (c *cluster) voters() (all []*broker) {
 	for _, b := range c.sim.brokers {
 		if c.isVoter(b) {
@@ -21,7 +23,7 @@ func (c *cluster) voters() (all []*broker) {
 	return all
 }
 
-// isVoter says whether the broker is one of them, with whatever disk.
+// isVoter reports whether the broker's node ID is in the voter set, regardless of its directory ID.
 func (c *cluster) isVoter(b *broker) bool {
 	if len(c.voterSet) == 0 {
 		return c.sim.plan.Votes(int(b.id))
@@ -29,12 +31,12 @@ func (c *cluster) isVoter(b *broker) bool {
 	return slices.ContainsFunc(c.voterSet, func(v raft.Voter) bool { return v.ID == b.id })
 }
 
-// votersHaveDirectoryIDs says whether the log names the folders of voters.
+// votersHaveDirectoryIDs reports whether the committed voter set includes directory IDs.
 func (c *cluster) votersHaveDirectoryIDs() bool {
 	return len(c.voterSet) > 0 && !c.voterSet[0].Directory.IsZero()
 }
 
-// allVotersCurrent says whether all of them vote, with the disks that they have now.
+// allVotersCurrent reports whether every voter can vote with its current disk.
 func (c *cluster) allVotersCurrent() bool {
 	return !slices.ContainsFunc(c.voters(), func(b *broker) bool { return !c.isCurrentVoter(b) })
 }
@@ -43,7 +45,8 @@ func (c *cluster) isCurrentVoter(b *broker) bool {
 	return !b.hasNewDisk && (!c.votersHaveDirectoryIDs() || slices.Contains(c.voterSet, raft.Voter{ID: b.id, Directory: b.directoryID}))
 }
 
-// applyVoterRecords learns from a committed batch who votes. Before kraft.version=1 each epoch begins with their ids, and no folders are named.
+// applyVoterRecords updates the voter set from a committed batch. Before kraft.version=1, each
+// epoch begins with a LeaderChangeMessage that lists the voters without directory IDs.
 func (c *cluster) applyVoterRecords(batch []byte, h *record.Header) error {
 	if !h.Attributes.IsControl() {
 		return nil
@@ -72,7 +75,7 @@ func (c *cluster) applyVoterRecords(batch []byte, h *record.Header) error {
 	})
 }
 
-// isVoterChangePending says whether other voters may count soon than those that are committed.
+// isVoterChangePending reports whether the voter set may soon differ from the committed one.
 func (c *cluster) isVoterChangePending() bool {
 	return c.sim.kernel.Now() < c.voterChangeDeadline || slices.ContainsFunc(c.sim.brokers, func(b *broker) bool {
 		return b.process != nil && b.process.Quorum() != nil && b.process.Image().End == c.image.End && b.process.Quorum().VoterCount() != len(c.voterSet)

@@ -8,7 +8,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// A voter that came back with an empty disk does not vote yet. The others can do without one more only when it does.
+// A voter that returns with an empty disk cannot vote yet. The quorum tolerates another failure
+// only once it can.
 func TestNobodyVotesWithANewDisk(t *testing.T) {
 	c := &cluster{sim: &simulation{plan: &plan.Plan{}}}
 	for id := byte(1); id <= 3; id++ {

@@ -13,7 +13,8 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// parseBrokerConfigs returns each broker's: the same ones, but for the node's id and those that it has of its own.
+// parseBrokerConfigs returns the config of each broker: the plan's configs, the broker's node ID
+// and cluster configs, and its overrides in own.
 func parseBrokerConfigs(p *plan.Plan, own map[int32][]plan.Setting) (all []*config.Settings, err error) {
 	for i := range p.Brokers() {
 		its := plan.Plan{Settings: slices.Clone(p.Settings)}
@@ -31,7 +32,7 @@ func parseBrokerConfigs(p *plan.Plan, own map[int32][]plan.Setting) (all []*conf
 	return all, nil
 }
 
-// partitionsPerTopic returns how many partitions each topic has.
+// partitionsPerTopic returns the partition count of the plan's topics.
 func partitionsPerTopic(p *plan.Plan) int32 {
 	n, err := strconv.ParseInt(p.Value("num.partitions"), 10, 32)
 	if err != nil {
@@ -40,7 +41,8 @@ func partitionsPerTopic(p *plan.Plan) int32 {
 	return int32(n)
 }
 
-// defaultRetention works out what the settings let a broker delete unasked. Kafka's default, a week, is beyond any run.
+// defaultRetention returns the retention that the broker configs imply. Kafka's default of a week
+// is longer than any run.
 func defaultRetention(p *plan.Plan) ledger.Retention {
 	r := ledger.Forever
 	if policy := p.Value("log.cleanup.policy"); policy != "" && !strings.Contains(policy, "delete") {
@@ -55,7 +57,7 @@ func defaultRetention(p *plan.Plan) ledger.Retention {
 	return r
 }
 
-// topicRetention is defaultRetention for a topic that has settings of its own.
+// topicRetention is defaultRetention with topic-level overrides applied.
 func topicRetention(p *plan.Plan, configs []plan.Setting) ledger.Retention {
 	r := defaultRetention(p)
 	for _, s := range configs {
@@ -69,7 +71,7 @@ func topicRetention(p *plan.Plan, configs []plan.Setting) ledger.Retention {
 	return r
 }
 
-// clusterConfigsOf returns the settings that give a broker its place in the cluster; none where it is the only one.
+// clusterConfigsOf returns a broker's roles, voters and listeners, or nil in a single-broker run.
 func clusterConfigsOf(p *plan.Plan, id int) []config.Pair {
 	if p.Brokers() == 1 {
 		return nil
@@ -86,10 +88,10 @@ func clusterConfigsOf(p *plan.Plan, id int) []config.Pair {
 // saslPort is the port of the listener that authenticates clients.
 const saslPort = 9094
 
-// hasSASLListener says whether brokers of the plan ask clients who they are.
+// hasSASLListener reports whether the plan's brokers have a listener that authenticates clients.
 func hasSASLListener(p *plan.Plan) bool { return p.Value(planinfo.AdminPasswordConfig) != "" }
 
-// withSASLListener adds the listener to the place that a broker has in a cluster.
+// withSASLListener adds the SASL listener to a broker's cluster configs, if the plan has one.
 func withSASLListener(p *plan.Plan, id int, place []config.Pair) []config.Pair {
 	if !hasSASLListener(p) {
 		return place
@@ -110,7 +112,7 @@ func withSASLListener(p *plan.Plan, id int, place []config.Pair) []config.Pair {
 	return place
 }
 
-// listenersOf returns those of a broker that is alone.
+// standaloneListeners returns the listeners of a broker that is not part of a cluster.
 func (b *broker) standaloneListeners() []config.Listener {
 	host := b.sim.network.HostOf(b.node)
 	all := config.PlainListener(fmt.Sprintf("%s:%d", host, simworld.BrokerPort))

@@ -9,7 +9,8 @@ import (
 	"barnabas/sim/internal/workload/admin"
 )
 
-// configsNotGenerated are the settings that change what a broker does, and that no simulated world has yet, or can have.
+// configsNotGenerated lists the broker configs that affect behavior but that no generated plan
+// sets, each with the reason.
 var configsNotGenerated = map[string]string{
 	"node.id": "the topology decides", "log.dirs": "the simulator gives each broker its folder", "listeners": "the simulator gives each broker its address",
 	"advertised.listeners": "of names that the simulated network does not have", "listener.security.protocol.map": "there is one protocol",
@@ -53,10 +54,11 @@ var configsNotGenerated = map[string]string{
 	"offsets.retention.minutes": "of groups", "offsets.topic.segment.bytes": "of groups",
 }
 
-// configsNotAltered are settings of topics that no simulated client alters.
+// configsNotAltered lists the topic configs that no simulated client alters, each with the reason.
 var configsNotAltered = map[string]string{"unclean.leader.election.enable": "it gives up records that judges want to see again"}
 
-// Whoever adds a setting that changes what happens has the swarm draw it, or a client alter it, and a judge know what is right then.
+// A new config that affects behavior must be set by the generator or altered by a client, and a
+// checker must know its expected effect.
 func TestEverySettingHasAPlaceInTheSwarm(t *testing.T) {
 	altered, defaults := admin.AlteredConfigs(), make(map[string]bool)
 	for _, row := range config.TopicRows() {

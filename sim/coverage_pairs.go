@@ -8,26 +8,28 @@ import (
 	"barnabas/core/task"
 )
 
-// A feature and a fault that never meet are not tested together, however often each of them happens. So a run notes which features were at work on
-// a broker when a fault took effect there, or went to work while it lasted.
+// A feature and a fault that never overlap are not tested together, however often each occurs. A
+// run therefore records which features were active on a broker when a fault took effect there, or
+// became active while it lasted.
 
-// Meeting is a feature and a fault that met on a broker.
+// Meeting is a feature and a fault that overlapped on a broker.
 type Meeting struct {
 	Feature string // one of Features
 	Fault   string // one of MeetingFaults
 }
 
-// Named is a name with its meaning.
+// Named is a name with its description.
 type Named struct{ Name, Doc string }
 
-// feature is work of a broker that a fault may interrupt. It counts as at work for so long after each of the marks.
+// feature is broker activity that a fault may interrupt. It counts as active for duration after any
+// of its probes is hit.
 type feature struct {
 	Named
 	duration time.Duration
 	probes   []env.CoverageProbe
 }
 
-// The features that have no mark of core, by their places.
+// The indexes of the features that have no coverage probe in core.
 const (
 	featureReassignment = iota
 	featureSoleISR
@@ -54,7 +56,7 @@ func allFeatures() []feature {
 	}
 }
 
-// Features returns the features that may meet a fault.
+// Features returns the features of feature-fault pair coverage.
 func Features() (all []Named) {
 	for _, f := range allFeatures() {
 		all = append(all, f.Named)
@@ -62,7 +64,7 @@ func Features() (all []Named) {
 	return all
 }
 
-// pairFault is a fault that may meet a feature.
+// pairFault is a class of faults in feature-fault pair coverage.
 type pairFault uint8
 
 const (
@@ -78,7 +80,7 @@ const (
 	numPairFaults
 )
 
-// MeetingFaults returns the faults that a feature may meet.
+// MeetingFaults returns the faults of feature-fault pair coverage.
 func MeetingFaults() []Named {
 	return []Named{
 		pairKill: {"kill", "the process was killed"}, pairPowerLoss: {"power", "the machine lost its power"}, pairStop: {"stop", "an operator stopped the broker"},
@@ -88,7 +90,7 @@ func MeetingFaults() []Named {
 	}
 }
 
-// featuresByProbe returns the feature that each mark tells of; -1: none.
+// featuresByProbe maps each coverage probe to the index of its feature, or to -1.
 func featuresByProbe() (all [env.NumCoverageProbes]int8) {
 	for probe := range all {
 		all[probe] = -1
@@ -101,7 +103,7 @@ func featuresByProbe() (all [env.NumCoverageProbes]int8) {
 	return all
 }
 
-// pairCoverage are those of a world.
+// pairCoverage records the feature-fault pairs that a run has covered.
 type pairCoverage struct {
 	features       []feature
 	featureOfProbe [env.NumCoverageProbes]int8
@@ -112,13 +114,13 @@ func newPairCoverage() pairCoverage {
 	return pairCoverage{features: allFeatures(), featureOfProbe: featuresByProbe()}
 }
 
-// brokerActivity is what is at work on a broker, and which faults are in force there: until when.
+// brokerActivity records until when each feature and each fault is active on a broker.
 type brokerActivity struct {
 	features [maxFeatures]task.Instant
 	faults   [numPairFaults]task.Instant
 }
 
-// markFeatureActive notes that a feature is at work on the broker.
+// markFeatureActive records that a feature is active on the broker.
 func (b *broker) markFeatureActive(feature int) {
 	m, now := &b.sim.pairCoverage, b.sim.kernel.Now()
 	b.activity.features[feature] = now.Add(m.features[feature].duration)
@@ -129,7 +131,7 @@ func (b *broker) markFeatureActive(feature int) {
 	}
 }
 
-// markFaultActive notes that a fault takes effect on the broker, and stays in force until then.
+// markFaultActive records that a fault is in effect on the broker until the given time.
 func (b *broker) markFaultActive(fault pairFault, until task.Instant) {
 	m, now := &b.sim.pairCoverage, b.sim.kernel.Now()
 	b.activity.faults[fault] = max(b.activity.faults[fault], until)
@@ -140,7 +142,7 @@ func (b *broker) markFaultActive(fault pairFault, until task.Instant) {
 	}
 }
 
-// coveredPairs returns who met whom.
+// coveredPairs returns the pairs that overlapped.
 func (m *pairCoverage) coveredPairs() (all []Meeting) {
 	faults := MeetingFaults()
 	for i, f := range m.features {
@@ -153,10 +155,10 @@ func (m *pairCoverage) coveredPairs() (all []Meeting) {
 	return all
 }
 
-// failoverDuration is how long after a new leader was elected brokers are busy with that.
+// failoverDuration is how long brokers count as failing over after a leader change.
 const failoverDuration = 100 * time.Millisecond
 
-// trackPartitionCoverage notes what a change of a partition tells of.
+// trackPartitionCoverage records the features and faults that a partition change implies.
 func (c *cluster) trackPartitionCoverage(now, was assignment) {
 	s := c.sim
 	tell := func(id int32, feature int) {

@@ -8,10 +8,11 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A mark is a state worth reaching in a campaign: those of core, and those that are seen from outside of it.
+// A coverage probe (a "mark" in the API) names a state that a campaign should reach. Some are in
+// core, and others are observed by the simulator.
 
-// simulatorProbes are the marks that the simulator sees by itself: each kind of fault when it takes effect, what became of
-// brokers, and each error that a client was answered with. Before them come the requests that are served.
+// simulatorProbes are the probes that the simulator observes itself: one per served API, one per
+// fault kind that takes effect, broker lifecycle events, and errors returned to clients.
 var simulatorProbes = append(requestProbes(), strings.Fields(`
 	fault-N1 fault-N2 fault-N5 fault-N6 fault-N8
 	fault-D1 fault-D2 fault-D3 fault-D4 fault-D5 fault-D6 fault-D7 fault-D8 fault-D9 fault-D10 fault-D11 fault-D13
@@ -45,10 +46,10 @@ var simulatorProbes = append(requestProbes(), strings.Fields(`
 	user-served user-refused producer-throttled consumer-throttled topic-came-back-otherwise rival-make-TOPIC_ALREADY_EXISTS rival-grow-INVALID_PARTITIONS rival-count-UNKNOWN_TOPIC_OR_PARTITION
 `)...)
 
-// MarksMax is room for all marks: those of core come first.
+// MarksMax is an upper bound on the number of coverage probes. Those of core come first.
 const MarksMax = 320
 
-// Marks returns the names of all marks, by their places in Result.Seen.
+// Marks returns the names of all coverage probes, indexed like Result.Seen.
 func Marks() []string {
 	var names []string
 	for probe := range env.NumCoverageProbes {
@@ -57,14 +58,14 @@ func Marks() []string {
 	return append(names, simulatorProbes...)
 }
 
-// probe notes that a mark of the simulator's own was reached. A name that is no mark is not worth reaching.
+// probe records that one of simulatorProbes was hit. It ignores other names.
 func (s *simulation) probe(name string) {
 	if at := slices.Index(simulatorProbes, name); at >= 0 {
 		s.result.Seen[env.NumCoverageProbes+at] = true
 	}
 }
 
-// countResponse notes an error that a client got.
+// countResponse hits the probe for an error that a client received.
 func (s *simulation) countResponse(request string, code protocol.Error) {
 	if code != protocol.ErrNone {
 		s.probe(request + "-" + code.Name())

@@ -5,10 +5,10 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Every request that brokers serve is sent by some client of the swarm, who knows the right answer. A mark for each shows that a
-// campaign sent it, and a test fails where a request has no place.
+// Every API that brokers serve is sent by some simulated client that checks the response. A
+// coverage probe per API shows that a campaign sent it, and a test fails if no client does.
 
-// requestProbes returns the marks of requests that are sent: those that are served, by ascending key.
+// requestProbes returns a probe for each served API, in order of API key.
 func requestProbes() (names []string) {
 	for _, row := range api.Table() {
 		names = append(names, requestProbe(row.Key))
@@ -21,7 +21,7 @@ func requestProbe(key int16) string {
 	return "asked-" + described.Name
 }
 
-// countRequest notes that a client sends a request.
+// countRequest records that a client sent a request.
 func (s *simulation) countRequest(key, version int16) {
 	s.probe(requestProbe(key))
 	if s.options.sentVersions != nil {

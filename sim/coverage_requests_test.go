@@ -10,15 +10,15 @@ import (
 	"barnabas/core/protocol"
 )
 
-// groupMemberAPIs are the requests whose versions belong together: members of consumer groups send them as old, middle-aged and new
-// clients do.
+// groupMemberAPIs are the APIs whose versions are not chosen independently. Group members send them
+// in the combinations that old, intermediate and recent clients use.
 var groupMemberAPIs = []int16{
 	protocol.KeyOffsetCommit, protocol.KeyOffsetFetch, protocol.KeyFindCoordinator, protocol.KeyJoinGroup, protocol.KeyHeartbeat, protocol.KeyLeaveGroup,
 	protocol.KeySyncGroup, protocol.KeyDescribeGroups, protocol.KeyListGroups, protocol.KeyDeleteGroups, protocol.KeyOffsetDelete,
 	protocol.KeyConsumerGroupHeartbeat, protocol.KeyConsumerGroupDescribe,
 }
 
-// Whoever serves another request gives it a client in the swarm, and that client a judge.
+// A newly served API needs a simulated client that sends it and checks the response.
 func TestEveryServedRequestIsSentInTheSwarm(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: 50 seeds")
@@ -28,7 +28,7 @@ func TestEveryServedRequestIsSentInTheSwarm(t *testing.T) {
 		missing[requestProbe(row.Key)] = true
 	}
 	probes, sent := Marks(), make(map[[2]int16]bool)
-	// unsent returns the versions that nobody has sent yet.
+	// unsent returns the API versions that have not been sent yet.
 	unsent := func() (all []string) {
 		for _, row := range api.Table() {
 			described, _ := protocol.APIByKey(row.Key)

@@ -3,8 +3,8 @@
 // checkers.
 //
 // A seed first becomes a plan (package plan): topology, configs, timed faults and a script for each
-// client. Package internal/swarm generates plans, and this package runs them. A run is a function of
-// its plan and has the same digest in any process. Plans can be saved, replayed and minimized
+// client. Package internal/swarm generates plans, and this package runs them. A run is a function
+// of its plan and has the same digest in any process. Plans can be saved, replayed and minimized
 // (package shrink). Those in testdata/regressions once found a bug.
 //
 // Faults and workloads run for the requested virtual time. Then all faults are healed, and the
@@ -15,8 +15,8 @@
 //
 // Violations come from three sources:
 //   - the internal state of the brokers;
-//   - the ledger, which records everything that was sent, acknowledged and read, and reads the disks
-//     with its own parser;
+//   - the ledger, which records everything that was sent, acknowledged and read, and reads the
+//     disks with its own parser;
 //   - the history of client operations, which package linearizability checks. It is sufficient on
 //     its own when the ledger is off (rule O5).
 //

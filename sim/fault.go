@@ -6,13 +6,14 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// crashDuringIOAttempts is how often a crash waits for the disk to be at work, and crashAfterCorruptionAttempts how often after damage.
+// How many times a crash polls for disk I/O in flight before it happens anyway: ordinarily, and
+// after corruption.
 const (
 	crashDuringIOAttempts        = 50
 	crashAfterCorruptionAttempts = 5
 )
 
-// scheduleFaults has the plan's faults happen, until the world is healed.
+// scheduleFaults schedules the plan's faults. Those that are due after healing are skipped.
 func (s *simulation) scheduleFaults() {
 	for i := range s.plan.Faults {
 		f := &s.plan.Faults[i]
@@ -29,12 +30,12 @@ func (s *simulation) scheduleFaults() {
 	}
 }
 
-// faultRandom draws a number below n for a fault that happens.
+// faultRandom returns a random number below n, keyed by the fault and by which.
 func (s *simulation) faultRandom(n uint64, f *plan.Fault, which uint64) uint64 {
 	return s.kernel.Random.Below(n, rng.StreamFaultDetails, f.ID, which)
 }
 
-// injectFault has one fault happen, if the world is such that it can.
+// injectFault injects one fault, if the state of the cluster allows it.
 func (s *simulation) injectFault(f *plan.Fault) {
 	b := s.broker(f.Broker)
 	until := s.kernel.Now().Add(f.For)
@@ -141,7 +142,7 @@ func (s *simulation) injectFault(f *plan.Fault) {
 	}
 }
 
-// heal ends all faults: brokers that are down come back, the network is calm.
+// heal ends all faults: it restarts brokers that are down and makes the network reliable.
 func (s *simulation) heal() {
 	if s.cluster != nil {
 		s.cluster.keptDown, s.cluster.inOutage = nil, false
@@ -149,7 +150,7 @@ func (s *simulation) heal() {
 	s.healExcept(nil)
 }
 
-// healExcept does so for all brokers but one, if there is one that is left out.
+// healExcept is heal, except that it leaves the process and disk of out alone. out may be nil.
 func (s *simulation) healExcept(out *broker) {
 	s.healed, s.healedAt = true, s.kernel.Now()
 	if s.shouldStop() {
@@ -158,7 +159,7 @@ func (s *simulation) healExcept(out *broker) {
 	if s.cluster != nil {
 		s.cluster.forceGrowth()
 	}
-	s.updateDisruptions() // a split hinders for a while after its end
+	s.updateDisruptions() // a network partition is disruptive for a while after it heals
 	for _, partition := range s.partitions {
 		partition.heal()
 	}

@@ -2,17 +2,19 @@ package sim
 
 import "slices"
 
-// A machine may also be lost while its replicas are in sync, and its successor be there at once. The cluster knows that from the new disk, when
-// the successor registers: until then the metadata count on replicas that are gone. So this happens only while each of its partitions has
-// another replica in sync that lives. A voter is known by its disk where the metadata log names that, and then all others have to vote.
+// A machine may be lost while its replicas are in sync, and be replaced at once. The controller
+// detects the new disk only when the replacement registers. Until then the metadata lists replicas
+// that no longer exist. The fault is therefore injected only while each affected partition has
+// another live in-sync replica. For a voter, the voter set must have directory IDs and all other
+// voters must be able to vote.
 
-// mayDisrupt says whether brokers may be hindered now: not while a partition counts on a disk that is lost. The controller could take its former
-// owner for the last replica in sync.
+// mayDisrupt reports whether faults may disrupt brokers now. They may not while an ISR includes a
+// lost disk, because the controller could shrink the ISR to that replica.
 func (c *cluster) mayDisrupt() bool {
 	return !slices.ContainsFunc(c.sim.brokers, c.hasUndetectedDiskLoss)
 }
 
-// isFullyReplicated says whether others have everything that the broker has.
+// isFullyReplicated reports whether other healthy brokers have all of the broker's committed data.
 func (c *cluster) isFullyReplicated(b *broker) bool {
 	if registered, ok := c.image.Brokers.Get(b.id); !ok || registered.Epoch == 0 || c.hasUndetectedDiskLoss(b) {
 		return false
@@ -36,7 +38,7 @@ func (c *cluster) isFullyReplicated(b *broker) bool {
 	return true
 }
 
-// recordInSyncDiskLoss remembers as whom the broker lost its disk.
+// recordInSyncDiskLoss records the broker epoch in which a broker lost its disk while still in use.
 func (c *cluster) recordInSyncDiskLoss(b *broker) {
 	if registered, ok := c.image.Brokers.Get(b.id); ok && !c.isFencedAndUnneeded(b, true) {
 		b.diskLostInEpoch = registered.Epoch
@@ -44,14 +46,14 @@ func (c *cluster) recordInSyncDiskLoss(b *broker) {
 	}
 }
 
-// hasUndetectedDiskLoss says whether the broker has lost its disk, and no successor has registered yet.
+// hasUndetectedDiskLoss reports whether the broker has lost its disk and not registered since.
 func (c *cluster) hasUndetectedDiskLoss(b *broker) bool {
 	registered, ok := c.image.Brokers.Get(b.id)
 	return ok && b.diskLostInEpoch > 0 && registered.Epoch == b.diskLostInEpoch
 }
 
-// isLastIntactReplica says whether the broker is the last one that has everything of a partition which also counts on a disk that is lost. If it went,
-// the controller could take the lost disk for the last replica in sync.
+// isLastIntactReplica reports whether the broker is the last live, intact member of an ISR that
+// also includes a lost disk. If it failed, the controller could shrink the ISR to the lost disk.
 func (c *cluster) isLastIntactReplica(b *broker) bool {
 	for _, t := range c.image.Topics.All {
 		for _, p := range t.Partitions.All {

@@ -7,22 +7,23 @@ import (
 	"barnabas/core/metadata"
 )
 
-// Under durability=replicated, or where a disk lies about syncs, a power loss takes what the broker had acknowledged. Others must have all of
-// that, so power goes only where they do, and from one machine at a time: until no partition counts on the broker any more. From then on it is
-// a replica as any other, which is in sync when it has copied what it lacks.
+// With durability=replicated, or on a disk with false syncs, a power loss drops acknowledged
+// records. Power is therefore cut only when other replicas have those records, and on one machine
+// at a time, until that broker has left every ISR and ELR. After that it is an ordinary replica
+// that rejoins the ISR when it has caught up.
 
-// survivesPowerLoss says whether a power loss leaves what the broker has acknowledged.
+// survivesPowerLoss reports whether the broker's acknowledged records survive a power loss.
 func (b *broker) survivesPowerLoss() bool {
 	return b.config.String("durability") == "fsync" && !b.hasFalseSyncs()
 }
 
-// mayLosePower says whether the cluster can do without what a power loss takes from the broker.
+// mayLosePower reports whether the cluster can tolerate what the broker would lose in a power loss.
 func (c *cluster) mayLosePower(b *broker) bool {
 	if b.survivesPowerLoss() {
 		return true
 	}
 	if b.up && b.process.Replicas() != nil && b.process.Replicas().HasPendingISRChanges() {
-		return false // the controller may yet agree that others are out of sync, and then counts on this broker alone
+		return false // a pending AlterPartition may shrink the ISR to this broker
 	}
 	backed := func(p *metadata.Partition) bool {
 		return !p.IsInISR(b.id) && !slices.Contains(p.ELR, b.id) || slices.ContainsFunc(p.ISR, func(id int32) bool {
@@ -45,9 +46,10 @@ func (c *cluster) mayLosePower(b *broker) bool {
 	return true
 }
 
-// mustStayUp says whether another broker has lost what it had acknowledged, and could commit alone if this one went: a partition counts on both,
-// and min.insync.replicas is 1 for it. Then the controller would go by what is left of the other one's records. With a higher setting this one
-// stays eligible, and leads when it is back.
+// mustStayUp reports whether the broker's failure could lose committed records. That is so if it
+// shares an ISR with a broker that has lost acknowledged records, and min.insync.replicas is 1: the
+// other broker could then commit alone, and its shortened log would win. With a higher minimum,
+// this broker stays in the ELR and leads when it returns.
 func (c *cluster) mustStayUp(b *broker) bool {
 	if c.isLastIntactReplica(b) || c.rewound != nil {
 		return true
@@ -80,12 +82,13 @@ func (c *cluster) minISR(topic string) int {
 	return c.sim.brokers[0].config.Int("min.insync.replicas")
 }
 
-// clearDataLossExemptions is called when metadata were committed. A broker that lost what it had acknowledged is a sound one again when it is in sync nowhere.
+// clearDataLossExemptions runs after each metadata commit. A broker that lost acknowledged records
+// is subject to all checks again once it has left every ISR and ELR.
 func (c *cluster) clearDataLossExemptions() {
 	for _, b := range c.sim.brokers {
 		if b.lostAckedData && !c.isRewound(b) && !c.isInAnyISROrELR(b) {
 			b.lostAckedData = false
-			metadata := b.observed.durableEnds[metadataKey] // which are always synced
+			metadata := b.observed.durableEnds[metadataKey] // the metadata log is always synced
 			b.forgetDurableEnds()
 			b.observed.durableEnds[metadataKey] = metadata
 			c.sim.probe("broker-out-of-sync-after-power-loss")
@@ -93,7 +96,7 @@ func (c *cluster) clearDataLossExemptions() {
 	}
 }
 
-// isInAnyISROrELR says whether the broker is in sync with any partition, or eligible.
+// isInAnyISROrELR reports whether the broker is in the ISR or ELR of any partition.
 func (c *cluster) isInAnyISROrELR(b *broker) bool {
 	for _, t := range c.image.Topics.All {
 		for _, p := range t.Partitions.All {

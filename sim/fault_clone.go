@@ -12,9 +12,10 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// A copy of a running broker's directory is started on another machine. The controller must reject it while the
-// original is alive (rule S18). A copy may replace an original whose session has expired, so the copy is killed
-// before any other fault, and is only started on a network that delays no heartbeat for that long.
+// A copy of a running broker's directory is started on another machine. The controller must reject
+// it while the original is alive (rule S18). A copy may replace an original whose session has
+// expired, so the copy is killed before any other fault, and is only started on a network that
+// delays no heartbeat for that long.
 
 // clone is the process that runs on the copy.
 type clone struct {

@@ -15,52 +15,55 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Faults of disks come in three classes, by what a broker owes when one takes effect.
+// Disk faults fall into three classes, by what a broker must guarantee when one takes effect.
 //
-//   - Errors (D5, D6, D7): nothing durable is harmed. A broker that met one may give up its log directory; its process is
-//     then started anew, as an operator would. A disk without room entitles nobody to give up, but at the very first start.
-//   - Loss of what was durable, with other replicas (D4, D13): the faults share one budget (rule O3), decided when one is
-//     injected: afterwards everything acknowledged is still on another member of the ISR, and the broker that lost its
-//     tail is not elected before it has it again.
-//   - Damage with a single replica (D8, D9, D10), in worlds that expect it to be detected: every acknowledged record is
-//     served as it was, or its place answers KAFKA_STORAGE_ERROR, or the start is refused with a message that names the
-//     place. Nothing else is owed, and nothing wrong may be served.
+//   - Errors (D5, D6, D7): durable data is intact. A broker that hits one may take its log
+//     directory offline, and is then restarted as an operator would do. A full disk justifies that
+//     only at the very first start.
+//   - Loss of durable data, with other replicas (D4, D13): these faults share one budget (rule O3),
+//     which is checked at injection. Afterwards every acknowledged record is still on another ISR
+//     member, and the broker that lost its tail is not elected until it has caught up.
+//   - Corruption with a single replica (D8, D9, D10), which must be detected: every acknowledged
+//     record is served unchanged, or its offset returns KAFKA_STORAGE_ERROR, or the start fails
+//     with a message that names the location. Nothing more is guaranteed, but incorrect data must
+//     never be served.
 
-// diskFaultState is what a broker's disk did to it.
+// diskFaultState records the faults that have affected a broker's disk.
 type diskFaultState struct {
-	errors               []diskError          // in force, or past
-	corrupted            bool                 // blocks at rest are not what was written, for good
-	recoverablyCorrupted bool                 // … of which all is there twice, or can be made anew
-	falseSyncs           []*simdisk.Injection // syncs since the last power loss that may not have been true
-	lostSyncedData       bool                 // so the power took more than the end of what was written
-	failedStarts         int                  // starts in a row that failed
-	snapshots            []diskSnapshot       // of the disk, for a rollback
+	errors               []diskError          // active and past
+	corrupted            bool                 // stored blocks are permanently corrupt
+	recoverablyCorrupted bool                 // blocks are corrupt, but only redundant or rebuildable ones
+	falseSyncs           []*simdisk.Injection // rules since the last power loss that may have faked syncs
+	lostSyncedData       bool                 // a power loss dropped more than the unsynced tail
+	failedStarts         int                  // consecutive
+	snapshots            []diskSnapshot       // for rollbacks and restores, oldest first
 }
 
-// diskSnapshot is a disk as it was once.
+// diskSnapshot is an earlier state of a disk.
 type diskSnapshot struct {
 	simdisk.Snapshot
-	lostSyncedData bool // it had less than it had said, and no power loss had shown it yet
+	lostSyncedData bool // it lacked data that it had reported as synced
 
-	wasReady    bool          // the broker was serving
-	directoryID protocol.UUID // the id of its directory
+	wasReady    bool // the broker was serving
+	directoryID protocol.UUID
 }
 
-// diskError is a fault that entitles a process which met it to give up.
+// diskError is a fault that allows a process to fail if it fires during that process.
 type diskError struct {
 	*simdisk.Injection
-	firedAtStart uint64 // how often it had fired when the present process started
+	firedAtStart uint64 // Fired when the current process started
 }
 
-// resetForNewProcess is told that a process starts.
+// resetForNewProcess must be called when a process starts.
 func (t *diskFaultState) resetForNewProcess() {
 	for i := range t.errors {
 		t.errors[i].firedAtStart = t.errors[i].Fired
 	}
 }
 
-// corruptBlock harms a block at rest of one kind of file, or lets a block of the next write go astray, and may have the process
-// killed, so that the next one has to find it. It is for worlds with one broker.
+// corruptBlock corrupts a stored block in one kind of file, or misdirects a block of an upcoming
+// write. It may also kill the process, so that recovery must detect the corruption. It applies only
+// to single-broker runs.
 func (s *simulation) corruptBlock(b *broker, f *plan.Fault) {
 	if f.How == plan.Twice {
 		s.corruptRedundantRange(b, f)
@@ -89,16 +92,16 @@ func (s *simulation) corruptBlock(b *broker, f *plan.Fault) {
 	}
 }
 
-// applyCorruption does that to the block.
+// applyCorruption corrupts the target block in the way that the fault specifies.
 func (s *simulation) applyCorruption(b *broker, f *plan.Fault, target simdisk.Target) {
 	switch f.How {
 	case plan.Unreadable:
 		b.disk.Unreadable(target)
 	case plan.Astray:
 		stray := simdisk.Of(simdisk.OpWriteSync, simdisk.OpSync)
-		// A commit that went astray is noticed by what follows it. Of the last ones before a process ends nothing tells, and a
-		// start can't but take them for writes that were never done: that is more than any journal notices (rule S13), so it
-		// does not happen.
+		// A misdirected commit is detected through the commits that follow it. The last commits of
+		// a process have none, so recovery cannot distinguish them from writes that never happened.
+		// No journal can detect that (rule S13), so Witnessed excludes it.
 		b.disk.Inject(simdisk.Rule{Kinds: stray, Times: 4, Effect: simdisk.Misdirect, Witnessed: true})
 	default:
 		rots := plan.Rots()
@@ -106,12 +109,13 @@ func (s *simulation) applyCorruption(b *broker, f *plan.Fault, target simdisk.Ta
 	}
 }
 
-// mayLoseDurableData is the budget of rule O3: one disk at a time may lose what it has. When nobody counts on that broker any more, another one may.
+// mayLoseDurableData enforces the budget of rule O3: only one disk at a time may lose durable data.
+// Another may once that broker has left every ISR and ELR.
 func (c *cluster) mayLoseDurableData(b *broker) bool {
 	return !slices.ContainsFunc(c.sim.brokers, func(other *broker) bool { return other != b && (other.lostAckedData || !other.survivesPowerLoss()) })
 }
 
-// hasFalseSyncs says whether the broker's disk has less than it said.
+// hasFalseSyncs reports whether the broker's disk has acknowledged a sync that it did not perform.
 func (b *broker) hasFalseSyncs() bool {
 	for _, i := range b.diskFaults.falseSyncs {
 		if i.Fired > 0 {
@@ -124,7 +128,8 @@ func (b *broker) hasFalseSyncs() bool {
 // diskSnapshotInterval is the interval between two snapshots of a disk.
 const diskSnapshotInterval = 3 * time.Second
 
-// scheduleDiskSnapshots takes snapshots of the broker's disk, as a virtual machine's host does.
+// scheduleDiskSnapshots periodically snapshots the broker's disk, like the host of a virtual
+// machine.
 func (s *simulation) scheduleDiskSnapshots(b *broker) {
 	s.kernel.At(s.kernel.Now().Add(diskSnapshotInterval), func() {
 		if s.healed {
@@ -140,29 +145,30 @@ func (s *simulation) scheduleDiskSnapshots(b *broker) {
 	})
 }
 
-// rollBack gives the broker's machine the disk of some time before.
+// rollBack reverts the broker's disk to an earlier snapshot, if the fault budget allows it.
 func (c *cluster) rollBack(b *broker, f *plan.Fault) {
 	if len(b.diskFaults.snapshots) > 0 && b.node.Alive() && c.mayLoseDurableData(b) {
 		c.loseDisk(b, f)
 	}
 }
 
-// restoreOldSnapshot gives a broker that does not run the disk of some time before.
+// restoreOldSnapshot reverts the disk of a broker that is not running to an earlier snapshot.
 func (b *broker) restoreOldSnapshot(f *plan.Fault) {
 	then := b.diskFaults.snapshots[len(b.diskFaults.snapshots)-min(len(b.diskFaults.snapshots), int(f.Number))]
 	b.disk.Restore(then.Snapshot)
 	b.lostAckedData, b.diskFaults.lostSyncedData = true, then.lostSyncedData
 }
 
-// corruptionLocation is what a message about damage must have in it: the file, or the offsets of a log that were found damaged before. The
-// last of several starts may have met an error of the folder itself.
+// corruptionLocation matches what an error about corruption must name: the file, or the offset
+// range of a log that is known to be corrupt. The last of several starts may instead have hit an
+// error on the directory itself.
 var corruptionLocation = regexp.MustCompile(`offsets \d+ to \d+ of|journal-[^ ]*(segment|checkpoint)|checkpoint|\.log\b|\.index\b|\.timeindex\b|meta\.properties|\.kafka_cleanshutdown|\.lock\b|(list|sync folder) \S+:`)
 
-// handleFatalError is told that the broker could not start, or that its log directory is offline. It says whether a fault entitles
-// it to that, and sees to it that the broker comes back, if it can.
+// handleFatalError handles a failed start or an offline log directory. It reports whether a fault
+// justifies the error. If so, it also restarts the broker where possible.
 func (b *broker) handleFatalError(reason error) bool {
 	s := b.sim
-	// A start needs no room, but for the first one, which makes the log directory (rules J15, A5).
+	// Only the first start needs disk space, to create the log directory (rules J15, A5).
 	justified := b.diskFaults.corrupted || b.diskFaults.recoverablyCorrupted || b.diskFaults.lostSyncedData || !b.formatted && errors.Is(reason, env.ErrNoSpace)
 	for _, e := range b.diskFaults.errors {
 		justified = justified || e.Fired > e.firedAtStart
@@ -201,7 +207,7 @@ func (b *broker) handleFatalError(reason error) bool {
 	return true
 }
 
-// restartAfterFailure starts a broker's process again that gave up with no right to, as an operator would.
+// restartAfterFailure restarts a broker after an unjustified failure, as an operator would.
 func (b *broker) restartAfterFailure() {
 	s, incarnation := b.sim, b.node.Incarnation()
 	s.kernel.At(s.kernel.Now(), func() {
@@ -212,27 +218,29 @@ func (b *broker) restartAfterFailure() {
 	})
 }
 
-// maxFailedStarts is how many times in a row a broker may give up before it is not started again on the same disk.
+// maxFailedStarts is the number of consecutive failures after which a broker is no longer restarted
+// on the same disk.
 const maxFailedStarts = 8
 
-// maxFailedStartsAfterHeal is how many tell, when faults have ended, that damage will not go away: a start that can't read a checkpoint
-// tries for seconds.
+// maxFailedStartsAfterHeal replaces maxFailedStarts for a corrupt disk once faults are healed. It
+// is lower because a start that cannot read a checkpoint retries for seconds.
 const maxFailedStartsAfterHeal = 3
 
-// checkErrorNamesLocation sees to it that an operator is told where the damage is, unless the last start met a disk that takes nothing.
+// checkErrorNamesLocation checks that the error tells the operator where the corruption is, unless
+// the last start failed on a full or read-only disk.
 func (b *broker) checkErrorNamesLocation(reason error) {
 	if !errors.Is(reason, env.ErrReadOnly) && !errors.Is(reason, env.ErrNoSpace) && !corruptionLocation.MatchString(reason.Error()) {
 		b.sim.reportViolation("RefusalNamesPlace", fmt.Sprintf("broker %d gave up and does not say where the damage is: %v", b.id, reason))
 	}
 }
 
-// healDisk ends what the disk still does to the broker. Damage stays.
+// healDisk ends the disk's active faults. Corruption remains.
 func (b *broker) healDisk() {
 	b.disk.EndFaults()
 	b.disk.SlowDown(0, 1)
 }
 
-// hasCorruption says whether stored records may be refused for good.
+// hasCorruption reports whether stored records may be permanently unreadable.
 func (s *simulation) hasCorruption() bool {
 	return len(s.brokers) == 1 && s.brokers[0].diskFaults.corrupted
 }

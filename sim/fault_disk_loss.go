@@ -13,18 +13,19 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// A machine is lost, and a new one takes its place: with the same name, the same settings and an empty disk. Or the disk comes back with one of
-// its last commits damaged. What the cluster has acknowledged must not need that disk. That can be asked for once the others go on without the
-// broker: it is out of all in-sync replicas, and the voters have committed something that it does not have. A voter that comes back earlier has
-// forgotten votes that may still count.
+// A machine is lost and replaced by one with the same name, the same config and an empty disk. Or
+// the disk returns with one of its last commits corrupt. Acknowledged data must not depend on that
+// disk. This can be required only after the cluster has moved on without the broker: it is in no
+// ISR, and the voters have committed metadata that it lacks. A voter that returned earlier would
+// have forgotten votes that may still matter.
 
 const (
 	fencingTimeout    = 10 * time.Second
 	faultPollInterval = 50 * time.Millisecond
 )
 
-// loseDisk takes the power from the broker's machine. When the others go on without it, the fault happens to its disk. If they don't, the
-// broker comes back as it was.
+// loseDisk cuts the power of the broker's machine, and applies the disk fault once the cluster has
+// moved on without it. If that does not happen in time, the broker restarts with its disk intact.
 func (c *cluster) loseDisk(b *broker, f *plan.Fault) {
 	if !b.up || b.stopping || !c.mayLoseMetadata(b) || !c.mayLosePower(b) {
 		return
@@ -38,16 +39,16 @@ func (c *cluster) loseDisk(b *broker, f *plan.Fault) {
 	c.loseDiskWhenFenced(b, l)
 }
 
-// diskLoss is what was known of a broker whose disk is about to be lost.
+// diskLoss is the state of a broker at the time it lost power, before its disk fault is applied.
 type diskLoss struct {
 	fault       *plan.Fault
-	metadataEnd record.Offset // the end of its metadata log
+	metadataEnd record.Offset
 	writes      []simdisk.DirectWrite
 	deadline    task.Instant
 }
 
-// mayLoseMetadata says whether the cluster can do without what the broker's disk holds of the metadata: if it votes, the others must be a majority
-// of voters that forgot nothing.
+// mayLoseMetadata reports whether the cluster tolerates the loss of the broker's metadata log and
+// votes. If it is a voter, the other voters must form a majority and have lost nothing.
 func (c *cluster) mayLoseMetadata(b *broker) bool {
 	voters := c.voters()
 	if !c.isVoter(b) {
@@ -55,7 +56,7 @@ func (c *cluster) mayLoseMetadata(b *broker) bool {
 	}
 	for _, other := range voters {
 		if !other.up || c.sim.zombieOf(other.id) != nil {
-			return false // it may be one that was replaced, and has not copied the metadata yet
+			return false // it may be a replacement that has not replicated the metadata yet
 		}
 	}
 	return len(voters) > 2
@@ -66,7 +67,7 @@ func (c *cluster) loseDiskWhenFenced(b *broker, l *diskLoss) {
 	s.kernel.At(s.kernel.Now().Add(faultPollInterval), func() {
 		switch {
 		case b.node.Alive() || s.healed:
-			return // it was started with what it had
+			return // it was restarted with its disk intact
 		case !c.isVoterChangePending() && (c.image.End > l.metadataEnd && c.isFencedAndUnneeded(b, l.fault.Kind == plan.Replace) || l.fault.Kind == plan.Replace && l.fault.Flag && c.isFullyReplicated(b)):
 			switch l.fault.Kind {
 			case plan.Replace:
@@ -75,7 +76,7 @@ func (c *cluster) loseDiskWhenFenced(b *broker, l *diskLoss) {
 			case plan.Rollback:
 				b.restoreOldSnapshot(l.fault)
 				b.forgetDurableEnds()
-			case plan.Lie: // the power has taken what it takes
+			case plan.Lie: // the power loss has already dropped the data
 				b.forgetDurableEnds()
 			default:
 				b.corruptRecentCommit(l)
@@ -88,7 +89,7 @@ func (c *cluster) loseDiskWhenFenced(b *broker, l *diskLoss) {
 	})
 }
 
-// replaceDisk gives a broker that does not run an empty disk.
+// replaceDisk gives a broker that is not running an empty disk.
 func (b *broker) replaceDisk() {
 	b.disk.Restore(simdisk.Snapshot{})
 	b.formatted, b.hasNewDisk, b.diskFaults.corrupted, b.diskFaults.lostSyncedData, b.diskFaults.failedStarts = false, true, false, false, 0
@@ -97,13 +98,14 @@ func (b *broker) replaceDisk() {
 	b.sim.trace(func() string { return fmt.Sprintf("broker %d has an empty disk", b.id) })
 }
 
-// forgetDurableEnds is called when nobody counts on what the broker had promised.
+// forgetDurableEnds discards the observed durable ends when the cluster no longer relies on them.
 func (b *broker) forgetDurableEnds() {
 	clear(b.observed.durableEnds)
 	clear(b.observed.logNumbers)
 }
 
-// corruptRecentCommit lets a block of one of the last commits rot. The next process must find that, unless the commit passes for one that was never done.
+// corruptRecentCommit corrupts a block of one of the last journal commits. The next process must
+// detect that, unless the commit is indistinguishable from one that was never written.
 func (b *broker) corruptRecentCommit(l *diskLoss) {
 	s, f, writes, rots := b.sim, l.fault, l.writes, plan.Rots()
 	if len(writes) < int(f.Number) {
@@ -119,7 +121,7 @@ func (b *broker) corruptRecentCommit(l *diskLoss) {
 	}
 }
 
-// isRepaired says whether a broker whose disk was damaged has copied anew what it lost.
+// isRepaired reports whether a broker with a corrupt disk has re-replicated all corrupt ranges.
 func (b *broker) isRepaired() bool {
 	if !b.up {
 		return false
@@ -132,7 +134,7 @@ func (b *broker) isRepaired() bool {
 	return true
 }
 
-// isFencedAndUnneeded says whether the controller takes the broker for dead, and no partition counts on it.
+// isFencedAndUnneeded reports whether the broker is fenced and no partition depends on it.
 func (c *cluster) isFencedAndUnneeded(b *broker, getsNewDisk bool) bool {
 	if registered, ok := c.image.Brokers.Get(b.id); ok && !registered.Fenced {
 		return false
@@ -147,8 +149,9 @@ func (c *cluster) isFencedAndUnneeded(b *broker, getsNewDisk bool) bool {
 	return true
 }
 
-// hasIntactPeer says whether another replica has everything of a partition for which the broker is eligible. If that one gets a new disk, the
-// controller knows it when the broker registers. Of a disk that was harmed nobody can tell.
+// hasIntactPeer reports whether another ISR or ELR member has all committed records of the
+// partition. If so, an ELR member may get a new disk, which the controller detects at registration.
+// A disk that has only lost or corrupted some data is not detectable in that way.
 func (c *cluster) hasIntactPeer(b *broker, p *metadata.Partition) bool {
 	return slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), func(id int32) bool {
 		other := c.sim.broker(id)

@@ -6,10 +6,12 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Brokers read back state while they live: a new coordinator its groups, a reader an index, a replica a snapshot. That takes a moment, which
-// errors at any time seldom meet. What can't be read at first must be read later, and never counts as not being there.
+// Brokers load state from disk while they run: a new coordinator loads its groups, a reader an
+// index, a replica a snapshot. These loads are brief, so randomly timed errors rarely hit them. A
+// failed load must be retried, and must never be treated as missing state.
 
-// failLoad has the next reads of such state fail, or those from the moment on when the broker begins to read it back.
+// failLoad makes the next loads of one kind of state fail. For groups, the fault is armed when the
+// broker begins to load them.
 func (b *broker) failLoad(f *plan.Fault) {
 	switch f.How {
 	case plan.LoadGroups:
@@ -21,7 +23,7 @@ func (b *broker) failLoad(f *plan.Fault) {
 	}
 }
 
-// failReads has the next reads of the files fail, or the next times that one is opened.
+// failReads makes the next reads of the matching files fail or, if f.Flag is set, the next opens.
 func (b *broker) failReads(f *plan.Fault, files string) {
 	if b.sim.healed {
 		return

@@ -12,10 +12,13 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Some damage takes nothing: an index is built anew, one of two checkpoints is enough, and what a commit did stands in the next one too.
-// Such damage excuses no loss and no refusal, so every judge goes on. A process that meets it may end, but the next one must start.
+// Some corruption is fully recoverable: an index can be rebuilt, one of the two checkpoints is
+// enough, and each commit's table is repeated in the next commit. Such corruption excuses no data
+// loss and no errors, so all checkers stay active. A process that hits it may exit, but the next
+// one must start.
 
-// isRecoverableCorruption says whether damage of that file leaves all that is stored.
+// isRecoverableCorruption reports whether this corruption of the target leaves all data
+// recoverable.
 func isRecoverableCorruption(target simdisk.Target, how string) bool {
 	name := path.Base(target.Path)
 	return how != plan.Astray && (strings.HasSuffix(name, "index") || isCheckpoint(name))
@@ -23,8 +26,9 @@ func isRecoverableCorruption(target simdisk.Target, how string) bool {
 
 func isCheckpoint(name string) bool { return strings.HasSuffix(name, ".checkpoint") }
 
-// corruptRecoverable harms something that is there twice, or can be made anew, and ends the process if the plan says so. A checkpoint is harmed
-// when no process runs and the other one is whole and durable: a power loss may tear what was written and not synced.
+// corruptRecoverable corrupts redundant or rebuildable data, and kills the process if the fault
+// says so. A checkpoint is corrupted only while no process runs and both checkpoints are intact and
+// durable, because a power loss may tear an unsynced one.
 func (s *simulation) corruptRecoverable(b *broker, f *plan.Fault, harm func()) {
 	if f.Files != "journal-*.checkpoint" {
 		harm()
@@ -44,8 +48,8 @@ func (s *simulation) corruptRecoverable(b *broker, f *plan.Fault, harm func()) {
 	}
 }
 
-// corruptRedundantRange ends the process and harms one of the places where the journal says what happened in a commit. The next process must find all
-// there is, by the other place.
+// corruptRedundantRange kills the process and corrupts one of the two copies of a commit's
+// description in the journal. The next process must recover everything from the other copy.
 func (s *simulation) corruptRedundantRange(b *broker, f *plan.Fault) {
 	if !b.up || !b.node.Alive() || s.healed || len(s.brokers) > 1 {
 		return
@@ -64,7 +68,8 @@ func (s *simulation) corruptRedundantRange(b *broker, f *plan.Fault) {
 	}
 }
 
-// reportRecoverableStartFailure reports a broker that does not start any more, though all that it needs is there.
+// reportRecoverableStartFailure reports a broker that no longer starts although all its data is
+// recoverable.
 func (b *broker) reportRecoverableStartFailure(reason error) {
 	b.sim.reportViolation("RefusedRecoverable", fmt.Sprintf("broker %d does not start any more, though only what can be made anew, or stands elsewhere too, was damaged: %v",
 		b.id, reason))

@@ -7,7 +7,7 @@ import (
 	"barnabas/sim/plan"
 )
 
-// A broker finds all there is when one of two places is damaged that say what happened in a commit.
+// A broker recovers everything when one of the two copies of a commit's description is corrupt.
 func TestDamageToWhatStandsTwiceTakesNothing(t *testing.T) {
 	met := uint64(0)
 	for seed := range uint64(5) {

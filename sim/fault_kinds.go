@@ -1,9 +1,9 @@
 package sim
 
-// FaultKind explains a code that FaultCount counts.
+// FaultKind describes a fault code of FaultCount.
 type FaultKind struct {
-	Kind string // the code: N network, D disk, P process and power, T time; others are what clients did on purpose
-	Doc  string // what happened, in words
+	Kind string // N: network, D: disk, P: process and power, T: time; others are client actions
+	Doc  string // a one-line description
 }
 
 // FaultKinds returns every kind of fault that a run can count.

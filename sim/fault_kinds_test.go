@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Every fault that has a mark is explained, once, and nothing else is.
+// FaultKinds describes exactly the faults that have a coverage probe, each once.
 func TestEveryFaultIsExplained(t *testing.T) {
 	explained := map[string]bool{}
 	for _, k := range FaultKinds() {

@@ -8,7 +8,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// transferLeadership has an administrator let another replica lead one of all partitions, those of consumer groups too: mostly without need.
+// transferLeadership moves the leadership of a random partition, internal topics included, to
+// another replica. Usually no failure calls for it.
 func (c *cluster) transferLeadership(f *plan.Fault) {
 	var all []*metadata.Partition
 	for _, t := range c.image.Topics.All {
@@ -25,9 +26,10 @@ func (c *cluster) transferLeadership(f *plan.Fault) {
 	c.admin().TransferLeadership(ledger.Partition{Topic: p.Topic, Index: p.ID}, p.Replicas)
 }
 
-// deposeLeader cuts the leader of a partition off from the other brokers, with whatever it appends meanwhile, so that another one is elected.
-// That one may crash soon after it begins to lead, which leaves a history that nobody else has. Or the old leader crashes soon after it has
-// cut what only it had, which is what a replica has to get right (rule J10).
+// deposeLeader partitions a leader from the other brokers while it keeps appending, so that a new
+// leader is elected. Optionally the new leader crashes soon after its election, leaving a divergent
+// history. Or the old leader crashes soon after it truncates its divergent tail, which recovery
+// must handle (rule J10).
 func (c *cluster) deposeLeader(f *plan.Fault) {
 	s := c.sim
 	p := c.partitionByName(ledger.Partition{Topic: s.plan.Topics[0]})
@@ -46,7 +48,7 @@ func (c *cluster) deposeLeader(f *plan.Fault) {
 	}
 }
 
-// onBecameLeader is told that a broker begins to lead a partition.
+// onBecameLeader crashes a new partition leader if deposeLeader has asked for that.
 func (c *cluster) onBecameLeader(b *broker) {
 	s, f, incarnation := c.sim, c.crashNextLeader, b.node.Incarnation()
 	if f == nil {

@@ -8,12 +8,12 @@ import (
 	"barnabas/sim/plan"
 )
 
-// A split keeps a broker and others from reaching each other: connections stay and carry nothing, dials have no answer.
+// During a network partition, connections stay open but deliver nothing, and dials hang.
 
-// networkPartition is one split, until it ends.
+// networkPartition is one network partition. undo is nil once it is healed.
 type networkPartition struct{ undo []func() }
 
-// heal has everybody reach each other again, as far as no other split is in the way.
+// heal unblocks the partition's links. Links that another partition also blocks stay blocked.
 func (s *networkPartition) heal() {
 	undo := s.undo
 	s.undo = nil
@@ -22,10 +22,10 @@ func (s *networkPartition) heal() {
 	}
 }
 
-// partition keeps the broker from some others for a while.
+// partition separates the broker from the nodes that the fault specifies, for f.For.
 func (s *simulation) partition(b *broker, f *plan.Fault) { s.partitionFrom(b, nil, f) }
 
-// partitionFrom does so with the one broker that a split from one is about; nil: a drawn one.
+// partitionFrom is partition with a given peer for plan.FromOne. A nil peer means a random broker.
 func (s *simulation) partitionFrom(b, one *broker, f *plan.Fault) {
 	partition := &networkPartition{}
 	out, in := f.Number != plan.OnlyIn, f.Number != plan.OnlyOut

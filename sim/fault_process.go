@@ -9,8 +9,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// crashDuringIO kills the broker's process in a moment when its disk has something in progress, if one comes within so many
-// tries: that is where bugs are.
+// crashDuringIO crashes the broker while disk I/O is in flight, because that finds the most bugs.
+// After the given number of polls it crashes the broker anyway.
 func (s *simulation) crashDuringIO(b *broker, power bool, tries int, down time.Duration) {
 	if !b.node.Alive() || s.healed {
 		return
@@ -22,7 +22,7 @@ func (s *simulation) crashDuringIO(b *broker, power bool, tries int, down time.D
 	s.crash(b, power, down)
 }
 
-// crash ends the broker's process and starts another one after a while.
+// crash kills the broker's process, if the fault budget allows it, and restarts it after down.
 func (s *simulation) crash(b *broker, power bool, down time.Duration) {
 	if s.weakness.crashIdle && b.disk.InFlight() > 0 {
 		s.kernel.At(s.kernel.Now().Add(50*time.Microsecond), func() {
@@ -52,7 +52,7 @@ func (s *simulation) crash(b *broker, power bool, down time.Duration) {
 	s.restartAfter(b, down)
 }
 
-// restartAfter starts another process of a broker that has none, after a while.
+// restartAfter starts a new process after down, unless one is running by then.
 func (s *simulation) restartAfter(b *broker, down time.Duration) {
 	s.kernel.At(s.kernel.Now().Add(down), func() {
 		if !b.node.Alive() && (s.cluster == nil || s.cluster.keptDown != b) {
@@ -61,11 +61,11 @@ func (s *simulation) restartAfter(b *broker, down time.Duration) {
 	})
 }
 
-// injectPowerLoss takes the power from a broker's machine, in a moment when its disk is at work unless others lose theirs at the
-// same moment.
+// injectPowerLoss cuts the power of a broker's machine. It waits for disk I/O, unless several
+// machines lose power together.
 func (s *simulation) injectPowerLoss(b *broker, f *plan.Fault) {
 	if len(s.brokers) == 1 && s.plan.Value("durability") == "replicated" {
-		return // that setting relies on other replicas
+		return // that mode relies on other replicas
 	}
 	if f.Flag && b.node.Alive() {
 		s.crash(b, true, f.Down)
@@ -74,7 +74,7 @@ func (s *simulation) injectPowerLoss(b *broker, f *plan.Fault) {
 	s.crashDuringIO(b, true, crashDuringIOAttempts, f.Down)
 }
 
-// pause stops a broker's steps for a while; the network and its disk go on.
+// pause suspends a broker's process for the duration. Its network and disk keep running.
 func (s *simulation) pause(b *broker, duration time.Duration) {
 	if !b.node.Alive() {
 		return
@@ -91,11 +91,12 @@ func (s *simulation) pause(b *broker, duration time.Duration) {
 	})
 }
 
-// shutdownTimeout is how long a process may take to stop before it is killed, as an operator's tools would.
+// shutdownTimeout is how long a clean shutdown may take before the process is killed, as a service
+// manager would do.
 const shutdownTimeout = 10 * time.Second
 
-// stop ends the broker's process as an operator does, and starts another one. Half of the times the machine loses its
-// power once the process is gone: a clean stop leaves nothing that this could take, whatever the setting.
+// stop shuts the broker down cleanly and restarts it. If f.Flag is set, the machine loses power
+// after the process exits. That must lose nothing in any durability mode.
 func (s *simulation) stop(b *broker, f *plan.Fault) {
 	if !b.up || !b.node.Alive() || s.cluster != nil && s.cluster.mustStayUp(b) {
 		return
@@ -128,7 +129,8 @@ func (s *simulation) stop(b *broker, f *plan.Fault) {
 	s.kernel.At(s.kernel.Now().Add(shutdownTimeout), func() { gone(false) })
 }
 
-// wasStoppingSince says whether the broker at that address was being stopped cleanly at any time since then.
+// wasStoppingSince reports whether the broker at the address was shutting down at any time since
+// the given one, or has a zombie.
 func (s *simulation) wasStoppingSince(address string, since task.Instant) bool {
 	for _, b := range s.brokers {
 		if s.addressOf(b) == address {
@@ -138,7 +140,8 @@ func (s *simulation) wasStoppingSince(address string, since task.Instant) bool {
 	return false
 }
 
-// shiftClock sets the broker's wall clock wrong by so much, or right again. Its monotonic clock goes on as before.
+// shiftClock sets the error of the broker's wall clock, which may be 0. The monotonic clock is
+// unaffected.
 func (s *simulation) shiftClock(b *broker, by time.Duration) {
 	s.countFault("T1")
 	b.clockShift = by.Milliseconds()

@@ -9,10 +9,11 @@ import (
 	"barnabas/sim/plan"
 )
 
-// Requests of clients fail on command in some worlds, and in all of one profile, as those of a broker that was started with --faults. What
-// clients make of it is judged as ever.
+// Some runs inject faults into client requests, as a broker started with --faults does. All
+// checkers stay active.
 
-// addRequestFault puts a fault into force. The plan was read, or drawn from words that can be read.
+// addRequestFault activates a request fault. Its rule is valid, because the plan was parsed or
+// generated.
 func (s *simulation) addRequestFault(b *broker, f *plan.Fault) {
 	rule, err := fault.Parse(f.Says)
 	if err != nil {
@@ -21,13 +22,13 @@ func (s *simulation) addRequestFault(b *broker, f *plan.Fault) {
 	b.requestFaults.Add(rule)
 }
 
-// requestFaultInjector draws the faults of a broker, and lets the world know of each that happens.
+// requestFaultInjector wraps a broker's request faults and records each one that fires.
 type requestFaultInjector struct {
 	api.Faults
 	broker *broker
 }
 
-// Draw says what happens to a request.
+// Draw returns the fault to inject into a request, or nil.
 func (c requestFaultInjector) Draw(r *wire.Request, things func(func(api.NamedResource))) *api.Fault {
 	chosen := c.Faults.Draw(r, things)
 	if chosen == nil {
@@ -47,7 +48,8 @@ func (c requestFaultInjector) Draw(r *wire.Request, things func(func(api.NamedRe
 	return chosen
 }
 
-// injectedErrorSince says whether the broker at the address has refused a request on command since then.
+// injectedErrorSince reports whether the broker at the address has returned an injected error since
+// the given time.
 func (s *simulation) injectedErrorSince(address string, since task.Instant) bool {
 	b := s.brokerAt(address)
 	return b != nil && b.lastInjectedErrorAt > 0 && b.lastInjectedErrorAt >= since

@@ -10,12 +10,13 @@ import (
 	"barnabas/sim/plan"
 )
 
-// Two faults make a replica lose committed records in a way that its broker may not notice: it returns with an
-// older copy of its directory, or its page cache is lost without a reboot. The other brokers are killed at the
-// same time, so none of them can prove that its own log is complete. Nothing may be lost (rule S10). The fault
-// budget (rule O3) allows one such replica, and no further fault until the cluster has verified it.
+// Two faults make a replica lose committed records in a way that its broker may not notice: it
+// returns with an older copy of its directory, or its page cache is lost without a reboot. The
+// other brokers are killed at the same time, so none of them can prove that its own log is
+// complete. Nothing may be lost (rule S10). The fault budget (rule O3) allows one such replica, and
+// no further fault until the cluster has verified it.
 
-// faultPreconditionTimeout is how long such a fault waits for a moment in which the budget allows it.
+// faultPreconditionTimeout is how long a fault waits until the fault budget allows it.
 const faultPreconditionTimeout = 10 * time.Second
 
 // rewoundBroker is a broker whose directory has lost records, and that is not verified yet.
@@ -24,7 +25,8 @@ type rewoundBroker struct {
 	epoch  int64 // its broker epoch at the time of the fault
 }
 
-// whenAllowed calls inject at the first moment in which the condition holds, if one comes in time.
+// whenAllowed calls inject as soon as allowed returns true, unless faultPreconditionTimeout passes
+// first.
 func (s *simulation) whenAllowed(f *plan.Fault, allowed func() bool, inject func()) {
 	switch {
 	case s.healed:
@@ -59,7 +61,8 @@ func (c *cluster) rewind(f *plan.Fault) {
 	})
 }
 
-// restorableSnapshot returns the snapshot that the fault restores, or nil if the broker's current directory has none.
+// restorableSnapshot returns the snapshot that the fault restores, or nil if the broker's current
+// directory has none.
 func (b *broker) restorableSnapshot(f *plan.Fault) *diskSnapshot {
 	snapshots := b.diskFaults.snapshots
 	for i := len(snapshots) - min(len(snapshots), int(f.Number)); i < len(snapshots); i++ {
@@ -83,7 +86,8 @@ func (c *cluster) recordRewound(b *broker, how plan.Kind) {
 	c.sim.trace(func() string { return fmt.Sprintf("broker %d %s", b.id, text) })
 }
 
-// clearRewoundIfVerified ends the exemption of a rewound broker when it has registered and has no unverified replica.
+// clearRewoundIfVerified ends the exemption of a rewound broker when it has registered and has no
+// unverified replica.
 func (c *cluster) clearRewoundIfVerified() {
 	if c.rewound == nil {
 		return
@@ -128,8 +132,8 @@ func (c *cluster) isUndisturbed() bool {
 		})
 }
 
-// isQuorumReplicated reports whether the quorum can do without the log and the votes of any one voter. Raft
-// does not tolerate a voter that forgets them (docs/CLAIMS.md).
+// isQuorumReplicated reports whether the quorum can do without the log and the votes of any one
+// voter. Raft does not tolerate a voter that forgets them (docs/CLAIMS.md).
 func (c *cluster) isQuorumReplicated() bool {
 	s, voters := c.sim, c.voters()
 	if len(voters) < 3 || !c.allVotersCurrent() || s.plan.Has(plan.Grow, 0) || s.plan.Has(plan.ChangeVoter, 0) {

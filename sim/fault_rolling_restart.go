@@ -7,10 +7,11 @@ import (
 	"barnabas/sim/plan"
 )
 
-// rollingRestartPollInterval is how often an operator looks whether the next broker may be started anew.
+// rollingRestartPollInterval is how often the operator checks whether to restart the next broker.
 const rollingRestartPollInterval = 100 * time.Millisecond
 
-// rollingRestart starts all brokers anew, one after the other, as an operator does for a new version: the next one when all serve again.
+// rollingRestart restarts the brokers one at a time, as for an upgrade. Each restart waits until
+// all brokers are up. done is the number already restarted.
 func (s *simulation) rollingRestart(f *plan.Fault, done int) {
 	if s.healed {
 		return

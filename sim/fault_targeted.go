@@ -10,11 +10,12 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Most moments are harmless. What breaks brokers is a crash within one short window, a tail that is cut just after it went to
-// files, a commit that rots before anything followed it. Each of these faults waits for its moment, and gives up
-// when none comes.
+// A fault at a random time is usually harmless. Bugs hide in short windows: a crash during one
+// particular operation, a truncation just after writeback, or corruption of a commit that nothing
+// follows yet. Each fault in this file waits for its window, and is dropped if none comes.
 
-// armTargetedCrash has the broker's process end, or its machine lose its power, before, during or after an operation that is to come.
+// armTargetedCrash arranges a kill or power loss before, during or after an upcoming disk
+// operation.
 func (s *simulation) armTargetedCrash(b *broker, f *plan.Fault) {
 	sights := plan.Sights()
 	sight := sights[slices.IndexFunc(sights, func(target plan.Sight) bool { return target.Name == f.How })]
@@ -30,8 +31,8 @@ func (s *simulation) armTargetedCrash(b *broker, f *plan.Fault) {
 	})
 }
 
-// onTargetedCrash is told by the broker's disk that an aimed crash has its moment. The operation is never answered, so the process
-// ends in any case.
+// onTargetedCrash is called by the disk when a targeted crash fires. The operation never completes,
+// so the process must be killed in any case.
 func (b *broker) onTargetedCrash(how simdisk.Crash) {
 	b.sim.trace(func() string { return "an aimed crash: " + b.targetedCrash.How })
 	b.sim.probe("crashed-at-operation")
@@ -43,13 +44,14 @@ func (b *broker) onTargetedCrash(how simdisk.Crash) {
 	}
 }
 
-// isPowerLossSafe says whether any broker's power may go at any moment: nothing rests on what is not synced, and every disk is
-// honest.
+// isPowerLossSafe reports whether any broker may lose power at any time: acknowledgments wait for
+// syncs, and no disk fakes them.
 func (s *simulation) isPowerLossSafe() bool {
 	return s.plan.Value("durability") == "fsync" && !s.plan.Has(plan.Lie, 0)
 }
 
-// onProbe is told of the marks that the broker's process reaches.
+// onProbe is called for each coverage probe that the broker hits. It fires faults that wait for
+// one.
 func (b *broker) onProbe(probe env.CoverageProbe) {
 	if feature := b.sim.pairCoverage.featureOfProbe[probe]; feature >= 0 {
 		b.markFeatureActive(int(feature))
@@ -74,22 +76,24 @@ func (b *broker) onProbe(probe env.CoverageProbe) {
 	})
 }
 
-// journalIdleTime is how long nothing was written when a commit counts as the last of a burst: long enough for the empty commit that
-// has to witness it (rule J4). corruptLastCommitAttempts is how often rot looks for such a moment, every corruptLastCommitInterval.
+// journalIdleTime is how long the journal must be idle for a commit to count as the last of a
+// burst. It leaves time for the empty commit that confirms it (rule J4). corruptLastCommit polls
+// for such a moment corruptLastCommitAttempts times, every corruptLastCommitInterval.
 const (
 	journalIdleTime           = 30 * time.Millisecond
 	corruptLastCommitAttempts = 400
 	corruptLastCommitInterval = 5 * time.Millisecond
 )
 
-// corruptLastCommit waits for a moment of quiet, lets a block of one of the last commits rot, and ends the process before anything
-// follows. It is for worlds with one broker. There is one such block at a time, so all of it must be noticed.
+// corruptLastCommit waits until the journal is idle, corrupts a block of one of its last commits,
+// and kills the process before it writes more. It applies only to single-broker runs. Only one
+// block is corrupt at a time, so recovery must always detect it.
 func (s *simulation) corruptLastCommit(b *broker, f *plan.Fault, tries int) {
 	if s.healed || !b.up || !b.node.Alive() || tries == 0 || len(s.brokers) > 1 {
 		return
 	}
 	writes := b.disk.LastWrites("journal-*.segment")
-	// A process that stands still can't write the empty commit.
+	// A paused process cannot write the empty commit.
 	if len(writes) < int(f.Number) || b.disk.InFlight() > 0 || s.kernel.Now().Sub(max(writes[len(writes)-1].At, b.pausedUntil)) < journalIdleTime {
 		s.kernel.At(s.kernel.Now().Add(corruptLastCommitInterval), func() { s.corruptLastCommit(b, f, tries-1) })
 		return
@@ -105,8 +109,8 @@ func (s *simulation) corruptLastCommit(b *broker, f *plan.Fault, tries int) {
 	s.crash(b, f.Flag && s.isPowerLossSafe(), f.Down)
 }
 
-// onTopicCreated is told that a topic was made, by the one broker there is. If a fault waits for that, its process ends before much
-// of the topic is used.
+// onTopicCreated is called when the broker of a single-broker run has created a topic. If a fault
+// waits for that, the broker crashes before the topic sees much use.
 func (s *simulation) onTopicCreated() {
 	b := s.brokers[0]
 	f := b.crashAfterCreateTopic
@@ -122,7 +126,7 @@ func (s *simulation) onTopicCreated() {
 	})
 }
 
-// maybeCrashAtProbe has the broker crash if a crash waits for this moment.
+// maybeCrashAtProbe crashes the broker if a pending fault waits for this probe.
 func (b *broker) maybeCrashAtProbe(probe env.CoverageProbe) {
 	s, f, incarnation := b.sim, b.sim.crashAtProbe, b.node.Incarnation()
 	if f == nil || probe.String() != f.How || s.healed {

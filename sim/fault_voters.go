@@ -10,17 +10,17 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// Operators change who votes, one voter at a time, as `barnabas cluster voter` does.
+// Voters are added and removed one at a time, as `barnabas cluster voter` does.
 
-// How long a change may begin after somebody has asked for it: the controller waits for the change before it, and when a voter is added only as
-// long as it was told.
+// How long after its request a voter change may still begin. The controller first waits for the
+// previous change. For an addition, it waits no longer than the request's timeout.
 const (
 	addVoterTimeout    = 3 * time.Second
 	removeVoterTimeout = 25 * time.Second
 )
 
-// changeVoter has an operator add the broker to the voters, or remove it. He looks first whether all voters are there: with fewer of them the
-// others may be no majority.
+// changeVoter adds the broker to the voters or removes it. A removal requires all voters to be up,
+// because the remaining ones might otherwise lack a majority.
 func (c *cluster) changeVoter(b *broker, add bool) {
 	s := c.sim
 	if c.inOutage || c.isVoterChangePending() || !b.up || !s.plan.Votes(int(b.id)) || c.isVoter(b) == add || len(c.voterSet) == 0 || b.directoryID.IsZero() {
@@ -43,13 +43,13 @@ func (c *cluster) changeVoter(b *broker, add bool) {
 		request = m
 	}
 	s.trace(func() string { return fmt.Sprintf("an operator changes voter %d, adds it: %t", b.id, add) })
-	c.voterChangeDeadline = s.kernel.Now().Add(2 * timeout) // the cluster may have to learn first that voters can change
+	c.voterChangeDeadline = s.kernel.Now().Add(2 * timeout) // the cluster may have to upgrade kraft.version first
 	c.admin().ChangeVoters(request, !c.votersHaveDirectoryIDs(), timeout, func(code protocol.Error, answered bool) {
 		s.trace(func() string { return fmt.Sprintf("voter %d: answered: %t, %v", b.id, answered, code) })
 		if answered && code == protocol.ErrNone {
 			s.probe(probe)
 		}
-		if answered && code != protocol.ErrRequestTimedOut { // which may still be done
+		if answered && code != protocol.ErrRequestTimedOut { // after a timeout the change may still happen
 			c.voterChangeDeadline = 0
 		}
 	})

@@ -11,11 +11,12 @@ import (
 	"barnabas/sim/plan"
 )
 
-// A process that was given up may only have stood still: its machine slept, or was suspended. Meanwhile an operator has started a successor with the
-// same node.id, the same name and a new disk. When the former process wakes, it goes on where it was, with the connections that it has. Nothing
-// that it does may count for its successor, and it has to end by itself.
+// A process that was presumed dead may only have been suspended. Meanwhile an operator has started
+// a replacement with the same node.id, the same host name and a new disk. When the old process
+// wakes up as a zombie, it continues with its existing connections. Nothing that it does may be
+// attributed to its replacement, and it must exit on its own.
 
-// injectZombie has the broker's process stand still until the others go on without it, and then be replaced.
+// injectZombie pauses the broker until the cluster has moved on without it, and then replaces it.
 func (c *cluster) injectZombie(b *broker, f *plan.Fault) {
 	s := c.sim
 	if !b.up || b.stopping || !c.mayLoseMetadata(b) || c.isVoter(b) && !c.votersHaveDirectoryIDs() {
@@ -31,7 +32,7 @@ func (c *cluster) pauseUntilFenced(b *broker, f *plan.Fault, known record.Offset
 	if !b.node.Alive() || s.healed {
 		return
 	}
-	b.node.Pause() // also when an earlier pause ends
+	b.node.Pause() // repeated, because the end of an earlier pause resumes the node
 	b.pausedUntil = s.kernel.Now().Add(faultPollInterval)
 	switch {
 	case !c.isVoterChangePending() && c.image.End > known && c.isFencedAndUnneeded(b, true):
@@ -44,7 +45,7 @@ func (c *cluster) pauseUntilFenced(b *broker, f *plan.Fault, known record.Offset
 	s.kernel.At(s.kernel.Now().Add(faultPollInterval), func() { c.pauseUntilFenced(b, f, known, deadline) })
 }
 
-// replaceZombie puts another machine in the place of the broker's, which goes on to stand still.
+// replaceZombie replaces the broker's machine with a new one. The old process stays paused.
 func (c *cluster) replaceZombie(b *broker, f *plan.Fault) {
 	s := c.sim
 	next := newBroker(s, b.id, b.config)
@@ -58,7 +59,7 @@ func (c *cluster) replaceZombie(b *broker, f *plan.Fault) {
 	c.scheduleZombieWakeup(b, f)
 }
 
-// scheduleZombieWakeup has the former process wake some time after its successor serves.
+// scheduleZombieWakeup resumes the zombie f.For after its replacement is up.
 func (c *cluster) scheduleZombieWakeup(b *broker, f *plan.Fault) {
 	s, wait := c.sim, faultPollInterval
 	isUp := s.broker(b.id).up
@@ -78,7 +79,8 @@ func (c *cluster) scheduleZombieWakeup(b *broker, f *plan.Fault) {
 	})
 }
 
-// healZombies wakes all former processes. Where no successor serves yet, an operator ends them first.
+// healZombies resumes all zombies. A zombie whose replacement is not up yet is killed instead,
+// unless it is a controller-only node.
 func (s *simulation) healZombies() {
 	for _, b := range s.zombies {
 		switch {
@@ -92,7 +94,7 @@ func (s *simulation) healZombies() {
 	}
 }
 
-// terminateZombie has the process of a former broker end, as it said that it has to.
+// terminateZombie ends a zombie process that has reported a fatal error.
 func (b *broker) terminateZombie(reason error) {
 	s, incarnation := b.sim, b.node.Incarnation()
 	s.trace(func() string { return fmt.Sprintf("the former process of broker %d ends: %v", b.id, reason) })
@@ -104,7 +106,7 @@ func (b *broker) terminateZombie(reason error) {
 	})
 }
 
-// zombieOf returns a former process of the broker that has not ended, or nil.
+// zombieOf returns a live zombie of the broker, or nil.
 func (s *simulation) zombieOf(id int32) *broker {
 	if i := slices.IndexFunc(s.zombies, func(b *broker) bool { return b.id == id && b.node.Alive() }); i >= 0 {
 		return s.zombies[i]
@@ -112,7 +114,8 @@ func (s *simulation) zombieOf(id int32) *broker {
 	return nil
 }
 
-// voterDurableEnd returns how far a voter has the metadata log durably. While its successor only follows, that is the former process.
+// voterDurableEnd returns the durable end of a voter's metadata log. While a replacement is only an
+// observer, the voter is the zombie.
 func (c *cluster) voterDurableEnd(b *broker) record.Offset {
 	for _, zombie := range c.sim.zombies {
 		if slices.Contains(c.voterSet, raft.Voter{ID: b.id, Directory: zombie.directoryID}) {

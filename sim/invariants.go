@@ -6,7 +6,8 @@ import (
 	"barnabas/linearizability"
 )
 
-// invariantPackages returns every invariant there is, with the folder of the package that judges it, below the module.
+// invariantPackages maps every invariant to the package that checks it, as a directory relative to
+// the module root.
 func invariantPackages() map[string]string {
 	all := make(map[string]string)
 	add := func(dir, invariants string) {
@@ -32,21 +33,24 @@ func invariantPackages() map[string]string {
 	for _, a := range linearizability.Anomalies() {
 		add("linearizability", a.String())
 	}
-	// What the broker itself notices: its own checks, wherever they stand.
+	// Failures that the broker detects itself, in any package of core.
 	add("core", `Panic BrokerStarts BrokerFailed MetadataApplies StateFits`)
 	return all
 }
 
-// OracleIn returns the folder of the package that judges the invariant, or "" for one that does not exist.
+// OracleIn returns the directory of the package that checks the invariant, or "" if there is no
+// such invariant.
 func OracleIn(invariant string) string { return invariantPackages()[invariant] }
 
-// SeenByClients says whether clients alone saw it: one in an answer, or the judge of histories in all of them together.
+// SeenByClients reports whether the invariant is checked from client observations alone: a single
+// response, or the history of all operations.
 func SeenByClients(invariant string) bool {
 	in := OracleIn(invariant)
 	return in == "linearizability" || in == "sim/client" || in == "sim/scenario"
 }
 
-// Outside says whether the invariant is judged outside the package: neither in it, nor below or above it.
+// Outside reports whether the invariant is checked outside the package in dir, its ancestors and
+// its descendants.
 func Outside(invariant, dir string) bool {
 	in := OracleIn(invariant)
 	return in != "" && !strings.HasPrefix(dir+"/", in+"/") && !strings.HasPrefix(in+"/", dir+"/")

@@ -10,10 +10,10 @@ import (
 	"barnabas/core/mutant"
 )
 
-// Every invariant that is reported anywhere has a home, and the home is where it is reported.
+// Every reported invariant is listed in invariantPackages, with the package that reports it.
 func TestEveryInvariantHasItsHome(t *testing.T) {
 	report := regexp.MustCompile(`(?:violate|Violate|wrong|say|reportViolation|reportInternalViolation)\((?:\w+, )?"(\w+)"`)
-	named := map[string]bool{ // through a variable, or a literal
+	named := map[string]bool{ // reported through a variable or a struct literal
 		"LostWrite": true, "InconsistentOffset": true, "DigestMismatch": true, "TaskIdle": true, "TwoActive": true,
 	}
 	for _, dir := range []string{".", "ledger", "client", "internal/workload/admin", "internal/workload/access", "scenario"} {
@@ -66,7 +66,8 @@ func TestOutside(t *testing.T) {
 	}
 }
 
-// An oracle that is expected to find a mutant exists, and stands outside what the mutant changes.
+// The invariant that is expected to detect a mutant exists, and is checked outside the mutated
+// package.
 func TestMutantsAreExpectedByOraclesOutsideThem(t *testing.T) {
 	for _, m := range mutant.All() {
 		if !Outside(m.Invariant, m.Package) {

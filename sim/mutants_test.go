@@ -9,7 +9,7 @@ import (
 	"barnabas/core/mutant"
 )
 
-// The history of clients alone shows lost records, and what it shows is what the ledger finds earlier.
+// The client history alone reveals lost records, which the ledger merely finds earlier.
 func TestClientsNoticeLostRecords(t *testing.T) {
 	defer mutant.Switch(mutant.None)
 	mutant.Switch(mutant.AckBeforeSync)
@@ -27,8 +27,8 @@ func TestClientsNoticeLostRecords(t *testing.T) {
 	t.Fatal("not found in 100 seeds")
 }
 
-// A plan that was made with a mutant still finds it, if not with the draws that it was made with, then with others: what a
-// broker does when has changed since, which moves a fault off the spot that it was shrunk onto.
+// A plan that was recorded with a mutant still detects it, possibly with a different seed. Changes
+// to the broker shift its timing, so a fault may miss the window that the plan was minimized for.
 func TestPlansFindTheirMutants(t *testing.T) {
 	defer mutant.Switch(mutant.None)
 	const tries = 100

@@ -5,8 +5,9 @@ import (
 	"unsafe"
 )
 
-// nondeterminismSources are the nondeterminisms that the determinism check must notice: each gives a number that a program should not
-// depend on. They stand outside core, where the architecture test would refuse them.
+// nondeterminismSources returns deliberate sources of nondeterminism that the determinism check
+// must detect. Each yields a value that a program should not depend on. They are here because the
+// architecture test forbids them in core.
 func nondeterminismSources() map[string]func() uint64 {
 	return map[string]func() uint64{
 		"map-range":     rangeOverMap,
@@ -15,10 +16,10 @@ func nondeterminismSources() map[string]func() uint64 {
 	}
 }
 
-// Plants returns the names of the planted nondeterminisms.
+// Plants returns the names of the sources of nondeterminism that Options.Plant accepts.
 func Plants() []string { return []string{"map-range", "pointer-order", "wall-clock"} }
 
-// rangeOverMap returns the first key of a map's walk.
+// rangeOverMap returns the first key in a map's iteration order.
 func rangeOverMap() uint64 {
 	for k := range map[uint64]bool{1: true, 2: true, 3: true, 4: true, 5: true, 6: true, 7: true, 8: true, 9: true} {
 		return k
@@ -26,10 +27,12 @@ func rangeOverMap() uint64 {
 	return 0
 }
 
-// retainedAllocations keeps what orderOfPointers looks at from standing in one place for ever.
+// retainedAllocations keeps the objects of orderOfPointers alive, so that their addresses are not
+// reused.
 var retainedAllocations [64]*[128]byte
 
-// orderOfPointers says how the addresses of new objects are ordered, as sorting by pointer would.
+// orderOfPointers returns a value that depends on the addresses of new objects, as sorting by
+// pointer would.
 func orderOfPointers() (order uint64) {
 	for i := range retainedAllocations {
 		retainedAllocations[i] = new([128]byte)

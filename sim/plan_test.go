@@ -10,7 +10,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// What a seed draws is all that its run needs: read back from its text, it runs to the same digest.
+// A run depends only on its plan: the plan, parsed back from text, yields the same digest as the
+// seed.
 func TestARunByItsPlanIsTheRunByItsSeed(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: runs of every profile, twice")
@@ -36,8 +37,8 @@ func TestARunByItsPlanIsTheRunByItsSeed(t *testing.T) {
 	}
 }
 
-// Taking something out of a plan leaves the draws of everything else as they were: until the moment when it would have
-// happened, the run is the same.
+// Removing a fault from a plan does not change any other random choice, so the run is identical up
+// to the time of that fault.
 func TestARunWithoutItsLastFaultIsTheSameUntilThen(t *testing.T) {
 	tried := 0
 	for seed := range uint64(6) {
@@ -47,7 +48,7 @@ func TestARunWithoutItsLastFaultIsTheSameUntilThen(t *testing.T) {
 			continue
 		}
 		last := p.Faults[len(p.Faults)-1]
-		p.Virtual = last.At - 1 // both end before it happens
+		p.Virtual = last.At - 1 // both runs end before the fault
 		with := RunPlan(p, Options{}).Digest
 		p.Faults = p.Faults[:len(p.Faults)-1]
 		if without := RunPlan(p, Options{}).Digest; without != with && last.Kind != plan.Rollback && last.Kind != plan.Restore && last.Kind != plan.Grow {
@@ -60,7 +61,7 @@ func TestARunWithoutItsLastFaultIsTheSameUntilThen(t *testing.T) {
 	}
 }
 
-// regressionPlans returns the plans that once found a bug, or a mutant, by the names of their files.
+// regressionPlans returns the plans that once found a bug or a mutant, by file name.
 func regressionPlans(t *testing.T) map[string]*plan.Plan {
 	files, err := filepath.Glob("testdata/regressions/*.plan")
 	if err != nil || len(files) == 0 {
@@ -87,7 +88,8 @@ func regressionPlans(t *testing.T) map[string]*plan.Plan {
 	return all
 }
 
-// What a plan once found is fixed, or was a mutant's doing: without one, every plan is clean.
+// Each regression plan found a bug that is now fixed, or a mutant. Without mutants, all of them
+// pass.
 func TestRegressionsStayFixed(t *testing.T) {
 	for file, p := range regressionPlans(t) {
 		for _, v := range RunPlan(p, Options{}).Violations {

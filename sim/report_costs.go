@@ -8,33 +8,37 @@ import (
 	"barnabas/core/task"
 )
 
-// A broker may do all that is promised, and do it slowly, or take far more than it needs. No judge of a single run can tell: what is much depends on
-// the work. So some plans are kept, with what they took in the last release.
+// A broker can keep every guarantee and still be slow or wasteful. No checker of a single run can
+// tell, because reasonable cost depends on the workload. Some plans are therefore stored along with
+// their costs in the last release.
 
-// Cost is what a run took. It is a function of the plan and the commit, as everything is but the wall clock.
+// Cost is the resource usage of a run. Like all results except wall time, it is a function of the
+// plan and the code version.
 type Cost struct {
 	Written uint64 // bytes that brokers wrote to their disks
-	Calls   uint64 // operations of their disks
+	Calls   uint64 // disk operations
 	Sent    uint64 // bytes that brokers and clients sent
-	// Spread is how long it took until a broker knew that a record was committed, from when the leader had it: the mean of all replicas, the
-	// leader among them, and of all appends after which there was a pause.
+	// Spread is the mean time from an append on the leader until a replica knows that it is
+	// committed. The mean is over all replicas, including the leader, and all appends that were
+	// followed by a pause.
 	Spread time.Duration
 }
 
-// commitLatency is the last append of each partition, until everybody knows that it is committed.
+// commitLatency accumulates Cost.Spread. It tracks the latest append of each partition.
 type commitLatency struct {
 	last  map[logKey]lastAppend
 	total time.Duration
 	count int64
 }
 
-// lastAppend is where the leader's log ended, and since when.
+// lastAppend is a leader's log end, and when it was reached.
 type lastAppend struct {
 	end record.Offset
 	at  task.Instant
 }
 
-// recordCommitLatency notes how far a replica was before a step, and is now. Only runs that are asked for what they cost do so.
+// recordCommitLatency updates the commit latency from a replica's state before and after a step. It
+// is called only if Options.Costs is set.
 func (s *simulation) recordCommitLatency(key logKey, p *replica.Partition, was *replicaState) {
 	now, tracker := s.kernel.Now(), &s.commitLatency
 	if p.IsLeader() && p.Log.End() > was.end {
@@ -46,7 +50,7 @@ func (s *simulation) recordCommitLatency(key logKey, p *replica.Partition, was *
 	}
 }
 
-// cost returns what the run took.
+// cost returns the resource usage of the run.
 func (s *simulation) cost() (c Cost) {
 	for _, b := range s.brokers {
 		c.Written += b.disk.BytesWritten

@@ -13,15 +13,16 @@ import (
 	"barnabas/sim/plan"
 )
 
-// costDir has plans, and a table of what each of them took in the release before.
+// costDir holds plans, and a table of their costs in the previous release.
 const costDir = "testdata/costs/"
 
-// costTolerance is by how much a figure may have changed since, up or down.
+// costTolerance is the factor by which a metric may change in either direction.
 const costTolerance = 1.25
 
 var costsWrite = flag.String("costs.write", "", "write what the plans take into the table, as that of this `release`")
 
-// costMetrics are what is compared, each for an operation or a batch, so that more work costs no more.
+// costMetrics names the compared metrics. They are per operation or per batch, so that doing more
+// work does not raise them.
 func costMetrics() []string {
 	return []string{"events/operation", "written/batch", "disk-calls/batch", "sent/operation", "µs-to-know"}
 }
@@ -34,7 +35,7 @@ func costMetricsOf(r *Result) []float64 {
 	}
 }
 
-// costPlans returns the plans by their names, and the names in order.
+// costPlans returns the sorted plan names, and the plans by name.
 func costPlans(t *testing.T) (names []string, plans map[string]*plan.Plan) {
 	files, err := os.ReadDir(costDir)
 	if err != nil {
@@ -59,7 +60,7 @@ func costPlans(t *testing.T) (names []string, plans map[string]*plan.Plan) {
 	return names, plans
 }
 
-// measureCosts replays a plan.
+// measureCosts runs a plan and returns its cost metrics.
 func measureCosts(t *testing.T, name string, p *plan.Plan) []float64 {
 	r := RunPlan(p, Options{Costs: true})
 	for _, v := range r.Violations {
@@ -71,7 +72,7 @@ func measureCosts(t *testing.T, name string, p *plan.Plan) []float64 {
 	return costMetricsOf(&r)
 }
 
-// readBaselineCosts reads the table.
+// readBaselineCosts reads the costs of the previous release.
 func readBaselineCosts(t *testing.T) (release string, kept map[string][]float64) {
 	text, err := os.ReadFile(costDir + "figures.txt")
 	if err != nil {
@@ -104,7 +105,7 @@ func readBaselineCosts(t *testing.T) (release string, kept map[string][]float64)
 	return strings.TrimPrefix(first, "# What each plan took in "), kept
 }
 
-// changedCosts says which figures are no longer as they were.
+// changedCosts describes the metrics that differ from the baseline by more than costTolerance.
 func changedCosts(kept, now []float64) (changed []string) {
 	for i, name := range costMetrics() {
 		if now[i] > kept[i]*costTolerance || now[i]*costTolerance < kept[i] {
@@ -114,7 +115,7 @@ func changedCosts(kept, now []float64) (changed []string) {
 	return changed
 }
 
-// What brokers do may come to cost many times as much, and every record still arrives in time.
+// A change can multiply the broker's costs without violating any invariant.
 func TestCosts(t *testing.T) {
 	names, plans := costPlans(t)
 	if *costsWrite != "" {

@@ -10,19 +10,20 @@ import (
 	"barnabas/sim/page"
 )
 
-// LogHead names the columns of the log: who stepped, at what its partition stood afterwards, and what it was given.
+// LogHead is the header of the event log. Each line has the node that ran a step, the state of its
+// partition after the step, and the step's inputs.
 const LogHead = "     SECONDS NODE      PARTITION   ROLE EPOCH  START STABLE    END    HIGH  WHAT"
 
 // eventLog writes a line for every step of a node.
 type eventLog struct {
 	sim       *simulation
-	inputs    []string // to the node in the present step
+	inputs    []string // of the current step
 	node      int32
 	at        task.Instant
-	lastShown map[*replica.Partition]string // how each stood when it was shown last
+	lastShown map[*replica.Partition]string // the last logged state of each replica
 }
 
-// attachEventLog has the log, and whoever else was to be told, hear of every delivery.
+// attachEventLog passes every delivery to the event log and to Options.Event.
 func (s *simulation) attachEventLog() {
 	if s.options.Log != nil {
 		s.eventLog = &eventLog{sim: s, lastShown: make(map[*replica.Partition]string)}
@@ -48,8 +49,8 @@ func describeEvent(e kernel.Event, in task.Input) string {
 	return e.Kind.String()
 }
 
-// logStep writes the line of a step that has just ended: the node, how its partition stands, and what the node was given. Of
-// several partitions it is the one that changed; if several did, each has a line.
+// logStep logs the step that has just ended: the node, its partition's state and its inputs. If a
+// broker has several partitions, each one that changed gets a line.
 func (l *eventLog) logStep(n *kernel.Node) {
 	given := strings.Join(l.inputs, "; ")
 	l.inputs = l.inputs[:0]
@@ -89,7 +90,7 @@ func (l *eventLog) logStep(n *kernel.Node) {
 	l.writeLine(name, "", given)
 }
 
-// formatReplica is how a replica stands, in columns.
+// formatReplica formats a replica's state as columns of the event log.
 func formatReplica(p *replica.Partition) string {
 	role := "-"
 	switch leader, _ := p.Leader(); {
@@ -106,7 +107,7 @@ func (l *eventLog) writeLine(node, state, what string) {
 	l.sim.options.Log(strings.TrimRight(fmt.Sprintf("%12.6f %-9s %-51s  %s", float64(l.sim.kernel.Now())/1e9, node, state, what), " "))
 }
 
-// trace writes down what somebody has to say.
+// trace writes a message to the trace, the event log and the failure page, where enabled.
 func (s *simulation) trace(line func() string) {
 	if s.options.Trace == nil && s.eventLog == nil && s.recorder == nil {
 		return

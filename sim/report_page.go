@@ -11,7 +11,7 @@ import (
 	"barnabas/sim/story"
 )
 
-// startRecorder has what happens written down, for a page about the first violation. It changes none of it.
+// startRecorder starts recording events for the failure page. Recording does not affect the run.
 func (s *simulation) startRecorder() {
 	if !s.options.Page {
 		return
@@ -27,7 +27,7 @@ func (s *simulation) startRecorder() {
 	}
 }
 
-// buildPage makes the page.
+// buildPage builds the failure page, if there was a violation.
 func (s *simulation) buildPage() {
 	if p := s.recorder.Page(page.ClientEvents(s.witness.History(), nil)); p != nil {
 		p.Facts = append(p.Facts, page.Fact{Name: "Seed", Value: fmt.Sprint(s.plan.Seed)})
@@ -35,7 +35,8 @@ func (s *simulation) buildPage() {
 	}
 }
 
-// recordViolation tells of a violation. What a judge says of all replicas is too much for a sentence, and goes into the next line.
+// recordViolation records a violation. The state of all replicas is too long for a headline, so it
+// becomes a separate event.
 func (s *simulation) recordViolation(invariant, detail string) {
 	if s.recorder == nil {
 		return
@@ -50,7 +51,7 @@ func (s *simulation) recordViolation(invariant, detail string) {
 	s.recorder.RecordViolation(invariant, sentence)
 }
 
-// recordCrash tells that a broker's process ends.
+// recordCrash records that a broker's process ends.
 func (b *broker) recordCrash(power bool) {
 	text := "is killed"
 	switch {
@@ -64,7 +65,8 @@ func (b *broker) recordCrash(power bool) {
 	b.sim.recorder.Record(fmt.Sprintf("broker %d", b.id), page.Fault, text)
 }
 
-// recordFault tells of a fault that lasts, or waits for its moment. Crashes are told of when they happen.
+// recordFault records a fault that lasts or waits for a trigger. Crashes are recorded when they
+// happen.
 func (s *simulation) recordFault(f *plan.Fault) {
 	who, text := fmt.Sprintf("disk %d", f.Broker), ""
 	switch f.Kind {
@@ -116,7 +118,7 @@ func (s *simulation) recordFault(f *plan.Fault) {
 	s.recorder.Record(who, page.Fault, text)
 }
 
-// recordLeaders tells who leads the partitions of topics that changed.
+// recordLeaders records the leaders of the changed topics' partitions.
 func (c *cluster) recordLeaders(topics []protocol.UUID) {
 	if c.sim.recorder == nil {
 		return

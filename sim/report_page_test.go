@@ -9,7 +9,7 @@ import (
 	"barnabas/sim/plan"
 )
 
-// What is written down for a page changes nothing of what happens.
+// Recording events for the failure page does not affect the run.
 func TestAPageChangesNothing(t *testing.T) {
 	for _, o := range []Options{
 		{Seed: 11, Virtual: 2 * time.Second, Profile: "replicas"},
@@ -24,7 +24,7 @@ func TestAPageChangesNothing(t *testing.T) {
 	}
 }
 
-// oversizedBatchPlan is a run in which a client breaks a promise: it sends more than the setting allows.
+// oversizedBatchPlan causes a violation: its producer sends a batch larger than message.max.bytes.
 const oversizedBatchPlan = `barnabas plan 1
 seed 1
 virtual 133ms
@@ -72,7 +72,7 @@ func TestThePageTellsWhatHappened(t *testing.T) {
 	}
 }
 
-// Every invariant has a sentence that says what was promised.
+// The failure page has a headline for every invariant.
 func TestEveryInvariantHasAPromise(t *testing.T) {
 	for name := range invariantPackages() {
 		if page.Guarantee(name) == "" {

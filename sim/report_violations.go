@@ -7,10 +7,10 @@ import (
 	"barnabas/core/task"
 )
 
-// maxViolationsPerInvariant is how many violations of one kind are kept; the first is what matters.
+// maxViolationsPerInvariant limits the violations kept per invariant. The first one matters most.
 const maxViolationsPerInvariant = 5
 
-// reportViolation reports a broken promise that somebody outside the cluster can see.
+// reportViolation reports a violation that is observable from outside the cluster.
 func (s *simulation) reportViolation(invariant, detail string) {
 	if !s.weakness.detects(invariant) {
 		return
@@ -34,16 +34,16 @@ func (s *simulation) reportViolation(invariant, detail string) {
 	}
 }
 
-// reportInternalViolation reports a broken promise that takes more than clients to see: the ledger's knowledge, a disk's bytes, a look into
-// brokers. With the ledger off there is no such knowledge.
+// reportInternalViolation reports a violation that only a white-box check can see, using the
+// ledger, disk contents or broker internals. It does nothing if Options.LedgerOff is set.
 func (s *simulation) reportInternalViolation(invariant, detail string) {
 	if !s.options.LedgerOff {
 		s.reportViolation(invariant, detail)
 	}
 }
 
-// reportPanic reports a broken assertion, or worse. The stack goes to the trace only: it holds addresses, and what a run
-// finds is the same in every process.
+// reportPanic reports a failed assertion or other panic. The stack goes only to the trace, because
+// it contains addresses and results must be identical in every process.
 func (s *simulation) reportPanic(who string, cause any, stack string) {
 	text := fmt.Sprint(cause)
 	if p, ok := cause.(*task.Panic); ok {
@@ -53,7 +53,7 @@ func (s *simulation) reportPanic(who string, cause any, stack string) {
 	s.trace(func() string { return "panic: " + text + "\n" + stack })
 }
 
-// describeReplicas says where every replica stands, for a violation's detail.
+// describeReplicas describes the state of every replica, for the detail of a violation.
 func (s *simulation) describeReplicas() string {
 	var text strings.Builder
 	for _, b := range s.brokers {

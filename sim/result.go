@@ -11,78 +11,84 @@ import (
 	"barnabas/sim/page"
 )
 
-// Options say which run of which world.
+// Options select a simulation run and what is recorded about it.
 type Options struct {
 	Seed    uint64
-	Virtual time.Duration // how long faults and work go on; the run ends after what follows has settled
-	Brokers int           // 0: the seed decides
-	Clients int           // 0: the seed decides
-	// Profile is the name of one of Profiles(); "" is swarm.
+	Virtual time.Duration // how long faults and workloads run; settling takes extra time
+	Brokers int           // 0 lets the seed choose
+	Clients int           // 0 lets the seed choose
+	// Profile is the name of one of Profiles. "" means "swarm".
 	Profile string
-	// Scenario is the name of one of Scenarios(), or the first word of several names. The run then plays one of these, and does nothing else.
+	// Scenario is the name of one of Scenarios, or a prefix of names up to a hyphen. If it is set,
+	// the run consists of one matching scenario.
 	Scenario string
-	Trace    func(line string) // gets what brokers and faults have to say; nil: no trace
-	Log      func(line string) // gets a line for every step of a node, and what Trace gets; nil: no log
-	// Event gets every delivery, in order, before it happens, with a word on what it is; nil: nobody is told.
+	Trace    func(line string) // if set, receives broker log lines and injected faults
+	Log      func(line string) // if set, receives a line per node step, and the trace
+	// Event, if set, is called before every delivery, in order. what describes the delivery.
 	Event          func(e kernel.Event, what func() string)
-	UntilViolation bool   // stop at the first one
+	UntilViolation bool   // stop at the first violation
 	Twice          bool   // run the seed twice; different digests are a violation
-	Plant          string // a planted nondeterminism, by name; "": none
-	// LedgerOff: judge only by what clients saw (rule O5). The same things happen as with it, and more of them after a
-	// violation, since that is no reason to stop.
+	Plant          string // one of Plants, to test the determinism check; or ""
+	// LedgerOff restricts checking to what clients observed (black-box mode, rule O5). The run is
+	// the same, except that it continues after a violation.
 	LedgerOff bool
-	// KeepHistory: the result has the history of what clients saw, also when nothing is wrong with it.
+	// KeepHistory includes the client history in the result even if it has no anomalies.
 	KeepHistory bool
-	// Page: the result has a page about the first violation. The same things happen as without it, and take longer.
+	// Page includes a failure page for the first violation in the result. The run is the same, but
+	// slower.
 	Page     bool
-	Weakness string // of the judge itself, by name; "": none
-	Costs    bool   // the result says how soon all brokers know a commit
+	Weakness string // the name of one of Weaknesses, or ""
+	Costs    bool   // measure Cost.Spread
 
-	sentVersions map[[2]int16]bool // gets the key and the version of each request that is sent; nil: nobody is told
+	sentVersions map[[2]int16]bool // if set, collects the API key and version of each request
 }
 
-// Violation is one promise that was broken or, as BadOptions, the reason why nothing ran.
+// Violation is a violated invariant or, with the invariant BadOptions, the reason why nothing ran.
 type Violation struct {
 	Invariant string
 	Detail    string
 	At        task.Instant
 }
 
-// FaultCount says how often a kind of fault took effect. FaultKinds explains the kinds.
+// FaultCount is how often a kind of fault took effect. FaultKinds describes the kinds.
 type FaultCount struct {
 	Kind  string
 	Count uint64
 }
 
-// Result is what a run found. All but Wall is a function of the options and the commit.
+// Result is the outcome of a run. All fields except Wall are a function of the options and the code
+// version.
 type Result struct {
 	Seed       uint64
 	Digest     uint64
 	Virtual    time.Duration
 	Wall       time.Duration
-	Events     uint64       // deliveries to a node's handler
-	Operations uint64       // requests of clients that ended, well or badly
+	Events     uint64       // deliveries to nodes
+	Operations uint64       // client requests that completed or failed
 	Acked      uint64       // batches acknowledged
 	Faults     []FaultCount // by kind, ascending
 	Violations []Violation
-	Unknown    uint64         // checks that could not decide
-	Seen       [MarksMax]bool // of Marks()
+	Unknown    uint64         // checks that were inconclusive
+	Seen       [MarksMax]bool // coverage probes that were hit, indexed like Marks
 
-	// Met are the features that met a fault, in the order of Features() and MeetingFaults().
+	// Met lists the feature-fault pairs that overlapped, in the order of Features and
+	// MeetingFaults.
 	Met []Meeting
 
-	Cost Cost // all of it with Options.Costs
+	Cost Cost // Spread requires Options.Costs
 
-	// History is what clients saw, and Findings what is wrong with it by that alone: each is a violation too. Package
-	// linearizability draws pictures of them. Nil when nothing is wrong, unless Options.KeepHistory.
+	// History is what clients observed, and Findings are its anomalies, each of which is also a
+	// violation. Package linearizability can visualize them. Both are nil if there is no anomaly,
+	// unless Options.KeepHistory is set.
 	History  *linearizability.History
 	Findings []linearizability.Finding
 
-	// Page shows the first violation to people. Nil without one, and without Options.Page.
+	// Page is the failure page of the first violation. It is nil without a violation or without
+	// Options.Page.
 	Page *page.Page
 }
 
-// merge takes what a scenario of the same run has found.
+// merge adds the result of one of the run's scenarios.
 func (r *Result) merge(of *Result) {
 	r.Digest = (r.Digest<<1 | r.Digest>>63) ^ of.Digest
 	r.Events, r.Operations = r.Events+of.Events, r.Operations+of.Operations

@@ -9,7 +9,7 @@ import (
 	"barnabas/sim/plan"
 )
 
-// Run draws a seed's plan and runs it. Options that name no world to simulate are answered with violations called BadOptions.
+// Run generates the plan for a seed and runs it. Invalid options yield violations of BadOptions.
 func Run(o Options) Result {
 	if violations := validateOptions(o); len(violations) > 0 {
 		return Result{Seed: o.Seed, Wall: 1, Violations: violations}
@@ -17,8 +17,8 @@ func Run(o Options) Result {
 	return RunPlan(Draw(o), o)
 }
 
-// RunPlan runs a plan once, or twice, and returns what it found. Of the options those count that say how to look at it.
-// Requires: Check has nothing against the plan.
+// RunPlan runs a plan, twice if Options.Twice is set, and returns the result. It ignores the
+// options that only affect plan generation. The plan must pass Check.
 func RunPlan(p *plan.Plan, o Options) Result {
 	r := run(p, o)
 	if o.Twice {
@@ -31,17 +31,17 @@ func RunPlan(p *plan.Plan, o Options) Result {
 	return r
 }
 
-// run runs the plan's cluster, and then its scenarios, until one of them finds something.
+// run runs the plan's cluster and then its scenarios, until one of them has a violation.
 func run(p *plan.Plan, o Options) Result {
 	began, r := wallClock(), Result{Seed: p.Seed}
 	if !p.HasOnlyScenarios() {
 		r = runCluster(p, o)
 	}
 	for _, one := range p.Scenarios {
-		if len(r.Violations) == 0 && o.Weakness == "" { // a weakness shows only if no other check steps in
+		if len(r.Violations) == 0 && o.Weakness == "" { // scenarios could find the canary and mask the weakness
 			of := runScenario(one, o)
 			r.merge(&of)
-			if p.HasOnlyScenarios() { // else idle hours of a scenario would hide how fast the cluster was simulated
+			if p.HasOnlyScenarios() { // otherwise a scenario's idle hours would distort the simulation speed
 				r.Virtual += of.Virtual
 			}
 		}
@@ -74,7 +74,7 @@ func runCluster(p *plan.Plan, o Options) Result {
 	return s.result
 }
 
-// finish judges the end.
+// finish runs the final checks and completes the result.
 func (s *simulation) finish() {
 	if !s.shouldStop() {
 		s.checkFinalState()
@@ -104,14 +104,15 @@ func (s *simulation) finalizeResult() {
 	}
 }
 
-// shouldStop says whether the run need not go on: the first violation that an oracle reports is what matters. What a broker says of
-// itself is no reason to stop, as somebody else may still see what is wrong. With the ledger off the run goes on to the final
-// reading, where most of what clients can see is seen.
+// shouldStop reports whether the run can end early. The first violation from a checker is the one
+// that matters. A failure that a broker reports itself does not stop the run, because a checker may
+// still find the cause. With the ledger off, the run continues to the final read, where clients
+// observe most anomalies.
 func (s *simulation) shouldStop() bool {
 	return s.aborted || s.startRejected || !s.options.LedgerOff && s.checkerFailed
 }
 
-// runUntil runs events until the instant, unless something is broken beyond use.
+// runUntil runs events until the given time, or until shouldStop.
 func (s *simulation) runUntil(end task.Instant) {
 	const slice = 100 * time.Millisecond
 	for s.kernel.Now() < end && !s.shouldStop() {

@@ -16,14 +16,16 @@ import (
 	"barnabas/sim/scenario/transactions"
 )
 
-// After the cluster with faults at any time, a run plays some scenarios (package scenario).
+// After the main cluster with its randomly timed faults, a run executes some scenarios (package
+// scenario).
 
 // Scenarios returns all scenarios.
 func Scenarios() []scenario.Scenario {
 	return slices.Concat(records.All(), replicas.All(), groups.All(), transactions.All(), queues.All(), streams.All(), access.All(), admin.All(), costs.All())
 }
 
-// scenariosMatching returns the scenario with this name, or those whose names go on after it with a hyphen. "" names all.
+// scenariosMatching returns the scenario with this name or, failing that, those whose names start
+// with it and a hyphen. "" matches all.
 func scenariosMatching(name string) []scenario.Scenario {
 	all := Scenarios()
 	if at := slices.IndexFunc(all, func(s scenario.Scenario) bool { return s.Name == name }); at >= 0 {

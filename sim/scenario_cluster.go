@@ -14,17 +14,18 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// scenarioCluster is a world as a scenario sees it. scenario.Cluster says what the methods do.
+// scenarioCluster implements scenario.Cluster, which documents the methods, on top of a simulation.
 type scenarioCluster struct {
 	sim           *simulation
-	host          *simworld.Machine        // of the scenario's client
-	nodeConfigs   map[int32][]plan.Setting // settings that differ from the plan's
+	host          *simworld.Machine        // runs the scenario's client
+	nodeConfigs   map[int32][]plan.Setting // per-node overrides of the plan's configs
 	frozen        map[int32]bool
-	isolated      map[int32]bool // from all other nodes
-	deletesTopics bool           // the scenario has asked for a topic to be deleted
+	isolated      map[int32]bool // partitioned from all other nodes
+	deletesTopics bool           // the scenario has sent DeleteTopics
 }
 
-// indefinitely is longer than any scenario: a fault that lasts so long is ended by the scenario, or not at all.
+// indefinitely is longer than any scenario, so a fault with this duration lasts until the scenario
+// ends it.
 const indefinitely = 2 * scenarioTimeout
 
 func (c *scenarioCluster) Nodes() (ids []int32) {
@@ -129,7 +130,8 @@ func (c *scenarioCluster) pendingOnNode(id int32, whole bool) string {
 
 func (c *scenarioCluster) pendingOnPartition(p *metadata.Partition, whole bool) string {
 	if p.Leader == metadata.NoLeader {
-		// An unverified replica needs a second log to be compared with, unless it is the only member (rule S10).
+		// An unverified replica needs a second log to be compared with, unless it is the only
+		// member (rule S10).
 		serving := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return !c.IsServing(id) })
 		isComparable := slices.ContainsFunc(serving, p.IsUnverified) && (len(serving) > 1 || len(p.ISR)+len(p.ELR) == 1)
 		if whole || isComparable || slices.ContainsFunc(serving, p.IsEligible) {
@@ -169,7 +171,7 @@ func (c *scenarioCluster) BeginStop(id int32) {
 	c.sim.stop(c.sim.broker(id), &plan.Fault{Down: indefinitely})
 }
 
-// BeginStart starts the process outside of the client's step, as all processes are started.
+// BeginStart starts the process outside the client's step, like all other processes.
 func (c *scenarioCluster) BeginStart(id int32) {
 	c.sim.kernel.At(c.sim.kernel.Now(), c.sim.broker(id).start)
 }
@@ -243,7 +245,7 @@ func (c *scenarioCluster) Slow(id int32, factor int64, duration time.Duration) {
 
 func (c *scenarioCluster) Fill(id int32, duration time.Duration) {
 	f := plan.Fault{At: time.Duration(c.sim.kernel.Now() - task.Instant(0)), Kind: plan.Full, Broker: id, For: duration}
-	c.sim.plan.Faults = append(c.sim.plan.Faults, f) // checks look there for what a full disk excuses
+	c.sim.plan.Faults = append(c.sim.plan.Faults, f) // checkers look for full-disk faults in the plan
 	c.sim.injectFault(&f)
 }
 
@@ -254,7 +256,7 @@ func (c *scenarioCluster) SetClocksAhead(by time.Duration) {
 	}
 }
 
-// recordFault tells the page about a failure of a fault.
+// recordFault records a fault for the failure page.
 func (c *scenarioCluster) recordFault(f plan.Fault) {
 	if c.sim.recorder != nil {
 		c.sim.recordFault(&f)

@@ -14,10 +14,11 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// scenarioTimeout is how long a scenario may take at most. A coordinator looks for expired transactional ids only once an hour.
+// scenarioTimeout bounds the virtual time of a scenario. It is this long because a coordinator
+// expires transactional IDs only once an hour.
 const scenarioTimeout = 4 * time.Hour
 
-// runScenario runs one scenario in a world of its own.
+// runScenario runs one scenario in a simulation of its own.
 func runScenario(one plan.Scenario, o Options) Result {
 	chosen, draws := scenariosMatching(one.Name)[0], scenario.NewDraws(rng.ForSeed(one.Seed))
 	setup := chosen.Setup(draws)
@@ -57,7 +58,8 @@ func runScenario(one plan.Scenario, o Options) Result {
 	return s.result
 }
 
-// checkFinalState ends the client, and looks at what the brokers are left with, if the scenario has ended all its faults.
+// checkFinalState kills the client and checks the brokers' final state, provided that the scenario
+// has ended all its faults.
 func (c *scenarioCluster) checkFinalState() {
 	s := c.sim
 	if slices.ContainsFunc(c.Nodes(), func(id int32) bool { return !c.IsServing(id) }) {

@@ -9,7 +9,7 @@ import (
 	"barnabas/sim/plan"
 )
 
-// The campaign is small here; CI plays each scenario more often.
+// This runs each scenario with one seed. CI runs more.
 func TestEveryScenarioIsCleanAndHasOneDigest(t *testing.T) {
 	name, seen := regexp.MustCompile(`^[a-z]+(-[a-z]+)+$`), make(map[string]bool)
 	for _, s := range Scenarios() {
@@ -28,7 +28,7 @@ func TestEveryScenarioIsCleanAndHasOneDigest(t *testing.T) {
 }
 
 func TestSeedsOfTheSwarmTakeTurnsWithAllScenarios(t *testing.T) {
-	const each = 6 // scenarios in a minute
+	const each = 6 // scenarios per virtual minute
 	plays, all := make(map[string]int), Scenarios()
 	for seed := range uint64(len(all)) {
 		for _, s := range Draw(Options{Seed: 100 + seed, Virtual: time.Minute, Profile: "scenarios"}).Scenarios {

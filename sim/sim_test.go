@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// replayCommand is the command that runs a seed again; the last line of every failure.
+// replayCommand returns the command that reruns a seed. It is the last line of every failure.
 func replayCommand(o Options) string {
 	minutes := strconv.FormatFloat(o.Virtual.Minutes(), 'f', -1, 64)
 	text := fmt.Sprintf("go run ./cmd/barnabas sim run --seed %d --minutes %s --profile %s", o.Seed, minutes, o.Profile)
@@ -18,7 +18,8 @@ func replayCommand(o Options) string {
 	return text
 }
 
-// mustBeClean fails the test with every violation and the command that replays it.
+// mustBeClean runs a seed. If there are violations, it fails the test with them and the replay
+// command.
 func mustBeClean(t *testing.T, o Options) Result {
 	t.Helper()
 	r := Run(o)
@@ -31,7 +32,7 @@ func mustBeClean(t *testing.T, o Options) Result {
 	return r
 }
 
-// The campaign is small here; CI and `just swarm` run larger ones.
+// This is a small campaign. CI and `just swarm` run larger ones.
 func TestSwarmIsClean(t *testing.T) {
 	for _, profile := range []string{"swarm", "single", "replicas", "full"} {
 		t.Run(profile, func(t *testing.T) {
@@ -50,14 +51,14 @@ func TestSwarmIsClean(t *testing.T) {
 	}
 }
 
-// A run without faults must not only be clean, it must do what it was asked: this is what speed is measured with.
+// The speed profile benchmarks the simulator, so it must reach its intended load as well as pass.
 func TestSpeedProfileReachesItsLoad(t *testing.T) {
 	r := mustBeClean(t, Options{Seed: 1, Virtual: time.Minute, Profile: "speed", Brokers: 1, Clients: 8})
 	if perSecond := float64(r.Acked) / 60; perSecond < 20 {
 		t.Fatalf("%.1f acknowledged operations a virtual second, want at least 20", perSecond)
 	}
 	for _, f := range r.Faults {
-		if f.Kind != "D11" { // completions always come in any order
+		if f.Kind != "D11" { // disk completions are always reordered
 			t.Errorf("fault %s in a run without faults", f.Kind)
 		}
 	}
@@ -75,7 +76,7 @@ func TestOneSeedHasOneDigest(t *testing.T) {
 	}
 }
 
-// Turning the ledger off changes what is judged and nothing that happens.
+// Turning the ledger off changes what is checked, but not the run itself.
 func TestTheLedgerOnlyLooks(t *testing.T) {
 	for _, profile := range []string{"single", "replicas"} {
 		o := Options{Seed: 77, Virtual: 10 * time.Second, Profile: profile}
@@ -101,7 +102,8 @@ func TestPlantedNondeterminismIsNoticed(t *testing.T) {
 	}
 }
 
-// A world that is over leaves nothing behind: parked tasks would keep all of it in memory.
+// A finished run leaves no goroutines behind. Parked tasks would keep the whole simulation in
+// memory.
 func TestWorldsLeaveNothingBehind(t *testing.T) {
 	before := runtime.NumGoroutine()
 	for seed := range uint64(8) {

@@ -25,61 +25,61 @@ import (
 	"barnabas/sim/witness"
 )
 
-// simulation is one run.
+// simulation is the state of one run.
 type simulation struct {
 	options            Options
-	weakness           Weakness // of the judge, or none
+	weakness           Weakness // zero if there is none
 	plan               *plan.Plan
 	buggifyEnabled     [env.NumBuggifyPoints]bool
 	retention          ledger.Retention // of the plan's topics
 	world              *simworld.World
-	kernel             *kernel.Kernel  // of the simulated world
-	network            *simnet.Network // of it too
-	cluster            *cluster        // of worlds with several brokers, or nil
+	kernel             *kernel.Kernel  // world.Kernel
+	network            *simnet.Network // world.Network
+	cluster            *cluster        // nil in a single-broker run
 	brokers            []*broker
-	zombies            []*broker // whose place another machine has taken
-	cloneCount         int       // started so far
-	brokersByNode      []*broker // of all, by the number of their node
+	zombies            []*broker // brokers that another machine has replaced
+	cloneCount         int       // clones started so far
+	brokersByNode      []*broker // indexed by node ID; includes zombies
 	clients            []*client.Client
 	clientNodes        []*kernel.Node
-	clientHosts        []*simworld.Machine // on which they run
-	topicConfigs       client.TopicConfigs // of topics
+	clientHosts        []*simworld.Machine // the machines of all clients
+	topicConfigs       client.TopicConfigs // as altered by clients
 	finalReader        *client.Client
-	compactedTopic     *admin.CompactedTopic // of the compacted topic, or nil
+	compactedTopic     *admin.CompactedTopic // may be nil
 	topicModels        []*admin.TopicModel
-	transactions       *transactionWorkload // or nil
-	shareGroup         *shareWorkload       // or nil
+	transactions       *transactionWorkload // may be nil
+	shareGroup         *shareWorkload       // may be nil
 	admins             []*client.Administrator
-	scenario           *scenarioCluster // of the world of a scenario, or nil
-	crashAtProbe       *plan.Fault      // a crash that waits for its moment in a transaction, or nil
+	scenario           *scenarioCluster // nil unless this simulation runs a scenario
+	crashAtProbe       *plan.Fault      // a crash that waits for a coverage probe, or nil
 	ledger             *ledger.Ledger
 	witness            *witness.Witness
 	committed          map[logKey]commitPoint
 	faultCounts        map[string]uint64
 	partitions         []*networkPartition
 	result             Result
-	eventLog           *eventLog       // or nil
-	recorder           *story.Recorder // or nil
+	eventLog           *eventLog       // may be nil
+	recorder           *story.Recorder // may be nil
 	healed             bool
-	healedAt           task.Instant // when faults last ended, all or all but one
-	aborted            bool         // beyond use
-	checkerFailed      bool         // somebody outside the brokers reported a violation
-	startRejected      bool         // the only broker rightly refuses to start on a damaged disk, and the run is over
-	maxClockShift      int64        // of any wall clock ever, in milliseconds
-	minClockShift      int64        // likewise, zero or negative
+	healedAt           task.Instant // when healExcept last ran
+	aborted            bool         // the run cannot continue
+	checkerFailed      bool         // a checker outside the brokers reported a violation
+	startRejected      bool         // the only broker no longer starts on its corrupt disk, which ends the run
+	maxClockShift      int64        // the largest wall clock error so far, in milliseconds
+	minClockShift      int64        // the smallest one; zero or negative
 	imageBuffer        imageBuffer
 	budget             eventBudget
-	readProgress       int64        // of all consumers together, when last looked at
-	readProgressAt     task.Instant // when that last changed
+	readProgress       int64        // the sum of all reader positions at the last check
+	readProgressAt     task.Instant // when readProgress last changed
 	progress           progressTracker
-	racingAdminHistory []linearizability.TopicRequest // of rivals
+	racingAdminHistory []linearizability.TopicRequest
 	pairCoverage       pairCoverage
 	commitLatency      commitLatency
-	apiTable           *api.Specs // of the requests that brokers serve
+	apiTable           *api.Specs // the APIs that brokers serve
 	errorWalkers       map[reflect.Type]errorWalker
 }
 
-// newSimulation returns a world without machines.
+// newSimulation returns a simulation without machines.
 func newSimulation(p *plan.Plan, o Options) *simulation {
 	weak := findWeakness(o.Weakness)
 	p = weak.weaken(p)
@@ -100,7 +100,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	return s
 }
 
-// build makes nodes and starts their processes.
+// build creates the nodes, starts their processes and schedules the faults.
 func (s *simulation) build() {
 	o := s.options
 	s.network.SetFaults(s.plan.Network)
@@ -164,7 +164,7 @@ func (s *simulation) build() {
 	s.scheduleFaults()
 }
 
-// brokerConfigs returns those of each broker.
+// brokerConfigs returns the config of each broker.
 func (s *simulation) brokerConfigs() []*config.Settings {
 	var own map[int32][]plan.Setting
 	if s.scenario != nil {
@@ -184,13 +184,13 @@ func (s *simulation) broker(id int32) *broker {
 	return s.brokers[id-1]
 }
 
-// wallMillis is what an honest wall clock shows, in milliseconds.
+// wallMillis returns the time of an accurate wall clock, in milliseconds.
 func (s *simulation) wallMillis() int64 { return wallEpochMillis + int64(s.kernel.Now()/1e6) }
 
-// maxWallMillis is the latest any broker's wall clock may have shown.
+// maxWallMillis returns the latest time that any broker's wall clock may have shown.
 func (s *simulation) maxWallMillis() int64 { return s.wallMillis() + s.maxClockShift }
 
-// brokerOfNode returns the broker whose process the node runs, or nil for a client's.
+// brokerOfNode returns the broker that runs on the node, or nil for other nodes.
 func (s *simulation) brokerOfNode(node int) *broker {
 	if node < len(s.brokersByNode) {
 		return s.brokersByNode[node]
@@ -198,7 +198,7 @@ func (s *simulation) brokerOfNode(node int) *broker {
 	return nil
 }
 
-// registerNode notes that the node runs the broker's processes.
+// registerNode records which node the broker runs on.
 func (s *simulation) registerNode(b *broker) {
 	for len(s.brokersByNode) <= b.node.ID {
 		s.brokersByNode = append(s.brokersByNode, nil)
@@ -212,7 +212,7 @@ func (s *simulation) addressOf(b *broker) string {
 	return s.network.HostOf(b.node) + brokerPortSuffix
 }
 
-// brokerAt returns the broker that clients reach at the address.
+// brokerAt returns the broker with the given client address.
 func (s *simulation) brokerAt(address string) *broker {
 	for _, b := range s.brokers {
 		if s.addressOf(b) == address {
@@ -231,10 +231,10 @@ func (s *simulation) brokersDown() (n int) {
 	return n
 }
 
-// elapsed is the virtual time since the run began.
+// elapsed returns the virtual time since the run began.
 func (s *simulation) elapsed() time.Duration { return time.Duration(s.kernel.Now()) }
 
-// committedImage returns the committed metadata of worlds with several brokers, or nil.
+// committedImage returns the committed metadata, or nil in a single-broker run.
 func (s *simulation) committedImage() *metadata.Image {
 	if s.cluster == nil {
 		return nil
@@ -242,5 +242,5 @@ func (s *simulation) committedImage() *metadata.Image {
 	return &s.cluster.image
 }
 
-// instant is a plan's time as the world's clocks show it.
+// instant converts a time in a plan to a kernel instant.
 func instant(at time.Duration) task.Instant { return task.Instant(0).Add(at) }

@@ -10,10 +10,11 @@ import (
 	"barnabas/sim/plan"
 )
 
-// BadOptions is the Invariant of a violation that says why Run did not run anything. No broker did anything wrong then.
+// BadOptions is the Invariant of a violation that explains why Run did not run anything. It does
+// not indicate a broker bug.
 const BadOptions = "BadOptions"
 
-// validateOptions returns a violation for each option that leaves Run without a world to simulate. An empty profile is "swarm".
+// validateOptions returns a violation for each invalid option. An empty profile means "swarm".
 func validateOptions(o Options) (violations []Violation) {
 	var names []string
 	known := o.Profile == ""
@@ -35,7 +36,8 @@ func validateOptions(o Options) (violations []Violation) {
 	return violations
 }
 
-// Check says whether the plan can be run at all: whether its settings are good, and the partitions there that it uses.
+// Check returns an error if the plan cannot be run: its configs are invalid, or it refers to
+// partitions or scenarios that do not exist.
 func Check(p *plan.Plan) error {
 	configs, err := parseBrokerConfigs(p, nil)
 	if err = cmp.Or(err, validateScenarios(p)); err != nil {
@@ -55,7 +57,8 @@ func Check(p *plan.Plan) error {
 		}
 		for _, member := range p.Clients[i].Members {
 			minSession := configs[0].Duration("group.min.session.timeout.ms")
-			if member.Session < minSession && member.Protocol != plan.StreamsProtocol { // whose settings say how long the session is
+			// streams members use the broker's session timeout
+			if member.Session < minSession && member.Protocol != plan.StreamsProtocol {
 				return fmt.Errorf("a member of group %s whose session of %v is shorter than group.min.session.timeout.ms, which is %v", member.Group, member.Session, minSession)
 			}
 		}
@@ -63,7 +66,7 @@ func Check(p *plan.Plan) error {
 	return nil
 }
 
-// validateScenarios says which scenario of the plan does not exist.
+// validateScenarios returns an error if the plan names an unknown scenario.
 func validateScenarios(p *plan.Plan) error {
 	var names []string
 	for _, s := range Scenarios() {

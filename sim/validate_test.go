@@ -9,7 +9,7 @@ import (
 func TestRunRefusesBadOptions(t *testing.T) {
 	for _, c := range []struct {
 		options Options
-		want    []string // how the details begin
+		want    []string // prefixes of the violation details
 	}{
 		{Options{Seed: 5, Profile: "swam", Virtual: time.Second}, []string{`there is no profile "swam"; the profiles are swarm, calm, `}},
 		{Options{Seed: 5, Profile: "swarm"}, []string{"there is nothing to simulate: Options.Virtual is 0s; "}},
@@ -29,7 +29,7 @@ func TestRunRefusesBadOptions(t *testing.T) {
 	}
 }
 
-// Programs may leave the profile out.
+// Programs may omit the profile.
 func TestNoProfileIsSwarm(t *testing.T) {
 	unnamed := mustBeClean(t, Options{Seed: 3, Virtual: time.Second})
 	if named := Run(Options{Seed: 3, Virtual: time.Second, Profile: "swarm"}); named.Digest != unnamed.Digest || unnamed.Acked == 0 {

@@ -6,8 +6,8 @@ import (
 	"barnabas/core/task"
 )
 
-// processStart is the process's own zero for measuring wall time; nothing else depends on it.
+// processStart is the origin of wallClock. Nothing else depends on it.
 var processStart = time.Now()
 
-// wallClock is the only look at real time in the simulator: how long a run took.
+// wallClock is the simulator's only use of real time. It measures how long a run takes.
 func wallClock() task.Instant { return task.Instant(time.Since(processStart)) }

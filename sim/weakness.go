@@ -7,26 +7,28 @@ import (
 	"barnabas/sim/plan"
 )
 
-// Weakness is a judge put wrong on purpose: its generator no longer does something, or its checkers no longer see a class of
-// violation. A judge that works finds the canary, a historic bug that takes just that; the weak one must not find it, or the
-// weakness would go unnoticed. Of a checker its own word counts: others may see what its canary does as well, and a class that
-// reports no canary would be missed by nobody.
+// Weakness deliberately weakens the simulator, to test the simulator itself. Either the generator
+// omits a behavior, or the checkers ignore a class of violations. The canary is a historic bug that
+// needs exactly that behavior or class. The normal simulator must find it and the weakened one must
+// not, or losing that capability would go unnoticed. For a checker weakness only the ignored
+// invariants count, because other checkers may detect the canary too.
 type Weakness struct {
 	Name   string
 	Doc    string
-	Canary string // a mutant of the museum
-	// LedgerOff: the ledger knows what a power loss would take, so only clients need a real one.
+	Canary string // the name of a mutant
+	// LedgerOff runs the canary in black-box mode. The ledger knows what a power loss would drop,
+	// so only clients need a real one to see the bug.
 	LedgerOff bool
 
-	crashIdle         bool        // processes end only while their disks have nothing in progress
-	neverRetry        bool        // producers send nothing twice
-	disabledFaults    []plan.Kind // faults that do not happen
-	noPowerLoss       bool        // processes end, machines do not
-	noTopicDeletion   bool        // no topic is deleted
-	ignoredInvariants string      // the invariants that nobody sees broken
+	crashIdle         bool // processes crash only while no disk I/O is in flight
+	neverRetry        bool // producers never resend a batch
+	disabledFaults    []plan.Kind
+	noPowerLoss       bool // processes are killed, but machines keep their power
+	noTopicDeletion   bool
+	ignoredInvariants string // separated by spaces
 }
 
-// Weaknesses returns every weakness, those of the generator first.
+// Weaknesses returns all weaknesses, those of the generator first.
 func Weaknesses() []Weakness {
 	return []Weakness{
 		{Name: "crash-when-idle", Doc: "never crash while I/O is pending", Canary: "torn-commit-accepted", crashIdle: true},
@@ -51,11 +53,11 @@ func Weaknesses() []Weakness {
 	}
 }
 
-// Class returns the invariants that a blind checker no longer sees, or none: of a generator that leaves something out, whoever
-// finds the canary counts; of a checker, only its own word does.
+// Class returns the invariants that the weakness ignores, if any. For a generator weakness, any
+// checker that finds the canary counts. For a checker weakness, only these invariants count.
 func (w *Weakness) Class() []string { return strings.Fields(w.ignoredInvariants) }
 
-// findWeakness returns the weakness of a name; "" is none.
+// findWeakness returns the named weakness, or the zero Weakness.
 func findWeakness(name string) (w Weakness) {
 	for _, w := range Weaknesses() {
 		if w.Name == name {
@@ -65,7 +67,7 @@ func findWeakness(name string) (w Weakness) {
 	return w
 }
 
-// Does says what the judge no longer does.
+// Does describes what the weakened simulator no longer does.
 func (w *Weakness) Does() string {
 	if w.ignoredInvariants != "" {
 		return "see " + strings.Join(strings.Fields(w.ignoredInvariants), ", ")
@@ -73,12 +75,12 @@ func (w *Weakness) Does() string {
 	return w.Doc
 }
 
-// detects says whether a judge with the weakness sees the invariant broken.
+// detects reports whether the weakened simulator still reports the invariant.
 func (w *Weakness) detects(invariant string) bool {
 	return w.ignoredInvariants == "" || !slices.Contains(strings.Fields(w.ignoredInvariants), invariant)
 }
 
-// weaken returns the plan that a generator with the weakness would have made.
+// weaken returns the plan that the weakened generator would have produced.
 func (w *Weakness) weaken(p *plan.Plan) *plan.Plan {
 	if w.Name == "" {
 		return p

@@ -17,7 +17,7 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// clientOptions are what every client of this world has.
+// clientOptions returns the options that all clients of the run share.
 func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options {
 	forgetful, troubled, resets := planinfo.ProducerIDExpiration(s.plan) < planinfo.Week, s.plan.MayEndDirectory(), s.mayResetProducerState()
 	o := client.Options{
@@ -50,8 +50,9 @@ func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options
 	return o
 }
 
-// mayResetProducerState says whether a replica may come back behind its leader's log start. It begins anew there, and knows nothing of the
-// producers from before when it leads one day, as in Kafka. One is that far behind when it has left the ISR, or when its disk went back.
+// mayResetProducerState reports whether a replica may fall behind its leader's log start. It then
+// resets its log and loses the state of earlier producers, which matters if it later leads, as in
+// Kafka. A replica can fall that far behind after it leaves the ISR or its disk is rolled back.
 func (s *simulation) mayResetProducerState() bool {
 	goes := s.retention.Age >= 0 && s.retention.Age < planinfo.Week || s.retention.Bytes != ledger.Forever.Bytes
 	for i := range s.plan.Clients {
@@ -60,7 +61,7 @@ func (s *simulation) mayResetProducerState() bool {
 	return goes && s.plan.Brokers() > 1
 }
 
-// plannedClientOptions is what a client of the plan does.
+// plannedClientOptions returns the options and scripts of a client of the plan.
 func (s *simulation) plannedClientOptions(p *plan.Client) client.Options {
 	o := s.clientOptions(p.ID, p.FetchVersion)
 	o.Linger = p.Linger
@@ -91,7 +92,8 @@ func (s *simulation) plannedClientOptions(p *plan.Client) client.Options {
 	return o
 }
 
-// startWorkloads starts the workloads of a client that begin right after its producers, consumers and group members.
+// startWorkloads starts the workloads of a client that begin right after its producers, consumers
+// and group members.
 func (s *simulation) startWorkloads(c *client.Client, p *plan.Client) {
 	stopAt := instant(s.plan.Virtual)
 	for _, inquiry := range p.Inquiries {
@@ -109,16 +111,18 @@ func (s *simulation) startWorkloads(c *client.Client, p *plan.Client) {
 	}
 }
 
-// isDurableAck says whether an acknowledgement is for good: not of a leader alone where another one may be elected.
+// isDurableAck reports whether an acknowledged record must never be lost. With acks=1 that holds
+// only if no other broker can become leader.
 func (s *simulation) isDurableAck(acks int16) bool {
 	return acks == -1 || acks == 1 && s.plan.Brokers() == 1
 }
 
-// isLeaderAt says whether the broker at the address leads the partition: the controller has elected it, and it knows that.
+// isLeaderAt reports whether the broker at the address is the partition's elected leader and knows
+// it.
 func (s *simulation) isLeaderAt(p ledger.Partition, address string) bool {
 	image := s.committedImage()
 	if image == nil {
-		return true // there is one broker
+		return true // single-broker run
 	}
 	t := image.Topics.At(p.Topic)
 	if t == nil {
@@ -139,7 +143,7 @@ func (s *simulation) startClient(o client.Options) *client.Client {
 	return client.Start(e, o)
 }
 
-// segmentBaseOffsets returns where the files of the partition begin, on the first broker's disk.
+// segmentBaseOffsets returns the base offsets of the partition's segment files on the first broker.
 func (s *simulation) segmentBaseOffsets(p ledger.Partition) (bases []int64) {
 	for _, name := range s.brokers[0].disk.Names(dataDir + "/" + p.String()) {
 		if digits, isLog := strings.CutSuffix(name, ".log"); isLog {

@@ -5,7 +5,7 @@ import (
 	"barnabas/sim/client"
 )
 
-// startAdmins starts those of the plan.
+// startAdmins starts the plan's admin workloads.
 func (s *simulation) startAdmins() {
 	for i := range s.plan.Clients {
 		for _, a := range s.plan.Clients[i].Administrators {
@@ -15,7 +15,7 @@ func (s *simulation) startAdmins() {
 	}
 }
 
-// pendingAdmins says what has not come true yet that an administrator waits for, or nothing.
+// pendingAdmins describes what an admin workload is still waiting for, or returns "".
 func (s *simulation) pendingAdmins() string {
 	for _, a := range s.admins {
 		if !a.Done() {
@@ -25,12 +25,12 @@ func (s *simulation) pendingAdmins() string {
 	return ""
 }
 
-// admin returns the client that moves partitions and leaders.
+// admin returns the client that reassigns partitions, elects leaders and changes voters.
 func (c *cluster) admin() *client.Client {
 	if c.adminClient == nil {
 		c.adminClient = c.sim.startClient(c.sim.clientOptions(clusterAdminID, 13))
 		c.adminNode = c.sim.clientNodes[len(c.sim.clientNodes)-1]
 	}
-	c.adminNode.Poke() // else a new task waits for the client's next step
+	c.adminNode.Poke() // otherwise a new task would wait for the client's next step
 	return c.adminClient
 }

@@ -7,32 +7,33 @@ import (
 	"barnabas/sim/plan"
 )
 
-// The compacted topic. Its segments are so small that compaction has something to do every second.
+// The compacted topic. Its segments are small enough to give compaction work every second.
 const (
 	compactedTopicName    = "values"
 	compactedSegmentBytes = "4096"
 )
 
-// hasCompactedTopic says whether the world has a compacted topic: where compaction runs soon, and no disk of a single broker may lose or forget
-// what was acknowledged. Of several replicas one that leads has everything, whatever became of the others' disks.
+// hasCompactedTopic reports whether the run has a compacted topic. That requires a short cleaner
+// backoff, and that no acknowledged record or producer state can be lost. With several replicas the
+// leader has all records, whatever happens to the other disks.
 func (s *simulation) hasCompactedTopic() bool {
 	backoff := s.plan.Value("log.cleaner.backoff.ms")
 	if backoff != "50" && backoff != "500" || s.plan.Value("durability") == "replicated" || planinfo.ProducerIDExpiration(s.plan) != planinfo.Week {
 		return false
 	}
-	if s.plan.Brokers() > 1 { // where compaction all the time would take too long to simulate
+	if s.plan.Brokers() > 1 { // constant compaction on several brokers is too slow to simulate
 		return backoff == "500"
 	}
 	return !s.plan.MayEndDirectory()
 }
 
-// startCompactedTopic starts the one client of the compacted topic.
+// startCompactedTopic starts the only client of the compacted topic.
 func (s *simulation) startCompactedTopic() {
 	if !s.hasCompactedTopic() {
 		return
 	}
 	retention := planinfo.ParseMillis(s.plan.Value("log.cleaner.delete.retention.ms"))
-	if s.plan.Has(plan.Clock, 0) { // the time may be over at any time
+	if s.plan.Has(plan.Clock, 0) { // a clock jump can expire tombstones at any time
 		retention = 0
 	}
 	s.compactedTopic = admin.StartCompactedTopic(s.startClient(s.clientOptions(compactedTopicClientID, 11)), admin.CompactedTopicPlan{
@@ -41,7 +42,8 @@ func (s *simulation) startCompactedTopic() {
 	})
 }
 
-// pendingCompactedTopic says that the compacted topic was not read once more yet, or nothing.
+// pendingCompactedTopic triggers the final read of the compacted topic. It returns "" once that is
+// done.
 func (s *simulation) pendingCompactedTopic() string {
 	if s.compactedTopic == nil || s.compactedTopic.Done() {
 		return ""

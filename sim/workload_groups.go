@@ -10,10 +10,11 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// offsetsTopic is where brokers keep consumer groups.
+// offsetsTopic is the internal topic that stores consumer groups.
 var offsetsTopic = protocol.ConsumerOffsets.String()
 
-// coordinatorEpochAt names the reign of the broker at the address over the consumer group, and says whether there is one.
+// coordinatorEpochAt reports whether the broker at the address is the group's coordinator, and
+// returns a number that changes with each coordinator change.
 func (s *simulation) coordinatorEpochAt(group, address string) (reign int32, ok bool) {
 	image := s.committedImage()
 	if image == nil {
@@ -30,7 +31,8 @@ func (s *simulation) coordinatorEpochAt(group, address string) (reign int32, ok 
 	return p.LeaderEpoch, s.addressOf(s.broker(p.Leader)) == address
 }
 
-// coordinatorPartition returns the partition of the topic of consumer groups that holds the group: by Java's hash of its name, which is plain ASCII here.
+// coordinatorPartition returns the partition of an internal topic that stores the key. It uses
+// Java's String.hashCode, assuming ASCII.
 func coordinatorPartition(group string, partitions int) int32 {
 	hash := int32(0)
 	for _, c := range []byte(group) {
@@ -39,7 +41,8 @@ func coordinatorPartition(group string, partitions int) int32 {
 	return int32(max(int64(hash), -int64(hash)) % int64(partitions))
 }
 
-// startGroupAdmin has somebody look after consumer groups, in half of the worlds that have any.
+// startGroupAdmin starts a client that administers consumer groups, in half of the runs that have
+// any.
 func (s *simulation) startGroupAdmin() {
 	if len(s.plan.Groups()) == 0 || s.kernel.Random.OneIn(2, rng.StreamGroupOperator) {
 		return
@@ -53,7 +56,8 @@ func (s *simulation) startGroupAdmin() {
 	s.startClient(s.clientOptions(groupAdminID, 13)).StartGroupAdmin(operated)
 }
 
-// partitionsWithRetainedOffsets returns the partitions that a group reads, unless its offsets may go.
+// partitionsWithRetainedOffsets returns the partitions that a group consumes, or nil if its offsets
+// may expire.
 func (s *simulation) partitionsWithRetainedOffsets(group string) (parts []ledger.Partition) {
 	for _, m := range s.groupMembers() {
 		if m.Group() == group {
@@ -66,7 +70,7 @@ func (s *simulation) partitionsWithRetainedOffsets(group string) (parts []ledger
 	return parts
 }
 
-// membersOf returns all members of consumer groups.
+// groupMembers returns the members of all consumer groups.
 func (s *simulation) groupMembers() (all []*client.Member) {
 	for _, c := range s.clients {
 		all = append(all, c.Members...)
@@ -74,7 +78,7 @@ func (s *simulation) groupMembers() (all []*client.Member) {
 	return all
 }
 
-// pendingGroups says which group is not stable yet, or not at the end of its logs, or nothing.
+// pendingGroups describes a group that is not stable or has not consumed everything, or returns "".
 func (s *simulation) pendingGroups() string {
 	members := s.groupMembers()
 	for _, name := range s.plan.Groups() {
@@ -98,7 +102,7 @@ func (s *simulation) pendingGroups() string {
 			return fmt.Sprintf("the members of group %s are in %d generations", name, len(generations))
 		}
 		if !s.topicExists(reads[0].Topic) {
-			continue // nobody produces to it, so nobody has made it
+			continue // no producer has auto-created the topic
 		}
 		for _, p := range reads {
 			if !owned[p] {
@@ -109,7 +113,7 @@ func (s *simulation) pendingGroups() string {
 	return ""
 }
 
-// topicExists says whether the topic exists, as far as a broker that is up knows.
+// topicExists reports whether any broker that is up knows the topic.
 func (s *simulation) topicExists(topic string) bool {
 	for _, b := range s.brokers {
 		if b.up && b.process.Image().Topics.At(topic) != nil {

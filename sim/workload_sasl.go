@@ -11,10 +11,10 @@ import (
 	"barnabas/sim/internal/workload/access"
 )
 
-// Some worlds have users. Their brokers have a listener more, where they ask clients who they are, and in some of them brokers and controllers
-// ask each other, too.
+// Some runs have SASL users. Their brokers have an additional listener that authenticates clients.
+// In some of these runs, brokers and controllers also authenticate each other.
 
-// startSASLUsers starts the users of the plan.
+// startSASLUsers starts the plan's SASL users.
 func (s *simulation) startSASLUsers() {
 	var addresses []string
 	for _, b := range s.brokers {
@@ -25,7 +25,7 @@ func (s *simulation) startSASLUsers() {
 	for i := range s.plan.Clients {
 		for _, g := range s.plan.Clients[i].Visitors {
 			if !hasSASLListener(s.plan) {
-				continue // the plan was made smaller
+				continue // shrinking removed the listener
 			}
 			access.StartSASLUser(s.clients[i], access.SASLUserPlan{
 				Visitor: g, Listeners: addresses, StopAt: task.Instant(0).Add(s.plan.Virtual), MayBeStale: s.wasFencedSince, KeepsConnections: s.keptConnectionsSince, SessionLifetime: planinfo.ParseMillis(s.plan.Value("connections.max.reauth.ms")),
@@ -39,7 +39,8 @@ func (s *simulation) saslAddressOf(b *broker) string {
 	return fmt.Sprintf("%s:%d", s.network.HostOf(b.node), saslPort)
 }
 
-// wasFencedSince says whether the broker at the door was out of service at any time since then. Nobody waits for such a one to learn of a change.
+// wasFencedSince reports whether the broker at the SASL address was fenced at any time since the
+// given one. Metadata changes do not wait for a fenced broker, so it may be stale.
 func (s *simulation) wasFencedSince(address string, since task.Instant) bool {
 	if s.cluster == nil {
 		return false
@@ -49,10 +50,11 @@ func (s *simulation) wasFencedSince(address string, since task.Instant) bool {
 			return b.isZombie || s.cluster.fencedUntil[b.id] >= since
 		}
 	}
-	return true // another machine has taken its place
+	return true // another machine has replaced it
 }
 
-// keptConnectionsSince says whether the broker at the door has had no reason to end connections since then.
+// keptConnectionsSince reports whether the broker at the SASL address has had no reason to close
+// connections since the given time.
 func (s *simulation) keptConnectionsSince(address string, since task.Instant) bool {
 	for _, b := range s.brokers {
 		if s.saslAddressOf(b) == address {

@@ -8,16 +8,16 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// In some worlds the members of a share group divide a queue. Package client says what must not happen to its records.
+// Some runs have a share group. Package client checks its delivery guarantees.
 
-// shareWorkload is what a world has where there are workers.
+// shareWorkload holds the model and the clients of the share group.
 type shareWorkload struct {
 	model     *client.ShareGroupModel
 	admin     *client.ShareAdmin
 	consumers []*client.ShareConsumer
 }
 
-// startShareGroup starts them.
+// startShareGroup starts the plan's share consumers and their admin client.
 func (s *simulation) startShareGroup() {
 	stopAt := task.Instant(0).Add(s.plan.Virtual)
 	for i := range s.plan.Clients {
@@ -33,7 +33,7 @@ func (s *simulation) startShareGroup() {
 	}
 }
 
-// shareGroupPlan draws what the queue is like.
+// shareGroupPlan chooses the parameters of the share group.
 func (s *simulation) shareGroupPlan() client.ShareGroupPlan {
 	choose := func(n, key uint64) uint64 { return s.kernel.Random.Below(n, rng.StreamShareGroups, 1<<32+key) }
 	return client.ShareGroupPlan{
@@ -43,7 +43,8 @@ func (s *simulation) shareGroupPlan() client.ShareGroupPlan {
 	}
 }
 
-// localLeaderEpochAt returns the leader epoch in which the broker at that address leads the partition, if it does and knows it.
+// localLeaderEpochAt returns the epoch in which the broker at the address believes that it leads
+// the partition.
 func (s *simulation) localLeaderEpochAt(p ledger.Partition, address string) (epoch int32, ok bool) {
 	for _, b := range s.brokers {
 		if s.addressOf(b) != address || !b.up || b.process == nil || b.process.Replicas() == nil {
@@ -61,7 +62,7 @@ func (s *simulation) localLeaderEpochAt(p ledger.Partition, address string) (epo
 	return -1, false
 }
 
-// pendingShareGroup says what is not done yet, or nothing.
+// pendingShareGroup describes unfinished work of the share group, or returns "".
 func (s *simulation) pendingShareGroup() string {
 	if s.shareGroup == nil {
 		return ""

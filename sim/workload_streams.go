@@ -7,14 +7,15 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// unassignedStreamsTask says which task nobody works on, or which thread is not at rest, or nothing.
+// unassignedStreamsTask describes a task without an owner or a thread that has not settled, or
+// returns "".
 func (s *simulation) unassignedStreamsTask() string {
 	owned, groups := make(map[ledger.Partition]bool), 0
 	var all []ledger.Partition
 	for _, c := range s.clients {
 		for _, thread := range c.Threads {
 			if !s.topicExists(thread.Source()) {
-				return "" // nobody produces to it, so nobody has made it
+				return "" // no producer has auto-created the topic
 			}
 			if reason := thread.Pending(); reason != "" {
 				return reason
@@ -33,7 +34,8 @@ func (s *simulation) unassignedStreamsTask() string {
 	return ""
 }
 
-// staleStreamsEndpoint says which thread does not know where others work, or nothing. They ask each other for what their tasks know.
+// staleStreamsEndpoint describes a thread that has stale endpoints of another thread, or returns
+// "". Interactive queries depend on these endpoints.
 func (s *simulation) staleStreamsEndpoint() string {
 	var all []*client.StreamsThread
 	for _, c := range s.clients {

@@ -9,7 +9,7 @@ import (
 	"barnabas/sim/plan"
 )
 
-// startTopicModels starts the clients that have a topic of their own.
+// startTopicModels starts the clients that each check a topic of their own against an exact model.
 func (s *simulation) startTopicModels() {
 	for i := range s.plan.Clients {
 		for _, solo := range s.plan.Clients[i].Solos {
@@ -28,7 +28,7 @@ func (s *simulation) startTopicModels() {
 	}
 }
 
-// pendingTopicModels says which of them has not had its last look at everything yet, or nothing.
+// pendingTopicModels triggers the final check of each topic model. It returns "" once all are done.
 func (s *simulation) pendingTopicModels() string {
 	for _, model := range s.topicModels {
 		if !model.Done() {

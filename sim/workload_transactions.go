@@ -11,18 +11,18 @@ import (
 	"barnabas/sim/plan"
 )
 
-// In some worlds clients write in transactions to topics of their own, over several partitions, and others read what was committed. Package
-// linearizability judges what they saw.
+// In some runs, transactional producers write to several partitions of their own topics, and
+// read_committed consumers read them. Package linearizability checks the history.
 
-// transactionWorkload is what a world has where clients write in transactions.
+// transactionWorkload holds the state and the producers of the transactional workload.
 type transactionWorkload struct {
 	state            *client.TxnState
 	producers        []*client.TxnProducer
-	finalReadStarted bool // the last look at everything has begun
-	finalReadDone    bool // … and is over
+	finalReadStarted bool
+	finalReadDone    bool
 }
 
-// startTxnProducers starts them, and consumers of what they commit.
+// startTxnProducers starts the transactional producers and the consumers of their topics.
 func (s *simulation) startTxnProducers() {
 	for i := range s.plan.Clients {
 		for _, a := range s.plan.Clients[i].Transactors {
@@ -49,7 +49,7 @@ func (s *simulation) startTxnProducers() {
 	}
 }
 
-// pendingTransactions says which transactor has not come to its end, or where a transaction is open that nobody ends, or nothing.
+// pendingTransactions describes an unfinished producer or a hanging transaction, or returns "".
 func (s *simulation) pendingTransactions() string {
 	if s.transactions == nil {
 		return ""
@@ -69,7 +69,8 @@ func (s *simulation) pendingTransactions() string {
 	return ""
 }
 
-// pendingTransactionRead says that what they have left was not read yet, or nothing.
+// pendingTransactionRead starts the final read of the transactional topics. It returns "" once that
+// is done.
 func (s *simulation) pendingTransactionRead() string {
 	x := s.transactions
 	if x == nil || x.finalReadDone {
@@ -82,7 +83,7 @@ func (s *simulation) pendingTransactionRead() string {
 	return "what transactions have left was not read to its end"
 }
 
-// usesTransactions says whether a client of the plan writes in transactions.
+// usesTransactions reports whether any client of the plan may write transactionally.
 func usesTransactions(p *plan.Plan) bool {
 	return slices.ContainsFunc(p.Clients, func(c plan.Client) bool { return len(c.Transactors)+len(c.Workers)+len(c.Administrators) > 0 })
 }

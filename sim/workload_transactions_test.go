@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// What clients do in transactions has to happen, or their judges see nothing.
+// Every transaction outcome must occur, or the checkers for it are never exercised.
 func TestTransactionsEndInAllWays(t *testing.T) {
 	missing, probes := []string{"transaction-committed", "transaction-aborted", "transaction-forgotten", "chain-committed", "transaction-PRODUCER_FENCED"}, Marks()
 	for seed := uint64(1); seed <= 8 && len(missing) > 0; seed++ {

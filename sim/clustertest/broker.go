@@ -14,29 +14,29 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// Broker is one simulated broker on a machine of its own. Its disk stays when its process ends.
+// Broker is a simulated broker on its own machine. Its disk outlives its processes.
 type Broker struct {
 	cluster           *Cluster
 	id                int
 	host              *simworld.Machine
 	config            *config.Settings
-	process           *core.Broker // nil: it does not run
-	ready             bool         // it takes records
-	stopping          *shutdown    // nil: nobody stops it
+	process           *core.Broker // nil if not running
+	ready             bool         // it accepts records
+	stopping          *shutdown    // nil unless it is shutting down
 	paused            bool
-	diskFailed        bool // its disk has refused something since the process started
-	hitByNemesis      bool // something went wrong with it that Trouble drew
-	partitioned       bool // off from everybody
-	partitionCounted  bool // something was held back since
+	diskFailed        bool // a disk fault has hit this process, so it may fail
+	hitByNemesis      bool // Trouble has injected a fault into it
+	partitioned       bool // from all other nodes
+	partitionCounted  bool // the current partition has blocked a message
 	faults            fault.Set
-	injectedDiskFault *fault.BrokerFault // what its disk was told to do in words, or nil
+	injectedDiskFault *fault.BrokerFault // the disk fault that Fail injected, or nil
 }
 
-// shutdown is a clean end that is on its way.
+// shutdown is a clean shutdown in progress.
 type shutdown struct {
 	err     error
 	done    chan struct{}
-	restart bool // the broker is to start when it has ended
+	restart bool // restart the broker afterwards
 }
 
 func newBroker(c *Cluster, id int) *Broker {
@@ -51,7 +51,7 @@ func newBroker(c *Cluster, id int) *Broker {
 	return b
 }
 
-// buildConfig returns those of the test, on top of what makes a broker small, and its place in the cluster.
+// buildConfig combines defaults for a small broker, the test's configs and the cluster configs.
 func (b *Broker) buildConfig() (*config.Settings, error) {
 	var voters []int
 	for _, other := range b.cluster.brokers {
@@ -82,7 +82,7 @@ func (b *Broker) buildConfig() (*config.Settings, error) {
 	return settings, err
 }
 
-// ID returns the broker's node id: 1, 2 and so on.
+// ID returns the broker's node ID, starting at 1.
 func (b *Broker) ID() int { return b.id }
 
 // Address returns the broker's HOST:PORT.
@@ -90,7 +90,7 @@ func (b *Broker) Address() string {
 	return fmt.Sprintf("%s:%d", simworld.HostName(b.id), simworld.BrokerPort)
 }
 
-// start starts a process. The driver calls it, or who starts that later.
+// start starts a process. It must be called by the driver, or before the driver runs.
 func (b *Broker) start() {
 	c := b.cluster
 	e := b.host.Start()
@@ -111,7 +111,7 @@ func (b *Broker) start() {
 	})
 }
 
-// onProcessExit notes that the process is gone.
+// onProcessExit updates the broker's state after its process has ended.
 func (b *Broker) onProcessExit() {
 	b.process, b.ready, b.paused = nil, false, false
 	if s := b.stopping; s != nil {
@@ -123,13 +123,13 @@ func (b *Broker) onProcessExit() {
 	}
 }
 
-// crash ends the process at once, or with the power of its machine.
+// crash kills the process. If power is set, the machine also loses power.
 func (b *Broker) crash(power bool) {
 	b.host.Crash(power)
 	b.onProcessExit()
 }
 
-// stop ends the process as SIGTERM would. Requires: it runs.
+// stop begins a clean shutdown, as SIGTERM would. The broker must be running.
 func (b *Broker) stop() *shutdown {
 	if b.stopping == nil {
 		b.resume()
@@ -163,7 +163,7 @@ func (b *Broker) resume() {
 
 func (b *Broker) now() task.Instant { return b.host.Kernel.Now() }
 
-// clock shows the virtual time of the test.
+// clock is a wall clock that follows the test's virtual time.
 type clock struct {
 	began int64
 	loop  *task.Loop
@@ -172,17 +172,17 @@ type clock struct {
 // Wall returns the time in milliseconds.
 func (c clock) Wall() env.Timestamp { return env.Timestamp(c.began + int64(c.loop.Now()/1e6)) }
 
-// brokerLogger is what a broker says.
+// brokerLogger receives a broker's log output and fatal errors.
 type brokerLogger struct{ b *Broker }
 
-// Say writes a line into the log of the test, if somebody wants to know it all.
+// Say writes a line to the test log if the test is verbose.
 func (t brokerLogger) Say(line string) {
 	if testing.Verbose() {
 		t.b.logf("says: %s", line)
 	}
 }
 
-// Fail ends the broker's process, as its host does.
+// Fail kills the broker's process after a fatal error, as a real server would exit.
 func (t brokerLogger) Fail(reason error) {
 	b, life := t.b, t.b.host.Node.Incarnation()
 	if !b.diskFailed {
@@ -196,7 +196,7 @@ func (t brokerLogger) Fail(reason error) {
 	})
 }
 
-// logf writes what happened to the broker into the log of the test.
+// logf writes an event of the broker to the test log.
 func (b *Broker) logf(format string, arguments ...any) {
 	b.cluster.logEvent(fmt.Sprintf("broker %d", b.id), fmt.Sprintf(format, arguments...))
 }

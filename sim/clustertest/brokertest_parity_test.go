@@ -11,7 +11,7 @@ import (
 	"barnabas/sim/clustertest"
 )
 
-// broker is what real and simulated brokers have in common.
+// broker is the API that real and simulated brokers share.
 type broker interface {
 	Address() string
 	Kill()
@@ -34,7 +34,8 @@ func TestOneTestRunsAgainstRealAndSimulatedBrokers(t *testing.T) {
 	})
 }
 
-// runLifecycleFaults has everything happen to a broker, and looks whether what it acknowledged is there once.
+// runLifecycleFaults applies each fault to a broker, and checks that every acknowledged record is
+// stored once.
 func runLifecycleFaults(t *testing.T, b broker, options ...kgo.Opt) {
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(b.Address()), kgo.AllowAutoTopicCreation(), kgo.ConsumeTopics("orders"))...)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"barnabas/sim/clustertest"
 )
 
-// Compressors keep channels, and clients keep compressors for longer than a test.
+// Compressors hold channels, and clients cache compressors across tests.
 func TestEachSeedMayCompress(t *testing.T) {
 	clustertest.Explore(t, 3, 1, func(t *testing.T, c *clustertest.Cluster) {
 		client := newClient(t, c, kgo.ConsumeTopics("orders"), kgo.ProducerBatchCompression(kgo.ZstdCompression()))
@@ -30,7 +30,8 @@ func TestEachSeedMayCompress(t *testing.T) {
 	}, "compression.type=zstd")
 }
 
-// Two workers of a group read, work and write in transactions while things go wrong. Each input has one result.
+// Two workers of a group consume, transform and produce in transactions under random faults. Each
+// input has exactly one result.
 func TestTransactionsCountEachInputOnce(t *testing.T) {
 	clustertest.Explore(t, 3, 3, func(t *testing.T, c *clustertest.Cluster) {
 		const inputs = 300
@@ -68,7 +69,8 @@ func TestTransactionsCountEachInputOnce(t *testing.T) {
 	}, "num.partitions=4")
 }
 
-// runWorker copies records in transactions until it is stopped. After an error it begins anew, as a service does that is started again.
+// runWorker copies records in transactions until it is canceled. After an error it starts over,
+// like a restarted service.
 func runWorker(ctx context.Context, t *testing.T, c *clustertest.Cluster, id string) {
 	for ctx.Err() == nil {
 		session, err := kgo.NewGroupTransactSession(
@@ -87,7 +89,7 @@ func runWorker(ctx context.Context, t *testing.T, c *clustertest.Cluster, id str
 	}
 }
 
-// copyInTransaction copies what there is in one transaction.
+// copyInTransaction copies one poll's records in a transaction.
 func copyInTransaction(ctx context.Context, session *kgo.GroupTransactSession) error {
 	fetches := session.PollFetches(ctx)
 	if fetches.NumRecords() == 0 {

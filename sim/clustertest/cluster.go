@@ -16,28 +16,28 @@ import (
 	"barnabas/sim/story"
 )
 
-// Cluster is some simulated brokers. Its methods fail the test if they can't do what they say, so they are called from the goroutine of the
-// test. Dial and Addresses may be called from any.
+// Cluster is a cluster of simulated brokers. Its methods fail the test on error, so they must be
+// called from the test's goroutine. Dial and Addresses may be called from any goroutine.
 type Cluster struct {
 	t             testing.TB
 	world         *simworld.World
 	driver        *driver
 	watchdog      *watchdog
-	clientNetwork env.Network // as the test's code sees it
+	clientNetwork env.Network // the network of the test's clients
 	dials         atomic.Uint64
 	brokers       []*Broker
-	configs       []config.Pair   // settings of all brokers
-	recorder      *story.Recorder // nil: nobody asks for it
+	configs       []config.Pair   // of all brokers
+	recorder      *story.Recorder // nil unless a failure page is wanted
 
-	clientsPartitioned bool      // the test's code is, from all brokers
-	partitionCounted   bool      // something was held back since
-	faults             fault.Set // of requests, at all brokers
-	nemesisRuns        uint64    // how often Trouble was called
-	nemesisFaults      fault.Set // those of them that Trouble draws
+	clientsPartitioned bool      // the test's clients are partitioned from all brokers
+	partitionCounted   bool      // that partition has blocked a message
+	faults             fault.Set // request faults on all brokers
+	nemesisRuns        uint64    // the number of calls to Trouble
+	nemesisFaults      fault.Set // request faults that Trouble injected
 	faultCounts        map[string]int
 }
 
-// newCluster makes a cluster whose brokers do not run yet.
+// newCluster creates a cluster whose brokers are not running yet.
 func newCluster(t testing.TB, l *watchdog, seed uint64, brokers int, settings []string) *Cluster {
 	w := simworld.New(env.NewRandom(seed, 0))
 	c := &Cluster{t: t, watchdog: l, world: w, faultCounts: make(map[string]int)}
@@ -63,7 +63,7 @@ func newCluster(t testing.TB, l *watchdog, seed uint64, brokers int, settings []
 	return c
 }
 
-// start starts all brokers, and returns when they take records.
+// start starts all brokers and waits until they accept records.
 func (c *Cluster) start() {
 	for _, b := range c.brokers {
 		settings, err := b.buildConfig()
@@ -77,15 +77,16 @@ func (c *Cluster) start() {
 	c.await("the cluster does not start", func() string { return c.unreadyReason() })
 }
 
-// close ends the world. The test's own code gets a virtual minute before: many clients go on for a moment after they were closed, and time
-// stands still when a test has ended.
+// close ends the simulation. It first lets a virtual minute pass, because many clients keep working
+// briefly after Close, and virtual time stops when the test ends.
 func (c *Cluster) close() {
 	time.Sleep(time.Minute)
 	c.driver.stop()
 	c.world.Kernel.End()
 }
 
-// Addresses returns the HOST:PORT of each broker, the bootstrap servers of clients. Only Dial reaches them.
+// Addresses returns the HOST:PORT of each broker, for use as bootstrap servers. They are reachable
+// only through Dial.
 func (c *Cluster) Addresses() (all []string) {
 	for _, b := range c.brokers {
 		all = append(all, b.Address())
@@ -96,7 +97,8 @@ func (c *Cluster) Addresses() (all []string) {
 // Brokers returns all brokers.
 func (c *Cluster) Brokers() []*Broker { return slices.Clone(c.brokers) }
 
-// Leader returns the broker that leads a partition. While none does that clients can reach, it waits: after a fault another one is elected.
+// Leader returns the leader of a partition. If no reachable broker leads it, as after a fault,
+// Leader waits for an election.
 func (c *Cluster) Leader(topic string, partition int32) (leader *Broker) {
 	c.t.Helper()
 	c.await(fmt.Sprintf("nobody leads %s-%d", topic, partition), func() (reason string) {
@@ -106,7 +108,8 @@ func (c *Cluster) Leader(topic string, partition int32) (leader *Broker) {
 	return leader
 }
 
-// findLeader returns who leads according to the newest metadata that a broker in reach has, or says why nobody does.
+// findLeader returns the leader according to the newest metadata of any reachable broker, or the
+// reason why there is none.
 func (c *Cluster) findLeader(topic string, partition int32) (leader *Broker, reason string) {
 	image := c.newestImage()
 	if image == nil {
@@ -128,12 +131,12 @@ func (c *Cluster) findLeader(topic string, partition int32) (leader *Broker, rea
 	return nil, fmt.Sprintf("its replicas are at brokers %d, of which %d are in sync", p.Replicas, p.ISR)
 }
 
-// logf writes what happened, and when, into the log of the test.
+// logf writes an event and its virtual time to the test log.
 func (c *Cluster) logf(format string, arguments ...any) {
 	c.logEvent("", fmt.Sprintf(format, arguments...))
 }
 
-// logEvent does that for a broker, or with "" for all.
+// logEvent is logf for the named broker, or for the whole cluster if who is "".
 func (c *Cluster) logEvent(who, what string) {
 	line := fmt.Sprintf("%10v %s", time.Duration(c.world.Kernel.Now()).Round(time.Millisecond), strings.TrimSpace(who+" "+what))
 	c.watchdog.recordLine(line)

@@ -14,35 +14,36 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// A connection holds so many bytes that the test's code has not read, or that have not left, before the other side has to wait.
+// The buffer limits of a connection. Beyond them, the sender blocks.
 const (
 	maxUnreadBytes = 1 << 20
 	maxUnsentBytes = 1 << 20
 )
 
-// conn is a connection of the test's own code to a broker. The simulated network hands out the frames of Kafka's protocol, and they are put
-// together to a stream again here. The driver calls the methods of env.ConnHandler, and any goroutine those of net.Conn.
+// conn is a connection from the test's code to a broker. The simulated network delivers Kafka
+// frames, which conn reassembles into a byte stream. The driver calls the env.ConnHandler methods,
+// and any goroutine may call the net.Conn methods.
 type conn struct {
 	driver        *driver
-	id            uint64 // among those of the test
+	id            uint64 // unique within the test
 	remote        address
 	readDeadline  deadline
 	writeDeadline deadline
-	dialResult    chan error    // nil, or why there is no connection
-	readable      chan struct{} // there is more to read, or an end
-	writable      chan struct{} // there is room to write, or an end
+	dialResult    chan error    // receives nil on success
+	readable      chan struct{} // signaled when data arrives or the connection ends
+	writable      chan struct{} // signaled when buffer space frees up or the connection ends
 
-	// Of the driver alone.
-	simConn  env.Conn // nil: it is not there yet
-	deferred []func() // what was done to it before
+	// Accessed only by the driver.
+	simConn  env.Conn // nil until the dial completes
+	deferred []func() // calls posted before then
 
 	mu          sync.Mutex
 	local       address
 	unread      []byte
-	heldFrame   *env.Frame // its memory is kept until there is room for more
+	heldFrame   *env.Frame // not released until unread has room, for backpressure
 	unsentBytes int
-	err         error // why nothing comes behind unread
-	closed      bool  // by the test's code
+	err         error // returned once unread is drained
+	closed      bool  // Close was called
 }
 
 // address is a net.Addr.
@@ -61,7 +62,7 @@ func newConn(d *driver, number uint64, to string) *conn {
 	}
 }
 
-// onDialed is told how the dial went.
+// onDialed handles the result of the dial.
 func (c *conn) onDialed(end env.Conn, err error) {
 	if err != nil {
 		c.OnClose(err)
@@ -79,7 +80,7 @@ func (c *conn) onDialed(end env.Conn, err error) {
 	c.dialResult <- nil
 }
 
-// post has the driver do something to the connection, as soon as it is there.
+// post runs f on the driver once the connection is established.
 func (c *conn) post(f func()) {
 	c.driver.post(c.id, func() {
 		if c.simConn == nil {
@@ -90,7 +91,7 @@ func (c *conn) post(f func()) {
 	})
 }
 
-// OnFrame takes what a broker has sent.
+// OnFrame buffers a frame from the broker.
 func (c *conn) OnFrame(f *env.Frame) {
 	c.mu.Lock()
 	c.unread = binary.BigEndian.AppendUint32(c.unread, uint32(len(f.Bytes)))
@@ -104,7 +105,7 @@ func (c *conn) OnFrame(f *env.Frame) {
 	signal(c.readable)
 }
 
-// OnClose is told of the end.
+// OnClose records the end of the connection.
 func (c *conn) OnClose(err error) {
 	c.mu.Lock()
 	if c.err = err; err == nil {
@@ -115,7 +116,7 @@ func (c *conn) OnClose(err error) {
 	signal(c.writable)
 }
 
-// Read waits for bytes of the broker.
+// Read blocks until data from the broker is available.
 func (c *conn) Read(p []byte) (int, error) {
 	for {
 		n, err := c.tryRead(p)
@@ -130,13 +131,13 @@ func (c *conn) Read(p []byte) (int, error) {
 	}
 }
 
-// tryRead takes what is there, if anything is.
+// tryRead is a non-blocking Read. It returns 0 and nil if no data is available.
 func (c *conn) tryRead(p []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
 	case c.closed:
-		signal(c.readable) // for the next reader
+		signal(c.readable) // wake the next reader
 		return 0, c.opError("read", net.ErrClosed)
 	case c.readDeadline.isExpired():
 		return 0, c.opError("read", os.ErrDeadlineExceeded)
@@ -157,7 +158,7 @@ func (c *conn) tryRead(p []byte) (int, error) {
 	return 0, c.opError("read", systemError("read", c.err))
 }
 
-// releaseHeldFrame lets the network go on when the test's code has read enough. Requires: mu is held.
+// releaseHeldFrame resumes delivery once enough has been read. c.mu must be held.
 func (c *conn) releaseHeldFrame() {
 	if held := c.heldFrame; held != nil && (len(c.unread) < maxUnreadBytes/2 || c.closed) {
 		c.heldFrame = nil
@@ -165,7 +166,7 @@ func (c *conn) releaseHeldFrame() {
 	}
 }
 
-// Write hands bytes to the network. It waits while those before them can't leave.
+// Write sends bytes to the broker. It blocks while the send buffer is full.
 func (c *conn) Write(p []byte) (int, error) {
 	for {
 		done, err := c.tryWrite(p)
@@ -183,12 +184,12 @@ func (c *conn) Write(p []byte) (int, error) {
 	}
 }
 
-// tryWrite says whether there was room for the bytes.
+// tryWrite is a non-blocking Write. It reports whether the buffer had room.
 func (c *conn) tryWrite(p []byte) (bool, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed || c.err != nil {
-		signal(c.writable) // for the next writer
+		signal(c.writable) // wake the next writer
 	}
 	switch {
 	case c.closed:
@@ -213,7 +214,7 @@ func (c *conn) tryWrite(p []byte) (bool, error) {
 	return true, nil
 }
 
-// Close ends the connection when all that was written has left.
+// Close closes the connection after all written bytes have been sent.
 func (c *conn) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -232,7 +233,7 @@ func (c *conn) opError(what string, err error) error {
 	return &net.OpError{Op: what, Net: "tcp", Addr: c.remote, Err: err}
 }
 
-// systemError returns the error that a real connection would have.
+// systemError converts a simulated error to the one that a real connection would return.
 func systemError(call string, err error) error {
 	switch {
 	case errors.Is(err, env.ErrRefused):
@@ -245,14 +246,14 @@ func systemError(call string, err error) error {
 	return err
 }
 
-// LocalAddr returns the end of the test's code.
+// LocalAddr returns the client's address.
 func (c *conn) LocalAddr() net.Addr {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.local
 }
 
-// RemoteAddr returns the broker's end.
+// RemoteAddr returns the broker's address.
 func (c *conn) RemoteAddr() net.Addr { return c.remote }
 
 // SetDeadline sets both deadlines.
@@ -262,13 +263,13 @@ func (c *conn) SetDeadline(t time.Time) error {
 	return nil
 }
 
-// SetReadDeadline has reads fail from then on.
+// SetReadDeadline sets the time after which reads fail.
 func (c *conn) SetReadDeadline(t time.Time) error {
 	c.readDeadline.set(t)
 	return nil
 }
 
-// SetWriteDeadline has writes fail from then on.
+// SetWriteDeadline sets the time after which writes fail.
 func (c *conn) SetWriteDeadline(t time.Time) error {
 	c.writeDeadline.set(t)
 	return nil

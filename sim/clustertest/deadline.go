@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// deadline is a time from which on reads or writes fail. It may be moved at any time.
+// deadline is a read or write deadline that can be changed at any time.
 type deadline struct {
 	mu      sync.Mutex
 	timer   *time.Timer
-	expired chan struct{} // closed when it has passed
+	expired chan struct{} // closed when the deadline has passed
 }
 
 func newDeadline() deadline { return deadline{expired: make(chan struct{})} }
@@ -30,12 +30,12 @@ func (d *deadline) isExpired() bool {
 	}
 }
 
-// set moves the deadline. The zero time is never.
+// set changes the deadline. The zero time means no deadline.
 func (d *deadline) set(t time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.timer != nil && !d.timer.Stop() {
-		<-d.expired // its function runs, and needs no lock
+		<-d.expired // the timer's function is running, and takes no lock
 	}
 	d.timer = nil
 	select {

@@ -11,10 +11,11 @@ import (
 	"barnabas/core/env"
 )
 
-// Dial connects to a broker. It is a net.Dialer's DialContext, and clients take it in its place:
+// Dial connects to a broker. It has the signature of net.Dialer.DialContext, so clients accept it
+// as their dialer:
 //
 //	kgo.Dialer(c.Dial)            // franz-go
-//	kafka.Transport{Dial: c.Dial} // kafka-go; for its readers kafka.Dialer{DialFunc: c.Dial}
+//	kafka.Transport{Dial: c.Dial} // kafka-go; readers use kafka.Dialer{DialFunc: c.Dial}
 func (c *Cluster) Dial(ctx context.Context, _, address string) (net.Conn, error) {
 	conn, err := c.connect(address)
 	if err != nil {
@@ -34,13 +35,13 @@ func (c *Cluster) Dial(ctx context.Context, _, address string) (net.Conn, error)
 	return conn, nil
 }
 
-// Proxy connects to brokers for clients that hold a lock while they dial, as producers of sarama do:
+// Proxy returns a dialer for clients that hold a lock while they dial, such as sarama's producers:
 //
 //	config.Net.Proxy.Enable, config.Net.Proxy.Dialer = true, c.Proxy()
 //	config.ApiVersionsRequest = false
 //
-// Its Dial returns at once, since virtual time stands still while another goroutine waits for the lock. Whether there is a broker is told by
-// the first Read.
+// Its Dial returns immediately, because virtual time cannot advance while another goroutine waits
+// for the lock. The first Read reports a connection failure.
 func (c *Cluster) Proxy() Proxy { return Proxy{c} }
 
 // Proxy is a golang.org/x/net/proxy.Dialer.
@@ -50,12 +51,12 @@ type Proxy struct{ cluster *Cluster }
 func (p Proxy) Dial(_, address string) (net.Conn, error) {
 	conn, err := p.cluster.connect(address)
 	if err != nil {
-		return nil, err // and not a nil connection in an interface
+		return nil, err // avoid a nil *conn in a non-nil interface
 	}
 	return conn, nil
 }
 
-// connect begins to connect to a broker.
+// connect starts to dial a broker.
 func (c *Cluster) connect(to string) (*conn, error) {
 	if !slices.Contains(c.Addresses(), to) {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: address(to), Err: fmt.Errorf(

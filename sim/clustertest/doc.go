@@ -1,19 +1,22 @@
 // Package clustertest runs a Go test against simulated clusters of real brokers, in virtual time:
 //
 //	func TestEveryOrderIsShippedOnce(t *testing.T) {
-//		clustertest.Explore(t, 100, 3, func(t *testing.T, c *clustertest.Cluster) { // 100 seeds, 3 brokers
+//		// 100 seeds, 3 brokers
+//		clustertest.Explore(t, 100, 3, func(t *testing.T, c *clustertest.Cluster) {
 //			client, err := kgo.NewClient(kgo.SeedBrokers(c.Addresses()...), kgo.Dialer(c.Dial))
 //			…
 //			c.Leader("orders", 0).CutOff()
-//			time.Sleep(10 * time.Minute) // takes no second
-//			c.Trouble(5 * time.Minute)   // whatever the seed draws
+//			time.Sleep(10 * time.Minute) // takes less than a second
+//			c.Trouble(5 * time.Minute)   // random faults, chosen by the seed
 //			…
 //		})
 //	}
 //
-// Run it with go test -tags synctests: franz-go needs the tag so that virtual time goes on while it waits.
+// Run it with go test -tags synctests. franz-go needs that tag to let virtual time advance while it
+// waits.
 //
-// The brokers are those that barnabas start runs. Their network, their disks and their time are simulated, so a test can cut one off, take
-// its power, or have its disk fail, and ten minutes take less than a second. Each seed has other faults. The same seed has the same faults
-// again, but the goroutines of the test may take turns in another way.
+// The brokers run the same code as barnabas start. Their network, disks and clocks are simulated,
+// so a test can partition a broker, cut its power or fail its disk, and ten virtual minutes take
+// less than a second. Each seed has different faults. A seed always repeats its faults, but the
+// test's goroutines may be scheduled differently.
 package clustertest

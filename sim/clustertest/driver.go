@@ -11,30 +11,32 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// driver is the one goroutine that runs the simulated world. It sleeps, in the virtual time of the test, until the world's next event.
-// Virtual time goes on only when every goroutine waits, so the world never runs ahead of the test's own code, nor the other way round.
+// driver is the only goroutine that runs the simulation. It sleeps in the test's virtual time until
+// the next simulated event. Virtual time advances only when every goroutine is blocked, so the
+// simulation and the test's code stay in step.
 //
-// What the test's goroutines do to the world is posted, and happens a nanosecond later: by then all that they do in one instant is there.
+// The test's goroutines post their calls to the driver, which runs them one nanosecond later. By
+// then, all calls of the same instant have been posted.
 type driver struct {
 	kernel     *kernel.Kernel
-	clientNode *kernel.Node // on which the test's code runs, as the network sees it
+	clientNode *kernel.Node // the network node of the test's code
 	startTime  time.Time
 
-	// For the lookout: how often the world ran, and until when.
+	// For the watchdog: how many times the simulation has run, and up to what time.
 	rounds      atomic.Uint64
 	virtualTime atomic.Int64
 
 	mu    sync.Mutex
 	posts []postedCall
 	wake  chan struct{}
-	quit  chan struct{} // closed to end it
-	done  chan struct{} // closed when it has
+	quit  chan struct{} // closed to stop the driver
+	done  chan struct{} // closed when the driver has stopped
 }
 
-// postedCall is something that a goroutine of the test does to the world.
+// postedCall is a call from one of the test's goroutines into the simulation.
 type postedCall struct {
 	at     task.Instant
-	connID uint64 // the connection that does it in a step of the test's own node, or 0
+	connID uint64 // if nonzero, the call runs in a step of clientNode
 	do     func()
 }
 
@@ -46,7 +48,8 @@ func newDriver(own *kernel.Node) *driver {
 
 func (d *driver) now() task.Instant { return task.Instant(time.Since(d.startTime)) }
 
-// post has f called soon: between two steps of the world, or in a step of the test's own node if a connection does it. It never waits.
+// post schedules f without blocking. f runs between simulation steps if who is 0, and otherwise in
+// a step of clientNode for that connection.
 func (d *driver) post(who uint64, f func()) {
 	d.mu.Lock()
 	d.posts = append(d.posts, postedCall{d.now(), who, f})
@@ -54,7 +57,8 @@ func (d *driver) post(who uint64, f func()) {
 	signal(d.wake)
 }
 
-// do has f called between two steps of the world, and returns when that was done. After the end it does nothing.
+// do runs f between simulation steps and waits for it. It does nothing after the driver has
+// stopped.
 func (d *driver) do(f func()) {
 	done := make(chan struct{})
 	d.post(0, func() { defer close(done); f() })
@@ -64,7 +68,7 @@ func (d *driver) do(f func()) {
 	}
 }
 
-// run runs the world until stop.
+// run runs the simulation until stop is called.
 func (d *driver) run() {
 	defer close(d.done)
 	timer := time.NewTimer(time.Hour)
@@ -94,8 +98,8 @@ func (d *driver) run() {
 	}
 }
 
-// runPosted does what was posted before now. Goroutines post in any order, so that of connections is made the same in every run. It says
-// whether more was posted since.
+// runPosted runs the calls that were posted before now, and reports whether more are waiting.
+// Goroutines post in arbitrary order, so calls are sorted by connection for determinism.
 func (d *driver) runPosted(now task.Instant) (more bool) {
 	d.mu.Lock()
 	due := 0
@@ -126,7 +130,7 @@ func (d *driver) stop() {
 	<-d.done
 }
 
-// signal wakes who waits for the channel, or who will.
+// signal wakes the current or the next receiver of the channel, without blocking.
 func signal(to chan struct{}) {
 	select {
 	case to <- struct{}{}:

@@ -10,14 +10,15 @@ import (
 	"testing/synctest"
 )
 
-// Explore runs a test against so many clusters, one after the other, each with so many brokers. The seed, which is the number of the cluster,
-// decides what Trouble draws, and how long everything takes. The first seed whose test fails is the last, and the log says how to run
-// it again. Settings are those of all brokers, as for brokertest.Start:
+// Explore runs test once for each seed from 1 to seeds, each time against a new cluster with the
+// given number of brokers. The seed determines the faults of Trouble and all latencies. Explore
+// stops at the first failing seed, and logs how to rerun it. settings are configs of all brokers,
+// as for brokertest.Start:
 //
 //	clustertest.Explore(t, 100, 3, test, "min.insync.replicas=2")
 //
-// The test runs in a bubble of testing/synctest: its clients have to be made in it, and closed. Meanwhile the process uses one processor, and
-// from then on it runs no finalizers.
+// The test runs in a testing/synctest bubble, and must create and close its clients there. Explore
+// sets GOMAXPROCS to 1 while it runs, and disables finalizers for the rest of the process.
 func Explore(t *testing.T, seeds, brokers int, test func(t *testing.T, c *Cluster), settings ...string) {
 	t.Helper()
 	switch {
@@ -63,7 +64,7 @@ func run(t *testing.T, seed uint64, brokers int, test func(t *testing.T, c *Clus
 	})
 }
 
-// rerunCommand returns the command that runs a test, which may be one within another.
+// rerunCommand returns the command that reruns a test or subtest.
 func rerunCommand(name string) string {
 	command := "go test -tags synctests"
 	if info, ok := debug.ReadBuildInfo(); ok {
@@ -81,7 +82,7 @@ func rerunCommand(name string) string {
 		names = append(names, "^"+regexp.QuoteMeta(part)+"$")
 	}
 	command += fmt.Sprintf(" -run '%s'", strings.Join(names, "/"))
-	own := "" // flags of the test's author
+	own := "" // flags that the test's author defined
 	flag.Visit(func(f *flag.Flag) {
 		if !strings.HasPrefix(f.Name, "test.") {
 			own += fmt.Sprintf(" -%s=%s", f.Name, f.Value)

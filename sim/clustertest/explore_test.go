@@ -28,7 +28,7 @@ func TestOnPurposeMeetsTrouble(t *testing.T) {
 	})
 }
 
-// The same seed has the same faults again, also when the test is a little later.
+// A seed repeats its faults, even if the test calls Trouble slightly later.
 func TestASeedRepeatsItsFaults(t *testing.T) {
 	var runs [2]string
 	for i := range runs {
@@ -43,7 +43,8 @@ func TestASeedRepeatsItsFaults(t *testing.T) {
 	}
 }
 
-// TestTenMinutes is what the benchmark measures: three brokers, of which one is cut off, and a client that sends a record each second.
+// TestTenMinutes is the benchmark's workload: three brokers, one of them partitioned, and a client
+// that sends one record per second.
 func TestTenMinutes(t *testing.T) {
 	clustertest.Explore(t, 1, 3, func(t *testing.T, c *clustertest.Cluster) {
 		client := newClient(t, c)
@@ -60,7 +61,7 @@ func TestTenMinutes(t *testing.T) {
 	})
 }
 
-// A test in virtual time runs in a process of its own, whose processor time counts.
+// The test runs in virtual time, so the benchmark measures the CPU time of a subprocess.
 func BenchmarkTenMinutes(b *testing.B) {
 	program, err := os.Executable()
 	if err != nil {

@@ -2,5 +2,5 @@ package clustertest
 
 import "time"
 
-// LookOften has tests wait less for what the lookout says.
+// LookOften shortens the watchdog's interval for tests.
 func LookOften() { watchdogInterval = 500 * time.Millisecond }

@@ -10,8 +10,8 @@ import (
 	"barnabas/net/fault"
 )
 
-// Faults returns how often each fault took effect, by the name of the method that brought it, or by the words of Fail. A test that wants
-// to know what a fault does should make sure that it did something.
+// Faults returns how often each fault took effect, keyed by the name of the method that injected it
+// or by the rule passed to Fail. A test of a fault should check that the fault took effect.
 func (c *Cluster) Faults() map[string]int {
 	var all map[string]int
 	c.driver.do(func() {
@@ -33,21 +33,22 @@ func addFaultCounts(all map[string]int, s *fault.Set) {
 	}
 }
 
-// Fail is Broker.Fail for requests to any of the brokers, and for the broker that the words name.
+// Fail is Broker.Fail for requests to any broker, or for the broker that the rule names.
 //
-//	c.Fail("Produce topic=orders lose=answer times=1")
+//	c.Fail("Produce topic=orders lose=response times=1")
 //	c.Fail("broker=2 pause for=10s")
 func (c *Cluster) Fail(words string) (happened func() int) {
 	c.t.Helper()
 	return c.injectFault(&c.faults, words)
 }
 
-// Fail has requests, the broker or its disk fail, in the words of barnabas fault add. It returns a function that says how often that has
-// happened. Faults of requests outlive a Restart.
+// Fail injects a fault into requests, the broker or its disk, using the syntax of barnabas fault
+// add. It returns a function that reports how often the fault has fired. Request faults persist
+// across Restart.
 //
-//	lost := b.Fail("Produce topic=orders lose=answer times=1")
+//	lost := b.Fail("Produce topic=orders lose=response times=1")
 //	b.Fail("disk=full")
-//	b.Fail("back")
+//	b.Fail("restart")
 func (b *Broker) Fail(words string) (happened func() int) {
 	b.cluster.t.Helper()
 	return b.cluster.injectFault(&b.faults, words)
@@ -62,10 +63,10 @@ func (c *Cluster) injectFault(at *fault.Set, words string) (happened func() int)
 	return func() int { return at.Happened(done.Number) }
 }
 
-// faultChain are those of several sets: the first that has one for a request has it happen.
+// faultChain combines several sets of request faults. The first set that matches a request wins.
 type faultChain []api.Faults
 
-// Any says whether a fault may still happen.
+// Any reports whether any fault may still fire.
 func (all faultChain) Any() bool {
 	for _, f := range all {
 		if f.Any() {
@@ -75,7 +76,7 @@ func (all faultChain) Any() bool {
 	return false
 }
 
-// Draw says what happens to a request.
+// Draw returns the fault to inject into a request, or nil.
 func (all faultChain) Draw(r *wire.Request, things func(func(api.NamedResource))) *api.Fault {
 	for _, f := range all {
 		if drawn := f.Draw(r, things); drawn != nil {
@@ -85,17 +86,19 @@ func (all faultChain) Draw(r *wire.Request, things func(func(api.NamedResource))
 	return nil
 }
 
-// SlowDisk has each sync of the disk take so long, and everything else longer by as much, until MendDisk.
+// SlowDisk makes each sync take the given time, and slows other disk operations by the same factor,
+// until MendDisk.
 func (b *Broker) SlowDisk(sync time.Duration) {
 	b.injectDiskFault("meets SlowDisk", func() { b.slowDisk(sync) })
 }
 
-// FillDisk has the disk be full, until MendDisk.
+// FillDisk makes the disk full until MendDisk.
 func (b *Broker) FillDisk() {
 	b.injectDiskFault("meets FillDisk", func() { b.host.Disk.Fill(task.Never, 0) })
 }
 
-// FailDisk has everything fail that the broker asks of its disk, until MendDisk. The broker gives up then, and Restart starts it again.
+// FailDisk makes every disk operation fail until MendDisk. The broker then exits, and Restart
+// starts it again.
 func (b *Broker) FailDisk() { b.injectDiskFault("meets FailDisk", b.failDisk) }
 
 // MendDisk ends SlowDisk, FillDisk and FailDisk.
@@ -109,7 +112,7 @@ func (b *Broker) injectDiskFault(what string, f func()) {
 	})
 }
 
-// onDiskFault is told that a fault of the disk took effect.
+// onDiskFault counts a disk fault that took effect.
 func (b *Broker) onDiskFault(kind string) {
 	switch kind {
 	case "D1":
@@ -119,7 +122,7 @@ func (b *Broker) onDiskFault(kind string) {
 	case "FailDisk":
 		b.diskFailed = true
 	default:
-		return // what any disk does
+		return // normal disk behavior
 	}
 	if b.injectedDiskFault != nil {
 		b.injectedDiskFault.Took()

@@ -10,21 +10,22 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// nemesisFault is something that goes wrong for a while. Its functions are called between two steps of the world.
+// nemesisFault is a temporary fault that Trouble can inject. Its functions run between simulation
+// steps.
 type nemesisFault struct {
-	name  string // the method that does the same, or the words of Fail
+	name  string // the equivalent method, or the rule for Fail
 	begin func(b *Broker)
 	end   func(b *Broker)
 }
 
-// scheduledFault is a trouble that the seed has drawn.
+// scheduledFault is a nemesisFault with its target and duration.
 type scheduledFault struct {
 	nemesisFault
 	broker   *Broker
 	duration time.Duration
 }
 
-// nemesisFaults are what Trouble draws from, the likelier ones more than once.
+// nemesisFaults returns the faults that Trouble chooses from. Repeated entries are more likely.
 func nemesisFaults() []nemesisFault {
 	kill := nemesisFault{"Kill", func(b *Broker) { b.crash(false) }, (*Broker).restartWhenStopped}
 	all := []nemesisFault{
@@ -45,22 +46,24 @@ func nemesisFaults() []nemesisFault {
 	return all
 }
 
-// lostResponseRules are what a client may never hear, though it is done.
+// lostResponseRules drop responses to requests that the broker has executed.
 var lostResponseRules = []string{
 	"Produce lose=answer times=2", "OffsetCommit lose=answer times=1", "SyncGroup lose=answer times=1", "EndTxn lose=answer times=1",
 }
 
-// recoveryTime is how long replicas take to be in sync again, or a little more.
+// recoveryTime is slightly longer than replicas need to rejoin the ISR.
 const recoveryTime = 6 * time.Second
 
-// maxFaultDuration is beyond the 45 seconds after which most consumer groups take a member for dead.
+// maxFaultDuration exceeds the default consumer session timeout of 45 seconds.
 const maxFaultDuration = time.Minute
 
 const streamNemesis env.Stream = env.StreamSimulator + 400
 
-// Trouble has one thing after the other go wrong for so long, as the seed draws it: a broker is killed, stopped, halted or cut off, or loses
-// its power, a disk is slow or full or fails, and answers get lost. Most brokers are well at any time, and each acknowledged record stays. It
-// returns when all is mended and the brokers have caught up. Your own code may need some more time.
+// Trouble injects random faults, one at a time, for the given duration. A broker is killed,
+// stopped, paused or partitioned, or loses power; a disk is slow, full or failing; or responses are
+// dropped. A majority of the brokers stays healthy, and no acknowledged record is lost. Trouble
+// returns when all faults are healed and the brokers have caught up. Your own code may need more
+// time.
 func (c *Cluster) Trouble(lasts time.Duration) {
 	c.t.Helper()
 	c.driver.do(func() { c.scheduleNemesis(lasts) })
@@ -82,7 +85,8 @@ func (c *Cluster) Trouble(lasts time.Duration) {
 	})
 }
 
-// scheduleNemesis draws all of it before, so that nothing depends on how the brokers fare, or on when the test got here.
+// scheduleNemesis chooses all faults in advance, so that they depend neither on the brokers'
+// behavior nor on when the test calls Trouble.
 func (c *Cluster) scheduleNemesis(duration time.Duration) {
 	c.nemesisRuns++
 	k, all := c.world.Kernel, nemesisFaults()
@@ -101,7 +105,8 @@ func (c *Cluster) scheduleNemesis(duration time.Duration) {
 	}
 }
 
-// beginNemesisFault has something go wrong with a broker, unless others are not in sync yet, or the test has taken it out itself.
+// beginNemesisFault injects a fault, unless the cluster has not recovered yet or the test has
+// already made the broker unreachable.
 func (c *Cluster) beginNemesisFault(p scheduledFault) {
 	b := p.broker
 	if !b.isReachable() || c.unsettledReason() != "" {
@@ -118,13 +123,13 @@ func (c *Cluster) beginNemesisFault(p scheduledFault) {
 	}
 	switch p.name {
 	case "Kill", "PowerCut", "Stop", "Pause":
-		c.faultCounts[p.name]++ // the others count when something meets them
+		c.faultCounts[p.name]++ // the others are counted when they affect something
 	}
 	p.begin(b)
 	c.world.Kernel.At(b.now().Add(p.duration), func() { p.end(b) })
 }
 
-// restartWhenStopped starts the broker again, once it has ended.
+// restartWhenStopped restarts the broker if it is down, or after a shutdown in progress.
 func (b *Broker) restartWhenStopped() {
 	switch {
 	case b.stopping != nil:
@@ -138,7 +143,7 @@ func (b *Broker) failDisk() {
 	b.host.Disk.Inject(simdisk.Rule{Effect: simdisk.FailBefore, Fault: "FailDisk"})
 }
 
-// repairDisk gives the broker a good disk. One that has given up starts again.
+// repairDisk ends the disk's faults, and restarts the broker if it has exited.
 func (b *Broker) repairDisk() {
 	b.host.Disk.EndFaults()
 	b.injectedDiskFault = nil

@@ -2,7 +2,8 @@ package clustertest
 
 import "barnabas/sim/kernel"
 
-// CutOff keeps the broker from the other brokers and from all clients: nothing arrives, and nobody is told.
+// CutOff partitions the broker from the other brokers and from all clients. Messages are silently
+// blocked.
 func (b *Broker) CutOff() {
 	b.cluster.driver.do(func() {
 		b.logf("meets CutOff")
@@ -31,8 +32,8 @@ func (b *Broker) setPartitioned(cut bool) {
 	}
 }
 
-// CutOffClients keeps the test's own code from all brokers, which go on: nothing arrives, and nobody is told. After a while its consumer
-// groups take it for dead.
+// CutOffClients partitions the test's clients from all brokers, which keep running. Messages are
+// silently blocked, so group sessions eventually expire.
 func (c *Cluster) CutOffClients() {
 	c.driver.do(func() {
 		c.logf("the clients are cut off")
@@ -58,7 +59,7 @@ func (c *Cluster) setClientsPartitioned(cut bool) {
 	}
 }
 
-// setBlocked keeps two nodes apart, or no longer.
+// setBlocked blocks or unblocks both directions between two nodes.
 func (c *Cluster) setBlocked(cut bool, a, b *kernel.Node) {
 	change := c.world.Network.Unblock
 	if cut {
@@ -68,7 +69,7 @@ func (c *Cluster) setBlocked(cut bool, a, b *kernel.Node) {
 	change(b, a)
 }
 
-// onMessageBlocked is told that something does not arrive. It counts each cut that this happens to, once.
+// onMessageBlocked counts each network partition once, when it first blocks a message.
 func (c *Cluster) onMessageBlocked(from, to *kernel.Node) {
 	if own := c.driver.clientNode; c.clientsPartitioned && !c.partitionCounted && (own == from || own == to) {
 		c.partitionCounted = true

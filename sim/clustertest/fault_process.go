@@ -5,15 +5,16 @@ import (
 	"time"
 )
 
-// These methods have the names and the meaning of those in package brokertest, so that one test can use either.
+// These methods match those of package brokertest, so that one test can use either package.
 
-// Kill ends the broker at once, as kill -9 would: what it has not answered is not answered any more, and connections break.
+// Kill kills the broker like kill -9. Pending requests get no response, and connections break.
 func (b *Broker) Kill() { b.injectNamedFault("Kill", func() { b.crash(false) }) }
 
-// PowerCut takes the power from the broker's machine. What it wrote and did not sync is lost, or not.
+// PowerCut cuts the power of the broker's machine. Unsynced writes may be lost.
 func (b *Broker) PowerCut() { b.injectNamedFault("PowerCut", func() { b.crash(true) }) }
 
-// Stop ends the broker as SIGTERM would: others lead its partitions, it stores what it took, then closes its connections.
+// Stop shuts the broker down like SIGTERM: it hands off its leaderships, flushes accepted writes,
+// and closes its connections.
 func (b *Broker) Stop() {
 	b.cluster.t.Helper()
 	var s *shutdown
@@ -28,8 +29,9 @@ func (b *Broker) Stop() {
 	}
 }
 
-// Restart starts the broker again after it has ended, and returns when it takes records. A broker that still runs is stopped first. While
-// most brokers are away none can take records, and it returns at once.
+// Restart starts the broker again and waits until it accepts records. A running broker is stopped
+// first. Without a majority of the brokers none can accept records, so Restart then returns
+// immediately.
 func (b *Broker) Restart() {
 	c := b.cluster
 	c.t.Helper()
@@ -53,7 +55,7 @@ func (b *Broker) Restart() {
 	})
 }
 
-// hasMajority says whether enough brokers run, and reach each other, to elect a controller.
+// hasMajority reports whether enough brokers are running and connected to elect a controller.
 func (c *Cluster) hasMajority() bool {
 	n := 0
 	for _, b := range c.brokers {
@@ -64,16 +66,16 @@ func (c *Cluster) hasMajority() bool {
 	return n > len(c.brokers)/2
 }
 
-// Pause halts the broker, as SIGSTOP would: connections stay, and nothing is answered until Resume.
+// Pause suspends the broker like SIGSTOP. Connections stay open, but get no responses until Resume.
 func (b *Broker) Pause() { b.injectNamedFault("Pause", b.pause) }
 
-// Resume lets a paused broker go on. It does nothing to one that is not paused.
+// Resume resumes a paused broker. It does nothing if the broker is not paused.
 func (b *Broker) Resume() {
 	b.cluster.t.Helper()
 	b.doIfRunning(b.resume)
 }
 
-// injectNamedFault has something happen to a broker that runs, and counts it.
+// injectNamedFault logs, counts and applies a fault to a running broker.
 func (b *Broker) injectNamedFault(what string, f func()) {
 	b.cluster.t.Helper()
 	b.doIfRunning(func() {
@@ -83,7 +85,7 @@ func (b *Broker) injectNamedFault(what string, f func()) {
 	})
 }
 
-// doIfRunning calls f between two steps of the world, or fails the test if the broker does not run.
+// doIfRunning runs f between simulation steps, or fails the test if the broker is not running.
 func (b *Broker) doIfRunning(f func()) {
 	b.cluster.t.Helper()
 	runs := false

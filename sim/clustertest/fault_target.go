@@ -10,13 +10,13 @@ import (
 	"barnabas/net/fault"
 )
 
-// faultTarget is a cluster as Fail's words see it. They are Fail's of one broker, or of the cluster.
+// faultTarget applies the broker faults of Broker.Fail and Cluster.Fail.
 type faultTarget struct {
 	cluster *Cluster
-	broker  *Broker // nil: the words name it
+	broker  *Broker // nil if the rule names the broker
 }
 
-// Do has something happen to a broker. It is called from the goroutine of the test.
+// Do applies a broker fault. It is called from the test's goroutine.
 func (w faultTarget) Do(d *fault.BrokerFault) error {
 	if d.Verb == fault.Move || d.Verb == fault.Rebalance {
 		return errors.New("simulated brokers can't do that yet; Stop moves what a broker leads")
@@ -39,7 +39,7 @@ func (w faultTarget) Do(d *fault.BrokerFault) error {
 	return err
 }
 
-// selectBrokers returns the brokers that it happens to.
+// selectBrokers returns the brokers that the fault targets.
 func (w faultTarget) selectBrokers(d *fault.BrokerFault) ([]*Broker, error) {
 	all := w.cluster.brokers
 	if w.broker != nil {
@@ -53,7 +53,7 @@ func (w faultTarget) selectBrokers(d *fault.BrokerFault) ([]*Broker, error) {
 	return slices.DeleteFunc(slices.Clone(all), func(b *Broker) bool { return !slices.Contains(ids, int32(b.id)) }), err
 }
 
-// inject has it happen to the broker, between two steps of the world.
+// inject applies the fault to the broker. It runs between simulation steps.
 func (b *Broker) inject(d *fault.BrokerFault) error {
 	if b.process == nil && d.Verb != fault.Back {
 		return fmt.Errorf("broker %d does not run", b.id)
@@ -61,7 +61,7 @@ func (b *Broker) inject(d *fault.BrokerFault) error {
 	b.logf("meets %s", d.Text)
 	switch d.Verb {
 	case fault.SlowDisk, fault.FullDisk, fault.FailingDisk:
-		b.injectedDiskFault = d // which the disk tells when it takes effect
+		b.injectedDiskFault = d // counted when the disk reports that it took effect
 	default:
 		d.Took()
 	}
@@ -84,14 +84,14 @@ func (b *Broker) inject(d *fault.BrokerFault) error {
 	return nil
 }
 
-// heal ends all that is wrong with the broker and its machine.
+// heal ends all faults of the broker and its machine.
 func (b *Broker) heal() {
 	b.setPartitioned(false)
 	b.resume()
 	b.repairDisk()
 }
 
-// slowDisk has a sync take so long, and everything else longer by as much.
+// slowDisk makes a sync take the given time, and slows other operations by the same factor.
 func (b *Broker) slowDisk(sync time.Duration) {
 	d := b.host.Disk
 	d.SlowDown(task.Never, int64(sync/d.Profile().Sync))

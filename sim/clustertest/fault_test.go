@@ -12,7 +12,7 @@ import (
 	"barnabas/sim/clustertest"
 )
 
-// Each fault takes effect, is counted, and costs no record.
+// Each fault takes effect, is counted, and loses no record.
 func TestEachFaultTakesEffect(t *testing.T) {
 	const lost = "Produce topic=orders lose=answer times=2"
 	clustertest.Explore(t, 2, 3, func(t *testing.T, c *clustertest.Cluster) {
@@ -40,7 +40,7 @@ func TestEachFaultTakesEffect(t *testing.T) {
 			{"SlowDisk", func(b *clustertest.Broker) { b.SlowDisk(20 * time.Millisecond) }, (*clustertest.Broker).MendDisk},
 			{"FillDisk", func(b *clustertest.Broker) {
 				b.FillDisk()
-				for range 20 { // beyond the room that the broker has taken in advance
+				for range 20 { // exceed the space that the broker has preallocated
 					send()
 				}
 			}, (*clustertest.Broker).MendDisk},
@@ -78,7 +78,8 @@ func TestEachFaultTakesEffect(t *testing.T) {
 	})
 }
 
-// A leader that clients can't reach is none. When all brokers have lost their power, each may be started on its own.
+// Leader never returns an unreachable broker. After all brokers lose power, they can be restarted
+// one at a time.
 func TestLeadersAreInReach(t *testing.T) {
 	clustertest.Explore(t, 1, 3, func(t *testing.T, c *clustertest.Cluster) {
 		client := newClient(t, c)

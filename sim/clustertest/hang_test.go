@@ -20,7 +20,7 @@ type shop struct {
 func (s *shop) order(t *testing.T) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_ = s.client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}) // here
+	_ = s.client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}) // reported as the holder
 }
 
 func newClient(t *testing.T, c *clustertest.Cluster, options ...kgo.Opt) *kgo.Client {

@@ -12,17 +12,17 @@ import (
 	"barnabas/sim/story"
 )
 
-// pageFile is the page about a test that failed, in the folder for temporary files. The next one replaces it.
+// pageFile is the name of the failure page in the temporary directory. Each failure overwrites it.
 const pageFile = "barnabas-failure.html"
 
-// isSingleSeedRun says whether go test was told to run a certain seed, as again does. Then what happens is written down: that takes time, which
-// tests of many seeds do not spend.
+// isSingleSeedRun reports whether go test was told to run a specific seed, as rerunCommand does.
+// Events are recorded only then, because recording would slow down runs of many seeds.
 func isSingleSeedRun() bool {
 	run := flag.Lookup("test.run")
 	return run != nil && strings.Contains(run.Value.String(), "seed=")
 }
 
-// startRecorder has what happens written down.
+// startRecorder starts recording events for the failure page.
 func (c *Cluster) startRecorder() {
 	c.recorder = story.New(c.world.Kernel)
 	c.recorder.NameNode(c.driver.clientNode, "the test")
@@ -36,7 +36,7 @@ func (c *Cluster) startRecorder() {
 	}
 }
 
-// recordEvent adds a line of the log to the story.
+// recordEvent adds a line of the test log to the failure page.
 func (c *Cluster) recordEvent(who, what string) {
 	mark := page.Other
 	if strings.Contains(what, "meet") || strings.Contains(what, "cut off") {
@@ -45,7 +45,7 @@ func (c *Cluster) recordEvent(who, what string) {
 	c.recorder.Record(who, mark, what)
 }
 
-// writeFailurePage writes a page about the test, if that has failed and what happened was written down.
+// writeFailurePage writes the failure page if the test failed and events were recorded.
 func (c *Cluster) writeFailurePage() {
 	if c.recorder == nil || !c.t.Failed() {
 		return

@@ -25,7 +25,7 @@ func TestOnPurposeFailsAfterAPowerCut(t *testing.T) {
 	})
 }
 
-// A test of one seed that fails writes a page, and a test of several seeds writes none.
+// A failing run of a single seed writes a page. A run of several seeds does not.
 func TestASeedThatFailsWritesAPage(t *testing.T) {
 	folder := t.TempDir()
 	t.Setenv("TMPDIR", folder)

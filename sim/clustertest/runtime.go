@@ -6,16 +6,18 @@ import (
 	"time"
 )
 
-// Clients share things between all goroutines of a process, and some of these belong to the bubble in which they were made. The runtime ends
-// the process when anybody else touches them.
+// Client libraries keep process-wide state, some of which belongs to the synctest bubble that
+// created it. The runtime aborts the process if that state is used from outside the bubble.
 
-// drainPools empties every sync.Pool, which takes two collections. Some clients keep channels there.
+// drainPools empties every sync.Pool, which takes two garbage collections. Some clients keep
+// channels in pools.
 func drainPools() {
 	runtime.GC()
 	runtime.GC()
 }
 
-// blockFinalizers has none run for the rest of the process. They run outside of bubbles, and franz-go closes the channels of zstd there.
+// blockFinalizers prevents finalizers from running for the rest of the process. They run outside
+// any bubble, and franz-go uses them to close zstd channels.
 var blockFinalizers = sync.OnceFunc(func() {
 	held := make(chan struct{})
 	runtime.SetFinalizer(new([64]byte), func(*[64]byte) {
@@ -32,14 +34,14 @@ var blockFinalizers = sync.OnceFunc(func() {
 	}
 })
 
-// singleProc is held by all that explore at present.
+// singleProc counts the running calls of Explore, and holds the previous GOMAXPROCS.
 var singleProc struct {
 	sync.Mutex
 	users, before int
 }
 
-// useSingleProc has the program use one processor until the function is called that it returns: then the goroutines of a test take turns alike
-// in nearly every run of a seed.
+// useSingleProc sets GOMAXPROCS to 1 until the returned function is called. The test's goroutines
+// are then scheduled identically in almost every run of a seed.
 func useSingleProc() (giveBack func()) {
 	p := &singleProc
 	p.Lock()

@@ -7,17 +7,19 @@ import (
 	"barnabas/core/metadata"
 )
 
-// awaitTimeout is how much virtual time brokers get for what they must do: to start, to stop, to elect a leader.
+// awaitTimeout is the virtual time that brokers get to start, stop or elect a leader.
 const awaitTimeout = 5 * time.Minute
 
-// Settle returns when each partition has a leader, and all its replicas are in sync that can be. A test that has one broker fail after the
-// other calls it in between: else the second may be the only one that has all records, and the partition has no leader without it.
+// Settle waits until every partition has a leader and all its reachable replicas are in sync. Call
+// it between successive broker failures. Otherwise the second broker may be the only one with all
+// records, and its failure leaves the partition without a leader.
 func (c *Cluster) Settle() {
 	c.t.Helper()
 	c.await("the brokers do not settle", c.unsettledReason)
 }
 
-// await returns when nothing is amiss any more, or fails the test with what is. amiss looks at the world between two of its steps.
+// await waits until pending returns "", or fails the test with its result. pending runs between
+// simulation steps.
 func (c *Cluster) await(what string, pending func() string) {
 	c.t.Helper()
 	for end := time.Now().Add(awaitTimeout); ; time.Sleep(10 * time.Millisecond) {
@@ -32,12 +34,12 @@ func (c *Cluster) await(what string, pending func() string) {
 	}
 }
 
-// isReachable says whether clients can use the broker.
+// isReachable reports whether clients can use the broker.
 func (b *Broker) isReachable() bool {
 	return b.ready && !b.partitioned && !b.paused && b.stopping == nil
 }
 
-// newestImage returns the newest metadata that a broker in reach has, or nil.
+// newestImage returns the newest metadata of any reachable broker, or nil.
 func (c *Cluster) newestImage() (newest *metadata.Image) {
 	for _, b := range c.brokers {
 		if b.isReachable() && (newest == nil || b.process.Image().End > newest.End) {
@@ -47,7 +49,7 @@ func (c *Cluster) newestImage() (newest *metadata.Image) {
 	return newest
 }
 
-// unreadyReason names the brokers that run and do not take records yet.
+// unreadyReason lists the running brokers that do not accept records yet.
 func (c *Cluster) unreadyReason() (reason string) {
 	for _, b := range c.brokers {
 		if b.process != nil && !b.ready {
@@ -57,7 +59,7 @@ func (c *Cluster) unreadyReason() (reason string) {
 	return reason
 }
 
-// unsettledReason says which broker or partition is not well yet.
+// unsettledReason describes a broker or partition that is not healthy yet, or returns "".
 func (c *Cluster) unsettledReason() string {
 	if reason := c.unreadyReason(); reason != "" {
 		return reason
@@ -76,7 +78,7 @@ func (c *Cluster) unsettledReason() string {
 	return ""
 }
 
-// isSettled says whether a partition has a leader, and all replicas that can be are in sync.
+// isSettled reports whether a partition has a leader and all its reachable replicas are in sync.
 func (c *Cluster) isSettled(leader int32, replicas, inSync []int32) bool {
 	reached := 0
 	for _, id := range replicas {

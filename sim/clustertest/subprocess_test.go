@@ -9,7 +9,7 @@ import (
 	"barnabas/sim/clustertest"
 )
 
-// runFailingTest runs one of these tests, which fail on purpose, in a process of its own, and returns what that prints.
+// runFailingTest runs a deliberately failing test in a subprocess and returns its output.
 func runFailingTest(t *testing.T, name string) string {
 	t.Helper()
 	program, err := os.Executable()
@@ -25,7 +25,7 @@ func runFailingTest(t *testing.T, name string) string {
 	return string(out)
 }
 
-// skipUnlessSubprocess leaves a test out that only failing runs.
+// skipUnlessSubprocess skips a test unless runFailingTest started it.
 func skipUnlessSubprocess(t *testing.T) {
 	if os.Getenv("ON_PURPOSE") == "" {
 		t.Skip("it fails on purpose: another test runs it in a process of its own")
@@ -37,7 +37,7 @@ func TestOnPurposeFails(t *testing.T) {
 	clustertest.Explore(t, 3, 1, func(t *testing.T, _ *clustertest.Cluster) { t.Error("this is wrong") })
 }
 
-// assertContains makes sure that a text has some others in it.
+// assertContains checks that the text contains each of wants.
 func assertContains(t *testing.T, text string, wants ...string) {
 	t.Helper()
 	for _, want := range wants {

@@ -2,5 +2,5 @@
 
 package clustertest
 
-// hasSynctestsTag says that franz-go has locks that let virtual time go on.
+// hasSynctestsTag reports whether franz-go was built with locks that let virtual time advance.
 const hasSynctestsTag = false

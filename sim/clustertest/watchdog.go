@@ -10,27 +10,28 @@ import (
 	"time"
 )
 
-// A goroutine that waits for a lock keeps virtual time from going on. If who holds the lock waits for time, for a broker's answer say, the
-// test hangs without a word. Nothing inside its bubble could notice, so a lookout stands outside.
+// A goroutine that waits for a mutex keeps virtual time from advancing. If the mutex's holder is
+// waiting for time to pass, for example for a broker's response, the test hangs silently. Nothing
+// inside the bubble can detect that, so a watchdog runs outside it.
 
-// watchdogInterval is how often it looks, in real time.
+// watchdogInterval is how often the watchdog checks, in real time.
 var watchdogInterval = 5 * time.Second
 
-// A test that takes longest in virtual time, and busy in real time, waits for something that never comes.
+// A test that exceeds both of these durations is waiting for something that will never happen.
 const (
 	maxVirtualDuration = 24 * time.Hour
 	maxRealDuration    = time.Minute
 )
 
-// watchdog watches over one test.
+// watchdog detects that a test hangs.
 type watchdog struct {
-	testName string // of the test
+	testName string
 	bubble   string
-	driver   atomic.Pointer[driver] // nil before there is a cluster
+	driver   atomic.Pointer[driver] // nil until the cluster exists
 	quit     chan struct{}
 
 	mu      sync.Mutex
-	logTail []string // the last ones of the log, which is lost when the process ends
+	logTail []string // the test log is lost if the process aborts
 }
 
 func newWatchdog(test string) *watchdog {
@@ -39,13 +40,13 @@ func newWatchdog(test string) *watchdog {
 	return l
 }
 
-// attach is told of the cluster, from within the bubble.
+// attach starts watching the driver. It must be called from within the bubble.
 func (l *watchdog) attach(d *driver) {
 	l.bubble = currentBubble()
 	l.driver.Store(d)
 }
 
-// recordLine remembers a line of the log.
+// recordLine keeps a line of the test log.
 func (l *watchdog) recordLine(line string) {
 	const maxLines = 30
 	l.mu.Lock()
@@ -56,7 +57,7 @@ func (l *watchdog) recordLine(line string) {
 	l.logTail = append(l.logTail, line)
 }
 
-// abort ends the process: nothing else ends a test that waits.
+// abort crashes the process, which is the only way to end a blocked test.
 func (l *watchdog) abort(reason string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -64,7 +65,7 @@ func (l *watchdog) abort(reason string) {
 }
 
 func (l *watchdog) monitor() {
-	began, last, still := time.Now(), uint64(0), 0 // for so many looks time has stood still
+	began, last, still := time.Now(), uint64(0), 0 // still counts checks without progress
 	for {
 		select {
 		case <-l.quit:
@@ -84,7 +85,7 @@ func (l *watchdog) monitor() {
 			}
 		case still < 2:
 			if still++; still < 2 {
-				continue // it may be a slow machine
+				continue // the machine may just be slow
 			}
 			reason, forever := diagnoseHang(bubbleGoroutines(l.bubble))
 			if reason == "" {
@@ -100,7 +101,8 @@ func (l *watchdog) monitor() {
 	}
 }
 
-// diagnoseHang says what keeps virtual time from going on, and whether that can't change any more. It says nothing while somebody works.
+// diagnoseHang explains what keeps virtual time from advancing, and reports whether that is
+// permanent. It returns "" while any goroutine is running.
 func diagnoseHang(all []goroutine) (reason string, forever bool) {
 	forever = true
 	for i := range all {
@@ -125,14 +127,14 @@ func diagnoseHang(all []goroutine) (reason string, forever bool) {
 	return reason, forever
 }
 
-// lockHolder is where somebody waits who holds a lock.
+// lockHolder is where the presumed holder of a mutex is blocked.
 type lockHolder struct {
 	frame frame
 	state string
 }
 
-// findLockHolder finds who probably holds the lock that another goroutine waits for: whoever is in the same function, or in another one of the same
-// type, and waits for something else.
+// findLockHolder guesses which goroutine holds the mutex that another one waits for: a durably
+// blocked goroutine in the same function or, failing that, in the same type or package.
 func findLockHolder(waiting frame, all []goroutine) *lockHolder {
 	for _, same := range []func(string) string{func(function string) string { return function }, receiverOf, packageOf} {
 		for _, g := range all {
@@ -145,7 +147,7 @@ func findLockHolder(waiting frame, all []goroutine) *lockHolder {
 	return nil
 }
 
-// testLocation returns where the test itself waits.
+// testLocation returns the line at which the test function is blocked.
 func testLocation(all []goroutine) string {
 	for _, g := range all {
 		body := slices.IndexFunc(g.frames, func(f frame) bool { return strings.HasPrefix(f.function, thisPackage+".run.") }) - 1
@@ -163,7 +165,7 @@ func testLocation(all []goroutine) string {
 
 const thisPackage = "barnabas/sim/clustertest"
 
-// describeLeakedGoroutines names the goroutines that are left when a test has ended, by what started them.
+// describeLeakedGoroutines lists the goroutines that outlive a test, with where they were started.
 func describeLeakedGoroutines(all []goroutine) string {
 	var lines []string
 	for _, g := range all {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// What the runtime prints, without a process that hangs.
+// Sample stack traces, so that no process has to hang for this test.
 const blockedStack = `sync.runtime_SemacquireRWMutexR(0x0?, 0x0?, 0x0?)
 	/usr/local/go/src/runtime/sema.go:100 +0x25
 sync.(*RWMutex).RLock(...)

@@ -7,23 +7,23 @@ import (
 	"strings"
 )
 
-// goroutine is one of a bubble, as the runtime prints it.
+// goroutine is a goroutine parsed from the runtime's stack dump.
 type goroutine struct {
-	state     string  // what it waits for
-	frames    []frame // the innermost first
-	createdBy frame   // that started it
+	state     string  // its wait reason
+	frames    []frame // innermost first
+	createdBy frame
 }
 
-// frame is a function that has not returned.
+// frame is a stack frame.
 type frame struct {
-	function string // with its package: barnabas/core.(*Broker).start
+	function string // fully qualified, such as barnabas/core.(*Broker).start
 	location string // FILE:LINE
 }
 
-// String returns where it is.
+// String returns the frame's location and function.
 func (f frame) String() string { return f.location + " in " + path.Base(f.function) }
 
-// currentBubble returns how the runtime names the bubble of the calling goroutine.
+// currentBubble returns the runtime's name for the calling goroutine's synctest bubble.
 func currentBubble() string {
 	head, _, _ := strings.Cut(stacks(false), "\n")
 	if at := strings.Index(head, "synctest bubble "); at >= 0 {
@@ -32,7 +32,7 @@ func currentBubble() string {
 	return ""
 }
 
-// bubbleGoroutines returns those of a bubble.
+// bubbleGoroutines returns the goroutines of a bubble.
 func bubbleGoroutines(bubble string) (all []goroutine) {
 	for text := range strings.SplitSeq(stacks(true), "\n\n") {
 		head, rest, _ := strings.Cut(text, "\n")
@@ -44,7 +44,7 @@ func bubbleGoroutines(bubble string) (all []goroutine) {
 	return all
 }
 
-// stacks returns the stack of the calling goroutine, or of all.
+// stacks returns the stack of the calling goroutine, or of all goroutines.
 func stacks(all bool) string {
 	for size := 64 << 10; ; size *= 4 {
 		text := make([]byte, size)
@@ -54,7 +54,8 @@ func stacks(all bool) string {
 	}
 }
 
-// parseGoroutine reads the lines behind the first: a function with its arguments, then its place.
+// parseGoroutine parses a stack trace without its header line. Each frame has a line for the
+// function and one for the location.
 func parseGoroutine(state, text string) goroutine {
 	g := goroutine{state: state}
 	lines := strings.Split(strings.TrimSpace(text), "\n")
@@ -74,20 +75,20 @@ func parseGoroutine(state, text string) goroutine {
 	return g
 }
 
-// waitsForLock says whether a sync.Mutex or sync.RWMutex is held by somebody else.
+// waitsForLock reports whether the goroutine is blocked on a sync.Mutex or sync.RWMutex.
 func (g *goroutine) waitsForLock() bool {
 	return strings.HasPrefix(g.state, "sync.Mutex") || strings.HasPrefix(g.state, "sync.RWMutex")
 }
 
-// isDurablyBlocked says whether virtual time may go on while the goroutine waits.
+// isDurablyBlocked reports whether virtual time can advance while the goroutine is blocked.
 func (g *goroutine) isDurablyBlocked() bool { return strings.HasSuffix(g.state, "(durable)") }
 
-// isRunning says whether the goroutine does something, or will as soon as there is a processor.
+// isRunning reports whether the goroutine is running or runnable.
 func (g *goroutine) isRunning() bool {
 	return strings.HasPrefix(g.state, "run") || g.state == "preempted"
 }
 
-// caller returns the innermost function that is not of a package in which everybody waits.
+// caller returns the innermost frame outside the standard library's blocking primitives.
 func (g *goroutine) caller() frame {
 	for _, f := range g.frames {
 		switch pkg := packageOf(f.function); {
@@ -107,7 +108,8 @@ func packageOf(function string) string {
 	return function[:slash] + name
 }
 
-// receiverOf returns the function without its own name: the type that it is a method of, or the function that a closure stands in.
+// receiverOf returns the qualified receiver type of a method, or the enclosing function of a
+// closure.
 func receiverOf(function string) string {
 	if at := strings.Index(function, ")."); at >= 0 {
 		return function[:at]

@@ -1,14 +1,17 @@
-// Package kernel runs a simulated world: one thread, one seed, virtual time.
+// Package kernel is the discrete-event scheduler of the simulator: one thread, one seed, virtual
+// time.
 //
-// The world is a queue of events in virtual nanoseconds. Ties are broken by a keyed hash, so no order is an accident of
-// insertion. A Node is a broker or a client: a loop that is stepped with a list of inputs (rule T1), and a CPU model
-// that makes it busy for as long as the step was worth. What falls due while a node is busy or paused waits, and comes
-// in one list, cut at a keyed length.
+// Events are queued by virtual nanosecond. Ties are broken by a keyed hash, so that no order
+// depends on insertion order by accident. A Node is a broker or a client. It has an event loop that
+// is stepped with a batch of inputs (rule T1), and a CPU model that keeps it busy for the cost of
+// each step. Inputs that arrive while a node is busy or paused are queued, and delivered in batches
+// of random size.
 //
-// Every delivery goes into the digest: time, node, kind and payload. Two runs of one seed have the same digest, or
-// something is not deterministic, which is the worst bug a simulator can have.
+// Every delivery is hashed into the digest: time, node, kind and payload. Two runs of one seed must
+// have the same digest. A mismatch means nondeterminism, the worst bug a simulator can have.
 //
-// What it does not do: it knows no disk, no network and no fault. Those are other packages that schedule events here.
+// The kernel knows nothing of disks, networks or faults. Other packages implement those by
+// scheduling events.
 package kernel
 
 import (
@@ -16,7 +19,7 @@ import (
 	"barnabas/core/task"
 )
 
-// The streams of the simulator's randomness; each package has its own range of ten.
+// The random streams of the kernel, and the first stream of other parts of the simulator.
 const (
 	streamTieBreak env.Stream = env.StreamSimulator + iota
 	streamInputCount
@@ -33,66 +36,69 @@ const (
 	StreamDiskFault = env.StreamSimulator + 80
 )
 
-// Kernel is one simulated world.
+// Kernel is the clock, event queue and nodes of one simulation.
 type Kernel struct {
 	Random         env.Random
 	now            task.Instant
 	queue          eventHeap
-	scheduled      uint64 // events ever scheduled; also the last key of ties
-	scheduledCalls uint64 // those of them that are functions
+	scheduled      uint64 // events scheduled so far; the final tie-breaker
+	scheduledCalls uint64 // those of them that were scheduled with At
 	digest         Digest
 	nodes          []*Node
 	halted         bool
 
-	// Events counts what was taken from the queue. At EventsMax, if that is set, nothing happens any more, see Exhausted: a world
-	// that turns in circles would never come to its end.
+	// Events counts the events taken from the queue. If EventsMax is set, the kernel halts when
+	// Events reaches it, because a busy loop would otherwise never end. See Exhausted.
 	Events, EventsMax uint64
 
-	// Delivered counts the inputs and timer wake-ups handed to handlers of nodes.
+	// Delivered counts the inputs and timer wakeups delivered to nodes.
 	Delivered uint64
-	// AfterStep, if set, is called after every step of a node: the place of per-event oracles.
+	// AfterStep, if set, is called after every step of a node. Per-step invariant checks use it.
 	AfterStep func(n *Node)
-	// Trace, if set, is called with every delivery before it happens; in is nil for a timer.
+	// Trace, if set, is called before every delivery. in is nil for a timer.
 	Trace func(e Event, in task.Input)
 	// OnList, if set, is called when a step gets more than one input.
 	OnList func(n *Node)
-	// Perturb, if set, is mixed into every payload: the determinism check plants its faults here, to see itself fail.
+	// Perturb, if set, is mixed into every payload. It injects nondeterminism, to test the
+	// determinism check.
 	Perturb func() uint64
 }
 
-// New returns an empty world at instant zero.
+// New returns a kernel without nodes, at instant zero.
 func New(random env.Random) *Kernel {
 	return &Kernel{Random: random, digest: newDigest()}
 }
 
-// Now returns the present virtual time.
+// Now returns the current virtual time.
 func (k *Kernel) Now() task.Instant { return k.now }
 
-// Digest returns the hash of everything delivered so far and everything noted.
+// Digest returns the hash of all deliveries and of all values passed to Note.
 func (k *Kernel) Digest() uint64 { return k.digest.Sum() }
 
-// End kills every process. A parked task is a goroutine, and keeps all of its world in memory until then.
+// End kills every process. Until then, each parked task is a goroutine that keeps the whole
+// simulation in memory.
 func (k *Kernel) End() {
 	for _, n := range k.nodes {
 		n.Kill()
 	}
 }
 
-// Note adds a value to the digest: final states, disk images.
+// Note adds values to the digest, such as hashes of final states and disk images.
 func (k *Kernel) Note(values ...uint64) {
 	for _, v := range values {
 		k.digest.Add(v)
 	}
 }
 
-// At has f called at when, or now if when is past. Events of one instant run in the order of a keyed hash.
+// At schedules f for when, or for now if when is in the past. Events of one instant run in the
+// order of a keyed hash.
 func (k *Kernel) At(when task.Instant, f func()) {
 	k.scheduled++
 	k.scheduledCalls++
 	k.queue.push(event{when: max(when, k.now), tieBreak: k.Random.Uint64(streamTieBreak, k.scheduledCalls), seq: k.scheduled, run: f})
 }
 
-// Run runs events until the instant; events at it included. It says whether any are left.
+// Run runs events up to and including the instant. It reports whether any events remain.
 func (k *Kernel) Run(until task.Instant) bool {
 	for len(k.queue.keys) > 0 && k.queue.keys[0].when <= until && !k.halted {
 		e := k.queue.pop()
@@ -122,13 +128,13 @@ func (k *Kernel) Next() task.Instant {
 	return k.queue.keys[0].when
 }
 
-// Exhausted says whether the world stands still because it had more events than it may have.
+// Exhausted reports whether the kernel halted because it reached EventsMax.
 func (k *Kernel) Exhausted() bool { return k.EventsMax > 0 && k.Events >= k.EventsMax }
 
-// Halt stops the world in the present moment, once and for all.
+// Halt stops the simulation permanently at the current instant.
 func (k *Kernel) Halt() { k.halted = true }
 
-// Event is a delivery as the digest knows it.
+// Event is the part of a delivery that is hashed into the digest.
 type Event struct {
 	At      task.Instant
 	Payload uint64
@@ -136,7 +142,7 @@ type Event struct {
 	Kind    Kind
 }
 
-// event is one thing to come: a function, or an input for a node.
+// event is a scheduled function call, or a scheduled input or wakeup of a node.
 type event struct {
 	when        task.Instant
 	tieBreak    uint64
@@ -147,12 +153,13 @@ type event struct {
 	input       delivery
 }
 
-// eventHeap holds events by (when, tie, count). The heap itself is one of keys, 4-ary: shallower than a binary one, and
-// cheaper for queues of this size; the events, which are large, stay where they are until they are taken.
+// eventHeap orders events by (when, tieBreak, seq). It is a 4-ary heap, which is shallower and, at
+// this queue size, faster than a binary one. Only keys move: events are large, so they stay in
+// their slots until they are popped.
 type eventHeap struct {
 	keys      []eventKey
 	events    []event
-	freeSlots []int32 // places of events that were taken
+	freeSlots []int32 // unused indexes of events
 }
 
 type eventKey struct {
@@ -172,7 +179,7 @@ func (a *eventKey) less(b *eventKey) bool {
 	return a.seq < b.seq
 }
 
-// hasDue says whether an event is due now.
+// hasDue reports whether an event is due at or before now.
 func (h *eventHeap) hasDue(now task.Instant) bool { return len(h.keys) > 0 && h.keys[0].when <= now }
 
 func (h *eventHeap) push(e event) {

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/task"
 )
 
-// recordingInput is an input that writes its name down.
+// recordingInput is an input that appends its name to a log.
 type recordingInput struct {
 	name string
 	log  *[]string
@@ -54,7 +54,7 @@ func TestTiesAreBrokenByTheSeedAndNotByInsertion(t *testing.T) {
 
 func TestInputsOfABusyNodeComeInOneList(t *testing.T) {
 	k, n := newKernelWithNode(1)
-	n.ListMax = 1 << 20 // a cut is unlikely then
+	n.ListMax = 1 << 20 // makes a split batch unlikely
 	lists := 0
 	k.OnList = func(*Node) { lists++ }
 	var got []string
@@ -162,7 +162,7 @@ func TestEveryKindHasAName(t *testing.T) {
 	}
 }
 
-// A world in which time stands still, or hardly moves, ends at its budget.
+// A busy loop in which virtual time barely advances is stopped by the event budget.
 func TestAWorldThatTurnsInCirclesIsStopped(t *testing.T) {
 	k := New(env.NewRandom(1, 2))
 	k.EventsMax = 1000

@@ -7,7 +7,7 @@ import (
 	"barnabas/core/task"
 )
 
-// Kind is what kind of thing reached a node.
+// Kind is the type of a delivery to a node.
 type Kind uint8
 
 // String returns the kind's name.
@@ -25,7 +25,7 @@ const (
 	KindWork
 )
 
-// delivery is one input on its way, with what the digest needs of it.
+// delivery is a pending input, with the values that go into the digest.
 type delivery struct {
 	kind       Kind
 	completion bool
@@ -36,39 +36,41 @@ type delivery struct {
 // Call is an input that calls a function.
 type Call func()
 
-// Happen calls it.
+// Happen calls the function.
 func (c Call) Happen() { c() }
 
-// Node is one process slot of the world: a broker or a client. Its process may die and be replaced; the slot stays.
+// Node hosts one process at a time: a broker or a client. The node outlives its processes.
 type Node struct {
 	ID     int
-	Key    uint64 // of its draws: its ID, unless it is to keep them when other nodes come and go
+	Key    uint64 // keys its random choices; set it to keep them stable when IDs change
 	Kernel *Kernel
-	// Cost is the CPU time of a step: a base and so much for every input.
+	// The CPU time of a step is CostBase, plus CostInput for each input.
 	CostBase, CostInput time.Duration
-	// ListMax bounds how many inputs one step gets; the cut is keyed below it.
+	// ListMax bounds the number of inputs per step. Each step takes a random number up to it.
 	ListMax int
-	// EndOfStep is called after every step, before anything else happens: the place where effects leave.
+	// EndOfStep, if set, is called directly after every step. It releases the step's effects, such
+	// as sent bytes.
 	EndOfStep func()
-	// Crashed is called when a step panicked, with what it panicked with and where. The process is dead then. Nil: the
-	// panic goes on.
+	// Crashed is called with the value and stack of a panic in a step, after the process has been
+	// killed. If it is nil, the panic propagates.
 	Crashed func(cause any, stack string)
-	// Delivered counts the inputs and timer wake-ups that its processes were given.
+	// Delivered counts the inputs and timer wakeups delivered to all processes of the node.
 	Delivered uint64
 
 	loop        *task.Loop
-	incarnation int // incarnation; deliveries to an older one vanish
+	incarnation int // deliveries to an earlier incarnation are dropped
 	pending     []delivery
-	completions []task.Input // of the present step; reused
+	completions []task.Input // inputs of the current step; reused
 	arrivals    []task.Input
 	busyUntil   task.Instant
 	nextStepAt  task.Instant // when the next step is scheduled, or Never
-	// wakeups are the instants of the node's own events in the queue, the next one last. There is none between it and nextStepAt.
+	// wakeups are the times of the node's wakeup events in the queue, the earliest last. The
+	// earliest is no later than nextStepAt.
 	wakeups []task.Instant
 	paused  bool
 }
 
-// Add makes a node without a process.
+// Add creates a node without a process.
 func (k *Kernel) Add() *Node {
 	n := &Node{
 		ID: len(k.nodes), Key: uint64(len(k.nodes)), Kernel: k, ListMax: 16, nextStepAt: task.Never,
@@ -78,7 +80,7 @@ func (k *Kernel) Add() *Node {
 	return n
 }
 
-// Start gives the node a new process and returns its loop. Requires: no process runs.
+// Start starts a process on the node and returns its loop. No process may be running.
 func (n *Node) Start() *task.Loop {
 	n.incarnation++
 	n.pending, n.wakeups = n.pending[:0], n.wakeups[:0]
@@ -96,17 +98,18 @@ func (n *Node) Start() *task.Loop {
 	return n.loop
 }
 
-// Incarnation returns the number of the node's present process; what belongs to an older one is dead.
+// Incarnation identifies the node's current process. It changes on every start and kill.
 func (n *Node) Incarnation() int { return n.incarnation }
 
-// Loop returns the loop of the present process, or nil.
+// Loop returns the loop of the current process, or nil.
 func (n *Node) Loop() *task.Loop { return n.loop }
 
-// Alive says whether the node has a process.
+// Alive reports whether the node has a process.
 func (n *Node) Alive() bool { return n.loop != nil }
 
-// Kill ends the node's process: nothing it began reaches it any more, and nothing it still does has an effect. The
-// disk and the network must have been told before, so that they are inert when the process unwinds (rule T3).
+// Kill ends the node's process. Its pending operations never complete, and whatever it does while
+// unwinding has no effect. The disk and the network must be notified first, so that they ignore it
+// (rule T3).
 func (n *Node) Kill() {
 	loop := n.loop
 	n.loop = nil
@@ -118,16 +121,16 @@ func (n *Node) Kill() {
 	}
 }
 
-// Pause stops the node's steps; inputs and timers go on to fall due.
+// Pause suspends the node's steps. Inputs and timers accumulate meanwhile.
 func (n *Node) Pause() { n.paused = true }
 
-// Resume lets the node step again.
+// Resume ends a pause.
 func (n *Node) Resume() {
 	n.paused = false
 	n.scheduleAt(n.Kernel.now)
 }
 
-// Deliver has the input reach the present process at when. payload is its hash for the digest.
+// Deliver schedules an input for the current process. payload is the input's hash for the digest.
 func (n *Node) Deliver(when task.Instant, kind Kind, completion bool, payload uint64, in task.Input) {
 	k := n.Kernel
 	k.scheduled++
@@ -137,10 +140,10 @@ func (n *Node) Deliver(when task.Instant, kind Kind, completion bool, payload ui
 	})
 }
 
-// Poke has the node step soon without an input.
+// Poke schedules a step without an input as soon as possible.
 func (n *Node) Poke() { n.scheduleAt(n.Kernel.now) }
 
-// handleEvent handles an event of the queue that is the node's own: an input that arrived, or a step that is due.
+// handleEvent handles a queue event of the node: an arriving input, or a wakeup.
 func (n *Node) handleEvent(e event) {
 	if e.incarnation != n.incarnation || n.loop == nil {
 		return
@@ -150,7 +153,7 @@ func (n *Node) handleEvent(e event) {
 		n.pending = append(n.pending, e.input)
 		if n.busyUntil <= k.now && !n.paused && !k.queue.hasDue(k.now) {
 			n.nextStepAt = task.Never
-			n.step() // nothing else can come in between
+			n.step() // no other event can come first
 			return
 		}
 		n.scheduleAt(k.now)
@@ -165,7 +168,8 @@ func (n *Node) handleEvent(e event) {
 	n.queueWakeup()
 }
 
-// scheduleAt makes sure that the node steps no later than when, or as soon as it is not busy.
+// scheduleAt ensures that the node steps no later than when, or as soon after that as it is not
+// busy.
 func (n *Node) scheduleAt(when task.Instant) {
 	when = max(when, n.busyUntil, n.Kernel.now)
 	if n.loop == nil || n.paused || when >= n.nextStepAt {
@@ -175,8 +179,8 @@ func (n *Node) scheduleAt(when task.Instant) {
 	n.queueWakeup()
 }
 
-// queueWakeup sees to it that an event wakes the node no later than its next step is due. One that comes too early leads to the
-// next, so a deadline that moves away with every step costs nothing.
+// queueWakeup ensures that a wakeup is queued no later than the next step. An early wakeup just
+// queues the next one, so a deadline that is postponed in every step costs nothing.
 func (n *Node) queueWakeup() {
 	when := n.nextStepAt
 	if last := len(n.wakeups) - 1; when == task.Never || last >= 0 && n.wakeups[last] <= when {
@@ -188,7 +192,7 @@ func (n *Node) queueWakeup() {
 	k.queue.push(event{when: when, tieBreak: k.Random.Uint64(streamTieBreak, n.Key, uint64(when)), seq: k.scheduled, node: n, incarnation: n.incarnation})
 }
 
-// step gives the process the list of what is waiting, cut at a keyed length.
+// step delivers a random-length prefix of the pending inputs to the process.
 func (n *Node) step() {
 	if n.paused {
 		return

@@ -6,26 +6,26 @@ import (
 	"barnabas/core/task"
 )
 
-// Work is env.Work of the node's present process. It is done when it completes, a while later, so that whoever gives up
-// too early what it reads is found out.
+// Work returns the env.Work of the node's current process. A job runs only when it completes, after
+// a random delay, which exposes callers that release its input too early.
 func (n *Node) Work() Work { return Work{n} }
 
-// Work has one place.
+// Work implements env.Work with a single worker.
 type Work struct{ node *Node }
 
 // Places returns 1.
 func (Work) Places() int { return 1 }
 
-// Enter returns the one place.
+// Enter returns the index of the only worker.
 func (Work) Enter() int { return 0 }
 
 // Leave does nothing.
 func (Work) Leave(int) {}
 
-// maxWorkDuration is the longest that a piece of work takes.
+// maxWorkDuration bounds the simulated duration of a job.
 const maxWorkDuration = 5 * time.Millisecond
 
-// Do has f called after a while.
+// Do calls f after a random delay.
 func (w Work) Do(f func(place int)) *task.Pending[task.Done] {
 	n := w.node
 	took := time.Duration(n.Kernel.Random.Below(uint64(maxWorkDuration), streamWork, n.Key, uint64(n.Kernel.now)))

@@ -10,15 +10,15 @@ import (
 	"barnabas/core/compress"
 )
 
-// batchHeaderBytes is the size of a record batch's header; see Kafka's format of version 2, written down here a second
-// time on purpose.
+// batchHeaderBytes is the header size of a v2 record batch. The format is deliberately
+// reimplemented here.
 const batchHeaderBytes = 61
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 func checksum(p []byte) uint32 { return crc32.Checksum(p, castagnoli) }
 
-// checkBatch checks the batch at the beginning of p and returns its length.
+// checkBatch validates the batch at the beginning of p and returns its length.
 func checkBatch(p []byte) (length int, err error) {
 	if len(p) < batchHeaderBytes {
 		return 0, fmt.Errorf("%d bytes are no batch", len(p))
@@ -34,7 +34,7 @@ func checkBatch(p []byte) (length int, err error) {
 	return length, nil
 }
 
-// checkBatches checks checksums and offsets of batches and returns where they end.
+// checkBatches validates the CRCs and offsets of consecutive batches and returns their end offset.
 func checkBatches(p []byte, base int64) (int64, error) {
 	for len(p) > 0 {
 		length, err := checkBatch(p)
@@ -50,7 +50,8 @@ func checkBatches(p []byte, base int64) (int64, error) {
 	return base, nil
 }
 
-// ReadBatches hands the records of fetched batches to visit. Batches are checked; the last may be cut off, as Kafka allows.
+// ReadBatches validates fetched batches and calls visit for each record. The last batch may be
+// partial, as Kafka allows.
 func ReadBatches(p []byte, visit func(offset int64, value []byte)) error {
 	for len(p) >= batchHeaderBytes {
 		if length := int(binary.BigEndian.Uint32(p[8:])) + 12; length > len(p) {
@@ -68,7 +69,7 @@ func ReadBatches(p []byte, visit func(offset int64, value []byte)) error {
 	return nil
 }
 
-// readBatch hands the records of a checked batch to visit.
+// readBatch calls visit for each record of a validated batch.
 func readBatch(p []byte, visit func(offset int64, value []byte)) error {
 	base := int64(binary.BigEndian.Uint64(p))
 	records, err := decompressBatch(p)
@@ -81,10 +82,11 @@ func readBatch(p []byte, visit func(offset int64, value []byte)) error {
 	return nil
 }
 
-// decoders open compressed batches. What they keep from one to the next has no influence on what comes out, so seeds may share them.
+// decoders decompress batches. Their retained state does not affect the output, so runs may share
+// them.
 var decoders = sync.Pool{New: func() any { return new(compress.Decoder) }}
 
-// decompressBatch returns the records of a checked batch, opened if they are compressed.
+// decompressBatch returns the records section of a validated batch, decompressed if necessary.
 func decompressBatch(p []byte) ([]byte, error) {
 	codec := int(p[22] & 7)
 	if codec == 0 {
@@ -100,7 +102,7 @@ func decompressBatch(p []byte) ([]byte, error) {
 	return io.ReadAll(stream)
 }
 
-// maxDecompressedBytes is more than the records of any batch of a run.
+// maxDecompressedBytes exceeds the decompressed size of any batch in a run.
 const maxDecompressedBytes = 64 << 20
 
 func readRecords(p []byte, base int64, visit func(offset int64, value []byte)) error {

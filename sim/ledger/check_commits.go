@@ -7,28 +7,30 @@ import (
 	"strings"
 )
 
-// CommitTracker follows the commits that one process writes to its journal, until they are synced. Operations of the disk are known by their numbers.
+// CommitTracker tracks the journal commits of one process until they are synced. Disk operations
+// are identified by number.
 type CommitTracker struct {
 	unsynced    []unsyncedCommit
-	maxSequence uint64 // the greatest sequence so far
+	maxSequence uint64
 }
 
-// unsyncedCommit is a commit that a power loss may still take.
+// unsyncedCommit is a commit that a power loss may still drop.
 type unsyncedCommit struct {
 	sequence      uint64
 	path          string
-	pendingWrite  uint64   // that is on its way; 0: it is done
-	coveringSyncs []uint64 // that began after the write was done
+	pendingWrite  uint64   // the write in flight, or 0 once it is complete
+	coveringSyncs []uint64 // syncs that began after the write completed
 }
 
-// BeginWrite is told of a write to any file. It says what is wrong if that is a commit which calls an unsynced one durable.
+// BeginWrite must be called for each write to any file. If the write is a commit that declares an
+// unsynced commit durable, it returns a description of that.
 func (c *CommitTracker) BeginWrite(number uint64, path string, p []byte) (early string) {
 	be := binary.BigEndian
 	if len(p) < commitHeaderBytes || be.Uint32(p) != commitMagic || !strings.HasSuffix(path, ".segment") {
 		return ""
 	}
 	sequence, durable := be.Uint64(p[32:]), be.Uint64(p[80:])
-	if sequence <= c.maxSequence { // an old commit is written anew
+	if sequence <= c.maxSequence { // an old commit is being rewritten
 		return ""
 	}
 	if len(c.unsynced) > 0 && c.unsynced[0].sequence <= durable {
@@ -38,7 +40,7 @@ func (c *CommitTracker) BeginWrite(number uint64, path string, p []byte) (early 
 	return early
 }
 
-// EndWrite is told that a write is done, and whether it went to the device.
+// EndWrite records that a write completed, and whether it was synchronous.
 func (c *CommitTracker) EndWrite(number uint64, synced bool) {
 	switch at := slices.IndexFunc(c.unsynced, func(u unsyncedCommit) bool { return u.pendingWrite == number }); {
 	case at < 0:
@@ -49,7 +51,7 @@ func (c *CommitTracker) EndWrite(number uint64, synced bool) {
 	}
 }
 
-// BeginSync is told of a sync. It covers the writes to its file that are done by now.
+// BeginSync records the start of a sync, which covers the completed writes to its file.
 func (c *CommitTracker) BeginSync(number uint64, path string) {
 	for i := range c.unsynced {
 		if u := &c.unsynced[i]; u.pendingWrite == 0 && u.path == path {
@@ -58,7 +60,7 @@ func (c *CommitTracker) BeginSync(number uint64, path string) {
 	}
 }
 
-// EndSync is told that a sync has succeeded.
+// EndSync records that a sync succeeded.
 func (c *CommitTracker) EndSync(number uint64) {
 	c.unsynced = slices.DeleteFunc(c.unsynced, func(u unsyncedCommit) bool { return slices.Contains(u.coveringSyncs, number) })
 }

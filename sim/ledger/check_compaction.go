@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// KeyedRecord is a record of a compacted topic. One without value deletes its key.
+// KeyedRecord is a record of a compacted topic. Deletes marks a tombstone.
 type KeyedRecord struct {
 	Offset  int64
 	Key     string
@@ -15,24 +15,25 @@ type KeyedRecord struct {
 	Deletes bool
 }
 
-// CompactionChecker knows what one writer has written to a compacted partition, and what must be left of it.
+// CompactionChecker tracks what a single producer wrote to a compacted partition, and checks what
+// compaction retains.
 type CompactionChecker struct {
 	written    map[int64]KeyedRecord
-	writtenAt  map[int64]int64 // when, by the wall clock
+	writtenAt  map[int64]int64 // wall clock time, by offset
 	lastOffset map[string]int64
 }
 
-// NewCompactionChecker returns the memory of an empty partition.
+// NewCompactionChecker returns a checker for an empty partition.
 func NewCompactionChecker() *CompactionChecker {
 	return &CompactionChecker{written: make(map[int64]KeyedRecord), writtenAt: make(map[int64]int64), lastOffset: make(map[string]int64)}
 }
 
-// RecordWrite notes an acknowledged record. Records come in the order of their offsets.
+// RecordWrite records an acknowledged record. Records must be passed in offset order.
 func (k *CompactionChecker) RecordWrite(r KeyedRecord, wall int64) {
 	k.written[r.Offset], k.writtenAt[r.Offset], k.lastOffset[r.Key] = r, wall, r.Offset
 }
 
-// End returns the offset behind the last acknowledged record.
+// End returns the offset after the last acknowledged record.
 func (k *CompactionChecker) End() (end int64) {
 	for _, at := range k.lastOffset {
 		end = max(end, at+1)
@@ -40,15 +41,15 @@ func (k *CompactionChecker) End() (end int64) {
 	return end
 }
 
-// CheckRetry judges where a batch stands that was sent again: where it did before.
+// CheckRetry checks that a retried batch was acknowledged at its original offset.
 func (k *CompactionChecker) CheckRetry(before, again int64, violate func(invariant, detail string)) {
 	if again != before {
 		violate("Duplicate", fmt.Sprintf("the batch at offset %d was sent again, and stands at offset %d too", before, again))
 	}
 }
 
-// Check judges all that was read from the partition's start to its end, when nobody was writing, and says whether it is right. Deletions
-// that were written after the time must still be there.
+// Check checks a complete read of the partition while no producer was active, and reports whether
+// it is correct. Tombstones written after the given time must still be present.
 func (k *CompactionChecker) Check(read []KeyedRecord, after int64, violate func(invariant, detail string)) bool {
 	state, next := make(map[string]int64), int64(0)
 	for _, r := range read {
@@ -77,8 +78,8 @@ func (k *CompactionChecker) Check(read []KeyedRecord, after int64, violate func(
 	return true
 }
 
-// FindUncompacted says what compaction has left in [0, to) that it should have removed by now, or nothing: records of which the same stretch has a newer
-// one, and from an offset on those that delete their key.
+// FindUncompacted describes a record in [0, to) that compaction should have removed, or returns "".
+// Those are records superseded within that range, and tombstones at or after deletesFrom.
 func (k *CompactionChecker) FindUncompacted(read []KeyedRecord, deletesFrom, to int64) string {
 	newest := make(map[string]int64)
 	for at := range to {
@@ -99,8 +100,8 @@ func (k *CompactionChecker) FindUncompacted(read []KeyedRecord, deletesFrom, to 
 	return ""
 }
 
-// ReadKeyed hands the records of fetched batches from an offset on to visit, and returns the offset behind the last whole batch.
-// Errors: a batch that is damaged, or begins beyond where the one before it ended.
+// ReadKeyed calls visit for each fetched record at or after from, and returns the offset after the
+// last complete batch. It fails if a batch is corrupt or leaves an offset gap.
 func ReadKeyed(p []byte, from int64, visit func(KeyedRecord)) (int64, error) {
 	for len(p) >= batchHeaderBytes {
 		if length := int(binary.BigEndian.Uint32(p[8:])) + 12; length > len(p) {
@@ -129,7 +130,7 @@ func ReadKeyed(p []byte, from int64, visit func(KeyedRecord)) (int64, error) {
 	return from, nil
 }
 
-// readKeyed reads the records of a checked batch.
+// readKeyed parses the records of a validated batch.
 func readKeyed(p []byte, visit func(delta int64, r KeyedRecord)) {
 	number := func() int64 {
 		v, n := binary.Varint(p)

@@ -2,7 +2,8 @@ package ledger
 
 import "testing"
 
-// What compaction has left is judged within the stretch that it had time for: neither newer records nor older deletions count.
+// Only the range that compaction has had time for is checked. Newer records and older tombstones
+// are ignored.
 func TestLeftNamesWhatCompactionShouldHaveRemoved(t *testing.T) {
 	k := NewCompactionChecker()
 	written := []KeyedRecord{

@@ -2,14 +2,15 @@ package ledger
 
 import "fmt"
 
-// CheckDisk compares what an image holds with what was acknowledged, or given to a consumer: every replica in sync holds
-// each such record at its offset, in a batch with a good checksum, in the journal or in the log's folder. Both come from
-// outside the broker, from the wire and from the disk's bytes.
+// CheckDisk checks that a disk image has every record that was acknowledged or consumed. An in-sync
+// replica must hold each at its offset, in a batch with a valid CRC, in the journal or in a segment
+// file. Neither side of the comparison relies on the broker: one comes from the wire, and the other
+// from the bytes on disk.
 func (l *Ledger) CheckDisk(who string, held DiskContents) {
 	l.CheckDiskPartitions(who, held, func(Partition) bool { return true })
 }
 
-// CheckDiskPartitions does that for the partitions of which the image has a replica in sync.
+// CheckDiskPartitions is CheckDisk for the partitions for which inSync returns true.
 func (l *Ledger) CheckDiskPartitions(who string, held DiskContents, inSync func(Partition) bool) {
 	for _, name := range l.Partitions() {
 		if !inSync(name) {
@@ -37,7 +38,7 @@ func (l *Ledger) CheckDiskPartitions(who string, held DiskContents, inSync func(
 	}
 }
 
-// HasAllAcked says whether an image holds all that CheckDisk asks for.
+// HasAllAcked reports whether the image has every record that CheckDisk requires.
 func (l *Ledger) HasAllAcked(held DiskContents) bool {
 	for _, name := range l.Partitions() {
 		p := l.partitions[name]
@@ -49,7 +50,8 @@ func (l *Ledger) HasAllAcked(held DiskContents) bool {
 	return true
 }
 
-// firstMissing returns the first offset from from on whose record is in none of the runs, or -1.
+// firstMissing returns the first required offset at or after from that is in none of the runs, or
+// -1.
 func (p *partitionState) firstMissing(runs []Run, from int64) int64 {
 	end := int64(len(p.slots))
 	found := make([]bool, max(end-from, 0))
@@ -70,7 +72,7 @@ func (p *partitionState) firstMissing(runs []Run, from int64) int64 {
 	return -1
 }
 
-// obligationText says why a record is owed.
+// obligationText explains why a record must exist.
 func obligationText(acked bool) string {
 	if acked {
 		return "acknowledged"
@@ -78,7 +80,7 @@ func obligationText(acked bool) string {
 	return "read by a consumer"
 }
 
-// describeRange says what a disk has of a log that should have more.
+// describeRange describes the offsets that a disk has of an incomplete log.
 func (l *Log) describeRange() string {
 	switch {
 	case l == nil || l.Start >= l.End:

@@ -5,30 +5,32 @@ import (
 	"slices"
 )
 
-// Group is what the members of one consumer group were told, and what they read together.
+// Group tracks the assignments that the members of one consumer group received, and what they
+// consumed.
 //
-// A group whose offsets may expire can be forgotten, and begins at generation 1 again. So generations count here only once an offset
-// was committed that stays: from then on the group does.
+// A group whose offsets may expire can be deleted, and then restarts at generation 1. Generations
+// are therefore checked only after a commit of an offset that does not expire, which keeps the
+// group alive.
 type Group struct {
 	ledger           *Ledger
 	name             string
 	persistent       bool
-	syncedGeneration int32                          // the newest generation in which a member was told its part
-	owners           map[GenerationPartition]string // who was told to own what
-	assignments      map[int32]map[Partition]string // … and what the leader of each generation gave to whom
-	readEnd          map[Partition]int64            // all records before the offset were read by some member, or deleted
+	syncedGeneration int32                          // the latest generation in which a member received its assignment
+	owners           map[GenerationPartition]string // the member that received each partition
+	assignments      map[int32]map[Partition]string // what the group leader assigned in each generation
+	readEnd          map[Partition]int64            // all earlier records were consumed by some member, or deleted
 	ownerships       map[Partition][]ownership
 	commits          map[Partition][]offsetCommit
-	ownerInvariant   string // the invariant that each partition has one owner
+	ownerInvariant   string // the invariant to report if a partition has two owners
 }
 
-// GenerationPartition is a partition in one generation, or epoch, of a group.
+// GenerationPartition is a partition in one generation or epoch of a group.
 type GenerationPartition struct {
 	Generation int32
 	Partition  Partition
 }
 
-// Group returns what is known of the group.
+// Group returns the named group, creating it if necessary.
 func (l *Ledger) Group(name string) *Group {
 	g := l.groups[name]
 	if g == nil {
@@ -38,19 +40,21 @@ func (l *Ledger) Group(name string) *Group {
 	return g
 }
 
-// SetOwnerInvariant gives the invariant another name that each partition has one owner: to some groups, partitions are something else.
+// SetOwnerInvariant sets the invariant that is reported if a partition has two owners. In streams
+// groups, for example, partitions represent tasks.
 func (g *Group) SetOwnerInvariant(name string) { g.ownerInvariant = name }
 
-// GroupSnapshot is what members knew at the moment when one of them asked for something.
+// GroupSnapshot is what the members knew when a request was sent.
 type GroupSnapshot struct {
 	persistent       bool
 	syncedGeneration int32
 }
 
-// Snapshot returns what members know now. A request that is sent now is answered by a coordinator that knows it too.
+// Snapshot returns what the members know now. The coordinator that handles a request sent now knows
+// at least as much.
 func (g *Group) Snapshot() GroupSnapshot { return GroupSnapshot{g.persistent, g.syncedGeneration} }
 
-// CheckJoin judges the generation that a member was told to be in, having asked at that moment.
+// CheckJoin checks the generation in a JoinGroup response.
 func (g *Group) CheckJoin(atSend GroupSnapshot, member string, generation int32) {
 	if atSend.persistent && generation < atSend.syncedGeneration {
 		g.ledger.Violate("GenerationMonotone", fmt.Sprintf("group %s: member %s joins generation %d, after others had been assigned their parts of generation %d",
@@ -58,7 +62,7 @@ func (g *Group) CheckJoin(atSend GroupSnapshot, member string, generation int32)
 	}
 }
 
-// CheckAssignment judges the part of a generation that a member was told, having asked at that moment.
+// CheckAssignment checks the assignment that a member received for a generation.
 func (g *Group) CheckAssignment(atSend GroupSnapshot, member string, generation int32, parts []Partition) {
 	if !atSend.persistent {
 		return
@@ -74,14 +78,16 @@ func (g *Group) CheckAssignment(atSend GroupSnapshot, member string, generation 
 	}
 }
 
-// RecordAssignment notes what the leader of a generation gave to whom, once the coordinator has taken that.
+// RecordAssignment records the group leader's assignment for a generation, once the coordinator has
+// accepted it.
 func (g *Group) RecordAssignment(generation int32, parts map[Partition]string) {
 	if g.assignments[generation] == nil {
 		g.assignments[generation] = parts
 	}
 }
 
-// checkAssignmentDelivered judges that a member was told all that the leader of the generation gave it.
+// checkAssignmentDelivered checks that a member received every partition that the group leader
+// assigned to it.
 func (g *Group) checkAssignmentDelivered(member string, generation int32, own []Partition) {
 	for index := range int32(len(g.assignments[generation])) {
 		for p, to := range g.assignments[generation] {
@@ -93,9 +99,9 @@ func (g *Group) checkAssignmentDelivered(member string, generation int32, own []
 	}
 }
 
-// CheckCommit judges a commit that was confirmed to a member of the generation, who had sent it at that moment. stays says that the offset has
-// no retention of its own, fenced that members of older generations may not commit. (In the new protocol they may, as long as the
-// partition is theirs.)
+// CheckCommit checks an accepted offset commit of a member in the generation. stays means that the
+// offset has no retention time of its own. fenced means that members of older generations must not
+// commit. In the consumer protocol they may, as long as they own the partition.
 func (g *Group) CheckCommit(atSend GroupSnapshot, member string, generation int32, stays, fenced bool) {
 	if fenced && atSend.persistent && generation < atSend.syncedGeneration {
 		g.ledger.Violate("FencedCommit", fmt.Sprintf("group %s: member %s committed in generation %d, after others had been assigned their parts of generation %d",
@@ -104,41 +110,44 @@ func (g *Group) CheckCommit(atSend GroupSnapshot, member string, generation int3
 	g.persistent = g.persistent || stays
 }
 
-// CheckStartOffset judges where a member begins to read, on the coordinator's word: the group has read everything before.
+// CheckStartOffset checks the committed offset at which a member starts: the group must have
+// consumed everything before it.
 func (g *Group) CheckStartOffset(member string, p Partition, offset int64) {
 	if read := g.readEnd[p]; offset > read {
 		g.ledger.Violate("GroupSkipped", fmt.Sprintf("group %s: member %s begins %s at offset %d, and nobody read offset %d", g.name, member, p, offset, read))
 	}
 }
 
-// Read notes that a member read everything from one offset up to the other, or found it deleted.
+// Read records that a member consumed [from, to), or found it deleted.
 func (g *Group) Read(p Partition, from, to int64) {
 	if from <= g.readEnd[p] {
 		g.readEnd[p] = max(g.readEnd[p], to)
 	}
 }
 
-// ownership is the time in which a member of the new protocol certainly had a partition: since the coordinator had heard of it, until the member
-// last said so. What it is to lose is its own until it has said that it gave it up.
+// ownership is an interval in which a member of the consumer protocol certainly owned a partition:
+// from when the coordinator knew it, until the member last reported it. A member owns a revoked
+// partition until it confirms the revocation.
 type ownership struct {
 	member      string
 	from, until int64
-	released    bool // the member gave it up
+	released    bool // the member has given up the partition
 }
 
-// offsetCommit is an offset that was taken from a member between two moments.
+// offsetCommit is an offset commit that was accepted between sentAt and ackedAt.
 type offsetCommit struct {
 	member          string
 	sentAt, ackedAt int64
 }
 
-// RecordCommit notes that an offset of the partition was taken from a member of the new protocol, who had sent it at that moment. If another member
-// had the partition all that time, it is a former owner's, and would have that member's work be done again.
+// RecordCommit records an accepted offset commit of a member of the consumer protocol. If another
+// member owned the partition throughout, the commit came from a former owner, and would cause that
+// member's work to be repeated.
 func (g *Group) RecordCommit(member string, sentAt, ackedAt int64, p Partition) {
 	g.commits[p] = append(g.commits[p], offsetCommit{member, sentAt, ackedAt})
 }
 
-// checkCommits judges the commits that were taken while the partition was certainly the holder's.
+// checkCommits checks the commits that were accepted during the given ownership.
 func (g *Group) checkCommits(p Partition, own *ownership) {
 	g.commits[p] = slices.DeleteFunc(g.commits[p], func(c offsetCommit) bool {
 		if c.member != own.member && own.from <= c.sentAt && c.ackedAt <= own.until {
@@ -148,8 +157,10 @@ func (g *Group) checkCommits(p Partition, own *ownership) {
 	})
 }
 
-// CheckOwnership judges what a member says it has in a heartbeat, which was sent at that moment and is answered now. Of two members that had the same partition,
-// one gave it up before the other got it. Where the answer proves nothing, it only ends what the member no longer has.
+// CheckOwnership checks the partitions that a member reports as owned in a heartbeat. If two
+// members owned the same partition, one must have released it before the other received it. If
+// proves is false, the response confirms nothing, and only ends the ownerships that the member no
+// longer reports.
 func (g *Group) CheckOwnership(member string, sentAt, now int64, parts []Partition, proves bool) {
 	for p, holds := range g.ownerships {
 		for i := range holds {

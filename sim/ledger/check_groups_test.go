@@ -2,7 +2,7 @@ package ledger
 
 import "testing"
 
-// The leader of a generation gave both partitions to one member.
+// The group leader assigned both partitions to one member.
 func TestAMemberIsToldAllThatItWasGiven(t *testing.T) {
 	first, second := Partition{Topic: "t"}, Partition{Topic: "t", Index: 1}
 	for _, c := range []struct {

@@ -5,31 +5,32 @@ import (
 	"time"
 )
 
-// Retention is what a partition's settings allow to be deleted without being asked.
+// Retention is the time and size retention of a partition.
 type Retention struct {
-	Age   time.Duration // of the newest record of a segment; negative: for ever
-	Bytes int64         // that are kept in any case; negative: without bound
+	Age   time.Duration // applies to a segment's newest record; negative means unlimited
+	Bytes int64         // at least this much is retained; negative means unlimited
 }
 
 // Forever is the retention that deletes nothing.
 var Forever = Retention{Age: -1, Bytes: -1}
 
-// logStartState is what is known of where a partition's log starts, and may.
+// logStartState tracks a partition's log start offset, and how far it may advance.
 type logStartState struct {
 	retention        Retention
-	start            int64 // the highest that was seen, and was legal
-	requestedStart   int64 // DeleteRecords asked for it, at most
-	pendingDeleteAll int   // requests to delete all that is committed, of which the end is not known
-	confirmedStart   int64 // DeleteRecords said so: nothing below may come back
-	startAtFinalRead int64 // deleted when reading everything again began (BeginFinalRead)
-	sentBytes        int64 // bytes of batches that it may hold
+	start            int64 // the highest valid log start observed
+	requestedStart   int64 // the highest offset in any DeleteRecords request
+	pendingDeleteAll int   // requests to delete up to the high watermark whose result is unknown
+	confirmedStart   int64 // confirmed by DeleteRecords; earlier records must not reappear
+	startAtFinalRead int64 // confirmedStart at BeginFinalRead
+	sentBytes        int64 // an upper bound on the bytes appended
 }
 
-// SetRetention gives the partition its retention. Requires: before anything is sent to it.
+// SetRetention sets the partition's retention. It must be called before anything is sent to the
+// partition.
 func (l *Ledger) SetRetention(p Partition, r Retention) { l.stateOf(p).retention = r }
 
-// Sent notes that a batch of so many bytes is on its way to the partition: it may count for its retention by size. A repeat may
-// be stored too, unless brokers know it as one.
+// Sent records that a batch of the given size was sent, and may count toward size retention. A
+// retry counts again, unless brokers deduplicate it.
 func (l *Ledger) Sent(p Partition, values []Value, bytes int) {
 	from := l.producers[values[0].Producer]
 	size := &from.batchSizes[values[0].Number]
@@ -42,43 +43,45 @@ func (l *Ledger) Sent(p Partition, values []Value, bytes int) {
 	*size = int32(bytes)
 }
 
-// minDedupeMemory is how long brokers must remember producers to know every repeat of a run.
+// minDedupeMemory is the producer ID expiration at which brokers deduplicate every retry of a run.
 const minDedupeMemory = 12 * time.Hour
 
-// RequestDeleteRecords notes that the deletion of records below the offset was asked for.
+// RequestDeleteRecords records a request to delete the records before the offset.
 func (l *Ledger) RequestDeleteRecords(p Partition, before int64) {
 	known := l.stateOf(p)
 	known.requestedStart = max(known.requestedStart, before)
 }
 
-// ConfirmDeleteRecords notes that a broker said that no replica has a record below the offset any more.
+// ConfirmDeleteRecords records a response that no replica has records before the offset.
 func (l *Ledger) ConfirmDeleteRecords(p Partition, before int64) {
 	known := l.stateOf(p)
 	known.confirmedStart = max(known.confirmedStart, before)
 	l.CheckLogStart(p, before)
 }
 
-// BeginFinalRead notes that everything is read once more from now on, for Finish: what was deleted by now must not be there.
+// BeginFinalRead marks the start of the final read, for CheckFinalRead. Records that are deleted by
+// now must not appear in it.
 func (l *Ledger) BeginFinalRead() {
 	for _, p := range l.partitions {
 		p.startAtFinalRead = p.confirmedStart
 	}
 }
 
-// Start returns the highest start of the partition's log that was seen.
+// Start returns the highest log start offset observed for the partition.
 func (l *Ledger) Start(p Partition) int64 { return l.stateOf(p).start }
 
-// CheckLogStart judges a log start that a broker told or that stands on a disk: something must entitle it. From then on what
-// lies below is not owed.
+// CheckLogStart checks that a log start offset from a response or a disk is justified. Records
+// before it are no longer required after that.
 //
-// The start moves by whole segments, of which the broker deletes the oldest first: some because more bytes than are kept
-// lie behind them, the rest because all their records are older than the age. What was asked for is below both.
+// The log start advances by whole segments, oldest first. Some are deleted because the rest of the
+// log exceeds the retention size, and the following ones because all their records exceed the
+// retention age. Records covered by DeleteRecords precede both.
 func (l *Ledger) CheckLogStart(name Partition, start int64) {
 	p := l.stateOf(name)
 	if start <= p.start || p.deleteRequested {
 		return
 	}
-	aged := start // from here on all records below start are old enough
+	aged := start // all records in [aged, start) have expired
 	if p.retention.Age >= 0 {
 		limit := l.Wall() - p.retention.Age.Milliseconds()
 		for aged > max(p.start, p.deletableEnd()) && l.olderThan(p, aged-1, limit) {
@@ -93,7 +96,7 @@ func (l *Ledger) CheckLogStart(name Partition, start int64) {
 	p.start = start
 }
 
-// olderThan says whether the record at the offset is older than the limit, or unknown.
+// olderThan reports whether the record at the offset is unknown or no newer than the limit.
 func (l *Ledger) olderThan(p *partitionState, offset, limit int64) bool {
 	if offset >= int64(len(p.slots)) || !p.slots[offset].known {
 		return true
@@ -102,13 +105,13 @@ func (l *Ledger) olderThan(p *partitionState, offset, limit int64) bool {
 	return l.producers[v.Producer].timestamps[v.Number]-l.MaxClockLag <= limit
 }
 
-// sizeRetentionAllows says whether retention by size may have deleted what lies below start: at least as many bytes as are kept may
-// lie behind it.
+// sizeRetentionAllows reports whether size retention may have deleted the records before start,
+// because the rest of the log may be at least as large as the retention size.
 func (l *Ledger) sizeRetentionAllows(p *partitionState, start int64) bool {
 	if p.retention.Bytes < 0 {
 		return false
 	}
-	behind := p.sentBytes // but for batches that are known to begin below the start
+	behind := p.sentBytes // minus the batches known to begin before start
 	for offset := range min(start, int64(len(p.slots))) {
 		if s := &p.slots[offset]; s.known {
 			behind -= int64(l.producers[s.value.Producer].batchSizes[s.value.Number])

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Records 0 to 9 have the timestamps 0, 100, 200, …; a second has passed since the last but one. Of another partition's four
-// records the second and the last are new.
+// Records 0 to 9 have the timestamps 0, 100, 200 and so on, and record 8 is one second old. A
+// second partition has four records, of which the second and the last are new.
 func TestALogStartNeedsAReason(t *testing.T) {
 	const now = 1800
 	young := Partition{Topic: "young"}
@@ -81,7 +81,7 @@ func TestALogStartNeedsAReason(t *testing.T) {
 			var got []string
 			l := New(func(invariant, _ string) { got = append(got, invariant) }, func() int64 { return now })
 			p := l.AddProducer(ProducerClass{Partition: testPartition, Idempotent: true, DurableAcks: true})
-			for i := range int64(10) { // 10 batches of 30 bytes, sent twice, and 700 bytes that nobody knows the place of
+			for i := range int64(10) { // 10 batches of 30 bytes, each sent twice, then 700 bytes at an unknown offset
 				v := []Value{l.Issue(p, i*100)}
 				l.Ack(v, i)
 				l.Sent(testPartition, v, 30)

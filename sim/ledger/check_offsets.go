@@ -2,29 +2,32 @@ package ledger
 
 import "fmt"
 
-// OffsetBounds is what was known of a partition at some moment: an answer to a later question must not know less.
+// OffsetBounds is what was known about a partition's offsets at some time. A response to a later
+// request must not be older.
 type OffsetBounds struct {
-	Start           int64 // the highest that was seen; a crash may take the log back below it
-	Deleted         int64 // up to where a broker said that records are gone for good
-	End             int64 // after the last record that was acknowledged for good, or read
-	RetainedForever bool  // its records are never deleted unasked
+	Start           int64 // the highest log start observed; a crash may lower it
+	Deleted         int64 // records before it are confirmed deleted
+	End             int64 // after the last record that was durably acknowledged or consumed
+	RetainedForever bool  // no retention applies, and no deletion was requested
 }
 
-// Bounds returns what is known of the partition now.
+// Bounds returns the current OffsetBounds of the partition.
 func (l *Ledger) Bounds(name Partition) OffsetBounds {
 	p := l.stateOf(name)
 	return OffsetBounds{p.start, p.confirmedStart, l.End(name), p.retention == Forever && p.requestedStart == 0}
 }
 
-// HasProducerID says whether a broker gave a producer this id.
+// HasProducerID reports whether a broker has issued the producer ID.
 func (l *Ledger) HasProducerID(id int64) bool { return l.producerIDs[id] }
 
-// maxTimestampQuery asks for the record with the greatest timestamp.
+// maxTimestampQuery is the ListOffsets timestamp that selects the record with the largest
+// timestamp.
 const maxTimestampQuery = -3
 
-// CheckTimestampQuery judges the answer to which is the first offset whose record is not older than the time, or which has the greatest
-// timestamp; -1 says none. What was known before the question must be considered, as far as it was still there: start is a log start that
-// was told later, or beyond all where that is not known.
+// CheckTimestampQuery checks a ListOffsets response for the first record at or after time, or for
+// maxTimestampQuery. An offset of -1 means none. The response must reflect the records known before
+// the request, unless they were deleted. start is a log start observed after the response, or a
+// value beyond the log end if that is unknown.
 func (l *Ledger) CheckTimestampQuery(name Partition, time, offset, gotTimestamp int64, before OffsetBounds, start int64) {
 	p := l.stateOf(name)
 	wrong := func(reason string, at int64) {
@@ -56,7 +59,8 @@ func (l *Ledger) CheckTimestampQuery(name Partition, time, offset, gotTimestamp 
 	}
 }
 
-// BatchAt returns where the batch begins that has the record at the offset, as far as it is known.
+// BatchAt returns the base offset of the batch that contains the offset, or the offset itself if
+// that is unknown.
 func (l *Ledger) BatchAt(name Partition, offset int64) int64 {
 	p := l.stateOf(name)
 	for at := min(offset, int64(len(p.slots))-1); at >= 0 && p.slots[at].known; at-- {
@@ -72,8 +76,9 @@ func (l *Ledger) TimestampAt(name Partition, offset int64) (stamp int64, ok bool
 	return l.timestampAt(l.stateOf(name), offset)
 }
 
-// RequestDeleteAllRecords notes that the deletion of all that is committed was asked for, wherever that ends. What it returns is told the end once
-// that is known, or -1 if nothing was deleted; until then everything may be.
+// RequestDeleteAllRecords records a request to delete all records up to the high watermark. The
+// caller passes the resulting log start to ended, or -1 if nothing was deleted. Until then, any
+// record may be deleted.
 func (l *Ledger) RequestDeleteAllRecords(name Partition) (ended func(before int64)) {
 	l.stateOf(name).pendingDeleteAll++
 	return func(before int64) {
@@ -82,7 +87,7 @@ func (l *Ledger) RequestDeleteAllRecords(name Partition) (ended func(before int6
 	}
 }
 
-// deletableEnd returns up to where deletions were asked for.
+// deletableEnd returns the offset up to which deletion was requested.
 func (p *partitionState) deletableEnd() int64 {
 	if p.pendingDeleteAll > 0 {
 		return maxOffset

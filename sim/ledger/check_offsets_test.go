@@ -10,7 +10,7 @@ func TestAnswersAboutTimesAreJudgedByWhatWasKnown(t *testing.T) {
 	for _, test := range []struct {
 		name                     string
 		time, offset, got, start int64
-		end                      int64 // of what was known before
+		end                      int64 // the known end before the request
 		wrong                    bool
 	}{
 		{"the greatest", maxTimestampQuery, 3, 40, 1, 4, false},
@@ -40,7 +40,7 @@ func TestAnswersAboutTimesAreJudgedByWhatWasKnown(t *testing.T) {
 	}
 }
 
-// Until it is known where a deletion of everything ended, the log may start anywhere.
+// Until the result of deleting all records is known, any log start is valid.
 func TestEverythingMayBeDeleted(t *testing.T) {
 	var got []string
 	l := New(func(invariant, _ string) { got = append(got, invariant) }, func() int64 { return 100 })

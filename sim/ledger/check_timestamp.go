@@ -2,7 +2,8 @@ package ledger
 
 import "fmt"
 
-// SampleTimestamp returns the timestamp of some record of the partition that is known, by a drawn number.
+// SampleTimestamp returns the timestamp of a known record of the partition, selected by the random
+// number draw.
 func (l *Ledger) SampleTimestamp(name Partition, draw uint64) (stamp int64, ok bool) {
 	p := l.stateOf(name)
 	for tries := range uint64(8) {
@@ -25,8 +26,9 @@ func (l *Ledger) timestampAt(p *partitionState, offset int64) (stamp int64, ok b
 	return l.producers[v.Producer].timestamps[v.Number], true
 }
 
-// CheckTimestampLookup judges the answer to which is the first offset whose record is not older than the timestamp; -1 says none.
-// start is a log start that was told after that answer, and nothing was appended since.
+// CheckTimestampLookup checks a ListOffsets response for the first record at or after the
+// timestamp. An offset of -1 means none. start is a log start observed after the response, with no
+// appends in between.
 func (l *Ledger) CheckTimestampLookup(name Partition, stamp, offset, gotTimestamp, start int64) {
 	p := l.stateOf(name)
 	if is, ok := l.timestampAt(p, offset); ok && (is < stamp || is != gotTimestamp) {

@@ -10,19 +10,19 @@ import (
 // checkpointHeaderBytes is the size of a checkpoint's header.
 const checkpointHeaderBytes = 108
 
-// checkpoint is what a checkpoint file says.
+// checkpoint is a parsed checkpoint file.
 type checkpoint struct {
 	number          uint64
 	journalID       [16]byte
 	generation      uint64
-	durableSequence uint64 // the highest sequence known durable when it was written
-	// The chain goes on after this commit, at this place.
+	durableSequence uint64 // the highest commit known to be durable at the time
+	// Replay continues after this commit, at the segment and position below.
 	sequence, hash    uint64
 	segment, position uint32
 	state             []byte
 }
 
-// newestCheckpoint returns the newer of the two checkpoints.
+// newestCheckpoint returns the newer of the valid checkpoints.
 func newestCheckpoint(image Image) (newest checkpoint, found bool) {
 	for which := range 2 {
 		p, ok := image.Read(fmt.Sprintf("journal-%d.checkpoint", which))
@@ -36,7 +36,7 @@ func newestCheckpoint(image Image) (newest checkpoint, found bool) {
 	return newest, found
 }
 
-// IntactCheckpoints returns copies of those of the two checkpoints that are whole.
+// IntactCheckpoints returns copies of the checkpoint files that are valid.
 func IntactCheckpoints(image Image) (whole [][]byte) {
 	for which := range 2 {
 		if p, ok := image.Read(fmt.Sprintf("journal-%d.checkpoint", which)); ok {

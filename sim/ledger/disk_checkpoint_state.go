@@ -6,9 +6,9 @@ import (
 	"fmt"
 )
 
-// readState takes over the logs that the checkpoint describes, in the layout that the documentation of the log directory's
-// state gives. Of the batches that were not synced into a log's files then, it says where in the journal they are.
-// Errors: a state of another version; a row where there is no such batch.
+// readState loads the logs that the checkpoint describes, in the layout documented in package
+// storage. For batches that were not yet synced to segment files, the state has rows that locate
+// them in the journal. It fails if the state is truncated or has an unknown version.
 func (r *journalReader) readState() error {
 	if len(r.checkpoint.state) == 0 {
 		return nil
@@ -25,7 +25,7 @@ func (r *journalReader) readState() error {
 			return err
 		}
 	}
-	for range s.uint(4) { // wastes
+	for range s.uint(4) { // directories that await deletion
 		s.take(8)
 		s.take(int(s.uint(2)))
 		s.take(int(s.uint(2)))
@@ -47,14 +47,16 @@ func (r *journalReader) readState() error {
 	return s.err
 }
 
-// The versions of the state: of directories in which nothing was ever compacted, of others, and of those that have had transactions.
+// The state versions: for directories that never used compaction, those that did, and those that
+// have had transactions.
 const (
 	stateVersion             = 2
 	stateVersionCompaction   = 3
 	stateVersionTransactions = 4
 )
 
-// journalPosition is a place among entries: behind a commit, and so many entries of the next one.
+// journalPosition is a position between journal entries: after the commit sequence, plus a number
+// of entries of the next commit.
 type journalPosition struct{ sequence, entries uint64 }
 
 func (m journalPosition) covers(o journalPosition) bool {
@@ -63,7 +65,7 @@ func (m journalPosition) covers(o journalPosition) bool {
 
 func (s *stateReader) journalPosition() journalPosition { return journalPosition{s.uint(8), s.uint(4)} }
 
-// The sizes of what the ledger passes over, and of a row.
+// The sizes of the parts that the ledger skips, and the layout of a row.
 const (
 	stateEpochBytes         = 12
 	stateCorruptRangeBytes  = 16
@@ -75,11 +77,11 @@ const (
 	rowSizeOffset           = 44
 	rowFlagsOffset          = 60
 	rowFlagGap              = 1
-	// What directories with compacted logs have besides.
-	stateCompactionBytes = 20 // of a log
-	stateRewrittenBytes  = 12 // of a segment
-	// … and with transactions.
-	stateProducerMarkerBytes = 12 // of a producer
+	// Additional fields from stateVersionCompaction on.
+	stateCompactionBytes = 20 // per log
+	stateRewrittenBytes  = 12 // per segment
+	// Additional fields from stateVersionTransactions on.
+	stateProducerMarkerBytes = 12 // per producer
 	stateOpenTxnBytes        = 16
 	stateAbortedTxnBytes     = 32
 )
@@ -96,7 +98,7 @@ func (r *journalReader) readLogState(s *stateReader, version uint64) error {
 		s.take(stateCompactionBytes)
 		segmentBytes += stateRewrittenBytes
 	}
-	block := s.take(int(s.uint(2)))          // what a file has after its last whole block
+	block := s.take(int(s.uint(2)))          // the partial last block of the segment file
 	s.take(int(s.uint(4)) * stateEpochBytes) // leader epochs
 	s.take(int(s.uint(4)) * stateCorruptRangeBytes)
 	for range s.uint(4) { // producers
@@ -130,7 +132,8 @@ func (r *journalReader) readLogState(s *stateReader, version uint64) error {
 	return s.err
 }
 
-// readStateRow reads a batch where the checkpoint says it is. One that is damaged is not there.
+// readStateRow reads the batch that a row locates in the journal. A corrupt batch is treated as
+// missing.
 func (r *journalReader) readStateRow(log *Log, row []byte) error {
 	be := binary.BigEndian
 	if len(row) < stateRowBytes || row[rowFlagsOffset]&rowFlagGap != 0 {
@@ -150,7 +153,7 @@ func (r *journalReader) readStateRow(log *Log, row []byte) error {
 	return err
 }
 
-// stateReader reads numbers. The first error stays, and everything after it is zero.
+// stateReader reads big-endian fields. It keeps the first error, and returns zeros after that.
 type stateReader struct {
 	rest []byte
 	err  error
@@ -168,7 +171,7 @@ func (s *stateReader) take(n int) []byte {
 	return p
 }
 
-// uint reads a number of so many bytes.
+// uint reads an unsigned integer of the given size.
 func (s *stateReader) uint(bytes int) (n uint64) {
 	for _, b := range s.take(bytes) {
 		n = n<<8 | uint64(b)

@@ -7,60 +7,61 @@ import (
 	"strings"
 )
 
-// Image is a log directory as its bytes are: what a process would read, or what is certain to survive.
+// Image is the raw contents of a log directory: either what a process would read, or what is
+// guaranteed to survive a power loss.
 type Image struct {
-	Files func() []string                  // paths below the directory, in a fixed order
-	Read  func(name string) ([]byte, bool) // a file's bytes; false if there is none
+	Files func() []string                  // paths relative to the directory, in a fixed order
+	Read  func(name string) ([]byte, bool) // returns false if the file does not exist
 }
 
-// Log is what an image holds of one log, by the ledger's own reading.
+// Log is one log of an image, as parsed by the ledger.
 type Log struct {
 	Topic     [16]byte
 	Partition int32
-	Name      string // of the log's folder: topic, dash, partition
+	Name      string // its directory name, TOPIC-PARTITION
 	Start     int64
 	End       int64
-	// Runs are the records found of it, from the journal and from its folder, in no order. One offset may occur twice, and
-	// what was cut off may still be among them.
+	// Runs are its records from the journal and the segment files, unordered. An offset may occur
+	// twice, and truncated records may be included.
 	Runs []Run
-	// what files had in their last blocks, as the journal knows it: a power loss may have taken it while those were written anew
+	// The journal's copies of partial last blocks, which a power loss may destroy during a rewrite.
 	partialBlocks   []partialBlock
 	unsyncedBatches []unsyncedBatch
-	segmentBases    []int64 // of segments
+	segmentBases    []int64
 }
 
-// Run is a row of records of one producer whose offsets and numbers go on together.
+// Run is a sequence of records of one producer with consecutive offsets and numbers.
 type Run struct {
 	Base  int64
 	First Value
 	Count int32
 }
 
-// DiskContents is what an image holds.
+// DiskContents is the parsed contents of an image.
 type DiskContents struct {
-	Logs          map[uint64]*Log // by number
-	CleanShutdown bool            // the last commit is a clean stop's
+	Logs          map[uint64]*Log // by log number
+	CleanShutdown bool            // the last commit marks a clean shutdown
 }
 
-// Reader reads images of one log directory, again and again. What it found in a segment it remembers by the checksum of those
-// bytes, so that what was there before costs no more than a look at it.
+// Reader reads successive images of one log directory. It caches the parsed prefix of each segment
+// with its CRC, so that unchanged data is only checksummed.
 type Reader struct {
 	scans map[string]segmentScan
 }
 
-// NewReader returns a reader that remembers nothing.
+// NewReader returns a reader with an empty cache.
 func NewReader() *Reader { return &Reader{scans: make(map[string]segmentScan)} }
 
-// segmentScan is what a segment had from its beginning on: whole batches back to back, up to end.
+// segmentScan is the parsed prefix of a segment file: consecutive valid batches up to end.
 type segmentScan struct {
 	end  int
-	crc  uint32 // of the bytes up to there
+	crc  uint32 // of the bytes before end
 	runs []Run
 }
 
-// Read reads an image: the newest valid checkpoint, the chain of commits that begins at it, and the segments in the logs'
-// folders. It knows nothing of the broker's code, and trusts nothing without its checksum.
-// Errors: whole commits that contradict each other.
+// Read parses an image: the newest valid checkpoint, the commits that follow it, and the segment
+// files. It is independent of the broker's recovery code, and trusts no data without a valid
+// checksum. It fails if valid commits contradict each other.
 func (r *Reader) Read(image Image) (DiskContents, error) {
 	j := &journalReader{image: image, segments: make(map[uint32][]byte), logs: make(map[uint64]*Log), checkpointedUpTo: make(map[uint64]journalPosition)}
 	if err := j.read(); err != nil {
@@ -87,9 +88,9 @@ func (r *Reader) Read(image Image) (DiskContents, error) {
 	return DiskContents{j.logs, j.cleanShutdown}, nil
 }
 
-// scanSegment returns the records in whole batches of a segment: back to back from its beginning, of which those that were there the
-// last time cost a look at their bytes. Zeros and what failed or was cut off stand behind them, and are passed over block by
-// block, since a batch may stand there too.
+// scanSegment returns the records of all valid batches in a segment file. It first parses
+// consecutive batches from the start, reusing the cached prefix. Zeros and torn or truncated data
+// may follow, and are skipped block by block because a valid batch may come after them.
 func (r *Reader) scanSegment(image Image, name string) []Run {
 	p, ok := image.Read(name)
 	if !ok {
@@ -114,7 +115,8 @@ func (r *Reader) scanSegment(image Image, name string) []Run {
 	return scanAfterGap(slices.Clip(s.runs), p, s.end)
 }
 
-// scanAfterGap adds the records of whole batches behind a place where none begins.
+// scanAfterGap appends the records of valid batches from at on, skipping to the next block boundary
+// wherever no batch begins.
 func scanAfterGap(runs []Run, p []byte, at int) []Run {
 	var rest []Run
 	for at+batchHeaderBytes <= len(p) {
@@ -129,7 +131,7 @@ func scanAfterGap(runs []Run, p []byte, at int) []Run {
 	return append(runs, rest...)
 }
 
-// appendRuns adds the records of a checked batch that are values of the run.
+// appendRuns appends the records of a validated batch that are ledger values.
 func appendRuns(runs []Run, batch []byte) ([]Run, error) {
 	err := readBatch(batch, func(offset int64, payload []byte) {
 		v, ok := Decode(payload)
@@ -159,7 +161,7 @@ func (h DiskContents) find(name string, topic [16]byte, known bool) (found *Log)
 	return found
 }
 
-// String describes the holding's log for a violation.
+// String formats the log's offset range for a violation.
 func (l *Log) String() string {
 	if l == nil {
 		return "nothing"

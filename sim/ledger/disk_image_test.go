@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// fakeDir is a log directory made by hand: the parser under test shares nothing with core's writers, nor does this.
+// fakeDir is a hand-built log directory. Like the parser under test, it shares no code with core.
 type fakeDir map[string][]byte
 
 func (f fakeDir) image() Image {
@@ -33,7 +33,7 @@ var (
 	testTopicID   = [16]byte{7, 7, 7}
 )
 
-// journalBuilder writes a journal: commits of one entry each, one after the other.
+// journalBuilder writes a journal with one entry per commit.
 type journalBuilder struct {
 	fakeDir
 	segment    uint32
@@ -52,7 +52,7 @@ func newJournalBuilder() *journalBuilder {
 	return m
 }
 
-// beginSegment makes a segment and goes on in it.
+// beginSegment creates a segment and continues in it.
 func (m *journalBuilder) beginSegment(number uint32) {
 	p := make([]byte, testSegmentBytes)
 	copy(p, segmentMagic)
@@ -66,7 +66,7 @@ func (m *journalBuilder) beginSegment(number uint32) {
 
 func segmentName(number uint32) string { return fmt.Sprintf("journal-%010d.segment", number) }
 
-// checkpoint writes a checkpoint: the chain goes on behind what was committed so far.
+// checkpoint writes a checkpoint from which replay continues after the current commit.
 func (m *journalBuilder) checkpoint(number, durable uint64, state []byte) {
 	be := binary.BigEndian
 	p := make([]byte, checkpointHeaderBytes, 200)
@@ -84,7 +84,7 @@ func (m *journalBuilder) checkpoint(number, durable uint64, state []byte) {
 	m.fakeDir[fmt.Sprintf("journal-%d.checkpoint", number%2)] = append(append(p, state...), "left from before"...)
 }
 
-// commit writes a commit of one entry and returns where its payload is.
+// commit writes a commit of one entry and returns the position of its payload.
 func (m *journalBuilder) commit(kind byte, log uint64, base, end int64, extra string, payload []byte) (position int) {
 	be := binary.BigEndian
 	table := make([]byte, entryHeaderBytes+entryFixedBytes)
@@ -128,13 +128,14 @@ func (m *journalBuilder) append(log uint64, base int64, v Value) (position int) 
 	return m.commit(entryAppend, log, base, base+1, "", buildBatch(base, payload(v)))
 }
 
-// buildState is a checkpoint's state of one log, with one row for a batch of one record in the journal.
+// buildState returns the checkpoint state of one log, with one row for a single-record batch in the
+// journal.
 func buildState(start, end int64, segment uint32, position, size int) []byte {
 	return buildFuzzyState(0, 0, start, end, segment, position, size)
 }
 
-// buildFuzzyState is one that was not taken in one moment: the log is as of a commit, and log 6 was dropped by a commit before its turn
-// came.
+// buildFuzzyState returns a state that was captured incrementally: the log is as of commit asOf,
+// and log 6 was dropped in commit dropped, before it was captured.
 func buildFuzzyState(asOf, dropped uint64, start, end int64, segment uint32, position, size int) []byte {
 	be := binary.BigEndian
 	p := append([]byte{0, 2}, make([]byte, 17)...)
@@ -147,16 +148,18 @@ func buildFuzzyState(asOf, dropped uint64, start, end int64, segment uint32, pos
 		p = be.AppendUint64(p, uint64(v))
 	}
 	p = append(be.AppendUint16(p, 3), "abc"...)
-	p = append(be.AppendUint32(p, 1), make([]byte, 4+8)...)                                         // an epoch
-	p = append(be.AppendUint32(p, 1), make([]byte, 8+8)...)                                         // a doubt
-	p = append(append(be.AppendUint32(p, 1), make([]byte, 8+2)...), 2)                              // a producer
-	p = append(p, make([]byte, 2*(4+4+8+8+8))...)                                                   // its window
-	p = append(be.AppendUint32(p, 1), bytes.Repeat([]byte{0xee}, 8+8+4+1+8+8+8+8+8+4+4+4+4)...)     // a segment
-	p = be.AppendUint64(be.AppendUint64(be.AppendUint32(p, 1), uint64(end-1)), uint64(end))         // a row
-	p = append(p, make([]byte, 8+8)...)                                                             // max timestamp, producer id
-	p = be.AppendUint32(be.AppendUint32(be.AppendUint32(p, segment), uint32(position)), 0xeeeeeeee) // and its place in the file
+	p = append(be.AppendUint32(p, 1), make([]byte, 4+8)...)                                     // an epoch
+	p = append(be.AppendUint32(p, 1), make([]byte, 8+8)...)                                     // a corrupt range
+	p = append(append(be.AppendUint32(p, 1), make([]byte, 8+2)...), 2)                          // a producer
+	p = append(p, make([]byte, 2*(4+4+8+8+8))...)                                               // its recent batches
+	p = append(be.AppendUint32(p, 1), bytes.Repeat([]byte{0xee}, 8+8+4+1+8+8+8+8+8+4+4+4+4)...) // a segment
+	p = be.AppendUint64(be.AppendUint64(be.AppendUint32(p, 1), uint64(end-1)), uint64(end))     // a row
+	p = append(p, make([]byte, 8+8)...)                                                         // max timestamp, producer id
+	// its positions in the journal and the file
+	p = be.AppendUint32(be.AppendUint32(be.AppendUint32(p, segment), uint32(position)), 0xeeeeeeee)
 	p = append(be.AppendUint32(p, uint32(size)), make([]byte, 4+4+2+2+1)...)
-	p = append(be.AppendUint64(be.AppendUint32(p, 1), 9), "\x00\x01f\x00\x02to\x00"...) // a waste
+	// a directory that awaits deletion
+	p = append(be.AppendUint64(be.AppendUint32(p, 1), 9), "\x00\x01f\x00\x02to\x00"...)
 	if dropped == 0 {
 		return append(be.AppendUint32(p, 0), make([]byte, 8+4)...)
 	}
@@ -164,7 +167,7 @@ func buildFuzzyState(asOf, dropped uint64, start, end int64, segment uint32, pos
 	return be.AppendUint32(be.AppendUint64(p, dropped), 0)
 }
 
-// describeLog writes what was found of the log t-0.
+// describeLog formats what was found of the log t-0.
 func describeLog(h DiskContents) string {
 	log := h.find("t-0", testTopicID, true)
 	if log == nil {
@@ -297,7 +300,7 @@ func TestWhatADiskHolds(t *testing.T) {
 			at := m.append(5, 1, testValue(1))
 			m.checkpoint(1, m.sequence, buildState(1, 2, 7, at, size))
 			m.append(5, 2, testValue(2))
-			m.fakeDir[segmentName(8)] = old // a spare that was renamed, and has its old header
+			m.fakeDir[segmentName(8)] = old // a renamed spare that still has its old header
 			delete(m.fakeDir, segmentName(1))
 		}, "[1, 3) 1=1 2=2"},
 		{"old commits behind the end of a recycled segment", func(m *journalBuilder) {
@@ -326,7 +329,7 @@ func TestWhatADiskHolds(t *testing.T) {
 			m := newJournalBuilder()
 			test.make(m)
 			reader := NewReader()
-			for range 2 { // the second time from what is remembered
+			for range 2 { // the second read uses the cache
 				held, err := reader.Read(m.image())
 				if got := describeLog(held); err != nil || got != test.want {
 					t.Fatalf("%v, found %q, want %q", err, got, test.want)
@@ -353,7 +356,7 @@ func TestAReaderNoticesThatAFileChanged(t *testing.T) {
 	}
 }
 
-// Whole commits that contradict each other are no tear.
+// Valid commits that contradict each other are an error, not a torn write.
 func TestContradictionsAreErrors(t *testing.T) {
 	for name, contradict := range map[string]func(m *journalBuilder){
 		"an append behind a gap":      func(m *journalBuilder) { m.append(5, 2, testValue(1)) },

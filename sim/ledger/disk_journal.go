@@ -6,7 +6,7 @@ import (
 	"fmt"
 )
 
-// Sizes and places of the journal's format, written down a second time on purpose (see the journal's documentation).
+// The journal's format, deliberately duplicated here. See the documentation of package journal.
 const (
 	blockBytes        = 4096
 	commitHeaderBytes = 128
@@ -17,12 +17,12 @@ const (
 	entryFixedBytes   = 28
 )
 
-// journalReader follows the chain of commits.
+// journalReader replays the journal's chain of commits.
 type journalReader struct {
 	image            Image
-	segments         map[uint32][]byte // read so far; nil: not of this journal
+	segments         map[uint32][]byte // cache; nil if missing or not of this journal
 	logs             map[uint64]*Log
-	checkpointedUpTo map[uint64]journalPosition // up to when the checkpoint has what happened to a log
+	checkpointedUpTo map[uint64]journalPosition // per log, the position that the checkpoint covers
 	checkpoint       checkpoint
 	sequence         uint64
 	hash             uint64
@@ -30,17 +30,17 @@ type journalReader struct {
 	commits          []commitInfo
 }
 
-// commitInfo is a commit of the chain.
+// commitInfo describes a replayed commit.
 type commitInfo struct {
 	segment                  uint32
 	position                 int
 	payloadBytes, tableBytes int
-	durableSequence          uint64 // the highest sequence that it says is durable
+	durableSequence          uint64 // the highest commit that it declares durable
 	sequence                 uint64
 }
 
-// read takes the state of the newest checkpoint and applies the chain that begins there. Without a checkpoint there is no
-// journal yet.
+// read loads the newest checkpoint and replays the commits after it. Without a checkpoint, the
+// journal does not exist yet.
 func (r *journalReader) read() error {
 	var found bool
 	if r.checkpoint, found = newestCheckpoint(r.image); !found {
@@ -66,8 +66,8 @@ func (r *journalReader) read() error {
 	}
 }
 
-// segment returns the bytes of a segment of this journal. A file whose header says another number than its name is a spare
-// one.
+// segment returns the contents of a journal segment. A file whose header has a different number
+// than its name is a spare, and is ignored.
 func (r *journalReader) segment(number uint32) ([]byte, bool) {
 	p, known := r.segments[number]
 	if !known {
@@ -86,7 +86,7 @@ func (r *journalReader) loadSegment(number uint32) []byte {
 	return p
 }
 
-// replaySegment applies the chain's commits within one segment.
+// replaySegment applies the commits in one segment.
 func (r *journalReader) replaySegment(p []byte, number uint32, at int) error {
 	be := binary.BigEndian
 	for at+blockBytes <= len(p) {
@@ -101,7 +101,8 @@ func (r *journalReader) replaySegment(p []byte, number uint32, at int) error {
 			at = next
 			continue
 		}
-		// Beyond what the checkpoint says was durable, commits of an older generation were dropped by an earlier recovery.
+		// An earlier recovery discarded older-generation commits beyond the checkpoint's durable
+		// sequence.
 		if be.Uint64(c[32:]) > r.checkpoint.durableSequence && be.Uint64(c[24:]) < r.checkpoint.generation {
 			return nil
 		}
@@ -132,8 +133,9 @@ func (r *journalReader) replaySegment(p []byte, number uint32, at int) error {
 	return nil
 }
 
-// repairCommit applies a commit whose header or table is damaged, by the copy of the table in the next one, if that says that the commit was
-// durable. It returns where the next one stands, or 0.
+// repairCommit applies a commit with a corrupt header or table, using the copy of its table in the
+// next commit, provided that the next commit declares it durable. It returns the position of the
+// next commit, or 0.
 func (r *journalReader) repairCommit(p []byte, number uint32, at int) (next int, err error) {
 	be := binary.BigEndian
 	for next = at + blockBytes; next+blockBytes <= len(p); next += blockBytes {
@@ -164,9 +166,9 @@ const (
 	entryReset    = 4
 	entryStart    = 5
 	entryDrop     = 7
-	entryFiled    = 14 // the log's files had the batches before the entry
-	entryWritten  = 15 // … and maybe not durably
-	entrySynced   = 16 // the log's files are durable up to an offset
+	entryFiled    = 14 // the batches were already durable in the segment file
+	entryWritten  = 15 // the batches are in the segment file, possibly unsynced
+	entrySynced   = 16 // the segment files are durable up to an offset
 
 	flagStartsSegment = 2
 )
@@ -249,8 +251,9 @@ func (r *journalReader) applyEntry(p, commit []byte) error {
 	return nil
 }
 
-// applyAppend applies an append: batches that begin where the log ends, or the first of an empty log that holds its start, because
-// records were deleted up to the middle of it.
+// applyAppend applies an append entry. Its batches must begin at the log end. The exception is the
+// first batch of an empty log, which may straddle the log start if records were deleted up to its
+// middle.
 func (l *Log) applyAppend(p []byte, base, end int64) error {
 	if holds := l.Start == l.End && base < l.End && l.End < end; base != l.End && !holds {
 		return fmt.Errorf("it ends at %d, append begins at %d", l.End, base)

@@ -7,15 +7,16 @@ import (
 	"fmt"
 )
 
-// partialBlock is what the journal says that a file has after its last whole block. The broker writes that block again with what comes next. If
-// the power goes then, those bytes stand in the journal alone.
+// partialBlock is the journal's copy of the partial last block of a segment file. The broker
+// rewrites that block with the next append. After a power loss during the rewrite, the bytes may
+// exist only in the journal.
 type partialBlock struct {
-	segmentBase int64 // its base
-	position    int   // where the block begins in the file
+	segmentBase int64
+	position    int // of the block in the file
 	bytes       []byte
 }
 
-// The sizes of what an entry of large appends has before its rows, and the places of numbers in rows and segments.
+// The header size of a large-append entry, and field offsets in rows and segment states.
 const (
 	largeAppendHeaderBytes = 12
 	rowFilePositionOffset  = 40
@@ -25,7 +26,7 @@ const (
 
 var errBadLargeAppendEntry = errors.New("an entry of large appends is too short, or has no whole rows")
 
-// addPartialBlockFromFiled takes over what such an entry says, in its body and its payload.
+// addPartialBlockFromFiled records the partial block of an entryFiled.
 func (l *Log) addPartialBlockFromFiled(body, payload []byte) error {
 	if len(body) < largeAppendHeaderBytes+stateRowBytes || (len(body)-largeAppendHeaderBytes)%stateRowBytes != 0 {
 		return errBadLargeAppendEntry
@@ -40,15 +41,17 @@ func (l *Log) addPartialBlockFromFiled(body, payload []byte) error {
 	return nil
 }
 
-// addPartialBlockFromSynced takes over what an entry says of the file of a segment that was synced: its body has the file's size.
+// addPartialBlockFromSynced records the partial block of an entrySynced, whose body holds the file
+// size.
 func (l *Log) addPartialBlockFromSynced(segment int64, body, payload []byte) {
 	if len(payload) > 0 {
 		l.partialBlocks = append(l.partialBlocks, partialBlock{segment, int(binary.BigEndian.Uint32(body)) - len(payload), payload})
 	}
 }
 
-// addPartialBlockFromState takes over what a state says: the block behind the end up to which files are durable. Where in its file that is follows from
-// the segment, or from the first batch beyond it.
+// addPartialBlockFromState records the partial block of a checkpoint state, which ends at the
+// synced offset saved. Its file position follows from the segment's size, or from the first batch
+// after that offset.
 func (l *Log) addPartialBlockFromState(saved int64, block, segments []byte, size int, rows []byte) {
 	be := binary.BigEndian
 	for ; len(block) > 0 && len(segments) >= size; segments = segments[size:] {
@@ -66,9 +69,10 @@ func (l *Log) addPartialBlockFromState(saved int64, block, segments []byte, size
 	}
 }
 
-// appendPartialBlockRuns adds the records of batches that are whole with what the journal has of a file's blocks, and not without.
+// appendPartialBlockRuns appends the records of batches that are valid only once the journal's
+// partial blocks are restored.
 func (l *Log) appendPartialBlockRuns(runs []Run, image Image, name string) []Run {
-	var p []byte // the file, which is read once for all that the journal says of it
+	var p []byte // the file, read at most once
 	for _, u := range l.partialBlocks {
 		if name != fmt.Sprintf("%s/%020d.log", l.Name, u.segmentBase) {
 			continue

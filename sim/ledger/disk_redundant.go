@@ -2,14 +2,15 @@ package ledger
 
 import "fmt"
 
-// Range is a part of a file.
+// Range is a byte range of a file.
 type Range struct {
 	File     string
 	From, To int
 }
 
-// RedundantRanges returns the parts of the journal that say what stands elsewhere too, of the commits that a start would redo: a commit's header and
-// its table, whose copy is in the next commit, and that copy. Damage to one of them takes nothing.
+// RedundantRanges returns the redundant parts of the commits that recovery would replay: each
+// commit's header and table, and the copy of that table in the next commit. Corrupting any one of
+// them loses nothing.
 func RedundantRanges(image Image) (all []Range) {
 	j := &journalReader{image: image, segments: make(map[uint32][]byte), logs: make(map[uint64]*Log), checkpointedUpTo: make(map[uint64]journalPosition)}
 	if j.read() != nil {

@@ -6,16 +6,16 @@ import (
 	"slices"
 )
 
-// unsyncedBatch is a batch that only a file has, and maybe not durably: the journal names it with its checksum. After a power loss the log ends at the
-// first of these that is not whole.
+// unsyncedBatch is a batch that exists only in a segment file, possibly unsynced. The journal has
+// its location and CRC. After a power loss, the log ends at the first such batch that is torn.
 type unsyncedBatch struct {
 	base, end      int64
-	segmentBase    int64 // its base
-	position, size int   // in the file
+	segmentBase    int64
+	position, size int // in the file
 	crc            uint32
 }
 
-// addUnsyncedFromEntry takes over what an entry says of such batches.
+// addUnsyncedFromEntry records the batches of an entryWritten.
 func (l *Log) addUnsyncedFromEntry(body []byte) error {
 	if len(body) < largeAppendHeaderBytes+stateRowBytes || (len(body)-largeAppendHeaderBytes)%stateRowBytes != 0 {
 		return errBadLargeAppendEntry
@@ -35,7 +35,8 @@ func parseUnsyncedRow(row []byte, segment int64) unsyncedBatch {
 	}
 }
 
-// addUnsyncedFromState takes over what a state says of such batches: rows beyond the end up to which files are durable, that are nowhere in the journal.
+// addUnsyncedFromState records the unsynced batches of a checkpoint state: rows beyond the synced
+// offset saved that have no copy in the journal.
 func (l *Log) addUnsyncedFromState(saved int64, segments []byte, size int, rows []byte) {
 	be := binary.BigEndian
 	var bases []int64
@@ -58,18 +59,19 @@ func (l *Log) addUnsyncedFromState(saved int64, segments []byte, size int, rows 
 	}
 }
 
-// markSynced forgets the batches below an offset, which are durable.
+// markSynced drops the unsynced batches before the offset, which are now durable.
 func (l *Log) markSynced(end int64) {
 	l.unsyncedBatches = slices.DeleteFunc(l.unsyncedBatches, func(w unsyncedBatch) bool { return w.end <= end })
 }
 
-// truncateTo forgets the batches from an offset on.
+// truncateTo drops the unsynced batches at or after the offset.
 func (l *Log) truncateTo(end int64) {
 	l.unsyncedBatches = slices.DeleteFunc(l.unsyncedBatches, func(w unsyncedBatch) bool { return w.base >= end })
 	l.segmentBases = slices.DeleteFunc(l.segmentBases, func(base int64) bool { return base > end })
 }
 
-// advanceStart forgets the batches of files that may be gone, since the log starts behind them.
+// advanceStart drops the unsynced batches of segments before the log start, whose files may be
+// deleted.
 func (l *Log) advanceStart(start int64) {
 	first := l.End
 	for _, base := range l.segmentBases {
@@ -83,7 +85,7 @@ func (l *Log) advanceStart(start int64) {
 	l.unsyncedBatches = slices.DeleteFunc(l.unsyncedBatches, func(w unsyncedBatch) bool { return w.segmentBase < first })
 }
 
-// truncateAtTornBatch has the log end at the first batch that its file should have, and has not.
+// truncateAtTornBatch ends the log at the first unsynced batch that is missing or torn in its file.
 func (l *Log) truncateAtTornBatch(image Image) {
 	var p []byte
 	open := int64(-1)

@@ -1,12 +1,13 @@
-// Package ledger is the simulator's omniscient memory: what was issued, what was acknowledged, and who saw what.
+// Package ledger is the simulator's white-box oracle. It records what was produced, acknowledged
+// and consumed, and checks invariants as events arrive and again at the end of a run.
 //
-// It is told by clients (which read the wire) and reads disks with a parser of its own, so that no error of core's record
-// or journal code can hide from it (rule O1). It judges as it goes, and once more at the end.
+// Clients report what they see on the wire, and the ledger reads disks with its own parser. A bug
+// in core's record or journal code therefore cannot hide itself (rule O1).
 //
-// Values are records that carry a producer's number and a running number, so that every record of a run is different and
-// says where it belongs.
+// Each record value carries a producer number and a sequence number, so every record of a run is
+// unique and identifies its origin.
 //
-// What it does not do: judge real-time order beyond what is said here; that is linearizability's.
+// Real-time ordering is checked by package linearizability, not here.
 package ledger
 
 import (
@@ -17,76 +18,78 @@ import (
 	"time"
 )
 
-// Partition names a partition of the run.
+// Partition identifies a partition within a run.
 type Partition struct {
 	Topic       string
 	Index       int32
-	Incarnation int // which topic of that name: a topic that is deleted and made again is another one
+	Incarnation int // distinguishes topics that are recreated under the same name
 }
 
-// String returns the name of the partition's folder.
+// String returns the name of the partition's directory.
 func (p Partition) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.Index) }
 
-// ProducerClass is what a producer may expect.
+// ProducerClass describes the guarantees that a producer can expect.
 type ProducerClass struct {
 	Partition  Partition
 	Idempotent bool
-	// DurableAcks: an acknowledgement is for good. Not so for acks=1 where another replica may become leader, and for acks=0.
+	// DurableAcks means that acknowledged records are never lost. It is false for acks=0, and for
+	// acks=1 if another replica may become leader.
 	DurableAcks bool
-	// NoRetries: it sends each batch once and never again, whatever becomes of it.
+	// NoRetries means that each batch is sent only once, whatever the outcome.
 	NoRetries bool
 }
 
 // producerState is one producer's history on its partition.
 type producerState struct {
 	ProducerClass
-	offsets    []int64 // of each number; -1 when not known
-	retried    []bool  // more than once: a producer that is not idempotent may then be duplicated
-	timestamps []int64 // the record's timestamp, in milliseconds
-	batchSizes []int32 // of the batch that begins with the number, in bytes, once it was sent
+	offsets    []int64 // by record number; -1 if unknown
+	retried    []bool  // resent records may be duplicated if the producer is not idempotent
+	timestamps []int64 // in milliseconds
+	batchSizes []int32 // in bytes, at the first record of each batch that was sent
 }
 
-// offsetState is what is known of one offset.
+// offsetState is what is known about one offset.
 type offsetState struct {
 	value Value
 	known bool
-	acked bool // for good
-	read  bool // by a consumer, so it was committed
+	acked bool // durably acknowledged
+	read  bool // consumed, and therefore committed
 }
 
-// Ledger is the memory of one run.
+// Ledger records the client-visible events of one run.
 type Ledger struct {
-	// Violate is called for everything that should not be.
+	// Violate is called for each violation.
 	Violate func(invariant, detail string)
 	// Wall returns the latest time any broker's wall clock may have shown, in milliseconds.
 	Wall func() int64
-	// ProducerIDExpiration is how long a broker remembers an idempotent producer, by its wall clock and the times of records (Kafka's
-	// producer.id.expiration.ms). One that was forgotten is protected no longer.
+	// ProducerIDExpiration is producer.id.expiration.ms, which brokers compare with their wall
+	// clock and record timestamps. Retries of an expired producer are not deduplicated.
 	ProducerIDExpiration time.Duration
-	// LogAppendTime: brokers give records their times, so nobody here knows them.
+	// LogAppendTime means that brokers assign the timestamps, so the ledger does not know them.
 	LogAppendTime bool
-	// MaxClockLag is by how much such a time may have been too early, in milliseconds: wall clocks go wrong.
+	// MaxClockLag is how far broker-assigned timestamps may lag because of clock skew, in
+	// milliseconds.
 	MaxClockLag int64
-	// Recompresses: brokers may compress batches anew, and a small one may become larger by that.
+	// Recompresses means that brokers may recompress batches, which can make small ones larger.
 	Recompresses bool
 
 	producers        []*producerState
 	partitions       map[Partition]*partitionState
 	producerIDs      map[int64]bool
 	sortedPartitions []Partition
-	cachedPartition  Partition // what of was asked for, and found: mostly the same again
+	cachedPartition  Partition // the last argument of stateOf
 	cachedState      *partitionState
-	deletedTopics    map[[16]byte]bool // topics, by id
+	deletedTopics    map[[16]byte]bool // by topic ID
 	groups           map[string]*Group
 }
 
 type partitionState struct {
 	slots           []offsetState
-	ackedEnd        int64 // after the last acknowledged offset, for good
+	ackedEnd        int64 // after the last durably acknowledged offset
 	readEnd         int64
 	topicID         [16]byte
-	hasTopicID      bool // the topic's id is known
-	deleteRequested bool // its deletion was asked for: nothing is owed
+	hasTopicID      bool
+	deleteRequested bool // its records are no longer required
 	logStartState
 }
 
@@ -98,7 +101,7 @@ func New(violate func(invariant, detail string), wall func() int64) *Ledger {
 	}
 }
 
-// AddProducer gives a producer its number.
+// AddProducer registers a producer and returns its number.
 func (l *Ledger) AddProducer(c ProducerClass) uint32 {
 	l.producers = append(l.producers, &producerState{ProducerClass: c})
 	l.stateOf(c.Partition)
@@ -124,7 +127,7 @@ func comparePartitions(a, b Partition) int {
 	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index), cmp.Compare(a.Incarnation, b.Incarnation))
 }
 
-// Partitions returns the partitions of the run that are there, in order.
+// Partitions returns the sorted partitions that are not marked as deleted.
 func (l *Ledger) Partitions() (there []Partition) {
 	for _, p := range l.sortedPartitions {
 		if !l.partitions[p].deleteRequested {
@@ -134,32 +137,34 @@ func (l *Ledger) Partitions() (there []Partition) {
 	return there
 }
 
-// SetTopicID notes the id of the topic that a partition belongs to.
+// SetTopicID records the topic ID of a partition.
 func (l *Ledger) SetTopicID(p Partition, topic [16]byte) {
 	known := l.stateOf(p)
 	known.topicID, known.hasTopicID = topic, true
 }
 
-// TopicID returns the id of the topic that a partition belongs to, if it is known.
+// TopicID returns the topic ID of a partition, if it is known.
 func (l *Ledger) TopicID(p Partition) (id [16]byte, ok bool) {
 	known := l.stateOf(p)
 	return known.topicID, known.hasTopicID
 }
 
-// MarkPartitionDeleted notes that the partition's deletion was asked for: from now on nothing of it is owed.
+// MarkPartitionDeleted records a request to delete the partition's topic. Its records are no longer
+// required.
 func (l *Ledger) MarkPartitionDeleted(p Partition) {
 	known := l.stateOf(p)
 	known.deleteRequested = true
 	l.deletedTopics[known.topicID] = true
 }
 
-// MarkTopicDeleted notes that somebody asks for the deletion of a topic about which the ledger knows nothing else.
+// MarkTopicDeleted records a request to delete a topic that the ledger does not otherwise track.
 func (l *Ledger) MarkTopicDeleted(topic [16]byte) { l.deletedTopics[topic] = true }
 
-// IsTopicDeleted says whether the deletion of the topic was asked for.
+// IsTopicDeleted reports whether deletion of the topic was requested.
 func (l *Ledger) IsTopicDeleted(topic [16]byte) bool { return l.deletedTopics[topic] }
 
-// RecordProducerID notes that a broker gave a producer this id with epoch 0: nobody may ever be given it again.
+// RecordProducerID records that a broker issued the producer ID with epoch 0, and checks that it
+// was never issued before.
 func (l *Ledger) RecordProducerID(id int64) {
 	if l.producerIDs[id] {
 		l.Violate("ProducerIDReused", fmt.Sprintf("producer id %d was given twice", id))
@@ -167,27 +172,27 @@ func (l *Ledger) RecordProducerID(id int64) {
 	l.producerIDs[id] = true
 }
 
-// AckedEnd returns the offset after the last that was acknowledged for good.
+// AckedEnd returns the offset after the last durably acknowledged record.
 func (l *Ledger) AckedEnd(p Partition) int64 { return l.stateOf(p).ackedEnd }
 
-// End returns the offset after the last that was acknowledged for good, or given to a consumer: what a leader alone had acknowledged is
-// there for good once it was read.
+// End returns the offset after the last record that was durably acknowledged or consumed. A record
+// acknowledged with acks=1 must persist once it has been consumed.
 func (l *Ledger) End(name Partition) int64 {
 	p := l.stateOf(name)
 	return max(p.ackedEnd, p.readEnd)
 }
 
-// Issue gives out the producer's next value, for a record with the timestamp.
+// Issue returns the producer's next value, for a record with the given timestamp.
 func (l *Ledger) Issue(number uint32, stamp int64) Value {
 	p := l.producers[number]
 	p.offsets, p.retried, p.timestamps, p.batchSizes = append(p.offsets, -1), append(p.retried, false), append(p.timestamps, stamp), append(p.batchSizes, 0)
 	return Value{number, uint32(len(p.offsets) - 1)}
 }
 
-// Retry notes that the value was sent once more.
+// Retry records that the value was resent.
 func (l *Ledger) Retry(v Value) { l.producers[v.Producer].retried[v.Number] = true }
 
-// Ack notes that the broker acknowledged the values, the first at the base offset.
+// Ack records that the broker acknowledged the values, starting at the base offset.
 func (l *Ledger) Ack(values []Value, base int64) {
 	p := l.producers[values[0].Producer]
 	if !p.DurableAcks {
@@ -197,14 +202,14 @@ func (l *Ledger) Ack(values []Value, base int64) {
 		offset := base + int64(i)
 		l.recordValue(p.Partition, offset, v, "acknowledged")
 		part := l.stateOf(p.Partition)
-		if offset < int64(len(part.slots)) { // place refused nothing
+		if offset < int64(len(part.slots)) { // otherwise recordValue rejected the offset
 			part.slots[offset].acked = true
 			part.ackedEnd = max(part.ackedEnd, offset+1)
 		}
 	}
 }
 
-// Read notes that a consumer was given the value at the offset.
+// Read records that a consumer received the payload at the offset.
 func (l *Ledger) Read(part Partition, offset int64, payload []byte) {
 	v, ok := Decode(payload)
 	if !ok || !l.wasIssued(v, part) {
@@ -219,17 +224,17 @@ func (l *Ledger) Read(part Partition, offset int64, payload []byte) {
 	}
 }
 
-// wasIssued says whether the value was issued for the partition.
+// wasIssued reports whether the value was issued for the partition.
 func (l *Ledger) wasIssued(v Value, part Partition) bool {
 	return int(v.Producer) < len(l.producers) && int(v.Number) < len(l.producers[v.Producer].offsets) &&
 		l.producers[v.Producer].Partition == part
 }
 
-// maxOffset bounds what a slice is made for on a broker's word.
+// maxOffset bounds the memory that an incorrect offset from a broker can make the ledger allocate.
 const maxOffset = 1 << 28
 
-// recordValue notes that the value stands at the offset, and judges: one offset holds one value for ever, and a value of an
-// idempotent producer stands at one offset only.
+// recordValue records the value at the offset. It checks that an offset never changes its value,
+// and that an idempotent producer's values are unique and ordered.
 func (l *Ledger) recordValue(part Partition, offset int64, v Value, how string) {
 	if offset < 0 || offset > maxOffset {
 		l.Violate("NeverWritten", fmt.Sprintf("%s: value %s %s at offset %d", part, v, how, offset))
@@ -264,7 +269,8 @@ func (l *Ledger) recordValue(part Partition, offset int64, v Value, how string) 
 	}
 }
 
-// CheckFinalRead judges the end of a run, after BeginFinalRead: read says from where to where a partition was read again, after everything settled.
+// CheckFinalRead checks the final read that followed BeginFinalRead. read returns the range that
+// was read of each partition after the cluster settled.
 func (l *Ledger) CheckFinalRead(read func(Partition) (from, to int64)) {
 	for _, name := range l.Partitions() {
 		p := l.partitions[name]

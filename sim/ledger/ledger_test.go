@@ -9,10 +9,10 @@ import (
 
 var testPartition = Partition{Topic: "t", Index: 0}
 
-// testWallMillis is the time of these stories, in milliseconds.
+// testWallMillis is the wall clock of these tests.
 const testWallMillis = 1_000_000
 
-// violationsOf runs a history and returns the invariants that the ledger saw broken, in order.
+// violationsOf runs a history and returns the invariants that the ledger reported, in order.
 func violationsOf(history func(l *Ledger)) []string {
 	var broken []string
 	l := New(func(invariant, _ string) { broken = append(broken, invariant) }, func() int64 { return testWallMillis })
@@ -142,7 +142,8 @@ func TestEveryAnomalyIsNoticedAndNothingElse(t *testing.T) {
 	}
 }
 
-// buildBatch makes a batch of one record by hand: the parser under test shares nothing with core's builder, nor does this.
+// buildBatch builds a single-record batch by hand. Like the parser under test, it shares no code
+// with core.
 func buildBatch(base int64, value []byte) []byte {
 	record := append([]byte{0, 0, 0, 1}, binary.AppendVarint(nil, int64(len(value)))...) // attributes, deltas, null key
 	record = append(append(record, value...), 0)

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Value is one record of the run.
+// Value identifies one record of a run.
 type Value struct {
 	Producer uint32
 	Number   uint32
@@ -13,20 +13,20 @@ type Value struct {
 
 func (v Value) String() string { return fmt.Sprintf("%d/%d", v.Producer, v.Number) }
 
-// ValueBytes is the least size of an encoded value.
+// ValueBytes is the minimum size of an encoded value.
 const ValueBytes = 16
 
-// valueMagic tells a value from anything else that might be read.
+// valueMagic distinguishes values from other payloads.
 const valueMagic = 0xba12aba5ba12aba5
 
-// Encode writes the value to p, which has at least ValueBytes; the rest of p is filling.
+// Encode writes the value to p, which must have at least ValueBytes. The rest of p is padding.
 func (v Value) Encode(p []byte) {
 	binary.BigEndian.PutUint64(p, valueMagic)
 	binary.BigEndian.PutUint32(p[8:], v.Producer)
 	binary.BigEndian.PutUint32(p[12:], v.Number)
 }
 
-// Decode reads a value.
+// Decode parses a value, and reports whether p holds one.
 func Decode(p []byte) (Value, bool) {
 	if len(p) < ValueBytes || binary.BigEndian.Uint64(p) != valueMagic {
 		return Value{}, false

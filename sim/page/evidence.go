@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// MarkMentionedEvidence marks what the broken promise rests on by what Happened names: a partition, an offset, and lanes. The disk of a
-// broker that is named is concerned too: the two have the same number.
+// MarkMentionedEvidence calls MarkEvidence with the partition, offset and lanes that Happened
+// mentions. A mentioned broker implies the disk with the same number.
 func (p *Page) MarkMentionedEvidence() {
 	on, lanes := Records{}, make(map[string]bool)
 	for i := range p.Events {
@@ -34,7 +34,7 @@ func (p *Page) MarkMentionedEvidence() {
 	p.MarkEvidence(on, named...)
 }
 
-// containsName says whether the text has the name, and not only as a part of a longer one.
+// containsName reports whether the text contains the name as a whole word.
 func containsName(text, name string) bool {
 	for at := 0; ; at++ {
 		next := strings.Index(text[at:], name)
@@ -53,11 +53,11 @@ func isNameChar(c byte) bool {
 	return c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c == '_' || c == '-'
 }
 
-// An offset is named as such, or it is where something ends.
+// An offset is mentioned either explicitly, or as the end of a range.
 var offsetPattern, endOffsetPattern = regexp.MustCompile(`\boffset (\d+)`), regexp.MustCompile(`\b(?:up to|ends at|is at|has) (\d+)\b`)
 
-// mentionedOffsets returns the last offset that the text names, or all there are if it names none: what is said first is what there is, and what
-// is wrong with it follows.
+// mentionedOffsets returns the last offset that the text mentions, or all offsets if there is none.
+// Violation messages state the observed state first and the offending offset last.
 func mentionedOffsets(text string) (first, end int64) {
 	for _, pattern := range []*regexp.Regexp{offsetPattern, endOffsetPattern} {
 		if found := pattern.FindAllStringSubmatch(text, -1); found != nil {

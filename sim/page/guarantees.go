@@ -1,11 +1,11 @@
 package page
 
-// Guarantee says in a sentence what an invariant of the simulator, or an anomaly of package linearizability, stands for. It is
-// "" for a name that is neither.
+// Guarantee returns a one-sentence statement of a simulator invariant or a linearizability anomaly,
+// or "" for an unknown name.
 func Guarantee(invariant string) string { return guarantees[invariant] }
 
 var guarantees = map[string]string{
-	// What was acknowledged.
+	// Acknowledged records.
 	"AckedOnDisk":             "A record that was acknowledged is on disk, and stays there.",
 	"LostWrite":               "A record that was acknowledged is never lost.",
 	"RecoveredCoversPromised": "A broker that starts again still has every record that it had vouched for.",
@@ -16,7 +16,7 @@ var guarantees = map[string]string{
 	"ProducerIDReused":        "No two producers are ever given the same id.",
 	"OffsetOfTimestamp":       "Who asks for a time is told the first record that is not older.",
 
-	// What is there.
+	// Storage.
 	"LogStructure":        "A broker that starts again finds exactly what its disk holds.",
 	"CleanStop":           "A broker that was stopped cleanly knows that when it starts again.",
 	"BrokerStarts":        "A broker starts on whatever a crash has left of its files.",
@@ -57,7 +57,7 @@ var guarantees = map[string]string{
 	"MetadataAgree":         "All brokers come to know the same metadata.",
 	"GoesOnWithout":         "A cluster goes on without one of its brokers.",
 
-	// Time.
+	// Liveness and failures.
 	"Liveness":            "When all faults are over, everything that clients wait for gets done.",
 	"Standstill":          "No client waits for more than ten seconds while nothing hinders its brokers.",
 	"OverBudget":          "Nobody asks again and again without a pause.",
@@ -68,7 +68,7 @@ var guarantees = map[string]string{
 	"Panic":               "The program notices no error of its own.",
 	"DigestMismatch":      "A seed runs in the same way each time.",
 
-	// Answers.
+	// Responses.
 	"Skipped":                 "A consumer is given every record, without a gap.",
 	"ReadAboveHighWatermark":  "Consumers see only records that are committed.",
 	"ReadAboveStableEnd":      "Consumers of committed records see none of a transaction that is open.",
@@ -102,7 +102,7 @@ var guarantees = map[string]string{
 	"GivenUncommitted": "A share group that reads committed records gets no others.",
 	"QueueStands":      "A share group comes to the end of its records.",
 
-	// Users and ACLs.
+	// Authentication and authorization.
 	"StrangerServed":  "Only users of the cluster are served where brokers ask who clients are.",
 	"UserRefused":     "A user with the right password is served.",
 	"ForbiddenServed": "A user does only what ACLs allow.",
@@ -112,7 +112,7 @@ var guarantees = map[string]string{
 	"QuotaExceeded":         "A client gets no more than its quota allows.",
 	"ThrottledWithoutQuota": "A client without a quota need not wait.",
 
-	// What clients alone can see: package linearizability.
+	// Anomalies in the client history (package linearizability).
 	"inconsistent-offsets":   "An offset holds the same record for ever.",
 	"duplicate":              "A record that is sent once stands in the log once.",
 	"lost-write":             "A record that was acknowledged is never lost.",

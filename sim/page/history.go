@@ -7,7 +7,7 @@ import (
 	"barnabas/linearizability"
 )
 
-// FromFinding returns the page about a finding in a history. Nothing is known then but what clients did and saw.
+// FromFinding returns the page for an anomaly in a client history. It shows only client operations.
 func FromFinding(h *linearizability.History, f *linearizability.Finding) *Page {
 	p := &Page{Invariant: f.Anomaly.String(), Happened: f.Where + ": " + f.Detail, Events: ClientEvents(h, f)}
 	on := Records{Partition: f.Where, First: f.Offset, End: f.Offset + 1}
@@ -19,7 +19,7 @@ func FromFinding(h *linearizability.History, f *linearizability.Finding) *Page {
 	}
 	p.Events = append(p.Events, Event{At: last, Mark: Broken, Text: p.Happened, Of: []Records{on}})
 	p.MarkEvidence(on)
-	if began := p.Events[0].At; began > 24*time.Hour { // the clock began long before the history
+	if began := p.Events[0].At; began > 24*time.Hour { // the clock's origin is long before the history
 		for i := range p.Events {
 			p.Events[i].At -= began
 		}
@@ -27,7 +27,8 @@ func FromFinding(h *linearizability.History, f *linearizability.Finding) *Page {
 	return p
 }
 
-// ClientEvents returns what clients did and saw. What proves the finding, if there is one, is marked.
+// ClientEvents returns the events of a client history. If f is not nil, the operations that prove
+// it are marked as evidence.
 func ClientEvents(h *linearizability.History, f *linearizability.Finding) (events []Event) {
 	proof := make(map[int]bool)
 	if f != nil {
@@ -47,7 +48,7 @@ func ClientEvents(h *linearizability.History, f *linearizability.Finding) (event
 	return events
 }
 
-// clientEvents returns the two ends of an operation.
+// clientEvents returns the invocation and completion events of an operation.
 func clientEvents(h *linearizability.History, o *linearizability.Operation) (called, ended Event) {
 	called = Event{At: time.Duration(o.Call), Who: clientName(h, o.Client), Mark: Sent}
 	ended = Event{At: time.Duration(o.Return), Who: called.Who, Mark: Answered}
@@ -107,7 +108,7 @@ func clientName(h *linearizability.History, client uint32) string {
 	return fmt.Sprintf("producer %d", client)
 }
 
-// describeRecords names records by their client and number.
+// describeRecords names records by their producer and number.
 func describeRecords(first linearizability.Value, count int32) string {
 	switch {
 	case first == linearizability.Refused:

@@ -8,7 +8,8 @@ import (
 	"barnabas/linearizability"
 )
 
-// Of every finding of every story that package linearizability is tested with there is a page, which shows what proves it.
+// Every finding in the test histories of package linearizability yields a page that shows its
+// evidence.
 func TestEveryFindingHasAPage(t *testing.T) {
 	pages := 0
 	for _, file := range []string{"stories.txt", "registers.txt"} {
@@ -30,7 +31,7 @@ func TestEveryFindingHasAPage(t *testing.T) {
 			}
 			report, err := linearizability.Check(h)
 			if err != nil {
-				continue // it makes no sense, as the story says
+				continue // this history is deliberately invalid
 			}
 			for i := range report.Findings {
 				f := &report.Findings[i]
@@ -49,7 +50,7 @@ func TestEveryFindingHasAPage(t *testing.T) {
 	}
 }
 
-// A topic, a key and a value may look like HTML.
+// Topics, keys and values that look like HTML are escaped.
 func TestTextsOfHistoriesStayTexts(t *testing.T) {
 	const evil = `</script><img onerror=alert(1)>`
 	var h linearizability.History

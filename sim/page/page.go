@@ -1,15 +1,15 @@
-// Package page draws a failure, so that people can look at it: one HTML file that needs no network, no server and no
-// script. At its top stands in a sentence what was promised and what happened, and the command that runs it again. Below,
-// what happened runs from top to bottom, in a lane for each client, broker and disk. What the broken promise rests on is
-// shown, and everything between can be opened.
+// Package page renders a failure as a self-contained HTML file that needs no network, server or
+// script. The header states the guarantee, the violation, and the command that reproduces it. Below
+// it, a timeline has one lane per client, broker and disk. Events that are evidence for the
+// violation are shown, and the events between them can be expanded.
 //
-//	p := &page.Page{Invariant: "LostWrite", Happened: "offset 7 was acknowledged, and is gone", Command: "go test -run …"}
-//	p.Events = append(p.Events, page.Event{At: at, Who: "broker 1", Mark: page.Written, Text: "has offset 7 in its log"})
+//	p := &page.Page{Invariant: "LostWrite", Happened: "offset 7 is lost", Command: "go test …"}
+//	p.Events = append(p.Events, page.Event{At: at, Who: "broker 1", Text: "appends offset 7"})
 //	p.MarkMentionedEvidence()
 //	err := p.Write(file)
 //
-// Of a simulated world package story records the events. Of a history that clients have recorded, FromFinding makes a page.
-// Texts may hold anything, and stay texts.
+// Package story records the events of a simulation. FromFinding builds a page from a client
+// history. All text is escaped.
 package page
 
 import (
@@ -18,68 +18,68 @@ import (
 	"time"
 )
 
-// Page is a failure, and what is known of it.
+// Page describes a failure.
 type Page struct {
-	Invariant string   // by its name
-	Promised  string   // what was promised, in a sentence; "": what Promise says of the invariant
-	Happened  string   // what happened instead, in a sentence
-	Command   string   // runs it again; "": there is none
-	Facts     []Fact   // further ones, such as the seed
-	Lanes     []string // from left to right; others follow in the order of their events
+	Invariant string   // the name of the violated invariant
+	Promised  string   // the guarantee, in one sentence; "" means Guarantee(Invariant)
+	Happened  string   // the violation, in one sentence
+	Command   string   // reproduces the failure; may be ""
+	Facts     []Fact   // additional header lines, such as the seed
+	Lanes     []string // left to right; other lanes follow them
 	Events    []Event
-	// LeftOut is how many events were not even recorded.
+	// LeftOut is the number of events that were dropped during recording.
 	LeftOut int
 }
 
-// Fact is a line of the page's head.
+// Fact is a line of the page's header.
 type Fact struct{ Name, Value string }
 
-// Event is one thing that happened.
+// Event is one entry of the timeline.
 type Event struct {
-	At   time.Duration // since the beginning
-	Who  string        // whose lane: "client 3", "broker 1", "disk 1"; "": everybody's
-	Whom string        // the lane that it reaches, or with Mark Answered the one that it comes from; "": it stays in its own
+	At   time.Duration // since the start of the run
+	Who  string        // the lane, such as "client 3", "broker 1" or "disk 1"; "" spans all
+	Whom string        // the target lane, or the source lane for Answered; may be ""
 	Mark Mark
-	Text string // what Who did, or what became of it: a sentence without its subject
+	Text string // a sentence whose implied subject is Who
 	Of   []Records
-	// Proof: the broken promise rests on it.
+	// Proof marks the event as evidence for the violation.
 	Proof bool
 }
 
-// Records are those of a partition from one offset to another. Of the partition as a whole, End is 0.
+// Records is an offset range of a partition. End is 0 for the partition as a whole.
 type Records struct {
 	Partition  string
-	First, End int64 // End is the one after the last
+	First, End int64 // End is exclusive
 }
 
-// overlaps says whether the event is about some of the records.
+// overlaps reports whether the event concerns any of the records.
 func (e *Event) overlaps(r Records) bool {
 	return slices.ContainsFunc(e.Of, func(own Records) bool {
 		return own.Partition == r.Partition && own.First < r.End && r.First < own.End
 	})
 }
 
-// Mark is what kind of event it is.
+// Mark is the type of an event.
 type Mark uint8
 
-// The marks.
+// The event types.
 const (
 	Other    Mark = iota
-	Sent          // a client asks
-	Written       // a log has records that a crash may take
-	Synced        // … and now none can
-	Answered      // a client is told
-	Led           // somebody else leads, or other replicas are in sync
-	Lost          // something is gone, or will never come
-	Fault         // something was made to go wrong
-	Broken        // a promise is broken
+	Sent          // a client sends a request
+	Written       // records are appended but not durable
+	Synced        // records become durable
+	Answered      // a client receives a response
+	Led           // the leader or the ISR changes
+	Lost          // data is dropped, or a response never arrives
+	Fault         // a fault is injected
+	Broken        // an invariant is violated
 )
 
 var markNames = [...]string{"other", "sent", "written", "synced", "answered", "leader", "lost", "fault", "broken"}
 
 func (m Mark) String() string { return markNames[m] }
 
-// Label is what the page calls it.
+// Label returns the name that the page displays for the mark.
 func (m Mark) Label() string {
 	if m == Broken {
 		return "broken promise"
@@ -87,7 +87,7 @@ func (m Mark) Label() string {
 	return m.String()
 }
 
-// Sentence says what was promised, and what happened.
+// Sentence states the guarantee and the violation in one line.
 func (p *Page) Sentence() string {
 	if promised := p.guarantee(); promised != "" {
 		return "Promised: " + promised + " Happened: " + p.Happened
@@ -97,15 +97,17 @@ func (p *Page) Sentence() string {
 
 func (p *Page) guarantee() string { return cmp.Or(p.Promised, Guarantee(p.Invariant)) }
 
-// A broken promise rests on so many faults and changes of leaders at most: the last ones before it.
+// The evidence includes at most this many of the last faults and leader changes before the
+// violation.
 const (
 	maxEvidenceFaults        = 4
 	maxEvidenceLeaderChanges = 6
 )
 
-// MarkEvidence marks what the first broken promise rests on: what happened to the records, who led, and the last faults before it, of
-// those who are named or had to do with the records, or of anybody if there are none. Of what one lane did several times to the
-// records, the first and the last time count.
+// MarkEvidence marks the evidence for the first violation: events that concern the records, leader
+// changes, and the last faults before it. Faults are limited to the named lanes and those that
+// handled the records, if there are any. If a lane repeated an action on the records, only the
+// first and the last occurrence are marked.
 func (p *Page) MarkEvidence(on Records, named ...string) {
 	p.sortEvents()
 	broken := slices.IndexFunc(p.Events, func(e Event) bool { return e.Mark == Broken })
@@ -122,7 +124,7 @@ func (p *Page) MarkEvidence(on Records, named ...string) {
 		who, whom string
 		mark      Mark
 	}
-	first, faults, leaders := make(map[action]int), 0, 0 // first: of each deed, by its place
+	first, faults, leaders := make(map[action]int), 0, 0 // first maps each action to its earliest event
 	for i := broken; i >= 0; i-- {
 		e := &p.Events[i]
 		switch {
@@ -136,7 +138,7 @@ func (p *Page) MarkEvidence(on Records, named ...string) {
 		case e.overlaps(on):
 			d := action{e.Who, e.Whom, e.Mark}
 			if _, known := first[d]; !known {
-				e.Proof = true // it is the last one
+				e.Proof = true // the latest occurrence
 			}
 			first[d] = i
 		case e.Mark == Fault && faults < maxEvidenceFaults && (len(concerned) == 0 || e.Who == "" || slices.Contains(concerned, e.Who)):
@@ -148,7 +150,7 @@ func (p *Page) MarkEvidence(on Records, named ...string) {
 	}
 }
 
-// sortEvents puts the events in the order in which they happened.
+// sortEvents sorts the events by time.
 func (p *Page) sortEvents() {
 	slices.SortStableFunc(p.Events, func(a, b Event) int { return int(min(max(a.At-b.At, -1), 1)) })
 }

@@ -21,7 +21,7 @@ func eventAt(ms int, who string, mark Mark, text string, of ...Records) Event {
 	return Event{At: time.Duration(ms) * time.Millisecond, Who: who, Mark: mark, Text: text, Of: of}
 }
 
-// lostWritePage is what a broker does that acknowledges before it has synced.
+// lostWritePage describes a broker that acknowledges before it syncs.
 func lostWritePage() *Page {
 	here, other := Records{"orders-0", 7, 8}, Records{"orders-0", 3, 4}
 	return &Page{
@@ -64,7 +64,7 @@ func TestWhatThePromiseRestsOnStandsOut(t *testing.T) {
 	}
 }
 
-// Topics, keys and values of users may hold anything.
+// User-supplied topics, keys and values are escaped.
 func TestTextsStayTexts(t *testing.T) {
 	const evil = `</script><img src=x onerror=alert(1)>"'--></style>{{.}}`
 	p := lostWritePage()
@@ -87,7 +87,7 @@ func TestTextsStayTexts(t *testing.T) {
 	}
 }
 
-// A page shows what fits into a browser, and says what it does not show.
+// A page limits its size for browsers, and states how many events it omits.
 func TestTooManyEventsAreCut(t *testing.T) {
 	p := lostWritePage()
 	for i := range maxEvents {

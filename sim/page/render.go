@@ -12,11 +12,11 @@ import (
 	"time"
 )
 
-// What a page shows at most. A browser opens that within a second.
+// Size limits of a page, so that a browser opens it within a second.
 const (
 	maxEvents    = 10_000
-	maxTextBytes = 600 // of the characters of a text
-	maxLanes     = 12  // of their own; the others share one
+	maxTextBytes = 600 // per text
+	maxLanes     = 12  // further lanes share one column
 )
 
 //go:embed page.html
@@ -38,7 +38,7 @@ func (p *Page) Write(w io.Writer) error {
 	return pageTemplate.Execute(w, v)
 }
 
-// templateData is what the layout shows.
+// templateData is the input of page.html.
 type templateData struct {
 	Title, Promised, Happened, Command string
 	Facts                              []Fact
@@ -48,7 +48,7 @@ type templateData struct {
 	Items                              []rowGroup
 }
 
-// rowGroup is a row that stands out, or several others that can be opened.
+// rowGroup is either one evidence row, or a collapsed run of other rows.
 type rowGroup struct {
 	Proof  row
 	Others []row
@@ -57,10 +57,10 @@ type rowGroup struct {
 type row struct {
 	Time, Who, Text string
 	Mark            Mark
-	From, To        int // lanes
+	From, To        int // lane indexes
 }
 
-// visibleLanes returns the names of the lanes that are shown as such: those of what stands out.
+// visibleLanes returns the lanes that get their own column: those with evidence.
 func (p *Page) visibleLanes() (names []string) {
 	wanted := make(map[string]bool)
 	order := slices.Clone(p.Lanes)
@@ -84,7 +84,7 @@ func (p *Page) visibleLanes() (names []string) {
 	return names
 }
 
-// laneRank has clients stand to the left of brokers, and each broker beside its disk.
+// laneRank orders clients before brokers, and each broker next to its disk.
 func laneRank(lane string) int {
 	for place, kind := range []string{"broker ", "disk "} {
 		if number, ok := strings.CutPrefix(lane, kind); ok {
@@ -95,7 +95,8 @@ func laneRank(lane string) int {
 	return 0
 }
 
-// visibleEvents returns the events that are shown, by their places: those that stand out, and the last ones of the others.
+// visibleEvents returns the events to show, in order: all evidence, and the most recent other
+// events.
 func (p *Page) visibleEvents() (shown []*Event) {
 	room := maxEvents
 	for i := range p.Events {
@@ -144,7 +145,7 @@ func groupRows(events []*Event, lanes []string) (all []rowGroup) {
 	return all
 }
 
-// Class is what the layout calls the row: by its mark, and by where its arrow points.
+// Class returns the row's CSS classes: its mark, and the direction of its arrow.
 func (r row) Class() string {
 	switch {
 	case r.To > r.From:
@@ -156,7 +157,7 @@ func (r row) Class() string {
 	}
 }
 
-// formatSeconds writes a time to the microsecond, as the log of a replay does.
+// formatSeconds formats a time with microsecond precision, like the event log.
 func formatSeconds(d time.Duration) string { return fmt.Sprintf("%.6f", d.Seconds()) }
 
 // truncateText shortens a text that would fill the page.

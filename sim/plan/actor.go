@@ -5,11 +5,12 @@ import (
 	"strings"
 )
 
-// actorSyntax is somebody whom a client may have. One line begins him, and the lines behind it each say one thing that he does.
+// actorSyntax describes how one kind of a client's actors is written: a header line, followed by
+// one line per action.
 type actorSyntax struct {
-	keyword       string // the word of his line
-	actionKeyword string // the word of the lines behind it
-	// parseHeader reads the rest of his line. It returns what reads each of the others.
+	keyword       string // starts the header line
+	actionKeyword string // starts an action line
+	// parseHeader parses the rest of the header line, and returns the parser for its action lines.
 	parseHeader func(c *Client, l *lineScanner, p *Plan) func(*lineScanner)
 }
 
@@ -53,14 +54,14 @@ var actorSyntaxes = []actorSyntax{
 	}},
 }
 
-// appendActor adds an actor to those of his kind, and returns what reads a line of what he does.
+// appendActor appends an actor to all, and returns a function that parses one of its action lines.
 func appendActor[A, D any](all *[]A, one A, actions func(*A) *[]D, read func(*lineScanner) D) func(*lineScanner) {
 	*all = append(*all, one)
 	list := actions(&(*all)[len(*all)-1])
 	return func(l *lineScanner) { *list = append(*list, read(l)) }
 }
 
-// findActorSyntax returns the actor whose line begins with the word, or the lines behind it.
+// findActorSyntax returns the actor whose header or action lines start with the word.
 func findActorSyntax(word string) (a *actorSyntax, found bool) {
 	i := slices.IndexFunc(actorSyntaxes, func(a actorSyntax) bool { return word == a.keyword || word == a.actionKeyword })
 	if i < 0 {
@@ -69,7 +70,7 @@ func findActorSyntax(word string) (a *actorSyntax, found bool) {
 	return &actorSyntaxes[i], true
 }
 
-// parseActorLine takes a line of an actor of the last client.
+// parseActorLine parses a header or action line of an actor of the current client.
 func (r *parser) parseActorLine(l *lineScanner, a *actorSyntax, keyword string) {
 	switch {
 	case keyword == a.keyword:

@@ -2,13 +2,15 @@ package plan
 
 import "slices"
 
-// Administrator does one job after the other. Each has a topic, groups and transactional ids of its own.
+// Administrator is an admin workload that runs jobs in sequence. Each job has its own topic, groups
+// and transactional IDs.
 type Administrator struct {
-	ID   uint64 // of its draws, within the client
-	Jobs []Ask  // each of which is one of Jobs
+	ID   uint64 // keys its random choices within the client
+	Jobs []Ask  // What is one of Jobs()
 }
 
-// Jobs returns what administrators do. Package sim/client says what each is, and what must come of it.
+// Jobs returns the kinds of Administrator jobs. Package sim/client defines each and its expected
+// result.
 func Jobs() []string {
 	return []string{"grow", "hold", "move", "transact", "commit", "alter"}
 }
@@ -24,7 +26,7 @@ func (l *lineScanner) job() Ask {
 	return Ask{ID: l.unsigned(1 << 32), At: l.duration(), What: l.oneOf("job", Jobs())}
 }
 
-// cloneAdministrators returns a copy that shares nothing with the list.
+// cloneAdministrators returns a deep copy.
 func cloneAdministrators(administrators []Administrator) []Administrator {
 	administrators = slices.Clone(administrators)
 	for i := range administrators {

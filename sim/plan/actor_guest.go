@@ -2,14 +2,16 @@ package plan
 
 import "slices"
 
-// Guest is a user that ACLs are about, with the administrator who makes them. They have a topic of their own, and do one thing after the other.
+// Guest is a user that is subject to ACLs, together with the admin client that changes them. They
+// have their own topic and act in sequence.
 type Guest struct {
-	ID    uint64 // of its draws, within the client
+	ID    uint64 // keys its random choices within the client
 	Topic string
-	Deeds []Ask // each of which is one of GuestDeeds
+	Deeds []Ask // What is one of GuestDeeds()
 }
 
-// GuestDeeds returns what guests and their administrators do. Package sim/internal/workload/access says which request each is, and what the right answer is.
+// GuestDeeds returns the kinds of Guest actions. Package sim/internal/workload/access defines the
+// request and the expected response of each.
 func GuestDeeds() []string {
 	return []string{"allow", "deny", "remove", "write", "read", "wait", "resume", "look", "pair"}
 }
@@ -32,7 +34,7 @@ func (l *lineScanner) guestAction() Ask {
 	return Ask{ID: l.unsigned(1 << 32), At: l.duration(), What: l.oneOf("deed of guests", GuestDeeds())}
 }
 
-// cloneGuests returns a copy that shares nothing with the list.
+// cloneGuests returns a deep copy.
 func cloneGuests(guests []Guest) []Guest {
 	guests = slices.Clone(guests)
 	for i := range guests {

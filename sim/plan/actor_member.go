@@ -5,46 +5,47 @@ import (
 	"time"
 )
 
-// Member is a member of a consumer group. It reads its part of a topic, and commits how far it is.
+// Member is a member of a consumer group. It consumes its assigned partitions and commits offsets.
 type Member struct {
-	ID        uint64 // of its draws, within the client
+	ID        uint64 // keys its random choices within the client
 	Group     string
-	Topic     string // one of the plan's, or one that a churn of the same client makes
-	Instance  string // its group.instance.id; "": a dynamic member
+	Topic     string // a topic of the plan, or of a Churn of the same client
+	Instance  string // group.instance.id; "" for a dynamic member
 	Protocol  string // one of GroupProtocols
 	Session   time.Duration
-	Rebalance time.Duration // how long a rebalance waits for it
-	Expires   time.Duration // offsets it commits go after so long without members; 0: when the broker's settings say so
-	Deeds     []Deed        // what it does besides, in the order of their times
+	Rebalance time.Duration // the rebalance timeout
+	Expires   time.Duration // retention of its offsets once the group is empty; 0 uses the broker's
+	Deeds     []Deed        // sorted by time
 }
 
-// Deed is one thing that a member does besides reading.
+// Deed is an action of a member other than consuming.
 type Deed struct {
-	ID      uint64 // of its draws, within the member
+	ID      uint64 // keys its random choices within the member
 	At      time.Duration
 	Kind    string        // one of Deeds
-	For     time.Duration // how long until it is back
-	Syncing bool          // it waits for the moment when the member has joined a generation and does not know its part yet
+	For     time.Duration // time until the member returns
+	Syncing bool          // wait until the member has joined a generation but has no assignment yet
 }
 
-// The kinds of deeds.
+// The kinds of Deed.
 const (
-	Leave = "leave" // it says goodbye, and comes back later as somebody else
-	Die   = "die"   // it is gone without a word, and its next process joins later
-	Hang  = "hang"  // it stands still, heartbeats too, and then goes on as if nothing had happened
-	Idle  = "idle"  // it sends heartbeats and nothing else, until the time is over or the coordinator removes it
+	Leave = "leave" // leaves the group, and later joins as a new member
+	Die   = "die"   // dies without leaving; its next process joins later
+	Hang  = "hang"  // pauses, heartbeats included, and then resumes unaware
+	Idle  = "idle"  // only heartbeats, until the time is up or the coordinator removes it
 )
 
-// Deeds returns all kinds of deeds.
+// Deeds returns all kinds of Deed.
 func Deeds() []string { return []string{Leave, Die, Hang, Idle} }
 
-// GroupProtocols returns the ways to speak to a coordinator: the classic protocol in the versions of old, middle-aged and new clients, and
-// the new one (KIP-848).
+// GroupProtocols returns the group protocols: the classic protocol with the API versions of old,
+// intermediate and recent clients, and the consumer protocol (KIP-848).
 func GroupProtocols() []string {
 	return []string{"classic-old", "classic-middle", "classic-new", "consumer"}
 }
 
-// StreamsProtocol is that of threads of Kafka Streams applications, which are members of streams groups (KIP-1071).
+// StreamsProtocol is the protocol of Kafka Streams threads, which are members of streams groups
+// (KIP-1071).
 const StreamsProtocol = "streams"
 
 func (w *writer) member(m *Member) {
@@ -89,7 +90,7 @@ func (l *lineScanner) deed() Deed {
 	return d
 }
 
-// cloneMembers returns a copy that shares nothing with the list.
+// cloneMembers returns a deep copy.
 func cloneMembers(members []Member) []Member {
 	members = slices.Clone(members)
 	for i := range members {
@@ -98,7 +99,7 @@ func cloneMembers(members []Member) []Member {
 	return members
 }
 
-// Groups returns the names of all consumer groups, in the order in which they appear.
+// Groups returns the names of all consumer groups, in order of first appearance.
 func (p *Plan) Groups() (names []string) {
 	for i := range p.Clients {
 		for _, m := range p.Clients[i].Members {

@@ -2,21 +2,22 @@ package plan
 
 import "time"
 
-// Rival is an administrator who does what he likes with a topic of his own plan, while others of the same topic do the same. Nobody else uses it.
+// Rival is an admin client that creates, alters and deletes a topic concurrently with other rivals.
+// No other client uses the topic.
 type Rival struct {
-	ID    uint64 // of its draws, within the client
+	ID    uint64 // keys its random choices within the client
 	Topic string
 	Acts  []Act
 }
 
-// Act is one request of a rival.
+// Act is one request of a Rival.
 type Act struct {
-	ID   uint64 // of its draws, within the rival
+	ID   uint64 // keys its random choices within the rival
 	At   time.Duration
 	What string // one of Acts
 }
 
-// Acts returns what rivals do. Package sim/internal/workload/admin says which request each is.
+// Acts returns the kinds of Act. Package sim/internal/workload/admin defines the request of each.
 func Acts() []string {
 	return []string{"make", "delete", "delete-by-id", "grow", "alter", "count", "describe"}
 }

@@ -2,20 +2,21 @@ package plan
 
 import "slices"
 
-// Solo is the only client of a topic of its own, of one partition. It makes the topic, alters its settings, writes and asks, one step after
-// the other, and so it knows each right answer.
+// Solo is the only client of a single-partition topic. It creates the topic, alters its configs,
+// writes and queries in sequence, so it can predict every response.
 type Solo struct {
-	ID    uint64 // of its draws, within the client
+	ID    uint64 // keys its random choices within the client
 	Topic string
-	Steps []Ask // each of which is one of SoloSteps
+	Steps []Ask // What is one of SoloSteps()
 }
 
-// SoloSteps returns what the only client of a topic may do. Package sim/internal/workload/admin says what each is, and what the right answers are.
+// SoloSteps returns the kinds of Solo steps. Package sim/internal/workload/admin defines each and
+// its expected responses.
 func SoloSteps() []string {
 	return []string{"write", "read", "alter", "settings", "times", "epochs", "delete", "expire", "producers", "size", "metadata"}
 }
 
-// Codecs returns what producers may compress with.
+// Codecs returns the compression codecs that producers may use.
 func Codecs() []string { return []string{"snappy", "lz4", "gzip", "zstd"} }
 
 func (w *writer) solo(s *Solo) {
@@ -36,7 +37,7 @@ func (l *lineScanner) step() Ask {
 	return Ask{ID: l.unsigned(1 << 32), At: l.duration(), What: l.oneOf("step", SoloSteps())}
 }
 
-// cloneSolos returns a copy that shares nothing with the list.
+// cloneSolos returns a deep copy.
 func cloneSolos(solos []Solo) []Solo {
 	solos = slices.Clone(solos)
 	for i := range solos {

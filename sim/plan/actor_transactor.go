@@ -5,18 +5,20 @@ import (
 	"time"
 )
 
-// Transactor is a producer that writes in transactions, one after the other, over all partitions of a topic that nobody else writes to.
+// Transactor is a transactional producer. It runs transactions in sequence, across all partitions
+// of a topic that only transactors write to.
 type Transactor struct {
-	ID      uint64        // of its draws, within the client; its transactional id follows from it
-	Newer   bool          // it leaves it to brokers to put partitions into transactions, as clients of transaction.version=2 do
-	Timeout time.Duration // of its transactions
-	// Chain: it reads the records of one partition that other transactors wrote, works on them, and commits how far it came with the results.
+	ID      uint64        // keys its random choices within the client, and determines its transactional ID
+	Newer   bool          // brokers add partitions to its transactions, as with transaction.version=2
+	Timeout time.Duration // the transaction timeout
+	// Chain makes it a consume-transform-produce loop: it reads one partition that other
+	// transactors write, and commits its offsets along with the results.
 	Chain bool
-	Reads int32 // that partition
-	Deals []Ask // its transactions, each of which is one of Deals
+	Reads int32 // the partition that a chain reads
+	Deals []Ask // its transactions; What is one of Deals()
 }
 
-// Deals returns how transactions may go. Package sim/client says what each is.
+// Deals returns the ways in which a transaction can end. Package sim/client defines each.
 func Deals() []string { return []string{"commit", "abort", "forget", "oversleep", "replace"} }
 
 func (w *writer) transactor(t *Transactor) {
@@ -44,7 +46,7 @@ func (l *lineScanner) deal() Ask {
 	return Ask{ID: l.unsigned(1 << 32), At: l.duration(), What: l.oneOf("deal", Deals())}
 }
 
-// cloneTransactors returns a copy that shares nothing with the list.
+// cloneTransactors returns a deep copy.
 func cloneTransactors(all []Transactor) []Transactor {
 	all = slices.Clone(all)
 	for i := range all {

@@ -5,21 +5,22 @@ import (
 	"time"
 )
 
-// Visitor is a user whom an administrator makes and removes again and again, and who asks brokers meanwhile. It does one thing after the other.
+// Visitor is a SASL user that an admin client repeatedly creates and deletes, and that sends
+// requests in between. Its actions run in sequence.
 type Visitor struct {
-	ID     uint64 // of its draws, within the client
+	ID     uint64 // keys its random choices within the client
 	User   string
 	Visits []Visit
 }
 
-// Visit is one thing that it does.
+// Visit is one action of a Visitor.
 type Visit struct {
-	ID   uint64 // of its draws, within the visitor
+	ID   uint64 // keys its random choices within the visitor
 	At   time.Duration
 	What string // one of Visits
 }
 
-// Visits returns what visitors do. Package sim/internal/workload/access says what each is.
+// Visits returns the kinds of Visit. Package sim/internal/workload/access defines each.
 func Visits() []string { return []string{"make", "remove", "ask", "guess", "return", "renew"} }
 
 func (w *writer) visitor(g *Visitor) {
@@ -40,7 +41,7 @@ func (l *lineScanner) visit() Visit {
 	return Visit{ID: l.unsigned(1 << 32), At: l.duration(), What: l.oneOf("visit", Visits())}
 }
 
-// cloneVisitors returns a copy that shares nothing with the list.
+// cloneVisitors returns a deep copy.
 func cloneVisitors(visitors []Visitor) []Visitor {
 	visitors = slices.Clone(visitors)
 	for i := range visitors {

@@ -2,13 +2,14 @@ package plan
 
 import "slices"
 
-// Worker is a member of a share group, which takes records from a queue and says of each what became of it. It also fills the queue.
+// Worker is a share consumer: it acquires records and acknowledges each. It also produces to the
+// share group's topic.
 type Worker struct {
-	ID     uint64 // of its draws, within the client
-	Shifts []Ask  // what it does, one after the other: each is one of Shifts
+	ID     uint64 // keys its random choices within the client
+	Shifts []Ask  // its actions, in sequence; What is one of Shifts()
 }
 
-// Shifts returns what a worker may do. Package sim/client says what each is.
+// Shifts returns the kinds of Worker actions. Package sim/client defines each.
 func Shifts() []string {
 	return []string{"write", "accept", "differ", "hang", "die", "leave", "stall", "transact"}
 }
@@ -24,7 +25,7 @@ func (l *lineScanner) shift() Ask {
 	return Ask{ID: l.unsigned(1 << 32), At: l.duration(), What: l.oneOf("shift", Shifts())}
 }
 
-// cloneWorkers returns a copy that shares nothing with the list.
+// cloneWorkers returns a deep copy.
 func cloneWorkers(all []Worker) []Worker {
 	all = slices.Clone(all)
 	for i := range all {

@@ -7,76 +7,94 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Fault is one thing that goes wrong. Which of the fields mean something depends on its kind; the others are zero.
+// Fault is one injected fault. Its kind determines which fields are used. The others are zero.
 type Fault struct {
-	ID     uint64 // of its draws
+	ID     uint64 // keys its random choices
 	At     time.Duration
 	Kind   Kind
-	Broker int32         // whom it meets
-	Down   time.Duration // until the broker's next process starts
-	For    time.Duration // how long it lasts; of clock, how far it goes wrong; of crash-topic, how long after the topic was made; of succeed, … the successor serves
-	// For of restore and remount: how much later than the others the broker starts.
-	// limp: how many times slower; fail, lie: one in so many; full: free bytes; rollback: which snapshot; aim: which instant of
-	// which operation, see Instant; depose: how many microseconds after the old leader cut its tail it crashes, 0 is not at all;
-	// rot-last: which commit from the end; split: which ways are closed; fail-load: how many operations fail
+	Broker int32         // the affected broker
+	Down   time.Duration // time until the broker restarts
+	// For is the duration of the fault, with these exceptions:
+	//   - Clock: the clock error.
+	//   - CrashTopic, CrashWithin: the delay between the trigger and the crash.
+	//   - Succeed: the delay until the zombie wakes, once its replacement is up.
+	//   - Restore, Remount: how much later than the others the broker starts.
+	For time.Duration
+	// Number is a parameter that depends on the kind:
+	//   - Limp: the slowdown factor.
+	//   - Fail, Lie: one in this many operations is affected.
+	//   - Full: the free bytes that remain.
+	//   - Rollback, Restore: the snapshot, counted from the newest.
+	//   - Aim: the operation and the point within it; see Instant.
+	//   - Depose: the delay of a crash in microseconds, or 0 for none. If it is even, the new
+	//     leader crashes after its election. If it is odd, the old leader crashes after it
+	//     truncates.
+	//   - RotLast: the commit, counted from the newest.
+	//   - Split: the blocked directions.
+	//   - FailLoad: the number of operations that fail.
 	Number uint64
-	Files  string // the files it is aimed at
-	How    string // of split: from whom; of damage and rot-last: what becomes of the block; of aim: at which operations
-	// power: with others at once; damage: the process is killed; fail-load: files can't be opened, and else not be read; others that crash:
-	// with the power; replace: while the broker is in sync; restore, remount: dedicated controllers are killed too
+	Files  string // a pattern of the affected files
+	How    string // Split: the peers; Damage, RotLast: the corruption; Aim: a Sight
+	// Flag is an option that depends on the kind:
+	//   - Power: other brokers lose power at the same time.
+	//   - Damage: the process is also killed.
+	//   - FailLoad: opens fail instead of reads.
+	//   - Replace: the machine may be replaced while the broker is in sync.
+	//   - Restore, Remount: dedicated controllers are killed too.
+	//   - Other kinds that end a process: the machine also loses power.
 	Flag bool
-	// Says is what is to fail, of command, in the words of package fault.
+	// Says is the rule of a Command, in the syntax of package fault.
 	Says string
 }
 
-// Kind says what goes wrong.
+// Kind is the type of a fault.
 type Kind uint8
 
-// The numKinds of fault. P1 and so on are the rows of the fault matrix.
+// The kinds of fault. Codes such as P1 are rows of the fault matrix.
 const (
-	Crash         Kind = iota // P1: the process is killed while its disk is at work
-	Power                     // P2: the machine loses its power while its disk is at work
-	Pause                     // P3: the process stands still
+	Crash         Kind = iota // P1: the process is killed during disk I/O
+	Power                     // P2: the machine loses power during disk I/O
+	Pause                     // P3: the process is paused
 	Limp                      // D1: the disk is slow
-	Lead                      // the controller moves a leader without need
-	Stop                      // P5: the process is stopped as an operator does
-	Clock                     // T1: the wall clock goes wrong, or right again
+	Lead                      // leadership moves without a failure
+	Stop                      // P5: the process shuts down cleanly
+	Clock                     // T1: the wall clock jumps
 	FailSync                  // D5: the next sync fails
-	Fail                      // D6: some operations of the disk fail
-	Full                      // D7: the disk has no more room
-	ReadOnly                  // D7: the disk refuses changes
+	Fail                      // D6: some disk operations fail
+	Full                      // D7: the disk is full
+	ReadOnly                  // D7: the disk is read-only
 	NoDescriptors             // D7: no file can be opened
-	Damage                    // D8, D9, D10: a block at rest is not what was written
-	Lie                       // D4: syncs succeed that were none
-	Rollback                  // D13: the machine gets the disk of some time before
-	Aim                       // P1, P2: a crash at an operation of a kind
-	Depose                    // a leader loses its followers for a while, and then its leadership to one of them
-	RotLast                   // D9: one of the last commits rots in a moment of quiet, and the process is killed
-	CrashTopic                // P1, P2: a crash soon after the next topic is made
-	Split                     // N5, N6: a broker and others do not reach each other
-	Roll                      // P5: all brokers are stopped and started, one after the other
-	Replace                   // D13: the machine is lost, and another one with an empty disk takes its place
-	FailLoad                  // D6: state that a broker reads back can't be read at first
-	CrashWithin               // P1, P2: whoever comes to some moment of a transaction next crashes soon after
-	Grow                      // broker 1 was a cluster of its own, and takes the others in
-	Succeed                   // P3: the process stands still, another machine takes its place, and then it wakes
-	ChangeVoter               // an operator adds the broker to the voters, or removes it
-	Command                   // requests fail in ways that somebody has asked for
+	Damage                    // D8, D9, D10: a stored block is corrupted
+	Lie                       // D4: syncs report success without syncing
+	Rollback                  // D13: the disk reverts to an earlier snapshot
+	Aim                       // P1, P2: a crash at a specific kind of disk operation
+	Depose                    // a leader is partitioned from its followers and replaced
+	RotLast                   // D9: a recent commit is corrupted while idle, and the process is killed
+	CrashTopic                // P1, P2: a crash soon after the next topic is created
+	Split                     // N5, N6: a network partition
+	Roll                      // P5: a rolling restart
+	Replace                   // D13: the machine is replaced by one with an empty disk
+	FailLoad                  // D6: loading state from disk fails at first
+	CrashWithin               // P1, P2: a crash after the next hit of a coverage probe
+	Grow                      // broker 1 starts standalone, and the others join it
+	Succeed                   // P3: the process is paused and replaced, and wakes as a zombie
+	ChangeVoter               // the broker is added to or removed from the voters
+	Command                   // faults are injected into requests
 	Restore                   // D13: all brokers are killed, and this one returns with an older copy of its directory
 	Remount                   // D2: all brokers are killed, and this one loses its page cache without a reboot
 	Clone                     // a copy of the broker's directory starts beside it
 	numKinds
 )
 
-// kindSyntax is how a kind is written: its name, and the names of the fields that it has.
+// kindSyntax describes how a fault kind is written: its name and its fields.
 type kindSyntax struct {
 	name                                        string
 	hasBroker, hasDown, hasFor, hasFiles        bool
-	variants                                    []string // the values of How; nil: it has none
-	hasShift                                    bool     // For is a difference, with a sign
+	variants                                    []string // the valid values of How, or nil
+	hasShift                                    bool     // For is a signed offset
 	hasRule                                     bool
-	numberName, flagName                        string // their names in this kind, or none
-	minNumber, maxNumber                        uint64 // of the number
+	numberName, flagName                        string // keywords of Number and Flag; "" if unused
+	minNumber, maxNumber                        uint64
 	mayFailDirectory, losesData, corruptsAtRest bool
 }
 
@@ -116,7 +134,7 @@ func kindSyntaxes() [numKinds]kindSyntax {
 	}
 }
 
-// String returns the kind's name as it stands in a plan.
+// String returns the kind's keyword in a plan.
 func (k Kind) String() string { return kindSyntaxes()[k].name }
 
 // Kinds returns all kinds.
@@ -127,14 +145,14 @@ func Kinds() (all []Kind) {
 	return all
 }
 
-// The ways to damage a block at rest, other than rot.
+// The kinds of corruption other than Rots.
 const (
 	Unreadable = "unreadable"
-	Astray     = "astray" // the next write goes to another block
-	Twice      = "twice"  // something is harmed that the journal has twice, whatever the files it is aimed at
+	Astray     = "astray" // the next write is misdirected to another block
+	Twice      = "twice"  // redundant journal data is corrupted, regardless of Files
 )
 
-// Rots returns the ways in which a block rots, in the order of package simdisk.
+// Rots returns the kinds of bit rot, in the order of package simdisk.
 func Rots() [4]string { return [...]string{"bit", "sector", "block", "noise"} }
 
 func rotNames() []string {
@@ -144,17 +162,17 @@ func rotNames() []string {
 
 func corruptionVariants() []string { return append([]string{Unreadable, Astray, Twice}, rotNames()...) }
 
-// What an operator does about a voter.
+// The variants of ChangeVoter.
 const (
 	AddVoter    = "add"
 	RemoveVoter = "remove"
 )
 
-// From whom a broker is split off.
+// The peers from which Split partitions a broker.
 const (
 	FromAll        = "all"
 	FromBrokers    = "brokers"
-	FromOne        = "one" // other broker
+	FromOne        = "one" // one other broker
 	FromController = "controller"
 	FromClients    = "clients"
 )
@@ -163,30 +181,30 @@ func splitVariants() []string {
 	return []string{FromAll, FromBrokers, FromOne, FromController, FromClients}
 }
 
-// Which ways a split closes.
+// The directions that Split blocks.
 const (
 	BothWays uint64 = iota
-	OnlyOut         // what the broker sends does not arrive
-	OnlyIn          // what it is sent does not
+	OnlyOut         // messages from the broker
+	OnlyIn          // messages to the broker
 )
 
-// What a broker that lives on reads back.
+// The variants of FailLoad: state that a running broker loads from disk.
 const (
-	LoadGroups    = "groups"    // by a new coordinator
-	LoadIndexes   = "indexes"   // of partition logs
-	LoadSnapshots = "snapshots" // of the metadata
+	LoadGroups    = "groups"    // loaded by a new coordinator
+	LoadIndexes   = "indexes"   // indexes of partition logs
+	LoadSnapshots = "snapshots" // metadata snapshots
 )
 
-// Loads returns all of it.
+// Loads returns all variants of FailLoad.
 func Loads() []string { return []string{LoadGroups, LoadIndexes, LoadSnapshots} }
 
-// Moments returns those of transactions at which brokers may crash, by the names of their marks.
+// Moments returns the names of the transaction coverage probes at which CrashWithin can fire.
 func Moments() []string {
 	return probeNames(env.ProbeTransactionEnding, env.ProbeMarkersSent, env.ProbeMarkersPartlyWritten, env.ProbeMarkersWritten, env.ProbeMarkerAppended, env.ProbeTransactionVerified,
 		env.ProbeOffsetsStaged)
 }
 
-// QueueMoments returns those of share groups.
+// QueueMoments returns the names of the share group coverage probes at which CrashWithin can fire.
 func QueueMoments() []string {
 	return probeNames(env.ProbeShareAcquired, env.ProbeShareStateWriting, env.ProbeShareStateWritten, env.ProbeShareStateInitialized)
 }
@@ -199,17 +217,18 @@ func probeNames(probes ...env.CoverageProbe) []string {
 	return names
 }
 
-// Sight is a kind of operation that a crash is aimed at: on which files, and which.
+// Sight selects the disk operations that a targeted crash waits for, by file pattern and kind.
 type Sight struct {
 	Name  string
 	Files string
 	Kinds simdisk.Kinds
-	// Large: only those that move at least so many bytes. Longer: how much longer than others the one takes that is met.
+	// Large is the minimum size of a matching operation in bytes. Longer is added to the duration
+	// of the operation that is hit.
 	Large  int
 	Longer time.Duration
 }
 
-// Sights returns the operations that recovery has to get right one by one.
+// Sights returns the kinds of operations whose interruption recovery must handle.
 func Sights() []Sight {
 	return []Sight{
 		{Name: "checkpoint-write", Files: "journal-*.checkpoint", Kinds: simdisk.Of(simdisk.OpWriteAt)},
@@ -220,9 +239,9 @@ func Sights() []Sight {
 		{Name: "log-name", Files: "*.log*", Kinds: simdisk.Of(simdisk.OpRename, simdisk.OpRemove, simdisk.OpOpen)},
 		{Name: "index-write", Files: "*index", Kinds: simdisk.Of(simdisk.OpWriteAt, simdisk.OpSync)},
 		{Name: "folder-sync", Files: "", Kinds: simdisk.Of(simdisk.OpSyncDir)},
-		// What tears: header and table whole, and not what stands between them.
+		// A torn commit can have an intact header and table, but not the payload between them.
 		{Name: "large-commit", Files: "journal-*.segment", Kinds: simdisk.Of(simdisk.OpWriteSync), Large: 3 * env.BlockBytes},
-		// The journal goes on meanwhile, and must not yet use again what the checkpoint will free.
+		// The journal advances meanwhile, and must not yet reuse what the checkpoint will free.
 		{Name: "slow-checkpoint", Files: "journal-*.checkpoint", Kinds: simdisk.Of(simdisk.OpWriteAt, simdisk.OpSync), Longer: 2 * time.Second},
 	}
 }
@@ -234,24 +253,26 @@ func sightNames() (names []string) {
 	return names
 }
 
-// numCrashInstants is how many there are of an aimed crash.
+// numCrashInstants is the number of points at which a targeted crash can fire: before, during or
+// after each of the next three matching operations.
 const numCrashInstants = 9
 
-// Instant says what an aimed crash does to which of the operations it is aimed at, the first being 1; and whether there is
-// another one after it, of the power, when the next process does the same: what the first left may be in memory only.
+// Instant decodes Number for a targeted crash. It returns which matching operation is hit, counting
+// from 1, and the effect on it. If twice is set, a power loss follows at the same point of the next
+// process, because what the first process wrote may be only in the page cache.
 func (f *Fault) Instant() (nth uint64, effect simdisk.Effect, twice bool) {
 	n := f.Number - 1
 	return 1 + n%numCrashInstants/3, simdisk.CrashBefore + simdisk.Effect(n%3), n >= numCrashInstants
 }
 
-// Second returns the crash that follows an aimed one.
+// Second returns the power loss that follows a targeted crash; see Instant.
 func (f *Fault) Second() *Fault {
 	again := *f
 	again.Number, again.Flag = 1+(f.Number-1)%numCrashInstants, true
 	return &again
 }
 
-// MayEndDirectory says whether some fault may make a broker give up its log directory. Want of room does not.
+// MayEndDirectory reports whether any fault may take a log directory offline. A full disk does not.
 func (p *Plan) MayEndDirectory() bool {
 	all := kindSyntaxes()
 	for _, f := range p.Faults {
@@ -262,7 +283,7 @@ func (p *Plan) MayEndDirectory() bool {
 	return false
 }
 
-// Has says whether there is a fault of the kind, of a broker, or with 0 of any.
+// Has reports whether the plan has a fault of the kind for the broker, or for any broker if that is 0.
 func (p *Plan) Has(kind Kind, broker int32) bool {
 	for _, f := range p.Faults {
 		if f.Kind == kind && (broker == 0 || f.Broker == broker) {

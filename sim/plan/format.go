@@ -10,10 +10,11 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// Header is the first line of every plan. The number goes up when an old plan would be misread.
+// Header is the first line of every plan. Its version is incremented when old plans would be
+// misread.
 const Header = "barnabas plan 1"
 
-// String writes the plan as text, one line a thing; Parse reads it back.
+// String formats the plan as text, one item per line. Parse reads it back.
 func (p *Plan) String() string {
 	w := &writer{}
 	w.line(Header)
@@ -58,7 +59,8 @@ type quotable string
 // writer writes lines of words.
 type writer struct{ b strings.Builder }
 
-// line writes its words, with numbers and times as they are read back. A flag that is false is left out, and so is "".
+// line writes one line, formatting numbers and durations as Parse expects. Empty strings, such as
+// unset flags, are omitted.
 func (w *writer) line(words ...any) {
 	first := true
 	for _, word := range words {
@@ -92,7 +94,7 @@ func (w *writer) optional(name, value string) {
 	}
 }
 
-// formatDuration writes a time in ASCII.
+// formatDuration formats a duration in ASCII.
 func formatDuration(d time.Duration) string { return strings.ReplaceAll(d.String(), "µ", "u") }
 
 func flagWord(name string, on bool) string {
@@ -224,7 +226,7 @@ func (w *writer) client(c *Client) {
 	}
 }
 
-// partitionWords names one that is not the first.
+// partitionWords returns the words that name a partition, or nil for partition 0.
 func partitionWords(index int32) []any {
 	if index == 0 {
 		return nil

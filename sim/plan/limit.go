@@ -6,7 +6,7 @@ import (
 	"barnabas/core/env"
 )
 
-// Limit is a constant of core that has another value in this plan.
+// Limit overrides a knob of core (env.Limit) for one plan.
 type Limit struct {
 	Name  string
 	Value int
@@ -30,7 +30,7 @@ func (l *lineScanner) limit(known []Limit) Limit {
 	return limit
 }
 
-// EnvLimits returns the limits as core takes them.
+// EnvLimits returns the plan's limits in the form that core expects.
 func (p *Plan) EnvLimits() env.Limits {
 	var all env.Limits
 	for _, limit := range env.AllLimits() {

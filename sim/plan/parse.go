@@ -13,7 +13,7 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Bounds of what a plan may ask for, so that a bad one is refused instead of filling the memory.
+// Bounds on plan values, so that a malformed plan is rejected instead of exhausting memory.
 const (
 	maxPlanBytes    = 256 << 20
 	maxBrokers      = 1000
@@ -24,7 +24,7 @@ const (
 	maxWindowBytes  = 1 << 30
 )
 
-// Parse reads a plan that String wrote. An error names the line.
+// Parse parses the text form of a plan. Errors include the line number.
 func Parse(input string) (*Plan, error) {
 	if len(input) > maxPlanBytes {
 		return nil, fmt.Errorf("a plan of %d bytes; at most %d are read", len(input), maxPlanBytes)
@@ -48,16 +48,16 @@ func Parse(input string) (*Plan, error) {
 	return r.plan, nil
 }
 
-// parser takes lines in the order of a plan.
+// parser builds a plan line by line.
 type parser struct {
 	plan        *Plan
 	sawHeader   bool
 	client      *Client
-	producer    *Producer // that sends are of
+	producer    *Producer // the one that send lines belong to
 	churn       *Churn
-	actor       *actorSyntax       // whose deeds follow
-	parseAction func(*lineScanner) // reads one of them
-	churnHas    [2]bool            // whether the present churn has its consumer and its producer
+	actor       *actorSyntax       // the one that action lines belong to
+	parseAction func(*lineScanner) // parses an action line of actor
+	churnHas    [2]bool            // whether the current churn has its consumer and its producer
 	sawSeed     bool
 }
 
@@ -115,7 +115,7 @@ func (r *parser) parseLine(l *lineScanner) {
 	l.expectEnd()
 }
 
-// parseClientLine takes a line that belongs to the last client.
+// parseClientLine parses a line that belongs to the current client.
 func (r *parser) parseClientLine(l *lineScanner, keyword string) {
 	c := r.client
 	one, isActor := findActorSyntax(keyword)
@@ -181,7 +181,7 @@ func (r *parser) parseSend(l *lineScanner) {
 	r.producer.Sends = append(r.producer.Sends, s)
 }
 
-// beginChurn begins a churn.
+// beginChurn parses the header line of a churn.
 func (r *parser) beginChurn(l *lineScanner) {
 	r.endActor(l)
 	r.client.Churns = append(r.client.Churns, Churn{Topic: l.name()})
@@ -191,7 +191,7 @@ func (r *parser) beginChurn(l *lineScanner) {
 	}
 }
 
-// endActor ends whatever of a client was being read.
+// endActor ends the current producer, churn or actor.
 func (r *parser) endActor(l *lineScanner) {
 	if err := r.checkChurn(); err != nil {
 		l.failf("%w", err)
@@ -199,7 +199,7 @@ func (r *parser) endActor(l *lineScanner) {
 	r.producer, r.churn, r.actor, r.parseAction, r.churnHas = nil, nil, nil, nil, [2]bool{}
 }
 
-// checkChurn says what the present churn does not have yet.
+// checkChurn returns an error if the current churn is incomplete.
 func (r *parser) checkChurn() error {
 	if r.churn == nil || r.churnHas == [2]bool{true, true} {
 		return nil
@@ -207,7 +207,7 @@ func (r *parser) checkChurn() error {
 	return errors.New("the churn before lacks its used-by-consumer or its used-by-producer")
 }
 
-// checkPlan says what the plan as a whole lacks.
+// checkPlan returns an error if the plan is incomplete or inconsistent.
 func (r *parser) checkPlan() error {
 	p := r.plan
 	switch {
@@ -229,8 +229,9 @@ func (l *lineScanner) voters(p *Plan) {
 	}
 }
 
-// legacyReplicas reads a line of older plans. In some of those that have none of its words, a script was the controller and said which brokers hold
-// the topic: now brokers elect their controller in every plan, and it puts as many replicas where it likes.
+// legacyReplicas parses the "replicas" line of older plans. In some of those, a script acted as the
+// controller and assigned the replicas. Brokers now always elect a controller, so only the replica
+// count and the voters are kept.
 func (l *lineScanner) legacyReplicas(p *Plan) {
 	if count := l.unsigned(maxBrokers); count > 0 && p.Value("default.replication.factor") == "" {
 		p.Set("default.replication.factor", strconv.FormatUint(count, 10))
@@ -276,7 +277,7 @@ func (l *lineScanner) disk() (d simdisk.Profile) {
 	return d
 }
 
-// namedNumber reads a named number that has a lower bound.
+// namedNumber parses a keyword followed by a number of at least minValue.
 func (l *lineScanner) namedNumber(name string, minValue int64) int64 {
 	l.expect(name)
 	n := int64(l.unsigned(1 << 40))
@@ -370,7 +371,8 @@ func (l *lineScanner) fault(brokers int) (f Fault) {
 	return f
 }
 
-// topic reads the name of a topic. Of a churn's, with no plan, anything goes: it is the churn's own.
+// topic parses the name of one of the plan's topics. If p is nil, as for a churn's own topic, any
+// name is valid.
 func (l *lineScanner) topic(p *Plan) string {
 	name := l.name()
 	if p != nil && !slices.Contains(p.Topics, name) {

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// lineScanner is one line as it is read, word by word. After the first error the rest is nonsense, and only the error counts.
+// lineScanner reads one line word by word. It keeps the first error, and its results are
+// meaningless after that.
 type lineScanner struct {
 	words []string
 	err   error
@@ -20,7 +21,7 @@ func (l *lineScanner) failf(format string, arguments ...any) {
 	}
 }
 
-// tokenize cuts a line into words. Words in quotes are as Go writes them; what follows a # is a comment.
+// tokenize splits a line into words. Quoted words use Go syntax, and # starts a comment.
 func (l *lineScanner) tokenize(s string) {
 	for {
 		s = strings.TrimLeft(s, " \t\r\n")
@@ -51,7 +52,7 @@ func (l *lineScanner) tokenize(s string) {
 	}
 }
 
-// word takes the next word.
+// word consumes the next word.
 func (l *lineScanner) word() string {
 	if len(l.words) == 0 {
 		l.failf("a word is missing at the end")
@@ -62,7 +63,7 @@ func (l *lineScanner) word() string {
 	return word
 }
 
-// name takes the next word, which has nothing in it that would need quotes.
+// name consumes the next word, which may contain only letters, digits and "._-".
 func (l *lineScanner) name() string {
 	word := l.word()
 	for _, r := range word {
@@ -74,14 +75,14 @@ func (l *lineScanner) name() string {
 	return word
 }
 
-// expect takes the next word, which must be this one.
+// expect consumes the next word, which must equal want.
 func (l *lineScanner) expect(want string) {
 	if got := l.word(); got != want {
 		l.failf("%q stands where %q must", got, want)
 	}
 }
 
-// accept takes the next word if it is this one.
+// accept consumes the next word if it equals name, and reports whether it did.
 func (l *lineScanner) accept(name string) bool {
 	if len(l.words) > 0 && l.words[0] == name {
 		l.words = l.words[1:]
@@ -128,7 +129,7 @@ func (l *lineScanner) oneOf(what string, names []string) string {
 	return word
 }
 
-// expectEnd sees to it that nothing is left.
+// expectEnd fails if any words remain.
 func (l *lineScanner) expectEnd() {
 	if len(l.words) > 0 {
 		l.failf("%q is too much", strings.Join(l.words, " "))

@@ -1,15 +1,17 @@
-// Package plan holds what a run of the simulator is made of, as data: topology, settings, disks and network, a list of
-// timed faults, and a script of operations for every client.
+// Package plan describes a simulator run as data: topology, configs, disks and network, a list of
+// timed faults, and a script of operations for each client.
 //
-// A seed draws a plan, and a run is a function of the plan. What is too small to write down (delays, where a write tears,
-// how long a back-off takes) is drawn by the plan's seed under keys of its own, so that taking one fault or operation out
-// leaves the draws of all others as they were: that is what lets a failing plan shrink. A plan is kept as text (Append,
-// Parse), one line a thing, and reads back to exactly itself.
+// A plan is generated from a seed, and a run is a function of the plan. Details too small to
+// record, such as delays, where a write tears and backoff times, are derived from the plan's seed
+// with independent keys. Removing one fault or operation therefore leaves all other random choices
+// unchanged, which is what makes shrinking possible. A plan has a text form with one item per line
+// (String, Parse) that round-trips exactly.
 //
-// A plan is exact for one version of the code. When a broker does something a microsecond earlier, a power loss may miss the write that
-// the plan was shrunk onto. It is still worth running, but no proof any more that the bug would be found again.
+// A plan is exact for only one version of the code. If a broker does something a microsecond
+// earlier, a power loss may miss the write that the plan was minimized for. The plan is then still
+// worth running, but no longer proves that the bug would be found again.
 //
-// What it does not do: it knows neither how plans are generated (package swarm) nor how they are run (package sim).
+// This package neither generates plans (package swarm) nor runs them (package sim).
 package plan
 
 import (
@@ -20,141 +22,142 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// Plan is one run of one simulated cluster.
+// Plan describes one run of one simulated cluster.
 type Plan struct {
-	Seed     uint64        // of everything that is too small to be written down
-	Virtual  time.Duration // how long faults and work go on
-	Mutant   string        // the historic bug that the brokers carry; "": none
-	Expect   string        // the invariant that the run is known to violate; "": none
-	Settings []Setting     // of every broker
+	Seed     uint64        // determines everything that is too small to be recorded
+	Virtual  time.Duration // how long faults and workloads run
+	Mutant   string        // the historic bug to enable in the brokers, or ""
+	Expect   string        // the invariant that the run is known to violate, or ""
+	Settings []Setting     // configs of every broker
 	Disks    []simdisk.Profile
 	Network  simnet.Faults
-	Chances  []string // the sites in core that take their rare path now and then
-	Limits   []Limit  // the constants of core that are smaller than usual
-	Voters   int      // the first so many brokers elect the controller; 0: all do
-	Apart    bool     // who votes keeps no records
-	Topics   []string // of num.partitions each; brokers make them when they are asked for
-	Faults   []Fault  // in the order they were drawn
+	Chances  []string // the enabled buggify points
+	Limits   []Limit  // knobs of core that differ from their defaults
+	Voters   int      // this many brokers, from ID 1, are voters; 0 means all
+	Apart    bool     // voters are dedicated controllers
+	Topics   []string // auto-created, with num.partitions partitions each
+	Faults   []Fault  // in the order they were generated
 	Clients  []Client
-	// Scenarios are played after all of that.
+	// Scenarios run after the plan's own cluster.
 	Scenarios []Scenario
 }
 
-// Brokers returns how many brokers there are: each has a disk.
+// Brokers returns the number of nodes, which is the number of disks.
 func (p *Plan) Brokers() int { return len(p.Disks) }
 
-// Votes says whether the broker of that id takes part in electing the controller.
+// Votes reports whether the node is a voter of the metadata quorum.
 func (p *Plan) Votes(id int) bool { return p.Voters == 0 || id <= p.Voters }
 
-// Keeps says whether the broker of that id keeps records, and serves clients.
+// Keeps reports whether the node has the broker role: it stores records and serves clients.
 func (p *Plan) Keeps(id int) bool { return !p.Apart || !p.Votes(id) }
 
-// Setting is a broker's or a topic's setting by its name.
+// Setting is a broker or topic config.
 type Setting struct{ Name, Value string }
 
 // Client is one client's script.
 type Client struct {
-	ID           uint64 // of its draws
+	ID           uint64 // keys its random choices
 	FetchVersion int16
-	Linger       time.Duration // its batches wait that long for others to go in one request; 0: each goes alone
+	Linger       time.Duration // how long batches wait to share a request; 0 sends each alone
 	Producers    []Producer
 	Consumers    []Consumer
 	Churns       []Churn
 	Deletions    []Deletion
-	Members      []Member // of consumer groups
+	Members      []Member // consumer group members
 	Inquiries    []Inquiry
 	Solos        []Solo
 	Rivals       []Rival
 	Guests       []Guest
 	Transactors  []Transactor
-	Workers      []Worker // of the share group
+	Workers      []Worker // share consumers
 	Visitors     []Visitor
-	// Administrators are those with topics of their own.
+	// Administrators are admin workloads with their own topics.
 	Administrators []Administrator
 }
 
-// Producer is what one producer sends, and how.
+// Producer describes a producer and the batches that it sends.
 type Producer struct {
-	ID         uint64 // of its draws, within the client
+	ID         uint64 // keys its random choices within the client
 	Topic      string
 	Partition  int32
 	Idempotent bool
 	Acks       int16
 	Version    int16
-	Codec      string // that its batches are compressed with, one of Codecs; "": none
-	Alternates bool   // it sends a batch only when the one before was acknowledged
+	Codec      string // one of Codecs, or "" for no compression
+	Alternates bool   // at most one batch is in flight
 	Sends      []Send
 }
 
-// Send is one batch to be sent.
+// Send is one batch of a producer.
 type Send struct {
-	ID      uint64 // of its draws, within the producer
+	ID      uint64 // keys its random choices within the producer
 	At      time.Duration
-	Records uint64        // how many
-	Bytes   uint64        // that each value has at most, beyond what names it
-	Again   time.Duration // it is sent again on another connection if it has no answer after this long; 0: only when it failed
+	Records uint64        // the number of records
+	Bytes   uint64        // maximum size of a value, excluding its identifying prefix
+	Again   time.Duration // resend on another connection after this long; 0 means only on failure
 }
 
-// Consumer reads a topic from its start, for ever.
+// Consumer reads a partition from its start, indefinitely.
 type Consumer struct {
-	ID        uint64 // of its draws, within the client
+	ID        uint64 // keys its random choices within the client
 	Topic     string
 	Partition int32
 	WaitMax   time.Duration
 	BytesMin  int32
 	BytesMax  int32
-	Rereads   uint64 // once at the end it begins somewhere before, in one of so many answers; 0: never
-	Wanders   uint64 // once at the end it fetches from any offset before, in one of so many answers; 0: never
-	Session   bool   // its fetches belong to a session, where their version has any
-	Ends      uint64 // it asks where the log ends after one of so many answers, and minds leader epochs; 0: never
+	Rereads   uint64 // at the log end, rewind after one in this many responses; 0 means never
+	Wanders   uint64 // at the log end, fetch a random offset after one in this many; 0 means never
+	Session   bool   // use a fetch session if the version supports it
+	Ends      uint64 // track leader epochs, and query the log end after one in this many; 0 means never
 }
 
-// Churn is a topic that an administrator makes, has used, deletes, and makes again under its name. It has one partition, but for the lives that
-// say something else.
+// Churn is a topic that is repeatedly created, used, deleted and recreated under the same name. It
+// has one partition, unless Lives specifies otherwise.
 type Churn struct {
 	Topic    string
-	Settings []Setting       // of the topic
-	Lives    []Life          // how it comes back: the topic goes through these, and then is again as it was at first
-	Idle     time.Duration   // how long it is empty each time, before it is used
-	Deletes  []time.Duration // when it is deleted, and made again; in ascending order
+	Settings []Setting       // topic configs
+	Lives    []Life          // later incarnations; after the last, the cycle restarts with the original
+	Idle     time.Duration   // how long each incarnation stays empty
+	Deletes  []time.Duration // when it is deleted and recreated, ascending
 	Producer Producer
 	Consumer Consumer
 }
 
-// Life is how a topic is when it is made again.
+// Life is the partition count and configs of a recreated topic.
 type Life struct {
 	Partitions int32
 	Settings   []Setting
 }
 
-// Deletion is an administrator who deletes the oldest records of a topic.
+// Deletion is an admin client that deletes the oldest records of a topic.
 type Deletion struct {
 	Topic string
 	Turns []Turn
 }
 
-// Turn is one request to delete records.
+// Turn is one DeleteRecords request.
 type Turn struct {
-	ID uint64 // of its draw, within the deletion
+	ID uint64 // keys its random choice within the deletion
 	At time.Duration
 }
 
-// Inquiry is what tools and administrators ask about a partition, its topic, the brokers and the cluster.
+// Inquiry is a series of admin requests about a partition, its topic, the brokers and the cluster.
 type Inquiry struct {
-	ID        uint64 // of its draws, within the client
+	ID        uint64 // keys its random choices within the client
 	Topic     string
 	Partition int32
 	Asks      []Ask
 }
 
-// Ask is one such request.
+// Ask is one timed request of an Inquiry. Other actors use it for their actions too.
 type Ask struct {
-	ID   uint64 // of its draws, within the inquiry
+	ID   uint64 // keys its random choices within the actor
 	At   time.Duration
-	What string // one of Questions
+	What string // for an Inquiry, one of Questions
 }
 
-// Questions returns what may be asked. Package sim/internal/workload/admin says which request each is, and what the right answer is.
+// Questions returns the kinds of Inquiry requests. Package sim/internal/workload/admin defines the
+// request and the expected response of each.
 func Questions() []string {
 	return []string{
 		"versions", "offsets", "end-of-epoch", "acls", "configs", "alter-configs", "alter-config", "log-dirs", "create-partitions", "elect-leaders",
@@ -165,7 +168,7 @@ func Questions() []string {
 	}
 }
 
-// Value returns the value of a setting, or "".
+// Value returns the value of a broker config, or "".
 func (p *Plan) Value(name string) string {
 	for _, s := range p.Settings {
 		if s.Name == name {
@@ -175,7 +178,7 @@ func (p *Plan) Value(name string) string {
 	return ""
 }
 
-// Set gives a setting a value.
+// Set sets a broker config.
 func (p *Plan) Set(name, value string) {
 	for i := range p.Settings {
 		if p.Settings[i].Name == name {
@@ -186,7 +189,7 @@ func (p *Plan) Set(name, value string) {
 	p.Settings = append(p.Settings, Setting{name, value})
 }
 
-// Operations counts what clients are to do: batches, consumers, lives of topics, deletions.
+// Operations counts the clients' scripted operations, such as batches, consumers and deletions.
 func (p *Plan) Operations() (n int) {
 	for i := range p.Clients {
 		c := &p.Clients[i]
@@ -231,7 +234,7 @@ func (p *Plan) Operations() (n int) {
 	return n
 }
 
-// Clone returns a copy that shares nothing with the plan.
+// Clone returns a deep copy of the plan.
 func (p *Plan) Clone() *Plan {
 	c := *p
 	c.Settings, c.Disks, c.Chances = slices.Clone(p.Settings), slices.Clone(p.Disks), slices.Clone(p.Chances)

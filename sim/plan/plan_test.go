@@ -16,7 +16,7 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// randomPlan draws a plan that may be run, or not: it is only written and read.
+// randomPlan generates a plan for round-trip tests. It need not be runnable.
 func randomPlan(t *rapid.T) *Plan {
 	name := rapid.StringMatching(`[a-z][a-z0-9.-]{0,9}`)
 	times := rapid.Custom(func(t *rapid.T) time.Duration { return time.Duration(rapid.Int64Range(0, 1<<50).Draw(t, "ns")) })
@@ -135,7 +135,7 @@ func randomPlan(t *rapid.T) *Plan {
 	return p
 }
 
-// randomFault draws a fault with all the fields that its kind has.
+// randomFault generates a fault with all the fields that its kind uses.
 func randomFault(t *rapid.T, p *Plan, times *rapid.Generator[time.Duration], id *rapid.Generator[uint64]) Fault {
 	f := Fault{ID: id.Draw(t, "id"), At: times.Draw(t, "at"), Kind: rapid.SampledFrom(Kinds()).Draw(t, "kind")}
 	r := kindSyntaxes()[f.Kind]
@@ -235,7 +235,8 @@ func TestWhatIsNoPlanIsRefusedWithItsLine(t *testing.T) {
 	}
 }
 
-// In some older plans a script was the controller, and said which brokers hold the topic. They open, and their brokers elect one.
+// In some older plans, a script acted as the controller and assigned the replicas. They still
+// parse, and their brokers elect a controller.
 func TestOlderPlansOpen(t *testing.T) {
 	disk := "disk ordered call 4us read 60us sync 150us bytes-per-us 800 jitter 60 slow-in 200 slow-factor 12 capacity 0\n"
 	for _, c := range []struct {
@@ -256,7 +257,7 @@ func TestOlderPlansOpen(t *testing.T) {
 	}
 }
 
-// FuzzParse reads anything: it is refused with a line, or it is a plan that reads back as it was written.
+// Any input is either rejected with a line number, or yields a plan that round-trips.
 func FuzzParse(f *testing.F) {
 	f.Add(smallPlan)
 	files, err := filepath.Glob("../testdata/regressions/*.plan")

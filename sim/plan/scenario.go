@@ -1,12 +1,14 @@
 package plan
 
-// Scenario is one scenario of a run (package sim/scenario). It has a cluster of its own, so no other line of the plan matters to it.
+// Scenario names a scenario to run (package sim/scenario). It has its own cluster, so the rest of
+// the plan does not affect it.
 type Scenario struct {
 	Name string
-	Seed uint64 // decides everything in it
+	Seed uint64 // determines all its random choices
 }
 
-// HasOnlyScenarios says whether nothing happens in the plan's own cluster, so that a run can do without it.
+// HasOnlyScenarios reports whether the plan's own cluster has nothing to do, so that a run can skip
+// it.
 func (p *Plan) HasOnlyScenarios() bool {
 	return len(p.Scenarios) > 0 && len(p.Clients) == 0 && len(p.Faults) == 0
 }

@@ -9,17 +9,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Batches are written and read with franz-go here, and with nothing of package core. So a mistake in the broker's code can't hide itself (rule O1).
+// Batches are encoded and decoded with franz-go here, not with package core, so that a bug in the
+// broker's codec cannot hide itself (rule O1).
 
 // Record is one record. A nil key or value is null.
 type Record struct {
-	Offset     int64 // of a record that was read
+	Offset     int64 // set only on records that were read
 	Time       int64
 	Key, Value []byte
 	Headers    []kmsg.Header
 }
 
-// Producer is who wrote a batch, if it is idempotent or transactional.
+// Producer identifies the producer of an idempotent or transactional batch.
 type Producer struct {
 	ID       int64
 	Epoch    int16
@@ -30,19 +31,19 @@ type Producer struct {
 type Batch struct {
 	Records       []Record
 	Codec         Codec
-	Producer      *Producer // or nil
+	Producer      *Producer // may be nil
 	Transactional bool
 
-	// The other fields are of batches that were read.
-	First, Last int64 // offsets, which compaction keeps
+	// The remaining fields are set only on batches that were read.
+	First, Last int64 // offsets; compaction preserves them
 	LeaderEpoch int32
 	MaxTime     int64
-	ByBroker    bool // the broker's time counts: all records have MaxTime
-	Control     bool // the only record is a marker
+	ByBroker    bool // LogAppendTime: all records have MaxTime
+	Control     bool // its only record is a transaction marker
 	Size        int  // in bytes
 }
 
-// The bits of a batch's attributes, and the places in its header.
+// Attribute bits and field offsets of a batch header.
 const (
 	codecBits        = 7
 	logAppendTimeBit = 8
@@ -57,12 +58,12 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Commits says whether a marker commits its transaction.
+// Commits reports whether the batch is a commit marker.
 func (b *Batch) Commits() bool {
 	return b.Control && binary.BigEndian.Uint16(b.Records[0].Key[2:]) == 1
 }
 
-// Bytes returns the batch as a producer sends it.
+// Bytes encodes the batch as a producer would.
 func (b *Batch) Bytes() []byte {
 	k := kmsg.RecordBatch{
 		PartitionLeaderEpoch: -1, Magic: 2, Attributes: int16(b.Codec), ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1,
@@ -76,21 +77,21 @@ func (b *Batch) Bytes() []byte {
 	}
 	for i, r := range b.Records {
 		one := kmsg.Record{TimestampDelta64: r.Time - k.FirstTimestamp, OffsetDelta: int32(i), Key: r.Key, Value: r.Value, Headers: r.Headers}
-		one.Length = int32(len(one.AppendTo(nil)) - 1) // the length 0 takes one byte
+		one.Length = int32(len(one.AppendTo(nil)) - 1) // minus the one byte of the zero length field
 		k.Records, k.MaxTimestamp = one.AppendTo(k.Records), max(k.MaxTimestamp, r.Time)
 	}
 	k.Records = b.Codec.compress(k.Records)
 	return Seal(k.AppendTo(nil))
 }
 
-// Seal gives the bytes of a batch their length and checksum.
+// Seal sets the length and CRC of an encoded batch.
 func Seal(p []byte) []byte {
 	binary.BigEndian.PutUint32(p[lengthEnd-4:], uint32(len(p)-lengthEnd))
 	binary.BigEndian.PutUint32(p[crcOffset:], crc32.Checksum(p[attributesOffset:], castagnoli))
 	return p
 }
 
-// ParseBatches reads the records of a fetch's answer. The last batch may be cut off, and is left out then.
+// ParseBatches decodes the records of a fetch response. A partial last batch is ignored.
 func ParseBatches(p []byte) (batches []Batch, err error) {
 	for len(p) >= lengthEnd {
 		size := lengthEnd + int(binary.BigEndian.Uint32(p[lengthEnd-4:]))

@@ -13,7 +13,7 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// Codec says how the records of a batch are compressed.
+// Codec is the compression codec of a batch.
 type Codec int8
 
 // The codecs, as Kafka numbers them.
@@ -30,10 +30,11 @@ func (c Codec) String() string {
 	return [codecBits + 1]string{"uncompressed", "gzip", "snappy", "lz4", "zstd", "5", "6", "7"}[c]
 }
 
-// All runs share the coders of zstd, since a new one takes megabytes. They keep nothing from one batch to the next.
+// All runs share the zstd encoder and decoder, because each takes megabytes. They keep no state
+// between batches.
 var (
 	zstdEncoder = sync.OnceValue(func() *zstd.Encoder {
-		e, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1)) // only bad options fail
+		e, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1)) // fails only for invalid options
 		return e
 	})
 	zstdDecoder = sync.OnceValue(func() *zstd.Decoder {
@@ -42,14 +43,14 @@ var (
 	})
 )
 
-// compress returns the compressed form. Writes to memory do not fail.
+// compress compresses p. It ignores errors, because writes to memory cannot fail.
 func (c Codec) compress(p []byte) []byte {
 	var out bytes.Buffer
 	var w io.WriteCloser
 	switch c {
 	case Gzip:
 		w, _ = gzip.NewWriterLevel(&out, gzip.StatelessCompression)
-	case Snappy: // Java's clients write frames, and others one block
+	case Snappy: // Java clients use xerial framing, and others a single block
 		if len(p)%2 == 0 {
 			return xerial.Encode(nil, p)
 		}

@@ -12,24 +12,25 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// Who says how a connection shows itself.
+// Who is the identity of a connection.
 type Who struct {
-	User     string // as a certificate would tell it, where brokers have an authorizer; "": ANONYMOUS
-	ClientID string // "": scenario
-	LogsIn   bool   // the connection goes to the listener that asks who clients are
+	User     string // the TLS principal, if brokers have an authorizer; "" means ANONYMOUS
+	ClientID string // "" means "scenario"
+	LogsIn   bool   // connect to the SASL listener
 }
 
-// Conn is a connection to a broker. It is made when needed, and again after it ended. Answers come in the order of the requests.
+// Conn is a connection to a broker. It connects and reconnects on demand. Responses arrive in
+// request order.
 type Conn struct {
 	*wire.Peer
 	Broker int32
 	run    *Run
 }
 
-// maxFrameBytes is more than any answer to a scenario has.
+// maxFrameBytes exceeds the size of any response in a scenario.
 const maxFrameBytes = 64 << 20
 
-// Connect returns a new connection, for the task of r.
+// Connect returns a new connection for r's task.
 func (r *Run) Connect(broker int32, who Who) *Conn {
 	e, address := r.env, r.Address(broker)
 	e.Network = userNetwork{e.Network, who.User}
@@ -44,7 +45,7 @@ func (r *Run) Connect(broker int32, who Who) *Conn {
 	return c
 }
 
-// To returns the usual connection of this task to a broker.
+// To returns this task's default connection to a broker.
 func (r *Run) To(broker int32) *Conn {
 	for _, c := range r.defaultConns {
 		if c.Broker == broker && c.run == r {
@@ -56,10 +57,11 @@ func (r *Run) To(broker int32) *Conn {
 	return c
 }
 
-// Any returns the usual connection to a drawn broker that serves.
+// Any returns the default connection to a random serving broker.
 func (r *Run) Any() *Conn { return r.To(Pick(r, r.Serving()...)) }
 
-// closeConns closes all connections to a broker whose process is gone. After a power loss nobody would tell them.
+// closeConns closes all connections to a broker whose process has ended. After a power loss they
+// would otherwise stay half-open.
 func (r *Run) closeConns(broker int32) {
 	for _, c := range r.conns {
 		if c.Broker == broker {
@@ -68,7 +70,7 @@ func (r *Run) closeConns(broker int32) {
 	}
 }
 
-// userNetwork is how a scenario dials: as a user that brokers know by name, if it has one.
+// userNetwork dials with the connection's principal, if it has one.
 type userNetwork struct {
 	env.Network
 	user string
@@ -81,7 +83,8 @@ func (n userNetwork) Dial(address string, options env.ConnOptions, handler env.C
 	return n.Network.Dial(address, options, copyingHandler{handler})
 }
 
-// copyingHandler copies each answer out of the network's memory, so that a scenario may keep any part of it.
+// copyingHandler copies each response out of the network's buffers, so that a scenario may retain
+// any part of it.
 type copyingHandler struct{ env.ConnHandler }
 
 func (c copyingHandler) OnFrame(f *env.Frame) {
@@ -90,17 +93,18 @@ func (c copyingHandler) OnFrame(f *env.Frame) {
 	c.ConnHandler.OnFrame(own)
 }
 
-// Latest stands for the greatest version that a request has.
+// Latest selects the highest version of an API.
 const Latest = math.MaxInt16
 
-// Version draws a version of the request, from least to most as far as it has these.
+// Version returns a random version of the request from least to most, clamped to the supported
+// range.
 func (r *Run) Version(request protocol.Message, least, most int16) int16 {
 	api, _ := protocol.APIByKey(request.APIKey())
 	most = min(most, api.Max)
 	return int16(r.Between(int(min(max(least, api.Min), most)), int(most)))
 }
 
-// Sent is a request that is on its way.
+// Sent is a request in flight.
 type Sent struct {
 	run      *Run
 	api      string
@@ -109,10 +113,10 @@ type Sent struct {
 	response protocol.Message
 	err      error
 	At       task.Instant // when it was sent
-	Ended    task.Instant // when the answer came, or the connection ended; 0: not yet
+	Ended    task.Instant // when the response arrived or the connection ended; 0 until then
 }
 
-// Send sends a request, and does not wait for the answer.
+// Send sends a request without waiting for the response.
 func (c *Conn) Send(request protocol.Message, version int16) *Sent {
 	r := c.run
 	api, _ := protocol.APIByKey(request.APIKey())
@@ -128,10 +132,10 @@ func (c *Conn) Send(request protocol.Message, version int16) *Sent {
 	return s
 }
 
-// responseTimeout is longer than any request of a scenario waits.
+// responseTimeout exceeds the longest wait of any request in a scenario.
 const responseTimeout = 90 * time.Second
 
-// Wait returns the answer, or why the connection ended without one.
+// Wait returns the response, or the error that ended the connection.
 func (s *Sent) Wait() (protocol.Message, error) {
 	for deadline := s.run.Now().Add(responseTimeout); s.Ended == 0; s.arrived.Wait(s.run.task, deadline) {
 		if s.run.Now() >= deadline {
@@ -141,7 +145,7 @@ func (s *Sent) Wait() (protocol.Message, error) {
 	return s.response, s.err
 }
 
-// Answer returns the answer, and reports it if there is none.
+// Answer waits for the response, and reports a violation if there is none.
 func Answer[T protocol.Message](s *Sent) T {
 	response, err := s.Wait()
 	if err != nil {
@@ -150,7 +154,7 @@ func Answer[T protocol.Message](s *Sent) T {
 	return response.(T)
 }
 
-// Ask sends a request and returns its answer.
+// Ask sends a request and returns its response.
 func Ask[T protocol.Message](c *Conn, request protocol.Message, version int16) T {
 	return Answer[T](c.Send(request, version))
 }

@@ -8,16 +8,17 @@ import (
 	"barnabas/core/metadata"
 )
 
-// Patience is how long a cluster may take to get over a fault.
+// Patience is how long a cluster may take to recover from a fault.
 const Patience = 20 * time.Second
 
-// Calm waits until every node serves and knows all metadata, and every replica is in sync.
+// Calm waits until every node is serving and has all metadata, and every replica is in sync.
 func (r *Run) Calm() { r.Within(Patience, func() string { return r.Unrest(true) }) }
 
-// Settle waits until the serving nodes go on without the others: these are fenced, and lead nothing.
+// Settle waits until the cluster has failed over from the nodes that are not serving: those are
+// fenced and lead no partition.
 func (r *Run) Settle() { r.Within(Patience, func() string { return r.Unrest(false) }) }
 
-// Agree waits until all serving nodes know what is committed of the metadata now.
+// Agree waits until all serving nodes have the metadata that is committed now.
 func (r *Run) Agree() {
 	end := r.Image().End
 	r.Within(Patience, func() string {
@@ -30,13 +31,14 @@ func (r *Run) Agree() {
 	})
 }
 
-// Kill ends a node's process at once. With durability=fsync its machine loses its power, too, in half of the cases.
+// Kill kills a node's process. With durability=fsync, its machine also loses power half of the
+// time.
 func (r *Run) Kill(id int32) {
 	r.Crash(id, r.OneIn(2) && r.Setting("durability") == "fsync")
 	r.closeConns(id)
 }
 
-// Stop stops a node's process as an operator does.
+// Stop shuts a node down cleanly and waits for it to exit.
 func (r *Run) Stop(id int32) {
 	r.BeginStop(id)
 	r.Within(Patience, func() string {
@@ -48,7 +50,7 @@ func (r *Run) Stop(id int32) {
 	r.closeConns(id)
 }
 
-// End kills a node's process, or stops it.
+// End kills or stops a node, at random.
 func (r *Run) End(id int32) {
 	if r.OneIn(3) {
 		r.Stop(id)
@@ -57,7 +59,7 @@ func (r *Run) End(id int32) {
 	}
 }
 
-// Start starts processes of these nodes, and waits until they are ready. That takes a majority of the voters.
+// Start starts the nodes and waits until they are ready, which requires a majority of the voters.
 func (r *Run) Start(ids ...int32) {
 	for _, id := range ids {
 		r.BeginStart(id)
@@ -72,10 +74,11 @@ func (r *Run) Start(ids ...int32) {
 	})
 }
 
-// Restart ends the processes of these nodes, starts new ones, and waits until the cluster is calm. Requires: all other nodes serve.
+// Restart ends the nodes' processes, starts new ones, and waits as Calm does. All other nodes must
+// be serving.
 func (r *Run) Restart(ids ...int32) {
 	for _, id := range ids {
-		if len(ids) > 1 { // the last ones would find no controller that lets them stop
+		if len(ids) > 1 { // the last nodes would have no controller for a controlled shutdown
 			r.Kill(id)
 		} else {
 			r.End(id)
@@ -85,8 +88,9 @@ func (r *Run) Restart(ids ...int32) {
 	r.Calm()
 }
 
-// Shake has the cluster lose what one node has in memory alone, and waits until it is calm. Mostly the node is started anew, at times all nodes are,
-// or the node stands still until others have taken its place. That takes 3 s, so sessions that are shorter end. Requires: all nodes serve.
+// Shake discards a node's in-memory state, and waits as Calm does. Usually it restarts the node.
+// Sometimes it restarts all nodes, or pauses the node until the others have taken over. That takes
+// 3 s, so shorter sessions expire. All nodes must be serving.
 func (r *Run) Shake(id int32) {
 	switch n := len(r.Nodes()); {
 	case n > 1 && r.OneIn(6):
@@ -102,12 +106,12 @@ func (r *Run) Shake(id int32) {
 	}
 }
 
-// hasQuorumWithout says whether the other nodes can elect a controller.
+// hasQuorumWithout reports whether the other nodes can elect a controller.
 func (r *Run) hasQuorumWithout(id int32) bool {
 	return r.Controller() != id || r.Process(id).Quorum().VoterCount() >= 3
 }
 
-// Serving returns the brokers that serve.
+// Serving returns the brokers that are serving.
 func (r *Run) Serving() []int32 {
 	return slices.DeleteFunc(r.Brokers(), func(id int32) bool { return !r.IsServing(id) })
 }

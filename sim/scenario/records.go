@@ -7,7 +7,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Values returns a batch of records that have these values, no keys, and the present time.
+// Values returns a batch of keyless records with these values and the current time.
 func (r *Run) Values(values ...string) *Batch {
 	b := &Batch{}
 	for _, value := range values {
@@ -16,7 +16,8 @@ func (r *Run) Values(values ...string) *Batch {
 	return b
 }
 
-// ProduceRequest returns a request with acks=all that fits every version, for one partition of a topic that exists.
+// ProduceRequest returns an acks=all request for one partition of an existing topic. It is valid in
+// every version.
 func (r *Run) ProduceRequest(topic string, index int32, records []byte) *protocol.ProduceRequest {
 	request := protocol.NewProduceRequest()
 	request.Acks, request.TimeoutMs = -1, changeTimeoutMs
@@ -26,10 +27,10 @@ func (r *Run) ProduceRequest(topic string, index int32, records []byte) *protoco
 	return request
 }
 
-// minProduceVersionForZstd is the first version of Produce that may have batches compressed with zstd.
+// minProduceVersionForZstd is the first Produce version that allows zstd.
 const minProduceVersionForZstd = 7
 
-// Write has the leader append a batch, which must go well, and returns its first offset.
+// Write produces a batch to the leader and returns its base offset. Any error is a violation.
 func (r *Run) Write(topic string, index int32, b *Batch) int64 {
 	request := r.ProduceRequest(topic, index, b.Bytes())
 	response := Ask[*protocol.ProduceResponse](r.To(r.Leader(topic, index)), request, r.Version(request, minProduceVersionForZstd, Latest))
@@ -37,7 +38,8 @@ func (r *Run) Write(topic string, index int32, b *Batch) int64 {
 	return response.Responses[0].PartitionResponses[0].BaseOffset
 }
 
-// FetchRequest returns a request that does not wait and fits every version, for one partition of a topic that exists.
+// FetchRequest returns a non-waiting request for one partition of an existing topic. It is valid in
+// every version.
 func (r *Run) FetchRequest(topic string, index int32, from int64) *protocol.FetchRequest {
 	row := protocol.NewFetchPartition()
 	row.Partition, row.FetchOffset, row.PartitionMaxBytes = index, from, 1<<20
@@ -46,11 +48,12 @@ func (r *Run) FetchRequest(topic string, index int32, from int64) *protocol.Fetc
 	return request
 }
 
-// minFetchVersionForZstd is the first version of Fetch whose answers may have batches compressed with zstd.
+// minFetchVersionForZstd is the first Fetch version that allows zstd.
 const minFetchVersionForZstd = 10
 
-// Read returns the records of a partition from an offset up to its high watermark, without markers. If committed, it reads up to the last stable
-// offset and leaves out aborted records, as Kafka's consumers do.
+// Read returns the records of a partition from an offset up to the high watermark, without markers.
+// If committed is set, it reads up to the last stable offset and omits aborted records, like a
+// read_committed consumer.
 func (r *Run) Read(topic string, index int32, from int64, committed bool) (records []Record) {
 	for _, b := range r.ReadBatches(topic, index, from, committed) {
 		for _, one := range b.Records {
@@ -62,7 +65,7 @@ func (r *Run) Read(topic string, index int32, from int64, committed bool) (recor
 	return records
 }
 
-// ReadBatches is Read for whole batches, markers among them. It draws how much each fetch takes.
+// ReadBatches is Read for whole batches, including markers. It uses a random fetch size.
 func (r *Run) ReadBatches(topic string, index int32, from int64, committed bool) (all []Batch) {
 	bytesMax := Pick[int32](r, 1<<20, 1<<20, 2000, 300)
 	for moved := r.Now(); ; {
@@ -94,13 +97,13 @@ func (r *Run) ReadBatches(topic string, index int32, from int64, committed bool)
 		if r.Now().Sub(moved) > Patience {
 			r.Missing("%s-%d ends at %d, and fetches from %d bring nothing", topic, index, end, from)
 		}
-		if len(batches) == 0 { // the broker is reading them from its disk
+		if len(batches) == 0 { // the broker is loading them from disk
 			r.Sleep(5 * time.Millisecond)
 		}
 	}
 }
 
-// withoutAborted leaves out the batches of the transactions that the answer calls aborted.
+// withoutAborted removes the batches of the transactions that the response lists as aborted.
 func withoutAborted(batches []Batch, row *protocol.FetchPartitionData) (kept []Batch) {
 	aborted := slices.Clone(row.AbortedTransactions)
 	for _, b := range batches {
@@ -118,13 +121,13 @@ func withoutAborted(batches []Batch, row *protocol.FetchPartitionData) (kept []B
 	return kept
 }
 
-// The times in ListOffsets that stand for the start and the end of a partition.
+// The ListOffsets timestamps for the start and the end of a partition.
 const (
 	Earliest = -2
 	End      = -1
 )
 
-// Offset asks the leader for the offset of a time, or for Earliest or End.
+// Offset returns the leader's offset for a timestamp, or for Earliest or End.
 func (r *Run) Offset(topic string, index int32, at int64, committed bool) int64 {
 	row := protocol.NewListOffsetsPartition()
 	row.PartitionIndex, row.Timestamp = index, at

@@ -8,24 +8,25 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Change sends a request that the controller decides to any broker, and waits until all serving nodes know what came of it.
+// Change sends a controller request to any broker, and waits until all serving nodes have the
+// resulting metadata.
 func Change[T protocol.Message](r *Run, request protocol.Message, version int16) T {
 	response := Ask[T](r.Any(), request, version)
 	r.Agree()
 	return response
 }
 
-// Kind is a kind of coordinators.
+// Kind is a coordinator type.
 type Kind int8
 
-// The kinds, as FindCoordinator numbers them.
+// The coordinator types, as FindCoordinator numbers them.
 const (
 	OfGroup Kind = iota
 	OfTransaction
 	OfShare
 )
 
-// Coordinator asks any broker who coordinates a group or a transactional id, until it names one that serves.
+// Coordinator sends FindCoordinator to random brokers until the response names a serving broker.
 func (r *Run) Coordinator(kind Kind, key string) (broker int32) {
 	request := protocol.NewFindCoordinatorRequest()
 	request.KeyType, request.CoordinatorKeys = int8(kind), []string{key}
@@ -39,13 +40,14 @@ func (r *Run) Coordinator(kind Kind, key string) (broker int32) {
 	return broker
 }
 
-// AskCoordinator sends a request to the coordinator. It tries again while that one is still reading its log, or ending a transaction.
+// AskCoordinator sends a request to the coordinator. It retries while the coordinator is moving,
+// loading or completing a transaction.
 func AskCoordinator[T protocol.Message](r *Run, kind Kind, key string, request protocol.Message, version int16) T {
 	return AskAgain[T](func() *Conn { return r.To(r.Coordinator(kind, key)) }, request, version,
 		protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress, protocol.ErrConcurrentTransactions)
 }
 
-// AskAgain sends a request until its answer has none of these codes.
+// AskAgain retries a request until its response has none of the given error codes.
 func AskAgain[T protocol.Message](to func() *Conn, request protocol.Message, version int16, passing ...protocol.Error) (response T) {
 	c := to()
 	c.run.Within(Patience, func() string {
@@ -64,7 +66,7 @@ func AskAgain[T protocol.Message](to func() *Conn, request protocol.Message, ver
 	return response
 }
 
-// Codes returns all error codes in an answer, in the order of its fields, without those that say that there is no error.
+// Codes returns the error codes in a response other than ErrNone, in field order.
 func Codes(response protocol.Message) []protocol.Error {
 	return appendCodes(nil, reflect.ValueOf(response))
 }
@@ -89,12 +91,13 @@ func appendCodes(codes []protocol.Error, v reflect.Value) []protocol.Error {
 	return codes
 }
 
-// Code returns the first error code in an answer, or ErrNone.
+// Code returns the first error code in a response, or ErrNone.
 func Code(response protocol.Message) protocol.Error {
 	return append(Codes(response), protocol.ErrNone)[0]
 }
 
-// Expect reports it if the first error code in the answer is none of those wanted. Without any, the answer must have no error.
+// Expect reports a violation unless the response's first error code is one of wanted. With no codes
+// given, it expects success.
 func (r *Run) Expect(response protocol.Message, wanted ...protocol.Error) {
 	if len(wanted) == 0 {
 		wanted = []protocol.Error{protocol.ErrNone}

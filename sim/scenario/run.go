@@ -9,7 +9,7 @@ import (
 	"barnabas/core/task"
 )
 
-// Run is one task of a scenario that is playing. Only that task may call the methods that wait.
+// Run is one task of a running scenario. Only that task may call its blocking methods.
 type Run struct {
 	Cluster
 	*Draws
@@ -17,25 +17,26 @@ type Run struct {
 	task *task.Task
 }
 
-// runState is what the tasks of a scenario have in common.
+// runState is shared by all tasks of a scenario.
 type runState struct {
 	env          env.Env
-	conns        []*Conn // all that were made
+	conns        []*Conn // all connections
 	defaultConns []*Conn // those that To returns
-	lastStep     string  // what the scenario said last that it does
+	lastStep     string  // the text of the last Step
 }
 
-// Go starts another task, for example for a member that sends heartbeats. All tasks end when the first one does.
+// Go starts another task, for example to send a member's heartbeats. All tasks end when the
+// scenario's main task does.
 func (r *Run) Go(play func(r *Run)) {
 	r.env.Loop.Go("play a scenario", func(t *task.Task) {
 		play(&Run{Cluster: r.Cluster, Draws: r.Draws, runState: r.runState, task: t})
 	})
 }
 
-// Task returns the task, for what else it has to wait for.
+// Task returns the underlying task, for other kinds of waiting.
 func (r *Run) Task() *task.Task { return r.task }
 
-// Env returns the world of the scenario's process.
+// Env returns the environment of the scenario's process.
 func (r *Run) Env() env.Env { return r.env }
 
 // Now returns the virtual time.
@@ -44,31 +45,34 @@ func (r *Run) Now() task.Instant { return r.env.Loop.Now() }
 // Sleep lets virtual time pass.
 func (r *Run) Sleep(span time.Duration) { r.task.Sleep(r.Now().Add(span)) }
 
-// Step says what the scenario does next. The log has all steps, and the report of a failure the last one.
+// Step describes what the scenario does next. The trace has all steps, and a violation includes the
+// last one.
 func (r *Run) Step(format string, arguments ...any) {
 	r.lastStep = fmt.Sprintf(format, arguments...)
 	r.Trace(func() string { return "the scenario: " + r.lastStep })
 }
 
-// Wrong reports an answer that the model rules out, and does not return.
+// Wrong reports a response that contradicts the model. It does not return.
 func (r *Run) Wrong(format string, arguments ...any) {
 	r.Violate("UnlikeModel", r.withLastStep(fmt.Sprintf(format, arguments...)))
 	r.task.Sleep(task.Never)
 }
 
-// Missing reports that something did not happen in its time, and does not return.
+// Missing reports that something did not happen in time. It does not return.
 func (r *Run) Missing(format string, arguments ...any) {
 	r.Violate("NotInTime", r.withLastStep(fmt.Sprintf(format, arguments...)))
 	r.task.Sleep(task.Never)
 }
 
-// Excessive reports that the cluster takes much more of something than the work needs, and does not return.
+// Excessive reports that the cluster uses far more of a resource than the work needs. It does not
+// return.
 func (r *Run) Excessive(format string, arguments ...any) {
 	r.Violate("CostsTooMuch", r.withLastStep(fmt.Sprintf(format, arguments...)))
 	r.task.Sleep(task.Never)
 }
 
-// Unauthorized reports that the controller executed a request that the ACLs deny, and does not return.
+// Unauthorized reports that the controller executed a request that the ACLs deny, and does not
+// return.
 func (r *Run) Unauthorized(format string, arguments ...any) {
 	r.Violate("ForwardedUnauthorized", r.withLastStep(fmt.Sprintf(format, arguments...)))
 	r.task.Sleep(task.Never)
@@ -87,14 +91,16 @@ func (r *Run) withLastStep(text string) string {
 	return text + " (last step: " + r.lastStep + ")"
 }
 
-// Same reports it if what the cluster says differs from what the model says. An empty list or map is the same as none.
+// Same reports a violation if got, from the cluster, differs from want, from the model. Nil and
+// empty slices or maps are equal.
 func Same[T any](r *Run, what string, got, want T) {
 	if !reflect.DeepEqual(got, want) && fmt.Sprintf("%+v", got) != fmt.Sprintf("%+v", want) {
 		r.Wrong("%s: %+v, and right is %+v", what, got, want)
 	}
 }
 
-// Within waits until lacks returns "", and reports what it says if that takes too long. The pauses between two calls grow to 200 ms.
+// Within polls lacks until it returns "", and reports its last result as a violation after the
+// timeout. The poll interval grows to 200 ms.
 func (r *Run) Within(most time.Duration, lacks func() string) {
 	deadline := r.Now().Add(most)
 	for pause := 2 * time.Millisecond; ; pause = min(2*pause, 200*time.Millisecond) {

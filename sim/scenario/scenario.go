@@ -1,10 +1,13 @@
-// Package scenario is what scenarios are written with. A scenario uses one part of the broker in a small cluster of its own, and keeps a model of
-// what the cluster must answer. The seed draws the cluster, the requests, and the faults between them.
+// Package scenario is the framework for model-based scenario tests. A scenario exercises one part
+// of the broker in a small cluster of its own, and compares the responses with a model. The seed
+// chooses the cluster, the requests, and the faults between them.
 //
-// In the rest of a run, faults come at any time. So clients there often can't know what became of a request, and their checks must allow for
-// much. A scenario causes each fault itself. So it knows the one right answer, and it can bring about a rare state in a few steps.
+// In the rest of a run, faults occur at arbitrary times, so clients often cannot know the outcome
+// of a request and their checks must be lenient. A scenario injects each fault itself. It therefore
+// knows the exact expected response, and can reach a rare state in a few steps.
 //
-// The scenarios stand in the packages below this one. Package sim gives them their clusters, and checks the brokers' invariants there too.
+// The scenarios are in subpackages. Package sim provides their clusters, and checks the brokers'
+// invariants there too.
 package scenario
 
 import (
@@ -12,40 +15,43 @@ import (
 	"barnabas/sim/plan"
 )
 
-// Scenario is one way to use the broker.
+// Scenario is one model-based test.
 type Scenario struct {
-	Name string // in plans and on the command line
-	Doc  string // one line that says what it does
-	// Setup draws the cluster.
+	Name string // used in plans and on the command line
+	Doc  string // a one-line description
+	// Setup chooses the cluster.
 	Setup func(d *Draws) Setup
-	// Play sends the requests and judges the answers. It begins when the cluster is calm.
+	// Play sends the requests and checks the responses. It starts once the cluster is healthy.
 	Play func(r *Run)
 }
 
-// Setup is the cluster of a scenario. Its brokers have the defaults, but for these:
-//   - The seed draws the settings that change no answer, such as the sizes of the journal.
-//   - Brokers miss each other after 2 s, and leaders do not move by themselves.
-//   - The internal topics have 2 partitions, and a new group waits for no more members.
+// Setup describes the cluster of a scenario. Brokers use their default configs, with these
+// exceptions:
+//   - The seed chooses configs that do not affect responses, such as journal sizes.
+//   - Broker sessions time out after 2 s, and automatic leader rebalancing is off.
+//   - Internal topics have 2 partitions, and groups have no initial rebalance delay.
 type Setup struct {
-	Brokers  int            // nodes, whose ids begin with 1
-	Voters   int            // the first so many elect the controller; 0: all do
-	Apart    bool           // the voters keep no records
-	Settings []plan.Setting // of all nodes
-	// Own are the settings that differ between nodes, such as broker.rack, by the node's id.
+	Brokers  int            // the number of nodes; IDs start at 1
+	Voters   int            // this many nodes, from ID 1, are voters; 0 means all
+	Apart    bool           // voters are dedicated controllers
+	Settings []plan.Setting // configs of all nodes
+	// Own holds per-node configs, such as broker.rack, by node ID.
 	Own map[int32][]plan.Setting
-	// Usual says that the brokers take no rare paths, and have their usual limits. Both would cost more.
+	// Usual disables buggify points and randomized knobs, both of which add cost.
 	Usual bool
-	// Unjudged are invariants that the scenario breaks on purpose, as an unclean election does.
+	// Unjudged lists invariants that the scenario violates on purpose, for example with an unclean
+	// election.
 	Unjudged []string
-	// Steady keeps the brokers from taking their rare paths by chance, such as dropping batches from memory.
+	// Steady disables buggify points, such as dropping batches from memory.
 	Steady bool
-	// UsualLimits are the limits of core that are never drawn smaller.
+	// UsualLimits are knobs of core that keep their default values.
 	UsualLimits []env.Limit
-	// Limits are limits of core that the scenario sets itself.
+	// Limits are knobs of core that the scenario sets explicitly.
 	Limits []plan.Limit
 }
 
-// With returns the setup with more settings of all nodes: a name, its value, the next name, and so on.
+// With returns the setup with additional configs for all nodes, given as alternating names and
+// values.
 func (s Setup) With(pairs ...string) Setup {
 	for i := 0; i < len(pairs); i += 2 {
 		s.Settings = append(s.Settings, plan.Setting{Name: pairs[i], Value: pairs[i+1]})
@@ -53,40 +59,40 @@ func (s Setup) With(pairs ...string) Setup {
 	return s
 }
 
-// OneOrThree draws a single broker or three. A single one takes a fifth of the time to simulate.
+// OneOrThree chooses one or three brokers. A single broker takes a fifth of the time to simulate.
 func OneOrThree(d *Draws) Setup { return Setup{Brokers: Pick(d, 1, 3)} }
 
-// Draws are the random numbers of one scenario, one after the other.
+// Draws is the sequence of random numbers of one scenario.
 type Draws struct {
 	random env.Random
 	count  uint64
 }
 
-// NewDraws returns the numbers that follow from this randomness.
+// NewDraws returns the sequence for a source of randomness.
 func NewDraws(random env.Random) *Draws { return &Draws{random: random} }
 
-// streamScenario is of all draws of scenarios.
+// streamScenario is the random stream of all scenarios.
 const streamScenario env.Stream = env.StreamSimulator + 360
 
-// Below draws a number from 0 to n-1.
+// Below returns a random number in [0, n).
 func (d *Draws) Below(n int) int {
 	d.count++
 	return int(d.random.Below(uint64(n), streamScenario, d.count))
 }
 
-// Between draws a number from least to most.
+// Between returns a random number in [least, most].
 func (d *Draws) Between(least, most int) int { return least + d.Below(most-least+1) }
 
-// OneIn says yes in one of n draws.
+// OneIn returns true with probability 1/n.
 func (d *Draws) OneIn(n int) bool { return d.Below(n) == 0 }
 
-// Drawer is a Draws, or a Run.
+// Drawer is a source of random numbers: a Draws or a Run.
 type Drawer interface{ Below(n int) int }
 
-// Pick draws one of the values.
+// Pick returns one of the values at random.
 func Pick[T any](d Drawer, values ...T) T { return values[d.Below(len(values))] }
 
-// Shuffled returns the values in a drawn order.
+// Shuffled returns a copy of the values in random order.
 func Shuffled[T any](d Drawer, values []T) []T {
 	out := append([]T(nil), values...)
 	for i := len(out) - 1; i > 0; i-- {
@@ -96,5 +102,5 @@ func Shuffled[T any](d Drawer, values []T) []T {
 	return out
 }
 
-// Some draws one or more of the values, in a drawn order.
+// Some returns a random nonempty subset of the values, in random order.
 func Some[T any](d Drawer, values []T) []T { return Shuffled(d, values)[:1+d.Below(len(values))] }

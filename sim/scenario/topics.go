@@ -2,17 +2,19 @@ package scenario
 
 import "barnabas/core/protocol"
 
-// changeTimeoutMs is how long the controller may take for a change.
+// changeTimeoutMs is the timeout of requests to the controller.
 const changeTimeoutMs = 10_000
 
-// MakeTopic makes a topic with the default number of replicas, and waits until its leaders know of it. Settings are a name, its value, and so on.
+// MakeTopic creates a topic with the default replication factor, and waits until its leaders are
+// ready. settings are alternating config names and values.
 func (r *Run) MakeTopic(name string, partitions int32, settings ...string) protocol.UUID {
 	topic := protocol.NewCreatableTopic()
 	topic.Name, topic.NumPartitions, topic.ReplicationFactor = name, partitions, -1
 	return r.createTopic(topic, settings)
 }
 
-// MakeTopicOn is MakeTopic with the replicas of each partition. The first of them leads.
+// MakeTopicOn is MakeTopic with an explicit replica assignment. Each partition's first replica is
+// its leader.
 func (r *Run) MakeTopicOn(name string, replicas [][]int32, settings ...string) protocol.UUID {
 	topic := protocol.NewCreatableTopic()
 	topic.Name, topic.NumPartitions, topic.ReplicationFactor = name, -1, -1
@@ -34,10 +36,10 @@ func (r *Run) createTopic(topic protocol.CreatableTopic, settings []string) prot
 	return response.Topics[0].TopicId
 }
 
-// TopicID returns the id of a topic that exists.
+// TopicID returns the ID of an existing topic.
 func (r *Run) TopicID(name string) protocol.UUID { return r.Image().Topics.At(name).ID }
 
-// GrowTopic gives a topic so many partitions in all.
+// GrowTopic raises a topic's partition count to the given total.
 func (r *Run) GrowTopic(name string, partitions int32) {
 	request := protocol.NewCreatePartitionsRequest()
 	request.Topics, request.TimeoutMs = []protocol.CreatePartitionsTopic{{Name: name, Count: partitions}}, changeTimeoutMs
@@ -52,14 +54,14 @@ func (r *Run) DeleteTopic(name string) {
 	r.Expect(Change[*protocol.DeleteTopicsResponse](r, request, r.Version(request, 0, 5)))
 }
 
-// The kinds of things that have settings, as Kafka numbers them.
+// The config resource types, as Kafka numbers them.
 const (
 	TopicSettings  = 2
-	BrokerSettings = 4 // of the broker whose id is the name; "": of all
+	BrokerSettings = 4 // the name is a broker ID, or "" for the cluster default
 	GroupSettings  = 32
 )
 
-// Set changes one setting of a topic, a broker or a group. The value "" deletes it.
+// Set changes one config of a topic, broker or group. The value "" deletes it.
 func (r *Run) Set(kind int8, name, setting, value string) {
 	one := protocol.IncrementalAlterableConfig{Name: setting, Value: protocol.String(value)}
 	if value == "" {
@@ -71,7 +73,7 @@ func (r *Run) Set(kind int8, name, setting, value string) {
 	r.Expect(Change[*protocol.IncrementalAlterConfigsResponse](r, request, r.Version(request, 0, Latest)))
 }
 
-// BeginMove asks for a partition to move to these brokers.
+// BeginMove starts to reassign a partition to the replicas.
 func (r *Run) BeginMove(topic string, index int32, replicas []int32) {
 	request := protocol.NewAlterPartitionReassignmentsRequest()
 	request.TimeoutMs = changeTimeoutMs
@@ -79,7 +81,7 @@ func (r *Run) BeginMove(topic string, index int32, replicas []int32) {
 	r.Expect(Change[*protocol.AlterPartitionReassignmentsResponse](r, request, r.Version(request, 0, Latest)))
 }
 
-// Lead has one of a partition's in-sync replicas become its leader, without any fault.
+// Lead makes an in-sync replica the partition's leader, through a preferred election.
 func (r *Run) Lead(topic string, index, broker int32) {
 	order := []int32{broker}
 	for _, id := range r.Partition(topic, index).Replicas {

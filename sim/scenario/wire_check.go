@@ -9,14 +9,15 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Brokers and simulated clients encode and decode with the same code. A mistake that both directions share would fail real clients only. So
-// franz-go reads each request that was answered, and its answer, and must write the same bytes again.
+// Brokers and simulated clients share one wire codec, so a bug that is symmetric in encoding and
+// decoding would affect only real clients. franz-go therefore decodes each completed request and
+// its response, and must re-encode them to the same bytes.
 
-// checkAgainstFranz reports a message that franz-go understands otherwise.
+// checkAgainstFranz reports a message that does not round-trip through franz-go.
 func (r *Run) checkAgainstFranz(request, response protocol.Message, version int16) {
 	theirs := kmsg.RequestForKey(request.APIKey())
 	if theirs == nil || version > theirs.MaxVersion() {
-		return // franz-go does not know it yet
+		return // franz-go does not support it yet
 	}
 	theirs.SetVersion(version)
 	theirResponse := theirs.ResponseKind()
@@ -28,7 +29,7 @@ func (r *Run) checkAgainstFranz(request, response protocol.Message, version int1
 	}
 }
 
-// franzMessage is a request or an answer of franz-go.
+// franzMessage is a request or response of franz-go.
 type franzMessage interface {
 	ReadFrom(p []byte) error
 	AppendTo(p []byte) []byte

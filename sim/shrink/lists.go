@@ -6,7 +6,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// removeIndexed returns the list without those that out says yes to, numbered from *at on, which it moves on.
+// removeIndexed removes the elements for which out returns true. Indexes start at *at, which it
+// advances.
 func removeIndexed[T any](list []T, at *int, out func(i int) bool) []T {
 	return slices.DeleteFunc(list, func(T) bool {
 		*at++
@@ -14,7 +15,7 @@ func removeIndexed[T any](list []T, at *int, out func(i int) bool) []T {
 	})
 }
 
-// singleList is a part that is one list.
+// singleList returns the elementList for one slice of a plan.
 func singleList[T any](list func(p *plan.Plan) *[]T) elementList {
 	return elementList{
 		count: func(p *plan.Plan) int { return len(*list(p)) },
@@ -25,7 +26,7 @@ func singleList[T any](list func(p *plan.Plan) *[]T) elementList {
 	}
 }
 
-// multiList is a part of which a plan has several lists, visited in order.
+// multiList returns an elementList that spans several slices, in the order that visit yields them.
 func multiList(visit func(p *plan.Plan, each func(length int, keep func(at *int, out func(int) bool)))) elementList {
 	return elementList{
 		count: func(p *plan.Plan) (n int) {
@@ -39,12 +40,12 @@ func multiList(visit func(p *plan.Plan, each func(length int, keep func(at *int,
 	}
 }
 
-// visitList visits one list.
+// visitList yields one slice to the callback of a multiList.
 func visitList[T any](list *[]T, each func(int, func(*int, func(int) bool))) {
 	each(len(*list), func(at *int, out func(int) bool) { *list = removeIndexed(*list, at, out) })
 }
 
-// The parts of a plan.
+// The lists from which elements can be removed.
 var (
 	clients       = singleList(func(p *plan.Plan) *[]plan.Client { return &p.Clients })
 	faults        = singleList(func(p *plan.Plan) *[]plan.Fault { return &p.Faults })
@@ -54,7 +55,7 @@ var (
 
 	scenarios = singleList(func(p *plan.Plan) *[]plan.Scenario { return &p.Scenarios })
 
-	// scripts are what clients do, each as a whole.
+	// scripts are the clients' actors, each as a whole.
 	scripts = multiList(func(p *plan.Plan, each func(int, func(*int, func(int) bool))) {
 		for i := range p.Clients {
 			c := &p.Clients[i]
@@ -83,8 +84,8 @@ var (
 			}
 		}
 	})
-	// actions are what clients do besides producing and reading: deletions of records and of topics, the settings of those, what members of
-	// groups do, and what is asked.
+	// actions are the clients' operations other than producing and consuming: record and topic
+	// deletions, topic configs, member actions and admin requests.
 	actions = multiList(func(p *plan.Plan, each func(int, func(*int, func(int) bool))) {
 		for i := range p.Clients {
 			c := &p.Clients[i]
@@ -122,7 +123,7 @@ var (
 			}
 		}
 	})
-	// unusedTopicList are those that nobody uses any more, all but one.
+	// unusedTopicList holds the topics that no client uses. One topic always remains.
 	unusedTopicList = elementList{
 		count: func(p *plan.Plan) int { return len(unusedTopics(p)) },
 		remove: func(p *plan.Plan, out func(int) bool) {
@@ -133,7 +134,7 @@ var (
 	}
 )
 
-// unusedTopics returns the topics that no client uses; one topic always counts as used.
+// unusedTopics returns the topics that no client uses. One topic always counts as used.
 func unusedTopics(p *plan.Plan) (idle []string) {
 	used := make(map[string]bool)
 	for i := range p.Clients {

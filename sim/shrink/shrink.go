@@ -1,16 +1,17 @@
-// Package shrink makes a failing plan small: it takes out whatever the failure does not need.
+// Package shrink minimizes a failing plan by removing whatever the failure does not need.
 //
-// It is delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002) over the parts of
-// a plan, in the order of what pays most: time, clients, faults, batches, the network, disks, settings, brokers, and then
-// the values of what is left. A candidate stands when a run of it still violates the same invariant. Rounds go on until one
-// changes nothing, or until the time is up; whatever was reached by then is a failing plan.
+// It applies delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing
+// Input", 2002) to the parts of a plan, in order of expected benefit: time, clients, faults,
+// batches, network, disks, configs, brokers, and finally the remaining values. A candidate is
+// accepted if it still violates the same invariant. Rounds repeat until one changes nothing or time
+// runs out. The result is a failing plan in either case.
 //
-// A candidate that gets rid of much is run with several small draws, not only with those the plan failed with.
+// A candidate that removes a lot is tried with several seeds, not only the original one.
 //
-// With several jobs candidates are tried at once and the first in order that fails is taken, so the outcome does not depend
-// on which run ends first, as long as the time suffices.
+// With several jobs, candidates run concurrently and the first failing one in order is accepted.
+// The result therefore does not depend on scheduling, as long as time does not run out.
 //
-// What it does not do: it knows nothing of how a run is judged. The caller does, and tells.
+// The caller runs the plans and decides whether they fail.
 package shrink
 
 import (
@@ -21,33 +22,34 @@ import (
 	"barnabas/sim/plan"
 )
 
-// Options say how far to go.
+// Options configure Minimize.
 type Options struct {
-	// Fails runs a plan and says whether it fails as the first one did.
+	// Fails runs a plan and reports whether it fails in the same way as the original.
 	Fails func(p *plan.Plan) bool
-	// Jobs is how many candidates are tried at once.
+	// Jobs is the number of candidates that run concurrently.
 	Jobs int
-	// Expired says whether the time is up.
+	// Expired reports whether time has run out.
 	Expired func() bool
-	// Progress, if set, is called when a round of one kind of part has changed something.
+	// Progress, if set, is called after each pass that reduced the plan.
 	Progress func(what string, p *plan.Plan, runs int)
 }
 
-// shrinker is one shrinking.
+// shrinker is the state of one Minimize call.
 type shrinker struct {
 	Options
 	best              *plan.Plan
 	runs              int
-	seedsPerCandidate int             // how many draws a candidate is run with before it is given up
-	passingPlans      map[string]bool // candidates that did not fail, by their text
+	seedsPerCandidate int             // seeds to try before a candidate is discarded
+	passingPlans      map[string]bool // keyed by plan text
 }
 
-// Minimize returns the smallest plan that was found, and how many runs that took. Requires: the plan fails at that time.
+// Minimize returns the smallest failing plan that it found, and the number of runs that took. p
+// must fail at the virtual time at.
 func Minimize(p *plan.Plan, at time.Duration, o Options) (smallest *plan.Plan, runs int) {
 	s := &shrinker{Options: o, best: p.Clone(), passingPlans: make(map[string]bool)}
 	s.runPass("scenarios", s.reduceScenarios)
 	s.truncateAfterFailure(at)
-	s.runPass("batches", s.thinSends) // first what makes runs short
+	s.runPass("batches", s.thinSends) // first, because it shortens all later runs
 	s.runPass("time", func() { s.reduceDuration(s.best.Virtual / 16) })
 	for round := 0; !s.Expired(); round++ {
 		before := s.best.String()
@@ -87,7 +89,8 @@ func (s *shrinker) runPass(what string, do func()) {
 	}
 }
 
-// reduceScenarios keeps the one scenario that fails, without the clients and faults of the plan, or keeps none.
+// reduceScenarios keeps either the one failing scenario, without the plan's clients and faults, or
+// no scenario.
 func (s *shrinker) reduceScenarios() {
 	if len(s.best.Scenarios) == 0 {
 		return
@@ -99,7 +102,8 @@ func (s *shrinker) reduceScenarios() {
 	}
 }
 
-// firstFailing tries candidates, some at once, and takes the first in their order that fails. It returns its place, or -1.
+// firstFailing runs candidates concurrently and accepts the first one in order that fails. It
+// returns its index, or -1.
 func (s *shrinker) firstFailing(count int, candidate func(i int) *plan.Plan) int {
 	for begin := 0; begin < count && !s.Expired(); begin += s.Jobs {
 		end := min(begin+s.Jobs, count)
@@ -128,8 +132,9 @@ func (s *shrinker) firstFailing(count int, candidate func(i int) *plan.Plan) int
 	return -1
 }
 
-// reproduces runs a candidate, with other small draws too if there are tries left: what is taken out moves everything after it in
-// time, so that a fault may miss the spot that it met by chance. A candidate that fails keeps the draws it failed with.
+// reproduces reports whether a candidate fails, trying several seeds if allowed. A removal shifts
+// the timing of everything after it, so a fault may miss the window that it hit by chance. A
+// failing candidate keeps the seed that failed.
 func (s *shrinker) reproduces(p *plan.Plan, runs *int) bool {
 	seed := p.Seed
 	for try := range max(1, min(s.seedsPerCandidate, maxOperationsPerCandidate/(1+p.Operations()))) {
@@ -146,7 +151,7 @@ func (s *shrinker) reproduces(p *plan.Plan, runs *int) bool {
 	return false
 }
 
-// try takes one candidate if it fails.
+// try accepts the changed plan if it still fails, and reports whether it does.
 func (s *shrinker) try(change func(p *plan.Plan)) bool {
 	return s.firstFailing(1, func(int) *plan.Plan {
 		p := s.best.Clone()
@@ -155,30 +160,32 @@ func (s *shrinker) try(change func(p *plan.Plan)) bool {
 	}) == 0
 }
 
-// elementList is a kind of thing that a plan has a list of.
+// elementList gives indexed access to one kind of plan element.
 type elementList struct {
 	count  func(p *plan.Plan) int
-	remove func(p *plan.Plan, out func(i int) bool) // those that out says yes to
+	remove func(p *plan.Plan, out func(i int) bool) // removes the elements for which out is true
 }
 
-// reduceList takes out of the plan as many parts of a kind as it can: half of them, then smaller and smaller pieces.
+// reduceList removes as many elements as possible, in chunks of halving size.
 func (s *shrinker) reduceList(of elementList) {
 	whole := of.count(s.best)
 	for size := whole; size > 0 && !s.Expired(); size /= 2 {
-		s.seedsPerCandidate = min(maxSeedsPerCandidate, max(1, maxSeedsPerCandidate*4*size/whole)) // what is large is worth more
+		// larger chunks are worth more seeds
+		s.seedsPerCandidate = min(maxSeedsPerCandidate, max(1, maxSeedsPerCandidate*4*size/whole))
 		s.removeChunks(of, size)
 	}
 	s.seedsPerCandidate = 1
 }
 
-// maxSeedsPerCandidate is how many draws a candidate that is worth it is run with, and maxOperationsPerCandidate how many operations all these
-// runs may have together: the runs of a large plan take long.
+// maxSeedsPerCandidate is the number of seeds for a promising candidate. maxOperationsPerCandidate
+// bounds the total operations of those runs, because large plans are slow.
 const (
 	maxSeedsPerCandidate      = 8
 	maxOperationsPerCandidate = 4000
 )
 
-// removeChunks goes through the list once, and takes out each piece of the size that is not needed.
+// removeChunks makes one pass over the list, and removes each chunk of the given size that the
+// failure does not need.
 func (s *shrinker) removeChunks(of elementList, size int) {
 	for begin := 0; ; {
 		count := of.count(s.best)
@@ -196,6 +203,6 @@ func (s *shrinker) removeChunks(of elementList, size int) {
 		if taken < 0 {
 			return
 		}
-		begin += taken * size // the pieces before are needed; what follows has moved here
+		begin += taken * size // earlier chunks are needed; later ones have shifted here
 	}
 }

@@ -10,7 +10,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// hasPlantedFailure fails when three faults and three batches are there, in their order of time, and one setting.
+// hasPlantedFailure is true if the plan has three specific faults in order, three specific batches,
+// and one config.
 func hasPlantedFailure(p *plan.Plan) bool {
 	var met []uint64
 	for _, f := range p.Faults {
@@ -31,7 +32,7 @@ func hasPlantedFailure(p *plan.Plan) bool {
 	return slices.Equal(met, []uint64{5, 9, 11}) && sent >= 3 && p.Value("durability") != ""
 }
 
-// largeFailingPlan returns a plan with enough of everything.
+// largeFailingPlan returns a large plan with the planted failure.
 func largeFailingPlan(t *testing.T) *plan.Plan {
 	for seed := uint64(1); ; seed++ {
 		p := sim.Draw(sim.Options{Seed: seed, Virtual: time.Minute, Profile: "swarm"})
@@ -53,7 +54,7 @@ func TestWhatTheFailureDoesNotNeedGoes(t *testing.T) {
 		if !hasPlantedFailure(small) || int(runs.Load()) != tried {
 			t.Fatalf("%d runs, %d told; fails: %t\n%s", runs.Load(), tried, hasPlantedFailure(small), small)
 		}
-		maxBrokers := 2 // brokers; as many as the faults that are left need
+		maxBrokers := 2 // or more, if the remaining faults need them
 		for _, f := range small.Faults {
 			maxBrokers = max(maxBrokers, int(f.Broker))
 		}
@@ -67,7 +68,7 @@ func TestWhatTheFailureDoesNotNeedGoes(t *testing.T) {
 	}
 }
 
-// A plan that was shrunk for no time at all still fails.
+// The result still fails, however early time runs out.
 func TestTheTimeMayBeUp(t *testing.T) {
 	for maxRuns := range 12 {
 		runs := 0

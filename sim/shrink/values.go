@@ -9,7 +9,7 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// truncateAfterFailure ends the plan where the failure was seen, or soon after.
+// truncateAfterFailure ends the plan at or soon after the time of the failure.
 func (s *shrinker) truncateAfterFailure(at time.Duration) {
 	for _, more := range []time.Duration{time.Millisecond, 100 * time.Millisecond, 2 * time.Second} {
 		end := (at + more).Truncate(time.Millisecond)
@@ -19,7 +19,7 @@ func (s *shrinker) truncateAfterFailure(at time.Duration) {
 	}
 }
 
-// truncatePlan ends the plan at that time.
+// truncatePlan removes everything at or after end.
 func truncatePlan(p *plan.Plan, end time.Duration) {
 	p.Virtual = max(end, time.Millisecond)
 	p.Faults = slices.DeleteFunc(p.Faults, func(f plan.Fault) bool { return f.At >= end })
@@ -76,7 +76,7 @@ func truncateSends(p *plan.Producer, end time.Duration) {
 	p.Sends = slices.DeleteFunc(p.Sends, func(s plan.Send) bool { return s.At >= end })
 }
 
-// reduceDuration ends the plan as early as it can, to a step or so.
+// reduceDuration ends the plan as early as possible, to a precision of about minStep.
 func (s *shrinker) reduceDuration(minStep time.Duration) {
 	for step := s.best.Virtual / 2; step >= max(minStep, 10*time.Millisecond) && !s.Expired(); {
 		if end := (s.best.Virtual - step).Truncate(time.Millisecond); end <= 0 || !s.try(func(p *plan.Plan) { truncatePlan(p, end) }) {
@@ -85,7 +85,7 @@ func (s *shrinker) reduceDuration(minStep time.Duration) {
 	}
 }
 
-// reduceTime ends the plan earlier, and takes idle time out of it.
+// reduceTime ends the plan earlier and removes idle time.
 func (s *shrinker) reduceTime() {
 	s.reduceDuration(0)
 	for i := 0; !s.Expired(); i++ {
@@ -96,20 +96,20 @@ func (s *shrinker) reduceTime() {
 		g := gaps[i]
 		for _, part := range []time.Duration{1, 2, 8} {
 			if s.try(func(p *plan.Plan) { shiftEarlier(p, g.to, (g.to-g.from)/part) }) {
-				i-- // there may be more to take out of it
+				i-- // the gap may shrink further
 				break
 			}
 		}
 	}
 }
 
-// idleGap is a time in which the plan has nothing happen.
+// idleGap is an interval in which the plan schedules nothing.
 type idleGap struct{ from, to time.Duration }
 
-// minIdleGap is how long a time without anything must be to be worth a run.
+// minIdleGap is the shortest gap that is worth a run to remove.
 const minIdleGap = 100 * time.Millisecond
 
-// idleGaps returns the plan's idle times, the longest first.
+// idleGaps returns the plan's idle gaps, longest first.
 func idleGaps(p *plan.Plan) (gaps []idleGap) {
 	var times []time.Duration
 	forEachTime(p, func(at *time.Duration) { times = append(times, *at) })
@@ -125,7 +125,7 @@ func idleGaps(p *plan.Plan) (gaps []idleGap) {
 	return gaps
 }
 
-// forEachTime visits all times at which something happens.
+// forEachTime visits the plan's scheduled times, except those of share consumers and SASL users.
 func forEachTime(p *plan.Plan, visit func(at *time.Duration)) {
 	for i := range p.Faults {
 		visit(&p.Faults[i].At)
@@ -191,7 +191,7 @@ func forEachSendTime(p *plan.Producer, visit func(at *time.Duration)) {
 	}
 }
 
-// shiftEarlier has everything from a time on happen so much earlier.
+// shiftEarlier moves everything at or after from earlier by the given amount.
 func shiftEarlier(p *plan.Plan, from, by time.Duration) {
 	by = by.Truncate(time.Millisecond)
 	forEachTime(p, func(at *time.Duration) {
@@ -202,7 +202,8 @@ func shiftEarlier(p *plan.Plan, from, by time.Duration) {
 	p.Virtual = max(p.Virtual, time.Millisecond)
 }
 
-// simplifyNetworkAndDisks has the network calm and the disks fast and honest, as a whole or in parts.
+// simplifyNetworkAndDisks removes network faults, all at once or one kind at a time, and replaces
+// disk profiles with plain ones.
 func (s *shrinker) simplifyNetworkAndDisks() {
 	if s.best.Network != (simnet.Faults{}) && !s.try(func(p *plan.Plan) { p.Network = simnet.Faults{} }) {
 		for _, calm := range []func(f *simnet.Faults){
@@ -227,15 +228,15 @@ func (s *shrinker) simplifyNetworkAndDisks() {
 	}
 }
 
-// simplifyVoters has every broker vote.
+// simplifyVoters makes every broker a voter.
 func (s *shrinker) simplifyVoters() {
 	if s.best.Voters > 0 {
 		s.try(func(p *plan.Plan) { p.Voters, p.Apart = 0, false })
 	}
 }
 
-// reduceBrokers takes out one broker after the other, but none of those that vote where others do not. Faults of others keep meeting whom they
-// met.
+// reduceBrokers removes brokers one at a time, except designated voters. The remaining faults are
+// renumbered to keep their targets.
 func (s *shrinker) reduceBrokers() {
 	for i := s.best.Brokers(); i > s.best.Voters && s.best.Brokers() > s.best.Voters+1 && !s.Expired(); i-- {
 		gone := int32(i)
@@ -251,8 +252,8 @@ func (s *shrinker) reduceBrokers() {
 	}
 }
 
-// simplifyValues makes what is left plainer: batches of one small record that are sent once, faults that last no longer than
-// they must.
+// simplifyValues tries batches of one small record that are sent once, and the shortest fault
+// durations.
 func (s *shrinker) simplifyValues() {
 	s.try(func(p *plan.Plan) {
 		forEachProducer(p, func(one *plan.Producer) {
@@ -296,8 +297,8 @@ func setEarlyRetry(p *plan.Producer, after time.Duration) {
 	}
 }
 
-// thinSends keeps one batch in so many, and lets each be as much larger: a failure often needs so many records, or bytes, and not
-// so many batches.
+// thinSends keeps only every nth batch, optionally making each n times larger. A failure often
+// depends on the number of records or bytes, not of batches.
 func (s *shrinker) thinSends() {
 	for _, in := range []int{16, 4, 2} {
 		for s.try(func(p *plan.Plan) { keepEveryNthSend(p, in, false) }) || s.try(func(p *plan.Plan) { keepEveryNthSend(p, in, true) }) {
@@ -308,7 +309,7 @@ func (s *shrinker) thinSends() {
 	}
 }
 
-// maxBatchBytes is what a batch may become: no drawn message.max.bytes is lower.
+// maxBatchBytes bounds an enlarged batch. No generated message.max.bytes is lower.
 const maxBatchBytes = 12_000
 
 func keepEveryNthSend(p *plan.Plan, in int, larger bool) {

@@ -11,14 +11,15 @@ import (
 // The ports of a broker in a cluster.
 const (
 	BrokerPort     = 9092 // for clients and other brokers
-	ControllerPort = 9093 // for other voters
+	ControllerPort = 9093 // for the metadata quorum
 )
 
-// HostName is the name by which the settings of other brokers know a broker. Network.Name gives it to the broker's node.
+// HostName returns the host name of a broker in configs. Network.Name assigns it to the broker's
+// node.
 func HostName(id int) string { return fmt.Sprint("broker-", id) }
 
-// ClusterConfigs returns the settings that give a broker its place in a cluster that elects its controller: who votes, and whether this
-// one keeps records.
+// ClusterConfigs returns a node's roles, listeners and quorum voters. keeps gives it the broker
+// role.
 func ClusterConfigs(id int, voters []int, keeps bool) (pairs []config.Pair) {
 	var all, roles, listeners []string
 	for _, voter := range voters {

@@ -1,14 +1,15 @@
-// Package simworld builds simulated worlds: a kernel, a network, and machines on which processes run.
+// Package simworld assembles a simulated environment: a kernel, a network, and machines that run
+// processes.
 //
 //	w := simworld.New(env.NewRandom(seed, 0))
 //	m := w.Add(simdisk.Plain(simdisk.PosixMin))
-//	b := core.Open(m.Start(), options) // the first process of the machine
+//	b := core.Open(m.Start(), options) // the machine's first process
 //	w.Kernel.Run(w.Kernel.Now().Add(time.Second))
-//	m.Crash(true) // with its power
-//	b = core.Open(m.Start(), options) // the next one finds what the disk has kept
+//	m.Crash(true)                     // power loss
+//	b = core.Open(m.Start(), options) // recovers from the disk
 //
-// What it does not do: it starts no broker and plans no fault. Whoever wants a part of the world to be another one
-// changes the Env that Start returns.
+// It neither starts brokers nor schedules faults. To replace part of the environment, modify the
+// Env that Start returns.
 package simworld
 
 import (
@@ -32,17 +33,17 @@ func New(random env.Random) *World {
 	return &World{Kernel: k, Network: simnet.New(k)}
 }
 
-// Machine is one machine of a world. Its disk stays when its processes die.
+// Machine is a simulated machine. Its disk outlives its processes.
 type Machine struct {
 	*World
 	Node *kernel.Node
 	Disk *simdisk.Machine
 
 	starts      uint64
-	secretBytes uint64 // drawn so far
+	secretBytes uint64 // generated so far
 }
 
-// Add adds a machine with an empty disk and without a process.
+// Add adds a machine with an empty disk and no process.
 func (w *World) Add(disk simdisk.Profile) *Machine {
 	m := &Machine{World: w, Node: w.Kernel.Add()}
 	m.Node.EndOfStep = func() { w.Network.Flush(m.Node) }
@@ -50,7 +51,7 @@ func (w *World) Add(disk simdisk.Profile) *Machine {
 	return m
 }
 
-// AddWith adds a machine with a disk that comes from another world. Requires: no process uses it.
+// AddWith adds a machine with a disk from another World. No process may be using the disk.
 func (w *World) AddWith(disk *simdisk.Machine) *Machine {
 	m := w.Add(disk.Profile())
 	m.Disk = disk
@@ -58,12 +59,13 @@ func (w *World) AddWith(disk *simdisk.Machine) *Machine {
 	return m
 }
 
-// ReplaceDisk gives the machine an empty disk. Requires: no process runs.
+// ReplaceDisk gives the machine an empty disk. No process may be running.
 func (m *Machine) ReplaceDisk(disk simdisk.Profile) {
 	m.Disk = simdisk.New(m.Kernel, m.Node, disk)
 }
 
-// Start starts a process and returns its world. It takes no rare paths, and nobody hears what it says. Requires: no process runs.
+// Start starts a process and returns its environment, with buggify points disabled and log output
+// discarded. No process may be running.
 func (m *Machine) Start() env.Env {
 	m.starts++
 	loop := m.Node.Start()
@@ -74,7 +76,8 @@ func (m *Machine) Start() env.Env {
 	}
 }
 
-// Crash ends the process; if power, the machine loses its power too, and so what was not synced.
+// Crash kills the process. If power is set, the machine also loses power, and with it unsynced
+// data.
 func (m *Machine) Crash(power bool) {
 	if power {
 		m.Disk.PowerLost()
@@ -85,7 +88,7 @@ func (m *Machine) Crash(power bool) {
 	m.Node.Kill()
 }
 
-// Do has f run in a step of the process, and returns when it has. Requires: a process runs, and is not paused.
+// Do runs f in a step of the process and waits for it. A process must be running and not paused.
 func (m *Machine) Do(f func()) {
 	done := false
 	m.Node.Deliver(m.Kernel.Now(), kernel.KindControl, false, 0, kernel.Call(func() { f(); done = true }))
@@ -100,7 +103,8 @@ const streamProcess env.Stream = kernel.StreamWorkload + 9
 
 func (m *Machine) randomKey() uint64 { return uint64(m.Node.ID + 1) }
 
-// clock begins a quarter of an hour after 1970. Tests write records with the timestamp 0, which are not too old to keep then.
+// clock starts about 17 minutes after the Unix epoch, so that retention keeps test records with
+// timestamp 0.
 type clock struct{ loop *task.Loop }
 
 func (c clock) Wall() env.Timestamp { return 1_000_000 + env.Timestamp(c.loop.Now()/1e6) }

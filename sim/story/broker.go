@@ -14,24 +14,24 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// brokerState is what was last seen of a broker.
+// brokerState is the last observed state of a broker.
 type brokerState struct {
 	name, diskName string
 	replicas       func() *replica.Manager
-	manager        *replica.Manager          // of the present process
-	replicaStates  map[string]replicaState   // of partitions, by their names
-	unjournaled    []page.Records            // that no write to the journal has taken yet
-	journalWrites  map[uint64][]page.Records // what those to the journal have taken, by their numbers
+	manager        *replica.Manager          // of the current process
+	replicaStates  map[string]replicaState   // by partition name
+	unjournaled    []page.Records            // appended, but not yet part of a journal write
+	journalWrites  map[uint64][]page.Records // the records of each journal write, by operation number
 }
 
-// replicaState is how a replica stands.
+// replicaState is the leader and the offsets of a replica.
 type replicaState struct {
 	leader                                int32
 	epoch                                 record.LeaderEpoch
 	start, durableEnd, end, highWatermark record.Offset
 }
 
-// afterStep tells what has changed in the logs of a broker.
+// afterStep records the changes that a step made to a broker's logs.
 func (t *Recorder) afterStep(n *kernel.Node) {
 	if t.violated {
 		return
@@ -98,7 +98,7 @@ func (t *Recorder) recordReplica(b *brokerState, p *replica.Partition) {
 	}
 }
 
-// RecordLeader tells who leads a partition and which replicas are in sync, if that is new.
+// RecordLeader records a partition's leader and ISR if they have changed.
 func (t *Recorder) RecordLeader(p *metadata.Partition) {
 	if t == nil {
 		return
@@ -124,13 +124,13 @@ func (t *Recorder) RecordLeader(p *metadata.Partition) {
 	t.add(e)
 }
 
-// leaderState is what the controller last decided about a partition.
+// leaderState is the last committed leader, epoch and ISR of a partition.
 type leaderState struct {
 	leader, epoch int32
 	isr           string
 }
 
-// describeOffsets names those from first to the one before end.
+// describeOffsets formats the range [first, end).
 func describeOffsets(first, end record.Offset) string {
 	if end == first+1 {
 		return fmt.Sprintf("offset %d", first)
@@ -138,7 +138,7 @@ func describeOffsets(first, end record.Offset) string {
 	return fmt.Sprintf("offsets %d to %d", first, end-1)
 }
 
-// recordDiskOperation tells what becomes of an operation of the broker's disk.
+// recordDiskOperation records the progress of a disk operation.
 func (t *Recorder) recordDiskOperation(b *brokerState, o simdisk.Progress) {
 	if o.Stage == simdisk.Submitted {
 		if isCommit(o) {
@@ -167,19 +167,21 @@ func (t *Recorder) recordDiskOperation(b *brokerState, o simdisk.Progress) {
 	t.add(e)
 }
 
-// pendingCommit is a commit of the journal that the present step has begun to write.
+// pendingCommit is a journal commit whose write began in the current step.
 type pendingCommit struct {
 	broker *brokerState
 	simdisk.Progress
 }
 
-// isCommit says whether the operation writes a commit of the journal, and not a segment's head or the zeros of a new one.
+// isCommit reports whether the operation writes a journal commit, rather than a segment header or
+// preallocation zeros.
 func isCommit(o simdisk.Progress) bool {
 	isWrite := o.Kind == simdisk.OpWriteSync || o.Kind == simdisk.OpWriteAt
 	return isWrite && o.Offset > 0 && simdisk.Match("journal-*.segment", o.Path) && !bytes.HasPrefix(o.Memory, make([]byte, 16))
 }
 
-// recordPendingCommits tells of commits, after what the step has changed in logs: a commit has all that was appended since the last one.
+// recordPendingCommits records the step's journal commits. It runs after the step's log changes are
+// recorded, because a commit contains everything appended since the previous one.
 func (t *Recorder) recordPendingCommits() {
 	for _, o := range t.pendingCommits {
 		b := o.broker
@@ -195,10 +197,10 @@ func (t *Recorder) recordPendingCommits() {
 	t.pendingCommits = t.pendingCommits[:0]
 }
 
-// maxNamedPartitions is how many partitions an operation is said to be about.
+// maxNamedPartitions limits the partitions listed for one operation.
 const maxNamedPartitions = 3
 
-// describeOperation says what an operation does or, if it writes records, which.
+// describeOperation describes a disk operation or, if it writes records, those records.
 func describeOperation(o simdisk.Progress, of []page.Records) string {
 	file := strings.TrimPrefix(o.Path, "data/")
 	if len(o.Memory) > 0 {

@@ -1,21 +1,22 @@
-// Package story writes down what happens in a simulated world, for the page about a failure: what brokers have in their
-// logs after each step, what their disks do, who asks them, and what is made to go wrong.
+// Package story records the events of a simulation for a failure page: changes to the brokers' logs
+// after each step, disk operations, requests, and injected faults.
 //
-//	t := story.New(world.Kernel)
-//	t.Broker(1, machine, func() *replica.Manager { return process.Replicas() })
-//	t.Name(client.Node, "the test")
+//	r := story.New(world.Kernel)
+//	r.AddBroker(1, machine, func() *replica.Manager { return process.Replicas() })
+//	r.NameNode(client.Node, "the test")
 //	…
-//	t.Note("broker 1", page.Fault, "is killed")
+//	r.Record("broker 1", page.Fault, "is killed")
 //	…
-//	t.Broke("LostWrite", "offset 7 of orders-0 was acknowledged, and is gone")
-//	p := t.Page(nil)
+//	r.RecordViolation("LostWrite", "offset 7 of orders-0 was acknowledged and is lost")
+//	p := r.Page(nil)
 //	p.Promised, p.Command = "Every order is shipped once.", "go test -run TestOrders"
 //	err := p.Write(file)
 //
-// It changes nothing of what happens: a run has the same digest with it and without. It costs time and memory, so a run that
-// failed is run again with it. Methods do nothing on a nil Teller.
+// Recording does not affect a run or its digest. It costs time and memory, so a failed run is
+// repeated with recording enabled. Methods on a nil Recorder do nothing.
 //
-// What it does not do: it knows no clients but by their requests. Whoever has a history of them adds it (page.ClientEvents).
+// The recorder sees clients only through their requests. Callers that have a client history can add
+// it with page.ClientEvents.
 package story
 
 import (
@@ -30,26 +31,27 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// maxEvents is how many events are kept. Of more, the oldest go, see thin.
+// maxEvents is the number of events at which old ones are dropped; see dropOldEvents.
 const maxEvents = 200_000
 
-// Recorder writes down what happens in one world.
+// Recorder records the events of one simulation.
 type Recorder struct {
 	kernel         *kernel.Kernel
 	page           page.Page
-	violated       bool            // a promise: what follows is of no interest
-	pendingCommits []pendingCommit // in the present step
+	violated       bool            // a violation was recorded, so later events are ignored
+	pendingCommits []pendingCommit // of the current step
 	brokers        map[int]*brokerState
-	names          map[int]string // of nodes
+	names          map[int]string // by node ID
 	streams        map[uint64]*frameScanner
-	inFlight       map[callID]pendingRequest // without an answer
-	leaderStates   map[string]leaderState    // by partition
+	inFlight       map[callID]pendingRequest // requests without a response
+	leaderStates   map[string]leaderState    // by partition name
 
-	lastNode       int // the node that got something last, and when
+	lastNode       int // the node of the latest delivery
 	lastDeliveryAt task.Instant
 }
 
-// New has all told that happens from now on. Whoever else watches the kernel says so before.
+// New starts recording on the kernel. It wraps k.Trace and k.AfterStep, so other observers must set
+// those first.
 func New(k *kernel.Kernel) *Recorder {
 	t := &Recorder{kernel: k, brokers: make(map[int]*brokerState), names: make(map[int]string), streams: make(map[uint64]*frameScanner), inFlight: make(map[callID]pendingRequest), leaderStates: make(map[string]leaderState)}
 	trace, afterStep := k.Trace, k.AfterStep
@@ -68,7 +70,8 @@ func New(k *kernel.Kernel) *Recorder {
 	return t
 }
 
-// AddBroker has the broker on the machine told of. replicas returns what it has now, or nil while no process is open.
+// AddBroker records the broker on the machine. replicas returns its current replica manager, or nil
+// while no process is open.
 func (t *Recorder) AddBroker(id int32, m *simworld.Machine, replicas func() *replica.Manager) {
 	if t == nil {
 		return
@@ -84,21 +87,21 @@ func (t *Recorder) AddBroker(id int32, m *simworld.Machine, replicas func() *rep
 	}
 }
 
-// NameNode gives a node a name: a client's, mostly.
+// NameNode sets the lane name of a node, usually a client.
 func (t *Recorder) NameNode(n *kernel.Node, name string) {
 	if t != nil {
 		t.names[n.ID] = name
 	}
 }
 
-// Record tells that something happened. who is a lane, or "" for everybody's.
+// Record records an event. who is a lane, or "" for all lanes.
 func (t *Recorder) Record(who string, mark page.Mark, text string) {
 	if t != nil {
 		t.add(page.Event{Who: who, Mark: mark, Text: text})
 	}
 }
 
-// RecordViolation tells of a broken promise. Only the first one is told of, and nothing that follows it.
+// RecordViolation records the first violation and ends the recording.
 func (t *Recorder) RecordViolation(invariant, happened string) {
 	if t == nil || t.violated {
 		return
@@ -110,8 +113,8 @@ func (t *Recorder) RecordViolation(invariant, happened string) {
 	t.page.Invariant, t.page.Happened, t.violated = invariant, happened, true
 }
 
-// Page returns the page about the first broken promise, or nil if there is none. Clients are what was recorded of them, or
-// nil.
+// Page returns the page for the first violation, or nil if there is none. clients are additional
+// client events, and may be nil.
 func (t *Recorder) Page(clients []page.Event) *page.Page {
 	if t == nil || !t.violated {
 		return nil
@@ -134,7 +137,8 @@ func (t *Recorder) Page(clients []page.Event) *page.Page {
 	return &p
 }
 
-// firstWriters returns which broker was the first to have what records, and so took them from a client.
+// firstWriters maps record ranges to the broker that appended them first, which is the one that
+// received them from the producer.
 func (t *Recorder) firstWriters() map[page.Records]string {
 	first := make(map[page.Records]string)
 	for _, e := range t.page.Events {
@@ -158,7 +162,8 @@ func (t *Recorder) add(e page.Event) {
 	}
 }
 
-// dropOldEvents drops the older half, but for faults and what happened to records, and that too if it is too much.
+// dropOldEvents drops the older half of the events, except faults and events about records. If too
+// many remain, it drops old ones of those too.
 func (t *Recorder) dropOldEvents() {
 	all := t.page.Events
 	kept := all[:0]

@@ -14,20 +14,20 @@ import (
 	"barnabas/sim/page"
 )
 
-// callID names a request that waits for its answer.
+// callID identifies a request in flight.
 type callID struct {
 	connection  uint64
 	correlation uint32
 }
 
-// pendingRequest is one of them.
+// pendingRequest is a request that has no response yet.
 type pendingRequest struct {
 	sentAt   task.Instant
 	from, to string
 	api      string
 }
 
-// onDelivery tells who asks a broker for what, and how long the answer takes.
+// onDelivery records requests to brokers and the latency of their responses.
 func (t *Recorder) onDelivery(e kernel.Event, in task.Input) {
 	if t.violated {
 		return
@@ -52,7 +52,7 @@ func (t *Recorder) onDelivery(e kernel.Event, in task.Input) {
 	s.scan(bytes, func(head []byte) {
 		switch {
 		case len(head) < 8:
-		case end&1 == 1: // who was dialled answers
+		case end&1 == 1: // a response, from the side that accepted the connection
 			id := callID{end >> 1, binary.BigEndian.Uint32(head[4:])}
 			if r, known := t.inFlight[id]; known {
 				t.recordRequest(r, page.Sent, fmt.Sprintf("and is answered after %v", e.At.Sub(r.sentAt).Round(time.Microsecond)))
@@ -70,7 +70,7 @@ func (t *Recorder) recordRequest(r pendingRequest, mark page.Mark, what string) 
 	return len(t.page.Events) - 1
 }
 
-// onConnectionClosed tells of the requests that the end of a connection leaves without an answer.
+// onConnectionClosed records the requests that were in flight when a connection closed.
 func (t *Recorder) onConnectionClosed(connection uint64) {
 	if t.streams[2*connection] == nil {
 		return
@@ -85,20 +85,20 @@ func (t *Recorder) onConnectionClosed(connection uint64) {
 	delete(t.streams, 2*connection+1)
 }
 
-// pendingCalls returns the requests without an answer, the oldest first.
+// pendingCalls returns the requests in flight, oldest first.
 func (t *Recorder) pendingCalls() []callID {
 	return slices.SortedFunc(maps.Keys(t.inFlight), func(a, b callID) int {
 		return cmp.Or(cmp.Compare(t.inFlight[a].sentAt, t.inFlight[b].sentAt), cmp.Compare(a.connection, b.connection), cmp.Compare(a.correlation, b.correlation))
 	})
 }
 
-// A promise about time rests on who has waited for longest.
+// The evidence for a liveness violation is the requests that have waited longest.
 const (
 	minEvidenceWait    = time.Second
 	maxEvidenceWaiters = 4
 )
 
-// recordPendingRequests tells of the requests that have no answer when a promise is broken.
+// recordPendingRequests records the requests that are in flight at the time of a violation.
 func (t *Recorder) recordPendingRequests(invariant string) {
 	isAboutTime := slices.Contains([]string{"Liveness", "Standstill", "GoesOnWithout"}, invariant)
 	for i, c := range t.pendingCalls() {
@@ -109,10 +109,12 @@ func (t *Recorder) recordPendingRequests(invariant string) {
 	}
 }
 
-// maxEvidenceRequests is how many of its last requests a client shows that has noticed a broken promise in an answer.
+// maxEvidenceRequests is how many recent requests are evidence when a client detects a violation in
+// a response.
 const maxEvidenceRequests = 3
 
-// markLastRequests marks what the client has asked last that finds a promise broken in the present step, if it is one.
+// markLastRequests marks a client's last requests as evidence, if that client detected the
+// violation in the current step.
 func (t *Recorder) markLastRequests() {
 	if t.lastDeliveryAt != t.kernel.Now() || t.brokers[t.lastNode] != nil {
 		return
@@ -126,16 +128,17 @@ func (t *Recorder) markLastRequests() {
 	}
 }
 
-// frameScanner is one direction of a connection, of which the beginnings of frames are read.
+// frameScanner extracts the head of each frame from one direction of a connection.
 type frameScanner struct {
-	head      []byte // of the present frame, as far as it came
-	remaining int    // bytes of it behind the head
+	head      []byte // of the current frame, as far as it has arrived
+	remaining int    // bytes of the current frame to skip
 }
 
-// frameHeadBytes is how much of a frame is read: its length, the header of a request, and how a produce request begins.
+// frameHeadBytes covers a frame's length, the request header, and the first fields of a produce
+// request.
 const frameHeadBytes = 64
 
-// scan hands the beginning of each frame to found.
+// scan calls found with the head of each frame.
 func (s *frameScanner) scan(bytes []byte, found func(head []byte)) {
 	for len(bytes) > 0 {
 		if s.remaining > 0 {
@@ -155,20 +158,21 @@ func (s *frameScanner) scan(bytes []byte, found func(head []byte)) {
 	}
 }
 
-// isAcksZeroProduce says whether the request is a produce request with acks=0, which nobody answers. Who sends in a transaction waits for answers.
+// isAcksZeroProduce reports whether the request is a produce request with acks=0, which gets no
+// response. It assumes a null transactional ID, since transactional producers never use acks=0.
 func isAcksZeroProduce(head []byte) bool {
 	if binary.BigEndian.Uint16(head[4:]) != 0 || len(head) < 14 {
 		return false
 	}
 	version, at := binary.BigEndian.Uint16(head[6:]), 14
 	if length := int16(binary.BigEndian.Uint16(head[12:])); length > 0 {
-		at += int(length) // of the client's id
+		at += int(length) // client ID
 	}
 	switch {
 	case version >= 9:
-		at += 2 // no tags, and no transactional id
+		at += 2 // empty tagged fields and null transactional ID
 	case version >= 3:
-		at += 2 // no transactional id
+		at += 2 // null transactional ID
 	}
 	return at+2 <= len(head) && binary.BigEndian.Uint16(head[at:]) == 0
 }

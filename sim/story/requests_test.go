@@ -25,7 +25,7 @@ func produceFrame(t *testing.T, version, acks int16, correlation int32) []byte {
 	return w.Bytes()
 }
 
-// Requests are told apart however the network cuts the stream, and those that nobody answers are known.
+// Requests are recognized however the stream is fragmented, including those with acks=0.
 func TestRequestsAreReadFromTheStream(t *testing.T) {
 	var bytes []byte
 	var want []int32

@@ -1,8 +1,9 @@
-// Package witness records what a run's clients did and saw, and nothing else, as a history: sends and what came of them,
-// polls, and answers about where logs start and end. Package linearizability judges it, as it judges histories of real
-// brokers. The simulator's ledger sees more and earlier; a bug that loses data must be found by either (rule O5).
+// Package witness records the black-box history of a run: sends and their outcomes, polls, and
+// queries for log start and end offsets. Package linearizability checks it in the same way as
+// histories of real brokers. The ledger sees more, and sooner, but each of the two must find a data
+// loss bug on its own (rule O5).
 //
-// What it does not do: judge. Nor does it note polls that returned nothing, of which there are many, and which say nothing.
+// The witness checks nothing itself. It omits empty polls, which are frequent and uninformative.
 package witness
 
 import (
@@ -19,45 +20,45 @@ type Witness struct {
 	now         func() task.Instant
 	history     linearizability.History
 	partitions  map[ledger.Partition]uint32
-	producers   []producer // by the ledger's numbers
+	producers   []producer // indexed by the ledger's producer numbers
 	readers     []reader
-	undecodable uint32 // payloads that are no values
+	undecodable uint32 // payloads that were not ledger values
 }
 
-// producer is one producer: a client of the history.
+// producer maps a ledger producer to a client of the history.
 type producer struct {
 	client      uint32
 	partition   uint32
 	lossy       bool
-	retryClient uint32 // the client that stands for answers to repeats, or noClient
+	retryClient uint32 // the client that reports conflicting retry responses, or noClient
 }
 
 const noClient = math.MaxUint32
 
-// Reader names a consumer.
+// Reader identifies a consumer.
 type Reader int
 
-// reader is one consumer: a client of the history.
+// reader maps a consumer to a client of the history.
 type reader struct {
 	client          uint32
 	partition       uint32
-	seekOffset      int64 // what it reads next, by its own choice; -1: it goes on
+	seekOffset      int64 // the offset that it last seeked to, or -1 if it continues
 	pollStart       task.Instant
-	lastPoll        int // its last poll's place in the history, or -1 when that returned nothing
+	lastPoll        int // history index of its last poll, or -1 if that was empty
 	lastPollStart   task.Instant
 	lastPollEnd     task.Instant
-	polledSinceSeek bool // since it went where it is
+	polledSinceSeek bool
 }
 
-// Sent names a batch on its way.
+// Sent identifies a batch that was sent.
 type Sent int
 
-// New returns a witness that has seen nothing.
+// New returns a witness with an empty history.
 func New(now func() task.Instant) *Witness {
 	return &Witness{now: now, partitions: make(map[ledger.Partition]uint32)}
 }
 
-// History returns what was recorded.
+// History returns the recorded history.
 func (w *Witness) History() *linearizability.History { return &w.history }
 
 func (w *Witness) partitionIndex(p ledger.Partition) uint32 {
@@ -73,7 +74,7 @@ func (w *Witness) partitionIndex(p ledger.Partition) uint32 {
 	return number
 }
 
-// AddProducer notes a producer. Producers come in the order of their numbers.
+// AddProducer registers a producer. Producers must be added in the order of their ledger numbers.
 func (w *Witness) AddProducer(c ledger.ProducerClass) {
 	class := linearizability.Retrying
 	switch {
@@ -88,26 +89,27 @@ func (w *Witness) AddProducer(c ledger.ProducerClass) {
 	})
 }
 
-// AddReader notes a consumer of the partition. It begins at the offset 0.
+// AddReader registers a consumer of the partition, starting at offset 0.
 func (w *Witness) AddReader(p ledger.Partition) Reader {
 	w.readers = append(w.readers, reader{client: w.AddClient(), partition: w.partitionIndex(p)})
 	return Reader(len(w.readers) - 1)
 }
 
-// AddClient notes a client that neither sends nor reads.
+// AddClient registers a client that neither produces nor consumes.
 func (w *Witness) AddClient() uint32 { return w.history.AddClient(linearizability.Client{}) }
 
-// MarkExpiring notes that old records of the partition may rightly go: by retention, or because somebody asked for it.
+// MarkExpiring records that retention or DeleteRecords may remove old records of the partition.
 func (w *Witness) MarkExpiring(p ledger.Partition) {
 	w.history.Partitions[w.partitionIndex(p)].Expires = true
 }
 
-// historyValue returns the history's name for a value.
+// historyValue converts a ledger value to a history value.
 func (w *Witness) historyValue(v ledger.Value) linearizability.Value {
 	return linearizability.MakeValue(w.producers[v.Producer].client, v.Number)
 }
 
-// Send notes that a producer sends a batch for the first time. What came of it is not known yet, and may never be.
+// Send records the first attempt to send a batch. Its outcome is unknown until Acked or Failed is
+// called, which may never happen.
 func (w *Witness) Send(values []ledger.Value) Sent {
 	p := &w.producers[values[0].Producer]
 	return Sent(w.history.Add(linearizability.Operation{
@@ -117,7 +119,7 @@ func (w *Witness) Send(values []ledger.Value) Sent {
 	}))
 }
 
-// Acked notes that the producer was told that its batch stands at the offset.
+// Acked records that the batch was acknowledged at the base offset.
 func (w *Witness) Acked(s Sent, base int64) {
 	o := &w.history.Operations[s]
 	switch o.Outcome {
@@ -130,7 +132,8 @@ func (w *Witness) Acked(s Sent, base int64) {
 	}
 }
 
-// ackedElsewhere notes that the answer to a repeat named another offset: somebody saw the batch there too.
+// ackedElsewhere records that a retry was acknowledged at a different offset, as a poll that saw
+// the batch there.
 func (w *Witness) ackedElsewhere(send linearizability.Operation, base int64) {
 	p := &w.producers[w.producerIndex(send.Client)]
 	if p.lossy {
@@ -155,22 +158,23 @@ func (w *Witness) producerIndex(client uint32) int {
 	panic("no such producer")
 }
 
-// Failed notes that nothing of the batch can have been appended: every request that carried it was answered so.
+// Failed records that the batch was definitely not appended, because every attempt was rejected.
 func (w *Witness) Failed(s Sent) {
 	o := &w.history.Operations[s]
 	o.Outcome, o.Return = linearizability.Failed, int64(w.now())
 }
 
-// Seek notes that the consumer goes on elsewhere, of its own choice.
+// Seek records that the consumer chose a new position.
 func (w *Witness) Seek(r Reader, offset int64) {
 	w.readers[r].seekOffset, w.readers[r].polledSinceSeek = offset, false
 }
 
-// Poll notes that the consumer asks for records now.
+// Poll records the start of a poll.
 func (w *Witness) Poll(r Reader) { w.readers[r].pollStart = w.now() }
 
-// Polled notes that the consumer was given records, which records hands to visit in turn, by a leader of that epoch, or -1 if
-// it is not known: the epoch of a batch tells only who took it, not who showed it. Requires: Poll.
+// Polled records the result of the poll that Poll started. records calls visit for each record.
+// epoch is that of the leader that served them, or -1 if it is unknown. A batch's own epoch
+// identifies only the leader that appended it.
 func (w *Witness) Polled(r Reader, epoch int32, records func(visit func(offset int64, payload []byte))) {
 	reader := &w.readers[r]
 	reader.polledSinceSeek, reader.lastPoll = true, -1
@@ -199,7 +203,8 @@ func (w *Witness) appendToRuns(runs []linearizability.Run, offset int64, epoch i
 	return append(runs, linearizability.Run{Offset: offset, First: v, Count: 1, Epoch: epoch})
 }
 
-// decode returns the value of a payload. What nobody can have sent gets a value that nobody has sent.
+// decode returns the value of a payload. An invalid payload gets a unique value that no producer
+// has sent.
 func (w *Witness) decode(payload []byte) linearizability.Value {
 	v, ok := ledger.Decode(payload)
 	if !ok || int(v.Producer) >= len(w.producers) {
@@ -209,8 +214,8 @@ func (w *Witness) decode(payload []byte) linearizability.Value {
 	return w.historyValue(v)
 }
 
-// MarkFinalPoll notes that the consumer's last answer left it at the end of the log, and that it is known by other means that
-// nothing more was acknowledged.
+// MarkFinalPoll records that the consumer's last poll reached the log end, and that nothing further
+// was acknowledged.
 func (w *Witness) MarkFinalPoll(r Reader) {
 	reader := &w.readers[r]
 	if !reader.polledSinceSeek {
@@ -225,7 +230,7 @@ func (w *Witness) MarkFinalPoll(r Reader) {
 	w.history.Operations[reader.lastPoll].Final = true
 }
 
-// Earliest notes that the consumer asked where the log starts, since that instant, and was told.
+// Earliest records a query for the log start offset that began at call.
 func (w *Witness) Earliest(r Reader, call task.Instant, offset int64) {
 	reader := &w.readers[r]
 	w.history.Add(linearizability.Operation{
@@ -234,7 +239,8 @@ func (w *Witness) Earliest(r Reader, call task.Instant, offset int64) {
 	})
 }
 
-// Latest notes that the consumer asked where the log ends, since that instant, and was told by a leader of that epoch.
+// Latest records a query for the log end offset that began at call, and the epoch of the leader
+// that responded.
 func (w *Witness) Latest(r Reader, call task.Instant, offset int64, epoch int32) {
 	reader := &w.readers[r]
 	w.history.Add(linearizability.Operation{
@@ -243,8 +249,8 @@ func (w *Witness) Latest(r Reader, call task.Instant, offset int64, epoch int32)
 	})
 }
 
-// Register notes what came of a client's operation on a register, for which it had asked since that instant. What certainly failed says
-// nothing.
+// Register records an operation on a register that began at call. Definite failures carry no
+// information and are omitted.
 func (w *Witness) Register(kind linearizability.Kind, client uint32, call task.Instant, key, value string, outcome linearizability.Outcome) {
 	if outcome == linearizability.Failed {
 		return
@@ -259,7 +265,7 @@ func (w *Witness) Register(kind linearizability.Kind, client uint32, call task.I
 	})
 }
 
-// TopicChanged notes that a client made or deleted a topic of that name and id, having asked for it since that instant.
+// TopicChanged records the creation or deletion of a topic, in a request that began at call.
 func (w *Witness) TopicChanged(kind linearizability.Kind, client uint32, call task.Instant, name string, id [16]byte, outcome linearizability.Outcome) {
 	w.history.Add(linearizability.Operation{
 		Kind: kind, Outcome: outcome, Client: client, Epoch: linearizability.NoEpoch, Offset: -1,

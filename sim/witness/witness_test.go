@@ -9,7 +9,7 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// fixture is a witness with a clock that stands until it is moved.
+// fixture is a witness with a manual clock.
 type fixture struct {
 	*Witness
 	time task.Instant
@@ -52,7 +52,7 @@ func TestWhatClientsSeeIsWritten(t *testing.T) {
 	s.Poll(early)
 	s.time = 20
 	s.Acked(first, 0)
-	s.Acked(first, 0) // the answer to a repeat
+	s.Acked(first, 0) // the response to a retry
 	s.polled(early, 0)
 	s.Poll(early)
 	second := s.Send([]ledger.Value{c})
@@ -60,9 +60,9 @@ func TestWhatClientsSeeIsWritten(t *testing.T) {
 	s.time = 30
 	s.polled(early, 0, a, b, c)
 	s.Failed(failed)
-	s.Acked(first, 4) // a repeat was appended again
+	s.Acked(first, 4) // a retry was appended again
 	s.Acked(second, 2)
-	s.Acked(second, 9) // that promises nothing
+	s.Acked(second, 9) // ignored for a lossy producer
 	s.Seek(early, 1)
 	s.Poll(early)
 	s.Polled(early, -1, func(visit func(int64, []byte)) { visit(1, []byte("garbage that is long enough")) })
@@ -77,12 +77,12 @@ func TestWhatClientsSeeIsWritten(t *testing.T) {
 	s.Poll(final)
 	s.time = 60
 	s.polled(final, 2)
-	s.MarkFinalPoll(final) // that was told by an answer without records
+	s.MarkFinalPoll(final) // after an empty poll
 	s.Poll(idle)
 	s.polled(idle, 0, a)
 	s.MarkFinalPoll(idle)
 	s.Seek(lost, 5)
-	s.MarkFinalPoll(lost) // it was told nothing there
+	s.MarkFinalPoll(lost) // it has not polled since the seek
 
 	const want = `barnabas-history 1
 partition 0 t-0

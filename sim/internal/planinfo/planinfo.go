@@ -18,8 +18,8 @@ const (
 	// MaxDiskSnapshots is the number of snapshots kept of each disk, for faults that restore one.
 	MaxDiskSnapshots = 4
 
-	// StallTimeout is how much fault-free time a record may wait to be acknowledged or read. Correct
-	// brokers need at most half of it, even on the worst network.
+	// StallTimeout is how much fault-free time a record may wait to be acknowledged or read.
+	// Correct brokers need at most half of it, even on the worst network.
 	StallTimeout = 10 * time.Second
 
 	// Week is longer than any run, so a retention or expiration of a week never takes effect.
@@ -39,7 +39,8 @@ const (
 	// SASLListener is the name of the additional listener that authenticates clients.
 	SASLListener = "USERS"
 
-	// AdminPasswordConfig is the config that a plan sets if and only if its brokers have that listener.
+	// AdminPasswordConfig is the config that a plan sets if and only if its brokers have that
+	// listener.
 	AdminPasswordConfig = "admin.password"
 )
 
@@ -58,8 +59,8 @@ func ParseMillis(s string) time.Duration {
 	return time.Duration(n) * time.Millisecond
 }
 
-// ProducerIDExpiration returns how long brokers keep the state of an idempotent producer, or Week if
-// it cannot expire during a run.
+// ProducerIDExpiration returns how long brokers keep the state of an idempotent producer, or Week
+// if it cannot expire during a run.
 func ProducerIDExpiration(p *plan.Plan) time.Duration {
 	if d := ParseMillis(p.Value("producer.id.expiration.ms")); d > 0 && d < 12*time.Hour {
 		return d

@@ -14,8 +14,8 @@ import "barnabas/core/env"
 // the choices during a run that are too small to be recorded in the plan.
 func ForSeed(seed uint64) env.Random { return env.NewRandom(seed, 0xba12aba5) }
 
-// Streams for generating a plan. A run also uses StreamTransactions and StreamShareGroups, to choose
-// the details of those workloads.
+// Streams for generating a plan. A run also uses StreamTransactions and StreamShareGroups, to
+// choose the details of those workloads.
 const (
 	StreamFaultTimes             = env.StreamSimulator + 30
 	StreamTopology               = env.StreamSimulator + 50

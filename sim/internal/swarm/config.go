@@ -13,7 +13,7 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// randomConfigs draws each setting whose row has values for the simulator.
+// randomConfigs chooses a value for each config that declares simulation values in package config.
 func (g *generator) randomConfigs() []config.Pair {
 	return config.RandomPairs(func(name string, n int) int {
 		return int(g.random.Below(uint64(n), rng.StreamConfigs, kernel.HashBytes([]byte(name))))
@@ -37,7 +37,7 @@ func (g *generator) genConfigs() {
 	g.avoidTinySegmentsOnSlowDisks()
 	g.focusConfigs()
 	g.scaleConfigs()
-	if g.profile.reference { // a journal that goes round (rule O4)
+	if g.profile.reference { // small enough for the journal to wrap around (rule O4)
 		g.Set("journal.max.bytes", "4194304")
 		g.Set("journal.segment.bytes", "262144")
 		g.Set("journal.checkpoint.bytes", "1048576")
@@ -45,7 +45,7 @@ func (g *generator) genConfigs() {
 	g.clampConfigs()
 }
 
-// clampConfigs lowers sizes to what the other settings allow.
+// clampConfigs lowers size configs to what the other configs allow.
 func (g *generator) clampConfigs() {
 	pairs := planinfo.ConfigPairs(g.Plan)
 	config.ClampSizes(pairs)
@@ -54,8 +54,8 @@ func (g *generator) clampConfigs() {
 	}
 }
 
-// avoidTinySegmentsOnSlowDisks has no segments of a few records where a disk is very slow: to close one takes three syncs, one after the other,
-// and a broker that has hundreds to close is busy for longer than settling may take.
+// avoidTinySegmentsOnSlowDisks raises the segment size if a disk is very slow. Rolling a segment
+// takes three sequential syncs, so a broker with hundreds to roll would miss the settle timeout.
 func (g *generator) avoidTinySegmentsOnSlowDisks() {
 	const name, slow, minBytes = "internal.log.segment.bytes", 4 * time.Millisecond, 32768
 	bytes, err := strconv.Atoi(g.Value(name))
@@ -64,7 +64,8 @@ func (g *generator) avoidTinySegmentsOnSlowDisks() {
 	}
 }
 
-// setFastConfigs sets what the fastest world has: nothing that a disk or a network would be waited for.
+// setFastConfigs sets the configs of the fast profiles, which avoid all optional disk and network
+// work.
 func (g *generator) setFastConfigs() {
 	for _, setting := range []plan.Setting{
 		{Name: "durability", Value: "fsync"},
@@ -84,7 +85,8 @@ func (g *generator) setFastConfigs() {
 	}
 }
 
-// genClusterConfigs draws the settings of several brokers. Time-outs are short, so that a run has many elections.
+// genClusterConfigs chooses the configs of a multi-broker run. Timeouts are short, so that a run
+// has many elections.
 func (g *generator) genClusterConfigs() {
 	if g.Brokers() == 1 {
 		return
@@ -95,7 +97,7 @@ func (g *generator) genClusterConfigs() {
 	}
 	ms("controller.quorum.fetch.timeout.ms", 500*time.Millisecond, 2*time.Second)
 	if ms("controller.quorum.election.timeout.ms", 300*time.Millisecond, time.Second); g.Brokers() >= 5 {
-		g.Set("controller.quorum.election.timeout.ms", "200") // the least there is: two candidates stand at once more often
+		g.Set("controller.quorum.election.timeout.ms", "200") // the minimum, for more split votes
 	}
 	ms("broker.session.timeout.ms", time.Second, 4*time.Second)
 	ms("broker.heartbeat.interval.ms", 100*time.Millisecond, 500*time.Millisecond)
@@ -115,14 +117,16 @@ func (g *generator) genClusterConfigs() {
 	if g.Set("durability", "fsync"); rnd.oneIn(4) && !g.profile.fast {
 		g.Set("durability", "replicated")
 	}
-	g.Set("log.cleaner.delete.retention.ms", "86400000") // a replica that is away for longer keeps keys that were deleted meanwhile, as in Kafka
+	// a replica that is down for longer misses tombstones, as in Kafka
+	g.Set("log.cleaner.delete.retention.ms", "86400000")
 	if rnd.oneIn(2) {
 		g.Set("metadata.log.max.record.bytes.between.snapshots", strconv.Itoa(500<<rnd.below(6)))
 		g.Set("metadata.log.segment.ms", strconv.Itoa(500<<rnd.below(5)))
 	}
 }
 
-// genOffsetRetention has the offsets of groups without members expire, in some worlds in which nobody else needs them.
+// genOffsetRetention lets the offsets of empty groups expire, in some runs whose workloads do not
+// depend on them.
 func (g *generator) genOffsetRetention() {
 	needs := func(c plan.Client) bool { return len(c.Members)+len(c.Transactors)+len(c.Workers) > 0 }
 	if !g.profile.fast && g.random.OneIn(4, rng.StreamOffsetRetention) && !slices.ContainsFunc(g.Clients, needs) {
@@ -131,7 +135,7 @@ func (g *generator) genOffsetRetention() {
 	}
 }
 
-// setAtLeast gives a setting at least that value.
+// setAtLeast raises a config to at least the given value.
 func (g *generator) setAtLeast(name string, lo int) {
 	if n, _ := strconv.Atoi(g.Value(name)); n < lo {
 		g.Set(name, strconv.Itoa(lo))

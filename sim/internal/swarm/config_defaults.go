@@ -8,10 +8,11 @@ import (
 	"barnabas/sim/plan"
 )
 
-// Settings of brokers that change what becomes of every topic's records, or of every client's requests, are drawn here: each in few worlds,
-// since they take something from those who judge there.
+// This file chooses broker configs that affect every topic or every client. Each is set in few
+// runs, because it weakens what the checkers can verify.
 
-// genBrokerDefaults draws them after everything else, as some fit only certain clients.
+// genBrokerDefaults runs after the workloads are chosen, because some configs suit only certain
+// clients.
 func (g *generator) genBrokerDefaults() {
 	if g.profile.fast {
 		return
@@ -44,12 +45,13 @@ func (g *generator) genBrokerDefaults() {
 	for i := range g.Clients {
 		alone, churned = alone || len(g.Clients[i].Solos) > 0, churned || len(g.Clients[i].Churns) > 0
 	}
-	set(3, alone, "auto.create.topics.enable", "false") // the client that has a topic of its own makes the others too
+	set(3, alone, "auto.create.topics.enable", "false") // the topic model client then creates the other topics too
 	set(2, alone && !churned, "delete.topic.enable", "false")
 }
 
-// genCodecs has some producers compress, seldom with the slow codecs. Not where consumers wait for long until there are many bytes: nobody
-// knows how many compressed records have; nor where a bound of what they hold is drawn, or brokers open them.
+// genCodecs makes some producers compress, rarely with the slow codecs. It skips runs in which
+// consumers wait long for fetch.min.bytes, because compressed sizes are unpredictable. It also
+// skips runs with large requests, and runs in which brokers recompress.
 func (g *generator) genCodecs() {
 	rnd := g.sequence(rng.StreamCodecs)
 	waits := func(c plan.Consumer) bool { return c.BytesMin > 1 && c.WaitMax > 10*time.Second }
@@ -59,7 +61,8 @@ func (g *generator) genCodecs() {
 			return
 		}
 	}
-	if !rnd.oneIn(4) || g.Value("compression.type") != "" || g.scale.largeBatches || g.focus != noFocus { // which take large requests
+	// the last two use large requests
+	if !rnd.oneIn(4) || g.Value("compression.type") != "" || g.scale.largeBatches || g.focus != noFocus {
 		return
 	}
 	codecs := plan.Codecs()
@@ -76,7 +79,8 @@ func (g *generator) genCodecs() {
 	}
 }
 
-// capFetchWaits has no consumer wait for long until there are many bytes: nobody knows how many compressed records have.
+// capFetchWaits limits how long consumers wait for fetch.min.bytes, because compressed sizes are
+// unpredictable.
 func (g *generator) capFetchWaits() {
 	hurry := func(c *plan.Consumer) { c.WaitMax = min(c.WaitMax, 5*time.Second) }
 	for i := range g.Clients {

@@ -23,7 +23,7 @@ func (g *generator) genWriteBack() {
 	}
 }
 
-// genBuggifyPoints turns half of the sites on.
+// genBuggifyPoints enables each buggify point with probability 1/2.
 func (g *generator) genBuggifyPoints() {
 	for site := range env.NumBuggifyPoints {
 		if g.random.OneIn(2, rng.StreamBuggifyPoints, uint64(site)) {
@@ -32,8 +32,8 @@ func (g *generator) genBuggifyPoints() {
 	}
 }
 
-// genLimits makes some constants of core, and the network's window, so small that a minute reaches them: in half of the worlds, and half of
-// them there.
+// genLimits shrinks randomized knobs of core, and the network window, so that a one-minute run
+// reaches them. It applies to half of the runs, and to half of the knobs in each.
 func (g *generator) genLimits() {
 	rnd := g.sequence(rng.StreamLimits)
 	if g.profile.fast || !rnd.oneIn(2) {

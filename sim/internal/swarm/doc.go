@@ -7,6 +7,6 @@
 // The plan is the only output of this package, which cannot import package sim. A run therefore
 // depends on its plan alone, and a plan that was saved or shrunk replays without its generator.
 //
-// Each concern takes its random values from its own stream (package rng). Changing the number or the
-// order of the choices within a stream changes the plans of existing seeds.
+// Each concern takes its random values from its own stream (package rng). Changing the number or
+// the order of the choices within a stream changes the plans of existing seeds.
 package swarm

@@ -10,18 +10,19 @@ import (
 	"barnabas/sim/plan"
 )
 
-// faultIntervals says which faults happen, and how often on average. Zero: never.
+// faultIntervals holds the mean interval of each process fault. Zero disables the fault.
 type faultIntervals struct {
-	crash        time.Duration // P1, of each broker
-	powerLoss    time.Duration // P2, of some brokers at once
-	pause        time.Duration // P3, of each broker
-	slowDisk     time.Duration // D1, of each disk
-	leaderChange time.Duration // the controller moves a leader without need
-	stop         time.Duration // P5, of each broker
-	clockJump    time.Duration // T1, of each broker
+	crash        time.Duration // P1, per broker
+	powerLoss    time.Duration // P2, for several brokers at once
+	pause        time.Duration // P3, per broker
+	slowDisk     time.Duration // D1, per disk
+	leaderChange time.Duration // a leader change without a failure
+	stop         time.Duration // P5, per broker
+	clockJump    time.Duration // T1, per broker
 }
 
-// genSingleBrokerFaults turns each kind of fault on or off for a single broker, draws how bad it is, and then the faults themselves.
+// genSingleBrokerFaults enables a random subset of the fault kinds, chooses their rates, and
+// generates the faults.
 func (g *generator) genSingleBrokerFaults() {
 	rnd := g.sequence(rng.StreamFaultRates)
 	pick := func(lo, hi time.Duration) time.Duration {
@@ -35,7 +36,7 @@ func (g *generator) genSingleBrokerFaults() {
 		pause: pick(4*time.Second, 40*time.Second), slowDisk: pick(5*time.Second, 40*time.Second),
 	}
 	if g.Value("durability") == "replicated" {
-		r.powerLoss = 0 // with no other replica, that setting promises nothing about power
+		r.powerLoss = 0 // without other replicas, that mode does not survive power loss
 	}
 	g.genStopAndClockIntervals(&r)
 	g.genNetworkFaults()
@@ -47,7 +48,7 @@ func (g *generator) genSingleBrokerFaults() {
 		g.genFlakyDiskIntervals(&r, &disk)
 	}
 	aimed := g.genTargetedFaultIntervals(&disk)
-	if g.focus != noFocus { // what is aimed at needs disks that keep what they say they have
+	if g.focus != noFocus { // a focus needs disks that retain synced data
 		disk.corruption, disk.falseSync, disk.rollback, aimed.corruptLastCommit = 0, 0, 0, 0
 	}
 	g.genProcessFaults(r)
@@ -58,7 +59,7 @@ func (g *generator) genSingleBrokerFaults() {
 	g.sortAndNumberFaults()
 }
 
-// sortAndNumberFaults puts the faults in the order of time, and numbers them.
+// sortAndNumberFaults sorts the faults by time and assigns their IDs.
 func (g *generator) sortAndNumberFaults() {
 	slices.SortStableFunc(g.Faults, func(a, b plan.Fault) int { return cmp.Compare(a.At, b.At) })
 	for i := range g.Faults {
@@ -66,7 +67,8 @@ func (g *generator) sortAndNumberFaults() {
 	}
 }
 
-// genStopAndClockIntervals draws the kinds that came later, in a stream of their own, so that they changed no other draw.
+// genStopAndClockIntervals chooses the rates of clean stops and clock jumps. They have their own
+// stream, so that they affect no other choice.
 func (g *generator) genStopAndClockIntervals(r *faultIntervals) {
 	rnd := g.sequence(rng.StreamStopAndClockFaults)
 	if rnd.oneIn(3) {
@@ -77,7 +79,8 @@ func (g *generator) genStopAndClockIntervals(r *faultIntervals) {
 	}
 }
 
-// repeatFault has a fault happen again and again, at drawn times, until the end. Each kind and broker has its own keys.
+// repeatFault calls draw for a fault of the kind at random times until the end of the run. Each
+// kind and broker has its own keys.
 func (g *generator) repeatFault(interval time.Duration, kind plan.Kind, broker int32, draw func(rnd *sequence, f plan.Fault)) {
 	if interval == 0 {
 		return
@@ -110,7 +113,7 @@ func (g *generator) genProcessFaults(r faultIntervals) {
 			g.addFault(f)
 		})
 		g.repeatFault(r.clockJump, plan.Clock, id, func(rnd *sequence, f plan.Fault) {
-			// Mostly by little, by an hour at most.
+			// Usually small, and at most an hour.
 			reach := time.Hour >> rnd.below(12)
 			f.For = (rnd.upTo(2*reach) - reach).Truncate(time.Millisecond)
 			if rnd.oneIn(3) {
@@ -125,7 +128,7 @@ func (g *generator) genProcessFaults(r faultIntervals) {
 	}
 }
 
-// genPowerLoss takes the power from some brokers at the same moment: mostly a minority, sometimes all of them.
+// genPowerLoss cuts the power of several brokers at once: usually a minority, sometimes all.
 func (g *generator) genPowerLoss(rnd *sequence, f plan.Fault) {
 	all := g.Brokers()
 	count := 1 + int(rnd.below(uint64(maxMinority(all))))
@@ -139,7 +142,7 @@ func (g *generator) genPowerLoss(rnd *sequence, f plan.Fault) {
 	}
 }
 
-// genReferenceFaults has one fault a second, of the kinds that every world has.
+// genReferenceFaults generates one fault per second, of the kinds that any topology supports.
 func (g *generator) genReferenceFaults() {
 	kinds := []plan.Kind{plan.Crash, plan.Pause, plan.Limp, plan.Stop, plan.Clock, plan.Power}
 	rnd := g.sequence(rng.StreamFaultRates)
@@ -160,5 +163,5 @@ func (g *generator) genReferenceFaults() {
 	g.sortAndNumberFaults()
 }
 
-// maxMinority is the largest number of so many brokers that the others can do without: of one, that one.
+// maxMinority returns the size of the largest minority of the brokers, but at least 1.
 func maxMinority(brokers int) int { return max(1, (brokers-1)/2) }

@@ -9,7 +9,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// genClusterFaults has processes end, stand still and lose sight of each other, and disks slow down.
+// genClusterFaults generates the faults of a multi-broker run: crashes, pauses, network partitions
+// and disk faults.
 func (g *generator) genClusterFaults() {
 	rnd := g.sequence(rng.StreamClusterFaults)
 	pick := func(lo, hi time.Duration) time.Duration {
@@ -61,15 +62,16 @@ func (g *generator) genClusterFaults() {
 	g.sortAndNumberFaults()
 }
 
-// genClusterDiskFaults has disks err, lie and go back in time, and processes end at operations that recovery has to get right. With several
-// brokers no damage is drawn that a single one would have to serve.
+// genClusterDiskFaults generates disk errors, false syncs, rollbacks and crashes at disk
+// operations. It omits the corruption that single-broker runs must detect.
 func (g *generator) genClusterDiskFaults(disk diskFaultIntervals) {
-	replicated := g.Value("durability") == "replicated" // so that no process may end while another broker has lost its power
+	replicated := g.Value("durability") == "replicated" // no process may crash while another broker has lost power
 	if g.profile.reliableDisks || replicated {
 		disk = diskFaultIntervals{}
 	}
 	aimed := g.genTargetedFaultIntervals(&disk)
-	aimed.deposeLeader, aimed.corruptLastCommit, aimed.crashAfterCreateTopic = 0, 0, 0 // which clusters have in their own way, or not at all
+	// clusters have their own variants of these, or none
+	aimed.deposeLeader, aimed.corruptLastCommit, aimed.crashAfterCreateTopic = 0, 0, 0
 	if replicated {
 		aimed.crashAtOperation = 0
 	}
@@ -78,7 +80,8 @@ func (g *generator) genClusterDiskFaults(disk diskFaultIntervals) {
 	g.genLoadFailures()
 }
 
-// genRestartsAndReplacements has operators start all brokers anew, disks be damaged, and machines be replaced.
+// genRestartsAndReplacements generates rolling restarts, corrupt commits, zombies and machine
+// replacements.
 func (g *generator) genRestartsAndReplacements() {
 	rnd := g.sequence(rng.StreamReplacements)
 	interval, replaces := rnd.between(10*time.Second, 40*time.Second), rnd.between(5*time.Second, 40*time.Second)
@@ -108,7 +111,8 @@ func (g *generator) genRestartsAndReplacements() {
 	}
 }
 
-// genGrowthAndVoterChanges has some clusters begin as a single broker, and in some worlds operators change who votes.
+// genGrowthAndVoterChanges makes some clusters begin as a single broker, and changes the voters in
+// some runs.
 func (g *generator) genGrowthAndVoterChanges() {
 	rnd := g.sequence(rng.StreamClusterGrowth)
 	if rnd.oneIn(6) && !g.Apart && !g.profile.strictMinISR {
@@ -131,7 +135,7 @@ func (g *generator) genGrowthAndVoterChanges() {
 	}
 }
 
-// genZombies has processes be given up that wake again.
+// genZombies generates processes that are paused, replaced and then resumed.
 func (g *generator) genZombies(interval time.Duration) {
 	rnd := g.sequence(rng.StreamZombies)
 	if !rnd.oneIn(4) {
@@ -145,7 +149,7 @@ func (g *generator) genZombies(interval time.Duration) {
 	}
 }
 
-// genRestoresAndClones draws the faults in which a directory is restored, remounted or cloned.
+// genRestoresAndClones generates the faults in which a directory is restored, remounted or cloned.
 func (g *generator) genRestoresAndClones() {
 	rnd := g.sequenceAt(rng.StreamReplacements, 1<<40)
 	kind, interval := plan.Restore, rnd.between(15*time.Second, 40*time.Second)*time.Duration(g.Brokers())
@@ -172,7 +176,7 @@ func (g *generator) genRestoresAndClones() {
 	}
 }
 
-// genLongOutage has one replica stay away for long, in some of the worlds where the others go on without it.
+// genLongOutage keeps one broker down for a long time, in some multi-broker runs.
 func (g *generator) genLongOutage(noFaults bool) {
 	rnd := g.sequence(rng.StreamLongOutage)
 	if noFaults || g.Brokers() == 1 || g.profile.fast || !rnd.oneIn(3) || g.Virtual < 30*time.Second {

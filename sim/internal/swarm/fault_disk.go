@@ -8,17 +8,17 @@ import (
 	"barnabas/sim/plan"
 )
 
-// diskFaultIntervals is rates for the faults of disks.
+// diskFaultIntervals holds the mean interval of each disk fault. Zero disables the fault.
 type diskFaultIntervals struct {
 	errors     time.Duration // D5, D6
-	full       time.Duration // D7, no room
-	rejects    time.Duration // D7, read-only or without descriptors
-	corruption time.Duration // D8, D9, D10, with one broker: damage must be detected
-	falseSync  time.Duration // D4, with several
-	rollback   time.Duration // D13, with several
+	full       time.Duration // D7, out of space
+	rejects    time.Duration // D7, read-only or out of file descriptors
+	corruption time.Duration // D8, D9, D10, single broker only; must be detected
+	falseSync  time.Duration // D4, multi-broker only
+	rollback   time.Duration // D13, multi-broker only
 }
 
-// genDiskFaultIntervals gives disks errors in some worlds, and in a few makes them lose or spoil what they held.
+// genDiskFaultIntervals enables disk errors in some runs, and data loss or corruption in a few.
 func (g *generator) genDiskFaultIntervals() diskFaultIntervals {
 	rnd := g.sequence(rng.StreamDiskFaults)
 	pick := func(oneIn uint64, lo, hi time.Duration) time.Duration {
@@ -37,17 +37,18 @@ func (g *generator) genDiskFaultIntervals() diskFaultIntervals {
 		corruption: pick(6, time.Second, 16*time.Second),
 	}
 	if g.Value("durability") == "replicated" {
-		r.errors = 0 // a sync that fails may take what that setting had acknowledged
+		r.errors = 0 // in that mode a failed sync may lose acknowledged records
 	}
 	return r
 }
 
-// genFlakyDiskIntervals has all that may go wrong with a disk which keeps its word go wrong often, and the power and the process with it: what is
-// done about one error is seldom met by the next one elsewhere.
+// genFlakyDiskIntervals makes every disk fault that preserves synced data frequent, along with
+// crashes and power loss. At ordinary rates, a second error rarely interrupts the handling of the
+// first.
 func (g *generator) genFlakyDiskIntervals(r *faultIntervals, disk *diskFaultIntervals) {
 	rnd := g.sequence(rng.StreamFlakyDisk)
 	*disk = diskFaultIntervals{}
-	if g.Value("durability") != "replicated" { // a sync that fails may take what that setting had acknowledged
+	if g.Value("durability") != "replicated" { // in that mode a failed sync may lose acknowledged records
 		disk.errors = rnd.between(300*time.Millisecond, 4*time.Second)
 	}
 	if rnd.oneIn(2) {
@@ -62,12 +63,13 @@ func (g *generator) genFlakyDiskIntervals(r *faultIntervals, disk *diskFaultInte
 	}
 }
 
-// randomFaultDuration draws how long a condition lasts.
+// randomFaultDuration chooses how long a disk fault lasts.
 func randomFaultDuration(rnd *sequence) time.Duration {
 	return 20*time.Millisecond<<rnd.below(8) + rnd.upTo(20*time.Millisecond)
 }
 
-// corruptionTargets are the files that damage is aimed at, by kind, so that rare kinds get their share.
+// corruptionTargets are the file patterns to corrupt. Choosing by pattern gives rare file types a
+// fair share.
 var corruptionTargets = [...]string{"journal-*.segment", "journal-*.checkpoint", "*.log", "*.index", "*.timeindex", ""}
 
 func (g *generator) genDiskFaults(r diskFaultIntervals) {
@@ -103,7 +105,7 @@ func (g *generator) genDiskFaults(r diskFaultIntervals) {
 	}
 }
 
-// genDiskError lets one sync, or for a moment some operations, fail.
+// genDiskError fails either one sync, or a fraction of all operations for a short time.
 func (g *generator) genDiskError(rnd *sequence, f plan.Fault) {
 	switch rnd.below(3) {
 	case 0:
@@ -130,10 +132,11 @@ func (g *generator) genCorruption(rnd *sequence, f plan.Fault) {
 	g.addFault(f)
 }
 
-// recoverableTargets are the files whose damage takes nothing.
+// recoverableTargets are the file patterns whose corruption is fully recoverable.
 var recoverableTargets = [...]string{"journal-*.checkpoint", "journal-*.checkpoint", "*.index", "*.timeindex"}
 
-// genFrequentRecoverableCorruption has such damage happen often, in worlds that are for that.
+// genFrequentRecoverableCorruption generates frequent recoverable corruption, if the profile asks
+// for it.
 func (g *generator) genFrequentRecoverableCorruption() {
 	if !g.profile.recoverableCorruption {
 		return
@@ -146,8 +149,9 @@ func (g *generator) genFrequentRecoverableCorruption() {
 	g.sortAndNumberFaults()
 }
 
-// genRecoverableCorruption has half of the worlds with damage harm only what is there twice, or can be made anew: with other damage in the same
-// world more would be excused.
+// genRecoverableCorruption corrupts only redundant or rebuildable data. Half of the runs with
+// corruption use it exclusively, because any other corruption in the same run would excuse more
+// failures.
 func (g *generator) genRecoverableCorruption(rnd *sequence, f plan.Fault) {
 	rots := plan.Rots()
 	f.Files, f.How = recoverableTargets[rnd.below(uint64(len(recoverableTargets)))], plan.Unreadable
@@ -161,7 +165,8 @@ func (g *generator) genRecoverableCorruption(rnd *sequence, f plan.Fault) {
 	g.addFault(f)
 }
 
-// genLoadFailures has that happen in some worlds, mostly where there are groups.
+// genLoadFailures makes loading state from disk fail in some runs, mostly those with consumer
+// groups.
 func (g *generator) genLoadFailures() {
 	rnd := g.sequence(rng.StreamLoadFailures)
 	grouped := g.hasConsumerGroup()

@@ -22,7 +22,8 @@ func (g *generator) genNetworkFaults() {
 	}
 }
 
-// genClientPartitions has some worlds with one broker split: it and clients do not reach each other, or one way only.
+// genClientPartitions partitions the broker from its clients, in one or both directions, in some
+// single-broker runs.
 func (g *generator) genClientPartitions() {
 	rnd := g.sequence(rng.StreamNetworkPartitions)
 	if !rnd.oneIn(3) {

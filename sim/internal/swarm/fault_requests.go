@@ -9,7 +9,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// requestFaultRules returns what may be commanded. Each is something that Kafka's own clients meet, and try again after.
+// requestFaultRules returns the request faults to choose from. Kafka clients encounter each of them
+// in practice, and retry.
 func requestFaultRules() []string {
 	return []string{
 		"Produce lose=answer", "Produce lose=request", "Produce delay=300ms", "Produce throttle=500ms", "Produce error=NOT_LEADER_OR_FOLLOWER",
@@ -23,14 +24,16 @@ func requestFaultRules() []string {
 	}
 }
 
-// genRequestFaults has each broker be commanded now and then. The faults that were drawn before keep their numbers, and so their draws.
+// genRequestFaults injects request faults on each broker at random times. Existing faults keep
+// their IDs, and therefore their random choices.
 func (g *generator) genRequestFaults(noFaults bool) {
 	rnd := g.sequence(rng.StreamRequestFaults)
 	if chosen := rnd.oneIn(8) && !noFaults && !g.profile.fast; !chosen && !g.profile.requestFaults {
 		return
 	}
 	all := requestFaultRules()
-	if slices.ContainsFunc(g.Clients, func(c plan.Client) bool { return len(c.Solos) > 0 }) { // a client that knows each right answer takes no other
+	// the topic model does not tolerate injected errors
+	if slices.ContainsFunc(g.Clients, func(c plan.Client) bool { return len(c.Solos) > 0 }) {
 		all = slices.DeleteFunc(all, func(rule string) bool { return strings.Contains(rule, " error=") })
 	}
 	for i := range g.Brokers() {

@@ -8,15 +8,16 @@ import (
 	"barnabas/sim/plan"
 )
 
-// targetedFaultIntervals is rates for the faults that wait for their moment.
+// targetedFaultIntervals holds the mean interval of each fault that waits for a trigger.
 type targetedFaultIntervals struct {
-	crashAtOperation      time.Duration // a crash at an operation, of each broker
-	deposeLeader          time.Duration // with several
-	corruptLastCommit     time.Duration // D9 of the last commits, with one broker and no other damage
-	crashAfterCreateTopic time.Duration // crashes after topics are made
+	crashAtOperation      time.Duration // per broker
+	deposeLeader          time.Duration // multi-broker only
+	corruptLastCommit     time.Duration // D9, single broker only, and without other corruption
+	crashAfterCreateTopic time.Duration
 }
 
-// genTargetedFaultIntervals draws them in a stream of their own, so that they change no other draw.
+// genTargetedFaultIntervals chooses the intervals from a separate stream, so that they affect no
+// other choice.
 func (g *generator) genTargetedFaultIntervals(disk *diskFaultIntervals) (r targetedFaultIntervals) {
 	rnd := g.sequence(rng.StreamTargetedFaults)
 	pick := func(oneIn uint64, lo, hi time.Duration, possible bool) time.Duration {
@@ -63,10 +64,11 @@ func (g *generator) genTargetedFaults(r targetedFaultIntervals) {
 	})
 }
 
-// targetedCrashTimeout is how long an aimed crash waits for its operation.
+// targetedCrashTimeout is how long a targeted crash waits for its disk operation.
 const targetedCrashTimeout = 5 * time.Second
 
-// genCrashesAtProbes has brokers crash at these moments: before others know what one has decided, or written.
+// genCrashesAtProbes crashes brokers at the given coverage probes, which mark points where a broker
+// has decided or written something that others do not know yet.
 func (g *generator) genCrashesAtProbes(rnd *sequence, moments []string) {
 	interval := rnd.between(500*time.Millisecond, 8*time.Second)
 	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {

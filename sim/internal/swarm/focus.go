@@ -11,29 +11,33 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Some bugs need several things at once: commits of many blocks and a power loss within one; a journal that goes round while a
-// checkpoint is on its way, and a crash there; a sync of a partition's file that fails, and then the power. A seed that draws
-// each by itself seldom has them together, so one seed in four is aimed at one such situation, besides everything else it is.
+// focus is a situation that a seed is steered toward. Some bugs need several conditions at once: a
+// power loss during a multi-block commit, a crash while the journal wraps around during a
+// checkpoint, or a power loss after a failed segment sync. Independent choices rarely combine them,
+// so one seed in four gets a focus in addition to everything else.
 type focus uint8
 
 const (
 	noFocus focus = iota
-	// focusTornCommits: batches of several blocks, a device that takes its time, and power that goes within commits.
+	// focusTornCommits has multi-block batches, a slow device, and power loss during commits.
 	focusTornCommits
-	// focusJournalWraparound: a small journal that goes round fast, and crashes where checkpoints are written, one after another.
+	// focusJournalWraparound has a small journal that wraps quickly, and repeated crashes during
+	// checkpoints.
 	focusJournalWraparound
-	// focusFailedSyncs: partition files whose syncs fail, and power that goes after that.
+	// focusFailedSyncs has failing syncs of segment files, followed by power loss.
 	focusFailedSyncs
-	// focusSlowCheckpoints: a journal that goes on while a checkpoint is being written, and a crash before it is.
+	// focusSlowCheckpoints has the journal advance during a slow checkpoint, and a crash before it
+	// completes.
 	focusSlowCheckpoints
-	// focusColdReads: readers that begin anywhere, of records that are no longer in memory.
+	// focusColdReads has consumers seek to records that are no longer in memory.
 	focusColdReads
-	// focusFullJournal: a journal that is full at times, and requests for several partitions that wait for it between two of them.
+	// focusFullJournal has multi-partition produce requests that block on a full journal between
+	// two partitions.
 	focusFullJournal
 	numFocuses
 )
 
-// chooseFocus draws what the seed is aimed at. It changes no other draw: what it adds has streams of its own.
+// chooseFocus chooses the seed's focus. A focus has its own streams, so it affects no other choice.
 func (g *generator) chooseFocus(noFaults bool, brokers int) focus {
 	rnd := g.sequence(rng.StreamFocus)
 	f := focus(1 + rnd.below(uint64(numFocuses)-1))
@@ -44,7 +48,7 @@ func (g *generator) chooseFocus(noFaults bool, brokers int) focus {
 	return f
 }
 
-// focusConfigs sets what the situation needs.
+// focusConfigs sets the configs that the focus needs.
 func (g *generator) focusConfigs() {
 	switch g.focus {
 	case noFocus:
@@ -59,7 +63,7 @@ func (g *generator) focusConfigs() {
 		g.Set("journal.max.bytes", "1048576")
 		g.Set("journal.segment.bytes", "65536")
 		g.Set("journal.checkpoint.bytes", "65536")
-	case focusSlowCheckpoints: // which free several segments each
+	case focusSlowCheckpoints: // each checkpoint frees several segments
 		g.Set("durability", "fsync")
 		g.Set("journal.max.bytes", "4194304")
 		g.Set("journal.segment.bytes", "65536")
@@ -74,7 +78,7 @@ func (g *generator) focusConfigs() {
 	}
 }
 
-// focusDisks has devices take long enough to be met at work.
+// focusDisks slows down syncs, so that faults can hit them.
 func (g *generator) focusDisks() {
 	if g.focus != focusTornCommits && g.focus != focusJournalWraparound && g.focus != focusFullJournal {
 		return
@@ -87,7 +91,7 @@ func (g *generator) focusDisks() {
 	}
 }
 
-// focusBuggifyPoints turns the rare paths on that belong to the situation.
+// focusBuggifyPoints enables the buggify points that the focus needs.
 func (g *generator) focusBuggifyPoints() {
 	var sites []env.BuggifyPoint
 	switch g.focus {
@@ -106,11 +110,11 @@ func (g *generator) focusBuggifyPoints() {
 	}
 }
 
-// focusFaults adds the faults of the situation.
+// focusFaults adds the faults of the focus.
 func (g *generator) focusFaults() {
 	rnd := g.sequence(rng.StreamFocusFaults)
 	often := rnd.between(700*time.Millisecond, 3*time.Second)
-	if g.focus == focusTornCommits { // few cuts leave both ends of a commit and not its middle
+	if g.focus == focusTornCommits { // few power losses keep both ends of a commit and drop its middle
 		often /= 2
 	}
 	for i := range g.Brokers() {
@@ -119,7 +123,7 @@ func (g *generator) focusFaults() {
 		case noFocus, focusColdReads, focusFullJournal:
 		case focusTornCommits:
 			g.repeatFocusFault(often, plan.Aim, id, func(rnd *sequence, f plan.Fault) {
-				f.How, f.Number = "large-commit", 2+3*rnd.below(3) // while the first, second or third of them is written
+				f.How, f.Number = "large-commit", 2+3*rnd.below(3) // during the first, second or third such write
 				f.For, f.Down, f.Flag = targetedCrashTimeout, rnd.upTo(planinfo.MaxDowntime/4), !rnd.oneIn(5)
 				g.addFault(f)
 			})
@@ -127,7 +131,8 @@ func (g *generator) focusFaults() {
 			g.repeatFocusFault(often, plan.Aim, id, func(rnd *sequence, f plan.Fault) {
 				f.How = []string{"checkpoint-sync", "checkpoint-sync", "checkpoint-write", "segment-name"}[rnd.below(4)]
 				f.Number, f.Flag = 1+rnd.below(3), !rnd.oneIn(3)
-				if !f.Flag || f.How == "checkpoint-sync" { // what the process leaves in memory, and then the power at the next start
+				// kill, leaving data in the page cache, then cut power during recovery
+				if !f.Flag || f.How == "checkpoint-sync" {
 					f.Number, f.Flag = f.Number+9, false
 				}
 				f.For, f.Down = targetedCrashTimeout, rnd.upTo(planinfo.MaxDowntime/4)
@@ -152,7 +157,7 @@ func (g *generator) focusFaults() {
 	g.sortAndNumberFaults()
 }
 
-// repeatFocusFault is happen with keys of the focus's own.
+// repeatFocusFault is repeatFault on the stream of the focus.
 func (g *generator) repeatFocusFault(interval time.Duration, kind plan.Kind, broker int32, draw func(rnd *sequence, f plan.Fault)) {
 	rnd := g.sequenceAt(rng.StreamFocusFaults, uint64(kind+1)<<48|uint64(broker)<<32)
 	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
@@ -160,7 +165,7 @@ func (g *generator) repeatFocusFault(interval time.Duration, kind plan.Kind, bro
 	}
 }
 
-// focusClients adds the work of the situation.
+// focusClients adds the workload of the focus.
 func (g *generator) focusClients() {
 	rnd := g.sequence(rng.StreamFocusClients)
 	c := plan.Client{ID: uint64(len(g.Clients)), FetchVersion: 13}
@@ -196,7 +201,7 @@ func (g *generator) focusClients() {
 	g.Clients = append(g.Clients, c)
 }
 
-// genJournalFillingClients adds clients whose requests are for several partitions, and large enough to fill the journal together.
+// genJournalFillingClients adds clients whose multi-partition requests together fill the journal.
 func (g *generator) genJournalFillingClients(rnd *sequence) {
 	if !g.isMultiPartition() {
 		return

@@ -10,7 +10,7 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// generator draws one plan.
+// generator builds one plan.
 type generator struct {
 	*plan.Plan
 	profile Profile
@@ -109,7 +109,8 @@ func Generate(o Options) *plan.Plan {
 	g.genSASLUsers()
 	g.genOffsetRetention()
 	g.genAdmins()
-	if isSwarm := o.Profile == "" || o.Profile == "swarm"; isSwarm && o.Brokers == 0 && o.Clients == 0 { // scenarios have brokers and clients of their own
+	// scenarios choose their own brokers and clients
+	if isSwarm := o.Profile == "" || o.Profile == "swarm"; isSwarm && o.Brokers == 0 && o.Clients == 0 {
 		g.Scenarios = genScenarios(o, g.random)
 	}
 	return g.Plan

@@ -1,34 +1,34 @@
 package swarm
 
-// Profile is a named way to draw worlds.
+// Profile is a named bias for generating plans.
 type Profile struct {
 	Name string
 	Doc  string
 
-	brokers               int  // 0: the seed decides
-	noFaults              bool // no fault
-	reliableDisks         bool // disks neither fail nor lose anything, but for what a power loss takes
-	flakyDisks            bool // disks err in every way, often, and keep what they say they have; processes and power go
-	smallJournal          bool // a journal so small that it is full at times
-	fast                  bool // a fixed small workload and the fastest world
+	brokers               int // 0 lets the seed choose
+	noFaults              bool
+	reliableDisks         bool // disks never fail, and lose only unsynced data in a power loss
+	flakyDisks            bool // frequent disk errors that preserve synced data, crashes and power loss
+	smallJournal          bool // the journal is sometimes full
+	fast                  bool // a small fixed workload, configured for simulation speed
 	reference             bool // the load of rule O6
-	frequentPartitions    bool // networks split often
+	frequentPartitions    bool // network partitions are frequent
 	groups                bool // every seed has a consumer group
-	recoverableCorruption bool // the disk is damaged often, where that takes nothing
-	topicModel            bool // every seed has a topic with one client, which alters its settings
-	multiBroker           bool // there are several brokers, as many as the seed says
-	strictMinISR          bool // every replica has to be in sync for a write
-	coordinatorFailovers  bool // another broker coordinates the groups every other second
-	compaction            bool // compaction is nearly always at work, and crashes interrupt it
-	transactions          bool // every seed has clients that write in transactions
-	acls                  bool // every seed has ACLs, and users that they are about
-	requestFaults         bool // requests of clients fail on command
+	recoverableCorruption bool // frequent corruption, only of recoverable data
+	topicModel            bool // every seed has a topic model client, which alters topic configs
+	multiBroker           bool // several brokers; the seed chooses how many
+	strictMinISR          bool // writes require all replicas to be in sync
+	coordinatorFailovers  bool // the group coordinator changes about every other second
+	compaction            bool // compaction runs almost constantly, and crashes interrupt it
+	transactions          bool // every seed has transactional producers
+	acls                  bool // every seed has ACLs and users that they apply to
+	requestFaults         bool // every seed injects request faults
 	shareGroups           bool // every seed has a share group
-	saslUsers             bool // every seed has users who come and go
-	scenariosOnly         bool // a seed has scenarios, and nothing else
+	saslUsers             bool // every seed creates and deletes SASL users
+	scenariosOnly         bool // a seed runs only scenarios
 }
 
-// Profiles returns the ways to draw worlds.
+// Profiles returns all profiles.
 func Profiles() []Profile {
 	return []Profile{
 		{Name: "swarm", Doc: "everything drawn by the seed; one seed in ten has no fault"},

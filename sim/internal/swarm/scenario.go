@@ -13,10 +13,10 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// virtualTimePerScenario is how much of a run's virtual time brings one scenario.
+// virtualTimePerScenario is the virtual run time for which a plan gets one scenario.
 const virtualTimePerScenario = 10 * time.Second
 
-// genScenarios has seeds take turns with the scenarios, so that a campaign plays each equally often.
+// genScenarios assigns scenarios to seeds round-robin, so that a campaign runs each equally often.
 func genScenarios(o Options, random env.Random) (chosen []plan.Scenario) {
 	count := uint64(o.Virtual / virtualTimePerScenario)
 	if o.SingleScenario {
@@ -29,13 +29,13 @@ func genScenarios(o Options, random env.Random) (chosen []plan.Scenario) {
 	return chosen
 }
 
-// transparentConfigs are those that the swarm draws, and that change no answer.
+// transparentConfigs are the randomized configs that do not affect any response.
 const transparentConfigs = `journal.segment.bytes journal.max.bytes journal.checkpoint.bytes journal.commit.max.bytes arena.max.bytes arena.chunk.bytes
 	large.append.bytes log.index.interval.bytes scrub.bytes.per.second open.files.max metadata.log.max.record.bytes.between.snapshots
 	share.coordinator.snapshot.update.records.per.snapshot share.coordinator.cold.partition.snapshot.interval.ms
 	share.coordinator.state.topic.prune.interval.ms`
 
-// transparentLimits are the limits that change no answer.
+// transparentLimits returns the randomized knobs that do not affect any response.
 func transparentLimits() []env.Limit {
 	return []env.Limit{
 		env.LimitPartitionsPerStep, env.LimitBackgroundPartitions, env.LimitGroupLoad, env.LimitCommitted, env.LimitSnapshotPart, env.LimitSnapshotBatch,
@@ -44,8 +44,8 @@ func transparentLimits() []env.Limit {
 	}
 }
 
-// GenerateScenario returns the plan for the cluster of a scenario that may run for the given virtual
-// time. See scenario.Setup.
+// GenerateScenario returns the plan for the cluster of a scenario that may run for the given
+// virtual time. See scenario.Setup.
 func GenerateScenario(seed uint64, setup scenario.Setup, timeout time.Duration) *plan.Plan {
 	g := &generator{Plan: &plan.Plan{Seed: seed, Virtual: timeout, Voters: setup.Voters, Apart: setup.Apart, Topics: []string{"unused"}}, random: rng.ForSeed(seed)}
 	rnd := g.sequence(rng.StreamScenarioCluster)

@@ -6,7 +6,7 @@ import (
 	"barnabas/core/env"
 )
 
-// sequence draws by name-less keys in one stream after another; each call has its own key.
+// sequence yields successive random values from one stream. Each value uses the next key.
 type sequence struct {
 	random env.Random
 	stream env.Stream
@@ -29,7 +29,7 @@ func (s *sequence) below(n uint64) uint64 {
 
 func (s *sequence) oneIn(n uint64) bool { return s.below(n) == 0 }
 
-// between draws a duration, evenly on a logarithmic scale of factors of two.
+// between returns a random duration from lo to hi, roughly uniform on a logarithmic scale.
 func (s *sequence) between(lo, hi time.Duration) time.Duration {
 	steps := uint64(0)
 	for x := lo; x < hi; x *= 2 {
@@ -39,7 +39,7 @@ func (s *sequence) between(lo, hi time.Duration) time.Duration {
 	return min(hi, base+time.Duration(s.below(uint64(base)))).Truncate(time.Microsecond)
 }
 
-// upTo draws a duration below the bound.
+// upTo returns a uniformly random duration below the bound.
 func (s *sequence) upTo(bound time.Duration) time.Duration {
 	return time.Duration(s.below(uint64(bound))).Truncate(time.Microsecond)
 }

@@ -5,8 +5,9 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// genTopology draws how many brokers there are. With five of them two candidates may each find some who vote for them. In one world of three
-// only some of them vote: one or three, which may keep no records.
+// genTopology chooses the number of nodes. Five nodes allow split votes in which two candidates
+// each have supporters. In one run of three, only one or three nodes are voters, and these may be
+// controller-only.
 func (g *generator) genTopology() int {
 	if rnd := g.sequence(rng.StreamNodeRoles); rnd.oneIn(3) {
 		dataBrokers := 1 + int(rnd.below(5))

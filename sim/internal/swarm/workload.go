@@ -32,22 +32,22 @@ func (g *generator) genClients(o Options, topology *sequence) {
 	}
 }
 
-// producerLoad is how a producer behaves, from which its batches are drawn.
+// producerLoad holds the parameters from which a producer's batches are generated.
 type producerLoad struct {
-	interval        time.Duration // between batches, on average
-	maxRecords      uint64        // in a batch, at most
-	maxValueBytes   uint64        // of a value, at most
-	earlyRetryOneIn uint64        // in how many batches one is sent again before its answer; 0: never
+	interval        time.Duration // mean time between batches
+	maxRecords      uint64        // per batch
+	maxValueBytes   uint64
+	earlyRetryOneIn uint64 // one in this many batches is resent before its response; 0 means never
 }
 
-// genProducer draws a producer, one of so many, and its batches until the end.
+// genProducer generates a producer and its batches up to end. of is the total number of producers.
 func (g *generator) genProducer(rnd *sequence, of int, end time.Duration) plan.Producer {
 	versions := []int16{3, 5, 8, 9, 10, 12, 13}
 	p := plan.Producer{Topic: g.Topics[rnd.below(uint64(len(g.Topics)))], Idempotent: !rnd.oneIn(3), Acks: -1}
 	w := producerLoad{interval: rnd.between(20*time.Millisecond, 500*time.Millisecond), maxRecords: 1 + rnd.below(8), maxValueBytes: 1 + rnd.below(1000)}
 	p.Version = versions[rnd.below(uint64(len(versions)))]
 	if rnd.oneIn(3) {
-		w.maxValueBytes = 12_000 / w.maxRecords // commits of several blocks, which tear
+		w.maxValueBytes = 12_000 / w.maxRecords // multi-block commits, which can tear
 	}
 	if rnd.oneIn(2) {
 		w.earlyRetryOneIn = 1 + rnd.below(10)
@@ -66,7 +66,7 @@ func (g *generator) genProducer(rnd *sequence, of int, end time.Duration) plan.P
 	return p
 }
 
-// genSends draws the batches themselves.
+// genSends generates the producer's batches.
 func (g *generator) genSends(rnd *sequence, p *plan.Producer, w producerLoad, end time.Duration) {
 	p.Sends = nil
 	for at := rnd.upTo(2 * w.interval); at < end; at += time.Microsecond + rnd.upTo(2*w.interval) {
@@ -84,7 +84,7 @@ func (g *generator) genConsumer(rnd *sequence) plan.Consumer {
 		WaitMax: rnd.between(100*time.Millisecond, 2*time.Second), BytesMin: 1, BytesMax: 1 << 20,
 	}
 	if rnd.oneIn(3) {
-		c.WaitMax = 10 * time.Minute // so long that only a wake-up ends it
+		c.WaitMax = 10 * time.Minute // so long that only a wakeup completes the fetch
 	}
 	if rnd.oneIn(3) {
 		c.BytesMin = 1 + int32(rnd.below(200))
@@ -98,8 +98,8 @@ func (g *generator) genConsumer(rnd *sequence) plan.Consumer {
 	return c
 }
 
-// genTopicChurn has an administrator, in some worlds, make and delete a topic of one name again and again. Only a broker with
-// a controller of its own can.
+// genTopicChurn, in some single-broker runs, adds a client that repeatedly creates and deletes a
+// topic with the same name.
 func (g *generator) genTopicChurn() {
 	rnd := g.sequence(rng.StreamTopicChurn)
 	if g.Brokers() > 1 || g.profile.fast || !rnd.oneIn(2) {
@@ -125,7 +125,8 @@ func (g *generator) genTopicChurn() {
 	g.Clients = append(g.Clients, plan.Client{ID: uint64(len(g.Clients)), FetchVersion: 13, Churns: []plan.Churn{churn}})
 }
 
-// genRereadsAndDeleteRecords has some consumers read old records again, and in some worlds an administrator delete them.
+// genRereadsAndDeleteRecords makes some consumers reread old records, and in some runs adds a
+// client that sends DeleteRecords.
 func (g *generator) genRereadsAndDeleteRecords() {
 	rnd := g.sequence(rng.StreamOldRecords)
 	if g.profile.fast {
@@ -149,13 +150,14 @@ func (g *generator) genRereadsAndDeleteRecords() {
 	g.Clients = append(g.Clients, plan.Client{ID: uint64(len(g.Clients)), FetchVersion: 13, Deletions: []plan.Deletion{deletion}})
 }
 
-// addClient adds a client behind all others.
+// addClient appends a client with the next ID.
 func (g *generator) addClient(c plan.Client) {
 	c.ID, c.FetchVersion = uint64(len(g.Clients)), 13
 	g.Clients = append(g.Clients, c)
 }
 
-// genRandomSeeks has some consumers fetch from anywhere now and then, and topics that are made again stay empty for a while.
+// genRandomSeeks makes some consumers seek to random offsets, and leaves some recreated topics
+// empty for a while.
 func (g *generator) genRandomSeeks() {
 	if g.profile.fast {
 		return
@@ -175,7 +177,7 @@ func (g *generator) genRandomSeeks() {
 	}
 }
 
-// genFetchSessions has half of the consumers fetch in sessions, as real ones do.
+// genFetchSessions makes half of the consumers use fetch sessions, as real ones do.
 func (g *generator) genFetchSessions() {
 	for i := range g.Clients {
 		rnd := g.sequenceAt(rng.StreamFetchSessions, uint64(i)<<32)
@@ -185,7 +187,8 @@ func (g *generator) genFetchSessions() {
 	}
 }
 
-// genTopicIncarnations has half of the topics that are made again come back with other partitions and settings.
+// genTopicIncarnations makes half of the recreated topics return with a different partition count
+// and configs.
 func (g *generator) genTopicIncarnations() {
 	for i := range g.Clients {
 		for k := range g.Clients[i].Churns {
@@ -207,7 +210,8 @@ func (g *generator) genTopicIncarnations() {
 	}
 }
 
-// preferAcksAll has all producers but a few wait for all in-sync replicas: others are promised little where leaders change.
+// preferAcksAll sets acks=all on most producers of a multi-broker run. Other acks levels guarantee
+// little when leaders change.
 func (g *generator) preferAcksAll() {
 	if g.Brokers() == 1 {
 		return

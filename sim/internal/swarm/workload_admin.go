@@ -8,14 +8,14 @@ import (
 	"barnabas/sim/plan"
 )
 
-// genAdmins has most worlds have one. Nothing that was acknowledged may be lost there.
+// genAdmins adds an admin workload to every run in which no acknowledged record can be lost.
 func (g *generator) genAdmins() {
 	rnd := g.sequence(rng.StreamAdmins)
 	mayLose := g.Brokers() == 1 && (g.MayEndDirectory() || g.Has(plan.Damage, 0) || g.Has(plan.RotLast, 0)) || g.Value("durability") == "replicated"
 	if g.profile.fast || mayLose || planinfo.ProducerIDExpiration(g.Plan) < planinfo.Week {
 		return
 	}
-	if g.Brokers() > 1 { // of the topics that say so
+	if g.Brokers() > 1 { // applies only to topics with throttled replicas
 		g.Set("leader.replication.throttled.rate", "4000")
 	}
 	jobs, interval := plan.Jobs(), rnd.between(2*time.Second, 8*time.Second)
@@ -26,7 +26,7 @@ func (g *generator) genAdmins() {
 	g.addClient(plan.Client{Administrators: []plan.Administrator{a}})
 }
 
-// genInquiries has administrators and tools ask, in some worlds, all that may be asked.
+// genInquiries, in some runs, adds a client that sends every kind of admin request.
 func (g *generator) genInquiries() {
 	rnd := g.sequence(rng.StreamInquiries)
 	if g.profile.fast || !rnd.oneIn(2) {
@@ -37,14 +37,15 @@ func (g *generator) genInquiries() {
 	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
 		kind := all[rnd.below(uint64(len(all)))]
 		if rnd.oneIn(3) {
-			kind = "offsets" // which has the most to get wrong
+			kind = "offsets" // ListOffsets has the most cases to get wrong
 		}
 		q.Asks = append(q.Asks, plan.Ask{ID: uint64(len(q.Asks)), At: at, What: kind})
 	}
 	g.addClient(plan.Client{Inquiries: []plan.Inquiry{q}})
 }
 
-// genReassignments has somebody move partitions to other brokers, again and again, in half of the worlds.
+// genReassignments, in half of the multi-broker runs, adds a client that repeatedly reassigns
+// partitions.
 func (g *generator) genReassignments() {
 	rnd := g.sequence(rng.StreamReassignments)
 	if g.Brokers() == 1 || g.profile.fast || !rnd.oneIn(2) {
@@ -62,7 +63,8 @@ func (g *generator) genReassignments() {
 	}
 }
 
-// genRacingAdmins has some worlds have them. They act at the same moments, or almost.
+// genRacingAdmins, in some runs, adds two admin clients that change the same topic at nearly the
+// same times.
 func (g *generator) genRacingAdmins() {
 	rnd := g.sequence(rng.StreamRacingAdmins)
 	if g.profile.fast || !rnd.oneIn(2) {
@@ -85,8 +87,8 @@ func (g *generator) genRacingAdmins() {
 	}
 }
 
-// genTopicModel has, in some worlds, a topic with one client that alters it, writes and asks, and knows each right answer. That takes one broker,
-// which keeps what it has acknowledged and remembers it.
+// genTopicModel, in some runs, adds a client that alters, writes and queries a topic of its own and
+// predicts every response. It requires a single broker that never loses acknowledged records.
 func (g *generator) genTopicModel() {
 	rnd := g.sequence(rng.StreamTopicModel)
 	if g.profile.fast || g.Brokers() > 1 || g.Value("durability") == "replicated" || g.Has(plan.Damage, 0) || g.Has(plan.RotLast, 0) ||

@@ -10,8 +10,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// genCompaction has the one broker compact so slowly that it is nearly always at it, and crash again and again. Records that delete a key go
-// soon.
+// genCompaction throttles compaction so that it is almost always running, and crashes the only
+// broker repeatedly. Tombstones expire quickly.
 func (g *generator) genCompaction() {
 	if !g.profile.compaction {
 		return
@@ -35,7 +35,8 @@ func (g *generator) genCompaction() {
 	g.sortAndNumberFaults()
 }
 
-// unthrottleCleanerIfMapIsSmall has compaction not wait where its table of keys is small: it needs many passes there.
+// unthrottleCleanerIfMapIsSmall lifts the compaction throttle if the offset map is small, because
+// compaction then needs many passes.
 func (g *generator) unthrottleCleanerIfMapIsSmall() {
 	if slices.ContainsFunc(g.Limits, func(l plan.Limit) bool { return l.Name == env.LimitKeyTable.String() }) {
 		g.Set("log.cleaner.io.max.bytes.per.second", "20000000")

@@ -10,12 +10,12 @@ import (
 	"barnabas/sim/plan"
 )
 
-// hasConsumerGroup says whether the seed has a consumer group.
+// hasConsumerGroup reports whether the seed has a consumer group.
 func (g *generator) hasConsumerGroup() bool {
 	return !g.profile.fast && (g.profile.groups || g.random.OneIn(3, rng.StreamGroups, 0))
 }
 
-// genConsumerGroup has some members read a topic together, and come and go.
+// genConsumerGroup generates a consumer group whose members join and leave.
 func (g *generator) genConsumerGroup() {
 	if !g.hasConsumerGroup() {
 		return
@@ -30,7 +30,8 @@ func (g *generator) genConsumerGroup() {
 	}
 	protocols := plan.GroupProtocols()
 	classic, consumer := protocols[:len(protocols)-1], protocols[len(protocols)-1]
-	if rnd.oneIn(3) && expires == 0 || g.profile.strictMinISR { // where nobody but the end of a session takes out who is gone
+	// in the consumer protocol, only session expiry removes a dead member
+	if rnd.oneIn(3) && expires == 0 || g.profile.strictMinISR {
 		classic, expires = []string{consumer}, 0
 	}
 	c := plan.Client{}
@@ -40,7 +41,7 @@ func (g *generator) genConsumerGroup() {
 		m.ID, m.Group, m.Topic = i, "group", topic
 		static := rnd.oneIn(3)
 		switch {
-		case expires > 0: // only old clients say how long an offset is kept
+		case expires > 0: // only old OffsetCommit versions have a retention time
 			m.Protocol, m.Expires = protocols[0], expires
 		case static && m.Protocol != protocols[0]:
 			m.Instance = fmt.Sprint("instance-", i)
@@ -57,7 +58,8 @@ func (g *generator) genConsumerGroup() {
 	g.addClient(c)
 }
 
-// genCoordinatorFailovers has the leader change again and again, and disks be so slow at times that the next one has what the last one lacks.
+// genCoordinatorFailovers generates frequent leader changes, and slow disks so that the new
+// coordinator may have records that the old one lacks.
 func (g *generator) genCoordinatorFailovers(rnd *sequence) {
 	interval := rnd.between(500*time.Millisecond, 2*time.Second)
 	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
@@ -69,11 +71,11 @@ func (g *generator) genCoordinatorFailovers(rnd *sequence) {
 	g.sortAndNumberFaults()
 }
 
-// finalPauseDuration is how long a broker stands still at the end of a run.
+// finalPauseDuration is how long a broker is paused at the end of a run.
 const finalPauseDuration = 8 * time.Second
 
-// genFinalPause has a broker stand still until the end, and every member die meanwhile. So their sessions end while nothing can be written, and
-// no later leader looks at them anew.
+// genFinalPause pauses a broker until the end of the run, and kills every member meanwhile. Their
+// sessions then expire while the coordinator cannot write, and no later failover resets them.
 func (g *generator) genFinalPause(rnd *sequence, members []plan.Member) {
 	begins := g.Virtual - finalPauseDuration
 	if begins < finalPauseDuration {
@@ -89,7 +91,7 @@ func (g *generator) genFinalPause(rnd *sequence, members []plan.Member) {
 	}
 }
 
-// setShortSessionTimeouts has members be missed soon.
+// setShortSessionTimeouts lets coordinators detect dead members quickly.
 func (g *generator) setShortSessionTimeouts() {
 	for _, setting := range []plan.Setting{
 		{Name: "group.min.session.timeout.ms", Value: "1000"},
@@ -102,7 +104,7 @@ func (g *generator) setShortSessionTimeouts() {
 	}
 }
 
-// genMember draws a member that speaks one of the protocols.
+// genMember generates a member that uses one of the protocols.
 func genMember(rnd *sequence, protocols []string) plan.Member {
 	return plan.Member{
 		Protocol: protocols[rnd.below(uint64(len(protocols)))],
@@ -110,8 +112,8 @@ func genMember(rnd *sequence, protocols []string) plan.Member {
 	}
 }
 
-// genRecreatedTopicGroup has a group read a topic that comes and goes, where there is one. Its members name topics by their ids: an old client would
-// take one for the next, in Kafka too.
+// genRecreatedTopicGroup adds a group that consumes a repeatedly recreated topic, if there is one.
+// Its members use topic IDs, because older clients confuse the topic's incarnations, in Kafka too.
 func (g *generator) genRecreatedTopicGroup() {
 	rnd := g.sequence(rng.StreamRecreatedTopicGroup)
 	if !rnd.oneIn(3) && !g.profile.groups {
@@ -134,7 +136,7 @@ func (g *generator) genRecreatedTopicGroup() {
 	}
 }
 
-// genMemberActions draws what a member does besides reading, until the end.
+// genMemberActions generates what a member does besides consuming, until the end of the run.
 func (g *generator) genMemberActions(rnd *sequence, m *plan.Member, interval time.Duration) {
 	kinds := plan.Deeds()
 	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {

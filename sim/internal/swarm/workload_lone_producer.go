@@ -9,17 +9,19 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// A leader that forgets somebody who waits is seldom found out: the next record, or the next fetch of a follower, has it look again. So some
-// worlds have the partition on two brokers, and one producer, which sends nothing before its last batch is acknowledged. One replica after
-// the other is away, for longer than clients have patience, and nobody else has the leader look again.
+// A lost wakeup on a leader is rarely noticed, because the next produce or follower fetch rechecks
+// the waiting request. Some runs therefore have two replicas and a single producer with one batch
+// in flight. The replicas go down in turn, for longer than the stall timeout, and no other traffic
+// wakes the leader.
 
-// loneMinDowntime is how long a replica is away, at least, and loneUptime how long both are there in between.
+// loneMinDowntime is the minimum downtime of a replica, and loneUptime is how long both are up in
+// between.
 const (
 	loneMinDowntime = planinfo.StallTimeout + 5*time.Second
 	loneUptime      = 4 * time.Second
 )
 
-// genLoneProducer makes the world such a one.
+// genLoneProducer turns some runs into such a run, replacing their producers and faults.
 func (g *generator) genLoneProducer(noFaults bool) {
 	rnd := g.sequence(rng.StreamLoneProducer)
 	var dataBrokers []int32
@@ -28,7 +30,8 @@ func (g *generator) genLoneProducer(noFaults bool) {
 			dataBrokers = append(dataBrokers, id)
 		}
 	}
-	isElected := g.Voters == 3 || g.Voters == 0 && g.Brokers() > 2 // also while one broker is away
+	// a controller can be elected while one broker is down
+	isElected := g.Voters == 3 || g.Voters == 0 && g.Brokers() > 2
 	if noFaults || g.profile.fast || len(dataBrokers) < 2 || !isElected || g.Virtual < 2*loneMinDowntime || len(g.Groups()) > 0 || !rnd.oneIn(6) {
 		return
 	}

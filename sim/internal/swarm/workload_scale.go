@@ -8,14 +8,14 @@ import (
 	"barnabas/sim/plan"
 )
 
-// scale is what few seeds have, because it takes more time, or settings that others are not to have. Each of it is drawn by
-// itself, so that a seed may have several, and none changes another draw.
+// scale holds the options that few seeds get, because they are slow to simulate or need unusual
+// configs. Each is chosen independently and affects no other choice.
 type scale struct {
-	largeBatches bool // batches of many blocks, whose commits take over their checksums
-	partitions   int  // partitions of each topic, if several
+	largeBatches bool // multi-block batches, whose CRCs the journal commit reuses
+	partitions   int  // per topic; 0 means one
 }
 
-// The least and the most that the batches of a producer of large ones have.
+// The size range of large batches.
 const (
 	minLargeBatchBytes = 20_000
 	maxLargeBatchBytes = 200_000
@@ -26,14 +26,14 @@ func (g *generator) chooseScale() (w scale) {
 		return w
 	}
 	rnd := g.sequence(rng.StreamScale)
-	w.largeBatches = rnd.oneIn(8) && g.focus == noFocus // which may need a journal too small for them
+	w.largeBatches = rnd.oneIn(8) && g.focus == noFocus // a focus may need a journal that is too small for them
 	if rnd.oneIn(4) || g.focus == focusFullJournal || g.hasConsumerGroup() {
 		w.partitions = 2 + int(rnd.below(3))
 	}
 	return w
 }
 
-// scaleConfigs makes room for what is large.
+// scaleConfigs sets the partition count, and raises size limits for large batches.
 func (g *generator) scaleConfigs() {
 	if g.isMultiPartition() {
 		g.Set("num.partitions", strconv.Itoa(g.scale.partitions))
@@ -42,7 +42,7 @@ func (g *generator) scaleConfigs() {
 		return
 	}
 	g.Set("message.max.bytes", "262144")
-	g.Set("journal.segment.bytes", "131072") // too small for the largest: segments grow
+	g.Set("journal.segment.bytes", "131072") // smaller than the largest batches, so segments must grow
 	g.setAtLeast("journal.max.bytes", 4<<20)
 	g.setAtLeast("internal.log.segment.bytes", 256<<10)
 }
@@ -66,10 +66,11 @@ func (g *generator) scaleClients() {
 	}
 }
 
-// isMultiPartition says whether topics have several partitions.
+// isMultiPartition reports whether topics have several partitions.
 func (g *generator) isMultiPartition() bool { return g.scale.partitions > 1 }
 
-// genMultiPartitionClients has clients use all partitions, and one of them send batches for several in one request.
+// genMultiPartitionClients spreads the clients over all partitions, and adds one that produces to
+// several partitions in one request.
 func (g *generator) genMultiPartitionClients() {
 	for i := range g.Clients {
 		c, rnd := &g.Clients[i], g.sequenceAt(rng.StreamPartitions, uint64(i)<<32)
@@ -92,7 +93,7 @@ func (g *generator) genMultiPartitionClients() {
 	g.addClient(c)
 }
 
-// genEndOffsetQueries has some consumers mind leader epochs, and ask where the log ends.
+// genEndOffsetQueries makes some consumers track leader epochs and query the log end offset.
 func (g *generator) genEndOffsetQueries() {
 	if g.profile.fast {
 		return
@@ -107,7 +108,7 @@ func (g *generator) genEndOffsetQueries() {
 	}
 }
 
-// genAcksZero has some producers that are not idempotent want no answers.
+// genAcksZero sets acks=0 on some non-idempotent producers.
 func (g *generator) genAcksZero() {
 	if g.profile.fast {
 		return

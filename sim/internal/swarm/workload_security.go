@@ -10,7 +10,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// genACLUsers has some worlds have ACLs. Brokers and all other clients are super users there: what they may do does not change.
+// genACLUsers enables ACLs in some runs and adds a user that they apply to. Brokers and all other
+// clients are super users, so they are unaffected.
 func (g *generator) genACLUsers() {
 	rnd, rules := g.sequence(rng.StreamACLUsers), g.sequence(rng.StreamACLs)
 	if chosen := rules.oneIn(3) && !g.profile.fast && !g.profile.saslUsers; !chosen && !g.profile.acls {
@@ -27,7 +28,7 @@ func (g *generator) genACLUsers() {
 	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
 		kind := actions[rnd.below(uint64(len(actions)))]
 		if rnd.oneIn(4) {
-			kind = "allow" // else there would be little to take away
+			kind = "allow" // otherwise there would be few permissions to revoke
 		}
 		if rules.oneIn(8) {
 			kind = "pair"
@@ -37,14 +38,15 @@ func (g *generator) genACLUsers() {
 	g.addClient(plan.Client{Guests: []plan.Guest{user}})
 }
 
-// hasACLs says whether the world has ACLs.
+// hasACLs reports whether the plan enables the authorizer.
 func (g *generator) hasACLs() bool { return g.Value("authorizer.class.name") != "" }
 
-// genSASLUsers has some worlds have users who come and go.
+// genSASLUsers, in some runs, adds SASL users that are repeatedly created and deleted.
 func (g *generator) genSASLUsers() {
 	rnd := g.sequence(rng.StreamSASLUsers)
 	more := g.sequence(rng.StreamReauthentication)
-	if chosen := (rnd.oneIn(8) || more.oneIn(3)) && !g.profile.fast; !chosen && !g.profile.saslUsers || g.hasACLs() { // whose brokers know each other without passwords
+	// with ACLs, brokers identify each other without passwords
+	if chosen := (rnd.oneIn(8) || more.oneIn(3)) && !g.profile.fast; !chosen && !g.profile.saslUsers || g.hasACLs() {
 		return
 	}
 	g.Set(planinfo.AdminPasswordConfig, "a password")

@@ -9,7 +9,7 @@ import (
 	"barnabas/sim/plan"
 )
 
-// genShareGroup has some worlds have workers. Nothing that was acknowledged may be lost there.
+// genShareGroup adds share consumers to some runs in which no acknowledged record can be lost.
 func (g *generator) genShareGroup(noFaults bool) {
 	rnd := g.sequence(rng.StreamShareGroups)
 	mayLose := g.Brokers() == 1 && g.MayEndDirectory() || g.Value("durability") == "replicated" && !g.profile.shareGroups
@@ -50,8 +50,8 @@ func (g *generator) genShareGroup(noFaults bool) {
 	}
 }
 
-// genShareGroupFaults has other brokers lead the queue, coordinate its group and keep its states, and brokers crash in the middle of what they do for
-// each other there.
+// genShareGroupFaults moves the leaders of the share partitions, the group coordinator and the
+// share coordinator, and crashes brokers in the middle of their exchanges.
 func (g *generator) genShareGroupFaults(rnd *sequence) {
 	if rnd.oneIn(2) {
 		interval := rnd.between(500*time.Millisecond, 8*time.Second)
@@ -65,7 +65,7 @@ func (g *generator) genShareGroupFaults(rnd *sequence) {
 	g.sortAndNumberFaults()
 }
 
-// genShareConfigs draws the other settings of share groups, each in some worlds.
+// genShareConfigs sets each remaining share group config in some runs.
 func (g *generator) genShareConfigs(rnd *sequence) {
 	for _, one := range []plan.Setting{
 		{Name: "group.share.max.session.timeout.ms", Value: "70000"},
@@ -93,7 +93,8 @@ func (g *generator) genShareConfigs(rnd *sequence) {
 			g.Set(one.Name, one.Value)
 		}
 	}
-	if g.Value("share.coordinator.state.topic.replication.factor") == "2" { // else a queue stands still while one of the two is ill
+	// otherwise the group stalls while one of the two replicas is down
+	if g.Value("share.coordinator.state.topic.replication.factor") == "2" {
 		g.Set("share.coordinator.state.topic.min.isr", "1")
 	}
 }

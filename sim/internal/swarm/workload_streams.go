@@ -7,7 +7,7 @@ import (
 	"barnabas/sim/plan"
 )
 
-// genStreamsGroup has the threads of an application share its tasks, and come and go.
+// genStreamsGroup generates a streams group whose threads share tasks, and join and leave.
 func (g *generator) genStreamsGroup() {
 	rnd := g.sequence(rng.StreamStreamsGroups)
 	if g.profile.fast || !rnd.oneIn(6) && !(g.profile.groups && rnd.oneIn(2)) {
@@ -34,7 +34,7 @@ func (g *generator) genStreamsGroup() {
 	g.addClient(c)
 }
 
-// genStreamsConfigs draws the other settings of streams groups, each in some worlds.
+// genStreamsConfigs sets each remaining streams group config in some runs.
 func (g *generator) genStreamsConfigs() {
 	rnd := g.sequence(rng.StreamStreamsConfigs)
 	for _, one := range []plan.Setting{

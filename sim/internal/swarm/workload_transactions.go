@@ -8,7 +8,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// genTransactions has some worlds have transactors and chains. Nothing that was acknowledged may be lost there.
+// genTransactions adds transactional producers and consume-transform-produce loops to some runs in
+// which no acknowledged record can be lost.
 func (g *generator) genTransactions(noFaults bool) {
 	rnd := g.sequence(rng.StreamTransactions)
 	if g.profile.transactions {

@@ -1,5 +1,6 @@
-// Package costs has the scenarios about what work costs. A broker may give every right answer, and take many times the time, the writes or the
-// memory for it. These scenarios do a known amount of work, and hold each cost against a bound that follows from how the broker is meant to work.
+// Package costs has the scenarios that check resource usage. A broker can respond correctly and
+// still use many times the necessary time, writes or memory. These scenarios do a known amount of
+// work, and compare each cost with a bound that follows from the broker's design.
 package costs
 
 import (
@@ -20,7 +21,7 @@ func All() []scenario.Scenario {
 	}
 }
 
-// defaultSetup draws a cluster whose journal is large enough never to hold a write back.
+// defaultSetup chooses a cluster whose journal is large enough never to block a write.
 func defaultSetup(d *scenario.Draws) scenario.Setup {
 	s := scenario.OneOrThree(d).With("durability", scenario.Pick(d, "fsync", "fsync", "replicated"), "large.append.bytes", scenario.Pick(d, "0", "65536"),
 		"journal.max.bytes", "67108864", "journal.segment.bytes", "1048576", "journal.checkpoint.bytes", "4194304", "journal.commit.max.bytes", "1048576",
@@ -41,7 +42,7 @@ func threeBrokerSetup(d *scenario.Draws) scenario.Setup {
 	return s
 }
 
-// usage is what all brokers have taken so far.
+// usage is the resource usage of all brokers.
 type usage struct {
 	at                                             task.Instant
 	elapsed                                        time.Duration
@@ -59,7 +60,7 @@ func currentUsage(r *scenario.Run) usage {
 	return s
 }
 
-// measure returns what all brokers take while the work is done.
+// measure returns the resources that all brokers use while work runs.
 func measure(r *scenario.Run, work func()) usage {
 	a := currentUsage(r)
 	work()
@@ -70,7 +71,7 @@ func measure(r *scenario.Run, work func()) usage {
 	}
 }
 
-// checkAtMost reports a cost that is above its bound.
+// checkAtMost reports a cost that exceeds its bound.
 func checkAtMost[T int | uint64 | time.Duration](r *scenario.Run, what string, cost, bound T) {
 	r.Trace(func() string { return fmt.Sprintf("the scenario: %s: %v, of %v at most", what, cost, bound) })
 	if cost > bound {
@@ -78,7 +79,7 @@ func checkAtMost[T int | uint64 | time.Duration](r *scenario.Run, what string, c
 	}
 }
 
-// batchOfSize returns a batch of one record with so many bytes.
+// batchOfSize returns a batch with one record value of the given size.
 func batchOfSize(r *scenario.Run, bytes int) *scenario.Batch {
 	return &scenario.Batch{Records: []scenario.Record{{Time: r.Wall(), Value: make([]byte, bytes)}}}
 }

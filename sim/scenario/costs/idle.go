@@ -6,7 +6,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// playIdle measures a cluster that nobody uses, with few partitions and with many, and after a fault.
+// playIdle measures an idle cluster with few partitions, with many, and after a fault.
 func playIdle(r *scenario.Run) {
 	const span = 4 * time.Second
 	rest := func() usage {

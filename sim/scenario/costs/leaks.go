@@ -9,7 +9,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// shortExpirationSetup draws a cluster that forgets within a second whatever Kafka keeps for a while.
+// shortExpirationSetup chooses a cluster in which all temporarily retained state expires within a
+// second.
 func shortExpirationSetup(d *scenario.Draws) scenario.Setup {
 	return scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 3)}.With(
 		"log.segment.delete.delay.ms", "0", "producer.id.expiration.ms", "1000", "producer.id.expiration.check.interval.ms", "300",
@@ -17,13 +18,15 @@ func shortExpirationSetup(d *scenario.Draws) scenario.Setup {
 		"metadata.log.max.record.bytes.between.snapshots", "3000")
 }
 
-// The work is done in rounds. Pools and caches may fill in the first ones. A leak is what grows in every one of the others.
+// The work runs in rounds. Pools and caches may fill during the warm-up rounds. Anything that grows
+// in every later round is a leak.
 const (
 	leakWarmUpRounds = 2
 	leakRounds       = 14
 )
 
-// playLeaks has clients do some of everything, undo it, and leave. It ends as soon as nothing is left that has grown in each round.
+// playLeaks repeatedly uses each client feature, undoes it and disconnects. It ends as soon as no
+// resource has grown in every round.
 func playLeaks(r *scenario.Run) {
 	r.MakeTopic(sharedTopic, 1)
 	var resources map[string]int
@@ -47,7 +50,7 @@ func playLeaks(r *scenario.Run) {
 	r.Excessive("the brokers have had more of %s after each of %d rounds of the same work, and now %d", growing[0], leakRounds-leakWarmUpRounds-1, resources[growing[0]])
 }
 
-// countResources counts what all nodes hold.
+// countResources counts the memory elements, files and connections of all nodes.
 func countResources(r *scenario.Run) map[string]int {
 	resources := make(map[string]int)
 	for _, id := range r.Nodes() {
@@ -68,7 +71,9 @@ func countResources(r *scenario.Run) map[string]int {
 	return resources
 }
 
-// mayGrow says whether something grows with the records of the internal topics, until the journal's memory is full or the topics are compacted.
+// mayGrow reports whether a resource legitimately grows with the internal topics, until the
+// journal's arena is full or the topics are compacted. The names are fields of core, and must
+// follow renames.
 func mayGrow(what string) bool {
 	return slices.Contains([]string{
 		"journal.segmentFiles.segments", "journal.arena.chunks", "journal.arena.segments", "journal.chunk.memory", "segment.Index.offsets", "segment.Index.times", "storage.Log.tail",

@@ -6,26 +6,28 @@ import (
 	"unsafe"
 )
 
-// heapCounter counts what a broker has in memory: for each field of the types of core, the elements of all slices and maps in it. It follows every
-// pointer that reflection can, so a field that is added to core is counted without a change here.
+// heapCounter measures a broker's memory. For each struct field in core, it counts the elements of
+// the slices and maps that the field holds. It follows pointers by reflection, so new fields are
+// counted automatically.
 type heapCounter struct {
 	counts  map[string]int // by "package.Type.field"
 	visited map[pointerKey]bool
 }
 
-// pointerKey is something that a pointer points to.
+// pointerKey identifies the target of a pointer.
 type pointerKey struct {
 	address unsafe.Pointer
 	typ     reflect.Type
 }
 
-// countElements adds what can be reached from root to the counts.
+// countElements adds the elements reachable from root to counts.
 func countElements(root any, counts map[string]int) {
 	c := &heapCounter{counts: counts, visited: make(map[pointerKey]bool)}
 	c.walk(reflect.ValueOf(root), "")
 }
 
-// walk counts what is in a value that the field holds. The sums do not depend on the order in which maps are walked.
+// walk counts the elements of a value held by the named field. The totals do not depend on map
+// iteration order.
 func (c *heapCounter) walk(v reflect.Value, field string) {
 	switch v.Kind() {
 	case reflect.Pointer:
@@ -46,7 +48,7 @@ func (c *heapCounter) walk(v reflect.Value, field string) {
 		if v.Kind() == reflect.Slice {
 			c.counts[field] += v.Len()
 		}
-		for i := 0; v.Type().Elem().Kind() > reflect.Complex128 && i < v.Len(); i++ { // numbers hold nothing more
+		for i := 0; v.Type().Elem().Kind() > reflect.Complex128 && i < v.Len(); i++ { // skip numeric elements
 			c.walk(v.Index(i), field)
 		}
 	}
@@ -55,13 +57,13 @@ func (c *heapCounter) walk(v reflect.Value, field string) {
 func (c *heapCounter) walkFields(v reflect.Value, field string) {
 	t := v.Type()
 	if path := t.PkgPath(); path != "" && !strings.HasPrefix(path, "barnabas/core") {
-		return // the simulated world, or a library
+		return // simulator or library state
 	}
 	name, _, _ := strings.Cut(t.String(), "[")
 	if name == "storage.ageEntry" || field == "storage.checkpointerState.buffer" {
-		return // these lists have deleted logs until the journal has moved on
+		return // these retain deleted logs until the journal advances
 	}
-	if name == "ordered.Queue" { // its slice has room for elements that are gone
+	if name == "ordered.Queue" { // its slice still has the slots of removed elements
 		c.walk(v.FieldByName("items").Slice(int(v.FieldByName("head").Int()), v.FieldByName("items").Len()), field)
 		return
 	}

@@ -11,11 +11,11 @@ import (
 // sharedTopic is the topic that all rounds use.
 const sharedTopic = "lasting"
 
-// round is some of everything that clients do, with a topic and groups that no other round has.
+// round uses each client feature once, with its own topic and groups.
 type round struct {
 	*scenario.Run
 	name    string
-	topicID protocol.UUID // of the topic
+	topicID protocol.UUID
 }
 
 func playRound(r *scenario.Run, number int) {
@@ -37,7 +37,7 @@ func playRound(r *scenario.Run, number int) {
 	}
 }
 
-// fetchInSession has a fetch wait in vain, in a session that is closed then.
+// fetchInSession lets a fetch time out in a fetch session, and then closes the session.
 func (w *round) fetchInSession() {
 	c := w.Connect(w.Leader(sharedTopic, 0), scenario.Who{ClientID: w.name})
 	defer c.Close()
@@ -50,7 +50,8 @@ func (w *round) fetchInSession() {
 	w.Expect(scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest))
 }
 
-// disconnectMidRequest has a client go while one of its requests waits, and others wait behind that.
+// disconnectMidRequest closes a connection while one request is waiting and others are queued
+// behind it.
 func (w *round) disconnectMidRequest() {
 	c := w.Connect(w.Leader(sharedTopic, 0), scenario.Who{})
 	request := w.FetchRequest(sharedTopic, 0, 0)
@@ -62,7 +63,8 @@ func (w *round) disconnectMidRequest() {
 	c.Close()
 }
 
-// transact commits a transaction, and aborts one. All rounds have the same transactional id, since brokers forget ids only once an hour.
+// transact commits one transaction and aborts another. All rounds share a transactional ID, because
+// brokers expire IDs only once an hour.
 func (w *round) transact() {
 	begin := protocol.NewInitProducerIdRequest()
 	begin.TransactionalId, begin.TransactionTimeoutMs = protocol.String(sharedTopic), 60_000
@@ -83,14 +85,14 @@ func (w *round) transact() {
 	}
 }
 
-// sendToGroupCoordinator sends a request to a group's coordinator, which must not refuse it.
+// sendToGroupCoordinator sends a request to a group's coordinator and expects success.
 func sendToGroupCoordinator[T protocol.Message](w *round, group string, request protocol.Message, version int16) T {
 	response := scenario.AskCoordinator[T](w.Run, scenario.OfGroup, group, request, version)
 	w.Expect(response)
 	return response
 }
 
-// useClassicGroup has a member join, commit and leave.
+// useClassicGroup joins a classic group, commits an offset and leaves.
 func (w *round) useClassicGroup() {
 	group := w.name + "classic"
 	join := protocol.NewJoinGroupRequest()
@@ -107,7 +109,7 @@ func (w *round) useClassicGroup() {
 	sendToGroupCoordinator[*protocol.LeaveGroupResponse](w, group, &protocol.LeaveGroupRequest{GroupId: group, MemberId: member.MemberId}, 2)
 }
 
-// leaveEpoch is the epoch of a member that leaves its group.
+// leaveEpoch is the member epoch with which a member leaves its group.
 const leaveEpoch = -1
 
 func (w *round) useConsumerGroup() {
@@ -119,7 +121,7 @@ func (w *round) useConsumerGroup() {
 	sendToGroupCoordinator[*protocol.ConsumerGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
 }
 
-// useShareGroup has a member join, fetch in a session, and go.
+// useShareGroup joins a share group, fetches in a session and leaves.
 func (w *round) useShareGroup() {
 	beat := protocol.NewShareGroupHeartbeatRequest()
 	beat.GroupId, beat.MemberId, beat.SubscribedTopicNames = w.name+"share", "member", []string{w.name}
@@ -129,7 +131,8 @@ func (w *round) useShareGroup() {
 	fetch.MaxWaitMs, fetch.MinBytes, fetch.MaxBytes, fetch.MaxRecords, fetch.BatchSize = 200, 1, 1<<20, 10, 10
 	fetch.Topics = []protocol.ShareFetchFetchTopic{{TopicId: w.topicID, Partitions: []protocol.ShareFetchFetchPartition{{}}}}
 	c := w.Connect(w.Leader(w.name, 0), scenario.Who{})
-	scenario.Ask[*protocol.ShareFetchResponse](c, fetch, scenario.Latest) // it is refused while the group's state is being made
+	// may fail while the group's state is initializing
+	scenario.Ask[*protocol.ShareFetchResponse](c, fetch, scenario.Latest)
 	c.Close()
 	beat.MemberEpoch = leaveEpoch
 	sendToGroupCoordinator[*protocol.ShareGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)

@@ -9,14 +9,14 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The log that is read has so many batches of so many bytes.
+// The size of the log that playReads reads.
 const (
 	longLogBatches    = 400
 	longLogBatchBytes = 4000
 	longLogBytes      = longLogBatches * longLogBatchBytes
 )
 
-// playReads writes a long log, and measures what a broker reads of it after a start.
+// playReads writes a long log, and measures how much of it the broker reads after a restart.
 func playReads(r *scenario.Run) {
 	const topic = "long"
 	r.MakeTopic(topic, 1, "internal.segment.bytes", scenario.Pick(r, "500000", "4000000"))
@@ -37,7 +37,7 @@ func playReads(r *scenario.Run) {
 
 	at := int64(r.Below(longLogBatches))
 	r.Step("a search for the time of offset %d", at)
-	r.Offset(topic, 0, first+longLogBatches-1, false) // the first search after a start may have to build an index
+	r.Offset(topic, 0, first+longLogBatches-1, false) // the first lookup after a restart may have to build an index
 	cost = measure(r, func() { scenario.Same(r, "the offset of a time", r.Offset(topic, 0, first+at, false), at) })
 	checkAtMost(r, "bytes read for a search by time", cost.bytesRead, longLogBytes/2)
 
@@ -69,7 +69,7 @@ func playReads(r *scenario.Run) {
 	})
 }
 
-// fetch waits for records from an offset on, and returns the offset after them.
+// fetch waits for records at an offset, and returns the offset after them.
 func fetch(r *scenario.Run, topic string, from int64, bytesMax int32) int64 {
 	request := r.FetchRequest(topic, 0, from)
 	request.MinBytes, request.MaxWaitMs, request.Topics[0].Partitions[0].PartitionMaxBytes = 1, 5000, bytesMax

@@ -8,12 +8,12 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// playWrites measures single writes, many at once, and large ones.
+// playWrites measures sequential, concurrent and large writes.
 func playWrites(r *scenario.Run) {
 	const topic = "written"
 	r.MakeTopic(topic, 1)
 	r.Write(topic, 0, batchOfSize(r, 100))
-	r.Sleep(time.Second) // the journal makes its first segments meanwhile
+	r.Sleep(time.Second) // lets the journal create its first segments
 	replicas := uint64(len(r.Brokers()))
 
 	r.Step("one record after the other")
@@ -55,10 +55,11 @@ func playWrites(r *scenario.Run) {
 	checkAtMost(r, "operations of disks for large records", cost.diskOperations, 120*replicas)
 }
 
-// journalSegmentBytes is the size of a segment of the journal, which is written once when it is made.
+// journalSegmentBytes is the size of a journal segment, which is written in full when it is
+// created.
 const journalSegmentBytes = 1 << 20
 
-// writePipelined sends so many batches over one connection before it waits for the first answer.
+// writePipelined sends all batches on one connection before it waits for a response.
 func writePipelined(r *scenario.Run, topic string, batches, bytes int) {
 	var all []*scenario.Sent
 	for range batches {
