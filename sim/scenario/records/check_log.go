@@ -26,21 +26,22 @@ func (w *harness) checkEnds(p *partition) {
 	scenario.Same(w.Run, "start and end of "+p.String(), got, []int64{p.start, p.readLimit(readCommitted)})
 }
 
-// checkFrom reads a partition from an offset on, as one of the two kinds of consumers, and compares the batches with the model.
+// checkFrom reads a partition from an offset, at a random isolation level, and compares the batches
+// with the model.
 func (w *harness) checkFrom(p *partition, from int64) {
 	readCommitted := w.OneIn(2)
 	want := slices.DeleteFunc(p.batchesBetween(from, p.readLimit(readCommitted)), func(b scenario.Batch) bool { return readCommitted && p.isAborted(&b) })
 	w.failIf(p, diffBatches(w.ReadBatches(p.name, p.index, from, readCommitted), want))
 }
 
-// failIf reports what is wrong with a partition, unless that is "".
+// failIf fails the scenario with the partition's name and configs, unless bad is empty.
 func (w *harness) failIf(p *partition, bad string) {
 	if bad != "" {
 		w.Wrong("%v with %v: %s", p, p.configs, bad)
 	}
 }
 
-// awaitEnd waits until a partition ends at an offset.
+// awaitEnd waits until a partition's high watermark equals end.
 func (w *harness) awaitEnd(p *partition, end int64) {
 	w.Within(scenario.Patience, func() string {
 		if got := w.Offset(p.name, p.index, scenario.End, false); got != end {
@@ -50,7 +51,7 @@ func (w *harness) awaitEnd(p *partition, end int64) {
 	})
 }
 
-// logSize returns how many bytes the leader says that it has of a partition.
+// logSize returns the partition's size as reported by DescribeLogDirs on the leader.
 func (w *harness) logSize(p *partition) int64 {
 	request := protocol.NewDescribeLogDirsRequest()
 	request.Topics = []protocol.DescribableLogDirTopic{{Topic: p.name, Partitions: []int32{p.index}}}
@@ -59,7 +60,7 @@ func (w *harness) logSize(p *partition) int64 {
 	return response.Results[0].Topics[0].Partitions[0].PartitionSize
 }
 
-// diffBatches says how batches first differ from those of the model, or "".
+// diffBatches describes the first difference between got and want, or returns "" if there is none.
 func diffBatches(got, want []scenario.Batch) string {
 	for i := range min(len(got), len(want)) {
 		g, m := got[i], want[i]
@@ -84,7 +85,7 @@ func sameRecord(a, b scenario.Record) bool {
 		slices.EqualFunc(a.Headers, b.Headers, func(a, b kmsg.Header) bool { return a.Key == b.Key && sameField(a.Value, b.Value) })
 }
 
-// sameField tells null from empty.
+// sameField compares two keys or values, distinguishing null from empty.
 func sameField(a, b []byte) bool { return bytes.Equal(a, b) && (a == nil) == (b == nil) }
 
 func formatRecords(records []scenario.Record) (all string) {

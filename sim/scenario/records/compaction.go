@@ -1,7 +1,9 @@
 package records
 
-// The model knows when a pass of compaction is due, how far it reaches, and what it leaves: of each key the newest record that is not aborted, and
-// a tombstone until delete.retention.ms after its first pass. Compaction comes to rest after each step, so the log must be exactly the model's.
+// The compaction model predicts when a compaction pass is due, how far it reaches and what it
+// keeps: the newest non-aborted record of each key, and each tombstone until delete.retention.ms
+// after its first pass. The scenario lets compaction finish after every step, so the log must match
+// the model exactly.
 
 import (
 	"fmt"
@@ -14,10 +16,12 @@ import (
 
 const (
 	cleanerBackoff = 40 * time.Millisecond
-	maxPassTime    = 400 * time.Millisecond // a pass that is due has ended after so long, also if it changes nothing that a consumer sees
+	// upper bound for a due pass, which may have no effect that a consumer could wait for
+	maxPassTime = 400 * time.Millisecond
 )
 
-// compactionSetup has one broker. Replicas compact at different times, so the model could not know what a new leader has.
+// compactionSetup uses one broker. Replicas compact at different times, so the model could not
+// predict the log of a new leader.
 func compactionSetup(d *scenario.Draws) scenario.Setup {
 	return singleBrokerSetup(d).With("log.cleaner.backoff.ms", itoa(cleanerBackoff.Milliseconds()))
 }
@@ -26,12 +30,13 @@ func compactionSetup(d *scenario.Draws) scenario.Setup {
 type cleaner struct {
 	*harness
 	partition      *partition
-	cleanerOffset  int64           // how far the last pass came
-	cleanBytes     int64           // the size of the segments below that, where the ratio matters
-	deleteHorizons map[int64]int64 // the time from which a tombstone may go, by its offset
+	cleanerOffset  int64           // end offset of the last pass
+	cleanBytes     int64           // size of the segments below cleanerOffset; only set for dirty-ratio checks
+	deleteHorizons map[int64]int64 // by tombstone offset: when it may be removed
 }
 
-// playCompaction overwrites and deletes a few keys, with producers of all kinds, while the clocks go ahead and the policy changes.
+// playCompaction overwrites and deletes a few keys with plain, idempotent and transactional
+// producers, while the clocks advance and the cleanup policy changes.
 func playCompaction(r *scenario.Run) {
 	c := &cleaner{harness: newHarness(r), deleteHorizons: make(map[int64]int64)}
 	lag := scenario.Pick(c, "0", clockStepsAndAHalf(c.Below(3)))
@@ -39,7 +44,8 @@ func playCompaction(r *scenario.Run) {
 		"internal.segment.bytes", itoa(c.Between(maxSmallBatchBytes, 1600)), "segment.ms", itoa(clockStep/2), "min.compaction.lag.ms", lag,
 		"message.timestamp.type", scenario.Pick(c, "CreateTime", "CreateTime", "LogAppendTime"),
 		"delete.retention.ms", clockStepsAndAHalf(c.Below(2)), "index.interval.bytes", scenario.Pick(c, "0", "300", "4096"))
-	// In Kafka's files a segment that has lost all its records is as young as its file, and the lag would begin anew.
+	// After a handover, a segment without records takes its age from the file's modification time,
+	// which would restart the compaction lag. So hand over only if there is no lag.
 	c.partition, c.nextBatch, c.mayHandOver, t.partitions[0].compacted = t.partitions[0], c.keyedBatch, lag == "0", true
 	transactions := scenario.Pick(c, 0, 8)
 	for range 36 {
@@ -62,7 +68,8 @@ func playCompaction(r *scenario.Run) {
 	scenario.Pick(c, c.checkDirtyRatio, c.checkMaxCompactionLag)()
 }
 
-// keyedBatch draws a batch with few different keys, of which one is empty. Records lack a key only where the topic allows it.
+// keyedBatch returns a random batch over a few keys, including the empty key. Keys are null only if
+// the topic allows it.
 func (c *cleaner) keyedBatch(p *partition) *scenario.Batch {
 	age := clockStep * scenario.Pick[int64](c, 0, 0, 0, 1, 2)
 	b := c.randomBatch(c.Between(1, 3), func() int64 { return c.Wall() - age - int64(c.Below(3000)) })
@@ -99,21 +106,21 @@ func (c *cleaner) endTransactions() {
 	}
 }
 
-// rollSegment writes until the active segment is another one. It does not wait for the pass that may follow.
+// rollSegment writes until a new segment is rolled. It does not wait for the pass that may follow.
 func (c *cleaner) rollSegment() {
 	for n := len(c.partition.segments); len(c.partition.segments) <= max(n, 1); {
 		c.writeRandom()
 	}
 }
 
-// disruptDuringPass shakes the leader at about the time of a pass.
+// disruptDuringPass disrupts the leader at about the time of a compaction pass.
 func (c *cleaner) disruptDuringPass() {
 	c.rollSegment()
 	c.Sleep(time.Duration(c.Below(int(2 * cleanerBackoff))))
 	c.disruptLeader()
 }
 
-// checkDirtyRatio has segments wait for a pass until they are a large enough share of the log.
+// checkDirtyRatio checks that compaction waits until min.cleanable.dirty.ratio is exceeded.
 func (c *cleaner) checkDirtyRatio() {
 	c.setAndCompare("min.cleanable.dirty.ratio", scenario.Pick(c, "0.3", "0.5", "0.7"))
 	for range 4 {
@@ -123,7 +130,8 @@ func (c *cleaner) checkDirtyRatio() {
 	}
 }
 
-// checkMaxCompactionLag has segments wait for a pass until their first record is older than max.compaction.lag.ms, which also closes them.
+// checkMaxCompactionLag checks that compaction waits until a segment's first record is older than
+// max.compaction.lag.ms, which also rolls the segment.
 func (c *cleaner) checkMaxCompactionLag() {
 	c.setAndCompare("min.cleanable.dirty.ratio", "1")
 	c.setAndCompare("segment.ms", itoa(100*clockStep))
@@ -138,8 +146,9 @@ func (c *cleaner) checkMaxCompactionLag() {
 	}
 }
 
-// nextPass returns how far a pass reaches now, and whether there must be one. It leaves the active segment alone, and all from the first one that is
-// young or has records of an open transaction.
+// nextPass returns the end offset of a pass that starts now, and whether one is due. A pass stops
+// at the active segment, or earlier at the first segment that is within min.compaction.lag.ms or
+// has records of an open transaction.
 func (c *cleaner) nextPass() (end int64, isDue bool) {
 	p, now, dirty := c.partition, c.Wall(), int64(0)
 	for i, s := range p.segments {
@@ -188,8 +197,8 @@ func (c *cleaner) tombstoneExpired(one scenario.Record) bool {
 	return horizon > 0 && horizon <= c.Wall()
 }
 
-// awaitAndCompare waits for the pass that is due, if any, and compares the log with the model. Then the model takes the batches as they are, since it is
-// free how the broker covers offsets without records.
+// awaitAndCompare waits for any due pass and compares the log with the model. The model then adopts
+// the broker's batches, because the broker may choose how to represent offsets without records.
 func (c *cleaner) awaitAndCompare() {
 	p := c.partition
 	end, isDue := c.nextPass()
@@ -199,7 +208,8 @@ func (c *cleaner) awaitAndCompare() {
 		c.Sleep(maxPassTime)
 	}
 	got := c.ReadBatches(p.name, p.index, p.start, false)
-	// A pass that the model does not foresee may take overdue tombstones: after a restart the broker may have forgotten how far it was.
+	// After a restart the broker may have lost its cleaner offset, so a pass that the model does
+	// not predict may remove expired tombstones.
 	c.failIf(p, diffBatches(c.dataBatches(got, !isDue), c.dataBatches(p.batches, !isDue)))
 	c.failIf(p, c.missingMarker(got))
 	p.batches = got
@@ -210,7 +220,8 @@ func (c *cleaner) awaitAndCompare() {
 	c.checkListOffsets()
 }
 
-// dataBatches returns the batches that have records of producers, without what compaction changes in their headers.
+// dataBatches returns the nonempty data batches, with the header fields that compaction changes
+// cleared.
 func (c *cleaner) dataBatches(batches []scenario.Batch, withoutOverdue bool) (left []scenario.Batch) {
 	for _, b := range batches {
 		b.Size, b.MaxTime = 0, 0
@@ -224,7 +235,7 @@ func (c *cleaner) dataBatches(batches []scenario.Batch, withoutOverdue bool) (le
 	return left
 }
 
-// missingMarker names a transaction that has lost its marker before its records, or returns "".
+// missingMarker describes a transaction whose marker was removed before its records, or returns "".
 func (c *cleaner) missingMarker(batches []scenario.Batch) string {
 	for _, b := range c.dataBatches(batches, false) {
 		t := c.partition.transactionOf(&b)
@@ -235,7 +246,8 @@ func (c *cleaner) missingMarker(batches []scenario.Batch) string {
 	return ""
 }
 
-// checkCommitted reads committed records from a drawn offset on, which may be one whose record is gone.
+// checkCommitted reads with read_committed from a random offset, whose record may have been
+// compacted away.
 func (c *cleaner) checkCommitted() {
 	p := c.partition
 	from := int64(c.Between(int(p.start), int(p.readLimit(true))))

@@ -1,6 +1,7 @@
 package records
 
-// The model knows where each leader epoch begins: with its first batch, or at the end if it is the present one and has none.
+// The model tracks where each leader epoch starts: at its first batch, or at the log end if it is
+// the current epoch and has no batches.
 
 import (
 	"fmt"
@@ -14,14 +15,15 @@ type epochStart struct {
 	start int64
 }
 
-// recordEpoch notes that the leader of an epoch appends at the end.
+// recordEpoch records that the leader of an epoch appends at the log end.
 func (p *partition) recordEpoch(epoch int32) {
 	if n := len(p.epochs); n == 0 || p.epochs[n-1].epoch < epoch {
 		p.epochs = append(p.epochs, epochStart{epoch, p.end})
 	}
 }
 
-// epochStarts returns the epochs that the leader must know, in ascending order. The first begins at the start of the log.
+// epochStarts returns the expected leader epoch cache in ascending order. Its first entry starts at
+// the log start offset.
 func (w *harness) epochStarts(p *partition) []epochStart {
 	now := partition{epochs: append([]epochStart(nil), p.epochs...), end: p.end}
 	now.recordEpoch(w.leaderEpoch(p))
@@ -33,7 +35,8 @@ func (w *harness) epochStarts(p *partition) []epochStart {
 	return all
 }
 
-// epochEnd returns the newest epoch that is not after this one, and where it ends. Both are -1 for an epoch that has not come yet.
+// epochEnd returns the largest epoch that is at most the given one, and its end offset. Both are -1
+// for a negative or future epoch.
 func (w *harness) epochEnd(p *partition, epoch int32) (int32, int64) {
 	if epoch < 0 || epoch > w.leaderEpoch(p) {
 		return -1, -1
@@ -48,7 +51,7 @@ func (w *harness) epochEnd(p *partition, epoch int32) (int32, int64) {
 	return known, p.end
 }
 
-// checkEpochEnds asks where an epoch ends in each of some partitions.
+// checkEpochEnds checks OffsetForLeaderEpoch for random partitions.
 func (w *harness) checkEpochEnds() {
 	partitions := w.randomPartitions()
 	var rows []protocol.OffsetForLeaderPartition
@@ -76,7 +79,8 @@ func (w *harness) checkEpochEnds() {
 	}
 }
 
-// checkDivergingEpoch fetches as a consumer that names the epoch of the last record it has read. It must be told if the log has another history.
+// checkDivergingEpoch fetches as a consumer that sets LastFetchedEpoch. The response must report a
+// diverging epoch exactly if the logs diverge.
 func (w *harness) checkDivergingEpoch() {
 	p := w.randomPartition()
 	last := int32(w.Below(int(w.leaderEpoch(p)) + 1))

@@ -7,13 +7,15 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// maxFetchBytes is fetch.max.bytes.
+// maxFetchBytes is the value of fetch.max.bytes.
 const maxFetchBytes = 4000
 
-// warmArenaBytes is arena.max.bytes of brokers that keep all batches of a play in memory, until they are started anew.
+// warmArenaBytes is the arena.max.bytes of warm brokers, which keep all batches of a run in memory
+// until they restart.
 const warmArenaBytes = "8392704"
 
-// withFetchConfigs adds the settings of a cluster whose fetches are judged. Most such clusters are warm.
+// withFetchConfigs adds the configs for scenarios that check fetches. Most of the resulting
+// clusters are warm.
 func withFetchConfigs(d *scenario.Draws, s scenario.Setup) scenario.Setup {
 	s = s.With("fetch.max.bytes", itoa(maxFetchBytes))
 	if s.Steady = !d.OneIn(4); !s.Steady {
@@ -27,7 +29,7 @@ func fetchesSetup(d *scenario.Draws) scenario.Setup {
 	return withFetchConfigs(d, usuallySingleBrokerSetup(d))
 }
 
-// newFetchHarness makes topics, and writes some batches to them.
+// newFetchHarness creates topics and writes some batches to them.
 func newFetchHarness(r *scenario.Run) *fetchHarness {
 	f := &fetchHarness{harness: newHarness(r), warm: r.Setting("arena.max.bytes") == warmArenaBytes}
 	for _, name := range []string{"one", "two", "three"}[:f.Between(2, 3)] {
@@ -39,7 +41,7 @@ func newFetchHarness(r *scenario.Run) *fetchHarness {
 	return f
 }
 
-// writeToSomePartitions writes a batch to each of some partitions.
+// writeToSomePartitions writes one batch to each of a random set of partitions.
 func (f *fetchHarness) writeToSomePartitions() {
 	partitions := f.randomPartitions()
 	var produceRows []produceRow
@@ -54,7 +56,7 @@ func (f *fetchHarness) disruptAndDropCache() {
 	f.disruptLeader()
 }
 
-// playFetches sends fetches without sessions.
+// playFetches checks fetches without sessions.
 func playFetches(r *scenario.Run) {
 	f := newFetchHarness(r)
 	transactions := scenario.Pick(f, 0, 8)
@@ -96,7 +98,7 @@ func (f *fetchHarness) checkLongPoll() {
 	c.checkResponse(c.longPoll(c.fullRequest()), false)
 }
 
-// targetLogEnds has the consumer want what comes next in some partitions of its broker.
+// targetLogEnds points the consumer at the ends of random partitions that its broker leads.
 func (c *consumer) targetLogEnds() {
 	c.targets, c.maxBytes = nil, largeFetchBytes
 	for _, p := range scenario.Shuffled(c, c.partitions()) {
@@ -106,18 +108,19 @@ func (c *consumer) targetLogEnds() {
 	}
 }
 
-// maxResponseDelay is how long an answer may take once it is due.
+// maxResponseDelay is how long a response may take once it is due.
 const maxResponseDelay = 50 * time.Millisecond
 
-// longPoll sends a fetch that waits for a number of bytes, and changes the partitions meanwhile. The answer must come as soon as there are so many
-// bytes or an error, or else when its time is up.
+// longPoll sends a fetch with MinBytes set and changes the partitions while it waits. The response
+// must arrive as soon as there are enough bytes or an error, and otherwise after MaxWaitMs.
 func (c *consumer) longPoll(request *protocol.FetchRequest) *protocol.FetchResponse {
 	first := c.targets[0].p
 	batch := c.nextBatch(first)
 	request.MinBytes = scenario.Pick(c, 1, int32(len(batch.Bytes())+c.Below(2)), int32(len(batch.Bytes())+c.Below(2)), int32(c.Between(200, 900)))
 	request.MaxWaitMs = int32(c.Between(900, 1300))
 	sent, longest := c.conn.Send(request, c.version), time.Duration(request.MaxWaitMs)*time.Millisecond
-	mayBeDue := func() bool { return !c.warm && c.isDue(1) } // a cold broker sends what it has in memory, and reads the rest meanwhile
+	// a cold broker may respond with what is in memory while it reads the rest
+	mayBeDue := func() bool { return !c.warm && c.isDue(1) }
 	for step := c.Below(4); c.Now().Sub(sent.At) < longest/2; step++ {
 		c.Sleep(maxResponseDelay)
 		isDue := c.isDue(request.MinBytes) || sent.Ended != 0 && mayBeDue()
@@ -144,7 +147,7 @@ func (c *consumer) longPoll(request *protocol.FetchRequest) *protocol.FetchRespo
 	return response
 }
 
-// changePartition changes a partition for which a fetch waits.
+// changePartition changes a partition that a fetch is waiting on.
 func (c *consumer) changePartition(p *partition) {
 	for i := range p.producerSlots {
 		if x := &p.producerSlots[i]; x.openTxn != nil {

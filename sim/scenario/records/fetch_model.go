@@ -1,7 +1,8 @@
 package records
 
-// The model knows what a consumer wants of each partition, and what its session was told. From these follow the errors, the ends and the batches
-// of every answer to Fetch. A broker may leave out batches that it has to read from its disk first, so only a warm one must fill its answers.
+// The fetch model tracks what a consumer requests from each partition and what its session has been
+// told. This determines the errors, offsets and batches of every Fetch response. A broker may omit
+// batches that it must first read from disk, so only a warm broker has to fill its responses.
 
 import (
 	"fmt"
@@ -11,24 +12,24 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The first versions of Fetch that have these things.
+// The first Fetch versions that support each feature.
 const (
-	minFetchVersionWithZstd    = 10 // also sessions and leader epochs, which came before
-	minFetchVersionWithLeader  = 12 // also the epoch of the last record
+	minFetchVersionWithZstd    = 10 // implies sessions and leader epochs, which are older
+	minFetchVersionWithLeader  = 12 // also adds LastFetchedEpoch
 	minFetchVersionWithTopicID = 13
 )
 
-const largeFetchBytes = 1 << 20 // bytes
+const largeFetchBytes = 1 << 20
 
-// fetchTarget is what a consumer asks of one partition.
+// fetchTarget is what a consumer requests from one partition.
 type fetchTarget struct {
 	p                *partition
 	offset           int64
-	maxBytes         int32 // bytes
+	maxBytes         int32
 	leaderEpoch      int32
-	changed          bool     // the session does not know these yet
-	knownRange       [2]int64 // the start and the end that the session was told
-	starvedResponses int      // how many answers in a row had none of the records that are there
+	changed          bool     // changed since it was last sent to the session
+	knownRange       [2]int64 // log start offset and high watermark last sent to the session
+	starvedResponses int      // consecutive responses that omitted available records
 }
 
 type consumer struct {
@@ -36,11 +37,11 @@ type consumer struct {
 	conn          *scenario.Conn
 	version       int16
 	readCommitted bool
-	maxBytes      int32 // bytes in one answer
+	maxBytes      int32 // per response
 	targets       []*fetchTarget
 }
 
-// fetchHarness is a world with consumers.
+// fetchHarness is a harness with consumers.
 type fetchHarness struct {
 	*harness
 	warm bool // the brokers have all batches in memory
@@ -53,7 +54,8 @@ func (f *fetchHarness) newConsumer(broker int32) *consumer {
 
 func (c *consumer) usesTopicIDs() bool { return c.version >= minFetchVersionWithTopicID }
 
-// resolve returns the partition that the broker takes a want for. By its name, that may be one of a new topic.
+// resolve returns the partition that the broker resolves a target to. Without topic IDs, it may
+// belong to a recreated topic of the same name.
 func (c *consumer) resolve(x *fetchTarget) *partition {
 	for _, p := range c.partitions() {
 		if !c.usesTopicIDs() && p.name == x.p.name && p.index == x.p.index {
@@ -63,7 +65,7 @@ func (c *consumer) resolve(x *fetchTarget) *partition {
 	return x.p
 }
 
-// available returns the batches that the consumer may get for a want.
+// available returns the batches that the consumer may receive for a target.
 func (c *consumer) available(x *fetchTarget) []scenario.Batch {
 	if p := c.resolve(x); c.expectedError(x) == protocol.ErrNone {
 		return p.batchesBetween(x.offset, p.readLimit(c.readCommitted))
@@ -80,7 +82,7 @@ func (c *consumer) expectedError(x *fetchTarget) protocol.Error {
 	return code
 }
 
-// fullRequest returns a fetch of all wants. It puts those of one topic together, as the broker does.
+// fullRequest returns a fetch of all targets. It groups them by topic, as the broker does.
 func (c *consumer) fullRequest() *protocol.FetchRequest {
 	before := slices.Clone(c.targets)
 	rank := func(x *fetchTarget) int {
@@ -92,7 +94,7 @@ func (c *consumer) fullRequest() *protocol.FetchRequest {
 	return c.request(c.targets)
 }
 
-// request returns a fetch of these wants that does not wait, without a session.
+// request returns a fetch of the given targets with no wait and no session.
 func (c *consumer) request(targets []*fetchTarget) *protocol.FetchRequest {
 	var partitions []*partition
 	var rows []protocol.FetchPartition
@@ -116,14 +118,15 @@ func (x *fetchTarget) String() string {
 	return fmt.Sprintf("%v from %d (%d bytes, epoch %d)", x.p, x.offset, x.maxBytes, x.leaderEpoch)
 }
 
-// partitionResult is what one answer has for a want.
+// partitionResult is the part of a response that belongs to one target.
 type partitionResult struct {
 	*fetchTarget
-	row     *protocol.FetchPartitionData // nil: the answer leaves it out
+	row     *protocol.FetchPartitionData // nil if the response omits the partition
 	batches []scenario.Batch
 }
 
-// splitResponse returns a share for each want: first those that the answer has, in its order.
+// splitResponse returns one result per target: first those in the response, in its order, then the
+// omitted ones.
 func (c *consumer) splitResponse(response *protocol.FetchResponse) (results []partitionResult) {
 	left := slices.Clone(c.targets)
 	for _, t := range response.Responses {
@@ -149,7 +152,8 @@ func (c *consumer) splitResponse(response *protocol.FetchResponse) (results []pa
 	return results
 }
 
-// checkResponse compares an answer with the model, and returns its shares. An incremental answer has exactly the rows that are news.
+// checkResponse compares a response with the model and returns its results. An incremental response
+// must contain exactly the partitions that have changes.
 func (c *consumer) checkResponse(response *protocol.FetchResponse, incremental bool) []partitionResult {
 	scenario.Same(c.Run, "the error of a fetch", response.ErrorCode, protocol.ErrNone)
 	results := c.splitResponse(response)
@@ -188,7 +192,8 @@ func (c *consumer) checkPartition(s partitionResult, p *partition) {
 	}
 }
 
-// checkAborted checks that a consumer of committed records learns of each aborted batch that it gets, and of no transaction that is behind it.
+// checkAborted checks the response's aborted transactions. For read_committed they must cover every
+// aborted batch returned, and none may end before the fetch offset.
 func (c *consumer) checkAborted(s partitionResult, p *partition) {
 	named := make(map[*transaction]int64)
 	for _, a := range s.row.AbortedTransactions {
@@ -212,7 +217,8 @@ func sizeOf(batches []scenario.Batch) (size int32) {
 	return size
 }
 
-// checkByteLimits checks the limits from both sides. Only the first batch of an answer may exceed them, and it comes whatever they are.
+// checkByteLimits checks that a response is neither too large nor too small. Only its first batch
+// may exceed the limits, and that batch must be returned regardless of them.
 func (c *consumer) checkByteLimits(results []partitionResult) {
 	limit, total := min(c.maxBytes, maxFetchBytes), int32(0)
 	for _, s := range results {
@@ -222,7 +228,8 @@ func (c *consumer) checkByteLimits(results []partitionResult) {
 		}
 		total += size
 	}
-	// An error is told at once. Otherwise a cold broker reads from its disk until it has something to send.
+	// An error completes the fetch immediately. Otherwise a cold broker reads from disk until it
+	// has data to send.
 	respondsEarly := !c.warm && slices.ContainsFunc(c.targets, func(x *fetchTarget) bool { return c.expectedError(x) != protocol.ErrNone })
 	for _, s := range results {
 		rest := c.available(s.fetchTarget)[len(s.batches):]
@@ -236,7 +243,8 @@ func (c *consumer) checkByteLimits(results []partitionResult) {
 	}
 }
 
-// randomTarget draws a want. Its limit is often the size of the next batches, or a byte less.
+// randomTarget returns a random target. Its byte limit is often the size of the next batches, or
+// one byte less.
 func (c *consumer) randomTarget(p *partition) *fetchTarget {
 	x := &fetchTarget{p: p, offset: int64(c.Between(int(p.start), int(p.end))), leaderEpoch: anyEpoch, changed: true, knownRange: [2]int64{-1, -1}}
 	if c.OneIn(6) {
@@ -247,7 +255,8 @@ func (c *consumer) randomTarget(p *partition) *fetchTarget {
 	return x
 }
 
-// chooseMaxBytes draws the limit of an answer: often the size of the first batches that it could have, or a byte less.
+// chooseMaxBytes chooses the response's byte limit: often the size of the first available batches,
+// or one byte less.
 func (c *consumer) chooseMaxBytes() {
 	var next []scenario.Batch
 	for _, x := range c.targets {

@@ -1,7 +1,7 @@
 package records
 
-// The model knows the fetch sessions of one broker: their epochs, their partitions, when each began and was used, and which one gives way when
-// there is no room for another (KIP-227).
+// The session model tracks the fetch sessions of one broker (KIP-227): their epochs and partitions,
+// when each was created and last used, and which one is evicted when the cache is full.
 
 import (
 	"slices"
@@ -14,7 +14,7 @@ import (
 
 const (
 	sessionSlots       = 2                 // max.incremental.fetch.session.cache.slots
-	sessionEvictionAge = 120 * time.Second // a session keeps its place for so long
+	sessionEvictionAge = 120 * time.Second // minimum age at which a session can be evicted
 	finalSessionEpoch  = -1
 )
 
@@ -22,23 +22,23 @@ func sessionsSetup(d *scenario.Draws) scenario.Setup {
 	return withFetchConfigs(d, singleBrokerSetup(d)).With("max.incremental.fetch.session.cache.slots", itoa(sessionSlots))
 }
 
-// sessionCache is the model of the broker's sessions.
+// sessionCache is the model of the broker's fetch session cache.
 type sessionCache struct {
 	*fetchHarness
-	sessions []*sessionConsumer // the one that was used longest ago comes first
+	sessions []*sessionConsumer // least recently used first
 }
 
-// sessionConsumer is a consumer that wants a session.
+// sessionConsumer is a consumer that uses fetch sessions.
 type sessionConsumer struct {
 	*consumer
 	cache                 *sessionCache
-	sessionID, nextEpoch  int32 // of the session that it believes to have, or 0, and the epoch of its next request
-	size                  int   // how many partitions the broker has in the session
+	sessionID, nextEpoch  int32 // the consumer's view of its session; sessionID is 0 if it has none
+	size                  int   // number of partitions in the broker's copy of the session
 	createdAt, lastUsedAt task.Instant
-	forgotten             []*fetchTarget // since its last request
+	forgotten             []*fetchTarget // targets removed since the last request
 }
 
-// playSessions has three consumers share two slots, while their partitions change.
+// playSessions runs three consumers against two cache slots while their partitions change.
 func playSessions(r *scenario.Run) {
 	all := &sessionCache{fetchHarness: newFetchHarness(r)}
 	var members []*sessionConsumer
@@ -66,7 +66,7 @@ func playSessions(r *scenario.Run) {
 	}
 }
 
-// recreateTopic deletes the last topic, and makes another one of its name.
+// recreateTopic deletes the last topic and creates a new one with the same name.
 func (all *sessionCache) recreateTopic() {
 	t := all.topics[len(all.topics)-1]
 	all.deleteTopic(t)
@@ -84,7 +84,8 @@ func (all *sessionCache) touch(m *sessionConsumer) {
 	all.sessions, m.lastUsedAt, m.size = append(all.sessions, m), all.Now(), len(m.targets)
 }
 
-// evictFor says whether a session of so many partitions may begin. A session that is not used gives way, or else the smallest that is old and smaller.
+// evictFor makes room for a session with size partitions and reports whether it could. It evicts an
+// idle session, or else the smallest old session that is smaller than the new one.
 func (all *sessionCache) evictFor(size int) bool {
 	if len(all.sessions) < sessionSlots {
 		return true
@@ -102,7 +103,7 @@ func (all *sessionCache) evictFor(size int) bool {
 	return victim != nil
 }
 
-// changeTargets adds partitions, forgets some, and seeks in others. At least one is left.
+// changeTargets adds partitions, removes some and seeks in others. At least one remains.
 func (m *sessionConsumer) changeTargets() {
 	for _, p := range m.randomPartitions() {
 		at := slices.IndexFunc(m.targets, func(x *fetchTarget) bool { return x.p.name == p.name && x.p.index == p.index })
@@ -119,7 +120,7 @@ func (m *sessionConsumer) changeTargets() {
 	}
 }
 
-// incrementalRequest returns the next request of the session, which names only what has changed.
+// incrementalRequest returns the session's next request, which lists only the changes.
 func (m *sessionConsumer) incrementalRequest() *protocol.FetchRequest {
 	request := m.request(slices.DeleteFunc(slices.Clone(m.targets), func(x *fetchTarget) bool { return !x.changed }))
 	request.SessionId, request.SessionEpoch = m.sessionID, m.nextEpoch
@@ -134,7 +135,7 @@ func (m *sessionConsumer) send(request *protocol.FetchRequest) *protocol.FetchRe
 	return scenario.Ask[*protocol.FetchResponse](m.conn, request, m.version)
 }
 
-// openSession sends a full fetch, which ends the member's session and asks for a new one.
+// openSession sends a full fetch, which closes the consumer's session and requests a new one.
 func (m *sessionConsumer) openSession() {
 	request := m.fullRequest()
 	request.SessionId, request.SessionEpoch = m.sessionID, 0
@@ -150,7 +151,7 @@ func (m *sessionConsumer) openSession() {
 	m.advance(m.checkResponse(response, false))
 }
 
-// fetch sends the member's next fetch by means of ask. A member whose session is gone begins another.
+// fetch sends the consumer's next fetch with send. If its session is gone, it opens a new one.
 func (m *sessionConsumer) fetch(send func(*protocol.FetchRequest) *protocol.FetchResponse) {
 	if !m.cache.has(m) {
 		if m.sessionID != 0 {
@@ -166,7 +167,8 @@ func (m *sessionConsumer) fetch(send func(*protocol.FetchRequest) *protocol.Fetc
 	m.nextEpoch++
 }
 
-// advance moves on behind the batches that came. At times it does not, and then they must come again. Partitions must take turns.
+// advance moves each fetch offset past the returned batches. Sometimes it does not, and the same
+// batches must then be returned again. It also checks that no partition starves.
 func (m *sessionConsumer) advance(results []partitionResult) {
 	for _, s := range results {
 		if s.starvedResponses++; len(s.batches) > 0 || len(m.available(s.fetchTarget)) == 0 {
@@ -181,7 +183,7 @@ func (m *sessionConsumer) advance(results []partitionResult) {
 	}
 }
 
-// consume sends some fetches in a row.
+// consume sends several fetches in a row.
 func (m *sessionConsumer) consume() {
 	m.chooseMaxBytes()
 	for range scenario.Pick(m, 1, 1, 2, 3, 12) {
@@ -191,7 +193,8 @@ func (m *sessionConsumer) consume() {
 	}
 }
 
-// consumeWithLongPoll has the session wait at the ends of other partitions, and then go on.
+// consumeWithLongPoll opens a session at the ends of random partitions, long-polls, and fetches
+// once more.
 func (m *sessionConsumer) consumeWithLongPoll() {
 	m.targetLogEnds()
 	if m.openSession(); m.cache.has(m) {
@@ -200,7 +203,8 @@ func (m *sessionConsumer) consumeWithLongPoll() {
 	}
 }
 
-// sendInvalidRequest sends a request that does not fit the session. That must change nothing in it.
+// sendInvalidRequest sends a request that does not match the session, which must leave the session
+// unchanged.
 func (m *sessionConsumer) sendInvalidRequest() {
 	if !m.cache.has(m) {
 		return
@@ -224,7 +228,8 @@ func (m *sessionConsumer) sendInvalidRequest() {
 	m.Expect(scenario.Ask[*protocol.FetchResponse](m.conn, request, version), code)
 }
 
-// closeSession ends the session: with a last full fetch, or by forgetting all its partitions. The member goes on as if it had it still.
+// closeSession closes the session with a final full fetch or by removing all its partitions. The
+// consumer keeps using the stale session ID.
 func (m *sessionConsumer) closeSession() {
 	if !m.cache.has(m) {
 		return

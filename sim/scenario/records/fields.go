@@ -4,7 +4,8 @@ import "barnabas/sim/scenario"
 
 var compressionTypes = []string{"producer", "uncompressed", "gzip", "snappy", "snappy", "lz4", "zstd"}
 
-// playFields writes batches of every shape to topics that compress and stamp them in their own ways.
+// playFields writes batches of every shape to topics with different compression and timestamp
+// types.
 func playFields(r *scenario.Run) {
 	w := newHarness(r)
 	for _, name := range []string{"plain", "other"} {
@@ -26,7 +27,7 @@ func playFields(r *scenario.Run) {
 	w.checkListOffsets()
 }
 
-// changeStorageFormat changes how a topic keeps its batches.
+// changeStorageFormat changes a topic's compression or timestamp type.
 func (w *harness) changeStorageFormat() {
 	switch t := w.randomTopic(); w.Below(4) {
 	case 0:
@@ -41,7 +42,8 @@ func (w *harness) changeStorageFormat() {
 	}
 }
 
-// writePipelined sends requests without waiting for answers. Their batches must be appended in that order, though some are compressed anew first.
+// writePipelined sends requests without waiting for responses. Their batches must be appended in
+// order, even though some are recompressed first.
 func (w *harness) writePipelined() {
 	partitions := w.randomPartitions()
 	broker := w.brokerFor(partitions)
@@ -61,7 +63,8 @@ func (w *harness) writePipelined() {
 	w.checkFrom(p, from)
 }
 
-// unusualBatch draws a batch that may have many records, a large one, or timestamps that are far apart or missing.
+// unusualBatch returns a random batch that may have many records, a large record, or timestamps
+// that are far apart or missing.
 func (w *harness) unusualBatch(p *partition) *scenario.Batch {
 	b := w.randomBatch(scenario.Pick(w, 1, 1, 2, 3, 3, 5, 5, 70), func() int64 {
 		return scenario.Pick(w, w.Wall(), w.Wall()-int64(w.Below(130)), w.Wall()+int64(w.Below(20_000)), w.Wall()-1<<33, 0, noTimestamp)
@@ -72,10 +75,10 @@ func (w *harness) unusualBatch(p *partition) *scenario.Batch {
 	one := &b.Records[w.Below(len(b.Records))]
 	large := scenario.Pick(w, &one.Value, &one.Value, &one.Key)
 	switch kind := w.Below(14); {
-	case kind == 0: // it can't be compressed
+	case kind == 0: // incompressible
 		length := scenario.Pick(w, w.Between(8150, 8200), w.Between(32_700, 33_000))
 		*large = w.randomBytes(length, length)
-	case kind == 1: // it fills several blocks of each codec, and fits only if it is compressed
+	case kind == 1: // spans several blocks of every codec, and fits only if compressed
 		*large = w.randomBytes(w.Between(65_400, 90_000), scenario.Pick(w, 1, 3, 70, 2100))
 	}
 	return b

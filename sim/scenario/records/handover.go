@@ -1,7 +1,8 @@
 package records
 
-// The scenario plays Apache Kafka on the folder of a stopped broker (rule K1). The broker that takes the folder over has no use for its journal,
-// and must find records, starts, epochs, producers and aborted transactions in Kafka's files.
+// The handover scenario acts as Apache Kafka on the data directory of a stopped broker (rule K1).
+// The broker that then takes over the directory cannot use its journal. It must recover records,
+// log start offsets, epochs, producer state and aborted transactions from Kafka's files.
 
 import (
 	"bytes"
@@ -15,7 +16,7 @@ import (
 
 const cleanShutdownFile = "data/.kafka_cleanshutdown"
 
-// playHandover fills logs with all that they can hold, and hands them over again and again.
+// playHandover fills logs with every kind of content and hands them over repeatedly.
 func playHandover(r *scenario.Run) {
 	w := newHarness(r)
 	for _, name := range []string{"kept", "with-dash.1"} {
@@ -45,14 +46,15 @@ func playHandover(r *scenario.Run) {
 	}
 }
 
-// partitionSnapshot is what the broker knew of a partition before it stopped.
+// partitionSnapshot is the broker's state of a partition before it stopped.
 type partitionSnapshot struct {
 	*partition
 	epochs    []epochStart
 	producers []protocol.ProducerState
 }
 
-// handOver stops the only broker, checks its files, changes them as Kafka may, and starts the broker again.
+// handOver stops the only broker, checks its files, modifies them as Kafka might, and restarts the
+// broker.
 func (w *harness) handOver() {
 	var all []partitionSnapshot
 	for _, p := range w.partitions() {
@@ -70,7 +72,7 @@ func (w *harness) handOver() {
 	if crashed {
 		w.Disk(1).Remove(cleanShutdownFile)
 	} else {
-		w.Disk(1).Rewrite(cleanShutdownFile, func(p []byte) []byte { return append(p[:bytes.LastIndexByte(p, ',')], '}') }) // without the signature
+		w.Disk(1).Rewrite(cleanShutdownFile, func(p []byte) []byte { return append(p[:bytes.LastIndexByte(p, ',')], '}') }) // remove the broker's signature
 	}
 	for _, l := range all {
 		w.modifyAsKafka(l, crashed)
@@ -82,10 +84,12 @@ func (w *harness) handOver() {
 	}
 }
 
-// checkProducers compares the producers with those before the stop. After a crash they are found in the batches that are left.
+// checkProducers compares the producer state with that before the stop. After a crash it is rebuilt
+// from the remaining batches.
 func (w *harness) checkProducers(l partitionSnapshot, crashed bool) {
 	if crashed && (l.start > 0 || l.compacted) {
-		// A producer of which only a marker is left has lost its sequence, and needs a new epoch.
+		// A producer with only a marker left in the log has lost its sequence number and needs a
+		// new epoch.
 		for i := range l.producerSlots {
 			if x := &l.producerSlots[i]; x.transactionalID != "" && x.openTxn == nil {
 				x.next = nil
@@ -95,7 +99,8 @@ func (w *harness) checkProducers(l partitionSnapshot, crashed bool) {
 	}
 	got := w.describeProducers(l.partition)
 	for i := 0; crashed && i < min(len(got), len(l.producers)); i++ {
-		got[i].LastTimestamp = l.producers[i].LastTimestamp // a snapshot keeps one time for the last batch and the last marker
+		// a snapshot has a single timestamp for the last batch and the last marker
+		got[i].LastTimestamp = l.producers[i].LastTimestamp
 	}
 	scenario.Same(w.Run, "the producers of "+l.String(), got, l.producers)
 }
@@ -106,7 +111,8 @@ func (w *harness) checkMetaVersion(version string) {
 	}
 }
 
-// modifyAsKafka may leave an index out, which a start can do without. A Kafka that crashed may have appended a batch, and half of another.
+// modifyAsKafka may delete an index, which startup must tolerate. If Kafka crashed, it may also
+// have appended a batch and part of another.
 func (w *harness) modifyAsKafka(l partitionSnapshot, crashed bool) {
 	bases := w.segmentBases(l.partition)
 	if w.OneIn(4) {

@@ -1,6 +1,6 @@
 package records
 
-// The model knows the formats of Apache Kafka's files, and reads them with nothing of the broker's code.
+// This file parses Apache Kafka's file formats independently of the broker's code.
 
 import (
 	"bytes"
@@ -22,7 +22,7 @@ func (p *partition) segmentPath(offset int64, kind string) string {
 	return fmt.Sprintf("%s/%020d.%s", p.dir(), offset, kind)
 }
 
-// readFile returns the bytes of a file of the only broker, which must be there.
+// readFile returns the contents of a file on the only broker. The file must exist.
 func (w *harness) readFile(path string) []byte {
 	p, ok := w.Disk(1).Bytes(path)
 	if !ok {
@@ -31,7 +31,7 @@ func (w *harness) readFile(path string) []byte {
 	return p
 }
 
-// readEntries reads a file that consists of entries of one size.
+// readEntries parses a file of fixed-size entries.
 func readEntries[Entry any](w *harness, path string, p []byte) []Entry {
 	size := binary.Size(*new(Entry))
 	all := make([]Entry, len(p)/size)
@@ -41,7 +41,8 @@ func readEntries[Entry any](w *harness, path string, p []byte) []Entry {
 	return all
 }
 
-// readCheckpoint returns the entries of a checkpoint file, which follow its version and their number.
+// readCheckpoint returns the entries of a checkpoint file, which follow the version and count
+// lines.
 func (w *harness) readCheckpoint(path string) []string {
 	all := strings.Split(strings.TrimSuffix(string(w.readFile(path)), "\n"), "\n")
 	if len(all) < 2 || all[0] != "0" || all[1] != itoa(len(all)-2) {
@@ -50,7 +51,8 @@ func (w *harness) readCheckpoint(path string) []string {
 	return all[2:]
 }
 
-// segmentBases returns the base offsets of a partition's segment files, of which Kafka wants at least one.
+// segmentBases returns the base offsets of a partition's segment files. Kafka requires at least
+// one.
 func (w *harness) segmentBases(p *partition) (bases []int64) {
 	for _, name := range w.Disk(1).Names(p.dir()) {
 		if number, isLog := strings.CutSuffix(name, ".log"); isLog {
@@ -67,14 +69,14 @@ func (w *harness) segmentBases(p *partition) (bases []int64) {
 	return bases
 }
 
-// checkFiles compares what a clean stop has left of a partition with the model.
+// checkFiles compares a partition's files after a clean shutdown with the model.
 func (w *harness) checkFiles(l partitionSnapshot) {
 	bases := w.segmentBases(l.partition)
 	var all []scenario.Batch
 	for _, base := range bases {
 		all = append(all, w.checkSegment(l.partition, base)...)
 	}
-	if !l.compacted { // or a pass may have been under way
+	if !l.compacted { // otherwise a compaction pass may have been in progress
 		w.failIf(l.partition, diffBatches(slices.DeleteFunc(all, func(b scenario.Batch) bool { return b.Last < l.start }), l.batches))
 	}
 	scenario.Same(w.Run, "the recovery point of "+l.String(), w.checkpointedOffset(l.partition, "recovery-point", -1), l.end)
@@ -92,18 +94,21 @@ func (w *harness) checkFiles(l partitionSnapshot) {
 	}
 }
 
-// checkpointedOffset returns the offset that a checkpoint file has for a partition, or otherwise.
+// checkpointedOffset returns a partition's offset in a checkpoint file, or otherwise if it has no
+// entry.
 func (w *harness) checkpointedOffset(p *partition, name string, otherwise int64) int64 {
 	for _, line := range w.readCheckpoint("data/" + name + "-offset-checkpoint") {
 		if number, ok := strings.CutPrefix(line, fmt.Sprintf("%s %d ", p.name, p.index)); ok {
-			offset, _ := strconv.ParseInt(number, 10, 64) // 0 is as wrong as any other
+			// a parse error yields 0, which the caller compares like any other value
+			offset, _ := strconv.ParseInt(number, 10, 64)
 			return offset
 		}
 	}
 	return otherwise
 }
 
-// checkSegment checks that a segment holds whole batches and nothing else, and that its indexes fit them. It returns the batches.
+// checkSegment checks that a segment contains only whole batches and that its indexes match them.
+// It returns the batches.
 func (w *harness) checkSegment(p *partition, base int64) []scenario.Batch {
 	path := p.segmentPath(base, "log")
 	content := w.readFile(path)
@@ -126,7 +131,8 @@ type (
 	}
 )
 
-// checkIndexes checks that each entry is right. Kafka takes the last entry of the time index for the greatest timestamp of the segment.
+// checkIndexes checks every index entry. Kafka uses the last entry of the time index as the
+// segment's maximum timestamp, so that entry is required.
 func (w *harness) checkIndexes(p *partition, base int64, batches []scenario.Batch) {
 	var positions []offsetEntry
 	var peaks []timeEntry
@@ -136,7 +142,7 @@ func (w *harness) checkIndexes(p *partition, base int64, batches []scenario.Batc
 			peaks = append(peaks, timeEntry{b.MaxTime, int32(b.Last - base)})
 		}
 	}
-	// An index that Kafka has left out may be missing still, and Kafka builds it again.
+	// An index that modifyAsKafka deleted may still be missing. Kafka rebuilds it.
 	path := p.segmentPath(base, "index")
 	if content, ok := w.Disk(1).Bytes(path); ok || !p.lacksIndex {
 		if got := readEntries[offsetEntry](w, path, content); !ok || !isSubsequence(got, positions) {
@@ -144,7 +150,7 @@ func (w *harness) checkIndexes(p *partition, base int64, batches []scenario.Batc
 		}
 	}
 	if slices.ContainsFunc(batches, func(b scenario.Batch) bool { return len(b.Records) == 0 && b.MaxTime > noTimestamp }) {
-		return // it is free whether the time of a batch counts that compaction has emptied
+		return // it is unspecified whether the timestamp of a batch emptied by compaction counts
 	}
 	path = p.segmentPath(base, "timeindex")
 	if content, ok := w.Disk(1).Bytes(path); ok || !p.lacksIndex {
@@ -154,7 +160,7 @@ func (w *harness) checkIndexes(p *partition, base int64, batches []scenario.Batc
 	}
 }
 
-// isSubsequence says whether all has the entries of some, in their order.
+// isSubsequence reports whether all contains the entries of sub in the same order.
 func isSubsequence[Entry comparable](partitions, all []Entry) bool {
 	for _, e := range all {
 		if len(partitions) > 0 && partitions[0] == e {
@@ -164,7 +170,8 @@ func isSubsequence[Entry comparable](partitions, all []Entry) bool {
 	return len(partitions) == 0
 }
 
-// checkAborts checks the index of the transactions whose abort markers stand in a segment. What it says of deleted records is not judged.
+// checkAborts checks the transaction index against the abort markers in a segment. Entries that
+// refer to deleted records are not checked.
 func (w *harness) checkAborts(p *partition, base, last int64) {
 	type abort struct {
 		Version                         int16
@@ -182,7 +189,8 @@ func (w *harness) checkAborts(p *partition, base, last int64) {
 	}
 }
 
-// checkSnapshot checks that the snapshot at the end of the log has the producers that the broker described.
+// checkSnapshot checks that the producer snapshot at the log end matches the broker's
+// DescribeProducers response.
 func (w *harness) checkSnapshot(l partitionSnapshot) {
 	type producer struct {
 		ID               int64

@@ -9,12 +9,13 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// harness is a run with the model of its topics.
+// harness is a scenario run together with the model of its topics.
 type harness struct {
 	*scenario.Run
-	topics      []*topic
-	nextBatch   func(p *partition) *scenario.Batch // draws a batch of the kind that the scenario writes
-	mayHandOver bool                               // a single broker may leave its folder to Apache Kafka when it is shaken
+	topics    []*topic
+	nextBatch func(p *partition) *scenario.Batch // returns a random batch of the kind that the scenario writes
+	// disruptLeader may hand a single broker's directory over to Apache Kafka
+	mayHandOver bool
 }
 
 func newHarness(r *scenario.Run) *harness {
@@ -23,21 +24,24 @@ func newHarness(r *scenario.Run) *harness {
 	return w
 }
 
-// clockStep is the step in which scenarios set the clocks ahead. Limits of age lie halfway between two ticks, and a play is shorter than half a tick.
-// So the time that passes by itself decides nothing.
+// clockStep is the step, in milliseconds, by which scenarios advance the clocks. Age limits lie
+// halfway between two steps, and a run lasts less than half a step, so normally elapsing time never
+// decides an outcome.
 const clockStep = int64(20 * time.Minute / time.Millisecond)
 
 func clockStepsAndAHalf(n int) string { return itoa(int64(n)*clockStep + clockStep/2) }
 
 func itoa[N int | int64](n N) string { return strconv.FormatInt(int64(n), 10) }
 
-// advanceClocks sets the clocks ahead. Requires: no transaction is open, since it would time out.
+// advanceClocks advances all clocks by clockStep. No transaction may be open, because it would time
+// out.
 func (w *harness) advanceClocks() {
 	w.Step("set the clocks ahead by %d ms", clockStep)
 	w.SetClocksAhead(time.Duration(clockStep) * time.Millisecond)
 }
 
-// createTopic makes a topic whose records never expire, unless the settings say otherwise. These are a name, its value, and so on.
+// createTopic creates a topic whose records never expire unless configs says otherwise. configs
+// alternates names and values.
 func (w *harness) createTopic(name string, partitions int, configs ...string) *topic {
 	w.Step("make %s with %d partitions and %v", name, partitions, configs)
 	t := &topic{name: name, configs: map[string]string{
@@ -63,7 +67,7 @@ func (w *harness) deleteTopic(t *topic) {
 	t.deleted, w.topics = true, slices.DeleteFunc(w.topics, func(other *topic) bool { return other == t })
 }
 
-// setConfig gives a setting of a topic one of the values.
+// setConfig sets a topic config to a random one of the values.
 func (w *harness) setConfig(t *topic, name string, values ...string) {
 	t.configs[name] = scenario.Pick(w, values...)
 	w.Step("set %s=%s for %s", name, t.configs[name], t.name)
@@ -80,7 +84,8 @@ func (w *harness) partitions() (all []*partition) {
 func (w *harness) randomTopic() *topic         { return scenario.Pick(w, w.topics...) }
 func (w *harness) randomPartition() *partition { return scenario.Pick(w, w.partitions()...) }
 
-// randomPartitions draws the rows of a request. Now and then a partition or a topic that does not exist is among them.
+// randomPartitions chooses the partitions for a request. Occasionally they include a partition or
+// topic that does not exist.
 func (w *harness) randomPartitions() (partitions []*partition) {
 	for _, t := range scenario.Some(w, w.topics) {
 		partitions = append(partitions, scenario.Some(w, t.partitions)...)
@@ -88,7 +93,8 @@ func (w *harness) randomPartitions() (partitions []*partition) {
 	if w.OneIn(6) {
 		nowhere := &topic{name: "nowhere", id: protocol.UUID{1, 2, 3}, deleted: true}
 		t := scenario.Pick(w, nowhere, w.randomTopic())
-		at := max(0, slices.IndexFunc(partitions, func(p *partition) bool { return p.topic == t })) // the rows of a topic stand together
+		// keep a topic's partitions adjacent
+		at := max(0, slices.IndexFunc(partitions, func(p *partition) bool { return p.topic == t }))
 		partitions = slices.Insert(partitions, at, &partition{topic: t, index: int32(len(t.partitions))})
 	}
 	return partitions
@@ -104,10 +110,10 @@ func (w *harness) brokerFor(partitions []*partition) int32 {
 	return w.leader(partitions[slices.IndexFunc(partitions, (*partition).exists)])
 }
 
-// anyEpoch is the leader epoch of a client that does not say which one it knows.
+// anyEpoch is the leader epoch sent by a client that does not want it checked.
 const anyEpoch = -1
 
-// randomClientEpoch draws the leader epoch that a client believes in.
+// randomClientEpoch returns a leader epoch for a request, which may be stale or in the future.
 func (w *harness) randomClientEpoch(p *partition) int32 {
 	if !p.exists() || w.OneIn(2) {
 		return anyEpoch
@@ -115,7 +121,8 @@ func (w *harness) randomClientEpoch(p *partition) int32 {
 	return w.leaderEpoch(p) + scenario.Pick[int32](w, 0, 0, 0, 0, -1, 1)
 }
 
-// routingError returns the error of a client that asks this broker about a partition. Every broker has a replica of every partition.
+// routingError returns the expected error for sending a request about p to broker. It assumes that
+// every broker has a replica of every partition.
 func (w *harness) routingError(p *partition, broker, epoch int32, byID bool) protocol.Error {
 	switch {
 	case p.deleted && byID:
@@ -132,7 +139,7 @@ func (w *harness) routingError(p *partition, broker, epoch int32, byID bool) pro
 	return protocol.ErrNone
 }
 
-// disruptLeader has a partition's leader lose its memory, or gives the partition another leader.
+// disruptLeader restarts the leader of a random partition or moves its leadership.
 func (w *harness) disruptLeader() {
 	p := w.randomPartition()
 	switch single := len(w.Brokers()) == 1; {
@@ -148,13 +155,13 @@ func (w *harness) disruptLeader() {
 	}
 }
 
-// action is something that a walk does, so often in relation to the others.
+// action is a possible step of a scenario, with its relative weight.
 type action struct {
 	weight int
 	do     func()
 }
 
-// runRandomAction does one of the actions.
+// runRandomAction runs one of the actions, chosen by weight.
 func (w *harness) runRandomAction(actions ...action) {
 	var choices []func()
 	for _, a := range actions {
@@ -163,7 +170,7 @@ func (w *harness) runRandomAction(actions ...action) {
 	scenario.Pick(w, choices...)()
 }
 
-// groupByTopic groups the rows of a request as it names them: neighbours of one topic stand together.
+// groupByTopic groups adjacent rows of the same topic into the topic entries of a request.
 func groupByTopic[Row, Topic any](partitions []*partition, rows []Row, group func(t *topic, rows []Row) Topic) (topics []Topic) {
 	for from, to := 0, 1; to <= len(partitions); to++ {
 		if to == len(partitions) || partitions[to].topic != partitions[from].topic {
@@ -173,7 +180,8 @@ func groupByTopic[Row, Topic any](partitions []*partition, rows []Row, group fun
 	return topics
 }
 
-// flattenRows returns the rows of all topics of an answer, which must be as many as were asked for.
+// flattenRows returns the partition rows of a response and checks that their number matches the
+// request.
 func flattenRows[Topic, Row any](w *harness, topics []Topic, requested int, of func(Topic) []Row) (rows []Row) {
 	for _, t := range topics {
 		rows = append(rows, of(t)...)

@@ -1,6 +1,7 @@
 package records
 
-// The model answers ListOffsets by looking at every record from the start on. Markers and aborted records count, as in Kafka.
+// The model computes ListOffsets results by scanning all records from the log start offset. As in
+// Kafka, markers and aborted records are included.
 
 import (
 	"fmt"
@@ -10,7 +11,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The timestamps in ListOffsets that have a meaning, besides those of the start and the end.
+// The special ListOffsets timestamps, other than earliest and latest.
 const (
 	maxTimestampQuery    = -3
 	earliestLocalQuery   = -4
@@ -19,20 +20,20 @@ const (
 	invalidQuery         = -7
 )
 
-// The first versions of ListOffsets that have these things.
+// The first ListOffsets versions that support each feature.
 const (
 	minListVersionWithIsolation = 2
 	minListVersionWithEpoch     = 4
 )
 
-// minListVersionFor returns the first version in which a timestamp may be asked for.
+// minListVersionFor returns the first ListOffsets version that supports a timestamp.
 func minListVersionFor(timestamp int64) int16 {
 	return map[int64]int16{maxTimestampQuery: 7, earliestLocalQuery: 8, latestTieredQuery: 9, earliestPendingQuery: 11, invalidQuery: scenario.Latest}[timestamp]
 }
 
 type listedOffset = protocol.ListOffsetsPartitionResponse
 
-// recordPositions yields offset, timestamp and leader epoch of each record.
+// recordPositions yields the offset, timestamp and leader epoch of each record.
 func (p *partition) recordPositions() iter.Seq[listedOffset] {
 	return func(yield func(listedOffset) bool) {
 		for _, b := range p.batches {
@@ -45,7 +46,7 @@ func (p *partition) recordPositions() iter.Seq[listedOffset] {
 	}
 }
 
-// firstAt returns the first record at or after a time.
+// firstAt returns the first record whose timestamp is at least time.
 func (p *partition) firstAt(time int64) (listedOffset, bool) {
 	for at := range p.recordPositions() {
 		if at.Timestamp >= time {
@@ -55,7 +56,7 @@ func (p *partition) firstAt(time int64) (listedOffset, bool) {
 	return listedOffset{}, false
 }
 
-// maxTimestampRecord returns the first record with the greatest timestamp.
+// maxTimestampRecord returns the first record with the maximum timestamp.
 func (p *partition) maxTimestampRecord() (listedOffset, bool) {
 	greatest := int64(0)
 	for at := range p.recordPositions() {
@@ -64,7 +65,8 @@ func (p *partition) maxTimestampRecord() (listedOffset, bool) {
 	return p.firstAt(greatest)
 }
 
-// randomTimestamp draws what to ask for: mostly the time of a record, deleted or not, or the millisecond before or after it.
+// randomTimestamp chooses a timestamp to query: often that of a record (possibly a deleted one), or
+// one millisecond before or after it.
 func (w *harness) randomTimestamp(p *partition) int64 {
 	switch kind := w.Below(10); {
 	case kind < 3:
@@ -80,7 +82,7 @@ func (w *harness) randomTimestamp(p *partition) int64 {
 	return max(0, time+int64(w.Between(-1, 1)))
 }
 
-// checkListOffsets asks for an offset in each of some partitions.
+// checkListOffsets checks ListOffsets for random partitions.
 func (w *harness) checkListOffsets() {
 	partitions, request := w.randomPartitions(), protocol.NewListOffsetsRequest()
 	version := w.Version(request, scenario.Pick[int16](w, 0, 7, 7), scenario.Latest)
@@ -116,7 +118,7 @@ func (w *harness) checkListOffsets() {
 	}
 }
 
-// expectedOffset fills in what the model finds, if anything.
+// expectedOffset fills row with the model's result, if there is one.
 func (w *harness) expectedOffset(p *partition, timestamp int64, readCommitted bool, row *listedOffset) {
 	var at listedOffset
 	var found bool

@@ -1,7 +1,8 @@
 package records
 
-// The model knows the settings of each topic. Of each partition it knows the start, the end, the batches as a consumer must get them, the
-// segments that these fall into, and the transactions. Every write is committed before the next step, so the end is the high watermark.
+// The model tracks each topic's configs and, for each partition, the log start and end offsets, the
+// batches as a consumer must receive them, the segment boundaries and the transactions. Every write
+// is committed before the next step, so the log end offset is also the high watermark.
 
 import (
 	"math"
@@ -15,18 +16,18 @@ import (
 
 const (
 	noTimestamp = -1 // the timestamp of a record that has none
-	headerBytes = 61 // of a batch
+	headerBytes = 61 // size of a batch header
 )
 
 type topic struct {
 	name       string
 	id         protocol.UUID
-	deleted    bool // it was deleted, or never made
+	deleted    bool // deleted or never created
 	configs    map[string]string
 	partitions []*partition
 }
 
-// intConfig returns a setting. One that is not set bounds nothing.
+// intConfig returns a numeric config, or math.MaxInt64 (no limit) if it is not set.
 func (t *topic) intConfig(name string) int64 {
 	n, err := strconv.ParseInt(t.configs[name], 10, 64)
 	if err != nil {
@@ -36,14 +37,16 @@ func (t *topic) intConfig(name string) int64 {
 }
 
 func (t *topic) isCompacted() bool { return strings.Contains(t.configs["cleanup.policy"], "compact") }
+
 func (t *topic) hasDeletePolicy() bool {
 	return strings.Contains(t.configs["cleanup.policy"], "delete")
 }
+
 func (t *topic) usesLogAppendTime() bool {
 	return t.configs["message.timestamp.type"] == "LogAppendTime"
 }
 
-// codecFor returns the codec in which the topic keeps a batch that came in this one.
+// codecFor returns the codec in which the topic stores a batch that was produced with sent.
 func (t *topic) codecFor(sent scenario.Codec) scenario.Codec {
 	for c := scenario.Uncompressed; c <= scenario.Zstd; c++ {
 		if t.configs["compression.type"] == c.String() {
@@ -57,23 +60,23 @@ type partition struct {
 	*topic
 	index         int32
 	start, end    int64
-	batches       []scenario.Batch // that reach beyond the start; a Size of 0 is not known
+	batches       []scenario.Batch // those that end at or after start; a Size of 0 means unknown
 	segments      []segment
-	epochs        []epochStart // that have batches
+	epochs        []epochStart // only epochs that have batches
 	transactions  []*transaction
 	producerSlots [producersPerPartition]producerModel
-	compacted     bool // compaction may have been at work here
-	lacksIndex    bool // Apache Kafka has left it without one of its indexes
+	compacted     bool // compaction may have removed records
+	lacksIndex    bool // modifyAsKafka has deleted one of its indexes
 }
 
 type segment struct {
 	base, end, size int64
-	first, newest   int64 // the greatest timestamp of its first batch, and of all
+	first, newest   int64 // maximum timestamp of the first batch and of all batches
 }
 
 type transaction struct {
 	producer      int64
-	first, marker int64 // offsets; the marker is open until there is one
+	first, marker int64 // offsets; marker is noMarker while the transaction is open
 	aborted       bool
 	stable        int64 // the last stable offset after the marker
 }
@@ -82,7 +85,8 @@ const noMarker = math.MaxInt64
 
 func (p *partition) String() string { return p.name + "-" + strconv.Itoa(int(p.index)) }
 
-// appendBatch appends a batch whose fields are right, but for its offsets and its greatest timestamp.
+// appendBatch appends a batch to the model and sets its offsets and maximum timestamp. All other
+// fields must be final.
 func (p *partition) appendBatch(b scenario.Batch) {
 	b.First, b.Last, b.MaxTime = p.end, p.end+int64(len(b.Records))-1, maxTimestampOf(&b)
 	b.Records = slices.Clone(b.Records)
@@ -106,7 +110,7 @@ func maxTimestampOf(b *scenario.Batch) int64 {
 	return greatest
 }
 
-// activeSegment returns the segment that takes appends, or nil.
+// activeSegment returns the last segment, or nil.
 func (p *partition) activeSegment() *segment {
 	if len(p.segments) == 0 {
 		return nil
@@ -114,7 +118,7 @@ func (p *partition) activeSegment() *segment {
 	return &p.segments[len(p.segments)-1]
 }
 
-// shouldRoll says whether a batch of this size and greatest timestamp begins a segment.
+// shouldRoll reports whether a batch with this size and maximum timestamp starts a new segment.
 func (p *partition) shouldRoll(size, time int64) bool {
 	s, age := p.activeSegment(), p.intConfig("segment.ms")
 	if p.isCompacted() {
@@ -129,12 +133,12 @@ func (p *partition) advanceStart(to int64) {
 	p.batches = p.batchesBetween(p.start, p.end)
 }
 
-// batchesBetween returns the batches from the one that holds an offset on, as far as they end below the limit.
+// batchesBetween returns the batches whose last offset is in [from, limit).
 func (p *partition) batchesBetween(from, limit int64) []scenario.Batch {
 	return slices.DeleteFunc(slices.Clone(p.batches), func(b scenario.Batch) bool { return b.Last < from || b.Last >= limit })
 }
 
-// readLimit returns the last stable offset for a consumer of committed records, and the end for any other.
+// readLimit returns the last stable offset for read_committed, and the log end offset otherwise.
 func (p *partition) readLimit(readCommitted bool) int64 {
 	for _, t := range p.transactions {
 		if readCommitted && t.marker == noMarker {
@@ -144,7 +148,7 @@ func (p *partition) readLimit(readCommitted bool) int64 {
 	return p.end
 }
 
-// transactionOf returns the transaction whose records a batch holds, or nil.
+// transactionOf returns the transaction that a batch belongs to, or nil.
 func (p *partition) transactionOf(b *scenario.Batch) *transaction {
 	for _, t := range p.transactions {
 		if b.Transactional && b.Producer.ID == t.producer && t.first <= b.First && b.First < t.marker {
@@ -159,7 +163,7 @@ func (p *partition) isAborted(b *scenario.Batch) bool {
 	return t != nil && t.aborted
 }
 
-// bytesFrom returns the size of the segments that end beyond an offset.
+// bytesFrom returns the total size of the segments that end after offset.
 func (p *partition) bytesFrom(offset int64) (size int64) {
 	for _, s := range p.segments {
 		if s.end > offset {

@@ -1,6 +1,7 @@
 package records
 
-// The model knows which batches a topic's settings let in, what the topic changes in them, and every field of the answer to Produce.
+// The produce model predicts which batches a topic's configs accept, how the broker modifies them,
+// and every field of the Produce response.
 
 import (
 	"fmt"
@@ -10,33 +11,33 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The first versions of Produce that have these things.
+// The first Produce versions that support each feature.
 const (
 	minProduceVersionWithLogStart     = 5
 	minProduceVersionWithZstd         = 7
-	minProduceVersionWithRecordErrors = 8 // the answer names bad records
+	minProduceVersionWithRecordErrors = 8 // the response lists invalid records
 	minProduceVersionWithLeader       = 10
 	minProduceVersionWithTopicID      = 13
 )
 
-// produceRow is one row of a Produce request.
+// produceRow is one partition's data in a Produce request.
 type produceRow struct {
 	partition *partition
 	batch     *scenario.Batch
 	bytes     []byte
-	wantError protocol.Error // what the bytes earn in any topic
+	wantError protocol.Error // the error that these bytes cause regardless of topic configs
 }
 
 func newProduceRow(p *partition, b *scenario.Batch) produceRow {
 	return produceRow{partition: p, batch: b, bytes: b.Bytes()}
 }
 
-// pendingProduce is a Produce request on its way.
+// pendingProduce is an in-flight Produce request.
 type pendingProduce struct {
 	rows         []produceRow
 	broker       int32
 	version      int16
-	sentAtMillis int64 // when it was sent
+	sentAtMillis int64 // wall-clock time
 	sent         *scenario.Sent
 }
 
@@ -54,7 +55,8 @@ func produceRequest(produceRows []produceRow, acks int16) *protocol.ProduceReque
 	return request
 }
 
-// randomAcks draws acks with which an answer means that the records are committed.
+// randomAcks chooses among the acks values for which a response implies that the records are
+// committed.
 func (w *harness) randomAcks() int16 {
 	if len(w.Brokers()) == 1 && w.OneIn(2) {
 		return 1
@@ -62,7 +64,7 @@ func (w *harness) randomAcks() int16 {
 	return -1
 }
 
-// sendProduce sends the offers in one request, in a drawn version from least on.
+// sendProduce sends the rows in one request, in a random version of at least minVersion.
 func (w *harness) sendProduce(broker int32, minVersion int16, produceRows ...produceRow) *pendingProduce {
 	request := produceRequest(produceRows, w.randomAcks())
 	return w.sendProduceAs(broker, request, w.Version(request, minVersion, scenario.Latest), produceRows)
@@ -90,7 +92,7 @@ func (w *harness) awaitProduceResponse(q *pendingProduce) []protocol.PartitionPr
 	return flattenRows(w, response.Responses, len(q.rows), func(t protocol.TopicProduceResponse) []protocol.PartitionProduceResponse { return t.PartitionResponses })
 }
 
-// checkProduceResponse judges the answer, and adds to the model what was taken.
+// checkProduceResponse checks the response and adds the accepted batches to the model.
 func (w *harness) checkProduceResponse(q *pendingProduce) {
 	for i, row := range w.awaitProduceResponse(q) {
 		o := q.rows[i]
@@ -115,7 +117,8 @@ func (w *harness) checkProduceResponse(q *pendingProduce) {
 	}
 }
 
-// expectedProduceError returns the error that an offer earns, and the records that are to blame.
+// expectedProduceError returns the expected error for a row and the indexes of the records that
+// cause it.
 func (w *harness) expectedProduceError(q *pendingProduce, o produceRow) (protocol.Error, []int32) {
 	p, b := o.partition, o.batch
 	if code := w.routingError(p, q.broker, anyEpoch, q.version >= minProduceVersionWithTopicID); code != protocol.ErrNone {
@@ -140,7 +143,8 @@ func (w *harness) expectedProduceError(q *pendingProduce, o produceRow) (protoco
 	return protocol.ErrNone, nil
 }
 
-// invalidRecords returns the records that lack a key which the topic needs, or whose time is too far from the broker's.
+// invalidRecords returns the indexes of the records that lack a required key or whose timestamp is
+// too far from the broker's clock.
 func (t *topic) invalidRecords(b *scenario.Batch, now int64) (code protocol.Error, bad []int32) {
 	code = protocol.ErrInvalidRecord
 	for i, one := range b.Records {
@@ -158,7 +162,7 @@ func (t *topic) invalidRecords(b *scenario.Batch, now int64) (code protocol.Erro
 	return code, bad
 }
 
-// storedSize returns the size of the batch in the log, or 0 if the broker compresses it.
+// storedSize returns the batch's size in the log, or 0 (unknown) if the broker recompresses it.
 func (o produceRow) storedSize() int64 {
 	switch o.partition.codecFor(o.batch.Codec) {
 	case o.batch.Codec:
@@ -169,7 +173,7 @@ func (o produceRow) storedSize() int64 {
 	return 0
 }
 
-// checkAppended judges the row of a batch that was appended, and adds the batch to the model.
+// checkAppended checks the response for an accepted batch and adds the batch to the model.
 func (w *harness) checkAppended(q *pendingProduce, o produceRow, row *protocol.PartitionProduceResponse) {
 	p, b := o.partition, *o.batch
 	scenario.Same(w.Run, "the offset of a batch in "+p.String(), row.BaseOffset, p.end)

@@ -1,7 +1,8 @@
 package records
 
-// Each partition has one idempotent producer and two transactional ones. The model knows their sequences and their last batches. They are here
-// for what they leave in a log: producers' state, markers, aborted transactions, and a last stable offset below the end.
+// Each partition has one idempotent and two transactional producers, and the model tracks their
+// sequence numbers and last batches. They exist for what they leave in the log: producer state,
+// markers, aborted transactions, and a last stable offset below the log end.
 
 import (
 	"fmt"
@@ -10,17 +11,17 @@ import (
 	"barnabas/sim/scenario"
 )
 
-const producersPerPartition = 3 // the first is not transactional
+const producersPerPartition = 3 // the first one is not transactional
 
 type producerModel struct {
-	next            *scenario.Producer // nil: it has no id yet
-	transactionalID string             // its transactional id
+	next            *scenario.Producer // nil until it has a producer ID
+	transactionalID string
 	openTxn         *transaction
-	lastRow         produceRow     // what it sent last
-	lastStored      scenario.Batch // what the log made of that
+	lastRow         produceRow     // the last batch as sent
+	lastStored      scenario.Batch // the last batch as stored
 }
 
-// The last versions in which a producer adds partitions to its transaction itself.
+// The last versions in which a producer adds partitions to its transaction explicitly.
 const (
 	maxExplicitTxnProduceVersion = 11
 	maxExplicitTxnVersion        = 3
@@ -46,14 +47,15 @@ func (w *harness) producerFor(p *partition, slot int) *producerModel {
 	return x
 }
 
-// assignSequence makes a batch the writer's next one. Requires: the topic will take it.
+// assignSequence gives a batch the producer's ID, epoch and next sequence number. The topic must be
+// going to accept the batch.
 func (x *producerModel) assignSequence(b *scenario.Batch) {
 	producer := *x.next
 	b.Producer, b.Transactional = &producer, x.transactionalID != ""
 	x.next.Sequence += int32(len(b.Records))
 }
 
-// writeIdempotent has the idempotent producer of a partition write a batch.
+// writeIdempotent writes a batch with the partition's idempotent producer.
 func (w *harness) writeIdempotent(p *partition) {
 	x, b := w.producerFor(p, 0), w.nextBatch(p)
 	x.assignSequence(b)
@@ -61,14 +63,15 @@ func (w *harness) writeIdempotent(p *partition) {
 	x.lastRow, x.lastStored = newProduceRow(p, b), p.batches[len(p.batches)-1]
 }
 
-// resendLastBatch has that producer repeat its last batch, which must be answered as the first time.
+// resendLastBatch resends the idempotent producer's last batch, which must get the same response as
+// the first time.
 func (w *harness) resendLastBatch(p *partition) {
 	x := &p.producerSlots[0]
 	if x.lastRow.partition == nil || x.lastStored.First < p.start {
 		return
 	}
 	q := w.sendProduce(w.leader(p), minProduceVersionWithZstd, x.lastRow)
-	if code, _ := w.expectedProduceError(q, x.lastRow); code != protocol.ErrNone { // the settings have changed
+	if code, _ := w.expectedProduceError(q, x.lastRow); code != protocol.ErrNone { // the topic's configs have changed
 		w.checkProduceResponse(q)
 		return
 	}
@@ -79,7 +82,8 @@ func (w *harness) resendLastBatch(p *partition) {
 	}
 }
 
-// stepTransaction has one of the transactional producers of a partition write a batch, or end its transaction.
+// stepTransaction makes one of the partition's transactional producers write a batch or end its
+// transaction.
 func (w *harness) stepTransaction(p *partition) {
 	x := w.producerFor(p, w.Between(1, producersPerPartition-1))
 	if x.openTxn != nil && !w.OneIn(3) {
@@ -102,7 +106,8 @@ func (w *harness) stepTransaction(p *partition) {
 	w.checkProduceResponse(w.sendProduceAs(w.leader(p), request, maxExplicitTxnProduceVersion, produceRows))
 }
 
-// endTransaction commits or aborts. The model takes the marker as the log has it, since the coordinator gives it its time.
+// endTransaction commits or aborts a transaction. The model copies the marker from the log, because
+// the coordinator chooses its timestamp.
 func (w *harness) endTransaction(p *partition, x *producerModel) {
 	t := x.openTxn
 	x.openTxn, t.marker, t.aborted = nil, p.end, !w.OneIn(3)
@@ -120,7 +125,8 @@ func (w *harness) endTransaction(p *partition, x *producerModel) {
 	t.stable = p.readLimit(true)
 }
 
-// awaitCompletion waits until the coordinator has noted that the marker is written. After a restart before that it would write another one.
+// awaitCompletion waits until the coordinator has recorded the transaction as complete. If it
+// restarted before that, it would write a second marker.
 func (w *harness) awaitCompletion(x *producerModel) {
 	request := protocol.NewDescribeTransactionsRequest()
 	request.TransactionalIds = []string{x.transactionalID}
@@ -133,7 +139,7 @@ func (w *harness) awaitCompletion(x *producerModel) {
 	})
 }
 
-// describeProducers returns what the leader says of a partition's producers.
+// describeProducers returns the partition's active producers as reported by the leader.
 func (w *harness) describeProducers(p *partition) []protocol.ProducerState {
 	request := protocol.NewDescribeProducersRequest()
 	request.Topics = []protocol.DescribeProducersTopicRequest{{Name: p.name, PartitionIndexes: []int32{p.index}}}

@@ -6,7 +6,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// randomBytes returns bytes that repeat after so many. With a period of their length they can't be compressed.
+// randomBytes returns random bytes that repeat with the given period. If period equals length, they
+// are incompressible.
 func (w *harness) randomBytes(length, period int) []byte {
 	p, x := make([]byte, length), uint32(w.Below(1<<30))|1
 	for i := range p {
@@ -22,7 +23,8 @@ func (w *harness) randomBytes(length, period int) []byte {
 	return p
 }
 
-// randomField draws a key or a value. It may be null or empty, or as long as the greatest length that takes one byte, or longer.
+// randomField returns a random key or value. It may be null or empty, or have a length around the
+// limit of a one-byte varint.
 func (w *harness) randomField() []byte {
 	if w.OneIn(6) {
 		return nil
@@ -38,7 +40,7 @@ func (w *harness) randomHeaders() (headers []kmsg.Header) {
 	return headers
 }
 
-// randomCodec draws a codec. Those that take long to set up are rarer.
+// randomCodec chooses a codec. Codecs that are expensive to initialize are chosen less often.
 func (w *harness) randomCodec() scenario.Codec {
 	if w.OneIn(2) {
 		return scenario.Uncompressed
@@ -46,7 +48,7 @@ func (w *harness) randomCodec() scenario.Codec {
 	return scenario.Pick(w, scenario.Gzip, scenario.Snappy, scenario.Snappy, scenario.LZ4, scenario.Zstd)
 }
 
-// randomBatch draws a batch of so many records, with the timestamps that time draws.
+// randomBatch returns a random batch of count records whose timestamps come from time.
 func (w *harness) randomBatch(count int, time func() int64) *scenario.Batch {
 	b := &scenario.Batch{Codec: w.randomCodec()}
 	for range count {
@@ -55,15 +57,17 @@ func (w *harness) randomBatch(count int, time func() int64) *scenario.Batch {
 	return b
 }
 
-// smallBatch draws a batch of less than maxSmallBatchBytes whose timestamps are out of order, and often the same as in other batches.
+// smallBatch returns a random batch smaller than maxSmallBatchBytes. Its timestamps are out of
+// order and often equal to those in other batches.
 func (w *harness) smallBatch(*partition) *scenario.Batch {
 	return w.randomBatch(w.Between(1, 3), func() int64 { return w.Wall()/1000*1000 - int64(w.Below(12)) })
 }
 
-// maxSmallBatchBytes is more than any batch of three drawn records has.
+// maxSmallBatchBytes exceeds the size of any random batch of three records.
 const maxSmallBatchBytes = 1300
 
-// batchOfSize returns an uncompressed batch of one record with a key. It has this size, or one byte less where no record makes for it.
+// batchOfSize returns an uncompressed batch with one keyed record. It has the given size, or one
+// byte less if the varint encoding makes that size impossible.
 func (w *harness) batchOfSize(size, time int64) *scenario.Batch {
 	value := w.randomBytes(int(size-headerBytes), 7)
 	b := &scenario.Batch{Records: []scenario.Record{{Time: time, Key: []byte("k"), Value: value}}}

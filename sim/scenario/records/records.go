@@ -1,11 +1,14 @@
-// Package records has the scenarios about what becomes of records: how they are written, found, fetched, deleted, compacted, and left for Apache Kafka.
+// Package records contains the scenarios about the life of a record: produce, offset lookup, fetch,
+// retention, compaction, and handover to Apache Kafka.
 //
-// All scenarios share one model of topics and partitions (model.go), and the requests that are judged by it.
+// [All] lists the scenarios. They share one model of topics and partitions (model.go) and a harness
+// (harness.go) that sends requests and compares each response with the model. The other files each
+// add the model and the checks for one API or feature.
 package records
 
 import "barnabas/sim/scenario"
 
-// All returns the scenarios.
+// All returns the scenarios of this package.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
 		{Name: "records-fields", Doc: "every field of a record comes back, through each codec and type of timestamp", Setup: usuallySingleBrokerSetup, Play: playFields},
@@ -19,7 +22,9 @@ func All() []scenario.Scenario {
 	}
 }
 
-// singleBrokerSetup is a single broker, which may hand its folder over. Two invariants compare a start with the journal, which does not count then.
+// singleBrokerSetup uses a single broker, whose data directory may be handed over. It disables the
+// two invariants that compare the state after startup with the journal, because a handover
+// invalidates the journal.
 func singleBrokerSetup(*scenario.Draws) scenario.Setup {
 	return scenario.Setup{Brokers: 1, Unjudged: []string{"CleanStop", "LogStructure"}}
 }

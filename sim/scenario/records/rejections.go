@@ -7,14 +7,14 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// maxDecompressedBytes is decompressed.max.bytes, where a scenario sets it.
+// maxDecompressedBytes is the value of decompressed.max.bytes in scenarios that set it.
 const maxDecompressedBytes = 3000
 
 func rejectionsSetup(d *scenario.Draws) scenario.Setup {
 	return usuallySingleBrokerSetup(d).With("decompressed.max.bytes", itoa(maxDecompressedBytes))
 }
 
-// playRejections sends good and bad batches side by side, to topics whose bounds change.
+// playRejections sends a mix of valid and invalid batches to topics whose limits keep changing.
 func playRejections(r *scenario.Run) {
 	w := newHarness(r)
 	w.mayHandOver = false
@@ -71,7 +71,7 @@ func (w *harness) writeBorderline() {
 	w.checkProduceResponse(w.sendProduce(w.brokerFor(partitions), minVersion, produceRows...))
 }
 
-// batchAtSizeLimit draws a batch that is as large as a bound allows, or a byte larger, at least when it is not compressed.
+// batchAtSizeLimit returns a batch whose uncompressed size is at a size limit or one byte over it.
 func (w *harness) batchAtSizeLimit(p *partition) *scenario.Batch {
 	const maxUncompressed = maxDecompressedBytes + headerBytes
 	bound := min(scenario.Pick(w, p.intConfig("max.message.bytes"), maxUncompressed), maxUncompressed)
@@ -80,7 +80,8 @@ func (w *harness) batchAtSizeLimit(p *partition) *scenario.Batch {
 	return b
 }
 
-// timestampAtLimit draws a timestamp next to a bound. The broker's clock goes on while the request travels, so one side of each bound has a margin.
+// timestampAtLimit returns a timestamp close to a validation limit. The broker's clock advances
+// while the request is in flight, so one side of each limit has a margin.
 func (w *harness) timestampAtLimit(p *partition) int64 {
 	const margin, far = 1000, 1 << 36
 	now := w.Wall()
@@ -88,14 +89,15 @@ func (w *harness) timestampAtLimit(p *partition) int64 {
 	return scenario.Pick(w, now, now, now, noTimestamp, now-before+margin, now+after, now-before-1, now+after+margin)
 }
 
-// validBatch draws a batch of two records that every topic takes.
+// validBatch returns a batch of two records that every topic accepts.
 func (w *harness) validBatch() *scenario.Batch {
 	b := w.Values("first value", "second value")
 	b.Codec, b.Records[0].Key, b.Records[1].Key = w.randomCodec(), []byte("a"), []byte{}
 	return b
 }
 
-// writeWithoutAcks writes with acks=0. A good batch is appended without an answer, and a bad one ends the connection.
+// writeWithoutAcks writes with acks=0. A valid batch is appended without a response, and an invalid
+// one closes the connection.
 func (w *harness) writeWithoutAcks() {
 	p := w.randomPartition()
 	o, isBad := newProduceRow(p, w.validBatch()), p.usesLogAppendTime() || w.OneIn(2)

@@ -1,6 +1,6 @@
 package records
 
-// The model knows what can be wrong with the bytes of a batch, and the error that each flaw earns.
+// This file builds malformed batches, each with the error that the broker must return for it.
 
 import (
 	"bytes"
@@ -13,7 +13,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// The places in the header of a batch.
+// Byte positions in a batch header.
 const (
 	leaderEpochPos     = 12
 	magicPos           = 16
@@ -23,7 +23,7 @@ const (
 	recordCountPos     = 57
 )
 
-// The flags of a batch.
+// Bits of the batch attributes.
 const (
 	codecMask         = 7
 	appendTimeFlag    = 8
@@ -32,7 +32,7 @@ const (
 	deleteHorizonFlag = 64
 )
 
-// malformedRow draws an offer with one flaw.
+// malformedRow returns a row whose batch has one random defect.
 func (w *harness) malformedRow(p *partition) produceRow {
 	o := newProduceRow(p, w.validBatch())
 	o.wantError = protocol.ErrInvalidRecord
@@ -45,7 +45,8 @@ func (w *harness) malformedRow(p *partition) produceRow {
 	return o
 }
 
-// corruptFraming makes the bytes something else than one whole batch with a right checksum.
+// corruptFraming changes the bytes so that they are not exactly one well-formed batch with a valid
+// checksum.
 func (w *harness) corruptFraming(o *produceRow) {
 	switch w.Below(8) {
 	case 0:
@@ -69,7 +70,8 @@ func (w *harness) corruptFraming(o *produceRow) {
 	}
 }
 
-// corruptHeader has the header say what no producer may say, or what the records contradict.
+// corruptHeader sets a header field to a value that producers must not send or that contradicts the
+// records.
 func (w *harness) corruptHeader(o *produceRow) {
 	count := func(records, lastDelta int32) {
 		binary.BigEndian.PutUint32(o.bytes[recordCountPos:], uint32(records))
@@ -97,25 +99,26 @@ func (w *harness) corruptHeader(o *produceRow) {
 	scenario.Seal(o.bytes)
 }
 
-// corruptRecord makes one of two records contradict itself or its neighbour.
+// corruptRecord makes one of two records malformed or inconsistent with the other.
 func (w *harness) corruptRecord(o *produceRow) {
 	at := int64(w.Below(2))
-	// A record is a row of numbers here: attributes, delta of time, delta of offset, length of key, length of value, headers, and their lengths.
+	// Each record is a list of varints: attributes, timestamp delta, offset delta, key length,
+	// value length, header count, and the headers' key and value lengths.
 	flawed := scenario.Pick(w,
 		[]int64{0, 0, 1 - at, 0, 0, 0},      // the offset of the other record
-		[]int64{0, 0, 3*at - 1, 0, 0, 0},    // an offset outside of the batch
-		[]int64{0, 0, at + 1<<32, 0, 0, 0},  // an offset that is right in its low 32 bits
-		[]int64{0, 0, at, -2, 0, 0},         // a length below null
-		[]int64{0, 0, at, 0, -2, 0},         // the same of the value
-		[]int64{0, 0, at, 0, 1, 0},          // a value that takes the place of the headers
-		[]int64{0, 0, at, 9, 0, 0},          // a key that reaches beyond the record
-		[]int64{0, 0, at, 0, 0, -1},         // fewer headers than none
+		[]int64{0, 0, 3*at - 1, 0, 0, 0},    // an offset outside the batch
+		[]int64{0, 0, at + 1<<32, 0, 0, 0},  // an offset that is correct in its low 32 bits
+		[]int64{0, 0, at, -2, 0, 0},         // key length below -1
+		[]int64{0, 0, at, 0, -2, 0},         // value length below -1
+		[]int64{0, 0, at, 0, 1, 0},          // the value overlaps the header count
+		[]int64{0, 0, at, 9, 0, 0},          // the key extends beyond the record
+		[]int64{0, 0, at, 0, 0, -1},         // negative header count
 		[]int64{0, 0, at, 0, 0, 2, 0, 0},    // a header is missing
-		[]int64{0, 0, at, 0, 0, 1, -1, 0},   // a header without a key
-		[]int64{0, 0, at, 0, 0, 1, 0, -2},   // a header's value with a length below null
-		[]int64{0, 0, at, 0, 0, 0, 0},       // a byte too many
-		[]int64{0, 0, at, 0, 0, 1, 0, 0, 0}, // the same after a header
-		[]int64{0, 0, at, 0, 0},             // a byte too few
+		[]int64{0, 0, at, 0, 0, 1, -1, 0},   // null header key
+		[]int64{0, 0, at, 0, 0, 1, 0, -2},   // header value length below -1
+		[]int64{0, 0, at, 0, 0, 0, 0},       // one trailing byte
+		[]int64{0, 0, at, 0, 0, 1, 0, 0, 0}, // one trailing byte after a header
+		[]int64{0, 0, at, 0, 0},             // one byte short
 	)
 	var records []byte
 	for i := range int64(2) {
@@ -130,7 +133,7 @@ func (w *harness) corruptRecord(o *produceRow) {
 	}
 	if o.bytes[attributesPos] = 0; w.OneIn(4) {
 		var packed bytes.Buffer
-		z, _ := gzip.NewWriterLevel(&packed, gzip.StatelessCompression) // only a bad level fails
+		z, _ := gzip.NewWriterLevel(&packed, gzip.StatelessCompression) // fails only for an invalid level
 		_, _ = z.Write(records)
 		_ = z.Close()
 		o.bytes[attributesPos], records = byte(scenario.Gzip), packed.Bytes()
@@ -138,7 +141,7 @@ func (w *harness) corruptRecord(o *produceRow) {
 	o.bytes = scenario.Seal(append(o.bytes[:headerBytes], records...))
 }
 
-// setCorrectableHeader has the header say something wrong that the leader puts right.
+// setCorrectableHeader sets header fields to wrong values that the leader overwrites.
 func (w *harness) setCorrectableHeader(o *produceRow) {
 	o.wantError = protocol.ErrNone
 	binary.BigEndian.PutUint32(o.bytes[leaderEpochPos:], 99)

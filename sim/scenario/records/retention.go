@@ -1,6 +1,7 @@
 package records
 
-// The model knows which segments retention gives up: the oldest, as long as each is too old or the log is large enough without it.
+// The retention model deletes the oldest segment for as long as it is older than retention.ms or
+// the log has at least retention.bytes without it.
 
 import (
 	"fmt"
@@ -13,14 +14,15 @@ import (
 
 const (
 	retentionCheckInterval = 20 * time.Millisecond      // log.retention.check.interval.ms
-	retentionDelay         = 3 * retentionCheckInterval // retention has looked at every log after so long
+	retentionDelay         = 3 * retentionCheckInterval // time within which retention has checked every log
 )
 
 func retentionSetup(d *scenario.Draws) scenario.Setup {
 	return usuallySingleBrokerSetup(d).With("log.retention.check.interval.ms", itoa(retentionCheckInterval.Milliseconds()), "log.cleaner.enable", "false")
 }
 
-// playRetention writes records of all ages, changes the limits, and sets the clocks ahead. After each step the start must be exactly the model's.
+// playRetention writes records of various ages, changes the retention limits and advances the
+// clocks. After each step the log start offset must match the model exactly.
 func playRetention(r *scenario.Run) {
 	w := newHarness(r)
 	t := w.createTopic("expiring", w.Between(1, 2), "internal.segment.bytes", itoa(w.Between(maxSmallBatchBytes, 2000)), "file.delete.delay.ms", "50",
@@ -44,7 +46,8 @@ func playRetention(r *scenario.Run) {
 	scenario.Pick(w, w.checkExpiryInRealTime, w.checkExpiryWithoutTimestamps)()
 }
 
-// batchOfAnyAge draws a batch with keys. It may fill the active segment to the byte, or be just as much newer than that as it may be, or one more.
+// batchOfAnyAge returns a random batch with keys. Sometimes its size or timestamp is exactly at, or
+// one past, the limit that rolls the active segment.
 func (w *harness) batchOfAnyAge(p *partition) *scenario.Batch {
 	if s := p.activeSegment(); s != nil {
 		room, latest := p.intConfig("internal.segment.bytes")-s.size, s.first+p.intConfig("segment.ms")
@@ -77,14 +80,15 @@ func (w *harness) changeRetention(t *topic) {
 	}
 }
 
-// setRetentionBytes sets retention.bytes to what the log has without some of its segments, or to one more.
+// setRetentionBytes sets retention.bytes to the log's size without its first one or two segments,
+// or to one byte more.
 func (w *harness) setRetentionBytes(p *partition) {
 	if len(p.segments) > 0 {
 		w.setConfig(p.topic, "retention.bytes", itoa(p.bytesFrom(p.segments[w.Below(min(len(p.segments), 2))].end)+int64(w.Below(2))))
 	}
 }
 
-// applyRetention moves the start as retention does at this time.
+// applyRetention advances the model's log start offset as retention would at time now.
 func (p *partition) applyRetention(now int64) {
 	age, size := p.intConfig("retention.ms"), p.intConfig("retention.bytes")
 	for p.hasDeletePolicy() && len(p.segments) > 0 {
@@ -106,8 +110,9 @@ func (w *harness) checkRetention() {
 	}
 }
 
-// awaitRemoval deletes all records of a partition, and waits until its leader has no files with any. Files that were renamed for deletion before are
-// not judged: a power loss may have brought them back.
+// awaitRemoval deletes all records of a partition and waits until the leader has no segment file
+// with data. Files that were already renamed for deletion are ignored, because a power loss may
+// have brought them back.
 func (w *harness) awaitRemoval(p *partition) {
 	disk := w.Disk(w.leader(p))
 	before := disk.Names(p.dir())
@@ -125,7 +130,7 @@ func (w *harness) awaitRemoval(p *partition) {
 	})
 }
 
-// checkExpiryInRealTime lets a record grow old by the time that really passes.
+// checkExpiryInRealTime lets a record expire through elapsed time rather than a clock jump.
 func (w *harness) checkExpiryInRealTime() {
 	age := int64(w.Between(300, 900))
 	p := w.createTopic("soon", 1, "retention.ms", itoa(age)).partitions[0]
@@ -137,10 +142,12 @@ func (w *harness) checkExpiryInRealTime() {
 	w.checkRetention()
 }
 
-// checkExpiryWithoutTimestamps has segments without timestamps roll and expire by the times at which they were written, which a clean stop keeps.
+// checkExpiryWithoutTimestamps checks that segments without timestamps roll and expire by the time
+// they were written, and that a clean shutdown preserves that time.
 func (w *harness) checkExpiryWithoutTimestamps() {
 	p := w.createTopic("timeless", 1, "retention.ms", clockStepsAndAHalf(2), "segment.ms", clockStepsAndAHalf(1)).partitions[0]
-	// The batches at ticks 0 and 1 share a segment, and so do those at 2 and 3. Each segment goes three ticks after its last batch.
+	// The batches of clock steps 0 and 1 share a segment, as do those of steps 2 and 3. Each
+	// segment expires three steps after its last batch.
 	for now, start := range []int64{0, 0, 0, 0, 2, 2, 4} {
 		if now < 4 {
 			w.write(p, w.batchOfSize(2*headerBytes, noTimestamp))

@@ -5,7 +5,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// playTimestamps searches logs of many segments, whose timestamps rise on the whole but are out of order nearby.
+// playTimestamps looks up offsets in logs with many segments, whose timestamps increase overall but
+// are locally out of order.
 func playTimestamps(r *scenario.Run) {
 	w := newHarness(r)
 	t := w.createTopic("times", w.Between(1, 2), "internal.segment.bytes", itoa(scenario.Pick(w, maxSmallBatchBytes, 2500, 20_000)),
@@ -40,7 +41,8 @@ func playTimestamps(r *scenario.Run) {
 	w.checkAll()
 }
 
-// deleteMaxTimestampRecord deletes the record with the greatest timestamp from the front of a batch. The next greatest is in that batch, behind it, or in both.
+// deleteMaxTimestampRecord deletes the record with the maximum timestamp from the front of a batch.
+// The next-largest timestamp is in the same batch, in a later one, or in both.
 func (w *harness) deleteMaxTimestampRecord(p *partition) {
 	at, found := p.maxTimestampRecord()
 	if !found || p.readLimit(true) < p.end {
@@ -56,7 +58,7 @@ func (w *harness) deleteMaxTimestampRecord(p *partition) {
 	}
 }
 
-// deleteRecords moves the starts of some partitions, or tries to.
+// deleteRecords sends DeleteRecords for random partitions. Some of the offsets are invalid.
 func (w *harness) deleteRecords() { w.deleteUpTo(w.randomPartitions(), w.randomDeleteOffset) }
 
 func (w *harness) deleteUpTo(partitions []*partition, start func(*partition) int64) {
@@ -77,20 +79,22 @@ func (w *harness) deleteUpTo(partitions []*partition, start func(*partition) int
 	}
 }
 
-// randomDeleteOffset draws an offset for DeleteRecords. It leaves the records of open transactions alone.
+// randomDeleteOffset chooses an offset for DeleteRecords that does not delete records of open
+// transactions.
 func (w *harness) randomDeleteOffset(p *partition) int64 {
 	limit := p.readLimit(true)
 	if w.OneIn(8) && limit == p.end {
 		return scenario.Pick(w, scenario.End, p.end)
 	}
 	near := min(p.start+int64(w.Between(1, 9)), limit)
-	if at, found := p.maxTimestampRecord(); found && w.OneIn(3) { // the batch that has the greatest timestamp may lose just that record
+	// delete up to the record with the maximum timestamp, possibly mid-batch
+	if at, found := p.maxTimestampRecord(); found && w.OneIn(3) {
 		near = min(at.Offset+1, limit)
 	}
 	return scenario.Pick(w, near, near, near, near, p.start/2, p.end+1, -2)
 }
 
-// applyDeletion changes the model, and returns the right row of the answer.
+// applyDeletion applies a deletion to the model and returns the expected result.
 func (w *harness) applyDeletion(p *partition, broker int32, to int64) protocol.DeleteRecordsPartitionResult {
 	row := protocol.DeleteRecordsPartitionResult{PartitionIndex: p.index, LowWatermark: -1, ErrorCode: w.routingError(p, broker, anyEpoch, false)}
 	if to == scenario.End {

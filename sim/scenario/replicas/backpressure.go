@@ -18,7 +18,7 @@ const (
 	busyTopic    = "busy"
 	busyInFlight = core.RequestsHeldMax + 6 // requests per connection
 	busyMaxLag   = time.Second
-	busySlowdown = 50  // of the followers' disks, which keeps the number of batches small
+	busySlowdown = 50  // slowdown of the followers' disks; keeps the number of batches small
 	busyBehind   = 100 // batches that a follower misses
 )
 
@@ -27,7 +27,7 @@ func backpressureSetup(d *scenario.Draws) scenario.Setup {
 		"replica.fetch.wait.max.ms", "100", "replica.fetch.max.bytes", scenario.Pick(d, "1", "1", "1", "400"))
 }
 
-// busyLoad is the producers of the scenario.
+// busyLoad is the state of the scenario's producers.
 type busyLoad struct {
 	r        *scenario.Run
 	acked    []int // by producer
@@ -113,7 +113,7 @@ func (l *busyLoad) total() (acked int) {
 	return acked
 }
 
-// expectProgress lets time pass, in which each producer must get an acknowledgement.
+// expectProgress waits for span, during which each producer must get an acknowledgment.
 func (l *busyLoad) expectProgress(span time.Duration) {
 	before := append([]int(nil), l.acked...)
 	l.r.Sleep(span)

@@ -1,6 +1,7 @@
 package replicas
 
-// In this scenario no session ends. So the metadata change by requests alone, and must be those of the model after each one.
+// In the controller scenario no broker session expires. The metadata therefore changes only through
+// requests, and must match the model after each one.
 
 import (
 	"strconv"
@@ -10,7 +11,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// heartbeatInterval is broker.heartbeat.interval.ms of the brokers that have processes.
+// heartbeatInterval is the broker.heartbeat.interval.ms of the real brokers.
 const heartbeatInterval = 100 * time.Millisecond
 
 func controllerSetup(d *scenario.Draws) scenario.Setup {
@@ -34,7 +35,7 @@ func playController(r *scenario.Run) {
 	kinds := []func(){m.requestFencing, m.reregister, m.replaceDisk, m.stepControlledShutdown, m.toggleDiskFull, m.requestReassignments, m.requestElections, func() {
 		m.changeMinISR(scenario.Pick(r, "a", "b", "c", ""))
 	}}
-	for _, kind := range kinds { // each play has its own mix
+	for _, kind := range kinds { // give each run its own mix
 		for range scenario.Pick(r, 1, 1, 3) {
 			steps = append(steps, kind)
 		}
@@ -57,7 +58,8 @@ func (m *controllerModel) disableELR() {
 	m.elrEnabled = false
 }
 
-// changeMinISR sets or deletes min.insync.replicas. That ends all eligibility, except where nobody is in sync.
+// changeMinISR sets or deletes min.insync.replicas. This clears the ELR of every affected partition
+// whose ISR is not empty.
 func (m *controllerModel) changeMinISR(topic string) {
 	const name = "min.insync.replicas"
 	n := scenario.Pick(m.r, 1, 2, 3, 3, 4)
@@ -81,7 +83,8 @@ func (m *controllerModel) changeMinISR(topic string) {
 	}
 }
 
-// restartControllerNode starts the controller's node anew. The next controller knows the metadata, and nothing of earlier heartbeats.
+// restartControllerNode restarts the active controller. The next controller has the metadata but
+// knows nothing of earlier heartbeats.
 func (m *controllerModel) restartControllerNode() {
 	id := m.r.Controller()
 	m.r.Step("controller %d is started anew", id)
@@ -91,11 +94,12 @@ func (m *controllerModel) restartControllerNode() {
 		b := m.brokers[id]
 		b.diskFull, b.metadataOffset, b.awaitsHeartbeat = false, 0, true
 	}
-	m.reevaluate(func(p *partition) bool { return p.leader == noBrokerID }) // as whenever a broker is unfenced
+	m.reevaluate(func(p *partition) bool { return p.leader == noBrokerID }) // as happens whenever a broker is unfenced
 	m.awaitRealHeartbeats()
 }
 
-// awaitRealHeartbeats waits for a heartbeat of each broker that has a process. The controller looks at all moves after each one.
+// awaitRealHeartbeats waits for a heartbeat from each real broker. The controller reevaluates all
+// reassignments after each one.
 func (m *controllerModel) awaitRealHeartbeats() {
 	m.r.Sleep(2 * heartbeatInterval)
 	for range without(m.r.Nodes(), m.ids...) {
@@ -105,7 +109,7 @@ func (m *controllerModel) awaitRealHeartbeats() {
 
 func (m *controllerModel) randomBroker() *brokerModel { return m.brokers[scenario.Pick(m.r, m.ids...)] }
 
-// currentHeartbeat returns a heartbeat that repeats whether the disk is full.
+// currentHeartbeat returns a heartbeat that repeats the broker's current disk-full state.
 func (b *brokerModel) currentHeartbeat() *protocol.BrokerHeartbeatRequest {
 	heartbeat := b.heartbeat()
 	if b.diskFull {
@@ -114,7 +118,8 @@ func (b *brokerModel) currentHeartbeat() *protocol.BrokerHeartbeatRequest {
 	return heartbeat
 }
 
-// sendHeartbeat has a broker send a heartbeat. At times it knows the metadata just up to its registration, or one record less.
+// sendHeartbeat sends a heartbeat from a random broker. Sometimes its metadata offset is exactly
+// that of its registration, or one less.
 func (m *controllerModel) sendHeartbeat() {
 	b := m.randomBroker()
 	if b.fenced && b.stopping {
@@ -152,7 +157,8 @@ func (m *controllerModel) reregister() {
 	m.register(b, b.disk, scenario.Pick(m.r, b.epoch, b.epoch, b.epoch-1, -1))
 }
 
-// replaceDisk has a broker register with another of its three disks. While the former process serves, that is a second broker with the same id.
+// replaceDisk registers a random broker with another of its three disks. While the previous process
+// is unfenced, this is rejected as a duplicate broker ID.
 func (m *controllerModel) replaceDisk() {
 	b := m.randomBroker()
 	next := (b.disk+diskID(m.r.Below(2)))%3 + 1
@@ -179,7 +185,7 @@ func (m *controllerModel) register(b *brokerModel, with diskID, previous int64) 
 	b.register(previous)
 }
 
-// sendStale sends a request that was delayed or repeated. None changes anything.
+// sendStale sends a delayed or duplicate request, which must not change the metadata.
 func (m *controllerModel) sendStale() {
 	b := m.randomBroker()
 	m.r.Step("a stale request of broker %d arrives", b.id)
@@ -203,7 +209,8 @@ func (m *controllerModel) sendStale() {
 	}
 }
 
-// stepControlledShutdown is one of the two steps of a controlled shutdown. The broker first gives its partitions away. It may stop when all others know that.
+// stepControlledShutdown performs the next of the two steps of a controlled shutdown. First the
+// broker gives up its leaderships. It may stop once all other brokers have seen that.
 func (m *controllerModel) stepControlledShutdown() {
 	b := m.randomBroker()
 	m.r.Step("broker %d asks to stop", b.id)

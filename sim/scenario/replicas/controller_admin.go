@@ -1,6 +1,7 @@
 package replicas
 
-// Operators ask for moves and elections here. The model knows which error each row gets, and what the others change.
+// This file adds reassignments and elections to the controller scenario. The model predicts each
+// partition's error code and the effect of the successful ones.
 
 import (
 	"fmt"
@@ -10,7 +11,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// requestReassignments begins, changes or cancels the moves of a few partitions.
+// requestReassignments starts, changes or cancels the reassignments of a few partitions.
 func (m *controllerModel) requestReassignments() {
 	request := protocol.NewAlterPartitionReassignmentsRequest()
 	version := m.r.Version(request, 0, scenario.Latest)
@@ -35,7 +36,7 @@ func (m *controllerModel) requestReassignments() {
 	m.awaitRealHeartbeats()
 }
 
-// randomReplicas returns where a partition is to go. Nil cancels its move.
+// randomReplicas returns a random reassignment target. Nil cancels the reassignment.
 func (m *controllerModel) randomReplicas(p *partition) []int32 {
 	const noBroker = 99
 	switch {
@@ -43,13 +44,14 @@ func (m *controllerModel) randomReplicas(p *partition) []int32 {
 		return nil
 	case m.r.OneIn(10):
 		return scenario.Pick(m.r, []int32{}, []int32{m.ids[0], noBroker}, []int32{m.ids[0], m.ids[1], m.ids[0]})
-	case len(p.replicas) < len(m.ids) && m.r.OneIn(2): // another broker takes the place of one replica
+	case len(p.replicas) < len(m.ids) && m.r.OneIn(2): // replace one replica
 		return append(without(p.replicas, scenario.Pick(m.r, p.replicas...)), scenario.Pick(m.r, without(m.ids, p.replicas...)...))
 	}
 	return scenario.Some(m.r, m.ids)
 }
 
-// applyReassignment applies one row to the model, and returns its error code.
+// applyReassignment applies one partition's reassignment to the model and returns the expected
+// error code.
 func (m *controllerModel) applyReassignment(p *partition, wanted []int32, factorMayChange bool) protocol.Error {
 	d, before := m.newChange(p), without(p.replicas, p.adding...)
 	switch {
@@ -59,7 +61,8 @@ func (m *controllerModel) applyReassignment(p *partition, wanted []int32, factor
 		return protocol.ErrInvalidReplicaAssignment
 	case wanted == nil:
 		d.replicas, d.removing = slices.Concat(before, p.adding), p.adding
-	case len(wanted) == 0 || len(without(m.ids, wanted...))+len(wanted) != len(m.ids): // a broker is unknown, or is named twice
+	// empty, unknown or duplicate brokers
+	case len(wanted) == 0 || len(without(m.ids, wanted...))+len(wanted) != len(m.ids):
 		return protocol.ErrInvalidReplicaAssignment
 	case !factorMayChange && len(wanted) != len(p.replicas)-len(p.removing):
 		return protocol.ErrInvalidReplicationFactor
@@ -72,7 +75,7 @@ func (m *controllerModel) applyReassignment(p *partition, wanted []int32, factor
 	return protocol.ErrNone
 }
 
-// requestElections asks for preferred or unclean elections, in a few partitions or in all.
+// requestElections requests preferred or unclean elections for a few partitions or for all.
 func (m *controllerModel) requestElections() {
 	request, requested, all := protocol.NewElectLeadersRequest(), m.partitions, m.r.OneIn(2)
 	version := m.r.Version(request, 0, scenario.Latest)

@@ -8,7 +8,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// diff says how the committed metadata differ from the model, or "".
+// diff describes how the committed metadata differs from the model, or returns "".
 func (m *controllerModel) diff() string {
 	for _, id := range m.ids {
 		if got, b := m.r.Image().Brokers.At(id), m.brokers[id]; got.Fenced != b.fenced || got.Epoch != b.epoch || !b.fenced && got.Stopping != b.stopping {
@@ -28,14 +28,14 @@ func (m *controllerModel) diff() string {
 	return ""
 }
 
-// compare compares the metadata with the model, and at times what a broker tells clients of them.
+// compare compares the metadata with the model, and sometimes also a broker's responses to clients.
 func (m *controllerModel) compare() {
 	m.r.Agree()
 	if why := m.diff(); why != "" {
 		m.r.Wrong("%s", why)
 	}
 	for _, p := range m.partitions {
-		p.version = m.r.Partition(p.topic, p.index).PartitionEpoch // it may rise by more than one
+		p.version = m.r.Partition(p.topic, p.index).PartitionEpoch // it may increase by more than one
 	}
 	switch m.r.Below(6) {
 	case 0:
@@ -47,12 +47,12 @@ func (m *controllerModel) compare() {
 	}
 }
 
-// findPartition returns a partition, or nil.
+// findPartition returns the model of a partition, or nil.
 func (m *controllerModel) findPartition(topic string, index int32) *partition {
 	return append(filter(m.partitions, func(p *partition) bool { return p.topic == topic && p.index == index }), nil)[0]
 }
 
-// compareRow compares what both Metadata and DescribeTopicPartitions tell of a partition.
+// compareRow checks the partition fields that Metadata and DescribeTopicPartitions have in common.
 func (m *controllerModel) compareRow(p *partition, row protocol.MetadataResponsePartition) {
 	code := protocol.ErrNone
 	if p.leader == noBrokerID {
@@ -113,10 +113,10 @@ func (m *controllerModel) compareReassignments() {
 	scenario.Same(m.r, "the number of listed moves", rows, len(moving))
 }
 
-// unknownIndex is a partition that no topic has.
+// unknownIndex is a partition index that no topic has.
 const unknownIndex = 9999
 
-// randomPartitions draws a few partitions.
+// randomPartitions chooses one to four partitions.
 func (m *controllerModel) randomPartitions() []*partition {
 	return scenario.Shuffled(m.r, m.partitions)[:m.r.Between(1, 4)]
 }

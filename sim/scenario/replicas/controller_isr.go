@@ -1,6 +1,7 @@
 package replicas
 
-// Stand-ins that lead ask for other in-sync replicas here, rightly and wrongly. The model knows which error each row gets (KIP-497, KIP-903).
+// This file makes fake leaders send valid and invalid AlterPartition requests. The model predicts
+// each partition's error code (KIP-497, KIP-903).
 
 import (
 	"slices"
@@ -15,14 +16,14 @@ func (m *controllerModel) ledBy(b *brokerModel) []*partition {
 	return filter(m.partitions, func(p *partition) bool { return p.leader == b.id })
 }
 
-// fullISR returns all replicas that serve.
+// fullISR returns all active replicas.
 func (m *controllerModel) fullISR(p *partition) []int32 { return filter(p.replicas, m.isActive) }
 
 func (m *controllerModel) randomISR(p *partition) []int32 {
 	return filter(m.fullISR(p), func(id int32) bool { return id == p.leader || !m.r.OneIn(4) })
 }
 
-// alterPartitionRequest returns a request with one topic and row for each of the partitions.
+// alterPartitionRequest returns a request with a separate topic entry for each partition.
 func (m *controllerModel) alterPartitionRequest(b *brokerModel, partitions []*partition, isrOf func(*partition) []int32) *protocol.AlterPartitionRequest {
 	request := protocol.NewAlterPartitionRequest()
 	request.BrokerId, request.BrokerEpoch = b.id, b.epoch
@@ -36,7 +37,8 @@ func (m *controllerModel) alterPartitionRequest(b *brokerModel, partitions []*pa
 	return request
 }
 
-// alterISRs has a broker ask for the partitions that it leads, and for a few others. At times the request arrives twice.
+// alterISRs sends AlterPartition from a random broker for the partitions that it leads and for a
+// few others. Sometimes the request is sent twice.
 func (m *controllerModel) alterISRs() {
 	b := m.randomBroker()
 	partitions := filter(m.partitions, func(p *partition) bool { return p.leader == b.id || m.r.OneIn(10) })
@@ -52,7 +54,7 @@ func (m *controllerModel) alterISRs() {
 	}
 }
 
-// invalidateRow changes a row so that it is most likely refused.
+// invalidateRow modifies a row so that it will probably be rejected.
 func (m *controllerModel) invalidateRow(row *isrRow) {
 	members := row.NewIsrWithEpochs
 	switch other := m.randomBroker(); m.r.Below(7) {
@@ -73,7 +75,8 @@ func (m *controllerModel) invalidateRow(row *isrRow) {
 	}
 }
 
-// sendAlterPartition sends a request that alterPartitionRequest has made for these partitions, and compares the answer.
+// sendAlterPartition sends a request that alterPartitionRequest built for these partitions and
+// checks the response.
 func (m *controllerModel) sendAlterPartition(b *brokerModel, partitions []*partition, request *protocol.AlterPartitionRequest) {
 	response := b.send(request).(*protocol.AlterPartitionResponse)
 	scenario.Same(m.r, "the number of rows that AlterPartition answers", len(response.Topics), len(partitions))
@@ -87,7 +90,7 @@ func (m *controllerModel) sendAlterPartition(b *brokerModel, partitions []*parti
 	}
 }
 
-// applyAlterPartition applies one row to the model, and returns its error code.
+// applyAlterPartition applies one row to the model and returns the expected error code.
 func (m *controllerModel) applyAlterPartition(b *brokerModel, p *partition, row *isrRow) protocol.Error {
 	var isr []int32
 	for _, member := range row.NewIsrWithEpochs {

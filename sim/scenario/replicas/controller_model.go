@@ -1,7 +1,8 @@
 package replicas
 
-// The model of the controller knows each stand-in: whether it is fenced, stopping or full, and which disk it has. It knows each partition's
-// replicas, leader, ISR and eligible replicas, and min.insync.replicas. It follows the rules S10, S16 and S20 of docs/RULES.md.
+// The controller model tracks each fake broker (whether it is fenced, in controlled shutdown or out
+// of disk space, and which disk it has), each partition's replicas, leader, ISR and eligible leader
+// replicas (ELR), and min.insync.replicas. It follows rules S10, S16 and S20 of docs/RULES.md.
 
 import (
 	"cmp"
@@ -16,22 +17,22 @@ type controllerModel struct {
 	ids        []int32
 	brokers    map[int32]*brokerModel
 	partitions []*partition
-	minISR     map[string]int // by topic; "": of the cluster
-	elrEnabled bool           // the cluster lists eligible replicas
+	minISR     map[string]int // by topic; "" is the cluster default
+	elrEnabled bool           // the ELR feature is enabled
 }
 
-// brokerModel is what the controller knows of a stand-in.
+// brokerModel is the controller's state for one fake broker.
 type brokerModel struct {
 	*fakeBroker
 	fenced, stopping bool
-	diskFull         bool  // its last heartbeat to this controller said so
-	awaitsHeartbeat  bool  // since a move was asked for, or this controller began
-	metadataOffset   int64 // the metadata offset in that heartbeat
+	diskFull         bool  // as of its last heartbeat to this controller
+	awaitsHeartbeat  bool  // no heartbeat since the last reassignment request or controller change
+	metadataOffset   int64 // from its last heartbeat
 }
 
 func (b *brokerModel) isActive() bool { return !b.fenced && !b.stopping }
 
-// newControllerModel has stand-ins take the place of all brokers that do not vote.
+// newControllerModel replaces all non-voter brokers with fake brokers.
 func newControllerModel(r *scenario.Run) *controllerModel {
 	m := &controllerModel{r: r, ids: r.Nodes()[r.Process(1).Quorum().VoterCount():], brokers: map[int32]*brokerModel{}, minISR: map[string]int{}, elrEnabled: true}
 	for _, s := range startFakeBrokers(r, m.ids...) {
@@ -46,13 +47,13 @@ func (m *controllerModel) isFull(id int32) bool { return id != noBrokerID && m.b
 
 func (m *controllerModel) minISROf(topic string) int { return cmp.Or(m.minISR[topic], m.minISR[""], 1) }
 
-// fullDisksLast returns the brokers in their order, but those with a full disk last.
+// fullDisksLast returns ids in order, with the brokers whose disk is full moved to the end.
 func (m *controllerModel) fullDisksLast(ids []int32) []int32 {
 	full := filter(ids, m.isFull)
 	return append(without(ids, full...), full...)
 }
 
-// addTopic makes a topic with drawn replicas. Requires: all stand-ins serve.
+// addTopic creates a topic with random replicas. All fake brokers must be active.
 func (m *controllerModel) addTopic(name string, partitions, factor int) {
 	var all [][]int32
 	for i := range int32(partitions) {
@@ -66,7 +67,8 @@ func (m *controllerModel) addTopic(name string, partitions, factor int) {
 	createTopic(m.r, name, all)
 }
 
-// revokeLeadership takes the lead from a broker in all its partitions, and does to each what goes says.
+// revokeLeadership applies change to every partition that has a replica on the broker, and excludes
+// the broker from leadership.
 func (m *controllerModel) revokeLeadership(id int32, change func(*partitionChange)) {
 	for _, p := range m.partitions {
 		if !slices.Contains(p.replicas, id) {
@@ -80,7 +82,7 @@ func (m *controllerModel) revokeLeadership(id int32, change func(*partitionChang
 	}
 }
 
-// removeFromISRs takes a broker out of all ISRs. The last one in sync stays, unless it becomes eligible.
+// removeFromISRs removes a broker from all ISRs. The last ISR member stays unless ELR is enabled.
 func (m *controllerModel) removeFromISRs(id int32) {
 	m.revokeLeadership(id, func(d *partitionChange) {
 		if others := without(d.isr, id); len(others) > 0 || m.elrEnabled {
@@ -101,14 +103,14 @@ func (m *controllerModel) unfence(b *brokerModel) {
 	m.reevaluate(func(p *partition) bool { return p.leader == noBrokerID })
 }
 
-// reevaluate applies the rules anew to some partitions.
+// reevaluate reapplies the controller's rules to the selected partitions.
 func (m *controllerModel) reevaluate(which func(*partition) bool) {
 	for _, p := range filter(m.partitions, which) {
 		m.newChange(p).commit()
 	}
 }
 
-// applyHeartbeat notes what any heartbeat tells the controller.
+// applyHeartbeat applies the effects that every heartbeat has.
 func (m *controllerModel) applyHeartbeat(b *brokerModel, heartbeat *protocol.BrokerHeartbeatRequest) {
 	b.metadataOffset = heartbeat.CurrentMetadataOffset
 	if full := len(heartbeat.OfflineLogDirs) > 0; full != b.diskFull {
@@ -121,7 +123,7 @@ func (m *controllerModel) applyHeartbeat(b *brokerModel, heartbeat *protocol.Bro
 	}
 }
 
-// checkHeartbeat sends a heartbeat that does not ask to stop, and compares the answer.
+// checkHeartbeat sends a heartbeat that does not request shutdown and checks the response.
 func (m *controllerModel) checkHeartbeat(b *brokerModel, heartbeat *protocol.BrokerHeartbeatRequest) {
 	response, caughtUp := b.send(heartbeat).(*protocol.BrokerHeartbeatResponse), heartbeat.CurrentMetadataOffset >= b.epoch
 	if heartbeat.WantFence {
@@ -133,7 +135,8 @@ func (m *controllerModel) checkHeartbeat(b *brokerModel, heartbeat *protocol.Bro
 	scenario.Same(m.r, "the answer to a heartbeat", *response, protocol.BrokerHeartbeatResponse{IsCaughtUp: caughtUp, IsFenced: b.fenced})
 }
 
-// candidate returns who leads after an election, or why nothing changes. all says that the election is for all partitions.
+// candidate returns the winner of an election, or the expected error. all is true if the request
+// covers all partitions.
 func (m *controllerModel) candidate(p *partition, kind int8, all bool) (int32, protocol.Error) {
 	first, candidates := p.replicas[0], m.fullDisksLast(filter(p.replicas, m.isActive))
 	switch {
@@ -155,7 +158,7 @@ func (m *controllerModel) candidate(p *partition, kind int8, all bool) (int32, p
 	return candidates[0], protocol.ErrNone
 }
 
-// elect holds an election, and returns its error code.
+// elect applies an election to the model and returns the expected error code.
 func (m *controllerModel) elect(p *partition, kind int8, all bool) protocol.Error {
 	id, code := m.candidate(p, kind, all)
 	if code == protocol.ErrNone {

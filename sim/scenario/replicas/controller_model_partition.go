@@ -1,18 +1,19 @@
 package replicas
 
-// The model knows of a partition what its metadata say, and on which disk each replica has its records.
+// The partition model holds a partition's metadata and the disk on which each replica has its
+// records.
 
 import (
 	"maps"
 	"slices"
 )
 
-// diskID numbers the disks of one broker, from 1 on.
+// diskID numbers the disks of one broker, starting at 1.
 type diskID int
 
 const (
 	unknownDisk diskID = 0
-	lostDisk    diskID = -1 // the replica has nothing
+	lostDisk    diskID = -1 // the replica has no data
 )
 
 type partition struct {
@@ -22,33 +23,33 @@ type partition struct {
 	isr, elr, lastKnown        []int32
 	leader, epoch              int32
 	version                    int32 // the partition epoch
-	recovering                 bool  // the leader was elected without having all records
+	recovering                 bool  // the leader was elected uncleanly and has not reported recovery yet
 	disks                      map[int32]diskID
 }
 
 func (p *partition) isReassigning() bool { return len(p.adding)+len(p.removing) > 0 }
 
-// isEligible says whether the replica has all committed records.
+// isEligible reports whether the replica is known to have all committed records.
 func (p *partition) isEligible(id int32) bool {
 	return slices.Contains(p.isr, id) || len(p.isr) == 0 && slices.Contains(p.elr, id)
 }
 
-// sameState says whether nothing differs, apart from the epochs.
+// sameState reports whether p and q are equal, ignoring epochs.
 func (p *partition) sameState(q *partition) bool {
 	return p.leader == q.leader && p.recovering == q.recovering && maps.Equal(p.disks, q.disks) && slices.EqualFunc(
 		[][]int32{p.replicas, p.adding, p.removing, p.isr, p.elr, p.lastKnown},
 		[][]int32{q.replicas, q.adding, q.removing, q.isr, q.elr, q.lastKnown}, slices.Equal)
 }
 
-// partitionChange is the next state of a partition.
+// partitionChange is a draft of a partition's next state.
 type partitionChange struct {
 	partition
 	m                 *controllerModel
 	previous          *partition
-	excluded          int32 // may not lead
-	forcedLeader      int32 // leads, whatever it has
+	excluded          int32 // must not become leader
+	forcedLeader      int32 // becomes leader regardless of its log
 	uncleanReplica    int32 // may have lost records
-	requestedByLeader bool  // the leader has asked for this ISR, so the partition epoch rises in any case
+	requestedByLeader bool  // the leader requested this ISR, so the partition epoch is always bumped
 }
 
 func (m *controllerModel) newChange(p *partition) *partitionChange {
@@ -57,7 +58,7 @@ func (m *controllerModel) newChange(p *partition) *partitionChange {
 	return d
 }
 
-// commit applies the rules that hold for every change, and makes the draft the partition's state.
+// commit applies the rules common to all changes and stores the result in the partition.
 func (d *partitionChange) commit() {
 	d.maybeCompleteReassignment()
 	if d.m.elrEnabled {
@@ -77,7 +78,7 @@ func (d *partitionChange) commit() {
 	}
 }
 
-// maybeCompleteReassignment ends a move that nothing holds up (rule S16).
+// maybeCompleteReassignment completes a reassignment if its conditions are met (rule S16).
 func (d *partitionChange) maybeCompleteReassignment() {
 	stay, isr := without(d.replicas, d.removing...), without(d.isr, d.removing...)
 	shrinks := len(isr) < len(d.isr)
@@ -91,7 +92,8 @@ func (d *partitionChange) maybeCompleteReassignment() {
 	}
 }
 
-// elect keeps the leader if it may lead. Else the first replica leads that has all records, or that the partition waits for (rule S10).
+// elect keeps the current leader if possible. Otherwise it elects the first replica that has all
+// committed records, or the last known leader that the partition is waiting for (rule S10).
 func (d *partitionChange) elect() {
 	mayLead := func(id int32) bool { return id != noBrokerID && id != d.excluded && d.m.isActive(id) }
 	candidates := d.m.fullDisksLast(filter(filter(append([]int32{d.leader}, d.replicas...), mayLead), d.isEligible))
@@ -110,7 +112,7 @@ func (d *partitionChange) elect() {
 	}
 }
 
-// trimELR forgets eligible replicas once the ISR can commit without them.
+// trimELR clears the ELR once the ISR is large enough to commit.
 func (d *partitionChange) trimELR() {
 	d.elr = without(d.elr, d.isr...)
 	if len(d.isr) >= min(d.m.minISROf(d.topic), len(d.replicas)-len(d.adding)) {
@@ -123,7 +125,8 @@ func (d *partitionChange) trimELR() {
 	}
 }
 
-// applyUncleanRegistration is what a registration does to a replica that may have lost records. The last one that had all stays, if it has its disk.
+// applyUncleanRegistration handles the registration of a replica that may have lost records. It
+// leaves the ISR and ELR, unless it is their last member and still has its disk.
 func (d *partitionChange) applyUncleanRegistration(id int32, newDisk bool) {
 	hadAll := slices.Contains(d.isr, id) || slices.Contains(d.elr, id)
 	isLast := len(d.isr)+len(d.elr) == 1
@@ -136,7 +139,7 @@ func (d *partitionChange) applyUncleanRegistration(id int32, newDisk bool) {
 	if !hadAll && newDisk && d.leader == noBrokerID && !slices.Contains(d.lastKnown, id) {
 		if d.disks[id] > unknownDisk {
 			d.disks[id] = lostDisk
-		} else { // a second change of disks may have brought the first one back
+		} else { // a second disk change may have restored the original disk
 			d.disks[id] = unknownDisk
 		}
 	}
@@ -148,14 +151,15 @@ func (d *partitionChange) mayHaveRecords(id int32) bool {
 	return d.hasSameDisk(id) || d.disks[id] == unknownDisk
 }
 
-// allDisksLost says whether all replicas have lost their disks.
+// allDisksLost reports whether all replicas have lost their disks.
 func (d *partitionChange) allDisksLost() bool {
 	return !slices.ContainsFunc(d.replicas, func(id int32) bool {
 		return d.disks[id] != lostDisk && (!slices.Contains(d.lastKnown, id) || d.mayHaveRecords(id))
 	})
 }
 
-// recordDisks notes the present disk of new replicas, and of those that have all records.
+// recordDisks records the current disk of new replicas and of those that have all committed
+// records.
 func (d *partitionChange) recordDisks() {
 	for _, id := range d.replicas {
 		if slices.Contains(slices.Concat(d.isr, d.previous.isr, d.previous.elr), id) || !slices.Contains(d.previous.replicas, id) {

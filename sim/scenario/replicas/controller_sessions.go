@@ -1,7 +1,7 @@
 package replicas
 
-// This scenario judges what the controller does by its clock. Beside the model of the controller it knows which stand-ins send heartbeats, and
-// which topics allow unclean elections.
+// The sessions scenario checks the controller's timer-driven behavior. It extends the controller
+// model with which fake brokers send heartbeats and which topics allow unclean elections.
 
 import (
 	"cmp"
@@ -15,24 +15,25 @@ import (
 
 const (
 	sessionTimeout       = 2400 * time.Millisecond // broker.session.timeout.ms
-	sessionCheckInterval = sessionTimeout / 8      // how often the controller looks at the sessions
-	deadAfterRefusing    = time.Second             // a broker that refuses connections for so long is dead
-	uncleanInterval      = 10 * time.Second        // how often the controller looks for unclean elections
+	sessionCheckInterval = sessionTimeout / 8      // how often the controller checks for expired sessions
+	deadAfterRefusing    = time.Second             // a broker that refuses connections for this long is considered dead
+	uncleanInterval      = 10 * time.Second        // how often the controller attempts unclean elections
 	balanceInterval      = 2 * time.Second
-	slack                = 100 * time.Millisecond // for disks and the network
+	slack                = 100 * time.Millisecond // allowance for disk and network latency
 )
 
 func sessionsSetup(d *scenario.Draws) scenario.Setup {
 	return scenario.Setup{Brokers: 4, Voters: 1, Unjudged: []string{"LostWithoutReason"}}.With(
 		"broker.session.timeout.ms", millis(sessionTimeout), "auto.leader.rebalance.enable", strconv.FormatBool(d.OneIn(2)),
-		"journal.segment.bytes", "262144", "journal.max.bytes", "67108864", // a batch about 500 partitions fits at once
+		// room for a batch that changes 500 partitions
+		"journal.segment.bytes", "262144", "journal.max.bytes", "67108864",
 		"leader.imbalance.check.interval.seconds", strconv.Itoa(int(balanceInterval.Seconds())))
 }
 
 type sessionModel struct {
 	*controllerModel
 	unresponsive []int32
-	unclean      map[string]string // unclean.leader.election.enable, by topic; "": of the cluster
+	unclean      map[string]string // unclean.leader.election.enable by topic; "" is the cluster default
 }
 
 func playSessions(r *scenario.Run) {
@@ -41,7 +42,7 @@ func playSessions(r *scenario.Run) {
 		s.addTopic(topic, 3, r.Between(2, 3))
 		s.changeMinISR(topic)
 	}
-	if r.OneIn(8) { // the controller fences a broker in pieces of 500 partitions
+	if r.OneIn(8) { // fencing changes at most 500 partitions per batch
 		s.addTopic("many", r.Between(494, 502), 3)
 		s.stopHeartbeats()
 		return
@@ -61,7 +62,7 @@ func (s *sessionModel) heartbeatAll() {
 	}
 }
 
-// expectNoChangeUntil lets time pass, in which nothing may change.
+// expectNoChangeUntil waits until end and checks that the metadata has not changed.
 func (s *sessionModel) expectNoChangeUntil(end task.Instant) {
 	for s.r.Now() < end {
 		s.heartbeatAll()
@@ -70,7 +71,7 @@ func (s *sessionModel) expectNoChangeUntil(end task.Instant) {
 	s.compare()
 }
 
-// await waits until the metadata are those of the model.
+// await waits until the metadata matches the model.
 func (s *sessionModel) await(limit time.Duration) {
 	lastHeartbeat := s.r.Now()
 	s.r.Within(limit+slack, func() string {
@@ -83,7 +84,7 @@ func (s *sessionModel) await(limit time.Duration) {
 	s.compare()
 }
 
-// electUnclean holds the unclean elections that the settings allow.
+// electUnclean applies the unclean elections that the configs allow.
 func (s *sessionModel) electUnclean() {
 	for _, p := range s.partitions {
 		if cmp.Or(s.unclean[p.topic], s.unclean[""]) == "true" {
@@ -92,7 +93,8 @@ func (s *sessionModel) electUnclean() {
 	}
 }
 
-// expectFenced has the brokers fenced one after the other, not before the first instant, and by the second.
+// expectFenced stops the brokers' heartbeats and expects them to be fenced one by one, between from
+// and by.
 func (s *sessionModel) expectFenced(ids []int32, from, by task.Instant) {
 	s.unresponsive = append(s.unresponsive, ids...)
 	s.expectNoChangeUntil(from.Add(-slack))
@@ -115,14 +117,15 @@ func (s *sessionModel) stopHeartbeats() {
 	s.expectFenced(ids, end, end.Add(time.Duration(len(ids))*sessionCheckInterval))
 }
 
-// disconnect closes the connection of a broker's heartbeats. Its port refuses connections, so it is dead unless it sends another heartbeat.
+// disconnect closes a broker's heartbeat connection. Its port refuses connections, so the
+// controller must consider it dead unless it sends another heartbeat.
 func (s *sessionModel) disconnect() {
 	if len(s.responsive()) == 0 {
 		return
 	}
 	b, lives := s.brokers[scenario.Pick(s.r, s.responsive()...)], s.r.OneIn(3)
 	s.r.Step("broker %d loses its connection to the controller, and lives: %t", b.id, lives)
-	s.expectNoChangeUntil(s.r.Now().Add(sessionTimeout)) // a broker is suspected only once in a session
+	s.expectNoChangeUntil(s.r.Now().Add(sessionTimeout)) // a broker is suspected at most once per session timeout
 	s.heartbeatAll()
 	b.conn.Close()
 	if end := s.r.Now().Add(deadAfterRefusing); lives {
@@ -148,7 +151,8 @@ func (s *sessionModel) resumeHeartbeats() {
 	s.await(uncleanInterval + sessionCheckInterval)
 }
 
-// catchUp has all leaders take all replicas that serve into the ISR. With auto.leader.rebalance.enable the first replicas lead soon after.
+// catchUp makes every leader add all active replicas to the ISR. With auto.leader.rebalance.enable,
+// the preferred replicas must become leaders soon after.
 func (s *sessionModel) catchUp() {
 	s.r.Step("all replicas catch up")
 	for _, id := range s.responsive() {
@@ -178,7 +182,8 @@ func (s *sessionModel) changeUnclean() {
 	s.await(0)
 }
 
-// freezeController has the controller stand still for longer than a session. That time does not count against the brokers.
+// freezeController pauses the controller for longer than the session timeout. The pause must not
+// count against the brokers' sessions.
 func (s *sessionModel) freezeController() {
 	s.r.Step("the controller stands still")
 	s.r.Freeze(1)
@@ -188,7 +193,8 @@ func (s *sessionModel) freezeController() {
 	s.expectNoChangeUntil(s.r.Now().Add(slack))
 }
 
-// restartController starts the controller anew. It gives each broker a whole session, and fences those that send no heartbeat in it.
+// restartController restarts the controller. It must give each broker a full session timeout and
+// then fence those that sent no heartbeat.
 func (s *sessionModel) restartController() {
 	ids := s.randomResponsive()
 	s.r.Step("the controller is started anew, and the brokers %d fall silent", ids)

@@ -1,8 +1,9 @@
 package replicas
 
-// This scenario knows the log of each broker, and which records are committed. In each round other brokers run, often one alone, and the leader
-// appends records that the others never get. Whoever leads next must have all committed records, unless an unclean election was asked for. Its
-// followers must end with exactly its log.
+// The divergence scenario tracks each broker's log and which records are committed. Each round runs
+// a different set of brokers, often just one, and the leader appends records that the others never
+// receive. The next leader must have all committed records unless an unclean election was
+// requested, and its followers must end up with exactly its log.
 
 import (
 	"fmt"
@@ -16,18 +17,19 @@ import (
 const divergenceTopic = "history"
 
 func divergenceSetup(d *scenario.Draws) scenario.Setup {
-	unchecked := []string{"InSyncHasCommitted", "LeaderHasCommitted"} // the model judges these, and knows of unclean elections
+	// the model checks these itself, allowing for unclean elections
+	unchecked := []string{"InSyncHasCommitted", "LeaderHasCommitted"}
 	return scenario.Setup{Brokers: 4, Voters: 1, Apart: true, Unjudged: unchecked}.With("replica.selector.class", rackAwareSelector,
 		"broker.session.timeout.ms", "1000", "broker.heartbeat.interval.ms", "300", "replica.fetch.max.bytes", scenario.Pick(d, "1", "200", "1048576"))
 }
 
 type divergenceModel struct {
 	r            *scenario.Run
-	logs         map[int32][]string // by broker, from offset 0 on: the leader epoch and the value of each record
+	logs         map[int32][]string // by broker: the leader epoch and value of each record from offset 0
 	committed    []string
-	minISR       int // 0: not set
+	minISR       int // 0 if not set
 	recordCount  int
-	deletedBelow int64 // no log starts above this offset
+	deletedBelow int64 // upper bound for every log start offset
 }
 
 func playDivergence(r *scenario.Run) {
@@ -56,7 +58,8 @@ func (h *divergenceModel) leader() int32 { return h.r.Leader(divergenceTopic, 0)
 
 func (h *divergenceModel) canCommit() bool { return len(h.r.Serving()) >= h.minISR }
 
-// runRound has these brokers run, and no others. The followers go first, so that the leader's last records are its own.
+// runRound makes exactly the brokers in next run. Followers stop first, so that only the leader has
+// its last records.
 func (h *divergenceModel) runRound(next []int32) {
 	r, leader := h.r, h.leader()
 	r.Step("the brokers %d run instead of %d, of which %d leads", next, r.Serving(), leader)
@@ -87,7 +90,8 @@ func (h *divergenceModel) runRound(next []int32) {
 	h.awaitReplication(log)
 }
 
-// stopOrKill kills a broker, or stops it. One that stops while another serves has given everything away, and has not waited for its session to end.
+// stopOrKill kills a broker or shuts it down. If another broker is running, a controlled shutdown
+// must give up leadership and ISR membership without waiting for the session to expire.
 func (h *divergenceModel) stopOrKill(id int32) {
 	if !h.r.OneIn(4) || len(h.r.Serving()) == 1 {
 		h.r.Kill(id)
@@ -122,7 +126,8 @@ func (h *divergenceModel) write() {
 
 func formatEntry(epoch int32, value []byte) string { return fmt.Sprintf("%d/%s", epoch, value) }
 
-// awaitReplication waits until each broker that runs has as many records as the leader's log, and the leader knows that.
+// awaitReplication waits until every running broker has as many records as log, and the leader
+// knows it.
 func (h *divergenceModel) awaitReplication(log []string) {
 	for _, id := range h.r.Serving() {
 		h.logs[id] = log
@@ -136,7 +141,8 @@ func (h *divergenceModel) awaitReplication(log []string) {
 	}
 }
 
-// compare reads the log from each broker that runs, as a consumer of the nearest replica does. A follower learns the high watermark at once.
+// compare reads the log from every running broker with follower fetching and compares it with the
+// model. Followers must learn the high watermark promptly.
 func (h *divergenceModel) compare() {
 	if !h.canCommit() {
 		return

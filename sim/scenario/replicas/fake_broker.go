@@ -9,7 +9,7 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// controllerListeners is the cluster as its nodes reach it: at the controller listeners.
+// controllerListeners is a view of the cluster whose addresses are the controller listeners.
 type controllerListeners struct{ scenario.Cluster }
 
 func (controllerListeners) Address(id int32) string {
@@ -27,18 +27,18 @@ func clusterID(r *scenario.Run) string {
 	return r.Process(r.Controller()).Directory().Identity.ClusterID
 }
 
-// fakeBroker is a broker whose process has ended, and whose requests the scenario sends.
+// fakeBroker replaces a broker whose process was killed. The scenario sends requests in its name.
 type fakeBroker struct {
 	r           *scenario.Run
 	id          int32
-	epoch       int64  // of its registration
-	incarnation uint64 // the number of its process
+	epoch       int64  // broker epoch of its registration
+	incarnation uint64 // counts its simulated restarts
 	disk        diskID
 	rack        string
 	conn        *scenario.Conn // to the controller
 }
 
-// startFakeBrokers ends the processes of these brokers, and has a stand-in for each of them join the cluster.
+// startFakeBrokers kills the given brokers and registers a fake broker for each.
 func startFakeBrokers(r *scenario.Run, ids ...int32) (all []*fakeBroker) {
 	for _, id := range ids {
 		r.Crash(id, false)
@@ -54,7 +54,8 @@ func startFakeBrokers(r *scenario.Run, ids ...int32) (all []*fakeBroker) {
 	return all
 }
 
-// send has the controller answer a request, and waits until what follows from it is committed. A heartbeat may be answered before that.
+// send sends a request to the controller and waits until its effects are committed, because a
+// heartbeat response may arrive before that.
 func (s *fakeBroker) send(request protocol.Message) protocol.Message {
 	if to := s.r.Controller(); s.conn == nil || s.conn.Broker != to {
 		s.conn = dialControllerListener(s.r, to)
@@ -69,7 +70,8 @@ func (s *fakeBroker) send(request protocol.Message) protocol.Message {
 	return response
 }
 
-// registration returns the request of the present process. previous is the broker epoch of which it has lost nothing, or -1.
+// registration returns the registration request of the current incarnation. previous is the broker
+// epoch that it shut down cleanly in, or -1.
 func (s *fakeBroker) registration(previous int64) *protocol.BrokerRegistrationRequest {
 	m := protocol.NewBrokerRegistrationRequest()
 	m.BrokerId, m.ClusterId, m.PreviousBrokerEpoch, m.Rack = s.id, clusterID(s.r), previous, protocol.String(s.rack)
@@ -82,7 +84,7 @@ func (s *fakeBroker) registration(previous int64) *protocol.BrokerRegistrationRe
 
 func (s *fakeBroker) logDirs() []protocol.UUID { return []protocol.UUID{{1, byte(s.id), byte(s.disk)}} }
 
-// register has the next process register, which must go well.
+// register registers a new incarnation and expects success.
 func (s *fakeBroker) register(previous int64) {
 	s.incarnation++
 	response := s.send(s.registration(previous)).(*protocol.BrokerRegistrationResponse)
@@ -92,14 +94,15 @@ func (s *fakeBroker) register(previous int64) {
 	s.epoch = response.BrokerEpoch
 }
 
-// heartbeat returns the request of a broker that knows all metadata, and wants to serve.
+// heartbeat returns the heartbeat of a broker that has caught up with the metadata and wants to be
+// unfenced.
 func (s *fakeBroker) heartbeat() *protocol.BrokerHeartbeatRequest {
 	m := protocol.NewBrokerHeartbeatRequest()
 	m.BrokerId, m.BrokerEpoch, m.CurrentMetadataOffset = s.id, s.epoch, int64(s.r.Image().End)-1
 	return m
 }
 
-// setFenced has the controller fence the broker, or let it serve.
+// setFenced asks the controller to fence or unfence the broker.
 func (s *fakeBroker) setFenced(fenced bool) {
 	m := s.heartbeat()
 	m.WantFence = fenced
@@ -107,7 +110,7 @@ func (s *fakeBroker) setFenced(fenced bool) {
 	s.r.Agree()
 }
 
-// createTopicRequest returns the request for a topic with these replicas of each partition.
+// createTopicRequest returns a request to create a topic with the given replica assignment.
 func createTopicRequest(name string, replicas [][]int32) *protocol.CreateTopicsRequest {
 	topic := protocol.NewCreatableTopic()
 	topic.Name, topic.NumPartitions, topic.ReplicationFactor = name, -1, -1
@@ -119,18 +122,19 @@ func createTopicRequest(name string, replicas [][]int32) *protocol.CreateTopicsR
 	return m
 }
 
-// createTopic makes a topic on stand-ins. Run.MakeTopicOn would wait until their processes serve.
+// createTopic creates a topic on fake brokers. Run.MakeTopicOn would wait for their processes to
+// serve it.
 func createTopic(r *scenario.Run, name string, replicas [][]int32) {
 	r.Expect(scenario.Change[protocol.Message](r, createTopicRequest(name, replicas), scenario.Latest))
 }
 
-// The types of elections.
+// The election types of ElectLeaders.
 const (
 	preferredElection int8 = iota
 	uncleanElection
 )
 
-// elect asks for an election in partition 0 of a topic, which must go well.
+// elect requests an election for partition 0 of a topic and expects success.
 func elect(r *scenario.Run, topic string, kind int8) {
 	m := protocol.NewElectLeadersRequest()
 	m.ElectionType, m.TopicPartitions = kind, []protocol.ElectLeadersTopicPartitions{{Topic: topic, Partitions: []int32{0}}}

@@ -1,7 +1,8 @@
 package replicas
 
-// The model of a leader knows its log, the ISR, the offsets at which the followers fetched last, and the requests that wait. From these follow
-// the high watermark (rule S3), who joins and leaves the ISR, and when each request is answered. No follower is ever late.
+// The leader model tracks the leader's log, the ISR, each follower's last fetch offset and the
+// delayed requests. These determine the high watermark (rule S3), ISR changes, and when each
+// request completes. replica.lag.time.max.ms never expires in this scenario.
 
 import (
 	"cmp"
@@ -14,7 +15,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// isrChangeInterval is longer than a leader waits between two changes of the ISR.
+// isrChangeInterval is longer than a leader's minimum delay between two ISR changes.
 const isrChangeInterval = 250 * time.Millisecond
 
 func leaderSetup(d *scenario.Draws) scenario.Setup {
@@ -28,8 +29,8 @@ type leaderModel struct {
 	logStart, highWatermark int64
 	epochStart              int64
 	isr                     []int32
-	joining                 []int32 // the leader has asked for them, and has no answer
-	minISR                  int     // 0: not set
+	joining                 []int32 // ISR additions that the leader has requested, with no response yet
+	minISR                  int     // 0 if not set
 	waiting                 []delayedRequest
 }
 
@@ -49,7 +50,8 @@ func (l *leaderModel) isInSync(f *follower) bool { return slices.Contains(l.isr,
 
 func (l *leaderModel) hasMinISR() bool { return len(l.isr) >= min(l.minISR, len(l.followers)+1) }
 
-// advanceHighWatermark moves the high watermark to the least end of all replicas that may be in sync.
+// advanceHighWatermark advances the high watermark to the smallest log end offset in the ISR,
+// including pending additions.
 func (l *leaderModel) advanceHighWatermark() {
 	minimum := l.logEnd()
 	for _, f := range l.followers {
@@ -62,7 +64,8 @@ func (l *leaderModel) advanceHighWatermark() {
 	}
 }
 
-// compare waits for the model's ISR and high watermark, and then looks at the requests that wait.
+// compare waits until the leader's ISR and high watermark match the model, then checks the delayed
+// requests.
 func (l *leaderModel) compare() {
 	l.advanceHighWatermark()
 	l.r.Sleep(isrChangeInterval)
@@ -76,7 +79,7 @@ func (l *leaderModel) compare() {
 	l.compareWaiting()
 }
 
-// fetch has a follower fetch rightly. Its log may start where the leader's does by now.
+// fetch sends a valid follower fetch. The follower may first adopt the leader's log start offset.
 func (l *leaderModel) fetch(f *follower, offset int64) {
 	if f.start = max(f.start, 0); !l.r.OneIn(3) {
 		f.start = l.logStart
@@ -90,12 +93,14 @@ func (l *leaderModel) fetch(f *follower, offset int64) {
 	if row.HighWatermark < l.highWatermark || row.LogStartOffset != l.logStart || row.DivergingEpoch.EndOffset >= 0 {
 		l.r.Wrong("a follower is told %+v, and right is the high watermark %d and the start %d", *row, l.highWatermark, l.logStart)
 	}
-	if f.start == l.logStart || row.Records.Len() > 0 { // a new start is told at once, also if the records are not in memory
+	// a new log start offset is sent immediately, without records that are not in memory
+	if f.start == l.logStart || row.Records.Len() > 0 {
 		l.compareRecords(row, offset, l.logEnd())
 	}
 }
 
-// updateISR has a follower leave the ISR that lacks committed records. One joins that has all of these, and all of earlier epochs.
+// updateISR removes a follower from the model's ISR if it lacks committed records. It adds an
+// unfenced follower that has all committed records and all records of earlier epochs.
 func (l *leaderModel) updateISR(f *follower) {
 	if f.end < l.highWatermark {
 		l.isr = without(l.isr, f.id)
@@ -119,7 +124,8 @@ func (l *leaderModel) fetchAll() {
 	}
 }
 
-// sendInvalidFetch sends a fetch that must not count, though it is at the end of the log in most cases.
+// sendInvalidFetch sends a fetch that must not advance the follower's position, although it is
+// usually at the log end.
 func (l *leaderModel) sendInvalidFetch() {
 	const noReplica = 1
 	f, kind, code := l.randomFollower(), l.r.Below(7), protocol.ErrOffsetOutOfRange
@@ -146,7 +152,8 @@ func (l *leaderModel) sendInvalidFetch() {
 	l.r.Expect(l.sendFetch(request), code)
 }
 
-// fetchDiverged fetches with more records of an epoch than the leader has. The answer says where the leader's end.
+// fetchDiverged fetches with more records in an epoch than the leader has. The response must give
+// that epoch's end offset on the leader.
 func (l *leaderModel) fetchDiverged(request *protocol.FetchRequest) {
 	row := &request.Topics[0].Partitions[0]
 	row.LastFetchedEpoch = int32(l.r.Below(int(l.epoch) + 1))
@@ -158,13 +165,13 @@ func (l *leaderModel) fetchDiverged(request *protocol.FetchRequest) {
 	l.compareRecords(got, 0, 0)
 }
 
-// toggleFenced has a follower fenced, or registered without its records, or serve again.
+// toggleFenced fences a follower, possibly after an unclean registration, or unfences it.
 func (l *leaderModel) toggleFenced() {
 	f := scenario.Pick(l.r, append(filter(l.followers, func(f *follower) bool { return f.fenced }), l.randomFollower())...)
 	l.r.Step("follower %d goes or comes; it is fenced: %t", f.id, f.fenced)
 	if f.fenced = !f.fenced; !f.fenced {
 		f.setFenced(false)
-		if !f.isNew { // what it fetched before may put it in sync at any time from now on
+		if !f.isNew { // an earlier fetch could add it to the ISR at any time, so settle that now
 			l.fetch(f, l.logEnd())
 			l.updateISR(f)
 		}
@@ -183,7 +190,7 @@ func (l *leaderModel) changeMinISR() {
 	l.r.Set(scenario.TopicSettings, leaderTopic, "min.insync.replicas", countOrNone(l.minISR))
 }
 
-// countOrNone returns the value of a setting that 0 deletes.
+// countOrNone formats a config value. It maps 0 to "", which deletes the config.
 func countOrNone(n int) string {
 	if n == 0 {
 		return ""
@@ -191,7 +198,8 @@ func countOrNone(n int) string {
 	return strconv.Itoa(n)
 }
 
-// bounceLeadership has a follower lead for a moment. The requests that wait fail, and the leader knows nothing of its followers afterwards.
+// bounceLeadership moves leadership to a follower and back. The delayed requests must fail, and the
+// leader must forget its followers' positions.
 func (l *leaderModel) bounceLeadership() {
 	f := l.randomFollower()
 	if !l.isInSync(f) {
@@ -211,8 +219,9 @@ func (l *leaderModel) bounceLeadership() {
 	}
 }
 
-// joinWhilePartitioned has a follower catch up while the leader can't reach the controller. Nothing is committed without that follower until the
-// controller has answered. The controller refuses if it has fenced the follower meanwhile.
+// joinWhilePartitioned lets a follower catch up while the leader is partitioned from the
+// controller. Nothing may be committed without that follower until the controller responds. The
+// controller rejects the ISR change if it has fenced the follower in the meantime.
 func (l *leaderModel) joinWhilePartitioned() {
 	f := l.randomFollower()
 	if l.isInSync(f) || f.fenced {
@@ -243,13 +252,14 @@ func (l *leaderModel) joinWhilePartitioned() {
 	l.updateISR(f)
 }
 
-// epochEnd returns where an epoch ends in the log.
+// epochEnd returns the end offset of an epoch.
 func (l *leaderModel) epochEnd(epoch int32) int64 {
 	end, _ := slices.BinarySearchFunc(l.epochs, epoch+1, cmp.Compare)
 	return max(int64(end), l.logStart)
 }
 
-// compareEpochEnd compares what the leader says of an epoch. It may name any epoch that has no records after the last one that has.
+// compareEpochEnd checks the leader's result for an epoch. The leader may return any epoch between
+// the last one that has records and the requested one.
 func (l *leaderModel) compareEpochEnd(requested, epoch int32, end int64) {
 	if end != l.epochEnd(requested) || epoch > requested || epoch < 0 || end > l.logStart && epoch < l.epochs[end-1] {
 		l.r.Wrong("asked for epoch %d, the leader says that epoch %d ends at %d; its log starts at %d, and has the epochs %d", requested, epoch, end, l.logStart, l.epochs)

@@ -1,6 +1,7 @@
 package replicas
 
-// Clients write to the leader of leader.go and read from it. The model knows when each of their requests is answered, and with what.
+// This file adds producers and consumers to the leader scenario. The model predicts when each
+// request completes and with what result.
 
 import (
 	"fmt"
@@ -11,10 +12,10 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// delayedRequest is a Produce with acks=all or a DeleteRecords that has no answer yet.
+// delayedRequest is an acks=all Produce or a DeleteRecords request that is waiting for followers.
 type delayedRequest struct {
 	sent     *scenario.Sent
-	offset   int64 // of the record, or below which records are deleted
+	offset   int64 // the record's offset, or the offset to delete up to
 	isDelete bool
 }
 
@@ -22,7 +23,8 @@ func (l *leaderModel) sendOnNewConn(request protocol.Message) *scenario.Sent {
 	return l.r.Connect(realLeader, scenario.Who{}).Send(request, scenario.Latest)
 }
 
-// produce appends a record with acks=all. At times the request waits until its time is up, and the record stays in the log.
+// produce appends a record with acks=all. Sometimes the request times out, and the record stays in
+// the log.
 func (l *leaderModel) produce() {
 	l.r.Step("write offset %d with acks=all", l.logEnd())
 	timeout, times := time.Hour, len(l.isr) > 1 && l.r.OneIn(6)
@@ -61,7 +63,7 @@ func (l *leaderModel) deleteRecords() {
 	}
 }
 
-// isDue says whether a request must have its answer. A deletion waits for all followers that are not fenced.
+// isDue reports whether a request must have completed. A deletion waits for all unfenced followers.
 func (l *leaderModel) isDue(w delayedRequest) bool {
 	if w.isDelete {
 		return !slices.ContainsFunc(l.followers, func(f *follower) bool { return !f.fenced && f.start < w.offset })
@@ -96,7 +98,8 @@ func (l *leaderModel) awaitResponse(w delayedRequest) protocol.Message {
 	return scenario.Answer[protocol.Message](w.sent)
 }
 
-// expectDeposed judges a broker that has lost the lead: it fails what waits, and names its successor.
+// expectDeposed checks a broker that has lost leadership: it must fail its delayed requests and
+// name the new leader.
 func (l *leaderModel) expectDeposed(by *follower) {
 	for _, w := range l.waiting {
 		l.r.Expect(l.awaitResponse(w), protocol.ErrNotLeaderOrFollower)
@@ -109,7 +112,7 @@ func (l *leaderModel) expectDeposed(by *follower) {
 	l.r.Expect(l.sendFetch(l.fetchRequest(l.randomFollower(), l.logEnd())), protocol.ErrNotLeaderOrFollower)
 }
 
-// randomClientEpoch returns a leader epoch that a client may know, and the error that it gets.
+// randomClientEpoch returns a leader epoch for a client request and the error that it must cause.
 func (l *leaderModel) randomClientEpoch() (int32, protocol.Error) {
 	switch epoch := scenario.Pick(l.r, -1, l.epoch, l.epoch, l.epoch, l.epoch-1, l.epoch+1); {
 	case epoch > l.epoch:
@@ -121,7 +124,8 @@ func (l *leaderModel) randomClientEpoch() (int32, protocol.Error) {
 	}
 }
 
-// consume reads as a consumer. One in another rack is sent to the in-sync follower there that has the offset, and has most (KIP-392).
+// consume fetches as a consumer. A consumer in another rack must be redirected to the most
+// up-to-date in-sync follower in that rack that has the offset (KIP-392).
 func (l *leaderModel) consume() {
 	offset := int64(l.r.Between(int(l.logStart), int(l.highWatermark)))
 	epoch, code := l.randomClientEpoch()
@@ -160,7 +164,8 @@ func (l *leaderModel) checkEpochEnd() {
 	}
 }
 
-// checkLatestOffset asks for the end. A new leader does not know it until all records of earlier epochs are committed.
+// checkLatestOffset checks the latest offset. A new leader must return OFFSET_NOT_AVAILABLE until
+// all records of earlier epochs are committed.
 func (l *leaderModel) checkLatestOffset() {
 	epoch, code := l.randomClientEpoch()
 	if code == protocol.ErrNone && l.highWatermark < l.epochStart {

@@ -1,7 +1,7 @@
 package replicas
 
-// The scenarios about a leader have one real broker lead one partition, whose followers are stand-ins. They know the leader's log: each record is
-// a batch of its own, and has its offset as its value.
+// In the leader scenarios one real broker leads one partition, and its followers are fake brokers.
+// Each record is a separate batch whose value is its offset.
 
 import (
 	"strconv"
@@ -17,7 +17,8 @@ const (
 	realLeader  int32 = 2 // node 1 is the controller
 )
 
-// leaderHarnessSetup has so many followers. Their disks do not have what they say, so the invariants about these disks do not hold.
+// leaderHarnessSetup returns a cluster with the given number of followers. Fake followers do not
+// store what they claim to have, so the invariants about their disks are disabled.
 func leaderHarnessSetup(followers int) scenario.Setup {
 	return scenario.Setup{Brokers: 2 + followers, Voters: 1, Apart: true, Unjudged: []string{"InSyncHasCommitted", "LostWithoutReason"}}.
 		With("broker.session.timeout.ms", neverMillis, "broker.heartbeat.interval.ms", "2000")
@@ -30,12 +31,13 @@ type leaderHarness struct {
 	epoch     int32
 }
 
-// follower is a stand-in, and what the leader knows of its log. Both offsets are -1 until it has fetched in the leader's epoch.
+// follower is a fake broker and the leader's view of its log. Both offsets are -1 until it has
+// fetched in the current leader epoch.
 type follower struct {
 	*fakeBroker
 	start, end int64
 	fenced     bool
-	isNew      bool // its present process has not fetched yet
+	isNew      bool // its current incarnation has not fetched yet
 }
 
 func newLeaderHarness(r *scenario.Run) *leaderHarness {
@@ -73,7 +75,7 @@ func (l *leaderHarness) write() {
 	l.epochs = append(l.epochs, l.epoch)
 }
 
-// fetchRequest returns the fetch of a follower that has the leader's records below the offset.
+// fetchRequest returns the fetch of a follower whose log matches the leader's up to offset.
 func (l *leaderHarness) fetchRequest(f *follower, offset int64) *protocol.FetchRequest {
 	request := l.r.FetchRequest(leaderTopic, 0, offset)
 	request.ReplicaState = protocol.FetchReplicaState{ReplicaId: f.id, ReplicaEpoch: f.epoch}
@@ -88,7 +90,8 @@ func (l *leaderHarness) sendFetch(request *protocol.FetchRequest) *protocol.Fetc
 	return scenario.Ask[*protocol.FetchResponse](l.r.To(realLeader), request, scenario.Latest)
 }
 
-// compareRecords compares the records in an answer. They begin at from, and stay below limit. A leader may send only the first ones.
+// compareRecords checks that the records in a response start at from and stay below limit. The
+// leader may return only a prefix.
 func (l *leaderHarness) compareRecords(row *protocol.FetchPartitionData, from, limit int64) {
 	batches, err := scenario.ParseBatches(row.Records.Bytes)
 	if err != nil || from < limit && len(batches) == 0 || int64(len(batches)) > max(limit-from, 0) {

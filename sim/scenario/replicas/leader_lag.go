@@ -1,7 +1,8 @@
 package replicas
 
-// This scenario knows when a follower last had all that its leader had. The follower stays in the ISR for replica.lag.time.max.ms from then, and
-// has left it half as long later. Another follower always keeps up, and never leaves.
+// The lag scenario tracks when a follower was last caught up with its leader. The follower must
+// stay in the ISR for replica.lag.time.max.ms from then, and must be removed within 1.5 times that.
+// A second follower always keeps up and must never be removed.
 
 import (
 	"slices"
@@ -13,9 +14,9 @@ import (
 
 const (
 	maxReplicaLag = 2 * time.Second
-	fetchInterval = maxReplicaLag / 8 // between two fetches
+	fetchInterval = maxReplicaLag / 8
 
-	otherTopic = "other" // keeps a fetch session alive that has dropped the partition
+	otherTopic = "other" // keeps a fetch session alive after it drops the partition
 )
 
 func lagSetup(*scenario.Draws) scenario.Setup {
@@ -25,7 +26,7 @@ func lagSetup(*scenario.Draws) scenario.Setup {
 type lagModel struct {
 	*leaderHarness
 	steady, subject         *follower
-	sessionID, sessionEpoch int32 // the fetch session of the tried follower, and the epoch of its next request
+	sessionID, sessionEpoch int32 // the subject's fetch session and the epoch of its next request
 }
 
 func playLag(r *scenario.Run) {
@@ -43,7 +44,7 @@ func playLag(r *scenario.Run) {
 
 func (p *lagModel) fetchAt(offset int64) { p.r.Expect(p.sendFetch(p.fetchRequest(p.subject, offset))) }
 
-// tick lets time pass, does what the case does, and says whether the tried follower is in sync.
+// tick waits for one fetch interval, calls do, and reports whether the subject is in the ISR.
 func (p *lagModel) tick(do func()) bool {
 	p.r.Sleep(fetchInterval)
 	do()
@@ -55,7 +56,8 @@ func (p *lagModel) tick(do func()) bool {
 	return slices.Contains(isr, p.subject.id)
 }
 
-// expect ticks for the span. The follower is in sync for the first part of it, and at its end it is not unless that part is all.
+// expect ticks for span. The subject must stay in the ISR for at least inSync and, if inSync is
+// less than span, must have left by the end.
 func (p *lagModel) expect(inSync, span time.Duration, do func()) {
 	version := p.r.Partition(leaderTopic, 0).PartitionEpoch
 	for begun := p.r.Now(); p.r.Now().Sub(begun) < span; {
@@ -73,7 +75,8 @@ func (p *lagModel) expect(inSync, span time.Duration, do func()) {
 
 func (p *lagModel) expectStaysInISR(do func()) { p.expect(2*maxReplicaLag, 2*maxReplicaLag, do) }
 
-// expectLeavesISR also sees to it that the follower stays out, and that the others commit without it.
+// expectLeavesISR expects the subject to leave the ISR and stay out, and the high watermark to
+// advance without it.
 func (p *lagModel) expectLeavesISR(do func()) {
 	p.expect(maxReplicaLag, maxReplicaLag*3/2+slack, do)
 	for range 2 {
@@ -97,7 +100,8 @@ func (p *lagModel) playSilent() {
 	p.expectLeavesISR(scenario.Pick(p.r, p.write, func() {}))
 }
 
-// playTrailing is a follower under load. It is never at the end, but always has what there was at its fetch before.
+// playTrailing simulates a follower under load. It never reaches the log end, but always reaches
+// the log end as of its previous fetch.
 func (p *lagModel) playTrailing() {
 	p.r.Step("follower %d is one fetch behind", p.subject.id)
 	p.expectStaysInISR(func() {
@@ -115,8 +119,8 @@ func (p *lagModel) playSlow() {
 	})
 }
 
-// playIdleSession has the follower fetch in a session, without naming the partition. That counts until the log grows, the session drops the partition, or
-// the fetches end.
+// playIdleSession makes the follower send incremental fetches that omit the partition. They keep it
+// in sync until the log grows, the session drops the partition, or the fetches stop.
 func (p *lagModel) playIdleSession() {
 	p.r.Step("follower %d fetches in a session", p.subject.id)
 	first := p.fetchRequest(p.subject, p.logEnd())
@@ -143,7 +147,7 @@ func (p *lagModel) playIdleSession() {
 	p.expectLeavesISR(fetchAgain)
 }
 
-// sessionRequest returns the next request of the session, which names no partition.
+// sessionRequest returns the session's next request, which lists no partitions.
 func (p *lagModel) sessionRequest() *protocol.FetchRequest {
 	request := p.fetchRequest(p.subject, p.logEnd())
 	request.Topics, request.SessionId, request.SessionEpoch = nil, p.sessionID, p.sessionEpoch
@@ -151,7 +155,8 @@ func (p *lagModel) sessionRequest() *protocol.FetchRequest {
 	return request
 }
 
-// playRestarted has the follower register with all its records. It stays in the ISR while it is fenced, until the leader's next look (rule S10).
+// playRestarted re-registers the follower after a clean shutdown. It stays in the ISR while fenced,
+// until the leader's next ISR check (rule S10).
 func (p *lagModel) playRestarted() {
 	p.r.Step("follower %d registers anew, and stays fenced", p.subject.id)
 	p.subject.register(p.subject.epoch)

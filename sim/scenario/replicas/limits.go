@@ -1,6 +1,6 @@
 package replicas
 
-// In this scenario each broker leads more partitions than one request between nodes may name. So
+// In this scenario each broker leads more partitions than fit in one inter-node request, so
 // follower fetches, ISR changes and transaction markers all have to be split.
 
 import (
@@ -76,9 +76,9 @@ func commitEverywhere(r *scenario.Run, partitions int32) {
 	}
 }
 
-// acknowledgeAlternately has a share consumer accept every other record, so that the state write of
-// a partition has one batch for each record. Its topic has a partition on each broker, so that some
-// state is kept by another broker than the leader.
+// acknowledgeAlternately makes a share consumer accept every other record, so that a partition's
+// state write has one batch per record. The topic has a partition on each broker, so that some
+// state is stored on a broker other than the leader.
 func acknowledgeAlternately(r *scenario.Run) {
 	const name, accept, release = "shared", 1, 2
 	records := 2 * env.LimitNodeElements.Min()

@@ -1,7 +1,7 @@
 package replicas
 
-// This scenario knows who votes, which changes of the metadata were acknowledged, and which can't have been committed. It harms the quorum in
-// ways whose outcome is certain.
+// The quorum scenario tracks the voters, which metadata changes were acknowledged, and which cannot
+// have been committed. It injects only faults whose outcome is predictable.
 
 import (
 	"fmt"
@@ -27,7 +27,7 @@ func quorumSetup(d *scenario.Draws) scenario.Setup {
 type quorumModel struct {
 	r       *scenario.Run
 	voters  []int32
-	changes int // the last change has set the topic's retention.bytes to this
+	changes int // number of changes; the last one set retention.bytes to this value
 }
 
 func playQuorum(r *scenario.Run) {
@@ -62,7 +62,7 @@ func describeQuorumRequest() *protocol.DescribeQuorumRequest {
 	return request
 }
 
-// diff says how DescribeQuorum differs from a quorum in which all nodes have all metadata, or "".
+// diff describes how DescribeQuorum differs from a fully caught-up quorum, or returns "".
 func (q *quorumModel) diff() string {
 	response := scenario.Ask[*protocol.DescribeQuorumResponse](q.r.Any(), describeQuorumRequest(), scenario.Latest)
 	if code := scenario.Code(response); code != protocol.ErrNone {
@@ -94,7 +94,8 @@ func (q *quorumModel) compare() {
 	}
 }
 
-// isolateFollower cuts a follower off, from all nodes or from the leader alone. Its pre-votes disturb nobody (KIP-996).
+// isolateFollower partitions a follower from all nodes or from the leader only. Its pre-votes must
+// not disrupt the quorum (KIP-996).
 func (q *quorumModel) isolateFollower() {
 	leader, id := q.r.Controller(), q.randomVoterExcept(q.r.Controller())
 	epoch := q.r.Process(leader).Quorum().Epoch()
@@ -109,15 +110,16 @@ func (q *quorumModel) isolateFollower() {
 	scenario.Same(q.r, "the controller", q.r.Controller(), leader)
 }
 
-// isolateLeader cuts the leader off while it appends a long change. It must resign. Its successor commits less, and at times is gone when the old leader
-// stands again. The long change is never committed.
+// isolateLeader partitions the leader while it appends a large change. The leader must resign. Its
+// successor commits fewer records, and is sometimes killed before the old leader can run for
+// election again. The large change must never be committed.
 func (q *quorumModel) isolateLeader() {
 	const topic = "uncommitted"
 	r, old := q.r, q.r.Controller()
 	r.Step("controller %d is cut off with a long tail", old)
 	r.Cut(old)
 	sent := r.To(old).Send(createTopicRequest(topic, slices.Repeat([][]int32{{old}}, 30)), scenario.Latest)
-	if r.OneIn(2) { // the voter comes back when this record is cut off
+	if r.OneIn(2) { // truncating this record must restore the voter
 		r.Sleep(slack / 2)
 		dialControllerListener(r, old).Send(q.removeVoterRequest(q.randomVoterExcept(old)), scenario.Latest)
 	}
@@ -137,11 +139,12 @@ func (q *quorumModel) isolateLeader() {
 	r.Settle()
 	r.Start(gone...)
 	q.tryToReinstate(old)
-	r.MakeTopic(topic, 1) // which fails if the controller knows the first one
+	r.MakeTopic(topic, 1) // fails if the uncommitted topic exists
 	r.DeleteTopic(topic)
 }
 
-// tryToReinstate starts other controllers anew, so that a former one may decide again. It must not go by what it had appended.
+// tryToReinstate restarts other controllers so that a former one may be reelected. It must not act
+// on its truncated records.
 func (q *quorumModel) tryToReinstate(id int32) {
 	q.r.Calm()
 	for range q.r.Below(3) {
@@ -151,7 +154,8 @@ func (q *quorumModel) tryToReinstate(id int32) {
 	}
 }
 
-// changeConcurrently has several changes under way at a time. So nodes write snapshots while their logs have more than is committed.
+// changeConcurrently makes several changes at once, so that nodes take snapshots while their logs
+// have uncommitted records.
 func (q *quorumModel) changeConcurrently() {
 	left := q.r.Between(4, 8)
 	for client := range left {
@@ -167,7 +171,8 @@ func (q *quorumModel) changeConcurrently() {
 	}
 }
 
-// stopLeader stops the leader. It tells the others, so they do not wait for their fetches to time out. That message may be lost, but not each time.
+// stopLeader shuts down the leader. It notifies the other voters, so they elect a successor without
+// waiting for the fetch timeout. The notification may be lost, but not on every attempt.
 func (q *quorumModel) stopLeader() {
 	for range 4 {
 		old := q.r.Controller()
@@ -183,7 +188,8 @@ func (q *quorumModel) stopLeader() {
 	q.r.Missing("no other voter leads soon after a controller has stopped")
 }
 
-// fallBehind has a node miss many changes, among them a topic that is deleted and made anew. With small snapshots it needs one of the leader.
+// fallBehind makes a node miss many changes, including the deletion and recreation of a topic. With
+// frequent snapshots it must fetch one from the leader.
 func (q *quorumModel) fallBehind() {
 	r, id := q.r, scenario.Pick(q.r, without(q.r.Nodes(), q.r.Controller())...)
 	r.Step("node %d misses many changes", id)

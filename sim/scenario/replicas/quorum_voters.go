@@ -1,6 +1,6 @@
 package replicas
 
-// The scenario of quorum.go changes who votes here (KIP-853).
+// This file adds voter changes (KIP-853) to the quorum scenario.
 
 import (
 	"time"
@@ -27,7 +27,8 @@ func (q *quorumModel) expect(request protocol.Message, code protocol.Error) {
 	q.r.Expect(scenario.Change[protocol.Message](q.r, request, scenario.Latest), code)
 }
 
-// removeAndAdd removes a voter, which may be the leader, and adds it again. Requests that name another data folder change nothing.
+// removeAndAdd removes a voter, possibly the leader, and adds it again. Requests with the wrong
+// directory ID must change nothing.
 func (q *quorumModel) removeAndAdd() {
 	r, id := q.r, scenario.Pick(q.r, q.voters...)
 	r.Step("voter %d is removed, and %d leads", id, r.Controller())
@@ -54,8 +55,9 @@ func (q *quorumModel) removeAndAdd() {
 	q.voters = append(q.voters, id)
 }
 
-// removeWithoutMajority removes a follower while the other one stands still. The removed one does not count any more, so the change waits. No second
-// change begins meanwhile (rule S21).
+// removeWithoutMajority removes a follower while the other follower is paused. The removed voter no
+// longer counts toward the majority, so the change must wait, and no second change may start in the
+// meantime (rule S21).
 func (q *quorumModel) removeWithoutMajority(id int32) {
 	r, leader := q.r, q.r.Controller()
 	other := without(q.voters, leader)[0]
@@ -70,7 +72,8 @@ func (q *quorumModel) removeWithoutMajority(id int32) {
 	r.Expect(scenario.Answer[protocol.Message](sent))
 }
 
-// replaceDisk gives a voter an empty disk. It takes the place of its former self among the voters (rule S22).
+// replaceDisk gives a voter an empty disk. Its new directory ID must replace the old one in the
+// voter set (rule S22).
 func (q *quorumModel) replaceDisk() {
 	id := scenario.Pick(q.r, q.voters...)
 	q.r.Step("voter %d gets an empty disk", id)

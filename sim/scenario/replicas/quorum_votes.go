@@ -1,7 +1,8 @@
 package replicas
 
-// In this scenario one voter runs, and the scenario speaks for the others. While the voter leads, the model knows where the others' logs end, and
-// so what is committed. It also knows the voter's epoch, leader and vote, which must survive a crash (rule S9).
+// In the votes scenario one real voter runs, and the scenario impersonates the others. While the
+// voter leads, the model tracks the others' log end offsets and thus what is committed. It also
+// tracks the voter's epoch, leader and vote, which must survive a crash (rule S9).
 
 import (
 	"fmt"
@@ -25,16 +26,16 @@ type voterModel struct {
 	clusterID    protocol.NullString
 	conn         *scenario.Conn
 
-	ledEpoch   int32   // the epoch in which the voter has led, which is that of its last record
-	logEnds    []int64 // of its log: at the beginning, and after each change
+	ledEpoch   int32   // the epoch in which the voter led, and thus that of its last record
+	logEnds    []int64 // its log end offset at the start and after each change
 	changes    []*scenario.Sent
-	replicated map[int32]int // how many of the changes each other voter has
+	replicated map[int32]int // number of changes that each other voter has
 
 	epoch, leader, votedFor int32
 }
 
 func playVotes(r *scenario.Run) {
-	r.Sleep(2 * slack) // the leader learns that all voters have its log
+	r.Sleep(2 * slack) // let the leader learn that all voters are caught up
 	self := r.Controller()
 	v := &voterModel{
 		r: r, self: self, others: without(r.Nodes(), append(r.Brokers(), self)...), clusterID: protocol.String(clusterID(r)), conn: dialControllerListener(r, self),
@@ -64,7 +65,7 @@ func playVotes(r *scenario.Run) {
 
 func (v *voterModel) logEnd() int64 { return v.logEnds[len(v.changes)] }
 
-// committed returns how many changes a majority has.
+// committed returns the number of changes that a majority has.
 func (v *voterModel) committed() int {
 	counts := []int{len(v.changes)}
 	for _, id := range v.others {
@@ -110,7 +111,7 @@ func (v *voterModel) fetch() {
 	v.compareCommitted()
 }
 
-// sendInvalidFetch sends a fetch that must not count, though it is not below the end of the log.
+// sendInvalidFetch sends a fetch at or beyond the log end that must not advance the high watermark.
 func (v *voterModel) sendInvalidFetch() {
 	id, kind, code, divergesAt := scenario.Pick(v.r, v.others...), v.r.Below(5), protocol.ErrNone, int64(-1)
 	v.r.Step("voter %d sends a wrong fetch of kind %d", id, kind)
@@ -121,7 +122,7 @@ func (v *voterModel) sendInvalidFetch() {
 	case 1:
 		row.CurrentLeaderEpoch, code = v.ledEpoch+1, protocol.ErrUnknownLeaderEpoch
 	case 2:
-		row.ReplicaDirectoryId[0]++ // it has another disk, and only observes
+		row.ReplicaDirectoryId[0]++ // a different directory ID makes it an observer
 	case 3:
 		row.FetchOffset, divergesAt = v.logEnd()+1, v.logEnd()
 	case 4:
@@ -134,7 +135,7 @@ func (v *voterModel) sendInvalidFetch() {
 	v.compareCommitted()
 }
 
-// crash starts the voter anew. It does not lead on, and remembers all else.
+// crash kills and restarts the voter. It must give up leadership and remember everything else.
 func (v *voterModel) crash() {
 	v.r.Step("the voter crashes")
 	v.r.Kill(v.self)
@@ -154,7 +155,8 @@ func (v *voterModel) randomEpoch() int32 {
 	return v.epoch + scenario.Pick[int32](v.r, -1, 0, 0, 0, 1, 1, 2)
 }
 
-// observeEpoch has the voter learn of an epoch, and of its leader if it knows none.
+// observeEpoch updates the model when the voter sees an epoch. It adopts the leader if it knows
+// none.
 func (v *voterModel) observeEpoch(epoch, leader int32) {
 	if epoch > v.epoch {
 		v.epoch, v.leader, v.votedFor = epoch, noBrokerID, noBrokerID
@@ -164,7 +166,7 @@ func (v *voterModel) observeEpoch(epoch, leader int32) {
 	}
 }
 
-// compare compares what every answer of a voter says.
+// compare checks the error, epoch and leader that every response of a voter contains.
 func (v *voterModel) compare(response protocol.Message, requested, epoch, leader int32) {
 	if requested < v.epoch {
 		v.r.Expect(response, protocol.ErrFencedLeaderEpoch)
@@ -194,9 +196,11 @@ func (v *voterModel) vote() {
 	}
 }
 
-// grants applies a Vote to the model. No leader that the scenario speaks for answers a fetch, so only the voter's own lead refuses a pre-vote.
+// grants applies a Vote request to the model and reports whether it is granted. Impersonated
+// leaders never respond to fetches, so the voter rejects an up-to-date pre-vote only if it is the
+// leader itself.
 func (v *voterModel) grants(row *protocol.VoteRequestPartitionData) bool {
-	if row.VoterDirectoryId == v.directoryIDs[row.ReplicaId] { // it is meant for a voter with another disk
+	if row.VoterDirectoryId == v.directoryIDs[row.ReplicaId] { // addressed to a different directory ID
 		return false
 	}
 	switch v.observeEpoch(row.ReplicaEpoch, noBrokerID); {
@@ -210,7 +214,7 @@ func (v *voterModel) grants(row *protocol.VoteRequestPartitionData) bool {
 	return v.votedFor == row.ReplicaId
 }
 
-// randomEpochAndLeader returns an epoch that is not the voter's own, and who leads in it.
+// randomEpochAndLeader returns an epoch other than ledEpoch, and the leader of that epoch.
 func (v *voterModel) randomEpochAndLeader() (epoch, leader int32) {
 	if epoch = v.randomEpoch(); epoch == v.ledEpoch {
 		epoch++

@@ -1,11 +1,17 @@
-// Package replicas has the scenarios about leaders, in-sync replicas and the controller.
+// Package replicas contains the scenarios about partition leaders, the ISR, the controller and the
+// metadata quorum.
 //
-// Most of them end some nodes and send those nodes' requests themselves (fakeBroker). So they choose what a broker or a voter says, and when.
+// Many of them kill some nodes and send requests in their name (fake_broker.go), which gives the
+// scenario full control over what a broker or voter sends and when.
+//
+// [All] lists the scenarios. controller*.go tests the controller against fake brokers, leader*.go
+// tests one real leader against fake followers, and quorum*.go tests the metadata quorum. Each of
+// the remaining scenarios has one file and uses only real brokers.
 package replicas
 
 import "barnabas/sim/scenario"
 
-// All returns the scenarios.
+// All returns the scenarios of this package.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
 		{Name: "replicas-controller", Doc: "brokers come and go, partitions move, and each leader and ISR is compared", Setup: controllerSetup, Play: playController},
@@ -23,5 +29,5 @@ func All() []scenario.Scenario {
 	}
 }
 
-// neverMillis is a time in milliseconds, as a setting, that is longer than any scenario.
+// neverMillis is a config value in milliseconds that is longer than any scenario runs.
 const neverMillis = "3600000"

@@ -1,7 +1,8 @@
 package replicas
 
 // In this scenario one replica loses committed records without noticing, or is cloned. The other
-// replicas are intact, so every acknowledged record must still be there afterward (rules S10 and S18).
+// replicas are intact, so every acknowledged record must still be there afterward (rules S10 and
+// S18).
 
 import (
 	"fmt"
@@ -68,7 +69,8 @@ func (s *restoreModel) remount() {
 	s.copies.LoseCache(s.victim)
 }
 
-// restore takes a backup of the running or stopped victim, and restores it after more records and elections.
+// restore takes a backup of the running or stopped victim, and restores it after more records and
+// elections.
 func (s *restoreModel) restore() {
 	r := s.r
 	cold := r.OneIn(3)

@@ -1,6 +1,7 @@
 package replicas
 
-// In these passages a replica is away, or a controller has lost its place, and things go on meanwhile. What holds after the return is known.
+// In this scenario a replica is down or a controller is deposed while the cluster keeps changing.
+// Each case checks the state after its return.
 
 import (
 	"fmt"
@@ -22,8 +23,9 @@ func playReturns(r *scenario.Run) {
 	scenario.Pick(r, missesTombstone, growsDuringReassignment, controllerReelected)(r)
 }
 
-// missesTombstone deletes a key while a follower is away for longer than tombstones are kept. The leader must keep this one until the follower
-// has it, or the key would be back when that one leads.
+// missesTombstone deletes a key while a follower is down for longer than delete.retention.ms. The
+// leader must keep the tombstone until the follower has it, or the key would reappear when the
+// follower becomes leader.
 func missesTombstone(r *scenario.Run) {
 	const topic = "keys"
 	r.MakeTopicOn(topic, [][]int32{r.Brokers()}, "cleanup.policy", "compact", "delete.retention.ms", "100", "min.cleanable.dirty.ratio", "0",
@@ -53,7 +55,9 @@ func missesTombstone(r *scenario.Run) {
 	scenario.Same(r, "the value of a key that was deleted", string(value), "")
 }
 
-// growsDuringReassignment adds a partition while the first one waits for a broker that is away. The new one gets as many replicas as the move's target has.
+// growsDuringReassignment adds a partition while the reassignment of the first one waits for a
+// broker that is down. The new partition must get the replication factor of the reassignment's
+// target.
 func growsDuringReassignment(r *scenario.Run) {
 	const topic = "growing"
 	ids := scenario.Shuffled(r, r.Brokers())
@@ -68,7 +72,8 @@ func growsDuringReassignment(r *scenario.Run) {
 	scenario.Same(r, "how many replicas the new partition has", len(r.Partition(topic, 1).Replicas), 1)
 }
 
-// controllerReelected has one controller after the other cut off, until one has its second term. No broker was hindered, so none may lose its place.
+// controllerReelected isolates one controller after another until one is elected a second time. No
+// broker was affected, so none may be fenced.
 func controllerReelected(r *scenario.Run) {
 	const topic = "steady"
 	r.MakeTopicOn(topic, [][]int32{r.Brokers()})

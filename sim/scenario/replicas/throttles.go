@@ -1,7 +1,8 @@
 package replicas
 
-// This scenario moves two partitions from one follower to another broker. It knows how many bytes are to be copied, and at what rate (KIP-73).
-// Both partitions share that rate, and it does not apply to replicas that are in sync.
+// The throttles scenario reassigns two partitions from one follower to another broker and checks
+// the copy time against the throttle rate (KIP-73). Both partitions share the rate, and it does not
+// apply to in-sync replicas.
 
 import (
 	"fmt"
@@ -15,11 +16,12 @@ import (
 
 const (
 	throttledTopic      = "moved"
-	batchesPerPartition = 12 // of each partition
+	batchesPerPartition = 12
 	throttledBatchBytes = 1000
-	copyRate            = 4 * throttledBatchBytes // in a second
+	copyRate            = 4 * throttledBatchBytes // bytes per second
 	copyTime            = 2 * batchesPerPartition * throttledBatchBytes * time.Second / copyRate
-	// copyBurst is for how long a follower may copy ahead: a fetch brings up to a second's bytes of each partition.
+	// copyBurst is how far a follower may get ahead of the rate: one fetch returns up to a second's
+	// worth of bytes for each partition.
 	copyBurst = 2 * time.Second
 )
 
@@ -28,8 +30,8 @@ func throttlesSetup(*scenario.Draws) scenario.Setup { return scenario.Setup{Brok
 type throttleModel struct {
 	r                *scenario.Run
 	leader, from, to int32
-	side             string // "leader" or "follower": who throttles
-	rateBroker       string // the broker whose setting has the rate; "": all
+	side             string // where the throttle applies: "leader" or "follower"
+	rateBroker       string // the broker whose config sets the rate; "" is the cluster default
 }
 
 var throttledPartitions = [...]int32{0, 1}
@@ -60,7 +62,8 @@ func playThrottles(r *scenario.Run) {
 	}
 }
 
-// configureThrottle draws the settings, and says whether they apply to the move.
+// configureThrottle sets random throttle configs and reports whether they apply to the
+// reassignment.
 func (t *throttleModel) configureThrottle() bool {
 	by := t.leader
 	if t.side == "follower" {
@@ -76,7 +79,7 @@ func (t *throttleModel) configureThrottle() bool {
 }
 
 func (t *throttleModel) fill() {
-	const overhead = 70 // of a batch with one record
+	const overhead = 70 // bytes of a one-record batch besides the value
 	begun := t.r.Now()
 	for range batchesPerPartition {
 		for _, index := range throttledPartitions {
@@ -88,7 +91,7 @@ func (t *throttleModel) fill() {
 	}
 }
 
-// reassign asks for both partitions to move. Nil cancels that.
+// reassign reassigns both partitions. Nil cancels the reassignment.
 func (t *throttleModel) reassign(replicas []int32) {
 	t.r.Step("move the partitions to %d", replicas)
 	for _, index := range throttledPartitions {
@@ -96,7 +99,8 @@ func (t *throttleModel) reassign(replicas []int32) {
 	}
 }
 
-// await waits until the leader and this follower have the partitions, and the third broker has deleted its logs if it runs.
+// await waits until the leader and the given follower are the only replicas, and the third broker,
+// if running, has deleted its logs.
 func (t *throttleModel) await(limit time.Duration, follower int32) {
 	t.r.Within(limit, func() string {
 		for _, index := range throttledPartitions {
@@ -113,7 +117,8 @@ func (t *throttleModel) await(limit time.Duration, follower int32) {
 	})
 }
 
-// cancel gives the move up. At times it begins anew, and the new replica copies everything again.
+// cancel cancels the reassignment. Sometimes it then starts it again, and the new replica copies
+// everything again.
 func (t *throttleModel) cancel() {
 	t.reassign(nil)
 	if t.await(time.Second, t.from); t.r.OneIn(2) {
@@ -129,7 +134,7 @@ func (t *throttleModel) removeThrottle() {
 	} else {
 		t.r.Set(scenario.TopicSettings, throttledTopic, t.side+".replication.throttled.replicas", "")
 	}
-	t.await(copyBurst+3*time.Second/2, t.to) // a follower first rests for what it has copied
+	t.await(copyBurst+3*time.Second/2, t.to) // the follower first waits out the throttle for what it has copied
 }
 
 func (t *throttleModel) restartBroker() {
@@ -139,7 +144,8 @@ func (t *throttleModel) restartBroker() {
 	t.await(time.Second, t.to)
 }
 
-// missCompletion has the old follower be away when the move ends. It deletes its logs when it starts.
+// missCompletion keeps the old follower down while the reassignment completes. It must delete its
+// logs when it restarts.
 func (t *throttleModel) missCompletion() {
 	t.r.Step("broker %d is away until the move has ended", t.from)
 	t.r.End(t.from)
