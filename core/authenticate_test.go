@@ -15,7 +15,7 @@ import (
 
 const insidePort = 9094
 
-// newSASLCluster returns a cluster whose brokers and controllers ask each other who they are.
+// newSASLCluster returns a cluster whose inter-broker and controller listeners require SASL.
 func newSASLCluster(t *testing.T, seed uint64) *cluster {
 	c := newNodes(t, seed, 3)
 	for _, n := range c.nodes {
@@ -62,7 +62,8 @@ func TestNodesLogInToEachOther(t *testing.T) {
 	}
 }
 
-// requestAs sends a request as a user, over a connection that it returns.
+// requestAs sends a request as a user. It reuses the connection over unless that is nil, and
+// returns the connection that it used.
 func (c *cluster) requestAs(user *security.Login, to *node, over *wire.Peer, m protocol.Message) (*wire.Peer, protocol.Message, error) {
 	if over == nil {
 		over = wire.NewPeer(wire.WithSASL(c.env, user), fmt.Sprint(c.Network.HostOf(to.machine.Node), ":", insidePort), "client", 1<<20)

@@ -10,8 +10,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// aclConfigs are the settings of brokers that go by ACLs. Brokers and clients of these tests are
-// super users.
+// aclConfigs enables ACLs. The brokers and clients of these tests are super users.
 var aclConfigs = []config.Pair{
 	{Name: "authorizer.class.name", Value: config.StandardAuthorizer}, {Name: "super.users", Value: "User:ANONYMOUS"},
 }
@@ -31,10 +30,10 @@ func deleteAllACLs() *protocol.DeleteAclsRequest {
 	return m
 }
 
-// aclCount returns how many rules a broker goes by.
+// aclCount returns the number of ACLs that a broker has applied.
 func (n *node) aclCount() int { return n.broker.Image().Kept.Rules.Len() }
 
-// Whoever is told that rules have changed may rely on it at every broker, and at once.
+// Once an ACL change is acknowledged, every broker enforces it.
 func TestAChangeOfRulesIsKnownEverywhere(t *testing.T) {
 	c := newCluster(t, 1, 3, aclConfigs...)
 	c.awaitAllReady()
@@ -65,8 +64,7 @@ func TestAChangeOfRulesIsKnownEverywhere(t *testing.T) {
 	}
 }
 
-// A broker that can't be reached may go by old rules. So the answer waits until it is out of
-// service.
+// An unreachable broker may still enforce the old ACLs, so the response waits until it is fenced.
 func TestAChangeOfRulesWaitsForWhoIsCutOff(t *testing.T) {
 	c := newCluster(t, 2, 3, aclConfigs...)
 	c.awaitAllReady()
@@ -89,7 +87,7 @@ func TestAChangeOfRulesWaitsForWhoIsCutOff(t *testing.T) {
 	}
 }
 
-// On trial, rules refuse nothing. The operator reads once what they would.
+// With authorizer.trial, ACLs deny nothing, and each would-be denial is logged once.
 func TestRulesOnTrialRefuseNothing(t *testing.T) {
 	c := newCluster(t, 4, 3, config.Pair{Name: "authorizer.class.name", Value: config.StandardAuthorizer}, config.Pair{Name: "authorizer.trial", Value: "true"})
 	c.awaitAllReady()

@@ -7,8 +7,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Where the settings of brokers differ, those of the broker that was asked for the topic count,
-// whoever the controller is.
+// If broker configs differ, an auto-created topic gets the defaults of the broker that received the
+// request, regardless of which node is the controller.
 func TestATopicThatIsAskedForIsAsTheAskedBrokerWantsIt(t *testing.T) {
 	c := newNodes(t, 1, 3)
 	for _, n := range c.nodes {

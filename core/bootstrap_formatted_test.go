@@ -12,18 +12,18 @@ import (
 	"barnabas/core/task"
 )
 
-// testdata/formatted is what this has made, with Kafka 4.3:
+// testdata/formatted was created by Kafka 4.3 with:
 //
 //	kafka-storage format --standalone --feature group.version=0 --add-scram 'SCRAM-SHA-256=[name=alice,password=secret]' …
 //
-// Without --standalone there is no voters.checkpoint, which belongs into the folder of the metadata
-// log.
+// Without --standalone there is no voters.checkpoint, which belongs in the metadata log's
+// directory.
 const (
 	formattedCluster = "5jS_KhcTTA6sx0efNdIP9g"
 	votersFile       = "data/__cluster_metadata-0/00000000000000000000-0000000000.checkpoint"
 )
 
-// format writes the files to the machine's disk.
+// format copies the formatted files to the machine's disk.
 func (m *machine) format(standalone bool) {
 	m.t.Helper()
 	files := map[string]string{"data/meta.properties": "meta.properties", "data/bootstrap.checkpoint": "bootstrap.checkpoint"}
@@ -61,8 +61,8 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// A folder that Kafka's tool has formatted begins its cluster here as it would there: with its
-// names, its voters, its features and its users. A start that is cut off changes nothing in that.
+// A directory formatted by kafka-storage bootstraps the same cluster as it would in Kafka, with its
+// IDs, voters, features and users. A crash during the first start does not change that.
 func TestAFormattedFolderBeginsItsCluster(t *testing.T) {
 	for _, standalone := range []bool{true, false} {
 		for partitioned := range 60 {
@@ -95,7 +95,7 @@ func TestAFormattedFolderBeginsItsCluster(t *testing.T) {
 	}
 }
 
-// acceptsPassword says whether the user may log in with the password.
+// acceptsPassword reports whether the user can authenticate with the password.
 func acceptsPassword(image *metadata.Image, user, password string) bool {
 	c, ok := image.Kept.Credential(security.ScramSHA256, user)
 	return ok && security.ScramSHA256.Verify(c, security.ScramSHA256.Salt(password, c.Salt, c.Iterations))

@@ -14,17 +14,17 @@ import (
 	"barnabas/core/task"
 )
 
-// setConfig gives the node a setting of its own.
+// setConfig sets a config for this node only.
 func (n *node) setConfig(name, value string) {
 	n.configs = append(n.configs, config.Pair{Name: name, Value: value})
 }
 
-// createReplicatedTopic makes a topic with one partition and so many replicas.
+// createReplicatedTopic creates a topic with one partition and the given replication factor.
 func (c *cluster) createReplicatedTopic(topic string, at *node, replicas int16) {
 	c.t.Helper()
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{Name: topic, NumPartitions: 1, ReplicationFactor: replicas}}
-	for range 10 { // the controller may have died just now
+	for range 10 { // the controller may have just crashed
 		response, _ := c.request(at, m).(*protocol.CreateTopicsResponse)
 		if response != nil && (response.Topics[0].ErrorCode == protocol.ErrNone || response.Topics[0].ErrorCode == protocol.ErrTopicAlreadyExists) {
 			return
@@ -37,7 +37,7 @@ func (c *cluster) createReplicatedTopic(topic string, at *node, replicas int16) 
 	c.t.Fatalf("%s can't be created at broker %d", topic, at.id)
 }
 
-// describeQuorum returns how a node describes the metadata's quorum.
+// describeQuorum returns the size of the metadata quorum as a node reports it.
 func (c *cluster) describeQuorum(n *node) (voters, observers int) {
 	m := protocol.NewDescribeQuorumRequest()
 	m.Topics = []protocol.DescribeQuorumRequestTopicData{{
@@ -47,8 +47,8 @@ func (c *cluster) describeQuorum(n *node) (voters, observers int) {
 	return len(row.CurrentVoters), len(row.Observers)
 }
 
-// A broker that had a cluster of its own takes others in, with what it has. While it is down they
-// go on with what they lead.
+// Other brokers can join a single-node cluster, which keeps its data. While the only voter is down,
+// they keep serving the partitions that they lead.
 func TestASingleBrokerGrows(t *testing.T) {
 	for seed := range uint64(6) {
 		c := newNodes(t, seed, 3, config.Pair{Name: "controller.quorum.voters", Value: ""},
@@ -75,7 +75,7 @@ func TestASingleBrokerGrows(t *testing.T) {
 		if voters, observers := c.describeQuorum(third); voters != 1 || observers != 2 {
 			t.Errorf("seed %d: %d voters and %d observers", seed, voters, observers)
 		}
-		// One that is gone is found dead by the only voter.
+		// The only voter detects a crashed broker.
 		third.crash(true)
 		c.wait("the others are in sync without it", func() bool { return !first.partition("new").IsInISR(3) })
 		if !c.produce("new", "b") {
@@ -84,7 +84,7 @@ func TestASingleBrokerGrows(t *testing.T) {
 		third.start()
 		c.awaitAllReady()
 		c.wait("all are in sync", func() bool { return len(first.partition("new").ISR) == 3 })
-		// Without the voter nothing changes hands, and it comes back as what it was.
+		// Without the voter no leadership changes, and it returns in the same role.
 		c.stop(first)
 		if leader := second.partition("new").Leader; leader == 1 || !c.produce("new", "c") {
 			t.Errorf("seed %d: the voter stopped, and broker %d leads", seed, leader)
@@ -102,15 +102,15 @@ func TestASingleBrokerGrows(t *testing.T) {
 	}
 }
 
-// A node with a new folder that is told of one other node joins its cluster, also when it is meant
-// to vote and its start is cut off. Only one that is told of itself, by whatever name, has a
-// cluster of its own.
+// A node with a new data directory and one bootstrap server joins that server's cluster, even if it
+// has the controller role and crashes during startup. Only a node whose bootstrap server is itself,
+// under any name, bootstraps a new cluster.
 func TestANewFolderJoinsWhoIsNamed(t *testing.T) {
 	for partitioned := range 40 {
 		c := newNodes(t, uint64(partitioned), 2, config.Pair{Name: "controller.quorum.voters", Value: ""},
 			config.Pair{Name: "controller.quorum.bootstrap.servers", Value: "n0:9093"})
 		first, second := c.nodes[0], c.nodes[1]
-		if partitioned%2 == 1 { // it does not know the name for its own
+		if partitioned%2 == 1 { // the node cannot tell from its listeners that n0 is itself
 			first.setConfig("listeners", "PLAINTEXT://n0:9092,CONTROLLER://:9093")
 		}
 		second.start()
@@ -140,8 +140,8 @@ func TestANewFolderJoinsWhoIsNamed(t *testing.T) {
 	}
 }
 
-// format writes what `kafka-storage format --initial-controllers
-// 1@n0:9093:…,2@n1:9093:…,3@n2:9093:…` of Kafka 4.3 has made.
+// format writes the files that `kafka-storage format --initial-controllers
+// 1@n0:9093:…,2@n1:9093:…,3@n2:9093:…` of Kafka 4.3 created.
 func (n *node) format() {
 	n.cluster.t.Helper()
 	const log = "data/__cluster_metadata-0"
@@ -171,9 +171,8 @@ func (n *node) format() {
 	n.crash(true)
 }
 
-// Folders that Kafka's tool has formatted for three voters found their cluster, and so they do
-// where voters and brokers are nodes of their own. The settings name no voters, only where to find
-// them.
+// Directories that kafka-storage formatted for three voters bootstrap their cluster, in combined
+// mode and with dedicated controllers. The configs list only bootstrap servers, not voters.
 func TestFormattedFoldersFoundACluster(t *testing.T) {
 	for _, apart := range []bool{false, true} {
 		count := 3
@@ -211,7 +210,7 @@ func TestFormattedFoldersFoundACluster(t *testing.T) {
 		if id := brokers[1].broker.Directory().Identity.ClusterID; id != formattedCluster || brokers[1].broker.Image().Features.At("metadata.version") != 30 {
 			t.Errorf("apart %t: the cluster is %s", apart, id)
 		}
-		for _, n := range c.nodes[:3] { // whoever of the voters dies, and when it comes back it is one again
+		for _, n := range c.nodes[:3] { // any voter may crash, and is a voter again after its restart
 			n.crash(true)
 			c.createReplicatedTopic("without-"+c.Network.HostOf(n.machine.Node), brokers[int(n.id)%len(brokers)], 1)
 			n.start()
@@ -225,8 +224,8 @@ func TestFormattedFoldersFoundACluster(t *testing.T) {
 	}
 }
 
-// Two clusters whose settings say the same are two: each draws its id, and a voter that lost its
-// disk takes that of the others.
+// Clusters with identical configs get different random IDs, and a voter that lost its disk adopts
+// the ID of its cluster.
 func TestEachClusterHasItsOwnID(t *testing.T) {
 	seen := make(map[string]bool)
 	for seed := range uint64(3) {
@@ -250,7 +249,7 @@ func TestEachClusterHasItsOwnID(t *testing.T) {
 	}
 }
 
-// A broker's settings that name other voters change nothing for a folder with a cluster of its own.
+// Configuring other voters has no effect on a data directory that holds a single-node cluster.
 func TestAClusterOfOneStaysOne(t *testing.T) {
 	c := newNodes(t, 1, 2, config.Pair{Name: "controller.quorum.voters", Value: ""})
 	n := c.nodes[0]
@@ -274,8 +273,8 @@ func TestAClusterOfOneStaysOne(t *testing.T) {
 	}
 }
 
-// A node whose settings give the cluster to others founds none. Nothing is left of that start, so
-// it can join them afterwards.
+// A controller node that the static voter list omits does not bootstrap a cluster. The failed start
+// leaves no state, so the node can join the cluster afterward.
 func TestARefusedStartLeavesNothing(t *testing.T) {
 	c := newNodes(t, 1, 2, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"})
 	first, second := c.nodes[0], c.nodes[1]
@@ -295,7 +294,8 @@ func TestARefusedStartLeavesNothing(t *testing.T) {
 	}
 }
 
-// A voter that the others can't reach says so at once, also while they wait for each other.
+// A voter without a controller listener fails immediately, even while the other voters are not up
+// yet.
 func TestAVoterNeedsAListenerForOthers(t *testing.T) {
 	c := newNodes(t, 1, 2)
 	n := c.nodes[0]
@@ -307,11 +307,11 @@ func TestAVoterNeedsAListenerForOthers(t *testing.T) {
 	}
 }
 
-// A single broker's settings later name three voters, as those of two new nodes do. Who votes
-// stands in its log: the new nodes join as brokers, and elect nobody while it is down. What was
-// acknowledged meanwhile is there when it comes back.
+// A single broker is reconfigured with three voters, matching two new nodes. The voter set in its
+// log takes precedence: the new nodes join as brokers and elect no leader while it is down. All
+// acknowledged records are present after it returns.
 func TestASingleBrokerWhoseSettingsNameThreeVoters(t *testing.T) {
-	for _, bytes := range []string{"20971520", "1500"} { // with snapshots, the log no longer says who votes
+	for _, bytes := range []string{"20971520", "1500"} { // with snapshots, the log no longer contains the voter set
 		c := newNodes(t, 1, 3, config.Pair{Name: "metadata.log.max.record.bytes.between.snapshots", Value: bytes})
 		first, second := c.nodes[0], c.nodes[1]
 		first.setConfig("controller.quorum.voters", "")
@@ -359,8 +359,8 @@ func TestASingleBrokerWhoseSettingsNameThreeVoters(t *testing.T) {
 	}
 }
 
-// In a cluster that kafka-storage has founded, a voter with a new disk starts, and starts again. It
-// follows at first, since the log names its former folder, and then takes its place.
+// In a cluster formatted by kafka-storage, a voter with a new disk can start and restart. It is an
+// observer at first, because the log names its old directory ID, and then becomes a voter again.
 func TestAFoundedVoterWithANewDiskTakesItsPlace(t *testing.T) {
 	c := newNodes(t, 1, 3, config.Pair{Name: "metadata.log.max.record.bytes.between.snapshots", Value: "1500"})
 	for _, n := range c.nodes {

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// A machine is given up, and another one takes its broker's id. When the former process wakes up,
-// what it has does not count for the new one: a record that was acknowledged with acks=all is where
-// the in-sync replica can lead from.
+// A new machine takes over the ID of a fenced broker. When the old process resumes, its fetches
+// must not count for the new one: a record acknowledged with acks=all must be on the in-sync
+// replica that could become the leader.
 func TestAFormerProcessDoesNotCount(t *testing.T) {
 	c := newNodes(t, 2, 4)
 	for _, n := range c.nodes[:3] {
@@ -30,7 +30,7 @@ func TestAFormerProcessDoesNotCount(t *testing.T) {
 	fresh.setConfig("controller.quorum.bootstrap.servers", fmt.Sprintf("n%d:9093", controller.id-1))
 	fresh.start()
 	c.wait("the new one is in sync", func() bool { return fresh.ready && len(leader.partition("t").ISR) == 2 })
-	// The former one wakes up, and reaches the leader alone. The new one does not reach it.
+	// The old process resumes and can reach only the leader. The new one cannot reach the leader.
 	c.Network.Block(former.machine.Node, controller.machine.Node)
 	c.Network.Block(fresh.machine.Node, leader.machine.Node)
 	c.Network.Block(leader.machine.Node, fresh.machine.Node)
@@ -45,8 +45,8 @@ func TestAFormerProcessDoesNotCount(t *testing.T) {
 	}
 }
 
-// When the former process wakes, it learns from the metadata what its successor leads. That is
-// nothing for it to lead.
+// When the old process resumes, the metadata lists partitions that its successor leads. The old
+// process must not lead them.
 func TestAFormerProcessLeadsNothing(t *testing.T) {
 	c := newNodes(t, 3, 4)
 	former, fresh := c.nodes[2], c.nodes[3]
@@ -54,7 +54,7 @@ func TestAFormerProcessLeadsNothing(t *testing.T) {
 		n.setConfig("controller.quorum.voters", "1@n0:9093,2@n1:9093")
 	}
 	former.setConfig("process.roles", "broker")
-	former.setConfig("broker.heartbeat.interval.ms", "60000") // so that the controller does not tell it first
+	former.setConfig("broker.heartbeat.interval.ms", "60000") // so that it sees the metadata before a heartbeat fails
 	for _, n := range c.nodes[:3] {
 		n.start()
 	}

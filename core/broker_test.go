@@ -14,11 +14,11 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// machine is a simulated machine that brokers are started on.
+// machine is a simulated machine on which tests start brokers.
 type machine struct {
 	*simworld.Machine
 	t        *testing.T
-	process  env.Env // the present one
+	process  env.Env // the current process
 	failures []string
 }
 
@@ -28,7 +28,7 @@ func newMachine(t *testing.T) *machine {
 	return m
 }
 
-// open starts a broker in the node's present process and waits until it is ready or gives up.
+// open starts a broker in the machine's current process and waits until it is ready or fails.
 func (m *machine) open(o core.Options) (*core.Broker, core.Started, error) {
 	b := core.Open(m.env(), m.options(o))
 	var started core.Started
@@ -38,7 +38,7 @@ func (m *machine) open(o core.Options) (*core.Broker, core.Started, error) {
 	return b, started, err
 }
 
-// options adds what all of these brokers have.
+// options fills in the options that all test brokers share.
 func (m *machine) options(o core.Options) core.Options {
 	if o.Settings == nil {
 		o.Settings = m.config()
@@ -49,7 +49,7 @@ func (m *machine) options(o core.Options) core.Options {
 	return o
 }
 
-// config are of small brokers.
+// config returns the configs of a small broker.
 func (m *machine) config(more ...config.Pair) *config.Settings {
 	s, _, err := config.Parse(append([]config.Pair{
 		{Name: "journal.segment.bytes", Value: "65536"},
@@ -62,7 +62,8 @@ func (m *machine) config(more ...config.Pair) *config.Settings {
 	return s
 }
 
-// env is of a broker in the present process. Each has a disk of its own, and so locks of its own.
+// env returns the environment for a broker in the current process. Each broker gets its own disk
+// handle, and therefore its own file locks.
 func (m *machine) env() env.Env {
 	e := m.process
 	e.Disk, e.Talk = m.Disk.Disk(m.Node.Incarnation()), testLogger{m}

@@ -9,8 +9,9 @@ import (
 	"barnabas/core/replica"
 )
 
-// The first transactional batch of a data directory gets ErrBusy until a checkpoint is written. A
-// follower fetches again as soon as that is done, also while its other partitions are idle.
+// The first transactional batch in a data directory gets ErrBusy until a checkpoint is written. A
+// follower fetches again as soon as the checkpoint is done, even while its other partitions are
+// idle.
 func TestBusyFollowerDoesNotWaitForTheBackoff(t *testing.T) {
 	c := newCluster(t, 1, 3, config.Pair{Name: "replica.fetch.backoff.ms", Value: "3000"},
 		config.Pair{Name: "replica.fetch.wait.max.ms", Value: "2000"}, config.Pair{Name: "replica.lag.time.max.ms", Value: "30000"})

@@ -16,8 +16,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// tryProduce sends a record to a broker, whatever it is to the partition, and notes it in told when
-// it is acknowledged by all in sync.
+// tryProduce sends a record with acks=all to a broker, which need not be the leader, and appends
+// the value to acked if it is acknowledged.
 func (c *cluster) tryProduce(to *node, topic protocol.UUID, value string, acked *[]string) {
 	b := record.NewBuilder(nil, 0, -1)
 	b.Append(0, nil, []byte(value))
@@ -33,7 +33,7 @@ func (c *cluster) tryProduce(to *node, topic protocol.UUID, value string, acked 
 	})
 }
 
-// send sends a request to a broker, and goes on. answered gets what comes back, if something does.
+// send sends a request to a broker without waiting. It calls responded if a response arrives.
 func (c *cluster) send(to *node, m protocol.Message, responded func(protocol.Message)) {
 	p := wire.NewPeer(c.env, c.Network.HostOf(to.machine.Node)+":9092", "client", 1<<20)
 	c.client.Do(func() {
@@ -47,7 +47,7 @@ func (c *cluster) send(to *node, m protocol.Message, responded func(protocol.Mes
 	})
 }
 
-// healAll ends everything that is bad, and returns when all brokers are ready.
+// healAll ends all faults and waits until all brokers are ready.
 func (c *cluster) healAll(partitioned map[[2]int]bool) {
 	c.t.Helper()
 	for link := range partitioned {
@@ -55,7 +55,7 @@ func (c *cluster) healAll(partitioned map[[2]int]bool) {
 			c.Network.Unblock(c.nodes[link[0]-1].machine.Node, c.nodes[link[1]-1].machine.Node)
 		}
 	}
-	c.advance(20 * time.Second) // pauses end
+	c.advance(20 * time.Second) // lets all pauses end
 	for _, n := range c.nodes {
 		if !n.machine.Node.Alive() {
 			n.start()
@@ -64,7 +64,7 @@ func (c *cluster) healAll(partitioned map[[2]int]bool) {
 	c.awaitAllReady()
 }
 
-// injectRandomFault does one bad thing, or ends one.
+// injectRandomFault starts or ends one random fault.
 func (c *cluster) injectRandomFault(rng *rand.Rand, partitioned map[[2]int]bool) {
 	at := rng.IntN(len(c.nodes))
 	n, other := c.nodes[at], c.nodes[(at+1+rng.IntN(len(c.nodes)-1))%len(c.nodes)]
@@ -92,8 +92,8 @@ func (c *cluster) injectRandomFault(rng *rand.Rand, partitioned map[[2]int]bool)
 	}
 }
 
-// Brokers die, stand still and lose sight of each other, in any combination. What was acknowledged
-// with acks=all is there afterwards, once, and in the same order on all of them.
+// Brokers crash, pause and are partitioned in any combination. Afterward, every record acknowledged
+// with acks=all is present exactly once.
 func TestAClusterUnderFaults(t *testing.T) {
 	seeds := uint64(25)
 	if testing.Short() {
@@ -145,9 +145,9 @@ func TestAClusterUnderFaults(t *testing.T) {
 	}
 }
 
-// The controller has taken a replica into the in-sync ones, and the leader does not hear of it.
-// Since the leader asked for that, it must not acknowledge what the replica lacks: the controller
-// may elect the replica (rule S3).
+// The controller adds a replica to the ISR, but the leader does not learn of it. Because the leader
+// requested the change, it must not acknowledge records that the replica lacks: the controller may
+// elect that replica (rule S3).
 func TestALeaderCountsReplicasItAskedFor(t *testing.T) {
 	c := newCluster(t, 2, 3)
 	c.awaitAllReady()
@@ -187,8 +187,8 @@ func TestALeaderCountsReplicasItAskedFor(t *testing.T) {
 	}
 }
 
-// Damage at rest is found while a broker runs. It has the partition copied anew, and does not keep
-// producers waiting.
+// A running broker detects corruption at rest and re-replicates the partition without stalling
+// producers.
 func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 	c := newCluster(t, 4, 3, config.Pair{Name: "min.insync.replicas", Value: "2"})
 	c.awaitAllReady()
@@ -207,7 +207,7 @@ func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 		}
 	}
 	produce(50)
-	c.stop(replica) // which writes the records to the partition's file
+	c.stop(replica) // a clean stop writes the records to the segment file
 	corrupted := 0
 	for _, path := range replica.machine.Disk.Files() {
 		if strings.HasSuffix(path, ".log") {
@@ -220,7 +220,7 @@ func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 			})
 		}
 	}
-	replica.start() // which does not read it
+	replica.start() // startup does not read the corrupt batch
 	c.awaitAllReady()
 	c.wait("all replicas are in sync again", func() bool { return len(leader.partition("t").ISR) == 3 })
 	log := func() *storage.Log { return replica.broker.Replicas().Find(replica.partition("t").TopicID, 0).Log }
@@ -242,7 +242,7 @@ func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 	}
 }
 
-// A replica with damage gets everything anew from its leader, and may lead afterwards.
+// A replica with a corrupt log re-replicates it from the leader and can lead afterward.
 func TestADamagedReplicaIsCopiedAnew(t *testing.T) {
 	c := newCluster(t, 3, 3)
 	c.awaitAllReady()

@@ -20,20 +20,20 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// disk is what all machines of these tests have.
+// disk is the disk profile of all machines in these tests.
 var disk = simdisk.Plain(simdisk.PosixMin)
 
-// cluster is some brokers with a quorum of their own, and a client.
+// cluster is a simulated cluster of brokers, with its own metadata quorum, and a client.
 type cluster struct {
 	*simworld.World
 	t      *testing.T
 	nodes  []*node
 	client *simworld.Machine
-	env    env.Env // of the client
+	env    env.Env // the client's environment
 
-	configs      []config.Pair // settings of all brokers
-	stopsWithAll bool          // brokers started from now on stop with all others
-	lastError    error         // of a request that had no answer
+	configs      []config.Pair // configs of all brokers
+	stopsWithAll bool          // brokers started from now on skip controlled shutdown
+	lastError    error         // from the last request that got no response
 }
 
 // node is one broker's machine.
@@ -45,8 +45,8 @@ type node struct {
 	ready      bool
 	logs       []string
 	failures   []string
-	configs    []config.Pair                 // settings of this broker alone
-	authorizer api.Authorizer                // who may do what there; nil: its settings say that
+	configs    []config.Pair                 // configs of this broker only
+	authorizer api.Authorizer                // nil to use the configured authorizer
 	network    func(env.Network) env.Network // wraps the network of its next process; may be nil
 }
 
@@ -58,7 +58,7 @@ func newCluster(t *testing.T, seed uint64, count int, configs ...config.Pair) *c
 	return c
 }
 
-// newNodes returns a cluster none of whose nodes was started.
+// newNodes returns a cluster whose nodes are not started yet.
 func newNodes(t *testing.T, seed uint64, count int, configs ...config.Pair) *cluster {
 	c := &cluster{World: simworld.New(env.NewRandom(seed, 3)), t: t, configs: configs}
 	for i := range count {
@@ -115,7 +115,7 @@ func (n *node) crash(power bool) {
 
 func (c *cluster) advance(d time.Duration) { c.Kernel.Run(c.Kernel.Now().Add(d)) }
 
-// wait lets time pass until it holds.
+// wait advances simulated time until the condition holds.
 func (c *cluster) wait(what string, condition func() bool) {
 	c.t.Helper()
 	for limit := c.Kernel.Now().Add(time.Minute); !condition(); c.advance(5 * time.Millisecond) {
@@ -133,12 +133,12 @@ func (c *cluster) awaitAllReady() {
 	c.wait("all brokers are ready", func() bool { return !slices.ContainsFunc(c.nodes, func(n *node) bool { return !n.ready }) })
 }
 
-// request sends a request to a broker, and returns its answer, or nil.
+// request sends a request to a broker and returns the response, or nil if there is none.
 func (c *cluster) request(to *node, m protocol.Message) protocol.Message {
 	return c.requestAt(to, 9092, m)
 }
 
-// requestAt sends it to one of the broker's ports.
+// requestAt is like request, but uses the given port.
 func (c *cluster) requestAt(to *node, port int, m protocol.Message) protocol.Message {
 	api, _ := protocol.APIByKey(m.APIKey())
 	return c.requestVersion(to, port, m, api.Max)
@@ -151,7 +151,7 @@ func (c *cluster) requestVersion(to *node, port int, m protocol.Message, version
 	c.client.Do(func() {
 		p.Send(m, version, 10*time.Second).Then(func(reply *wire.Reply, err error) {
 			if done = true; err == nil {
-				response = reply.Message // its memory is not given back, and so the connection is not used again
+				response = reply.Message // the reply is never released, so the connection is not reused
 			} else {
 				c.lastError = err
 			}
@@ -161,7 +161,7 @@ func (c *cluster) requestVersion(to *node, port int, m protocol.Message, version
 	return response
 }
 
-// partition returns how a node sees the partition.
+// partition returns the node's view of the topic's first partition.
 func (n *node) partition(topic string) *metadata.Partition {
 	if n.broker == nil {
 		return nil
@@ -172,7 +172,7 @@ func (n *node) partition(topic string) *metadata.Partition {
 	return nil
 }
 
-// leader returns the node that leads the partition, when some node that is ready says so.
+// leader waits until a ready node names a ready leader for the partition, and returns that leader.
 func (c *cluster) leader(topic string) *node {
 	c.t.Helper()
 	var leader *node
@@ -189,7 +189,7 @@ func (c *cluster) leader(topic string) *node {
 	return leader
 }
 
-// controller returns the node that decides about the metadata.
+// controller returns the active controller.
 func (c *cluster) controller() *node {
 	c.t.Helper()
 	m := protocol.NewDescribeQuorumRequest()
@@ -200,7 +200,7 @@ func (c *cluster) controller() *node {
 	return c.nodes[response.Topics[0].Partitions[0].LeaderId-1]
 }
 
-// produce appends a value with acks=all, and says whether it was acknowledged.
+// produce appends a value with acks=all and reports whether it was acknowledged.
 func (c *cluster) produce(topic, value string) bool {
 	c.t.Helper()
 	leader := c.leader(topic)
@@ -216,7 +216,7 @@ func (c *cluster) produce(topic, value string) bool {
 	return response != nil && response.Responses[0].PartitionResponses[0].ErrorCode == protocol.ErrNone
 }
 
-// consume returns everything that consumers of the partition see.
+// consume returns all values that are visible to the partition's consumers.
 func (c *cluster) consume(topic string) (all []string) {
 	c.t.Helper()
 	leader := c.leader(topic)
@@ -259,8 +259,8 @@ func (c *cluster) createTopic(topic string, at *node) {
 	}
 }
 
-// Three brokers found a cluster, agree on leaders, and lose nothing that was acknowledged, whoever
-// of them dies.
+// Three brokers bootstrap a cluster, agree on leaders, and lose no acknowledged record when any one
+// of them crashes.
 func TestThreeBrokersSurviveTheirLeader(t *testing.T) {
 	for seed := range uint64(10) {
 		c := newCluster(t, seed, 3)
@@ -303,7 +303,7 @@ func TestThreeBrokersSurviveTheirLeader(t *testing.T) {
 	}
 }
 
-// stop ends a broker cleanly, and returns how long that took.
+// stop shuts the brokers down cleanly and returns how long that took.
 func (c *cluster) stop(nodes ...*node) time.Duration {
 	c.t.Helper()
 	begun, stopped := c.Kernel.Now(), 0
@@ -323,8 +323,8 @@ func (c *cluster) stop(nodes ...*node) time.Duration {
 	return c.Kernel.Now().Sub(begun)
 }
 
-// A broker that stops gives its partitions away first, so that clients need not wait until it
-// counts as dead.
+// A stopping broker hands off its partitions first, so that clients need not wait for it to be
+// fenced.
 func TestABrokerThatStopsHandsOver(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()
@@ -354,8 +354,8 @@ func TestABrokerThatStopsHandsOver(t *testing.T) {
 	}
 }
 
-// A broker goes on telling clients who leads until all others can. One that does not hear of it
-// holds the stop up, and not for ever.
+// A stopping broker keeps serving metadata until all other brokers know the new leaders. A broker
+// that does not receive the change delays the stop, but only for a bounded time.
 func TestAStopWaitsUntilOthersKnowWhoLeads(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()
@@ -374,7 +374,8 @@ func TestAStopWaitsUntilOthersKnowWhoLeads(t *testing.T) {
 	}
 }
 
-// When brokers of one process have stopped, any one of them may be missing at the next start.
+// After brokers that share a process stop together, any one of them may be missing at the next
+// start.
 func TestBrokersThatStopTogetherStayInSync(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()
@@ -404,8 +405,8 @@ func TestBrokersThatStopTogetherStayInSync(t *testing.T) {
 	}
 }
 
-// All die at once, and nobody has lost what was acknowledged: the power takes nothing that was
-// synced, and the death of a process nothing that was written.
+// No acknowledged record is lost when all brokers crash at once: a power loss preserves synced
+// data, and a process crash preserves written data.
 func TestAllBrokersMayDieTogether(t *testing.T) {
 	for seed := range uint64(6) {
 		durability := [...]string{"fsync", "replicated"}[seed%2]
@@ -428,15 +429,15 @@ func TestAllBrokersMayDieTogether(t *testing.T) {
 			c.awaitAllReady()
 		}
 		c.awaitVerifiedISR("t")
-		c.advance(2 * time.Second) // the new leader learns its high watermark from its followers
+		c.advance(2 * time.Second) // lets the new leader learn its high watermark from its followers
 		if got := c.consume("t"); len(onCommitted) != 12 || !slices.Equal(got, onCommitted) {
 			t.Errorf("seed %d: %q is there, and %q was acknowledged", seed, got, onCommitted)
 		}
 	}
 }
 
-// Every broker loses its disk, one after the other. Each copies everything anew before it counts as
-// a replica or votes again.
+// Every broker loses its disk in turn. Each one re-replicates everything before it rejoins the ISR
+// or votes again.
 func TestALostDiskIsCopiedFromTheOthers(t *testing.T) {
 	for seed := range uint64(4) {
 		c := newCluster(t, seed, 3)
@@ -462,8 +463,8 @@ func TestALostDiskIsCopiedFromTheOthers(t *testing.T) {
 	}
 }
 
-// Whoever was away gets its partitions back. Otherwise the last broker that was restarted would
-// lead nothing.
+// A returning broker regains the partitions for which it is the preferred leader. Otherwise the
+// last broker of a rolling restart would lead nothing.
 func TestLeadersComeBack(t *testing.T) {
 	c := newCluster(t, 1, 3, config.Pair{Name: "leader.imbalance.check.interval.seconds", Value: "20"})
 	c.awaitAllReady()

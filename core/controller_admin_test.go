@@ -10,7 +10,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// describeControllers returns what an admin client hears that asks a controller for all of them.
+// describeControllers sends DescribeCluster for the controller endpoints to a controller.
 func (c *cluster) describeControllers(to *node) *protocol.DescribeClusterResponse {
 	c.t.Helper()
 	m := protocol.NewDescribeClusterRequest()
@@ -18,7 +18,7 @@ func (c *cluster) describeControllers(to *node) *protocol.DescribeClusterRespons
 	return c.requestAt(to, 9093, m).(*protocol.DescribeClusterResponse)
 }
 
-// Three controllers and a broker, on machines of their own.
+// withDedicatedControllers returns a cluster of three dedicated controllers and one broker.
 func withDedicatedControllers(t *testing.T) *cluster {
 	c := newNodes(t, 1, 4)
 	for i, n := range c.nodes {
@@ -55,7 +55,8 @@ func TestAdminClientsLearnTheControllersFromAnyOfThem(t *testing.T) {
 	}
 }
 
-// Nodes learn the cluster's id from a controller. Who may not alter the cluster hears no more.
+// Nodes learn the cluster ID from a controller. A client without Alter on the cluster learns
+// nothing else.
 func TestControllersAreToldToAdministratorsAlone(t *testing.T) {
 	c := newNodes(t, 1, 1)
 	n := c.nodes[0]
@@ -68,7 +69,7 @@ func TestControllersAreToldToAdministratorsAlone(t *testing.T) {
 	}
 }
 
-// What a controller says it serves it answers, if only with an error.
+// A controller responds to every API that it advertises, if only with an error.
 func TestControllersServeWhatTheyAnnounce(t *testing.T) {
 	c := withDedicatedControllers(t)
 	leader := c.nodes[c.nodes[3].broker.Quorum().Leader()-1]

@@ -17,7 +17,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// withACLs returns a cluster in which nodes log in as admin, and ANONYMOUS is an ordinary user.
+// withACLs returns a cluster in which nodes authenticate as admin and ANONYMOUS is an ordinary
+// user.
 func withACLs(t *testing.T, network func(env.Network) env.Network) *cluster {
 	c := newSASLCluster(t, 1)
 	for _, n := range c.nodes {
@@ -66,8 +67,7 @@ func createTopic(name string, broker int32) *protocol.CreateTopicsRequest {
 	}}}
 }
 
-// withoutEnvelope makes every controller look like one of a release that does not announce
-// Envelope.
+// withoutEnvelope makes every controller appear to run a release that does not advertise Envelope.
 type withoutEnvelope struct {
 	env.Network
 	hidden *int
@@ -91,8 +91,8 @@ func (h hidingEnvelope) OnFrame(f *env.Frame) {
 	h.ConnHandler.OnFrame(f)
 }
 
-// A broker with stale metadata lets a request pass. It is denied all the same: by the controller,
-// or by the broker after catching up if the controller does not serve Envelope.
+// A broker with stale metadata lets a request through. The request is still denied: by the
+// controller, or by the broker after catching up if the controller does not support Envelope.
 func TestStaleBrokerDoesNotGrantRevokedAccess(t *testing.T) {
 	hidden := 0
 	for name, network := range map[string]func(env.Network) env.Network{
@@ -234,7 +234,7 @@ func TestAuditLogIsEscapedAndRateLimited(t *testing.T) {
 	}
 	c.asAdmin(createTopic("hidden", 1))
 	for range 3 {
-		c.request(n, &protocol.MetadataRequest{}) // leaving a topic out of a listing is no denial
+		c.request(n, &protocol.MetadataRequest{}) // omitting a topic from a listing is not a denial
 		c.request(n, &protocol.HeartbeatRequest{GroupId: "a\x1b\nb"})
 	}
 	if _, _, err := c.requestAs(scramLogin("mal\nlory", "x"), n, nil, protocol.NewMetadataRequest()); err == nil {

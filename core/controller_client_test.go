@@ -8,7 +8,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A client that asks for a topic while the controller has just died gets it from the next one.
+// A topic that is requested just after the controller crashed is created by the next controller.
 func TestATopicIsMadeByTheNextController(t *testing.T) {
 	for seed := range uint64(5) {
 		c := newCluster(t, seed, 3)
@@ -27,9 +27,9 @@ func TestATopicIsMadeByTheNextController(t *testing.T) {
 	}
 }
 
-// A leader asks for a replica to be in sync while there is no controller, and the replica dies:
-// nothing was committed without it, and when there is a controller again, it does not hold up
-// records for ever.
+// A leader requests an ISR expansion while there is no controller, and the replica then crashes.
+// Nothing is committed without that replica in the meantime, but once a controller is back, the
+// replica must not block produce requests forever.
 func TestAReplicaThatDiesWhileNobodyDecides(t *testing.T) {
 	c := newNodes(t, 4, 3, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"})
 	voter, leader, replica := c.nodes[0], c.nodes[1], c.nodes[2]
@@ -57,7 +57,7 @@ func TestAReplicaThatDiesWhileNobodyDecides(t *testing.T) {
 		return end == p.Log.End()
 	})
 	c.advance(time.Second)
-	replica.crash(true) // and does not come back
+	replica.crash(true) // it never restarts
 	c.advance(20 * time.Second)
 	voter.start()
 	c.wait("the voter is ready", func() bool { return voter.ready })
@@ -69,8 +69,8 @@ func TestAReplicaThatDiesWhileNobodyDecides(t *testing.T) {
 	}
 }
 
-// A broker asks the controller in the newest version. A client of version 0 still gets its
-// downgrade, and a row for each feature.
+// A broker forwards requests in the latest version. A version 0 client still gets its downgrade and
+// a result for each feature.
 func TestOldUpdateFeaturesAtAnotherBroker(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()

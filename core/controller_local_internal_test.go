@@ -13,7 +13,7 @@ import (
 func TestAppendStopsAtARejectedBatch(t *testing.T) {
 	errFull := errors.New("full")
 	all := []int{maxBatchRecords, maxBatchRecords, 1}
-	for rejected := range len(all) + 1 { // the last: none
+	for rejected := range len(all) + 1 { // in the last iteration no batch is rejected
 		var appended []int
 		var results []error
 		calls := 0

@@ -10,7 +10,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// fillDisk leaves a broker's disk no room, and has its cluster write until the broker says so.
+// fillDisk leaves no free space on the nodes' disks and produces until each node logs that its disk
+// is full.
 func (c *cluster) fillDisk(topic string, nodes ...*node) {
 	c.t.Helper()
 	for _, n := range nodes {
@@ -32,8 +33,9 @@ func (c *cluster) fillDisk(topic string, nodes ...*node) {
 	c.t.Fatal("the disks take everything")
 }
 
-// While others have room, a broker whose disk is full leads nothing. When it has room again it
-// leads what it is to lead, and leadership moves once each way.
+// A broker with a full disk leads nothing while other replicas have space. When space is freed, it
+// regains the partitions for which it is the preferred leader. Leadership moves only once in each
+// direction.
 func TestABrokerWithoutRoomGivesWay(t *testing.T) {
 	c := newCluster(t, 1, 3, config.Pair{Name: "leader.imbalance.check.interval.seconds", Value: "10"},
 		config.Pair{Name: "journal.max.bytes", Value: "1048576"}, config.Pair{Name: "journal.checkpoint.bytes", Value: "131072"})
@@ -59,7 +61,8 @@ func TestABrokerWithoutRoomGivesWay(t *testing.T) {
 	}
 }
 
-// Where no replica has room the leader stays: clients can read, and delete records.
+// If all replicas have full disks, the leader keeps the partition, so clients can still read and
+// delete records.
 func TestALeaderStaysWhereAllAreFull(t *testing.T) {
 	c := newCluster(t, 1, 3, config.Pair{Name: "journal.max.bytes", Value: "1048576"}, config.Pair{Name: "journal.checkpoint.bytes", Value: "131072"})
 	c.awaitAllReady()
@@ -76,9 +79,9 @@ func TestALeaderStaysWhereAllAreFull(t *testing.T) {
 	c.wait("there is room", func() bool { return c.produce("t", "last") })
 }
 
-// Each broker's journal takes what its settings say, and the controller's may take more: a broker
-// with a tiny one follows the metadata all the same. On a full disk it does so as far as its
-// segments are large enough.
+// Journal limits are per broker, and the controller's may be larger. A broker with a tiny journal
+// must still replicate the metadata. On a full disk it does so as long as its segments are large
+// enough.
 func TestATinyJournalFollowsTheMetadata(t *testing.T) {
 	for _, c := range []struct {
 		segment, limit, checkpoint string
@@ -107,7 +110,7 @@ func TestATinyJournalFollowsTheMetadata(t *testing.T) {
 			m := protocol.NewCreateTopicsRequest()
 			m.Topics = []protocol.CreatableTopic{{Name: name, NumPartitions: partitions, ReplicationFactor: 1}}
 			code := protocol.ErrKafkaStorageError
-			for range 5 { // its own journal may have to make room first
+			for range 5 { // the controller's own journal may have to free space first
 				if code != protocol.ErrNone {
 					code = w.request(w.nodes[0], m).(*protocol.CreateTopicsResponse).Topics[0].ErrorCode
 				}

@@ -9,7 +9,7 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// timeToRecover returns how long it is until a record is acknowledged again.
+// timeToRecover returns how long it takes until a record is acknowledged again.
 func (c *cluster) timeToRecover(topic string) time.Duration {
 	c.t.Helper()
 	begun := c.Kernel.Now()
@@ -17,8 +17,9 @@ func (c *cluster) timeToRecover(topic string) time.Duration {
 	return c.Kernel.Now().Sub(begun)
 }
 
-// A process that is dead refuses connections, and is replaced at once, also when it was the
-// controller. A machine that is silent may be cut off, and keeps its partitions for a session.
+// A crashed process refuses connections and is replaced immediately, even if it was the controller.
+// An unresponsive machine may only be partitioned, so it keeps its partitions until its session
+// expires.
 func TestADeadLeaderIsReplacedAtOnce(t *testing.T) {
 	for _, x := range []struct {
 		what              string
@@ -31,14 +32,14 @@ func TestADeadLeaderIsReplacedAtOnce(t *testing.T) {
 	} {
 		c := newCluster(t, 1, 3)
 		c.awaitAllReady()
-		for n := 0; ; n++ { // one topic after the other, until the right broker leads it
+		for n := 0; ; n++ { // create topics until the right broker leads one
 			topic := strings.Repeat("t", n+1)
 			c.createTopic(topic, c.nodes[0])
 			leader := c.leader(topic)
 			if (leader == c.controller()) != x.controller {
 				continue
 			}
-			c.advance(12 * time.Second) // whoever leads the metadata has done so for a session
+			c.advance(12 * time.Second) // the controller has now been active for a full session
 			if x.quiet {
 				c.isolate(leader)
 			} else {
@@ -55,7 +56,7 @@ func TestADeadLeaderIsReplacedAtOnce(t *testing.T) {
 	}
 }
 
-// isolate has nothing arrive from a machine, or there.
+// isolate blocks all traffic to and from a node.
 func (c *cluster) isolate(n *node) {
 	for _, other := range append([]*simworld.Machine{c.client}, c.machinesExcept(n)...) {
 		c.Network.Block(n.machine.Node, other.Node)
@@ -72,8 +73,8 @@ func (c *cluster) machinesExcept(n *node) (all []*simworld.Machine) {
 	return all
 }
 
-// Brokers that stand still together, as on a laptop that sleeps, are fenced by nobody: no heartbeat
-// could have been heard.
+// Brokers that are all paused together, as on a sleeping laptop, are not fenced: the controller
+// could not have received any heartbeat.
 func TestNobodyIsFencedForTimeInWhichAllStoodStill(t *testing.T) {
 	c := newCluster(t, 1, 3, config.Pair{Name: "leader.imbalance.check.interval.seconds", Value: "3600"})
 	c.awaitAllReady()

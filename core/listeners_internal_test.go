@@ -7,13 +7,13 @@ import (
 	"barnabas/core/config"
 )
 
-// boundListener is a listener at an address.
+// boundListener is a fake listener that is bound to an address.
 type boundListener string
 
 func (a boundListener) Address() string { return string(a) }
 func (boundListener) Close()            {}
 
-// What others are told must lead to this machine from another one.
+// An advertised address must be usable from other machines.
 func TestWhatIsToldOfAListener(t *testing.T) {
 	for _, c := range []struct{ listened, advertised, want string }{
 		{"localhost:9092", "", "localhost 9092 false"},

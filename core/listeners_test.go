@@ -8,9 +8,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// withListeners starts three brokers with two listeners each: the names of the one for clients
-// outside (port 9192) and of the inner one. What the outer one advertises leads nowhere in this
-// network.
+// withListeners starts three brokers with two listeners each. Each element of names holds the names
+// of the external listener (port 9192) and the internal one. The advertised address of the external
+// listener is unreachable in this network.
 func withListeners(t *testing.T, names ...string) *cluster {
 	c := newNodes(t, 1, 3)
 	for i, n := range c.nodes {
@@ -33,8 +33,8 @@ func withListeners(t *testing.T, names ...string) *cluster {
 	return c
 }
 
-// advertised returns what a client hears that comes in on a port: where the brokers are, and who
-// leads each partition.
+// advertised returns the broker addresses and partition leaders that a client on the given port
+// sees.
 func (c *cluster) advertised(to *node, port int, topic string) string {
 	c.t.Helper()
 	var all []string
@@ -57,7 +57,7 @@ func (c *cluster) advertised(to *node, port int, topic string) string {
 	return strings.Join(all, " ")
 }
 
-// createTopicPerBroker makes a topic with a partition led by each broker.
+// createTopicPerBroker creates a topic with one partition led by each broker.
 func (c *cluster) createTopicPerBroker(topic string) {
 	c.t.Helper()
 	row := protocol.CreatableTopic{Name: topic, NumPartitions: -1, ReplicationFactor: -1}
@@ -73,21 +73,21 @@ func (c *cluster) createTopicPerBroker(topic string) {
 	}
 }
 
-// A client is told where brokers are on the listener that it came in on, and brokers copy over
-// their own.
+// A client gets the broker addresses of the listener that it connected to, and brokers replicate
+// over the inter-broker listener.
 func TestEachListenerHasItsAddresses(t *testing.T) {
 	for _, f := range []struct {
-		third, outer, inner string // the third broker's names, and what clients hear
+		third, outer, inner string // the third broker's listener names, and what clients see
 	}{
 		{
 			"OUTER INNER", "1=outside:1 2=outside:2 3=outside:3 0:1 1:2 2:3",
 			"1=n0:9092 2=n1:9092 3=n2:9092 0:1 1:2 2:3",
 		},
-		{ // it has no such listener
+		{ // the third broker has no external listener
 			" INNER", "1=outside:1 2=outside:2 0:1 1:2 2:-1 " + protocol.ErrListenerNotFound.Error(),
 			"1=n0:9092 2=n1:9092 3=n2:9092 0:1 1:2 2:3",
 		},
-		{ // it calls all listeners alike, as first releases do
+		{ // the third broker uses one name for all listeners, as early releases do
 			"PLAINTEXT PLAINTEXT", "1=outside:1 2=outside:2 3=n2:9192 0:1 1:2 2:3",
 			"1=n0:9092 2=n1:9092 3=n2:9092 0:1 1:2 2:3",
 		},

@@ -11,7 +11,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// electUnclean has somebody lead a partition that nobody leads, and returns what came of it.
+// electUnclean requests an unclean leader election for the partition and returns the result.
 func (c *cluster) electUnclean(topic string) protocol.Error {
 	c.t.Helper()
 	m := protocol.NewElectLeadersRequest()
@@ -20,16 +20,17 @@ func (c *cluster) electUnclean(topic string) protocol.Error {
 	return response.ReplicaElectionResults[0].PartitionResult[0].ErrorCode
 }
 
-// logged says whether any broker has told its operator this.
+// logged reports whether any broker has logged the text.
 func (c *cluster) logged(what string) bool {
 	return slices.ContainsFunc(c.nodes, func(n *node) bool {
 		return slices.ContainsFunc(n.logs, func(line string) bool { return strings.Contains(line, what) })
 	})
 }
 
-// All brokers stop in turn, and the last one comes back with an empty disk. Nobody cuts what it has
-// because of that. With min.insync.replicas=2 another one is known to have everything, and leads.
-// Else the partition waits until an operator says that it shall go on.
+// All brokers stop in turn, and the last one returns with an empty disk. No replica truncates its
+// log because of that. With min.insync.replicas=2 another replica is known to have all records and
+// becomes the leader. Otherwise the partition stays offline until an operator requests an unclean
+// election.
 func TestTheLastReplicaComesBackWithAnEmptyDisk(t *testing.T) {
 	for _, minISR := range []string{"1", "2"} {
 		c := newCluster(t, 1, 3, config.Pair{Name: "min.insync.replicas", Value: minISR})
@@ -66,8 +67,8 @@ func TestTheLastReplicaComesBackWithAnEmptyDisk(t *testing.T) {
 	}
 }
 
-// A partition whose only replica has a new disk has nothing to wait for: it begins empty, and says
-// so.
+// A partition whose only replica has a new disk has nothing to wait for: it restarts empty and logs
+// the loss.
 func TestTheOnlyReplicaHasANewDisk(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()

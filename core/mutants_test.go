@@ -11,7 +11,7 @@ import (
 	"barnabas/core/mutant"
 )
 
-// mutantEnvVar names, in the environment, the mutant that the brokers of this process carry.
+// mutantEnvVar is the environment variable that names the mutant to enable in this process.
 const mutantEnvVar = "BARNABAS_CARRIED_MUTANT"
 
 func TestMain(m *testing.M) {
@@ -21,7 +21,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// Each test of this package that the museum names fails when brokers carry its mutant.
+// Each test of this package that the mutant catalog names must fail when its mutant is enabled.
 func TestStoriesFindMutants(t *testing.T) {
 	for _, e := range mutant.All() {
 		name, ok := strings.CutPrefix(e.Test, "core ")

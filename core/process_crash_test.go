@@ -9,9 +9,9 @@ import (
 	"barnabas/core/metadata"
 )
 
-// Under durability=replicated a record is in the system's memory when it is acknowledged. When all
-// processes die and the machines run on, nothing is lost: two of three go on without the third
-// (rule S10). When the power goes, only the third may have everything.
+// With durability=replicated, an acknowledged record is in the page cache. If all processes crash
+// but the machines keep running, nothing is lost, and two of three brokers resume without the third
+// (rule S10). After a power loss, the third may be the only one with all records.
 func TestProcessesMayDieUnderReplicated(t *testing.T) {
 	for _, power := range []bool{false, true} {
 		c := newCluster(t, 1, 3, config.Pair{Name: "durability", Value: "replicated"})
@@ -24,7 +24,7 @@ func TestProcessesMayDieUnderReplicated(t *testing.T) {
 			}
 		}
 		remote := c.leader("t")
-		remote.crash(power) // the last leader, at the same time as the others
+		remote.crash(power) // the last leader crashes together with the others
 		for _, n := range c.nodes {
 			if n != remote {
 				n.crash(power)

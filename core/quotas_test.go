@@ -6,7 +6,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Whoever is told that a quota has changed may rely on it at every broker.
+// Once a quota change is acknowledged, every broker has applied it.
 func TestAChangeOfQuotasIsKnownEverywhere(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()

@@ -11,7 +11,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// fetchFor is what a consumer in a rack asks of one partition. It waits for a record.
+// fetchFor returns a long-polling fetch of one partition from a consumer in the given rack.
 func fetchFor(at *node, topic, rack string, offset int64) *protocol.FetchRequest {
 	m := protocol.NewFetchRequest()
 	m.MaxBytes, m.SessionEpoch, m.RackId, m.MinBytes, m.MaxWaitMs = 1<<20, -1, rack, 1, 5000
@@ -31,7 +31,8 @@ func (c *cluster) fetchFrom(at *node, topic, rack string, offset int64) protocol
 	return response.Responses[0].Partitions[0]
 }
 
-// A consumer is sent to the replica in its rack, and that has what the leader has committed.
+// A consumer is redirected to the replica in its rack, which serves the records that the leader has
+// committed.
 func TestAConsumerReadsInItsRack(t *testing.T) {
 	c := newNodes(t, 7, 3, config.Pair{Name: "replica.selector.class", Value: config.RackAwareSelector})
 	for i, rack := range []string{"east", "west", "south"} {
@@ -60,7 +61,7 @@ func TestAConsumerReadsInItsRack(t *testing.T) {
 		t.Error("a broker without a replica serves it")
 	}
 
-	// A fetch that waits at the follower hears of the next record at once.
+	// A fetch that is parked at the follower receives the next record immediately.
 	peer := wire.NewPeer(c.env, fmt.Sprint(c.Network.HostOf(follower.machine.Node), ":9092"), "client", 1<<20)
 	var lastHeartbeat task.Instant
 	c.client.Do(func() {
@@ -83,7 +84,7 @@ func TestAConsumerReadsInItsRack(t *testing.T) {
 	}
 }
 
-// Without the setting, only leaders serve consumers.
+// Without replica.selector.class, only leaders serve consumers.
 func TestConsumersReadFromLeadersUnlessToldOtherwise(t *testing.T) {
 	c := newNodes(t, 7, 3)
 	for _, n := range c.nodes {

@@ -11,7 +11,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// createAssigned makes a topic whose partition is on these brokers.
+// createAssigned creates a topic with one partition on the given brokers.
 func (c *cluster) createAssigned(topic string, replicas ...int32) {
 	c.t.Helper()
 	m := protocol.NewCreateTopicsRequest()
@@ -23,8 +23,8 @@ func (c *cluster) createAssigned(topic string, replicas ...int32) {
 	}
 }
 
-// reassign asks a broker to move the partition, or to end its move with no replicas, and returns
-// what was said.
+// reassign asks a broker to reassign the partition, or to cancel its reassignment if replicas is
+// empty, and returns the error code.
 func (c *cluster) reassign(at *node, topic string, replicas ...int32) protocol.Error {
 	c.t.Helper()
 	m := protocol.NewAlterPartitionReassignmentsRequest()
@@ -36,7 +36,7 @@ func (c *cluster) reassign(at *node, topic string, replicas ...int32) protocol.E
 	return response.Responses[0].Partitions[0].ErrorCode
 }
 
-// listReassignments returns what a broker says is being moved.
+// listReassignments describes the ongoing reassignments that a broker reports.
 func (c *cluster) listReassignments(at *node) string {
 	c.t.Helper()
 	response, ok := c.request(at, protocol.NewListPartitionReassignmentsRequest()).(*protocol.ListPartitionReassignmentsResponse)
@@ -52,13 +52,13 @@ func (c *cluster) listReassignments(at *node) string {
 	return strings.Join(all, ", ")
 }
 
-// hasReplica says whether the broker has a log of the partition.
+// hasReplica reports whether the broker has a log for the partition.
 func (n *node) hasReplica(topic string) bool {
 	return n.broker.Directory().Find(n.partition(topic).TopicID, 0) != nil
 }
 
-// A partition that began on one broker moves to two others with all that it has, while records come
-// in.
+// A partition is reassigned from one broker to two others with all of its records, while producers
+// keep writing.
 func TestAPartitionMoves(t *testing.T) {
 	c := newCluster(t, 1, 4)
 	c.awaitAllReady()
@@ -104,8 +104,8 @@ func TestAPartitionMoves(t *testing.T) {
 	}
 }
 
-// A broker that was down when a partition left it deletes what it has at its next start. So does
-// nobody else.
+// A broker that was down when a partition was reassigned away from it deletes its log at the next
+// start. No other broker deletes its log.
 func TestWhatWasMovedAwayGoesAtTheNextStart(t *testing.T) {
 	c := newCluster(t, 2, 3)
 	c.awaitAllReady()
@@ -129,7 +129,7 @@ func TestWhatWasMovedAwayGoesAtTheNextStart(t *testing.T) {
 	}
 }
 
-// reassignRandomly moves the partition to any replicas, or ends its move.
+// reassignRandomly reassigns the partition to random replicas or cancels its reassignment.
 func (c *cluster) reassignRandomly(rng *rand.Rand, at *node, topic string) {
 	m := protocol.NewAlterPartitionReassignmentsRequest()
 	row := protocol.ReassignablePartition{}
@@ -142,8 +142,8 @@ func (c *cluster) reassignRandomly(rng *rand.Rand, at *node, topic string) {
 	c.send(at, m, func(protocol.Message) {})
 }
 
-// A partition is moved about while brokers die, stand still and lose sight of each other. What was
-// acknowledged is there afterwards.
+// A partition is reassigned repeatedly while brokers crash, pause and are partitioned. All
+// acknowledged records are present afterward.
 func TestMovesUnderFaults(t *testing.T) {
 	seeds := uint64(12)
 	if testing.Short() {

@@ -14,7 +14,7 @@ import (
 	"barnabas/core/task"
 )
 
-// produceAll produces the numbers from first to below end.
+// produceAll produces the numbers in [first, end).
 func (c *cluster) produceAll(topic string, first, end int) {
 	c.t.Helper()
 	for i := first; i < end; i++ {
@@ -42,8 +42,8 @@ func (c *cluster) awaitVerifiedISR(topic string) {
 	})
 }
 
-// All brokers lose power. Whichever one returns on a snapshot, and whichever other one stays away,
-// nothing is lost.
+// All brokers lose power. Nothing is lost, whichever one is restored from a disk snapshot and
+// whichever other one stays down.
 func TestRestoredSnapshotLosesNoRecord(t *testing.T) {
 	for restored := range 3 {
 		for remote := -1; remote < 3; remote++ {
@@ -102,8 +102,8 @@ func TestLogComparisonOfManyPartitions(t *testing.T) {
 	}
 }
 
-// An unclean election of a replica that lacks committed records makes the other one log and count
-// the loss.
+// After an unclean election of a replica that lacks committed records, the other replica logs and
+// counts the loss.
 func TestTruncationBelowTheHighWatermarkIsReported(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()
@@ -134,8 +134,8 @@ func TestTruncationBelowTheHighWatermarkIsReported(t *testing.T) {
 	}
 }
 
-// A copy with the original's advertised address is rejected, also by a new controller, and exits in
-// the end.
+// A clone with the original's advertised address is rejected, even by a new controller, and
+// eventually exits.
 func TestCloneDoesNotEvictTheBroker(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()

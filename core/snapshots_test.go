@@ -11,8 +11,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A broker that was away while topics came and went, and whose controllers have dropped the log
-// since, goes on from a snapshot: it has the topics that there are, and none that is gone.
+// A broker that was down while topics were created and deleted, and whose controllers have since
+// trimmed the metadata log, catches up from a snapshot. It ends up with exactly the current topics.
 func TestABrokerThatWasAwayForLongTakesASnapshot(t *testing.T) {
 	for seed := range uint64(4) {
 		c := newCluster(t, seed, 3, config.Pair{Name: "metadata.log.max.record.bytes.between.snapshots", Value: "3000"})

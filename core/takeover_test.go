@@ -13,13 +13,13 @@ import (
 	"barnabas/core/task"
 )
 
-// testdata/secured is what one node of Kafka 4.3 left at a clean stop: the topic orders with three
-// records, and
+// testdata/secured is the data directory of a Kafka 4.3 node after a clean shutdown. It has the
+// topic "orders" with three records, and the ACL created by:
 //
 //	kafka-acls --add --allow-principal User:reader --operation Read --topic orders
 const securedDataDir = "testdata/secured"
 
-// copyDir writes the files of a folder to the machine's disk, as data.
+// copyDir copies a directory to the machine's disk as its data directory.
 func (m *machine) copyDir(from string) {
 	m.t.Helper()
 	disk, done := m.process.Disk, false
@@ -47,8 +47,8 @@ func (m *machine) copyDir(from string) {
 	m.restart(true)
 }
 
-// Whoever takes a folder with ACLs over from Kafka has to say once that these count no more, also
-// after starts that were refused or cut off.
+// Taking over a Kafka data directory with ACLs requires a one-time confirmation that they will no
+// longer be enforced, even after rejected or interrupted starts.
 func TestTheFirstTakeoverOfAFolderWithACLsTakesAWord(t *testing.T) {
 	for partitioned := range 30 {
 		m := newMachine(t)
@@ -73,7 +73,7 @@ func TestTheFirstTakeoverOfAFolderWithACLsTakesAWord(t *testing.T) {
 		}
 		m.wait(b.Stop().IsDone)
 
-		// Here, and back from Kafka, it starts as any other.
+		// Later starts need no confirmation, even after Kafka has run on the directory again.
 		for range 2 {
 			m.restart(true)
 			if b, _, err = m.open(core.Options{Dir: "data"}); err != nil {
@@ -86,7 +86,7 @@ func TestTheFirstTakeoverOfAFolderWithACLsTakesAWord(t *testing.T) {
 	}
 }
 
-// markAsKafkaDir has the folder pass for one that Kafka has stopped on.
+// markAsKafkaDir makes the directory look as if Kafka had last shut down on it.
 func (m *machine) markAsKafkaDir() {
 	m.t.Helper()
 	disk, done := m.process.Disk, false

@@ -9,8 +9,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A replica that is added copies no faster than the operator says, on either side, and what is in
-// sync is not slowed down.
+// An added replica catches up no faster than the leader or follower throttle allows, and in-sync
+// replicas are not throttled.
 func TestAMoveIsSlowedDown(t *testing.T) {
 	const records, bytes, rate = 40, 10_000, 50_000
 	took := make(map[string]time.Duration)
@@ -41,7 +41,7 @@ func TestAMoveIsSlowedDown(t *testing.T) {
 		if d := c.Kernel.Now().Sub(begun); d > 3*time.Second {
 			t.Errorf("%s: replicas in sync are slowed down: %v", side, d)
 		}
-		c.consume("t") // clients are not slowed down, and count for nothing
+		c.consume("t") // consumers are not throttled and do not count against the rate
 		begun = c.Kernel.Now()
 		if code := c.reassign(c.nodes[0], "t", 1, 2, 3); code != protocol.ErrNone {
 			t.Fatal(code)

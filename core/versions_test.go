@@ -12,8 +12,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// populatedRequest returns a request in which everything that the version can carry is there: lists
-// have an element, and texts say "t".
+// populatedRequest returns a request with every field set that the version supports: lists have one
+// element, and strings are "t".
 func populatedRequest(t *testing.T, key, version int16) protocol.Message {
 	t.Helper()
 	m := protocol.NewRequest(key)
@@ -27,11 +27,11 @@ func populatedRequest(t *testing.T, key, version int16) protocol.Message {
 	return m
 }
 
-// populate sets what stands in v, as far as it fits.
+// populate sets the fields of v as far as the request still encodes.
 func populate(v reflect.Value, fits func() bool) {
 	switch v.Interface().(type) {
 	case protocol.Records:
-		return // no records are the more interesting
+		return // missing records are the more interesting case
 	case protocol.NullString:
 		trySet(v, reflect.ValueOf(protocol.String("t")), fits)
 		return
@@ -56,7 +56,7 @@ func populate(v reflect.Value, fits func() bool) {
 		if trySet(v, one, fits) {
 			populate(v.Index(0), fits)
 		}
-	default: // numbers stay what Kafka has them be
+	default: // numbers keep Kafka's defaults
 	}
 }
 
@@ -72,9 +72,8 @@ func trySet(v, value reflect.Value, fits func() bool) bool {
 	return false
 }
 
-// sendEveryRequest sends every request in every version, empty and filled, to a port of a node,
-// each on a connection of its own, and waits until all have their answer or the end of their
-// connection.
+// sendEveryRequest sends every request in every version, both empty and populated, to a port of a
+// node, each on its own connection. It waits until each has a response or its connection is closed.
 func (c *cluster) sendEveryRequest(to *node, port int, isServed func(key int16) bool) {
 	c.t.Helper()
 	left := 0
@@ -100,9 +99,8 @@ func (c *cluster) sendEveryRequest(to *node, port int, isServed func(key int16) 
 	c.wait("all answers", func() bool { return left == 0 })
 }
 
-// Whatever is asked, in whichever version, a node lives on, and what is served has an answer: at
-// the listener for clients and at the controller's, while there is a controller and while there is
-// none.
+// No request in any version crashes a node, and every supported request gets a response. This holds
+// on the client and controller listeners, with and without an active controller.
 func TestEveryRequestIsAnsweredInEveryVersion(t *testing.T) {
 	served := map[int16]bool{}
 	for _, row := range api.Table() {

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Operators see when each voter last fetched the metadata, so that one that is gone can be told
+// DescribeQuorum reports when each voter last fetched, so that operators can tell a failed voter
 // from one that has nothing to fetch.
 func TestSilentVotersAreSeen(t *testing.T) {
 	c := newCluster(t, 1, 3)
@@ -53,8 +53,8 @@ func TestSilentVotersAreSeen(t *testing.T) {
 	}
 }
 
-// The controller is removed from the voters until one broker is left. That one decides nothing
-// before it leads, and no broker is given up.
+// The active controller is removed from the voters repeatedly until one is left. That voter makes
+// no decisions before it is the leader, and no broker fails.
 func TestOneVoterIsLeft(t *testing.T) {
 	for seed := range uint64(3) {
 		c := newCluster(t, seed, 3, config.Pair{Name: "broker.heartbeat.interval.ms", Value: "50"})

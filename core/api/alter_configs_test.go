@@ -10,7 +10,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// operations of IncrementalAlterConfigs.
+// The operations of IncrementalAlterConfigs.
 const (
 	opSet = iota
 	opDelete
@@ -18,7 +18,7 @@ const (
 	opSubtract
 )
 
-// configOp is SETTING=VALUE with the operation.
+// configOp returns one operation of an IncrementalAlterConfigs request.
 func configOp(operation int8, name, value string) protocol.IncrementalAlterableConfig {
 	c := protocol.IncrementalAlterableConfig{Name: name, ConfigOperation: operation}
 	if operation != opDelete {
@@ -33,7 +33,7 @@ func alterConfigsRequest(kind int8, name string, changes ...protocol.Incremental
 	return m
 }
 
-// alterConfigs asks for a change and returns the error code's name, and the message.
+// alterConfigs sends the request and returns the name of the error code and the error message.
 func (r *harness) alterConfigs(m *protocol.IncrementalAlterConfigsRequest) (string, string) {
 	r.t.Helper()
 	row := r.request(m, 1).(*protocol.IncrementalAlterConfigsResponse).Responses[0]
@@ -47,7 +47,7 @@ func (r *harness) mustAlter(kind int8, name string, changes ...protocol.Incremen
 	}
 }
 
-// describeConfig describes one setting: its value, its source, its synonyms.
+// describeConfig formats the value, source and synonyms of one config.
 func (r *harness) describeConfig(kind int8, resource, name string) string {
 	r.t.Helper()
 	m := describeConfigs(kind, resource)
@@ -74,7 +74,7 @@ func (r *harness) wantConfig(kind int8, resource, name, want string) {
 	}
 }
 
-// expectBatchResult says whether the topic takes a batch of so many bytes.
+// expectBatchResult produces a batch of the given size and checks the error code.
 func (r *harness) expectBatchResult(topic string, size int, want protocol.Error) {
 	r.t.Helper()
 	m := produce(topic, 1, batch(strings.Repeat("x", size)), 12)
@@ -102,7 +102,7 @@ func TestTopicSettingsAreAlteredAndCountAtOnce(t *testing.T) {
 	r.expectBatchResult("t", 200, protocol.ErrNone)
 	r.wantConfig(topics, "t", "max.message.bytes", "16384 from 4: message.max.bytes=16384(4) message.max.bytes=1048588(5)")
 
-	r.mustAlter(topics, "t", configOp(opAppend, "cleanup.policy", "compact,delete")) // onto the default
+	r.mustAlter(topics, "t", configOp(opAppend, "cleanup.policy", "compact,delete")) // appends to the default
 	r.wantConfig(topics, "t", "cleanup.policy", "delete,compact from 1: cleanup.policy=delete,compact(1) log.cleanup.policy=delete(5)")
 	r.expectBatchResult("t", 1, protocol.ErrInvalidRecord) // no key
 	r.mustAlter(topics, "t", configOp(opSubtract, "cleanup.policy", "compact, nothing"))
@@ -133,7 +133,7 @@ func TestBrokerSettingsAreAlteredForOneAndForAll(t *testing.T) {
 	r.expectBatchResult("t", 2000, protocol.ErrMessageTooLarge)
 	r.mustAlter(brokers, "", configOp(opDelete, "message.max.bytes", ""))
 	r.expectBatchResult("t", 2000, protocol.ErrNone)
-	r.createTopic("u", 1) // a topic that comes later has them too
+	r.createTopic("u", 1) // a topic created later inherits them too
 	r.wantConfig(topics, "u", "retention.ms", "60000 from 3: log.retention.ms=60000(3) log.retention.hours=168(5)")
 }
 
@@ -183,7 +183,7 @@ func TestAlterationsThatAreRefused(t *testing.T) {
 			t.Errorf("%d %q %+v: %s, %s; want %s, %s", c.kind, c.name, c.change, code, text, c.code, c.contains)
 		}
 	}
-	// What was asked beside it did not happen.
+	// The valid operations in the same requests were not applied.
 	r.wantConfig(topics, "t", "segment.bytes", "1073741824 from 5: log.segment.bytes=1073741824(5)")
 	r.wantConfig(metrics, "m", "metrics", "0 of them")
 }
@@ -199,8 +199,8 @@ func TestSubscriptionsToClientMetricsAreKept(t *testing.T) {
 	r.wantConfig(metrics, "m", "match", want+" from 7: match="+want+"(7)")
 }
 
-// What a topic does not have is not there afterwards, whoever knows it: tools that mirror topics
-// delete what is at its default.
+// Deleting an unknown config succeeds, because tools that mirror topics delete every config that is
+// at its default.
 func TestSettingsThatNobodyKnowsCanBeDeleted(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("t", 1)
@@ -208,8 +208,8 @@ func TestSettingsThatNobodyKnowsCanBeDeleted(t *testing.T) {
 	r.wantConfig(topics, "t", "retention.ms", "5 from 1: retention.ms=5(1) log.retention.hours=168(5)")
 }
 
-// Tools that mirror a cluster alter all topics in one request, and send the values also of what
-// they delete.
+// Tools that mirror a cluster alter all topics in one request, and send values even for the configs
+// that they delete.
 func TestManyTopicsAreAlteredAtOnce(t *testing.T) {
 	r := newHarness(t)
 	m := protocol.NewIncrementalAlterConfigsRequest()
@@ -229,8 +229,8 @@ func TestManyTopicsAreAlteredAtOnce(t *testing.T) {
 	}
 }
 
-// Long lists cost time, in which everybody waits, so a request has only so much of them; and none
-// grows beyond what a record takes.
+// Parsing long lists blocks the loop, so their total size per request is limited. No list may grow
+// beyond what a metadata record can hold.
 func TestLongListsAreBounded(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("topic", 1)
@@ -277,8 +277,8 @@ func TestATopicsSettingsAreCheckedTogether(t *testing.T) {
 	}
 }
 
-// What Kafka's brokers have and this one does not use is kept, so that who compares finds what was
-// set.
+// Kafka broker configs that this broker ignores are still stored, so that tools that compare
+// configs find what they set.
 func TestBrokerSettingsWithoutEffectAreKept(t *testing.T) {
 	r := newHarness(t)
 	r.mustAlter(brokers, "", configOp(opSet, "num.io.threads", "9"))
@@ -398,8 +398,8 @@ func TestPartitionsAreAdded(t *testing.T) {
 	}
 }
 
-// Internal topics are made with settings, too. If they could not be made, no group and no
-// transaction would have a coordinator.
+// Internal topics are also created with configs. If their creation failed, groups and transactions
+// would have no coordinator.
 func TestATopicIsMadeThoughTheBrokersLagsContradict(t *testing.T) {
 	r := newHarness(t)
 	r.mustAlter(brokers, "", configOp(opSet, "log.cleaner.min.compaction.lag.ms", "2"), configOp(opSet, "log.cleaner.max.compaction.lag.ms", "1"))

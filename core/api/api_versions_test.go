@@ -6,8 +6,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Java clients up to 3.7 can't read an answer in which a feature's least or greatest level is 0.
-// Later ones ask in version 4.
+// Java clients up to 3.7 cannot parse a response in which a feature's minimum or maximum level is 0.
+// Later clients use version 4.
 func TestFeaturesAreOfferedFromLevelOneOn(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.publish(

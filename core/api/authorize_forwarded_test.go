@@ -9,7 +9,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// A row that says neither needs nor items would take ClusterAction from clients.
+// A forwarded API that declares neither a cluster operation nor per-item authorization would
+// require ClusterAction from clients.
 func TestForwardedRowsDeclareTheirAuthorization(t *testing.T) {
 	for _, row := range api.Table() {
 		if row.DecidedBy == api.ByController && row.ClusterOperation() == api.OperationClusterAction {

@@ -19,12 +19,11 @@ import (
 	"barnabas/core/protocol"
 )
 
-// TestKafkaRefusesTheSame sends each request of the table, in its first and its last version, to
-// this broker and to Apache Kafka, as clients with different rights. It fails where one of the two
-// refuses what the other serves. cmd/barnabas/compat/kafka/authorization starts both for it.
+// TestKafkaRefusesTheSame sends each API of the table, in its first and last version, to this
+// broker and to Apache Kafka, as clients with different permissions. It fails if one of the two
+// denies what the other serves. cmd/barnabas/compat/kafka/authorization starts both brokers.
 //
-// ACLs tell the clients apart by their addresses, which all are of loopback: 127.0.0.1 may do
-// everything.
+// The ACLs distinguish clients by their loopback addresses. 127.0.0.1 may do everything.
 func TestKafkaRefusesTheSame(t *testing.T) {
 	cases := aclCases()
 	here, kafka := connectLiveBroker(t, "BARNABAS_ADDRESS", cases), connectLiveBroker(t, "KAFKA_ADDRESS", cases)
@@ -45,7 +44,7 @@ func TestKafkaRefusesTheSame(t *testing.T) {
 	t.Logf("%d requests, by %d clients with different rights", requested, len(cases))
 }
 
-// aclCase is a client with certain rights that sends one kind of request.
+// aclCase is a client with certain permissions that sends one request type.
 type aclCase struct {
 	key           int16
 	what          string
@@ -54,8 +53,8 @@ type aclCase struct {
 	isInterBroker bool // AddPartitionsToTxn, from version 4 on
 }
 
-// aclCases returns clients for each request: one has what the table says, one has nothing, and to
-// each thing that the request names there is one who lacks only that.
+// aclCases returns the clients for each API: one with the required permissions, one with none, and
+// for each resource in the request one that is denied only that resource.
 func aclCases() (all []aclCase) {
 	add := func(key int16, version int16, what string, actions []api.Action, without *api.NamedResource) {
 		n := len(all) + 2
@@ -100,7 +99,7 @@ func aclCases() (all []aclCase) {
 	return all
 }
 
-// liveBroker is a broker in the real world.
+// liveBroker is a real, not simulated, broker.
 type liveBroker struct {
 	t          *testing.T
 	address    string
@@ -109,7 +108,7 @@ type liveBroker struct {
 
 const admin = "127.0.0.1"
 
-// connectLiveBroker has the broker know the clients' rights, and makes what requests are about.
+// connectLiveBroker creates the clients' ACLs and the resources that the requests name.
 func connectLiveBroker(t *testing.T, variable string, cases []aclCase) *liveBroker {
 	d := &liveBroker{t: t, address: os.Getenv(variable)}
 	if d.address == "" {
@@ -161,10 +160,10 @@ func (d *liveBroker) mustRequest(m protocol.Message, version int16) protocol.Mes
 	return response
 }
 
-// probe says what of the request was refused: the errors about rights, and whether anything was
-// served. saw has all that came.
+// probe sends the case's request. The verdict lists the authorization errors and whether anything
+// was served, and saw lists all error codes.
 func (d *liveBroker) probe(c aclCase, version int16) (verdict, saw string) {
-	switch c.key { // what has to be there
+	switch c.key { // set up the state that the request needs
 	case protocol.KeyOffsetDelete:
 		_, _ = d.requestFrom(admin, requestWithTwoResources(protocol.KeyOffsetCommit, 9, d.led, d.other), 9)
 	case protocol.KeyDescribeShareGroupOffsets, protocol.KeyAlterShareGroupOffsets, protocol.KeyDeleteShareGroupOffsets:
@@ -178,20 +177,21 @@ func (d *liveBroker) probe(c aclCase, version int16) (verdict, saw string) {
 	}
 	m := requestWithTwoResources(c.key, version, d.led, d.other)
 	switch m := m.(type) {
-	case *protocol.DeleteAclsRequest: // not those of this test
+	case *protocol.DeleteAclsRequest: // keep this test's ACLs
 		for i := range m.Filters {
 			m.Filters[i].PrincipalFilter = protocol.String("User:nobody")
 		}
-	case *protocol.DescribeAclsRequest: // Kafka looks at the filter first
+	case *protocol.DescribeAclsRequest: // Kafka validates the filter before authorizing
 		m.ResourceTypeFilter, m.PatternTypeFilter, m.Operation, m.PermissionType = 1, 1, 1, 1
-	case *protocol.SyncGroupRequest: // … and at the protocol
+	case *protocol.SyncGroupRequest: // Kafka validates the protocol before authorizing
 		m.ProtocolType, m.ProtocolName = protocol.String("consumer"), protocol.String("range")
 	}
-	if timeout := reflect.ValueOf(m).Elem().FieldByName("TimeoutMs"); timeout.IsValid() && timeout.Int() == 0 { // Kafka gives up at once
+	// with 0, Kafka times out immediately
+	if timeout := reflect.ValueOf(m).Elem().FieldByName("TimeoutMs"); timeout.IsValid() && timeout.Int() == 0 {
 		timeout.SetInt(3000)
 	}
 	response, err := d.requestFrom(c.host, m, version)
-	if errors.Is(err, errNoResponse) { // it waits for other members: refusals come at once
+	if errors.Is(err, errNoResponse) { // waiting for other members; a denial would be immediate
 		return "served", err.Error()
 	}
 	if err != nil {
@@ -223,13 +223,13 @@ func isAuthorizationError(code protocol.Error) bool {
 	return false
 }
 
-// errNoResponse is the answer that does not come in time.
+// errNoResponse means that no response arrived within responseTimeout.
 var errNoResponse = errors.New("no answer")
 
-// responseTimeout is how long an answer may take. Nothing that is asked here waits for anybody.
+// responseTimeout is how long to wait for a response.
 const responseTimeout = 4 * time.Second
 
-// requestFrom sends a request from that address, over a connection of its own.
+// requestFrom sends a request from the given source address on a new connection.
 func (d *liveBroker) requestFrom(host string, m protocol.Message, version int16) (protocol.Message, error) {
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(host)}, Timeout: responseTimeout}
 	c, err := dialer.Dial("tcp", d.address)

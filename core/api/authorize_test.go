@@ -10,8 +10,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// What Apache Kafka wants a client to have a right to, for each request. Things of other kinds that
-// a request names need none.
+// requiredActions lists the permissions that Apache Kafka requires for each API. Resources of other
+// types that a request names need no permission.
 var requiredActions = map[int16][]api.Action{
 	protocol.KeyProduce:                      {{api.OperationWrite, api.ResourceTopic, ""}},
 	protocol.KeyFetch:                        {{api.OperationRead, api.ResourceTopic, ""}},
@@ -85,9 +85,9 @@ var requiredActions = map[int16][]api.Action{
 	protocol.KeyStreamsGroupDescribe:         {{api.OperationDescribe, api.ResourceGroup, ""}, {api.OperationDescribe, api.ResourceTopic, ""}},
 }
 
-// requiredActionsIn returns that for a version.
+// requiredActionsIn returns the required permissions for one version of an API.
 func requiredActionsIn(key, version int16) []api.Action {
-	if key == protocol.KeyAddPartitionsToTxn && version >= 4 { // brokers ask
+	if key == protocol.KeyAddPartitionsToTxn && version >= 4 { // these versions are inter-broker
 		return []api.Action{{api.OperationClusterAction, api.ResourceCluster, ""}}
 	}
 	return requiredActions[key]
@@ -98,19 +98,19 @@ var authorizationErrors = map[api.Resource]protocol.Error{
 	api.ResourceCluster: protocol.ErrClusterAuthorizationFailed, api.ResourceTransactionalID: protocol.ErrTransactionalIdAuthorizationFailed,
 }
 
-// authorizationTarget is a broker that is asked by a client whose rights are known.
+// authorizationTarget is a broker that receives requests from a client with known permissions.
 type authorizationTarget interface {
-	// requestWith asks with these rights, of things of any name; without, if not nil, names one of
-	// which the client has none.
+	// requestWith sends a request as a client that may perform the actions on resources of any
+	// name, except on the resource without if that is not nil.
 	requestWith(actions []api.Action, without *api.NamedResource, m protocol.Message, version int16) protocol.Message
-	// prepare makes what such a request needs, as somebody who may do everything.
+	// prepare creates the state that a request with this key needs, as a super user.
 	prepare(key int16)
 }
 
-// checkAuthorization judges the whole table. Each request, in each version, is served to who has
-// the rights that Apache Kafka wants, and no others. Who lacks one of them is refused what needs
-// it, with Kafka's error in the place where Kafka has it, and the rest of the request gets what its
-// row says.
+// checkAuthorization checks the whole API table. Each request, in each version, must be served to a
+// client with exactly the permissions that Apache Kafka requires. If a permission is missing, the
+// affected part must get Kafka's error code in the same field as in Kafka, and the rest of the
+// request must be handled as the API's spec says.
 func checkAuthorization(t *testing.T, a authorizationTarget, led, other protocol.UUID) {
 	for _, row := range api.Table() {
 		described, _ := protocol.APIByKey(row.Key)
@@ -150,8 +150,8 @@ func checkAuthorization(t *testing.T, a authorizationTarget, led, other protocol
 	}
 }
 
-// resourcesIn returns what a request of two names. Topics that it names by their ids come in the
-// same order.
+// resourcesIn returns the resources of a request from requestWithTwoResources. Topics that are
+// named by ID are assumed to be in the same order.
 func resourcesIn(row *api.Spec, m protocol.Message) (resources []api.NamedResource) {
 	names := []string{"led", "other"}
 	row.Resources(m, func(resource api.NamedResource) {
@@ -163,7 +163,7 @@ func resourcesIn(row *api.Spec, m protocol.Message) (resources []api.NamedResour
 	return resources
 }
 
-// simulatedTarget asks the broker of a rig.
+// simulatedTarget is the authorizationTarget for a harness's broker.
 type simulatedTarget struct {
 	*harness
 	led, other protocol.UUID
@@ -190,7 +190,7 @@ func TestEveryRequestAsksForKafkasRights(t *testing.T) {
 	checkAuthorization(t, simulatedTarget{r, led, other}, led, other)
 }
 
-// An idempotent producer needs a right to the cluster, or to write to any topic.
+// An idempotent producer needs IdempotentWrite on the cluster or Write on any topic.
 func TestAProducerIDNeedsARight(t *testing.T) {
 	r := newHarness(t)
 	for _, has := range []api.Action{
@@ -207,14 +207,15 @@ func TestAProducerIDNeedsARight(t *testing.T) {
 	}
 }
 
-// denyTopic lets a client do everything but with topics of this name.
+// denyTopic returns an authorizer that denies the cluster and the named topic, and allows
+// everything else.
 func denyTopic(name string) api.Authorizer {
 	return func(_ *wire.Request, action api.Action) bool {
 		return action.Resource != api.ResourceCluster && (action.Resource != api.ResourceTopic || action.Name != name)
 	}
 }
 
-// One topic is refused, and the rest of the request is served. Lists leave it out.
+// One topic is denied, and the rest of the request is served. Listings omit the topic.
 func TestTheRestIsServed(t *testing.T) {
 	r := newHarness(t)
 	r.authorizer = denyTopic("secret")
@@ -256,7 +257,8 @@ func TestTheRestIsServed(t *testing.T) {
 	}
 }
 
-// A fetch waits, the right is taken away, and a record comes: the client does not get it.
+// If Read is revoked while a fetch is parked, the client does not receive a record that arrives
+// afterward.
 func TestAFetchThatWaitsAsksAgain(t *testing.T) {
 	r := newScriptedHarness(t)
 	waiting := fetch("led", 0, 12)

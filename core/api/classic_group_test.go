@@ -9,7 +9,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// newGroupHarness is a broker with a topic, and short waits for groups.
+// newGroupHarness returns a broker with one topic and a short initial rebalance delay.
 func newGroupHarness(t *testing.T, configs ...string) *harness {
 	r := newHarness(t, append([]string{"group.initial.rebalance.delay.ms", "100", "offsets.topic.num.partitions", "3"}, configs...)...)
 	r.request(&protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{{Name: "orders", NumPartitions: 2, ReplicationFactor: 1}}, TimeoutMs: 1000}, 7)
@@ -20,7 +20,7 @@ func newGroupHarness(t *testing.T, configs ...string) *harness {
 	return r
 }
 
-// joinRequest asks to be a member that would read the topic orders.
+// joinRequest returns a JoinGroup request that subscribes to the topic "orders".
 func joinRequest(id string) *protocol.JoinGroupRequest {
 	subscription := &protocol.ConsumerProtocolSubscription{Topics: []string{"orders"}}
 	metadata, _ := protocol.AppendVersioned(nil, subscription, 0)
@@ -30,7 +30,7 @@ func joinRequest(id string) *protocol.JoinGroupRequest {
 	}
 }
 
-// newMember returns the id that the coordinator gives a client.
+// newMember returns a member ID assigned by the coordinator.
 func (r *harness) newMember() string {
 	response := r.request(joinRequest(""), 9).(*protocol.JoinGroupResponse)
 	if response.ErrorCode != protocol.ErrMemberIdRequired {
@@ -101,8 +101,8 @@ func TestTwoMembersShareATopicAndGoOnAfterACrash(t *testing.T) {
 		t.Errorf("after a power loss the group is %+v", g)
 	}
 
-	// Only one member goes on. The other one's session ends, and the group needs another
-	// generation.
+	// Only one member keeps sending heartbeats. The other's session expires, which triggers a
+	// rebalance.
 	heartbeat := func() protocol.Error {
 		return r.request(&protocol.HeartbeatRequest{GroupId: "billing", GenerationId: 1, MemberId: leader}, 4).(*protocol.HeartbeatResponse).ErrorCode
 	}
@@ -122,7 +122,7 @@ func TestTwoMembersShareATopicAndGoOnAfterACrash(t *testing.T) {
 	}
 }
 
-// Offsets go with their topic, also for a group that somebody lists.
+// Deleting a topic deletes its offsets, and a group without other state is no longer listed.
 func TestOffsetsGoWithTheirTopic(t *testing.T) {
 	r := newGroupHarness(t)
 	if code := r.commit(7, -1, ""); code != protocol.ErrNone {
@@ -140,7 +140,7 @@ func TestOffsetsGoWithTheirTopic(t *testing.T) {
 	}
 }
 
-// What is too large is refused at once, with the code that clients know.
+// Oversized requests are rejected immediately, with the error codes that clients expect.
 func TestGroupsRefuseWhatIsTooLarge(t *testing.T) {
 	r := newGroupHarness(t)
 	large := joinRequest("")
@@ -176,8 +176,8 @@ func TestOnlyBrokersWriteInternalTopics(t *testing.T) {
 	}
 }
 
-// A client that waits for a generation is sent on when its group's coordinator changes. Until its
-// own patience ends would be minutes.
+// A pending JoinGroup fails with NOT_COORDINATOR when the coordinator moves. Otherwise the client
+// would wait minutes for its own timeout.
 func TestWhoWaitsForAGenerationIsSentOn(t *testing.T) {
 	r := newScriptedHarness(t, "group.initial.rebalance.delay.ms", "60000")
 	me := []int32{1}
@@ -199,7 +199,7 @@ func TestWhoWaitsForAGenerationIsSentOn(t *testing.T) {
 	}
 }
 
-// A broker that does not coordinate a group says so to clients of any age.
+// A broker that is not a group's coordinator returns NOT_COORDINATOR in every version.
 func TestWhoDescribesAGroupElsewhereIsSentOn(t *testing.T) {
 	r := newHarness(t)
 	for version := range int16(7) {

@@ -10,14 +10,14 @@ import (
 	"barnabas/core/wire"
 )
 
-// consumer is a client in a group of the new protocol, as real ones behave: it has what it was last
-// told, and gives up at once what it is to give up.
+// consumer is a member of a KIP-848 consumer group. Like a real client, it owns the last assignment
+// that it received and revokes partitions immediately.
 type consumer struct {
 	harness  *harness
 	id       string
 	group    string
 	epoch    int32
-	assigned []int32 // partitions of orders
+	assigned []int32 // partitions of the topic "orders"
 	code     protocol.Error
 }
 
@@ -25,7 +25,7 @@ func (r *harness) newConsumer(id string) *consumer {
 	return &consumer{harness: r, id: id, group: "billing"}
 }
 
-// join has the reader begin, or begin anew.
+// join joins or rejoins the group.
 func (m *consumer) join(change ...func(*protocol.ConsumerGroupHeartbeatRequest)) {
 	m.epoch, m.assigned = 0, nil
 	r := protocol.NewConsumerGroupHeartbeatRequest()
@@ -36,7 +36,7 @@ func (m *consumer) join(change ...func(*protocol.ConsumerGroupHeartbeatRequest))
 	m.send(r)
 }
 
-// heartbeat sends a heartbeat, and another one when the reader was told to give up partitions.
+// heartbeat sends a heartbeat, and a second one to confirm any revocation.
 func (m *consumer) heartbeat() {
 	before := len(m.assigned)
 	m.send(protocol.NewConsumerGroupHeartbeatRequest())
@@ -82,7 +82,7 @@ func TestMembersOfTheNewProtocolShareATopicAndGoOnAfterACrash(t *testing.T) {
 	a.join()
 	a.wantAssigned(0, 1)
 	b.join()
-	b.wantAssigned() // a has not given up anything yet
+	b.wantAssigned() // a has not revoked anything yet
 	a.heartbeat()
 	a.wantAssigned(0)
 	b.heartbeat()
@@ -106,7 +106,7 @@ func TestMembersOfTheNewProtocolShareATopicAndGoOnAfterACrash(t *testing.T) {
 	b.heartbeat()
 	b.wantAssigned(1)
 
-	// Only b goes on.
+	// Only b keeps sending heartbeats.
 	for range 10 {
 		r.advance(5 * time.Second)
 		b.heartbeat()
@@ -132,7 +132,7 @@ func TestMembersOfTheNewProtocolShareATopicAndGoOnAfterACrash(t *testing.T) {
 	}
 }
 
-// groupType returns which protocol the only group speaks.
+// groupType returns the type of the only group.
 func (r *harness) groupType() string {
 	r.t.Helper()
 	listed := r.request(&protocol.ListGroupsRequest{}, 5).(*protocol.ListGroupsResponse)
@@ -157,7 +157,7 @@ func TestAGroupChangesItsProtocolWhileItRuns(t *testing.T) {
 
 	a := r.newConsumer("a")
 	a.join()
-	a.wantAssigned() // the classic member has both partitions, and learns by its heartbeat that it has to join again
+	a.wantAssigned() // the classic member owns both partitions until its heartbeat tells it to rejoin
 	if kind := r.groupType(); kind != "consumer" {
 		t.Errorf("a group with a member of the new protocol is a %s one", kind)
 	}
@@ -187,8 +187,8 @@ func TestAGroupChangesItsProtocolWhileItRuns(t *testing.T) {
 	}
 }
 
-// A regular expression stands for the topics that each member may know. Others come and go with its
-// rights.
+// A regular expression matches only the topics that each member may describe. The match changes
+// with the member's permissions.
 func TestAnExpressionStandsForWhatEachMemberMayKnow(t *testing.T) {
 	r := newGroupHarness(t)
 	create := protocol.NewCreateTopicsRequest()
@@ -234,7 +234,7 @@ func TestAnExpressionStandsForWhatEachMemberMayKnow(t *testing.T) {
 	if b.leave(); b.code != protocol.ErrNone {
 		t.Fatal(b.code)
 	}
-	hidden["orders-secret"] = false // the rights of the other change
+	hidden["orders-secret"] = false // a's permissions change
 	r.broker.Image().Kept.RulesVersion++
 	a.heartbeat()
 	if topics := of(a); len(topics) != 2 {

@@ -6,15 +6,15 @@ import (
 	"barnabas/core/protocol"
 )
 
-// resignedController is a controller that can't commit any more.
+// resignedController is a controller that can no longer commit.
 type resignedController struct{ ActiveController }
 
 func (resignedController) Commit(_ []protocol.Record, done func(error)) {
 	done(protocol.ErrNotController)
 }
 
-// That a topic is gone may rest on a deletion that was never committed. So a controller that
-// resigns says of no topic what it believes.
+// A topic may appear to be gone because of a deletion that was never committed. A controller that
+// resigns therefore returns NOT_CONTROLLER for every topic, including those that it rejected.
 func TestAControllerThatResignsRefusesNothingByItself(t *testing.T) {
 	rows := []protocol.DeletableTopicResult{{ErrorCode: protocol.ErrNone}, {ErrorCode: protocol.ErrUnknownTopicOrPartition}}
 	commitResults(resignedController{}, nil, rows, func(row *protocol.DeletableTopicResult) (*protocol.Error, *protocol.NullString) {

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// countingMachine counts the batches that it is shown.
+// countingMachine counts the batches that it replays.
 type countingMachine struct{ batches, loaded int }
 
 func (m *countingMachine) Replay([]byte) error { m.batches++; return nil }
@@ -16,8 +16,8 @@ func (m *countingMachine) Loaded()             { m.loaded++ }
 func (*countingMachine) MaxDecisionBytes() int { return 0 }
 func (*countingMachine) Resigned(error)        {}
 
-// A new leader epoch may begin while the log is read for the one before. Both loads then wait for
-// the same read.
+// A new leader epoch may begin while the log is still loading for the previous one. Both loads then
+// wait for the same read.
 func TestALogIsLoadedForTwoEpochsAtOnce(t *testing.T) {
 	r := newHarness(t)
 	if created := r.createTopic("kept", 1); created.ErrorCode != protocol.ErrNone {
@@ -25,10 +25,10 @@ func TestALogIsLoadedForTwoEpochsAtOnce(t *testing.T) {
 	}
 	r.mustProduce("kept", batch("a"))
 	r.mustProduce("kept", batch("b"))
-	r.onLoop(func() { r.broker.Stop() }) // which writes the partition's file
+	r.onLoop(func() { r.broker.Stop() }) // a clean stop writes the segment file
 	r.advance(10 * time.Second)
 	r.crash(false)
-	r.start() // and nothing of the log is in memory
+	r.start() // none of the log is in memory now
 	var all []*countingMachine
 	c := coordinator.New(r.env, coordinator.Options[*countingMachine]{
 		Topic: "kept", CommitTimeout: time.Second, MaxBatchBytes: 1 << 20, Log: func(_ int32, text string) { t.Error(text) },

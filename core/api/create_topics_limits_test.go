@@ -8,8 +8,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A request may ask for more metadata than one commit of the journal can hold. It is refused, and
-// the broker lives.
+// A request may need more metadata than one journal commit can hold. It is rejected, and the broker
+// keeps running.
 func TestCreatingMoreThanACommitHoldsIsRefused(t *testing.T) {
 	f := func(what string, topics ...protocol.CreatableTopic) {
 		t.Helper()
@@ -37,7 +37,8 @@ func TestCreatingMoreThanACommitHoldsIsRefused(t *testing.T) {
 	})
 }
 
-// A start writes a record for every partition of the broker, more than one batch holds.
+// A restart writes a record for each of the broker's partitions, which is more than one batch can
+// hold.
 func TestABrokerOfManyPartitionsStartsAgain(t *testing.T) {
 	r := newHarness(t)
 	for i := range 5 {

@@ -8,8 +8,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// What may come in under a setting says nothing about what is stored: it may have come under
-// another one, or from Kafka.
+// The limit on incoming batches does not apply to stored ones, which may have been written under
+// another limit or by Kafka.
 func TestStoredBatchesAreSearchedHoweverMuchTheyHold(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("t", 1)
@@ -31,7 +31,7 @@ func TestStoredBatchesAreSearchedHoweverMuchTheyHold(t *testing.T) {
 	}
 }
 
-// Kafka bounds what a batch takes, not what it holds.
+// Kafka limits the compressed size of a batch, not its decompressed size.
 func TestMuchThatCompressesWellIsTaken(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("t", 1)

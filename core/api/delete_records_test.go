@@ -14,12 +14,12 @@ func deleteRecords(name string, offset int64) *protocol.DeleteRecordsRequest {
 	return m
 }
 
-// firstDeleteResult returns the first row of an answer.
+// firstDeleteResult returns the first partition result of a DeleteRecords response.
 func firstDeleteResult(m protocol.Message) protocol.DeleteRecordsPartitionResult {
 	return m.(*protocol.DeleteRecordsResponse).Topics[0].Partitions[0]
 }
 
-// earliest asks for the log start.
+// earliest returns the log start offset from ListOffsets.
 func (r *harness) earliest(name string) int64 {
 	r.t.Helper()
 	return r.request(listOffsets(name, -2), 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0].Offset
@@ -34,7 +34,7 @@ func TestDeleteRecordsVerdictsInEveryVersion(t *testing.T) {
 	for _, name := range []string{"led", "both", "neither"} {
 		r.mustProduce(name, keyedBatch("a", "b"))
 	}
-	r.send(produce("halted", -1, batch("a"), 12), 12) // its follower never comes
+	r.send(produce("halted", -1, batch("a"), 12), 12) // its follower never fetches
 	r.advance(10 * time.Millisecond)
 	f := func(name, topic string, offset int64, want protocol.Error, low int64) {
 		t.Helper()
@@ -67,7 +67,7 @@ func TestDeleteRecordsVerdictsInEveryVersion(t *testing.T) {
 	}
 }
 
-// What is deleted is gone: for readers, for ListOffsets, and after a power loss.
+// Deleted records are gone for Fetch and ListOffsets, including after a power loss.
 func TestDeletedRecordsAreGone(t *testing.T) {
 	r := newHarness(t)
 	create := protocol.NewCreateTopicsRequest()
@@ -90,7 +90,7 @@ func TestDeletedRecordsAreGone(t *testing.T) {
 		r.crash(true)
 		r.start()
 	}
-	// Everything may go, and offsets go on.
+	// All records can be deleted, and offsets continue from the old end.
 	if row := firstDeleteResult(r.request(deleteRecords("led", -1), 2)); row.LowWatermark != 3 {
 		t.Errorf("low watermark %d, want 3", row.LowWatermark)
 	}
@@ -99,7 +99,8 @@ func TestDeletedRecordsAreGone(t *testing.T) {
 	}
 }
 
-// A deletion that was answered survives a power loss: the answer waits for the commit.
+// An acknowledged deletion survives a power loss, because the response waits for the journal
+// commit.
 func TestADeletionIsDurableBeforeItIsAnswered(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.mustProduce("led", batch("a", "b"))
@@ -121,7 +122,7 @@ func TestADeletionIsDurableBeforeItIsAnswered(t *testing.T) {
 	}
 }
 
-// A fetch parked at an offset that is deleted says so at once.
+// A fetch that is parked at a deleted offset fails immediately.
 func TestAParkedFetchBelowTheNewStartIsAnswered(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.mustProduce("led", batch("a"))
@@ -139,7 +140,7 @@ func TestAParkedFetchBelowTheNewStartIsAnswered(t *testing.T) {
 	}
 }
 
-// registerSecondBroker makes broker 2 known, and fences it.
+// registerSecondBroker registers broker 2, fenced or not.
 func (r *harness) registerSecondBroker(fenced bool) {
 	m := protocol.NewRegisterBrokerRecord()
 	m.BrokerId, m.IncarnationId, m.BrokerEpoch, m.Fenced = 2, protocol.UUID{2}, 1, fenced
@@ -147,8 +148,8 @@ func (r *harness) registerSecondBroker(fenced bool) {
 	r.publish(protocol.Record{Message: m, Version: 3})
 }
 
-// The answer waits for every replica that lives or is in sync: until the follower says where its
-// log starts, is fenced and out of sync, or the time is up.
+// The response waits for every replica that is live or in sync, until it reports the new log start
+// offset, it is both fenced and out of the ISR, or the request times out.
 func TestADeletionWaitsForLiveReplicas(t *testing.T) {
 	reported := func(r *harness, start int64) protocol.FetchPartitionData {
 		m := fetch("halted", 2, 18)
@@ -209,8 +210,8 @@ func TestADeletionWaitsForLiveReplicas(t *testing.T) {
 	}
 }
 
-// A parked fetch of a follower is answered when records are deleted, so that it learns of it; one
-// that knows waits on.
+// A follower's parked fetch completes when records are deleted, so that it learns the new log start
+// offset. A follower that already has that offset keeps waiting.
 func TestAFollowerLearnsOfDeletionsAtOnce(t *testing.T) {
 	for start, soon := range map[int64]bool{0: true, 1: false} {
 		r := newScriptedHarness(t)
@@ -236,8 +237,8 @@ func TestAFollowerLearnsOfDeletionsAtOnce(t *testing.T) {
 	}
 }
 
-// A broker that is being stopped deletes no records: what its closing log directory holds is
-// settled.
+// A stopping broker deletes no records, because the contents of its closing log directory are
+// final.
 func TestAStoppingBrokerDeletesNothing(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.mustProduce("led", batch("a", "b"))

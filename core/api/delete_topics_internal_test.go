@@ -7,8 +7,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A client is told that a topic is gone, or there already, when the broker that tells it knows the
-// same. Its next question goes there.
+// A broker reports that a topic does not exist, or already exists, only once its own metadata
+// agrees, because the client's next request goes to the same broker.
 func TestWhatIsRefusedIsKnownToo(t *testing.T) {
 	var with, without metadata.Image
 	with.Topics.Set("t", &metadata.Topic{Name: "t"})

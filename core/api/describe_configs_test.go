@@ -45,7 +45,7 @@ func TestDescribeConfigsVerdictsInEveryVersion(t *testing.T) {
 	}
 }
 
-// TestDescribeConfigs shows values, sources, types, synonyms and documentation.
+// DescribeConfigs returns values, sources, types, synonyms and documentation.
 func TestDescribeConfigs(t *testing.T) {
 	r := newScriptedHarness(t, "log.retention.hours", "1", "num.partitions", "5")
 	r.publish(topic("own", 1, []int32{1}, []int32{1}, "retention.ms", "77")...)
@@ -76,7 +76,7 @@ func TestDescribeConfigs(t *testing.T) {
 		{row(aTopic, "own", "retention.ms", 4, false, false), "77 from 1 type 5 fixed false"},
 		{row(aTopic, "led", "retention.ms", 3, false, false), "3600000 from 4 type 5 fixed false"},
 		{row(aTopic, "led", "cleanup.policy", 3, false, false), "delete from 5 type 7 fixed false"},
-		{row(aTopic, "led", "preallocate", 1, false, false), "false from 5 type 0 fixed false"}, // types came with version 3
+		{row(aTopic, "led", "preallocate", 1, false, false), "false from 5 type 0 fixed false"}, // types were added in version 3
 		{row(aTopic, "led", "min.cleanable.dirty.ratio", 4, false, false), "0.5 from 5 type 6 fixed false"},
 		{row(aTopic, "led", "num.partitions", 4, false, false), "0 settings"},
 		{row(aBroker, "1", "num.partitions", 4, true, true), "5 from 4 type 3 fixed true num.partitions=5 from 4 num.partitions=1 from 5: " +
@@ -96,8 +96,8 @@ func TestDescribeConfigs(t *testing.T) {
 	}
 }
 
-// Loggers there are none. Client metrics have what Kafka's metadata gave them, and no defaults:
-// none are in force.
+// There are no broker loggers. Client metrics resources show only the configs in the metadata and
+// no defaults, because none take effect.
 func TestDescribeConfigsOfWhatIsNotHere(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.publish(configRecord(metadata.ResourceClientMetrics, "m", "interval.ms", "1000"), configRecord(metadata.ResourceGroup, "g", "share.isolation.level", "x"))
@@ -137,8 +137,8 @@ func TestDescribeConfigsDescribesAResourceOnce(t *testing.T) {
 	}
 }
 
-// Nobody is told a password, nor the value of a name that nobody knows: neither as the value nor as
-// a synonym's.
+// Passwords and the values of unknown configs are never returned, either as a value or in a
+// synonym.
 func TestDescribeConfigsTellsNoSecret(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.publish(

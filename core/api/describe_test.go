@@ -10,7 +10,7 @@ import (
 	"barnabas/core/record"
 )
 
-// errorName is an error code's name.
+// errorName returns the name of an error code.
 func errorName(code protocol.Error) string { return strings.SplitN(code.Error(), ":", 2)[0] }
 
 func TestDescribeCluster(t *testing.T) {
@@ -27,7 +27,7 @@ func TestDescribeCluster(t *testing.T) {
 		}
 		want := int32(-1 << 31)
 		if version == 1 {
-			want = 0b1111110100000 // as Kafka without an authoriser: 8096
+			want = 0b1111110100000 // 8096, as in Kafka without an authorizer
 		}
 		if response.ClusterAuthorizedOperations != want {
 			t.Errorf("version %d: operations %d, want %d", version, response.ClusterAuthorizedOperations, want)
@@ -65,7 +65,7 @@ func TestFencedBrokersAreDescribedWhenAskedFor(t *testing.T) {
 	}
 }
 
-// describePages asks for topic partitions page by page, and renders each page.
+// describePages pages through DescribeTopicPartitions and formats each page.
 func (r *harness) describePages(limit int32, cursor *protocol.DescribeTopicPartitionsRequestCursor, topics ...string) (pages []string) {
 	for len(pages) < 20 {
 		m := protocol.NewDescribeTopicPartitionsRequest()

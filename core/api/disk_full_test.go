@@ -10,9 +10,9 @@ import (
 	"barnabas/core/task"
 )
 
-// The disk is full: produce says so with the reason, everything else goes on, and so does produce
-// when there is room again, be it because records were deleted (rule J14). A start on a full disk
-// works (rule J15).
+// On a full disk, produce requests fail with the reason and everything else keeps working. Produce
+// resumes when space is freed, including by deleting records (rule J14). A broker can start on a
+// full disk (rule J15).
 func TestAFullDiskRefusesProduceOnly(t *testing.T) {
 	r := newHarness(t, "journal.max.bytes", "1048576", "log.segment.delete.delay.ms", "0", "internal.log.segment.bytes", "65536")
 	for _, name := range []string{"led", "other"} {
@@ -40,7 +40,7 @@ func TestAFullDiskRefusesProduceOnly(t *testing.T) {
 			continue
 		}
 		if again {
-			break // what partition logs could take is in them, and the journal is not freed by waiting
+			break // the partition logs are full, and waiting does not free the journal
 		}
 		again = true
 		r.advance(time.Second)
@@ -100,7 +100,7 @@ func TestAFullDiskRefusesProduceOnly(t *testing.T) {
 	}
 }
 
-// tryCreateTopic makes a topic with one partition.
+// tryCreateTopic creates a topic with one partition and returns the error code.
 func (r *harness) tryCreateTopic(name string) protocol.Error {
 	r.t.Helper()
 	m := protocol.NewCreateTopicsRequest()

@@ -10,7 +10,7 @@ import (
 	"barnabas/core/task"
 )
 
-// failingDisk is a disk on which from some moment on nothing can be written any more.
+// failingDisk is a disk on which all writes fail once broken is set.
 type failingDisk struct {
 	env.Disk
 	loop   *task.Loop
@@ -28,7 +28,7 @@ func (d *failingDisk) Open(path string, mode env.OpenMode) *task.Pending[env.Fil
 	return p
 }
 
-// fail takes so long that requests arrive meanwhile.
+// fail returns an I/O error after a delay that lets other requests arrive.
 func (d *failingDisk) fail() *task.Pending[task.Done] {
 	p := task.NewPending[task.Done](d.loop)
 	d.loop.At(d.loop.Now().Add(5*time.Millisecond), func() { p.Complete(task.Done{}, env.ErrIO) })
@@ -63,8 +63,9 @@ func (f failingFile) WriteSync(p []byte, offset int64) *task.Pending[task.Done] 
 	return f.File.WriteSync(p, offset)
 }
 
-// A disk error takes the log directory offline. Whatever would change it says so, with the reason
-// where there is room for one, at once and for good; what is committed is still served.
+// A disk error takes the log directory offline. Every request that would modify it fails
+// immediately and permanently, with the reason if the response has a field for one. Committed
+// records are still served.
 func TestAnOfflineDirectoryIsReadOnly(t *testing.T) {
 	var disk *failingDisk
 	r := &harness{wrap: func(r *harness, d env.Disk) env.Disk {

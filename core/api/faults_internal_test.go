@@ -9,7 +9,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// Where no fault can happen, a request costs no memory for that.
+// Fault injection allocates nothing per request when it is disabled.
 func TestWithoutFaultsNothingIsAllocated(t *testing.T) {
 	served := 0
 	h := &Handlers{env: env.Env{Probe: env.NoProbe{}}, slicer: timeSlicer{budget: 1}, specs: &Specs{protocol.KeyHeartbeat: {serve: func(*task.Task, *wire.Request) { served++ }}}}

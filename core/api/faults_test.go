@@ -11,13 +11,13 @@ import (
 	"barnabas/core/wire"
 )
 
-// endOf returns how many records were stored.
+// endOf returns the end offset of the topic's first partition.
 func endOf(r *harness, topic string) int64 {
 	return r.request(listOffsets(topic, -1), 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0].Offset
 }
 
-// A request that is lost was never there. Of one whose answer is lost everything is done, and the
-// client does not hear of it.
+// A dropped request has no effect. A request whose response is dropped takes full effect, but the
+// client does not learn of it.
 func TestRequestsAndAnswersAreLost(t *testing.T) {
 	faults := &resourceFault{index: -1}
 	r, _, _ := newResourceHarness(t, faults)
@@ -48,7 +48,7 @@ func TestRequestsAndAnswersAreLost(t *testing.T) {
 	}
 }
 
-// delayFirst delays the first request that it is asked about.
+// delayFirst applies its fault to the next request only.
 type delayFirst struct {
 	fault *api.Fault
 	keys  []int16
@@ -63,8 +63,8 @@ func (f *delayFirst) Draw(r *wire.Request, _ func(func(api.NamedResource))) *api
 
 func (f *delayFirst) Any() bool { return f.fault != nil }
 
-// A batch that is delayed holds back those behind it, before the work as after it: the order of one
-// connection is kept.
+// A delay before or after processing also holds back later requests, which preserves the order on a
+// connection.
 func TestDelaysKeepTheOrder(t *testing.T) {
 	faults := &delayFirst{}
 	r, _, _ := newResourceHarness(t, faults)
@@ -82,7 +82,7 @@ func TestDelaysKeepTheOrder(t *testing.T) {
 	}
 }
 
-// A client that goes away while its request or answer is delayed leaves nothing behind.
+// A client that disconnects while its request or response is delayed leaks nothing.
 func TestAClientLeavesDuringADelay(t *testing.T) {
 	faults := &delayFirst{}
 	r, _, _ := newResourceHarness(t, faults)
@@ -99,14 +99,15 @@ func TestAClientLeavesDuringADelay(t *testing.T) {
 	}
 }
 
-// What a broker asks on behalf of a client, of others or of itself, is no request of a client.
+// Requests that a broker sends on a client's behalf, to itself or to others, are not subject to
+// fault injection.
 func TestAFaultIsDrawnOnceARequest(t *testing.T) {
 	faults := &delayFirst{}
 	r, _, _ := newResourceHarness(t, faults)
 	faults.keys = nil
 	created := protocol.NewMetadataRequest()
 	created.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String("unheard-of")}}
-	r.request(created, 12) // the topic is made
+	r.request(created, 12) // auto-creates the topic
 	waits := fetch("led", 0, 12)
 	waits.MaxWaitMs, waits.MinBytes = 3000, 1
 	r.request(waits, 12)
@@ -115,7 +116,8 @@ func TestAFaultIsDrawnOnceARequest(t *testing.T) {
 	}
 }
 
-// A fault may be of any partition, also of one that a client of a fetch session would name no more.
+// A fault may target any partition, including one that an incremental fetch would omit, so fetch
+// sessions are disabled while faults are active.
 func TestFetchesNameAllPartitions(t *testing.T) {
 	faults := &resourceFault{index: -1}
 	r, _, _ := newResourceHarness(t, faults)
@@ -132,8 +134,8 @@ func TestFetchesNameAllPartitions(t *testing.T) {
 	}
 }
 
-// The answer of a request that is throttled comes at once and says so. What the client sends behind
-// it waits.
+// A throttled request gets an immediate response with the throttle time. Later requests on the
+// connection wait.
 func TestThrottledConnectionsWait(t *testing.T) {
 	faults := &delayFirst{}
 	r, _, _ := newResourceHarness(t, faults)
@@ -156,7 +158,7 @@ func TestThrottledConnectionsWait(t *testing.T) {
 	}
 }
 
-// A batch whose producer wants no answer has none to lose, and its connection ends all the same.
+// With acks=0 there is no response to drop, but the connection is still closed.
 func TestNoAnswerIsLost(t *testing.T) {
 	faults := &delayFirst{}
 	r, _, _ := newResourceHarness(t, faults)

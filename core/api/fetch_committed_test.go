@@ -12,8 +12,7 @@ import (
 	"barnabas/core/storage"
 )
 
-// appendTxnBatch appends a batch of a transaction, or the marker that ends one, as its leader and
-// coordinator do.
+// appendTxnBatch appends a transactional batch or a transaction marker directly to the partition.
 func (r *harness) appendTxnBatch(name string, p []byte) {
 	r.t.Helper()
 	h, err := record.Check(p)
@@ -30,8 +29,8 @@ func (r *harness) appendTxnBatch(name string, p []byte) {
 	r.advance(10 * time.Millisecond)
 }
 
-// fetchSummary is what a consumer is sent from an offset on: values, markers left out, and which
-// transactions were aborted.
+// fetchSummary formats what a consumer receives from an offset: the values without markers, and the
+// aborted transactions.
 func (r *harness) fetchSummary(name string, offset int64, committed bool) string {
 	r.t.Helper()
 	m := fetch(name, offset, 12)
@@ -53,7 +52,7 @@ func (r *harness) fetchSummary(name string, offset int64, committed bool) string
 	return fmt.Sprint(values, row.AbortedTransactions, " stable ", row.LastStableOffset, " of ", row.HighWatermark)
 }
 
-// latest is the end of the log as a consumer is told, and the first offset at or after a time.
+// latest returns the ListOffsets result for a timestamp under the given isolation level.
 func (r *harness) latest(name string, committed bool, timestamp int64) int64 {
 	m := protocol.NewListOffsetsRequest()
 	if committed {

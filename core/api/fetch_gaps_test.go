@@ -12,8 +12,8 @@ import (
 	"barnabas/core/task"
 )
 
-// A consumer that stands where Kafka has compacted all records away, up to the log's end, is told
-// so, and gets what comes next.
+// If Kafka's compaction removed all records from a consumer's position to the log end, the consumer
+// receives an empty batch that moves it past the gap.
 func TestAConsumerLeavesAGapAtTheEnd(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("t", 1)
@@ -23,7 +23,7 @@ func TestAConsumerLeavesAGapAtTheEnd(t *testing.T) {
 	r.onLoop(func() { r.broker.Stop() })
 	r.advance(10 * time.Second)
 	r.crash(true)
-	// Apache Kafka was here meanwhile. The last two batches are gone, and a new segment was begun.
+	// Simulate a run of Apache Kafka that removed the last two batches and rolled a new segment.
 	left := false
 	e := r.machine.Start()
 	e.Loop.Go("be Kafka", func(s *task.Task) {

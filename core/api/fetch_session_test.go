@@ -10,8 +10,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// sessionFetchRequest is a fetch of a session: id and epoch, then topics of one partition as NAME
-// or NAME@OFFSET, and -NAME for one that is forgotten.
+// sessionFetchRequest returns a fetch with a session ID and epoch. Each topic has one partition and
+// is written as NAME, NAME@OFFSET, or -NAME to forget it.
 func sessionFetchRequest(version int16, id, epoch int32, topics ...string) *protocol.FetchRequest {
 	m := protocol.NewFetchRequest()
 	m.SessionId, m.SessionEpoch = id, epoch
@@ -37,8 +37,8 @@ func sessionFetchRequest(version int16, id, epoch int32, topics ...string) *prot
 	return m
 }
 
-// sessionFetch asks, and renders what comes: the error or the session's id, and the topics with
-// their bytes or errors.
+// sessionFetch sends a fetch. It returns the session ID and either the top-level error or each
+// topic's byte count or error.
 func (r *harness) sessionFetch(version int16, m *protocol.FetchRequest) (int32, string) {
 	r.t.Helper()
 	response := r.request(m, version).(*protocol.FetchResponse)
@@ -77,16 +77,18 @@ func TestASessionTellsWhatIsNews(t *testing.T) {
 		r.wantSessionFetch(version, sessionFetchRequest(version, 1, 1), 1, "")
 		r.mustProduce("small", batch("a"))
 		r.wantSessionFetch(version, sessionFetchRequest(version, 1, 2), 1, fmt.Sprintf("small:%d", size))
-		r.wantSessionFetch(version, sessionFetchRequest(version, 1, 3), 1, fmt.Sprintf("small:%d", size)) // not taken on yet
+		// the fetch offset has not advanced
+		r.wantSessionFetch(version, sessionFetchRequest(version, 1, 3), 1, fmt.Sprintf("small:%d", size))
 		r.mustProduce("led", batch("a"))
 		r.wantSessionFetch(version, sessionFetchRequest(version, 1, 4, "small@1"), 1, fmt.Sprintf("led:%d", size))
 		r.mustProduce("small", batch("b"))
-		// What had records comes last.
+		// A partition that returned records moves to the end.
 		r.wantSessionFetch(version, sessionFetchRequest(version, 1, 5), 1, fmt.Sprintf("small:%d led:%d", size, size))
 		r.wantSessionFetch(version, sessionFetchRequest(version, 1, 6, "small@2", "-led"), 1, "")
 		r.mustProduce("led", batch("c"))
 		r.wantSessionFetch(version, sessionFetchRequest(version, 1, 7), 1, "")
-		r.wantSessionFetch(version, sessionFetchRequest(version, 1, 8, "led@2"), 1, "led:0") // new again: its ends are news
+		// re-added, so its offsets are reported
+		r.wantSessionFetch(version, sessionFetchRequest(version, 1, 8, "led@2"), 1, "led:0")
 		r.wantSessionFetch(version, sessionFetchRequest(version, 1, 9, "-led", "-small"), 0, "")
 		r.wantSessionFetch(version, sessionFetchRequest(version, 1, 10), 0, "FETCH_SESSION_ID_NOT_FOUND")
 	}
@@ -101,13 +103,13 @@ func TestASessionGoesOnOnlyAtItsEpoch(t *testing.T) {
 	r.wantSessionFetch(12, sessionFetchRequest(12, 9, 1), 0, "FETCH_SESSION_ID_NOT_FOUND")
 	r.wantSessionFetch(13, sessionFetchRequest(13, 1, 2), 0, "FETCH_SESSION_TOPIC_ID_ERROR")
 	r.wantSessionFetch(12, sessionFetchRequest(12, 1, 2), 1, "")
-	// A full fetch ends the session it names, and begins another.
+	// A full fetch closes the session that it names and opens a new one.
 	r.wantSessionFetch(12, sessionFetchRequest(12, 1, 0, "led"), 2, "led:0")
 	r.wantSessionFetch(12, sessionFetchRequest(12, 1, 3), 0, "FETCH_SESSION_ID_NOT_FOUND")
-	// Or none.
+	// With epoch -1 it opens none.
 	r.wantSessionFetch(12, sessionFetchRequest(12, 2, -1, "led"), 0, "led:0")
 	r.wantSessionFetch(12, sessionFetchRequest(12, 2, 1), 0, "FETCH_SESSION_ID_NOT_FOUND")
-	// Without partitions there is nothing to remember.
+	// A fetch without partitions gets no session.
 	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0), 0, "")
 }
 
@@ -140,19 +142,21 @@ func TestSessionsGiveWay(t *testing.T) {
 	r := newScriptedHarness(t, "max.incremental.fetch.session.cache.slots", "2")
 	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "led"), 1, "led:0")
 	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "led", "small"), 2, "led:0 small:0")
-	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "led", "small", "halted"), 0, "led:0 small:0 halted:0") // both are young
+	// both sessions are too new to evict
+	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "led", "small", "halted"), 0, "led:0 small:0 halted:0")
 	r.advance(110 * time.Second)
 	r.wantSessionFetch(12, sessionFetchRequest(12, 1, 1), 1, "")
 	r.wantSessionFetch(12, sessionFetchRequest(12, 2, 1), 2, "")
 	r.advance(20 * time.Second)
-	// both are old, in use, and none is smaller
+	// Both sessions are old and in use, and neither is smaller.
 	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "led"), 0, "led:0")
 	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "led", "small", "halted"), 3, "led:0 small:0 halted:0")
-	r.wantSessionFetch(12, sessionFetchRequest(12, 1, 2), 0, "FETCH_SESSION_ID_NOT_FOUND") // the smaller one gave way
+	r.wantSessionFetch(12, sessionFetchRequest(12, 1, 2), 0, "FETCH_SESSION_ID_NOT_FOUND") // the smaller one was evicted
 	r.wantSessionFetch(12, sessionFetchRequest(12, 2, 2), 2, "")
-	r.advance(121 * time.Second) // nobody used one
+	r.advance(121 * time.Second) // both sessions become stale
 	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "led"), 4, "led:0")
-	r.wantSessionFetch(12, sessionFetchRequest(12, 3, 1), 0, "FETCH_SESSION_ID_NOT_FOUND") // it was used longest ago
+	// the least recently used one was evicted
+	r.wantSessionFetch(12, sessionFetchRequest(12, 3, 1), 0, "FETCH_SESSION_ID_NOT_FOUND")
 	follower := sessionFetchRequest(12, 0, 0, "halted")
 	follower.ReplicaId = 2
 	if id, _ := r.sessionFetch(12, follower); id != 5 {
@@ -160,8 +164,8 @@ func TestSessionsGiveWay(t *testing.T) {
 	}
 }
 
-// A client may wait for longer than a session keeps its place. Nothing wakes its fetch when the
-// session is gone.
+// A fetch may be parked for longer than its session is protected from eviction. Eviction must
+// complete the fetch, because nothing else would wake it.
 func TestAFetchIsAnsweredWhenItsSessionGivesWay(t *testing.T) {
 	r := newScriptedHarness(t, "max.incremental.fetch.session.cache.slots", "1")
 	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "led"), 1, "led:0")

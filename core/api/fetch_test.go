@@ -10,7 +10,7 @@ import (
 	"barnabas/core/record"
 )
 
-// fetch makes a request for one partition, as a consumer that does not wait.
+// fetch returns a non-blocking consumer fetch for one partition.
 func fetch(name string, offset int64, version int16) *protocol.FetchRequest {
 	m := protocol.NewFetchRequest()
 	m.MaxBytes, m.MinBytes, m.MaxWaitMs = 1<<20, 1, 0
@@ -26,12 +26,12 @@ func fetch(name string, offset int64, version int16) *protocol.FetchRequest {
 	return m
 }
 
-// firstFetchResult returns the first row of a fetch's answer.
+// firstFetchResult returns the first partition result of a Fetch response.
 func firstFetchResult(m protocol.Message) protocol.FetchPartitionData {
 	return m.(*protocol.FetchResponse).Responses[0].Partitions[0]
 }
 
-// valuesOf returns the records of batches.
+// valuesOf returns the record values in batches.
 func valuesOf(batches []byte) (all []string) {
 	for len(batches) > 0 {
 		h, err := record.Check(batches)
@@ -47,7 +47,7 @@ func valuesOf(batches []byte) (all []string) {
 	return all
 }
 
-// values reads a whole partition.
+// values returns the values of the topic's first partition from an offset on.
 func (r *harness) values(name string, offset int64) (all []string) {
 	return r.valuesFrom(name, 0, offset)
 }
@@ -74,8 +74,8 @@ func (r *harness) valuesFrom(name string, partition int32, offset int64) (all []
 	}
 }
 
-// A client that has much to say behind a fetch that waits is answered: what it sent takes memory
-// that all share.
+// A parked fetch completes early if much data is queued behind it, because that data holds shared
+// memory.
 func TestAFetchDoesNotWaitWhenMuchComesBehindIt(t *testing.T) {
 	r := newScriptedHarness(t)
 	poll := fetch("led", 0, 12)
@@ -140,7 +140,7 @@ func TestFetchVerdictsInEveryVersion(t *testing.T) {
 	}
 }
 
-// Who asks the wrong broker is told whom to ask, and where that is.
+// A fetch to the wrong broker returns the current leader and its endpoint.
 func TestARefusedFetchNamesTheLeader(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.registerSecondBroker(false)
@@ -153,7 +153,7 @@ func TestARefusedFetchNamesTheLeader(t *testing.T) {
 	}
 }
 
-// asFollower makes a fetch that of a follower.
+// asFollower turns a fetch into a follower fetch.
 func asFollower(m *protocol.FetchRequest, id int32, version int16) {
 	if version >= 15 {
 		m.ReplicaState.ReplicaId, m.ReplicaState.ReplicaEpoch = id, 1
@@ -216,7 +216,7 @@ func TestFetchTakesNoMoreThanItIsAllowedButAlwaysTheFirstBatch(t *testing.T) {
 	f(0, 1<<20, 1, "1")
 	f(2*one, 3*one, 0, "0", "1")
 
-	// The first batch is exempt in the first partition that has one, and in no other.
+	// Only the first batch of the first non-empty partition may exceed the limit.
 	r.publish(topic("third", 1, []int32{1}, []int32{1})...)
 	r.mustProduce("third", batch("0"))
 	two := fetch("led", 5, 12)
@@ -230,7 +230,7 @@ func TestFetchTakesNoMoreThanItIsAllowedButAlwaysTheFirstBatch(t *testing.T) {
 	if fmt.Sprint(got) != "[[] [0] []]" {
 		t.Errorf("three partitions with one byte: %v", got)
 	}
-	two.MaxBytes = int32(one) + 5 // something is left for the third, but not a batch
+	two.MaxBytes = int32(one) + 5 // leaves less than a batch for the third partition
 	if row := r.request(two, 12).(*protocol.FetchResponse).Responses[2].Partitions[0]; len(row.Records.Bytes) > 0 {
 		t.Errorf("the third partition sends %v beyond the limit", valuesOf(row.Records.Bytes))
 	}
@@ -283,7 +283,7 @@ func TestAFetchWaitsForEnoughOrForItsTime(t *testing.T) {
 	})
 }
 
-// More bytes than the limit lets through will never come: what fits is enough.
+// If MinBytes exceeds the size limit, the fetch completes once the limit is reached.
 func TestAFetchWhoseLeastIsAboveItsLimitIsAnsweredWithWhatFits(t *testing.T) {
 	r := newScriptedHarness(t)
 	for range 4 {
@@ -319,7 +319,7 @@ func TestAFetchOfADeletedTopicIsAnswered(t *testing.T) {
 	}
 }
 
-// What no longer fits into memory comes from the journal; batches of one fetch may come from both.
+// Records that were evicted from memory are read from the journal. One fetch may read from both.
 func TestAFetchReadsWhatIsNotInMemoryAnyMore(t *testing.T) {
 	r := newScriptedHarness(t, "arena.max.bytes", "131072", "journal.max.bytes", "4194304")
 	var want []string
@@ -333,8 +333,8 @@ func TestAFetchReadsWhatIsNotInMemoryAnyMore(t *testing.T) {
 	}
 }
 
-// A consumer sees what is committed, a follower everything, and a follower's offset is its promise
-// (rules S2, S4, S5).
+// A consumer sees committed records, a follower sees all records, and a follower's fetch offset
+// acknowledges everything below it (rules S2, S4, S5).
 func TestAFollowersFetchCommitsWhatIsBelowIt(t *testing.T) {
 	for version := int16(4); version <= 18; version++ {
 		r := newScriptedHarness(t)
@@ -363,8 +363,8 @@ func TestAFollowersFetchCommitsWhatIsBelowIt(t *testing.T) {
 	}
 }
 
-// An error is told at once. The other partitions get their records with one of the next fetches,
-// also if these are not in memory.
+// A partition error is returned immediately. The other partitions still get their records within
+// the next few fetches, even if those records are not in memory.
 func TestAPartitionWithAnErrorDoesNotStarveColdOnes(t *testing.T) {
 	r := newScriptedHarness(t, "arena.max.bytes", "131072", "journal.max.bytes", "4194304")
 	for range 60 {

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A group's own settings hold for its members from their next heartbeat on, and for no other group.
+// A group's configs apply to its members from their next heartbeat on, and to no other group.
 func TestAGroupsSettingsHoldForItsMembers(t *testing.T) {
 	const groups = metadata.ResourceGroup
 	r := newGroupHarness(t)
@@ -51,7 +51,7 @@ func TestAGroupsSettingsHoldForItsMembers(t *testing.T) {
 	}
 }
 
-// What a setting is good for is said where it is given.
+// The response that sets a config says if the config has no effect.
 func TestSettingsWithoutEffectAreNamed(t *testing.T) {
 	r := newHarness(t)
 	m := protocol.NewCreateTopicsRequest()

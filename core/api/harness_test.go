@@ -20,13 +20,13 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// harness is a broker and a client of a simulated world.
+// harness is one simulated broker and one client.
 type harness struct {
 	t             testing.TB
 	machine       *simworld.Machine
 	config        *config.Settings
 	broker        *core.Broker
-	secretCounter byte // secrets so far
+	secretCounter byte // the number of secrets generated so far
 	client        env.Env
 	env           env.Env // of the broker's process
 	clientMachine *simworld.Machine
@@ -35,12 +35,12 @@ type harness struct {
 	offline       bool // the log directory may go offline
 	authorizer    api.Authorizer
 	faults        api.Faults
-	elapsed       func() time.Duration // of a step; nil: none
+	elapsed       func() time.Duration // the time spent in the current step; nil for none
 }
 
 func plainDisk(_ *harness, d env.Disk) env.Disk { return d }
 
-// newHarness starts a broker.
+// newHarness starts a broker with configs given as alternating names and values.
 func newHarness(t testing.TB, configs ...string) *harness {
 	t.Helper()
 	r := &harness{wrap: plainDisk}
@@ -48,7 +48,7 @@ func newHarness(t testing.TB, configs ...string) *harness {
 	return r
 }
 
-// open builds the world, with a disk that wrap makes of the simulated one, and starts the broker.
+// open creates the simulation and starts the broker on the disk that r.wrap returns.
 func (r *harness) open(t testing.TB, configs []string) {
 	t.Helper()
 	w, disk := simworld.New(env.NewRandom(11, 12)), simdisk.Plain(simdisk.Ordered)
@@ -71,7 +71,7 @@ func (r *harness) open(t testing.TB, configs []string) {
 	r.start()
 }
 
-// start starts a process and waits until it is ready.
+// start starts a broker process and waits until it is ready.
 func (r *harness) start() {
 	r.t.Helper()
 	e := r.machine.Start()
@@ -93,7 +93,7 @@ func (r *harness) crash(power bool) { r.machine.Crash(power) }
 
 func (r *harness) advance(d time.Duration) { r.machine.Kernel.Run(r.machine.Kernel.Now().Add(d)) }
 
-// waitUntil lets time pass until something is so.
+// waitUntil advances simulated time until the condition holds.
 func (r *harness) waitUntil(what string, so func() bool) {
 	r.t.Helper()
 	for limit := r.machine.Kernel.Now().Add(2 * time.Minute); !so(); r.advance(time.Millisecond) {
@@ -103,24 +103,24 @@ func (r *harness) waitUntil(what string, so func() bool) {
 	}
 }
 
-// call is a request on its way.
+// call is a request in flight.
 type call struct {
 	harness  *harness
 	response protocol.Message
 	err      error
 	done     bool
-	at       task.Instant // when the answer came
+	at       task.Instant // when the response arrived
 }
 
 // peer returns a connection to the broker.
 func (r *harness) peer() *wire.Peer { return wire.NewPeer(r.client, "n0:9092", "test", 8<<20) }
 
-// send sends a request over a connection of its own and lets it arrive.
+// send sends a request on a new connection without waiting for the response.
 func (r *harness) send(m protocol.Message, version int16) *call {
 	return r.sendOver(r.peer(), version, m)[0]
 }
 
-// sendOver sends requests over the connection, one after the other, and lets them arrive.
+// sendOver pipelines requests on a connection without waiting for the responses.
 func (r *harness) sendOver(peer *wire.Peer, version int16, messages ...protocol.Message) []*call {
 	all := make([]*call, len(messages))
 	for i := range all {
@@ -129,7 +129,8 @@ func (r *harness) sendOver(peer *wire.Peer, version int16, messages ...protocol.
 	r.clientMachine.Do(func() {
 		for i, m := range messages {
 			q := all[i]
-			peer.Send(m, version, time.Minute).Then(func(reply *wire.Reply, err error) { // not released: tests look at it
+			// never released, because tests inspect the reply
+			peer.Send(m, version, time.Minute).Then(func(reply *wire.Reply, err error) {
 				q.done, q.err, q.at = true, err, r.machine.Kernel.Now()
 				if err == nil {
 					q.response = reply.Message
@@ -140,7 +141,8 @@ func (r *harness) sendOver(peer *wire.Peer, version int16, messages ...protocol.
 	return all
 }
 
-// request sends a request and waits for its answer; an answer that can't be decoded fails the test.
+// request sends a request and waits for the response. It fails the test if the response does not
+// decode.
 func (r *harness) request(m protocol.Message, version int16) protocol.Message {
 	r.t.Helper()
 	q := r.send(m, version)
@@ -154,8 +156,8 @@ func (r *harness) request(m protocol.Message, version int16) protocol.Message {
 	return q.response
 }
 
-// checkErrorMessages wants words beside each error code, where the newest version has a place for
-// them.
+// checkErrorMessages checks that every error code in a response has a message, if its struct has a
+// field for one.
 func (r *harness) checkErrorMessages(v reflect.Value) {
 	r.t.Helper()
 	switch v.Kind() {
@@ -180,13 +182,13 @@ func (r *harness) checkErrorMessages(v reflect.Value) {
 	}
 }
 
-// onLoop has f run within a step of the broker.
+// onLoop runs f in a step of the broker's loop.
 func (r *harness) onLoop(f func()) { r.machine.Do(f) }
 
-// publish commits records of the metadata, whatever the controller would have decided.
+// publish commits metadata records directly, bypassing the controller.
 func (r *harness) publish(records ...protocol.Record) {
 	r.t.Helper()
-	for some := range slices.Chunk(records, 100) { // which fit into any journal
+	for some := range slices.Chunk(records, 100) { // small enough for any journal
 		done := false
 		r.onLoop(func() {
 			r.broker.Quorum().Append(some, func(err error) {
@@ -214,17 +216,17 @@ func topic(name string, leader int32, replicas, isr []int32, configs ...string) 
 	return all
 }
 
-// idOf returns the id that a scripted topic has.
+// idOf returns the ID of a scripted topic.
 func idOf(name string) (id protocol.UUID) {
 	copy(id[:], name)
 	id[15] = 1
 	return id
 }
 
-// newScriptedHarness starts a broker that knows topics of every kind.
+// newScriptedHarness starts a broker with scripted topics that cover each replica state.
 func newScriptedHarness(t testing.TB, configs ...string) *harness {
 	t.Helper()
-	// who follows here is never missed
+	// The scripted follower must never drop out of the ISR.
 	r := newHarness(t, append([]string{"replica.lag.time.max.ms", "86400000"}, configs...)...)
 	me, both := []int32{1}, []int32{1, 2}
 	r.publish(topic("led", 1, me, me)...)
@@ -237,8 +239,7 @@ func newScriptedHarness(t testing.TB, configs ...string) *harness {
 	return r
 }
 
-// batch returns a batch with these values, of which the first has timestamp 1000, the next 1010 and
-// so on.
+// batch returns a batch of the values, with the timestamps 1000, 1010 and so on.
 func batch(values ...string) []byte { return batchAt(1000, values...) }
 
 func batchAt(timestamp int64, values ...string) []byte {
@@ -249,7 +250,7 @@ func batchAt(timestamp int64, values ...string) []byte {
 	return b.Finish(0)
 }
 
-// keyedBatch returns a batch whose records have keys, as a compacted topic wants them.
+// keyedBatch returns a batch whose records have keys, as a compacted topic requires.
 func keyedBatch(values ...string) []byte {
 	b := record.NewBuilder(nil, 0, 0)
 	for i, v := range values {
@@ -258,7 +259,7 @@ func keyedBatch(values ...string) []byte {
 	return b.Finish(0)
 }
 
-// produce makes a request for one partition.
+// produce returns a Produce request for one partition.
 func produce(name string, acks int16, records []byte, version int16) *protocol.ProduceRequest {
 	m := protocol.NewProduceRequest()
 	m.Acks, m.TimeoutMs = acks, 1000
@@ -282,7 +283,7 @@ func (r *harness) mustProduce(name string, records []byte) int64 {
 	return row.BaseOffset
 }
 
-// countingSecrets are no secrets here: 1, 2, 3…
+// countingSecrets generates predictable secrets: 1, 2, 3 and so on.
 type countingSecrets struct{ drawn *byte }
 
 func (s countingSecrets) Fill(p []byte) {

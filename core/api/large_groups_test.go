@@ -13,10 +13,10 @@ import (
 
 // The tests in this file cross the size limits of groups and transactions at their default values.
 
-const largeGroup = 1000 // members, and topics that each subscribes to
+const largeGroup = 1000 // members, and topics per subscription
 
-// newLargeHarness returns a broker with the default journal, and the names of the topics that it
-// created.
+// newLargeHarness returns a broker with the default journal configs, and the names of the topics
+// that it created.
 func newLargeHarness(t *testing.T, topics, nameBytes int, configs ...string) (*harness, []string) {
 	r := newGroupHarness(t, append([]string{
 		"journal.segment.bytes", "16777216", "message.max.bytes", "1048588", "journal.commit.max.bytes", "1048576",
@@ -50,14 +50,14 @@ func (r *harness) requestAll(version int16, requests []protocol.Message) (all []
 	return all
 }
 
-// restartCoordinator cuts the power and waits until the groups are loaded.
+// restartCoordinator simulates a power loss and waits until the groups are loaded.
 func (r *harness) restartCoordinator() {
 	r.crash(true)
 	r.start()
 	r.waitUntil("the groups", func() bool { return codeIn(r.request(&protocol.ListGroupsRequest{}, 4)) == protocol.ErrNone })
 }
 
-// largeMember is what a member knows: its epoch, and the topics whose only partition it has.
+// largeMember is a member's state: its epoch and the single-partition topics that it owns.
 type largeMember struct {
 	epoch  int32
 	topics []protocol.UUID
@@ -189,7 +189,7 @@ func TestMemberSizeLimit(t *testing.T) {
 		for i := range c.bytes / 256 {
 			names = append(names, fmt.Sprintf("%0252d", i))
 		}
-		// The second join is of a member that the group already has.
+		// The second join comes from an existing member.
 		if m.join(func(h *protocol.ConsumerGroupHeartbeatRequest) { h.SubscribedTopicNames = names }); m.code != c.want {
 			t.Errorf("consumer subscription of %d bytes: got %s, want %s", c.bytes, m.code, c.want)
 		}
@@ -209,7 +209,7 @@ func TestMemberSizeLimit(t *testing.T) {
 func TestOffsetCommitSizeLimit(t *testing.T) {
 	r, _ := newLargeHarness(t, 1, 1)
 	row := protocol.OffsetCommitRequestPartition{CommittedMetadata: protocol.String(strings.Repeat("x", 4000))}
-	const metadataFits = 4 << 20 / 4000 // rows, without the overhead of their records
+	const metadataFits = 4 << 20 / 4000 // offsets that fit, ignoring record overhead
 	for rows, want := range map[int]protocol.Error{metadataFits - 48: protocol.ErrNone, metadataFits + 2: protocol.ErrInvalidCommitOffsetSize} {
 		code := codeIn(r.request(&protocol.OffsetCommitRequest{
 			GroupId: "billing", GenerationIdOrMemberEpoch: -1, RetentionTimeMs: -1,
@@ -221,7 +221,7 @@ func TestOffsetCommitSizeLimit(t *testing.T) {
 	}
 }
 
-// initProducer returns the id of a new transactional producer "shop", whose epoch is 0.
+// initProducer returns the producer ID of the new transactional ID "shop", whose epoch is 0.
 func (r *harness) initProducer() int64 {
 	r.request(&protocol.FindCoordinatorRequest{KeyType: 1, CoordinatorKeys: []string{"shop"}}, 4)
 	request := protocol.NewInitProducerIdRequest()
@@ -258,8 +258,8 @@ func TestTransactionSizeLimit(t *testing.T) {
 	r.waitUntil("the last marker", func() bool { return lastStableOffset(r, names[fit-1]) == 1 })
 }
 
-// A group can outgrow a batch without any join, here where followers accept 64 KiB. The
-// other groups of its coordinator must continue, also after a restart.
+// A group can outgrow a batch without any member joining, here because followers accept only 64
+// KiB. The other groups of its coordinator must keep working, including after a restart.
 func TestOversizedGroupDoesNotBlockItsCoordinator(t *testing.T) {
 	r, _ := newLargeHarness(t, 1, 1, "socket.request.max.bytes", "65536")
 	large := r.newConsumer("one")

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// configRecord is the record of a setting that Kafka may have left.
+// configRecord returns a ConfigRecord, as Kafka might have written it.
 func configRecord(kind int8, resource, name, value string) protocol.Record {
 	return protocol.Record{Message: &protocol.ConfigRecord{ResourceType: kind, ResourceName: resource, Name: name, Value: protocol.String(value)}}
 }

@@ -39,7 +39,7 @@ func TestListOffsetsFindsTheRecordAtOrAfterATimestamp(t *testing.T) {
 	f("a timestamp in nothing", 0, 1, -1, -1, -1)
 	r.mustProduce("led", batchAt(1000, "0", "1", "2")) // 1000 1010 1020
 	r.mustProduce("led", batchAt(5000, "3", "4"))      // 5000 5010
-	r.mustProduce("led", batchAt(3000, "5", "6"))      // 3000 3010: older than what is before it
+	r.mustProduce("led", batchAt(3000, "5", "6"))      // 3000 3010, older than the previous batch
 	f("latest", -1, 1, 7, -1, 3)
 	f("earliest", -2, 1, 0, -1, 3)
 	f("greatest timestamp", -3, 7, 4, 5010, 3)
@@ -56,7 +56,7 @@ func TestListOffsetsFindsTheRecordAtOrAfterATimestamp(t *testing.T) {
 	f("after all", 5011, 1, -1, -1, -1)
 }
 
-// The record with the greatest timestamp may be deleted, and the rest of its batch not.
+// The record with the greatest timestamp may be deleted while the rest of its batch remains.
 func TestTheGreatestTimestampOfWhatIsLeft(t *testing.T) {
 	r := newScriptedHarness(t)
 	written := func(stamps ...int64) {
@@ -105,8 +105,8 @@ func TestListOffsetsVerdictsInEveryVersion(t *testing.T) {
 	f("a future epoch", "led", 4, protocol.ErrUnknownLeaderEpoch, func(p *protocol.ListOffsetsPartition) { p.CurrentLeaderEpoch = 8 })
 }
 
-// Until the high watermark has reached the start of its epoch, a new leader does not know what was
-// committed before.
+// A new leader does not know what was committed until the high watermark reaches the start of its
+// epoch.
 func TestTheLatestOffsetIsNotAvailableAtOnceAfterAnElection(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.request(produce("halted", 1, batch("a"), 12), 12)
@@ -118,7 +118,7 @@ func TestTheLatestOffsetIsNotAvailableAtOnceAfterAnElection(t *testing.T) {
 		if version < 5 {
 			want = protocol.ErrLeaderNotAvailable
 		}
-		for timestamp, since := range map[int64]int16{-1: 1, -3: 7, 0: 1} { // the record's own is above 0
+		for timestamp, since := range map[int64]int16{-1: 1, -3: 7, 0: 1} { // the record's timestamp is above 0
 			if got := codeIn(r.request(listOffsets("halted", timestamp), version)); version >= since && got != want {
 				t.Errorf("timestamp %d, version %d: %q, want %q", timestamp, version, got, want)
 			}

@@ -10,7 +10,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// An operator is told of each change of state in a line, and of thousands of them in a few.
+// Each state change is logged in one line, and thousands of changes in a few lines.
 func TestOneLineAStateChange(t *testing.T) {
 	r := newHarness(t)
 	output := func(when string, want ...string) {

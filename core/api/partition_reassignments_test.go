@@ -21,7 +21,7 @@ func TestNoPartitionsAreBeingMoved(t *testing.T) {
 	}
 }
 
-// reassignRequest asks for a partition to be moved.
+// reassignRequest returns a request that reassigns one partition.
 func reassignRequest(topic string, partition int32, replicas []int32) *protocol.AlterPartitionReassignmentsRequest {
 	p := protocol.NewReassignablePartition()
 	p.PartitionIndex, p.Replicas = partition, replicas

@@ -2,11 +2,11 @@ package api
 
 import "testing"
 
-// A request that is away, to wait for its turn or to be compressed, is not gone on with when there
-// is room: what it appended then would be appended once more when it is back.
+// A request that is suspended, for its time slice or for recompression, must not be resumed when
+// the journal has space. It would append its batches again when the suspension ends.
 func TestWhatIsAwayIsLeftAlone(t *testing.T) {
 	var h backpressureQueue
-	h.requests.Push(&produceOp{isSuspended: true}) // which can't go on: it has no message
+	h.requests.Push(&produceOp{isSuspended: true}) // has no message, so resuming it would panic
 	h.resume()
 	if h.isEmpty() {
 		t.Error("it is not held any more")

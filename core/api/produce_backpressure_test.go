@@ -11,14 +11,14 @@ import (
 	"barnabas/core/wire"
 )
 
-// floodResult is one of many produce requests.
+// floodResult is the outcome of one request sent by flood.
 type floodResult struct {
 	done bool
 	err  error
 	row  protocol.PartitionProduceResponse
 }
 
-// flood sends so many large batches at once over one connection, each of which may take the time.
+// flood pipelines n large batches on one connection, each with the given timeout.
 func (r *harness) flood(n int, timeout time.Duration) []*floodResult {
 	var all []*floodResult
 	for range n {
@@ -42,8 +42,8 @@ func (r *harness) flood(n int, timeout time.Duration) []*floodResult {
 	return all
 }
 
-// A producer that is faster than partition logs are filled is slowed down and gets no error, and
-// its order is kept.
+// A producer that outpaces writeback to the partition logs is slowed down without errors, and its
+// order is preserved.
 func TestAFullJournalHoldsProducersBack(t *testing.T) {
 	for _, times := range []string{"CreateTime", "LogAppendTime"} {
 		t.Run(times, func(t *testing.T) { testHeldBack(t, times) })
@@ -75,13 +75,13 @@ func testHeldBack(t *testing.T, times string) {
 	}
 }
 
-// Requests that take turns and wait for room in the journal, too, are appended once, and those of a
-// connection in their order, also when smaller ones come in between.
+// Time-sliced requests that also wait for journal space are appended exactly once and in connection
+// order, even with smaller requests in between.
 func TestHeldRequestsThatTakeTurnsKeepTheirOrder(t *testing.T) {
 	const partitions, clients, requests = 600, 3, 12
 	r := newManyPartitionHarness(t, partitions, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536")
 	r.machine.Disk.SlowDown(r.machine.Kernel.Now().Add(time.Hour), 6)
-	r.machine.Node.CostBase = 100 * time.Microsecond // of a step: something may happen between two turns
+	r.machine.Node.CostBase = 100 * time.Microsecond // per step, so that events can occur between time slices
 	var all []*call
 	for principal := range clients {
 		var messages []protocol.Message
@@ -127,8 +127,8 @@ func TestHeldRequestsThatTakeTurnsKeepTheirOrder(t *testing.T) {
 	}
 }
 
-// When the time is up, what was held gets an error that says why, and nothing of it is in the log;
-// a full disk is no reason to wait.
+// A request that times out under backpressure gets an error with the reason, and none of it is
+// appended.
 func TestWhatIsHeldForTooLongIsRefusedWhole(t *testing.T) {
 	r := newScriptedHarness(t, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536")
 	r.machine.Disk.SlowDown(r.machine.Kernel.Now().Add(time.Hour), 400)

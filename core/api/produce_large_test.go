@@ -8,9 +8,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// The journal takes what a topic allows, though its segments are smaller. Where it can't, after a
-// start with another setting, the producer is told so in a way that it does not try again, and the
-// operator is told, too.
+// The journal accepts any batch that the topic allows, even if its segments are smaller. If it
+// cannot after a restart with other configs, the producer gets a non-retriable error and the broker
+// logs a warning.
 func TestTheJournalTakesWhatATopicAllows(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("t", 1)

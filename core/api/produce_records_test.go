@@ -15,12 +15,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// The codecs, by number.
+// codecs lists the compression codecs by ID.
 var codecs = []kgo.CompressionCodec{
 	kgo.NoCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression(),
 }
 
-// compressed returns the batch with its records compressed by a client's code.
+// compressed returns the batch with its records compressed by a client library.
 func compressed(batch []byte, number int) []byte {
 	if number == 0 {
 		return batch
@@ -40,7 +40,7 @@ func compressed(batch []byte, number int) []byte {
 	return p
 }
 
-// decompressed returns the records of a batch, as a client opens it.
+// decompressed returns a batch's header and records as a client library decodes them.
 func decompressed(batch []byte) (record.Header, []string) {
 	h, err := record.Check(batch)
 	if err != nil {
@@ -60,7 +60,7 @@ func decompressed(batch []byte) (record.Header, []string) {
 	return h, all
 }
 
-// storedBatch returns the batch at the offset as a consumer gets it.
+// storedBatch returns the batch at an offset as a consumer receives it.
 func (r *harness) storedBatch(name string, offset int64) []byte {
 	r.t.Helper()
 	row := firstFetchResult(r.request(fetch(name, offset, 12), 12))
@@ -91,10 +91,10 @@ func firstProduceResult(m protocol.Message) protocol.PartitionProduceResponse {
 	return m.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
 }
 
-// wall is the rig's time of day at its start.
+// wall is the simulated wall clock at the start, in milliseconds.
 const wall = 1_000_000
 
-// Every codec meets the same verdicts, since every batch is opened.
+// Record validation is the same for every codec, because every batch is decompressed.
 func TestRecordsHaveTheSameVerdictUnderEveryCodec(t *testing.T) {
 	r := withTopics(t, map[string][]string{
 		"compacted": {"cleanup.policy", "compact"},
@@ -155,7 +155,8 @@ func TestRecordsHaveTheSameVerdictUnderEveryCodec(t *testing.T) {
 		f("a delete horizon", "led", corrupted(func(p []byte) { p[22] |= 64 }), protocol.ErrInvalidRecord)
 		f("a control batch", "led", corrupted(func(p []byte) { p[22] |= 32 }), protocol.ErrInvalidRecord)
 		if number > 0 {
-			batch := corrupted(func(p []byte) { p[22] |= byte(number) }) // plain, and says otherwise
+			// uncompressed, but the attributes name a codec
+			batch := corrupted(func(p []byte) { p[22] |= byte(number) })
 			row := firstProduceResult(r.request(produce("led", 1, withValidCRC(batch), 12), 12))
 			if row.ErrorCode != protocol.ErrInvalidRecord {
 				t.Errorf("codec %d that was not used: %q", number, row.ErrorCode)
@@ -173,14 +174,13 @@ func TestRecordsHaveTheSameVerdictUnderEveryCodec(t *testing.T) {
 	}
 }
 
-// withValidCRC puts the checksum right.
+// withValidCRC recomputes a batch's checksum.
 func withValidCRC(p []byte) []byte {
 	binary.BigEndian.PutUint32(p[17:], record.Checksum(p[21:]))
 	return p
 }
 
-// What nothing is wrong with is stored as it came, to the byte, but for base offset and leader
-// epoch.
+// A valid batch is stored byte for byte, except for its base offset and leader epoch.
 func TestBatchesStayAsTheyCame(t *testing.T) {
 	r := newScriptedHarness(t)
 	for number := range codecs {
@@ -194,13 +194,13 @@ func TestBatchesStayAsTheyCame(t *testing.T) {
 	}
 }
 
-// A header that lies about its records' times is put right, as the time index goes by it.
+// A wrong max timestamp in the batch header is corrected, because the time index relies on it.
 func TestTheMaxTimestampIsThatOfTheRecords(t *testing.T) {
 	r := newScriptedHarness(t)
 	for number := range codecs {
 		p := compressed(batch("a", "b"), number) // 1000, 1010
 		binary.BigEndian.PutUint64(p[35:], 1<<50)
-		p[22] |= 8 // no LogAppendTime either
+		p[22] |= 8 // the LogAppendTime flag must be cleared too
 		base := r.mustProduce("led", withValidCRC(p))
 		h, records := decompressed(r.storedBatch("led", base))
 		if h.MaxTimestamp != 1010 || h.Attributes.IsLogAppendTime() || !slices.Equal(records, []string{"0@1000 a", "1@1010 b"}) {
@@ -264,8 +264,8 @@ func TestATopicsOwnCompression(t *testing.T) {
 	}
 }
 
-// A client may be too old to know zstd, and write to a topic that is stored with it: the broker
-// compresses, and not the client.
+// A client that is too old for zstd can produce to a zstd topic, because the broker does the
+// compressing.
 func TestAnOldClientWritesToATopicWithZstd(t *testing.T) {
 	r := withTopics(t, map[string][]string{"squeezed": {"compression.type", "zstd"}})
 	for number, want := range map[int]protocol.Error{0: protocol.ErrNone, 1: protocol.ErrNone, 4: protocol.ErrUnsupportedCompressionType} {
@@ -275,21 +275,20 @@ func TestAnOldClientWritesToATopicWithZstd(t *testing.T) {
 	}
 }
 
-// Compressing takes a while, apart from the loop. What one producer sent meanwhile is not appended
-// before.
+// Recompression runs off the loop. Later batches from the same producer must not overtake it.
 func TestRepackedBatchesKeepTheirOrder(t *testing.T) {
 	r := withTopics(t, map[string][]string{"squeezed": {"compression.type", "zstd"}})
 	var messages []protocol.Message
-	for i := range 15 { // a peer holds 16 answers
+	for i := range 15 { // a peer holds at most 16 unreleased responses
 		b := record.NewBuilder(nil, 0, 0)
 		b.SetProducer(77, 0, int32(i))
 		b.Append(1000, nil, fmt.Append(nil, i))
 		p := b.Finish(0)
 		if i%3 == 0 {
-			p = compressed(p, 4) // this one is not held up by itself
+			p = compressed(p, 4) // needs no recompression
 		}
 		m := produce("squeezed", -1, p, 12)
-		if i%4 == 1 { // and one that goes elsewhere too
+		if i%4 == 1 { // also writes to another topic
 			m.TopicData = append(m.TopicData, produce("led", -1, batch(fmt.Sprint(i)), 12).TopicData...)
 		}
 		messages = append(messages, m)
@@ -345,7 +344,7 @@ func TestListOffsetsOpensBatches(t *testing.T) {
 	}
 }
 
-// A record below the log's start is not found, though its batch is still there.
+// A record below the log start offset is not found, even though its batch still exists.
 func TestListOffsetsPassesOverDeletedRecords(t *testing.T) {
 	for number := range codecs {
 		r := newScriptedHarness(t)
@@ -354,7 +353,7 @@ func TestListOffsetsPassesOverDeletedRecords(t *testing.T) {
 		for _, timestamp := range []int64{9000, 100, 200} {
 			b.Append(timestamp, nil, []byte("x"))
 		}
-		r.mustProduce("led", compressed(b.Finish(0), number)) // 2 3 4
+		r.mustProduce("led", compressed(b.Finish(0), number)) // offsets 2, 3, 4
 		r.mustProduce("led", compressed(batchAt(7000, "5"), number))
 		r.request(deleteRecords("led", 3), 2)
 		row := r.request(listOffsets("led", 6000), 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]

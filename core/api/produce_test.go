@@ -10,7 +10,7 @@ import (
 	"barnabas/core/record"
 )
 
-// modifiedBatch returns a batch that was changed; the checksum is right again.
+// modifiedBatch returns a batch modified by change, with a valid checksum.
 func modifiedBatch(change func(p []byte)) []byte {
 	p := batch("a", "b")
 	change(p)
@@ -92,8 +92,8 @@ func TestProduceVerdictsInEveryVersion(t *testing.T) {
 	})
 }
 
-// Some clients allow no time at all: they want to wait for no other replica. What is stored must
-// not be called late, or they send it again.
+// Some clients send a timeout of 0 to mean that they do not wait for other replicas. A stored batch
+// must not be reported as timed out, or they would resend it.
 func TestNoTimeIsTimeForTheLeadersOwnDisk(t *testing.T) {
 	r := newScriptedHarness(t)
 	for _, acks := range []int16{1, -1} {
@@ -112,7 +112,7 @@ func TestNoTimeIsTimeForTheLeadersOwnDisk(t *testing.T) {
 	}
 }
 
-// A repeat is answered with the time that the records have.
+// A duplicate batch is acknowledged with the timestamp of the original append.
 func TestARepeatHasTheTimeOfTheFirst(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("t", 1)
@@ -127,7 +127,7 @@ func TestARepeatHasTheTimeOfTheFirst(t *testing.T) {
 	}
 }
 
-// What is refused leaves no trace: the next batch gets the next offset.
+// A rejected batch leaves no trace: the next batch gets the next offset.
 func TestRefusedBatchesTakeNoOffset(t *testing.T) {
 	r := newScriptedHarness(t)
 	if got := r.mustProduce("led", batch("a", "b")); got != 0 {
@@ -141,7 +141,7 @@ func TestRefusedBatchesTakeNoOffset(t *testing.T) {
 	}
 }
 
-// Each partition of a request has its own verdict, and its own records.
+// Each partition of a request succeeds or fails independently.
 func TestOneRefusalLeavesTheOtherPartitionsAlone(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.registerSecondBroker(false)

@@ -8,8 +8,8 @@ import (
 	"barnabas/core/record"
 )
 
-// A producer puts more partitions into its transaction with one request than a step looks at, while
-// others wait for room in the journal.
+// One request adds more partitions to a transaction than fit in a time slice, while other requests
+// wait for journal space.
 func TestManyPartitionsEnterATransactionWhileOthersWait(t *testing.T) {
 	const partitions = 600
 	r := newManyPartitionHarness(t, partitions, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536")

@@ -18,8 +18,7 @@ func clientID(name string) entity {
 	return entity{EntityType: "client-id", EntityName: protocol.String(name)}
 }
 
-// alterQuotasRequest makes a request for one entity. An operation is KEY=VALUE, or a key that is
-// taken away.
+// alterQuotasRequest returns a request that sets or removes quotas for one entity.
 func alterQuotasRequest(of []entity, operations ...protocol.OpData) *protocol.AlterClientQuotasRequest {
 	m := protocol.NewAlterClientQuotasRequest()
 	m.Entries = []protocol.AlterClientQuotasRequestEntryData{{Entity: of, Ops: operations}}
@@ -28,7 +27,7 @@ func alterQuotasRequest(of []entity, operations ...protocol.OpData) *protocol.Al
 
 func rate(key string, value float64) protocol.OpData { return protocol.OpData{Key: key, Value: value} }
 
-// setQuotas alters quotas, and wants it to succeed.
+// setQuotas alters quotas and requires success.
 func (r *harness) setQuotas(of []entity, operations ...protocol.OpData) {
 	r.t.Helper()
 	if row := r.request(alterQuotasRequest(of, operations...), 1).(*protocol.AlterClientQuotasResponse).Entries[0]; row.ErrorCode != protocol.ErrNone {
@@ -36,8 +35,8 @@ func (r *harness) setQuotas(of []entity, operations ...protocol.OpData) {
 	}
 }
 
-// A producer is answered at once, and told how long it should wait. As long nothing more of it is
-// served. Others are not held back.
+// A producer gets an immediate response with the throttle time, and its connection is muted for
+// that long. Another user's quota does not affect it.
 func TestProducersAreThrottled(t *testing.T) {
 	r := newScriptedHarness(t, "quota.window.num", "2")
 	r.setQuotas([]entity{user("ANONYMOUS"), clientID("test")}, rate("producer_byte_rate", 1000))
@@ -59,8 +58,8 @@ func TestProducersAreThrottled(t *testing.T) {
 	}
 }
 
-// A consumer that had too much gets an empty answer at once, also in a session, and everything when
-// it has waited.
+// A consumer over its quota gets an immediate empty response, even in a session, and receives all
+// records after waiting.
 func TestConsumersAreThrottled(t *testing.T) {
 	for _, inSession := range []bool{false, true} {
 		r := newScriptedHarness(t, "quota.window.num", "2")
@@ -106,8 +105,8 @@ func TestConsumersAreThrottled(t *testing.T) {
 	}
 }
 
-// Newer requests for partitions are refused when a client has made too many, and older ones are
-// taken: then it waits. What changes nothing is free.
+// A client over its mutation quota is rejected in newer request versions and throttled in older
+// ones. Requests that change nothing are free.
 func TestChangesOfTopicsAreThrottled(t *testing.T) {
 	r := newHarness(t, "controller.quota.window.num", "1")
 	r.setQuotas([]entity{clientID("test")}, rate("controller_mutation_rate", 0.5))
@@ -122,7 +121,7 @@ func TestChangesOfTopicsAreThrottled(t *testing.T) {
 			t.Errorf("%s: %v, wait %d ms; want %v and %d to %d", what, got, ms, wanted, minimum, limit)
 		}
 	}
-	a := create("a", 4, 6) // half a partition may be saved up
+	a := create("a", 4, 6) // the burst is half a partition
 	want("the first", a.Topics[0].ErrorCode, protocol.ErrNone, a.ThrottleTimeMs, 0, 0)
 	a = create("b", 1, 6)
 	want("a second", a.Topics[0].ErrorCode, protocol.ErrThrottlingQuotaExceeded, a.ThrottleTimeMs, 6900, 7000)
@@ -145,7 +144,7 @@ func TestChangesOfTopicsAreThrottled(t *testing.T) {
 	want("a deletion in time", c.Responses[0].ErrorCode, protocol.ErrNone, c.ThrottleTimeMs, 0, 0)
 }
 
-// Whoever takes the broker's time waits, whatever it asks for, and never longer than one window.
+// The request quota throttles every request type, for at most one window.
 func TestRequestsAreThrottled(t *testing.T) {
 	var clock time.Duration
 	r := &harness{wrap: plainDisk, elapsed: func() time.Duration { clock += 10 * time.Millisecond; return clock }}
@@ -165,13 +164,13 @@ func TestRequestsAreThrottled(t *testing.T) {
 	}
 }
 
-// Quotas are told as they were set, to the last bit, and found by the parts of their entities.
+// Quotas are described exactly as they were set, and can be filtered by entity component.
 func TestQuotasAreToldAsTheyWereSet(t *testing.T) {
 	r := newHarness(t)
 	everybody := entity{EntityType: "user"}
 	r.setQuotas([]entity{user("alice"), clientID("c")}, rate("producer_byte_rate", 1<<40+1), rate("consumer_byte_rate", 3))
 	r.setQuotas([]entity{everybody}, rate("producer_byte_rate", 5))
-	// the same, named the other way round
+	// The same entity, with its components in the other order.
 	r.setQuotas([]entity{clientID("c"), user("alice")}, rate("consumer_byte_rate", 4))
 	r.setQuotas([]entity{user("bob")}, rate("producer_byte_rate", 7))
 	r.setQuotas([]entity{user("bob")}, protocol.OpData{Key: "producer_byte_rate", Remove: true})
@@ -237,7 +236,8 @@ func quotasIn(response *protocol.DescribeClientQuotasResponse) string {
 	return strings.Join(rows, "; ")
 }
 
-// What can't be a quota is refused, for that entity alone, and nothing of it is kept.
+// An invalid quota is rejected for its entity only, and none of that entity's operations are
+// applied.
 func TestWrongQuotasAreRefused(t *testing.T) {
 	r := newHarness(t)
 	alice := []entity{user("alice")}

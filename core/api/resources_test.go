@@ -11,8 +11,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// requestWithTwoResources is a request that names two things of each kind, if it can: led and other
-// are topics, of these ids.
+// requestWithTwoResources returns a request that names two resources of each type if it can. The
+// topics are "led" and "other", with the given IDs.
 func requestWithTwoResources(key, version int16, led, other protocol.UUID) protocol.Message {
 	m, more := requestWithOneResource(key, version, led), requestWithOneResource(key, version, other)
 	renameResources(reflect.ValueOf(more))
@@ -25,7 +25,7 @@ func requestWithTwoResources(key, version int16, led, other protocol.UUID) proto
 	return m
 }
 
-// requestWithOneResource is a request that names a thing of each kind that it knows.
+// requestWithOneResource returns a request that names one resource of each type that it supports.
 func requestWithOneResource(key, version int16, id protocol.UUID) protocol.Message {
 	partitions := []int32{0}
 	m := minimalRequest(key, version)
@@ -89,7 +89,7 @@ func requestWithOneResource(key, version int16, id protocol.UUID) protocol.Messa
 	return m
 }
 
-// renameResources gives each thing in a request another name.
+// renameResources gives each resource in a request a different name.
 func renameResources(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:
@@ -114,12 +114,12 @@ func renameResources(v reflect.Value) {
 	}
 }
 
-// prepare sends what has to come before a request.
+// prepare sends the requests that must precede a request with this key.
 func (r *harness) prepare(key int16, led, other protocol.UUID) {
 	switch key {
-	case protocol.KeyOffsetDelete: // of a group that is there
+	case protocol.KeyOffsetDelete: // needs an existing group
 		r.request(requestWithTwoResources(protocol.KeyOffsetCommit, 9, led, other), 9)
-	case protocol.KeyDescribeShareGroupOffsets, protocol.KeyAlterShareGroupOffsets, protocol.KeyDeleteShareGroupOffsets: // of groups without members
+	case protocol.KeyDescribeShareGroupOffsets, protocol.KeyAlterShareGroupOffsets, protocol.KeyDeleteShareGroupOffsets: // need empty groups
 		join := requestWithTwoResources(protocol.KeyShareGroupHeartbeat, 1, led, other).(*protocol.ShareGroupHeartbeatRequest)
 		for _, group := range []string{"made-share", "made-share-more"} {
 			for _, epoch := range []int32{0, -1} {
@@ -127,13 +127,13 @@ func (r *harness) prepare(key int16, led, other protocol.UUID) {
 				r.request(join, 1)
 			}
 		}
-	case protocol.KeyShareAcknowledge: // in a session
+	case protocol.KeyShareAcknowledge: // needs a share session
 		r.request(requestWithTwoResources(protocol.KeyShareFetch, 2, led, other), 2)
 	}
 }
 
-// newResourceHarness is a broker with the two topics, a group and a transactional id, whose
-// requests fail as faults says.
+// newResourceHarness returns a broker with two topics, a group, a transactional ID and the given
+// fault injector.
 func newResourceHarness(t *testing.T, faults api.Faults) (r *harness, led, other protocol.UUID) {
 	r = &harness{faults: faults, wrap: plainDisk}
 	r.open(t, nil)
@@ -150,8 +150,8 @@ func newResourceHarness(t *testing.T, faults api.Faults) (r *harness, led, other
 	return r, created[0].TopicId, created[1].TopicId
 }
 
-// codesIn returns the error codes of an answer's rows, also those that are NONE, and that of the
-// whole if it is none or has no rows.
+// codesIn returns the per-resource error codes of a response, including NONE. It includes the
+// top-level code if that is an error or if there are no per-resource codes.
 func codesIn(response protocol.Message) []protocol.Error {
 	whole, rows := codesAt(reflect.ValueOf(response).Elem())
 	for _, code := range whole {
@@ -179,8 +179,8 @@ func codesAt(v reflect.Value) (own, below []protocol.Error) {
 	return own, below
 }
 
-// checkRejected wants an error for one of the things that a request names, and for the rest what
-// its row says.
+// checkRejected checks that one resource of a request got the error want, and that the others were
+// handled as the API's spec says.
 func checkRejected(t *testing.T, row *api.Spec, version int16, response protocol.Message, resources []api.NamedResource, rejected api.NamedResource, want protocol.Error) {
 	t.Helper()
 	described, _ := protocol.APIByKey(row.Key)
@@ -216,7 +216,8 @@ func checkRejected(t *testing.T, row *api.Spec, version int16, response protocol
 	}
 }
 
-// resourceFault is a fault for one thing that each request names, by its place.
+// resourceFault injects a fault for the resource at an index in each request, or for the whole
+// request if the index is negative.
 type resourceFault struct {
 	index     int
 	fault     *api.Fault
@@ -240,18 +241,18 @@ func (f *resourceFault) Draw(_ *wire.Request, resources func(func(api.NamedResou
 
 func (f *resourceFault) Any() bool { return f.fault != nil }
 
-// Whatever a request names can be refused, in every version, and so can the whole request: the
-// error lands in the row where clients look for it, and the rest gets what the request's row says.
-// A new request has to say what it names, and how it is refused.
+// Every resource of a request, and the request as a whole, can be rejected in every version. The
+// error lands in the field where clients expect it, and the other resources are handled as the
+// API's spec says. A new API must declare its resources and how to reject it.
 func TestEachThingIsRefusedWhereItBelongs(t *testing.T) {
 	faults := &resourceFault{}
 	r, led, other := newResourceHarness(t, faults)
-	const injected = protocol.ErrPolicyViolation // nobody gives it otherwise
+	const injected = protocol.ErrPolicyViolation // never returned otherwise
 	for _, row := range api.Table() {
 		described, _ := protocol.APIByKey(row.Key)
 		for version := described.Min; version <= described.Max; version++ {
 			if row.Key == protocol.KeyDescribeLogDirs && version < 3 {
-				continue // it has no place for an error
+				continue // no field for an error
 			}
 			faults.fault, faults.index = &api.Fault{Error: injected}, -1
 			before := faults.calls
@@ -277,7 +278,7 @@ func TestEachThingIsRefusedWhereItBelongs(t *testing.T) {
 	}
 }
 
-// hasOnlyCode says whether there is the code, and no other.
+// hasOnlyCode reports whether codes is not empty and contains only want.
 func hasOnlyCode(want protocol.Error, codes []protocol.Error) bool {
 	for _, code := range codes {
 		if code != want {
@@ -287,7 +288,7 @@ func hasOnlyCode(want protocol.Error, codes []protocol.Error) bool {
 	return len(codes) > 0
 }
 
-// isInterBrokerAPI says whether other brokers ask for it.
+// isInterBrokerAPI reports whether only brokers send this version of the API.
 func isInterBrokerAPI(key, version int16) bool {
 	return key == protocol.KeyWriteTxnMarkers || key == protocol.KeyAddPartitionsToTxn && version >= 4 ||
 		key >= protocol.KeyInitializeShareGroupState && key <= protocol.KeyReadShareGroupStateSummary

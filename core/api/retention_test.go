@@ -7,7 +7,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A fetch parked at an offset that retention takes says so at once.
+// A fetch that is parked at an offset that retention deletes fails immediately.
 func TestAParkedFetchOfWhatExpiresIsAnswered(t *testing.T) {
 	r := newScriptedHarness(t, "log.retention.check.interval.ms", "1000")
 	r.publish(topic("brief", 1, []int32{1}, []int32{1}, "retention.ms", "1", "internal.segment.bytes", "1")...)
@@ -21,7 +21,7 @@ func TestAParkedFetchOfWhatExpiresIsAnswered(t *testing.T) {
 	}
 }
 
-// However many partitions there are, retention looks at each of them in every round.
+// Retention checks every partition in every round, however many there are.
 func TestRetentionLeavesNoPartitionOut(t *testing.T) {
 	const partitions = 150
 	r := newScriptedHarness(t, "log.retention.check.interval.ms", "1000")

@@ -8,8 +8,8 @@ import (
 	"barnabas/core/record"
 )
 
-// A share group that reads committed records is given none of a transaction before that has ended,
-// and none of an aborted one ever.
+// A read_committed share group gets no records of a transaction until it ends, and never those of
+// an aborted one.
 func TestAShareGroupReadsCommittedRecords(t *testing.T) {
 	r := newShareHarness(t, 0)
 	r.publish(configRecord(metadata.ResourceGroup, "workers", "share.isolation.level", "read_committed"))
@@ -26,13 +26,13 @@ func TestAShareGroupReadsCommittedRecords(t *testing.T) {
 	}
 	a, b := r.newShareConsumer("a"), r.newShareConsumer("b")
 	r.mustProduce("led", batch("0"))
-	write(7, 0, "1", "2") // is aborted later
+	write(7, 0, "1", "2") // aborted later
 	write(8, 0, "3")
 	r.mustProduce("led", batch("4"))
 	a.wantPoll("0-0×1")
 	a.wantPoll("", "accept 0")
 	end(8, true)
-	a.wantPoll("") // the first open transaction holds back all that follows
+	a.wantPoll("") // the first open transaction blocks all later records
 	waiting := b.send(time.Minute)
 	r.advance(time.Second)
 	if got := shareFetchSummary(waiting); got != "waits" {
@@ -48,7 +48,7 @@ func TestAShareGroupReadsCommittedRecords(t *testing.T) {
 	end(7, true)
 	b.wantPoll("7-7×1")
 
-	// The next leader knows which records were aborted, too.
+	// The next leader also knows which records were aborted.
 	r.crash(true)
 	r.start()
 	r.newShareConsumer("c").wantPoll("7-7×1")

@@ -102,8 +102,9 @@ func TestShareFetchReadsAllPartitionsWithoutWaiting(t *testing.T) {
 	}
 }
 
-// One step commits records in two partitions. The first wakes the fetch and has nothing for it. The
-// second follows when the fetch has read that partition, and before it has read all the others.
+// One step commits records in two partitions. The first wakes the fetch but has nothing for it. The
+// second is committed after the fetch has scanned that partition and before it has scanned all the
+// others.
 func TestShareFetchIsWokenDuringItsScan(t *testing.T) {
 	for _, index := range []int{200, 300, 599} { // one of them is in the window that the scan starts with
 		a := newWideShareConsumer(t, index)

@@ -8,8 +8,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A member of a share group gets the partitions of its topics, and their records. Tools see how far
-// the group is, and reset it when it has no members.
+// A share consumer is assigned the partitions of its topics. Admin tools can describe the group's
+// offsets, and reset them once it has no members.
 func TestAShareGroupIsJoinedReadAndReset(t *testing.T) {
 	r := newGroupHarness(t)
 	for i := range 3 {
@@ -70,7 +70,7 @@ func TestAShareGroupIsJoinedReadAndReset(t *testing.T) {
 	}
 }
 
-// The threads of a Kafka Streams application get tasks when the topics are there that it needs.
+// The members of a Kafka Streams application get tasks once the topics that it needs exist.
 func TestAStreamsApplicationGetsItsTasks(t *testing.T) {
 	r := newGroupHarness(t, "group.streams.initial.rebalance.delay.ms", "0")
 	none := []protocol.StreamsGroupHeartbeatRequestTaskIds{}

@@ -7,8 +7,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// The topic that holds the states of share groups keeps all records until its coordinators delete
-// them.
+// The share group state topic retains all records until its coordinators delete them.
 func TestWhatShareGroupsHaveDoneIsNotForgotten(t *testing.T) {
 	r := newShareHarness(t, 0)
 	alter := func(topic, name, value string) protocol.Error {

@@ -13,7 +13,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// shareConsumer is a member of the share group "workers", as real clients behave.
+// shareConsumer is a member of the share group "workers" that behaves like a real client.
 type shareConsumer struct {
 	harness *harness
 	peer    *wire.Peer
@@ -22,8 +22,8 @@ type shareConsumer struct {
 	edit    func(*protocol.ShareFetchRequest) // if set, applied to the next fetch
 }
 
-// newShareHarness is a broker with the topic "led", of which the group has begun to read at an
-// offset; -1: where its settings say.
+// newShareHarness returns a broker on which the group's start offset in the topic "led" is start.
+// With -1, the group's configs determine it.
 func newShareHarness(t *testing.T, start int64, settings ...string) *harness {
 	r := newScriptedHarness(t, settings...)
 	r.publish(protocol.Record{Message: &protocol.FeatureLevelRecord{Name: metadata.FeatureShare, FeatureLevel: 1}})
@@ -36,7 +36,7 @@ func newShareHarness(t *testing.T, start int64, settings ...string) *harness {
 	return r
 }
 
-// initializeShareState begins a state epoch of the group.
+// initializeShareState begins a new state epoch for the group.
 func (r *harness) initializeShareState(epoch int32, start int64) {
 	r.t.Helper()
 	m := &protocol.InitializeShareGroupStateRequest{GroupId: "workers", Topics: []protocol.InitializeStateData{{
@@ -55,7 +55,7 @@ func (r *harness) newShareConsumer(id string) *shareConsumer {
 	return &shareConsumer{harness: r, peer: r.peer(), id: id}
 }
 
-// ack is what a member says of records: "accept 3-5".
+// acks parses acknowledgements of the form "accept 3-5".
 func acks(texts ...string) (all []protocol.ShareFetchAcknowledgementBatch) {
 	types := map[string]int8{"gap": 0, "accept": 1, "release": 2, "reject": 3, "renew": 4}
 	for _, text := range texts {
@@ -70,7 +70,7 @@ func acks(texts ...string) (all []protocol.ShareFetchAcknowledgementBatch) {
 	return all
 }
 
-// send sends a fetch that waits for so long.
+// send sends a ShareFetch with the given maximum wait and acknowledgements.
 func (m *shareConsumer) send(wait time.Duration, say ...string) *call {
 	request := protocol.NewShareFetchRequest()
 	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String("workers"), protocol.String(m.id), m.epoch
@@ -85,7 +85,7 @@ func (m *shareConsumer) send(wait time.Duration, say ...string) *call {
 	return m.harness.sendOver(m.peer, 2, request)[0]
 }
 
-// shareFetchSummary returns what an answer says: records with how often they were given out, and
+// shareFetchSummary formats a response: the acquired ranges with their delivery counts, and any
 // errors.
 func shareFetchSummary(q *call) string {
 	if !q.done {
@@ -118,7 +118,7 @@ func shareFetchSummary(q *call) string {
 	return strings.Join(all, " ")
 }
 
-// poll fetches without waiting for records.
+// poll sends a ShareFetch with a short wait and returns its summary.
 func (m *shareConsumer) poll(say ...string) string {
 	m.harness.t.Helper()
 	q := m.send(100*time.Millisecond, say...)
@@ -147,7 +147,7 @@ func TestMembersOfAShareGroupDivideAPartition(t *testing.T) {
 	a.wantPoll("", "accept 2")
 	a.wantPoll("INVALID_RECORD_STATE", "accept 4-5")
 
-	// Who goes gives everything back, and who waits gets it at once.
+	// A member that disconnects releases its records, and a waiting member gets them immediately.
 	r.mustProduce("led", batch("5", "6"))
 	a.wantPoll("5-6×1")
 	a.wantPoll("INVALID_REQUEST", "accept 6-7")
@@ -161,7 +161,7 @@ func TestMembersOfAShareGroupDivideAPartition(t *testing.T) {
 	if got := shareFetchSummary(waiting); got != "5-6×2" {
 		t.Errorf("when a has gone, b gets %q", got)
 	}
-	// And so it is when somebody takes too long.
+	// The same happens when an acquisition lock expires.
 	c := r.newShareConsumer("c")
 	waiting = c.send(time.Minute)
 	r.advance(29 * time.Second)
@@ -186,16 +186,16 @@ func TestAShareGroupGoesOnAfterAPowerLoss(t *testing.T) {
 	b.wantPoll("1-1×1 4-4×2")
 }
 
-// A group that begins with the newest records does so once: where it began is written before the
-// first record goes out.
+// A group that starts at the latest offset resolves it only once: the start offset is persisted
+// before the first record is delivered.
 func TestTheStartOfAShareGroupOutlivesItsLeader(t *testing.T) {
 	if got := afterAnotherLeader(t); got != "2-4×1" {
 		t.Errorf("the next leader gives out %q", got)
 	}
 }
 
-// afterAnotherLeader returns what a group gets from the next leader that has got the records 2 and
-// 3 from the one before.
+// afterAnotherLeader delivers records 2 and 3, restarts the leader, and returns what the group gets
+// next.
 func afterAnotherLeader(t *testing.T) string {
 	r := newShareHarness(t, -1)
 	r.mustProduce("led", batch("0", "1"))
@@ -209,7 +209,8 @@ func afterAnotherLeader(t *testing.T) string {
 	return r.newShareConsumer("b").poll()
 }
 
-// Whoever resets a group's offsets begins a new epoch, and who joins then reads from there.
+// Resetting a group's offsets begins a new state epoch, and members that join afterward read from
+// the new offset.
 func TestAResetReachesTheLeader(t *testing.T) {
 	r := newShareHarness(t, 0)
 	r.mustProduce("led", batch("0", "1", "2"))
@@ -218,7 +219,7 @@ func TestAResetReachesTheLeader(t *testing.T) {
 	a.wantPoll("", "accept 0-2")
 	r.clientMachine.Do(a.peer.Close)
 	r.advance(50 * time.Millisecond)
-	r.initializeShareState(1, 0) // comes late
+	r.initializeShareState(1, 0) // a delayed duplicate
 	b := r.newShareConsumer("b")
 	b.wantPoll("")
 	r.clientMachine.Do(b.peer.Close)
@@ -246,8 +247,8 @@ func TestShareSessions(t *testing.T) {
 	r.newShareConsumer("c").wantPoll("")
 }
 
-// A record that is given up is copied first, with the reason in its headers, and then nobody gets
-// it any more.
+// A rejected record is first copied to the dead-letter topic, with the reason in its headers, and
+// is never delivered again.
 func TestDeadLetters(t *testing.T) {
 	r := newShareHarness(t, 0, "share.dead.letter.prefix", "dead-")
 	r.mustProduce("led", batch("0", "1", "2"))
@@ -290,16 +291,16 @@ func TestDeadLetters(t *testing.T) {
 	}
 }
 
-// A leader that was replaced, and does not know it yet, confirms nothing: its successor gives the
-// same records out.
+// A replaced leader that does not know it yet confirms no acknowledgements, because its successor
+// delivers the same records.
 func TestALeaderThatWasReplacedConfirmsNothing(t *testing.T) {
 	if got := ackAtFormerLeader(t); got != "NOT_LEADER_OR_FOLLOWER NOT_LEADER_OR_FOLLOWER" {
 		t.Errorf("a member is told %q", got)
 	}
 }
 
-// ackAtFormerLeader returns what a member is told of its acknowledgement when another leader has
-// read the state.
+// ackAtFormerLeader returns the result of an acknowledgement after a newer leader has read the
+// share state.
 func ackAtFormerLeader(t *testing.T) string {
 	r := newShareHarness(t, 0)
 	r.mustProduce("led", batch("0"))
@@ -314,7 +315,7 @@ func ackAtFormerLeader(t *testing.T) string {
 	return a.poll("accept 0")
 }
 
-// A start offset beyond the end of an earlier leader epoch is no sign of lost records if an
+// A start offset beyond the end of an earlier leader epoch does not indicate lost records if an
 // operator has set it since.
 func TestAResetIsNotMistakenForLostRecords(t *testing.T) {
 	r := newShareHarness(t, 0)

@@ -6,8 +6,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// A broker that is being stopped takes no changes of metadata. Clients get a code after which they
-// ask again, and not one that speaks of a broken disk.
+// A stopping broker accepts no metadata changes. Clients get a retriable error rather than one that
+// indicates a disk failure.
 func TestAStoppingBrokerIsNoController(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("led", 1)

@@ -8,8 +8,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// Every request can be refused as a whole, and says what it names or which right to the cluster it
-// needs, if any.
+// Every API can be rejected as a whole.
 func TestEveryRowRefuses(t *testing.T) {
 	for key, row := range NewSpecs() {
 		if row != nil && row.reject == nil {
@@ -18,8 +17,8 @@ func TestEveryRowRefuses(t *testing.T) {
 	}
 }
 
-// Without faults and rights a request costs no memory on its way to its handler, nor where that
-// checks what it names.
+// Without fault injection and authorization, dispatching a request and checking its resources
+// allocate nothing.
 func TestADoorThatIsOpenTakesNoMemory(t *testing.T) {
 	h := &Handlers{Guard: &Guard{}, specs: &Specs{}}
 	h.slicer.budget = 1
@@ -35,8 +34,8 @@ func TestADoorThatIsOpenTakesNoMemory(t *testing.T) {
 	}
 }
 
-// What the controller decides has everything that the way to it needs, and says that a node is not
-// the controller as any such node does.
+// Every forwarded API has all the functions that forwarding needs, and its NOT_CONTROLLER response
+// is recognized as such.
 func TestRowsOfTheControllerAreWhole(t *testing.T) {
 	for key, row := range NewSpecs() {
 		if row == nil || row.DecidedBy != ByController {
@@ -47,7 +46,7 @@ func TestRowsOfTheControllerAreWhole(t *testing.T) {
 			continue
 		}
 		m := protocol.NewRequest(row.Key)
-		switch m := m.(type) { // answers without an error of the whole need a row
+		switch m := m.(type) { // responses without a top-level error code need an item
 		case *protocol.CreateTopicsRequest:
 			m.Topics = make([]protocol.CreatableTopic, 1)
 		case *protocol.DeleteTopicsRequest:

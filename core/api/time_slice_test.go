@@ -15,13 +15,14 @@ import (
 
 var benchPartitions = flag.Int("turns.figures", 10_000, "how many partitions the requests of BenchmarkTurns name")
 
-// largeMemoryConfigs are settings of a broker with much memory and a large journal.
+// largeMemoryConfigs configures a broker with a large arena and a large journal.
 var largeMemoryConfigs = []string{
 	"journal.segment.bytes", "16777216", "journal.max.bytes", "268435456", "journal.checkpoint.bytes", "67108864",
 	"journal.commit.max.bytes", "4194304", "arena.max.bytes", "134217728", "arena.chunk.bytes", "4194304",
 }
 
-// newManyPartitionHarness starts a broker that leads so many partitions, a thousand a topic.
+// newManyPartitionHarness starts a broker that leads the given number of partitions, 1,000 per
+// topic.
 func newManyPartitionHarness(t testing.TB, partitions int, settings ...string) *harness {
 	r := newScriptedHarness(t, settings...)
 	for first := 0; first < partitions; first += partitionsPerTopic {
@@ -44,7 +45,7 @@ func topicOfPartition(partition int) string {
 	return fmt.Sprintf("t%03d", partition/partitionsPerTopic)
 }
 
-// produceToAll is a produce request to so many partitions.
+// produceToAll returns a Produce request for the given number of partitions.
 func produceToAll(partitions int) *protocol.ProduceRequest {
 	m := protocol.NewProduceRequest()
 	m.Acks, m.TimeoutMs = -1, 60_000
@@ -60,7 +61,7 @@ func produceToAll(partitions int) *protocol.ProduceRequest {
 	return m
 }
 
-// largeRequests returns requests for so many partitions.
+// largeRequests returns requests of several types for n partitions.
 func largeRequests(n int) map[string]versioned {
 	fetch := protocol.NewFetchRequest()
 	fetch.MaxWaitMs, fetch.MinBytes, fetch.MaxBytes = 0, 0, 100<<20
@@ -95,14 +96,14 @@ type versioned struct {
 	version int16
 }
 
-// A request of very many partitions has others wait for a share of it at most, and is answered in
-// full.
+// A request with very many partitions delays other clients by at most one time slice, and still
+// gets a complete response.
 func TestOthersAreServedBetweenTwoTurns(t *testing.T) {
 	const partitions = 3000
 	r := newManyPartitionHarness(t, partitions, largeMemoryConfigs...)
-	r.machine.Node.CostBase = time.Millisecond // of a step
+	r.machine.Node.CostBase = time.Millisecond // per step
 	large, small := wire.NewPeer(r.client, "n0:9092", "large", 128<<20), r.peer()
-	for _, peer := range []*wire.Peer{large, small} { // they are connected
+	for _, peer := range []*wire.Peer{large, small} { // connect first
 		q := r.sendOver(peer, 3, protocol.NewApiVersionsRequest())[0]
 		r.waitUntil("a connection", func() bool { return q.done })
 	}
@@ -124,7 +125,7 @@ func TestOthersAreServedBetweenTwoTurns(t *testing.T) {
 	}
 }
 
-// countSuccesses counts the partitions of an answer that have no error.
+// countSuccesses counts the partitions in a response that have no error.
 func countSuccesses(m protocol.Message) (n int) {
 	count := func(code protocol.Error) {
 		if code == protocol.ErrNone {
@@ -176,15 +177,15 @@ func countSuccesses(m protocol.Message) (n int) {
 	return n
 }
 
-// What moves in a partition that a long poll has read already, while it still reads others, wakes
-// it.
+// A long poll is woken by records in a partition that it has already scanned, even while it is
+// still scanning others.
 func TestALongPollInTurnsMissesNothing(t *testing.T) {
 	const partitions = 3000
 	r := newManyPartitionHarness(t, partitions)
 	r.machine.Node.CostBase = time.Millisecond
 	large, small := wire.NewPeer(r.client, "n0:9092", "large", 128<<20), r.peer()
 	offset := int64(0)
-	for delay := range 15 { // a connection holds 16 answers that are not released
+	for delay := range 15 { // a peer holds at most 16 unreleased responses
 		fetch := largeRequests(partitions)["Fetch"].message.(*protocol.FetchRequest)
 		fetch.MaxWaitMs, fetch.MinBytes = 30_000, 1
 		fetch.Topics[0].Partitions[0].FetchOffset = offset
@@ -203,8 +204,8 @@ func TestALongPollInTurnsMissesNothing(t *testing.T) {
 	}
 }
 
-// BenchmarkTurns measures how long steps are (just turns). Decoding and encoding are left out: the
-// simulator does that in a step, the real world apart from the loop.
+// BenchmarkTurns measures the duration of loop steps (`just turns`). It excludes decoding and
+// encoding, which the simulator runs in a step but production runs off the loop.
 func BenchmarkTurns(b *testing.B) {
 	n := *benchPartitions
 	r := newManyPartitionHarness(b, n)
@@ -228,7 +229,7 @@ func BenchmarkTurns(b *testing.B) {
 	requests := largeRequests(n)
 	for _, name := range []string{"Produce", "Fetch", "Metadata", "ListOffsets", "OffsetForLeaderEpoch", "DescribeLogDirs", "DescribeConfigs"} {
 		if n > 19_000 && (name == "ListOffsets" || name == "OffsetForLeaderEpoch") {
-			continue // more than such a request may name
+			continue // above the request's element limit
 		}
 		took = nil
 		for range 5 {

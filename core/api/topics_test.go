@@ -11,7 +11,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// createTopic creates a topic and returns its row.
+// createTopic creates a topic and returns its result.
 func (r *harness) createTopic(name string, partitions int32) protocol.CreatableTopicResult {
 	r.t.Helper()
 	m := protocol.NewCreateTopicsRequest()
@@ -57,14 +57,14 @@ func TestMetadataOfAllTopicsOrOfThoseAskedFor(t *testing.T) {
 	f("one that is not there", 0, []protocol.MetadataRequestTopic{name("c"), name("a")}, "c:UNKNOWN_TOPIC_OR_PARTITION", "a:"+none)
 	f("by id", 12, []protocol.MetadataRequestTopic{id(b.TopicId), id(a.TopicId)}, "b:"+none, "a:"+none)
 	byID := id(a.TopicId)
-	byID.Name = protocol.String("") // as Java's client sends it
+	byID.Name = protocol.String("") // as the Java client sends it
 	unknown := byID
 	unknown.TopicId = protocol.UUID{9}
 	f("by an id that is not there, with an empty name", 10, []protocol.MetadataRequestTopic{unknown}, ":UNKNOWN_TOPIC_ID")
 	f("by id with an empty name", 10, []protocol.MetadataRequestTopic{byID}, "a:"+none)
 	f("by an id that is not there", 12, []protocol.MetadataRequestTopic{id(protocol.UUID{9})}, ":UNKNOWN_TOPIC_ID")
 	m := protocol.NewMetadataRequest()
-	m.Topics = []protocol.MetadataRequestTopic{} // in version 0 that is all
+	m.Topics = []protocol.MetadataRequestTopic{} // in version 0, an empty list means all topics
 	if got := names(r.request(m, 0).(*protocol.MetadataResponse)); len(got) != 2 {
 		t.Errorf("version 0 of no topics: %v", got)
 	}
@@ -124,7 +124,8 @@ func TestMetadataDoesNotMakeTopicsWithNamesThatCantBe(t *testing.T) {
 	}
 }
 
-// A producer waits for a topic that may yet come, and is told at once of one that can't.
+// A producer retries for a topic that may still be created, but fails immediately on an invalid
+// name.
 func TestNamesThatCantBeAreToldFromThoseNobodyHas(t *testing.T) {
 	r := newHarness(t, "auto.create.topics.enable", "false")
 	for name, want := range map[string]protocol.Error{
@@ -146,8 +147,8 @@ func TestNamesThatCantBeAreToldFromThoseNobodyHas(t *testing.T) {
 	}
 }
 
-// Monitors ask for offsets' topic. Made as any other one, it would lose what groups commit after a
-// week.
+// Monitoring tools request the offsets topic. If it were auto-created like any other topic,
+// committed offsets would expire after a week.
 func TestInternalTopicsAreNotMadeByWhoAsksForThem(t *testing.T) {
 	r := newHarness(t)
 	for _, name := range []string{"__consumer_offsets", "__transaction_state", "__share_group_state"} {
@@ -157,7 +158,7 @@ func TestInternalTopicsAreNotMadeByWhoAsksForThem(t *testing.T) {
 	}
 }
 
-// Who makes a topic is told its settings (KIP-525).
+// The CreateTopics response includes the new topic's configs (KIP-525).
 func TestAnAnswerTellsTheSettingsOfANewTopic(t *testing.T) {
 	r := newHarness(t)
 	m := protocol.NewCreateTopicsRequest()
@@ -173,8 +174,8 @@ func TestAnAnswerTellsTheSettingsOfANewTopic(t *testing.T) {
 	}
 }
 
-// Whoever mistypes a setting is told which is near, which takes long: not for thousands of topics,
-// nor for names that are no names.
+// The suggestion for a mistyped config name is expensive, so it is not computed for thousands of
+// topics or for absurdly long names.
 func TestManyUnknownSettingsHoldNobodyUp(t *testing.T) {
 	r := newHarness(t)
 	m := protocol.NewCreateTopicsRequest()
@@ -186,7 +187,7 @@ func TestManyUnknownSettingsHoldNobodyUp(t *testing.T) {
 	}
 	begun := time.Now()
 	rows := r.request(m, 7).(*protocol.CreateTopicsResponse).Topics
-	if took := time.Since(begun); took > 2*time.Second { // it would be six
+	if took := time.Since(begun); took > 2*time.Second { // six seconds without the limit
 		t.Errorf("it took %v", took)
 	}
 	for i, hint := range map[int]bool{0: true, 2999: false} {
@@ -261,7 +262,7 @@ func TestNoProducerIDIsGivenTwice(t *testing.T) {
 			seen[response.ProducerId] = true
 		}
 	}
-	take(1005) // a block and a little
+	take(1005) // slightly more than one block
 	for power := range 4 {
 		r.crash(power%2 == 0)
 		r.start()

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/record"
 )
 
-// lastStableOffset is the last stable offset of a partition.
+// lastStableOffset returns the last stable offset of the topic's first partition.
 func lastStableOffset(r *harness, topic string) int64 {
 	m := protocol.NewListOffsetsRequest()
 	m.ReplicaId, m.IsolationLevel = -1, 1
@@ -19,8 +19,8 @@ func lastStableOffset(r *harness, topic string) int64 {
 	return r.request(m, 5).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0].Offset
 }
 
-// What a producer left open, and no coordinator knows, is aborted when no transaction may be open
-// for so long.
+// An open transaction that no coordinator knows is aborted once it exceeds the maximum transaction
+// timeout.
 func TestWhatNobodyCoordinatesIsAborted(t *testing.T) {
 	r := newHarness(t, "transaction.max.timeout.ms", "600000", "transaction.partition.verification.enable", "false",
 		"transaction.state.log.num.partitions", "2")

@@ -8,8 +8,8 @@ import (
 	"barnabas/core/record"
 )
 
-// countEarlyResponses returns how many of two equal requests for a marker are answered while no
-// follower has it.
+// countEarlyResponses returns how many of two identical marker requests get a response before any
+// follower has the marker.
 func countEarlyResponses(t *testing.T) (responded int) {
 	r := newScriptedHarness(t)
 	b := record.NewBuilder(nil, record.TransactionalBatch, 0)
@@ -31,8 +31,8 @@ func countEarlyResponses(t *testing.T) (responded int) {
 	return responded
 }
 
-// A coordinator that heard nothing asks for a marker again. The first copy may be gone with this
-// leader, until it is committed.
+// A coordinator that got no response resends a marker. The retry must wait too, because the first
+// copy can be lost with this leader until it is committed.
 func TestARepeatedMarkerIsNotAnsweredEarly(t *testing.T) {
 	if n := countEarlyResponses(t); n > 0 {
 		t.Errorf("%d of 2 requests are answered, and no marker is committed", n)

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/record"
 )
 
-// txnHarness is a broker with the topic "orders" and a producer of the transactional id "shop" in
+// txnHarness is a broker with the topic "orders" and a producer with the transactional ID "shop" in
 // epoch 0.
 type txnHarness struct {
 	*harness

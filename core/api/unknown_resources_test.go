@@ -6,7 +6,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Tools that show a cluster ask for what there is not yet, and must not fail for it.
+// Cluster UIs list resources that do not exist yet, and must get a well-formed response.
 func TestWhatThereIsNotIsToldInEveryVersion(t *testing.T) {
 	r := newHarness(t)
 	for version := range int16(6) {

@@ -10,8 +10,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// minimalRequest are the plainest requests of every API that is served: Kafka's defaults and one
-// topic.
+// minimalRequest returns the simplest request of a supported API: Kafka's defaults and one topic.
 func minimalRequest(key, version int16) protocol.Message {
 	m := protocol.NewRequest(key)
 	switch m := m.(type) {
@@ -145,7 +144,7 @@ func minimalRequest(key, version int16) protocol.Message {
 		m.Topics = []protocol.DescribeTopicPartitionsTopicRequest{{Name: "led"}}
 	case *protocol.ShareFetchRequest:
 		m.GroupId, m.MemberId = protocol.String("group"), protocol.String("member")
-	case *protocol.ShareAcknowledgeRequest: // in the session that the last fetch has begun
+	case *protocol.ShareAcknowledgeRequest: // in the session that the last ShareFetch opened
 		m.GroupId, m.MemberId, m.ShareSessionEpoch = protocol.String("group"), protocol.String("member"), int32(version)
 	case *protocol.DeleteTopicsRequest:
 		name := fmt.Sprintf("made-%d", min(version+1, 7))
@@ -158,8 +157,8 @@ func minimalRequest(key, version int16) protocol.Message {
 	return m
 }
 
-// Whatever is advertised can be asked in every version, and the answer fits the version: it is
-// encoded, and decodes.
+// Every advertised API responds in every version, and the response encodes and decodes in that
+// version.
 func TestEveryAPIAnswersInEveryVersion(t *testing.T) {
 	r := newHarness(t)
 	create := protocol.NewCreateTopicsRequest()
@@ -170,7 +169,7 @@ func TestEveryAPIAnswersInEveryVersion(t *testing.T) {
 		t.Errorf("%d APIs are advertised, this test knows 70", len(advertised.ApiKeys))
 	}
 	find := minimalRequest(protocol.KeyFindCoordinator, 4).(*protocol.FindCoordinatorRequest)
-	r.request(find, 4) // has the groups' topic made
+	r.request(find, 4) // creates __consumer_offsets
 	find.KeyType = 1
 	r.request(find, 4)
 	for _, row := range advertised.ApiKeys {
@@ -199,15 +198,15 @@ func TestEveryAPIAnswersInEveryVersion(t *testing.T) {
 	}
 }
 
-// minimalRequestCode is the first error code in the answer to a minimal request.
+// minimalRequestCode returns the first error code expected in the response to a minimal request.
 func minimalRequestCode(key, version int16) protocol.Error {
 	switch key {
 	case protocol.KeyDescribeAcls, protocol.KeyCreateAcls, protocol.KeyDeleteAcls:
 		return protocol.ErrSecurityDisabled
 	case protocol.KeySaslHandshake, protocol.KeySaslAuthenticate:
-		return protocol.ErrIllegalSaslState // the listener asks nobody who he is
+		return protocol.ErrIllegalSaslState // the listener does not use SASL
 	case protocol.KeyLeaveGroup:
-		if version < 3 { // later versions say it of each member, and none was named
+		if version < 3 { // later versions report it per member, and the request names none
 			return protocol.ErrUnknownMemberId
 		}
 	case protocol.KeyHeartbeat, protocol.KeySyncGroup:
@@ -217,17 +216,17 @@ func minimalRequestCode(key, version int16) protocol.Error {
 			return protocol.ErrMemberIdRequired
 		}
 	case protocol.KeyDeleteGroups:
-		if version > 0 { // version 0 has deleted it
+		if version > 0 { // the version 0 request deleted the group
 			return protocol.ErrGroupIdNotFound
 		}
 	case protocol.KeyOffsetDelete:
 		return protocol.ErrGroupIdNotFound
 	case protocol.KeyAlterShareGroupOffsets, protocol.KeyDeleteShareGroupOffsets:
-		return protocol.ErrNonEmptyGroup // ShareGroupHeartbeat has made a member
+		return protocol.ErrNonEmptyGroup // ShareGroupHeartbeat added a member
 	case protocol.KeyUnregisterBroker:
 		return protocol.ErrBrokerIdNotRegistered // the request names broker 0
 	case protocol.KeyAddRaftVoter, protocol.KeyRemoveRaftVoter:
-		return protocol.ErrUnsupportedVersion // a single broker begins with kraft.version=0
+		return protocol.ErrUnsupportedVersion // a single broker starts with kraft.version=0
 	case protocol.KeyDescribeTransactions:
 		return protocol.ErrTransactionalIdNotFound
 	case protocol.KeyAddPartitionsToTxn, protocol.KeyAddOffsetsToTxn, protocol.KeyEndTxn, protocol.KeyTxnOffsetCommit:
@@ -236,7 +235,7 @@ func minimalRequestCode(key, version int16) protocol.Error {
 	return protocol.ErrNone
 }
 
-// An empty request is legal in every API and version.
+// An empty request is valid in every API and version.
 func TestEveryAPIAnswersAnEmptyRequest(t *testing.T) {
 	r := newHarness(t)
 	advertised := r.request(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
@@ -252,7 +251,8 @@ func TestEveryAPIAnswersAnEmptyRequest(t *testing.T) {
 	}
 }
 
-// What is described and not advertised ends the connection, as a key that nobody knows does.
+// An API that Kafka defines but the broker does not advertise closes the connection, like an
+// unknown API key.
 func TestWhatIsNotAdvertisedIsRefused(t *testing.T) {
 	r := newHarness(t)
 	advertised := r.request(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
@@ -268,12 +268,12 @@ func TestWhatIsNotAdvertisedIsRefused(t *testing.T) {
 		}
 		rejected++
 	}
-	if rejected < 19 { // less, as they are served
+	if rejected < 19 { // lower this when more APIs are supported
 		t.Errorf("%d APIs are refused", rejected)
 	}
 }
 
-// codeIn returns the first error code of an answer that is none of NONE.
+// codeIn returns the first error code other than NONE in a response.
 func codeIn(m protocol.Message) protocol.Error { return firstCode(reflect.ValueOf(m)) }
 
 func firstCode(v reflect.Value) protocol.Error {
@@ -302,8 +302,8 @@ func firstCode(v reflect.Value) protocol.Error {
 	return protocol.ErrNone
 }
 
-// checkEveryVersion asks one thing in every version from first on, and holds the error code against
-// what is wanted.
+// checkEveryVersion sends a request in every version from first on and compares the error code with
+// want.
 func (r *harness) checkEveryVersion(name string, key, first int16, want protocol.Error, build func(version int16) protocol.Message) {
 	r.t.Helper()
 	api, _ := protocol.APIByKey(key)

@@ -9,20 +9,20 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// largeFetchResponse is an answer to a fetch with so many bytes of records.
+// largeFetchResponse returns a Fetch response with the given number of record bytes.
 func largeFetchResponse(bytes int) *protocol.FetchResponse {
 	return &protocol.FetchResponse{Responses: []protocol.FetchableTopicResponse{{
 		Partitions: []protocol.FetchPartitionData{{Records: protocol.Records{Bytes: make([]byte, bytes)}}},
 	}}}
 }
 
-// stalledClient is a connection whose client takes nothing, though more than so many bytes were
-// answered.
+// stalledClient returns a connection whose client has stopped reading with more than the given
+// number of response bytes pending.
 func (w *harness) stalledClient(bytes int) *conn {
 	w.t.Helper()
 	c := w.dialHolding(1)
 	c.holdsFrames = true
-	for range 1 + (bytes+largest-1)/largest { // the first one comes through, then a window of the second
+	for range 1 + (bytes+largest-1)/largest { // the client receives the first response and one window of the second
 		c.sendRequests("F")
 		r := w.started[len(w.started)-1]
 		w.started = w.started[:len(w.started)-1]
@@ -34,7 +34,7 @@ func (w *harness) stalledClient(bytes int) *conn {
 
 const largest = 600 << 10
 
-// resume has the client read on.
+// resume makes the client read again.
 func (c *conn) resume() {
 	c.w.on(c.w.clientNode, func() {
 		c.holdsFrames = false
@@ -45,7 +45,7 @@ func (c *conn) resume() {
 	})
 }
 
-// Answers that clients do not read hold up everybody's requests but produce, until they are read.
+// Unread responses block all clients' requests except Produce until they are read.
 func TestUnreadAnswersAreBoundedTogether(t *testing.T) {
 	w := newHarness(t)
 	w.maxUnsentBytes = 1 << 20
@@ -76,8 +76,8 @@ func TestUnreadAnswersAreBoundedTogether(t *testing.T) {
 	}
 }
 
-// Who reads nothing for a while is closed for the sake of the others, as few as it takes, with a
-// line.
+// Connections that read nothing for a while are closed to unblock the others. As few as necessary
+// are closed, and each is logged.
 func TestTheSlowestReaderIsClosed(t *testing.T) {
 	w := newHarness(t)
 	w.maxUnsentBytes = 1 << 20
@@ -96,14 +96,15 @@ func TestTheSlowestReaderIsClosed(t *testing.T) {
 	if len(w.logs) != 1 || !strings.Contains(w.logs[0], "has not read") || !strings.Contains(w.logs[0], "queued.max.response.bytes=1048576") {
 		t.Fatalf("%q", w.logs)
 	}
-	w.on(w.clientNode, func() { slow[0].conn.Close() }) // a real network gives it up after a few seconds
+	w.on(w.clientNode, func() { slow[0].conn.Close() }) // a real network stack drops it after a few seconds
 	w.advance(time.Second)
 	if w.keys() != "F" || slow[1].closed {
 		t.Fatalf("%q in progress after there is room; the other closed: %t", w.keys(), slow[1].closed)
 	}
 }
 
-// Who reads one long answer slowly does read, though none has left yet.
+// A client that slowly reads one long response is making progress, even though no response has
+// completed.
 func TestASlowReaderIsNotOneWhoReadsNothing(t *testing.T) {
 	w := newHarness(t)
 	w.maxUnsentBytes = 1 << 19
@@ -122,7 +123,7 @@ func TestASlowReaderIsNotOneWhoReadsNothing(t *testing.T) {
 	}
 }
 
-// Other short requests pass where fetches wait.
+// Other requests with short responses proceed while fetches are blocked.
 func TestMetadataPassWhereFetchesWait(t *testing.T) {
 	w := newHarness(t)
 	w.maxUnsentBytes = 1200 << 10
@@ -135,7 +136,7 @@ func TestMetadataPassWhereFetchesWait(t *testing.T) {
 	}
 }
 
-// An answer that was waited for (a long poll) waits until there is room.
+// A long poll that is ready to respond waits until the backlog has room.
 func TestAnAnswerThatIsWaitedForWaitsForRoom(t *testing.T) {
 	w := newHarness(t)
 	w.maxUnsentBytes = 1 << 20

@@ -9,13 +9,13 @@ import (
 	"barnabas/core/protocol"
 )
 
-// framed puts the length before a frame.
+// framed prepends the length prefix to a frame.
 func framed(p ...byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(p))), p...)
 }
 
-// What can't be understood closes its connection, and that is all: other connections go on, and so
-// does the server.
+// A malformed request closes its own connection and does not affect other connections or the
+// server.
 func TestAMalformedRequestClosesItsConnectionAndNothingElse(t *testing.T) {
 	fetch := request(messages()['F'], 1)
 	tooOld := requestAt(protocol.NewProduceRequest(), 3, 1)
@@ -121,8 +121,8 @@ func TestAConnectionThatWaitsForAnAnswerIsNotIdle(t *testing.T) {
 	}
 }
 
-// respondLate has a client wait 1.4 s for an answer where a connection may be idle for a second,
-// and then do nothing for 900 ms.
+// respondLate responds after 1.4 s on a connection with an idle timeout of 1 s, and then lets 900
+// ms pass.
 func respondLate(t *testing.T) (*harness, *conn) {
 	w := newHarness(t)
 	w.serve(time.Second, true)
@@ -134,7 +134,7 @@ func respondLate(t *testing.T) (*harness, *conn) {
 	return w, c
 }
 
-// Who has just had the answer that it waited for has the whole time to ask for more.
+// The idle timeout restarts when a response is sent.
 func TestAConnectionIsIdleSinceItsLastAnswer(t *testing.T) {
 	w, c := respondLate(t)
 	if c.closed {
@@ -156,7 +156,7 @@ func TestAConnectionIsNeverIdleWithoutABound(t *testing.T) {
 	}
 }
 
-// A connection may come and be idle before the server serves, as while it recovers.
+// A connection may open and close before Serve is called, for example during recovery.
 func TestAConnectionFromBeforeServeMayEndBeforeIt(t *testing.T) {
 	w := newHarness(t)
 	s := w.serve(time.Second, false)
@@ -170,7 +170,7 @@ func TestAConnectionFromBeforeServeMayEndBeforeIt(t *testing.T) {
 	}
 }
 
-// A request that waits for news does not go on waiting when its client is gone.
+// A long poll stops waiting when its client disconnects.
 func TestWhoWaitsIsToldThatTheClientIsGone(t *testing.T) {
 	w := newHarness(t)
 	s := w.serve(-1, true)
@@ -190,8 +190,8 @@ func TestWhoWaitsIsToldThatTheClientIsGone(t *testing.T) {
 	}
 }
 
-// The first of several requests that are refused ends their connection. The memory of all is given
-// back.
+// The first of several rejected requests closes the connection, and the memory of all of them is
+// released.
 func TestRefusedRequestsHoldNothingWhenTheirConnectionHasEnded(t *testing.T) {
 	w := newHarness(t)
 	s := w.serve(-1, true)

@@ -8,8 +8,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// An answer that the version can't carry costs its client the connection: what was answered before
-// it arrives, everything is released once, and the others are served.
+// A response that cannot be encoded in the request's version closes the connection. Earlier
+// responses are delivered, every response is released once, and other clients are unaffected.
 func TestAnAnswerThatDoesNotFitEndsOneConnection(t *testing.T) {
 	for _, isLong := range []bool{false, true} {
 		w := newHarness(t)
@@ -21,7 +21,7 @@ func TestAnAnswerThatDoesNotFitEndsOneConnection(t *testing.T) {
 		))
 		w.on(w.serverNode, func() {
 			misfit := protocol.NewProduceResponse()
-			row := protocol.PartitionProduceResponse{CurrentLeader: protocol.ProduceLeaderIdAndEpoch{LeaderId: 1}} // version 3 has no place for it
+			row := protocol.PartitionProduceResponse{CurrentLeader: protocol.ProduceLeaderIdAndEpoch{LeaderId: 1}} // version 3 has no such field
 			misfit.Responses = []protocol.TopicProduceResponse{{PartitionResponses: []protocol.PartitionProduceResponse{row}}}
 			w.started[0].Respond(protocol.NewProduceResponse(), func() { released++ })
 			if isLong {

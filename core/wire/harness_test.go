@@ -13,21 +13,21 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// harness is two nodes: one that serves and one that asks.
+// harness is a simulated server node and client node.
 type harness struct {
 	*simworld.World
 	t                *testing.T
-	serverNode       *kernel.Node    // serves
-	clientNode       *kernel.Node    // asks
-	started          []*wire.Request // handed to the handler, in order
-	pausesConnection bool            // they hold later ones back
+	serverNode       *kernel.Node
+	clientNode       *kernel.Node
+	started          []*wire.Request // passed to the handler, in order
+	pausesConnection bool            // the handler pauses the connection
 	logs             []string
-	lastAccepted     env.ConnHandler // of the last connection that came
-	// maxUnsentBytes bounds the answers of all; 0: nothing does.
+	lastAccepted     env.ConnHandler // the handler of the last accepted connection
+	// maxUnsentBytes limits the unsent response bytes of all connections. 0 means no limit.
 	maxUnsentBytes int64
-	// respondsImmediately says that requests are answered in the step they came in.
+	// respondsImmediately makes the handler respond in the step in which a request arrives.
 	respondsImmediately bool
-	// elapsed is how long a step takes; nil: no time.
+	// elapsed returns the time spent in the current step. If it is nil, steps take no time.
 	elapsed func() time.Duration
 }
 
@@ -50,7 +50,7 @@ type testLogger struct{ w *harness }
 func (t testLogger) Say(line string)   { t.w.logs = append(t.w.logs, line) }
 func (t testLogger) Fail(reason error) { t.w.t.Error(reason) }
 
-// on has f run in one step of the node, and lets what follows happen.
+// on runs f in one step of the node and lets its effects propagate.
 func (w *harness) on(n *kernel.Node, f func()) {
 	w.t.Helper()
 	done := false
@@ -69,7 +69,7 @@ func connOptions() env.ConnOptions {
 	return env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: 64, Inspect: wire.NewInspect(env.InlineWorkers{}, 1<<20)}
 }
 
-// serve makes a server that hands requests to w.begun, and begins to serve if at once.
+// serve returns a server that appends requests to w.started. It calls Serve if atOnce is set.
 func (w *harness) serve(idleMax time.Duration, atOnce bool) *wire.Server {
 	e := w.env(w.serverNode)
 	s := wire.NewServer(e, wire.Limits{IdleMax: idleMax, UnsentBytesMax: w.maxUnsentBytes}, func(r *wire.Request) {
@@ -93,7 +93,7 @@ func (w *harness) serve(idleMax time.Duration, atOnce bool) *wire.Server {
 	return s
 }
 
-// keys are the requests that are in progress, a letter each, in the order they began.
+// keys returns one letter per started request, in order.
 func (w *harness) keys() string {
 	text := ""
 	for _, r := range w.started {
@@ -111,7 +111,7 @@ func letter(key int16) string {
 	return "?"
 }
 
-// messages are a request of some kinds, by a letter.
+// messages returns a sample request for each letter.
 func messages() map[rune]protocol.Message {
 	return map[rune]protocol.Message{
 		'P': protocol.NewProduceRequest(), 'F': protocol.NewFetchRequest(), 'M': protocol.NewMetadataRequest(),
@@ -119,26 +119,26 @@ func messages() map[rune]protocol.Message {
 	}
 }
 
-// respond answers a request in progress.
+// respond sends an empty response to a started request.
 func (w *harness) respond(r *wire.Request) {
 	r.Respond(protocol.NewResponse(r.Header.RequestApiKey), nil)
 }
 
-// conn is the asking end of a connection, on which bytes are sent as they are.
+// conn is the client end of a connection that sends raw bytes.
 type conn struct {
 	w           *harness
 	conn        env.Conn
-	got         []int32 // correlation ids, in the order they came
+	got         []int32 // correlation IDs, in order of arrival
 	frames      [][]byte
 	closed      bool
 	counter     int32
-	holdsFrames bool // it keeps the frames, so that the network reads no more than FramesHeldMax of them
+	holdsFrames bool // frames are not released, so the network reads at most FramesHeldMax
 	held        []*env.Frame
 }
 
 func (w *harness) dial() *conn { return w.dialHolding(64) }
 
-// dialHolding does, and reads so many answers ahead of their release.
+// dialHolding connects a client that reads at most framesHeldMax unreleased responses.
 func (w *harness) dialHolding(framesHeldMax int) *conn {
 	w.t.Helper()
 	c := &conn{w: w}
@@ -154,9 +154,9 @@ func (w *harness) dialHolding(framesHeldMax int) *conn {
 	return c
 }
 
-// OnFrame notes an answer.
+// OnFrame records a response.
 func (c *conn) OnFrame(f *env.Frame) {
-	if len(f.Bytes) >= 4 { // else it is none of an answer with a header
+	if len(f.Bytes) >= 4 { // a shorter frame has no response header
 		c.got = append(c.got, int32(f.Bytes[0])<<24|int32(f.Bytes[1])<<16|int32(f.Bytes[2])<<8|int32(f.Bytes[3]))
 	}
 	c.frames = append(c.frames, append([]byte(nil), f.Bytes...))
@@ -167,16 +167,16 @@ func (c *conn) OnFrame(f *env.Frame) {
 	f.Release()
 }
 
-// OnClose notes the end.
+// OnClose records that the connection closed.
 func (c *conn) OnClose(error) { c.closed = true }
 
-// send sends bytes as they are.
+// send sends raw bytes.
 func (c *conn) send(p []byte) {
 	c.w.t.Helper()
 	c.w.on(c.w.clientNode, func() { c.conn.Send([][]byte{p}, nil) })
 }
 
-// sendRequests sends requests, a letter each, with correlation ids from 1 on.
+// sendRequests sends one request per letter, with correlation IDs counting from 1.
 func (c *conn) sendRequests(letters string) {
 	c.w.t.Helper()
 	var all []byte
@@ -187,7 +187,7 @@ func (c *conn) sendRequests(letters string) {
 	c.send(all)
 }
 
-// request encodes a request at the newest version.
+// request encodes a request in the latest version.
 func request(m protocol.Message, correlation int32) []byte {
 	api, _ := protocol.APIByKey(m.APIKey())
 	return requestAt(m, api.Max, correlation)
@@ -206,7 +206,7 @@ func requestAt(m protocol.Message, version int16, correlation int32) []byte {
 	return all
 }
 
-// slowNetwork takes a third of a second each way.
+// slowNetwork returns a one-way latency of about 300 ms.
 func slowNetwork() simnet.Faults {
 	return simnet.Faults{DelayMin: 300 * time.Millisecond, DelayMean: time.Millisecond}
 }

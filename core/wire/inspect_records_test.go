@@ -19,7 +19,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// inspectBatches returns what a look at a produce request with these batches finds, one partition
+// inspectBatches inspects a Produce request with one partition per batch and returns the facts for
 // each.
 func inspectBatches(t testing.TB, openedMax int64, batches ...[]byte) []record.Facts {
 	request := protocol.NewProduceRequest()
@@ -39,7 +39,7 @@ func inspectBatches(t testing.TB, openedMax int64, batches ...[]byte) []record.F
 	return facts.Records
 }
 
-// compressed returns the batch with its records compressed by a client's code.
+// compressed returns the batch with its records compressed by a client library.
 func compressed(t testing.TB, batch []byte, codec kgo.CompressionCodec, number int) []byte {
 	c, err := kgo.DefaultCompressor(codec)
 	if err != nil {
@@ -60,13 +60,13 @@ var codecs = []kgo.CompressionCodec{
 	kgo.NoCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression(),
 }
 
-// recordFactsOnly is what facts say of the records alone, however they are packed.
+// recordFactsOnly returns the facts that do not depend on the compression codec.
 func recordFactsOnly(f record.Facts) record.Facts {
 	f.Header = record.Header{BaseTimestamp: f.BaseTimestamp, Count: f.Count}
 	return f
 }
 
-// The files are of Kafka's own client: cmd/barnabas/compat/kafka/Batches.java.
+// Kafka's Java client generated the files: see cmd/barnabas/compat/kafka/Batches.java.
 func TestBatchesOfKafkasClientAreOpened(t *testing.T) {
 	for number, name := range []string{"none", "gzip", "snappy", "lz4", "zstd"} {
 		p, err := os.ReadFile("testdata/java/" + name + ".batch")
@@ -84,8 +84,8 @@ func TestBatchesOfKafkasClientAreOpened(t *testing.T) {
 	}
 }
 
-// A codec changes nothing of what is found out about the records, however they lie in the windows
-// of a stream.
+// The facts about records do not depend on the codec or on how the records straddle the
+// decompressor's windows.
 func TestCompressedOrNotTheFactsAreTheSame(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b := record.NewBuilder(nil, 0, 0)
@@ -110,7 +110,7 @@ func TestCompressedOrNotTheFactsAreTheSame(t *testing.T) {
 	})
 }
 
-// Whatever lies in the compressed records, they have the same verdict as if they were plain.
+// Corrupt records get the same validation result whether or not they are compressed.
 func TestDamagedRecordsAreFoundUnderACodec(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b := record.NewBuilder(nil, 0, 0)
@@ -136,7 +136,7 @@ func TestDamagedRecordsAreFoundUnderACodec(t *testing.T) {
 	})
 }
 
-// A walk, which followers and tools use, and a scan agree on what a well-formed batch is.
+// Walk, which followers and tools use, and Scan agree on which batches are well-formed.
 func TestAScanAndAWalkAgree(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b := record.NewBuilder(nil, 0, 0)
@@ -176,7 +176,7 @@ func TestWhatComesOutOfAFrameIsCapped(t *testing.T) {
 	}
 }
 
-// What a look takes does not grow with the number of records.
+// The allocations of an inspection do not grow with the number of records.
 func TestALookTakesNoMemoryForARecord(t *testing.T) {
 	batchOf := func(n int) []byte {
 		b := record.NewBuilder(nil, 0, 0)

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// Kafka does not look at what is behind a request, and there are clients that send something there.
+// Kafka ignores trailing bytes after a request, and some clients send them.
 func TestBytesBehindARequestAreLetBe(t *testing.T) {
 	w := protocol.NewWriter(nil)
 	m := protocol.NewMetadataRequest()

@@ -10,7 +10,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// inspected returns what is made of a request before the loop.
+// inspected returns the result of a request's off-loop inspection.
 func inspected(t testing.TB, m protocol.Message, version int16) *wire.Facts {
 	t.Helper()
 	w := protocol.NewWriter(nil)
@@ -20,9 +20,10 @@ func inspected(t testing.TB, m protocol.Message, version int16) *wire.Facts {
 	return wire.NewInspect(env.InlineWorkers{}, 1<<20)(w.Bytes()[4:], nil).(*wire.Facts)
 }
 
-// What is named twice is answered once, in its first place, as its last place says.
+// Duplicate entries are merged into one, at the position of the first and with the values of the
+// last.
 func TestWhatARequestNamesTwiceItNamesOnce(t *testing.T) {
-	for _, many := range []int{1, 20} { // with few rows and with many
+	for _, many := range []int{1, 20} { // both a short and a long list
 		fetch := protocol.NewFetchRequest()
 		deleteRecords := protocol.NewDeleteRecordsRequest()
 		metadata, configs := protocol.NewMetadataRequest(), protocol.NewDescribeConfigsRequest()

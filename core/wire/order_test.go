@@ -11,9 +11,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Rule T4: consecutive Produce requests overlap, any other request is a barrier in both directions.
-// A stage is what is in progress at once; it is answered last request first, and the answers come
-// first request first all the same.
+// Rule T4: consecutive Produce requests overlap, and any other request is a barrier in both
+// directions. A stage is the set of requests in progress together. The test completes each stage in
+// reverse order, and the responses must still arrive in request order.
 func TestConsecutiveProducesOverlapAndAnythingElseIsABarrier(t *testing.T) {
 	f := func(requested string, stages ...string) {
 		t.Helper()
@@ -56,8 +56,8 @@ func TestConsecutiveProducesOverlapAndAnythingElseIsABarrier(t *testing.T) {
 	f("PPMFVPPPF", "PP", "M", "F", "V", "PPP", "F")
 }
 
-// A request may hold later ones back once more after it had let them go. The second one, which
-// holds them back as well, is not overtaken for that.
+// A request may pause the connection again after resuming it. That must not let later requests
+// overtake a second request that has also paused it.
 func TestLaterRequestsWaitForAllThatHold(t *testing.T) {
 	w := newHarness(t)
 	w.serve(-1, true)
@@ -151,7 +151,8 @@ func TestARequestWithoutAnswerSendsNothingAndHoldsNothingBack(t *testing.T) {
 	}
 }
 
-// KIP-511: the client is told our range in a form every client can read, and comes back.
+// KIP-511: the response gives the supported range in a format that every client can read, so the
+// client can retry.
 func TestApiVersionsOfAnUnknownVersionIsAnsweredInVersionZero(t *testing.T) {
 	w := newHarness(t)
 	w.serve(-1, true)
@@ -207,8 +208,8 @@ func TestReleaseRunsOnceWhenTheAnswerHasLeftOrNeverWill(t *testing.T) {
 	})
 }
 
-// A request that waits for news is told, once, when it should wait no longer: so much came behind
-// it, or the network says so.
+// A long poll is notified once when it should stop waiting: when much data is queued behind it, or
+// when the network reports memory pressure.
 func TestWhoWaitsIsHurried(t *testing.T) {
 	w := newHarness(t)
 	w.serve(-1, true)
@@ -227,7 +228,7 @@ func TestWhoWaitsIsHurried(t *testing.T) {
 		t.Errorf("it is hurried %d times", urgent)
 	}
 	w.on(w.serverNode, func() { w.respond(w.started[0]) })
-	hurry() // produce waits for nothing
+	hurry() // no effect, because Produce does not long-poll
 	if got := w.keys(); got != "FPP" {
 		t.Errorf("%q began", got)
 	}

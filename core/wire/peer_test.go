@@ -12,7 +12,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// fakeServer is the serving end of a peer's connections, as bare as they come.
+// fakeServer is a minimal server for a Peer's connections.
 type fakeServer struct {
 	w     *harness
 	conns []*fakeServerConn
@@ -21,7 +21,7 @@ type fakeServer struct {
 type fakeServerConn struct {
 	o        *fakeServer
 	conn     env.Conn
-	received []int32 // correlation ids
+	received []int32 // correlation IDs
 	closed   bool
 }
 
@@ -32,7 +32,7 @@ func (c *fakeServerConn) OnFrame(f *env.Frame) {
 
 func (c *fakeServerConn) OnClose(error) { c.closed = true }
 
-// respond answers a Metadata request of version 0 with a correlation id.
+// respond sends a version 0 Metadata response with the given correlation ID.
 func (c *fakeServerConn) respond(correlation int32) {
 	c.o.w.t.Helper()
 	c.o.w.on(c.o.w.serverNode, func() {
@@ -59,7 +59,7 @@ func (w *harness) listen() *fakeServer {
 	return o
 }
 
-// outcomes are what came of questions: the node id of the answer, or why there was none.
+// outcomes holds the result of each request: the node ID in its response, or the kind of failure.
 type outcomes []string
 
 func (w *harness) sendFromPeer(p *wire.Peer, all *outcomes, count int, timeout time.Duration) {
@@ -69,7 +69,7 @@ func (w *harness) sendFromPeer(p *wire.Peer, all *outcomes, count int, timeout t
 			at := len(*all)
 			*all = append(*all, "")
 			m := protocol.NewMetadataRequest()
-			m.Topics = []protocol.MetadataRequestTopic{} // all, in version 0
+			m.Topics = []protocol.MetadataRequestTopic{} // all topics, in version 0
 			p.Send(m, 0, timeout).Then(func(r *wire.Reply, err error) {
 				switch {
 				case errors.Is(err, wire.ErrPeerTimeout):
@@ -99,7 +99,7 @@ func TestAPeerSendsRequestsWithoutWaitingForAnswers(t *testing.T) {
 	o := w.listen()
 	var all outcomes
 	p := w.peer()
-	w.sendFromPeer(p, &all, 3, time.Minute) // while it dials
+	w.sendFromPeer(p, &all, 3, time.Minute) // while it is dialing
 	w.sendFromPeer(p, &all, 2, time.Minute)
 	if len(o.conns) != 1 || fmt.Sprint(o.conns[0].received) != "[1 2 3 4 5]" {
 		t.Fatalf("%d connections, the first was asked %v", len(o.conns), o.conns[0].received)
@@ -128,13 +128,13 @@ func TestASilentPeerFailsEverythingAskedAndIsDialledAnew(t *testing.T) {
 	}
 	o.conns[1].respond(3)
 	w.want(all, "silent", "silent", "3")
-	w.advance(time.Minute) // the timers of what was answered are off
+	w.advance(time.Minute) // the timers of completed requests must be stopped
 	w.sendFromPeer(p, &all, 1, time.Second)
 	o.conns[1].respond(4)
 	w.want(all, "silent", "silent", "3", "4")
 }
 
-// The end of an old connection is told late, when the next one may stand already.
+// An old connection's close may be reported late, after the next connection is established.
 func TestTheEndOfAnOldConnectionDoesNotTouchTheNextOne(t *testing.T) {
 	w := newHarness(t)
 	o := w.listen()
@@ -213,7 +213,7 @@ func TestAnAnswerThatComesAfterItsTimeDoesNotMeetALaterQuestion(t *testing.T) {
 	w.sendFromPeer(p, &all, 1, time.Second)
 	w.Network.Block(w.serverNode, w.clientNode)
 	w.Network.Block(w.clientNode, w.serverNode)
-	o.conns[0].respond(1) // on its way when the time is up
+	o.conns[0].respond(1) // still in flight at the timeout
 	w.advance(2 * time.Second)
 	w.want(all, "silent")
 	w.Network.Unblock(w.serverNode, w.clientNode)

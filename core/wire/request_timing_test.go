@@ -7,8 +7,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// TestRequestsAnsweredAtOnceTookTime: the loop's time stands still in the step that a request comes
-// and is answered in.
+// The loop's clock does not advance within a step, but a request that completes in the step of its
+// arrival must still be timed.
 func TestRequestsAnsweredAtOnceTookTime(t *testing.T) {
 	w := newHarness(t)
 	w.respondsImmediately, w.elapsed = true, func() time.Duration { return 3 * time.Microsecond }

@@ -13,12 +13,13 @@ import (
 	"barnabas/core/wire"
 )
 
-// saslHarness is a world whose server asks who clients are: anybody whose password is open.
+// saslHarness is a harness whose server requires SASL and accepts any user with the password
+// "open".
 type saslHarness struct {
 	*harness
 	config  *wire.SASLConfig
 	server  *wire.Server
-	removed bool // every user
+	removed bool // all users are deleted
 	lasts   time.Duration
 }
 
@@ -52,7 +53,7 @@ func newSASLHarness(t *testing.T, session time.Duration, atOnce bool) *saslHarne
 
 func (g *saslHarness) User() string { return "" }
 
-// Next takes a password.
+// Next verifies a PLAIN message.
 func (g *saslHarness) Next(message []byte, done func([]byte, *wire.Identity, error)) {
 	name, password, err := security.ReadPlain(message)
 	switch {
@@ -77,7 +78,7 @@ func authenticate(correlation int32, user, password string) []byte {
 	return requestAt(m, 2, correlation)
 }
 
-// logIn does, and returns the last answer.
+// logIn authenticates with PLAIN and returns the last response.
 func (c *conn) logIn(user, password string) *protocol.SaslAuthenticateResponse {
 	c.w.t.Helper()
 	c.send(handshake(1, 1001, "PLAIN"))
@@ -86,7 +87,7 @@ func (c *conn) logIn(user, password string) *protocol.SaslAuthenticateResponse {
 	return decoded[*protocol.SaslAuthenticateResponse](c, protocol.KeySaslAuthenticate, 2)
 }
 
-// decoded returns the last answer that came.
+// decoded returns the last response received.
 func decoded[R protocol.Message](c *conn, key, version int16) R {
 	c.w.t.Helper()
 	if len(c.frames) == 0 {
@@ -150,7 +151,7 @@ func TestWhoIsKnownIsServed(t *testing.T) {
 	if g.keys() != "VMM" || g.started[2].Connection().Principal() != security.User("alice") {
 		t.Errorf("%s was served, to %v", g.keys(), g.started[len(g.started)-1].Connection().Principal())
 	}
-	c.send(handshake(1, 5, "PLAIN")) // to log in anew is for sessions that end
+	c.send(handshake(1, 5, "PLAIN")) // re-authentication requires an expiring session, so the handler gets this
 	if g.keys() != "VMM?" {
 		t.Errorf("the handler got %s", g.keys())
 	}
@@ -289,7 +290,7 @@ func TestRemovedUsersAreGone(t *testing.T) {
 	}
 }
 
-// noSecrets are the same for ever.
+// noSecrets fills every secret with zeros.
 type noSecrets struct{}
 
 func (noSecrets) Fill(p []byte) { clear(p) }
@@ -315,7 +316,7 @@ func TestPeersLogIn(t *testing.T) {
 	}
 }
 
-// A proof that is good for a while, such as a token, ends the session with it.
+// A credential that expires, such as a token, limits the session's lifetime.
 func TestSessionsEndWithTheProof(t *testing.T) {
 	for _, c := range []struct{ session, lasts, want time.Duration }{
 		{0, 4 * time.Second, 4 * time.Second}, {2 * time.Second, 4 * time.Second, 2 * time.Second}, {time.Minute, 4 * time.Second, 4 * time.Second},

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// A client is called after its certificate where its listener goes by that, and nowhere else.
+// A client's principal comes from its certificate only on listeners that have a principal mapping.
 func TestClientsAreNamedAfterTheirCertificates(t *testing.T) {
 	for _, c := range []struct{ subject, rules, want string }{
 		{"", "DEFAULT", "[User:ANONYMOUS User:ANONYMOUS]"},
