@@ -34,7 +34,7 @@ func (b *Broker) listenForNodes(t *task.Task) error {
 		l, err := b.env.Network.Listen(m.Address, unauthenticated, b.controllerServer.AcceptAt(i)).Wait(t)
 		if err != nil {
 			b.controllerListenErr = fmt.Errorf("the controller's listener %s can't be opened: %w", m.Address, err)
-			return nil //nolint:nilerr // a node with a cluster of its own needs none; for others checkControllerListener returns the error
+			return nil //nolint:nilerr // a single-node cluster needs none; otherwise checkControllerListener fails
 		}
 		b.controllerListeners = append(b.controllerListeners, l)
 	}

@@ -66,7 +66,7 @@ func (s *fetchSession) audit(a *assert.Audit) {
 		return // a time-sliced request is, or may be, working through the partitions
 	}
 	forgotten := 0
-	for _, p := range s.partitions { //core:unordered they are counted
+	for _, p := range s.partitions { //core:unordered only counts entries
 		if !p.isDirty && p.watcher == nil {
 			forgotten++
 		}
@@ -105,7 +105,7 @@ func (q *sharePartitionManager) audit(a *assert.Audit) {
 	}
 	members := make(map[*sharePartition]int)
 	for _, s := range q.handlers.shareSessions.byMember.All {
-		for _, p := range s.byID { //core:unordered they are counted
+		for _, p := range s.byID { //core:unordered only counts entries
 			if p.shared != nil {
 				members[p.shared]++
 			}
