@@ -94,7 +94,7 @@ func (g *group) deleteAndRecreate() {
 // stallCoordinator pauses the coordinator past all deadlines. It could not receive heartbeats, so
 // it must not expire any member as soon as it resumes.
 func (g *group) stallCoordinator() {
-	g.Step("the coordinator stands still")
+	g.Step("pause the coordinator")
 	g.Freeze(g.coordinator())
 	for _, a := range g.deadlines() {
 		g.sleepUntil(a.at.to + stepTime)

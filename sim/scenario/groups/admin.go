@@ -31,9 +31,9 @@ func (g *group) describeGroups() {
 		for i, o := range groups {
 			switch {
 			case o.id == "":
-				scenario.Same(g.Run, "the error of the group without a name", consumers[i].ErrorCode, protocol.ErrInvalidGroupId)
+				scenario.Same(g.Run, "error for an empty group ID", consumers[i].ErrorCode, protocol.ErrInvalidGroupId)
 			case o.coordinator() != broker:
-				scenario.Same(g.Run, "a group of another broker", []any{classics[i].GroupId, classics[i].ErrorCode, consumers[i].GroupId, consumers[i].ErrorCode},
+				scenario.Same(g.Run, "description of a group with another coordinator", []any{classics[i].GroupId, classics[i].ErrorCode, consumers[i].GroupId, consumers[i].ErrorCode},
 					[]any{o.id, protocol.ErrNotCoordinator, o.id, protocol.ErrNotCoordinator})
 			default:
 				o.checkClassicDescription(classics[i], version)
@@ -47,7 +47,7 @@ func (g *group) deleteGroups() {
 	g.step(func() {
 		groups, ids := g.withRandomOthers()
 		r := &protocol.DeleteGroupsRequest{GroupsNames: ids}
-		g.Step("delete the groups %q", ids)
+		g.Step("delete groups %q", ids)
 		response := roundTrip[*protocol.DeleteGroupsResponse](g, anyClient, r, g.Version(r, 0, scenario.Latest))
 		var want []protocol.DeletableGroupResult
 		for _, o := range groups {
@@ -64,7 +64,7 @@ func (g *group) deleteGroups() {
 			}
 			want = append(want, row)
 		}
-		scenario.Same(g.Run, "the answer to DeleteGroups", response.Results, want)
+		scenario.Same(g.Run, "DeleteGroups response", response.Results, want)
 		g.checkOffsets()
 	})
 }
@@ -82,7 +82,7 @@ func (g *group) listGroups() {
 		if g.OneIn(2) {
 			r.TypesFilter = ifVersion(version, listTypesVersion, scenario.Some(g, []string{"classic", "Consumer", "share"}))
 		}
-		g.Step("list the groups: v%d, %+v", version, *r)
+		g.Step("ListGroups v%d: %+v", version, *r)
 		for _, broker := range g.Brokers() {
 			g.checkList(broker, r, version, scenario.Ask[*protocol.ListGroupsResponse](g.To(broker), r, version))
 		}
@@ -109,7 +109,7 @@ func (s *harness) checkList(broker int32, r *protocol.ListGroupsRequest, version
 			}))
 		}
 	}
-	s.expectSameSet(fmt.Sprintf("the groups of broker %d", broker), got, want)
+	s.expectSameSet(fmt.Sprintf("groups listed by broker %d", broker), got, want)
 }
 
 // sendToWrongCoordinator sends each kind of group request to a broker that is not the coordinator.
@@ -119,7 +119,7 @@ func (g *group) sendToWrongCoordinator() {
 		return
 	}
 	g.step(func() {
-		g.Step("%s: ask another broker", g.id)
+		g.Step("%s: send requests to a broker that is not the coordinator", g.id)
 		broker := g.randomFollower()
 		for _, r := range g.mutatingRequests(t) {
 			g.Expect(scenario.Ask[protocol.Message](g.To(broker), r, g.Version(r, 0, scenario.Latest)), protocol.ErrNotCoordinator)

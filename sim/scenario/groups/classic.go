@@ -147,7 +147,7 @@ func (g *group) delayInitialRebalance(delay, left time.Duration) {
 // completeJoin starts a generation without the dynamic members that have not joined. Static members
 // stay.
 func (g *group) completeJoin() {
-	g.Step("%s: the rebalance after generation %d ends", g.id, g.generation)
+	g.Step("%s: the rebalance after generation %d completes", g.id, g.generation)
 	g.members = g.filterMembers(func(m *member) bool { return m.awaitingJoin != nil || m.instanceID.Valid })
 	joined := g.filterMembers(hasJoined)
 	if len(joined) == 0 && len(g.members) > 0 {
@@ -183,7 +183,7 @@ func (g *group) completeJoin() {
 
 func (g *group) onSyncTimeout() {
 	late := g.filterMembers(func(m *member) bool { return m.isUnsynced })
-	g.Step("%s: the time to sync is up, and %d members are late", g.id, len(late))
+	g.Step("%s: the sync timeout expires, with %d members missing", g.id, len(late))
 	g.syncTimer = nil
 	for _, m := range late {
 		g.removeClassic(m)
@@ -217,7 +217,7 @@ func (g *group) checkJoinResponse(c *call, want protocol.JoinGroupResponse) {
 	got := responseOf[*protocol.JoinGroupResponse](g.harness, c)
 	g.Expect(got)
 	slices.SortFunc(got.Members, func(a, b protocol.JoinGroupResponseMember) int { return cmp.Compare(a.MemberId, b.MemberId) })
-	scenario.Same(g.Run, "the answer to JoinGroup", *got, want)
+	scenario.Same(g.Run, "JoinGroup response", *got, want)
 }
 
 // checkSyncResponse checks the response to a member's pending SyncGroup, if any.
@@ -232,7 +232,7 @@ func (g *group) checkSyncResponse(m *member, code protocol.Error) {
 		m.markNotified(g.decidedAt)
 		return
 	}
-	scenario.Same(g.Run, "the answer to SyncGroup", *responseOf[*protocol.SyncGroupResponse](g.harness, c), protocol.SyncGroupResponse{
+	scenario.Same(g.Run, "SyncGroup response", *responseOf[*protocol.SyncGroupResponse](g.harness, c), protocol.SyncGroupResponse{
 		ProtocolType: ifVersion(c.version, 5, protocol.String(g.protocolType)), ProtocolName: ifVersion(c.version, 5, protocol.String(g.protocolName)),
 		Assignment: m.assignment,
 	})

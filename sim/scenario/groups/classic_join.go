@@ -101,7 +101,7 @@ func (g *group) expectMemberIDRequired(j joinCall) string {
 // it.
 func (g *group) checkNewMemberID(id string) string {
 	if id == "" || slices.ContainsFunc(g.knownMembers, func(w memberIdentity) bool { return w.id == id }) {
-		g.Wrong("a new member has the id %q, which is not new", id)
+		g.Wrong("a new member got ID %q, which is empty or was used before", id)
 	}
 	return id
 }
@@ -142,7 +142,7 @@ func (g *group) newClassicMember(id string, j joinCall) *member {
 
 func (g *group) addNewMember(id string, j joinCall) {
 	m := g.newClassicMember(id, j)
-	m.isNew, m.sessionTimer = true, g.newDeadline(newMemberJoinTimeout, func() { g.expireMember(m, "its wait for a first generation") })
+	m.isNew, m.sessionTimer = true, g.newDeadline(newMemberJoinTimeout, func() { g.expireMember(m, "the join timeout for new members") })
 	g.protocolType, g.hasNewMember = j.request.ProtocolType, true
 	g.maybeRebalance()
 }

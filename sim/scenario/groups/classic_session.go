@@ -115,7 +115,7 @@ func (g *group) leave(all []memberIdentity) {
 	if version < batchLeaveVersion {
 		want = protocol.LeaveGroupResponse{ErrorCode: want.Members[0].ErrorCode}
 	}
-	scenario.Same(g.Run, "the answer to LeaveGroup", *response, want)
+	scenario.Same(g.Run, "LeaveGroup response", *response, want)
 }
 
 // removeLeaving removes the valid members of a LeaveGroup. A static member may be identified by its

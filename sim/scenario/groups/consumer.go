@@ -65,7 +65,7 @@ func (g *group) discoverTarget() {
 	}
 	d := g.describeConsumer(g.coordinator(), scenario.Latest, g.id)[0]
 	if d.ErrorCode != protocol.ErrNone || d.GroupEpoch <= c.epoch {
-		g.Wrong("%s must have an epoch after %d, and has %d: %v", g.id, c.epoch, d.GroupEpoch, d.ErrorCode)
+		g.Wrong("epoch of %s: want more than %d, got %d (%v)", g.id, c.epoch, d.GroupEpoch, d.ErrorCode)
 	}
 	if c.epoch, c.assignmentEpoch = d.GroupEpoch, d.GroupEpoch; len(g.members) > 0 {
 		g.adoptTarget(d, c.unobservedEpochs == 1)

@@ -156,7 +156,7 @@ func (g *group) converge() {
 func (g *group) alterTimeouts() {
 	g.step(func() {
 		g.sessionTimeout, g.heartbeatInterval = g.randomTimeout(minSession, maxSession), fromMilliseconds(int32(g.Between(1000, 9000)))
-		g.Step("%s gets a session of %v, and heartbeats every %v", g.id, g.sessionTimeout, g.heartbeatInterval)
+		g.Step("%s: set the session timeout to %v and the heartbeat interval to %v", g.id, g.sessionTimeout, g.heartbeatInterval)
 		g.Set(scenario.GroupSettings, g.id, "consumer.session.timeout.ms", formatMillis(g.sessionTimeout))
 		g.Set(scenario.GroupSettings, g.id, "consumer.heartbeat.interval.ms", formatMillis(g.heartbeatInterval))
 	})

@@ -23,14 +23,14 @@ func (g *group) heartbeat(client string, r *heartbeatRequest) {
 	} else if r.MemberId == "" {
 		version = 0
 	}
-	g.Step("%s: ConsumerGroupHeartbeat of %q, instance %q, in epoch %d; it reads %q and %q, and has %v", g.id, r.MemberId, r.InstanceId.Value,
+	g.Step("%s: ConsumerGroupHeartbeat of %q, instance %q, in epoch %d; topics %q, regex %q, owned partitions %v", g.id, r.MemberId, r.InstanceId.Value,
 		r.MemberEpoch, r.SubscribedTopicNames, r.SubscribedTopicRegex.Value, r.TopicPartitions)
 	response := roundTrip[*heartbeatResponse](g, client, r, version)
 	code := g.heartbeatError(r)
 	switch g.Expect(response, code); {
 	case code != protocol.ErrNone:
 	case r.MemberEpoch < 0:
-		scenario.Same(g.Run, "the epoch of a member that left", response.MemberEpoch, r.MemberEpoch)
+		scenario.Same(g.Run, "member epoch after leaving", response.MemberEpoch, r.MemberEpoch)
 		g.applyLeave(g.member(r.MemberId), r.MemberEpoch)
 	default:
 		g.applyHeartbeat(client, r, response)
@@ -110,13 +110,13 @@ func (g *group) applyHeartbeat(client string, r *heartbeatRequest, response *hea
 	g.discoverTarget()
 	g.reconcile(m, ownedPartitionsOf(r))
 	g.resetSessionTimer(m)
-	scenario.Same(g.Run, "the member id, its epoch, and the heartbeat interval",
+	scenario.Same(g.Run, "member ID, member epoch and heartbeat interval",
 		[]any{response.MemberId.Value, response.MemberEpoch, response.HeartbeatIntervalMs}, []any{id, m.epoch, milliseconds(g.heartbeatInterval)})
 	isFull := r.RebalanceTimeoutMs >= 0 && (r.SubscribedTopicNames != nil || r.SubscribedTopicRegex.Valid) && r.TopicPartitions != nil
 	if response.Assignment != nil {
-		scenario.Same(g.Run, "the member's partitions", assignmentOf(response).String(), m.assigned.String())
+		scenario.Same(g.Run, "member's assignment", assignmentOf(response).String(), m.assigned.String())
 	} else if isFull || r.MemberEpoch != before.epoch || before.assigned.String() != m.assigned.String() {
-		g.Wrong("%s is not told of its partitions %v", id, m.assigned)
+		g.Wrong("the response to %s omits its assignment %v", id, m.assigned)
 	}
 }
 

@@ -49,7 +49,7 @@ func (s *harness) compact() {
 }
 
 func (g *group) reload() {
-	g.Step("%s gets another coordinator", g.id)
+	g.Step("%s: change the coordinator", g.id)
 	g.withFailover(func() {
 		switch id := g.coordinator(); {
 		case len(g.Brokers()) == 1:
@@ -118,7 +118,7 @@ func (s *harness) awaitLoad() (lists []*protocol.ListGroupsResponse) {
 			s.fetchWhileLoading(broker)
 			list := scenario.Answer[*protocol.ListGroupsResponse](sent.Sent)
 			if list.ErrorCode == protocol.ErrCoordinatorLoadInProgress {
-				return "a coordinator is still reading its log"
+				return "a coordinator is still loading"
 			}
 			lists = append(lists, list)
 			return ""

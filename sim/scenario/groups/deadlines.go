@@ -61,7 +61,7 @@ func (s *harness) advanceTo(until time.Duration, touched ...*group) {
 		}
 		if a.at.from-2*checkTime > s.now() {
 			s.sleepUntil(a.at.from - checkTime)
-			s.Step("a time limit of %s is about to end", g.id)
+			s.Step("a deadline of %s is about to expire", g.id)
 			s.checkGroups([]*group{g})
 		}
 		s.sleepUntil(a.at.to + checkTime)

@@ -21,7 +21,7 @@ func (s *harness) checkGroups(groups []*group) {
 		for _, c := range g.pendingCalls() {
 			if c.Ended != 0 {
 				response, err := c.Wait()
-				g.Wrong("%s is %v, and a request that has to wait is over: %+v, %v", g.id, g.state, response, err)
+				g.Wrong("%s is in state %v, but a request that must wait has completed: %+v, %v", g.id, g.state, response, err)
 			}
 		}
 		if g.expiryInterval() > 0 {
@@ -44,13 +44,13 @@ func (g *group) pendingCalls() (calls []*call) {
 
 func (s *harness) describeClassic(broker int32, version int16, ids ...string) []protocol.DescribeGroupsDescribedGroup {
 	rows := scenario.Ask[*protocol.DescribeGroupsResponse](s.To(broker), &protocol.DescribeGroupsRequest{Groups: ids}, version).Groups
-	scenario.Same(s.Run, "the number of described groups", len(rows), len(ids))
+	scenario.Same(s.Run, "number of described groups", len(rows), len(ids))
 	return rows
 }
 
 func (s *harness) describeConsumer(broker int32, version int16, ids ...string) []description {
 	rows := scenario.Ask[*protocol.ConsumerGroupDescribeResponse](s.To(broker), &protocol.ConsumerGroupDescribeRequest{GroupIds: ids}, version).Groups
-	scenario.Same(s.Run, "the number of described groups", len(rows), len(ids))
+	scenario.Same(s.Run, "number of described groups", len(rows), len(ids))
 	return rows
 }
 
@@ -61,15 +61,15 @@ const groupNotFoundVersion = 6
 func (g *group) checkClassicDescription(d protocol.DescribeGroupsDescribedGroup, version int16) {
 	got := []any{d.GroupId, d.ErrorCode, d.GroupState, d.ProtocolType}
 	if g.consumer != nil || !g.exists() {
-		scenario.Same(g.Run, "what is no classic group", got, []any{g.id, ifVersion(version, groupNotFoundVersion, protocol.ErrGroupIdNotFound), "Dead", ""})
+		scenario.Same(g.Run, "DescribeGroups for a missing or non-classic group", got, []any{g.id, ifVersion(version, groupNotFoundVersion, protocol.ErrGroupIdNotFound), "Dead", ""})
 		return
 	}
-	scenario.Same(g.Run, "the classic group", got, []any{g.id, protocol.ErrNone, g.state.String(), g.protocolType})
+	scenario.Same(g.Run, "classic group description", got, []any{g.id, protocol.ErrNone, g.state.String(), g.protocolType})
 	chosen := ""
 	if g.state == stable {
 		chosen = g.protocolName
 	}
-	scenario.Same(g.Run, "the group's protocol", d.ProtocolData, chosen)
+	scenario.Same(g.Run, "group protocol", d.ProtocolData, chosen)
 	var members, want []string
 	for _, row := range d.Members {
 		members = append(members, classicRow(row))
@@ -82,7 +82,7 @@ func (g *group) checkClassicDescription(d protocol.DescribeGroupsDescribedGroup,
 		}
 		want = append(want, classicRow(row))
 	}
-	g.expectSameSet("the members of "+g.id, members, want)
+	g.expectSameSet("members of "+g.id, members, want)
 }
 
 func classicRow(m protocol.DescribedGroupMember) string {
@@ -93,19 +93,19 @@ func (s *harness) host() string { return "/" + s.ClientHost() }
 
 func (g *group) checkConsumerDescription(d description, version int16) {
 	if g.consumer == nil {
-		scenario.Same(g.Run, "what is no group of the new protocol", []any{d.GroupId, d.ErrorCode}, []any{g.id, protocol.ErrGroupIdNotFound})
+		scenario.Same(g.Run, "ConsumerGroupDescribe for a missing or classic group", []any{d.GroupId, d.ErrorCode}, []any{g.id, protocol.ErrGroupIdNotFound})
 		return
 	}
-	scenario.Same(g.Run, "the group, its state, its epoch and its size", []any{d.GroupId, d.ErrorCode, d.GroupState, d.GroupEpoch, len(d.Members)},
+	scenario.Same(g.Run, "group ID, error, state, epoch and size", []any{d.GroupId, d.ErrorCode, d.GroupState, d.GroupEpoch, len(d.Members)},
 		[]any{g.id, protocol.ErrNone, g.consumerState(), g.consumer.epoch, len(g.members)})
 	g.checkAssignor(d.AssignorName)
 	for _, row := range d.Members {
 		m := g.member(row.MemberId)
 		if m == nil {
-			g.Wrong("%s has the member %s, which is gone", g.id, row.MemberId)
+			g.Wrong("%s still has member %s, which was removed", g.id, row.MemberId)
 		}
-		scenario.Same(g.Run, "the epoch of the target", d.AssignmentEpoch, g.consumer.assignmentEpoch)
-		scenario.Same(g.Run, "a member", row, g.describedMember(m, version))
+		scenario.Same(g.Run, "assignment epoch", d.AssignmentEpoch, g.consumer.assignmentEpoch)
+		scenario.Same(g.Run, "member description", row, g.describedMember(m, version))
 	}
 }
 

@@ -60,7 +60,7 @@ func (g *group) jumpClockForward() {
 	g.deleteGroups()
 	g.step(func() {
 		g.commit(g.adminCommit(g.topics[1], 1), scenario.Latest)
-		g.Step("the clock is set a year ahead")
+		g.Step("move the clock a year ahead")
 		g.SetClocksAhead(365 * 24 * time.Hour)
 	})
 	g.advanceTo(g.now() + g.retention())

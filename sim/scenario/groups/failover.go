@@ -39,7 +39,7 @@ func (g *group) sendUncommitted(change protocol.Message) (calls []*call) {
 // stallFollower pauses the followers during a commit. The commit fails after
 // offsets.commit.timeout.ms, but takes effect when they resume.
 func (g *group) stallFollower() {
-	g.Step("a follower of the coordinator stands still")
+	g.Step("pause a follower of the coordinator")
 	id, r, timeout := g.randomFollower(), g.adminCommit(g.topics[1], 1), g.durationConfig("offsets.commit.timeout.ms")
 	for id == g.Controller() {
 		id = g.randomFollower()
@@ -48,7 +48,7 @@ func (g *group) stallFollower() {
 	for _, c := range g.sendUncommitted(r) {
 		g.expectError(c, protocol.ErrCoordinatorNotAvailable)
 		if waited := c.Ended.Sub(c.At); waited < timeout || waited > timeout+checkTime {
-			g.Wrong("a request is refused after %v, and offsets.commit.timeout.ms is %v", waited, timeout)
+			g.Wrong("a request failed after %v, but offsets.commit.timeout.ms is %v", waited, timeout)
 		}
 	}
 	g.Thaw(id)
@@ -62,7 +62,7 @@ func (g *group) isolateCoordinator() {
 	old, t := g.coordinator(), g.topics[1]
 	change := scenario.Pick[protocol.Message](g, g.adminCommit(t, 1), g.joinHeartbeat(memberIdentity{id: "unheard"}, t.name), &protocol.DeleteGroupsRequest{GroupsNames: []string{g.id}},
 		&protocol.OffsetDeleteRequest{GroupId: g.id, Topics: []protocol.OffsetDeleteRequestTopic{{Name: t.name, Partitions: []protocol.OffsetDeleteRequestPartition{{}}}}})
-	g.Step("the coordinator is cut off, and gets %T", change)
+	g.Step("isolate the coordinator, and send it %T", change)
 	g.withFailover(func() {
 		g.Cut(old)
 		g.Sleep(decisionTime)

@@ -15,13 +15,13 @@ import (
 // All returns the scenarios.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
-		{Name: "groups-classic", Doc: "members of the classic protocol join, sync, leave and fall silent", Setup: timeoutSetup, Play: classicWalk},
-		{Name: "groups-consumer", Doc: "members of the new protocol change what they read, and hand partitions over", Setup: timeoutSetup, Play: consumerWalk},
-		{Name: "groups-mixed", Doc: "members of both protocols share a group, which changes its protocol", Setup: migrationSetup, Play: mixedWalk},
-		{Name: "groups-offsets", Doc: "the offsets of several groups are committed, fetched and deleted", Setup: offsetsSetup, Play: offsetsWalk},
-		{Name: "groups-expiry", Doc: "offsets and groups expire by each rule, neither early nor late", Setup: expirySetup, Play: expiryWalk},
-		{Name: "groups-failover", Doc: "a coordinator loses its followers or its place while requests wait", Setup: failoverSetup, Play: failover},
-		{Name: "groups-large", Doc: "a group has very many partitions, or members that bring very much along", Setup: largeSetup, Play: largeGroup},
+		{Name: "groups-classic", Doc: "classic members join, sync, leave and time out", Setup: timeoutSetup, Play: classicWalk},
+		{Name: "groups-consumer", Doc: "consumer-protocol members change subscriptions and reconcile their assignments", Setup: timeoutSetup, Play: consumerWalk},
+		{Name: "groups-mixed", Doc: "members of both protocols share a group, which is upgraded and downgraded", Setup: migrationSetup, Play: mixedWalk},
+		{Name: "groups-offsets", Doc: "offsets of several groups are committed, fetched and deleted", Setup: offsetsSetup, Play: offsetsWalk},
+		{Name: "groups-expiry", Doc: "offsets and groups expire by each retention rule, neither early nor late", Setup: expirySetup, Play: expiryWalk},
+		{Name: "groups-failover", Doc: "a coordinator loses its followers or its leadership while requests are pending", Setup: failoverSetup, Play: failover},
+		{Name: "groups-large", Doc: "a group has very many partitions, or members with oversized metadata", Setup: largeSetup, Play: largeGroup},
 	}
 }
 

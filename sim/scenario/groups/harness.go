@@ -42,7 +42,7 @@ func newHarness(r *scenario.Run, groups int) *harness {
 		found := r.Coordinator(scenario.OfGroup, id)
 		g := newGroup(s, id)
 		r.Calm()
-		scenario.Same(r, "the coordinator of "+id, found, g.coordinator())
+		scenario.Same(r, "coordinator of "+id, found, g.coordinator())
 		s.groups = append(s.groups, g)
 	}
 	s.awaitLoad()
@@ -141,7 +141,7 @@ func (s *harness) recordDecision(from time.Duration) {
 func responseOf[T protocol.Message](s *harness, c *call) T {
 	s.Within(time.Second, func() string {
 		if c.Ended == 0 {
-			return "a request still waits, though its answer is due"
+			return "a request is still pending, although its response is due"
 		}
 		return ""
 	})

@@ -44,12 +44,12 @@ func (g *group) oversizedMembers() {
 	}
 	huge := bytes.Repeat([]byte{7}, oversizedBytes)
 	r := g.joinRequest(memberIdentity{}, []protocol.JoinGroupRequestProtocol{{Name: g.protocolName, Metadata: huge}})
-	g.Step("a member brings %d bytes", oversizedBytes)
+	g.Step("a member joins with %d bytes of metadata", oversizedBytes)
 	g.Expect(roundTrip[*protocol.JoinGroupResponse](g, anyClient, r, 3), protocol.ErrGroupMaxSizeReached)
 	sync := g.syncRequest(g.members[0].memberIdentity)
 	sync.Assignments = []protocol.SyncGroupRequestAssignment{{MemberId: g.leader, Assignment: huge}}
 	g.step(func() {
-		g.Step("the leader assigns %d bytes", oversizedBytes)
+		g.Step("the leader sends an assignment of %d bytes", oversizedBytes)
 		g.Expect(roundTrip[*protocol.SyncGroupResponse](g, anyClient, sync, scenario.Latest), protocol.ErrUnknownServerError)
 		g.prepareRebalance()
 	})
@@ -64,7 +64,7 @@ func (g *group) commitOversized() {
 	row := r.Topics[0].Partitions[0]
 	row.CommittedMetadata = protocol.String(strings.Repeat("x", oversizedBytes/rows))
 	r.Topics[0].Partitions = slices.Repeat([]protocol.OffsetCommitRequestPartition{row}, rows)
-	g.Step("a commit brings %d bytes", oversizedBytes)
+	g.Step("commit offsets with %d bytes of metadata", oversizedBytes)
 	g.Expect(roundTrip[*protocol.OffsetCommitResponse](g, anyClient, r, scenario.Latest), protocol.ErrInvalidCommitOffsetSize)
 }
 
@@ -108,12 +108,12 @@ func (g *group) awaitTarget(planned timeRange) {
 	describe := func(when time.Duration, state string) description {
 		g.sleepUntil(when)
 		d := g.describeConsumer(g.coordinator(), scenario.Latest, g.id)[0]
-		scenario.Same(g.Run, "the state of the large group", d.GroupState, state)
+		scenario.Same(g.Run, "state of the large group", d.GroupState, state)
 		return d
 	}
 	describe(due.from-checkTime, "Assigning")
 	d := describe(due.to+checkTime, "Reconciling")
-	scenario.Same(g.Run, "the epoch of the target", d.AssignmentEpoch, d.GroupEpoch)
+	scenario.Same(g.Run, "assignment epoch", d.AssignmentEpoch, d.GroupEpoch)
 	g.adoptTarget(d, true)
 	g.decidedAt = timeRange{due.from, g.now()}
 }

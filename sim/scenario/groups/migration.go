@@ -154,7 +154,7 @@ func (g *group) syncConsumer(m *member, c *call, r *protocol.SyncGroupRequest) {
 	}
 	m.rebalanceTimer = nil
 	g.resetSessionTimer(m)
-	scenario.Same(g.Run, "the answer to SyncGroup", *responseOf[*protocol.SyncGroupResponse](g.harness, c),
+	scenario.Same(g.Run, "SyncGroup response", *responseOf[*protocol.SyncGroupResponse](g.harness, c),
 		protocol.SyncGroupResponse{ProtocolType: r.ProtocolType, ProtocolName: r.ProtocolName, Assignment: g.classicAssignment(m, m.assigned)})
 }
 

@@ -127,12 +127,12 @@ func (g *group) resetSessionTimer(m *member) {
 	if m.isClassic() {
 		session = m.sessionTimeout
 	}
-	m.sessionTimer = g.newDeadline(session, func() { g.expireMember(m, "its session") })
+	m.sessionTimer = g.newDeadline(session, func() { g.expireMember(m, "its session timeout") })
 }
 
 // expireMember removes a member whose timeout has expired.
 func (g *group) expireMember(m *member, limit string) {
-	g.Step("%s: %s is given up after %s", g.id, m.id, limit)
+	g.Step("%s: %s is removed after %s", g.id, m.id, limit)
 	if g.consumer != nil {
 		g.removeConsumers(m)
 		return

@@ -146,7 +146,7 @@ func (g *group) commit(r *protocol.OffsetCommitRequest, version int16) {
 			want = append(want, formatResult(n, code))
 		}
 	}
-	g.expectSameSet("the answer to OffsetCommit", got, want)
+	g.expectSameSet("OffsetCommit response", got, want)
 }
 
 // validateCommit returns the committing member, or the error for all partitions. An empty group
@@ -235,15 +235,15 @@ func (g *group) deleteOffsets() {
 			}
 			r.Topics = append(r.Topics, row)
 		}
-		g.Step("%s: delete the offsets %v", g.id, r.Topics)
+		g.Step("%s: delete offsets %v", g.id, r.Topics)
 		response := roundTrip[*protocol.OffsetDeleteResponse](g, anyClient, r, 0)
-		scenario.Same(g.Run, "the error of OffsetDelete", response.ErrorCode, wantErr)
+		scenario.Same(g.Run, "OffsetDelete error", response.ErrorCode, wantErr)
 		for _, row := range response.Topics {
 			for _, p := range row.Partitions {
 				got = append(got, formatResult(namedPartition{row.Name, p.PartitionIndex}, p.ErrorCode))
 			}
 		}
-		g.expectSameSet("the answer to OffsetDelete", got, want)
+		g.expectSameSet("OffsetDelete response", got, want)
 		g.checkOwnOffsets()
 	})
 }

@@ -59,7 +59,7 @@ func (s *harness) sendOffsetFetch(broker int32, version int16, queries ...offset
 	if version >= multiGroupVersion {
 		r.Groups = queries
 		rows := scenario.Ask[*protocol.OffsetFetchResponse](s.To(broker), r, version).Groups
-		scenario.Same(s.Run, "the number of groups in the answer to OffsetFetch", len(rows), len(queries))
+		scenario.Same(s.Run, "number of groups in the OffsetFetch response", len(rows), len(queries))
 		return rows
 	}
 	if r.GroupId = queries[0].GroupId; queries[0].Topics != nil {
@@ -103,9 +103,9 @@ func offsetRow(n namedPartition, c committedOffset, version int16, code protocol
 
 func (g *group) checkFetchedOffsets(broker int32, q offsetQuery, version int16, response offsetResult) {
 	code := g.fetchError(broker, q)
-	if scenario.Same(g.Run, "the group and its error in OffsetFetch", []any{response.GroupId, response.ErrorCode}, []any{g.id, code}); code != protocol.ErrNone {
+	if scenario.Same(g.Run, "group ID and error in the OffsetFetch response", []any{response.GroupId, response.ErrorCode}, []any{g.id, code}); code != protocol.ErrNone {
 		if version >= multiGroupVersion {
-			scenario.Same(g.Run, "the number of topics beside a group error", len(response.Topics), 0)
+			scenario.Same(g.Run, "number of topics with a group-level error", len(response.Topics), 0)
 		}
 		return
 	}
@@ -134,7 +134,7 @@ func (g *group) checkFetchedOffsets(broker int32, q offsetQuery, version int16, 
 			want = append(want, offsetRow(namedPartition{row.Name, partition}, c, version, code))
 		}
 	}
-	g.expectSameSet("the offsets of "+g.id, got, want)
+	g.expectSameSet("offsets of "+g.id, got, want)
 }
 
 func (g *group) checkOwnOffsets() {

@@ -33,7 +33,7 @@ func (g *group) adoptTarget(d description, isNext bool) {
 		kept[i] = m.target.filter(func(p topicPartition) bool { return g.isAssignable(m, p) })
 		m.target = describedPartitions(d.Members[at].TargetAssignment)
 		if unsubscribed := m.target.filter(func(p topicPartition) bool { return !g.isAssignable(m, p) }); len(unsubscribed) > 0 {
-			g.Wrong("the target gives %s partitions that it does not read: %v", m.id, unsubscribed)
+			g.Wrong("the target assignment gives %s partitions that it does not subscribe to: %v", m.id, unsubscribed)
 		}
 	}
 	layouts := make(map[string]string)
@@ -63,7 +63,7 @@ func (g *group) ownersOf(t *topic) (owners []*member) {
 	for partition := range t.partitions {
 		all := g.filterMembers(func(m *member) bool { return m.target.has(topicPartition{t.id, partition}) })
 		if len(all) != 1 {
-			g.Wrong("the target gives %s-%d to %d members", t.name, partition, len(all))
+			g.Wrong("the target assignment gives %s-%d to %d members", t.name, partition, len(all))
 		}
 		owners = append(owners, all[0])
 	}
@@ -91,10 +91,10 @@ func (g *group) checkRanges(t *topic, subscribers, owners []*member, layouts map
 		}
 	}
 	if slices.Max(lengths) > slices.Min(lengths)+1 || !slices.IsSorted(instances) {
-		g.Wrong("the ranges of %s are%s, and static members have theirs in the order %q", t.name, layout, instances)
+		g.Wrong("the ranges of %s are%s, with static members in the order %q", t.name, layout, instances)
 	}
 	if other, known := layouts[key]; known {
-		scenario.Same(g.Run, "the ranges of "+t.name+", by those of a topic with the same readers", layout, other)
+		scenario.Same(g.Run, "ranges of "+t.name+", compared with a topic that has the same subscribers", layout, other)
 	}
 	layouts[key] = layout
 }
@@ -105,7 +105,7 @@ func (g *group) checkBalance(t *topic, subscribers, owners []*member) {
 	for _, owner := range owners {
 		for _, m := range subscribers {
 			if len(owner.target) > len(m.target)+1 {
-				g.Wrong("%s is to have %d partitions, and %s only %d, though it reads %s too", owner.id, len(owner.target), m.id, len(m.target), t.name)
+				g.Wrong("unbalanced target: %s has %d partitions, and %s only %d, although it also subscribes to %s", owner.id, len(owner.target), m.id, len(m.target), t.name)
 			}
 		}
 	}
@@ -121,7 +121,7 @@ func (g *group) checkStickiness(kept []partitionSet) {
 	hasOneTopic := len(g.members[0].topicNames) == 1 && g.members[0].regex.Value == ""
 	for i, m := range g.members {
 		if len(kept[i].difference(m.target)) > 0 && (len(kept[i]) <= lowest+1 || hasOneTopic && len(m.target.difference(kept[i])) > 0) {
-			g.Wrong("%s loses partitions without need: it had %v, and is to have %v", m.id, kept[i], m.target)
+			g.Wrong("%s loses partitions unnecessarily: it had %v, and its target is %v", m.id, kept[i], m.target)
 		}
 	}
 }
@@ -137,6 +137,6 @@ func (g *group) checkAssignor(name string) {
 		votes = g.assignors()[:1]
 	}
 	if !slices.Contains(mostVoted(votes), name) {
-		g.Wrong("%s has the assignor %q, and the votes are %q", g.id, name, votes)
+		g.Wrong("%s uses assignor %q, but the votes are %q", g.id, name, votes)
 	}
 }

@@ -32,7 +32,7 @@ func (s *harness) createTopics() {
 }
 
 func (s *harness) createTopic(t *topic, partitions int32) {
-	s.Step("make %s with %d partitions", t.name, partitions)
+	s.Step("create %s with %d partitions", t.name, partitions)
 	t.id, t.partitions = s.MakeTopic(t.name, partitions), partitions
 }
 
@@ -100,7 +100,7 @@ func (g *group) changeTopic() {
 		g.createTopic(t, int32(g.Between(1, 4)))
 	case g.OneIn(2):
 		t.partitions += int32(g.Between(1, 2))
-		g.Step("grow %s to %d partitions", t.name, t.partitions)
+		g.Step("expand %s to %d partitions", t.name, t.partitions)
 		g.GrowTopic(t.name, t.partitions)
 	default:
 		partitions := t.partitions

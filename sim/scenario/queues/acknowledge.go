@@ -130,12 +130,12 @@ func (w *harness) acknowledge(s *session, all []partitionAcks, closes bool) {
 	if closes {
 		request.ShareSessionEpoch = finalEpoch
 	}
-	w.Step("%v says in epoch %d: %v", s, request.ShareSessionEpoch, all)
+	w.Step("%v acknowledges in epoch %d: %v", s, request.ShareSessionEpoch, all)
 	sent := w.send(s, request, request.IsRenewAck)
 	response, when := scenario.Answer[*protocol.ShareAcknowledgeResponse](sent), window{sent.At, sent.Ended}
-	scenario.Same(w.Run, "the error of acknowledgements", response.ErrorCode, protocol.ErrNone)
+	scenario.Same(w.Run, "ShareAcknowledge error", response.ErrorCode, protocol.ErrNone)
 	if request.IsRenewAck {
-		scenario.Same(w.Run, "the time of a lock", int64(response.AcquisitionLockTimeoutMs), s.group.lockDuration.Milliseconds())
+		scenario.Same(w.Run, "acquisition lock timeout", int64(response.AcquisitionLockTimeoutMs), s.group.lockDuration.Milliseconds())
 	}
 	if w.checkAmbiguous(s.sharePartitions()) {
 		return
@@ -166,7 +166,7 @@ func (w *harness) acknowledgedRow(response *protocol.ShareAcknowledgeResponse, q
 			}
 		}
 	}
-	w.Wrong("the answer to acknowledgements says nothing of %v", q)
+	w.Wrong("the ShareAcknowledge response omits %v", q)
 	return nil
 }
 
@@ -175,11 +175,11 @@ func (w *harness) acknowledgedRow(response *protocol.ShareAcknowledgeResponse, q
 func (w *harness) checkAcks(s *session, a partitionAcks, code protocol.Error, when window) {
 	if a.wantErrors != nil {
 		if !slices.Contains(a.wantErrors, code) {
-			w.Wrong("%v is answered with %v, and right is %v", a, code, a.wantErrors)
+			w.Wrong("acknowledgement %v: got %v, want one of %v", a, code, a.wantErrors)
 		}
 		return
 	}
-	scenario.Same(w.Run, "the answer to "+a.String(), code, protocol.ErrNone)
+	scenario.Same(w.Run, "error for acknowledgement "+a.String(), code, protocol.ErrNone)
 	for _, b := range a.batches {
 		for offset := b.FirstOffset; offset <= b.LastOffset; offset++ {
 			if a.partition.at(offset).holder == s {

@@ -71,7 +71,7 @@ func (c *membershipModel) converge() {
 			}
 			for _, p := range c.partitionsOf(m.topics) {
 				if c.membersOn(p) == 0 {
-					return fmt.Sprintf("nobody is assigned %v", p)
+					return fmt.Sprintf("%v is not assigned to any member", p)
 				}
 			}
 		}
@@ -98,11 +98,11 @@ func (c *membershipModel) membersOn(p topicPartition) (n int) {
 func (c *membershipModel) checkBalance(m *member) {
 	readable := c.partitionsOf(m.topics)
 	if len(m.assigned) == 0 && len(readable) > 0 {
-		c.Wrong("%s reads %v, and is assigned nothing", m.id, m.topics)
+		c.Wrong("%s subscribes to %v, but is assigned nothing", m.id, m.topics)
 	}
 	for _, other := range c.members {
 		if len(other.assigned) > len(m.assigned)+1 && slices.ContainsFunc(other.assigned, func(p topicPartition) bool { return slices.Contains(readable, p) }) {
-			c.Wrong("%s has %v, and %s only %v", other.id, other.assigned, m.id, m.assigned)
+			c.Wrong("unbalanced assignment: %s has %v, and %s only %v", other.id, other.assigned, m.id, m.assigned)
 		}
 	}
 	for _, own := range m.assigned {
@@ -133,7 +133,7 @@ func (c *membershipModel) checkStickiness() {
 	for i, had := range before {
 		m := c.members[i]
 		if gained := slices.DeleteFunc(slices.Clone(m.assigned), func(p topicPartition) bool { return slices.Contains(had, p) }); len(gained) > 1 {
-			c.Wrong("a member joins, and %s goes from %v to %v", m.id, had, m.assigned)
+			c.Wrong("after a join, the assignment of %s changed too much: from %v to %v", m.id, had, m.assigned)
 		}
 	}
 }

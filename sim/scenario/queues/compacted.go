@@ -23,7 +23,7 @@ func compactedLog(l *fixture) {
 	}
 	tried := int64(len(l.deliveries(l.poll(s, l.Between(1, 8), longWait))))
 	l.acknowledgeRange(s, 0, tried-1, release)
-	l.Step("the log is compacted")
+	l.Step("compact the log")
 	l.Set(scenario.TopicSettings, l.topic, "min.cleanable.dirty.ratio", "0")
 	l.Set(scenario.TopicSettings, l.topic, "cleanup.policy", "compact")
 	l.Sleep(2 * time.Second)
@@ -36,7 +36,7 @@ func compactedLog(l *fixture) {
 	for range l.end() {
 		got = append(got, l.acceptNext(s)...)
 	}
-	scenario.Same(l.Run, "the offsets and counts of a compacted log", got, want)
+	scenario.Same(l.Run, "offsets and delivery counts in a compacted log", got, want)
 	l.awaitStart(l.end())
 }
 

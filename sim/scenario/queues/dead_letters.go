@@ -54,14 +54,14 @@ func readDeadLetters(r *scenario.Run, q *sharePartition) (all []deadLetter) {
 		if !strings.HasPrefix(string(one.Value), q.partition.String()+"@") {
 			continue
 		}
-		scenario.Same(r, "the origin of a dead letter", fmt.Sprintf("%s-%s of group %s", persisted["topic"], persisted["partition"], persisted["group"]), q.String())
+		scenario.Same(r, "origin of a dead letter", fmt.Sprintf("%s-%s of group %s", persisted["topic"], persisted["partition"], persisted["group"]), q.String())
 		offset, _ := strconv.Atoi(persisted["offset"])
 		count, _ := strconv.Atoi(persisted["delivery.count"])
 		if int64(offset) >= q.end() {
 			r.Wrong("a dead letter of %v has offset %d", q, offset)
 		}
 		one.Offset, one.Headers = int64(offset), one.Headers[:len(one.Headers)-len(persisted)]
-		scenario.Same(r, "a dead letter", one, q.recordAt(one.Offset))
+		scenario.Same(r, "dead letter", one, q.recordAt(one.Offset))
 		reason, member, _ := strings.Cut(strings.TrimSuffix(persisted["message"], " had it last"), "; member ")
 		all = append(all, deadLetter{one.Offset, int16(count), reason, member})
 	}

@@ -88,7 +88,7 @@ func retries(r *scenario.Run) {
 	w.randomWalk(r.Between(80, 130), action{6, w.wait}, action{r.Below(2), w.deleteRecords})
 	for _, q := range w.sharePartitions {
 		if !w.isAmbiguous {
-			scenario.Same(r, "the dead letters of "+q.String(), readDeadLetters(r, q), sortedDeadLetters(q.deadLetters))
+			scenario.Same(r, "dead letters of "+q.String(), readDeadLetters(r, q), sortedDeadLetters(q.deadLetters))
 		}
 	}
 }

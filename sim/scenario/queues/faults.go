@@ -33,7 +33,7 @@ func (w *harness) injectFault() {
 		before = append(before, w.leaderTermOf(q))
 	}
 	if changesLeader {
-		w.Step("%v gets another leader", q.partition)
+		w.Step("change the leader of %v", q.partition)
 		w.Lead(q.topic, q.index, scenario.Pick(w, w.Partition(q.topic, q.index).ISR...))
 	} else {
 		w.disruptBroker(scenario.Pick(w, q.leader(w.Run), w.Coordinator(scenario.OfShare, stateKey(q.group.name, q.partition)),
@@ -66,7 +66,7 @@ func (w *harness) disruptBroker(id int32) {
 	for _, s := range w.sessions {
 		before = append(before, w.Process(s.conn.Broker))
 	}
-	w.Step("shake broker %d", id)
+	w.Step("disrupt broker %d", id)
 	w.Shake(id)
 	for i, s := range slices.Clone(w.sessions) {
 		if s.conn.Broker == id || w.Process(s.conn.Broker) != before[i] {

@@ -24,14 +24,14 @@ const longWait = 8 * time.Second
 // called.
 func (w *harness) fetch(s *session, f fetchSpec) {
 	request := w.fetchRequest(s, f)
-	w.Step("%v fetches %d records in epoch %d for %d ms: adds %v, forgets %v, says %v", s, f.maxRecords, request.ShareSessionEpoch, request.MaxWaitMs,
+	w.Step("%v fetches %d records in epoch %d, max wait %d ms: adds %v, forgets %v, acknowledges %v", s, f.maxRecords, request.ShareSessionEpoch, request.MaxWaitMs,
 		f.adds, f.forgets, f.acks)
 	sent := w.send(s, request, request.IsRenewAck)
 	response, when := scenario.Answer[*protocol.ShareFetchResponse](sent), window{sent.At, sent.Ended}
-	scenario.Same(w.Run, "the error of a fetch", response.ErrorCode, protocol.ErrNone)
-	scenario.Same(w.Run, "the time of a lock", int64(response.AcquisitionLockTimeoutMs), s.group.lockDuration.Milliseconds())
+	scenario.Same(w.Run, "ShareFetch error", response.ErrorCode, protocol.ErrNone)
+	scenario.Same(w.Run, "acquisition lock timeout", int64(response.AcquisitionLockTimeoutMs), s.group.lockDuration.Milliseconds())
 	if sent.Ended.Sub(sent.At) >= longWait {
-		w.Missing("a fetch has waited until its end, though there was something to answer")
+		w.Missing("a fetch waited until its timeout, although it had something to return")
 	}
 	if w.checkAmbiguous(s.sharePartitions()) {
 		return
@@ -117,7 +117,7 @@ func (w *harness) partitionError(s *session, q *sharePartition) protocol.Error {
 func (w *harness) requireRow(response *protocol.ShareFetchResponse, q *sharePartition) *protocol.ShareFetchPartitionData {
 	row := rowOf(response, q)
 	if row == nil {
-		w.Wrong("the answer says nothing of %v, which the request names", q)
+		w.Wrong("the response omits %v, which the request names", q)
 	}
 	return row
 }
@@ -131,7 +131,7 @@ func (w *harness) checkFetchResponse(s *session, request *protocol.ShareFetchReq
 		}
 	}
 	if given > maxRecords || given > 0 && request.IsRenewAck {
-		w.Wrong("a fetch brings %d records; it asks for %d, and renews locks: %t", given, maxRecords, request.IsRenewAck)
+		w.Wrong("a fetch returned %d records, with MaxRecords %d and IsRenewAck %t", given, maxRecords, request.IsRenewAck)
 	}
 	unchecked, isEmpty := given, given == 0
 	for _, q := range s.fetched {
@@ -139,7 +139,7 @@ func (w *harness) checkFetchResponse(s *session, request *protocol.ShareFetchReq
 		case row == nil:
 		case row.ErrorCode != protocol.ErrNone:
 			isEmpty = false
-			scenario.Same(w.Run, "the error of "+q.String(), row.ErrorCode, w.partitionError(s, q))
+			scenario.Same(w.Run, "error for "+q.String(), row.ErrorCode, w.partitionError(s, q))
 			w.checkLeaderHint(q, row.CurrentLeader, response.NodeEndpoints)
 		case w.partitionError(s, q) == protocol.ErrNone:
 			got := deliveriesIn(row)
@@ -150,12 +150,12 @@ func (w *harness) checkFetchResponse(s *session, request *protocol.ShareFetchReq
 			}
 		}
 	}
-	scenario.Same(w.Run, "the records of partitions that the session does not read here", unchecked, 0)
+	scenario.Same(w.Run, "records of partitions that the session does not fetch from this broker", unchecked, 0)
 	if batches > 1 && bytes > int(request.MaxBytes) {
-		w.Wrong("a fetch brings %d batches with %d bytes, and asks for %d", batches, bytes, request.MaxBytes)
+		w.Wrong("a fetch returned %d batches with %d bytes, but MaxBytes is %d", batches, bytes, request.MaxBytes)
 	}
 	if waited := when.to.Sub(when.from); isEmpty && isLongPoll(request) && waited.Milliseconds() < int64(request.MaxWaitMs) {
-		w.Wrong("a fetch brings nothing after %v", waited)
+		w.Wrong("a long poll returned nothing after only %v", waited)
 	}
 }
 
@@ -179,10 +179,10 @@ func (w *harness) checkDeliveries(q *sharePartition, got []delivery, maxRecords,
 		allowed = append(allowed, delivery{offset, q.at(offset).deliveryCount + 1})
 	}
 	if n > len(allowed) || !slices.Equal(got, allowed[:n]) {
-		w.Wrong("%v gives the offsets and counts %v, and right are the first of %v", q, got, allowed)
+		w.Wrong("offsets and delivery counts of %v: got %v, want a prefix of %v", q, got, allowed)
 	}
 	if n > 0 && n < q.batchLimit(free, left) && q.entries[free[n]].batch == q.entries[free[n-1]].batch {
-		w.Wrong("%v gives %v, and holds back offset %d of the same batch", q, got, free[n])
+		w.Wrong("%v delivered %v, but withheld offset %d of the same batch", q, got, free[n])
 	}
 }
 
@@ -199,10 +199,10 @@ func (w *harness) checkBatches(q *sharePartition, row *protocol.ShareFetchPartit
 	for _, d := range deliveriesIn(row) {
 		want = append(want, q.entries[d.Offset].batch)
 	}
-	scenario.Same(w.Run, "the first offsets of the batches of "+q.String(), got, slices.Compact(want))
+	scenario.Same(w.Run, "base offsets of the batches of "+q.String(), got, slices.Compact(want))
 	for _, b := range batches {
 		last := b.Records[len(b.Records)-1]
-		scenario.Same(w.Run, "a record of "+q.String(), last, q.recordAt(last.Offset))
+		scenario.Same(w.Run, "record of "+q.String(), last, q.recordAt(last.Offset))
 	}
 	return len(batches)
 }
@@ -214,10 +214,10 @@ func (w *harness) checkLeaderHint(q *sharePartition, named protocol.ShareFetchLe
 		return
 	}
 	p := w.Partition(q.topic, q.index)
-	scenario.Same(w.Run, "the leader of "+q.String()+" and its epoch", [2]int32{named.LeaderId, named.LeaderEpoch}, [2]int32{p.Leader, p.LeaderEpoch})
+	scenario.Same(w.Run, "leader of "+q.String()+" and its epoch", [2]int32{named.LeaderId, named.LeaderEpoch}, [2]int32{p.Leader, p.LeaderEpoch})
 	if !slices.ContainsFunc(nodes, func(n protocol.ShareFetchNodeEndpoint) bool {
 		return n.NodeId == p.Leader && fmt.Sprintf("%s:%d", n.Host, n.Port) == w.Address(p.Leader)
 	}) {
-		w.Wrong("the answer names broker %d as the leader, and has the addresses %+v", p.Leader, nodes)
+		w.Wrong("the response names broker %d as the leader, but has the endpoints %+v", p.Leader, nodes)
 	}
 }

@@ -54,7 +54,7 @@ func (l *fixture) expect(sent *scenario.Sent, first, last int64, count int16) wi
 	for offset := first; offset <= last; offset++ {
 		want = append(want, delivery{offset, count})
 	}
-	scenario.Same(l.Run, "the offsets and counts of a fetch", l.deliveries(sent), want)
+	scenario.Same(l.Run, "fetched offsets and delivery counts", l.deliveries(sent), want)
 	return window{sent.At, sent.Ended}
 }
 
@@ -76,7 +76,7 @@ const maxWakeDelay = 300 * time.Millisecond
 // expectWithin requires that a response arrived within a window, or shortly after.
 func (l *fixture) expectWithin(what string, at task.Instant, due window) {
 	if at < due.from || at > due.to.Add(maxWakeDelay) {
-		l.Wrong("%s comes %v after the earliest time for it, and may take %v", what, at.Sub(due.from), due.to.Sub(due.from)+maxWakeDelay)
+		l.Wrong("%s: arrived %v after the earliest possible time, want at most %v", what, at.Sub(due.from), due.to.Sub(due.from)+maxWakeDelay)
 	}
 }
 
@@ -90,7 +90,7 @@ func (l *fixture) timed(do func()) window {
 // awaitStart waits until the persisted start offset is start.
 func (l *fixture) awaitStart(start int64) {
 	l.Within(scenario.Patience, func() string {
-		return diff("the start of the share state", readPersisted(l.Run, l.sharePartition).StartOffset, start)
+		return diff("persisted start offset", readPersisted(l.Run, l.sharePartition).StartOffset, start)
 	})
 }
 

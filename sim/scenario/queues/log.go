@@ -90,7 +90,7 @@ func (p *partition) newBatch(r *scenario.Run, count int, age time.Duration, kind
 func (p *partition) write(r *scenario.Run, count int, age time.Duration) {
 	first := p.end()
 	r.Step("write %d records to %v at %d", count, p, first)
-	scenario.Same(r, "the offset of a batch", r.Write(p.topic, p.index, p.newBatch(r, count, age, dataEntry)), first)
+	scenario.Same(r, "base offset of a batch", r.Write(p.topic, p.index, p.newBatch(r, count, age, dataEntry)), first)
 }
 
 // The last versions in which a producer adds partitions explicitly and keeps its epoch.
@@ -103,7 +103,7 @@ const (
 // writeTransactional appends a transactional batch, starting a transaction if none is open.
 func (p *partition) writeTransactional(r *scenario.Run, count int) {
 	id := p.String()
-	r.Step("write %d records to %v at %d within a transaction", count, p, p.end())
+	r.Step("write %d records to %v at %d in a transaction", count, p, p.end())
 	if p.producer == nil {
 		request := protocol.NewInitProducerIdRequest()
 		request.TransactionalId, request.TransactionTimeoutMs = protocol.String(id), 800_000
@@ -129,7 +129,7 @@ func (p *partition) endTransaction(r *scenario.Run, commits bool) {
 	if p.lastStableOffset() == p.end() {
 		return
 	}
-	r.Step("the transaction in %v ends at %d, and commits: %t", p, p.end(), commits)
+	r.Step("end the transaction in %v at %d, commit: %t", p, p.end(), commits)
 	request := &protocol.EndTxnRequest{TransactionalId: p.String(), ProducerId: p.producer.ID, ProducerEpoch: p.producer.Epoch, Committed: commits}
 	r.Expect(scenario.AskCoordinator[*protocol.EndTxnResponse](r, scenario.OfTransaction, p.String(), request, endVersion))
 	for i := range p.entries {
@@ -141,7 +141,7 @@ func (p *partition) endTransaction(r *scenario.Run, commits bool) {
 	}
 	p.entries = append(p.entries, entry{batch: p.end(), kind: markerEntry})
 	r.Within(scenario.Patience, func() string {
-		return diff("the last stable offset", r.Offset(p.topic, p.index, scenario.End, true), p.end())
+		return diff("last stable offset", r.Offset(p.topic, p.index, scenario.End, true), p.end())
 	})
 }
 
@@ -160,5 +160,5 @@ func diff[T comparable](what string, got, want T) string {
 	if got == want {
 		return ""
 	}
-	return fmt.Sprintf("%s: %+v, and right is %+v", what, got, want)
+	return fmt.Sprintf("%s: got %+v, want %+v", what, got, want)
 }

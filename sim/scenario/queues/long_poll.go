@@ -43,7 +43,7 @@ func redelivery(l *fixture) {
 		back := l.releaseRandomly(has, got)
 		l.expect(sent, 0, 0, count+1)
 		due := back.after(min(l.group.retryBackoff<<(count-1), l.group.maxRetryBackoff))
-		l.expectWithin("a record that came back", sent.Ended, due)
+		l.expectWithin("redelivered record", sent.Ended, due)
 		has.conn.Close()
 		has, got = next, window{due.from, sent.Ended}
 	}
@@ -52,7 +52,7 @@ func redelivery(l *fixture) {
 // releaseRandomly releases the first record in a random way, and returns when that happens.
 func (l *fixture) releaseRandomly(s *session, got window) window {
 	way := l.Below(5)
-	l.Step("the record comes back in way %d", way)
+	l.Step("release the record by method %d", way)
 	switch way {
 	case 0:
 		return l.acknowledgeRange(s, 0, 0, release)
@@ -79,9 +79,9 @@ func lockLimitFreed(l *fixture) {
 	sent := l.poll(next, 200, longWait)
 	l.Sleep(responseTime)
 	room := l.acknowledgeRange(has, 10, 9+done, scenario.Pick(l, accept, reject, gap))
-	l.expectWithin("a record for which there is room again", l.expect(sent, limit, limit+done-1, 1).to, room)
+	l.expectWithin("record after the lock limit was freed", l.expect(sent, limit, limit+done-1, 1).to, room)
 	back := l.acknowledgeRange(has, 3, 3, release)
-	l.expectWithin("the only record that can be given out", l.fetchRange(next, 3, 3, 2).to, back)
+	l.expectWithin("only deliverable record", l.fetchRange(next, 3, 3, 2).to, back)
 }
 
 // batchSplitAmongFetches makes several fetches wait for one batch. Each receives its share
@@ -97,15 +97,15 @@ func batchSplitAmongFetches(l *fixture) {
 	var offsets []int64
 	for _, sent := range all {
 		got := l.deliveries(sent)
-		if l.expectWithin("a part of a batch", sent.Ended, written); len(got) < count/len(all) || len(got) > (count+len(all)-1)/len(all) {
-			l.Wrong("one of %d members that wait gets %d of %d records", len(all), len(got), count)
+		if l.expectWithin("share of a batch", sent.Ended, written); len(got) < count/len(all) || len(got) > (count+len(all)-1)/len(all) {
+			l.Wrong("one of %d waiting members got %d of %d records", len(all), len(got), count)
 		}
 		for _, d := range got {
 			offsets = append(offsets, d.Offset)
 		}
 	}
 	slices.Sort(offsets)
-	scenario.Same(l.Run, "the offsets of all members", offsets, l.unfinished())
+	scenario.Same(l.Run, "offsets of all members", offsets, l.unfinished())
 }
 
 // minBytes sends a fetch with MinBytes. A large enough batch completes it immediately, and a
@@ -121,7 +121,7 @@ func minBytes(l *fixture) {
 	} else {
 		l.write(l.Run, 1, 0)
 	}
-	l.expectWithin("a fetch that waits for bytes", l.expect(sent, 0, l.end()-1, 1).to, due)
+	l.expectWithin("fetch with MinBytes", l.expect(sent, 0, l.end()-1, 1).to, due)
 }
 
 // partitionFairness fetches single records from several partitions. No partition may starve until
@@ -145,7 +145,7 @@ func partitionFairness(l *fixture) {
 		})
 		l.Sleep(responseTime)
 	}
-	scenario.Same(l.Run, "how many partitions never had their turn", len(unserved), 0)
+	scenario.Same(l.Run, "number of starved partitions", len(unserved), 0)
 }
 
 // brokerStall pauses the broker past the deadlines of two locks. It could not receive
@@ -158,7 +158,7 @@ func brokerStall(l *fixture) {
 	l.fetchRange(s, 0, 0, 1)
 	l.Sleep(2 * maxWakeDelay)
 	l.fetchRange(s, 1, 1, 1)
-	l.Step("the broker stands still for %v", pause)
+	l.Step("pause the broker for %v", pause)
 	l.Freeze(s.conn.Broker)
 	l.Sleep(pause)
 	l.Thaw(s.conn.Broker)
@@ -197,5 +197,5 @@ func afterMarkers(l *fixture) {
 	sent := s.conn.Send(request, scenario.Latest)
 	l.awaitStart(first)
 	committed := l.timed(func() { l.endTransaction(l.Run, true) })
-	l.expectWithin("a committed record", l.expect(sent, first, first+2, 1).to, committed)
+	l.expectWithin("committed record", l.expect(sent, first, first+2, 1).to, committed)
 }

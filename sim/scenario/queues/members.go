@@ -90,10 +90,10 @@ func (c *membershipModel) send(m *member, request *protocol.ShareGroupHeartbeatR
 	request.GroupId, request.MemberId, m.lastHeartbeat.from = groupName, m.id, c.Now()
 	response := c.roundTrip(request)
 	c.Expect(response)
-	scenario.Same(c.Run, "the member id and the heartbeat interval", []any{response.MemberId.Value, int64(response.HeartbeatIntervalMs)},
+	scenario.Same(c.Run, "member ID and heartbeat interval", []any{response.MemberId.Value, int64(response.HeartbeatIntervalMs)},
 		[]any{m.id, c.heartbeatInterval.Milliseconds()})
 	if response.MemberEpoch < max(m.epoch, c.epoch, 1) {
-		c.Wrong("%s comes from epoch %d to %d, and the group was in %d", m.id, m.epoch, response.MemberEpoch, c.epoch)
+		c.Wrong("%s went from epoch %d to %d, but the group epoch was %d", m.id, m.epoch, response.MemberEpoch, c.epoch)
 	}
 	if m.lastHeartbeat.to = c.Now(); response.MemberEpoch != m.epoch {
 		m.epoch, m.previousEpoch = response.MemberEpoch, m.epoch
@@ -101,11 +101,11 @@ func (c *membershipModel) send(m *member, request *protocol.ShareGroupHeartbeatR
 	if response.Assignment != nil {
 		m.assigned = assignedPartitions(response.Assignment)
 	} else if request.SubscribedTopicNames != nil {
-		c.Wrong("%s says what it reads, and is not told its partitions", m.id)
+		c.Wrong("%s sent its subscription, but the response omits its assignment", m.id)
 	}
 	for _, p := range m.assigned {
 		if !slices.Contains(c.partitionsOf(m.topics), p) {
-			c.Wrong("%s reads %v, and is assigned %v", m.id, m.topics, p)
+			c.Wrong("%s subscribes to %v, but is assigned %v", m.id, m.topics, p)
 		}
 	}
 }
@@ -129,7 +129,7 @@ func (c *membershipModel) join() { c.joinWith(c.randomTopics()) }
 func (c *membershipModel) joinWith(topics []string) {
 	c.joined++
 	m := &member{id: fmt.Sprintf("m%d-%d", c.Below(10), c.joined), topics: topics, rack: scenario.Pick(c, "", "east")}
-	c.Step("%s joins, and reads %v", m.id, m.topics)
+	c.Step("%s joins with topics %v", m.id, m.topics)
 	request := &protocol.ShareGroupHeartbeatRequest{
 		GroupId: groupName, MemberId: m.id, SubscribedTopicNames: scenario.Shuffled(c, topics), RackId: protocol.NullString{Value: m.rack, Valid: m.rack != ""},
 	}
@@ -159,7 +159,7 @@ func (c *membershipModel) leave(m *member) {
 	c.Step("%s leaves", m.id)
 	response := c.roundTrip(&protocol.ShareGroupHeartbeatRequest{GroupId: groupName, MemberId: m.id, MemberEpoch: leaveEpoch})
 	c.Expect(response)
-	scenario.Same(c.Run, "the epoch of a member that has left", response.MemberEpoch, leaveEpoch)
+	scenario.Same(c.Run, "member epoch after leaving", response.MemberEpoch, leaveEpoch)
 	c.remove(m)
 }
 
@@ -217,7 +217,7 @@ func (c *membershipModel) sendInvalidRequest(m *member) {
 // changeTopic creates, expands or deletes a topic. Topic a is never deleted.
 func (c *membershipModel) changeTopic() {
 	name := scenario.Pick(c, "a", "b", "c")
-	c.Step("topic %s changes", name)
+	c.Step("change topic %s", name)
 	switch count := int32(len(c.partitionsOf([]string{name}))); {
 	case count == 0:
 		c.MakeTopic(name, int32(c.Between(1, 3)))
@@ -236,7 +236,7 @@ func (c *membershipModel) disruptCoordinator() {
 	}
 	c.converge()
 	before, start := c.describe(), c.Now()
-	c.Step("shake the coordinator")
+	c.Step("disrupt the coordinator")
 	c.Shake(c.Coordinator(scenario.OfGroup, groupName))
 	after := c.describe()
 	for _, m := range c.members {
@@ -246,18 +246,18 @@ func (c *membershipModel) disruptCoordinator() {
 		c.converge()
 		return
 	}
-	scenario.Same(c.Run, "the group after a change of its coordinator", after, before)
+	scenario.Same(c.Run, "group after a coordinator change", after, before)
 	if c.OneIn(3) {
 		c.expireSession(scenario.Pick(c, c.members...))
 		return
 	}
 	c.heartbeatAll(nil, 0)
-	scenario.Same(c.Run, "the group after heartbeats that bring nothing new", c.describe(), before)
+	scenario.Same(c.Run, "group after heartbeats without changes", c.describe(), before)
 }
 
 // expireSession stops a member's heartbeats. It must stay for exactly its session timeout.
 func (c *membershipModel) expireSession(m *member) {
-	c.Step("%s is silent", m.id)
+	c.Step("%s stops sending heartbeats", m.id)
 	due := m.lastHeartbeat.after(c.sessionTimeout)
 	for c.Now() < due.from.Add(-maxWakeDelay) {
 		c.heartbeatAll(m, 0)
@@ -276,10 +276,10 @@ func (c *membershipModel) describe() protocol.ShareGroupDescribeDescribedGroup {
 	if len(c.members) == 0 {
 		state = "Empty"
 	}
-	scenario.Same(c.Run, "the error, state and size of the group", []any{row.ErrorCode, row.GroupState, len(row.Members)},
+	scenario.Same(c.Run, "group error, state and size", []any{row.ErrorCode, row.GroupState, len(row.Members)},
 		[]any{protocol.ErrNone, state, len(c.members)})
 	if row.GroupEpoch < c.epoch || len(c.members) > 0 && row.AssignmentEpoch != row.GroupEpoch {
-		c.Wrong("the group is in epoch %d with an assignment of epoch %d, and must have come to %d", row.GroupEpoch, row.AssignmentEpoch, c.epoch)
+		c.Wrong("got group epoch %d and assignment epoch %d, want both equal and at least %d", row.GroupEpoch, row.AssignmentEpoch, c.epoch)
 	}
 	c.epoch = row.GroupEpoch
 	for _, got := range row.Members {
@@ -293,6 +293,6 @@ func (c *membershipModel) describe() protocol.ShareGroupDescribeDescribedGroup {
 			[]any{m.epoch, m.rack, "scenario", m.topics, c.existing(m.assigned)})
 	}
 	listed := sendToGroupCoordinator[*protocol.ListGroupsResponse](c.Run, groupName, &protocol.ListGroupsRequest{TypesFilter: []string{"share"}})
-	scenario.Same(c.Run, "the listed groups", listed.Groups, []protocol.ListedGroup{{GroupId: groupName, ProtocolType: "share", GroupState: state, GroupType: "share"}})
+	scenario.Same(c.Run, "listed groups", listed.Groups, []protocol.ListedGroup{{GroupId: groupName, ProtocolType: "share", GroupState: state, GroupType: "share"}})
 	return row
 }

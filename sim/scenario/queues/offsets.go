@@ -56,7 +56,7 @@ func joinGroup(r *scenario.Run, group string, topics []string, partitions int) (
 		response := sendToGroupCoordinator[*protocol.ShareGroupHeartbeatResponse](r, group, request)
 		r.Expect(response)
 		request.MemberEpoch = response.MemberEpoch
-		return diff("the number of assigned partitions", len(assignedPartitions(response.Assignment)), partitions)
+		return diff("number of assigned partitions", len(assignedPartitions(response.Assignment)), partitions)
 	})
 	return func() {
 		request.MemberEpoch = leaveEpoch
@@ -67,7 +67,7 @@ func joinGroup(r *scenario.Run, group string, topics []string, partitions int) (
 // join makes a member join and leave, which initializes all partitions of its topics. A new
 // partition of a known topic starts at its first record.
 func (w *harness) join(g *group, topics []string) {
-	w.Step("a member of %s reads %v", g.name, topics)
+	w.Step("a member of %s subscribes to %v", g.name, topics)
 	count := 0
 	for _, topic := range topics {
 		sharePartitions, start := w.sharePartitionsIn(g, topic), int64(-1)
@@ -98,7 +98,7 @@ func (w *harness) resolveStart(q *sharePartition) {
 	q.resetTo(start)
 	s := w.openSession(q.group, scenario.Pick(w, "ann", "bob"), q.leader(w.Run), []*sharePartition{q})
 	if len(q.acquiredBy(s)) > 0 && readPersisted(w.Run, q).StartOffset < 0 {
-		w.Wrong("%v gives out records before its start is written", q)
+		w.Wrong("%v delivered records before its start offset was persisted", q)
 	}
 	w.awaitPersisted(q)
 }
@@ -132,7 +132,7 @@ func (w *harness) alterOffsets(g *group) {
 			got[topicPartition{t.TopicId, row.PartitionIndex}] = row.ErrorCode
 		}
 	}
-	scenario.Same(w.Run, "the codes of altered offsets", got, want)
+	scenario.Same(w.Run, "AlterShareGroupOffsets errors", got, want)
 	for _, change := range changes {
 		change()
 	}
@@ -185,7 +185,7 @@ func (w *harness) deleteOffsets(g *group) {
 	for _, row := range sendToGroupCoordinator[*protocol.DeleteShareGroupOffsetsResponse](w.Run, g.name, request).Responses {
 		got[row.TopicName] = row.ErrorCode
 	}
-	scenario.Same(w.Run, "the codes of deleted offsets", got, want)
+	scenario.Same(w.Run, "DeleteShareGroupOffsets errors", got, want)
 	w.checkDropped(g, dropped)
 }
 
@@ -227,7 +227,7 @@ func (w *harness) alterNonEmptyGroup(g *group) {
 		&protocol.AlterShareGroupOffsetsRequest{GroupId: g.name, Topics: []protocol.AlterShareGroupOffsetsRequestTopic{{
 			TopicName: q.topic, Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{PartitionIndex: q.index}},
 		}}})
-	w.Step("ask for %T while %s has a member", request, g.name)
+	w.Step("send %T while %s has a member", request, g.name)
 	w.Expect(sendToGroupCoordinator[protocol.Message](w.Run, g.name, request), protocol.ErrNonEmptyGroup)
 	leave()
 	w.awaitPersisted(q)
@@ -237,7 +237,7 @@ func (w *harness) alterNonEmptyGroup(g *group) {
 func (w *harness) growTopic() {
 	of := scenario.Pick(w, w.partitions...)
 	p := &partition{topic: of.topic, id: of.id, index: int32(len(w.sharePartitionsIn(w.groups[0], of.topic)))}
-	w.Step("%v is added", p)
+	w.Step("add partition %v", p)
 	w.GrowTopic(p.topic, p.index+1)
 	w.addPartitions(p)
 	p.write(w.Run, 2, 0)
@@ -246,7 +246,7 @@ func (w *harness) growTopic() {
 // recreateTopic deletes a topic while it is being consumed, and creates another with the same name.
 func (w *harness) recreateTopic() {
 	name := scenario.Pick(w, w.topics()...)
-	w.Step("topic %s is deleted and made again", name)
+	w.Step("delete and recreate topic %s", name)
 	w.DeleteTopic(name)
 	for _, p := range w.partitions {
 		p.isDeleted = p.topic == name

@@ -41,7 +41,7 @@ func outages(r *scenario.Run) {
 
 // restartBroker restarts a broker, and waits until the cluster is healthy.
 func (o *outage) restartBroker(id int32) {
-	o.Step("broker %d comes back", id)
+	o.Step("restart broker %d", id)
 	o.Start(id)
 	o.Calm()
 }
@@ -52,15 +52,15 @@ func (o *outage) restartBroker(id int32) {
 func coordinatorDown(o *outage) {
 	s := o.newSession("one")
 	o.fetchRange(s, 0, 2, 1)
-	o.Step("the share coordinator ends")
+	o.Step("stop the share coordinator")
 	o.End(o.coordinator)
 	sent := s.sendAcks(acksOf(o.sharePartition, 0, 1, accept))
 	if o.OneIn(2) {
 		o.Sleep(5500 * time.Millisecond)
-		scenario.Same(o.Run, "the records while a write is overdue", o.deliveries(o.poll(o.newSession("two"), 1, responseTime)), nil)
+		scenario.Same(o.Run, "records delivered while a state write is overdue", o.deliveries(o.poll(o.newSession("two"), 1, responseTime)), nil)
 	}
 	if o.Settle(); sent.Ended != 0 {
-		o.Wrong("acknowledgements are answered while the share coordinator is away")
+		o.Wrong("an acknowledgement completed while the share coordinator was down")
 	}
 	if o.OneIn(3) {
 		o.Lead(o.topic, 0, o.second)
@@ -83,8 +83,8 @@ func (o *outage) checkLag(want int64) {
 	o.Within(scenario.Patience, func() string {
 		response := sendToGroupCoordinator[*protocol.DescribeShareGroupOffsetsResponse](o.Run, o.group.name, request)
 		o.Expect(response)
-		scenario.Same(o.Run, "the number of described topics", len(response.Groups[0].Topics), 1)
-		return diff("the lag", response.Groups[0].Topics[0].Partitions[0].Lag, want)
+		scenario.Same(o.Run, "number of described topics", len(response.Groups[0].Topics), 1)
+		return diff("lag", response.Groups[0].Topics[0].Partitions[0].Lag, want)
 	})
 }
 
@@ -95,9 +95,9 @@ func deposedLeader(o *outage) {
 	old := o.newSession("one")
 	o.fetchRange(old, 0, 3, 1)
 	o.acknowledgeRange(old, 1, 1, accept)
-	o.Step("the leader is cut off")
+	o.Step("isolate the leader")
 	o.Cut(o.first, o.Controller(), o.second)
-	o.Within(scenario.Patience, func() string { return diff("the leader", o.leader(o.Run), o.second) })
+	o.Within(scenario.Patience, func() string { return diff("leader", o.leader(o.Run), o.second) })
 	o.Sleep(maxWakeDelay)
 	next := o.newSession("two")
 	o.fetchRange(next, 0, 0, 1)
@@ -117,7 +117,7 @@ func deadLetterTopicDown(o *outage) {
 	o.MakeTopicOn(deadLetterTopic(o.group), [][]int32{{o.second}})
 	s := o.newSession("one")
 	o.fetchRange(s, 0, 3, 1)
-	o.Step("the broker of the dead letters ends")
+	o.Step("stop the leader of the dead-letter topic")
 	o.End(o.second)
 	o.Settle()
 	o.acknowledgeRange(s, 0, 1, reject)
@@ -130,7 +130,7 @@ func deadLetterTopicDown(o *outage) {
 	}
 	o.fetchRange(s, 4, 5, 1)
 	o.Sleep(randomDuration(o.Run, 100, 1500))
-	scenario.Same(o.Run, "the start while records have no copies", readPersisted(o.Run, o.sharePartition).StartOffset, 0)
+	scenario.Same(o.Run, "start offset while dead letters are pending", readPersisted(o.Run, o.sharePartition).StartOffset, 0)
 	if o.OneIn(2) {
 		s.conn.Close()
 	}
@@ -140,13 +140,13 @@ func deadLetterTopicDown(o *outage) {
 	for _, one := range readDeadLetters(o.Run, o.sharePartition) {
 		copied = append(copied, one.offset)
 	}
-	scenario.Same(o.Run, "the offsets of the dead letters", slices.Compact(copied), []int64{0, 1})
+	scenario.Same(o.Run, "offsets of the dead letters", slices.Compact(copied), []int64{0, 1})
 }
 
 // delayedInitialization joins a new group while the share coordinator is down. Nothing is assigned
 // until the state can be initialized. A reset that cannot be written must return an error.
 func delayedInitialization(o *outage) {
-	o.Step("the share coordinator ends")
+	o.Step("stop the share coordinator")
 	o.End(o.coordinator)
 	o.Settle()
 	alter := &protocol.AlterShareGroupOffsetsRequest{GroupId: o.group.name, Topics: []protocol.AlterShareGroupOffsetsRequestTopic{{
@@ -168,8 +168,8 @@ func delayedInitialization(o *outage) {
 	}
 	late := &sharePartition{partition: o.partition, group: &group{name: "late" + o.topic}}
 	o.Within(scenario.Patience, func() string {
-		return diff("the answer for the old state", readPersisted(o.Run, o.sharePartition).ErrorCode, want) +
-			diff("the answer for the new state", readPersisted(o.Run, late).ErrorCode, protocol.ErrNone)
+		return diff("error for the old share state", readPersisted(o.Run, o.sharePartition).ErrorCode, want) +
+			diff("error for the new share state", readPersisted(o.Run, late).ErrorCode, protocol.ErrNone)
 	})
 	joinGroup(o.Run, late.group.name, []string{o.topic}, 1)()
 }
@@ -187,5 +187,5 @@ func leaderChangeDuringFetch(o *outage) {
 	}
 	changed := o.timed(change)
 	o.Expect(scenario.Answer[*protocol.ShareFetchResponse](sent), code, protocol.ErrNotLeaderOrFollower)
-	o.expectWithin("the news of another leader", sent.Ended, changed)
+	o.expectWithin("response after the leader change", sent.Ended, changed)
 }

@@ -52,13 +52,13 @@ func (s *persistedState) at(offset int64) recordState {
 func (s *persistedState) diff(q *sharePartition) string {
 	switch {
 	case q.startState == uninitialized:
-		return diff("the answer for a state that does not exist", s.ErrorCode, protocol.ErrInvalidRequest)
+		return diff("error for an uninitialized share state", s.ErrorCode, protocol.ErrInvalidRequest)
 	case s.ErrorCode != protocol.ErrNone:
-		return fmt.Sprintf("the state can't be read: %v", s.ErrorCode)
+		return fmt.Sprintf("cannot read the share state: %v", s.ErrorCode)
 	case q.startState == startUnresolved:
-		return diff("the start of a state that no leader has read", s.StartOffset, -1)
+		return diff("start offset before any leader has read the state", s.StartOffset, -1)
 	case s.StartOffset < 0 || s.StartOffset > q.end() || s.at(s.StartOffset).isDone:
-		return fmt.Sprintf("the start is not the first offset that is not done: %+v", *s)
+		return fmt.Sprintf("the start offset is not the first incomplete offset: %+v", *s)
 	}
 	for offset := range q.end() {
 		r := q.at(offset)
@@ -67,7 +67,7 @@ func (s *persistedState) diff(q *sharePartition) string {
 			want.deliveryCount--
 		}
 		if got := s.at(offset); got != want && (r.isDone || !q.isUndeliverable(offset)) {
-			return fmt.Sprintf("offset %d is done: %t, with count %d; right is %t, with count %d", offset, got.isDone, got.deliveryCount, want.isDone, want.deliveryCount)
+			return fmt.Sprintf("offset %d: got complete %t with delivery count %d, want %t with %d", offset, got.isDone, got.deliveryCount, want.isDone, want.deliveryCount)
 		}
 	}
 	return ""
@@ -117,9 +117,9 @@ func (w *harness) diffPersisted(q *sharePartition) string {
 	if q.startState == startResolved {
 		start, lag = state.StartOffset, state.lag(q)
 	}
-	reason := cmp.Or(diff("the described start", row.StartOffset, start), diff("the lag", row.Lag, lag))
+	reason := cmp.Or(diff("described start offset", row.StartOffset, start), diff("lag", row.Lag, lag))
 	if holder, _ := q.anyHolder(); holder != nil {
-		reason = cmp.Or(reason, diff("the described leader epoch", row.LeaderEpoch, w.Partition(q.topic, q.index).LeaderEpoch))
+		reason = cmp.Or(reason, diff("described leader epoch", row.LeaderEpoch, w.Partition(q.topic, q.index).LeaderEpoch))
 	}
 	return reason
 }
@@ -143,7 +143,7 @@ func (w *harness) describeOffsets(q *sharePartition) protocol.DescribeShareGroup
 			}
 		}
 	}
-	w.Wrong("the described offsets lack %v: %+v", q, response.Groups)
+	w.Wrong("the described offsets omit %v: %+v", q, response.Groups)
 	return protocol.DescribeShareGroupOffsetsResponsePartition{}
 }
 

@@ -11,15 +11,15 @@ import (
 // All returns the scenarios.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
-		{Name: "queues-records", Doc: "members take and acknowledge records in any order, while locks end and leaders change", Setup: baseSetup, Play: basicDelivery},
-		{Name: "queues-limits", Doc: "a group has as many records as it may, among transactions and deleted records", Setup: baseSetup, Play: limits},
-		{Name: "queues-retries", Doc: "records wait before their next try, and those that are given up are copied", Setup: retriesSetup, Play: retries},
-		{Name: "queues-offsets", Doc: "groups begin where their settings say, and their offsets are altered and deleted", Setup: baseSetup, Play: offsets},
-		{Name: "queues-waiting", Doc: "fetches wait for records, and each thing happens that should wake them", Setup: longPollSetup, Play: longPolls},
-		{Name: "queues-outages", Doc: "a queue goes on while its leader, its share coordinator or its dead letters are away", Setup: outagesSetup, Play: outages},
-		{Name: "queues-states", Doc: "share states are begun, written, read and deleted, while their log is pruned", Setup: coordinatorSetup, Play: shareCoordinator},
-		{Name: "queues-members", Doc: "members of a share group come, go and change their topics", Setup: membersSetup, Play: members},
-		{Name: "queues-power-loss", Doc: "a power loss takes records that a share group has acknowledged", Setup: powerLossSetup, Play: powerLoss},
+		{Name: "queues-records", Doc: "members acquire and acknowledge records in any order, while locks expire and leaders change", Setup: baseSetup, Play: basicDelivery},
+		{Name: "queues-limits", Doc: "a share group reaches its record lock limit, among transactions and deleted records", Setup: baseSetup, Play: limits},
+		{Name: "queues-retries", Doc: "records back off between deliveries, and finally go to the dead-letter topic", Setup: retriesSetup, Play: retries},
+		{Name: "queues-offsets", Doc: "share groups start at their configured offsets, which are then altered and deleted", Setup: baseSetup, Play: offsets},
+		{Name: "queues-waiting", Doc: "long-polling fetches complete on every event that should wake them", Setup: longPollSetup, Play: longPolls},
+		{Name: "queues-outages", Doc: "a share partition survives outages of its leader, share coordinator or dead-letter topic", Setup: outagesSetup, Play: outages},
+		{Name: "queues-states", Doc: "share state is initialized, written, read and deleted, while its log is pruned", Setup: coordinatorSetup, Play: shareCoordinator},
+		{Name: "queues-members", Doc: "members of a share group join, leave and change subscriptions", Setup: membersSetup, Play: members},
+		{Name: "queues-power-loss", Doc: "a power loss removes records that a share group has acknowledged", Setup: powerLossSetup, Play: powerLoss},
 	}
 }
 

@@ -54,7 +54,7 @@ func newGroup(r *scenario.Run, name string) *group {
 }
 
 func (g *group) setConfig(r *scenario.Run, configName, value string) {
-	r.Step("group %s gets %s=%s", g.name, configName, value)
+	r.Step("group %s: set %s=%s", g.name, configName, value)
 	r.Set(scenario.GroupSettings, g.name, configName, value)
 }
 
@@ -126,7 +126,7 @@ func (w *harness) avoidDeadlines() {
 // avoidDeadlines, which ends the walk.
 func (w *harness) checkAmbiguous(sharePartitions []*sharePartition) bool {
 	if !w.isAmbiguous && nextDeadline(sharePartitions).from <= w.Now() {
-		w.Step("the model has lost track of a lock or a wait")
+		w.Step("a lock or backoff may have expired, so the model is ambiguous")
 		w.isAmbiguous = true
 	}
 	return w.isAmbiguous
@@ -138,7 +138,7 @@ func (w *harness) wait() {
 	if next := nextDeadline(w.sharePartitions); next.from != task.Never && !w.OneIn(3) {
 		span = next.from.Sub(w.Now()) - scenario.Pick(w, 0, responseTime+timerSlack)
 	}
-	w.Step("%v pass", span)
+	w.Step("wait %v", span)
 	w.Sleep(max(span, 0))
 }
 

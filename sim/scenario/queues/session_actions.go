@@ -111,12 +111,12 @@ func (w *harness) endSession() {
 	case 1:
 		w.fetch(s, fetchSpec{acks: w.randomAcks(s), closes: true})
 	case 2:
-		w.Step("%v hangs up", s)
+		w.Step("%v disconnects", s)
 		s.conn.Close()
 	}
 	w.Within(time.Second, func() string {
 		response := scenario.Ask[*protocol.ShareAcknowledgeResponse](w.To(s.conn.Broker), s.acknowledgeRequest(s.epoch+1), scenario.Latest)
-		return diff("the answer in a session that has ended", response.ErrorCode, protocol.ErrShareSessionNotFound)
+		return diff("error for a closed session", response.ErrorCode, protocol.ErrShareSessionNotFound)
 	})
 	if !w.checkAmbiguous(s.sharePartitions()) {
 		w.removeSession(s, window{start, w.Now()})
@@ -144,6 +144,6 @@ func (w *harness) sendInvalidSessionRequest() {
 			code = protocol.ErrInvalidRequest
 		}
 	}
-	w.Step("%v sends epoch %d in place of %d", &s, epoch, s.epoch)
+	w.Step("%v sends epoch %d instead of %d", &s, epoch, s.epoch)
 	w.Expect(scenario.Ask[protocol.Message](s.conn, request, scenario.Latest), code)
 }

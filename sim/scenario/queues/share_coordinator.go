@@ -104,7 +104,7 @@ func (k *coordinatorModel) initialize() {
 	for _, t := range sendToShareCoordinator[*protocol.InitializeShareGroupStateResponse](k, request).Results {
 		got = append(got, t.Partitions[0].ErrorCode)
 	}
-	scenario.Same(k.Run, "the codes of initialized states", got, want)
+	scenario.Same(k.Run, "InitializeShareGroupState errors", got, want)
 }
 
 // initialize applies each state epoch once. A start offset above 0 raises the leader epoch to the
@@ -144,7 +144,7 @@ func (k *coordinatorModel) sendWrite(some []*shareState, rows []protocol.WriteSh
 	for _, t := range sendToShareCoordinator[*protocol.WriteShareGroupStateResponse](k, request).Results {
 		got = append(got, t.Partitions[0].ErrorCode)
 	}
-	scenario.Same(k.Run, "the codes of written states", got, want)
+	scenario.Same(k.Run, "WriteShareGroupState errors", got, want)
 }
 
 // randomWrite returns random batches near the start offset, which sometimes overlap.
@@ -210,7 +210,7 @@ func (k *coordinatorModel) readAs(some []*shareState, epochOf func(int32) int32)
 	k.Step("read %+v", request)
 	for i, t := range sendToShareCoordinator[*protocol.ReadShareGroupStateResponse](k, request).Results {
 		s, row, epoch := some[i], t.Partitions[0], request.Topics[i].Partitions[0].LeaderEpoch
-		if scenario.Same(k.Run, "the code of a read", row.ErrorCode, s.leaderError(epoch)); row.ErrorCode != protocol.ErrNone {
+		if scenario.Same(k.Run, "ReadShareGroupState error", row.ErrorCode, s.leaderError(epoch)); row.ErrorCode != protocol.ErrNone {
 			continue
 		}
 		s.leaderEpoch = max(s.leaderEpoch, epoch)
@@ -218,13 +218,13 @@ func (k *coordinatorModel) readAs(some []*shareState, epochOf func(int32) int32)
 		next := max(s.start, 0)
 		for _, b := range row.StateBatches {
 			if b.FirstOffset < next || b.LastOffset < b.FirstOffset || b.LastOffset >= modeledOffsets {
-				k.Wrong("the batches of a state are out of order: %+v", row)
+				k.Wrong("the state batches are out of order: %+v", row)
 			}
 			for next = b.FirstOffset; next <= b.LastOffset; next++ {
 				marks[next] = offsetState{b.DeliveryState, b.DeliveryCount}
 			}
 		}
-		scenario.Same(k.Run, "the epoch, start and offsets of "+s.String(), []any{row.StateEpoch, row.StartOffset, marks}, []any{s.epoch, s.start, s.offsets})
+		scenario.Same(k.Run, "state epoch, start offset and offset states of "+s.String(), []any{row.StateEpoch, row.StartOffset, marks}, []any{s.epoch, s.start, s.offsets})
 	}
 }
 
@@ -239,8 +239,8 @@ func (k *coordinatorModel) summarizeAll(some []*shareState) {
 	}
 	for i, t := range sendToShareCoordinator[*protocol.ReadShareGroupStateSummaryResponse](k, request).Results {
 		s, row := some[i], t.Partitions[0]
-		if scenario.Same(k.Run, "the code of a summary", row.ErrorCode, s.leaderError(-1)); s.exists {
-			scenario.Same(k.Run, "the epochs, start and done offsets of "+s.String(),
+		if scenario.Same(k.Run, "ReadShareGroupStateSummary error", row.ErrorCode, s.leaderError(-1)); s.exists {
+			scenario.Same(k.Run, "epochs, start offset and complete count of "+s.String(),
 				[]any{row.StateEpoch, row.LeaderEpoch, row.StartOffset, row.DeliveryCompleteCount}, []any{s.epoch, s.leaderEpoch, s.start, s.completeCount})
 		}
 	}
@@ -260,7 +260,7 @@ func (k *coordinatorModel) disruptCoordinator() {
 	if k.restartsLeft--; k.restartsLeft < 0 {
 		return
 	}
-	k.Step("shake the share coordinator")
+	k.Step("disrupt the share coordinator")
 	k.Shake(k.Leader(shareStateTopic, 0))
 	for i := range k.states {
 		k.summarizeAll(k.states[i : i+1])
@@ -281,7 +281,7 @@ func (k *coordinatorModel) awaitPruning() {
 	}
 	k.Within(coldAfter+4*pruneEvery, func() string {
 		if start := k.Offset(shareStateTopic, 0, scenario.Earliest, false); isChanged && start < end {
-			return "the log of the share states starts at " + strconv.FormatInt(start, 10) + ", and nobody needs what is before " + strconv.FormatInt(end, 10)
+			return "log start offset of the share state topic: got " + strconv.FormatInt(start, 10) + ", want at least " + strconv.FormatInt(end, 10)
 		}
 		return ""
 	})

@@ -27,13 +27,13 @@ func (g *group) commit(m *member) {
 	if slices.Contains(want, protocol.ErrStaleMemberEpoch) { // one stale partition fails the request
 		want = slices.Repeat([]protocol.Error{protocol.ErrStaleMemberEpoch}, len(want))
 	}
-	g.Step("%s in epoch %d commits in epoch %d, and has %v", m.id, m.epoch, epoch, m.assignmentEpochs)
+	g.Step("%s in epoch %d commits with epoch %d; assignment epochs %v", m.id, m.epoch, epoch, m.assignmentEpochs)
 	for _, t := range sendToCoordinator[*protocol.OffsetCommitResponse](g.Run, applicationID, request).Topics {
 		for _, row := range t.Partitions {
 			got = append(got, row.ErrorCode)
 		}
 	}
-	scenario.Same(g.Run, "the codes of a commit", got, want)
+	scenario.Same(g.Run, "OffsetCommit errors", got, want)
 	g.fetchOffsets(m, epoch)
 	g.deleteOffset(scenario.Pick(g, sourceTopics()...))
 }

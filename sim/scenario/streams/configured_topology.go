@@ -137,7 +137,7 @@ func checkTopology(r *scenario.Run, got *protocol.StreamsGroupDescribeTopology, 
 		})
 	}
 	if got == nil || got.Epoch != want.Epoch || len(got.Subtopologies) != len(want.Subtopologies) {
-		r.Wrong("the described topology is %+v, and right is %+v", got, want)
+		r.Wrong("described topology: got %+v, want %+v", got, want)
 	}
 	for _, s := range want.Subtopologies {
 		at := slices.IndexFunc(got.Subtopologies, func(d protocol.StreamsGroupDescribeSubtopology) bool { return d.SubtopologyId == s.SubtopologyId })
@@ -145,7 +145,7 @@ func checkTopology(r *scenario.Run, got *protocol.StreamsGroupDescribeTopology, 
 			r.Wrong("subtopology %s is not described", s.SubtopologyId)
 		}
 		d := got.Subtopologies[at]
-		scenario.Same(r, "the topics of subtopology "+s.SubtopologyId,
+		scenario.Same(r, "topics of subtopology "+s.SubtopologyId,
 			[]any{d.SourceTopics, d.RepartitionSinkTopics, d.RepartitionSourceTopics, d.StateChangelogTopics},
 			[]any{
 				slices.Sorted(slices.Values(s.SourceTopics)), slices.Sorted(slices.Values(s.RepartitionSinkTopics)),

@@ -70,14 +70,14 @@ func (g *group) send(m *member, request *protocol.StreamsGroupHeartbeatRequest, 
 		(!slices.Equal(had, m.assigned) || !slices.Equal(revoking, m.revoking)) {
 		m.previousEpoch = epoch // the member has confirmed this epoch
 	}
-	scenario.Same(g.Run, "the id and epoch of a member", []any{response.MemberId, response.MemberEpoch}, []any{m.id, m.epoch})
+	scenario.Same(g.Run, "member ID and epoch", []any{response.MemberId, response.MemberEpoch}, []any{m.id, m.epoch})
 	if response.ActiveTasks != nil || request.MemberEpoch != m.epoch || !slices.Equal(had, m.assigned) {
 		if response.ActiveTasks == nil || response.StandbyTasks == nil || response.WarmupTasks == nil {
-			g.Wrong("%s is not told all lists of its tasks %v: %+v", m.id, m.assigned, response)
+			g.Wrong("the response to %s omits some lists of its tasks %v: %+v", m.id, m.assigned, response)
 		}
-		scenario.Same(g.Run, "the tasks of "+m.id, taskSetOf(response.ActiveTasks, response.StandbyTasks), m.assigned)
+		scenario.Same(g.Run, "tasks of "+m.id, taskSetOf(response.ActiveTasks, response.StandbyTasks), m.assigned)
 	}
-	scenario.Same(g.Run, "the heartbeat interval", response.HeartbeatIntervalMs, 5000)
+	scenario.Same(g.Run, "heartbeat interval", response.HeartbeatIntervalMs, 5000)
 	g.checkStatuses(m, response)
 	g.checkEndpoints(m, response)
 	g.checkDescription(row)
@@ -87,7 +87,7 @@ func (g *group) send(m *member, request *protocol.StreamsGroupHeartbeatRequest, 
 // coordinator check the topics. The epoch must increase if and only if something changed.
 func (g *group) observeEpochs(changes bool) protocol.StreamsGroupDescribeDescribedGroup {
 	row, known := describeGroup(g.Run, applicationID), fmt.Sprint(g.standbyReplicas)
-	scenario.Same(g.Run, "the error of the described group", row.ErrorCode, protocol.ErrNone)
+	scenario.Same(g.Run, "StreamsGroupDescribe error", row.ErrorCode, protocol.ErrNone)
 	for _, s := range g.topology.Subtopologies {
 		for _, name := range s.SourceTopics {
 			if count := partitionsOf(g.Run, name); count > 0 {
@@ -96,10 +96,10 @@ func (g *group) observeEpochs(changes bool) protocol.StreamsGroupDescribeDescrib
 		}
 	}
 	if changes = changes || known != g.inputsSignature; row.GroupEpoch < g.epoch || changes != (row.GroupEpoch > g.epoch) {
-		g.Wrong("the group comes from epoch %d to %d, and something has changed: %t", g.epoch, row.GroupEpoch, changes)
+		g.Wrong("the group epoch went from %d to %d, want an increase: %t", g.epoch, row.GroupEpoch, changes)
 	}
 	if len(g.members) > 0 && g.isDelayed == (row.AssignmentEpoch == row.GroupEpoch) {
-		g.Wrong("the group in epoch %d has a target of epoch %d, and waits for more members: %t", row.GroupEpoch, row.AssignmentEpoch, g.isDelayed)
+		g.Wrong("got group epoch %d and assignment epoch %d, in the initial delay: %t", row.GroupEpoch, row.AssignmentEpoch, g.isDelayed)
 	}
 	if row.AssignmentEpoch != g.assignmentEpoch && !g.isDelayed {
 		g.adoptTarget(row)
@@ -150,8 +150,8 @@ func (g *group) checkStatuses(m *member, response *protocol.StreamsGroupHeartbea
 	}
 	slices.Sort(want)
 	slices.Sort(got)
-	if scenario.Same(g.Run, "the statuses of "+m.id, got, want); response.Status == nil {
-		g.Wrong("the list of statuses is null, so the member keeps those that it was told before")
+	if scenario.Same(g.Run, "statuses of "+m.id, got, want); response.Status == nil {
+		g.Wrong("the status list is null, so the member would keep its previous statuses")
 	}
 }
 
@@ -171,7 +171,7 @@ func (g *group) checkEndpoints(m *member, response *protocol.StreamsGroupHeartbe
 		}
 	}
 	if configureTopology(g.Run, g.topology).statuses == nil {
-		scenario.Same(g.Run, "the endpoints that "+m.id+" knows", slices.Sorted(slices.Values(m.endpoints)), g.endpoints())
+		scenario.Same(g.Run, "endpoints that "+m.id+" knows", slices.Sorted(slices.Values(m.endpoints)), g.endpoints())
 	}
 }
 
@@ -217,7 +217,7 @@ func (g *group) state() string {
 }
 
 func (g *group) checkDescription(row protocol.StreamsGroupDescribeDescribedGroup) {
-	scenario.Same(g.Run, "the state, epochs and size of the group", []any{row.GroupState, row.GroupEpoch, row.AssignmentEpoch, len(row.Members)},
+	scenario.Same(g.Run, "group state, epochs and size", []any{row.GroupState, row.GroupEpoch, row.AssignmentEpoch, len(row.Members)},
 		[]any{g.state(), g.epoch, g.assignmentEpoch, len(g.members)})
 	checkTopology(g.Run, row.Topology, g.topology)
 	for _, m := range g.members {
@@ -230,8 +230,8 @@ func (g *group) checkDescription(row protocol.StreamsGroupDescribeDescribedGroup
 		}
 		scenario.Same(g.Run, "member "+m.id, []any{got.MemberEpoch, got.ProcessId, got.RackId.Value, tag, port, got.TopologyEpoch, got.ClientId},
 			[]any{m.epoch, m.process, m.rack, m.tag, m.port, m.topologyEpoch, "scenario"})
-		scenario.Same(g.Run, "the described tasks of "+m.id, taskSetOf(got.Assignment.ActiveTasks, got.Assignment.StandbyTasks), m.assigned)
-		scenario.Same(g.Run, "the target of "+m.id, taskSetOf(got.TargetAssignment.ActiveTasks, got.TargetAssignment.StandbyTasks), m.target)
+		scenario.Same(g.Run, "described tasks of "+m.id, taskSetOf(got.Assignment.ActiveTasks, got.Assignment.StandbyTasks), m.assigned)
+		scenario.Same(g.Run, "target assignment of "+m.id, taskSetOf(got.TargetAssignment.ActiveTasks, got.TargetAssignment.StandbyTasks), m.target)
 	}
 }
 

@@ -12,8 +12,8 @@ import (
 // All returns the scenarios.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
-		{Name: "streams-tasks", Doc: "the threads of an application come and go, and hand tasks and standbys over", Setup: baseSetup, Play: tasks},
-		{Name: "streams-topologies", Doc: "drawn topologies get their internal topics, or say why they can't run", Setup: baseSetup, Play: topologies},
+		{Name: "streams-tasks", Doc: "stream threads join and leave, and active and standby tasks are reassigned", Setup: baseSetup, Play: tasks},
+		{Name: "streams-topologies", Doc: "random topologies get their internal topics, or a status that says why they cannot run", Setup: baseSetup, Play: topologies},
 	}
 }
 

@@ -18,7 +18,7 @@ func (g *group) adoptTarget(row protocol.StreamsGroupDescribeDescribedGroup) {
 		m.target = taskSetOf(target.ActiveTasks, target.StandbyTasks)
 		given = given.with(m.target.actives()...)
 	}
-	scenario.Same(g.Run, "the active tasks of the target", given, all)
+	scenario.Same(g.Run, "active tasks of the target assignment", given, all)
 	g.checkBalance(len(all), before)
 	for _, d := range all {
 		g.checkStandbys(d, before)
@@ -34,13 +34,13 @@ func (g *group) checkBalance(count int, before []taskSet) {
 	for i, m := range g.members {
 		has, had := m.target.actives(), before[i].actives()
 		if len(has) < lowest || len(has) > lowest+1 {
-			g.Wrong("%s is to work on %d of %d tasks, among %d members", m.id, len(has), count, len(g.members))
+			g.Wrong("unbalanced target: %s has %d of %d active tasks, with %d members", m.id, len(has), count, len(g.members))
 		}
 		if kept, keepable = kept+len(has.filter(had.has)), keepable+min(len(had), lowest); len(had) > lowest && more > 0 {
 			keepable, more = keepable+1, more-1
 		}
 	}
-	scenario.Same(g.Run, "how many active tasks stay with their members", kept, keepable)
+	scenario.Same(g.Run, "number of active tasks that stay with their members", kept, keepable)
 }
 
 // checkStandbys requires as many standbys as configured and as the processes allow, each in a
@@ -64,7 +64,7 @@ func (g *group) checkStandbys(d assignedTask, before []taskSet) {
 		standbys = g.standbyReplicas
 	}
 	if want := min(1+standbys, len(slices.Compact(processes))); len(holding) != want || len(slices.Compact(slices.Clone(holding))) != want {
-		g.Wrong("task %v is in the processes %v, and right are %d different ones", d, holding, want)
+		g.Wrong("task %v is in processes %v, want %d distinct ones", d, holding, want)
 	}
 	for i, m := range g.members {
 		if isNew && before[i].has(d.standby()) && !slices.Contains(holding, m.process) {
@@ -80,7 +80,7 @@ func (g *group) checkTaskMove(d assignedTask, before []taskSet) {
 	owner := slices.IndexFunc(g.members, func(m *member) bool { return m.target.has(d) })
 	for i, m := range g.members {
 		if isCold(owner, d) && before[i].has(d.standby()) && slices.ContainsFunc(m.target.actives(), func(other assignedTask) bool { return isCold(i, other) }) {
-			g.Wrong("%s has a standby of %v, and gets a task without one in its place", m.id, d)
+			g.Wrong("%s has a standby of %v, but gets a task without a standby instead", m.id, d)
 		}
 	}
 }

@@ -88,7 +88,7 @@ func (g *group) join() {
 		g.joinWith(t)
 		return
 	}
-	g.Step("a member can't join with %+v", t)
+	g.Step("a member tries to join with the incompatible topology %+v", t)
 	g.Expect(sendToCoordinator[*protocol.StreamsGroupHeartbeatResponse](g.Run, applicationID, joinRequest(applicationID, "refused", t)), code)
 }
 
@@ -119,7 +119,7 @@ func (g *group) rejoin(m *member) {
 	if len(g.members) == 1 && g.OneIn(2) {
 		g.topology = g.randomSourceTopology(g.topology.Epoch + 1)
 	}
-	g.Step("%s joins again with %+v", m.id, g.topology)
+	g.Step("%s rejoins with %+v", m.id, g.topology)
 	changes := m.topologyEpoch != g.topology.Epoch
 	m.topologyEpoch = g.topology.Epoch
 	g.send(m, g.joinHeartbeat(m, g.topology), nil, changes)
@@ -129,7 +129,7 @@ func (g *group) rejoin(m *member) {
 // all of those pending revocation.
 func (g *group) heartbeat(m *member) {
 	if g.OneIn(3) {
-		g.Step("%s reports nothing", m.id)
+		g.Step("%s sends a heartbeat without tasks", m.id)
 		g.send(m, m.newHeartbeat(), nil, false)
 		return
 	}
@@ -168,10 +168,10 @@ func (g *group) converge() {
 		g.heartbeatAll(nil, 0)
 	}
 	if state := g.state(); state == "Reconciling" {
-		g.Wrong("the members have given up what they should, and the group is still %s", state)
+		g.Wrong("all revocations are complete, but the group is still %s", state)
 	}
 	if len(g.members) > 0 {
-		scenario.Same(g.Run, "the listed groups", sendToCoordinator[*protocol.ListGroupsResponse](g.Run, applicationID, protocol.NewListGroupsRequest()).Groups,
+		scenario.Same(g.Run, "listed groups", sendToCoordinator[*protocol.ListGroupsResponse](g.Run, applicationID, protocol.NewListGroupsRequest()).Groups,
 			[]protocol.ListedGroup{{GroupId: applicationID, ProtocolType: "streams", GroupState: g.state(), GroupType: "streams"}})
 	}
 }
@@ -197,10 +197,10 @@ func (g *group) changeMember(m *member) {
 func (g *group) leave(m *member) {
 	request := m.newHeartbeat()
 	request.MemberEpoch, request.ShutdownApplication = leaveEpoch, g.OneIn(5)
-	g.Step("%s leaves, and asks all to end: %t", m.id, request.ShutdownApplication)
+	g.Step("%s leaves, shutdown requested: %t", m.id, request.ShutdownApplication)
 	response := sendToCoordinator[*protocol.StreamsGroupHeartbeatResponse](g.Run, applicationID, request)
 	g.Expect(response)
-	scenario.Same(g.Run, "the epoch of a member that has left", response.MemberEpoch, leaveEpoch)
+	scenario.Same(g.Run, "member epoch after leaving", response.MemberEpoch, leaveEpoch)
 	g.isShuttingDown = g.isShuttingDown || request.ShutdownApplication
 	g.remove(m)
 }
@@ -225,7 +225,7 @@ func (g *group) restartApplication() {
 		if g.OneIn(3) {
 			g.Shake(g.Coordinator(scenario.OfGroup, applicationID))
 		}
-		scenario.Same(g.Run, "the answer for a deleted group", describeGroup(g.Run, applicationID).ErrorCode, protocol.ErrGroupIdNotFound)
+		scenario.Same(g.Run, "error for a deleted group", describeGroup(g.Run, applicationID).ErrorCode, protocol.ErrGroupIdNotFound)
 	}
 }
 
@@ -258,7 +258,7 @@ func (g *group) sendInvalidHeartbeat(m *member) {
 func (g *group) changeTopic() {
 	name := scenario.Pick(g, sourceTopics()...)
 	count := partitionsOf(g.Run, name)
-	g.Step("topic %s changes", name)
+	g.Step("change topic %s", name)
 	if !g.OneIn(3) {
 		g.GrowTopic(name, count+1)
 		return
@@ -273,7 +273,7 @@ func (g *group) changeTopic() {
 
 func (g *group) changeStandbys() {
 	g.standbyReplicas = g.Below(3)
-	g.Step("the group has %d standbys", g.standbyReplicas)
+	g.Step("set the number of standby replicas to %d", g.standbyReplicas)
 	g.Set(scenario.GroupSettings, applicationID, "streams.num.standby.replicas", fmt.Sprint(g.standbyReplicas))
 }
 
@@ -284,7 +284,7 @@ func (g *group) disruptCoordinator() {
 		return
 	}
 	start := g.Now()
-	g.Step("shake the coordinator")
+	g.Step("disrupt the coordinator")
 	g.Shake(g.Coordinator(scenario.OfGroup, applicationID))
 	g.checkDescription(describeGroup(g.Run, applicationID))
 	for _, m := range g.members {
@@ -311,7 +311,7 @@ func (g *group) expireMember(m *member) {
 		}
 		g.heartbeatAll(m, 0)
 		g.heartbeatAll(m, 0)
-		g.Step("%s lets its timeout of %v pass", m.id, timeout)
+		g.Step("%s lets its timeout of %v expire", m.id, timeout)
 		g.Sleep(min(4*time.Second, last.Sub(g.Now())))
 	}
 	g.checkDescription(describeGroup(g.Run, applicationID))

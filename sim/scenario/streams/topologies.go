@@ -37,10 +37,10 @@ func topologies(r *scenario.Run) {
 	a.runUntilStable()
 	for range 2 {
 		if l := configureTopology(r, a.topology); r.OneIn(2) && len(l.internal) > 0 {
-			r.Step("an internal topic is deleted")
+			r.Step("delete an internal topic")
 			r.DeleteTopic(scenario.Pick(r, l.internal...).Name)
 		} else if name := scenario.Pick(r, sourceTopics()...); partitionsOf(r, name) > 0 {
-			r.Step("%s grows", name)
+			r.Step("expand %s", name)
 			r.GrowTopic(name, partitionsOf(r, name)+1)
 		}
 		if r.OneIn(3) {
@@ -136,19 +136,19 @@ func (a *singleMemberApp) runUntilStable() {
 		a.Sleep(100 * time.Millisecond) // for the topics being created
 		a.Settle()
 		l := configureTopology(a.Run, a.topology)
-		a.Step("the layout is %+v of %+v", l, a.topology)
-		scenario.Same(a.Run, "the statuses", statusesIn(a.heartbeat(applicationID, "one")), l.statuses)
+		a.Step("expect the configuration %+v for topology %+v", l, a.topology)
+		scenario.Same(a.Run, "statuses", statusesIn(a.heartbeat(applicationID, "one")), l.statuses)
 		if slices.Contains(l.statuses, missingInternalTopics) {
 			a.awaitInternal(l)
 			continue
 		}
 		a.heartbeat(applicationID, "one")
-		scenario.Same(a.Run, "the tasks", a.assigned, l.tasks)
+		scenario.Same(a.Run, "tasks", a.assigned, l.tasks)
 		row, state := describeGroup(a.Run, applicationID), "NotReady"
 		if l.statuses == nil {
 			state = "Stable"
 		}
-		scenario.Same(a.Run, "the state of the group", row.GroupState, state)
+		scenario.Same(a.Run, "group state", row.GroupState, state)
 		if checkTopology(a.Run, row.Topology, a.topology); l.statuses == nil {
 			return
 		}
@@ -161,7 +161,7 @@ func (a *singleMemberApp) awaitInternal(l configuredTopology) {
 	for _, want := range l.internal {
 		a.Within(5*time.Second, func() string {
 			if partitionsOf(a.Run, want.Name) == 0 {
-				return want.Name + " is not made"
+				return want.Name + " has not been created"
 			}
 			return ""
 		})
@@ -173,7 +173,7 @@ func (a *singleMemberApp) awaitInternal(l configuredTopology) {
 			retention = configName.Value
 		}
 		got, _ := a.Image().Setting(want.Name, "retention.ms")
-		scenario.Same(a.Run, "the partitions, replicas and retention of "+want.Name,
+		scenario.Same(a.Run, "partitions, replicas and retention of "+want.Name,
 			[]any{partitionsOf(a.Run, want.Name), len(a.Partition(want.Name, 0).Replicas), got}, []any{want.Partitions, replicas, retention})
 	}
 }
@@ -237,9 +237,9 @@ func (a *singleMemberApp) sendInvalidJoin() {
 		mutations, code = ofTopology, protocol.ErrStreamsInvalidTopology
 	}
 	scenario.Pick(a, mutations...)()
-	a.Step("a member joins with %+v of %+v", request, t)
+	a.Step("a member joins with request %+v and topology %+v", request, t)
 	a.Expect(sendToCoordinator[*protocol.StreamsGroupHeartbeatResponse](a.Run, applicationID, request), code)
-	scenario.Same(a.Run, "the answer for a group that nobody has joined", describeGroup(a.Run, applicationID).ErrorCode, protocol.ErrGroupIdNotFound)
+	scenario.Same(a.Run, "error for a group that no member has joined", describeGroup(a.Run, applicationID).ErrorCode, protocol.ErrGroupIdNotFound)
 }
 
 // uncreatableTopic requests a topic with more replicas than there are brokers. The status must
@@ -253,7 +253,7 @@ func uncreatableTopic(r *scenario.Run) {
 	a.send(joinRequest(group, "one", a.topology))
 	r.Within(5*time.Second, func() string {
 		if statuses := a.heartbeat(group, "one").Status; len(statuses) != 1 || strings.Count(statuses[0].StatusDetail, changelog) < 2 {
-			return fmt.Sprintf("the status does not say why a topic can't be made: %+v", statuses)
+			return fmt.Sprintf("the status does not say why a topic cannot be created: %+v", statuses)
 		}
 		return ""
 	})
@@ -280,15 +280,15 @@ func manyTasks(r *scenario.Run) {
 	}
 	r.Sleep(time.Second)
 	row := describeGroup(r, group)
-	scenario.Same(r, "the epoch of the target", row.AssignmentEpoch, row.GroupEpoch)
+	scenario.Same(r, "assignment epoch", row.AssignmentEpoch, row.GroupEpoch)
 	var has taskSet
 	for round := range 3 {
 		for i, a := range all {
 			if a.heartbeat(group, fmt.Sprint(i)); round == 2 {
-				scenario.Same(r, "the number of a member's tasks", len(a.assigned), partitions*subtopologies/len(all))
+				scenario.Same(r, "number of a member's tasks", len(a.assigned), partitions*subtopologies/len(all))
 				has = has.with(a.assigned...)
 			}
 		}
 	}
-	scenario.Same(r, "the tasks of all members", has, configureTopology(r, t).tasks)
+	scenario.Same(r, "tasks of all members", has, configureTopology(r, t).tasks)
 }

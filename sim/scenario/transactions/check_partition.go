@@ -14,9 +14,9 @@ import (
 
 func (w *harness) checkPartition(p *partition) {
 	w.checkFetch(p)
-	scenario.Same(w.Run, "the producers of "+p.String(), w.describeProducers(p), p.producers())
+	scenario.Same(w.Run, "producers of "+p.String(), w.describeProducers(p), p.producers())
 	if w.OneIn(4) {
-		scenario.Same(w.Run, "the last stable offset of "+p.String(), w.Offset(p.topic, p.index, scenario.End, true), p.lastStableOffset())
+		scenario.Same(w.Run, "last stable offset of "+p.String(), w.Offset(p.topic, p.index, scenario.End, true), p.lastStableOffset())
 	}
 }
 
@@ -29,22 +29,22 @@ func (w *harness) checkFetch(p *partition) {
 	from := int64(w.Between(int(p.start), int(min(limit+1, p.end))))
 	requested := &request.Topics[0].Partitions[0]
 	requested.FetchOffset, requested.PartitionMaxBytes = from, scenario.Pick[int32](w, 1, 200, 400, 1000, 1<<20)
-	what := fmt.Sprintf("a fetch of %v from %d with isolation level %d", p, from, request.IsolationLevel)
+	what := fmt.Sprintf("fetch of %v from %d with isolation level %d", p, from, request.IsolationLevel)
 	w.Within(scenario.Patience, func() string {
 		response := scenario.AskAgain[*protocol.FetchResponse](w.toLeader(p.topicPartition), request, w.Version(request, 5, scenario.Latest), protocol.ErrOffsetNotAvailable)
 		w.Expect(response)
 		row := &response.Responses[0].Partitions[0]
-		scenario.Same(w.Run, what+": the start, the last stable offset and the end",
+		scenario.Same(w.Run, what+": log start offset, last stable offset and high watermark",
 			[]int64{row.LogStartOffset, row.LastStableOffset, row.HighWatermark}, []int64{p.start, p.lastStableOffset(), p.end})
 		batches, err := scenario.ParseBatches(row.Records.Bytes)
 		switch {
 		case err != nil:
 			w.Wrong("%s: %v", what, err)
 		case len(batches) == 0 && from < limit:
-			return what + " brings nothing"
+			return what + " returns nothing"
 		case len(batches) == 0:
 		case batches[len(batches)-1].Last >= limit:
-			w.Wrong("%s brings offset %d, and may read up to %d", what, batches[len(batches)-1].Last, limit-1)
+			w.Wrong("%s returned offset %d, want at most %d", what, batches[len(batches)-1].Last, limit-1)
 		case !p.compacted:
 			w.checkBatches(what, p, from, batches)
 			if request.IsolationLevel == 1 {
@@ -62,7 +62,7 @@ func (w *harness) checkBatches(what string, p *partition, from int64, batches []
 	}
 	at := slices.IndexFunc(p.batches, func(b *scenario.Batch) bool { return b.Last >= from })
 	for i := range batches {
-		scenario.Same(w.Run, what+": a batch", text(&batches[i]), text(p.batches[at+i]))
+		scenario.Same(w.Run, what+": batch", text(&batches[i]), text(p.batches[at+i]))
 	}
 }
 
@@ -80,11 +80,11 @@ func (w *harness) checkAborted(what string, p *partition, from, last int64, list
 		case at >= 0:
 			left = slices.Delete(left, at, at+1)
 		case a.first <= last:
-			w.Wrong("%s up to %d lists as aborted %+v, and not %+v", what, last, listed, a)
+			w.Wrong("%s up to %d lists the aborted transactions %+v, but omits %+v", what, last, listed, a)
 		}
 	}
 	if len(left) > 0 {
-		w.Wrong("%s lists as aborted %+v, and the partition has %+v", what, left, p.aborted)
+		w.Wrong("%s lists the unexpected aborted transactions %+v; the partition has %+v", what, left, p.aborted)
 	}
 }
 
@@ -105,9 +105,9 @@ func (w *harness) describeProducers(p *partition) []protocol.ProducerState {
 	const missing = 99
 	request := &protocol.DescribeProducersRequest{Topics: []protocol.DescribeProducersTopicRequest{{Name: p.topic, PartitionIndexes: []int32{missing, p.index}}}}
 	response := scenario.Ask[*protocol.DescribeProducersResponse](w.To(scenario.Pick(w, w.Partition(p.topic, p.index).ISR...)), request, 0)
-	scenario.Same(w.Run, "the codes of DescribeProducers", scenario.Codes(response), []protocol.Error{protocol.ErrUnknownTopicOrPartition})
+	scenario.Same(w.Run, "DescribeProducers errors", scenario.Codes(response), []protocol.Error{protocol.ErrUnknownTopicOrPartition})
 	row := response.Topics[0].Partitions[1]
-	scenario.Same(w.Run, "the partition in DescribeProducers", topicPartition{response.Topics[0].Name, row.PartitionIndex}, p.topicPartition)
+	scenario.Same(w.Run, "partition in DescribeProducers", topicPartition{response.Topics[0].Name, row.PartitionIndex}, p.topicPartition)
 	slices.SortFunc(row.ActiveProducers, func(a, b protocol.ProducerState) int { return cmp.Compare(a.ProducerId, b.ProducerId) })
 	return row.ActiveProducers
 }
@@ -128,7 +128,7 @@ func (w *harness) readMarkers(p *partition, e txnOutcome, coordinatorMax int32) 
 			break
 		}
 		if at := coordinatorEpochOf(&b); identityOf(&b) != e.identity || b.Commits() != e.commits || at < e.coordinator || at > coordinatorMax {
-			w.Wrong("%v has a marker %+v at %d, and right is %+v", p, txnOutcome{identityOf(&b), b.Commits(), at}, b.First, e)
+			w.Wrong("marker in %v: got %+v at %d, want %+v", p, txnOutcome{identityOf(&b), b.Commits(), at}, b.First, e)
 		}
 		p.append(&b)
 	}

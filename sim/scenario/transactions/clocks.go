@@ -38,7 +38,7 @@ func (w *harness) expiration() int64 { return int64(w.intConfig("transactional.i
 // must not expire any ID.
 func (w *harness) jumpClockForward() {
 	w.disruptLeader(w.randomTxnModel().coordinatorPartition())
-	w.Step("the clock is set ahead")
+	w.Step("move the clock ahead")
 	w.SetClocksAhead(3 * time.Hour)
 	w.Sleep(idExpiryInterval + time.Minute)
 	w.checkTxnIDs()
@@ -70,7 +70,7 @@ func (w *harness) expireTransaction(t *txnModel, g *group) {
 	if w.OneIn(3) {
 		w.disruptLeader(t.coordinatorPartition())
 	}
-	w.Step("the transaction of %s runs out of its %v", t.name, timeout)
+	w.Step("the transaction of %s exceeds its timeout of %v", t.name, timeout)
 	w.Task().Sleep(earliest.Add(-markerTime))
 	w.checkTxnID(t)
 	w.Task().Sleep(latest.Add(markerTime))
@@ -134,13 +134,13 @@ func (w *harness) checkIDExpiry(t *txnModel, used int64) {
 	switch isGone := w.describe(t).ErrorCode == protocol.ErrTransactionalIdNotFound; {
 	case t.current == noProducer:
 	case isGone && w.Wall() < due:
-		w.Wrong("%s is forgotten %d ms after its last use", t.name, w.Wall()-used)
+		w.Wrong("%s expired early, %d ms after its last use", t.name, w.Wall()-used)
 	case isGone:
 		producer := t.current
 		*t = *newTxnModel(t.name)
 		w.addPartitions(t, producer, true, w.partitions[0].topicPartition)
 		w.endTransaction(t, w.randomEnd(producer))
 	case due+time.Minute.Milliseconds() < lastCheck:
-		w.Missing("%s is still known %d ms after its last use", t.name, w.Wall()-used)
+		w.Missing("%s has not expired %d ms after its last use", t.name, w.Wall()-used)
 	}
 }

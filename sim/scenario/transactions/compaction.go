@@ -52,14 +52,14 @@ func (w *harness) checkCompacted(p *partition) {
 		isRead := len(read) > 0 && read[0].Offset == one.Offset
 		isReplaced := slices.ContainsFunc(all[i+1:], func(later scenario.Record) bool { return string(later.Key) == string(one.Key) })
 		if isRead {
-			scenario.Same(w.Run, fmt.Sprintf("the value at %d", one.Offset), string(read[0].Value), string(one.Value))
+			scenario.Same(w.Run, fmt.Sprintf("value at %d", one.Offset), string(read[0].Value), string(one.Value))
 			read = read[1:]
 		} else if !isReplaced && one.Offset >= from {
-			w.Wrong("a consumer from %d does not get offset %d, which is the newest committed record of %s", from, one.Offset, one.Key)
+			w.Wrong("a consumer starting at %d misses offset %d, the newest committed record of %s", from, one.Offset, one.Key)
 		}
 	}
 	if len(read) > 0 {
-		w.Wrong("a consumer from %d gets offset %d, which is no committed record", from, read[0].Offset)
+		w.Wrong("a consumer starting at %d receives offset %d, which is not a committed record", from, read[0].Offset)
 	}
 }
 
@@ -68,7 +68,7 @@ func (w *harness) checkCompacted(p *partition) {
 func (w *harness) awaitCompaction(p *partition) {
 	w.Sleep(250 * time.Millisecond)
 	w.produce(nil, w.randomNewProduceVersion(), w.randomBatch(p, noProducer, false))
-	w.Step("%v is compacted", p)
+	w.Step("compact %v", p)
 	w.Sleep(250 * time.Millisecond)
 	w.Within(scenario.Patience, func() string {
 		if p.lastStableOffset() < p.end {
@@ -77,7 +77,7 @@ func (w *harness) awaitCompaction(p *partition) {
 		committed := p.committed()
 		for _, one := range w.Read(p.topic, p.index, 0, false) {
 			if !slices.ContainsFunc(committed, func(c scenario.Record) bool { return c.Offset == one.Offset }) {
-				return fmt.Sprintf("the aborted record at %d is still there", one.Offset)
+				return fmt.Sprintf("the aborted record at %d has not been removed", one.Offset)
 			}
 		}
 		return ""
@@ -96,7 +96,7 @@ func (w *harness) reassignCompacted(p *partition) {
 	for range 4 { // a marker is removed two passes after the batches of its transaction
 		w.awaitCompaction(p)
 	}
-	w.Step("%v moves to broker 2", p)
+	w.Step("reassign %v to broker 2", p)
 	w.BeginMove(p.topic, p.index, []int32{2})
 	w.Calm()
 	w.checkCompacted(p)
@@ -107,5 +107,5 @@ func (w *harness) reassignCompacted(p *partition) {
 		}
 		return all
 	}
-	scenario.Same(w.Run, "the producers of the copy", needed(w.describeProducers(p)), needed(p.producers()))
+	scenario.Same(w.Run, "producers of the new replica", needed(w.describeProducers(p)), needed(p.producers()))
 }

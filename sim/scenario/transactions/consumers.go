@@ -138,7 +138,7 @@ func (w *harness) deleteOffset(g *group) {
 		return // the request fails as a whole for such a group
 	}
 	p := scenario.Pick(w, w.partitions...).topicPartition
-	w.Step("the offset of %s for %v is deleted", g.name, p)
+	w.Step("delete the offset of %s for %v", g.name, p)
 	request := &protocol.OffsetDeleteRequest{GroupId: g.name, Topics: []protocol.OffsetDeleteRequestTopic{
 		{Name: p.topic, Partitions: []protocol.OffsetDeleteRequestPartition{{PartitionIndex: p.index}}},
 	}}
@@ -170,7 +170,7 @@ func (w *harness) checkOffsets(g *group) {
 				want[p.topicPartition] = fetchedOffset{position: none}
 			}
 		}
-		scenario.Same(w.Run, fmt.Sprintf("the offsets of %s, RequireStable: %t", g.name, stable), w.fetchOffsets(g, named, stable), want)
+		scenario.Same(w.Run, fmt.Sprintf("offsets of %s, RequireStable: %t", g.name, stable), w.fetchOffsets(g, named, stable), want)
 	}
 }
 

@@ -135,7 +135,7 @@ func (w *harness) sendInvalidRequests() {
 	w.addPartitions(t, unknown, true, p.topicPartition)
 	w.endTransaction(t, w.randomEnd(unknown))
 
-	w.Step("%s sends requests that are wrong", t.name)
+	w.Step("%s sends invalid requests", t.name)
 	expectError := func(broker int32, request protocol.Message, code protocol.Error) {
 		w.Expect(scenario.Ask[protocol.Message](w.To(broker), request, scenario.Latest), code)
 	}

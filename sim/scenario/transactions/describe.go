@@ -14,7 +14,7 @@ import (
 func (w *harness) describe(t *txnModel) protocol.DescribeTransactionsTransactionState {
 	request := &protocol.DescribeTransactionsRequest{TransactionalIds: []string{"", t.name}}
 	rows := sendToCoordinator[*protocol.DescribeTransactionsResponse](w, t.coordinatorPartition(), request, 0).TransactionStates
-	w.expectError("DescribeTransactions for an empty id", rows[0].ErrorCode, protocol.ErrInvalidRequest)
+	w.expectError("DescribeTransactions for an empty ID", rows[0].ErrorCode, protocol.ErrInvalidRequest)
 	return rows[1]
 }
 
@@ -41,11 +41,11 @@ func (w *harness) checkTxnID(t *txnModel) {
 	}
 	slices.SortFunc(partitions, comparePartitions)
 	got.Topics = nil
-	scenario.Same(w.Run, "the description of "+t.name, got, protocol.DescribeTransactionsTransactionState{
+	scenario.Same(w.Run, "description of "+t.name, got, protocol.DescribeTransactionsTransactionState{
 		TransactionalId: t.name, TransactionState: t.state, TransactionTimeoutMs: t.timeoutMs, TransactionStartTimeMs: t.startTime,
 		ProducerId: t.describedIdentity().id, ProducerEpoch: t.describedIdentity().epoch,
 	})
-	scenario.Same(w.Run, "the partitions of "+t.name, partitions, t.partitions)
+	scenario.Same(w.Run, "partitions of "+t.name, partitions, t.partitions)
 }
 
 // pattern is a regular expression, with the expected result of matching a whole transactional ID.
@@ -92,13 +92,13 @@ func (w *harness) randomListRequest(version int16) (*protocol.ListTransactionsRe
 func (w *harness) checkList() {
 	version := scenario.Pick[int16](w, 0, 1, 2, 2)
 	request, p := w.randomListRequest(version)
-	w.Step("list transactions in version %d: %+v", version, *request)
+	w.Step("ListTransactions v%d: %+v", version, *request)
 	start, listed := w.Wall(), make(map[string][]string)
 	for _, broker := range w.Serving() {
 		response := scenario.AskAgain[*protocol.ListTransactionsResponse](func() *scenario.Conn { return w.To(broker) }, request, version,
 			protocol.ErrCoordinatorLoadInProgress)
 		w.Expect(response)
-		scenario.Same(w.Run, "the unknown states", response.UnknownStateFilters,
+		scenario.Same(w.Run, "unknown state filters", response.UnknownStateFilters,
 			slices.DeleteFunc(slices.Clone(request.StateFilters), func(state string) bool { return state != unknownState }))
 		for _, row := range response.TransactionStates {
 			listed[row.TransactionalId] = append(listed[row.TransactionalId], fmt.Sprint(row.ProducerId, " ", row.TransactionState))
@@ -113,7 +113,7 @@ func (w *harness) checkList() {
 			want = []string{fmt.Sprint(t.describedIdentity().id, " ", t.state)}
 		}
 		if lasts(start) == lasts(w.Wall()) {
-			scenario.Same(w.Run, "the rows of "+t.name, listed[t.name], want)
+			scenario.Same(w.Run, "listed entries of "+t.name, listed[t.name], want)
 		}
 	}
 }

@@ -88,7 +88,7 @@ func (w *harness) isolateCoordinator(t *txnModel) {
 	case 1:
 		request, version = addRequest(t, t.current, true, []topicPartition{{stateTopic, 0}}, batchedAddVersion), batchedAddVersion
 	}
-	w.Step("coordinator %d is cut off, and gets %+v twice", coordinator, request)
+	w.Step("isolate coordinator %d, and send it %+v twice", coordinator, request)
 	w.Cut(coordinator)
 	var sent []*scenario.Sent
 	for range 2 {
@@ -110,7 +110,7 @@ func (w *harness) isolateCoordinator(t *txnModel) {
 // must not complete until the leader is back.
 func (w *harness) stopPartitionLeader(t *txnModel) {
 	away := scenario.Pick(w, w.Brokers()...)
-	w.Step("broker %d ends", away)
+	w.Step("stop broker %d", away)
 	w.End(away)
 	w.Settle()
 	t.reload()
@@ -118,7 +118,7 @@ func (w *harness) stopPartitionLeader(t *txnModel) {
 	w.awaitMarker(w.partitionOnlyOn(scenario.Pick(w, w.Serving()...)))
 	w.checkPrepared(t, e)
 	if coordinator := w.leader(t.coordinatorPartition()); w.OneIn(2) {
-		w.Step("coordinator %d starts anew", coordinator)
+		w.Step("restart coordinator %d", coordinator)
 		w.Kill(coordinator)
 		w.Start(coordinator)
 		w.Settle()
@@ -178,7 +178,7 @@ func (w *harness) delayMarkerCommit(t *txnModel) {
 	w.Lead(p.topic, p.index, leader)
 	w.Calm()
 	w.writeTransactional(t, p)
-	w.Step("leader %d is cut off from follower %d", leader, follower)
+	w.Step("block traffic between leader %d and follower %d", leader, follower)
 	w.Cut(leader, follower)
 	w.endOrFence(t)
 	w.Sleep(markerTime)
@@ -213,7 +213,7 @@ func (w *harness) crashWhileEnding(t *txnModel) {
 func (w *harness) delayPrepareCommit(t *txnModel) {
 	coordinator, epoch, e := w.leader(t.coordinatorPartition()), w.coordinatorEpoch(t), w.randomEnd(t.current)
 	follower := w.otherBrokers(coordinator)[0]
-	w.Step("coordinator %d is cut off from follower %d, and %s ends its transaction: %+v", coordinator, follower, t.name, e)
+	w.Step("block traffic between coordinator %d and follower %d, and end the transaction of %s: %+v", coordinator, follower, t.name, e)
 	w.Cut(coordinator, follower)
 	sent := w.To(coordinator).Send(e.request(t), e.version)
 	w.Expect(scenario.Answer[*protocol.EndTxnResponse](sent), protocol.ErrCoordinatorNotAvailable)

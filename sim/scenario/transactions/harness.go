@@ -98,7 +98,7 @@ func sendToCoordinator[T protocol.Message](w *harness, at topicPartition, reques
 // expectError reports a violation unless got is one of the wanted codes.
 func (w *harness) expectError(what string, got protocol.Error, want ...protocol.Error) {
 	if !slices.Contains(want, got) {
-		w.Wrong("%s is answered with %v, and right is %v", what, got, want)
+		w.Wrong("%s: got %v, want one of %v", what, got, want)
 	}
 }
 
@@ -125,7 +125,7 @@ func (w *harness) randomWalk(steps int, actions ...action) {
 // disruptLeader changes a partition's leader, or makes the leader lose its in-memory state. Nothing
 // observable may change.
 func (w *harness) disruptLeader(p topicPartition) {
-	w.Step("the leader of %v is shaken", p)
+	w.Step("disrupt the leader of %v", p)
 	w.Calm() // markers would be rewritten if their transaction's Complete record were lost
 	if replicas := w.Partition(p.topic, p.index).ISR; len(replicas) > 1 && w.OneIn(2) {
 		w.Lead(p.topic, p.index, scenario.Pick(w, replicas...))

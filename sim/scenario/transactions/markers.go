@@ -134,12 +134,12 @@ func markersRequest(all ...marker) *protocol.WriteTxnMarkersRequest {
 // writeMarkers sends WriteTxnMarkers. Requires: the partitions have the same leader, and each gets
 // one marker.
 func (w *harness) writeMarkers(all ...marker) {
-	w.Step("write the markers %+v", markersRequest(all...).Markers)
+	w.Step("write markers %+v", markersRequest(all...).Markers)
 	response := scenario.Ask[*protocol.WriteTxnMarkersResponse](w.To(w.leader(all[0].partitions[0].topicPartition)), markersRequest(all...), scenario.Latest)
 	for i, m := range all {
 		for k, p := range m.partitions {
 			topic, code := response.Markers[i].Topics[k], p.validateMarker(m)
-			scenario.Same(w.Run, "the answer to a marker",
+			scenario.Same(w.Run, "WriteTxnMarkers response",
 				fmt.Sprint(response.Markers[i].ProducerId, topicPartition{topic.Name, topic.Partitions[0].PartitionIndex}, topic.Partitions[0].ErrorCode), fmt.Sprint(m.id, p.topicPartition, code))
 			if code == protocol.ErrNone {
 				w.readMarkers(p, m.txnOutcome, m.coordinator)

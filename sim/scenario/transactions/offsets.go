@@ -201,7 +201,7 @@ func (w *harness) txnCommit(t *txnModel, g *group, s txnOffsetCommit) {
 	}
 	for _, row := range s.rows {
 		what := "TxnOffsetCommit for " + row.place.String()
-		scenario.Same(w.Run, "the number of rows in "+what, len(codes[row.place]), 1)
+		scenario.Same(w.Run, "number of results in "+what, len(codes[row.place]), 1)
 		if w.expectError(what, codes[row.place][0], w.expectedTxnCommitErrors(t, g, s, row)...); codes[row.place][0] == protocol.ErrNone {
 			if s.version < txnCommitLeaderEpochVersion {
 				row.epoch = -1

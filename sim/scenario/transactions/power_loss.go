@@ -69,7 +69,7 @@ func (p *pipeline) writePlain() {
 }
 
 func (p *pipeline) writeTransaction(round int) {
-	p.Step("transaction %d is written", round)
+	p.Step("write transaction %d", round)
 	for index := range int32(pipelinePartitions) {
 		for sequence := range int32(p.Between(1, 3)) {
 			value := fmt.Sprintf("%d.%d", round, sequence)
@@ -91,7 +91,7 @@ func (p *pipeline) writeTransaction(round int) {
 }
 
 func (p *pipeline) commit() {
-	p.Step("the transaction commits")
+	p.Step("commit the transaction")
 	response := sendToPipelineCoordinator[*protocol.EndTxnResponse](p, scenario.OfTransaction, &protocol.EndTxnRequest{
 		TransactionalId: pipelineName, ProducerId: p.producer.ID, ProducerEpoch: p.producer.Epoch, Committed: true,
 	})
@@ -120,7 +120,7 @@ func (p *pipeline) check() {
 	response := scenario.AskAgain[*protocol.OffsetFetchResponse](toCoordinator, request, lastTopicNameVersion,
 		protocol.ErrUnstableOffsetCommit, protocol.ErrCoordinatorLoadInProgress, protocol.ErrNotCoordinator)
 	p.Expect(response)
-	scenario.Same(p.Run, "the committed input offset", response.Groups[0].Topics[0].Partitions[0].CommittedOffset, p.offset)
+	scenario.Same(p.Run, "committed input offset", response.Groups[0].Topics[0].Partitions[0].CommittedOffset, p.offset)
 }
 
 func (p *pipeline) requireRecords(index int32, readCommitted bool) {
@@ -130,5 +130,5 @@ func (p *pipeline) requireRecords(index int32, readCommitted bool) {
 			got = append(got, strings.TrimSpace(string(b.Records[0].Value)))
 		}
 	}
-	scenario.Same(p.Run, fmt.Sprintf("the transactional records of partition %d", index), got, p.committed[index])
+	scenario.Same(p.Run, fmt.Sprintf("transactional records of partition %d", index), got, p.committed[index])
 }

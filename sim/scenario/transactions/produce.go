@@ -101,9 +101,9 @@ func (w *harness) checkProduceResponse(t *txnModel, version int16, response *pro
 	for _, topic := range response.Responses {
 		rows = append(rows, topic.PartitionResponses...)
 	}
-	scenario.Same(w.Run, "the number of rows in the answer to Produce", len(rows), len(writes))
+	scenario.Same(w.Run, "number of partitions in the Produce response", len(rows), len(writes))
 	for i, one := range writes {
-		what := fmt.Sprintf("a batch of %+v for %v", one.batch.Producer, one.partition)
+		what := fmt.Sprintf("batch of %+v for %v", one.batch.Producer, one.partition)
 		stored, code := one.partition.validateBatch(one.batch)
 		if code != protocol.ErrInvalidProducerEpoch && one.batch.Transactional && !one.partition.hasOpenTransaction(identityOf(one.batch)) {
 			code = cmp.Or(w.verificationError(t, version, one), code)
@@ -121,9 +121,9 @@ func (w *harness) checkProduceResponse(t *txnModel, version int16, response *pro
 			}
 			one.partition.append(stored)
 		}
-		scenario.Same(w.Run, "the offset of "+what, rows[i].BaseOffset, stored.First)
+		scenario.Same(w.Run, "base offset of the "+what, rows[i].BaseOffset, stored.First)
 		if stored.ByBroker {
-			scenario.Same(w.Run, "the time of "+what, rows[i].LogAppendTimeMs, stored.MaxTime)
+			scenario.Same(w.Run, "log append time of the "+what, rows[i].LogAppendTimeMs, stored.MaxTime)
 		}
 	}
 }
@@ -168,7 +168,7 @@ func (w *harness) writeToIsolatedLeader(p *partition, requests []protocol.Messag
 	}
 	w.Calm()
 	leader := w.leader(p.topicPartition)
-	w.Step("broker %d is cut off, and takes %d requests for %v", leader, len(requests), p)
+	w.Step("isolate broker %d, and send it %d requests for %v", leader, len(requests), p)
 	w.Cut(leader)
 	var sent []*scenario.Sent
 	for _, request := range requests {
@@ -199,7 +199,7 @@ func (w *harness) healIsolatedBroker(broker int32, sent []*scenario.Sent) {
 	w.Calm()
 	for _, s := range sent {
 		if response, err := s.Wait(); err == nil && scenario.Code(response) == protocol.ErrNone {
-			w.Wrong("a broker that was cut off has acknowledged what it could not replicate: %+v", response)
+			w.Wrong("an isolated broker acknowledged a write that it could not replicate: %+v", response)
 		}
 	}
 }

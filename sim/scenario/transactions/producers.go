@@ -17,7 +17,7 @@ const appendTime = 20 * time.Millisecond
 
 // newProducers requests count producer IDs from one broker concurrently.
 func (w *harness) newProducers(count int) (all []identity) {
-	w.Step("%d producers ask for ids", count)
+	w.Step("%d producers request IDs", count)
 	broker := scenario.Pick(w, w.Serving()...)
 	conns := []*scenario.Conn{w.To(broker), w.Connect(broker, scenario.Who{})}
 	request := protocol.NewInitProducerIdRequest()

@@ -42,7 +42,7 @@ func (w *harness) coordinatorEpoch(t *txnModel) int32 {
 // checkNewProducerID checks that a response has an unused producer ID with epoch 0.
 func (w *harness) checkNewProducerID(producer identity) identity {
 	if producer.id < 0 || producer.epoch != 0 || w.issuedIDs[producer.id] {
-		w.Wrong("a producer gets %+v, and right is an id that nobody had, with epoch 0", producer)
+		w.Wrong("new producer: got %+v, want an unused ID with epoch 0", producer)
 	}
 	w.issuedIDs[producer.id] = true
 	return producer
@@ -54,7 +54,7 @@ func (w *harness) checkNextIdentity(t *txnModel, got identity) identity {
 	if t.current == noProducer || t.current.epoch >= maxProducerEpoch {
 		return w.checkNewProducerID(got)
 	}
-	scenario.Same(w.Run, "the next identity of "+t.name, got, identity{t.current.id, t.current.epoch + 1})
+	scenario.Same(w.Run, "next producer ID and epoch of "+t.name, got, identity{t.current.id, t.current.epoch + 1})
 	return got
 }
 
@@ -64,7 +64,7 @@ func (w *harness) checkRetry(t *txnModel, request string, got identity) {
 	if t.current.epoch > maxProducerEpoch {
 		t.current = w.checkNewProducerID(got)
 	}
-	scenario.Same(w.Run, "the response to a retried "+request, got, t.current)
+	scenario.Same(w.Run, "response to a retried "+request, got, t.current)
 	t.hasProducer = true
 }
 
@@ -139,12 +139,12 @@ func (w *harness) addPartitions(t *txnModel, producer identity, adds bool, parti
 	if !adds || w.OneIn(4) {
 		version = batchedAddVersion + int16(w.Below(2))
 	}
-	w.Step("%+v of %s sends AddPartitionsToTxn in version %d for %v, and adds: %t", producer, t.name, version, partitions, adds)
+	w.Step("%+v of %s sends AddPartitionsToTxn v%d for %v, add (not verify): %t", producer, t.name, version, partitions, adds)
 	start := w.Wall()
 	response := sendToCoordinator[*protocol.AddPartitionsToTxnResponse](w, t.coordinatorPartition(), addRequest(t, producer, adds, partitions, version), version)
 	rows := response.ResultsByTopicV3AndBelow
 	for _, one := range response.ResultsByTransaction {
-		scenario.Same(w.Run, "the transactional id in the answer", one.TransactionalId, t.name)
+		scenario.Same(w.Run, "transactional ID in the response", one.TransactionalId, t.name)
 		rows = append(rows, one.TopicResults...)
 	}
 	var got, want []string
@@ -163,7 +163,7 @@ func (w *harness) addPartitions(t *txnModel, producer identity, adds bool, parti
 		}
 		want = append(want, fmt.Sprint(p, code))
 	}
-	scenario.Same(w.Run, "the answer to AddPartitionsToTxn", got, want)
+	scenario.Same(w.Run, "AddPartitionsToTxn response", got, want)
 }
 
 // addPartitionError returns the error for a partition that no transaction may include. Only brokers

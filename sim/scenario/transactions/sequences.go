@@ -150,11 +150,11 @@ func (w *harness) checkExpiry(p *partition, since, ageMs int64) {
 		isOpen, isKnown := p.producerStates[id].openTxnOffset >= 0, slices.ContainsFunc(known, func(s protocol.ProducerState) bool { return s.ProducerId == id })
 		switch {
 		case !isKnown && (isOpen || w.Wall() < last+ageMs):
-			w.Wrong("producer %d is forgotten after %d ms, and has a transaction open: %t", id, w.Wall()-last, isOpen)
+			w.Wrong("producer %d expired early, after %d ms; open transaction: %t", id, w.Wall()-last, isOpen)
 		case !isKnown:
 			delete(p.producerStates, id)
 		case !isOpen && start > max(since, last+ageMs)+3*expiryInterval.Milliseconds():
-			w.Missing("producer %d is still known after %d ms", id, start-last)
+			w.Missing("producer %d has not expired after %d ms", id, start-last)
 		}
 	}
 }

@@ -11,18 +11,18 @@ import "barnabas/sim/scenario"
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
 		{
-			Name: "transactions-coordinator", Doc: "producers of both protocols and their zombies send right, wrong and repeated requests",
+			Name: "transactions-coordinator", Doc: "producers of both transaction versions and their zombies send valid, invalid and retried requests",
 			Setup: baseSetup, Play: coordinator,
 		},
-		{Name: "transactions-offsets", Doc: "offsets are committed in transactions and beside them, with and without members", Setup: offsetsSetup, Play: offsets},
+		{Name: "transactions-offsets", Doc: "offsets are committed inside and outside transactions, with and without group members", Setup: offsetsSetup, Play: offsets},
 		{
-			Name: "transactions-markers", Doc: "transactions overlap in one partition, an operator writes their markers, and some hang",
+			Name: "transactions-markers", Doc: "transactions overlap in one partition, an admin client writes their markers, and some hang",
 			Setup: markersSetup, Play: markers,
 		},
 		{Name: "transactions-compaction", Doc: "a topic with committed, aborted and open transactions is compacted", Setup: compactionSetup, Play: compaction},
-		{Name: "transactions-sequences", Doc: "idempotent producers repeat batches, leave gaps, change epochs and expire", Setup: sequencesSetup, Play: sequences},
-		{Name: "transactions-faults", Doc: "brokers are lost while a transaction ends", Setup: faultsSetup, Play: faults},
-		{Name: "transactions-clocks", Doc: "transactions time out, and transactional ids expire", Setup: clocksSetup, Play: clocks},
+		{Name: "transactions-sequences", Doc: "idempotent producers resend batches, skip sequences, change epochs and expire", Setup: sequencesSetup, Play: sequences},
+		{Name: "transactions-faults", Doc: "brokers fail while a transaction completes", Setup: faultsSetup, Play: faults},
+		{Name: "transactions-clocks", Doc: "transactions time out, and transactional IDs expire", Setup: clocksSetup, Play: clocks},
 		{Name: "transactions-power-loss", Doc: "all brokers lose power under durability=replicated", Setup: powerLossSetup, Play: powerLoss},
 	}
 }
