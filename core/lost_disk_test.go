@@ -51,12 +51,12 @@ func TestTheLastReplicaComesBackWithAnEmptyDisk(t *testing.T) {
 		}
 		c.awaitAllReady()
 		c.advance(10 * time.Second)
-		waits := c.logged("t-0 has no leader: broker 3 was the last one with all records")
+		waits := c.logged("t-0 has no leader: broker 3 had the last complete replica")
 		if p := c.nodes[0].partition("t"); waits != (minISR == "1") || waits != (p.Leader < 0) {
 			t.Errorf("min.insync.replicas=%s: %+v, and it is said to wait: %t", minISR, *p, waits)
 		}
 		if waits {
-			if code := c.electUnclean("t"); code != protocol.ErrNone || !c.logged("t-0 goes on with what broker 1 has") {
+			if code := c.electUnclean("t"); code != protocol.ErrNone || !c.logged("t-0 continues with the log of broker 1") {
 				t.Errorf("min.insync.replicas=%s: an unclean election: %v", minISR, code)
 			}
 		}
@@ -81,7 +81,7 @@ func TestTheOnlyReplicaHasANewDisk(t *testing.T) {
 	n.machine.ReplaceDisk(disk)
 	n.start()
 	c.awaitAllReady()
-	if !c.produce("t", "kept") || !slices.Equal(c.consume("t"), []string{"kept"}) || !c.logged("t-0 begins empty") {
+	if !c.produce("t", "kept") || !slices.Equal(c.consume("t"), []string{"kept"}) || !c.logged("t-0 restarts empty") {
 		t.Errorf("the partition is %+v", *c.nodes[0].partition("t"))
 	}
 }

@@ -35,7 +35,7 @@ func TestAGroupsSettingsHoldForItsMembers(t *testing.T) {
 		t.Errorf("%d ms, and nothing is set any more", got)
 	}
 	for _, c := range []struct{ group, name, value, code, contains string }{
-		{"", "consumer.heartbeat.interval.ms", "7000", "INVALID_REQUEST", "groups in general"},
+		{"", "consumer.heartbeat.interval.ms", "7000", "INVALID_REQUEST", "group ID must not be empty"},
 		{"g", "consumer.heartbeat.interval", "7000", "INVALID_CONFIG", "the nearest is consumer.heartbeat.interval.ms"},
 		{"g", "consumer.heartbeat.interval.ms", "1", "INVALID_CONFIG", "does not lie between group.consumer.min.heartbeat.interval.ms=5000"},
 		{"g", "consumer.session.timeout.ms", "soon", "INVALID_CONFIG", "no whole number"},
@@ -58,7 +58,7 @@ func TestSettingsWithoutEffectAreNamed(t *testing.T) {
 	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 1, ReplicationFactor: 1, Configs: []protocol.CreatableTopicConfig{
 		{Name: "flush.ms", Value: protocol.String("5")}, {Name: "retention.ms", Value: protocol.String("5")},
 	}}}
-	const want = "kept, without effect here: flush.ms"
+	const want = "stored, but without effect in Barnabas: flush.ms"
 	if row := r.request(m, 7).(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrNone || row.ErrorMessage.Value != want {
 		t.Errorf("created: %q, %s", row.ErrorCode, row.ErrorMessage.Value)
 	}

@@ -286,7 +286,7 @@ func TestOversizedGroupDoesNotBlockItsCoordinator(t *testing.T) {
 		r.restartCoordinator()
 	}
 	output := strings.Join(r.logs, "\n")
-	if !strings.Contains(output, `"large" keeps its assignment`) || !strings.Contains(output, `"workers" keeps its assignment`) {
+	if !strings.Contains(output, `"large": not updating the assignment`) || !strings.Contains(output, `"workers": not updating the assignment`) {
 		t.Errorf("the log does not name both groups:\n%s", output)
 	}
 }

@@ -54,19 +54,19 @@ func aclOf(m *protocol.AclCreation) security.ACL {
 func checkACL(m *protocol.AclCreation, a security.ACL) *apiError {
 	switch {
 	case !a.Resource.IsKnown() || a.Resource == security.ResourceAny:
-		return apiErrorf(protocol.ErrInvalidRequest, "an ACL is about no resources of type %d", m.ResourceType)
+		return apiErrorf(protocol.ErrInvalidRequest, "invalid ACL resource type %d", m.ResourceType)
 	case a.Resource == security.ResourceCluster && a.Name != security.ClusterName:
-		return apiErrorf(protocol.ErrInvalidRequest, "the cluster is called %s in ACLs, not %q", security.ClusterName, a.Name)
+		return apiErrorf(protocol.ErrInvalidRequest, "the cluster resource must be named %s, not %q", security.ClusterName, a.Name)
 	case a.Name == "":
-		return apiErrorf(protocol.ErrInvalidRequest, "an ACL needs the name of a resource, or * for all")
+		return apiErrorf(protocol.ErrInvalidRequest, "the ACL resource name must not be empty; use * for all resources")
 	case a.Pattern != security.PatternLiteral && a.Pattern != security.PatternPrefixed:
-		return apiErrorf(protocol.ErrInvalidRequest, "an ACL has no pattern of type %d, only 3 (literal) and 4 (prefixed)", m.ResourcePatternType)
+		return apiErrorf(protocol.ErrInvalidRequest, "invalid ACL pattern type %d; use 3 (literal) or 4 (prefixed)", m.ResourcePatternType)
 	case !a.Operation.IsKnown() || a.Operation == security.OperationAny:
-		return apiErrorf(protocol.ErrInvalidRequest, "an ACL is about no operation %d", m.Operation)
+		return apiErrorf(protocol.ErrInvalidRequest, "invalid ACL operation %d", m.Operation)
 	case a.Permission != security.Allow && a.Permission != security.Deny:
-		return apiErrorf(protocol.ErrInvalidRequest, "an ACL has no permission %d, only 2 (deny) and 3 (allow)", m.PermissionType)
+		return apiErrorf(protocol.ErrInvalidRequest, "invalid ACL permission type %d; use 2 (deny) or 3 (allow)", m.PermissionType)
 	case !strings.Contains(m.Principal, ":"):
-		return apiErrorf(protocol.ErrInvalidRequest, "%q is no principal; write User:NAME", m.Principal)
+		return apiErrorf(protocol.ErrInvalidRequest, "invalid principal %q; use the form User:NAME", m.Principal)
 	}
 	return nil
 }
@@ -96,7 +96,7 @@ func (c *Controller) DeleteACLs(m *protocol.DeleteAclsRequest) (records []protoc
 		}
 		row := protocol.NewDeleteAclsFilterResult()
 		if !filter.IsKnown() {
-			row.ErrorCode, row.ErrorMessage = protocol.ErrInvalidRequest, protocol.String("the filter wants something that is not known here")
+			row.ErrorCode, row.ErrorMessage = protocol.ErrInvalidRequest, protocol.String("the filter has an unknown resource type, pattern type, operation or permission type")
 			response.FilterResults = append(response.FilterResults, row)
 			continue
 		}
@@ -124,7 +124,7 @@ func (c *Controller) DeleteACLs(m *protocol.DeleteAclsRequest) (records []protoc
 		for range m.Filters {
 			row := protocol.NewDeleteAclsFilterResult()
 			row.ErrorCode = protocol.ErrInvalidRequest
-			row.ErrorMessage = protocol.String(apiErrorf(0, "the filters find %d ACLs, and %d is the most that one request removes", len(removed), maxACLsPerRequest).message)
+			row.ErrorMessage = protocol.String(apiErrorf(0, "the filters match %d ACLs, but one request may delete at most %d", len(removed), maxACLsPerRequest).message)
 			response.FilterResults = append(response.FilterResults, row)
 		}
 		return nil, response

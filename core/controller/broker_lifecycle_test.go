@@ -31,14 +31,14 @@ func TestABrokerThatLostSomethingLeavesTheISR(t *testing.T) {
 		response := r.sendRegistration(1, 77, 1, previous, true)
 		want := map[bool][]int32{true: {1, 2, 3}, false: {2, 3}}[whole]
 		if p := r.partition("t", 0); response.ErrorCode != protocol.ErrNone || p.Leader != 2 || !slices.Equal(p.ISR, want) {
-			t.Errorf("whole %t: %v, t-0 is %+v", whole, response.ErrorCode, *p)
+			t.Errorf("no known loss %t: got %v, t-0 is %+v", whole, response.ErrorCode, *p)
 		}
 		if p := r.partition("u", 0); p.Leader != -1 || !slices.Equal(p.ISR, []int32{1}) {
-			t.Errorf("whole %t: the partition that nobody else has, is %+v", whole, *p)
+			t.Errorf("no known loss %t: the single-replica partition is %+v", whole, *p)
 		}
 		again := r.sendRegistration(1, 77, 1, previous, true)
 		if again.BrokerEpoch != response.BrokerEpoch || r.c.Image().Brokers.At(1).Epoch != response.BrokerEpoch {
-			t.Errorf("whole %t: asked again, it has epoch %d and then %d", whole, response.BrokerEpoch, again.BrokerEpoch)
+			t.Errorf("no known loss %t: a retry changed the broker epoch from %d to %d", whole, response.BrokerEpoch, again.BrokerEpoch)
 		}
 	}
 }
@@ -46,10 +46,10 @@ func TestABrokerThatLostSomethingLeavesTheISR(t *testing.T) {
 func TestTwoBrokersOfOneIDAreToldApart(t *testing.T) {
 	r := newHarness(t, 2)
 	if a := r.sendRegistration(1, 77, 9, -1, true); a.ErrorCode != protocol.ErrDuplicateBrokerRegistration {
-		t.Errorf("another folder while the first lives: %v", a.ErrorCode)
+		t.Errorf("another directory while the first broker is alive: got %v", a.ErrorCode)
 	}
 	if a := r.sendRegistration(1, 77, 9, -1, false); a.ErrorCode != protocol.ErrNone {
-		t.Errorf("another folder when the first is silent: %v", a.ErrorCode)
+		t.Errorf("another directory after the first broker's session expired: got %v", a.ErrorCode)
 	}
 }
 
@@ -74,20 +74,20 @@ func TestHeartbeats(t *testing.T) {
 		stops, know bool
 		leader      int32
 	}{
-		{"it does not know its registration yet", "0 fenced true stop false", 1, epoch, epoch - 1, false, false, 2},
-		{"it does", "0 fenced false stop false", 1, epoch, epoch, false, false, 2},
+		{"has not replayed its registration", "0 fenced true stop false", 1, epoch, epoch - 1, false, false, 2},
+		{"has replayed its registration", "0 fenced false stop false", 1, epoch, epoch, false, false, 2},
 		{"again", "0 fenced false stop false", 1, epoch, epoch, false, false, 2},
-		{"of its predecessor", "77 fenced true stop false", 1, epoch - 1, epoch, false, false, 2},
-		{"of nobody", "102 fenced true stop false", 7, epoch, epoch, false, false, 2},
-		{"one that leads nothing wants to stop", "0 fenced true stop true", 1, epoch, epoch, true, false, 2},
-		{"it wants to go on", "0 fenced false stop false", 1, epoch, epoch, false, false, 2},
-		{"the leader wants to stop, and gives away what it leads", "0 fenced false stop false", 2, second, second, true, false, 3},
-		{"others don't know that yet", "0 fenced false stop false", 2, second, second, true, false, 3},
-		{"an earlier heartbeat comes late", "0 fenced false stop false", 2, second, second, false, false, 3},
-		{"they do", "0 fenced true stop true", 2, second, second, true, true, 3},
+		{"epoch of its predecessor", "77 fenced true stop false", 1, epoch - 1, epoch, false, false, 2},
+		{"unknown broker", "102 fenced true stop false", 7, epoch, epoch, false, false, 2},
+		{"shutdown of a broker without leaderships", "0 fenced true stop true", 1, epoch, epoch, true, false, 2},
+		{"resumes after the shutdown request", "0 fenced false stop false", 1, epoch, epoch, false, false, 2},
+		{"shutdown of the leader moves its leaderships", "0 fenced false stop false", 2, second, second, true, false, 3},
+		{"other brokers have not seen the new leader", "0 fenced false stop false", 2, second, second, true, false, 3},
+		{"a delayed earlier heartbeat", "0 fenced false stop false", 2, second, second, false, false, 3},
+		{"other brokers have seen the new leader", "0 fenced true stop true", 2, second, second, true, true, 3},
 	} {
 		if got := r.heartbeat(c.id, c.epoch, c.end, c.stops, c.know); got != c.want {
-			t.Errorf("%s: %s, want %s", c.when, got, c.want)
+			t.Errorf("%s: got %s, want %s", c.when, got, c.want)
 		}
 		if p := r.partition("t", 0); p.Leader != c.leader || p.IsInISR(2) != (c.leader == 2) {
 			t.Errorf("%s: %+v", c.when, *p)
@@ -162,7 +162,7 @@ func TestAlterPartition(t *testing.T) {
 			got = response.Topics[0].Partitions[0]
 		}
 		if now := r.partition("t", 0); got.ErrorCode != c.want || !slices.Equal(now.ISR, c.isr) || c.want == 0 && got.PartitionEpoch != now.PartitionEpoch {
-			t.Errorf("%s: %v, want %v; the partition is %+v", c.when, got.ErrorCode, c.want, *now)
+			t.Errorf("%s: got %v, want %v; the partition is %+v", c.when, got.ErrorCode, c.want, *now)
 		}
 	}
 }

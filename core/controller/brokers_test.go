@@ -11,10 +11,10 @@ func TestAFirstStartFinalisesTheMetadataVersionOnce(t *testing.T) {
 	r := &harness{t: t, c: newController()}
 	r.append(r.c.Bootstrap())
 	if level := r.c.Image().Features.At("metadata.version"); level != 30 {
-		t.Errorf("metadata.version is %d", level)
+		t.Errorf("metadata.version: got %d", level)
 	}
 	if again := r.c.Bootstrap(); len(again) != 0 {
-		t.Errorf("again: %v", again)
+		t.Errorf("second bootstrap: got %v, want no records", again)
 	}
 }
 
@@ -40,7 +40,7 @@ func TestRegisteringAndUnfencingRaiseTheLeaderEpochsOfWhatTheBrokerLed(t *testin
 	r.append(r.c.Unfence(1))
 	f("unfenced", row{2, 1}, row{2, 0}, row{2, 0}, row{3, 1})
 	if again := r.c.Unfence(1); len(again) != 0 {
-		t.Errorf("unfenced again: %v", again)
+		t.Errorf("second Unfence: got %v, want no records", again)
 	}
 	if unknown := r.c.Unfence(9); len(unknown) != 0 {
 		t.Errorf("an unknown broker was unfenced: %v", unknown)

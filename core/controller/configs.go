@@ -39,13 +39,13 @@ func (r configResource) String() string {
 	case r.kind == metadata.ResourceTopic:
 		return fmt.Sprintf("topic %q", r.name)
 	case r.kind == metadata.ResourceBroker && r.name == "":
-		return "all brokers"
+		return "the default broker config"
 	case r.kind == metadata.ResourceBroker:
 		return "broker " + r.name
 	case r.kind == metadata.ResourceGroup:
 		return fmt.Sprintf("group %q", r.name)
 	case r.kind == metadata.ResourceClientMetrics:
-		return fmt.Sprintf("subscription %q to client metrics", r.name)
+		return fmt.Sprintf("client metrics subscription %q", r.name)
 	}
 	return fmt.Sprintf("resource %q of type %d", r.name, r.kind)
 }
@@ -151,7 +151,7 @@ func ignoredConfigsMessage(resourceType int8, names []string) protocol.NullStrin
 	if len(ignored) == 0 {
 		return protocol.NullString{}
 	}
-	return protocol.String("kept, without effect here: " + strings.Join(ignored, ", "))
+	return protocol.String("stored, but without effect in Barnabas: " + strings.Join(ignored, ", "))
 }
 
 // maxListConfigBytes limits the total size of list-valued configs in one request, because
@@ -161,7 +161,7 @@ const maxListConfigBytes = 512 << 10
 
 func checkListBytes(bytes int) *apiError {
 	if bytes > maxListConfigBytes {
-		return apiErrorf(protocol.ErrPolicyViolation, "more than %d bytes of lists in the settings of one request; send them in parts", maxListConfigBytes)
+		return apiErrorf(protocol.ErrPolicyViolation, "more than %d bytes of list configs in one request; split the request", maxListConfigBytes)
 	}
 	return nil
 }
@@ -178,7 +178,7 @@ func listBytes(resourceType int8, name string, value protocol.NullString) int {
 // record.
 func (c *Controller) alterResource(res configResource, alterations []configOp, isDuplicate bool) ([]protocol.Record, *apiError) {
 	if isDuplicate {
-		return nil, apiErrorf(protocol.ErrInvalidRequest, "%s is named twice in this request", res)
+		return nil, apiErrorf(protocol.ErrInvalidRequest, "%s appears twice in the request", res)
 	}
 	if err := c.checkResource(res); err != nil {
 		return nil, err
@@ -188,7 +188,7 @@ func (c *Controller) alterResource(res configResource, alterations []configOp, i
 	newValues, related := make(map[string]protocol.NullString), false
 	for _, a := range alterations {
 		if seen[a.name] {
-			return nil, apiErrorf(protocol.ErrInvalidRequest, "%s: setting %q is named twice", res, a.name)
+			return nil, apiErrorf(protocol.ErrInvalidRequest, "%s: duplicate config %q", res, a.name)
 		}
 		seen[a.name] = true
 		value, err := c.alteredValue(res, a)
@@ -266,27 +266,27 @@ func checkShareStateTopicConfig(res configResource, name string, value protocol.
 	if res.kind != metadata.ResourceTopic || res.name != protocol.ShareGroupState.String() || needed == "" || value.Valid && value.Value == needed {
 		return nil
 	}
-	return apiErrorf(protocol.ErrInvalidConfig, "%s: %s has to be %s: share groups would forget what they have done", res, name, needed)
+	return apiErrorf(protocol.ErrInvalidConfig, "%s: %s must be %s, or share groups would lose their state", res, name, needed)
 }
 
 func (c *Controller) checkResource(res configResource) *apiError {
 	switch res.kind {
 	case metadata.ResourceTopic:
 		if res.name == "" {
-			return apiErrorf(protocol.ErrInvalidRequest, "there are no settings of topics in general: those are the brokers'")
+			return apiErrorf(protocol.ErrInvalidRequest, "the topic name must not be empty; topic defaults are broker configs")
 		}
 		if _, ok := c.image.Topics.Get(res.name); !ok {
-			return apiErrorf(protocol.ErrUnknownTopicOrPartition, "there is no topic %q", res.name)
+			return apiErrorf(protocol.ErrUnknownTopicOrPartition, "topic %q does not exist", res.name)
 		}
 		return nil
 	case metadata.ResourceGroup:
 		if res.name == "" {
-			return apiErrorf(protocol.ErrInvalidRequest, "there are no settings of groups in general: those are the brokers'")
+			return apiErrorf(protocol.ErrInvalidRequest, "the group ID must not be empty; group defaults are broker configs")
 		}
 		return nil // the group may be created later
 	case metadata.ResourceClientMetrics:
 		if res.name == "" {
-			return apiErrorf(protocol.ErrInvalidRequest, "there are no settings of client metrics in general: name a subscription")
+			return apiErrorf(protocol.ErrInvalidRequest, "the client metrics subscription name must not be empty")
 		}
 		return nil // setting a config creates the subscription
 	case metadata.ResourceBroker:
@@ -301,9 +301,9 @@ func (c *Controller) checkResource(res configResource) *apiError {
 				return nil
 			}
 		}
-		return apiErrorf(protocol.ErrInvalidRequest, "there is no broker %q; give its id, or an empty name for all brokers", res.name)
+		return apiErrorf(protocol.ErrInvalidRequest, "unknown broker %q; use a broker ID, or an empty name for all brokers", res.name)
 	}
-	return apiErrorf(protocol.ErrInvalidRequest, "settings of resource type %d can't be altered here, only of 2 (topic), 4 (broker), 16 (client metrics) and 32 (group)", res.kind)
+	return apiErrorf(protocol.ErrInvalidRequest, "cannot alter configs of resource type %d; use 2 (topic), 4 (broker), 16 (client metrics) or 32 (group)", res.kind)
 }
 
 // dynamicConfig returns the value that is set on the resource itself.
@@ -318,18 +318,17 @@ func (c *Controller) dynamicConfig(res configResource, name string) (string, boo
 // alteredValue returns the value that results from an operation, or null if the config is unset.
 func (c *Controller) alteredValue(res configResource, a configOp) (protocol.NullString, *apiError) {
 	if a.name == minISRConfig && res.kind == metadata.ResourceBroker && res.name != "" && a.operation != operationDelete && c.isELREnabled() {
-		return a.value, apiErrorf(protocol.ErrInvalidConfig, "%s: min.insync.replicas is the same for all brokers: set it for all, or for topics", res)
+		return a.value, apiErrorf(protocol.ErrInvalidConfig, "%s: min.insync.replicas cannot be set per broker; set it for all brokers, or per topic", res)
 	}
 	if a.operation == operationDelete {
 		if res.kind == metadata.ResourceTopic {
-			// deleting an unset config succeeds even if it is unknown, which mirroring tools rely
-			// on
+			// Mirroring tools delete configs that are unset or unknown, so that succeeds.
 			return protocol.NullString{}, nil
 		}
 		return protocol.NullString{}, c.checkConfigName(res, a.name)
 	}
 	if !a.value.Valid {
-		return a.value, apiErrorf(protocol.ErrInvalidRequest, "%s: setting %q has no value; to take it back, delete it", res, a.name)
+		return a.value, apiErrorf(protocol.ErrInvalidRequest, "%s: config %q has a null value; to reset it, delete it", res, a.name)
 	}
 	if err := c.checkConfigName(res, a.name); err != nil {
 		return a.value, err
@@ -339,14 +338,14 @@ func (c *Controller) alteredValue(res configResource, a configOp) (protocol.Null
 	case operationSet:
 	case operationAppend, operationSubtract:
 		if config.TypeOf(res.kind, a.name) != config.List {
-			return a.value, apiErrorf(protocol.ErrInvalidConfig, "%s: nothing can be appended to %s or subtracted from it: it is no list", res, a.name)
+			return a.value, apiErrorf(protocol.ErrInvalidConfig, "%s: cannot append to or subtract from %s, which is not a list", res, a.name)
 		}
 		value = editList(c.listValue(res, a.name), strings.Split(value, ","), a.operation == operationAppend)
 		if len(value) > math.MaxInt16 {
-			return a.value, apiErrorf(protocol.ErrInvalidConfig, "%s: %s would have %d bytes; %d are the most", res, a.name, len(value), math.MaxInt16)
+			return a.value, apiErrorf(protocol.ErrInvalidConfig, "%s: %s would have %d bytes, and the limit is %d", res, a.name, len(value), math.MaxInt16)
 		}
 	default:
-		return a.value, apiErrorf(protocol.ErrInvalidRequest, "%s: there is no operation %d; take 0 (set), 1 (delete), 2 (append) or 3 (subtract)",
+		return a.value, apiErrorf(protocol.ErrInvalidRequest, "%s: unknown operation %d; use 0 (set), 1 (delete), 2 (append) or 3 (subtract)",
 			res, a.operation)
 	}
 	if res.kind == metadata.ResourceBroker {
@@ -400,7 +399,7 @@ func (c *Controller) checkConfigName(res configResource, name string) *apiError 
 	if config.IsDynamic(name) || !config.HasEffect(res.kind, name) {
 		return nil
 	}
-	return apiErrorf(protocol.ErrInvalidRequest, "%s: %s does not change while a broker runs; set it where the broker is started, and start it anew",
+	return apiErrorf(protocol.ErrInvalidRequest, "%s: %s cannot be changed dynamically; set it in the broker's static config, and restart the broker",
 		res, name)
 }
 

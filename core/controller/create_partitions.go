@@ -30,22 +30,22 @@ func (c *Controller) CreatePartitions(m *protocol.CreatePartitionsRequest) (reco
 
 func (c *Controller) addPartitions(request *protocol.CreatePartitionsTopic, isDuplicate bool, limit int, brokers []BrokerLoad) ([]protocol.Record, *apiError) {
 	if isDuplicate {
-		return nil, apiErrorf(protocol.ErrInvalidRequest, "topic %q is named twice in this request", request.Name)
+		return nil, apiErrorf(protocol.ErrInvalidRequest, "topic %q appears twice in the request", request.Name)
 	}
 	t, ok := c.image.Topics.Get(request.Name)
 	if !ok {
-		return nil, apiErrorf(protocol.ErrUnknownTopicOrPartition, "there is no topic %q", request.Name)
+		return nil, apiErrorf(protocol.ErrUnknownTopicOrPartition, "topic %q does not exist", request.Name)
 	}
 	count := t.Partitions.Len()
 	added := int(request.Count) - count
 	switch {
 	case protocol.IsInternal(request.Name):
-		return nil, apiErrorf(protocol.ErrInvalidPartitions, "topic %q keeps its partitions: each group and transactional id is found by their number, "+
-			"so with another one all committed offsets would seem to be gone", request.Name)
+		return nil, apiErrorf(protocol.ErrInvalidPartitions, "cannot add partitions to internal topic %q: groups and transactional IDs are mapped by its partition count, "+
+			"so their committed state would appear to be lost", request.Name)
 	case added == 0:
-		return nil, apiErrorf(protocol.ErrInvalidPartitions, "topic %q has %d partitions already", request.Name, count)
+		return nil, apiErrorf(protocol.ErrInvalidPartitions, "topic %q already has %d partitions", request.Name, count)
 	case added < 0:
-		return nil, apiErrorf(protocol.ErrInvalidPartitions, "topic %q has %d partitions, and there is no way to %d: partitions are added, never taken away",
+		return nil, apiErrorf(protocol.ErrInvalidPartitions, "topic %q has %d partitions, which cannot be reduced to %d",
 			request.Name, count, request.Count)
 	case added > limit:
 		return nil, apiErrorf(protocol.ErrPolicyViolation, "more than %d new partitions in one request", maxPartitionsPerRequest)
@@ -76,12 +76,12 @@ func (c *Controller) assignNewPartitions(request *protocol.CreatePartitionsTopic
 		return placePartitions(brokers, others, added, factor)
 	}
 	if len(request.Assignments) != added {
-		return nil, apiErrorf(protocol.ErrInvalidReplicaAssignment, "topic %q gets %d partitions more, and %d assignments are given", request.Name, added, len(request.Assignments))
+		return nil, apiErrorf(protocol.ErrInvalidReplicaAssignment, "topic %q: adding %d partitions, but got %d replica assignments", request.Name, added, len(request.Assignments))
 	}
 	all := make([][]int32, added)
 	for i, a := range request.Assignments {
 		if len(a.BrokerIds) != factor {
-			return nil, apiErrorf(protocol.ErrInvalidReplicaAssignment, "an assignment has %d replicas, and topic %q has %d of each partition", len(a.BrokerIds), request.Name, factor)
+			return nil, apiErrorf(protocol.ErrInvalidReplicaAssignment, "an assignment has %d replicas, but topic %q has replication factor %d", len(a.BrokerIds), request.Name, factor)
 		}
 		if err := c.checkReplicas(t.Partitions.Len()+i, a.BrokerIds); err != nil {
 			return nil, err

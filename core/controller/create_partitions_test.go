@@ -21,10 +21,10 @@ func TestATopicGrowsBeyondWhatOneRequestAdds(t *testing.T) {
 		return response.Results[0].ErrorCode
 	}
 	if code := grow(20_001); code != protocol.ErrPolicyViolation {
-		t.Errorf("10,001 partitions more: %q", code)
+		t.Errorf("adding 10,001 partitions: got %q", code)
 	}
 	if code := grow(20_000); code != protocol.ErrNone {
-		t.Errorf("10,000 partitions more: %q", code)
+		t.Errorf("adding 10,000 partitions: got %q", code)
 	}
 	if n := r.c.Image().Topics.At("many").Partitions.Len(); n != 20_000 {
 		t.Errorf("the topic has %d partitions", n)

@@ -87,7 +87,7 @@ func (c *Controller) createTopic(request *protocol.CreatableTopic, isDuplicate b
 	ctx creationContext,
 ) ([]protocol.Record, *apiError) {
 	if isDuplicate {
-		return nil, apiErrorf(protocol.ErrInvalidRequest, "topic %q is named twice in this request", request.Name)
+		return nil, apiErrorf(protocol.ErrInvalidRequest, "topic %q appears twice in the request", request.Name)
 	}
 	if err := checkTopicName(request.Name); err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func (c *Controller) createTopic(request *protocol.CreatableTopic, isDuplicate b
 		return nil, apiErrorf(protocol.ErrTopicAlreadyExists, "topic %q already exists", request.Name)
 	}
 	if other, ok := ctx.colliding[metricName(request.Name)]; ok {
-		return nil, apiErrorf(protocol.ErrInvalidTopicException, "topic name %q collides with %q: metric names can't tell . from _", request.Name, other)
+		return nil, apiErrorf(protocol.ErrInvalidTopicException, "topic name %q collides with %q, because metric names do not distinguish '.' from '_'", request.Name, other)
 	}
 	assignments, assignErr := c.assignReplicas(request, ctx.brokers)
 	if assignErr != nil {
@@ -107,10 +107,10 @@ func (c *Controller) createTopic(request *protocol.CreatableTopic, isDuplicate b
 	given, related := make(map[string]string), false
 	for _, cfg := range request.Configs {
 		if !cfg.Value.Valid {
-			return nil, apiErrorf(protocol.ErrInvalidConfig, "setting %q of topic %q has no value", cfg.Name, request.Name)
+			return nil, apiErrorf(protocol.ErrInvalidConfig, "config %q of topic %q has a null value", cfg.Name, request.Name)
 		}
 		if _, known := config.FindTopic(cfg.Name); !known && index >= maxTopicsWithHints {
-			return nil, apiErrorf(protocol.ErrInvalidConfig, "topic %q: there is no topic setting %s", request.Name, cfg.Name)
+			return nil, apiErrorf(protocol.ErrInvalidConfig, "topic %q: unknown topic config %s", request.Name, cfg.Name)
 		}
 		if err := c.options.ValidateConfig(cfg.Name, cfg.Value.Value); err != nil {
 			return nil, apiErrorf(protocol.ErrInvalidConfig, "topic %q: %v", request.Name, err)
@@ -224,7 +224,7 @@ func (c *Controller) assignReplicas(request *protocol.CreatableTopic, brokers []
 		factor = c.options.ReplicationFactor
 	}
 	if partitions < 1 || partitions > maxPartitionsPerRequest {
-		return nil, apiErrorf(protocol.ErrInvalidPartitions, "%d partitions: want 1 to %d, or -1 for the default", request.NumPartitions, maxPartitionsPerRequest)
+		return nil, apiErrorf(protocol.ErrInvalidPartitions, "invalid partition count %d: must be 1 to %d, or -1 for the default", request.NumPartitions, maxPartitionsPerRequest)
 	}
 	return placePartitions(brokers, nil, int(partitions), int(factor))
 }
@@ -232,15 +232,15 @@ func (c *Controller) assignReplicas(request *protocol.CreatableTopic, brokers []
 // manualAssignment validates and returns the client's replica assignment.
 func (c *Controller) manualAssignment(request *protocol.CreatableTopic) ([][]int32, *apiError) {
 	if request.NumPartitions != -1 || request.ReplicationFactor != -1 {
-		return nil, apiErrorf(protocol.ErrInvalidRequest, "topic %q gives an assignment and also partitions or a replication factor", request.Name)
+		return nil, apiErrorf(protocol.ErrInvalidRequest, "topic %q: a manual assignment cannot be combined with a partition count or replication factor", request.Name)
 	}
 	all := make([][]int32, len(request.Assignments))
 	for _, a := range request.Assignments {
 		if a.PartitionIndex < 0 || int(a.PartitionIndex) >= len(all) || all[a.PartitionIndex] != nil {
-			return nil, apiErrorf(protocol.ErrInvalidReplicaAssignment, "partitions of an assignment are 0 to %d, each once", len(all)-1)
+			return nil, apiErrorf(protocol.ErrInvalidReplicaAssignment, "a manual assignment must list each of the partitions 0 to %d once", len(all)-1)
 		}
 		if len(a.BrokerIds) == 0 || len(a.BrokerIds) != len(request.Assignments[0].BrokerIds) {
-			return nil, apiErrorf(protocol.ErrInvalidReplicaAssignment, "every partition has the same number of replicas, at least one")
+			return nil, apiErrorf(protocol.ErrInvalidReplicaAssignment, "all partitions must have the same number of replicas, at least one")
 		}
 		if err := c.checkReplicas(int(a.PartitionIndex), a.BrokerIds); err != nil {
 			return nil, err
@@ -254,11 +254,11 @@ func (c *Controller) manualAssignment(request *protocol.CreatableTopic) ([][]int
 func (c *Controller) checkReplicas(partition int, ids []int32) *apiError {
 	for k, id := range ids {
 		if _, ok := c.image.Brokers.Get(id); !ok || slices.Contains(ids[:k], id) {
-			return apiErrorf(protocol.ErrInvalidReplicaAssignment, "partition %d: broker %d is unknown or named twice", partition, id)
+			return apiErrorf(protocol.ErrInvalidReplicaAssignment, "partition %d: broker %d is unknown or listed twice", partition, id)
 		}
 	}
 	if len(c.activeBrokers(ids)) == 0 {
-		return apiErrorf(protocol.ErrInvalidReplicaAssignment, "partition %d: all of its brokers are fenced", partition)
+		return apiErrorf(protocol.ErrInvalidReplicaAssignment, "partition %d: all of its brokers are fenced or shutting down", partition)
 	}
 	return nil
 }

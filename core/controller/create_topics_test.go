@@ -17,16 +17,16 @@ func TestATopicIsMadeOrRefusedWithTheReason(t *testing.T) {
 		before := describe(r.c.Image())
 		row := r.create(request)
 		if row.ErrorCode != want {
-			t.Errorf("topic %.30q: %q (%s), want %q", request.Name, row.ErrorCode, row.ErrorMessage.Value, want)
+			t.Errorf("topic %.30q: got %q (%s), want %q", request.Name, row.ErrorCode, row.ErrorMessage.Value, want)
 		}
 		if want == protocol.ErrNone {
 			return
 		}
 		if !row.ErrorMessage.Valid || row.NumPartitions != -1 || row.ReplicationFactor != -1 || row.Name != request.Name {
-			t.Errorf("topic %.30q: the refusal is %+v", request.Name, row)
+			t.Errorf("topic %.30q: unexpected error result %+v", request.Name, row)
 		}
 		if describe(r.c.Image()) != before {
-			t.Errorf("topic %.30q: the refusal changed something", request.Name)
+			t.Errorf("topic %.30q: a rejected request changed the metadata", request.Name)
 		}
 	}
 	const (
@@ -83,7 +83,7 @@ func TestATopicIsMadeOrRefusedWithTheReason(t *testing.T) {
 	f(set("c3", "nothing", protocol.String("1")), protocol.ErrInvalidConfig)
 	f(set("c4", "retention.ms", protocol.NullString{}), protocol.ErrInvalidConfig)
 	if v, ok := r.c.Image().Setting("c1", "retention.ms"); !ok || v != "1" {
-		t.Errorf("the setting of c1 is %q, %t", v, ok)
+		t.Errorf("config of c1: got %q, %t", v, ok)
 	}
 }
 
@@ -108,14 +108,14 @@ func TestATopicNamedTwiceIsNotMadeAndTheOthersAre(t *testing.T) {
 		protocol.ErrInvalidRequest, protocol.ErrNone, protocol.ErrInvalidRequest, protocol.ErrInvalidTopicException, protocol.ErrNone,
 	}
 	if !slices.Equal(codes, want) {
-		t.Errorf("%v, want %v", codes, want)
+		t.Errorf("got %v, want %v", codes, want)
 	}
 	var made []string
 	for name := range r.c.Image().Topics.All {
 		made = append(made, name)
 	}
 	if !slices.Equal(made, []string{"b", "c"}) {
-		t.Errorf("made: %v", made)
+		t.Errorf("created topics: got %v", made)
 	}
 }
 
@@ -127,7 +127,7 @@ func TestValidateOnlySaysWhatWouldHappenAndChangesNothing(t *testing.T) {
 		t.Errorf("%+v", rows)
 	}
 	if describe(r.c.Image()) != before {
-		t.Error("something was made")
+		t.Error("a topic was created")
 	}
 }
 
@@ -148,7 +148,7 @@ func TestPartitionsAreSpreadAndLedByTheirFirstReplica(t *testing.T) {
 	}
 	r.create(assigned("m", []int32{3, 1}, []int32{2, 3}))
 	if p := r.partition("m", 1); p.Leader != 2 || !slices.Equal(p.Replicas, []int32{2, 3}) {
-		t.Errorf("an assignment was not kept: %+v", *p)
+		t.Errorf("the manual assignment was not kept: %+v", *p)
 	}
 }
 
@@ -169,7 +169,7 @@ func TestAFencedBrokerGetsNewPartitionsLast(t *testing.T) {
 	r.register(1)
 	r.register(3)
 	if row := r.create(topic("v", 1, 1)); row.ErrorCode != protocol.ErrInvalidReplicationFactor {
-		t.Errorf("all are fenced: %q", row.ErrorCode)
+		t.Errorf("with all brokers fenced: got %q", row.ErrorCode)
 	}
 }
 
@@ -206,21 +206,21 @@ func TestTopicsAreDeletedByNameOrID(t *testing.T) {
 		twice, twice, twice, protocol.ErrInvalidRequest, protocol.ErrInvalidRequest, protocol.ErrUnknownTopicOrPartition,
 	}
 	if len(response.Responses) != len(want) {
-		t.Fatalf("%d rows, want %d", len(response.Responses), len(want))
+		t.Fatalf("results: got %d, want %d", len(response.Responses), len(want))
 	}
 	for i, row := range response.Responses {
 		if row.ErrorCode != want[i] || (want[i] != protocol.ErrNone) != row.ErrorMessage.Valid {
-			t.Errorf("row %d: %q (%s), want %q", i, row.ErrorCode, row.ErrorMessage.Value, want[i])
+			t.Errorf("result %d: got %q (%s), want %q", i, row.ErrorCode, row.ErrorMessage.Value, want[i])
 		}
 	}
 	if row := response.Responses[1]; row.Name.Value != "b" || row.TopicId != b.TopicId {
-		t.Errorf("the row of b: %+v", row)
+		t.Errorf("result for b: got %+v", row)
 	}
 	if n := r.c.Image().Topics.Len(); n != 3 || r.c.Image().Topic(a.TopicId) != nil || r.c.Image().Topic(e.TopicId) == nil {
 		t.Errorf("%d topics are left", n)
 	}
 	if row := r.create(topic("a", 1, 1)); row.ErrorCode != protocol.ErrNone || row.TopicId == a.TopicId {
-		t.Errorf("made again: %+v", row)
+		t.Errorf("recreated topic: got %+v", row)
 	}
 }
 
@@ -235,6 +235,6 @@ func TestSettingsGoWithTheirTopic(t *testing.T) {
 	r.append(records)
 	r.create(topic("a", 1, 1))
 	if v, ok := r.c.Image().Setting("a", "retention.ms"); ok {
-		t.Errorf("the new topic has the old one's setting %q", v)
+		t.Errorf("the recreated topic has the old topic's config %q", v)
 	}
 }

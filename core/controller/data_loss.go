@@ -22,12 +22,12 @@ func (c *Controller) DescribeDataLoss(records []protocol.Record) (lines []string
 		case len(p.ISR)+len(p.ELR) > 0 && len(orCurrent(m.Isr, p.ISR))+len(orCurrent(m.EligibleLeaderReplicas, p.ELR)) == 0:
 			last := orCurrent(m.LastKnownElr, p.LastKnownELR)
 			lines = append(lines, fmt.Sprintf(
-				"%s-%d has no leader: broker %d was the last one with all records, and came back with another disk. The partition waits for that disk, "+
+				"%s-%d has no leader: broker %d had the last complete replica, and returned with a new disk. The partition waits for the old disk, "+
 					"or for an unclean election (barnabas cluster elect --unclean)", p.Topic, p.ID, last[len(last)-1]))
 		case m.Leader > metadata.NoLeader && m.LeaderRecoveryState == leaderRecovering && c.newPartitionChange(p).allReplicasEmpty():
-			lines = append(lines, fmt.Sprintf("%s-%d begins empty: all of its replicas have new disks", p.Topic, p.ID))
+			lines = append(lines, fmt.Sprintf("%s-%d restarts empty: all of its replicas have new disks", p.Topic, p.ID))
 		case m.Leader > metadata.NoLeader && m.LeaderRecoveryState == leaderRecovering:
-			lines = append(lines, fmt.Sprintf("%s-%d goes on with what broker %d has: records that it does not have are lost", p.Topic, p.ID, m.Leader))
+			lines = append(lines, fmt.Sprintf("%s-%d continues with the log of broker %d after an unclean election: records that it lacks are lost", p.Topic, p.ID, m.Leader))
 		}
 	}
 	return lines

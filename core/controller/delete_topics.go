@@ -50,15 +50,15 @@ func (c *Controller) topicToDelete(request *protocol.DeleteTopicState) *metadata
 func checkDeletion(request *protocol.DeleteTopicState, t *metadata.Topic, twice, known bool) *apiError {
 	switch {
 	case request.Name.Valid && !request.TopicId.IsZero():
-		return apiErrorf(protocol.ErrInvalidRequest, "topic %q is given with an id, too: give one of them", request.Name.Value)
+		return apiErrorf(protocol.ErrInvalidRequest, "topic %q: specify either a name or an ID, not both", request.Name.Value)
 	case !request.Name.Valid && request.TopicId.IsZero():
-		return apiErrorf(protocol.ErrInvalidRequest, "a topic is given neither by name nor by id")
+		return apiErrorf(protocol.ErrInvalidRequest, "neither a topic name nor a topic ID is specified")
 	case twice || t != nil && known:
-		return apiErrorf(protocol.ErrInvalidRequest, "the topic is named twice in this request, so it is not deleted")
+		return apiErrorf(protocol.ErrInvalidRequest, "the topic appears twice in the request, and was not deleted")
 	case t == nil && request.Name.Valid:
-		return apiErrorf(protocol.ErrUnknownTopicOrPartition, "there is no topic %q", request.Name.Value)
+		return apiErrorf(protocol.ErrUnknownTopicOrPartition, "topic %q does not exist", request.Name.Value)
 	case t == nil:
-		return apiErrorf(protocol.ErrUnknownTopicId, "there is no topic with the id %v", request.TopicId)
+		return apiErrorf(protocol.ErrUnknownTopicId, "topic ID %v does not exist", request.TopicId)
 	}
 	return nil
 }

@@ -60,7 +60,7 @@ func TestWhoComesBackWithAnotherDisk(t *testing.T) {
 			got += fmt.Sprintf("%d%v", r.partition("t", 0).Leader, r.partition("t", 0).ISR)
 		}
 		if got != c.want {
-			t.Errorf("%s: %s, want %s", name, got, c.want)
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
 }

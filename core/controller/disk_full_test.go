@@ -15,13 +15,13 @@ func TestWhoHasNoRoomLeadsWhatNobodyElseCan(t *testing.T) {
 	leaders := func(when string, first, alone int32) {
 		t.Helper()
 		if a, b := r.partition("t", 0).Leader, r.partition("alone", 0).Leader; a != first || b != alone {
-			t.Errorf("%s: led by %d and %d, want %d and %d", when, a, b, first, alone)
+			t.Errorf("%s: got leaders %d and %d, want %d and %d", when, a, b, first, alone)
 		}
 	}
 	full := func(id int32, is bool) {
 		t.Helper()
 		if !r.c.SetDiskFull(id, is) || r.c.SetDiskFull(id, is) {
-			t.Errorf("broker %d, full %t: that is new once", id, is)
+			t.Errorf("broker %d, full %t: SetDiskFull must report a change exactly once", id, is)
 		}
 		r.append(r.c.MoveLeadersOffFullDisks())
 	}
@@ -33,12 +33,12 @@ func TestWhoHasNoRoomLeadsWhatNobodyElseCan(t *testing.T) {
 	leaders("3 is gone, and the others are full", 1, 1)
 	r.append(r.c.Unfence(3))
 	full(2, false)
-	leaders("2 has room", 2, 1)
+	leaders("2 has space", 2, 1)
 	m := protocol.NewElectLeadersRequest()
 	m.TopicPartitions = nil
 	records, _ := r.c.ElectLeaders(m)
 	r.append(records)
-	leaders("leaders shall be the first replicas", 2, 1)
+	leaders("preferred election", 2, 1)
 	r.create(topic("u", 4, 2))
 	for id := range int32(4) {
 		if p := r.partition("u", id); p.Leader == 1 || p.IsInISR(1) {
@@ -48,5 +48,5 @@ func TestWhoHasNoRoomLeadsWhatNobodyElseCan(t *testing.T) {
 	full(1, false)
 	records, _ = r.c.ElectLeaders(m)
 	r.append(records)
-	leaders("all have room", 1, 1)
+	leaders("all have space", 1, 1)
 }

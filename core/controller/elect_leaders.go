@@ -72,7 +72,7 @@ func (c *Controller) electLeader(topic string, partition int32, election int8, a
 		return nil, 0, apiErrorf(protocol.ErrUnknownTopicOrPartition, "topic %q has no partition %d", topic, partition)
 	}
 	if p.Leader == p.Replicas[0] || election == electionUnclean && p.Leader != metadata.NoLeader {
-		return nil, 0, apiErrorf(protocol.ErrElectionNotNeeded, "%s-%d is led by %d", topic, partition, p.Leader)
+		return nil, 0, apiErrorf(protocol.ErrElectionNotNeeded, "%s-%d is already led by broker %d", topic, partition, p.Leader)
 	}
 	alive := c.fullDisksLast(c.activeBrokers(p.Replicas))
 	for _, id := range alive {
@@ -81,11 +81,11 @@ func (c *Controller) electLeader(topic string, partition int32, election int8, a
 		}
 	}
 	if election == electionPreferred {
-		return nil, 0, apiErrorf(protocol.ErrPreferredLeaderNotAvailable, "%d is not there, has no room on its disk, or is not in sync with %s-%d",
+		return nil, 0, apiErrorf(protocol.ErrPreferredLeaderNotAvailable, "preferred leader %d is offline, has a full disk, or is not in the ISR of %s-%d",
 			p.Replicas[0], topic, partition)
 	}
 	if len(alive) == 0 {
-		return nil, 0, apiErrorf(protocol.ErrEligibleLeadersNotAvailable, "no replica of %s-%d is there", topic, partition)
+		return nil, 0, apiErrorf(protocol.ErrEligibleLeadersNotAvailable, "no replica of %s-%d is available", topic, partition)
 	}
 	if id, ok := c.bestReportedReplica(p); ok {
 		return p, id, nil
@@ -99,7 +99,7 @@ func (c *Controller) electLeader(topic string, partition int32, election int8, a
 	}
 	if all {
 		return nil, 0, apiErrorf(protocol.ErrEligibleLeadersNotAvailable,
-			"%s-%d: only %d is there, and has lost its disk: the partition would begin empty; name it if it shall", topic, partition, alive)
+			"%s-%d: the only available replicas %d have lost their disks, so the partition would restart empty; name the partition explicitly to accept that", topic, partition, alive)
 	}
 	return p, alive[0], nil
 }

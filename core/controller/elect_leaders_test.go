@@ -50,21 +50,21 @@ func TestPreferredElections(t *testing.T) {
 			t.Errorf("%s:\n%s, want\n%s", when, got, want)
 		}
 	}
-	f("all led as they should be", "led by 1(0) 2(0) 3(0)")
-	f("one, named", "t-1 ELECTION_NOT_NEEDED, led by 1(0) 2(0) 3(0)", 1)
-	f("one that is not there", "t-3 UNKNOWN_TOPIC_OR_PARTITION, led by 1(0) 2(0) 3(0)", 3)
+	f("all preferred leaders lead", "led by 1(0) 2(0) 3(0)")
+	f("one named partition", "t-1 ELECTION_NOT_NEEDED, led by 1(0) 2(0) 3(0)", 1)
+	f("unknown partition", "t-3 UNKNOWN_TOPIC_OR_PARTITION, led by 1(0) 2(0) 3(0)", 3)
 	r.register(1)
-	f("1 is away", "t-0 PREFERRED_LEADER_NOT_AVAILABLE, led by 2(1) 2(0) 3(0)")
+	f("1 is fenced", "t-0 PREFERRED_LEADER_NOT_AVAILABLE, led by 2(1) 2(0) 3(0)")
 	r.setISR(0, 2)
 	r.append(r.c.Unfence(1))
 	f("1 is back and not in sync", "t-0 PREFERRED_LEADER_NOT_AVAILABLE, led by 2(1) 2(0) 3(0)")
 	r.setISR(0, 2, 1)
-	f("1 is in sync again, and the partition named twice", "t-0 NONE, t-0 NONE, led by 1(2) 2(0) 3(0)", 0, 0)
+	f("1 is in sync again, and the partition is named twice", "t-0 NONE, t-0 NONE, led by 1(2) 2(0) 3(0)", 0, 0)
 	if isr := r.partition("t", 0).ISR; len(isr) != 2 {
 		t.Errorf("the ISR is %v afterwards", isr)
 	}
 	if got := r.elect(2); !strings.HasPrefix(got, "INVALID_REQUEST") {
-		t.Errorf("an election of no known type: %s", got)
+		t.Errorf("unknown election type: got %s", got)
 	}
 }
 
@@ -78,16 +78,16 @@ func TestUncleanElections(t *testing.T) {
 		}
 	}
 	r.setISR(0, 1)
-	f("all led", "t-0 ELECTION_NOT_NEEDED, led by 1(0) 3(0)", 0)
+	f("all have leaders", "t-0 ELECTION_NOT_NEEDED, led by 1(0) 3(0)", 0)
 	r.register(1)
 	if got, want := r.elect(0, 0), "t-0 PREFERRED_LEADER_NOT_AVAILABLE, led by -1(1) 3(0)"; got != want {
-		t.Errorf("a preferred election loses nothing: %s, want %s", got, want)
+		t.Errorf("preferred election without an eligible replica: got %s, want %s", got, want)
 	}
-	f("only 1 was in sync, and is away", "t-0 NONE, led by 2(2) 3(0)")
+	f("the only ISR member is fenced", "t-0 NONE, led by 2(2) 3(0)")
 	if p := r.partition("t", 0); fmt.Sprint(p.ISR) != "[2]" {
-		t.Errorf("who lacks something is in sync: %v", p.ISR)
+		t.Errorf("the ISR has an incomplete replica: %v", p.ISR)
 	}
 	r.register(2)
 	r.register(3)
-	f("nobody is there", "t-0 ELIGIBLE_LEADERS_NOT_AVAILABLE, t-1 ELIGIBLE_LEADERS_NOT_AVAILABLE, led by -1(3) -1(1)")
+	f("all brokers are fenced", "t-0 ELIGIBLE_LEADERS_NOT_AVAILABLE, t-1 ELIGIBLE_LEADERS_NOT_AVAILABLE, led by -1(3) -1(1)")
 }

@@ -25,12 +25,12 @@ func TestATopicMayLoseRecords(t *testing.T) {
 		set  func(*harness)
 		want string
 	}{
-		{"as it is", func(*harness) {}, "-1 []"},
-		{"the topic may", func(r *harness) { r.setConfig(ofTopic, "t", "true") }, "2 [2]"},
-		{"all may", func(r *harness) { r.setConfig(ofBroker, "", "true") }, "2 [2]"},
-		{"all but this one", func(r *harness) { r.setConfig(ofBroker, "", "true"); r.setConfig(ofTopic, "t", "false") }, "-1 []"},
-		{"another one", func(r *harness) { r.setConfig(ofTopic, "u", "true") }, "-1 []"},
-		{"not any more", func(r *harness) { r.setConfig(ofTopic, "t", "true"); r.setConfig(ofTopic, "t", "") }, "-1 []"},
+		{"default", func(*harness) {}, "-1 []"},
+		{"enabled for the topic", func(r *harness) { r.setConfig(ofTopic, "t", "true") }, "2 [2]"},
+		{"enabled for all topics", func(r *harness) { r.setConfig(ofBroker, "", "true") }, "2 [2]"},
+		{"enabled for all topics but this one", func(r *harness) { r.setConfig(ofBroker, "", "true"); r.setConfig(ofTopic, "t", "false") }, "-1 []"},
+		{"enabled for another topic", func(r *harness) { r.setConfig(ofTopic, "u", "true") }, "-1 []"},
+		{"enabled and deleted again", func(r *harness) { r.setConfig(ofTopic, "t", "true"); r.setConfig(ofTopic, "t", "") }, "-1 []"},
 	} {
 		r := newHarness(t, 3)
 		r.create(assigned("t", []int32{1, 2}))
@@ -41,10 +41,10 @@ func TestATopicMayLoseRecords(t *testing.T) {
 		r.append(r.c.ElectUnclean(math.MaxInt))
 		p := r.partition("t", 0)
 		if got := fmt.Sprint(p.Leader, " ", p.ISR); got != c.want {
-			t.Errorf("%s: led by %s, want %s", c.name, got, c.want)
+			t.Errorf("%s: got leader %s, want %s", c.name, got, c.want)
 		}
 		if p := r.partition("u", 0); p.Leader != 3 || p.LeaderEpoch != 0 {
-			t.Errorf("%s: a partition that had a leader has another one: %+v", c.name, p)
+			t.Errorf("%s: the leader of a healthy partition changed: %+v", c.name, p)
 		}
 	}
 }

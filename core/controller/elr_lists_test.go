@@ -95,7 +95,7 @@ func TestEligibleReplicas(t *testing.T) {
 		r.create(assigned("t", []int32{1, 2, 3}))
 		for i, s := range steps {
 			if s.do(r); r.describeLists() != s.want {
-				t.Errorf("%s: %s after step %d, want %s", name, r.describeLists(), i+1, s.want)
+				t.Errorf("%s: got %s after step %d, want %s", name, r.describeLists(), i+1, s.want)
 			}
 		}
 	}
@@ -105,16 +105,16 @@ func TestEligibleReplicas(t *testing.T) {
 func TestMinISRIsTheSameForAllBrokers(t *testing.T) {
 	r := newHarness(t, 1)
 	if code := r.alterMinISR(4, "1", "2"); code != protocol.ErrInvalidConfig {
-		t.Errorf("of one broker: %v", code)
+		t.Errorf("per-broker value: got %v", code)
 	}
 	r.setFeatureLevel("eligible.leader.replicas.version", 0)
 	if code := r.alterMinISR(4, "1", "2"); code != protocol.ErrNone {
-		t.Errorf("of one broker, without eligible replicas: %v", code)
+		t.Errorf("per-broker value with ELR disabled: got %v", code)
 	}
 	if text, _ := r.updateFeatures(1, false, 0, protocol.FeatureUpdateKey{Feature: "eligible.leader.replicas.version", MaxVersionLevel: 1}); text != "" {
 		t.Error(text)
 	}
 	if value, given := r.c.Image().BrokerSetting("1", "min.insync.replicas"); given {
-		t.Errorf("of one broker, with them again: %q", value)
+		t.Errorf("per-broker value after enabling ELR again: got %q", value)
 	}
 }

@@ -352,8 +352,8 @@ func (w *model) Tell(m explore.Move) string {
 		i, other = i>>4, " "+brokerName(int32(explore.A+i&15))
 	}
 	return text + fmt.Sprintf("%s, with %v, ", brokerName(int32(explore.A+i)), w.brokers[i].Replica.Log) + map[explore.Move]string{
-		appends: "appends", fetches: "fetches", reports: "fetches, and gets no answer", learns: "learns the metadata", requestsISRExpansion: "asks to add", requestsISRShrink: "asks to remove",
-		fenced: "is fenced", unfenced: "is back", restarts: "restarts", restartsUnclean: "restarts in doubt", losesDisk: "restarts with an empty disk",
-		reassigns: "is to have the partition no more, or from now on",
+		appends: "appends", fetches: "fetches", reports: "fetches, and the response is lost", learns: "receives the metadata", requestsISRExpansion: "requests to add", requestsISRShrink: "requests to remove",
+		fenced: "is fenced", unfenced: "is unfenced", restarts: "restarts", restartsUnclean: "restarts after an unclean shutdown", losesDisk: "restarts with an empty disk",
+		reassigns: "is added to or removed from the replicas",
 	}[kind] + other
 }

@@ -10,7 +10,7 @@ import (
 	"barnabas/fuzz/explore"
 )
 
-var exploreMaxStates = flag.Int("explore.most", 0, "let more happen in the small worlds, and visit at most so many states of each")
+var exploreMaxStates = flag.Int("explore.most", 0, "allow more events in the models, and visit at most this many states of each")
 
 var (
 	two   = []int32{explore.A, explore.B}
@@ -21,7 +21,7 @@ var (
 // records, and the partition has a leader if any replica is eligible.
 func TestSmallPartitions(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it visits 50,000 states")
+		t.Skip("visits 50,000 states")
 	}
 	for _, c := range []struct {
 		name   string
@@ -68,7 +68,7 @@ func TestSmallPartitionsFindBugs(t *testing.T) {
 			r := explore.Walk(newModel(t, &modelRules{minISR: c.min, bug: c.bug}, c.left, c.on...), 100_000)
 			t.Log(r)
 			if r.Err == nil {
-				t.Error("it is not found")
+				t.Error("the bug was not detected")
 			}
 		})
 	}
@@ -90,14 +90,14 @@ func (w *model) check() error {
 	for _, id := range may {
 		log := w.brokers[id-explore.A].Replica.Log
 		if end := len(w.committed); len(log) < end || !slices.Equal(log[:end], w.committed) {
-			return fmt.Errorf("%s may lead with %v, and %v is committed", brokerName(id), log, w.committed)
+			return fmt.Errorf("%s is eligible with log %v, but %v is committed", brokerName(id), log, w.committed)
 		}
 		if b := w.c.Image().Brokers.At(id); p.Leader == metadata.NoLeader && !b.Fenced {
-			return fmt.Errorf("nobody leads, and %s may", brokerName(id))
+			return fmt.Errorf("there is no leader, but %s is eligible", brokerName(id))
 		}
 	}
 	if p.Leader != metadata.NoLeader && !slices.Contains(may, p.Leader) {
-		return fmt.Errorf("%s leads, and is not in sync", brokerName(p.Leader))
+		return fmt.Errorf("%s leads, but is not in the ISR", brokerName(p.Leader))
 	}
 	return nil
 }

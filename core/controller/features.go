@@ -33,7 +33,7 @@ func (c *Controller) UpdateFeatures(m *protocol.UpdateFeaturesRequest, kraft KRa
 	wanted := make(map[string]int16)
 	for _, u := range m.FeatureUpdates {
 		if _, twice := wanted[u.Feature]; twice {
-			response.ErrorCode, response.ErrorMessage = protocol.ErrInvalidRequest, protocol.String(u.Feature+" is named twice")
+			response.ErrorCode, response.ErrorMessage = protocol.ErrInvalidRequest, protocol.String(u.Feature+" appears twice in the request")
 			return nil, 0, response
 		}
 		wanted[u.Feature] = u.MaxVersionLevel
@@ -46,7 +46,7 @@ func (c *Controller) UpdateFeatures(m *protocol.UpdateFeaturesRequest, kraft KRa
 	for i := range m.FeatureUpdates {
 		u := &m.FeatureUpdates[i]
 		if err := c.checkFeature(u, kraft, version); err != nil {
-			failures = append(failures, fmt.Sprintf("%s can't be %d: %v", u.Feature, u.MaxVersionLevel, err))
+			failures = append(failures, fmt.Sprintf("cannot set %s to %d: %v", u.Feature, u.MaxVersionLevel, err))
 			continue
 		}
 		response.Results = append(response.Results, protocol.UpdatableFeatureResult{Feature: u.Feature})
@@ -80,23 +80,23 @@ func (c *Controller) checkFeature(u *protocol.FeatureUpdateKey, kraft KRaft, ver
 	}
 	switch level := u.MaxVersionLevel; {
 	case upgradeType < upgrade || upgradeType > unsafeDowngrade:
-		return fmt.Errorf("there is no type %d of upgrades", upgradeType)
+		return fmt.Errorf("unknown upgrade type %d", upgradeType)
 	case !known && was == 0:
-		return errors.New("there is no such feature here")
+		return errors.New("unknown feature")
 	case !known && level > was: // a feature that Kafka left in the metadata
-		return fmt.Errorf("only levels up to %d are known here", was)
+		return fmt.Errorf("only levels up to %d are supported", was)
 	case known && (level < f.Min || level > f.Max):
-		return fmt.Errorf("only levels %d to %d are known here", f.Min, f.Max)
+		return fmt.Errorf("only levels %d to %d are supported", f.Min, f.Max)
 	case level < was && upgradeType == upgrade:
-		return fmt.Errorf("it is %d now, and lower only with a downgrade", was)
+		return fmt.Errorf("the current level is %d, and lowering it requires a downgrade", was)
 	case level > was && upgradeType != upgrade:
-		return fmt.Errorf("it is %d now, and higher only with an upgrade", was)
+		return fmt.Errorf("the current level is %d, and raising it requires an upgrade", was)
 	case level == was:
 		return nil
 	case u.Feature == metadata.FeatureMetadata && level < was:
 		return checkDowngrade(was, level)
 	case level > was && level == f.Max && version < f.MinMetadataVersion:
-		return fmt.Errorf("it needs metadata.version %d", f.MinMetadataVersion)
+		return fmt.Errorf("it requires metadata.version %d", f.MinMetadataVersion)
 	}
 	if u.Feature == metadata.FeatureKRaft {
 		if err := kraft.Check(u.MaxVersionLevel); err != nil {
@@ -111,7 +111,7 @@ func (c *Controller) checkFeature(u *protocol.FeatureUpdateKey, kraft KRaft, ver
 func checkDowngrade(was, version int16) error {
 	for v := was; v > version; v-- {
 		if metadata.ChangesRecords(v) {
-			return fmt.Errorf("the metadata may have records that are not known before %d", v)
+			return fmt.Errorf("the metadata may contain records that require version %d", v)
 		}
 	}
 	return nil
@@ -121,7 +121,7 @@ func checkDowngrade(was, version int16) error {
 func (c *Controller) checkBrokerSupport(feature string, level int16) error {
 	for id, b := range c.image.Brokers.All {
 		if level > 0 && !supportsFeature(b.Features, feature, level) {
-			return fmt.Errorf("broker %d does not know that", id)
+			return fmt.Errorf("broker %d does not support that level", id)
 		}
 	}
 	return nil

@@ -21,7 +21,7 @@ func (r *harness) updateFeatures(how int8, validateOnly bool, kraft int16, level
 	records, raise, response := r.c.UpdateFeatures(m, controller.KRaft{Level: kraft, Check: func(int16) error { return errors.New("not now") }})
 	r.append(records)
 	if response.ErrorCode != protocol.ErrNone && (len(response.Results) > 0 || len(records) > 0) {
-		r.t.Fatal("something was refused, and something done")
+		r.t.Fatal("a failed request produced changes")
 	}
 	return response.ErrorMessage.Value, raise
 }
@@ -41,18 +41,18 @@ func TestUpdateFeatures(t *testing.T) {
 		want string // the error; if empty, the last feature must have its new level
 	}{
 		{up, false, []protocol.FeatureUpdateKey{level("group.version", 1)}, ""},
-		{up, false, []protocol.FeatureUpdateKey{level("group.version", 0)}, "group.version can't be 0: it is 1 now, and lower only with a downgrade"},
+		{up, false, []protocol.FeatureUpdateKey{level("group.version", 0)}, "cannot set group.version to 0: the current level is 1, and lowering it requires a downgrade"},
 		{down, true, []protocol.FeatureUpdateKey{level("group.version", 0)}, ""},
 		{down, false, []protocol.FeatureUpdateKey{level("group.version", 0)}, ""},
-		{down, false, []protocol.FeatureUpdateKey{level("group.version", 1)}, "group.version can't be 1: it is 0 now, and higher only with an upgrade"},
-		{up, false, []protocol.FeatureUpdateKey{level("group.version", 1), level("x", 1)}, "x can't be 1: there is no such feature here"},
-		{up, false, []protocol.FeatureUpdateKey{level("group.version", 1)}, "group.version can't be 1: broker 2 does not know that"},
-		{unsafe, false, []protocol.FeatureUpdateKey{level("metadata.version", 29)}, "metadata.version can't be 29: the metadata may have records that are not known before 30"},
-		{up, false, []protocol.FeatureUpdateKey{level("metadata.version", 31)}, "metadata.version can't be 31: only levels 7 to 30 are known here"},
+		{down, false, []protocol.FeatureUpdateKey{level("group.version", 1)}, "cannot set group.version to 1: the current level is 0, and raising it requires an upgrade"},
+		{up, false, []protocol.FeatureUpdateKey{level("group.version", 1), level("x", 1)}, "cannot set x to 1: unknown feature"},
+		{up, false, []protocol.FeatureUpdateKey{level("group.version", 1)}, "cannot set group.version to 1: broker 2 does not support that level"},
+		{unsafe, false, []protocol.FeatureUpdateKey{level("metadata.version", 29)}, "cannot set metadata.version to 29: the metadata may contain records that require version 30"},
+		{up, false, []protocol.FeatureUpdateKey{level("metadata.version", 31)}, "cannot set metadata.version to 31: only levels 7 to 30 are supported"},
 		{up, false, []protocol.FeatureUpdateKey{level("kraft.version", 1)}, ""},
-		{down, false, []protocol.FeatureUpdateKey{level("kraft.version", 0)}, "kraft.version can't be 0: not now"},
-		{4, false, []protocol.FeatureUpdateKey{level("group.version", 0)}, "group.version can't be 0: there is no type 4 of upgrades"},
-		{up, false, []protocol.FeatureUpdateKey{level("a", 1), level("a", 1)}, "a is named twice"},
+		{down, false, []protocol.FeatureUpdateKey{level("kraft.version", 0)}, "cannot set kraft.version to 0: not now"},
+		{4, false, []protocol.FeatureUpdateKey{level("group.version", 0)}, "cannot set group.version to 0: unknown upgrade type 4"},
+		{up, false, []protocol.FeatureUpdateKey{level("a", 1), level("a", 1)}, "a appears twice in the request"},
 	} {
 		if strings.Contains(c.want, "broker 2") {
 			records, _ := r.c.BrokerRegistration(old, r.end(), false)

@@ -28,7 +28,7 @@ func newController() *controller.Controller {
 		NumPartitions: 2, ReplicationFactor: 1, Config: config.Defaults(),
 		ValidateConfig: func(name, value string) error {
 			if name != "retention.ms" || value == "x" {
-				return errors.New("no such setting or value")
+				return errors.New("unknown config or invalid value")
 			}
 			return nil
 		},

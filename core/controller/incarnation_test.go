@@ -27,17 +27,17 @@ func TestAFormerProcessDoesNotReplaceItsSuccessor(t *testing.T) {
 		want    protocol.Error
 	}{
 		{"the successor comes first", successor, true, protocol.ErrNone},
-		{"the former one's request arrives", former, true, protocol.ErrDuplicateBrokerRegistration},
-		{"the successor is started again", next, true, protocol.ErrNone},
-		{"nobody has heard of it for long", former, false, protocol.ErrNone},
-		{"a version that does not number its processes", protocol.UUID{1}, true, protocol.ErrNone},
-		{"and the next one", former, true, protocol.ErrNone},
+		{"the previous process's request arrives", former, true, protocol.ErrDuplicateBrokerRegistration},
+		{"the successor restarts", next, true, protocol.ErrNone},
+		{"the successor's session has expired", former, false, protocol.ErrNone},
+		{"a release with random incarnation IDs", protocol.UUID{1}, true, protocol.ErrNone},
+		{"a numbered ID after a random one", former, true, protocol.ErrNone},
 	} {
 		if got := ask(c.process, c.isAlive); got != c.want {
-			t.Errorf("%s: %v, want %v", c.when, got, c.want)
+			t.Errorf("%s: got %v, want %v", c.when, got, c.want)
 		}
 		if is := r.c.Image().Brokers.At(1).Incarnation == c.process; is != (c.want == protocol.ErrNone) {
-			t.Errorf("%s: it is registered: %t", c.when, is)
+			t.Errorf("%s: registered: %t", c.when, is)
 		}
 	}
 }

@@ -14,6 +14,6 @@ func TestSmallPartitionsFindMutants(t *testing.T) {
 	mutant.Switch(mutant.NewDiskInSync)
 	r := explore.Walk(newModel(t, &modelRules{minISR: 1}, eventBudget{Records: 1, Restarts: 1, Disks: 1}, two...), 100_000)
 	if t.Log(r); r.Err == nil {
-		t.Error("nobody notices a broker that stays in sync with an empty disk")
+		t.Error("the checker misses a broker that stays in the ISR with an empty disk")
 	}
 }

@@ -151,7 +151,7 @@ func (c *Controller) placementBrokers() []BrokerLoad {
 // existing partitions.
 func placePartitions(brokers []BrokerLoad, others [][]int32, partitions, factor int) ([][]int32, *apiError) {
 	if factor < 1 || factor > len(brokers) {
-		return nil, apiErrorf(protocol.ErrInvalidReplicationFactor, "replication factor %d: %d brokers are available", factor, len(brokers))
+		return nil, apiErrorf(protocol.ErrInvalidReplicationFactor, "invalid replication factor %d: %d brokers are available", factor, len(brokers))
 	}
 	placement, all := NewPlacement(brokers, others), make([][]int32, partitions)
 	for i := range all {

@@ -46,7 +46,7 @@ func TestSpread(t *testing.T) {
 		{"too few brokers", "[[]]", []string{"a", "a*"}, 2, [][]int32{{1}}},
 	} {
 		if got := fmt.Sprint(rebalance(c.racks, c.factor, c.now)); got != c.want {
-			t.Errorf("%s: %v, want %s", c.what, got, c.want)
+			t.Errorf("%s: got %v, want %s", c.what, got, c.want)
 		}
 	}
 }
@@ -92,7 +92,7 @@ func TestSpreadIsEvenAndStays(t *testing.T) {
 			rt.Fatalf("replicas %v, leads %v: %v", replicas, leads, got)
 		}
 		if again := rebalance(racks, factor, got); fmt.Sprint(again) != fmt.Sprint(got) {
-			rt.Fatalf("%v, and again %v", got, again)
+			rt.Fatalf("a second rebalance changed %v to %v", got, again)
 		}
 	})
 }

@@ -39,7 +39,7 @@ func TestPlacement(t *testing.T) {
 			got = append(got, placement.Assign(c.count))
 		}
 		if fmt.Sprint(got) != c.want {
-			t.Errorf("%s: %v, want %s", c.what, got, c.want)
+			t.Errorf("%s: got %v, want %s", c.what, got, c.want)
 		}
 	}
 }
@@ -55,6 +55,6 @@ func TestNewPartitionsGoWhereThereAreFewest(t *testing.T) {
 		leads[r.partition(name, 0).Leader]++
 	}
 	if fmt.Sprint(leads) != "map[1:2 2:2 3:2]" {
-		t.Errorf("led by: %v", leads)
+		t.Errorf("leader counts: got %v", leads)
 	}
 }

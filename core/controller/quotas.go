@@ -21,7 +21,7 @@ func (c *Controller) AlterClientQuotas(m *protocol.AlterClientQuotasRequest) (
 		request := &m.Entries[i]
 		entityRecords, err := c.alterQuotas(request)
 		if count[metadata.QuotaName(quotaEntity(request.Entity))] > 1 {
-			err = apiErrorf(protocol.ErrInvalidRequest, "an entity is named twice in this request")
+			err = apiErrorf(protocol.ErrInvalidRequest, "the entity appears twice in the request")
 		}
 		row := protocol.NewAlterClientQuotasResponseEntryData()
 		for _, e := range request.Entity {
@@ -58,7 +58,7 @@ func (c *Controller) alterQuotas(request *protocol.AlterClientQuotasRequestEntry
 	seen := make(map[string]bool)
 	for _, o := range request.Ops {
 		if seen[o.Key] {
-			return nil, apiErrorf(protocol.ErrInvalidRequest, "quota %q is named twice for one entity", o.Key)
+			return nil, apiErrorf(protocol.ErrInvalidRequest, "duplicate quota key %q for one entity", o.Key)
 		}
 		seen[o.Key] = true
 		existing := c.image.Kept.Quota(entity, o.Key)
@@ -82,22 +82,22 @@ func (c *Controller) alterQuotas(request *protocol.AlterClientQuotasRequestEntry
 // checkQuotaEntity validates an entity by the rules of Kafka's controller.
 func checkQuotaEntity(entity []protocol.QuotaEntity) *apiError {
 	if len(entity) == 0 {
-		return apiErrorf(protocol.ErrInvalidRequest, "a quota needs a user or a client id that it is for")
+		return apiErrorf(protocol.ErrInvalidRequest, "a quota entity must have a user or a client ID")
 	}
 	for i, e := range entity {
 		switch e.EntityType {
 		case metadata.QuotaUser, metadata.QuotaClientID:
 		case metadata.QuotaIP:
-			return apiErrorf(protocol.ErrInvalidRequest, "there are no quotas of addresses here; see max.connections.per.ip and max.connection.creation.rate")
+			return apiErrorf(protocol.ErrInvalidRequest, "IP quotas are not supported; see max.connections.per.ip and max.connection.creation.rate")
 		default:
-			return apiErrorf(protocol.ErrInvalidRequest, "there are no quotas of type %q, only of user and client-id", e.EntityType)
+			return apiErrorf(protocol.ErrInvalidRequest, "unknown quota entity type %q; use user or client-id", e.EntityType)
 		}
 		if e.EntityName.Valid && e.EntityName.Value == "" {
-			return apiErrorf(protocol.ErrInvalidRequest, "a quota of type %s needs a name, or null for all that have none", e.EntityType)
+			return apiErrorf(protocol.ErrInvalidRequest, "the %s name must not be empty; use null for the default", e.EntityType)
 		}
 		for _, before := range entity[:i] {
 			if before.EntityType == e.EntityType {
-				return apiErrorf(protocol.ErrInvalidRequest, "a quota is for one %s", e.EntityType)
+				return apiErrorf(protocol.ErrInvalidRequest, "duplicate entity type %s", e.EntityType)
 			}
 		}
 	}
@@ -109,11 +109,11 @@ func checkQuota(key string, value float64) *apiError {
 	kind, known := quota.KindOf(key)
 	switch {
 	case !known:
-		return apiErrorf(protocol.ErrInvalidRequest, "there is no quota %q", key)
+		return apiErrorf(protocol.ErrInvalidRequest, "unknown quota key %q", key)
 	case !quota.IsAboveZero(value):
 		return apiErrorf(protocol.ErrInvalidRequest, "quota %s must be greater than 0", key)
 	case kind.IsWhole() && !quota.IsWhole(value):
-		return apiErrorf(protocol.ErrInvalidRequest, "quota %s must be a whole number that fits 64 bits", key)
+		return apiErrorf(protocol.ErrInvalidRequest, "quota %s must be a 64-bit integer", key)
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func (c *Controller) AlterPartitionReassignments(
 			row := protocol.ReassignablePartitionResponse{PartitionIndex: wanted.PartitionIndex}
 			p, t, err := c.planReassignment(request.Name, &wanted, m.AllowReplicationFactorChange)
 			if err == nil && named[p] {
-				err = apiErrorf(protocol.ErrInvalidRequest, "%s-%d is named twice in this request: the first time counts", request.Name, p.ID)
+				err = apiErrorf(protocol.ErrInvalidRequest, "%s-%d appears twice in the request; only the first entry applies", request.Name, p.ID)
 			}
 			if err != nil {
 				row.ErrorCode, row.ErrorMessage = err.code, protocol.String(err.Error())
@@ -51,7 +51,7 @@ func (c *Controller) AlterPartitionReassignments(
 func (c *Controller) planReassignment(topic string, wanted *protocol.ReassignablePartition, factorMayChange bool) (*metadata.Partition, *partitionChange, *apiError) {
 	known, ok := c.image.Topics.Get(topic)
 	if !ok {
-		return nil, nil, apiErrorf(protocol.ErrUnknownTopicOrPartition, "there is no topic %q", topic)
+		return nil, nil, apiErrorf(protocol.ErrUnknownTopicOrPartition, "topic %q does not exist", topic)
 	}
 	p := known.Partitions.At(wanted.PartitionIndex)
 	if p == nil {
@@ -82,14 +82,14 @@ func (c *Controller) checkReassignment(p *metadata.Partition, replicas []int32, 
 	}
 	for k, id := range replicas {
 		if _, ok := c.image.Brokers.Get(id); !ok {
-			return apiErrorf(protocol.ErrInvalidReplicaAssignment, "%s-%d: there is no broker %d", p.Topic, p.ID, id)
+			return apiErrorf(protocol.ErrInvalidReplicaAssignment, "%s-%d: broker %d is not registered", p.Topic, p.ID, id)
 		}
 		if slices.Contains(replicas[:k], id) {
-			return apiErrorf(protocol.ErrInvalidReplicaAssignment, "%s-%d: broker %d is named twice", p.Topic, p.ID, id)
+			return apiErrorf(protocol.ErrInvalidReplicaAssignment, "%s-%d: broker %d is listed twice", p.Topic, p.ID, id)
 		}
 	}
 	if factor := len(p.Target()); !factorMayChange && len(replicas) != factor {
-		return apiErrorf(protocol.ErrInvalidReplicationFactor, "%s-%d has %d replicas, and would have %d", p.Topic, p.ID, factor, len(replicas))
+		return apiErrorf(protocol.ErrInvalidReplicationFactor, "%s-%d: the replication factor would change from %d to %d, which the request does not allow", p.Topic, p.ID, factor, len(replicas))
 	}
 	return nil
 }
@@ -98,12 +98,12 @@ func (c *Controller) checkReassignment(p *metadata.Partition, replicas []int32, 
 // left them in.
 func (c *Controller) cancelReassignment(p *metadata.Partition) (*partitionChange, *apiError) {
 	if !p.IsMoving() {
-		return nil, apiErrorf(protocol.ErrNoReassignmentInProgress, "%s-%d is not being moved", p.Topic, p.ID)
+		return nil, apiErrorf(protocol.ErrNoReassignmentInProgress, "%s-%d is not being reassigned", p.Topic, p.ID)
 	}
 	before := p.Before()
 	if len(p.ISR) > 0 && len(metadata.Except(p.ISR, p.Adding)) == 0 {
 		return nil, apiErrorf(protocol.ErrInvalidReplicaAssignment,
-			"%s-%d can't go back at once: only %d is in sync, which came with the move; move it to %d instead, which waits until they are", p.Topic, p.ID, p.ISR, before)
+			"cannot cancel the reassignment of %s-%d: the ISR %d has only new replicas; reassign it to %d instead, which waits until those are in sync", p.Topic, p.ID, p.ISR, before)
 	}
 	t := c.newPartitionChange(p)
 	t.replicas, t.removing = slices.Concat(before, p.Adding), p.Adding

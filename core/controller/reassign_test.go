@@ -213,7 +213,7 @@ func TestMovingAPartition(t *testing.T) {
 			for _, s := range c.steps {
 				response := s.do(r)
 				if got := r.describePartition(); response != s.response || got != s.want {
-					t.Fatalf("%s: %s\n     %s\nwant %s\n     %s", s.what, response, got, s.response, s.want)
+					t.Fatalf("%s: got %s\n     %s\nwant %s\n     %s", s.what, response, got, s.response, s.want)
 				}
 			}
 		})

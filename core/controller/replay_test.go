@@ -74,7 +74,7 @@ func TestReplayingTheLogGivesTheSameImage(t *testing.T) {
 				records, first, end := r.c.AllocateProducerIDs(broker.Draw(rt, "broker"))
 				r.append(records)
 				if first < given || end <= first {
-					rt.Fatalf("ids %d to %d, those below %d were given", first, end, given)
+					rt.Fatalf("allocated IDs %d to %d, but those below %d were already allocated", first, end, given)
 				}
 				given = end
 			},
@@ -111,7 +111,7 @@ func checkImage(t *rapid.T, r *harness) {
 				case p.Leader >= 0 && !p.IsInISR(p.Leader):
 					return fmt.Errorf("leader %d is not in the ISR %v", p.Leader, p.ISR)
 				case len(p.ISR) == 0 && (p.Leader >= 0 || len(p.ELR)+len(p.LastKnownELR) == 0):
-					return fmt.Errorf("nobody is in sync, eligible or waited for, and %d leads", p.Leader)
+					return fmt.Errorf("the ISR, ELR and last known ELR are empty, and the leader is %d", p.Leader)
 				case !containsAll(p.Replicas, p.ELR) || slices.ContainsFunc(p.ELR, p.IsInISR):
 					return fmt.Errorf("ISR %v, eligible %v of replicas %v", p.ISR, p.ELR, p.Replicas)
 				case !containsAll(p.Replicas, p.ISR) || !containsAll(p.Replicas, p.Adding) || !containsAll(p.Replicas, p.Removing):
@@ -119,7 +119,7 @@ func checkImage(t *rapid.T, r *harness) {
 				case p.LeaderEpoch > p.PartitionEpoch:
 					return fmt.Errorf("leader epoch %d, partition epoch %d", p.LeaderEpoch, p.PartitionEpoch)
 				case id != p.ID || p.Topic != name || p.TopicID != topic.ID:
-					return fmt.Errorf("it says it is partition %d of %s", p.ID, p.Topic)
+					return fmt.Errorf("it identifies itself as partition %d of %s", p.ID, p.Topic)
 				}
 				return nil
 			}(); err != nil {

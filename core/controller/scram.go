@@ -68,9 +68,9 @@ func checkUser(name string, mechanism int8) *apiError {
 	kind := security.Scram(mechanism)
 	switch {
 	case name == "":
-		return apiErrorf(protocol.ErrUnacceptableCredential, "a user needs a name")
+		return apiErrorf(protocol.ErrUnacceptableCredential, "the user name must not be empty")
 	case kind != security.ScramSHA256 && kind != security.ScramSHA512:
-		return apiErrorf(protocol.ErrUnsupportedSaslMechanism, "there is no kind of SCRAM with number %d", mechanism)
+		return apiErrorf(protocol.ErrUnsupportedSaslMechanism, "unknown SCRAM mechanism %d", mechanism)
 	}
 	return nil
 }
@@ -80,7 +80,7 @@ func (c *Controller) checkCredentialDeletion(d *protocol.ScramCredentialDeletion
 		return err
 	}
 	if _, ok := c.image.Kept.Credential(security.Scram(d.Mechanism), d.Name); !ok {
-		return apiErrorf(protocol.ErrResourceNotFound, "user %q has no password for %v", d.Name, security.Scram(d.Mechanism))
+		return apiErrorf(protocol.ErrResourceNotFound, "user %q has no credential for %v", d.Name, security.Scram(d.Mechanism))
 	}
 	return nil
 }
@@ -91,9 +91,9 @@ func checkCredential(u *protocol.ScramCredentialUpsertion) *apiError {
 	}
 	switch {
 	case u.Iterations < security.IterationsMin:
-		return apiErrorf(protocol.ErrUnacceptableCredential, "too few iterations: %d is the least", security.IterationsMin)
+		return apiErrorf(protocol.ErrUnacceptableCredential, "too few iterations: the minimum is %d", security.IterationsMin)
 	case u.Iterations > security.IterationsMax:
-		return apiErrorf(protocol.ErrUnacceptableCredential, "too many iterations: %d is the most", security.IterationsMax)
+		return apiErrorf(protocol.ErrUnacceptableCredential, "too many iterations: the maximum is %d", security.IterationsMax)
 	case len(u.Salt) == 0 || len(u.SaltedPassword) == 0:
 		return apiErrorf(protocol.ErrUnacceptableCredential, "a credential needs a salt and a salted password")
 	}

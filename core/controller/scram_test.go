@@ -33,7 +33,7 @@ func TestPasswordsAreChecked(t *testing.T) {
 		m.Upsertions, m.Deletions = c.ups, c.dels
 		records, response := newController().AlterUserScramCredentials(m)
 		if len(response.Results) != 1 || response.Results[0].ErrorCode != c.want {
-			t.Errorf("%s: %+v, want %v", name, response.Results, c.want)
+			t.Errorf("%s: got %+v, want %v", name, response.Results, c.want)
 		}
 		if want := len(c.ups); c.want == protocol.ErrNone && len(records) != want || c.want != protocol.ErrNone && len(records) != 0 {
 			t.Errorf("%s: %d records", name, len(records))

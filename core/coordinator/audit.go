@@ -9,17 +9,17 @@ func (c *Coordinator[M]) Audit(a *assert.Audit, isLed func(partition int32) bool
 		name := s.partition.Log.Name
 		switch {
 		case s.resigned || !s.partition.IsLeader() || !isLed(id):
-			a.Failf("%s has a coordinator, and this broker does not lead it", name)
+			a.Failf("%s has a coordinator shard, but this broker is not its leader", name)
 		case s.blocked.Len() > 0 && !s.awaitsSpace:
-			a.Failf("%d decisions of %s wait for room, and nobody tells them when there is some", s.blocked.Len(), name)
+			a.Failf("%d decisions of %s are waiting for journal space, but no callback is registered", s.blocked.Len(), name)
 		case a.Quiet && s.blocked.Len()+s.pendingCommits.Len() > 0:
-			a.Failf("%d decisions and %d answers of %s still wait", s.blocked.Len(), s.pendingCommits.Len(), name)
+			a.Failf("%d decisions and %d responses of %s are still pending", s.blocked.Len(), s.pendingCommits.Len(), name)
 		case !s.loaded && a.Quiet:
-			a.Failf("%s is still being read", name)
+			a.Failf("%s is still loading", name)
 		}
 		for _, waits := range s.pendingCommits.All {
 			if !waits.timer.IsSet() {
-				a.Failf("an answer of %s waits, and its time does not run", name)
+				a.Failf("a pending response of %s has no commit timer", name)
 			}
 		}
 		// A timer that has fired may be waiting for journal space, in which case the machine's

@@ -119,7 +119,7 @@ func (s *Shard[M]) checkAppend(bytes int) error {
 		return protocol.ErrNotCoordinator
 	}
 	if limit := s.coordinator.options.MaxBatchBytes; bytes > limit {
-		return fmt.Errorf("%w: a batch of %d bytes, and the limit is %d", protocol.ErrMessageTooLarge, bytes, limit)
+		return fmt.Errorf("%w: the batch has %d bytes, and the limit is %d", protocol.ErrMessageTooLarge, bytes, limit)
 	}
 	return s.partition.CheckAppend(bytes)
 }
@@ -167,7 +167,7 @@ func (s *Shard[M]) flush() {
 	if batch != nil {
 		if err := s.append(batch); err != nil {
 			// The machine's state is now ahead of the log, so it must be rebuilt.
-			s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("its state is read again, since a record could not be appended: %v", err))
+			s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("reloading the coordinator state, because an append failed: %v", err))
 			for _, f := range responses {
 				f(err)
 			}

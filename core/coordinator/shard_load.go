@@ -33,7 +33,7 @@ func (s *Shard[M]) load(t *task.Task) {
 		}
 		if err != nil {
 			if !logged {
-				s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("offset %d can't be replayed: %v", at, err))
+				s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("cannot replay offset %d: %v", at, err))
 			}
 			// Corrupt ranges are skipped. Any other error may be transient, and skipping the
 			// records would lose acknowledged state.
@@ -88,7 +88,7 @@ func (s *Shard[M]) replayChunk(t *task.Task, at, end record.Offset) (record.Offs
 	defer slice.Release()
 	for batch := range slice.Batches {
 		if err := s.machine.Replay(batch); err != nil {
-			s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("a record is passed over: %v", err))
+			s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("skipping a record: %v", err))
 		}
 	}
 	return slice.End, nil

@@ -13,6 +13,6 @@ func (s *Shard[M]) Prune(before record.Offset) {
 		return
 	}
 	if _, err := s.partition.DeleteRecords(min(before, s.partition.HighWatermark())); err != nil {
-		s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("old records can't be deleted: %v", err))
+		s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("cannot prune old records: %v", err))
 	}
 }

@@ -50,7 +50,7 @@ func (s *Groups) Describe(id string, version int16, reply func(*protocol.Describ
 	g := s.groups.At(id)
 	if g == nil || g.serverSide != nil {
 		if version >= describeGroupNotFoundVersion {
-			row.ErrorCode, row.ErrorMessage = protocol.ErrGroupIdNotFound, protocol.String("there is no group "+id+" of the classic protocol")
+			row.ErrorCode, row.ErrorMessage = protocol.ErrGroupIdNotFound, protocol.String("classic group "+id+" does not exist")
 		}
 		return
 	}

@@ -16,6 +16,6 @@ func TestADeletedGroupWaitsForNobody(t *testing.T) {
 	d.commitOffset("", -1, 7)
 	d.advance(time.Minute)
 	if at := committedOffsetIn(d.groups); at != 7 {
-		t.Errorf("the next group is at %d, want 7", at)
+		t.Errorf("offset of the new group: got %d, want 7", at)
 	}
 }

@@ -17,7 +17,7 @@ func generateAssignmentInput(t *rapid.T) *assignmentInput {
 	for i := range rapid.IntRange(1, 4).Draw(t, "topics") {
 		p.topics = append(p.topics, topicInput{id: protocol.UUID{byte(i + 1)}, partitions: rapid.Int32Range(1, 9).Draw(t, "partitions")})
 	}
-	same := rapid.Bool().Draw(t, "all read the same")
+	same := rapid.Bool().Draw(t, "same subscription")
 	taken := make(map[topicPartition]bool)
 	for n := range rapid.IntRange(1, 6).Draw(t, "members") {
 		var before []topicPartition
@@ -46,7 +46,7 @@ func TestAssignors(t *testing.T) {
 		for member, has := range solution {
 			for _, got := range has {
 				if other, taken := owners[got]; taken {
-					t.Fatalf("members %d and %d both get %v", other, member, got)
+					t.Fatalf("members %d and %d are both assigned %v", other, member, got)
 				}
 				owners[got] = member
 			}
@@ -55,11 +55,11 @@ func TestAssignors(t *testing.T) {
 			for partition := range topic.partitions {
 				owner, given := owners[topicPartition{topic: topic.id, partition: partition}]
 				if given != (len(topic.subscribers) > 0) || given && !slices.Contains(topic.subscribers, owner) {
-					t.Fatalf("partition %d of a topic that %v read goes to %d (%t)", partition, topic.subscribers, owner, given)
+					t.Fatalf("partition %d of a topic with subscribers %v: owner %d, assigned: %t", partition, topic.subscribers, owner, given)
 				}
 				for _, reader := range topic.subscribers {
 					if p.assignor == AssignorUniform && len(solution[owner])-len(solution[reader]) > 1 {
-						t.Fatalf("member %d has %d partitions, and %d could have some of its %d", reader, len(solution[reader]), owner, len(solution[owner]))
+						t.Fatalf("unbalanced: member %d has %d partitions, and could take some from member %d, which has %d", reader, len(solution[reader]), owner, len(solution[owner]))
 					}
 				}
 			}
@@ -68,7 +68,7 @@ func TestAssignors(t *testing.T) {
 			p.members[i].previous = solution[i]
 		}
 		if again := p.assignConsumer(); !slices.EqualFunc(again, solution, partitionSet.equal) {
-			t.Fatalf("nothing has changed, and %v becomes %v", solution, again)
+			t.Fatalf("assignment changed without a reason: from %v to %v", solution, again)
 		}
 	})
 }
@@ -83,7 +83,7 @@ func TestRangesCanBeJoined(t *testing.T) {
 	for member, want := range [][]int32{{5, 6}, {3, 4}, {0, 1, 2}} {
 		forEachTopic(p.assignConsumer()[member], func(topic protocol.UUID, partitions partitionSet) {
 			if !slices.Equal(partitionIndexes(partitions), want) {
-				t.Errorf("member %d gets %v of topic %d, not %v", member, partitionIndexes(partitions), topic[0], want)
+				t.Errorf("member %d: got partitions %v of topic %d, want %v", member, partitionIndexes(partitions), topic[0], want)
 			}
 		})
 	}

@@ -11,7 +11,7 @@ import (
 func (s *Groups) Audit(a *assert.Audit) {
 	for id, g := range s.groups.All {
 		if g.id != id {
-			a.Failf("group %s is found as %s", g.id, id)
+			a.Failf("group %s is indexed under ID %s", g.id, id)
 		}
 		switch k := g.typed().(type) {
 		case *classicGroup:
@@ -25,7 +25,7 @@ func (s *Groups) Audit(a *assert.Audit) {
 		}
 	}
 	if a.Quiet && s.remoteRequests.Len() > 0 {
-		a.Failf("%d requests still wait for other brokers", s.remoteRequests.Len())
+		a.Failf("%d requests are still waiting for other brokers", s.remoteRequests.Len())
 	}
 }
 
@@ -33,26 +33,26 @@ func (c *classicGroup) audit(a *assert.Audit) {
 	id := c.group.id
 	for instanceID, at := range c.staticMembers.All {
 		if m := c.members.At(at); m == nil || m.instanceID.Value != instanceID {
-			a.Failf("group %s: the instance id %s stands for member %s, which is not there or has another one", id, instanceID, at)
+			a.Failf("group %s: instance ID %s maps to member %s, which does not exist or has another instance ID", id, instanceID, at)
 		}
 	}
 	for _, at := range c.pendingSync.Keys() {
 		if c.members.At(at) == nil {
-			a.Failf("group %s waits for member %s, which is gone", id, at)
+			a.Failf("group %s is waiting for member %s, which does not exist", id, at)
 		}
 	}
 	for _, m := range c.members.All {
 		if !m.sessionTimer.isSet() && m.awaitingJoin == nil && m.awaitingSync == nil {
-			a.Failf("group %s, %s: nobody gives member %s up if it is silent", id, c.state, m.id)
+			a.Failf("group %s in state %s: member %s has no session timer", id, c.state, m.id)
 		}
 	}
 	switch {
 	case c.members.Len() > 0 && c.members.At(c.leader) == nil:
-		a.Failf("group %s has members, and its leader %q is none of them", id, c.leader)
+		a.Failf("group %s has members, but its leader %q is not one of them", id, c.leader)
 	case c.state == statePreparingRebalance && !c.joinTimer.isSet():
-		a.Failf("group %s prepares a generation, and nothing begins it when the time is up", id)
+		a.Failf("group %s is preparing a rebalance, but has no join timer", id)
 	case c.state == stateCompletingRebalance && c.pendingSync.Len() > 0 && !c.syncTimer.isSet():
-		a.Failf("group %s waits without end for %d members to ask for their part", id, c.pendingSync.Len())
+		a.Failf("group %s is waiting for SyncGroup from %d members, but has no sync timer", id, c.pendingSync.Len())
 	}
 }
 
@@ -63,12 +63,12 @@ func (c *consumerGroup) audit(a *assert.Audit) {
 			owned += len(has)
 			for _, p := range has {
 				if owner := c.owners[p.key()]; owner != m.id {
-					a.Failf("group %s: member %s has partition %d of topic %s, and %q counts as its owner", id, m.id, p.partition, p.topic, owner)
+					a.Failf("group %s: member %s has partition %d of topic %s, but its recorded owner is %q", id, m.id, p.partition, p.topic, owner)
 				}
 			}
 		}
 		if instanceID := m.instanceID(); instanceID.Valid && c.staticMembers.At(instanceID.Value) != m.id {
-			a.Failf("group %s: member %s is not found by its instance id %s", id, m.id, instanceID.Value)
+			a.Failf("group %s: member %s is not indexed under its instance ID %s", id, m.id, instanceID.Value)
 		}
 		if m.subscription != nil {
 			subscribers[m.subscription]++
@@ -76,11 +76,11 @@ func (c *consumerGroup) audit(a *assert.Audit) {
 		m.audit(a, id)
 	}
 	if owned != len(c.owners) {
-		a.Failf("group %s: members have %d partitions, and %d have owners", id, owned, len(c.owners))
+		a.Failf("group %s: members have %d partitions, but %d have recorded owners", id, owned, len(c.owners))
 	}
 	for _, s := range c.subscriptions.All {
 		if s.members != subscribers[s] {
-			a.Failf("group %s: %d members read %q, and %d are counted", id, subscribers[s], s.names, s.members)
+			a.Failf("group %s: %d members subscribe to %q, but the reference count is %d", id, subscribers[s], s.names, s.members)
 		}
 	}
 }
@@ -91,20 +91,20 @@ func (m *consumerMember) audit(a *assert.Audit, group string) {
 	revokes := m.state == memberUnrevoked
 	switch {
 	case !m.sessionTimer.isSet():
-		a.Failf("group %s: nobody gives member %s up if it is silent", group, m.id)
+		a.Failf("group %s: member %s has no session timer", group, m.id)
 	case !m.isClassic() && m.rebalanceTimer.isSet() != revokes:
-		a.Failf("group %s: member %s has partitions to give up: %t, and a time limit for that: %t", group, m.id, revokes, m.rebalanceTimer.isSet())
+		a.Failf("group %s: member %s is revoking partitions: %t, has a revocation timer: %t", group, m.id, revokes, m.rebalanceTimer.isSet())
 	}
 }
 
 func (c *shareGroup) audit(a *assert.Audit) {
 	for _, m := range c.members.All {
 		if !m.sessionTimer.isSet() {
-			a.Failf("share group %s: nobody gives member %s up if it is silent", c.group.id, m.id)
+			a.Failf("share group %s: member %s has no session timer", c.group.id, m.id)
 		}
 	}
 	if len(c.stateMetadata.initializing)+len(c.stateMetadata.deleting) > 0 && !c.hasRequestInFlight && !c.retryTimer.isSet() {
-		a.Failf("share group %s: %d states are to begin, and %d topics' to end, and nobody asks for it", c.group.id, len(c.stateMetadata.initializing), len(c.stateMetadata.deleting))
+		a.Failf("share group %s: %d partitions to initialize and %d topics to delete, but no request or retry is pending", c.group.id, len(c.stateMetadata.initializing), len(c.stateMetadata.deleting))
 	}
 }
 
@@ -115,19 +115,19 @@ func (c *streamsGroup) audit(a *assert.Audit) {
 			for _, t := range tasks {
 				taken[t.taskID] = true
 				if !slices.Contains(c.owners[t.taskID], taskOwner{m.id, t.role}) {
-					a.Failf("streams group %s: member %s has task %s_%d, and does not count as its holder", id, m.id, t.subtopology, t.partition)
+					a.Failf("streams group %s: member %s has task %s_%d, but is not a recorded owner", id, m.id, t.subtopology, t.partition)
 				}
 			}
 		}
 		revokes := m.state == memberUnrevoked
 		switch {
 		case !m.sessionTimer.isSet():
-			a.Failf("streams group %s: nobody gives member %s up if it is silent", id, m.id)
+			a.Failf("streams group %s: member %s has no session timer", id, m.id)
 		case m.rebalanceTimer.isSet() != revokes:
-			a.Failf("streams group %s: member %s has tasks to give up: %t, and a time limit for that: %t", id, m.id, revokes, m.rebalanceTimer.isSet())
+			a.Failf("streams group %s: member %s is revoking tasks: %t, has a revocation timer: %t", id, m.id, revokes, m.rebalanceTimer.isSet())
 		}
 	}
 	if len(taken) != len(c.owners) {
-		a.Failf("streams group %s: members have %d tasks, and %d have holders", id, len(taken), len(c.owners))
+		a.Failf("streams group %s: members have %d tasks, but %d have recorded owners", id, len(taken), len(c.owners))
 	}
 }

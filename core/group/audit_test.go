@@ -27,7 +27,7 @@ func TestAMemberIsNotReadIntoTheLogsMemory(t *testing.T) {
 	}
 	clear(value)
 	if got := s.groups.At("g").asConsumer().members.At("m").metadata.ClassicMemberMetadata.SupportedProtocols[0].Metadata; !bytes.Equal(got, subscription) {
-		t.Errorf("the member's subscription has become %v", got)
+		t.Errorf("the member's subscription changed to %v", got)
 	}
 }
 
@@ -45,20 +45,20 @@ func TestAnAuditFindsMembersThatNobodyGivesUp(t *testing.T) {
 		return strings.Join(a.Found, "\n")
 	}
 	if got := found(); got != "" {
-		t.Fatalf("nothing is wrong, and it says %s", got)
+		t.Fatalf("audit of a consistent group: %s", got)
 	}
 	for _, c := range []struct {
 		want      string
 		put, back func()
 	}{
-		{"a time limit for that: true", func() { c.startRevocationTimer(m) }, m.rebalanceTimer.stop},
-		{"gives member m up", m.sessionTimer.stop, func() { c.resetSessionTimer(m) }},
-		{"counts as its owner", func() { c.owners[m.assigned[0].key()] = "n" }, func() { c.owners[m.assigned[0].key()] = "m" }},
-		{"2 have owners", func() { c.owners[topicPartition{partition: 4}] = "m" }, func() { delete(c.owners, topicPartition{partition: 4}) }},
+		{"has a revocation timer: true", func() { c.startRevocationTimer(m) }, m.rebalanceTimer.stop},
+		{"member m has no session timer", m.sessionTimer.stop, func() { c.resetSessionTimer(m) }},
+		{"its recorded owner is", func() { c.owners[m.assigned[0].key()] = "n" }, func() { c.owners[m.assigned[0].key()] = "m" }},
+		{"2 have recorded owners", func() { c.owners[topicPartition{partition: 4}] = "m" }, func() { delete(c.owners, topicPartition{partition: 4}) }},
 	} {
 		c.put()
 		if got := found(); !strings.Contains(got, c.want) {
-			t.Errorf("found %q, want %q", got, c.want)
+			t.Errorf("audit: got %q, want %q", got, c.want)
 		}
 		c.back()
 	}

@@ -36,7 +36,7 @@ func (b *heartbeatingConsumer) join() {
 			b.schedule(0, b.sync)
 			b.schedule(b.interval, b.heartbeat)
 		default:
-			b.d.t.Errorf("%q joins: %s", b.id, a.ErrorCode)
+			b.d.t.Errorf("JoinGroup of %q: %s", b.id, a.ErrorCode)
 		}
 	})
 }
@@ -79,7 +79,7 @@ func TestMembersThatHearLateOfARebalanceStay(t *testing.T) {
 		d.advance(20 * time.Second)
 		c := d.groups.groups.At("billing").classic
 		if now := all[0].joins + all[1].joins + all[2].joins; c.state != stateStable || c.members.Len() != 3 || now != before {
-			t.Errorf("the third joins %v late: %s with %d members, which joined %d times in 20 s and %d times in 20 more",
+			t.Errorf("third member joins %v late: state %s with %d members, %d joins in the first 20 s and %d in the next",
 				late, c.state, c.members.Len(), before, now-before)
 		}
 	}
@@ -98,6 +98,6 @@ func TestADeadMemberIsNotWaitedForLong(t *testing.T) {
 	d.advance(600*time.Millisecond + 1100*time.Millisecond)
 	c := d.groups.groups.At("billing").classic
 	if c.state != stateStable || c.members.Len() != 2 || third.joins != 1 {
-		t.Errorf("%s with %d members", c.state, c.members.Len())
+		t.Errorf("group is %s with %d members", c.state, c.members.Len())
 	}
 }

@@ -191,21 +191,21 @@ func TestTheRecordsAreTheGroup(t *testing.T) {
 	id, j := d.joinNewMember()
 	d.advance(2 * time.Second)
 	if j.response == nil || j.response.GenerationId != 1 || j.response.Leader != id {
-		t.Fatalf("joined as %+v", j.response)
+		t.Fatalf("unexpected JoinGroup response: %+v", j.response)
 	}
 	d.sync(id, 1, protocol.SyncGroupRequestAssignment{MemberId: id, Assignment: []byte("all")})
 	if code := d.commitOffset(id, 1, 5); code != protocol.ErrNone {
-		t.Fatalf("the commit got %s", code)
+		t.Fatalf("OffsetCommit: %s", code)
 	}
 	want := "Stable 1 " + id + " range " + id + "=all"
-	for name, s := range map[string]*Groups{"in memory": d.groups, "from the records": d.reload()} {
+	for name, s := range map[string]*Groups{"in memory": d.groups, "after a replay": d.reload()} {
 		if got := describe(s); got != want || committedOffsetIn(s) != 5 {
-			t.Errorf("%s the group is %q at %d, want %q at 5", name, got, committedOffsetIn(s), want)
+			t.Errorf("%s: got group %q at offset %d, want %q at offset 5", name, got, committedOffsetIn(s), want)
 		}
 	}
 	d.advance(11 * time.Second) // without heartbeats
 	if got, again := describe(d.groups), describe(d.reload()); got != "Empty 2  " || again != got {
-		t.Errorf("after its session the group is %q, and %q from the records", got, again)
+		t.Errorf("group after the session timeout: got %q, and %q after a replay", got, again)
 	}
 }
 
@@ -216,7 +216,7 @@ func TestAMemberThatNeverSyncsIsRemoved(t *testing.T) {
 	two, b := d.joinNewMember()
 	d.advance(3 * time.Second)
 	if a.response == nil || b.response == nil {
-		t.Fatal("the generation did not begin")
+		t.Fatal("the generation did not start")
 	}
 	leader, other := one, two
 	if a.response.Leader == two {
@@ -226,16 +226,16 @@ func TestAMemberThatNeverSyncsIsRemoved(t *testing.T) {
 	for range 9 {
 		d.advance(3 * time.Second)
 		if code := d.heartbeat(leader, 1); code != protocol.ErrNone {
-			t.Fatalf("a heartbeat got %s before the rebalance timeout", code)
+			t.Fatalf("heartbeat before the rebalance timeout: got %s", code)
 		}
 		d.heartbeat(other, 1) // alive, but never syncs
 	}
 	d.advance(4 * time.Second)
 	if code := d.heartbeat(leader, 1); code != protocol.ErrRebalanceInProgress {
-		t.Errorf("after the rebalance timeout a heartbeat got %s", code)
+		t.Errorf("heartbeat after the rebalance timeout: got %s", code)
 	}
 	if code := d.heartbeat(other, 1); code != protocol.ErrUnknownMemberId {
-		t.Errorf("the member that never asked got %s", code)
+		t.Errorf("heartbeat of the member that never synced: got %s", code)
 	}
 }
 
@@ -249,10 +249,10 @@ func TestAStaticMemberTakesItsPlace(t *testing.T) {
 	d.sync(old, 1, protocol.SyncGroupRequestAssignment{MemberId: old, Assignment: []byte("all")})
 	back := d.join("", "instance-1")
 	if a := back.response; a == nil || a.GenerationId != 1 || a.MemberId == old || !a.SkipAssignment {
-		t.Fatalf("it came back as %+v", a)
+		t.Fatalf("unexpected response to the static member's rejoin: %+v", a)
 	}
 	if part := d.sync(back.response.MemberId, 1); string(part.Assignment) != "all" {
-		t.Errorf("its part is %q", part.Assignment)
+		t.Errorf("unexpected assignment %q", part.Assignment)
 	}
 	var code protocol.Error
 	d.decide(func() {
@@ -260,10 +260,10 @@ func TestAStaticMemberTakesItsPlace(t *testing.T) {
 			func(a *protocol.HeartbeatResponse, _ error) { code = a.ErrorCode })
 	})
 	if code != protocol.ErrFencedInstanceId {
-		t.Errorf("its former process got %s", code)
+		t.Errorf("heartbeat of the replaced instance: got %s", code)
 	}
 	if got, again := describe(d.groups), describe(d.reload()); got != again {
-		t.Errorf("the group is %q, and %q from the records", got, again)
+		t.Errorf("group: got %q, and %q after a replay", got, again)
 	}
 }
 
@@ -275,16 +275,16 @@ func TestOffsetsExpireWithTheirGroup(t *testing.T) {
 	d.wall += env.Timestamp(10 * 365 * 24 * time.Hour / time.Millisecond) // the wall clock jumps
 	d.advance(11 * time.Minute)
 	if at := committedOffsetIn(d.groups); at != 7 {
-		t.Fatalf("when the clock was set the offset went: %d", at)
+		t.Fatalf("the offset expired when the clock jumped: got %d", at)
 	}
 	d.wall -= env.Timestamp(10 * 365 * 24 * time.Hour / time.Millisecond)
 	d.advance(45 * time.Minute)
 	if at := committedOffsetIn(d.groups); at != 7 {
-		t.Fatalf("before its time the offset went: %d", at)
+		t.Fatalf("the offset expired early: got %d", at)
 	}
 	d.advance(30 * time.Minute)
 	if got := describe(d.groups); got != "none" || committedOffsetIn(d.reload()) != -1 {
-		t.Errorf("after its time the group is %q, at %d from the records", got, committedOffsetIn(d.reload()))
+		t.Errorf("after the retention: got group %q, and offset %d after a replay", got, committedOffsetIn(d.reload()))
 	}
 }
 
@@ -304,17 +304,17 @@ func TestATopicMadeAnewBeginsAnew(t *testing.T) {
 		return at
 	}
 	if at := fetch(); at != 7 {
-		t.Fatalf("the group is at %d", at)
+		t.Fatalf("unexpected committed offset %d", at)
 	}
 	d.topics["orders"] = protocol.UUID{2}
 	if at := fetch(); at != -1 {
-		t.Errorf("in the new topic the group is at %d", at)
+		t.Errorf("offset in the recreated topic: got %d, want none", at)
 	}
 	if code := d.commitOffset("", -1, 9); code != protocol.ErrUnknownTopicOrPartition {
-		t.Errorf("a commit that waited until its topic was another one: %v", code)
+		t.Errorf("commit for a topic that was recreated while it waited: got %v", code)
 	}
 	if at := fetch(); at != -1 {
-		t.Errorf("after it the group is at %d in the new topic", at)
+		t.Errorf("offset in the recreated topic after that commit: got %d, want none", at)
 	}
 }
 
@@ -347,17 +347,17 @@ func TestTransactionalOffsetsCountWhenTheyAreCommitted(t *testing.T) {
 	key, value := offset(50)
 	replay(0, transactional, key, value)
 	if at := committedOffsetIn(d.groups); at != -1 {
-		t.Fatalf("before its marker the offset counts: %d", at)
+		t.Fatalf("the offset is visible before the commit marker: got %d", at)
 	}
 	marker(1, true)
 	if at := committedOffsetIn(d.groups); at != 50 {
-		t.Fatalf("after its marker the group is at %d", at)
+		t.Fatalf("offset after the commit marker: got %d", at)
 	}
 	key, value = offset(60)
 	replay(2, transactional, key, value)
 	marker(3, false)
 	if at := committedOffsetIn(d.groups); at != 50 {
-		t.Fatalf("an aborted offset counts: %d", at)
+		t.Fatalf("an aborted offset is visible: got %d", at)
 	}
 	key, value = offset(70)
 	replay(4, transactional, key, value)
@@ -365,6 +365,6 @@ func TestTransactionalOffsetsCountWhenTheyAreCommitted(t *testing.T) {
 	replay(5, 0, key, value)
 	marker(6, true)
 	if at := committedOffsetIn(d.groups); at != 71 {
-		t.Errorf("the group is at %d: the later record says 71", at)
+		t.Errorf("committed offset: got %d, want 71 from the later record", at)
 	}
 }

@@ -71,7 +71,7 @@ func (m *consumerClient) poll(lost bool) {
 		case response.ErrorCode == protocol.ErrUnknownMemberId, response.ErrorCode == protocol.ErrFencedMemberEpoch:
 			m.epoch, m.assigned, m.target, m.reported, m.sendsFullRequest = 0, nil, nil, nil, false
 		case response.ErrorCode != protocol.ErrNone:
-			m.h.t.Fatalf("%s got %s", m.id, response.ErrorMessage)
+			m.h.t.Fatalf("heartbeat of %s: %s", m.id, response.ErrorMessage)
 		default:
 			m.epoch, m.reported, m.sendsFullRequest = response.MemberEpoch, sent, false
 			if response.Assignment != nil {
@@ -249,7 +249,7 @@ func (m *classicClient) sync(joined *protocol.JoinGroupResponse) {
 			m.joined = true
 			var v protocol.ConsumerProtocolAssignment
 			if _, err := protocol.DecodeVersioned(&v, response.Assignment); err != nil {
-				m.h.t.Fatalf("%s can't read its assignment: %v", m.id, err)
+				m.h.t.Fatalf("%s cannot decode its assignment: %v", m.id, err)
 			}
 			var all []topicPartition
 			for _, t := range v.AssignedPartitions {

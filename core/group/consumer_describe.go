@@ -22,7 +22,7 @@ func (s *Groups) DescribeConsumer(id string, reply func(*protocol.ConsumerGroupD
 	g := s.groups.At(id)
 	c := g.asConsumer()
 	if c == nil {
-		row.ErrorCode, row.ErrorMessage = errorCodeAndMessage(fmt.Errorf("%w: there is no consumer group %s of the new protocol", protocol.ErrGroupIdNotFound, id))
+		row.ErrorCode, row.ErrorMessage = errorCodeAndMessage(fmt.Errorf("%w: consumer group %s does not exist, or uses the classic protocol", protocol.ErrGroupIdNotFound, id))
 		return
 	}
 	row.GroupState, row.GroupEpoch, row.AssignmentEpoch, row.AssignorName = c.state(), c.epoch, c.assignmentEpoch, c.preferredAssignor()

@@ -21,25 +21,25 @@ func (s *Groups) CheckConsumerHeartbeat(version int16, m *protocol.ConsumerGroup
 	known := s.consumerConfig().Assignors
 	switch {
 	case isBlank(m.GroupId):
-		return invalid("it names no group")
+		return invalid("the group ID must not be empty")
 	case isBlank(m.MemberId) && (version >= clientMemberIDVersion || !isJoin):
-		return invalid("it has no member id")
+		return invalid("the member ID must not be empty")
 	case m.InstanceId.Valid && isBlank(m.InstanceId.Value):
-		return invalid("its instance id is empty")
+		return invalid("the instance ID must not be empty")
 	case m.RackId.Valid && isBlank(m.RackId.Value):
-		return invalid("its rack id is empty")
+		return invalid("the rack ID must not be empty")
 	case m.MemberEpoch < staticLeaveEpoch:
-		return invalid(fmt.Sprintf("there is no member epoch %d", m.MemberEpoch))
+		return invalid(fmt.Sprintf("invalid member epoch %d", m.MemberEpoch))
 	case m.MemberEpoch == staticLeaveEpoch && !m.InstanceId.Valid:
-		return invalid("only a static member leaves for a while, and this one has no instance id")
+		return invalid("a temporary leave requires an instance ID")
 	case isJoin && m.RebalanceTimeoutMs < 0:
-		return invalid("a member that joins has a rebalance timeout")
+		return invalid("the rebalance timeout must be set when joining")
 	case isJoin && (m.TopicPartitions == nil || len(m.TopicPartitions) > 0):
-		return invalid("a member that joins has given up its partitions, and says so")
+		return invalid("the owned partitions must be an empty list when joining")
 	case isJoin && m.SubscribedTopicNames == nil && !m.SubscribedTopicRegex.Valid:
-		return invalid("a member that joins says what it reads")
+		return invalid("subscribed topic names or a regex must be set when joining")
 	case m.ServerAssignor.Valid && !slices.Contains(known, m.ServerAssignor.Value):
-		return fmt.Errorf("%w: there is no %q; take one of %s", protocol.ErrUnsupportedAssignor, m.ServerAssignor.Value, strings.Join(known, ", "))
+		return fmt.Errorf("%w: assignor %q is not supported; use one of %s", protocol.ErrUnsupportedAssignor, m.ServerAssignor.Value, strings.Join(known, ", "))
 	}
 	if m.SubscribedTopicRegex.Value != "" {
 		if _, err := compileRegex(m.SubscribedTopicRegex.Value); err != nil {
@@ -133,7 +133,7 @@ func (s *Groups) resolveConsumerMember(from Client, m *protocol.ConsumerGroupHea
 		if !isJoin {
 			// Kafka returns GROUP_ID_NOT_FOUND, which clients treat as fatal. This error makes them
 			// rejoin.
-			return nil, nil, fmt.Errorf("%w: the group has no members of this protocol", protocol.ErrUnknownMemberId)
+			return nil, nil, fmt.Errorf("%w: the group has no members that use the consumer protocol", protocol.ErrUnknownMemberId)
 		}
 		return nil, nil, s.checkUpgrade(g, s.consumerJoinBytes(from, m))
 	}
@@ -141,15 +141,15 @@ func (s *Groups) resolveConsumerMember(from Client, m *protocol.ConsumerGroupHea
 	if m.InstanceId.Valid {
 		at, known := c.staticMembers.Get(m.InstanceId.Value)
 		if !known && !isJoin {
-			return nil, nil, fmt.Errorf("%w: no member has the instance id %s", protocol.ErrUnknownMemberId, m.InstanceId.Value)
+			return nil, nil, fmt.Errorf("%w: no member has instance ID %s", protocol.ErrUnknownMemberId, m.InstanceId.Value)
 		}
 		if known && at != m.MemberId {
 			holder := c.members.At(at)
 			switch {
 			case !isJoin:
-				return nil, nil, fmt.Errorf("%w: the instance id %s belongs to member %s by now", protocol.ErrFencedInstanceId, m.InstanceId.Value, at)
+				return nil, nil, fmt.Errorf("%w: instance ID %s now belongs to member %s", protocol.ErrFencedInstanceId, m.InstanceId.Value, at)
 			case holder.epoch != staticLeaveEpoch && !holder.isClassic():
-				return nil, nil, fmt.Errorf("%w: member %s has the instance id %s", protocol.ErrUnreleasedInstanceId, at, m.InstanceId.Value)
+				return nil, nil, fmt.Errorf("%w: member %s still owns instance ID %s", protocol.ErrUnreleasedInstanceId, at, m.InstanceId.Value)
 			}
 			return c, nil, nil
 		}
@@ -160,7 +160,7 @@ func (s *Groups) resolveConsumerMember(from Client, m *protocol.ConsumerGroupHea
 	case !isJoin:
 		return c, member, member.checkEpoch(m)
 	case member == nil && c.members.Len() >= s.consumerConfig().MaxSize:
-		return nil, nil, fmt.Errorf("%w: it has %d members", protocol.ErrGroupMaxSizeReached, c.members.Len())
+		return nil, nil, fmt.Errorf("%w: the group has %d members", protocol.ErrGroupMaxSizeReached, c.members.Len())
 	case member == nil && c.estimatedBytes+s.consumerJoinBytes(from, m) > s.maxGroupBytes():
 		return nil, nil, errGroupTooLarge
 	}
@@ -179,7 +179,7 @@ func (m *consumerMember) checkEpoch(r *protocol.ConsumerGroupHeartbeatRequest) e
 			return nil
 		}
 	}
-	return fmt.Errorf("%w: the member is in epoch %d, not in %d; it has to give up its partitions and join again", protocol.ErrFencedMemberEpoch,
+	return fmt.Errorf("%w: the member epoch is %d, not %d; the member must abandon its partitions and rejoin", protocol.ErrFencedMemberEpoch,
 		m.epoch, r.MemberEpoch)
 }
 
@@ -260,7 +260,7 @@ func (s *Groups) newConsumerMemberID() string {
 func (s *Groups) consumerLeave(_ Client, m *protocol.ConsumerGroupHeartbeatRequest) (*protocol.ConsumerGroupHeartbeatResponse, error) {
 	c := s.groups.At(m.GroupId).asConsumer()
 	if c == nil {
-		return nil, fmt.Errorf("%w: there is no consumer group %s", protocol.ErrGroupIdNotFound, m.GroupId)
+		return nil, fmt.Errorf("%w: consumer group %s does not exist", protocol.ErrGroupIdNotFound, m.GroupId)
 	}
 	member, err := c.validateMember(m.MemberId, m.InstanceId)
 	if err != nil {
@@ -281,9 +281,9 @@ func (c *consumerGroup) validateMember(id string, instanceID protocol.NullString
 	if instanceID.Valid {
 		switch at, known := c.staticMembers.Get(instanceID.Value); {
 		case !known:
-			return nil, fmt.Errorf("%w: no member has the instance id %s", protocol.ErrUnknownMemberId, instanceID.Value)
+			return nil, fmt.Errorf("%w: no member has instance ID %s", protocol.ErrUnknownMemberId, instanceID.Value)
 		case at != id:
-			return nil, fmt.Errorf("%w: the instance id %s belongs to member %s by now", protocol.ErrFencedInstanceId, instanceID.Value, at)
+			return nil, fmt.Errorf("%w: instance ID %s now belongs to member %s", protocol.ErrFencedInstanceId, instanceID.Value, at)
 		}
 	}
 	m := c.members.At(id)

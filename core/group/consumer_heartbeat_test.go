@@ -39,7 +39,7 @@ func TestHeartbeatsThatMakeNoSenseAreRefused(t *testing.T) {
 			code, _ = errorCodeAndMessage(err)
 		}
 		if code != c.want {
-			t.Errorf("%s: %v, not %s", name, err, c.want)
+			t.Errorf("%s: got %v, want %s", name, err, c.want)
 		}
 	}
 }
@@ -58,22 +58,22 @@ func TestFencing(t *testing.T) {
 	one.poll(false)
 	one.epoch++
 	if got := code(one, nothing); got != protocol.ErrFencedMemberEpoch {
-		t.Errorf("a member epoch to come got %s", got)
+		t.Errorf("heartbeat with a future member epoch: got %s", got)
 	}
 	one.epoch--
 	two := &consumerClient{h: w, id: "two", instanceID: "s", topics: []string{"a"}}
 	if got := code(two, nothing); got != protocol.ErrUnreleasedInstanceId {
-		t.Errorf("an instance id that is in use got %s", got)
+		t.Errorf("join with an instance ID that is in use: got %s", got)
 	}
 	epoch := one.epoch
 	one.leaveTemporarily()
 	two.poll(false)
 	if len(two.target) != 2 || two.epoch != epoch {
-		t.Errorf("the static member came back in epoch %d, not %d, with partitions %v", two.epoch, epoch, two.target)
+		t.Errorf("epoch of the returning static member: got %d, want %d; partitions: %v", two.epoch, epoch, two.target)
 	}
 	one.epoch = epoch
 	if got := code(one, nothing); got != protocol.ErrFencedInstanceId {
-		t.Errorf("a static member that was replaced got %s", got)
+		t.Errorf("heartbeat of a replaced static member: got %s", got)
 	}
 }
 
@@ -89,17 +89,17 @@ func TestAMemberThatKeepsWhatItShouldGiveUpIsGivenUp(t *testing.T) {
 		two.poll(false)
 		one.poll(false)
 		if len(two.target) > 0 {
-			t.Fatal("a partition went on before its owner had given it up")
+			t.Fatal("a partition was reassigned before its owner had revoked it")
 		}
 		w.advance(time.Second)
 	}
 	w.advance(time.Second)
 	two.poll(false)
 	if len(two.target) != 2 {
-		t.Errorf("the other member has %v", two.target)
+		t.Errorf("unexpected assignment of the other member: %v", two.target)
 	}
 	if one.poll(false); one.epoch != 0 {
-		t.Error("the member was not given up")
+		t.Error("the member was not fenced")
 	}
 }
 
@@ -130,7 +130,7 @@ func TestOffsetsOfAConsumerGroup(t *testing.T) {
 	one.poll(false)
 	two.poll(false)
 	if one.epoch == first || len(one.target) != 1 || len(two.target) != 1 {
-		t.Fatalf("the members have %v and %v", one.target, two.target)
+		t.Fatalf("unexpected assignments %v and %v", one.target, two.target)
 	}
 	for _, c := range []struct {
 		m         *consumerClient
@@ -146,7 +146,7 @@ func TestOffsetsOfAConsumerGroup(t *testing.T) {
 		{&consumerClient{id: "three"}, one.epoch, 0, protocol.ErrUnknownMemberId},
 	} {
 		if got := commit(c.m, c.epoch, "a", c.partition); got != c.want {
-			t.Errorf("%s committed partition %d in epoch %d and got %s, not %s", c.m.id, c.partition, c.epoch, got, c.want)
+			t.Errorf("commit by %s of partition %d in epoch %d: got %s, want %s", c.m.id, c.partition, c.epoch, got, c.want)
 		}
 	}
 	commit(one, one.epoch, "b", 0)
@@ -157,10 +157,10 @@ func TestOffsetsOfAConsumerGroup(t *testing.T) {
 	}
 	g := w.groups.groups.At(groupID)
 	if _, kept := g.committedOffset(w, "a", one.target[0].partition); !kept {
-		t.Error("an offset of a topic that is read expired")
+		t.Error("an offset of a subscribed topic expired")
 	}
 	if _, kept := g.committedOffset(w, "b", 0); kept {
-		t.Error("an offset of a topic that nobody reads did not expire")
+		t.Error("an offset of an unsubscribed topic did not expire")
 	}
 }
 
@@ -190,7 +190,7 @@ func TestRecordsInAnyOrderMakeTheSameGroup(t *testing.T) {
 			b.Append(0, r.Key, r.Value)
 		}
 		if got := dump(w.load([][]byte{b.Finish(0)})); got != want {
-			t.Fatalf("the records from %d on give\n%s\nnot\n%s", first, got, want)
+			t.Fatalf("replay from record %d: got\n%s\nwant\n%s", first, got, want)
 		}
 	}
 }
@@ -206,7 +206,7 @@ func TestAGroupThatChangesProtocolReadsNewPartitions(t *testing.T) {
 		w.advance(time.Second)
 	}
 	if len(before.assigned) != 1 {
-		t.Fatalf("the classic client reads %v", before.assigned)
+		t.Fatalf("unexpected assignment of the classic client: %v", before.assigned)
 	}
 	w.setPartitions("a", 3)
 	after := &consumerClient{h: w, id: "m", instanceID: "s", topics: []string{"a", "b"}}
@@ -215,6 +215,6 @@ func TestAGroupThatChangesProtocolReadsNewPartitions(t *testing.T) {
 		w.advance(time.Second)
 	}
 	if len(after.assigned) != 3 {
-		t.Errorf("of 3 partitions the client reads %v", after.assigned)
+		t.Errorf("assignment: got %v, want 3 partitions", after.assigned)
 	}
 }

@@ -20,21 +20,21 @@ func (s *Groups) checkUpgrade(g *group, joinBytes int) error {
 	}
 	settings, c := s.consumerConfig(), g.classic
 	reject := func(reason string) error {
-		return fmt.Errorf("%w: the members of group %s speak the classic protocol, and it can't change now: %s", protocol.ErrGroupIdNotFound, g.id, reason)
+		return fmt.Errorf("%w: classic group %s cannot be upgraded to the consumer protocol: %s", protocol.ErrGroupIdNotFound, g.id, reason)
 	}
 	switch {
 	case !settings.Upgrade:
-		return reject("group.consumer.migration.policy forbids it")
+		return reject("group.consumer.migration.policy does not allow it")
 	case c.protocolType.Value != consumerProtocolType:
-		return reject("they are no consumers")
+		return reject("its protocol type is not consumer")
 	case c.members.Len() >= settings.MaxSize:
-		return reject("it would be larger than group.consumer.max.size")
+		return reject("it would exceed group.consumer.max.size")
 	case joinBytes+c.upgradeBytes() > s.maxGroupBytes():
 		return reject("its members' subscriptions do not fit into one batch; stop all members first")
 	}
 	for _, m := range c.members.All {
 		if _, ok := c.convertMember(m); !ok {
-			return reject("what member " + m.id + " says of itself can't be read, or its assignor is not one of Kafka's")
+			return reject("the metadata of member " + m.id + " cannot be parsed, or it uses a custom assignor")
 		}
 	}
 	return nil

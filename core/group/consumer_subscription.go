@@ -152,7 +152,7 @@ func (c *consumerGroup) refreshRegexes() (changed, complete bool) {
 		} else if !known || !slices.Equal(before, now) {
 			bytes := c.regexBytes(regex, now)
 			if bytes > limit {
-				s.options.Log(fmt.Sprintf("group %.100q keeps the topics of expression %.100q: its matches take %d bytes, and the limit is %d",
+				s.options.Log(fmt.Sprintf("group %.100q: not updating the topics of regex %.100q: its matches take %d bytes, and the limit is %d",
 					c.group.id, regex, bytes, limit))
 				continue
 			}

@@ -15,10 +15,10 @@ import (
 // group becomes stable with every partition assigned.
 func TestAPartitionNeverHasTwoReaders(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		atOnce := rapid.SampledFrom([]int{0, 1000}).Draw(t, "assigned at once")
+		atOnce := rapid.SampledFrom([]int{0, 1000}).Draw(t, "max inline assignment")
 		w := newHarness(t, func(s *Config) { s.Consumer.MaxInlineAssignment = atOnce })
 		w.setPartitions("a", 3)
-		p := &mixedGroup{harness: w, isCooperative: rapid.Bool().Draw(t, "classic clients cooperate")}
+		p := &mixedGroup{harness: w, isCooperative: rapid.Bool().Draw(t, "cooperative classic clients")}
 		for range rapid.IntRange(5, 60).Draw(t, "steps") {
 			p.step(t)
 			p.check()
@@ -42,12 +42,12 @@ var subscriptions = [][]string{{"a"}, {"a", "b"}, {"b"}}
 func (p *mixedGroup) step(t *rapid.T) {
 	n := len(p.clients)
 	any := func() int { return rapid.IntRange(0, n-1).Draw(t, "client") }
-	switch kind := rapid.IntRange(0, 11).Draw(t, "what happens"); {
+	switch kind := rapid.IntRange(0, 11).Draw(t, "action"); {
 	case n == 0 || kind == 0 && n < 5:
 		p.created++
 		m := &consumerClient{h: p.harness, id: fmt.Sprintf("m%d", p.created), topics: rapid.SampledFrom(subscriptions).Draw(t, "topics")}
 		m.assignor = rapid.SampledFrom([]string{"", AssignorUniform, AssignorRange}).Draw(t, "assignor")
-		if rapid.Bool().Draw(t, "by expression") {
+		if rapid.Bool().Draw(t, "by regex") {
 			m.topics, m.regex = nil, "[ab]"
 		} else if rapid.Bool().Draw(t, "static") {
 			m.instanceID = m.id
@@ -87,7 +87,7 @@ func (p *mixedGroup) step(t *rapid.T) {
 			}
 		}
 		p.created++
-		if static != "" && rapid.Bool().Draw(t, "with the new protocol") {
+		if static != "" && rapid.Bool().Draw(t, "with the consumer protocol") {
 			p.clients[i] = &consumerClient{h: p.harness, id: fmt.Sprintf("m%d", p.created), instanceID: static, topics: []string{"a", "b"}}
 		} else if static != "" {
 			p.clients[i] = &classicClient{h: p.harness, instanceID: static, topics: []string{"a", "b"}, isCooperative: p.isCooperative}
@@ -113,7 +113,7 @@ func (p *mixedGroup) check() {
 	for i, c := range p.clients {
 		for _, owned := range c.owned() {
 			if other, taken := subscribers[owned.key()]; taken {
-				p.t.Fatalf("clients %d and %d both read %s-%d\n%s", other, i, owned.topic[:1], owned.partition, dump(p.groups))
+				p.t.Fatalf("clients %d and %d both own %s-%d\n%s", other, i, owned.topic[:1], owned.partition, dump(p.groups))
 			}
 			subscribers[owned.key()] = i
 		}
@@ -127,7 +127,7 @@ func (p *mixedGroup) check() {
 			epoch = g.asConsumer().epoch
 		}
 		if epoch < p.epoch {
-			p.t.Fatalf("the epoch fell from %d to %d", p.epoch, epoch)
+			p.t.Fatalf("the epoch decreased from %d to %d", p.epoch, epoch)
 		}
 		p.epoch = epoch
 		if g.asConsumer() == nil {
@@ -137,7 +137,7 @@ func (p *mixedGroup) check() {
 	want := dump(p.groups)
 	for _, log := range [][][]byte{p.log, p.compacted()} {
 		if got := dump(p.load(log)); got != want {
-			p.t.Fatalf("memory has\n%s\na replay gives\n%s", want, got)
+			p.t.Fatalf("state in memory:\n%s\nafter a replay:\n%s", want, got)
 		}
 	}
 }
@@ -165,7 +165,7 @@ func (p *mixedGroup) converge() {
 			wanted[topic] = true
 		}
 		if !c.isStable() {
-			p.t.Fatalf("client %+v does not come to rest\n%s", c, dump(p.groups))
+			p.t.Fatalf("client %+v does not stabilize\n%s", c, dump(p.groups))
 		}
 	}
 	all := 0
@@ -176,6 +176,6 @@ func (p *mixedGroup) converge() {
 	}
 	g := p.groups.groups.At(groupID)
 	if read != all || len(p.clients) > 0 && g.asConsumer() != nil && g.asConsumer().state() != "Stable" {
-		p.t.Fatalf("%d of %d partitions are read\n%s", read, all, dump(p.groups))
+		p.t.Fatalf("only %d of %d partitions are assigned\n%s", read, all, dump(p.groups))
 	}
 }

@@ -24,7 +24,7 @@ func sortedUnique(names []string) []string {
 // encodeVersioned encodes a message, prefixed with its version.
 func encodeVersioned(m protocol.Message, version int16) []byte {
 	b, err := protocol.AppendVersioned(nil, m, version)
-	assert.That(err == nil, "a message can be encoded")
+	assert.That(err == nil, "encoding a message must not fail")
 	return b
 }
 

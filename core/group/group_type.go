@@ -178,7 +178,7 @@ func (g *group) checkTypeChange(newType string) error {
 		return nil
 	}
 	oldType, _, _ := g.serverSide.listing()
-	return fmt.Errorf("%w: %s is a %s group, and no %s group", protocol.ErrGroupIdNotFound, g.id, oldType, newType)
+	return fmt.Errorf("%w: %s is a %s group, not a %s group", protocol.ErrGroupIdNotFound, g.id, oldType, newType)
 }
 
 // resetToClassic converts a group that may change type to a classic group. Its generation continues

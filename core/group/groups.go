@@ -159,13 +159,13 @@ func (s *Groups) getOrCreate(id string) *group {
 // appendRecord adds a record to the decision, and returns its encoded key and value.
 func (s *Groups) appendRecord(key, value protocol.Message, version int16) (k, v []byte) {
 	k, err := protocol.AppendKey(nil, key)
-	assert.That(err == nil, "a key can be encoded")
+	assert.That(err == nil, "encoding a record key must not fail")
 	if value == nil {
 		s.host.Append(k, nil)
 		return k, nil
 	}
 	v, err = protocol.AppendVersioned(nil, value, version)
-	assert.That(err == nil, "a value can be encoded")
+	assert.That(err == nil, "encoding a record value must not fail")
 	s.host.Append(k, v)
 	return k, v
 }

@@ -74,7 +74,7 @@ func (w *harness) load(log [][]byte, change ...func(*Config)) *Groups {
 	}})
 	for _, batch := range log {
 		if err := g.Replay(batch); err != nil {
-			w.t.Fatalf("a record can't be replayed: %v", err)
+			w.t.Fatalf("replay: %v", err)
 		}
 	}
 	return g
@@ -123,7 +123,7 @@ func (w *harness) decide(requestBytes int, f func()) {
 	f()
 	if w.batch != nil {
 		if w.bytes > room {
-			w.t.Fatalf("a decision appended %d bytes, and there was room for %d", w.bytes, room)
+			w.t.Fatalf("a decision appended %d bytes, but only %d were reserved", w.bytes, room)
 		}
 		w.log = append(w.log, w.batch.Finish(record.Offset(1000*len(w.log))))
 		w.batch = nil
@@ -248,20 +248,20 @@ func dump(s *Groups) string {
 			fmt.Fprintf(&b, "  %s: %x %+v target %v\n", name, encodeVersioned(m.metadata, 0), m.currentAssignment, m.target)
 		}
 		for regex, topics := range c.resolvedRegexes.All {
-			fmt.Fprintf(&b, "  %s stands for %v\n", regex, topics)
+			fmt.Fprintf(&b, "  %s matches %v\n", regex, topics)
 		}
 		for instanceID, member := range c.staticMembers.All {
 			fmt.Fprintf(&b, "  %s is %s\n", instanceID, member)
 		}
 		for key, s := range c.subscriptions.All {
-			fmt.Fprintf(&b, "  %d read %q\n", s.members, key)
+			fmt.Fprintf(&b, "  %d subscribe to %q\n", s.members, key)
 		}
 		var owned []topicPartition
 		for _, m := range c.members.All {
 			owned = slices.Concat(owned, m.assigned, m.revoking)
 		}
 		for _, p := range owned {
-			fmt.Fprintf(&b, "  %v %d has %s\n", p.topic, p.partition, c.owners[p.key()])
+			fmt.Fprintf(&b, "  %v %d owned by %s\n", p.topic, p.partition, c.owners[p.key()])
 		}
 		fmt.Fprintf(&b, "  %d owned\n", len(c.owners))
 	}
@@ -273,7 +273,7 @@ func dumpShare(b *strings.Builder, id string, g *group) bool {
 	if !is {
 		return false
 	}
-	fmt.Fprintf(b, "%s: share, epoch %d, hash %d, target %d, begun %v, beginning %v, ending %v\n", id, c.epoch, c.metadataHash, c.assignmentEpoch, c.stateMetadata.initialized,
+	fmt.Fprintf(b, "%s: share, epoch %d, hash %d, target %d, initialized %v, initializing %v, deleting %v\n", id, c.epoch, c.metadataHash, c.assignmentEpoch, c.stateMetadata.initialized,
 		c.stateMetadata.initializing, c.stateMetadata.deleting)
 	for name, m := range c.members.All {
 		fmt.Fprintf(b, "  %s: %x epoch %d after %d has %v target %v\n", name, encodeVersioned(m.metadata, 0), m.epoch, m.previousEpoch, m.assigned, m.target)
@@ -290,13 +290,13 @@ func dumpStreams(b *strings.Builder, id string, g *group) bool {
 		c.standbyReplicas, c.topology)
 	held := 0
 	for name, m := range c.members.All {
-		fmt.Fprintf(b, "  %s: %x epoch %d after %d state %d has %v gives up %v target %v\n", name, encodeVersioned(m.metadata, 0), m.epoch, m.previousEpoch, m.state,
+		fmt.Fprintf(b, "  %s: %x epoch %d after %d state %d has %v revoking %v target %v\n", name, encodeVersioned(m.metadata, 0), m.epoch, m.previousEpoch, m.state,
 			m.assigned, m.revoking, m.target)
 		held += len(m.assigned) + len(m.revoking)
 	}
 	for _, all := range c.owners {
 		held -= len(all)
 	}
-	fmt.Fprintf(b, "  %d tasks are not noted\n", held)
+	fmt.Fprintf(b, "  %d tasks have no recorded owner\n", held)
 	return true
 }

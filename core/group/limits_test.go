@@ -37,11 +37,11 @@ func TestALargeMemberJoinsAgain(t *testing.T) {
 		d.sync(id, generation)
 	}
 	if code := d.joinWithMetadata("", 600_000).response.ErrorCode; code != protocol.ErrGroupMaxSizeReached {
-		t.Errorf("another one as large got %s", code)
+		t.Errorf("join of a second large member: got %s", code)
 	}
 	d.groups.options.Config.MaxGroupBytes = func() int { return 2 << 20 }
 	if code := d.joinWithMetadata("", 600_000).response.ErrorCode; code != protocol.ErrMemberIdRequired {
-		t.Errorf("where there is room another one got %s", code)
+		t.Errorf("join of a second large member with a higher limit: got %s", code)
 	}
 }
 
@@ -67,7 +67,7 @@ func TestMetadataOfOffsetsIsCountedInCharacters(t *testing.T) {
 			}, func(a *protocol.OffsetCommitResponse, _ error) { code = a.Topics[0].Partitions[0].ErrorCode })
 		})
 		if code != c.want {
-			t.Errorf("%d bytes of metadata got %s, want %s", len(c.text), code, c.want)
+			t.Errorf("%d bytes of metadata: got %s, want %s", len(c.text), code, c.want)
 		}
 	}
 }
@@ -79,11 +79,11 @@ func TestAWrongClockTakesNoOffsets(t *testing.T) {
 	d.wall += env.Timestamp(10 * 365 * 24 * time.Hour / time.Millisecond)
 	for range 5 {
 		if d.advance(11 * time.Minute); committedOffsetIn(d.groups) != 7 {
-			t.Fatal("the offset went before its time")
+			t.Fatal("the offset expired early")
 		}
 	}
 	if d.advance(2 * time.Hour); committedOffsetIn(d.groups) != -1 {
-		t.Error("the offset stays, though it is old by any clock")
+		t.Error("the offset did not expire, although it is old by both clocks")
 	}
 }
 
@@ -94,7 +94,7 @@ func TestUnknownMembersAndPartitionsAreNamed(t *testing.T) {
 		d.groups.LeaveGroup(&protocol.LeaveGroupRequest{GroupId: "none", Members: []protocol.MemberIdentity{{MemberId: "a"}, {MemberId: "b"}}},
 			func(a *protocol.LeaveGroupResponse, _ error) {
 				if a.ErrorCode != protocol.ErrNone || len(a.Members) != 2 || a.Members[1].MemberId != "b" || a.Members[1].ErrorCode != protocol.ErrUnknownMemberId {
-					t.Errorf("leaving a group that is not there: %+v", a)
+					t.Errorf("LeaveGroup for an unknown group: got %+v", a)
 				}
 			})
 	})
@@ -106,11 +106,11 @@ func TestUnknownMembersAndPartitionsAreNamed(t *testing.T) {
 		}}, func(a *protocol.OffsetDeleteResponse, _ error) {
 			for i, want := range []protocol.Error{protocol.ErrNone, protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicOrPartition} {
 				if got := a.Topics[0].Partitions[i].ErrorCode; got != want {
-					t.Errorf("partition %d of orders: %s, want %s", i, got, want)
+					t.Errorf("partition %d of orders: got %s, want %s", i, got, want)
 				}
 			}
 			if got := a.Topics[1].Partitions[0].ErrorCode; got != protocol.ErrUnknownTopicOrPartition {
-				t.Errorf("a topic that is not there: %s", got)
+				t.Errorf("unknown topic: got %s", got)
 			}
 		})
 	})

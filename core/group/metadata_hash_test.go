@@ -23,7 +23,7 @@ func TestTheHashChangesWhenTwoTopicsGrowAtOnce(t *testing.T) {
 	for id := range byte(100) {
 		for partitions := int32(1); partitions < 20; partitions++ {
 			if metadataHash(twoTopics{id: id, partitions: partitions}, both) == metadataHash(twoTopics{id: id, partitions: partitions + 1}, both) {
-				t.Fatalf("topics %d grow from %d partitions by one, and the hash stays", id, partitions)
+				t.Fatalf("topics %d: the hash did not change when both grew from %d partitions by one", id, partitions)
 			}
 		}
 	}

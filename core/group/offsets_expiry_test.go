@@ -18,7 +18,7 @@ func TestAllOffsetsOfADeletedTopicGo(t *testing.T) {
 	d.groups.TopicsDeleted()
 	d.advance(time.Second)
 	if at, replayed := committedOffsetIn(d.groups), committedOffsetIn(d.reload()); at != -1 || replayed != -1 {
-		t.Errorf("the group is at %d, and at %d from the records; want no offsets", at, replayed)
+		t.Errorf("committed offset: got %d, and %d after a replay; want none", at, replayed)
 	}
 }
 

@@ -23,7 +23,7 @@ func TestTheFirstOffsetOfAGroupIsUnstableInItsTransaction(t *testing.T) {
 	d.decide(func() {
 		d.groups.FetchOffsets(m, true, func(a *protocol.OffsetFetchResponseGroup, _ error) {
 			if got := a.Topics[0].Partitions[0].ErrorCode; got != protocol.ErrUnstableOffsetCommit {
-				t.Errorf("%s, want %s", got, protocol.ErrUnstableOffsetCommit)
+				t.Errorf("got %s, want %s", got, protocol.ErrUnstableOffsetCommit)
 			}
 		})
 	})
@@ -39,7 +39,7 @@ func TestAnOffsetThatIsDeletedInItsTransactionStaysDeleted(t *testing.T) {
 	}}
 	d.decide(func() { d.groups.DeleteOffsets(m, func(*protocol.OffsetDeleteResponse, error) {}) })
 	if got := committedOffsetIn(d.reload()); got != 7 {
-		t.Errorf("the records end with offset %d, want 7", got)
+		t.Errorf("offset after a replay: got %d, want 7", got)
 	}
 }
 

@@ -60,12 +60,12 @@ func (s *Groups) apply(at record.Offset, key, value []byte) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("the key of offset %d: %w", at, err)
+		return fmt.Errorf("decoding the key at offset %d: %w", at, err)
 	}
 	var v protocol.Message
 	if value != nil {
 		if v, _, err = protocol.ConsumerOffsets.DecodeValue(k.APIKey(), value); err != nil {
-			return fmt.Errorf("the value of offset %d: %w", at, err)
+			return fmt.Errorf("decoding the value at offset %d: %w", at, err)
 		}
 	}
 	switch k := k.(type) {

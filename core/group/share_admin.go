@@ -12,7 +12,7 @@ import (
 func (s *Groups) findShareGroup(id string) (*shareGroup, error) {
 	c, is := groupAs[*shareGroup](s.groups.At(id))
 	if !is {
-		return nil, fmt.Errorf("%w: there is no share group %s", protocol.ErrGroupIdNotFound, id)
+		return nil, fmt.Errorf("%w: share group %s does not exist", protocol.ErrGroupIdNotFound, id)
 	}
 	return c, nil
 }
@@ -22,7 +22,7 @@ func (s *Groups) findShareGroup(id string) (*shareGroup, error) {
 func (s *Groups) findEmptyShareGroup(id string) (*shareGroup, error) {
 	c, err := s.findShareGroup(id)
 	if err == nil && c.members.Len() > 0 {
-		err = fmt.Errorf("%w: %d members are in the group: end them first", protocol.ErrNonEmptyGroup, c.members.Len())
+		err = fmt.Errorf("%w: the group has %d members; stop them first", protocol.ErrNonEmptyGroup, c.members.Len())
 	}
 	return c, err
 }
@@ -199,7 +199,7 @@ func (s *Groups) DeleteShareOffsets(m *protocol.DeleteShareGroupOffsetsRequest, 
 		id := s.options.Topics.ID(name)
 		row := protocol.DeleteShareGroupOffsetsResponseTopic{TopicName: name, TopicId: id}
 		if id.IsZero() || len(filterByTopic(c.stateMetadata.initialized, id))+len(filterByTopic(c.stateMetadata.initializing, id)) == 0 && !c.stateMetadata.isDeleting(id) {
-			row.ErrorCode, row.ErrorMessage = protocol.ErrUnknownTopicOrPartition, protocol.String("the group has read nothing of "+name)
+			row.ErrorCode, row.ErrorMessage = protocol.ErrUnknownTopicOrPartition, protocol.String("the group has no offsets for topic "+name)
 		} else {
 			topics = append(topics, id)
 		}

@@ -12,15 +12,15 @@ func (s *Groups) CheckShareHeartbeat(m *protocol.ShareGroupHeartbeatRequest) err
 	invalid := func(text string) error { return fmt.Errorf("%w: %s", protocol.ErrInvalidRequest, text) }
 	switch {
 	case m.GroupId == "":
-		return invalid("it names no group")
+		return invalid("the group ID must not be empty")
 	case m.MemberId == "":
-		return invalid("it has no member id")
+		return invalid("the member ID must not be empty")
 	case m.RackId.Valid && m.RackId.Value == "":
-		return invalid("its rack id is empty")
+		return invalid("the rack ID must not be empty")
 	case m.MemberEpoch < leaveEpoch:
-		return invalid(fmt.Sprintf("there is no member epoch %d", m.MemberEpoch))
+		return invalid(fmt.Sprintf("invalid member epoch %d", m.MemberEpoch))
 	case m.MemberEpoch == 0 && len(m.SubscribedTopicNames) == 0:
-		return invalid("a member that joins says what it reads")
+		return invalid("subscribed topic names must be set when joining")
 	}
 	return s.checkSubscriptionSize(m.SubscribedTopicNames)
 }
@@ -114,7 +114,7 @@ func (s *Groups) resolveShareMember(from Client, m *protocol.ShareGroupHeartbeat
 		if !isJoin {
 			// Kafka returns GROUP_ID_NOT_FOUND, which clients treat as fatal. This error makes them
 			// rejoin.
-			return nil, nil, fmt.Errorf("%w: there is no share group %s", protocol.ErrUnknownMemberId, m.GroupId)
+			return nil, nil, fmt.Errorf("%w: share group %s does not exist", protocol.ErrUnknownMemberId, m.GroupId)
 		}
 		if s.shareJoinBytes(from, m) > s.maxGroupBytes() {
 			return nil, nil, errGroupTooLarge
@@ -124,7 +124,7 @@ func (s *Groups) resolveShareMember(from Client, m *protocol.ShareGroupHeartbeat
 	member := c.members.At(m.MemberId)
 	switch {
 	case isJoin && member == nil && c.members.Len() >= c.config().MaxSize:
-		return nil, nil, fmt.Errorf("%w: it has %d members", protocol.ErrGroupMaxSizeReached, c.members.Len())
+		return nil, nil, fmt.Errorf("%w: the group has %d members", protocol.ErrGroupMaxSizeReached, c.members.Len())
 	case isJoin && member == nil && c.estimatedBytes+s.shareJoinBytes(from, m) > s.maxGroupBytes():
 		return nil, nil, errGroupTooLarge
 	case isJoin:
@@ -134,7 +134,7 @@ func (s *Groups) resolveShareMember(from Client, m *protocol.ShareGroupHeartbeat
 	case m.MemberEpoch != member.epoch && (m.MemberEpoch != member.previousEpoch || m.MemberEpoch > member.epoch):
 		// The previous epoch is accepted too, because the response with the current one may have
 		// been lost.
-		return nil, nil, fmt.Errorf("%w: the member is in epoch %d, not in %d; it has to join again", protocol.ErrFencedMemberEpoch, member.epoch, m.MemberEpoch)
+		return nil, nil, fmt.Errorf("%w: the member epoch is %d, not %d; the member must rejoin", protocol.ErrFencedMemberEpoch, member.epoch, m.MemberEpoch)
 	}
 	return c, member, nil
 }
@@ -147,7 +147,7 @@ func (g *group) checkConversionToShare() error {
 	}
 	if g.offsets.Len() > 0 || g.classic.members.Len() > 0 {
 		oldType, _, _ := g.typed().listing()
-		return fmt.Errorf("%w: %s is a %s group, and no share group: take another name, or delete it", protocol.ErrGroupIdNotFound, g.id, oldType)
+		return fmt.Errorf("%w: %s is a %s group, not a share group; use another group ID, or delete the group", protocol.ErrGroupIdNotFound, g.id, oldType)
 	}
 	return nil
 }

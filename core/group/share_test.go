@@ -98,7 +98,7 @@ func (c *shareConsumer) poll(lost bool) {
 		case response.ErrorCode == protocol.ErrUnknownMemberId, response.ErrorCode == protocol.ErrFencedMemberEpoch:
 			c.epoch, c.assigned, c.sendsFullRequest = 0, nil, false
 		case response.ErrorCode != protocol.ErrNone:
-			c.h.t.Fatalf("%s got %s", c.id, response.ErrorMessage.Value)
+			c.h.t.Fatalf("heartbeat of %s: %s", c.id, response.ErrorMessage.Value)
 		default:
 			c.epoch, c.sendsFullRequest = response.MemberEpoch, false
 			if response.Assignment != nil {
@@ -145,20 +145,20 @@ func TestSharingPartitions(t *testing.T) {
 			for _, c := range all {
 				for _, p := range c.assigned {
 					if k.epochs[p.key()] == 0 {
-						t.Fatalf("%s reads %v, which has no state", c.id, p)
+						t.Fatalf("%s is assigned %v, which is not initialized", c.id, p)
 					}
 				}
 			}
 			want := dump(w.groups)
 			for _, log := range [][][]byte{w.log, w.compacted()} {
 				if got := dump(w.load(log)); got != want {
-					t.Fatalf("memory has\n%s\na replay gives\n%s", want, got)
+					t.Fatalf("state in memory:\n%s\nafter a replay:\n%s", want, got)
 				}
 			}
 		}
 		for range rapid.IntRange(5, 60).Draw(t, "steps") {
 			n := len(all)
-			switch kind := rapid.IntRange(0, 9).Draw(t, "what happens"); {
+			switch kind := rapid.IntRange(0, 9).Draw(t, "action"); {
 			case n == 0 || kind == 0 && n < 6:
 				made++
 				all = append(all, &shareConsumer{h: w, id: fmt.Sprintf("m%d", made), topics: rapid.SampledFrom(subscriptions).Draw(t, "topics")})
@@ -174,7 +174,7 @@ func TestSharingPartitions(t *testing.T) {
 			case kind == 4:
 				w.advance(time.Duration(rapid.IntRange(1, 4000).Draw(t, "ms")) * time.Millisecond)
 			case kind == 5:
-				k.rejects = rapid.Bool().Draw(t, "states can't be reached")
+				k.rejects = rapid.Bool().Draw(t, "share coordinator unavailable")
 			case kind == 6:
 				k.deliverResponses()
 			default:
@@ -198,7 +198,7 @@ func TestSharingPartitions(t *testing.T) {
 				partitions += int(w.topics.At(topic))
 			}
 			if len(c.assigned) == 0 && partitions > 0 {
-				t.Fatalf("%s idles\n%s", c.id, dump(w.groups))
+				t.Fatalf("%s has no partitions\n%s", c.id, dump(w.groups))
 			}
 			for _, p := range c.assigned {
 				subscribers[p.key()]++
@@ -210,7 +210,7 @@ func TestSharingPartitions(t *testing.T) {
 			}
 		}
 		if len(subscribers) != wanted {
-			t.Fatalf("%d of %d partitions are read\n%s", len(subscribers), wanted, dump(w.groups))
+			t.Fatalf("only %d of %d partitions are assigned\n%s", len(subscribers), wanted, dump(w.groups))
 		}
 	})
 }
@@ -229,12 +229,12 @@ func TestWhereAShareGroupBegins(t *testing.T) {
 	}
 	turn()
 	if len(one.assigned) != 2 || k.starts[at(0)] != -1 || k.starts[at(1)] != -1 {
-		t.Fatalf("the member has %v, and the states begin at %v", one.assigned, k.starts)
+		t.Fatalf("got assignment %v and start offsets %v", one.assigned, k.starts)
 	}
 	w.setPartitions("a", 3)
 	turn()
 	if len(one.assigned) != 3 || k.starts[at(2)] != 0 {
-		t.Fatalf("after the topic has grown, the member has %v, and the states begin at %v", one.assigned, k.starts)
+		t.Fatalf("after the topic grew: got assignment %v and start offsets %v", one.assigned, k.starts)
 	}
 	reset := func() (code protocol.Error) {
 		m := &protocol.AlterShareGroupOffsetsRequest{GroupId: groupID, Topics: []protocol.AlterShareGroupOffsetsRequestTopic{
@@ -254,16 +254,16 @@ func TestWhereAShareGroupBegins(t *testing.T) {
 		return code
 	}
 	if got := reset(); got != protocol.ErrNonEmptyGroup {
-		t.Errorf("with a member, a reset got %s", got)
+		t.Errorf("reset of a non-empty group: got %s", got)
 	}
 	one.leave()
 	before := k.epochs[at(1)]
 	if got := reset(); got != protocol.ErrNone || k.starts[at(1)] != 42 || k.epochs[at(1)] <= before || k.epochs[at(0)] > before {
-		t.Errorf("a reset got %s; the states begin at %v, in epochs %v", got, k.starts, k.epochs)
+		t.Errorf("reset: got %s, start offsets %v, state epochs %v", got, k.starts, k.epochs)
 	}
 	before = k.epochs[at(1)]
 	if got := reset(); got != protocol.ErrNone || k.epochs[at(1)] <= before {
-		t.Errorf("the same reset again got %s, in epoch %d", got, k.epochs[at(1)])
+		t.Errorf("repeated reset: got %s, state epoch %d", got, k.epochs[at(1)])
 	}
 	remove := func() (code protocol.Error) {
 		code = -1
@@ -280,10 +280,10 @@ func TestWhereAShareGroupBegins(t *testing.T) {
 	}
 	k.rejects = true
 	if got := remove(); got != protocol.ErrCoordinatorNotAvailable || len(k.epochs) != 3 {
-		t.Errorf("while the states can't be reached, deleting the group got %s, and there are %d", got, len(k.epochs))
+		t.Errorf("DeleteGroups while the share coordinator is unavailable: got %s and %d remaining states", got, len(k.epochs))
 	}
 	k.rejects = false
 	if got := remove(); got != protocol.ErrNone || len(k.epochs) != 0 || w.groups.groups.Len() != 0 {
-		t.Errorf("deleting the group got %s, and left %d states\n%s", got, len(k.epochs), dump(w.groups))
+		t.Errorf("DeleteGroups: got %s and %d remaining states\n%s", got, len(k.epochs), dump(w.groups))
 	}
 }

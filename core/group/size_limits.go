@@ -36,7 +36,7 @@ func (s *Groups) reserveBytes(bytes int) {
 // Joins are checked, but topics can gain partitions at any time.
 func (s *Groups) assignmentFits(id string, bytes int) bool {
 	if bytes > s.maxGroupBytes() {
-		s.options.Log(fmt.Sprintf("group %.100q keeps its assignment: a new one takes up to %d bytes, and the limit is %d",
+		s.options.Log(fmt.Sprintf("group %.100q: not updating the assignment: it would take up to %d bytes, and the limit is %d",
 			id, bytes, s.maxGroupBytes()))
 	}
 	return bytes <= s.maxGroupBytes()

@@ -35,7 +35,7 @@ func commitWithOldEpoch(t *testing.T) (kept, revoked protocol.Error) {
 		return code
 	}
 	if one.epoch == first || len(one.assigned) != 1 || len(two.assigned) != 1 || one.assigned[0].subtopology == two.assigned[0].subtopology {
-		t.Fatalf("in epoch %d, after %d, the threads have %v and %v", one.epoch, first, one.assigned, two.assigned)
+		t.Fatalf("epoch %d (first: %d): unexpected assignments %v and %v", one.epoch, first, one.assigned, two.assigned)
 	}
 	topics := map[bool][2]string{true: {"lines", "words"}, false: {"words", "lines"}}[one.assigned[0].subtopology == "0"]
 	return commit(topics[0]), commit(topics[1])
@@ -45,6 +45,6 @@ func commitWithOldEpoch(t *testing.T) (kept, revoked protocol.Error) {
 // owner of a moved task has already resumed from the last commit.
 func TestAThreadCommitsOnlyForItsTasks(t *testing.T) {
 	if kept, revoked := commitWithOldEpoch(t); kept != protocol.ErrNone || revoked != protocol.ErrStaleMemberEpoch {
-		t.Errorf("for the task that it has it is told %v, and for the other %v", kept, revoked)
+		t.Errorf("commit with an earlier epoch: got %v for the kept task, and %v for the revoked one", kept, revoked)
 	}
 }

@@ -154,7 +154,7 @@ func (l *configuredTopology) addInternalTopics(r *repartitioning) error {
 		if has := r.existing(t.Name); has == 0 {
 			l.topicsToCreate = append(l.topicsToCreate, creatableTopic(t, partitions))
 		} else if has != partitions {
-			return fmt.Errorf("topic %s has %d partitions, and the application needs %d", t.Name, has, partitions)
+			return fmt.Errorf("topic %s has %d partitions, but the topology requires %d", t.Name, has, partitions)
 		}
 		return nil
 	}

@@ -16,7 +16,7 @@ func (s *Groups) DescribeStreams(id string, reply func(*protocol.StreamsGroupDes
 	defer respondOnCommit(s, reply, row)
 	c, is := groupAs[*streamsGroup](s.groups.At(id))
 	if !is {
-		row.ErrorCode, row.ErrorMessage = errorCodeAndMessage(fmt.Errorf("%w: there is no streams group %s", protocol.ErrGroupIdNotFound, id))
+		row.ErrorCode, row.ErrorMessage = errorCodeAndMessage(fmt.Errorf("%w: streams group %s does not exist", protocol.ErrGroupIdNotFound, id))
 		return
 	}
 	row.GroupState, row.GroupEpoch, row.AssignmentEpoch = c.state(), c.epoch, c.assignmentEpoch

@@ -20,7 +20,7 @@ func endpointEpochsAcrossFailover(t *testing.T) (first, next int32) {
 // A thread caches the endpoint information until the epoch changes.
 func TestEndpointsAreNewWithANewCoordinator(t *testing.T) {
 	if first, next := endpointEpochsAcrossFailover(t); first == next {
-		t.Errorf("two coordinators tell number %d", next)
+		t.Errorf("both coordinators report endpoint epoch %d", next)
 	}
 }
 
@@ -34,7 +34,7 @@ func TestEndpointsAreNewWhenATopicGrows(t *testing.T) {
 	w.setPartitions("small", 2)
 	c.send(protocol.NewStreamsGroupHeartbeatRequest(), func(response *protocol.StreamsGroupHeartbeatResponse) {
 		if response.EndpointInformationEpoch == before {
-			t.Errorf("the number is still %d", before)
+			t.Errorf("the endpoint epoch is still %d", before)
 		}
 	})
 }

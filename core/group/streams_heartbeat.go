@@ -15,29 +15,29 @@ func (s *Groups) CheckStreamsHeartbeat(m *protocol.StreamsGroupHeartbeatRequest)
 	isJoin := m.MemberEpoch == 0
 	switch {
 	case m.GroupId == "":
-		return invalid("it names no group")
+		return invalid("the group ID must not be empty")
 	case m.MemberId == "":
-		return invalid("it has no member id")
+		return invalid("the member ID must not be empty")
 	case m.InstanceId.Valid:
-		return invalid("streams groups have no static members yet: take group.instance.id away")
+		return invalid("streams groups do not support static membership yet; remove group.instance.id")
 	case m.RackId.Valid && m.RackId.Value == "":
-		return invalid("its rack id is empty")
+		return invalid("the rack ID must not be empty")
 	case m.MemberEpoch < leaveEpoch:
-		return invalid(fmt.Sprintf("there is no member epoch %d", m.MemberEpoch))
+		return invalid(fmt.Sprintf("invalid member epoch %d", m.MemberEpoch))
 	case m.TaskOffsets != nil || m.TaskEndOffsets != nil:
-		return invalid("offsets of tasks can't be told yet")
+		return invalid("task offsets are not supported yet")
 	case len(m.WarmupTasks) > 0:
-		return invalid("there are no warm-up tasks yet")
+		return invalid("warm-up tasks are not supported yet")
 	case (m.ActiveTasks == nil) != (m.StandbyTasks == nil) || (m.ActiveTasks == nil) != (m.WarmupTasks == nil):
 		return invalid("active, standby and warm-up tasks must be all null or all non-null")
 	case isJoin && m.RebalanceTimeoutMs < 0:
-		return invalid("a member that joins has a rebalance timeout")
+		return invalid("the rebalance timeout must be set when joining")
 	case isJoin && (m.ActiveTasks == nil || len(m.ActiveTasks)+len(m.StandbyTasks) > 0):
-		return invalid("a member that joins has given up its tasks, and says so")
+		return invalid("the owned tasks must be empty lists when joining")
 	case isJoin && m.Topology == nil:
-		return invalid("a member that joins brings the topology")
+		return invalid("the topology must be set when joining")
 	case !isJoin && m.Topology != nil:
-		return invalid("only a member that joins brings the topology")
+		return invalid("the topology may be set only when joining")
 	}
 	if n, limit := streamsMemberBytes(m), s.options.Config.MaxMemberBytes(); n > limit {
 		return fmt.Errorf("%w: the member's metadata and topology take %d bytes, and the limit is %d: raise max.message.bytes of %s",
@@ -147,7 +147,7 @@ func (c *streamsGroup) ownedTasksOf(m *protocol.StreamsGroupHeartbeatRequest) (o
 	for r, rows := range [numRoles][]protocol.StreamsGroupHeartbeatRequestTaskIds{m.ActiveTasks, m.StandbyTasks, m.WarmupTasks} {
 		for i := range rows {
 			if s := l.subtopology(rows[i].SubtopologyId); l.isReady() && (s == nil || slices.ContainsFunc(rows[i].Partitions, func(p int32) bool { return p < 0 || p >= s.numTasks })) {
-				return ownedTasks{}, fmt.Errorf("%w: the topology has no such tasks of subtopology %s", protocol.ErrInvalidRequest, rows[i].SubtopologyId)
+				return ownedTasks{}, fmt.Errorf("%w: the reported tasks of subtopology %s are not in the topology", protocol.ErrInvalidRequest, rows[i].SubtopologyId)
 			}
 			all = appendTasks(all, taskRole(r), rows[i].SubtopologyId, rows[i].Partitions, nil, 0)
 		}
@@ -166,16 +166,16 @@ func (c *streamsGroup) heartbeatResponse(m *streamsMember, endpoints int32) *pro
 		response.Status = append(response.Status, protocol.Status{StatusCode: code, StatusDetail: fmt.Sprintf(text, args...)})
 	}
 	if m.metadata.TopologyEpoch < c.topology.Epoch {
-		addStatus(statusStaleTopology, "The member has topology %d, and the group has %d.", m.metadata.TopologyEpoch, c.topology.Epoch)
+		addStatus(statusStaleTopology, "The member's topology epoch %d is behind the group's topology epoch %d.", m.metadata.TopologyEpoch, c.topology.Epoch)
 	}
 	if problem := c.configureTopology().status; problem != nil {
 		response.Status = append(response.Status, *problem)
 	}
 	if c.initialDelayTimer.isSet() {
-		addStatus(statusAssignmentDelayed, "The group waits for more members before it has tasks.")
+		addStatus(statusAssignmentDelayed, "The assignment is delayed until the initial rebalance delay has passed.")
 	}
 	if c.shutdownRequester != "" {
-		addStatus(statusShutdownApplication, "Member %s has failed, and asks the whole application to end.", c.shutdownRequester)
+		addStatus(statusShutdownApplication, "Member %s encountered a fatal error and requested a shutdown of the application.", c.shutdownRequester)
 	}
 	if response.EndpointInformationEpoch != endpoints {
 		response.PartitionsByUserEndpoint = c.partitionsByEndpoint()
@@ -192,13 +192,13 @@ func (s *Groups) resolveStreamsMember(m *protocol.StreamsGroupHeartbeatRequest) 
 	if !is {
 		switch {
 		case m.MemberEpoch == leaveEpoch:
-			return nil, nil, fmt.Errorf("%w: there is no streams group %s", protocol.ErrGroupIdNotFound, m.GroupId)
+			return nil, nil, fmt.Errorf("%w: streams group %s does not exist", protocol.ErrGroupIdNotFound, m.GroupId)
 		case !isJoin:
 			// Kafka returns GROUP_ID_NOT_FOUND, which is fatal to the application. This error makes
 			// its members rejoin.
-			return nil, nil, fmt.Errorf("%w: there is no streams group %s", protocol.ErrUnknownMemberId, m.GroupId)
+			return nil, nil, fmt.Errorf("%w: streams group %s does not exist", protocol.ErrUnknownMemberId, m.GroupId)
 		case g != nil && g.classic.members.Len() > 0:
-			return nil, nil, fmt.Errorf("%w: group %s has members that speak the classic protocol: end them first", protocol.ErrGroupIdNotFound, m.GroupId)
+			return nil, nil, fmt.Errorf("%w: group %s has members that use the classic protocol; stop them first", protocol.ErrGroupIdNotFound, m.GroupId)
 		case s.streamsJoinBytes(m) > s.maxGroupBytes():
 			return nil, nil, errGroupTooLarge
 		}
@@ -225,14 +225,14 @@ func (c *streamsGroup) validateJoin(member *streamsMember, m *protocol.StreamsGr
 	}
 	switch {
 	case member == nil && others >= c.config().MaxSize:
-		return fmt.Errorf("%w: it has %d members", protocol.ErrGroupMaxSizeReached, others)
+		return fmt.Errorf("%w: the group has %d members", protocol.ErrGroupMaxSizeReached, others)
 	case others == 0 && c.groups.streamsJoinBytes(m) > c.groups.maxGroupBytes(),
 		others > 0 && member == nil && c.estimatedBytes+c.groups.streamsJoinBytes(m) > c.groups.maxGroupBytes():
 		return errGroupTooLarge
 	case c.topology == nil || others == 0 || m.Topology.Epoch < c.topology.Epoch:
 		return nil
 	case !isSameTopology(c.topology, topologyRecord(m.Topology)):
-		return fmt.Errorf("%w: the other members have another topology; end all of them, and start them with the new one", protocol.ErrInvalidRequest)
+		return fmt.Errorf("%w: the topology differs from that of the other members; stop all members, and restart them with the new topology", protocol.ErrInvalidRequest)
 	}
 	return nil
 }
@@ -251,7 +251,7 @@ func (c *streamsGroup) checkEpoch(member *streamsMember, m *protocol.StreamsGrou
 			}
 		}
 	}
-	return fmt.Errorf("%w: the member is in epoch %d, not in %d; it has to give up its tasks and join again", protocol.ErrFencedMemberEpoch,
+	return fmt.Errorf("%w: the member epoch is %d, not %d; the member must abandon its tasks and rejoin", protocol.ErrFencedMemberEpoch,
 		member.epoch, m.MemberEpoch)
 }
 

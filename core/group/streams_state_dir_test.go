@@ -16,7 +16,7 @@ func sharesStateDir(t *testing.T) bool {
 		}
 	}
 	if len(two.assigned) != 2 || len(three.assigned) > 0 {
-		t.Fatalf("the threads have %v and %v", two.assigned, three.assigned)
+		t.Fatalf("unexpected assignments %v and %v", two.assigned, three.assigned)
 	}
 	two.slow = true
 	one.leave()
@@ -38,13 +38,13 @@ func sharesStateDir(t *testing.T) bool {
 		three.poll(false)
 	}
 	if len(three.assigned) != 1 {
-		t.Errorf("when the copy is closed, the other thread has %v", three.assigned)
+		t.Errorf("assignment of the other thread after the standby was closed: got %v", three.assigned)
 	}
 	return false
 }
 
 func TestACopyIsClosedBeforeItsTaskMovesThere(t *testing.T) {
 	if sharesStateDir(t) {
-		t.Error("two threads of a process have a task at once")
+		t.Error("two threads of a process own the same task")
 	}
 }

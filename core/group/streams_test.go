@@ -68,14 +68,14 @@ func (c *streamThread) poll(lost bool) {
 		case response.ErrorCode == protocol.ErrUnknownMemberId, response.ErrorCode == protocol.ErrFencedMemberEpoch:
 			c.epoch, c.assigned, c.target, c.reported, c.sendsFullRequest = 0, nil, nil, nil, false
 		case response.ErrorCode != protocol.ErrNone:
-			c.h.t.Fatalf("%s got %s", c.id, response.ErrorMessage.Value)
+			c.h.t.Fatalf("heartbeat of %s: %s", c.id, response.ErrorMessage.Value)
 		default:
 			c.epoch, c.reported, c.sendsFullRequest, c.status = response.MemberEpoch, sent, false, nil
 			for _, s := range response.Status {
 				c.status = append(c.status, s.StatusCode)
 			}
 			if response.Status == nil {
-				c.h.t.Fatalf("%s is not told of its status", c.id)
+				c.h.t.Fatalf("the response to %s has no status list", c.id)
 			}
 			if response.ActiveTasks != nil {
 				var all []assignedTask
@@ -122,7 +122,7 @@ func (c *streamThread) leave() {
 // the members' numbers of active tasks differ by at most one.
 func TestATaskNeverHasTwoOwners(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		atOnce, standbys := rapid.SampledFrom([]int{0, 1000}).Draw(t, "assigned at once"), rapid.IntRange(0, 2).Draw(t, "standbys")
+		atOnce, standbys := rapid.SampledFrom([]int{0, 1000}).Draw(t, "max inline assignment"), rapid.IntRange(0, 2).Draw(t, "standbys")
 		w := newHarness(t, func(s *Config) {
 			s.Streams.MaxInlineAssignment, s.Streams.StandbyReplicasOf = atOnce, func(string) int { return standbys }
 		})
@@ -131,7 +131,7 @@ func TestATaskNeverHasTwoOwners(t *testing.T) {
 		made := 0
 		for range rapid.IntRange(5, 60).Draw(t, "steps") {
 			n := len(all)
-			switch kind := rapid.IntRange(0, 9).Draw(t, "what happens"); {
+			switch kind := rapid.IntRange(0, 9).Draw(t, "action"); {
 			case n == 0 || kind == 0 && n < 6:
 				made++
 				all = append(all, &streamThread{h: w, id: fmt.Sprintf("t%d", made), process: rapid.SampledFrom([]string{"p", "q", "r"}).Draw(t, "process")})
@@ -168,7 +168,7 @@ func checkTasks(w *harness, all []*streamThread) {
 	for _, c := range all {
 		for _, t := range c.assigned {
 			if other := owner[t.taskID]; t.role == roleActive && other != "" {
-				w.t.Fatalf("%s and %s both work on %v\n%s", other, c.id, t.taskID, dump(w.groups))
+				w.t.Fatalf("%s and %s both have active task %v\n%s", other, c.id, t.taskID, dump(w.groups))
 			} else if t.role == roleActive {
 				owner[t.taskID] = c.id
 			}
@@ -182,7 +182,7 @@ func checkTasks(w *harness, all []*streamThread) {
 	want := dump(w.groups)
 	for _, log := range [][][]byte{w.log, w.compacted()} {
 		if got := dump(w.load(log)); got != want {
-			w.t.Fatalf("memory has\n%s\na replay gives\n%s", want, got)
+			w.t.Fatalf("state in memory:\n%s\nafter a replay:\n%s", want, got)
 		}
 	}
 }
@@ -204,11 +204,11 @@ func checkConvergedTasks(w *harness, all []*streamThread, standbys int) {
 		lowest, highest, active = min(lowest, n), max(highest, n), active+n
 		processes[c.process] = true
 		if len(c.status) > 0 || !c.assigned.equal(c.target) {
-			w.t.Fatalf("%s does not come to rest: status %v\n%s", c.id, c.status, dump(w.groups))
+			w.t.Fatalf("%s does not stabilize: status %v\n%s", c.id, c.status, dump(w.groups))
 		}
 	}
 	if want := 3 * min(standbys, len(processes)-1); active != 6 || highest-lowest > 1 || copies != want {
-		w.t.Fatalf("%d tasks are worked on, by members with %d to %d each, and there are %d copies, not %d\n%s", active, lowest, highest, copies, want, dump(w.groups))
+		w.t.Fatalf("%d active tasks, %d to %d per member; standbys: got %d, want %d\n%s", active, lowest, highest, copies, want, dump(w.groups))
 	}
 }
 
@@ -219,27 +219,27 @@ func TestAnApplicationStarts(t *testing.T) {
 	one, two := &streamThread{h: w, id: "one", process: "p"}, &streamThread{h: w, id: "two", process: "q"}
 	one.poll(false)
 	if !slices.Equal(one.status, []int8{statusMissingSourceTopics, statusAssignmentDelayed}) {
-		t.Errorf("without its topic, the application is told %v", one.status)
+		t.Errorf("status without the source topic: got %v", one.status)
 	}
 	w.setPartitions("lines", 4)
 	one.poll(false)
 	if !slices.Equal(one.status, []int8{statusMissingInternalTopics, statusAssignmentDelayed}) || w.topics.At("words") != 4 || w.topics.At("counts") != 4 {
-		t.Errorf("with its topic, it is told %v, and there are topics %v", one.status, w.topics.Keys())
+		t.Errorf("with the source topic: got status %v and topics %v", one.status, w.topics.Keys())
 	}
 	one.poll(false)
 	two.poll(false)
 	if !slices.Equal(one.status, []int8{statusAssignmentDelayed}) || len(one.target) > 0 {
-		t.Errorf("with all topics, it is told %v, and has tasks %v", one.status, one.target)
+		t.Errorf("with all topics: got status %v and tasks %v", one.status, one.target)
 	}
 	w.advance(3 * time.Second)
 	one.poll(false)
 	two.poll(false)
 	if len(one.target) != 4 || len(two.target) != 4 {
-		t.Errorf("the members have %d and %d tasks", len(one.target), len(two.target))
+		t.Errorf("unexpected task counts %d and %d", len(one.target), len(two.target))
 	}
 	w.setPartitions("lines", 5)
 	if one.poll(false); !slices.Contains(one.status, statusIncorrectlyPartitionedTopics) {
-		t.Errorf("after its topic has grown, it is told %v", one.status)
+		t.Errorf("status after the source topic grew: got %v", one.status)
 	}
 }
 
@@ -262,11 +262,11 @@ func TestANewTopology(t *testing.T) {
 		return code
 	}
 	if got := try(); got != protocol.ErrInvalidRequest {
-		t.Errorf("beside the old version, the new one got %s", got)
+		t.Errorf("new topology while the old version runs: got %s", got)
 	}
 	one.leave()
 	if got := try(); got != protocol.ErrNone || !strings.Contains(fmt.Sprint(w.topics.Keys()), "sums") {
-		t.Errorf("after the old version, the new one got %s, and topics %v", got, w.topics.Keys())
+		t.Errorf("new topology after the old version stopped: got %s and topics %v", got, w.topics.Keys())
 	}
 }
 
@@ -318,7 +318,7 @@ func TestWhichStreamsHeartbeatsAreRefused(t *testing.T) {
 			code, _ = errorCodeAndMessage(err)
 		}
 		if code != c.want {
-			t.Errorf("%s: %s, not %s", name, code, c.want)
+			t.Errorf("%s: got %s, want %s", name, code, c.want)
 		}
 	}
 }
@@ -333,7 +333,7 @@ func TestAMemberThatLeavesMayEndTheApplication(t *testing.T) {
 	leaves.send(&protocol.StreamsGroupHeartbeatRequest{ShutdownApplication: true}, func(*protocol.StreamsGroupHeartbeatResponse) {})
 	stays.send(protocol.NewStreamsGroupHeartbeatRequest(), func(response *protocol.StreamsGroupHeartbeatResponse) {
 		if len(response.Status) != 1 || response.Status[0].StatusCode != statusShutdownApplication {
-			t.Errorf("the member that stays is told %+v", response.Status)
+			t.Errorf("status of the remaining member: got %+v", response.Status)
 		}
 	})
 }

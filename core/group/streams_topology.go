@@ -53,10 +53,10 @@ func checkTopology(v *protocol.StreamsGroupTopologyValue) error {
 	for i := range v.Subtopologies {
 		s := &v.Subtopologies[i]
 		if i > 0 && v.Subtopologies[i-1].SubtopologyId == s.SubtopologyId {
-			return invalid("subtopology %q comes twice", s.SubtopologyId)
+			return invalid("duplicate subtopology %q", s.SubtopologyId)
 		}
 		if len(s.SourceTopicRegex) > 0 {
-			return fmt.Errorf("%w: topics are read by regular expression, which streams groups can't do yet", protocol.ErrInvalidRequest)
+			return fmt.Errorf("%w: streams groups do not support source topic regexes yet", protocol.ErrInvalidRequest)
 		}
 		names := sourceTopicsOf(s)
 		if len(names) == 0 {
@@ -70,17 +70,17 @@ func checkTopology(v *protocol.StreamsGroupTopologyValue) error {
 				return invalid("%v", err)
 			}
 			if protocol.IsInternal(name) {
-				return invalid("%s is a topic of the brokers", name)
+				return invalid("%s is an internal topic of the brokers", name)
 			}
 		}
 		for _, t := range s.StateChangelogTopics {
 			if t.Partitions != 0 {
-				return invalid("changelog topic %s has as many partitions as there are tasks, and not %d", t.Name, t.Partitions)
+				return invalid("changelog topic %s must not specify a partition count, but has %d", t.Name, t.Partitions)
 			}
 		}
 		for _, g := range s.CopartitionGroups {
 			if !indexesInRange(g.SourceTopics, len(s.SourceTopics)) || !indexesInRange(g.RepartitionSourceTopics, len(s.RepartitionSourceTopics)) {
-				return invalid("subtopology %q has no such topics as are to have the same partitions", s.SubtopologyId)
+				return invalid("subtopology %q has a copartition group with an index out of range", s.SubtopologyId)
 			}
 		}
 	}

@@ -12,11 +12,11 @@ import (
 // partition is consistent.
 func (i *Image) Audit(a *assert.Audit) {
 	if len(i.byID) != i.Topics.Len() {
-		a.Failf("there are %d topics, and %d are found by their ids", i.Topics.Len(), len(i.byID))
+		a.Failf("there are %d topics by name, but %d by ID", i.Topics.Len(), len(i.byID))
 	}
 	for name, t := range i.Topics.All {
 		if t.Name != name || i.byID[t.ID] != t {
-			a.Failf("topic %s is not found by its id", name)
+			a.Failf("topic %s is not indexed under its name and ID", name)
 		}
 		for id, p := range t.Partitions.All {
 			p.audit(a, t, id)
@@ -32,12 +32,12 @@ func (p *Partition) audit(a *assert.Audit, t *Topic, id int32) {
 	}
 	switch {
 	case p.ID != id || p.TopicID != t.ID || p.Topic != t.Name:
-		a.Failf("partition %d of %s says that it is %d of %s", id, t.Name, p.ID, p.Topic)
+		a.Failf("partition %d of %s identifies itself as partition %d of %s", id, t.Name, p.ID, p.Topic)
 	case !areReplicas(p.ISR) || !areReplicas(p.ELR) || !areReplicas(p.Adding) || !areReplicas(p.Removing) || p.Leader != NoLeader && !isReplica(p.Leader):
-		a.Failf("%s-%d has replicas %d, and others lead, are in sync or move: leader %d, in sync %d, eligible %d, adding %d, removing %d",
+		a.Failf("%s-%d names brokers outside its replicas %d: leader %d, ISR %d, ELR %d, adding %d, removing %d",
 			t.Name, id, p.Replicas, p.Leader, p.ISR, p.ELR, p.Adding, p.Removing)
 	case slices.ContainsFunc(p.ELR, p.IsInISR):
-		a.Failf("%s-%d: in sync are %d, and eligible besides %d", t.Name, id, p.ISR, p.ELR)
+		a.Failf("%s-%d: ISR %d and ELR %d overlap", t.Name, id, p.ISR, p.ELR)
 	}
 }
 
@@ -57,7 +57,7 @@ func (k *Kept) audit(a *assert.Audit) {
 			continue
 		}
 		if rate := quota.RateOf(m.Value); !k.Limits.Is(kind, entity, rate) {
-			a.Failf("the quota %s of %s does not hold", m.Key, QuotaName(m.Entity))
+			a.Failf("quota %s of %s is not enforced", m.Key, QuotaName(m.Entity))
 		} else {
 			fresh.Set(kind, entity, rate)
 		}

@@ -75,7 +75,7 @@ func (k *Kept) apply(m protocol.Message) (known bool, err error) {
 		k.setACL(m)
 	case *protocol.RemoveAccessControlEntryRecord:
 		if !k.removeACL(m.Id) {
-			return true, fmt.Errorf("ACL %s is removed and does not exist", m.Id)
+			return true, fmt.Errorf("cannot remove ACL %s, which does not exist", m.Id)
 		}
 	case *protocol.UserScramCredentialRecord:
 		k.setCredential(m)
@@ -115,7 +115,7 @@ func (k *Kept) Idle(hasAuthorizer bool) string {
 		name  string
 	}{
 		{acls, "ACLs"},
-		{k.unenforcedQuotas(), "quotas of IP addresses"},
+		{k.unenforcedQuotas(), "IP quotas"},
 		{k.Tokens.Len(), "delegation tokens"},
 	} {
 		if row.count > 0 {

@@ -54,13 +54,13 @@ func (i *Image) applyOrBuffer(r protocol.Record, offset record.Offset) error {
 	switch r.Message.(type) {
 	case *protocol.BeginTransactionRecord:
 		if i.openTxn != nil {
-			return fmt.Errorf("a metadata transaction begins at offset %d in the middle of another", offset)
+			return fmt.Errorf("a metadata transaction begins at offset %d inside another", offset)
 		}
 		i.openTxn = &transaction{}
 		return nil
 	case *protocol.EndTransactionRecord:
 		if i.openTxn == nil {
-			return fmt.Errorf("a metadata transaction ends at offset %d, and none is open", offset)
+			return fmt.Errorf("a metadata transaction ends at offset %d, but none is open", offset)
 		}
 		records := i.openTxn.records
 		i.openTxn = nil
@@ -72,7 +72,7 @@ func (i *Image) applyOrBuffer(r protocol.Record, offset record.Offset) error {
 		return nil
 	case *protocol.AbortTransactionRecord:
 		if i.openTxn == nil {
-			return fmt.Errorf("a metadata transaction is aborted at offset %d, and none is open", offset)
+			return fmt.Errorf("a metadata transaction is aborted at offset %d, but none is open", offset)
 		}
 		i.openTxn = nil
 		return nil
@@ -89,7 +89,7 @@ func (i *Image) applyOrBuffer(r protocol.Record, offset record.Offset) error {
 // inconsistent or the snapshot is older than the image.
 func (i *Image) Restore(batches [][]byte, end record.Offset) error {
 	if end < i.End {
-		return fmt.Errorf("a snapshot of what lies below offset %d, and all below %d is known", end, i.End)
+		return fmt.Errorf("the snapshot ends at offset %d, before the image's end offset %d", end, i.End)
 	}
 	next := Image{}
 	for _, batch := range batches {
@@ -102,7 +102,7 @@ func (i *Image) Restore(batches [][]byte, end record.Offset) error {
 		}
 	}
 	if next.openTxn != nil {
-		return errors.New("snapshot: it ends in the middle of a transaction")
+		return errors.New("snapshot: ends inside a metadata transaction")
 	}
 	for _, t := range i.Topics.All {
 		next.changed = append(next.changed, t.ID)

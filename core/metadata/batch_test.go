@@ -43,7 +43,7 @@ func TestATransactionCountsWhenItEnds(t *testing.T) {
 			got = append(got, name)
 		}
 		if !slices.Equal(got, names) {
-			t.Fatalf("features %v, want %v", got, names)
+			t.Fatalf("features: got %v, want %v", got, names)
 		}
 	}
 	apply(featureRecord("a"), &protocol.BeginTransactionRecord{}, featureRecord("b"))
@@ -91,8 +91,8 @@ func TestWhatIsNotServedIsKept(t *testing.T) {
 		t, acl, scram, quota(false, protocol.String("a")), quota(false, protocol.NullString{}), quota(false, protocol.String("default")),
 		token, &protocol.RegisterControllerRecord{ControllerId: 3}, &protocol.ZkMigrationStateRecord{},
 	)
-	if got, want := i.Kept.String(), "ACLs: 1, quotas of IP addresses: 3, delegation tokens: 1"; got != want {
-		t.Errorf("kept %q, want %q", got, want)
+	if got, want := i.Kept.String(), "ACLs: 1, IP quotas: 3, delegation tokens: 1"; got != want {
+		t.Errorf("unenforced metadata: got %q, want %q", got, want)
 	}
 	for _, m := range []protocol.Message{
 		&protocol.RemoveAccessControlEntryRecord{Id: acl.Id}, &protocol.RemoveUserScramCredentialRecord{Name: "a", Mechanism: 1},
@@ -102,11 +102,11 @@ func TestWhatIsNotServedIsKept(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if got, want := i.Kept.String(), "quotas of IP addresses: 1"; got != want {
-		t.Errorf("left %q, want %q", got, want)
+	if got, want := i.Kept.String(), "IP quotas: 1"; got != want {
+		t.Errorf("after the removals: got %q, want %q", got, want)
 	}
 	if err := i.Apply(protocol.Record{Message: &protocol.RemoveAccessControlEntryRecord{Id: acl.Id}}, 9); err == nil {
-		t.Error("an ACL is removed twice")
+		t.Error("removing an ACL twice succeeded")
 	}
 }
 
@@ -123,16 +123,16 @@ func TestEligibleReplicasAreCleared(t *testing.T) {
 	with.EligibleLeaderReplicas = []int32{3}
 	i := imageOf(t, topicRecord(), with, partitionRecord(1), &protocol.ClearElrRecord{TopicName: "other"})
 	if p := i.Partition(orders, 0); len(p.ELR) != 1 || p.PartitionEpoch != 9 {
-		t.Errorf("another topic's were cleared: %+v", p)
+		t.Errorf("the ELR of another topic was cleared: %+v", p)
 	}
 	if err := i.Apply(protocol.Record{Message: &protocol.ClearElrRecord{}}, 9); err != nil {
 		t.Fatal(err)
 	}
 	if p := i.Partition(orders, 0); len(p.ELR) != 0 || p.PartitionEpoch != 10 {
-		t.Errorf("cleared: %+v", p)
+		t.Errorf("after clearing the ELR: got %+v", p)
 	}
 	if p := i.Partition(orders, 1); p.PartitionEpoch != 9 {
-		t.Errorf("one without any was changed: %+v", p)
+		t.Errorf("a partition without an ELR was changed: %+v", p)
 	}
 }
 
@@ -152,7 +152,7 @@ func TestAnImageBeginsWithASnapshot(t *testing.T) {
 		t.Error(err)
 	}
 	if err := i.Restore(nil, 100); err == nil {
-		t.Error("an image went back")
+		t.Error("an older snapshot was restored")
 	}
 	// A broker that fell behind restores a newer snapshot. Topics that it no longer contains are
 	// reported as changed too.

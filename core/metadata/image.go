@@ -214,7 +214,7 @@ func (i *Image) Apply(r protocol.Record, offset record.Offset) error {
 		if known, err := i.Kept.apply(m); known {
 			return err
 		}
-		return fmt.Errorf("metadata record %d at offset %d has no meaning here", r.Message.APIKey(), offset)
+		return fmt.Errorf("unexpected metadata record type %d at offset %d", r.Message.APIKey(), offset)
 	}
 	return nil
 }
@@ -236,7 +236,7 @@ func (i *Image) addTopic(m *protocol.TopicRecord) error {
 func (i *Image) addPartition(m *protocol.PartitionRecord) error {
 	t := i.byID[m.TopicId]
 	if t == nil {
-		return fmt.Errorf("partition %d of topic id %s, which does not exist", m.PartitionId, m.TopicId)
+		return fmt.Errorf("cannot add partition %d to topic ID %s, which does not exist", m.PartitionId, m.TopicId)
 	}
 	i.changed = append(i.changed, m.TopicId)
 	t.Partitions.Set(m.PartitionId, &Partition{
@@ -256,7 +256,7 @@ const leaderUnchanged int32 = -2
 func (i *Image) changePartition(m *protocol.PartitionChangeRecord) error {
 	old := i.Partition(m.TopicId, m.PartitionId)
 	if old == nil {
-		return fmt.Errorf("a change of partition %d of topic id %s, which does not exist", m.PartitionId, m.TopicId)
+		return fmt.Errorf("cannot change partition %d of topic ID %s, which does not exist", m.PartitionId, m.TopicId)
 	}
 	p := *old
 	p.PartitionEpoch++
@@ -322,7 +322,7 @@ func (i *Image) clearELR(topic string) {
 func (i *Image) removeTopic(m *protocol.RemoveTopicRecord) error {
 	t := i.byID[m.TopicId]
 	if t == nil {
-		return fmt.Errorf("topic id %s is removed and does not exist", m.TopicId)
+		return fmt.Errorf("cannot remove topic ID %s, which does not exist", m.TopicId)
 	}
 	delete(i.byID, m.TopicId)
 	i.changed = append(i.changed, m.TopicId)
@@ -361,7 +361,7 @@ func (i *Image) setConfig(m *protocol.ConfigRecord) {
 func (i *Image) changeBroker(m *protocol.BrokerRegistrationChangeRecord) error {
 	old, ok := i.Brokers.Get(m.BrokerId)
 	if !ok {
-		return fmt.Errorf("broker %d is changed and is not registered", m.BrokerId)
+		return fmt.Errorf("cannot change broker %d, which is not registered", m.BrokerId)
 	}
 	b := *old
 	if m.Fenced != 0 {
@@ -383,7 +383,7 @@ func (i *Image) changeBroker(m *protocol.BrokerRegistrationChangeRecord) error {
 func (i *Image) setFenced(id int32, fenced bool) error {
 	old, ok := i.Brokers.Get(id)
 	if !ok {
-		return fmt.Errorf("broker %d is fenced or unfenced and is not registered", id)
+		return fmt.Errorf("cannot fence or unfence broker %d, which is not registered", id)
 	}
 	b := *old
 	b.Fenced = fenced

@@ -91,7 +91,7 @@ func TestAPartitionChangesByItsRecords(t *testing.T) {
 			t.Errorf("%s: got %+v, want %+v", c.name, got, c.want)
 		}
 		if held.PartitionEpoch != 9 || held.Leader != 1 || !held.IsInISR(2) || held.IsInISR(3) {
-			t.Errorf("%s: who held the old one sees %+v", c.name, held)
+			t.Errorf("%s: an existing reference changed to %+v", c.name, held)
 		}
 	}
 }
@@ -114,7 +114,7 @@ func TestWhatDoesNotFitIsAnError(t *testing.T) {
 	for _, c := range cases {
 		i := imageOf(t, topicRecord(), partitionRecord(0))
 		if err := i.Apply(protocol.Record{Message: c.message}, 2); err == nil {
-			t.Errorf("%s: it was applied", c.name)
+			t.Errorf("%s: the record was applied", c.name)
 		}
 	}
 }
@@ -123,16 +123,16 @@ func TestATopicGoesWithItsSettings(t *testing.T) {
 	i := imageOf(t, topicRecord(), partitionRecord(0), configRecord("retention.ms", protocol.String("5")),
 		&protocol.RemoveTopicRecord{TopicId: orders})
 	if i.Topic(orders) != nil || i.Partition(orders, 0) != nil || i.Topics.Len() != 0 || i.Configs.Len() != 0 {
-		t.Error("something of it is left")
+		t.Error("the removed topic is still in the image")
 	}
 	if _, ok := i.Setting("orders", "retention.ms"); ok {
-		t.Error("its setting is left")
+		t.Error("the removed topic's config remains")
 	}
 	if got := i.TakeChanged(); len(got) != 1 || got[0] != orders {
 		t.Errorf("changed: %v", got)
 	}
 	if len(i.TakeChanged()) != 0 {
-		t.Error("changes are taken twice")
+		t.Error("TakeChanged returned the same changes twice")
 	}
 }
 
@@ -150,7 +150,7 @@ func TestSettingsAreSetAndTakenBack(t *testing.T) {
 		}
 	}
 	if i.Configs.Len() != 0 {
-		t.Error("a resource without settings is left")
+		t.Error("a resource without configs remains")
 	}
 }
 
@@ -170,7 +170,7 @@ func TestBrokersAreFencedAndReplaced(t *testing.T) {
 		t.Errorf("%+v, %+v", i.Brokers.At(1), i.Brokers.At(2))
 	}
 	if err := i.Apply(protocol.Record{Message: &protocol.FenceBrokerRecord{Id: 1}}, 4); err != nil || !i.Brokers.At(1).Fenced || held.Fenced {
-		t.Errorf("%v: fenced %v, and who held the old one sees %v", err, i.Brokers.At(1).Fenced, held.Fenced)
+		t.Errorf("%v: fenced %v, and %v through an existing reference", err, i.Brokers.At(1).Fenced, held.Fenced)
 	}
 	if err := i.Apply(protocol.Record{Message: &protocol.UnregisterBrokerRecord{BrokerId: 1}}, 5); err != nil || i.Brokers.Len() != 1 {
 		t.Errorf("%v: %d brokers", err, i.Brokers.Len())
@@ -210,9 +210,9 @@ func TestBatchesAreAppliedInOrder(t *testing.T) {
 		}
 	}
 	if err := i.ApplyBatch(batch(t, 4, 0, topicRecord())); err == nil {
-		t.Error("a batch that does not fit was applied")
+		t.Error("an inconsistent batch was applied")
 	}
 	if err := i.ApplyBatch([]byte("none")); err == nil {
-		t.Error("what is no batch was applied")
+		t.Error("a malformed batch was applied")
 	}
 }

@@ -30,29 +30,29 @@ func TestAUserWhoIsMadeAgainIsAnother(t *testing.T) {
 		}
 	}
 	if life() != 0 {
-		t.Fatal("there is a user before one is made")
+		t.Fatal("the user exists before it is created")
 	}
 	apply(user("one"))
 	first := life()
 	apply(user("two"))
 	if first == 0 || life() != first {
-		t.Errorf("with a new password the user is another: %d, then %d", first, life())
+		t.Errorf("a password change changed the generation from %d to %d", first, life())
 	}
 	restore(user("two"))
 	if life() != first {
-		t.Errorf("after a snapshot the user is another: %d, then %d", first, life())
+		t.Errorf("a snapshot changed the generation from %d to %d", first, life())
 	}
 	restore(user("three"))
 	second := life()
 	if second == first || second == 0 {
-		t.Errorf("who is made again while the broker is away is the same: %d", second)
+		t.Errorf("a user recreated between snapshots kept generation %d", second)
 	}
 	apply(remove, user("three"))
 	if third := life(); third == second || third == first || third == 0 {
-		t.Errorf("who is made again is the same: %d, %d, %d", first, second, third)
+		t.Errorf("a recreated user reused a generation: %d, %d, %d", first, second, third)
 	}
 	restore(featureRecord("a"))
 	if life() != 0 {
-		t.Error("who is gone in the snapshot is still there")
+		t.Error("a user that is missing from the snapshot still exists")
 	}
 }

@@ -12,7 +12,7 @@ import (
 // preserve every field, so a snapshot is equivalent to the log. Requires: no metadata transaction
 // is open.
 func (i *Image) Records() (records []protocol.Record) {
-	assert.That(i.openTxn == nil, "no records are written in the middle of a metadata transaction")
+	assert.That(i.openTxn == nil, "a snapshot must not be taken inside a metadata transaction")
 	add := func(version int16, m protocol.Message) {
 		records = append(records, protocol.Record{Message: m, Version: version})
 	}
@@ -53,7 +53,7 @@ func (i *Image) Records() (records []protocol.Record) {
 func (r Resource) parts() (kind int8, name string) {
 	number, name, _ := strings.Cut(string(r), ":")
 	n, err := strconv.ParseInt(number, 10, 8)
-	assert.That(err == nil, "a resource begins with its type")
+	assert.That(err == nil, "a resource must start with its type")
 	return int8(n), name
 }
 
@@ -123,7 +123,7 @@ func (i *Image) Copy() *Image {
 	c := &Image{}
 	for _, r := range i.Records() {
 		err := c.Apply(r, i.End)
-		assert.That(err == nil, "the records of an image fit each other")
+		assert.That(err == nil, "the records of an image must be consistent")
 	}
 	if i.openTxn = open; open != nil {
 		c.openTxn = &transaction{records: append([]pendingRecord(nil), open.records...)}

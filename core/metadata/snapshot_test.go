@@ -138,7 +138,7 @@ func TestAnImageForgetsNothing(t *testing.T) {
 			t.Fatalf("seed %d: %d records became %d others:\n%s", seed, len(want), len(got), firstDifference(got, want))
 		}
 		if got := encodeSorted(t, snapshotRecords(t, image.Copy())); !slices.Equal(got, want) {
-			t.Fatalf("seed %d: a copy says something else:\n%s", seed, firstDifference(got, want))
+			t.Fatalf("seed %d: the copy differs:\n%s", seed, firstDifference(got, want))
 		}
 	}
 }
@@ -149,7 +149,7 @@ func firstDifference(got, want []string) string {
 		for _, p := range of {
 			if !slices.Contains([][]string{want, got}[i], p) {
 				r, _ := protocol.DecodeRecord([]byte(p))
-				return fmt.Sprintf("only in %s: %T %+v", [...]string{"what was written", "what was read"}[i], r.Message, r.Message)
+				return fmt.Sprintf("only in %s: %T %+v", [...]string{"the written records", "the records read back"}[i], r.Message, r.Message)
 			}
 		}
 	}

@@ -9,11 +9,11 @@ const maxTopicNameLength = 249
 // CheckTopicName validates a topic name by Kafka's rules.
 func CheckTopicName(name string) error {
 	if name == "" || name == "." || name == ".." || len(name) > maxTopicNameLength {
-		return fmt.Errorf("topic name %q: want 1 to %d characters, and . and .. are none", name, maxTopicNameLength)
+		return fmt.Errorf("invalid topic name %q: must have 1 to %d characters, and must not be . or ..", name, maxTopicNameLength)
 	}
 	for _, r := range name {
 		if !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '.' || r == '_' || r == '-') {
-			return fmt.Errorf("topic name %q: %q is none of a-z A-Z 0-9 . _ -", name, r)
+			return fmt.Errorf("invalid topic name %q: character %q is not one of a-z A-Z 0-9 . _ -", name, r)
 		}
 	}
 	return nil

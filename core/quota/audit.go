@@ -6,7 +6,7 @@ import "barnabas/core/assert"
 // them.
 func (l *Limits) Audit(a *assert.Audit, fresh *Limits) {
 	if len(l.rates) != len(fresh.rates) || l.count != fresh.count || l.total != fresh.total {
-		a.Failf("there are %d quotas of clients, counted as %v; found are %d, counted as %v", len(fresh.rates), fresh.count, len(l.rates), l.count)
+		a.Failf("client quotas: want %d with counts %v, got %d with counts %v", len(fresh.rates), fresh.count, len(l.rates), l.count)
 	}
 }
 
@@ -19,11 +19,11 @@ func (l *Limits) Is(kind Kind, entity Entity, rate Rate) bool {
 // Audit checks that the bucket index is consistent.
 func (b *Tracker) Audit(a *assert.Audit) {
 	if len(b.buckets) != len(b.all) {
-		a.Failf("%d clients have accounts, and %d are found", len(b.all), len(b.buckets))
+		a.Failf("there are %d buckets, but %d in the index", len(b.all), len(b.buckets))
 	}
 	for _, one := range b.all {
 		if b.buckets[one.key] != one {
-			a.Failf("the account of %+v is not found", one.key)
+			a.Failf("the bucket of %+v is not in the index", one.key)
 		}
 	}
 }

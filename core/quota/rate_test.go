@@ -20,12 +20,12 @@ func TestRatesAreReadExactly(t *testing.T) {
 			rate = max(Rate(want.Int64()), 1)
 		}
 		if got := RateOf(value); got != rate {
-			t.Errorf("%g is read as %d, want %d", value, got, rate)
+			t.Errorf("RateOf(%g): got %d, want %d", value, got, rate)
 		}
 		limit := new(big.Float).SetInt64(math.MaxInt64)
 		limit.Add(limit, big.NewFloat(1))
 		if got, want := IsWhole(value), exact.IsInt() && exact.Cmp(limit) <= 0; got != want {
-			t.Errorf("%g is whole: %v, want %v", value, got, want)
+			t.Errorf("IsWhole(%g): got %v, want %v", value, got, want)
 		}
 	}
 	for _, value := range []float64{1, 0.5, 1e-6, 1e-9, 5e-324, 1048576, 10.25, 1e12, 9.3e12, 1e18, math.MaxInt64, 1 << 62, 1 << 52, 1<<53 - 1, math.MaxFloat64} {
@@ -36,11 +36,11 @@ func TestRatesAreReadExactly(t *testing.T) {
 		check(t, float64(rapid.Int64Min(1).Draw(t, "whole")))
 	})
 	if RateOf(math.Inf(1)) != Unlimited || !IsAboveZero(math.Inf(1)) {
-		t.Error("the infinite is a limit")
+		t.Error("infinity is not treated as unlimited")
 	}
 	for _, value := range []float64{0, math.Copysign(0, -1), -1, math.NaN(), math.Inf(-1)} {
 		if IsAboveZero(value) {
-			t.Errorf("%g is above 0", value)
+			t.Errorf("IsAboveZero(%g): got true", value)
 		}
 	}
 }

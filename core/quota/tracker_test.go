@@ -50,7 +50,7 @@ func TestTheMostExactLimitCounts(t *testing.T) {
 		}
 		shared, rate, found := l.find(Produce, "a", "c")
 		if found != (first < len(order)) || found && (rate != Rate(first+10) || shared.entity != shares[first]) {
-			t.Fatalf("%d for %+v, want the one at place %d", rate, shared, first)
+			t.Fatalf("got rate %d for %+v, want the quota at precedence %d", rate, shared, first)
 		}
 	})
 }
@@ -71,7 +71,7 @@ func TestNobodyGetsMoreThanTheRate(t *testing.T) {
 			used, largest = used+n, max(largest, n)
 			now = now.Add(b.Record(&l, now, Produce, "a", "", n))
 			if limit := rate.amountIn(now.Sub(started)+b.Window.maxBurst()) + 50; used > limit {
-				t.Fatalf("%d were used in %v, and %d are allowed", used, now.Sub(started), limit)
+				t.Fatalf("used %d in %v, but only %d is allowed", used, now.Sub(started), limit)
 			}
 		}
 	})
@@ -95,7 +95,7 @@ func TestWhoWaitsGoesOn(t *testing.T) {
 			got += n
 		}
 		if lowest, highest := 980*1000, 1010*1000+batch; got < lowest || got > highest {
-			t.Errorf("batches of %d: %d came in 1000 s at 1000 a second", batch, got)
+			t.Errorf("batches of %d: got %d bytes in 1000 s at 1000 per second", batch, got)
 		}
 	}
 }
@@ -107,15 +107,15 @@ func TestAnotherRateHoldsAtOnce(t *testing.T) {
 	entity := Entity{User: named("a")}
 	l.Set(Produce, entity, Rate(Of(100)))
 	if wait := b.Record(&l, now, Produce, "a", "", Of(1100)); wait != 10*time.Second {
-		t.Errorf("waits %v", wait)
+		t.Errorf("throttle time: got %v", wait)
 	}
 	l.Set(Produce, entity, Rate(Of(1000)))
 	if wait := b.Record(&l, now, Produce, "a", "", 0); wait != time.Second {
-		t.Errorf("waits %v at ten times the rate", wait)
+		t.Errorf("throttle time at ten times the rate: got %v", wait)
 	}
 	l.Remove(Produce, entity)
 	if wait := b.Record(&l, now, Produce, "a", "", Of(1100)); wait != 0 || l.Has(Produce) {
-		t.Errorf("waits %v without a limit", wait)
+		t.Errorf("throttle time without a quota: got %v", wait)
 	}
 }
 
@@ -128,7 +128,7 @@ func TestAccountsAreDropped(t *testing.T) {
 		now = now.Add(time.Second / 10)
 		b.Record(&l, now, Produce, "a", fmt.Sprint(i), Of(1))
 		if len(b.all) > 300 || len(b.all) != len(b.buckets) {
-			t.Fatalf("%d accounts, and %d of them are found", len(b.all), len(b.buckets))
+			t.Fatalf("%d buckets, %d in the index", len(b.all), len(b.buckets))
 		}
 	}
 }

@@ -44,11 +44,11 @@ func (p *Partition) Acknowledge(h *Holder, now task.Instant, o *Config, all []Ac
 	}
 	for _, r := range runs {
 		if r.ack == Renew && !o.RenewEnabled {
-			return 0, fmt.Errorf("%w: the group does not let members renew locks", protocol.ErrInvalidRecordState)
+			return 0, fmt.Errorf("%w: lock renewal is disabled for the group", protocol.ErrInvalidRecordState)
 		}
 		for i := p.findSpan(r.first); i < len(p.spans) && p.spans[i].First <= r.last; i++ {
 			if s := &p.spans[i]; s.State != Acquired || s.holder != h {
-				return 0, fmt.Errorf("%w: offset %d is not locked for this member", protocol.ErrInvalidRecordState, max(s.First, r.first))
+				return 0, fmt.Errorf("%w: offset %d is not acquired by this member", protocol.ErrInvalidRecordState, max(s.First, r.first))
 			}
 		}
 	}
@@ -90,14 +90,14 @@ func CheckAcks(all []AckBatch) error {
 	for _, a := range all {
 		switch {
 		case a.First <= before || a.Last < a.First || a.Last == math.MaxInt64:
-			return fmt.Errorf("%w: offsets %d to %d are not in order", protocol.ErrInvalidRequest, a.First, a.Last)
+			return fmt.Errorf("%w: offset range %d to %d is invalid or out of order", protocol.ErrInvalidRequest, a.First, a.Last)
 		case len(a.Types) != 1 && int64(len(a.Types)) != int64(a.Last-a.First)+1:
-			return fmt.Errorf("%w: %d types for offsets %d to %d", protocol.ErrInvalidRequest, len(a.Types), a.First, a.Last)
+			return fmt.Errorf("%w: %d acknowledgement types for offsets %d to %d", protocol.ErrInvalidRequest, len(a.Types), a.First, a.Last)
 		}
 		before = a.Last
 		for _, t := range a.Types {
 			if t < int8(Gap) || t > int8(Renew) {
-				return fmt.Errorf("%w: there is no acknowledgement of type %d", protocol.ErrInvalidRequest, t)
+				return fmt.Errorf("%w: unknown acknowledgement type %d", protocol.ErrInvalidRequest, t)
 			}
 		}
 	}
@@ -115,7 +115,7 @@ func (p *Partition) ackRanges(all []AckBatch) (runs []ackRange, err error) {
 		case a.Last >= p.end && len(p.spans) == 0: // for example after a leader change
 			return nil, fmt.Errorf("%w: no records are in flight", protocol.ErrInvalidRecordState)
 		case a.Last >= p.end:
-			return nil, fmt.Errorf("%w: offset %d was not given out", protocol.ErrInvalidRequest, a.Last)
+			return nil, fmt.Errorf("%w: offset %d has not been delivered", protocol.ErrInvalidRequest, a.Last)
 		}
 		for i, t := range a.Types {
 			r := ackRange{a.First + record.Offset(i), a.First + record.Offset(i), AckType(t)}

@@ -150,12 +150,12 @@ func (k *stateEntry) snapshotKey() protocol.Message {
 // appendRecord adds a record to the decision.
 func (s *Coordinator) appendRecord(key, value protocol.Message) {
 	k, err := protocol.AppendKey(nil, key)
-	assert.That(err == nil, "a key can be encoded")
+	assert.That(err == nil, "encoding a record key must not fail")
 	if value == nil {
 		s.host.Append(k, nil)
 		return
 	}
 	v, err := protocol.AppendVersioned(nil, value, 0)
-	assert.That(err == nil, "a value can be encoded")
+	assert.That(err == nil, "encoding a record value must not fail")
 	s.host.Append(k, v)
 }

@@ -90,7 +90,7 @@ func (s *Coordinator) applySnapshot(at record.Offset, key Key, v *protocol.Share
 		k.Batches = append(k.Batches, batchFromRecord(b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount))
 	}
 	if !areValidBatches(k.Batches) {
-		return fmt.Errorf("the snapshot of %.200q has batches that are not in order, or make no sense", key)
+		return fmt.Errorf("the snapshot of %.200q has invalid or unordered state batches", key)
 	}
 	s.byKey.Set(key.String(), k)
 	s.trackSnapshotSize(k)
@@ -109,7 +109,7 @@ func (s *Coordinator) applyUpdate(key Key, v *protocol.ShareUpdateValue) error {
 		update.Batches = append(update.Batches, batchFromRecord(b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount))
 	}
 	if !areValidBatches(update.Batches) {
-		return fmt.Errorf("an update of %.200q has batches that are not in order, or make no sense", key)
+		return fmt.Errorf("an update of %.200q has invalid or unordered state batches", key)
 	}
 	k.mergeUpdate(&update)
 	k.updatesSinceSnapshot++

@@ -22,10 +22,10 @@ func (s *Coordinator) Initialize(key Key, epoch int32, start record.Offset, repl
 	}
 	switch {
 	case key.Partition < 0 || epoch < 0 || start < -1:
-		reply(fmt.Errorf("%w: no partition, epoch and start are below 0", protocol.ErrInvalidRequest))
+		reply(fmt.Errorf("%w: the partition and state epoch must not be negative, and the start offset must be at least -1", protocol.ErrInvalidRequest))
 		return
 	case k != nil && epoch < k.Epoch:
-		reply(fmt.Errorf("%w: the state is in epoch %d", protocol.ErrFencedStateEpoch, k.Epoch))
+		reply(fmt.Errorf("%w: the current state epoch is %d", protocol.ErrFencedStateEpoch, k.Epoch))
 		return
 	case isDuplicate:
 		s.host.Respond(reply)
@@ -68,9 +68,9 @@ func (s *Coordinator) find(key Key, leaderEpoch int32) (*stateEntry, error) {
 	}
 	switch {
 	case k == nil:
-		return nil, fmt.Errorf("%w: nobody has initialized the state of group %.100q there", protocol.ErrInvalidRequest, key.Group)
+		return nil, fmt.Errorf("%w: the share partition is not initialized for group %.100q", protocol.ErrInvalidRequest, key.Group)
 	case leaderEpoch >= 0 && leaderEpoch < k.LeaderEpoch:
-		return nil, fmt.Errorf("%w: epoch %d has read the state", protocol.ErrFencedLeaderEpoch, k.LeaderEpoch)
+		return nil, fmt.Errorf("%w: the current leader epoch is %d", protocol.ErrFencedLeaderEpoch, k.LeaderEpoch)
 	}
 	return k, nil
 }
@@ -88,10 +88,10 @@ func (s *Coordinator) Write(key Key, update *State, reply func(error)) {
 		reply(err)
 		return
 	case isFenced:
-		reply(fmt.Errorf("%w: the state is in epoch %d", protocol.ErrFencedStateEpoch, k.Epoch))
+		reply(fmt.Errorf("%w: the current state epoch is %d", protocol.ErrFencedStateEpoch, k.Epoch))
 		return
 	case !areValidBatches(update.Batches) || update.Start < -1:
-		reply(fmt.Errorf("%w: the batches are not in order, or make no sense", protocol.ErrInvalidRequest))
+		reply(fmt.Errorf("%w: invalid start offset, or invalid or unordered state batches", protocol.ErrInvalidRequest))
 		return
 	case update.CompleteCount == ReplaceState:
 		s.replace(k, update, reply)

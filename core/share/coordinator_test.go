@@ -138,14 +138,14 @@ func (s *fakeHost) expectState(k Key, leaderEpoch int32, want string) {
 	s.t.Helper()
 	got, err := s.read(k, leaderEpoch)
 	if text := fmt.Sprintf("epoch %d from %d %v", got.Epoch, got.Start, got.Batches); err != nil || text != want {
-		s.t.Errorf("the state is %s (%v), want %s", text, err, want)
+		s.t.Errorf("state: got %s (%v), want %s", text, err, want)
 	}
 }
 
 func TestAStateOutlivesItsLeaders(t *testing.T) {
 	s := newFakeHost(t)
 	if _, err := s.read(orders, 1); !errors.Is(err, protocol.ErrInvalidRequest) {
-		t.Errorf("what nobody began is read: %v", err)
+		t.Errorf("read of an uninitialized state: got %v", err)
 	}
 	if err := s.initialize(orders, 4, 10); err != nil {
 		t.Fatal(err)
@@ -165,14 +165,14 @@ func TestAStateOutlivesItsLeaders(t *testing.T) {
 	s.reload()
 	s.expectState(orders, 2, want)
 	if err := s.write(orders, State{Epoch: 4, LeaderEpoch: 1, Start: 40}); !errors.Is(err, protocol.ErrFencedLeaderEpoch) {
-		t.Errorf("the former leader writes: %v", err)
+		t.Errorf("write by the old leader: got %v", err)
 	}
 	if _, err := s.read(orders, 1); !errors.Is(err, protocol.ErrFencedLeaderEpoch) {
-		t.Errorf("the former leader reads: %v", err)
+		t.Errorf("read by the old leader: got %v", err)
 	}
 	s.reload()
 	if err := s.write(orders, State{Epoch: 4, LeaderEpoch: 1, Start: 40}); !errors.Is(err, protocol.ErrFencedLeaderEpoch) {
-		t.Errorf("the former leader writes when the state has another keeper: %v", err)
+		t.Errorf("write by the old leader after a coordinator change: got %v", err)
 	}
 }
 
@@ -193,10 +193,10 @@ func TestEachEpochBeginsOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := s.initialize(orders, 4, 10); !errors.Is(err, protocol.ErrFencedStateEpoch) {
-		t.Errorf("an old epoch begins again: %v", err)
+		t.Errorf("Initialize with an old state epoch: got %v", err)
 	}
 	if err := s.write(orders, State{Epoch: 4, LeaderEpoch: 1, Start: 30}); !errors.Is(err, protocol.ErrFencedStateEpoch) {
-		t.Errorf("a leader writes that does not know of the reset: %v", err)
+		t.Errorf("write with the state epoch from before the reset: got %v", err)
 	}
 	s.expectState(orders, 1, "epoch 5 from 0 []")
 }
@@ -227,7 +227,7 @@ func TestTheLogIsPruned(t *testing.T) {
 	s.decide(s.states.DropDeleted)
 	s.advance(2 * time.Minute)
 	if s.start < 20 || len(s.log) > 3 || s.states.Len() != 1 {
-		t.Errorf("the log begins at %d with %d batches and %d states, and the other topic is gone", s.start, len(s.log), s.states.Len())
+		t.Errorf("after the other topic was deleted: log start offset %d, %d batches, %d states", s.start, len(s.log), s.states.Len())
 	}
 	s.reload()
 	s.expectState(orders, 1, "epoch 1 from 20 []")
@@ -250,7 +250,7 @@ func TestMergedBatchesAreWhatIsLatest(t *testing.T) {
 		a, b, start := batches.Draw(t, "a"), batches.Draw(t, "b"), record.Offset(rapid.IntRange(0, 9).Draw(t, "start"))
 		merged := mergeBatches(a, b, start)
 		if !areValidBatches(merged) || fmt.Sprint(merged) != fmt.Sprint(mergeBatches(b, a, start)) || fmt.Sprint(merged) != fmt.Sprint(mergeBatches(merged, b, start)) {
-			t.Fatalf("%v and %v make %v", a, b, merged)
+			t.Fatalf("merging %v and %v: got %v", a, b, merged)
 		}
 		at := func(all []StateBatch, offset record.Offset) StateBatch {
 			for _, c := range all {
@@ -267,7 +267,7 @@ func TestMergedBatchesAreWhatIsLatest(t *testing.T) {
 				want = StateBatch{State: -1, DeliveryCount: -1}
 			}
 			if got != want {
-				t.Fatalf("offset %d of %v and %v is %+v, want %+v", offset, a, b, got, want)
+				t.Fatalf("offset %d after merging %v and %v: got %+v, want %+v", offset, a, b, got, want)
 			}
 		}
 	})
@@ -279,7 +279,7 @@ func TestKeys(t *testing.T) {
 	}
 	for _, text := range []string{"", "a", "a:3", ":AQAAAAAAAAAAAAAAAAAAAA:3", "a:AQ:3", "a:AQAAAAAAAAAAAAAAAAAAAA:-1", "a:AQAAAAAAAAAAAAAAAAAAAA:x", strings.Repeat(":", 9)} {
 		if k, err := ParseKey(text); !errors.Is(err, protocol.ErrInvalidRequest) {
-			t.Errorf("%q is %+v, %v", text, k, err)
+			t.Errorf("ParseKey(%q): got %+v, %v", text, k, err)
 		}
 	}
 }
@@ -306,6 +306,6 @@ func TestRecordsAreKafkas(t *testing.T) {
 		"00010007776f726b6572730100000000000000000000000000000000000003 = 00000000000000000002000000000000000b02000000000000000c000000000000000d0400050001000400000001",
 	}
 	if !slices.Equal(all, want) {
-		t.Errorf("the records are\n%s", strings.Join(all, "\n"))
+		t.Errorf("unexpected records:\n%s", strings.Join(all, "\n"))
 	}
 }

@@ -12,6 +12,6 @@ func TestAPauseFindsMutants(t *testing.T) {
 	defer mutant.Switch(mutant.None)
 	mutant.Switch(mutant.QueuePauseCounted)
 	if !lockExpiresInPause(t) {
-		t.Error("TestAPauseEndsNoLocks does not notice that a pause counts")
+		t.Error("TestAPauseEndsNoLocks misses that a pause expires locks")
 	}
 }

@@ -88,7 +88,7 @@ func NewPartition(s *State, start, logEnd record.Offset) *Partition {
 
 // appendSpan adds a span at the end.
 func (p *Partition) appendSpan(b StateBatch) *span {
-	assert.That(b.First == p.end, "there are no gaps")
+	assert.That(b.First == p.end, "spans must be contiguous")
 	p.spans = append(p.spans, span{StateBatch: b})
 	s := &p.spans[len(p.spans)-1]
 	p.countInFlight(s, 1)

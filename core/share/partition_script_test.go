@@ -233,7 +233,7 @@ func TestStories(t *testing.T) {
 			for _, line := range strings.Split(strings.TrimSpace(story), "\n") {
 				did, want, _ := strings.Cut(strings.TrimSpace(line), " | ")
 				if got := d.runLine(did); got != want {
-					t.Fatalf("%s: %s, want %s", did, got, want)
+					t.Fatalf("%s: got %s, want %s", did, got, want)
 				}
 			}
 		})

@@ -45,7 +45,7 @@ func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 							all[at] = k
 						}
 						if k.done || g.DeliveryCount <= k.count || g.DeliveryCount > d.config.DeliveryLimit {
-							r.Fatalf("offset %d is given out for the time %d: %+v", at, g.DeliveryCount, *k)
+							r.Fatalf("unexpected delivery of offset %d with count %d: %+v", at, g.DeliveryCount, *k)
 						}
 						k.count = g.DeliveryCount
 					}
@@ -96,7 +96,7 @@ func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 			d.partition.ReleaseAll(d.member("z"), d.now, &d.config)
 		}
 		if d.partition.Start() != 100 || d.partition.InFlight() != 0 {
-			r.Fatalf("it stands at %d with %d open: %+v", d.partition.Start(), d.partition.InFlight(), d.partition.spans)
+			r.Fatalf("start offset %d with %d records in flight: %+v", d.partition.Start(), d.partition.InFlight(), d.partition.spans)
 		}
 	})
 }
@@ -105,7 +105,7 @@ func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 func (d *partitionFixture) check(r *rapid.T) {
 	p, a := d.partition, assert.Audit{}
 	if p.Audit(&a); len(a.Found) > 0 || p.inFlight > int64(d.config.MaxRecordLocks) || len(p.spans) > 2*d.config.MaxRecordLocks+1 {
-		r.Fatalf("from %d to %d, %d open: %+v: %s", p.start, p.end, p.inFlight, p.spans, a.Found)
+		r.Fatalf("from %d to %d, %d in flight: %+v: %s", p.start, p.end, p.inFlight, p.spans, a.Found)
 	}
 }
 
@@ -115,13 +115,13 @@ func TestTheStartIsWrittenFirst(t *testing.T) {
 	d := newPartitionFixture(t)
 	d.partition = NewPartition(&State{Start: -1}, 30, 100)
 	if got := d.acquire("a", 1, 0); got != "nothing" {
-		t.Errorf("it gives out %s", got)
+		t.Errorf("delivered before the start offset was persisted: %s", got)
 	}
 	if got := d.write(); got != "from 30" {
-		t.Errorf("written: %s", got)
+		t.Errorf("unexpected persisted state: %s", got)
 	}
 	if got := d.acquire("a", 1, 0); got != "30×1" {
-		t.Errorf("then it gives out %s", got)
+		t.Errorf("delivery after the write: got %s", got)
 	}
 }
 
@@ -133,18 +133,18 @@ func TestNothingGoesOutWhileAWriteIsOverdue(t *testing.T) {
 	d.runLine("a accepts 0")
 	w := d.partition.NextWrite(d.now)
 	if w == nil || w.Start != 1 || d.partition.NextWrite(d.now) != nil {
-		t.Fatalf("it writes %+v, and then more", w)
+		t.Fatalf("unexpected write %+v, or a second write in flight", w)
 	}
 	if got := d.runLine("b takes 1"); got != "2×1" {
-		t.Errorf("at once: %s", got)
+		t.Errorf("delivery right after the write started: got %s", got)
 	}
 	d.now = d.now.Add(writeOverdueAfter + 1)
 	if got := d.runLine("b takes 1"); got != "nothing" {
-		t.Errorf("after %v: %s", writeOverdueAfter, got)
+		t.Errorf("delivery after %v: got %s", writeOverdueAfter, got)
 	}
 	d.partition.WriteDone()
 	if got := d.runLine("b takes 1"); got != "3×1" {
-		t.Errorf("when it is written: %s", got)
+		t.Errorf("delivery after the write completed: got %s", got)
 	}
 }
 
@@ -152,7 +152,7 @@ func TestRetriesWaitLongerEachTime(t *testing.T) {
 	s := Config{RetryBackoff: time.Second, MaxRetryBackoff: 5 * time.Second}
 	for tries, want := range []time.Duration{0, 1, 2, 4, 5, 5} {
 		if got := s.retryBackoff(int16(tries)); tries > 0 && got != want*time.Second {
-			t.Errorf("after %d tries: %v", tries, got)
+			t.Errorf("backoff after %d deliveries: got %v", tries, got)
 		}
 	}
 	d := newPartitionFixture(t)
@@ -160,21 +160,21 @@ func TestRetriesWaitLongerEachTime(t *testing.T) {
 	d.runLine("a takes 1")
 	d.runLine("a releases 0")
 	if due := d.partition.NextDeadline(d.now); due != task.Instant(0).Add(time.Second) {
-		t.Errorf("it is due at %v", due)
+		t.Errorf("next deadline: got %v", due)
 	}
 	if got := d.runLine("a takes 1"); got != "1×1" {
-		t.Errorf("meanwhile: %s", got)
+		t.Errorf("delivery during the backoff: got %s", got)
 	}
 	d.now = d.now.Add(time.Second)
 	if got := d.runLine("b takes 1"); got != "0×2" {
-		t.Errorf("then: %s", got)
+		t.Errorf("delivery after the backoff: got %s", got)
 	}
 }
 
 // A stalled event loop cannot receive acknowledgements, so the stall must not expire locks.
 func TestAPauseEndsNoLocks(t *testing.T) {
 	if lockExpiresInPause(t) {
-		t.Error("the lock ended in a pause")
+		t.Error("the lock expired during a pause")
 	}
 }
 
@@ -188,7 +188,7 @@ func lockExpiresInPause(t *testing.T) bool {
 		return true
 	}
 	if d.now = d.now.Add(time.Second); !d.partition.ExpireLocks(d.now, &d.config) {
-		t.Error("the lock does not end")
+		t.Error("the lock never expires")
 	}
 	return false
 }
@@ -196,6 +196,6 @@ func lockExpiresInPause(t *testing.T) bool {
 func TestTheStartPassesRecordsWithoutTries(t *testing.T) {
 	p := NewPartition(&State{Batches: []StateBatch{{First: 0, Last: 1, State: Available, DeliveryCount: 3}}}, 0, 2)
 	if at, _ := p.NextFetchOffset(0, &Config{DeliveryLimit: 3, MaxRecordLocks: 10}); at != 2 || p.Start() != 2 {
-		t.Errorf("the next record is %d and the start %d, though no record before 2 has a try left", at, p.Start())
+		t.Errorf("got next offset %d and start offset %d, although all records before 2 have reached the delivery limit", at, p.Start())
 	}
 }

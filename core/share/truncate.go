@@ -60,7 +60,7 @@ func (s *State) countComplete() int32 {
 // per leader epoch, so a retry that arrives late undoes no acknowledgement.
 func (s *Coordinator) replace(k *stateEntry, with *State, reply func(error)) {
 	if with.Epoch != k.Epoch {
-		reply(fmt.Errorf("%w: the state is in epoch %d", protocol.ErrFencedStateEpoch, k.Epoch))
+		reply(fmt.Errorf("%w: the current state epoch is %d", protocol.ErrFencedStateEpoch, k.Epoch))
 		return
 	}
 	if with.LeaderEpoch > k.LeaderEpoch {

@@ -49,7 +49,7 @@ func (p *Partition) NextWrite(now task.Instant) *Write {
 
 // WriteDone records that the coordinator has persisted the last write.
 func (p *Partition) WriteDone() {
-	assert.That(p.pendingWrite != nil, "a write was on its way")
+	assert.That(p.pendingWrite != nil, "WriteDone requires a write in flight")
 	p.persistedVersion, p.pendingWrite = p.pendingWrite.version, nil
 }
 

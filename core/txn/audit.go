@@ -8,11 +8,11 @@ func (s *Transactions) Audit(a *assert.Audit) {
 	for id, t := range s.byID.All {
 		switch {
 		case t.id != id:
-			a.Failf("transactional id %q is found as %q", t.id, id)
+			a.Failf("transactional ID %q is indexed under %q", t.id, id)
 		case t.state == ongoing && !t.timer.IsSet():
-			a.Failf("the transaction of %q is open, and nobody ends it when its time is up", id)
+			a.Failf("the transaction of %q is ongoing, but has no timeout timer", id)
 		case t.state != ongoing && t.timer.IsSet():
-			a.Failf("the transaction of %q is in state %s, and its time still runs", id, t.state)
+			a.Failf("the transaction of %q is in state %s, but its timeout timer is running", id, t.state)
 		case a.Quiet && t.state.isPrepared():
 			a.Failf("the transaction of %q is still in state %s", id, t.state)
 		}

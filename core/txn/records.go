@@ -67,7 +67,7 @@ func (s *Transactions) apply(key, value []byte) error {
 	}
 	v := m.(*protocol.TransactionLogValue)
 	if v.TransactionStatus < int8(empty) || v.TransactionStatus > int8(completeAbort) {
-		return fmt.Errorf("transactional id %.100q is in state %d, which is unknown", id, v.TransactionStatus)
+		return fmt.Errorf("transactional ID %.100q has unknown state %d", id, v.TransactionStatus)
 	}
 	t := &transaction{
 		id: id, producerID: v.ProducerId, previousProducerID: v.PreviousProducerId, nextProducerID: v.NextProducerId, epoch: v.ProducerEpoch, lastEpoch: noEpoch,
@@ -131,7 +131,7 @@ func (s *Transactions) expire(wall int64) {
 	}
 	for _, id := range expired {
 		key, err := protocol.AppendKey(nil, &protocol.TransactionLogKey{TransactionalId: id})
-		assert.That(err == nil, "a key can be encoded")
+		assert.That(err == nil, "encoding a record key must not fail")
 		s.host.Append(key, nil)
 		s.byID.Delete(id)
 	}

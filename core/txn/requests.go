@@ -12,7 +12,7 @@ import (
 
 // ErrNeedsID tells the caller to retry with a fresh producer ID, because the transactional ID has
 // none yet or its epochs are exhausted.
-var ErrNeedsID = errors.New("an unused producer id is needed")
+var ErrNeedsID = errors.New("a fresh producer ID is required")
 
 // InitProducerID makes a producer the only owner of a transactional ID, fencing earlier ones.
 // freshID is an unused producer ID, or -1.
@@ -118,13 +118,13 @@ func (s *Transactions) validateProducer(id string, producer int64, epoch int16) 
 	t := s.byID.At(id)
 	switch {
 	case t == nil:
-		return nil, fmt.Errorf("%w: transactional id %.100q is unknown", protocol.ErrInvalidProducerIdMapping, id)
+		return nil, fmt.Errorf("%w: transactional ID %.100q is unknown", protocol.ErrInvalidProducerIdMapping, id)
 	case t.nextProducerID != noProducer && t.nextProducerID == producer:
 		return nil, protocol.ErrConcurrentTransactions
 	case t.producerID != producer:
-		return nil, fmt.Errorf("%w: transactional id %.100q belongs to producer %d", protocol.ErrInvalidProducerIdMapping, id, t.producerID)
+		return nil, fmt.Errorf("%w: transactional ID %.100q belongs to producer %d", protocol.ErrInvalidProducerIdMapping, id, t.producerID)
 	case t.epoch != epoch, epoch > maxProducerEpoch:
-		return nil, fmt.Errorf("%w: epoch %d of producer %d, its newest is %d", protocol.ErrProducerFenced, epoch, producer, t.epoch)
+		return nil, fmt.Errorf("%w: epoch %d of producer %d is fenced; the current epoch is %d", protocol.ErrProducerFenced, epoch, producer, t.epoch)
 	}
 	return t, nil
 }
@@ -141,7 +141,7 @@ func (s *Transactions) AddPartitions(id string, producer int64, epoch int16, top
 		err = protocol.ErrConcurrentTransactions
 	}
 	if limit := s.options.MaxPartitionsBytes; err == nil && t.partitionsBytes()+partitionsBytes(topics) > limit {
-		err = fmt.Errorf("%w: the partitions of a transaction take up to %d bytes", protocol.ErrInvalidRequest, limit)
+		err = fmt.Errorf("%w: the partitions of a transaction may take at most %d bytes", protocol.ErrInvalidRequest, limit)
 	}
 	if err == nil && (t.state != ongoing || !t.hasPartitions(topics)) {
 		if t.state != ongoing {
@@ -239,7 +239,7 @@ func (s *Transactions) EndTxn(
 		done(t.producerID, t.epoch, nil)
 		return
 	default:
-		err = fmt.Errorf("%w: transactional id %.100q is in state %s", protocol.ErrInvalidTxnState, t.id, t.state)
+		err = fmt.Errorf("%w: transactional ID %.100q is in state %s", protocol.ErrInvalidTxnState, t.id, t.state)
 	}
 	if err == nil && bumpsEpoch && t.epoch >= maxProducerEpoch && freshID < 0 {
 		reply(noProducer, noEpoch, ErrNeedsID)
@@ -278,7 +278,7 @@ func (s *Transactions) retryEnd(t *transaction, commit bool, freshID int64, repl
 	case t.state.isPrepared():
 		err = protocol.ErrConcurrentTransactions
 	case commit != (t.state == completeCommit):
-		err = fmt.Errorf("%w: transactional id %.100q is in state %s", protocol.ErrInvalidTxnState, t.id, t.state)
+		err = fmt.Errorf("%w: transactional ID %.100q is in state %s", protocol.ErrInvalidTxnState, t.id, t.state)
 	case t.epoch > maxProducerEpoch && freshID < 0:
 		reply(noProducer, noEpoch, ErrNeedsID)
 		return

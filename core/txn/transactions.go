@@ -251,9 +251,9 @@ func (t *transaction) addPartition(topic string, partition int32) {
 
 func (s *Transactions) appendRecord(t *transaction) {
 	key, err := protocol.AppendKey(nil, &protocol.TransactionLogKey{TransactionalId: t.id})
-	assert.That(err == nil, "a key can be encoded")
+	assert.That(err == nil, "encoding a record key must not fail")
 	version := min(s.options.Version(), 1)
 	value, err := protocol.AppendVersioned(nil, t.toRecord(version), version)
-	assert.That(err == nil, "a value can be encoded")
+	assert.That(err == nil, "encoding a record value must not fail")
 	s.host.Append(key, value)
 }

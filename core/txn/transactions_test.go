@@ -153,73 +153,73 @@ func (d *fakeHost) end(producer int64, epoch int16, committed, bumps bool) (text
 func (d *fakeHost) expect(what, got, want string) {
 	d.t.Helper()
 	if got != want {
-		d.t.Errorf("%s: %s, want %s", what, got, want)
+		d.t.Errorf("%s: got %s, want %s", what, got, want)
 	}
 }
 
 func TestAProducerCommitsAndAborts(t *testing.T) {
 	d := newFakeHost(t)
-	d.expect("a new id", d.init(-1, -1), "1001/0")
-	d.expect("the end of nothing", d.end(1001, 0, true, false), "INVALID_TXN_STATE")
+	d.expect("init of a new ID", d.init(-1, -1), "1001/0")
+	d.expect("commit without a transaction", d.end(1001, 0, true, false), "INVALID_TXN_STATE")
 	d.expect("partitions", d.add(1001, 0), "1001/0")
-	d.expect("partitions of an old epoch", d.add(1001, -1), "PRODUCER_FENCED")
-	d.expect("partitions of another producer", d.add(7, 0), "INVALID_PRODUCER_ID_MAPPING")
-	d.expect("a commit", d.end(1001, 0, true, false), "1001/0")
-	d.expect("partitions while it ends", d.add(1001, 0), "CONCURRENT_TRANSACTIONS")
-	d.expect("the commit once more", d.end(1001, 0, true, false), "CONCURRENT_TRANSACTIONS")
+	d.expect("add with an old epoch", d.add(1001, -1), "PRODUCER_FENCED")
+	d.expect("add by another producer", d.add(7, 0), "INVALID_PRODUCER_ID_MAPPING")
+	d.expect("commit", d.end(1001, 0, true, false), "1001/0")
+	d.expect("add while completing", d.add(1001, 0), "CONCURRENT_TRANSACTIONS")
+	d.expect("retried commit", d.end(1001, 0, true, false), "CONCURRENT_TRANSACTIONS")
 	if got := fmt.Sprint(d.markers); got != "[{1001 0 true 0 [{orders [0 2]}]}]" {
 		t.Errorf("markers: %s", got)
 	}
 	d.completeMarkers()
-	d.expect("the commit once more, when it is complete", d.end(1001, 0, true, false), "1001/0")
-	d.expect("an abort instead", d.end(1001, 0, false, false), "INVALID_TXN_STATE")
-	d.expect("the next transaction", d.add(1001, 0), "1001/0")
-	d.expect("an abort", d.end(1001, 0, false, false), "1001/0")
+	d.expect("retried commit after completion", d.end(1001, 0, true, false), "1001/0")
+	d.expect("abort after a commit", d.end(1001, 0, false, false), "INVALID_TXN_STATE")
+	d.expect("next transaction", d.add(1001, 0), "1001/0")
+	d.expect("abort", d.end(1001, 0, false, false), "1001/0")
 }
 
 func TestANewProducerFencesTheOld(t *testing.T) {
 	d := newFakeHost(t)
 	d.init(-1, -1)
 	d.add(1001, 0)
-	d.expect("another one, while a transaction is open", d.init(-1, -1), "CONCURRENT_TRANSACTIONS")
-	d.expect("another one, while that ends", d.init(-1, -1), "CONCURRENT_TRANSACTIONS")
+	d.expect("new producer during an open transaction", d.init(-1, -1), "CONCURRENT_TRANSACTIONS")
+	d.expect("new producer while the abort completes", d.init(-1, -1), "CONCURRENT_TRANSACTIONS")
 	if got := fmt.Sprint(d.markers); got != "[{1001 1 false 2 [{orders [0 2]}]}]" {
 		t.Errorf("markers: %s", got)
 	}
 	d.completeMarkers()
-	d.expect("another one", d.init(-1, -1), "1001/2")
-	d.expect("the old one", d.end(1001, 0, true, false), "PRODUCER_FENCED")
-	d.expect("the old one comes back", d.init(1001, 0), "PRODUCER_FENCED")
-	d.expect("the new one goes on after an error", d.init(1001, 2), "1001/3")
-	d.expect("its answer was lost", d.init(1001, 2), "1001/3")
+	d.expect("new producer", d.init(-1, -1), "1001/2")
+	d.expect("commit by the old producer", d.end(1001, 0, true, false), "PRODUCER_FENCED")
+	d.expect("init by the old producer", d.init(1001, 0), "PRODUCER_FENCED")
+	d.expect("epoch bump by the new producer", d.init(1001, 2), "1001/3")
+	d.expect("retried epoch bump", d.init(1001, 2), "1001/3")
 }
 
 // Another coordinator has given the producer a newer epoch, and this one does not know yet that it
 // was replaced.
 func TestAReplacedCoordinatorFencesNobody(t *testing.T) {
 	d := newFakeHost(t)
-	d.expect("the first", d.init(-1, -1), "1001/0")
+	d.expect("first init", d.init(-1, -1), "1001/0")
 	d.failure = protocol.ErrNotCoordinator
-	d.expect("a partition", d.add(1001, 1), "NOT_COORDINATOR")
-	d.expect("an end", d.end(1001, 1, true, false), "NOT_COORDINATOR")
-	d.expect("a new beginning", d.init(1001, 1), "NOT_COORDINATOR")
+	d.expect("add", d.add(1001, 1), "NOT_COORDINATOR")
+	d.expect("end", d.end(1001, 1, true, false), "NOT_COORDINATOR")
+	d.expect("init", d.init(1001, 1), "NOT_COORDINATOR")
 	d.failure = nil
-	d.expect("the one that it knows", d.add(1001, 0), "1001/0")
+	d.expect("add with the known epoch", d.add(1001, 0), "1001/0")
 }
 
 // The coordinator's log has lost the record of the producer's epoch.
 func TestAProducerAheadOfItsCoordinatorIsFenced(t *testing.T) {
 	d := newFakeHost(t)
-	d.expect("the first", d.init(-1, -1), "1001/0")
+	d.expect("first init", d.init(-1, -1), "1001/0")
 	before := len(d.log)
-	d.expect("a partition", d.add(1001, 1), "PRODUCER_FENCED")
-	d.expect("an end", d.end(1001, 1, true, true), "PRODUCER_FENCED")
-	d.expect("a new epoch", d.init(1001, 1), "PRODUCER_FENCED")
+	d.expect("add", d.add(1001, 1), "PRODUCER_FENCED")
+	d.expect("end", d.end(1001, 1, true, true), "PRODUCER_FENCED")
+	d.expect("epoch bump", d.init(1001, 1), "PRODUCER_FENCED")
 	if got := len(d.log) - before; got != 3 {
 		t.Errorf("records that prove that the coordinator was not replaced: got %d, want 3", got)
 	}
 	d.start()
-	d.expect("a new producer", d.init(-1, -1), "1001/1")
+	d.expect("new producer", d.init(-1, -1), "1001/1")
 }
 
 func TestATransactionEndsWithItsTime(t *testing.T) {
@@ -234,7 +234,7 @@ func TestATransactionEndsWithItsTime(t *testing.T) {
 	if d.advance(2 * time.Second); fmt.Sprint(d.markers) != "[{1001 1 false 2 [{orders [0 2]}]}]" {
 		t.Errorf("after 31 of 30 s: %v", d.markers)
 	}
-	d.expect("its producer", d.add(1001, 0), "PRODUCER_FENCED")
+	d.expect("add by the timed-out producer", d.add(1001, 0), "PRODUCER_FENCED")
 }
 
 // A new coordinator resumes from the state in the log.
@@ -246,18 +246,18 @@ func TestANewCoordinatorEndsWhatWasDecided(t *testing.T) {
 	d.markers, d.pendingMarkers = nil, nil
 	d.start()
 	if got := fmt.Sprint(d.markers); got != "[{1001 0 true 0 [{orders [0 2]}]}]" {
-		t.Errorf("markers after a change of coordinator: %s", got)
+		t.Errorf("markers after a coordinator change: got %s", got)
 	}
 	d.completeMarkers()
 	d.start()
 	if len(d.pendingMarkers) > 0 {
-		t.Errorf("a complete transaction gets markers again: %v", d.markers)
+		t.Errorf("markers were resent for a complete transaction: %v", d.markers)
 	}
-	d.expect("the next transaction", d.add(1001, 0), "1001/0")
+	d.expect("next transaction", d.add(1001, 0), "1001/0")
 	d.start()
 	d.advance(31 * time.Second)
 	if len(d.pendingMarkers) != 1 {
-		t.Errorf("an open transaction does not end with its time after a change of coordinator: %v", d.markers)
+		t.Errorf("an open transaction did not time out after a coordinator change: %v", d.markers)
 	}
 }
 
@@ -265,40 +265,40 @@ func TestEachEndHasItsEpoch(t *testing.T) {
 	d := newFakeHost(t)
 	d.init(-1, -1)
 	d.add(1001, 0)
-	d.expect("a commit", d.end(1001, 0, true, true), "1001/1")
-	d.expect("the commit once more", d.end(1001, 0, true, true), "CONCURRENT_TRANSACTIONS")
+	d.expect("commit", d.end(1001, 0, true, true), "1001/1")
+	d.expect("retried commit", d.end(1001, 0, true, true), "CONCURRENT_TRANSACTIONS")
 	d.start()
-	d.expect("the commit once more, at the next coordinator", d.end(1001, 0, true, true), "CONCURRENT_TRANSACTIONS")
+	d.expect("retried commit at a new coordinator", d.end(1001, 0, true, true), "CONCURRENT_TRANSACTIONS")
 	d.completeMarkers()
-	d.expect("the commit once more, when it is complete", d.end(1001, 0, true, true), "1001/1")
+	d.expect("retried commit after completion", d.end(1001, 0, true, true), "1001/1")
 	d.start()
-	d.expect("the commit once more, at a third one", d.end(1001, 0, true, true), "1001/1")
-	d.expect("a late one", d.end(1001, 0, false, true), "INVALID_TXN_STATE")
-	d.expect("an abort of nothing", d.end(1001, 1, false, true), "1001/2")
+	d.expect("retried commit at a third coordinator", d.end(1001, 0, true, true), "1001/1")
+	d.expect("late abort", d.end(1001, 0, false, true), "INVALID_TXN_STATE")
+	d.expect("abort without a transaction", d.end(1001, 1, false, true), "1001/2")
 	d.completeMarkers()
 	d.machine.byID.At("shop").epoch = maxProducerEpoch
 	d.add(1001, maxProducerEpoch)
-	d.expect("the last epoch", d.end(1001, maxProducerEpoch, true, true), "1002/0")
-	d.expect("the next producer id, while markers are on their way", d.add(1002, 0), "CONCURRENT_TRANSACTIONS")
-	d.expect("its next epoch, while markers are on their way", d.init(1002, 0), "CONCURRENT_TRANSACTIONS")
+	d.expect("commit in the last epoch", d.end(1001, maxProducerEpoch, true, true), "1002/0")
+	d.expect("add with the next producer ID while markers are in flight", d.add(1002, 0), "CONCURRENT_TRANSACTIONS")
+	d.expect("epoch bump while markers are in flight", d.init(1002, 0), "CONCURRENT_TRANSACTIONS")
 	d.completeMarkers()
-	d.expect("the last epoch once more", d.end(1001, maxProducerEpoch, true, true), "1002/0")
+	d.expect("retried commit in the last epoch", d.end(1001, maxProducerEpoch, true, true), "1002/0")
 	d.start()
-	d.expect("the last epoch once more, at the next coordinator", d.end(1001, maxProducerEpoch, true, true), "1002/0")
-	d.expect("the next producer id", d.add(1002, 0), "1002/0")
+	d.expect("retried commit in the last epoch at a new coordinator", d.end(1001, maxProducerEpoch, true, true), "1002/0")
+	d.expect("add with the next producer ID", d.add(1002, 0), "1002/0")
 }
 
 // A transaction's record must fit into one batch, however small the journal is.
 func TestPartitionsOfATransactionAreBounded(t *testing.T) {
 	d := newFakeHost(t)
-	d.expect("the first producer", d.init(-1, -1), "1001/0")
+	d.expect("first init", d.init(-1, -1), "1001/0")
 	topics := []protocol.AddPartitionsToTxnTopic{{Name: strings.Repeat("x", d.machine.options.MaxPartitionsBytes), Partitions: []int32{0}}}
 	var got error
 	d.decide(func() { d.machine.AddPartitions("shop", 1001, 0, topics, func(err error) { got = err }) })
 	if !errors.Is(got, protocol.ErrInvalidRequest) {
-		t.Errorf("a record of more than a batch: %v", got)
+		t.Errorf("transaction record larger than a batch: got %v", got)
 	}
 	if limit := d.machine.options.MaxPartitionsBytes + recordOverheadBytes; d.machine.MaxDecisionBytes() != limit {
-		t.Errorf("decisions ask for room for %d bytes, want %d", d.machine.MaxDecisionBytes(), limit)
+		t.Errorf("reserved bytes per decision: got %d, want %d", d.machine.MaxDecisionBytes(), limit)
 	}
 }
