@@ -112,39 +112,39 @@ func TestAlterPartition(t *testing.T) {
 		want   protocol.Error
 		isr    []int32
 	}{
-		{"a broker that is fenced", func(_ *protocol.AlterPartitionRequest, p *row) {
+		{"fenced broker", func(_ *protocol.AlterPartitionRequest, p *row) {
 			p.NewIsrWithEpochs = append(p.NewIsrWithEpochs, protocol.BrokerState{BrokerId: 3, BrokerEpoch: epoch(3)})
 		}, protocol.ErrIneligibleReplica, []int32{1, 2}},
-		{"an earlier process of a broker", func(_ *protocol.AlterPartitionRequest, p *row) { p.NewIsrWithEpochs[1].BrokerEpoch-- }, protocol.ErrIneligibleReplica, []int32{1, 2}},
-		{"no replica", func(_ *protocol.AlterPartitionRequest, p *row) {
+		{"stale broker epoch of a follower", func(_ *protocol.AlterPartitionRequest, p *row) { p.NewIsrWithEpochs[1].BrokerEpoch-- }, protocol.ErrIneligibleReplica, []int32{1, 2}},
+		{"broker that is not a replica", func(_ *protocol.AlterPartitionRequest, p *row) {
 			p.NewIsrWithEpochs[1] = protocol.BrokerState{BrokerId: 4, BrokerEpoch: epoch(4)}
 		}, protocol.ErrInvalidRequest, []int32{1, 2}},
 		{"without the leader", func(_ *protocol.AlterPartitionRequest, p *row) { p.NewIsrWithEpochs = p.NewIsrWithEpochs[1:] }, protocol.ErrInvalidRequest, []int32{1, 2}},
-		{"no leader", func(m *protocol.AlterPartitionRequest, _ *row) { m.BrokerId, m.BrokerEpoch = 2, epoch(2) }, protocol.ErrInvalidRequest, []int32{1, 2}},
-		{"an older state", func(_ *protocol.AlterPartitionRequest, p *row) { p.PartitionEpoch-- }, protocol.ErrInvalidUpdateVersion, []int32{1, 2}},
-		{"a newer state", func(_ *protocol.AlterPartitionRequest, p *row) { p.PartitionEpoch++ }, protocol.ErrNotController, []int32{1, 2}},
-		{"an older leader", func(_ *protocol.AlterPartitionRequest, p *row) { p.LeaderEpoch-- }, protocol.ErrFencedLeaderEpoch, []int32{1, 2}},
+		{"request from a follower", func(m *protocol.AlterPartitionRequest, _ *row) { m.BrokerId, m.BrokerEpoch = 2, epoch(2) }, protocol.ErrInvalidRequest, []int32{1, 2}},
+		{"older partition epoch", func(_ *protocol.AlterPartitionRequest, p *row) { p.PartitionEpoch-- }, protocol.ErrInvalidUpdateVersion, []int32{1, 2}},
+		{"newer partition epoch", func(_ *protocol.AlterPartitionRequest, p *row) { p.PartitionEpoch++ }, protocol.ErrNotController, []int32{1, 2}},
+		{"older leader epoch", func(_ *protocol.AlterPartitionRequest, p *row) { p.LeaderEpoch-- }, protocol.ErrFencedLeaderEpoch, []int32{1, 2}},
 		{"an unknown partition", func(_ *protocol.AlterPartitionRequest, p *row) { p.PartitionIndex = 5 }, protocol.ErrUnknownTopicOrPartition, []int32{1, 2}},
-		{"a broker that is stopping", func(_ *protocol.AlterPartitionRequest, p *row) {
+		{"broker in controlled shutdown", func(_ *protocol.AlterPartitionRequest, p *row) {
 			p.NewIsrWithEpochs = append(p.NewIsrWithEpochs, protocol.BrokerState{BrokerId: 5, BrokerEpoch: epoch(5)})
 		}, protocol.ErrIneligibleReplica, []int32{1, 2}},
-		{"a replica twice", func(_ *protocol.AlterPartitionRequest, p *row) {
+		{"duplicate replica", func(_ *protocol.AlterPartitionRequest, p *row) {
 			p.NewIsrWithEpochs = append(p.NewIsrWithEpochs, p.NewIsrWithEpochs[1])
 		}, protocol.ErrInvalidRequest, []int32{1, 2}},
 		{"a fenced broker, and without the leader", func(_ *protocol.AlterPartitionRequest, p *row) {
 			p.NewIsrWithEpochs = []protocol.BrokerState{{BrokerId: 3, BrokerEpoch: epoch(3)}}
 		}, protocol.ErrInvalidRequest, []int32{1, 2}},
-		{"a leader that has to recover, and had not", func(_ *protocol.AlterPartitionRequest, p *row) {
+		{"recovering state for a recovered leader", func(_ *protocol.AlterPartitionRequest, p *row) {
 			p.NewIsrWithEpochs, p.LeaderRecoveryState = p.NewIsrWithEpochs[:1], 1
 		}, protocol.ErrInvalidRequest, []int32{1, 2}},
-		{"an earlier process of the leader", func(m *protocol.AlterPartitionRequest, _ *row) { m.BrokerEpoch-- }, protocol.ErrStaleBrokerEpoch, []int32{1, 2}},
-		{"as it is", func(*protocol.AlterPartitionRequest, *row) {}, protocol.ErrNone, []int32{1, 2}},
-		{"one fewer, by the older version", func(_ *protocol.AlterPartitionRequest, p *row) {
+		{"stale broker epoch of the leader", func(m *protocol.AlterPartitionRequest, _ *row) { m.BrokerEpoch-- }, protocol.ErrStaleBrokerEpoch, []int32{1, 2}},
+		{"unchanged ISR", func(*protocol.AlterPartitionRequest, *row) {}, protocol.ErrNone, []int32{1, 2}},
+		{"shrink in the older version", func(_ *protocol.AlterPartitionRequest, p *row) {
 			p.NewIsr, p.NewIsrWithEpochs = []int32{1}, nil
 		}, protocol.ErrNone, []int32{1}},
-		{"and back", func(*protocol.AlterPartitionRequest, *row) {}, protocol.ErrNone, []int32{1, 2}},
-		{"one fewer", func(_ *protocol.AlterPartitionRequest, p *row) { p.NewIsrWithEpochs = p.NewIsrWithEpochs[:1] }, protocol.ErrNone, []int32{1}},
-		{"and back", func(*protocol.AlterPartitionRequest, *row) {}, protocol.ErrNone, []int32{1, 2}},
+		{"expand again", func(*protocol.AlterPartitionRequest, *row) {}, protocol.ErrNone, []int32{1, 2}},
+		{"shrink", func(_ *protocol.AlterPartitionRequest, p *row) { p.NewIsrWithEpochs = p.NewIsrWithEpochs[:1] }, protocol.ErrNone, []int32{1}},
+		{"expand again", func(*protocol.AlterPartitionRequest, *row) {}, protocol.ErrNone, []int32{1, 2}},
 	} {
 		p := r.partition("t", 0)
 		m := protocol.NewAlterPartitionRequest()

@@ -31,7 +31,7 @@ func TestRegisteringAndUnfencingRaiseTheLeaderEpochsOfWhatTheBrokerLed(t *testin
 			}
 		}
 	}
-	f("at first", row{1, 0}, row{2, 0}, row{2, 0}, row{1, 0})
+	f("initially", row{1, 0}, row{2, 0}, row{2, 0}, row{1, 0})
 	epoch := r.register(1)
 	if b := r.c.Image().Brokers.At(1); !b.Fenced || b.Epoch != epoch || epoch < int64(r.end())-1 {
 		t.Errorf("registered: %+v, epoch %d of log end %d", *b, epoch, r.end())

@@ -35,16 +35,16 @@ func TestWhoComesBackWithAnotherDisk(t *testing.T) {
 		back            []back
 		want            string // the leader after each restart, and the ISR
 	}{
-		"all with theirs":                          {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 1, true}, {2, 2, true}, {3, 3, true}}, "-1[3] -1[3] 3[3]"},
-		"after a power cut":                        {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 1, false}, {2, 2, false}, {3, 3, false}}, "-1[3] -1[3] 3[3]"},
-		"the last one has lost its own":            {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{3, 9, false}, {1, 1, true}, {2, 2, true}}, "-1[] -1[] -1[]"},
-		"… and finds it again":                     {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{3, 9, false}, {1, 1, true}, {3, 3, false}}, "-1[] -1[] 3[3]"},
-		"one that was not the last one":            {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 9, false}, {2, 2, true}, {3, 3, true}}, "-1[3] -1[3] 3[3]"},
-		"all are new":                              {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{3, 9, false}, {1, 8, false}, {2, 7, false}}, "-1[] -1[] 1[1]"},
-		"all are new, the last one last":           {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 8, false}, {2, 7, false}, {3, 9, false}}, "-1[3] -1[3] 1[1]"},
-		"all are new, and one finds its own again": {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 8, false}, {1, 1, false}, {2, 7, false}, {3, 9, false}}, "-1[3] -1[3] -1[3] -1[]"},
-		"the only replica is new":                  {[]int32{1}, []int32{1}, []back{{1, 9, false}}, "1[1]"},
-		"others are in sync":                       {[]int32{1, 2, 3}, []int32{1}, []back{{1, 9, false}}, "2[2 3]"},
+		"all keep their disks":                                    {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 1, true}, {2, 2, true}, {3, 3, true}}, "-1[3] -1[3] 3[3]"},
+		"power loss":                                              {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 1, false}, {2, 2, false}, {3, 3, false}}, "-1[3] -1[3] 3[3]"},
+		"the last ISR member loses its disk":                      {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{3, 9, false}, {1, 1, true}, {2, 2, true}}, "-1[] -1[] -1[]"},
+		"the last ISR member gets its disk back":                  {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{3, 9, false}, {1, 1, true}, {3, 3, false}}, "-1[] -1[] 3[3]"},
+		"another replica loses its disk":                          {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 9, false}, {2, 2, true}, {3, 3, true}}, "-1[3] -1[3] 3[3]"},
+		"all disks are new":                                       {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{3, 9, false}, {1, 8, false}, {2, 7, false}}, "-1[] -1[] 1[1]"},
+		"all disks are new, and the last ISR member returns last": {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 8, false}, {2, 7, false}, {3, 9, false}}, "-1[3] -1[3] 1[1]"},
+		"all disks are new, and one broker gets its own back":     {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 8, false}, {1, 1, false}, {2, 7, false}, {3, 9, false}}, "-1[3] -1[3] -1[3] -1[]"},
+		"the only replica has a new disk":                         {[]int32{1}, []int32{1}, []back{{1, 9, false}}, "1[1]"},
+		"other replicas are in the ISR":                           {[]int32{1, 2, 3}, []int32{1}, []back{{1, 9, false}}, "2[2 3]"},
 	} {
 		r := newHarness(t, 3)
 		r.setFeatureLevel("eligible.leader.replicas.version", 0)

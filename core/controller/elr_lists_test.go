@@ -37,7 +37,7 @@ func TestEligibleReplicas(t *testing.T) {
 		want string
 	}
 	for name, steps := range map[string][]step{
-		"the last one comes back with another disk": {
+		"the last ISR member returns with a new disk": {
 			{fence(1), "2[2 3][][]"},
 			{fence(2), "3[3][2][]"},
 			{fence(3), "-1[][2 3][3]"},
@@ -45,7 +45,7 @@ func TestEligibleReplicas(t *testing.T) {
 			{restart(1, 1, true), "-1[][2][3]"},
 			{restart(2, 2, true), "2[2][][]"},
 		},
-		"both that had everything do": {
+		"both complete replicas return with new disks": {
 			{fence(1), "2[2 3][][]"},
 			{fence(2), "3[3][2][]"},
 			{fence(3), "-1[][2 3][3]"},
@@ -54,7 +54,7 @@ func TestEligibleReplicas(t *testing.T) {
 			{restart(1, 1, true), "-1[][][3 2]"},
 			{restart(2, 2, false), "2[2][][]"},
 		},
-		"after a power cut whoever was last leads": {
+		"after a power loss the last ISR member leads": {
 			{fence(1), "2[2 3][][]"},
 			{fence(2), "3[3][2][]"},
 			{fence(3), "-1[][2 3][3]"},
@@ -62,7 +62,7 @@ func TestEligibleReplicas(t *testing.T) {
 			{restart(2, 2, false), "-1[][3][3 2]"},
 			{restart(3, 3, false), "3[3][][]"},
 		},
-		"after a power cut that took the last disk another one leads": {
+		"after a power loss that destroys the last member's disk another replica leads": {
 			{fence(1), "2[2 3][][]"},
 			{fence(2), "3[3][2][]"},
 			{fence(3), "-1[][2 3][3]"},
@@ -70,17 +70,17 @@ func TestEligibleReplicas(t *testing.T) {
 			{restart(1, 1, false), "-1[][3][3 2]"},
 			{restart(3, 9, false), "2[2][][]"},
 		},
-		"one that is eligible comes back in sync": {
+		"an ELR member rejoins the ISR": {
 			{fence(1), "2[2 3][][]"}, {fence(2), "3[3][2][]"}, {restart(2, 2, true), "3[3][2][]"}, {inSync(3, 2), "3[3 2][][]"},
 		},
-		"min.insync.replicas falls, and the leader commits alone": {
+		"min.insync.replicas is lowered, and the leader commits alone": {
 			{fence(1), "2[2 3][][]"},
 			{fence(2), "3[3][2][]"},
 			{func(r *harness) { r.alterMinISR(4, "", "1") }, "3[3][][]"},
 			{fence(3), "-1[][3][3]"},
 			{restart(2, 2, true), "-1[][3][3]"},
 		},
-		"min.insync.replicas of all falls while nobody leads": {
+		"the cluster's min.insync.replicas is lowered while there is no leader": {
 			{fence(1), "2[2 3][][]"},
 			{fence(2), "3[3][2][]"},
 			{fence(3), "-1[][2 3][3]"},

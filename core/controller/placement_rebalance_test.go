@@ -34,15 +34,15 @@ func TestSpread(t *testing.T) {
 		factor     int
 		now        [][]int32
 	}{
-		{"a cluster that began as one broker", "[[2 1 3] [3 1 2] [1 2 3]]", []string{"a", "a", "a"}, 3, [][]int32{{1}, {1}, {1}}},
-		{"… and has as many replicas as before", "[[2] [3] [1]]", []string{"a", "a", "a"}, 0, [][]int32{{1}, {1}, {1}}},
-		{"one broker more", "[[4 1] [2 3] [3 4] [1 2]]", []string{"a", "a", "a", "a"}, 0, [][]int32{{1, 2}, {2, 3}, {3, 1}, {1, 2}}},
-		{"even already", "[[1 2] [2 3] [3 1]]", []string{"a", "a", "a"}, 0, [][]int32{{1, 2}, {2, 3}, {3, 1}}},
-		{"a broker goes", "[[1 2] [2 1] [1 2]]", []string{"a", "a"}, 0, [][]int32{{1, 2}, {2, 3}, {3, 1}}},
+		{"a cluster that grew from one broker", "[[2 1 3] [3 1 2] [1 2 3]]", []string{"a", "a", "a"}, 3, [][]int32{{1}, {1}, {1}}},
+		{"the same, keeping the replication factor", "[[2] [3] [1]]", []string{"a", "a", "a"}, 0, [][]int32{{1}, {1}, {1}}},
+		{"an added broker", "[[4 1] [2 3] [3 4] [1 2]]", []string{"a", "a", "a", "a"}, 0, [][]int32{{1, 2}, {2, 3}, {3, 1}, {1, 2}}},
+		{"already balanced", "[[1 2] [2 3] [3 1]]", []string{"a", "a", "a"}, 0, [][]int32{{1, 2}, {2, 3}, {3, 1}}},
+		{"a removed broker", "[[1 2] [2 1] [1 2]]", []string{"a", "a"}, 0, [][]int32{{1, 2}, {2, 3}, {3, 1}}},
 		{"fewer replicas", "[[1] [2] [3]]", []string{"a", "a", "a"}, 1, [][]int32{{1, 2, 3}, {2, 3, 1}, {3, 1, 2}}},
-		{"racks that were not thought of", "[[1 3] [2 4]]", []string{"a", "a", "b", "b"}, 0, [][]int32{{1, 2}, {2, 1}}},
-		{"a broker is away", "[[2 3] [1 3]]", []string{"a", "a", "a*"}, 0, [][]int32{{1, 3}, {1, 3}}},
-		{"a broker is away that should not lead", "[[1 3]]", []string{"a", "a", "a*"}, 0, [][]int32{{3, 1}}},
+		{"an assignment that ignored racks", "[[1 3] [2 4]]", []string{"a", "a", "b", "b"}, 0, [][]int32{{1, 2}, {2, 1}}},
+		{"an unavailable broker", "[[2 3] [1 3]]", []string{"a", "a", "a*"}, 0, [][]int32{{1, 3}, {1, 3}}},
+		{"an unavailable preferred leader", "[[1 3]]", []string{"a", "a", "a*"}, 0, [][]int32{{3, 1}}},
 		{"too few brokers", "[[]]", []string{"a", "a*"}, 2, [][]int32{{1}}},
 	} {
 		if got := fmt.Sprint(rebalance(c.racks, c.factor, c.now)); got != c.want {

@@ -25,14 +25,14 @@ func TestPlacement(t *testing.T) {
 		racks             []string
 		partitions, count int
 	}{
-		{"they take turns", "[[1] [2] [3] [1]]", []string{"a", "a", "a"}, 4, 1},
-		{"when one dies the others share what it led", "[[1 2 3] [2 3 1] [3 1 2] [1 3 2] [2 1 3] [3 2 1]]", []string{"a", "a", "a"}, 6, 3},
-		{"each in a rack of its own", "[[1 3] [2 4] [3 1] [4 2]]", []string{"a", "a", "b", "b"}, 4, 2},
+		{"round robin", "[[1] [2] [3] [1]]", []string{"a", "a", "a"}, 4, 1},
+		{"a failed broker's leaderships are shared evenly", "[[1 2 3] [2 3 1] [3 1 2] [1 3 2] [2 1 3] [3 2 1]]", []string{"a", "a", "a"}, 6, 3},
+		{"one replica per rack", "[[1 3] [2 4] [3 1] [4 2]]", []string{"a", "a", "b", "b"}, 4, 2},
 		{"more replicas than racks", "[[1 3 2] [2 3 1] [3 1 2]]", []string{"a", "a", "b"}, 3, 3},
-		{"who is away leads nothing, and is taken last", "[[1 2] [2 1] [1 2]]", []string{"a", "a", "a*"}, 3, 2},
-		{"who is away is taken if there is nobody else in its rack", "[[1 3] [2 3]]", []string{"a", "a", "b*"}, 2, 2},
-		{"too few", "[[]]", []string{"a", "b"}, 1, 3},
-		{"all are away", "[[]]", []string{"a*", "b*"}, 1, 1},
+		{"an unavailable broker never leads, and is chosen last", "[[1 2] [2 1] [1 2]]", []string{"a", "a", "a*"}, 3, 2},
+		{"an unavailable broker is chosen if it is alone in its rack", "[[1 3] [2 3]]", []string{"a", "a", "b*"}, 2, 2},
+		{"too few brokers", "[[]]", []string{"a", "b"}, 1, 3},
+		{"all brokers unavailable", "[[]]", []string{"a*", "b*"}, 1, 1},
 	} {
 		placement, got := controller.NewPlacement(brokersInRacks(c.racks...), nil), [][]int32{}
 		for range c.partitions {

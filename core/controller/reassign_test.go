@@ -103,101 +103,101 @@ func TestMovingAPartition(t *testing.T) {
 		steps []step
 	}{
 		"from the leader to another broker": {[]int32{1, 2, 3}, []step{
-			{"it begins", "NONE", "[4 2 3 1] in sync [1 2 3] led by 1(0) adding [4] removing [1]", move(4, 2, 3)},
-			{"the new one is in sync, and the leader goes", "NEW_LEADER_ELECTED", "[4 2 3] in sync [4 2 3] led by 4(1)", inSync(4, 2, 3, 1)},
-			{"there is nothing to go back to", "NO_REASSIGNMENT_IN_PROGRESS", "[4 2 3] in sync [4 2 3] led by 4(1)", cancel},
+			{"start", "NONE", "[4 2 3 1] in sync [1 2 3] led by 1(0) adding [4] removing [1]", move(4, 2, 3)},
+			{"the new replica is in sync, and the leader is removed", "NEW_LEADER_ELECTED", "[4 2 3] in sync [4 2 3] led by 4(1)", inSync(4, 2, 3, 1)},
+			{"nothing to cancel", "NO_REASSIGNMENT_IN_PROGRESS", "[4 2 3] in sync [4 2 3] led by 4(1)", cancel},
 		}},
 		"the leader stays, and its epoch rises when a replica goes": {[]int32{1, 2}, []step{
-			{"it begins", "NONE", "[1 3 2] in sync [1 2] led by 1(0) adding [3] removing [2]", move(1, 3)},
-			{"it ends", "NONE", "[1 3] in sync [1 3] led by 1(1)", inSync(1, 3, 2)},
+			{"start", "NONE", "[1 3 2] in sync [1 2] led by 1(0) adding [3] removing [2]", move(1, 3)},
+			{"complete", "NONE", "[1 3] in sync [1 3] led by 1(1)", inSync(1, 3, 2)},
 		}},
 		"to one replica after the other": {[]int32{1}, []step{
-			{"it begins", "NONE", "[2 3 1] in sync [1] led by 1(0) adding [2 3] removing [1]", move(2, 3)},
-			{"one is there", "NONE", "[2 3 1] in sync [2 1] led by 1(0) adding [2 3] removing [1]", inSync(2, 1)},
-			{"both are", "NEW_LEADER_ELECTED", "[2 3] in sync [2 3] led by 2(1)", inSync(2, 3, 1)},
+			{"start", "NONE", "[2 3 1] in sync [1] led by 1(0) adding [2 3] removing [1]", move(2, 3)},
+			{"one new replica is in sync", "NONE", "[2 3 1] in sync [2 1] led by 1(0) adding [2 3] removing [1]", inSync(2, 1)},
+			{"both new replicas are in sync", "NEW_LEADER_ELECTED", "[2 3] in sync [2 3] led by 2(1)", inSync(2, 3, 1)},
 		}},
 		"another order is there at once": {[]int32{1, 2, 3}, []step{
-			{"it is", "NONE", "[3 1 2] in sync [1 2 3] led by 1(0)", move(3, 1, 2)},
+			{"reorder", "NONE", "[3 1 2] in sync [1 2 3] led by 1(0)", move(3, 1, 2)},
 			{"again", "NONE", "[3 1 2] in sync [1 2 3] led by 1(0)", move(3, 1, 2)},
 		}},
 		"fewer replicas, and those that stay are in sync": {[]int32{1, 2, 3}, []step{
-			{"it ends at once", "NONE", "[2] in sync [2] led by 2(1)", move(2)},
+			{"completes immediately", "NONE", "[2] in sync [2] led by 2(1)", move(2)},
 		}},
 		"fewer replicas, and one that stays may be dead": {[]int32{1, 2, 3}, []step{
-			{"nobody was heard of since", "NONE", "[2 3 1] in sync [1 2 3] led by 1(0) removing [1]", func(r *harness) string {
+			{"no heartbeat since the request", "NONE", "[2 3 1] in sync [1 2 3] led by 1(0) removing [1]", func(r *harness) string {
 				r.c.AwaitAllHeartbeats()
 				return r.reassign(2, 3)
 			}},
-			{"one is heard of", "", "[2 3 1] in sync [1 2 3] led by 1(0) removing [1]", heard(2)},
-			{"the other one is, too", "", "[2 3] in sync [2 3] led by 2(1)", heard(3)},
+			{"one heartbeat", "", "[2 3 1] in sync [1 2 3] led by 1(0) removing [1]", heard(2)},
+			{"both heartbeats", "", "[2 3] in sync [2 3] led by 2(1)", heard(3)},
 		}},
 		"fewer replicas, and one that stays is away": {[]int32{1, 2, 3}, []step{
-			{"it is away", "", "[1 2 3] in sync [1 3] led by 1(0)", fence(2)},
-			{"it begins", "NONE", "[2 3 1] in sync [1 3] led by 1(0) removing [1]", move(2, 3)},
-			{"it is back", "", "[2 3 1] in sync [1 3] led by 1(0) removing [1]", unfence(2)},
+			{"fence the remaining replica", "", "[1 2 3] in sync [1 3] led by 1(0)", fence(2)},
+			{"start", "NONE", "[2 3 1] in sync [1 3] led by 1(0) removing [1]", move(2, 3)},
+			{"unfence it", "", "[2 3 1] in sync [1 3] led by 1(0) removing [1]", unfence(2)},
 			{"it is in sync", "NEW_LEADER_ELECTED", "[2 3] in sync [2 3] led by 2(1)", inSync(2, 3, 1)},
 		}},
 		"away from a broker that is dead": {[]int32{1, 2, 3}, []step{
-			{"it dies", "", "[1 2 3] in sync [2 3] led by 2(1)", fence(1)},
-			{"it begins", "NONE", "[2 3 4 1] in sync [2 3] led by 2(1) adding [4] removing [1]", move(2, 3, 4)},
-			{"it ends", "NONE", "[2 3 4] in sync [2 3 4] led by 2(2)", inSync(2, 3, 4)},
+			{"fence the leader", "", "[1 2 3] in sync [2 3] led by 2(1)", fence(1)},
+			{"start", "NONE", "[2 3 4 1] in sync [2 3] led by 2(1) adding [4] removing [1]", move(2, 3, 4)},
+			{"complete", "NONE", "[2 3 4] in sync [2 3 4] led by 2(2)", inSync(2, 3, 4)},
 		}},
 		"the leader dies, and the last one that was needed is in sync": {[]int32{1, 2, 3}, []step{
-			{"one dies", "", "[1 2 3] in sync [1 3] led by 1(0)", fence(2)},
-			{"it begins", "NONE", "[3 4 1 2] in sync [1 3] led by 1(0) adding [4] removing [1 2]", move(3, 4)},
-			{"the leader dies", "", "[3 4 1 2] in sync [3] led by 3(1) adding [4] removing [1 2]", fence(1)},
-			{"it ends", "NONE", "[3 4] in sync [3 4] led by 3(2)", inSync(3, 4)},
+			{"fence one replica", "", "[1 2 3] in sync [1 3] led by 1(0)", fence(2)},
+			{"start", "NONE", "[3 4 1 2] in sync [1 3] led by 1(0) adding [4] removing [1 2]", move(3, 4)},
+			{"fence the leader", "", "[3 4 1 2] in sync [3] led by 3(1) adding [4] removing [1 2]", fence(1)},
+			{"complete", "NONE", "[3 4] in sync [3 4] led by 3(2)", inSync(3, 4)},
 		}},
 		"given up": {[]int32{1, 2}, []step{
-			{"it begins", "NONE", "[3 4 1 2] in sync [1 2] led by 1(0) adding [3 4] removing [1 2]", move(3, 4)},
-			{"one is there", "NONE", "[3 4 1 2] in sync [1 2 3] led by 1(0) adding [3 4] removing [1 2]", inSync(1, 2, 3)},
+			{"start", "NONE", "[3 4 1 2] in sync [1 2] led by 1(0) adding [3 4] removing [1 2]", move(3, 4)},
+			{"one new replica is in sync", "NONE", "[3 4 1 2] in sync [1 2 3] led by 1(0) adding [3 4] removing [1 2]", inSync(1, 2, 3)},
 			{"back", "NONE", "[1 2] in sync [1 2] led by 1(1)", cancel},
 		}},
 		"given up when only new ones are in sync": {[]int32{1}, []step{
-			{"it begins", "NONE", "[2 3 1] in sync [1] led by 1(0) adding [2 3] removing [1]", move(2, 3)},
-			{"one is there", "NONE", "[2 3 1] in sync [1 2] led by 1(0) adding [2 3] removing [1]", inSync(1, 2)},
-			{"the old one dies", "", "[2 3 1] in sync [2] led by 2(1) adding [2 3] removing [1]", fence(1)},
-			{"there is no way back at once", "INVALID_REPLICA_ASSIGNMENT", "[2 3 1] in sync [2] led by 2(1) adding [2 3] removing [1]", cancel},
-			{"but a slow one", "NONE", "[1 2 3] in sync [2] led by 2(1) adding [2 3] removing [2 3]", move(1)},
-			{"the old one is back", "", "[1 2 3] in sync [2] led by 2(1) adding [2 3] removing [2 3]", unfence(1)},
-			{"and in sync", "NEW_LEADER_ELECTED", "[1] in sync [1] led by 1(2)", inSync(1, 2)},
+			{"start", "NONE", "[2 3 1] in sync [1] led by 1(0) adding [2 3] removing [1]", move(2, 3)},
+			{"one new replica is in sync", "NONE", "[2 3 1] in sync [1 2] led by 1(0) adding [2 3] removing [1]", inSync(1, 2)},
+			{"fence the old replica", "", "[2 3 1] in sync [2] led by 2(1) adding [2 3] removing [1]", fence(1)},
+			{"cancel is rejected", "INVALID_REPLICA_ASSIGNMENT", "[2 3 1] in sync [2] led by 2(1) adding [2 3] removing [1]", cancel},
+			{"reassign to the old replica", "NONE", "[1 2 3] in sync [2] led by 2(1) adding [2 3] removing [2 3]", move(1)},
+			{"unfence the old replica", "", "[1 2 3] in sync [2] led by 2(1) adding [2 3] removing [2 3]", unfence(1)},
+			{"the old replica is in sync", "NEW_LEADER_ELECTED", "[1] in sync [1] led by 1(2)", inSync(1, 2)},
 		}},
 		"elsewhere on the way": {[]int32{1, 2}, []step{
-			{"it begins", "NONE", "[3 2 1] in sync [1 2] led by 1(0) adding [3] removing [1]", move(3, 2)},
-			{"it turns", "NONE", "[4 2 3 1] in sync [1 2] led by 1(0) adding [4 3] removing [3 1]", move(4, 2)},
-			{"it ends", "NEW_LEADER_ELECTED", "[4 2] in sync [4 2] led by 4(1)", inSync(1, 4, 2)},
+			{"start", "NONE", "[3 2 1] in sync [1 2] led by 1(0) adding [3] removing [1]", move(3, 2)},
+			{"change the target", "NONE", "[4 2 3 1] in sync [1 2] led by 1(0) adding [4 3] removing [3 1]", move(4, 2)},
+			{"complete", "NEW_LEADER_ELECTED", "[4 2] in sync [4 2] led by 4(1)", inSync(1, 4, 2)},
 		}},
 		"elsewhere on the way, and back": {[]int32{1, 2}, []step{
-			{"it begins", "NONE", "[3 2 1] in sync [1 2] led by 1(0) adding [3] removing [1]", move(3, 2)},
-			{"it turns", "NONE", "[4 2 3 1] in sync [1 2] led by 1(0) adding [4 3] removing [3 1]", move(4, 2)},
-			{"back to what it was", "NONE", "[2 1] in sync [1 2] led by 1(1)", cancel},
+			{"start", "NONE", "[3 2 1] in sync [1 2] led by 1(0) adding [3] removing [1]", move(3, 2)},
+			{"change the target", "NONE", "[4 2 3 1] in sync [1 2] led by 1(0) adding [4 3] removing [3 1]", move(4, 2)},
+			{"cancel", "NONE", "[2 1] in sync [1 2] led by 1(1)", cancel},
 		}},
 		"back on the way, by its former replicas": {[]int32{1, 2}, []step{
-			{"it begins", "NONE", "[3 2 1] in sync [1 2] led by 1(0) adding [3] removing [1]", move(3, 2)},
+			{"start", "NONE", "[3 2 1] in sync [1 2] led by 1(0) adding [3] removing [1]", move(3, 2)},
 			{"back", "NONE", "[1 2] in sync [1 2] led by 1(1)", move(1, 2)},
 		}},
 		"as many brokers have a record as min.insync.replicas says": {[]int32{1, 2, 3}, []step{
-			{"two are wanted", "", "[1 2 3] in sync [1 2 3] led by 1(0)", cfg("2")},
-			{"one dies", "", "[1 2 3] in sync [1 3] led by 1(0)", fence(2)},
-			{"another one", "", "[1 2 3] in sync [1] led by 1(0)", fence(3)},
-			{"it begins", "NONE", "[4 2 3 1] in sync [1] led by 1(0) adding [4] removing [1]", move(4, 2, 3)},
-			{"the new one would be alone", "NONE", "[4 2 3 1] in sync [1 4] led by 1(0) adding [4] removing [1]", inSync(1, 4)},
-			{"one is enough", "", "[4 2 3 1] in sync [1 4] led by 1(0) adding [4] removing [1]", cfg("1")},
-			{"somebody looks again", "", "[4 2 3] in sync [4] led by 4(1)", func(r *harness) string { r.append(r.c.CompleteReassignments()); return "" }},
+			{"min.insync.replicas=2", "", "[1 2 3] in sync [1 2 3] led by 1(0)", cfg("2")},
+			{"fence one replica", "", "[1 2 3] in sync [1 3] led by 1(0)", fence(2)},
+			{"fence another replica", "", "[1 2 3] in sync [1] led by 1(0)", fence(3)},
+			{"start", "NONE", "[4 2 3 1] in sync [1] led by 1(0) adding [4] removing [1]", move(4, 2, 3)},
+			{"the new replica would be the only ISR member", "NONE", "[4 2 3 1] in sync [1 4] led by 1(0) adding [4] removing [1]", inSync(1, 4)},
+			{"min.insync.replicas=1", "", "[4 2 3 1] in sync [1 4] led by 1(0) adding [4] removing [1]", cfg("1")},
+			{"CompleteReassignments", "", "[4 2 3] in sync [4] led by 4(1)", func(r *harness) string { r.append(r.c.CompleteReassignments()); return "" }},
 		}},
 		"what can't be": {[]int32{1, 2}, []step{
-			{"to nobody", "INVALID_REPLICA_ASSIGNMENT", "[1 2] in sync [1 2] led by 1(0)", func(r *harness) string {
+			{"no replicas", "INVALID_REPLICA_ASSIGNMENT", "[1 2] in sync [1 2] led by 1(0)", func(r *harness) string {
 				return r.reassignAll(protocol.ReassignablePartition{Replicas: []int32{}})
 			}},
-			{"to a broker that is not there", "INVALID_REPLICA_ASSIGNMENT", "[1 2] in sync [1 2] led by 1(0)", move(1, 9)},
-			{"twice to one", "INVALID_REPLICA_ASSIGNMENT", "[1 2] in sync [1 2] led by 1(0)", move(1, 1)},
-			{"a partition that is not there", "UNKNOWN_TOPIC_OR_PARTITION", "[1 2] in sync [1 2] led by 1(0)", func(r *harness) string {
+			{"unknown broker", "INVALID_REPLICA_ASSIGNMENT", "[1 2] in sync [1 2] led by 1(0)", move(1, 9)},
+			{"duplicate broker", "INVALID_REPLICA_ASSIGNMENT", "[1 2] in sync [1 2] led by 1(0)", move(1, 1)},
+			{"unknown partition", "UNKNOWN_TOPIC_OR_PARTITION", "[1 2] in sync [1 2] led by 1(0)", func(r *harness) string {
 				return r.reassignAll(protocol.ReassignablePartition{PartitionIndex: 1, Replicas: []int32{1}})
 			}},
-			{"named twice", "NONE INVALID_REQUEST", "[3 2 1] in sync [1 2] led by 1(0) adding [3] removing [1]", func(r *harness) string {
+			{"duplicate partition", "NONE INVALID_REQUEST", "[3 2 1] in sync [1 2] led by 1(0) adding [3] removing [1]", func(r *harness) string {
 				return r.reassignAll(protocol.ReassignablePartition{Replicas: []int32{3, 2}}, protocol.ReassignablePartition{Replicas: []int32{4, 2}})
 			}},
-			{"with another number of replicas, which it was told not to have", "INVALID_REPLICATION_FACTOR", "[3 2 1] in sync [1 2] led by 1(0) adding [3] removing [1]", func(r *harness) string {
+			{"disallowed change of the replication factor", "INVALID_REPLICATION_FACTOR", "[3 2 1] in sync [1 2] led by 1(0) adding [3] removing [1]", func(r *harness) string {
 				m := protocol.NewAlterPartitionReassignmentsRequest()
 				m.AllowReplicationFactorChange = false
 				m.Topics = []protocol.ReassignableTopic{{Name: "t", Partitions: []protocol.ReassignablePartition{{Replicas: []int32{1, 2, 3}}}}}

@@ -18,16 +18,16 @@ func TestPasswordsAreChecked(t *testing.T) {
 		dels []protocol.ScramCredentialDeletion
 		want protocol.Error
 	}{
-		"good":              {ups: []protocol.ScramCredentialUpsertion{good}},
-		"both kinds":        {ups: []protocol.ScramCredentialUpsertion{good, change(func(u *protocol.ScramCredentialUpsertion) { u.Mechanism = 2 })}},
-		"no name":           {ups: []protocol.ScramCredentialUpsertion{change(func(u *protocol.ScramCredentialUpsertion) { u.Name = "" })}, want: protocol.ErrUnacceptableCredential},
-		"too few":           {ups: []protocol.ScramCredentialUpsertion{change(func(u *protocol.ScramCredentialUpsertion) { u.Iterations = 4095 })}, want: protocol.ErrUnacceptableCredential},
-		"too many":          {ups: []protocol.ScramCredentialUpsertion{change(func(u *protocol.ScramCredentialUpsertion) { u.Iterations = 16385 })}, want: protocol.ErrUnacceptableCredential},
-		"no salt":           {ups: []protocol.ScramCredentialUpsertion{change(func(u *protocol.ScramCredentialUpsertion) { u.Salt = nil })}, want: protocol.ErrUnacceptableCredential},
-		"unknown kind":      {ups: []protocol.ScramCredentialUpsertion{change(func(u *protocol.ScramCredentialUpsertion) { u.Mechanism = 3 })}, want: protocol.ErrUnsupportedSaslMechanism},
-		"twice":             {ups: []protocol.ScramCredentialUpsertion{good, good}, want: protocol.ErrDuplicateResource},
-		"made and removed":  {ups: []protocol.ScramCredentialUpsertion{good}, dels: []protocol.ScramCredentialDeletion{{Name: "a", Mechanism: 1}}, want: protocol.ErrDuplicateResource},
-		"removed, not here": {dels: []protocol.ScramCredentialDeletion{{Name: "a", Mechanism: 1}}, want: protocol.ErrResourceNotFound},
+		"good":                           {ups: []protocol.ScramCredentialUpsertion{good}},
+		"both mechanisms":                {ups: []protocol.ScramCredentialUpsertion{good, change(func(u *protocol.ScramCredentialUpsertion) { u.Mechanism = 2 })}},
+		"no name":                        {ups: []protocol.ScramCredentialUpsertion{change(func(u *protocol.ScramCredentialUpsertion) { u.Name = "" })}, want: protocol.ErrUnacceptableCredential},
+		"too few iterations":             {ups: []protocol.ScramCredentialUpsertion{change(func(u *protocol.ScramCredentialUpsertion) { u.Iterations = 4095 })}, want: protocol.ErrUnacceptableCredential},
+		"too many iterations":            {ups: []protocol.ScramCredentialUpsertion{change(func(u *protocol.ScramCredentialUpsertion) { u.Iterations = 16385 })}, want: protocol.ErrUnacceptableCredential},
+		"no salt":                        {ups: []protocol.ScramCredentialUpsertion{change(func(u *protocol.ScramCredentialUpsertion) { u.Salt = nil })}, want: protocol.ErrUnacceptableCredential},
+		"unknown mechanism":              {ups: []protocol.ScramCredentialUpsertion{change(func(u *protocol.ScramCredentialUpsertion) { u.Mechanism = 3 })}, want: protocol.ErrUnsupportedSaslMechanism},
+		"twice":                          {ups: []protocol.ScramCredentialUpsertion{good, good}, want: protocol.ErrDuplicateResource},
+		"upsert and delete":              {ups: []protocol.ScramCredentialUpsertion{good}, dels: []protocol.ScramCredentialDeletion{{Name: "a", Mechanism: 1}}, want: protocol.ErrDuplicateResource},
+		"delete of a missing credential": {dels: []protocol.ScramCredentialDeletion{{Name: "a", Mechanism: 1}}, want: protocol.ErrResourceNotFound},
 	} {
 		m := protocol.NewAlterUserScramCredentialsRequest()
 		m.Upsertions, m.Deletions = c.ups, c.dels

@@ -22,17 +22,17 @@ func TestHeartbeatsThatMakeNoSenseAreRefused(t *testing.T) {
 		want   protocol.Error
 		change func(*protocol.ConsumerGroupHeartbeatRequest)
 	}{
-		"fine":                   {protocol.ErrNone, func(*protocol.ConsumerGroupHeartbeatRequest) {}},
-		"no group":               {protocol.ErrInvalidRequest, func(r *protocol.ConsumerGroupHeartbeatRequest) { r.GroupId = "" }},
-		"no member id":           {protocol.ErrInvalidRequest, func(r *protocol.ConsumerGroupHeartbeatRequest) { r.MemberId = "" }},
-		"no such epoch":          {protocol.ErrInvalidRequest, func(r *protocol.ConsumerGroupHeartbeatRequest) { r.MemberEpoch = -3 }},
-		"dynamic, and back soon": {protocol.ErrInvalidRequest, func(r *protocol.ConsumerGroupHeartbeatRequest) { r.MemberEpoch = -2 }},
+		"fine":                                {protocol.ErrNone, func(*protocol.ConsumerGroupHeartbeatRequest) {}},
+		"no group":                            {protocol.ErrInvalidRequest, func(r *protocol.ConsumerGroupHeartbeatRequest) { r.GroupId = "" }},
+		"no member id":                        {protocol.ErrInvalidRequest, func(r *protocol.ConsumerGroupHeartbeatRequest) { r.MemberId = "" }},
+		"invalid epoch":                       {protocol.ErrInvalidRequest, func(r *protocol.ConsumerGroupHeartbeatRequest) { r.MemberEpoch = -3 }},
+		"temporary leave of a dynamic member": {protocol.ErrInvalidRequest, func(r *protocol.ConsumerGroupHeartbeatRequest) { r.MemberEpoch = -2 }},
 		"joins with partitions": {protocol.ErrInvalidRequest, func(r *protocol.ConsumerGroupHeartbeatRequest) {
 			r.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{{Partitions: []int32{1}}}
 		}},
-		"reads nothing":    {protocol.ErrInvalidRequest, func(r *protocol.ConsumerGroupHeartbeatRequest) { r.SubscribedTopicNames = nil }},
+		"no subscription":  {protocol.ErrInvalidRequest, func(r *protocol.ConsumerGroupHeartbeatRequest) { r.SubscribedTopicNames = nil }},
 		"unknown assignor": {protocol.ErrUnsupportedAssignor, func(r *protocol.ConsumerGroupHeartbeatRequest) { r.ServerAssignor = protocol.String("best") }},
-		"no expression":    {protocol.ErrInvalidRegularExpression, func(r *protocol.ConsumerGroupHeartbeatRequest) { r.SubscribedTopicRegex = protocol.String("a(") }},
+		"invalid regex":    {protocol.ErrInvalidRegularExpression, func(r *protocol.ConsumerGroupHeartbeatRequest) { r.SubscribedTopicRegex = protocol.String("a(") }},
 	} {
 		code, err := protocol.ErrNone, w.groups.CheckConsumerHeartbeat(1, heartbeat(c.change))
 		if err != nil {

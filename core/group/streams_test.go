@@ -277,17 +277,17 @@ func TestWhichStreamsHeartbeatsAreRefused(t *testing.T) {
 		want   protocol.Error
 		change func(*protocol.StreamsGroupHeartbeatRequest)
 	}{
-		"fine":          {protocol.ErrNone, func(*protocol.StreamsGroupHeartbeatRequest) {}},
-		"no group":      {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.GroupId = "" }},
-		"static":        {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.InstanceId = protocol.String("i") }},
-		"no topology":   {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.Topology = nil }},
-		"late topology": {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.MemberEpoch = 5 }},
-		"joins at work": {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.ActiveTasks = nil }},
-		"no such epoch": {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.MemberEpoch = -2 }},
-		"by expression": {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) {
+		"fine":                    {protocol.ErrNone, func(*protocol.StreamsGroupHeartbeatRequest) {}},
+		"no group":                {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.GroupId = "" }},
+		"static":                  {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.InstanceId = protocol.String("i") }},
+		"no topology":             {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.Topology = nil }},
+		"topology after the join": {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.MemberEpoch = 5 }},
+		"join without task lists": {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.ActiveTasks = nil }},
+		"invalid epoch":           {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.MemberEpoch = -2 }},
+		"source topic regex": {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) {
 			r.Topology.Subtopologies[0].SourceTopicRegex = []string{".*"}
 		}},
-		"brokers' topic": {protocol.ErrStreamsInvalidTopology, func(r *protocol.StreamsGroupHeartbeatRequest) {
+		"internal topic of the brokers": {protocol.ErrStreamsInvalidTopology, func(r *protocol.StreamsGroupHeartbeatRequest) {
 			r.Topology.Subtopologies[1].StateChangelogTopics[0].Name = "__consumer_offsets"
 		}},
 		"no topic name": {protocol.ErrStreamsInvalidTopology, func(r *protocol.StreamsGroupHeartbeatRequest) {
@@ -305,7 +305,7 @@ func TestWhichStreamsHeartbeatsAreRefused(t *testing.T) {
 		"some task lists null": {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) {
 			r.MemberEpoch, r.Topology, r.StandbyTasks = 5, nil, nil
 		}},
-		"beyond topics": {protocol.ErrStreamsInvalidTopology, func(r *protocol.StreamsGroupHeartbeatRequest) {
+		"copartition index out of range": {protocol.ErrStreamsInvalidTopology, func(r *protocol.StreamsGroupHeartbeatRequest) {
 			r.Topology.Subtopologies[0].CopartitionGroups = []protocol.StreamsGroupHeartbeatCopartitionGroup{{SourceTopics: []int16{1}}}
 		}},
 	} {

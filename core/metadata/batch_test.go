@@ -64,9 +64,9 @@ func TestATransactionCountsWhenItEnds(t *testing.T) {
 func TestTransactionsDoNotNest(t *testing.T) {
 	begin := &protocol.BeginTransactionRecord{}
 	for name, messages := range map[string][]protocol.Message{
-		"two begin":   {begin, begin},
-		"none ends":   {&protocol.EndTransactionRecord{}},
-		"none is cut": {&protocol.AbortTransactionRecord{}},
+		"nested begin":        {begin, begin},
+		"end without begin":   {&protocol.EndTransactionRecord{}},
+		"abort without begin": {&protocol.AbortTransactionRecord{}},
 	} {
 		i := &Image{}
 		if err := i.ApplyBatch(batchOf(t, 0, messages...)); err == nil || i.End != 0 {

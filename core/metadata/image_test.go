@@ -55,15 +55,15 @@ func TestAPartitionChangesByItsRecords(t *testing.T) {
 		want   Partition
 	}{
 		{
-			"nothing but the partition epoch", func(*protocol.PartitionChangeRecord) {},
+			"an empty change bumps only the partition epoch", func(*protocol.PartitionChangeRecord) {},
 			Partition{ISR: []int32{1, 2}, Replicas: []int32{1, 2, 3}, Leader: 1, LeaderEpoch: 4, PartitionEpoch: 10},
 		},
 		{
-			"a leader is a new leader epoch", func(m *protocol.PartitionChangeRecord) { m.Leader = 2 },
+			"a new leader bumps the leader epoch", func(m *protocol.PartitionChangeRecord) { m.Leader = 2 },
 			Partition{ISR: []int32{1, 2}, Replicas: []int32{1, 2, 3}, Leader: 2, LeaderEpoch: 5, PartitionEpoch: 10},
 		},
 		{
-			"the same leader, named again, too", func(m *protocol.PartitionChangeRecord) { m.Leader = 1 },
+			"naming the same leader bumps it too", func(m *protocol.PartitionChangeRecord) { m.Leader = 1 },
 			Partition{ISR: []int32{1, 2}, Replicas: []int32{1, 2, 3}, Leader: 1, LeaderEpoch: 5, PartitionEpoch: 10},
 		},
 		{
@@ -71,7 +71,7 @@ func TestAPartitionChangesByItsRecords(t *testing.T) {
 			Partition{ISR: []int32{1, 2}, Replicas: []int32{1, 2, 3}, Leader: NoLeader, LeaderEpoch: 5, PartitionEpoch: 10},
 		},
 		{
-			"the ISR leaves the leader epoch", func(m *protocol.PartitionChangeRecord) { m.Isr = []int32{1} },
+			"an ISR change keeps the leader epoch", func(m *protocol.PartitionChangeRecord) { m.Isr = []int32{1} },
 			Partition{ISR: []int32{1}, Replicas: []int32{1, 2, 3}, Leader: 1, LeaderEpoch: 4, PartitionEpoch: 10},
 		},
 		{
@@ -102,14 +102,14 @@ func TestWhatDoesNotFitIsAnError(t *testing.T) {
 		message protocol.Message
 	}{
 		{"the topic is created twice", topicRecord()},
-		{"a partition of no topic", &protocol.PartitionRecord{TopicId: protocol.UUID{2}}},
-		{"a change of no partition", changeRecord(func(m *protocol.PartitionChangeRecord) { m.PartitionId = 5 })},
-		{"a change in no topic", changeRecord(func(m *protocol.PartitionChangeRecord) { m.TopicId = protocol.UUID{2} })},
-		{"no topic is removed", &protocol.RemoveTopicRecord{TopicId: protocol.UUID{2}}},
-		{"no broker is fenced", &protocol.FenceBrokerRecord{Id: 8}},
-		{"no broker is unfenced", &protocol.UnfenceBrokerRecord{Id: 8}},
-		{"no broker is changed", &protocol.BrokerRegistrationChangeRecord{BrokerId: 8, Fenced: 1}},
-		{"no meaning here", &protocol.VotersRecord{}},
+		{"partition of an unknown topic", &protocol.PartitionRecord{TopicId: protocol.UUID{2}}},
+		{"change of an unknown partition", changeRecord(func(m *protocol.PartitionChangeRecord) { m.PartitionId = 5 })},
+		{"change in an unknown topic", changeRecord(func(m *protocol.PartitionChangeRecord) { m.TopicId = protocol.UUID{2} })},
+		{"removal of an unknown topic", &protocol.RemoveTopicRecord{TopicId: protocol.UUID{2}}},
+		{"fencing of an unknown broker", &protocol.FenceBrokerRecord{Id: 8}},
+		{"unfencing of an unknown broker", &protocol.UnfenceBrokerRecord{Id: 8}},
+		{"change of an unknown broker", &protocol.BrokerRegistrationChangeRecord{BrokerId: 8, Fenced: 1}},
+		{"unexpected record type", &protocol.VotersRecord{}},
 	}
 	for _, c := range cases {
 		i := imageOf(t, topicRecord(), partitionRecord(0))
