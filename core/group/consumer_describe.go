@@ -44,7 +44,7 @@ func (s *Groups) DescribeConsumer(id string, reply func(*protocol.ConsumerGroupD
 	}
 }
 
-// describedTopicNames returns the names of the subscribed topics by id. A member can still own
+// describedTopicNames returns the names of the subscribed topics by ID. A member can still own
 // partitions of a topic that it has unsubscribed from; only then are all topics included.
 func (c *consumerGroup) describedTopicNames() map[protocol.UUID]string {
 	names, topics := c.topicNames(), c.groups.options.Topics

@@ -49,7 +49,7 @@ func (s *Groups) CheckConsumerHeartbeat(version int16, m *protocol.ConsumerGroup
 	return s.checkSubscriptionSize(m.SubscribedTopicNames)
 }
 
-// isBlank reports whether Kafka treats an id as empty: it has only spaces and control characters.
+// isBlank reports whether Kafka treats an ID as empty: it has only spaces and control characters.
 func isBlank(id string) bool { return !strings.ContainsFunc(id, func(r rune) bool { return r > ' ' }) }
 
 // TryFastConsumerHeartbeat handles the common heartbeat that changes nothing and needs no update.

@@ -86,7 +86,7 @@ func (c *classicGroup) convertMember(m *classicMember) (u convertedMember, ok bo
 }
 
 // upgradeToConsumer converts a group to a consumer group. Its epochs continue from the generation.
-// Classic members keep their assignments, and those waiting for a generation are told to rejoin.
+// Classic members keep their assignments, and those waiting for a generation must rejoin.
 func (s *Groups) upgradeToConsumer(id string) *consumerGroup {
 	s.resetToClassic(s.groups.At(id))
 	g := s.getOrCreate(id)

@@ -3,7 +3,7 @@ package group
 import "barnabas/core/protocol"
 
 // estimateBytes bounds the largest decision about the group, and reserves room for it. That
-// decision rewrites a static member under a new id, all regular expressions and all target
+// decision rewrites a static member under a new ID, all regular expressions and all target
 // assignments.
 func (c *consumerGroup) estimateBytes() {
 	n, largestMember, classicRecord := 0, 0, 0
@@ -85,7 +85,7 @@ func (s *Groups) consumerJoinBytes(from Client, m *protocol.ConsumerGroupHeartbe
 }
 
 // upgradeBytes bounds the decision that converts the group to the consumer protocol. It writes all
-// members, their present assignments, and a new target.
+// members, their current assignments, and a new target.
 func (c *classicGroup) upgradeBytes() (n int) {
 	counted := make(map[string]bool)
 	for _, m := range c.members.All {

@@ -116,7 +116,7 @@ func TestUnknownMembersAndPartitionsAreNamed(t *testing.T) {
 	})
 }
 
-// A member id is derived from the instance id or the client id, which may have the maximum length.
+// A member ID is derived from the instance ID or the client ID, which may have the maximum length.
 func TestLongestInstanceID(t *testing.T) {
 	d := newFakeHost(t)
 	j := d.join("", strings.Repeat("i", math.MaxInt16))

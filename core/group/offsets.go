@@ -33,8 +33,8 @@ const (
 // setOffset stores a committed offset. The later of two records wins, even if the earlier one
 // belongs to a transaction that committed afterwards.
 func (s *Groups) setOffset(id, topic string, partition int32, c offsetAndMetadata) {
-	// Old record versions, and those with their own retention, have no topic id. Binding them to
-	// the present topic lets its deletion remove them even if the name is reused at once.
+	// Old record versions, and those with their own retention, have no topic ID. Binding them to
+	// the current topic lets its deletion remove them even if the name is reused at once.
 	if c.topicID.IsZero() {
 		c.topicID = s.options.Topics.ID(topic)
 	}

@@ -22,7 +22,7 @@ func TestAllOffsetsOfADeletedTopicGo(t *testing.T) {
 	}
 }
 
-// The record of an offset with its own retention has no topic id.
+// The record of an offset with its own retention has no topic ID.
 func TestReloadedOffsetDoesNotOutliveItsTopic(t *testing.T) {
 	d := newFakeHost(t)
 	d.groups.commitOffset(d.groups.getOrCreate("billing"), "orders", 0, offsetAndMetadata{offset: 7, expireTimestamp: 1 << 50, topicID: d.topics["orders"]})
