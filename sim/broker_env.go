@@ -23,7 +23,7 @@ func (c brokerClock) Wall() env.Timestamp {
 type brokerLogger struct{ b *broker }
 
 func (t brokerLogger) Say(line string) {
-	t.b.sim.trace(func() string { return fmt.Sprintf("broker %d says: %s", t.b.id, line) })
+	t.b.sim.trace(func() string { return fmt.Sprintf("broker %d log: %s", t.b.id, line) })
 }
 
 // Fail handles a fatal broker error. It is a violation unless a disk fault justifies it or the

@@ -80,7 +80,7 @@ func (c *cluster) auditFollowers(b *broker) {
 			if its := f.process.Replicas().Find(p.Log.TopicID, p.ID); its == nil {
 				continue
 			} else if _, known := its.Leader(); known < epoch {
-				c.sim.reportInternalViolation("FollowersAsTold", fmt.Sprintf("broker %d begins to lead %s in epoch %d, and takes broker %d for one that has it up to %d, which has not heard of that epoch",
+				c.sim.reportInternalViolation("FollowersAsTold", fmt.Sprintf("broker %d became leader of %s in epoch %d and assumes that broker %d has replicated up to %d, but that broker does not know the epoch yet",
 					b.id, p.Log.Name, epoch, f.id, end))
 			}
 		}

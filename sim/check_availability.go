@@ -49,7 +49,7 @@ const (
 )
 
 func (o *outage) String() string {
-	return [...]string{"stands still", "is cut off", "is cut off from one other broker", "is gone", "has a full disk"}[o.kind]
+	return [...]string{"is paused", "is partitioned from all nodes", "is partitioned from one other broker", "is down", "has a full disk"}[o.kind]
 }
 
 // affects reports whether the outage exempts the broker from making progress.
@@ -97,7 +97,7 @@ func (c *cluster) checkAvailabilityDuringOutage() {
 		case reason != "":
 			since = now
 			if now.Sub(begin) >= timeout && !s.isMakingProgress() {
-				s.reportInternalViolation("GoesOnWithout", fmt.Sprintf("%v after the last other fault, and broker %d %s: %s%s", now.Sub(begin), o.broker.id, o, reason, s.describeReplicas()))
+				s.reportInternalViolation("GoesOnWithout", fmt.Sprintf("no recovery %v after all other faults ended, while broker %d %s: %s%s", now.Sub(begin), o.broker.id, o, reason, s.describeReplicas()))
 				return
 			}
 		case now.Sub(since) >= outageStablePeriod && !renewed:
@@ -189,15 +189,15 @@ func (c *cluster) pendingPartitionsDuring(o *outage) string {
 				// no second log can confirm the unverified one (rule S10)
 				slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), o.affects):
 			case p.Leader == metadata.NoLeader || isOut && p.Leader == o.broker.id:
-				return fmt.Sprintf("%s-%d is led by %d, and in sync are %d", name, id, p.Leader, p.ISR)
+				return fmt.Sprintf("%s-%d has leader %d and ISR %d", name, id, p.Leader, p.ISR)
 			case c.sim.leaderReplica(p) == nil:
 				return fmt.Sprintf("broker %d does not know that it leads %s-%d", p.Leader, name, id)
 			case isOut && slices.Contains(p.ISR, o.broker.id):
-				return fmt.Sprintf("the broker that is gone counts as in sync with %s-%d: %d", name, id, p.ISR)
+				return fmt.Sprintf("the unavailable broker is still in the ISR of %s-%d: %d", name, id, p.ISR)
 			case slices.ContainsFunc(p.Replicas, func(id int32) bool { return !o.affects(id) && !p.IsInISR(id) }):
-				return fmt.Sprintf("with %s-%d only %d are in sync, of %d", name, id, p.ISR, p.Replicas)
+				return fmt.Sprintf("%s-%d has ISR %d, but replicas %d", name, id, p.ISR, p.Replicas)
 			case p.IsMoving() && !slices.ContainsFunc(p.Target(), o.affects):
-				return fmt.Sprintf("the move of %s-%d to %d does not end", name, id, p.Target())
+				return fmt.Sprintf("the reassignment of %s-%d to %d has not completed", name, id, p.Target())
 			}
 		}
 	}

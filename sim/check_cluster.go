@@ -41,7 +41,7 @@ func (b *broker) checkQuorum() {
 	}
 	epoch, now := q.Epoch(), processID{b.id, b.starts}
 	if before, ok := c.controllers[epoch]; ok && before != now {
-		c.sim.reportInternalViolation("OneController", fmt.Sprintf("broker %d leads the metadata in epoch %d, in which broker %d led them, or an earlier process",
+		c.sim.reportInternalViolation("OneController", fmt.Sprintf("broker %d leads the metadata quorum in epoch %d, which another process of broker %d already led",
 			b.id, epoch, before.broker))
 	}
 	c.controllers[epoch] = now
@@ -56,7 +56,7 @@ func (b *broker) checkNewLeaderCommit(q *quorum.Quorum, epoch int32) {
 	if s := &b.observed; s.controllerEpoch != epoch {
 		s.controllerEpoch, s.committedAtElection = epoch, committed
 	} else if committed > s.committedAtElection && !isEstablished {
-		b.sim.reportInternalViolation("CommittedByMajority", fmt.Sprintf("broker %d leads the metadata in epoch %d, and takes those up to %d for committed, instead of %d, before anything of that epoch is",
+		b.sim.reportInternalViolation("CommittedByMajority", fmt.Sprintf("broker %d leads the metadata quorum in epoch %d and advanced the commit offset to %d (from %d) before committing a record of that epoch",
 			b.id, epoch, committed, s.committedAtElection))
 	}
 }
@@ -90,7 +90,7 @@ func (c *cluster) checkMajority(by *broker, end record.Offset) {
 		required = (len(voters) + 1) / 2 // a majority of the next voter set
 	}
 	if have < required {
-		c.sim.reportInternalViolation("CommittedByMajority", fmt.Sprintf("broker %d takes the metadata up to %d for committed; durable at the voters is%s", by.id, end, ends))
+		c.sim.reportInternalViolation("CommittedByMajority", fmt.Sprintf("broker %d committed metadata up to %d without a durable majority; durable end offsets by voter:%s", by.id, end, ends))
 	}
 }
 
@@ -134,11 +134,11 @@ func (c *cluster) checkISRHasCommitted(key logKey) {
 			continue // its disk was replaced; it leaves the ELR when it registers
 		}
 		if end, same := b.durableEndOf(key, committed); end < committed.end || !same {
-			missing := fmt.Sprintf("does not have offset %d on its disk", end)
+			missing := fmt.Sprintf("does not have offset %d on disk", end)
 			if !same {
-				missing = fmt.Sprintf("has other records than those before offset %d", committed.end)
+				missing = fmt.Sprintf("has a divergent log before offset %d", committed.end)
 			}
-			c.sim.reportInternalViolation("InSyncHasCommitted", fmt.Sprintf("%s-%d: all was committed up to offset %d, and broker %d, which counts as in sync or may lead, %s%s",
+			c.sim.reportInternalViolation("InSyncHasCommitted", fmt.Sprintf("%s-%d: records are committed through offset %d, but ISR or ELR member broker %d %s%s",
 				p.Topic, p.ID, committed.end-1, id, missing, c.sim.describeReplicas()))
 		}
 	}
@@ -162,7 +162,7 @@ func (c *cluster) checkLeader(b *broker, p *replica.Partition, began bool) {
 	at, now := partitionEpoch{key, epoch}, processID{b.id, b.starts}
 	before, ok := c.leaders[at]
 	if ok && before.processID != now {
-		c.sim.reportInternalViolation("OneLeader", fmt.Sprintf("%s: broker %d leads in epoch %d, in which broker %d led, or an earlier process",
+		c.sim.reportInternalViolation("OneLeader", fmt.Sprintf("%s: broker %d leads in epoch %d, which another process of broker %d already led",
 			p.Log.Name, b.id, epoch, before.broker))
 	}
 	if !ok || before.processID != now {
@@ -174,7 +174,7 @@ func (c *cluster) checkLeader(b *broker, p *replica.Partition, began bool) {
 	committed := c.sim.committed[key]
 	// A broker that learns late of its leadership need not have what later leaders committed.
 	if began && (!b.lostAckedData || c.isRewound(b)) && committed.committedInEpoch < epoch && (p.Log.End() < committed.end || committed.end > 0 && !committed.matches(p.Log)) {
-		c.sim.reportInternalViolation("LeaderHasCommitted", fmt.Sprintf("%s: all was committed up to offset %d, in epoch %d, and broker %d leads in epoch %d with other records, or none from offset %d on",
+		c.sim.reportInternalViolation("LeaderHasCommitted", fmt.Sprintf("%s: records through offset %d were committed in epoch %d, but broker %d leads in epoch %d with a log that is divergent or missing at offset %d",
 			p.Log.Name, committed.end-1, committed.committedInEpoch, b.id, epoch, min(p.Log.End(), committed.end-1)))
 	}
 	if high := p.HighWatermark(); high > committed.end {
@@ -207,7 +207,7 @@ func (c *cluster) checkMetadataConverged() {
 			for at < min(len(got), len(want)) && got[at] == want[at] {
 				at++
 			}
-			c.sim.reportInternalViolation("MetadataAgree", fmt.Sprintf("at offset %d broker %d has %d records of metadata, and committed are %d; record %d differs",
+			c.sim.reportInternalViolation("MetadataAgree", fmt.Sprintf("metadata image at offset %d: broker %d has %d records, want %d; record %d differs",
 				c.image.End, b.id, len(got), len(want), at))
 		}
 	}

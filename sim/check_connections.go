@@ -67,7 +67,7 @@ func (c *checkedConn) brokerRestartedOrStopping() bool {
 // checkDialError reports a refused connection to a broker that should be listening.
 func (c *checkedConn) checkDialError(err error) {
 	if errors.Is(err, env.ErrRefused) && c.wasUp && !c.brokerRestartedOrStopping() {
-		c.sim.reportViolation("ClosedWithoutReason", fmt.Sprintf("broker %d takes no connections, and is not stopping", c.broker.id))
+		c.sim.reportViolation("ClosedWithoutReason", fmt.Sprintf("broker %d refuses connections although it is not shutting down", c.broker.id))
 	}
 }
 
@@ -90,6 +90,6 @@ func (c *checkedConn) checkClose(err error) {
 		c.broker.injectedDisconnects--
 		return
 	}
-	c.sim.reportViolation("ClosedWithoutReason", fmt.Sprintf("broker %d closed a connection that a client had for %v, and that had its last answer %v before: %v",
+	c.sim.reportViolation("ClosedWithoutReason", fmt.Sprintf("broker %d closed a client connection without a reason, %v after it was opened and %v after its last response: %v",
 		c.broker.id, c.sim.kernel.Now().Sub(c.dialedAt), quiet, err))
 }

@@ -117,14 +117,14 @@ func (s *simulation) unjustifiedCoordinatorError(kind int8, key, address string,
 		if now.Sub(since) < coordinatorLoadTimeout || s.mayBeDelayedAt(address, coordinatorLoadTimeout) {
 			return ""
 		}
-		return fmt.Sprintf("it has coordinated that for %v, and nothing hindered it", now.Sub(since))
+		return fmt.Sprintf("it has been the coordinator for %v, with no fault in effect", now.Sub(since))
 	case protocol.ErrNotCoordinator:
-		return "it has coordinated that all the time"
+		return "it was the coordinator throughout"
 	}
 	if now.Sub(sentAt) >= b.config.Duration("offsets.commit.timeout.ms") || s.wasUnderMinISR(shard, current) {
 		return ""
 	}
-	return "enough replicas were in sync all the time"
+	return "the coordinator's partition was never under min ISR"
 }
 
 // wasCoordinatorSince reports whether the broker at the address has been the coordinator for the

@@ -100,7 +100,7 @@ func (s *simulation) unjustifiedErrors(address string, request, response protoco
 // unjustifiedError explains why the error has no cause, or returns "".
 func (s *simulation) unjustifiedError(address string, request protocol.Message, code protocol.Error, sentAt, current task.Instant) string {
 	if code == protocol.ErrUnknownServerError {
-		return "no request may be answered with that"
+		return "this error is never valid"
 	}
 	row := s.apiTable.Of(request)
 	switch m := request.(type) {
@@ -164,10 +164,10 @@ func (s *simulation) unjustifiedControllerError(address string, sentAt task.Inst
 		return ""
 	}
 	if s.cluster == nil {
-		return "that broker decides alone, and is not stopping"
+		return "the only broker is its own controller, and is not shutting down"
 	}
 	if since := sentAt.Add(-s.maxElectionTime()); s.isFaultFreeSince(since) {
-		return fmt.Sprintf("for %v now nothing has hindered any broker", s.kernel.Now().Sub(since))
+		return fmt.Sprintf("no fault has disrupted any broker for %v", s.kernel.Now().Sub(since))
 	}
 	return ""
 }
@@ -202,7 +202,7 @@ func (s *simulation) unjustifiedFindCoordinatorError(address string, kind int8, 
 		return ""
 	}
 	if s.cluster == nil {
-		return "that broker coordinates everything"
+		return "the only broker coordinates everything"
 	}
 	t := s.cluster.image.Topics.At(coordinatorTopic(kind))
 	if t == nil {
@@ -212,5 +212,5 @@ func (s *simulation) unjustifiedFindCoordinatorError(address string, kind int8, 
 	if s.cluster.leaderlessUntil[logKey{p.TopicID, p.ID}] >= current || s.cluster.fencedUntil[p.Leader] >= current {
 		return ""
 	}
-	return fmt.Sprintf("%s-%d has had a leader all the time, and broker %d is it", p.Topic, p.ID, p.Leader)
+	return fmt.Sprintf("%s-%d had a leader throughout, currently broker %d", p.Topic, p.ID, p.Leader)
 }

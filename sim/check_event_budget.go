@@ -61,6 +61,6 @@ func (s *simulation) checkEventBudget() {
 			who, maxEvents = fmt.Sprintf("client %d", n.Key-firstClientKey), n.Delivered
 		}
 	}
-	s.reportViolation("OverBudget", fmt.Sprintf("%d events by %v of virtual time, of which the last second had too many, or all together; the busiest is %s, with %d of them",
+	s.reportViolation("OverBudget", fmt.Sprintf("event budget exceeded: %d events after %v of virtual time, too many in total or in the last second; the busiest node is %s, with %d",
 		s.kernel.Events, s.elapsed(), who, maxEvents))
 }

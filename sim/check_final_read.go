@@ -43,12 +43,12 @@ func (s *simulation) pendingFinalRead() string {
 	}
 	for _, consumer := range s.finalReader.Consumers {
 		if !consumer.FinalChecksDone() {
-			return "auditor of " + consumer.Partition().String() + " has not looked up all offsets by time, or not fetched from all spots"
+			return "the final reader of " + consumer.Partition().String() + " has not finished its timestamp lookups and spot fetches"
 		}
 		if s.options.LedgerOff && consumer.AtEnd() {
 			continue // without the ledger, the broker's log end is all that is known
 		}
-		if reason := s.describeLag(consumer, "auditor"); reason != "" {
+		if reason := s.describeLag(consumer, "final reader"); reason != "" {
 			return reason
 		}
 	}

@@ -55,10 +55,10 @@ func (s *simulation) checkRacingAdmins() {
 	switch linearizability.JudgeTopic(s.racingAdminHistory, racingAdminsCheckTimeout) {
 	case linearizability.Linearizable:
 	case linearizability.Illegal:
-		s.reportViolation(linearizability.NotLinearizable.String(), "no order of their requests explains what two administrators were told of a topic, the last of which does not fit:"+
+		s.reportViolation(linearizability.NotLinearizable.String(), "concurrent admin requests on one topic are not linearizable; no order explains the last of these responses:"+
 			linearizability.DescribeTopicHistory(s.racingAdminHistory, racingAdminsCheckTimeout))
 	case linearizability.Undecided:
-		s.reportViolation(linearizability.LinearizabilityUnknown.String(), "requests of administrators about one topic")
+		s.reportViolation(linearizability.LinearizabilityUnknown.String(), "concurrent admin requests on one topic")
 	}
 }
 

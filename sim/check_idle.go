@@ -31,7 +31,7 @@ func (c *cluster) checkProgressWhileIdle() {
 	what := c.reassignRandomPartition()
 	if what == "" {
 		b := s.brokers[s.kernel.Random.Below(uint64(len(s.brokers)), rng.StreamIdleCheck, s.plan.Seed, 2)]
-		what = fmt.Sprintf("broker %d was started anew", b.id)
+		what = fmt.Sprintf("broker %d was restarted", b.id)
 		s.stop(b, &plan.Fault{Down: time.Second})
 	}
 	s.runUntil(s.kernel.Now().Add(idleAdminTime))
@@ -48,7 +48,7 @@ func (c *cluster) checkProgressWhileIdle() {
 			return
 		}
 		if s.kernel.Now() >= deadline {
-			s.reportInternalViolation("Liveness", fmt.Sprintf("%s, and in %v of silence this was not finished: %s%s", what, idleProgressTimeout, reason, s.describeReplicas()))
+			s.reportInternalViolation("Liveness", fmt.Sprintf("%s, and the cluster did not settle within %v without traffic: %s%s", what, idleProgressTimeout, reason, s.describeReplicas()))
 			return
 		}
 	}
@@ -82,7 +82,7 @@ func (c *cluster) reassignRandomPartition() string {
 	}
 	c.adminClient = nil // the previous one has been killed
 	c.admin().Reassign(ledger.Partition{Topic: p.Topic, Index: p.ID}, to)
-	return fmt.Sprintf("%s-%d was moved from %d to %d", p.Topic, p.ID, p.Replicas, to)
+	return fmt.Sprintf("%s-%d was reassigned from %d to %d", p.Topic, p.ID, p.Replicas, to)
 }
 
 // pendingIdleWork describes work that the brokers have not finished, or returns "".
@@ -101,7 +101,7 @@ func (c *cluster) pendingIdleWork() string {
 		}
 		for p := range b.process.Replicas().All {
 			if p.HighWatermark() < p.Log.End() {
-				return fmt.Sprintf("broker %d takes %s for committed up to %d of %d", b.id, p.Log.Name, p.HighWatermark(), p.Log.End())
+				return fmt.Sprintf("broker %d has committed %s up to %d, but its log end offset is %d", b.id, p.Log.Name, p.HighWatermark(), p.Log.End())
 			}
 		}
 	}

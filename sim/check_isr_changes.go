@@ -57,7 +57,7 @@ func (c *cluster) checkAssignmentChanges(topics []protocol.UUID) {
 				c.lastLeaderChange = c.sim.kernel.Now()
 			}
 			c.sim.trace(func() string {
-				return fmt.Sprintf("committed: %s-%d is led by %d in epoch %d, in sync are %d of %d, and eligible %d", p.Topic, p.ID, p.Leader, p.LeaderEpoch, p.ISR, p.Replicas, p.ELR)
+				return fmt.Sprintf("metadata committed: %s-%d has leader %d in epoch %d, ISR %d, replicas %d, ELR %d", p.Topic, p.ID, p.Leader, p.LeaderEpoch, p.ISR, p.Replicas, p.ELR)
 			})
 			if known {
 				c.trackPartitionCoverage(now, was)
@@ -72,11 +72,11 @@ func (c *cluster) checkAssignmentChanges(topics []protocol.UUID) {
 func (c *cluster) checkRemovalsJustified(p *metadata.Partition, was assignment) {
 	for _, id := range was.isr {
 		if !p.IsInISR(id) && slices.Contains(p.Replicas, id) && c.hasCaughtUp(p, id, was.leader) && !c.mayBeRemoved(id, was.leader) {
-			c.sim.reportInternalViolation("LostWithoutReason", fmt.Sprintf("%s-%d: broker %d is no longer in sync with leader %d, and nothing has hindered them%s", p.Topic, p.ID, id, was.leader, c.sim.describeReplicas()))
+			c.sim.reportInternalViolation("LostWithoutReason", fmt.Sprintf("%s-%d: broker %d was removed from the ISR of leader %d, although no fault disrupted either%s", p.Topic, p.ID, id, was.leader, c.sim.describeReplicas()))
 		}
 	}
 	if id := was.leader; id != metadata.NoLeader && p.Leader != id && p.Leader != p.Replicas[0] && slices.Contains(p.Replicas, id) && !c.mayBeRemoved(id, id) {
-		c.sim.reportInternalViolation("LostWithoutReason", fmt.Sprintf("%s-%d: broker %d led, and now broker %d does, though nothing has hindered the first%s", p.Topic, p.ID, id, p.Leader, c.sim.describeReplicas()))
+		c.sim.reportInternalViolation("LostWithoutReason", fmt.Sprintf("%s-%d: leadership moved from broker %d to broker %d, although no fault disrupted the former%s", p.Topic, p.ID, id, p.Leader, c.sim.describeReplicas()))
 	}
 }
 

@@ -35,9 +35,9 @@ func (s *simulation) checkIdleLatency() {
 		OffsetRetention: retention, OffsetRetentionCheck: configs.Duration("offsets.retention.check.interval.ms"),
 		Groups: s.plan.Value("offsets.topic.num.partitions") != "", Transactions: usesTransactions(s.plan), ReadMetrics: s.sumTopicMetrics,
 		RecordLatency: func(round int, what string, span time.Duration) {
-			s.trace(func() string { return fmt.Sprintf("a client that is alone could %s in %v", what, span) })
+			s.trace(func() string { return fmt.Sprintf("health check: %q took %v", what, span) })
 			if limit := s.maxLatency(what); span > limit {
-				s.reportInternalViolation("TookTooLong", fmt.Sprintf("a client that is alone, in a calm cluster, wanted to %s for the time %d: that took %v, and may take %v%s",
+				s.reportInternalViolation("TookTooLong", fmt.Sprintf("idle cluster: %q in round %d took %v, want at most %v%s",
 					what, round+1, span, limit, s.describeReplicas()))
 			}
 		},
@@ -49,7 +49,7 @@ func (s *simulation) checkIdleLatency() {
 			break
 		}
 		if s.kernel.Now().Sub(began) >= healthCheckTimeout {
-			s.reportInternalViolation("Liveness", fmt.Sprintf("%v after the last client was gone, %s%s", healthCheckTimeout, u.Pending(), s.describeReplicas()))
+			s.reportInternalViolation("Liveness", fmt.Sprintf("health check unfinished after %v: %s%s", healthCheckTimeout, u.Pending(), s.describeReplicas()))
 			return
 		}
 	}

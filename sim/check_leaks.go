@@ -32,7 +32,7 @@ func (s *simulation) checkLeaks() {
 			return
 		}
 		if s.kernel.Now() >= deadline {
-			s.reportInternalViolation("KeptForNobody", fmt.Sprintf("%v after the last client was gone, %s", leakTimeout, reason))
+			s.reportInternalViolation("KeptForNobody", fmt.Sprintf("%v after the last client disconnected: %s", leakTimeout, reason))
 			return
 		}
 	}
@@ -45,19 +45,19 @@ func (s *simulation) findLeak() string {
 			continue
 		}
 		if n := b.process.Abandoned(); n > 0 {
-			return fmt.Sprintf("broker %d still has %d requests in progress whose connections are closed", b.id, n)
+			return fmt.Sprintf("broker %d still has %d requests in progress for closed connections", b.id, n)
 		}
 		if reason := b.findMemoryLeak(); reason != "" {
 			return fmt.Sprintf("broker %d, %s", b.id, reason)
 		}
 		if _, frames := s.network.HeldResources(b.node); frames > 0 {
-			return fmt.Sprintf("broker %d has not given back the memory of %d messages whose connections are closed", b.id, frames)
+			return fmt.Sprintf("broker %d has not released the memory of %d frames of closed connections", b.id, frames)
 		}
 		if removed := b.disk.HeldResources().Removed; len(removed) > 0 {
-			return fmt.Sprintf("broker %d has %s open, which is removed, so the disk does not get its room back", b.id, removed[0])
+			return fmt.Sprintf("broker %d keeps the deleted file %s open, so its disk space is not freed", b.id, removed[0])
 		}
 		if name := b.findOrphanDir(); name != "" {
-			return fmt.Sprintf("broker %d has files of %s, which it is no replica of", b.id, name)
+			return fmt.Sprintf("broker %d has files of %s, but is not a replica of it", b.id, name)
 		}
 	}
 	return ""

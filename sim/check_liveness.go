@@ -67,7 +67,7 @@ func (s *simulation) pendingWork() string {
 		}
 		// a controller-only zombie may continue with its own directory
 		if s.zombieOf(b.id) != nil && s.plan.Keeps(int(b.id)) {
-			return fmt.Sprintf("a former process of broker %d has not ended", b.id)
+			return fmt.Sprintf("a zombie process of broker %d has not exited", b.id)
 		}
 	}
 	if s.cluster != nil {

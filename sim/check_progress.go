@@ -214,7 +214,7 @@ func (s *simulation) checkRequestTimeout(address, request string, since task.Ins
 		calm = max(calm, s.partitionHealthySince(i))
 	}
 	if calm <= since && s.progress.disruptedUntil[b.id-1] <= since && s.progress.packetDelay.until <= since && !s.votersDisruptedSince(since) {
-		s.reportViolation("Standstill", fmt.Sprintf("broker %d has not answered a request (%s) for %v, in which nothing hindered that%s",
+		s.reportViolation("Standstill", fmt.Sprintf("broker %d did not respond to a request (%s) within %v, although no fault was in effect%s",
 			b.id, request, s.kernel.Now().Sub(since), s.describeReplicas()))
 	}
 }
@@ -261,6 +261,6 @@ func checkStalled[T comparable](s *simulation, all map[T]waitState, who T, part 
 		return
 	}
 	if waited := calm - before.healthyTime; waited > planinfo.StallTimeout {
-		s.reportViolation("Standstill", fmt.Sprintf("after %v in which nothing hindered that, %s%s", waited, what(), s.describeReplicas()))
+		s.reportViolation("Standstill", fmt.Sprintf("no progress for %v of fault-free time: %s%s", waited, what(), s.describeReplicas()))
 	}
 }

@@ -108,7 +108,7 @@ func (b *broker) checkRecovery() {
 		return // the records that it serves are still checked individually
 	}
 	if b.diskAtStart.CleanShutdown && !b.process.Directory().Recovered.Clean {
-		b.sim.reportInternalViolation("CleanStop", fmt.Sprintf("broker %d's journal ends with a clean stop, and its start did not find that", b.id))
+		b.sim.reportInternalViolation("CleanStop", fmt.Sprintf("broker %d's journal ends with a clean shutdown, but recovery did not detect it", b.id))
 	}
 	found := make(map[logKey]bool)
 	for number, log := range b.process.Directory().Logs().All {
@@ -123,19 +123,19 @@ func (b *broker) checkRecovery() {
 		}
 		if promised := b.observed.durableEnds[key]; recovered < promised && !(key == metadataKey && b.hasMetadataSnapshot(promised)) {
 			b.sim.reportInternalViolation("RecoveredCoversPromised", fmt.Sprintf(
-				"broker %d had vouched for %s up to offset %d, and started again without offset %d", b.id, log.Name, promised-1, recovered))
+				"broker %d had %s durable through offset %d, but restarted without offset %d", b.id, log.Name, promised-1, recovered))
 		}
 		b.checkFirstSegment(log)
 		onDisk, ok := b.diskAtStart.Logs[uint64(number)]
 		if ok && onDisk.Start > int64(log.Start()) {
 			b.sim.reportInternalViolation("LogStructure", fmt.Sprintf(
-				"broker %d recovered %s from %d on; on its disk it starts at %d", b.id, log.Name, log.Start(), onDisk.Start))
+				"broker %d recovered %s with log start offset %d, but its disk has log start offset %d", b.id, log.Name, log.Start(), onDisk.Start))
 		}
 		// Recovery repairs data lost to a false sync from the next commit, which the ledger's
 		// parser does not do.
 		if isData := log.Name != "__cluster_metadata-0"; ok && isData && !b.diskFaults.lostSyncedData && onDisk.End != int64(recovered) {
 			b.sim.reportInternalViolation("LogStructure", fmt.Sprintf(
-				"broker %d recovered %s up to %d; its disk holds whole commits up to %d", b.id, log.Name, recovered, onDisk.End))
+				"broker %d recovered %s up to %d, but its disk has valid commits up to %d", b.id, log.Name, recovered, onDisk.End))
 		}
 	}
 	// the ledger does not learn of a scenario's deletions
@@ -159,7 +159,7 @@ func (b *broker) hasMetadataSnapshot(end record.Offset) bool {
 func (b *broker) checkFirstSegment(log *storage.Log) {
 	if base, end, bytes, ok := log.FirstSegment(); ok && (end < log.Start() || end == log.Start() && bytes > 0) {
 		b.sim.reportInternalViolation("LogStructure", fmt.Sprintf(
-			"broker %d recovered %s with a segment of [%d, %d), and it starts at %d", b.id, log.Name, base, end, log.Start()))
+			"broker %d recovered %s with segment [%d, %d), which is below the log start offset %d", b.id, log.Name, base, end, log.Start()))
 	}
 }
 
@@ -172,7 +172,7 @@ func (s *simulation) checkRecordsDeleted(p ledger.Partition, before int64) {
 		}
 		for r := range b.process.Replicas().All {
 			if r.Log.Name == p.String() && int64(r.Log.DurableStart()) < before && b.isInSync(logKey{r.Log.TopicID, r.Log.Partition}) {
-				s.reportInternalViolation("DeletedRecordsStay", fmt.Sprintf("%s: records below %d are said to be gone, and broker %d has those from %d on", p, before, b.id, r.Log.DurableStart()))
+				s.reportInternalViolation("DeletedRecordsStay", fmt.Sprintf("%s: DeleteRecords confirmed log start offset %d, but on broker %d the durable log start is %d", p, before, b.id, r.Log.DurableStart()))
 			}
 		}
 	}
@@ -191,6 +191,6 @@ func (b *broker) checkMissingLogs(found map[logKey]bool) {
 	}
 	slices.Sort(missing)
 	for _, m := range missing {
-		b.sim.reportInternalViolation("RecoveredCoversPromised", fmt.Sprintf("broker %d has lost a log that had promised: %s", b.id, m))
+		b.sim.reportInternalViolation("RecoveredCoversPromised", fmt.Sprintf("broker %d lost a log that had durable records: %s", b.id, m))
 	}
 }

@@ -130,16 +130,16 @@ func (b *broker) checkReplica(prev *replicaState, p *replica.Partition) {
 	}
 	switch {
 	case epoch < prev.epoch:
-		s.reportInternalViolation("EpochMonotone", fmt.Sprintf("broker %d knew of epoch %d of %s, and goes back to epoch %d", b.id, prev.epoch, log.Name, epoch))
+		s.reportInternalViolation("EpochMonotone", fmt.Sprintf("broker %d: leader epoch %d of %s went back to %d", b.id, prev.epoch, log.Name, epoch))
 	case log.Start() > log.DurableEnd() || log.DurableEnd() > log.End():
-		s.reportInternalViolation("EndsInOrder", fmt.Sprintf("broker %d, %s: start %d, stable end %d, end %d", b.id, log.Name, log.Start(), log.DurableEnd(), log.End()))
+		s.reportInternalViolation("EndsInOrder", fmt.Sprintf("broker %d, %s: offsets out of order: log start %d, durable end %d, log end %d", b.id, log.Name, log.Start(), log.DurableEnd(), log.End()))
 	case high > log.DurableEnd():
-		s.reportInternalViolation("HighWatermarkStable", fmt.Sprintf("broker %d counts %s as committed up to offset %d, and has nothing on its disk from offset %d on", b.id, log.Name, high-1, log.DurableEnd()))
+		s.reportInternalViolation("HighWatermarkStable", fmt.Sprintf("broker %d considers %s committed through offset %d, but offset %d is not durable on its disk", b.id, log.Name, high-1, log.DurableEnd()))
 	// except when a corrupt replica is re-replicated
 	case high < prev.highWatermark && epoch == prev.epoch && !(s.cluster != nil && !p.IsLeader() && log.End() == log.Start()):
-		s.reportInternalViolation("HighWatermarkMonotone", fmt.Sprintf("broker %d counted %s as committed up to offset %d, and in the same epoch, %d, no longer counts offset %d", b.id, log.Name, prev.highWatermark-1, epoch, high))
+		s.reportInternalViolation("HighWatermarkMonotone", fmt.Sprintf("broker %d considered %s committed through offset %d, but in the same epoch (%d) no longer considers offset %d committed", b.id, log.Name, prev.highWatermark-1, epoch, high))
 	case log.End() < prev.end && p.IsLeader():
-		s.reportInternalViolation("LeaderAppendOnly", fmt.Sprintf("broker %d leads %s, had offset %d, and takes back all from offset %d on", b.id, log.Name, prev.end-1, log.End()))
+		s.reportInternalViolation("LeaderAppendOnly", fmt.Sprintf("broker %d leads %s and had offset %d, but truncated its log at offset %d", b.id, log.Name, prev.end-1, log.End()))
 	}
 	switch {
 	case !p.IsLeader():
@@ -164,7 +164,7 @@ func (b *broker) checkReplica(prev *replicaState, p *replica.Partition) {
 		// registration.
 		isIntact := !b.diskFaults.corrupted && !b.diskFaults.lostSyncedData
 		if led, ok := b.observed.ledEpochs[key]; ok && led.incarnation != b.starts && led.epoch >= epoch && isIntact {
-			s.reportInternalViolation("LedInOldEpoch", fmt.Sprintf("broker %d leads %s in epoch %d, as it did before it was restarted", b.id, log.Name, epoch))
+			s.reportInternalViolation("LedInOldEpoch", fmt.Sprintf("broker %d leads %s in epoch %d, in which it already led before its restart", b.id, log.Name, epoch))
 		}
 		b.observed.ledEpochs[key] = ledEpoch{epoch, b.starts}
 	}
@@ -207,7 +207,7 @@ func (b *broker) checkMinISR(p *replica.Partition, high record.Offset) {
 		return image.BrokerSetting("", name) // the dynamic cluster default overrides the static config
 	})
 	if n, minISR := len(p.ISR()), min(configs.Int("min.insync.replicas"), len(known.Before())); n < minISR {
-		b.sim.reportInternalViolation("HighWatermarkBacked", fmt.Sprintf("%s: broker %d's high watermark is %d with %d replicas in sync, and must not move with fewer than %d",
+		b.sim.reportInternalViolation("HighWatermarkBacked", fmt.Sprintf("%s: broker %d advanced the high watermark to %d with %d replicas in sync; the minimum is %d",
 			p.Log.Name, b.id, high, n, minISR))
 	}
 }
@@ -219,7 +219,7 @@ func (b *broker) checkLastStableOffset(prev *replicaState, p *replica.Partition,
 	}
 	stable := p.Log.LastStableOffset(p.HighWatermark())
 	if stable < prev.lastStableOffset && epoch == prev.epoch {
-		b.sim.reportInternalViolation("StableEndMonotone", fmt.Sprintf("broker %d, %s: last stable offset %d after %d in epoch %d", b.id, p.Log.Name, stable, prev.lastStableOffset, epoch))
+		b.sim.reportInternalViolation("StableEndMonotone", fmt.Sprintf("broker %d, %s: last stable offset fell to %d from %d in epoch %d", b.id, p.Log.Name, stable, prev.lastStableOffset, epoch))
 	}
 	return stable
 }

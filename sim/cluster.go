@@ -86,7 +86,7 @@ func newCluster(s *simulation) *cluster {
 func (c *cluster) onMetadataCommitted(b *broker, batch []byte) {
 	h, err := record.ParseHeader(batch)
 	if err != nil {
-		c.sim.reportInternalViolation("CommittedMetadata", fmt.Sprintf("broker %d commits what is no batch: %v", b.id, err))
+		c.sim.reportInternalViolation("CommittedMetadata", fmt.Sprintf("broker %d committed an invalid metadata batch: %v", b.id, err))
 		return
 	}
 	hash := kernel.HashBytes(batch)
@@ -96,7 +96,7 @@ func (c *cluster) onMetadataCommitted(b *broker, batch []byte) {
 		return
 	case ok || h.BaseOffset != c.image.End:
 		c.sim.reportInternalViolation("CommittedMetadata", fmt.Sprintf(
-			"broker %d commits other metadata at offset %d, in epoch %d, than was committed there before: up to %d was",
+			"broker %d committed metadata at offset %d in epoch %d that conflicts with the metadata already committed up to %d",
 			b.id, h.BaseOffset, h.LeaderEpoch, c.image.End))
 		return
 	}
@@ -144,20 +144,20 @@ func (c *cluster) isInSync(id int32, key logKey) bool {
 // pendingWork describes how the cluster differs from a fully healthy one, or returns "".
 func (c *cluster) pendingWork() string {
 	if c.growth.pending != "" {
-		return "the cluster is to grow, and " + c.growth.pending
+		return "the cluster is still growing: " + c.growth.pending
 	}
 	for _, b := range c.sim.brokers {
 		if end := b.process.Image().End; end != c.image.End {
-			return fmt.Sprintf("broker %d knows the metadata up to %d of %d", b.id, end, c.image.End)
+			return fmt.Sprintf("broker %d has metadata up to %d of %d", b.id, end, c.image.End)
 		}
 	}
 	for name, t := range c.image.Topics.All {
 		for id, p := range t.Partitions.All {
 			if p.Leader == metadata.NoLeader || len(p.ISR) < len(p.Replicas) || p.IsMoving() {
-				return fmt.Sprintf("%s-%d is led by %d, and in sync are %d of %d, of which %d are leaving", name, id, p.Leader, p.ISR, p.Replicas, p.Removing)
+				return fmt.Sprintf("%s-%d has leader %d, ISR %d, replicas %d, removing replicas %d", name, id, p.Leader, p.ISR, p.Replicas, p.Removing)
 			}
 			if unverified := p.Unverified(); len(unverified) > 0 {
-				return fmt.Sprintf("%s-%d has the unverified replicas %d", name, id, unverified)
+				return fmt.Sprintf("%s-%d has unverified replicas %d", name, id, unverified)
 			}
 		}
 	}

@@ -77,7 +77,7 @@ func (c *cluster) beginGrowth(f *plan.Fault) {
 		return
 	}
 	s.brokers[0].config = c.growth.clusterConfig
-	c.growth = growth{fault: f, pending: "nothing was done yet"}
+	c.growth = growth{fault: f, pending: "no step has run yet"}
 	for i, b := range s.brokers[1:] {
 		s.restartAfter(b, time.Duration(s.faultRandom(uint64(f.Down)+1, f, uint64(i))))
 	}
@@ -109,7 +109,7 @@ func (c *cluster) growthStep() string {
 		if first.up && !first.stopping {
 			s.stop(first, f)
 		}
-		return "broker 1 has no settings for that yet"
+		return "broker 1 has not restarted with its cluster config yet"
 	}
 	replicate, vote := c.raiseReplicationFactor, c.addNextVoter
 	if s.faultRandom(2, f, 100) == 0 {
@@ -126,7 +126,7 @@ func (c *cluster) addNextVoter() string {
 	for _, b := range c.sim.brokers {
 		if c.sim.plan.Votes(int(b.id)) && !c.isVoter(b) {
 			c.changeVoter(b, true)
-			return fmt.Sprintf("broker %d does not vote yet", b.id)
+			return fmt.Sprintf("broker %d is not a voter yet", b.id)
 		}
 	}
 	return ""
@@ -145,7 +145,7 @@ func (c *cluster) raiseReplicationFactor() (pending string) {
 			if len(p.Replicas) >= min(grownReplicationFactor, len(dataBrokers)) || client.IsAdministered(p.Topic) {
 				continue
 			}
-			pending = fmt.Sprintf("%s-%d is on the brokers %d", p.Topic, p.ID, p.Replicas)
+			pending = fmt.Sprintf("%s-%d has only the replicas %d", p.Topic, p.ID, p.Replicas)
 			if !p.IsMoving() {
 				c.admin().Reassign(ledger.Partition{Topic: p.Topic, Index: p.ID}, extendReplicas(p, dataBrokers))
 			}

@@ -35,10 +35,10 @@ func TestNobodyExpectsSettingsThatABrokerBeginsWithout(t *testing.T) {
 	p := &plan.Plan{Settings: []plan.Setting{{Name: defaultReplicationFactorConfig, Value: "3"}, {Name: "num.partitions", Value: "2"}}}
 	s := &simulation{plan: p}
 	if got := s.staticConfig(defaultReplicationFactorConfig); got != "3" {
-		t.Errorf("a cluster from the beginning: %q", got)
+		t.Errorf("cluster from the start: got %q, want 3", got)
 	}
 	p.Faults = []plan.Fault{{Kind: plan.Grow, Broker: 1}}
 	if got, other := s.staticConfig(defaultReplicationFactorConfig), s.staticConfig("num.partitions"); got != "" || other != "2" {
-		t.Errorf("a cluster that grows: %q and %q", got, other)
+		t.Errorf("growing cluster: got %q and %q, want none and 2", got, other)
 	}
 }

@@ -18,14 +18,14 @@ func TestNobodyVotesWithANewDisk(t *testing.T) {
 		c.voterSet = append(c.voterSet, raft.Voter{ID: int32(id), Directory: dir})
 	}
 	if spare := c.dispensableBrokers(); len(spare) != 3 {
-		t.Errorf("all vote, and %d can be done without", len(spare))
+		t.Errorf("all voters current: got %d dispensable brokers, want 3", len(spare))
 	}
 	c.sim.brokers[0].directoryID = protocol.UUID{9}
 	if spare := c.dispensableBrokers(); len(spare) != 0 {
-		t.Errorf("one does not vote, and %d can be done without", len(spare))
+		t.Errorf("one voter has a new disk: got %d dispensable brokers, want 0", len(spare))
 	}
 	c.voterSet[0].Directory = protocol.UUID{9}
 	if spare := c.dispensableBrokers(); len(spare) != 3 {
-		t.Errorf("all vote again, and %d can be done without", len(spare))
+		t.Errorf("all voters current again: got %d dispensable brokers, want 3", len(spare))
 	}
 }

@@ -25,7 +25,7 @@ func parseBrokerConfigs(p *plan.Plan, own map[int32][]plan.Setting) (all []*conf
 		pairs = append(pairs, clusterConfigsOf(p, i+1)...)
 		s, _, err := config.Parse(pairs)
 		if err != nil {
-			return nil, fmt.Errorf("the plan's settings are refused: %w", err)
+			return nil, fmt.Errorf("invalid configs in plan: %w", err)
 		}
 		all = append(all, s)
 	}

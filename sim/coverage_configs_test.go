@@ -12,50 +12,50 @@ import (
 // configsNotGenerated lists the broker configs that affect behavior but that no generated plan
 // sets, each with the reason.
 var configsNotGenerated = map[string]string{
-	"node.id": "the topology decides", "log.dirs": "the simulator gives each broker its folder", "listeners": "the simulator gives each broker its address",
-	"advertised.listeners": "of names that the simulated network does not have", "listener.security.protocol.map": "there is one protocol",
-	"inter.broker.listener.name": "of clusters", "sasl.mechanism.inter.broker.protocol": "of clusters", "sasl.mechanism.controller.protocol": "of clusters",
-	"admin.password.file": "of the real process", "security.inter.broker.protocol": "there is one protocol",
-	"max.connections": "of the real network", "max.connections.per.ip": "of the real network", "max.connections.per.ip.overrides": "of the real network",
-	"max.connection.creation.rate": "of the real network", "queued.max.request.bytes": "of the real network", "metrics.listen": "of the real network",
-	"logging.format": "of the real process", "takeover.ignore.acls": "of folders that Apache Kafka left",
-	"authorizer.trial": "of worlds with ACLs", "allow.everyone.if.no.acl.found": "of worlds with ACLs",
-	"disk.backend": "of the real disk", "broker.rack": "of clusters", "replica.selector.class": "of clusters",
-	"leader.replication.throttled.rate": "of clusters", "follower.replication.throttled.rate": "of clusters",
-	"read.cache.bytes": "of the real disk", "controller.quorum.bootstrap.servers": "of clusters",
+	"node.id": "set by the topology", "log.dirs": "set by the simulator", "listeners": "set by the simulator",
+	"advertised.listeners": "needs names that the simulated network lacks", "listener.security.protocol.map": "only one protocol is simulated",
+	"inter.broker.listener.name": "multi-broker only", "sasl.mechanism.inter.broker.protocol": "multi-broker only", "sasl.mechanism.controller.protocol": "multi-broker only",
+	"admin.password.file": "real process only", "security.inter.broker.protocol": "only one protocol is simulated",
+	"max.connections": "real network only", "max.connections.per.ip": "real network only", "max.connections.per.ip.overrides": "real network only",
+	"max.connection.creation.rate": "real network only", "queued.max.request.bytes": "real network only", "metrics.listen": "real network only",
+	"logging.format": "real process only", "takeover.ignore.acls": "Apache Kafka data directories only",
+	"authorizer.trial": "runs with ACLs only", "allow.everyone.if.no.acl.found": "runs with ACLs only",
+	"disk.backend": "real disk only", "broker.rack": "multi-broker only", "replica.selector.class": "multi-broker only",
+	"leader.replication.throttled.rate": "multi-broker only", "follower.replication.throttled.rate": "multi-broker only",
+	"read.cache.bytes": "real disk only", "controller.quorum.bootstrap.servers": "multi-broker only",
 
-	"sasl.oauthbearer.jwks.endpoint.url": "of tokens", "sasl.oauthbearer.expected.audience": "of tokens", "sasl.oauthbearer.expected.issuer": "of tokens",
-	"sasl.oauthbearer.sub.claim.name": "of tokens", "sasl.oauthbearer.clock.skew.seconds": "of tokens",
-	"sasl.oauthbearer.jwks.endpoint.refresh.ms": "of tokens", "config.providers": "of the real process",
-	"java.security.auth.login.config": "of the real process",
+	"sasl.oauthbearer.jwks.endpoint.url": "OAuth only", "sasl.oauthbearer.expected.audience": "OAuth only", "sasl.oauthbearer.expected.issuer": "OAuth only",
+	"sasl.oauthbearer.sub.claim.name": "OAuth only", "sasl.oauthbearer.clock.skew.seconds": "OAuth only",
+	"sasl.oauthbearer.jwks.endpoint.refresh.ms": "OAuth only", "config.providers": "real process only",
+	"java.security.auth.login.config": "real process only",
 
-	"metrics.token.file":    "of the real network",
-	"ssl.keystore.location": "of TLS", "ssl.keystore.type": "of TLS", "ssl.keystore.password": "of TLS", "ssl.key.password": "of TLS",
-	"ssl.keystore.key": "of TLS", "ssl.keystore.certificate.chain": "of TLS", "ssl.truststore.location": "of TLS", "ssl.truststore.type": "of TLS",
-	"ssl.truststore.password": "of TLS", "ssl.truststore.certificates": "of TLS", "ssl.client.auth": "of TLS", "ssl.enabled.protocols": "of TLS",
-	"ssl.cipher.suites": "of TLS", "ssl.endpoint.identification.algorithm": "of TLS", "ssl.principal.mapping.rules": "of TLS",
+	"metrics.token.file":    "real network only",
+	"ssl.keystore.location": "TLS only", "ssl.keystore.type": "TLS only", "ssl.keystore.password": "TLS only", "ssl.key.password": "TLS only",
+	"ssl.keystore.key": "TLS only", "ssl.keystore.certificate.chain": "TLS only", "ssl.truststore.location": "TLS only", "ssl.truststore.type": "TLS only",
+	"ssl.truststore.password": "TLS only", "ssl.truststore.certificates": "TLS only", "ssl.client.auth": "TLS only", "ssl.enabled.protocols": "TLS only",
+	"ssl.cipher.suites": "TLS only", "ssl.endpoint.identification.algorithm": "TLS only", "ssl.principal.mapping.rules": "TLS only",
 
-	"offsets.topic.replication.factor": "of clusters", "process.roles": "of clusters", "controller.quorum.voters": "of clusters",
-	"controller.quorum.fetch.timeout.ms": "of clusters", "controller.quorum.election.timeout.ms": "of clusters", "broker.session.timeout.ms": "of clusters",
-	"broker.heartbeat.interval.ms": "of clusters", "replica.lag.time.max.ms": "of clusters", "auto.leader.rebalance.enable": "of clusters",
-	"leader.imbalance.check.interval.seconds": "of clusters", "default.replication.factor": "of clusters", "controller.listener.names": "of clusters",
+	"offsets.topic.replication.factor": "multi-broker only", "process.roles": "multi-broker only", "controller.quorum.voters": "multi-broker only",
+	"controller.quorum.fetch.timeout.ms": "multi-broker only", "controller.quorum.election.timeout.ms": "multi-broker only", "broker.session.timeout.ms": "multi-broker only",
+	"broker.heartbeat.interval.ms": "multi-broker only", "replica.lag.time.max.ms": "multi-broker only", "auto.leader.rebalance.enable": "multi-broker only",
+	"leader.imbalance.check.interval.seconds": "multi-broker only", "default.replication.factor": "multi-broker only", "controller.listener.names": "multi-broker only",
 
-	"transaction.remove.expired.transaction.cleanup.interval.ms": "of transactions",
+	"transaction.remove.expired.transaction.cleanup.interval.ms": "transactions only",
 
-	"transaction.max.timeout.ms": "of transactions", "transactional.id.expiration.ms": "of transactions",
-	"transaction.partition.verification.enable": "of transactions",
-	"transaction.state.log.replication.factor":  "of transactions",
-	"transaction.state.log.min.isr":             "of transactions", "transaction.state.log.segment.bytes": "of transactions",
+	"transaction.max.timeout.ms": "transactions only", "transactional.id.expiration.ms": "transactions only",
+	"transaction.partition.verification.enable": "transactions only",
+	"transaction.state.log.replication.factor":  "transactions only",
+	"transaction.state.log.min.isr":             "transactions only", "transaction.state.log.segment.bytes": "transactions only",
 
-	"group.max.session.timeout.ms": "of groups", "group.max.size": "of groups", "group.consumer.max.session.timeout.ms": "of groups",
-	"group.consumer.max.heartbeat.interval.ms": "of groups", "group.consumer.max.size": "of groups", "group.consumer.assignors": "of groups",
-	"group.consumer.min.assignment.interval.ms": "of groups", "group.consumer.max.assignment.interval.ms": "of groups",
-	"group.consumer.migration.policy": "of groups", "offset.metadata.max.bytes": "of groups", "offsets.commit.timeout.ms": "of groups",
-	"offsets.retention.minutes": "of groups", "offsets.topic.segment.bytes": "of groups",
+	"group.max.session.timeout.ms": "groups only", "group.max.size": "groups only", "group.consumer.max.session.timeout.ms": "groups only",
+	"group.consumer.max.heartbeat.interval.ms": "groups only", "group.consumer.max.size": "groups only", "group.consumer.assignors": "groups only",
+	"group.consumer.min.assignment.interval.ms": "groups only", "group.consumer.max.assignment.interval.ms": "groups only",
+	"group.consumer.migration.policy": "groups only", "offset.metadata.max.bytes": "groups only", "offsets.commit.timeout.ms": "groups only",
+	"offsets.retention.minutes": "groups only", "offsets.topic.segment.bytes": "groups only",
 }
 
 // configsNotAltered lists the topic configs that no simulated client alters, each with the reason.
-var configsNotAltered = map[string]string{"unclean.leader.election.enable": "it gives up records that judges want to see again"}
+var configsNotAltered = map[string]string{"unclean.leader.election.enable": "it loses records that the checkers require"}
 
 // A new config that affects behavior must be set by the generator or altered by a client, and a
 // checker must know its expected effect.
@@ -63,7 +63,7 @@ func TestEverySettingHasAPlaceInTheSwarm(t *testing.T) {
 	altered, defaults := admin.AlteredConfigs(), make(map[string]bool)
 	for _, row := range config.TopicRows() {
 		if row.Effect && !slices.Contains(altered, row.Name) && configsNotAltered[row.Name] == "" {
-			t.Errorf("%s: no client of the swarm alters it; see topicConfigs of sim/internal/workload/admin", row.Name)
+			t.Errorf("%s: no simulated client alters it; see topicConfigs in sim/internal/workload/admin", row.Name)
 		}
 		for _, of := range row.Broker {
 			defaults[of.Name] = row.Effect
@@ -86,9 +86,9 @@ func TestEverySettingHasAPlaceInTheSwarm(t *testing.T) {
 		reason, excused := configsNotGenerated[row.Name]
 		switch chosen := len(values[row.Name]) > 0 || defaults[row.Name]; {
 		case !chosen && !excused:
-			t.Errorf("%s: no world of the swarm has another value than its default; see genBrokerDefaults in package swarm", row.Name)
-		case chosen && excused && reason != "of groups" && reason != "of clusters":
-			t.Errorf("%s is drawn: take it out of configsNotGenerated", row.Name)
+			t.Errorf("%s: no generated plan sets it; see genBrokerDefaults in package swarm", row.Name)
+		case chosen && excused && reason != "groups only" && reason != "multi-broker only":
+			t.Errorf("%s is generated: remove it from configsNotGenerated", row.Name)
 		}
 	}
 }

@@ -39,20 +39,20 @@ const maxFeatures = 24
 
 func allFeatures() []feature {
 	return []feature{
-		featureReassignment: {Named: Named{"move", "a partition moves to other brokers"}, duration: time.Second},
-		featureSoleISR:      {Named: Named{"lone-leader", "a leader is the only replica in sync"}, duration: time.Second},
-		{Named{"full-journal", "producers wait for room in the journal"}, 100 * time.Millisecond, []env.CoverageProbe{env.ProbeProduceHeld, env.ProbeLogsLag, env.ProbeJournalFull}},
-		{Named{"large-batch", "batches of many blocks are written"}, 5 * time.Millisecond, []env.CoverageProbe{env.ProbeBatchChecksumReused, env.ProbeWrittenBackInPlace, env.ProbeLargeAppendsWritten}},
-		{Named{"checkpoint", "the journal begins anew after a checkpoint"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeCheckpointWritten, env.ProbeJournalRecycled}},
-		{Named{"compaction", "a log is compacted"}, 50 * time.Millisecond, []env.CoverageProbe{env.ProbeCompacted, env.ProbeCompactionAborted}},
-		{Named{"deletion", "old records are deleted"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeLogStartMoved, env.ProbeSegmentDeleted}},
-		{Named{"truncation", "a follower cuts records that its leader does not have"}, 100 * time.Millisecond, []env.CoverageProbe{env.ProbeFollowerTruncated}},
+		featureReassignment: {Named: Named{"move", "a partition is being reassigned"}, duration: time.Second},
+		featureSoleISR:      {Named: Named{"lone-leader", "the leader is the only in-sync replica"}, duration: time.Second},
+		{Named{"full-journal", "producers wait for space in the journal"}, 100 * time.Millisecond, []env.CoverageProbe{env.ProbeProduceHeld, env.ProbeLogsLag, env.ProbeJournalFull}},
+		{Named{"large-batch", "multi-block batches are being written"}, 5 * time.Millisecond, []env.CoverageProbe{env.ProbeBatchChecksumReused, env.ProbeWrittenBackInPlace, env.ProbeLargeAppendsWritten}},
+		{Named{"checkpoint", "a checkpoint is written and journal segments are recycled"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeCheckpointWritten, env.ProbeJournalRecycled}},
+		{Named{"compaction", "a log is being compacted"}, 50 * time.Millisecond, []env.CoverageProbe{env.ProbeCompacted, env.ProbeCompactionAborted}},
+		{Named{"deletion", "old records are being deleted"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeLogStartMoved, env.ProbeSegmentDeleted}},
+		{Named{"truncation", "a follower truncates divergent records"}, 100 * time.Millisecond, []env.CoverageProbe{env.ProbeFollowerTruncated}},
 		{Named{"old-records", "a consumer reads records that are no longer in memory"}, 5 * time.Millisecond, []env.CoverageProbe{env.ProbeColdRead, env.ProbeFileRead}},
-		{Named{"waiting-producer", "a batch waits for the other replicas"}, 5 * time.Millisecond, []env.CoverageProbe{env.ProbeProduceParked}},
-		{Named{"repeated-batch", "a batch comes again before the first one is answered"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeProduceDuplicateParked}},
-		{Named{"new-coordinator", "a new coordinator reads its groups"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeGroupsLoaded}},
-		{Named{"transaction-end", "a transaction ends, and not all partitions know"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeTransactionEnding, env.ProbeMarkersSent, env.ProbeMarkersPartlyWritten}},
-		{Named{"transaction-offsets", "offsets wait for the end of their transaction"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeOffsetsStaged}},
+		{Named{"waiting-producer", "a batch waits for replication"}, 5 * time.Millisecond, []env.CoverageProbe{env.ProbeProduceParked}},
+		{Named{"repeated-batch", "a batch is retried before its first attempt is acknowledged"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeProduceDuplicateParked}},
+		{Named{"new-coordinator", "a new coordinator loads its groups"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeGroupsLoaded}},
+		{Named{"transaction-end", "transaction markers are being written"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeTransactionEnding, env.ProbeMarkersSent, env.ProbeMarkersPartlyWritten}},
+		{Named{"transaction-offsets", "transactional offsets are pending"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeOffsetsStaged}},
 	}
 }
 
@@ -83,10 +83,10 @@ const (
 // MeetingFaults returns the faults of feature-fault pair coverage.
 func MeetingFaults() []Named {
 	return []Named{
-		pairKill: {"kill", "the process was killed"}, pairPowerLoss: {"power", "the machine lost its power"}, pairStop: {"stop", "an operator stopped the broker"},
-		pairPause: {"pause", "the process stood still"}, pairPartition: {"split", "the broker was cut off"},
-		pairFailover: {"failover", "another broker became the leader of a partition, of this one or instead of it"},
-		pairDiskFull: {"full-disk", "the disk was full"}, pairDiskError: {"disk-error", "an operation of the disk failed"}, pairSlowDisk: {"slow-disk", "the disk was slow"},
+		pairKill: {"kill", "the process was killed"}, pairPowerLoss: {"power", "the machine lost power"}, pairStop: {"stop", "the broker was shut down cleanly"},
+		pairPause: {"pause", "the process was paused"}, pairPartition: {"split", "the broker was partitioned"},
+		pairFailover: {"failover", "the broker gained or lost the leadership of a partition"},
+		pairDiskFull: {"full-disk", "the disk was full"}, pairDiskError: {"disk-error", "a disk operation failed"}, pairSlowDisk: {"slow-disk", "the disk was slow"},
 	}
 }
 

@@ -24,7 +24,7 @@ func TestAFeatureMeetsAFaultAtTheSameTimeOnTheSameBroker(t *testing.T) {
 	one.markFeatureActive(held)
 	other.markFaultActive(pairPowerLoss, s.kernel.Now())
 	if met := s.pairCoverage.coveredPairs(); met != nil {
-		t.Errorf("the power went elsewhere, and met %v", met)
+		t.Errorf("power loss on another broker: got pairs %v, want none", met)
 	}
 	one.markFaultActive(pairFailover, s.kernel.Now().Add(time.Second))
 	wait(500 * time.Millisecond)
@@ -34,13 +34,13 @@ func TestAFeatureMeetsAFaultAtTheSameTimeOnTheSameBroker(t *testing.T) {
 	one.markFeatureActive(read)
 	want := []Meeting{{"full-journal", "failover"}, {"new-coordinator", "kill"}, {"new-coordinator", "failover"}}
 	if met := s.pairCoverage.coveredPairs(); !slices.Equal(met, want) {
-		t.Errorf("met %v, want %v", met, want)
+		t.Errorf("got pairs %v, want %v", met, want)
 	}
 }
 
 func TestEachFeatureHasAPlaceAndAMark(t *testing.T) {
 	if n := len(allFeatures()); n > maxFeatures || len(MeetingFaults()) != int(numPairFaults) {
-		t.Errorf("%d features, of %d, and %d faults, of %d", n, maxFeatures, len(MeetingFaults()), numPairFaults)
+		t.Errorf("%d features (at most %d) and %d faults (want %d)", n, maxFeatures, len(MeetingFaults()), numPairFaults)
 	}
 	for i, f := range allFeatures() {
 		if f.Name == "" || f.Doc == "" || f.duration == 0 || len(f.probes) == 0 && i > featureSoleISR {

@@ -53,12 +53,12 @@ func TestEveryServedRequestIsSentInTheSwarm(t *testing.T) {
 		}
 	}
 	for _, version := range unsent() {
-		t.Errorf("%s is not sent, and there are clients that do", version)
+		t.Errorf("no simulated client sends %s, but real clients do", version)
 	}
 	for name := range missing {
-		t.Errorf("%s: no client of the swarm sends it; see apiChecks of sim/internal/workload/admin", name)
+		t.Errorf("%s: no simulated client sends it; see apiChecks in sim/internal/workload/admin", name)
 	}
 	if len(probes) > MarksMax || len(slices.Compact(slices.Sorted(slices.Values(probes)))) != len(probes) {
-		t.Errorf("%d marks, of which some have the same name, or there is no room for all", len(probes))
+		t.Errorf("%d coverage probes: names are not unique, or there are more than MarksMax", len(probes))
 	}
 }

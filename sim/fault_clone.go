@@ -58,7 +58,7 @@ func (c *cluster) startClone(b *broker, duration time.Duration) {
 	started := &clone{original: b, epoch: c.image.Brokers.At(b.id).Epoch, machine: machine}
 	c.clone = started
 	s.probe("clone-started")
-	s.trace(func() string { return fmt.Sprintf("a copy of broker %d starts beside it", b.id) })
+	s.trace(func() string { return fmt.Sprintf("a clone of broker %d starts while the original is running", b.id) })
 	s.kernel.At(s.kernel.Now().Add(duration), func() {
 		if c.clone == started {
 			c.killClone()

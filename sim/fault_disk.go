@@ -79,14 +79,14 @@ func (s *simulation) corruptBlock(b *broker, f *plan.Fault) {
 	target := blocks[s.faultRandom(uint64(len(blocks)), f, 0)]
 	if spare := isRecoverableCorruption(target, f.How); spare && f.Files != "" {
 		s.trace(func() string {
-			return fmt.Sprintf("damage of %s, block %d, which takes nothing", target.Path, target.Block)
+			return fmt.Sprintf("recoverable corruption of %s, block %d", target.Path, target.Block)
 		})
 		s.corruptRecoverable(b, f, func() { s.applyCorruption(b, f, target) })
 		return
 	}
 	b.diskFaults.corrupted = true
 	s.applyCorruption(b, f, target)
-	s.trace(func() string { return fmt.Sprintf("damage of %s, block %d", target.Path, target.Block) })
+	s.trace(func() string { return fmt.Sprintf("corruption of %s, block %d", target.Path, target.Block) })
 	if f.Flag {
 		s.crashDuringIO(b, false, crashAfterCorruptionAttempts, f.Down)
 	}
@@ -177,7 +177,7 @@ func (b *broker) handleFatalError(reason error) bool {
 		return false
 	}
 	s.probe("broker-gave-up")
-	s.trace(func() string { return fmt.Sprintf("broker %d gave up: %v", b.id, reason) })
+	s.trace(func() string { return fmt.Sprintf("broker %d failed: %v", b.id, reason) })
 	incarnation := b.node.Incarnation()
 	s.kernel.At(s.kernel.Now(), func() {
 		if b.node.Incarnation() != incarnation {
@@ -230,7 +230,7 @@ const maxFailedStartsAfterHeal = 3
 // the last start failed on a full or read-only disk.
 func (b *broker) checkErrorNamesLocation(reason error) {
 	if !errors.Is(reason, env.ErrReadOnly) && !errors.Is(reason, env.ErrNoSpace) && !corruptionLocation.MatchString(reason.Error()) {
-		b.sim.reportViolation("RefusalNamesPlace", fmt.Sprintf("broker %d gave up and does not say where the damage is: %v", b.id, reason))
+		b.sim.reportViolation("RefusalNamesPlace", fmt.Sprintf("broker %d failed without naming the corrupt location: %v", b.id, reason))
 	}
 }
 

@@ -117,7 +117,9 @@ func (b *broker) corruptRecentCommit(l *diskLoss) {
 		b.diskFaults.corrupted = true
 		b.forgetDurableEnds()
 		s.probe("last-commit-rotted")
-		s.trace(func() string { return fmt.Sprintf("broker %d: rot of %s, block %d", b.id, target.Path, target.Block) })
+		s.trace(func() string {
+			return fmt.Sprintf("broker %d: bit rot in %s, block %d", b.id, target.Path, target.Block)
+		})
 	}
 }
 

@@ -64,14 +64,16 @@ func (s *simulation) corruptRedundantRange(b *broker, f *plan.Fault) {
 	if b.disk.Flip(dataDir+"/"+target.File, int64(at)) {
 		b.diskFaults.recoverablyCorrupted = true
 		s.probe("damaged-one-of-two")
-		s.trace(func() string { return fmt.Sprintf("damage of %s at %d, which stands elsewhere too", target.File, at) })
+		s.trace(func() string {
+			return fmt.Sprintf("corruption of redundant data in %s at position %d", target.File, at)
+		})
 	}
 }
 
 // reportRecoverableStartFailure reports a broker that no longer starts although all its data is
 // recoverable.
 func (b *broker) reportRecoverableStartFailure(reason error) {
-	b.sim.reportViolation("RefusedRecoverable", fmt.Sprintf("broker %d does not start any more, though only what can be made anew, or stands elsewhere too, was damaged: %v",
+	b.sim.reportViolation("RefusedRecoverable", fmt.Sprintf("broker %d no longer starts, although only redundant or rebuildable data is corrupt: %v",
 		b.id, reason))
 	b.sim.startRejected = true
 }

@@ -29,6 +29,6 @@ func TestDamageToWhatStandsTwiceTakesNothing(t *testing.T) {
 		}
 	}
 	if met < 40 {
-		t.Errorf("%d commits were damaged: the test tests little", met)
+		t.Errorf("only %d commits were corrupted, want at least 40", met)
 	}
 }

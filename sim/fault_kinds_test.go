@@ -10,19 +10,19 @@ func TestEveryFaultIsExplained(t *testing.T) {
 	explained := map[string]bool{}
 	for _, k := range FaultKinds() {
 		if explained[k.Kind] || k.Doc == "" {
-			t.Errorf("%s is explained twice, or with no word", k.Kind)
+			t.Errorf("%s is listed twice, or has no description", k.Kind)
 		}
 		explained[k.Kind] = true
 	}
 	for _, probe := range Marks() {
 		if kind, isFault := strings.CutPrefix(probe, "fault-"); isFault {
 			if !explained[kind] {
-				t.Errorf("sim/fault_kinds.go does not say what %s means", kind)
+				t.Errorf("sim/fault_kinds.go does not describe %s", kind)
 			}
 			delete(explained, kind)
 		}
 	}
 	for kind := range explained {
-		t.Errorf("%s is explained, and has no mark in sim/coverage_probes.go", kind)
+		t.Errorf("%s is described, but has no probe in sim/coverage_probes.go", kind)
 	}
 }

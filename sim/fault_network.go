@@ -70,7 +70,7 @@ func (s *simulation) partitionFrom(b, one *broker, f *plan.Fault) {
 	if f.Number != plan.BothWays {
 		s.countFault("N6")
 	}
-	s.trace(func() string { return fmt.Sprintf("broker %d is split from %s for %v", b.id, f.How, f.For) })
+	s.trace(func() string { return fmt.Sprintf("broker %d is partitioned (peers: %s) for %v", b.id, f.How, f.For) })
 	s.partitions = append(s.partitions, partition)
 	s.kernel.At(s.kernel.Now().Add(f.For), partition.heal)
 }

@@ -47,7 +47,7 @@ func (s *simulation) crash(b *broker, power bool, down time.Duration) {
 	} else {
 		s.countFault("P1")
 	}
-	s.trace(func() string { return fmt.Sprintf("broker %d crashes, with its power: %t", b.id, power) })
+	s.trace(func() string { return fmt.Sprintf("broker %d crashes (power loss: %t)", b.id, power) })
 	b.crash(power)
 	s.restartAfter(b, down)
 }

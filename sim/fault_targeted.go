@@ -34,7 +34,7 @@ func (s *simulation) armTargetedCrash(b *broker, f *plan.Fault) {
 // onTargetedCrash is called by the disk when a targeted crash fires. The operation never completes,
 // so the process must be killed in any case.
 func (b *broker) onTargetedCrash(how simdisk.Crash) {
-	b.sim.trace(func() string { return "an aimed crash: " + b.targetedCrash.How })
+	b.sim.trace(func() string { return "targeted crash: " + b.targetedCrash.How })
 	b.sim.probe("crashed-at-operation")
 	b.crash(how == simdisk.PowerLoss)
 	b.sim.restartAfter(b, b.targetedCrash.Down)
@@ -103,7 +103,9 @@ func (s *simulation) corruptLastCommit(b *broker, f *plan.Fault, tries int) {
 	if !b.disk.Rot(target, simdisk.Rot(slices.Index(rots[:], f.How))) {
 		return
 	}
-	s.trace(func() string { return fmt.Sprintf("rot of the last commits: %s, block %d", target.Path, target.Block) })
+	s.trace(func() string {
+		return fmt.Sprintf("bit rot in a recent commit: %s, block %d", target.Path, target.Block)
+	})
 	b.diskFaults.corrupted = true
 	s.probe("last-commit-rotted")
 	s.crash(b, f.Flag && s.isPowerLossSafe(), f.Down)

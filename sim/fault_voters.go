@@ -42,10 +42,12 @@ func (c *cluster) changeVoter(b *broker, add bool) {
 		m.VoterId, m.VoterDirectoryId = b.id, c.voterSet[slices.IndexFunc(c.voterSet, func(v raft.Voter) bool { return v.ID == b.id })].Directory
 		request = m
 	}
-	s.trace(func() string { return fmt.Sprintf("an operator changes voter %d, adds it: %t", b.id, add) })
+	s.trace(func() string { return fmt.Sprintf("voter change requested for broker %d (add: %t)", b.id, add) })
 	c.voterChangeDeadline = s.kernel.Now().Add(2 * timeout) // the cluster may have to upgrade kraft.version first
 	c.admin().ChangeVoters(request, !c.votersHaveDirectoryIDs(), timeout, func(code protocol.Error, answered bool) {
-		s.trace(func() string { return fmt.Sprintf("voter %d: answered: %t, %v", b.id, answered, code) })
+		s.trace(func() string {
+			return fmt.Sprintf("voter change for broker %d: responded: %t, %v", b.id, answered, code)
+		})
 		if answered && code == protocol.ErrNone {
 			s.probe(probe)
 		}

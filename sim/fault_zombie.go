@@ -54,7 +54,7 @@ func (c *cluster) replaceZombie(b *broker, f *plan.Fault) {
 	s.network.TransferNames(b.node, next.node)
 	b.isZombie = true
 	s.zombies, s.brokers[b.id-1] = append(s.zombies, b), next
-	s.trace(func() string { return fmt.Sprintf("broker %d has a successor, and stands still", b.id) })
+	s.trace(func() string { return fmt.Sprintf("broker %d is replaced while its old process is paused", b.id) })
 	s.restartAfter(next, f.Down)
 	c.scheduleZombieWakeup(b, f)
 }
@@ -71,7 +71,7 @@ func (c *cluster) scheduleZombieWakeup(b *broker, f *plan.Fault) {
 		case !b.node.Alive() || s.healed:
 		case isUp:
 			s.probe("former-process-woke")
-			s.trace(func() string { return fmt.Sprintf("the former process of broker %d wakes", b.id) })
+			s.trace(func() string { return fmt.Sprintf("the zombie of broker %d resumes", b.id) })
 			b.node.Resume()
 		default:
 			c.scheduleZombieWakeup(b, f)
@@ -97,7 +97,7 @@ func (s *simulation) healZombies() {
 // terminateZombie ends a zombie process that has reported a fatal error.
 func (b *broker) terminateZombie(reason error) {
 	s, incarnation := b.sim, b.node.Incarnation()
-	s.trace(func() string { return fmt.Sprintf("the former process of broker %d ends: %v", b.id, reason) })
+	s.trace(func() string { return fmt.Sprintf("the zombie of broker %d exits: %v", b.id, reason) })
 	s.kernel.At(s.kernel.Now(), func() {
 		if b.node.Incarnation() == incarnation {
 			s.probe("former-process-ended")

@@ -36,14 +36,14 @@ func TestEveryInvariantHasItsHome(t *testing.T) {
 					want = "sim/client"
 				}
 				if in := OracleIn(m[1]); in != want && in != "core" {
-					t.Errorf("%s reports %s, whose home is %q", file, m[1], in)
+					t.Errorf("%s reports %s, which is listed under %q", file, m[1], in)
 				}
 			}
 		}
 	}
 	for name, in := range invariantPackages() {
 		if !named[name] && in != "linearizability" {
-			t.Errorf("nobody reports %s", name)
+			t.Errorf("%s is listed, but never reported", name)
 		}
 	}
 }

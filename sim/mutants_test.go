@@ -38,7 +38,7 @@ func TestPlansFindTheirMutants(t *testing.T) {
 		}
 		m, ok := mutant.Find(p.Mutant)
 		if !ok {
-			t.Errorf("%s: there is no mutant %s", file, p.Mutant)
+			t.Errorf("%s: mutant %s does not exist", file, p.Mutant)
 			continue
 		}
 		mutant.Switch(m.ID)
@@ -51,8 +51,8 @@ func TestPlansFindTheirMutants(t *testing.T) {
 			}
 			p.Seed++
 		}
-		if t.Logf("%s: found at try %d", file, found); found == 0 {
-			t.Errorf("%s is dead: make it anew (just regression %s)", file, p.Mutant)
+		if t.Logf("%s: found on attempt %d", file, found); found == 0 {
+			t.Errorf("%s no longer finds its mutant; regenerate it with: just regression %s", file, p.Mutant)
 		}
 	}
 }

@@ -25,13 +25,13 @@ func TestARunByItsPlanIsTheRunByItsSeed(t *testing.T) {
 				t.Fatalf("%s, seed %d: %v", profile.Name, o.Seed, err)
 			}
 			if !reflect.DeepEqual(chosen, read) {
-				t.Fatalf("%s, seed %d reads back as another plan", profile.Name, o.Seed)
+				t.Fatalf("%s, seed %d: the plan does not round-trip", profile.Name, o.Seed)
 			}
 			if seed > 0 && (seed > 3 || profile.Name != "swarm") {
 				continue
 			}
 			if want, got := Run(o).Digest, RunPlan(read, Options{}).Digest; got != want {
-				t.Errorf("%s, seed %d: digest %016x by its seed, %016x by its plan", profile.Name, o.Seed, want, got)
+				t.Errorf("%s, seed %d: digest %016x from the seed, %016x from the plan", profile.Name, o.Seed, want, got)
 			}
 		}
 	}
@@ -52,7 +52,7 @@ func TestARunWithoutItsLastFaultIsTheSameUntilThen(t *testing.T) {
 		with := RunPlan(p, Options{}).Digest
 		p.Faults = p.Faults[:len(p.Faults)-1]
 		if without := RunPlan(p, Options{}).Digest; without != with && last.Kind != plan.Rollback && last.Kind != plan.Restore && last.Kind != plan.Grow {
-			t.Errorf("seed %d: what has not happened yet changes the run", seed)
+			t.Errorf("seed %d: a future fault changed the run", seed)
 		}
 		tried++
 	}
@@ -81,7 +81,7 @@ func regressionPlans(t *testing.T) map[string]*plan.Plan {
 			t.Fatalf("%s: %v", file, err)
 		}
 		if p.Expect == "" || OracleIn(p.Expect) == "" {
-			t.Errorf("%s does not say what it found, or what nobody reports: %q", file, p.Expect)
+			t.Errorf("%s expects no invariant, or an unknown one: %q", file, p.Expect)
 		}
 		all[file] = p
 	}

@@ -26,7 +26,7 @@ func TestCostsFindMutants(t *testing.T) {
 			}
 		}
 		if t.Logf("%s: %s", m.Name, found); found == "" {
-			t.Errorf("%s costs no more than it did", m.Name)
+			t.Errorf("%s did not change any cost", m.Name)
 		}
 	}
 }

@@ -19,7 +19,7 @@ const costDir = "testdata/costs/"
 // costTolerance is the factor by which a metric may change in either direction.
 const costTolerance = 1.25
 
-var costsWrite = flag.String("costs.write", "", "write what the plans take into the table, as that of this `release`")
+var costsWrite = flag.String("costs.write", "", "record the current costs as the baseline of this `release`")
 
 // costMetrics names the compared metrics. They are per operation or per batch, so that doing more
 // work does not raise them.
@@ -67,7 +67,7 @@ func measureCosts(t *testing.T, name string, p *plan.Plan) []float64 {
 		t.Errorf("%s: %s: %s", name, v.Invariant, v.Detail)
 	}
 	if r.Acked == 0 || r.Operations == 0 {
-		t.Fatalf("%s does nothing", name)
+		t.Fatalf("%s acknowledged no batches", name)
 	}
 	return costMetricsOf(&r)
 }
@@ -89,7 +89,7 @@ func readBaselineCosts(t *testing.T) (release string, kept map[string][]float64)
 		}
 		if words[0] == "plan" {
 			if !slices.Equal(words[1:], costMetrics()) {
-				t.Fatalf("figures.txt has the figures %v; write it anew: just costs RELEASE", words[1:])
+				t.Fatalf("figures.txt has the columns %v; regenerate it with: just costs RELEASE", words[1:])
 			}
 			continue
 		}
@@ -109,7 +109,7 @@ func readBaselineCosts(t *testing.T) (release string, kept map[string][]float64)
 func changedCosts(kept, now []float64) (changed []string) {
 	for i, name := range costMetrics() {
 		if now[i] > kept[i]*costTolerance || now[i]*costTolerance < kept[i] {
-			changed = append(changed, fmt.Sprintf("%s was %.4g, and is %.4g", name, kept[i], now[i]))
+			changed = append(changed, fmt.Sprintf("%s changed from %.4g to %.4g", name, kept[i], now[i]))
 		}
 	}
 	return changed
@@ -129,11 +129,11 @@ func TestCosts(t *testing.T) {
 			continue
 		}
 		for _, change := range changedCosts(kept[name], measureCosts(t, name, plans[name])) {
-			t.Errorf("%s: since %s: %s. If that is right, write it down: just costs RELEASE", name, release, change)
+			t.Errorf("%s: since %s: %s. If this is intended, update the baseline with: just costs RELEASE", name, release, change)
 		}
 	}
 	if len(kept) != len(names) {
-		t.Errorf("figures.txt has %d plans, and there are %d", len(kept), len(names))
+		t.Errorf("figures.txt has %d plans, want %d", len(kept), len(names))
 	}
 }
 

@@ -56,11 +56,11 @@ func (b *broker) recordCrash(power bool) {
 	text := "is killed"
 	switch {
 	case power:
-		text = "loses its power"
+		text = "loses power"
 	case b.stopping:
-		text = "stops, as it was told to"
+		text = "shuts down cleanly"
 	case b.failure != nil:
-		text = "gives up, and its process ends"
+		text = "exits after a fatal error"
 	}
 	b.sim.recorder.Record(fmt.Sprintf("broker %d", b.id), page.Fault, text)
 }
@@ -73,45 +73,45 @@ func (s *simulation) recordFault(f *plan.Fault) {
 	case plan.Limp:
 		text = fmt.Sprintf("is %d times slower for %v", f.Number, f.For)
 	case plan.FailSync:
-		text = "will fail at its next sync"
+		text = "will fail its next sync"
 	case plan.Fail:
 		text = fmt.Sprintf("fails one operation in %d for %v", f.Number, f.For)
 	case plan.Full:
-		text = fmt.Sprintf("has only %d bytes left for %v", f.Number, f.For)
+		text = fmt.Sprintf("has only %d bytes free for %v", f.Number, f.For)
 	case plan.ReadOnly:
-		text = fmt.Sprintf("refuses every change for %v", f.For)
+		text = fmt.Sprintf("is read-only for %v", f.For)
 	case plan.NoDescriptors:
-		text = fmt.Sprintf("opens no more files for %v", f.For)
+		text = fmt.Sprintf("is out of file descriptors for %v", f.For)
 	case plan.Lie:
-		text = fmt.Sprintf("says for %v that it has synced what it has not", f.For)
+		text = fmt.Sprintf("fakes its syncs for %v", f.For)
 	case plan.Damage, plan.RotLast:
-		text = "damages something that is stored on it"
+		text = "corrupts a stored block"
 	case plan.Rollback:
-		text = "goes back to what it was some time before"
+		text = "is rolled back to an earlier snapshot"
 	case plan.Restore:
-		text = "will be restored from a snapshot, when all brokers are killed"
+		text = "will be restored from a snapshot after all brokers are killed"
 	case plan.Remount:
-		text = "will lose its page cache without a reboot, when all brokers are killed"
+		text = "will lose its page cache without a reboot after all brokers are killed"
 	case plan.Clone:
-		text = "will be copied, and the copy started beside the broker"
+		text = "will be cloned, and the clone started next to the broker"
 	case plan.Replace:
-		text = "is lost, and an empty one takes its place"
+		text = "is replaced by an empty disk"
 	case plan.FailLoad:
-		text = "can't read back some state of the broker"
+		text = "fails reads while the broker loads state"
 	case plan.Pause:
-		who, text = fmt.Sprintf("broker %d", f.Broker), fmt.Sprintf("stands still for %v", f.For)
+		who, text = fmt.Sprintf("broker %d", f.Broker), fmt.Sprintf("is paused for %v", f.For)
 	case plan.Succeed:
-		who, text = fmt.Sprintf("broker %d", f.Broker), "stands still, and another machine takes its place"
+		who, text = fmt.Sprintf("broker %d", f.Broker), "is paused and replaced by another machine"
 	case plan.Clock:
-		who, text = fmt.Sprintf("broker %d", f.Broker), fmt.Sprintf("has a wall clock that is wrong by %v", f.For)
+		who, text = fmt.Sprintf("broker %d", f.Broker), fmt.Sprintf("has its wall clock skewed by %v", f.For)
 	case plan.Command:
-		who, text = fmt.Sprintf("broker %d", f.Broker), "is told: "+f.Says
+		who, text = fmt.Sprintf("broker %d", f.Broker), "gets a request fault: "+f.Says
 	case plan.Split:
-		who, text = fmt.Sprintf("broker %d", f.Broker), fmt.Sprintf("is cut off from others (%s) for %v", f.How, f.For)
+		who, text = fmt.Sprintf("broker %d", f.Broker), fmt.Sprintf("is partitioned (peers: %s) for %v", f.How, f.For)
 	case plan.Depose:
-		who, text = "", "a leader loses its followers, and then its leadership to one of them"
+		who, text = "", "a leader is partitioned from its followers and replaced"
 	case plan.Lead:
-		who, text = "", "the controller moves a leader without need"
+		who, text = "", "a partition's leadership is moved without a failure"
 	default:
 		return
 	}

@@ -19,7 +19,7 @@ func TestAPageChangesNothing(t *testing.T) {
 		plain := Run(o)
 		o.Page = true
 		if told := Run(o); told.Digest != plain.Digest || told.Events != plain.Events {
-			t.Errorf("seed %d: %016x after %d events, and with a page %016x after %d", o.Seed, plain.Digest, plain.Events, told.Digest, told.Events)
+			t.Errorf("seed %d: digest %016x after %d events without a page, %016x after %d with one", o.Seed, plain.Digest, plain.Events, told.Digest, told.Events)
 		}
 	}
 }
@@ -45,7 +45,7 @@ func TestThePageTellsWhatHappened(t *testing.T) {
 	}
 	told := RunPlan(p, Options{Page: true, UntilViolation: true}).Page
 	if told == nil {
-		t.Fatal("there is no page")
+		t.Fatal("no failure page")
 	}
 	var text strings.Builder
 	for _, e := range told.Events {
@@ -55,18 +55,18 @@ func TestThePageTellsWhatHappened(t *testing.T) {
 	for _, want := range []string{ // in this order
 		"fault disk 1 is 2 times slower for 10ms\n",
 		"sent producer 0 sends record 0.0 to orders-0\n",
-		"written broker 1 puts offset 0 into its log of orders-0, in epoch 0\n",
-		"sent client 3 asks broker 1: Produce, and is answered after ",
-		"written broker 1 has disk 1 write: offset 0 of orders-0 (journal-0000000001.segment, 4096 bytes at ",
-		"synced disk 1 has written: offset 0 of orders-0 (journal-",
-		"synced broker 1 counts offset 0 of orders-0 as durable\n",
-		"answered producer 0 is told that record 0.0 stands at offset 0 of orders-0\n",
-		"sent producer 0 sends records 0.1 to 0.9 to orders-0, and never learns what came of it\n",
+		"written broker 1 appends offset 0 to orders-0 in epoch 0\n",
+		"sent client 3 sends Produce to broker 1 and gets a response after ",
+		"written broker 1 starts a write on disk 1: offset 0 of orders-0 (journal-0000000001.segment, 4096 bytes at ",
+		"synced disk 1 completes a write: offset 0 of orders-0 (journal-",
+		"synced broker 1 marks offset 0 of orders-0 as durable\n",
+		"answered producer 0 gets an acknowledgment for record 0.0 at offset 0 of orders-0\n",
+		"sent producer 0 sends records 0.1 to 0.9 to orders-0 (outcome unknown)\n",
 		"broken  produce to orders-0: MESSAGE_TOO_LARGE",
 	} {
 		found := strings.Index(text.String()[at:], want)
 		if found < 0 {
-			t.Fatalf("this is missing, or comes too early: %s\n%s", want, text.String())
+			t.Fatalf("missing or out of order: %s\n%s", want, text.String())
 		}
 		at += found
 	}
@@ -76,7 +76,7 @@ func TestThePageTellsWhatHappened(t *testing.T) {
 func TestEveryInvariantHasAPromise(t *testing.T) {
 	for name := range invariantPackages() {
 		if page.Guarantee(name) == "" {
-			t.Errorf("nothing says what %s stands for", name)
+			t.Errorf("invariant %s has no guarantee text", name)
 		}
 	}
 }

@@ -61,11 +61,11 @@ func (s *simulation) describeReplicas() string {
 			continue
 		}
 		if q := b.process.Quorum(); s.cluster != nil && q != nil {
-			fmt.Fprintf(&text, "; broker %d has metadata up to %d, led by %d in epoch %d, of %d voters", b.id, b.process.Image().End, q.Leader(), q.Epoch(), q.VoterCount())
+			fmt.Fprintf(&text, "; broker %d: metadata end %d, quorum leader %d in epoch %d, %d voters", b.id, b.process.Image().End, q.Leader(), q.Epoch(), q.VoterCount())
 		}
 		for p := range b.process.Replicas().All {
 			leader, epoch := p.Leader()
-			fmt.Fprintf(&text, "; broker %d %s: leader %d in epoch %d, stable %d of %d, high watermark %d, followers",
+			fmt.Fprintf(&text, "; broker %d %s: leader %d in epoch %d, durable end %d, log end %d, high watermark %d, ISR end offsets",
 				b.id, p.Log.Name, leader, epoch, p.Log.DurableEnd(), p.Log.End(), p.HighWatermark())
 			for _, id := range p.ISR() {
 				_, end := p.FollowerOffsets(id)

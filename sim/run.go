@@ -24,7 +24,7 @@ func RunPlan(p *plan.Plan, o Options) Result {
 	if o.Twice {
 		if again := run(p, o); again.Digest != r.Digest {
 			r.Violations = append(r.Violations, Violation{
-				"DigestMismatch", "the same seed ran differently the second time", task.Instant(r.Virtual),
+				"DigestMismatch", "two runs of the same seed have different digests", task.Instant(r.Virtual),
 			})
 		}
 	}

@@ -100,12 +100,12 @@ func (c *scenarioCluster) Unrest(whole bool) string {
 		}
 	}
 	if c.Controller() < 0 {
-		return "no node that serves is the controller"
+		return "no serving node is the active controller"
 	}
 	for _, t := range c.Image().Topics.All {
 		for _, p := range t.Partitions.All {
 			if reason := c.pendingOnPartition(p, whole); reason != "" {
-				return fmt.Sprintf("%s-%d %s: it is led by %d, and in sync are %d of %d", p.Topic, p.ID, reason, p.Leader, p.ISR, p.Replicas)
+				return fmt.Sprintf("%s-%d %s: leader %d, ISR %d, replicas %d", p.Topic, p.ID, reason, p.Leader, p.ISR, p.Replicas)
 			}
 		}
 	}
@@ -117,13 +117,13 @@ func (c *scenarioCluster) pendingOnNode(id int32, whole bool) string {
 	inService, serves := isRegistered && !registered.Fenced, c.IsServing(id)
 	switch {
 	case !serves && whole:
-		return "does not serve"
+		return "is not serving"
 	case !serves && inService:
-		return "does not serve, and is not fenced"
+		return "is not serving, but is not fenced"
 	case serves && !inService && c.sim.plan.Keeps(int(id)):
 		return "is fenced"
 	case serves && c.Process(id).Image().End != c.Image().End:
-		return "does not know all metadata"
+		return "has stale metadata"
 	}
 	return ""
 }
@@ -142,22 +142,22 @@ func (c *scenarioCluster) pendingOnPartition(p *metadata.Partition, whole bool) 
 	led := c.sim.leaderReplica(p)
 	switch {
 	case led == nil || !c.IsServing(p.Leader):
-		return "has a leader that does not know it"
+		return "has a leader that is unavailable or unaware of its leadership"
 	case whole && p.IsMoving():
-		return "is being moved"
+		return "is being reassigned"
 	case slices.ContainsFunc(p.Before(), func(id int32) bool { return c.IsServing(id) != p.IsInISR(id) }):
-		return "has other replicas in sync than those that serve"
+		return "has an ISR that differs from its serving replicas"
 	case slices.ContainsFunc(p.ISR, p.IsUnverified):
-		return "has unverified replicas in sync"
+		return "has unverified replicas in its ISR"
 	case whole && led.HighWatermark() < led.Log.End():
-		return "has records that are not committed"
+		return "has uncommitted records"
 	}
 	return ""
 }
 
 func (c *scenarioCluster) Crash(id int32, power bool) {
 	s, b := c.sim, c.sim.broker(id)
-	if s.trace(func() string { return fmt.Sprintf("broker %d crashes, with its power: %t", id, power) }); power {
+	if s.trace(func() string { return fmt.Sprintf("broker %d crashes (power loss: %t)", id, power) }); power {
 		s.countFault("P2")
 	} else {
 		s.countFault("P1")

@@ -30,7 +30,7 @@ func runScenario(one plan.Scenario, o Options) Result {
 	s.scenario, s.weakness.ignoredInvariants = c, strings.Join(setup.Unjudged, " ")
 	s.build()
 	s.trace(func() string {
-		return fmt.Sprintf("scenario %s begins, with a cluster of its own: %s", chosen.Name, chosen.Doc)
+		return fmt.Sprintf("scenario %s starts with its own cluster: %s", chosen.Name, chosen.Doc)
 	})
 
 	c.host = s.world.Add(simdisk.Plain(simdisk.Ordered))
@@ -43,7 +43,7 @@ func runScenario(one plan.Scenario, o Options) Result {
 	c.host.Node.Poke()
 	for !done && len(s.result.Violations) == 0 && !s.shouldStop() {
 		if s.runUntil(s.kernel.Now().Add(50 * time.Millisecond)); s.kernel.Now() > task.Instant(0).Add(scenarioTimeout) {
-			s.reportViolation("Liveness", fmt.Sprintf("it has not ended after %v", scenarioTimeout))
+			s.reportViolation("Liveness", fmt.Sprintf("not finished after %v", scenarioTimeout))
 		}
 	}
 	if done && len(s.result.Violations) == 0 {

@@ -14,7 +14,7 @@ func TestEveryScenarioIsCleanAndHasOneDigest(t *testing.T) {
 	name, seen := regexp.MustCompile(`^[a-z]+(-[a-z]+)+$`), make(map[string]bool)
 	for _, s := range Scenarios() {
 		if !name.MatchString(s.Name) || seen[s.Name] || s.Doc == "" {
-			t.Errorf("scenario %q needs a name of its own, whose first word is its package, and a line that says what it does", s.Name)
+			t.Errorf("scenario %q needs a unique name that starts with its package name, and a description", s.Name)
 		}
 		seen[s.Name] = true
 		r := Run(Options{Seed: 1, Virtual: time.Minute, Scenario: s.Name, Twice: true})
@@ -22,7 +22,7 @@ func TestEveryScenarioIsCleanAndHasOneDigest(t *testing.T) {
 			t.Errorf("%s: %s\ngo run ./cmd/barnabas sim run --scenario %s --seed 1", v.Invariant, v.Detail, s.Name)
 		}
 		if r.Events == 0 {
-			t.Errorf("%s has run nothing", s.Name)
+			t.Errorf("%s ran no events", s.Name)
 		}
 	}
 }
@@ -37,15 +37,15 @@ func TestSeedsOfTheSwarmTakeTurnsWithAllScenarios(t *testing.T) {
 	}
 	for _, s := range all {
 		if plays[s.Name] != each {
-			t.Errorf("%d seeds play %s %d times, and not %d", len(all), s.Name, plays[s.Name], each)
+			t.Errorf("%d seeds run %s %d times, want %d", len(all), s.Name, plays[s.Name], each)
 		}
 	}
 	swarm, only := Draw(Options{Seed: 7, Virtual: time.Minute}), Draw(Options{Seed: 7, Virtual: time.Minute, Profile: "scenarios"})
 	if !slices.Equal(swarm.Scenarios, only.Scenarios) || swarm.HasOnlyScenarios() || !only.HasOnlyScenarios() {
-		t.Errorf("the swarm plays %v, and the profile scenarios %v", swarm.Scenarios, only.Scenarios)
+		t.Errorf("profile swarm has the scenarios %v, but profile scenarios has %v", swarm.Scenarios, only.Scenarios)
 	}
 	if p := Draw(Options{Seed: 7, Virtual: time.Minute, Brokers: 1}); len(p.Scenarios) > 0 {
-		t.Errorf("a run with one broker has scenarios, whose clusters are others: %v", p.Scenarios)
+		t.Errorf("a run with a fixed broker count has scenarios: %v", p.Scenarios)
 	}
 }
 
@@ -56,10 +56,10 @@ func TestAPlanKeepsItsScenarios(t *testing.T) {
 		t.Fatal(err)
 	}
 	if byPlan, bySeed := RunPlan(read, Options{}), Run(o); byPlan.Digest != bySeed.Digest || bySeed.Operations == 0 {
-		t.Errorf("digest %x by the plan, and %x by the seed, with %d operations", byPlan.Digest, bySeed.Digest, bySeed.Operations)
+		t.Errorf("digest %x from the plan, %x from the seed, with %d operations", byPlan.Digest, bySeed.Digest, bySeed.Operations)
 	}
 	read.Scenarios[0].Name = "costs-wrotes"
-	if err := Check(read); err == nil || err.Error() != `there is no scenario "costs-wrotes"; the nearest is costs-writes` {
+	if err := Check(read); err == nil || err.Error() != `unknown scenario "costs-wrotes"; did you mean costs-writes?` {
 		t.Errorf("a plan with an unknown scenario: %v", err)
 	}
 	if r := Run(Options{Virtual: time.Minute, Scenario: "cost"}); len(r.Violations) != 1 || r.Violations[0].Invariant != BadOptions {

@@ -45,7 +45,7 @@ func TestSwarmIsClean(t *testing.T) {
 				acked += mustBeClean(t, Options{Seed: 9000 + seed, Virtual: 20 * time.Second, Profile: profile}).Acked
 			}
 			if acked < 80*seeds {
-				t.Fatalf("only %d batches were acknowledged: the clients do not work", acked)
+				t.Fatalf("only %d batches were acknowledged: the clients made too little progress", acked)
 			}
 		})
 	}
@@ -55,7 +55,7 @@ func TestSwarmIsClean(t *testing.T) {
 func TestSpeedProfileReachesItsLoad(t *testing.T) {
 	r := mustBeClean(t, Options{Seed: 1, Virtual: time.Minute, Profile: "speed", Brokers: 1, Clients: 8})
 	if perSecond := float64(r.Acked) / 60; perSecond < 20 {
-		t.Fatalf("%.1f acknowledged operations a virtual second, want at least 20", perSecond)
+		t.Fatalf("%.1f acknowledged operations per virtual second, want at least 20", perSecond)
 	}
 	for _, f := range r.Faults {
 		if f.Kind != "D11" { // disk completions are always reordered
@@ -70,7 +70,7 @@ func TestOneSeedHasOneDigest(t *testing.T) {
 			o := Options{Seed: 70 + seed, Virtual: 10 * time.Second, Profile: profile, Twice: true}
 			r := mustBeClean(t, o)
 			if other := Run(Options{Seed: 700 + seed, Virtual: o.Virtual, Profile: profile}); other.Digest == r.Digest {
-				t.Errorf("seeds %d and %d have the same digest: it does not look at much", o.Seed, 700+seed)
+				t.Errorf("seeds %d and %d have the same digest", o.Seed, 700+seed)
 			}
 		}
 	}
@@ -97,7 +97,7 @@ func TestPlantedNondeterminismIsNoticed(t *testing.T) {
 			noticed = noticed || v.Invariant == "DigestMismatch"
 		}
 		if !noticed {
-			t.Errorf("%s was not noticed", name)
+			t.Errorf("%s was not detected", name)
 		}
 	}
 }
@@ -110,6 +110,6 @@ func TestWorldsLeaveNothingBehind(t *testing.T) {
 		Run(Options{Seed: 40 + seed, Virtual: 5 * time.Second, Profile: "swarm"})
 	}
 	if after := runtime.NumGoroutine(); after > before {
-		t.Fatalf("%d goroutines before, %d after: a world was not ended", before, after)
+		t.Fatalf("goroutine leak: %d before, %d after", before, after)
 	}
 }

@@ -219,7 +219,7 @@ func (s *simulation) brokerAt(address string) *broker {
 			return b
 		}
 	}
-	panic("clients know the addresses of brokers alone: " + address)
+	panic("a client used an address that is not a broker's: " + address)
 }
 
 func (s *simulation) brokersDown() (n int) {

@@ -24,14 +24,14 @@ func validateOptions(o Options) (violations []Violation) {
 	}
 	if !known {
 		violations = append(violations, Violation{Invariant: BadOptions, Detail: fmt.Sprintf(
-			"there is no profile %q; the profiles are %s", o.Profile, strings.Join(names, ", "))})
+			"unknown profile %q; valid profiles: %s", o.Profile, strings.Join(names, ", "))})
 	}
 	if len(scenariosMatching(o.Scenario)) == 0 {
-		violations = append(violations, Violation{Invariant: BadOptions, Detail: fmt.Sprintf("there is no scenario %q; sim.Scenarios lists them", o.Scenario)})
+		violations = append(violations, Violation{Invariant: BadOptions, Detail: fmt.Sprintf("unknown scenario %q; sim.Scenarios lists the valid ones", o.Scenario)})
 	}
 	if o.Virtual <= 0 {
 		violations = append(violations, Violation{Invariant: BadOptions, Detail: fmt.Sprintf(
-			"there is nothing to simulate: Options.Virtual is %v; set how long the run lasts in virtual time, such as time.Minute", o.Virtual)})
+			"Options.Virtual is %v; set it to the virtual duration of the run, such as time.Minute", o.Virtual)})
 	}
 	return violations
 }
@@ -47,19 +47,19 @@ func Check(p *plan.Plan) error {
 	for i := range p.Clients {
 		for _, producer := range p.Clients[i].Producers {
 			if producer.Partition >= all {
-				return fmt.Errorf("a producer of partition %d of %s, which has %d", producer.Partition, producer.Topic, all)
+				return fmt.Errorf("a producer uses partition %d of %s, which has only %d partitions", producer.Partition, producer.Topic, all)
 			}
 		}
 		for _, consumer := range p.Clients[i].Consumers {
 			if consumer.Partition >= all {
-				return fmt.Errorf("a consumer of partition %d of %s, which has %d", consumer.Partition, consumer.Topic, all)
+				return fmt.Errorf("a consumer uses partition %d of %s, which has only %d partitions", consumer.Partition, consumer.Topic, all)
 			}
 		}
 		for _, member := range p.Clients[i].Members {
 			minSession := configs[0].Duration("group.min.session.timeout.ms")
 			// streams members use the broker's session timeout
 			if member.Session < minSession && member.Protocol != plan.StreamsProtocol {
-				return fmt.Errorf("a member of group %s whose session of %v is shorter than group.min.session.timeout.ms, which is %v", member.Group, member.Session, minSession)
+				return fmt.Errorf("a member of group %s has session timeout %v, below group.min.session.timeout.ms (%v)", member.Group, member.Session, minSession)
 			}
 		}
 	}
@@ -74,7 +74,7 @@ func validateScenarios(p *plan.Plan) error {
 	}
 	for _, one := range p.Scenarios {
 		if !slices.Contains(names, one.Name) {
-			return fmt.Errorf("there is no scenario %q; the nearest is %s", one.Name, config.Nearest(one.Name, names))
+			return fmt.Errorf("unknown scenario %q; did you mean %s?", one.Name, config.Nearest(one.Name, names))
 		}
 	}
 	return nil

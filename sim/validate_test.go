@@ -11,10 +11,10 @@ func TestRunRefusesBadOptions(t *testing.T) {
 		options Options
 		want    []string // prefixes of the violation details
 	}{
-		{Options{Seed: 5, Profile: "swam", Virtual: time.Second}, []string{`there is no profile "swam"; the profiles are swarm, calm, `}},
-		{Options{Seed: 5, Profile: "swarm"}, []string{"there is nothing to simulate: Options.Virtual is 0s; "}},
-		{Options{Seed: 5, Virtual: -time.Second}, []string{"there is nothing to simulate: Options.Virtual is -1s; "}},
-		{Options{Seed: 5, Profile: "swam"}, []string{`there is no profile "swam"; `, "there is nothing to simulate: "}},
+		{Options{Seed: 5, Profile: "swam", Virtual: time.Second}, []string{`unknown profile "swam"; valid profiles: swarm, no-faults, `}},
+		{Options{Seed: 5, Profile: "swarm"}, []string{"Options.Virtual is 0s; "}},
+		{Options{Seed: 5, Virtual: -time.Second}, []string{"Options.Virtual is -1s; "}},
+		{Options{Seed: 5, Profile: "swam"}, []string{`unknown profile "swam"; `, "Options.Virtual is 0s; "}},
 	} {
 		r := Run(c.options)
 		if r.Seed != 5 || r.Events != 0 || r.Wall <= 0 || len(r.Violations) != len(c.want) {

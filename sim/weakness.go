@@ -32,10 +32,10 @@ type Weakness struct {
 func Weaknesses() []Weakness {
 	return []Weakness{
 		{Name: "crash-when-idle", Doc: "never crash while I/O is pending", Canary: "torn-commit-accepted", crashIdle: true},
-		{Name: "never-retry", Doc: "producers send nothing twice", Canary: "producers-forgotten", neverRetry: true, ignoredInvariants: "WrongAnswer"},
-		{Name: "no-power-loss", Doc: "machines never lose their power", Canary: "folder-not-synced", LedgerOff: true, noPowerLoss: true},
-		{Name: "no-rot", Doc: "the last commits never rot", Canary: "last-commit-unwitnessed", disabledFaults: []plan.Kind{plan.RotLast}},
-		{Name: "same-topics", Doc: "topics are never deleted and made again", Canary: "dropped-log-redone", noTopicDeletion: true},
+		{Name: "never-retry", Doc: "producers never retry", Canary: "producers-forgotten", neverRetry: true, ignoredInvariants: "WrongAnswer"},
+		{Name: "no-power-loss", Doc: "machines never lose power", Canary: "folder-not-synced", LedgerOff: true, noPowerLoss: true},
+		{Name: "no-rot", Doc: "the last commits are never corrupted", Canary: "last-commit-unwitnessed", disabledFaults: []plan.Kind{plan.RotLast}},
+		{Name: "same-topics", Doc: "topics are never deleted and recreated", Canary: "dropped-log-redone", noTopicDeletion: true},
 		{Name: "blind-to-loss", Canary: "ack-before-sync", ignoredInvariants: "AckedOnDisk LostWrite RecoveredCoversPromised InconsistentOffset HighWatermarkBacked lost-write unseen inconsistent-offsets torn-batch"},
 		{Name: "blind-to-duplicates", Canary: "produce-reused-early", ignoredInvariants: "Duplicate duplicate"},
 		{Name: "blind-to-order", Canary: "sequence-gap-accepted", ignoredInvariants: "Order nonmonotonic-send int-nonmonotonic-send real-time-order"},
@@ -70,7 +70,7 @@ func findWeakness(name string) (w Weakness) {
 // Does describes what the weakened simulator no longer does.
 func (w *Weakness) Does() string {
 	if w.ignoredInvariants != "" {
-		return "see " + strings.Join(strings.Fields(w.ignoredInvariants), ", ")
+		return "detect " + strings.Join(strings.Fields(w.ignoredInvariants), ", ")
 	}
 	return w.Doc
 }

@@ -49,5 +49,5 @@ func (s *simulation) pendingCompactedTopic() string {
 		return ""
 	}
 	s.compactedTopic.Finish()
-	return "the compacted topic was not read to its end"
+	return "the final read of the compacted topic has not finished"
 }

@@ -99,14 +99,14 @@ func (s *simulation) pendingGroups() string {
 			}
 		}
 		if len(generations) > 1 {
-			return fmt.Sprintf("the members of group %s are in %d generations", name, len(generations))
+			return fmt.Sprintf("the members of group %s are in %d different generations", name, len(generations))
 		}
 		if !s.topicExists(reads[0].Topic) {
 			continue // no producer has auto-created the topic
 		}
 		for _, p := range reads {
 			if !owned[p] {
-				return fmt.Sprintf("%s belongs to no member of group %s", p, name)
+				return fmt.Sprintf("%s is not assigned to any member of group %s", p, name)
 			}
 		}
 	}

@@ -28,7 +28,7 @@ func (s *simulation) unassignedStreamsTask() string {
 	}
 	for _, at := range all {
 		if !owned[at] {
-			return fmt.Sprintf("of %d threads nobody works on task %s", groups, at)
+			return fmt.Sprintf("none of the %d streams threads owns task %s", groups, at)
 		}
 	}
 	return ""

@@ -62,7 +62,7 @@ func (s *simulation) pendingTransactions() string {
 	for _, b := range s.brokers {
 		for p := range b.process.Replicas().All {
 			if stable := p.Log.LastStableOffset(p.HighWatermark()); p.IsLeader() && stable < p.HighWatermark() {
-				return fmt.Sprintf("%s has a transaction open since %d, and its high watermark is %d", p.Log.Name, stable, p.HighWatermark())
+				return fmt.Sprintf("%s has a transaction open since %d, below its high watermark %d", p.Log.Name, stable, p.HighWatermark())
 			}
 		}
 	}
@@ -80,7 +80,7 @@ func (s *simulation) pendingTransactionRead() string {
 		x.finalReadStarted = true
 		s.startClient(s.clientOptions(transactionFinalReaderID, 12)).ReadFinalState(x.state, func() { x.finalReadDone = true })
 	}
-	return "what transactions have left was not read to its end"
+	return "the final read of the transactional topics has not finished"
 }
 
 // usesTransactions reports whether any client of the plan may write transactionally.

@@ -46,7 +46,7 @@ func newBroker(c *Cluster, id int) *Broker {
 	b.host.Disk.Counted = b.onDiskFault
 	b.host.Node.Crashed = func(cause any, stack string) {
 		b.onProcessExit()
-		c.t.Errorf("clustertest: broker %d panicked, which is a bug of Barnabas: %v\n%s", id, cause, stack)
+		c.t.Errorf("clustertest: broker %d panicked; this is a bug in Barnabas: %v\n%s", id, cause, stack)
 	}
 	return b
 }
@@ -64,7 +64,7 @@ func (b *Broker) buildConfig() (*config.Settings, error) {
 	for _, given := range b.cluster.configs {
 		for _, pair := range place {
 			if pair.Name == given.Name {
-				return nil, fmt.Errorf("%s is a setting that the cluster makes itself", given.Name)
+				return nil, fmt.Errorf("config %s is set by the cluster and cannot be overridden", given.Name)
 			}
 		}
 	}
@@ -178,7 +178,7 @@ type brokerLogger struct{ b *Broker }
 // Say writes a line to the test log if the test is verbose.
 func (t brokerLogger) Say(line string) {
 	if testing.Verbose() {
-		t.b.logf("says: %s", line)
+		t.b.logf("log: %s", line)
 	}
 }
 
@@ -186,9 +186,9 @@ func (t brokerLogger) Say(line string) {
 func (t brokerLogger) Fail(reason error) {
 	b, life := t.b, t.b.host.Node.Incarnation()
 	if !b.diskFailed {
-		b.cluster.t.Errorf("clustertest: broker %d gives up, which is a bug of Barnabas: %v", b.id, reason)
+		b.cluster.t.Errorf("clustertest: broker %d failed; this is a bug in Barnabas: %v", b.id, reason)
 	}
-	b.logf("gives up: %v", reason)
+	b.logf("exits after a fatal error: %v", reason)
 	b.host.Kernel.At(b.now(), func() {
 		if b.host.Node.Incarnation() == life {
 			b.crash(false)

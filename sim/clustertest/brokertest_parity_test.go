@@ -61,7 +61,7 @@ func runLifecycleFaults(t *testing.T, b broker, options ...kgo.Opt) {
 	lost := b.Fail("Produce topic=orders lose=answer times=1")
 	send("without an answer")
 	if lost() != 1 {
-		t.Errorf("%d answers got lost", lost())
+		t.Errorf("%d responses were lost, want 1", lost())
 	}
 	var got []string
 	for len(got) < 11 {
@@ -69,6 +69,6 @@ func runLifecycleFaults(t *testing.T, b broker, options ...kgo.Opt) {
 		fetches.EachRecord(func(r *kgo.Record) { got = append(got, string(r.Value)) })
 	}
 	if len(got) != 11 || got[0] != "before" || got[10] != "without an answer" {
-		t.Errorf("stored are %q", got)
+		t.Errorf("stored records: %q", got)
 	}
 }

@@ -56,7 +56,7 @@ func newCluster(t testing.TB, l *watchdog, seed uint64, brokers int, settings []
 	for _, text := range settings {
 		name, value, found := strings.Cut(text, "=")
 		if !found || name == "" {
-			t.Fatalf("clustertest: %s is no setting; write key=value", text)
+			t.Fatalf("clustertest: invalid config %s; use key=value", text)
 		}
 		c.configs = append(c.configs, config.Pair{Name: strings.TrimSpace(name), Value: value})
 	}
@@ -74,7 +74,7 @@ func (c *Cluster) start() {
 		b.start()
 	}
 	go c.driver.run()
-	c.await("the cluster does not start", func() string { return c.unreadyReason() })
+	c.await("the cluster did not start", func() string { return c.unreadyReason() })
 }
 
 // close ends the simulation. It first lets a virtual minute pass, because many clients keep working
@@ -101,7 +101,7 @@ func (c *Cluster) Brokers() []*Broker { return slices.Clone(c.brokers) }
 // Leader waits for an election.
 func (c *Cluster) Leader(topic string, partition int32) (leader *Broker) {
 	c.t.Helper()
-	c.await(fmt.Sprintf("nobody leads %s-%d", topic, partition), func() (reason string) {
+	c.await(fmt.Sprintf("no leader for %s-%d", topic, partition), func() (reason string) {
 		leader, reason = c.findLeader(topic, partition)
 		return reason
 	})
@@ -113,22 +113,22 @@ func (c *Cluster) Leader(topic string, partition int32) (leader *Broker) {
 func (c *Cluster) findLeader(topic string, partition int32) (leader *Broker, reason string) {
 	image := c.newestImage()
 	if image == nil {
-		return nil, "no broker can be reached"
+		return nil, "no broker is reachable"
 	}
 	t := image.Topics.At(topic)
 	if t == nil {
-		return nil, "there is no such topic"
+		return nil, "the topic does not exist"
 	}
 	p := t.Partitions.At(partition)
 	if p == nil {
-		return nil, fmt.Sprintf("the topic has %d partitions", t.Partitions.Len())
+		return nil, fmt.Sprintf("the topic has only %d partitions", t.Partitions.Len())
 	}
 	for _, b := range c.brokers {
 		if b.id == int(p.Leader) && b.isReachable() {
 			return b, ""
 		}
 	}
-	return nil, fmt.Sprintf("its replicas are at brokers %d, of which %d are in sync", p.Replicas, p.ISR)
+	return nil, fmt.Sprintf("replicas %d, ISR %d", p.Replicas, p.ISR)
 }
 
 // logf writes an event and its virtual time to the test log.

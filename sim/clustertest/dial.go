@@ -60,7 +60,7 @@ func (p Proxy) Dial(_, address string) (net.Conn, error) {
 func (c *Cluster) connect(to string) (*conn, error) {
 	if !slices.Contains(c.Addresses(), to) {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: address(to), Err: fmt.Errorf(
-			"there is no such broker; the simulated cluster has %s", strings.Join(c.Addresses(), ", "))}
+			"no such broker; the simulated cluster has %s", strings.Join(c.Addresses(), ", "))}
 	}
 	conn := newConn(c.driver, c.dials.Add(1), to)
 	c.driver.post(conn.id, func() {

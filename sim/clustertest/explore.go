@@ -25,7 +25,7 @@ func Explore(t *testing.T, seeds, brokers int, test func(t *testing.T, c *Cluste
 	case !hasSynctestsTag:
 		t.Fatal("clustertest: run this test with the build tag synctests: go test -tags synctests")
 	case seeds < 1 || brokers < 1:
-		t.Fatalf("clustertest: %d seeds of %d brokers are no cluster", seeds, brokers)
+		t.Fatalf("clustertest: seeds and brokers must be at least 1, got %d and %d", seeds, brokers)
 	}
 	blockFinalizers()
 	defer useSingleProc()()
@@ -40,7 +40,7 @@ func Explore(t *testing.T, seeds, brokers int, test func(t *testing.T, c *Cluste
 func run(t *testing.T, seed uint64, brokers int, test func(t *testing.T, c *Cluster), settings []string) {
 	defer func() {
 		if t.Failed() {
-			_, _ = fmt.Fprintf(t.Output(), "This runs the same faults again:\n%s\n", rerunCommand(t.Name()))
+			_, _ = fmt.Fprintf(t.Output(), "To reproduce these faults, run:\n%s\n", rerunCommand(t.Name()))
 		}
 	}()
 	drainPools()
@@ -50,7 +50,7 @@ func run(t *testing.T, seed uint64, brokers int, test func(t *testing.T, c *Clus
 		switch cause := recover(); {
 		case cause == nil:
 		case strings.Contains(fmt.Sprint(cause), "blocked goroutines remain"):
-			t.Errorf("clustertest: the test has ended, and something that it started has not. Are all clients closed?\n%s", describeLeakedGoroutines(bubbleGoroutines(l.bubble)))
+			t.Errorf("clustertest: goroutines are still running after the test. Are all clients closed?\n%s", describeLeakedGoroutines(bubbleGoroutines(l.bubble)))
 		default:
 			panic(cause)
 		}

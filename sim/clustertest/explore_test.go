@@ -33,13 +33,13 @@ func TestASeedRepeatsItsFaults(t *testing.T) {
 	var runs [2]string
 	for i := range runs {
 		for line := range strings.Lines(runFailingTest(t, "TestOnPurposeMeetsTrouble")) {
-			if _, fault, found := strings.Cut(line, "meet"); found {
+			if _, fault, found := strings.Cut(line, "fault injected"); found {
 				runs[i] += fault
 			}
 		}
 	}
 	if runs[0] != runs[1] || strings.Count(runs[0], "\n") < 5 {
-		t.Errorf("one run has\n%s\nand the other\n%s", runs[0], runs[1])
+		t.Errorf("the first run has\n%s\nand the second\n%s", runs[0], runs[1])
 	}
 }
 

@@ -10,6 +10,9 @@ import (
 	"barnabas/net/fault"
 )
 
+// faultPrefix starts the log line of an injected fault. The failure page recognizes faults by it.
+const faultPrefix = "fault injected: "
+
 // Faults returns how often each fault took effect, keyed by the name of the method that injected it
 // or by the rule passed to Fail. A test of a fault should check that the fault took effect.
 func (c *Cluster) Faults() map[string]int {
@@ -89,20 +92,20 @@ func (all faultChain) Draw(r *wire.Request, things func(func(api.NamedResource))
 // SlowDisk makes each sync take the given time, and slows other disk operations by the same factor,
 // until MendDisk.
 func (b *Broker) SlowDisk(sync time.Duration) {
-	b.injectDiskFault("meets SlowDisk", func() { b.slowDisk(sync) })
+	b.injectDiskFault(faultPrefix+"SlowDisk", func() { b.slowDisk(sync) })
 }
 
 // FillDisk makes the disk full until MendDisk.
 func (b *Broker) FillDisk() {
-	b.injectDiskFault("meets FillDisk", func() { b.host.Disk.Fill(task.Never, 0) })
+	b.injectDiskFault(faultPrefix+"FillDisk", func() { b.host.Disk.Fill(task.Never, 0) })
 }
 
 // FailDisk makes every disk operation fail until MendDisk. The broker then exits, and Restart
 // starts it again.
-func (b *Broker) FailDisk() { b.injectDiskFault("meets FailDisk", b.failDisk) }
+func (b *Broker) FailDisk() { b.injectDiskFault(faultPrefix+"FailDisk", b.failDisk) }
 
 // MendDisk ends SlowDisk, FillDisk and FailDisk.
-func (b *Broker) MendDisk() { b.injectDiskFault("has a good disk again", b.host.Disk.EndFaults) }
+func (b *Broker) MendDisk() { b.injectDiskFault("has its disk repaired", b.host.Disk.EndFaults) }
 
 func (b *Broker) injectDiskFault(what string, f func()) {
 	b.cluster.driver.do(func() {

@@ -68,7 +68,7 @@ func (c *Cluster) Trouble(lasts time.Duration) {
 	c.t.Helper()
 	c.driver.do(func() { c.scheduleNemesis(lasts) })
 	time.Sleep(lasts)
-	c.await("the brokers do not recover", func() string {
+	c.await("the brokers did not recover", func() string {
 		for _, b := range c.brokers {
 			if b.hitByNemesis && b.process == nil {
 				b.start()
@@ -115,11 +115,11 @@ func (c *Cluster) beginNemesisFault(p scheduledFault) {
 	b.hitByNemesis = true
 	switch duration := p.duration.Round(time.Millisecond); {
 	case p.name == "CutOffClients":
-		c.logf("all clients meet CutOffClients for %v", duration)
+		c.logf(faultPrefix+"clients partitioned from all brokers for %v", duration)
 	case strings.Contains(p.name, " "):
-		c.logf("all brokers meet %s", p.name)
+		c.logf(faultPrefix+"%s (all brokers)", p.name)
 	default:
-		b.logf("meets %s for %v", p.name, duration)
+		b.logf(faultPrefix+"%s for %v", p.name, duration)
 	}
 	switch p.name {
 	case "Kill", "PowerCut", "Stop", "Pause":

@@ -6,7 +6,7 @@ import "barnabas/sim/kernel"
 // blocked.
 func (b *Broker) CutOff() {
 	b.cluster.driver.do(func() {
-		b.logf("meets CutOff")
+		b.logf(faultPrefix + "CutOff")
 		b.setPartitioned(true)
 	})
 }
@@ -14,7 +14,7 @@ func (b *Broker) CutOff() {
 // Reconnect ends CutOff.
 func (b *Broker) Reconnect() {
 	b.cluster.driver.do(func() {
-		b.logf("is connected again")
+		b.logf("is reconnected")
 		b.setPartitioned(false)
 	})
 }
@@ -36,7 +36,7 @@ func (b *Broker) setPartitioned(cut bool) {
 // silently blocked, so group sessions eventually expire.
 func (c *Cluster) CutOffClients() {
 	c.driver.do(func() {
-		c.logf("the clients are cut off")
+		c.logf(faultPrefix + "clients partitioned from all brokers")
 		c.setClientsPartitioned(true)
 	})
 }
@@ -44,7 +44,7 @@ func (c *Cluster) CutOffClients() {
 // ReconnectClients ends CutOffClients.
 func (c *Cluster) ReconnectClients() {
 	c.driver.do(func() {
-		c.logf("the clients are connected again")
+		c.logf("clients are reconnected")
 		c.setClientsPartitioned(false)
 	})
 }

@@ -25,7 +25,7 @@ func (b *Broker) Stop() {
 			b.cluster.t.Errorf("clustertest: broker %d did not stop cleanly: %v", b.id, s.err)
 		}
 	case <-time.After(awaitTimeout):
-		b.cluster.t.Errorf("clustertest: broker %d has not stopped after %v", b.id, awaitTimeout)
+		b.cluster.t.Errorf("clustertest: broker %d did not stop within %v", b.id, awaitTimeout)
 	}
 }
 
@@ -44,12 +44,12 @@ func (b *Broker) Restart() {
 		b.logf("starts")
 		b.start()
 	})
-	c.await(fmt.Sprintf("broker %d does not start", b.id), func() string {
+	c.await(fmt.Sprintf("broker %d did not start", b.id), func() string {
 		switch {
 		case b.ready || b.partitioned || !c.hasMajority():
 			return ""
 		case b.process == nil:
-			return "it has given up"
+			return "it exited after a fatal error"
 		}
 		return "it is not ready"
 	})
@@ -79,7 +79,7 @@ func (b *Broker) Resume() {
 func (b *Broker) injectNamedFault(what string, f func()) {
 	b.cluster.t.Helper()
 	b.doIfRunning(func() {
-		b.logf("meets %s", what)
+		b.logf(faultPrefix+"%s", what)
 		b.cluster.faultCounts[what]++
 		f()
 	})
@@ -95,6 +95,6 @@ func (b *Broker) doIfRunning(f func()) {
 		}
 	})
 	if !runs {
-		b.cluster.t.Fatalf("clustertest: broker %d does not run; Restart starts it again", b.id)
+		b.cluster.t.Fatalf("clustertest: broker %d is not running; call Restart to start it", b.id)
 	}
 }

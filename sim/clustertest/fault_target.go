@@ -19,7 +19,7 @@ type faultTarget struct {
 // Do applies a broker fault. It is called from the test's goroutine.
 func (w faultTarget) Do(d *fault.BrokerFault) error {
 	if d.Verb == fault.Move || d.Verb == fault.Rebalance {
-		return errors.New("simulated brokers can't do that yet; Stop moves what a broker leads")
+		return errors.New("simulated brokers do not support this action yet; Stop moves a broker's leaderships")
 	}
 	named, err := w.selectBrokers(d)
 	if err != nil {
@@ -34,7 +34,7 @@ func (w faultTarget) Do(d *fault.BrokerFault) error {
 		}
 	})
 	if err == nil && d.Verb == fault.Back {
-		w.cluster.await("the brokers do not come back", w.cluster.unreadyReason)
+		w.cluster.await("the brokers did not restart", w.cluster.unreadyReason)
 	}
 	return err
 }
@@ -56,9 +56,9 @@ func (w faultTarget) selectBrokers(d *fault.BrokerFault) ([]*Broker, error) {
 // inject applies the fault to the broker. It runs between simulation steps.
 func (b *Broker) inject(d *fault.BrokerFault) error {
 	if b.process == nil && d.Verb != fault.Back {
-		return fmt.Errorf("broker %d does not run", b.id)
+		return fmt.Errorf("broker %d is not running", b.id)
 	}
-	b.logf("meets %s", d.Text)
+	b.logf(faultPrefix+"%s", d.Text)
 	switch d.Verb {
 	case fault.SlowDisk, fault.FullDisk, fault.FailingDisk:
 		b.injectedDiskFault = d // counted when the disk reports that it took effect

@@ -66,14 +66,14 @@ func TestEachFaultTakesEffect(t *testing.T) {
 			}
 		}
 		if n := c.Faults()[lost]; n != 2 {
-			t.Errorf("%d answers are lost", n)
+			t.Errorf("%d responses were lost, want 2", n)
 		}
 		got := 0
 		for got < sent {
 			got += client.PollFetches(t.Context()).NumRecords()
 		}
 		if got != sent {
-			t.Errorf("of %d records %d are there", sent, got)
+			t.Errorf("sent %d records, consumed %d", sent, got)
 		}
 	})
 }
@@ -96,11 +96,11 @@ func TestLeadersAreInReach(t *testing.T) {
 		second := c.Leader("orders", 0)
 		second.Pause()
 		if first == second {
-			t.Errorf("broker %d leads, and is cut off", first.ID())
+			t.Errorf("Leader returned broker %d, which is partitioned", first.ID())
 		}
 		first.Reconnect()
 		if third := c.Leader("orders", 0); third == second {
-			t.Errorf("broker %d leads, and stands still", third.ID())
+			t.Errorf("Leader returned broker %d, which is paused", third.ID())
 		}
 		for _, b := range c.Brokers() {
 			b.PowerCut()
@@ -132,8 +132,8 @@ func TestOnPurposeIsSetWrong(t *testing.T) {
 
 func TestWhatIsWrongIsSaid(t *testing.T) {
 	for name, want := range map[string]string{
-		"AsksForWhatIsNotThere": "nobody leads ordres-0 within 5m0s: there is no such topic",
-		"KillsTheDead":          "broker 1 does not run; Restart starts it again",
+		"AsksForWhatIsNotThere": "no leader for ordres-0 within 5m0s: the topic does not exist",
+		"KillsTheDead":          "broker 1 is not running; call Restart to start it",
 		"IsSetWrong":            "num.partitions",
 	} {
 		assertContains(t, runFailingTest(t, "TestOnPurpose"+name), want, fmt.Sprintf("-run '^TestOnPurpose%s$/^seed=1$'", name))

@@ -49,7 +49,7 @@ func TestOnPurposeHangs(t *testing.T) {
 func TestALockThatStopsTimeIsNamed(t *testing.T) {
 	assertContains(t, runFailingTest(t, "TestOnPurposeHangs"), "TestOnPurposeHangs/seed=1 hangs",
 		"hang_test.go:21 in clustertest_test.(*shop).order: waits for a lock",
-		"hang_test.go:23 in clustertest_test.(*shop).order: holds it, as it seems")
+		"hang_test.go:23 in clustertest_test.(*shop).order: probably holds that lock")
 }
 
 func TestOnPurposeLeavesAClient(t *testing.T) {

@@ -39,7 +39,7 @@ func (c *Cluster) startRecorder() {
 // recordEvent adds a line of the test log to the failure page.
 func (c *Cluster) recordEvent(who, what string) {
 	mark := page.Other
-	if strings.Contains(what, "meet") || strings.Contains(what, "cut off") {
+	if strings.HasPrefix(what, faultPrefix) {
 		mark = page.Fault
 	}
 	c.recorder.Record(who, mark, what)
@@ -52,13 +52,13 @@ func (c *Cluster) writeFailurePage() {
 	}
 	var p *page.Page
 	c.driver.do(func() {
-		c.recorder.RecordViolation(c.t.Name(), "It failed, and its log says why.")
+		c.recorder.RecordViolation(c.t.Name(), "The test failed; see its log.")
 		p = c.recorder.Page(nil)
 	})
 	if p == nil {
 		return
 	}
-	p.Promised, p.Command = fmt.Sprintf("%s passes, whatever goes wrong.", c.t.Name()), rerunCommand(c.t.Name())
+	p.Promised, p.Command = fmt.Sprintf("%s passes despite injected faults.", c.t.Name()), rerunCommand(c.t.Name())
 	path := filepath.Join(os.TempDir(), pageFile)
 	file, err := os.Create(path)
 	if err == nil {
@@ -66,8 +66,8 @@ func (c *Cluster) writeFailurePage() {
 		_ = file.Close()
 	}
 	if err != nil {
-		c.logf("the page about this could not be written: %v", err)
+		c.logf("cannot write the failure page: %v", err)
 		return
 	}
-	_, _ = fmt.Fprintf(c.t.Output(), "This page shows what happened to the brokers: %s\n", path)
+	_, _ = fmt.Fprintf(c.t.Output(), "Timeline of the brokers: %s\n", path)
 }

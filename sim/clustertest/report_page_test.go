@@ -32,12 +32,12 @@ func TestASeedThatFailsWritesAPage(t *testing.T) {
 	path := filepath.Join(folder, "barnabas-failure.html")
 	runFailingTest(t, "TestOnPurposeFailsAfterAPowerCut")
 	if _, err := os.Stat(path); err == nil {
-		t.Error("nobody asked for a page, and there is one")
+		t.Error("a run of several seeds wrote a page")
 	}
 	assertContains(t, runFailingTest(t, "TestOnPurposeFailsAfterAPowerCut$/^seed=1"), path)
 	shown, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	assertContains(t, string(shown), "its log says why", "</em><b>broker 1</b> meets PowerCut", "the test asks broker", ": Produce, and is answered after ", "into its log of orders-0")
+	assertContains(t, string(shown), "see its log", "</em><b>broker 1</b> fault injected: PowerCut", "the test sends Produce to broker", " and gets a response after ", "appends offset 0 to orders-0")
 }

@@ -15,7 +15,7 @@ const awaitTimeout = 5 * time.Minute
 // records, and its failure leaves the partition without a leader.
 func (c *Cluster) Settle() {
 	c.t.Helper()
-	c.await("the brokers do not settle", c.unsettledReason)
+	c.await("the brokers did not settle", c.unsettledReason)
 }
 
 // await waits until pending returns "", or fails the test with its result. pending runs between
@@ -66,12 +66,12 @@ func (c *Cluster) unsettledReason() string {
 	}
 	image := c.newestImage()
 	if image == nil {
-		return "no broker can be reached"
+		return "no broker is reachable"
 	}
 	for name, t := range image.Topics.All {
 		for id, p := range t.Partitions.All {
 			if !c.isSettled(p.Leader, p.Replicas, p.ISR) {
-				return fmt.Sprintf("%s-%d is led by %d, and of its replicas %d are in sync: %d", name, id, p.Leader, p.Replicas, p.ISR)
+				return fmt.Sprintf("%s-%d has leader %d, replicas %d, ISR %d", name, id, p.Leader, p.Replicas, p.ISR)
 			}
 		}
 	}

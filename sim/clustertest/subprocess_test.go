@@ -20,7 +20,7 @@ func runFailingTest(t *testing.T, name string) string {
 	run.Env = append(os.Environ(), "ON_PURPOSE=yes")
 	out, err := run.CombinedOutput()
 	if err == nil {
-		t.Errorf("%s passes, and should fail:\n%s", name, out)
+		t.Errorf("%s passed, but should fail:\n%s", name, out)
 	}
 	return string(out)
 }
@@ -28,7 +28,7 @@ func runFailingTest(t *testing.T, name string) string {
 // skipUnlessSubprocess skips a test unless runFailingTest started it.
 func skipUnlessSubprocess(t *testing.T) {
 	if os.Getenv("ON_PURPOSE") == "" {
-		t.Skip("it fails on purpose: another test runs it in a process of its own")
+		t.Skip("fails on purpose; another test runs it in a subprocess")
 	}
 }
 
@@ -42,7 +42,7 @@ func assertContains(t *testing.T, text string, wants ...string) {
 	t.Helper()
 	for _, want := range wants {
 		if !strings.Contains(text, want) {
-			t.Errorf("it does not say %q:\n%s", want, text)
+			t.Errorf("output does not contain %q:\n%s", want, text)
 		}
 	}
 }

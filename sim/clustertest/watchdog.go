@@ -61,7 +61,7 @@ func (l *watchdog) recordLine(line string) {
 func (l *watchdog) abort(reason string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	panic(fmt.Sprintf("clustertest: %s %sWhat happened before:\n%s\n", l.testName, reason, strings.Join(l.logTail, "\n")))
+	panic(fmt.Sprintf("clustertest: %s %sLast log lines:\n%s\n", l.testName, reason, strings.Join(l.logTail, "\n")))
 }
 
 func (l *watchdog) monitor() {
@@ -81,7 +81,7 @@ func (l *watchdog) monitor() {
 		case turns != last:
 			last, still = turns, 0
 			if virtual := time.Duration(d.virtualTime.Load()); virtual > maxVirtualDuration && time.Since(began) > maxRealDuration {
-				l.abort("waits for a virtual day already:\n" + testLocation(bubbleGoroutines(l.bubble)))
+				l.abort("has been waiting for more than a day of virtual time:\n" + testLocation(bubbleGoroutines(l.bubble)))
 			}
 		case still < 2:
 			if still++; still < 2 {
@@ -91,7 +91,7 @@ func (l *watchdog) monitor() {
 			if reason == "" {
 				still = 0
 			} else {
-				reason = "hangs, since virtual time stands still:\n" + reason
+				reason = "hangs because virtual time cannot advance:\n" + reason
 				if forever {
 					l.abort(reason)
 				}
@@ -114,15 +114,15 @@ func diagnoseHang(all []goroutine) (reason string, forever bool) {
 		case g.waitsForLock():
 			reason += fmt.Sprintf("\t%s: waits for a lock\n", g.caller())
 			if holder := findLockHolder(g.caller(), all); holder != nil {
-				reason += fmt.Sprintf("\t%s: holds it, as it seems, and waits (%s)\n", holder.frame, holder.state)
+				reason += fmt.Sprintf("\t%s: probably holds that lock, and is blocked (%s)\n", holder.frame, holder.state)
 			}
 		default:
-			reason += fmt.Sprintf("\t%s: waits for something real (%s), which takes no virtual time\n", g.caller(), g.state)
+			reason += fmt.Sprintf("\t%s: is blocked outside the simulation (%s), so virtual time cannot advance\n", g.caller(), g.state)
 			forever = false
 		}
 	}
 	if strings.Contains(reason, "lock") {
-		reason += "Hold no lock while you wait for a client, a channel or time.\n"
+		reason += "Do not hold a lock while waiting for a client, a channel or a timer.\n"
 	}
 	return reason, forever
 }

@@ -33,12 +33,12 @@ func TestStandstill(t *testing.T) {
 		forever bool
 	}{
 		{[]goroutine{holds, waits}, "/home/me/shop/shop.go:31 in shop.(*Shop).Price: waits for a lock\n" +
-			"\t/home/me/shop/shop.go:45 in shop.(*Shop).restock.func1: holds it, as it seems, and waits (sleep)\n", true},
-		{[]goroutine{real, holds}, "shop.go:45 in shop.(*Shop).restock.func1: waits for something real (IO wait)", false},
+			"\t/home/me/shop/shop.go:45 in shop.(*Shop).restock.func1: probably holds that lock, and is blocked (sleep)\n", true},
+		{[]goroutine{real, holds}, "shop.go:45 in shop.(*Shop).restock.func1: is blocked outside the simulation (IO wait)", false},
 		{[]goroutine{waits, works}, "", false},
 	} {
 		if reason, forever := diagnoseHang(c.all); !strings.Contains(reason, c.says) || (reason == "") != (c.says == "") || forever != c.forever {
-			t.Errorf("for ever: %t, it says:\n%s\nand not\n%s", forever, reason, c.says)
+			t.Errorf("permanent: %t, got:\n%s\nwant:\n%s", forever, reason, c.says)
 		}
 	}
 	if waits.createdBy.String() != "/home/me/shop/shop.go:12 in shop.Open" {

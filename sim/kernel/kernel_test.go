@@ -48,7 +48,7 @@ func TestTiesAreBrokenByTheSeedAndNotByInsertion(t *testing.T) {
 		orders[order] = true
 	}
 	if len(orders) != 6 {
-		t.Fatalf("of the six orders of three events, %d came up in 40 seeds", len(orders))
+		t.Fatalf("40 seeds produced %d of the 6 orders of three events", len(orders))
 	}
 }
 
@@ -64,7 +64,7 @@ func TestInputsOfABusyNodeComeInOneList(t *testing.T) {
 	}
 	k.Run(1_000_000)
 	if lists != 1 || len(got) != 4 || got[0] != "first" || got[1] != "d" {
-		t.Fatalf("%d lists, inputs %v: completions go first", lists, got)
+		t.Fatalf("%d batches, inputs %v; want one batch with completions first", lists, got)
 	}
 }
 
@@ -144,11 +144,11 @@ func TestTheDigestLooksAtTimeNodeKindAndPayload(t *testing.T) {
 		"kind": digest(9000, false, KindDisk, 1), "payload": digest(9000, false, KindBytes, 2),
 	} {
 		if other == base {
-			t.Errorf("another %s gives the same digest", name)
+			t.Errorf("a different %s yields the same digest", name)
 		}
 	}
 	if digest(9000, false, KindBytes, 1) != base {
-		t.Error("the same world gives another digest")
+		t.Error("identical runs have different digests")
 	}
 }
 
@@ -171,6 +171,6 @@ func TestAWorldThatTurnsInCirclesIsStopped(t *testing.T) {
 	again = func() { turns++; k.At(k.Now(), again) }
 	k.At(0, again)
 	if more := k.Run(task.Instant(time.Second)); more || !k.Exhausted() || turns != 999 {
-		t.Fatalf("more to come: %v, exhausted: %v, after %d turns", more, k.Exhausted(), turns)
+		t.Fatalf("events remain: %v, exhausted: %v, after %d iterations", more, k.Exhausted(), turns)
 	}
 }

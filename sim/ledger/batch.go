@@ -21,15 +21,15 @@ func checksum(p []byte) uint32 { return crc32.Checksum(p, castagnoli) }
 // checkBatch validates the batch at the beginning of p and returns its length.
 func checkBatch(p []byte) (length int, err error) {
 	if len(p) < batchHeaderBytes {
-		return 0, fmt.Errorf("%d bytes are no batch", len(p))
+		return 0, fmt.Errorf("%d bytes are too few for a batch", len(p))
 	}
 	base := int64(binary.BigEndian.Uint64(p))
 	length = int(binary.BigEndian.Uint32(p[8:])) + 12
 	if length < batchHeaderBytes || length > len(p) {
-		return 0, fmt.Errorf("batch at offset %d of %d bytes in %d", base, length, len(p))
+		return 0, fmt.Errorf("batch at offset %d has length %d, with %d bytes available", base, length, len(p))
 	}
 	if p[16] != 2 || checksum(p[21:length]) != binary.BigEndian.Uint32(p[17:]) {
-		return 0, fmt.Errorf("batch at offset %d fails its CRC", base)
+		return 0, fmt.Errorf("batch at offset %d has an invalid CRC", base)
 	}
 	return length, nil
 }
@@ -109,7 +109,7 @@ func readRecords(p []byte, base int64, visit func(offset int64, value []byte)) e
 	for len(p) > 0 {
 		length, n := binary.Varint(p)
 		if n <= 0 || length <= 0 || int(length) > len(p)-n {
-			return fmt.Errorf("record of %d bytes in %d", length, len(p))
+			return fmt.Errorf("record has length %d, with %d bytes available", length, len(p))
 		}
 		body := p[n+1 : n+int(length)]
 		p = p[n+int(length):]

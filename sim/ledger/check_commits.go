@@ -34,7 +34,7 @@ func (c *CommitTracker) BeginWrite(number uint64, path string, p []byte) (early 
 		return ""
 	}
 	if len(c.unsynced) > 0 && c.unsynced[0].sequence <= durable {
-		early = fmt.Sprintf("commit %d of the journal says that all up to %d are durable, and commit %d is not synced", sequence, durable, c.unsynced[0].sequence)
+		early = fmt.Sprintf("journal commit %d declares commits through %d durable, but commit %d is not synced", sequence, durable, c.unsynced[0].sequence)
 	}
 	c.maxSequence, c.unsynced = sequence, append(c.unsynced, unsyncedCommit{sequence: sequence, path: path, pendingWrite: number})
 	return early

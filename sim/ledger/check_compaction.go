@@ -44,7 +44,7 @@ func (k *CompactionChecker) End() (end int64) {
 // CheckRetry checks that a retried batch was acknowledged at its original offset.
 func (k *CompactionChecker) CheckRetry(before, again int64, violate func(invariant, detail string)) {
 	if again != before {
-		violate("Duplicate", fmt.Sprintf("the batch at offset %d was sent again, and stands at offset %d too", before, again))
+		violate("Duplicate", fmt.Sprintf("the batch at offset %d was retried and appended again at offset %d", before, again))
 	}
 }
 
@@ -54,7 +54,7 @@ func (k *CompactionChecker) Check(read []KeyedRecord, after int64, violate func(
 	state, next := make(map[string]int64), int64(0)
 	for _, r := range read {
 		if r.Offset < next || k.written[r.Offset] != r {
-			violate("CompactedRecordChanged", fmt.Sprintf("%+v was read where %+v was written, behind offset %d", r, k.written[r.Offset], next-1))
+			violate("CompactedRecordChanged", fmt.Sprintf("read %+v, want %+v, after offset %d", r, k.written[r.Offset], next-1))
 			return false
 		}
 		state[r.Key], next = r.Offset, r.Offset+1
@@ -65,13 +65,13 @@ func (k *CompactionChecker) Check(read []KeyedRecord, after int64, violate func(
 		switch {
 		case found && at == last.Offset:
 		case !last.Deletes:
-			violate("CompactionLostKey", fmt.Sprintf("the last record of %s is at offset %d; what is read ends with offset %d (%t)", key, last.Offset, at, found))
+			violate("CompactionLostKey", fmt.Sprintf("the latest record of key %s is at offset %d, but the last one read is at offset %d (found: %t)", key, last.Offset, at, found))
 			return false
 		case found:
-			violate("DeletedKeyBack", fmt.Sprintf("%s was deleted at offset %d, and stands at %d", key, last.Offset, at))
+			violate("DeletedKeyBack", fmt.Sprintf("key %s has a tombstone at offset %d, but an older record is still read at %d", key, last.Offset, at))
 			return false
 		case k.writtenAt[last.Offset] > after:
-			violate("DeletionGoneEarly", fmt.Sprintf("%s was deleted at offset %d, and nobody can learn that any more", key, last.Offset))
+			violate("DeletionGoneEarly", fmt.Sprintf("the tombstone of key %s at offset %d was removed before its retention expired", key, last.Offset))
 			return false
 		}
 	}
@@ -92,9 +92,9 @@ func (k *CompactionChecker) FindUncompacted(read []KeyedRecord, deletesFrom, to 
 		case r.Offset >= to:
 			return ""
 		case r.Offset < newest[r.Key]:
-			return fmt.Sprintf("%s still stands at offset %d, and was replaced at %d", r.Key, r.Offset, newest[r.Key])
+			return fmt.Sprintf("key %s is still at offset %d, although superseded at %d", r.Key, r.Offset, newest[r.Key])
 		case r.Deletes && r.Offset >= deletesFrom:
-			return fmt.Sprintf("the deletion of %s still stands at offset %d", r.Key, r.Offset)
+			return fmt.Sprintf("the tombstone of key %s is still at offset %d", r.Key, r.Offset)
 		}
 	}
 	return ""
@@ -113,7 +113,7 @@ func ReadKeyed(p []byte, from int64, visit func(KeyedRecord)) (int64, error) {
 		}
 		base := int64(binary.BigEndian.Uint64(p))
 		if base > from {
-			return from, fmt.Errorf("a batch begins at offset %d where %d belongs", base, from)
+			return from, fmt.Errorf("batch begins at offset %d, want %d", base, from)
 		}
 		records, err := decompressBatch(p[:length])
 		if err != nil {

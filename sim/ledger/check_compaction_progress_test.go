@@ -21,11 +21,11 @@ func TestLeftNamesWhatCompactionShouldHaveRemoved(t *testing.T) {
 		want string
 	}{
 		{[]KeyedRecord{written[1], written[2], written[4]}, ""},
-		{written, "a still stands at offset 0, and was replaced at 2"},
-		{written[1:], "the deletion of c still stands at offset 3"},
+		{written, "key a is still at offset 0, although superseded at 2"},
+		{written[1:], "the tombstone of key c is still at offset 3"},
 	} {
 		if got := k.FindUncompacted(x.read, 2, 4); got != x.want {
-			t.Errorf("of %+v it says %q, want %q", x.read, got, x.want)
+			t.Errorf("records %+v: got %q, want %q", x.read, got, x.want)
 		}
 	}
 }

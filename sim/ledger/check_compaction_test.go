@@ -19,19 +19,19 @@ func TestACompactedLogIsJudged(t *testing.T) {
 		after int64
 		want  []string
 	}{
-		"everything is there":            {[]KeyedRecord{a1, b1, a2, noB}, 0, nil},
-		"only the newest of each key":    {[]KeyedRecord{a2, noB}, 0, nil},
-		"the deletion was due to go":     {[]KeyedRecord{a2}, 30, nil},
-		"the deletion went too early":    {[]KeyedRecord{a2}, 29, []string{"DeletionGoneEarly"}},
-		"the deleted record is back":     {[]KeyedRecord{b1, a2}, 30, []string{"DeletedKeyBack"}},
-		"the newest record is gone":      {[]KeyedRecord{a1, noB}, 0, []string{"CompactionLostKey"}},
-		"a record has another value":     {[]KeyedRecord{other, noB}, 0, []string{"CompactedRecordChanged"}},
-		"records are not in their order": {[]KeyedRecord{noB, a2}, 0, []string{"CompactedRecordChanged"}},
+		"nothing compacted":                  {[]KeyedRecord{a1, b1, a2, noB}, 0, nil},
+		"only the latest record of each key": {[]KeyedRecord{a2, noB}, 0, nil},
+		"expired tombstone removed":          {[]KeyedRecord{a2}, 30, nil},
+		"tombstone removed too early":        {[]KeyedRecord{a2}, 29, []string{"DeletionGoneEarly"}},
+		"deleted record reappears":           {[]KeyedRecord{b1, a2}, 30, []string{"DeletedKeyBack"}},
+		"latest record missing":              {[]KeyedRecord{a1, noB}, 0, []string{"CompactionLostKey"}},
+		"record value changed":               {[]KeyedRecord{other, noB}, 0, []string{"CompactedRecordChanged"}},
+		"records out of order":               {[]KeyedRecord{noB, a2}, 0, []string{"CompactedRecordChanged"}},
 	} {
 		var got []string
 		right := k.Check(c.read, c.after, func(invariant, _ string) { got = append(got, invariant) })
 		if !slices.Equal(got, c.want) || right != (len(c.want) == 0) {
-			t.Errorf("%s: %v is reported, want %v", name, got, c.want)
+			t.Errorf("%s: got violations %v, want %v", name, got, c.want)
 		}
 	}
 }

@@ -28,11 +28,11 @@ func (l *Ledger) CheckDiskPartitions(who string, held DiskContents, inSync func(
 			continue
 		}
 		if log == nil || log.End < end {
-			l.Violate("AckedOnDisk", fmt.Sprintf("%s has %s of %s, though offset %d was %s", who, log.describeRange(), name, end-1, obligationText(p.ackedEnd == end)))
+			l.Violate("AckedOnDisk", fmt.Sprintf("%s has %s of %s, but offset %d was %s", who, log.describeRange(), name, end-1, obligationText(p.ackedEnd == end)))
 			continue
 		}
 		if missing := p.firstMissing(log.Runs, from); missing >= 0 {
-			l.Violate("AckedOnDisk", fmt.Sprintf("%s has %s of %s, and lacks the record at offset %d, which was %s",
+			l.Violate("AckedOnDisk", fmt.Sprintf("%s has %s of %s, but lacks the record at offset %d, which was %s",
 				who, log.describeRange(), name, missing, obligationText(p.slots[missing].acked)))
 		}
 	}

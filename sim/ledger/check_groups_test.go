@@ -20,7 +20,7 @@ func TestAMemberIsToldAllThatItWasGiven(t *testing.T) {
 		g.RecordAssignment(1, map[Partition]string{first: "one", second: "one"})
 		g.CheckAssignment(g.Snapshot(), c.member, 1, c.assigned)
 		if got != c.want {
-			t.Errorf("%s was told %v: %q is reported, want %q", c.member, c.assigned, got, c.want)
+			t.Errorf("%s received %v: got violation %q, want %q", c.member, c.assigned, got, c.want)
 		}
 	}
 }

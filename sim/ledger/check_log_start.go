@@ -89,7 +89,7 @@ func (l *Ledger) CheckLogStart(name Partition, start int64) {
 		}
 	}
 	if aged > max(p.start, p.deletableEnd()) && !l.sizeRetentionAllows(p, aged) {
-		l.Violate("StartWithoutReason", fmt.Sprintf("%s starts at %d, after %d; records may be deleted by request below %d, by age (%v) from %d on, and %d bytes are kept",
+		l.Violate("StartWithoutReason", fmt.Sprintf("%s: log start advanced to %d from %d; DeleteRecords covers offsets below %d, age retention (%v) those from %d, and size retention keeps %d bytes",
 			name, start, p.start, p.requestedStart, p.retention.Age, aged, p.retention.Bytes))
 		return
 	}

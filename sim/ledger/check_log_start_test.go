@@ -16,41 +16,41 @@ func TestALogStartNeedsAReason(t *testing.T) {
 		happens func(l *Ledger)
 		want    []string
 	}{
-		{"it stays", func(l *Ledger) { l.CheckLogStart(testPartition, 0) }, nil},
-		{"nothing allows it to move", func(l *Ledger) { l.CheckLogStart(testPartition, 1) }, []string{"StartWithoutReason"}},
-		{"records are old enough", func(l *Ledger) {
+		{"unchanged", func(l *Ledger) { l.CheckLogStart(testPartition, 0) }, nil},
+		{"advances without a reason", func(l *Ledger) { l.CheckLogStart(testPartition, 1) }, []string{"StartWithoutReason"}},
+		{"all records expired", func(l *Ledger) {
 			l.SetRetention(testPartition, Retention{Age: time.Second, Bytes: -1})
 			l.CheckLogStart(testPartition, 9)
 		}, nil},
-		{"one record is not", func(l *Ledger) {
+		{"one record not expired", func(l *Ledger) {
 			l.SetRetention(testPartition, Retention{Age: time.Second, Bytes: -1})
 			l.CheckLogStart(testPartition, 10)
 		}, []string{"StartWithoutReason"}},
-		{"enough bytes may stay behind", func(l *Ledger) {
+		{"enough bytes remain", func(l *Ledger) {
 			l.SetRetention(testPartition, Retention{Age: -1, Bytes: 700})
 			l.CheckLogStart(testPartition, 10)
 		}, nil},
-		{"too few bytes stay behind", func(l *Ledger) {
+		{"too few bytes remain", func(l *Ledger) {
 			l.SetRetention(testPartition, Retention{Age: -1, Bytes: 800})
 			l.CheckLogStart(testPartition, 10)
 		}, []string{"StartWithoutReason"}},
-		{"some go by size and the rest by age", func(l *Ledger) {
+		{"deleted by size, then by age", func(l *Ledger) {
 			l.SetRetention(young, Retention{Age: time.Second, Bytes: 940})
 			l.CheckLogStart(young, 3)
 		}, nil},
-		{"some go too early by size, though the rest are old", func(l *Ledger) {
+		{"deleted too early by size, although later records expired", func(l *Ledger) {
 			l.SetRetention(young, Retention{Age: time.Second, Bytes: 941})
 			l.CheckLogStart(young, 3)
 		}, []string{"StartWithoutReason"}},
-		{"it was asked for", func(l *Ledger) {
+		{"requested by DeleteRecords", func(l *Ledger) {
 			l.RequestDeleteRecords(testPartition, 4)
 			l.CheckLogStart(testPartition, 4)
 		}, nil},
-		{"more goes than was asked for", func(l *Ledger) {
+		{"more deleted than requested", func(l *Ledger) {
 			l.RequestDeleteRecords(testPartition, 4)
 			l.CheckLogStart(testPartition, 5)
 		}, []string{"StartWithoutReason"}},
-		{"what was deleted comes back", func(l *Ledger) {
+		{"deleted records reappear", func(l *Ledger) {
 			l.RequestDeleteRecords(testPartition, 4)
 			l.ConfirmDeleteRecords(testPartition, 4)
 			l.BeginFinalRead()
@@ -61,7 +61,7 @@ func TestALogStartNeedsAReason(t *testing.T) {
 				return 3, 10
 			})
 		}, []string{"DeletedRecordsBack"}},
-		{"what is deleted while it is read may have been read", func(l *Ledger) {
+		{"records deleted during the final read", func(l *Ledger) {
 			l.BeginFinalRead()
 			l.RequestDeleteRecords(testPartition, 4)
 			l.ConfirmDeleteRecords(testPartition, 4)
@@ -72,7 +72,7 @@ func TestALogStartNeedsAReason(t *testing.T) {
 				return 3, 10
 			})
 		}, nil},
-		{"a deleted topic may do as it likes", func(l *Ledger) {
+		{"a deleted topic is exempt", func(l *Ledger) {
 			l.MarkPartitionDeleted(testPartition)
 			l.CheckLogStart(testPartition, 10)
 		}, nil},
@@ -97,7 +97,7 @@ func TestALogStartNeedsAReason(t *testing.T) {
 			l.Sent(young, []Value{l.Issue(q, 0)}, 880)
 			test.happens(l)
 			if !slices.Equal(got, test.want) {
-				t.Errorf("broken: %v, want %v", got, test.want)
+				t.Errorf("got violations %v, want %v", got, test.want)
 			}
 		})
 	}

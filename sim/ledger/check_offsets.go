@@ -31,15 +31,15 @@ const maxTimestampQuery = -3
 func (l *Ledger) CheckTimestampQuery(name Partition, time, offset, gotTimestamp int64, before OffsetBounds, start int64) {
 	p := l.stateOf(name)
 	wrong := func(reason string, at int64) {
-		l.Violate("OffsetOfTimestamp", fmt.Sprintf("%s: asked for %d, offset %d was told with %d; %s %d", name, time, offset, gotTimestamp, reason, at))
+		l.Violate("OffsetOfTimestamp", fmt.Sprintf("%s: lookup of timestamp %d returned offset %d with timestamp %d; %s %d", name, time, offset, gotTimestamp, reason, at))
 	}
 	is, known := l.timestampAt(p, offset)
 	switch {
 	case known && (is != gotTimestamp || time >= 0 && is < time):
-		wrong("its record has", is)
+		wrong("that record's timestamp is", is)
 		return
 	case offset >= 0 && offset < before.Deleted:
-		wrong("gone for good is all below", before.Deleted)
+		wrong("records are confirmed deleted below", before.Deleted)
 		return
 	}
 	end := before.End
@@ -53,7 +53,7 @@ func (l *Ledger) CheckTimestampQuery(name Partition, time, offset, gotTimestamp 
 			missed = is > gotTimestamp
 		}
 		if ok && missed && (p.slots[at].acked || p.slots[at].read) {
-			wrong("so late is also the record at", at)
+			wrong("a better match is the record at", at)
 			return
 		}
 	}

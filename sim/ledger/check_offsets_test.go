@@ -13,15 +13,15 @@ func TestAnswersAboutTimesAreJudgedByWhatWasKnown(t *testing.T) {
 		end                      int64 // the known end before the request
 		wrong                    bool
 	}{
-		{"the greatest", maxTimestampQuery, 3, 40, 1, 4, false},
-		{"not the greatest", maxTimestampQuery, 1, 30, 1, 4, true},
-		{"the greatest that was known", maxTimestampQuery, 1, 30, 1, 3, false},
-		{"greater ones may be gone", maxTimestampQuery, 2, 20, 2, 3, false},
-		{"the first that is not older", 15, 1, 30, 1, 4, false},
-		{"not the first", 15, 2, 20, 1, 4, true},
-		{"nobody knows where the log starts", 15, 2, 20, 1 << 62, 4, false},
+		{"max timestamp", maxTimestampQuery, 3, 40, 1, 4, false},
+		{"not the max timestamp", maxTimestampQuery, 1, 30, 1, 4, true},
+		{"max timestamp known before the request", maxTimestampQuery, 1, 30, 1, 3, false},
+		{"larger timestamps may be deleted", maxTimestampQuery, 2, 20, 2, 3, false},
+		{"first record at or after the time", 15, 1, 30, 1, 4, false},
+		{"not the first match", 15, 2, 20, 1, 4, true},
+		{"log start unknown", 15, 2, 20, 1 << 62, 4, false},
 		{"deleted", 5, 0, 10, 1, 4, true},
-		{"its time is told wrongly", maxTimestampQuery, 3, 41, 1, 4, true},
+		{"wrong timestamp in the response", maxTimestampQuery, 3, 41, 1, 4, true},
 	} {
 		var got []string
 		l := New(func(invariant, _ string) { got = append(got, invariant) }, func() int64 { return 100 })

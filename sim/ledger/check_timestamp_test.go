@@ -12,14 +12,14 @@ func TestLookUpsAreJudged(t *testing.T) {
 		stamp, offset, got, start int64
 		wrong                     bool
 	}{
-		{"the first of that time", 30, 1, 30, 0, false},
-		{"the first that is not older", 15, 1, 30, 0, false},
-		{"it is older", 30, 2, 20, 0, true},
-		{"it is not the first", 15, 2, 20, 0, true},
-		{"its time is told wrongly", 30, 1, 31, 0, true},
-		{"none is left", 50, -1, -1, 0, false},
-		{"none, though there is one", 40, -1, -1, 0, true},
-		{"the first may have gone", 15, 2, 20, 2, false},
+		{"exact match", 30, 1, 30, 0, false},
+		{"first record at or after the time", 15, 1, 30, 0, false},
+		{"record too old", 30, 2, 20, 0, true},
+		{"not the first match", 15, 2, 20, 0, true},
+		{"wrong timestamp in the response", 30, 1, 31, 0, true},
+		{"no match", 50, -1, -1, 0, false},
+		{"no match returned although one exists", 40, -1, -1, 0, true},
+		{"first match may be deleted", 15, 2, 20, 2, false},
 	} {
 		var got []string
 		l := New(func(invariant, _ string) { got = append(got, invariant) }, func() int64 { return 100 })
@@ -37,7 +37,7 @@ func TestLookUpsAreJudged(t *testing.T) {
 func TestAStampIsOfARecordThatIsThere(t *testing.T) {
 	l := New(func(string, string) {}, func() int64 { return 100 })
 	if _, ok := l.SampleTimestamp(testPartition, 3); ok {
-		t.Error("an empty partition has a stamp")
+		t.Error("got a timestamp for an empty partition")
 	}
 	p := l.AddProducer(ProducerClass{Partition: testPartition, DurableAcks: true})
 	for i, stamp := range []int64{10, 30, 20} {

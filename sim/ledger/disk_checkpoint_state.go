@@ -16,7 +16,7 @@ func (r *journalReader) readState() error {
 	s := &stateReader{rest: r.checkpoint.state}
 	version := s.uint(2)
 	if version < stateVersion || version > stateVersionTransactions {
-		return fmt.Errorf("its state has version %d, which the ledger does not read", version)
+		return fmt.Errorf("unsupported state version %d", version)
 	}
 	s.take(8 + 8 + 1)      // last log number, broker epoch, durability
 	s.take(int(s.uint(4))) // quorum state
@@ -159,7 +159,7 @@ type stateReader struct {
 	err  error
 }
 
-var errShortState = errors.New("its state is too short")
+var errShortState = errors.New("state is truncated")
 
 func (s *stateReader) take(n int) []byte {
 	if n < 0 || n > len(s.rest) {

@@ -226,7 +226,7 @@ func TestWhatADiskHolds(t *testing.T) {
 			m.hash ^= 1
 			m.append(5, 1, testValue(1))
 		}, "[0, 1) 0=0"},
-		{"a commit that stands in two places", func(m *journalBuilder) {
+		{"a commit stored in two places", func(m *journalBuilder) {
 			m.create(5, "t-0")
 			end := m.position
 			m.beginSegment(2)
@@ -267,7 +267,7 @@ func TestWhatADiskHolds(t *testing.T) {
 			m.checkpoint(1, m.sequence, buildState(0, 1, 1, at, size))
 			m.append(5, 1, testValue(1))
 		}, "[0, 2) 0=0 1=1"},
-		{"a checkpoint that was not taken in one moment", func(m *journalBuilder) {
+		{"an incrementally captured checkpoint", func(m *journalBuilder) {
 			m.create(5, "t-0")
 			m.create(6, "t-0")
 			begun := *m
@@ -280,7 +280,7 @@ func TestWhatADiskHolds(t *testing.T) {
 			begun.checkpoint(1, m.sequence, buildFuzzyState(taken, m.sequence, 1, 2, 1, at, size))
 			m.append(5, 2, testValue(2))
 		}, "[1, 3) 1=1 2=2"},
-		{"a checkpoint that is not whole, and the one before it", func(m *journalBuilder) {
+		{"a corrupt checkpoint and its predecessor", func(m *journalBuilder) {
 			m.create(5, "t-0")
 			at := m.append(5, 0, testValue(0))
 			m.checkpoint(1, m.sequence, buildState(0, 1, 1, at, size))
@@ -303,7 +303,7 @@ func TestWhatADiskHolds(t *testing.T) {
 			m.fakeDir[segmentName(8)] = old // a renamed spare that still has its old header
 			delete(m.fakeDir, segmentName(1))
 		}, "[1, 3) 1=1 2=2"},
-		{"old commits behind the end of a recycled segment", func(m *journalBuilder) {
+		{"stale commits after the end of a recycled segment", func(m *journalBuilder) {
 			m.create(5, "t-0")
 			m.append(5, 0, testValue(0))
 			m.append(5, 1, testValue(1))
@@ -312,7 +312,7 @@ func TestWhatADiskHolds(t *testing.T) {
 			m.append(5, 2, testValue(2))
 			copy(m.fakeDir[segmentName(2)][m.position:], left)
 		}, "[0, 3) 0=0 1=1 2=2"},
-		{"a log's own files", func(m *journalBuilder) {
+		{"segment files", func(m *journalBuilder) {
 			m.create(5, "t-0")
 			m.append(5, 0, testValue(0))
 			file := append(buildBatch(0, payload(testValue(0))), buildBatch(1, payload(testValue(1)))...)
@@ -359,26 +359,26 @@ func TestAReaderNoticesThatAFileChanged(t *testing.T) {
 // Valid commits that contradict each other are an error, not a torn write.
 func TestContradictionsAreErrors(t *testing.T) {
 	for name, contradict := range map[string]func(m *journalBuilder){
-		"an append behind a gap":      func(m *journalBuilder) { m.append(5, 2, testValue(1)) },
-		"an append with other ends":   func(m *journalBuilder) { m.commit(entryAppend, 5, 1, 3, "", buildBatch(1, payload(testValue(1)))) },
-		"an append of another offset": func(m *journalBuilder) { m.commit(entryAppend, 5, 1, 2, "", buildBatch(7, payload(testValue(1)))) },
-		"an append that is no batch":  func(m *journalBuilder) { m.commit(entryAppend, 5, 1, 2, "", make([]byte, 70)) },
-		"an entry of an unknown log":  func(m *journalBuilder) { m.append(6, 0, testValue(1)) },
-		"a state of another version":  func(m *journalBuilder) { s := buildState(0, 1, 1, 0, 0); s[1] = 3; m.checkpoint(1, m.sequence, s) },
-		"an append that the state has not": func(m *journalBuilder) {
+		"an append after a gap":                func(m *journalBuilder) { m.append(5, 2, testValue(1)) },
+		"an append with the wrong end offset":  func(m *journalBuilder) { m.commit(entryAppend, 5, 1, 3, "", buildBatch(1, payload(testValue(1)))) },
+		"an append with the wrong base offset": func(m *journalBuilder) { m.commit(entryAppend, 5, 1, 2, "", buildBatch(7, payload(testValue(1)))) },
+		"an append of an invalid batch":        func(m *journalBuilder) { m.commit(entryAppend, 5, 1, 2, "", make([]byte, 70)) },
+		"an entry of an unknown log":           func(m *journalBuilder) { m.append(6, 0, testValue(1)) },
+		"an unknown state version":             func(m *journalBuilder) { s := buildState(0, 1, 1, 0, 0); s[1] = 3; m.checkpoint(1, m.sequence, s) },
+		"an append missing from the state": func(m *journalBuilder) {
 			begun := *m
 			m.append(5, 1, testValue(1))
 			begun.checkpoint(1, m.sequence, buildFuzzyState(m.sequence-1, 0, 0, 0, 1, 0, 0))
 		},
-		"a state without its logs":    func(m *journalBuilder) { m.checkpoint(1, m.sequence, buildState(0, 1, 1, 0, 0)[:19]) },
-		"a state that ends too early": func(m *journalBuilder) { s := buildState(0, 1, 1, 0, 0); m.checkpoint(1, m.sequence, s[:len(s)-90]) },
+		"a state without its logs": func(m *journalBuilder) { m.checkpoint(1, m.sequence, buildState(0, 1, 1, 0, 0)[:19]) },
+		"a truncated state":        func(m *journalBuilder) { s := buildState(0, 1, 1, 0, 0); m.checkpoint(1, m.sequence, s[:len(s)-90]) },
 	} {
 		m := newJournalBuilder()
 		m.create(5, "t-0")
 		m.append(5, 0, testValue(0))
 		contradict(m)
 		if _, err := NewReader().Read(m.image()); err == nil {
-			t.Errorf("%s: not noticed", name)
+			t.Errorf("%s: got no error", name)
 		}
 	}
 }

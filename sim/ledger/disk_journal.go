@@ -179,7 +179,7 @@ func (r *journalReader) applyTable(p, commit []byte) error {
 	for len(p) >= entryHeaderBytes+entryFixedBytes {
 		body := int(binary.BigEndian.Uint16(p[2:]))
 		if body < entryFixedBytes || body > len(p)-entryHeaderBytes {
-			return fmt.Errorf("entry of %d bytes with %d left", body, len(p)-entryHeaderBytes)
+			return fmt.Errorf("entry has length %d, with %d bytes available", body, len(p)-entryHeaderBytes)
 		}
 		now.entries++
 		if number := binary.BigEndian.Uint64(p[4:]); !r.checkpointedUpTo[number].covers(now) {
@@ -192,7 +192,7 @@ func (r *journalReader) applyTable(p, commit []byte) error {
 	return nil
 }
 
-var errUnknownLog = errors.New("an entry of a log that was not created")
+var errUnknownLog = errors.New("entry for a log that was never created")
 
 // applyEntry applies one entry.
 func (r *journalReader) applyEntry(p, commit []byte) error {
@@ -220,7 +220,7 @@ func (r *journalReader) applyEntry(p, commit []byte) error {
 		return log.applyAppend(commit[position:position+size], base, end)
 	case entryFiled:
 		if base != log.End {
-			return fmt.Errorf("it ends at %d, and its files go on at %d", log.End, base)
+			return fmt.Errorf("log ends at %d, but a large append begins at %d", log.End, base)
 		}
 		log.End = end
 		log.markSynced(end)
@@ -228,7 +228,7 @@ func (r *journalReader) applyEntry(p, commit []byte) error {
 		return log.addPartialBlockFromFiled(p[entryHeaderBytes+entryFixedBytes:], commit[position:position+size])
 	case entryWritten:
 		if base != log.End {
-			return fmt.Errorf("it ends at %d, and its files go on at %d", log.End, base)
+			return fmt.Errorf("log ends at %d, but a large append begins at %d", log.End, base)
 		}
 		log.End = end
 		return log.addUnsyncedFromEntry(p[entryHeaderBytes+entryFixedBytes:])
@@ -256,7 +256,7 @@ func (r *journalReader) applyEntry(p, commit []byte) error {
 // middle.
 func (l *Log) applyAppend(p []byte, base, end int64) error {
 	if holds := l.Start == l.End && base < l.End && l.End < end; base != l.End && !holds {
-		return fmt.Errorf("it ends at %d, append begins at %d", l.End, base)
+		return fmt.Errorf("log ends at %d, but an append begins at %d", l.End, base)
 	}
 	if got, err := checkBatches(p, base); err != nil || got != end {
 		return fmt.Errorf("batches end at %d, want %d: %w", got, end, err)

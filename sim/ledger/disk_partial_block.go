@@ -24,7 +24,7 @@ const (
 	segmentSizeOffset      = 16
 )
 
-var errBadLargeAppendEntry = errors.New("an entry of large appends is too short, or has no whole rows")
+var errBadLargeAppendEntry = errors.New("large-append entry is too short, or has a partial row")
 
 // addPartialBlockFromFiled records the partial block of an entryFiled.
 func (l *Log) addPartialBlockFromFiled(body, payload []byte) error {
@@ -35,7 +35,7 @@ func (l *Log) addPartialBlockFromFiled(body, payload []byte) error {
 	last := body[len(body)-stateRowBytes:]
 	end := int(be.Uint32(last[rowFilePositionOffset:])) + int(be.Uint32(last[rowSizeOffset:]))
 	if checksum(payload) != be.Uint32(body[8:]) || end%blockBytes != len(payload) {
-		return fmt.Errorf("%d bytes follow the last whole block of a file that ends at %d", len(payload), end)
+		return fmt.Errorf("partial block of %d bytes does not match a file that ends at %d", len(payload), end)
 	}
 	l.partialBlocks = append(l.partialBlocks, partialBlock{int64(be.Uint64(body)), end - len(payload), payload})
 	return nil

@@ -167,7 +167,7 @@ func (l *Ledger) IsTopicDeleted(topic [16]byte) bool { return l.deletedTopics[to
 // was never issued before.
 func (l *Ledger) RecordProducerID(id int64) {
 	if l.producerIDs[id] {
-		l.Violate("ProducerIDReused", fmt.Sprintf("producer id %d was given twice", id))
+		l.Violate("ProducerIDReused", fmt.Sprintf("producer ID %d was issued twice", id))
 	}
 	l.producerIDs[id] = true
 }
@@ -213,7 +213,7 @@ func (l *Ledger) Ack(values []Value, base int64) {
 func (l *Ledger) Read(part Partition, offset int64, payload []byte) {
 	v, ok := Decode(payload)
 	if !ok || !l.wasIssued(v, part) {
-		l.Violate("NeverWritten", fmt.Sprintf("%s offset %d holds what nobody wrote there: %x", part, offset, payload[:min(len(payload), ValueBytes)]))
+		l.Violate("NeverWritten", fmt.Sprintf("%s offset %d holds a record that no producer sent to it: %x", part, offset, payload[:min(len(payload), ValueBytes)]))
 		return
 	}
 	l.recordValue(part, offset, v, "read")
@@ -237,7 +237,7 @@ const maxOffset = 1 << 28
 // and that an idempotent producer's values are unique and ordered.
 func (l *Ledger) recordValue(part Partition, offset int64, v Value, how string) {
 	if offset < 0 || offset > maxOffset {
-		l.Violate("NeverWritten", fmt.Sprintf("%s: value %s %s at offset %d", part, v, how, offset))
+		l.Violate("NeverWritten", fmt.Sprintf("%s: record %s was %s at the invalid offset %d", part, v, how, offset))
 		return
 	}
 	p := l.stateOf(part)
@@ -250,7 +250,7 @@ func (l *Ledger) recordValue(part Partition, offset int64, v Value, how string) 
 		if s.acked {
 			name = "LostWrite"
 		}
-		l.Violate(name, fmt.Sprintf("%s offset %d held %s and now %s is %s there", part, offset, s.value, v, how))
+		l.Violate(name, fmt.Sprintf("%s offset %d held record %s, but record %s was then %s there", part, offset, s.value, v, how))
 		return
 	}
 	s.value, s.known = v, true
@@ -258,13 +258,13 @@ func (l *Ledger) recordValue(part Partition, offset int64, v Value, how string) 
 	before := of.offsets[v.Number]
 	protected := of.Idempotent && l.Wall()-of.timestamps[v.Number]+l.MaxClockLag <= l.ProducerIDExpiration.Milliseconds()
 	if before >= 0 && before != offset && (protected || !of.retried[v.Number]) {
-		l.Violate("Duplicate", fmt.Sprintf("%s: record %s stands at offset %d, and once more at offset %d", part, v, before, offset))
+		l.Violate("Duplicate", fmt.Sprintf("%s: record %s is at offset %d and again at offset %d", part, v, before, offset))
 		return
 	}
 	of.offsets[v.Number] = offset
 	if protected && v.Number > 0 {
 		if last := of.offsets[v.Number-1]; last > offset {
-			l.Violate("Order", fmt.Sprintf("%s: record %s stands at offset %d, before the one that was sent earlier, at offset %d", part, v, offset, last))
+			l.Violate("Order", fmt.Sprintf("%s: record %s is at offset %d, ahead of its predecessor at offset %d", part, v, offset, last))
 		}
 	}
 }
@@ -276,10 +276,10 @@ func (l *Ledger) CheckFinalRead(read func(Partition) (from, to int64)) {
 		p := l.partitions[name]
 		from, to := read(name)
 		if to < p.ackedEnd {
-			l.Violate("LostWrite", fmt.Sprintf("%s ends before offset %d, though offset %d was acknowledged", name, to, p.ackedEnd-1))
+			l.Violate("LostWrite", fmt.Sprintf("%s ends before offset %d, but offset %d was acknowledged", name, to, p.ackedEnd-1))
 		}
 		if from < p.startAtFinalRead {
-			l.Violate("DeletedRecordsBack", fmt.Sprintf("%s begins at offset %d, though all before offset %d was deleted", name, from, p.startAtFinalRead))
+			l.Violate("DeletedRecordsBack", fmt.Sprintf("%s begins at offset %d, but records before offset %d were deleted", name, from, p.startAtFinalRead))
 		}
 	}
 }

@@ -72,38 +72,38 @@ func TestEveryAnomalyIsNoticedAndNothingElse(t *testing.T) {
 			l.Ack([]Value{l.Issue(p, 0)}, 4)
 			l.CheckFinalRead(end(4))
 		}, []string{"LostWrite"}},
-		{"an idempotent value stands twice", func(l *Ledger) {
+		{"an idempotent value is duplicated", func(l *Ledger) {
 			p := l.AddProducer(lasting)
 			a := l.Issue(p, 0)
 			l.Retry(a)
 			l.Ack([]Value{a}, 0)
 			l.Read(testPartition, 1, payload(a))
 		}, []string{"Duplicate"}},
-		{"a plain value that was sent once stands twice", func(l *Ledger) {
+		{"a plain value that was sent once is duplicated", func(l *Ledger) {
 			p := l.AddProducer(plain)
 			a := l.Issue(p, 0)
 			l.Ack([]Value{a}, 0)
 			l.Read(testPartition, 1, payload(a))
 		}, []string{"Duplicate"}},
-		{"a plain value that was sent twice may stand twice", func(l *Ledger) {
+		{"a plain value that was retried may be duplicated", func(l *Ledger) {
 			p := l.AddProducer(plain)
 			a := l.Issue(p, 0)
 			l.Retry(a)
 			l.Ack([]Value{a}, 0)
 			l.Read(testPartition, 1, payload(a))
 		}, nil},
-		{"idempotent values change places", func(l *Ledger) {
+		{"idempotent values are reordered", func(l *Ledger) {
 			p := l.AddProducer(lasting)
 			a, b := l.Issue(p, 0), l.Issue(p, 0)
 			l.Read(testPartition, 1, payload(a))
 			l.Read(testPartition, 0, payload(b))
 		}, []string{"Order"}},
-		{"an acknowledgement that promises little may be lost", func(l *Ledger) {
+		{"a value without durable acks may be lost", func(l *Ledger) {
 			p := l.AddProducer(fleeting)
 			l.Ack([]Value{l.Issue(p, 0)}, 0)
 			l.CheckFinalRead(end(0))
 		}, nil},
-		{"a value nobody wrote", func(l *Ledger) {
+		{"a value that was never produced", func(l *Ledger) {
 			l.AddProducer(lasting)
 			l.Read(testPartition, 0, payload(Value{0, 7}))
 			l.Read(testPartition, 0, payload(Value{9, 0}))
@@ -113,16 +113,16 @@ func TestEveryAnomalyIsNoticedAndNothingElse(t *testing.T) {
 			p := l.AddProducer(lasting)
 			l.Read(Partition{Topic: "t", Index: 1}, 0, payload(l.Issue(p, 0)))
 		}, []string{"NeverWritten"}},
-		{"an offset beyond reason", func(l *Ledger) {
+		{"an implausibly large offset", func(l *Ledger) {
 			p := l.AddProducer(lasting)
 			l.Ack([]Value{l.Issue(p, 0)}, 1<<40)
 		}, []string{"NeverWritten"}},
-		{"a producer id is given twice", func(l *Ledger) {
+		{"a producer ID is issued twice", func(l *Ledger) {
 			l.RecordProducerID(5)
 			l.RecordProducerID(6)
 			l.RecordProducerID(5)
 		}, []string{"ProducerIDReused"}},
-		{"a disk without what was acknowledged", func(l *Ledger) {
+		{"a disk lacks acknowledged records", func(l *Ledger) {
 			p := l.AddProducer(lasting)
 			l.Ack([]Value{l.Issue(p, 0), l.Issue(p, 0)}, 0)
 			whole := &Log{Name: "t-0", End: 2, Runs: []Run{{0, Value{p, 0}, 2}}}
@@ -136,7 +136,7 @@ func TestEveryAnomalyIsNoticedAndNothingElse(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			if got := violationsOf(test.history); !slices.Equal(got, test.want) {
-				t.Errorf("broken: %v, want %v", got, test.want)
+				t.Errorf("got violations %v, want %v", got, test.want)
 			}
 		})
 	}
@@ -165,13 +165,13 @@ func TestReadBatchesHandsOutValuesAndNoticesDamage(t *testing.T) {
 		t.Fatalf("%v %v", got, err)
 	}
 	if err := ReadBatches(both[:len(both)-1], func(int64, []byte) {}); err != nil {
-		t.Errorf("a batch that is cut off at the end is legal: %v", err)
+		t.Errorf("a partial last batch must be accepted: %v", err)
 	}
 	for _, at := range []int{21, 40, len(both) - 2} {
 		damaged := slices.Clone(both)
 		damaged[at] ^= 1
 		if err := ReadBatches(damaged, func(int64, []byte) {}); err == nil {
-			t.Errorf("byte %d was changed, and nobody noticed", at)
+			t.Errorf("corruption of byte %d was not detected", at)
 		}
 	}
 }

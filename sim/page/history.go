@@ -53,8 +53,8 @@ func clientEvents(h *linearizability.History, o *linearizability.Operation) (cal
 	called = Event{At: time.Duration(o.Call), Who: clientName(h, o.Client), Mark: Sent}
 	ended = Event{At: time.Duration(o.Return), Who: called.Who, Mark: Answered}
 	if o.Kind.OfRegister() {
-		called.Text = fmt.Sprintf("asks to %s %s %s", o.Kind, o.Register.Key, o.Register.Value)
-		ended.Text = fmt.Sprintf("is told %s: %s %s = %s", o.Outcome, o.Kind, o.Register.Key, o.Register.Value)
+		called.Text = fmt.Sprintf("requests %s %s %s", o.Kind, o.Register.Key, o.Register.Value)
+		ended.Text = fmt.Sprintf("gets %s: %s %s = %s", o.Outcome, o.Kind, o.Register.Key, o.Register.Value)
 		return called, ended
 	}
 	name := h.Partitions[o.Partition].Name
@@ -67,20 +67,20 @@ func clientEvents(h *linearizability.History, o *linearizability.Operation) (cal
 		case linearizability.OK:
 			called.Of = of(o.Offset, o.Offset+int64(o.Count))
 			ended.Of = called.Of
-			ended.Text = fmt.Sprintf("is told that %s %s of %s", describeRecords(o.First, o.Count), describeOffsets(called.Of[0]), name)
+			ended.Text = fmt.Sprintf("gets an acknowledgment for %s %s of %s", describeRecords(o.First, o.Count), describeOffsets(called.Of[0]), name)
 			if o.Epoch >= 0 {
 				ended.Text += fmt.Sprintf(", in epoch %d", o.Epoch)
 			}
 		case linearizability.Failed:
-			ended.Text, ended.Mark = "is told that nothing was stored: "+describeRecords(o.First, o.Count), Lost
+			ended.Text, ended.Mark = "gets an error; not stored: "+describeRecords(o.First, o.Count), Lost
 		default:
-			called.Text += ", and never learns what came of it"
+			called.Text += " (outcome unknown)"
 		}
 	case linearizability.Poll:
-		called.Text, called.Mark, ended.Text = "asks for records of "+name, Other, "is given no record of "+name
+		called.Text, called.Mark, ended.Text = "polls "+name, Other, "receives no records of "+name
 		for i, r := range o.Runs {
 			if i == 0 {
-				ended.Of, ended.Text = nil, "is given "
+				ended.Of, ended.Text = nil, "receives "
 			} else {
 				ended.Text += ", "
 			}
@@ -95,15 +95,15 @@ func clientEvents(h *linearizability.History, o *linearizability.Operation) (cal
 		if o.Kind == linearizability.Earliest {
 			end = "begins"
 		}
-		called.Text = fmt.Sprintf("asks where %s %s", name, end)
-		ended.Text = fmt.Sprintf("is told that %s %s at offset %d", name, end, o.Offset)
+		called.Text = fmt.Sprintf("queries where %s %s", name, end)
+		ended.Text = fmt.Sprintf("learns that %s %s at offset %d", name, end, o.Offset)
 	}
 	return called, ended
 }
 
 func clientName(h *linearizability.History, client uint32) string {
 	if h.Clients[client].Class == linearizability.Consumer {
-		return fmt.Sprintf("reader %d", client)
+		return fmt.Sprintf("consumer %d", client)
 	}
 	return fmt.Sprintf("producer %d", client)
 }
@@ -122,7 +122,7 @@ func describeRecords(first linearizability.Value, count int32) string {
 
 func describeOffsets(r Records) string {
 	if r.End == r.First+1 {
-		return fmt.Sprintf("stands at offset %d", r.First)
+		return fmt.Sprintf("at offset %d", r.First)
 	}
-	return fmt.Sprintf("stand at offsets %d to %d", r.First, r.End-1)
+	return fmt.Sprintf("at offsets %d to %d", r.First, r.End-1)
 }

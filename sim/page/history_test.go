@@ -39,7 +39,7 @@ func TestEveryFindingHasAPage(t *testing.T) {
 				shown := render(t, p)
 				rows := strings.Count(shown, `<li class="row proof`)
 				if !strings.Contains(shown, f.Anomaly.String()) || rows < 1+len(f.Proof()) {
-					t.Errorf("%s: %v is proved by %d operations, and the page shows %d rows", name, f.Anomaly, len(f.Proof()), rows)
+					t.Errorf("%s: %v has %d operations as evidence, but the page shows %d rows", name, f.Anomaly, len(f.Proof()), rows)
 				}
 				pages++
 			}
@@ -62,6 +62,6 @@ func TestTextsOfHistoriesStayTexts(t *testing.T) {
 	})
 	text := render(t, FromFinding(&h, &linearizability.Finding{Where: evil, Detail: evil, Operations: []int{0, 1}}))
 	if strings.Contains(text, "<img") || strings.Contains(text, "</script") || strings.Count(text, "&lt;img onerror") < 8 {
-		t.Errorf("the page has the text %d times as text:\n%s", strings.Count(text, "&lt;img onerror"), text)
+		t.Errorf("the escaped text appears %d times:\n%s", strings.Count(text, "&lt;img onerror"), text)
 	}
 }

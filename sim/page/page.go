@@ -81,16 +81,20 @@ func (m Mark) String() string { return markNames[m] }
 
 // Label returns the name that the page displays for the mark.
 func (m Mark) Label() string {
-	if m == Broken {
-		return "broken promise"
+	switch m {
+	case Answered:
+		return "response"
+	case Broken:
+		return "violation"
+	default:
+		return m.String()
 	}
-	return m.String()
 }
 
 // Sentence states the guarantee and the violation in one line.
 func (p *Page) Sentence() string {
 	if promised := p.guarantee(); promised != "" {
-		return "Promised: " + promised + " Happened: " + p.Happened
+		return "Guarantee: " + promised + " Violation: " + p.Happened
 	}
 	return p.Happened
 }

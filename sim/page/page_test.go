@@ -55,7 +55,7 @@ func TestWhatThePromiseRestsOnStandsOut(t *testing.T) {
 	}
 	text := render(t, p)
 	for _, want := range []string{
-		"A record that was acknowledged is never lost.", p.Happened, p.Command, "<summary>1 more event</summary>",
+		"An acknowledged record is never lost.", p.Happened, p.Command, "<summary>1 more event</summary>",
 		"<span>producer 2</span><span>broker 1</span><span>disk 1</span><span>others</span>",
 	} {
 		if !strings.Contains(text, want) {
@@ -75,15 +75,15 @@ func TestTextsStayTexts(t *testing.T) {
 	p.Events = append(p.Events, Event{Who: evil, Whom: evil, Mark: Broken, Text: evil, Proof: true}, Event{Who: evil, Text: evil})
 	text := render(t, p)
 	if n := strings.Count(text, "&lt;img src=x"); n < 12 {
-		t.Errorf("the text stands in the page %d times", n)
+		t.Errorf("the escaped text appears only %d times", n)
 	}
 	for _, tag := range regexp.MustCompile(`</?(script|img|style)`).FindAllString(text, -1) {
 		if tag != "<style" && tag != "</style" {
-			t.Errorf("a text became %s", tag)
+			t.Errorf("unescaped %s", tag)
 		}
 	}
 	if strings.Count(text, "<style") != 1 || strings.Count(text, "</style") != 1 {
-		t.Error("a text ended the style")
+		t.Error("a text closed the style element")
 	}
 }
 
@@ -100,6 +100,6 @@ func TestTooManyEventsAreCut(t *testing.T) {
 		t.Errorf("%d rows", rows)
 	}
 	if !strings.Contains(text, "This page shows 10000 of 10109 events") || !strings.Contains(text, "sends record 2.2") {
-		t.Error("the page does not say what was cut, or what the promise rests on was cut too")
+		t.Error("the page does not state how many events it omits, or it omits evidence")
 	}
 }

@@ -1,9 +1,6 @@
 package plan
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // actorSyntax describes how one kind of a client's actors is written: a header line, followed by
 // one line per action.
@@ -30,7 +27,7 @@ var actorSyntaxes = []actorSyntax{
 	}},
 	{"solo", "step", func(c *Client, l *lineScanner, p *Plan) func(*lineScanner) {
 		if p.Brokers() > 1 {
-			l.failf("a solo with several brokers: their topics are fixed")
+			l.failf("\"solo\" requires a single broker")
 		}
 		return appendActor(&c.Solos, l.solo(), func(s *Solo) *[]Ask { return &s.Steps }, (*lineScanner).step)
 	}},
@@ -77,11 +74,7 @@ func (r *parser) parseActorLine(l *lineScanner, a *actorSyntax, keyword string) 
 		r.endActor(l)
 		r.actor, r.parseAction = a, a.parseHeader(r.client, l, r.plan)
 	case r.actor != a:
-		article := "a"
-		if strings.ContainsRune("aeiou", rune(a.keyword[0])) {
-			article = "an"
-		}
-		l.failf("%s without %s %s before it", keyword, article, a.keyword)
+		l.failf("%s without a preceding %s line", keyword, a.keyword)
 	default:
 		r.parseAction(l)
 	}

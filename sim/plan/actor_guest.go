@@ -31,7 +31,7 @@ func (l *lineScanner) guest() Guest {
 }
 
 func (l *lineScanner) guestAction() Ask {
-	return Ask{ID: l.unsigned(1 << 32), At: l.duration(), What: l.oneOf("deed of guests", GuestDeeds())}
+	return Ask{ID: l.unsigned(1 << 32), At: l.duration(), What: l.oneOf("guest action", GuestDeeds())}
 }
 
 // cloneGuests returns a deep copy.

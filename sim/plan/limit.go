@@ -22,10 +22,10 @@ func (l *lineScanner) limit(known []Limit) Limit {
 	}
 	limit := Limit{Name: l.oneOf("limit", names), Value: int(l.unsigned(maxLimitValue))}
 	if limit.Value == 0 {
-		l.failf("limit %s is at least 1", limit.Name)
+		l.failf("limit %s must be at least 1", limit.Name)
 	}
 	if slices.ContainsFunc(known, func(k Limit) bool { return k.Name == limit.Name }) {
-		l.failf("limit %s is given twice", limit.Name)
+		l.failf("limit %s is set twice", limit.Name)
 	}
 	return limit
 }

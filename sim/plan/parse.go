@@ -27,7 +27,7 @@ const (
 // Parse parses the text form of a plan. Errors include the line number.
 func Parse(input string) (*Plan, error) {
 	if len(input) > maxPlanBytes {
-		return nil, fmt.Errorf("a plan of %d bytes; at most %d are read", len(input), maxPlanBytes)
+		return nil, fmt.Errorf("plan has %d bytes; the maximum is %d", len(input), maxPlanBytes)
 	}
 	r := &parser{plan: &Plan{}}
 	number := 0
@@ -65,7 +65,7 @@ func (r *parser) parseLine(l *lineScanner) {
 	keyword := l.word()
 	if !r.sawHeader {
 		if r.sawHeader = strings.Join(append([]string{keyword}, l.words...), " ") == Header; !r.sawHeader {
-			l.failf("this is no plan of a version that can be read here: a plan begins with %q", Header)
+			l.failf("not a plan of a supported version: the first line must be %q", Header)
 		}
 		return
 	}
@@ -121,9 +121,9 @@ func (r *parser) parseClientLine(l *lineScanner, keyword string) {
 	one, isActor := findActorSyntax(keyword)
 	switch {
 	case !isActor && !slices.Contains([]string{"producer", "consumer", "send", "churn", "with", "idle", "delete", "used-by-consumer", "used-by-producer", "life"}, keyword):
-		l.failf("unknown word %q", keyword)
+		l.failf("unknown keyword %q", keyword)
 	case c == nil:
-		l.failf("%s without a client before it", keyword)
+		l.failf("%s without a preceding client line", keyword)
 	case isActor:
 		r.parseActorLine(l, one, keyword)
 	case keyword == "producer":
@@ -137,11 +137,11 @@ func (r *parser) parseClientLine(l *lineScanner, keyword string) {
 	case keyword == "churn":
 		r.beginChurn(l)
 	case r.churn == nil:
-		l.failf("%s without a churn before it", keyword)
+		l.failf("%s without a preceding churn line", keyword)
 	case keyword == "life":
 		r.churn.Lives = append(r.churn.Lives, Life{Partitions: int32(l.unsigned(maxPartitions))})
 		if r.churn.Lives[len(r.churn.Lives)-1].Partitions == 0 {
-			l.failf("a topic without a partition")
+			l.failf("a topic needs at least one partition")
 		}
 	case keyword == "with":
 		settings := &r.churn.Settings
@@ -163,17 +163,17 @@ func (r *parser) parseClientLine(l *lineScanner, keyword string) {
 
 func (r *parser) parseSend(l *lineScanner) {
 	if r.producer == nil {
-		l.failf("send without a producer before it")
+		l.failf("send without a preceding producer line")
 		return
 	}
 	s := Send{ID: l.unsigned(1 << 32), At: l.duration()}
 	records, bytes, ok := strings.Cut(l.word(), "x")
 	if !ok {
-		l.failf("a batch is RECORDSxBYTES")
+		l.failf("a batch must have the form RECORDSxBYTES")
 	}
 	s.Records, s.Bytes = l.parseUnsigned(records, maxBatchRecords), l.parseUnsigned(bytes, maxValueBytes)
 	if s.Records == 0 || s.Bytes == 0 {
-		l.failf("a batch without records, or records without a byte")
+		l.failf("a batch needs at least one record and one byte per record")
 	}
 	if l.accept("again") {
 		s.Again = l.duration()
@@ -187,7 +187,7 @@ func (r *parser) beginChurn(l *lineScanner) {
 	r.client.Churns = append(r.client.Churns, Churn{Topic: l.name()})
 	r.churn = &r.client.Churns[len(r.client.Churns)-1]
 	if r.plan.Brokers() > 1 {
-		l.failf("a churn with several brokers: their topics are fixed")
+		l.failf("\"churn\" requires a single broker")
 	}
 }
 
@@ -204,7 +204,7 @@ func (r *parser) checkChurn() error {
 	if r.churn == nil || r.churnHas == [2]bool{true, true} {
 		return nil
 	}
-	return errors.New("the churn before lacks its used-by-consumer or its used-by-producer")
+	return errors.New("the preceding churn has no used-by-consumer or used-by-producer line")
 }
 
 // checkPlan returns an error if the plan is incomplete or inconsistent.
@@ -212,11 +212,11 @@ func (r *parser) checkPlan() error {
 	p := r.plan
 	switch {
 	case !r.sawHeader:
-		return fmt.Errorf("this is no plan: a plan begins with %q", Header)
+		return fmt.Errorf("not a plan: the first line must be %q", Header)
 	case !r.sawSeed || p.Virtual <= 0 || p.Brokers() == 0 || len(p.Topics) == 0:
-		return errors.New("the plan is cut off: it needs seed, virtual, a disk for every broker, and a topic")
+		return errors.New("incomplete plan: it needs seed, virtual, a disk for every broker, and a topic")
 	case p.Brokers() > 1 && len(p.Topics) > 1:
-		return fmt.Errorf("%d topics; several brokers share one", len(p.Topics))
+		return fmt.Errorf("%d topics; a plan with several brokers must have exactly one", len(p.Topics))
 	}
 	return r.checkChurn()
 }
@@ -225,7 +225,7 @@ func (l *lineScanner) voters(p *Plan) {
 	p.Voters = int(l.unsigned(maxBrokers))
 	p.Apart = l.accept("apart") && p.Voters > 0
 	if p.Voters > p.Brokers() || p.Apart && p.Voters == p.Brokers() {
-		l.failf("%d voters of %d brokers", p.Voters, p.Brokers())
+		l.failf("%d voters are too many for %d nodes", p.Voters, p.Brokers())
 	}
 }
 
@@ -282,7 +282,7 @@ func (l *lineScanner) namedNumber(name string, minValue int64) int64 {
 	l.expect(name)
 	n := int64(l.unsigned(1 << 40))
 	if n < minValue {
-		l.failf("%s is at least %d", name, minValue)
+		l.failf("%s must be at least %d", name, minValue)
 		return minValue
 	}
 	return n
@@ -323,7 +323,7 @@ func (l *lineScanner) fault(brokers int) (f Fault) {
 	for _, k := range Kinds() {
 		names = append(names, k.String())
 	}
-	at := slices.Index(names, l.oneOf("kind of fault", names))
+	at := slices.Index(names, l.oneOf("fault kind", names))
 	if at < 0 {
 		return f
 	}
@@ -333,11 +333,11 @@ func (l *lineScanner) fault(brokers int) (f Fault) {
 		l.expect("broker")
 		f.Broker = int32(l.unsigned(maxBrokers))
 		if f.Broker < 1 || int(f.Broker) > brokers {
-			l.failf("there is no broker %d; brokers, each with its disk line, come before faults", f.Broker)
+			l.failf("broker %d does not exist; each broker needs a disk line before the faults", f.Broker)
 		}
 	}
 	if row.variants != nil {
-		f.How = l.oneOf("kind of "+row.name, row.variants)
+		f.How = l.oneOf("variant of "+row.name, row.variants)
 	}
 	if row.hasFiles {
 		l.expect("files")
@@ -354,7 +354,7 @@ func (l *lineScanner) fault(brokers int) (f Fault) {
 	if row.numberName != "" {
 		f.Number = uint64(l.namedNumber(row.numberName, int64(row.minNumber)))
 		if f.Number > row.maxNumber {
-			l.failf("%s is at most %d", row.numberName, row.maxNumber)
+			l.failf("%s must be at most %d", row.numberName, row.maxNumber)
 		}
 	}
 	if row.hasDown {
@@ -376,7 +376,7 @@ func (l *lineScanner) fault(brokers int) (f Fault) {
 func (l *lineScanner) topic(p *Plan) string {
 	name := l.name()
 	if p != nil && !slices.Contains(p.Topics, name) {
-		l.failf("there is no topic %q; topics come before clients", name)
+		l.failf("topic %q does not exist; topic lines must precede clients", name)
 	}
 	return name
 }
@@ -401,7 +401,7 @@ func (l *lineScanner) producer(p *Plan) (producer Producer) {
 	l.expect("acks")
 	acks, err := strconv.ParseInt(l.word(), 10, 16)
 	if err != nil || acks < -1 || acks > 1 || producer.Idempotent && acks != -1 {
-		l.failf("acks are -1, 0 or 1, and those of an idempotent producer -1")
+		l.failf("acks must be -1, 0 or 1, and -1 for an idempotent producer")
 	}
 	producer.Acks = int16(acks)
 	producer.Version = l.version("version")

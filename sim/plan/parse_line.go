@@ -31,12 +31,12 @@ func (l *lineScanner) tokenize(s string) {
 		case s[0] == '"':
 			quoted, err := strconv.QuotedPrefix(s)
 			if err != nil {
-				l.failf("a quote that does not end")
+				l.failf("unterminated quoted string")
 				return
 			}
 			word, err := strconv.Unquote(quoted)
 			if err != nil {
-				l.failf("%s is not quoted as Go does", quoted)
+				l.failf("%s is not a valid Go string literal", quoted)
 				return
 			}
 			l.words = append(l.words, word)
@@ -55,7 +55,7 @@ func (l *lineScanner) tokenize(s string) {
 // word consumes the next word.
 func (l *lineScanner) word() string {
 	if len(l.words) == 0 {
-		l.failf("a word is missing at the end")
+		l.failf("unexpected end of line")
 		return ""
 	}
 	word := l.words[0]
@@ -68,7 +68,7 @@ func (l *lineScanner) name() string {
 	word := l.word()
 	for _, r := range word {
 		if (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && !strings.ContainsRune("._-", r) {
-			l.failf("%q is no name", word)
+			l.failf("invalid name %q", word)
 			return ""
 		}
 	}
@@ -78,7 +78,7 @@ func (l *lineScanner) name() string {
 // expect consumes the next word, which must equal want.
 func (l *lineScanner) expect(want string) {
 	if got := l.word(); got != want {
-		l.failf("%q stands where %q must", got, want)
+		l.failf("got %q, want %q", got, want)
 	}
 }
 
@@ -96,7 +96,7 @@ func (l *lineScanner) unsigned(maxValue uint64) uint64 { return l.parseUnsigned(
 func (l *lineScanner) parseUnsigned(word string, maxValue uint64) uint64 {
 	n, err := strconv.ParseUint(word, 10, 64)
 	if err != nil || n > maxValue {
-		l.failf("%q is no number from 0 to %d", word, maxValue)
+		l.failf("%q is not a number from 0 to %d", word, maxValue)
 		return 0
 	}
 	return n
@@ -105,7 +105,7 @@ func (l *lineScanner) parseUnsigned(word string, maxValue uint64) uint64 {
 func (l *lineScanner) duration() time.Duration {
 	d := l.signedDuration()
 	if d < 0 {
-		l.failf("%v is a negative time", d)
+		l.failf("negative duration %v", d)
 		return 0
 	}
 	return d
@@ -115,7 +115,7 @@ func (l *lineScanner) signedDuration() time.Duration {
 	word := l.word()
 	d, err := time.ParseDuration(word)
 	if err != nil || d > maxDuration || d < -maxDuration {
-		l.failf("%q is no time: write 1.5s, 20ms, 100us", word)
+		l.failf("invalid duration %q; use a form such as 1.5s, 20ms or 100us", word)
 		return 0
 	}
 	return d
@@ -124,7 +124,7 @@ func (l *lineScanner) signedDuration() time.Duration {
 func (l *lineScanner) oneOf(what string, names []string) string {
 	word := l.word()
 	if !slices.Contains(names, word) {
-		l.failf("there is no %s %q; there are %s", what, word, strings.Join(names, ", "))
+		l.failf("unknown %s %q; valid values: %s", what, word, strings.Join(names, ", "))
 	}
 	return word
 }
@@ -132,6 +132,6 @@ func (l *lineScanner) oneOf(what string, names []string) string {
 // expectEnd fails if any words remain.
 func (l *lineScanner) expectEnd() {
 	if len(l.words) > 0 {
-		l.failf("%q is too much", strings.Join(l.words, " "))
+		l.failf("unexpected %q at end of line", strings.Join(l.words, " "))
 	}
 }

@@ -200,34 +200,34 @@ func TestWhatIsNoPlanIsRefusedWithItsLine(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct{ old, to, want string }{
-		{"barnabas plan 1", "barnabas plan 2", `line 1: this is no plan of a version that can be read here: a plan begins with "barnabas plan 1"`},
-		{smallPlan, "", `line 0: this is no plan: a plan begins with "barnabas plan 1"`},
-		{"seed 7", "seed seven", `line 2: "seven" is no number from 0 to 18446744073709551615`},
-		{"seed 7\n", "", `line 11: the plan is cut off: it needs seed, virtual, a disk for every broker, and a topic`},
-		{"10s", "10", `line 3: "10" is no time: write 1.5s, 20ms, 100us`},
-		{"10s", "-10s", `line 3: -10s is a negative time`},
-		{"10s", "9999999h", `line 3: "9999999h" is no time: write 1.5s, 20ms, 100us`},
-		{`"compact,delete"`, `"compact`, `line 4: a quote that does not end`},
-		{"ordered", "sloppy", `line 5: there is no strictness "sloppy"; there are ordered, posix-min, adversarial`},
-		{"slow-in 200", "slow-in 0", `line 5: slow-in is at least 1`},
-		{"read 60us", "60us", `line 5: "60us" stands where "read" must`},
-		{"crash", "crush", `line 8: there is no kind of fault "crush"; there are crash, power, pause, `},
-		{"broker 1", "broker 2", `line 8: there is no broker 2; brokers, each with its disk line, come before faults`},
-		{"down 2s", "down 2s together", `line 8: "together" is too much`},
-		{"down 2s", "", `line 8: a word is missing at the end`},
-		{"client 0 fetch-version 13\n", "", `line 9: producer without a client before it`},
-		{"0 topic t idempotent", "0 topic u idempotent", `line 10: there is no topic "u"; topics come before clients`},
-		{"acks -1", "acks 1", `line 10: acks are -1, 0 or 1, and those of an idempotent producer -1`},
-		{"3x100", "3", `line 11: a batch is RECORDSxBYTES`},
-		{"3x100", "0x100", `line 11: a batch without records, or records without a byte`},
-		{"3x100", "3x99999999999", `line 11: "99999999999" is no number from 0 to 16777216`},
-		{"consumer 0", "customer 0", `line 12: unknown word "customer"`},
-		{"consumer 0", "turn 0 1s\nconsumer 0", `line 12: turn without a deletion before it`},
+		{"barnabas plan 1", "barnabas plan 2", `line 1: not a plan of a supported version: the first line must be "barnabas plan 1"`},
+		{smallPlan, "", `line 0: not a plan: the first line must be "barnabas plan 1"`},
+		{"seed 7", "seed seven", `line 2: "seven" is not a number from 0 to 18446744073709551615`},
+		{"seed 7\n", "", `line 11: incomplete plan: it needs seed, virtual, a disk for every broker, and a topic`},
+		{"10s", "10", `line 3: invalid duration "10"; use a form such as 1.5s, 20ms or 100us`},
+		{"10s", "-10s", `line 3: negative duration -10s`},
+		{"10s", "9999999h", `line 3: invalid duration "9999999h"; use a form such as 1.5s, 20ms or 100us`},
+		{`"compact,delete"`, `"compact`, `line 4: unterminated quoted string`},
+		{"ordered", "sloppy", `line 5: unknown strictness "sloppy"; valid values: ordered, posix-min, adversarial`},
+		{"slow-in 200", "slow-in 0", `line 5: slow-in must be at least 1`},
+		{"read 60us", "60us", `line 5: got "60us", want "read"`},
+		{"crash", "crush", `line 8: unknown fault kind "crush"; valid values: crash, power, pause, `},
+		{"broker 1", "broker 2", `line 8: broker 2 does not exist; each broker needs a disk line before the faults`},
+		{"down 2s", "down 2s together", `line 8: unexpected "together" at end of line`},
+		{"down 2s", "", `line 8: unexpected end of line`},
+		{"client 0 fetch-version 13\n", "", `line 9: producer without a preceding client line`},
+		{"0 topic t idempotent", "0 topic u idempotent", `line 10: topic "u" does not exist; topic lines must precede clients`},
+		{"acks -1", "acks 1", `line 10: acks must be -1, 0 or 1, and -1 for an idempotent producer`},
+		{"3x100", "3", `line 11: a batch must have the form RECORDSxBYTES`},
+		{"3x100", "0x100", `line 11: a batch needs at least one record and one byte per record`},
+		{"3x100", "3x99999999999", `line 11: "99999999999" is not a number from 0 to 16777216`},
+		{"consumer 0", "customer 0", `line 12: unknown keyword "customer"`},
+		{"consumer 0", "turn 0 1s\nconsumer 0", `line 12: turn without a preceding deletion line`},
 		{"consumer 0", "churn again\nconsumer 0", ``},
 	} {
 		_, err := Parse(strings.Replace(smallPlan, c.old, c.to, 1))
 		if c.want == "" {
-			c.want = "line 13: the churn before lacks its used-by-consumer or its used-by-producer"
+			c.want = "line 13: the preceding churn has no used-by-consumer or used-by-producer line"
 		}
 		if err == nil || !strings.HasPrefix(err.Error(), c.want) {
 			t.Errorf("%q instead of %q: %v\nwant %s", c.to, c.old, err, c.want)
@@ -275,7 +275,7 @@ func FuzzParse(f *testing.F) {
 		p, err := Parse(text)
 		if err != nil {
 			if !strings.HasPrefix(err.Error(), "line ") {
-				t.Fatalf("an error without a line: %v", err)
+				t.Fatalf("error without a line number: %v", err)
 			}
 			return
 		}

@@ -100,7 +100,7 @@ func ParseBatches(p []byte) (batches []Batch, err error) {
 		}
 		b, err := parseBatch(p[:size])
 		if err != nil {
-			return batches, fmt.Errorf("the batch at offset %d: %w", binary.BigEndian.Uint64(p), err)
+			return batches, fmt.Errorf("batch at offset %d: %w", binary.BigEndian.Uint64(p), err)
 		}
 		batches, p = append(batches, b), p[size:]
 	}
@@ -110,7 +110,7 @@ func ParseBatches(p []byte) (batches []Batch, err error) {
 func parseBatch(p []byte) (Batch, error) {
 	var k kmsg.RecordBatch
 	if len(p) < headerBytes || k.ReadFrom(p) != nil || k.Magic != 2 || uint32(k.CRC) != crc32.Checksum(p[attributesOffset:], castagnoli) {
-		return Batch{}, errors.New("its header or its checksum is wrong")
+		return Batch{}, errors.New("invalid header or CRC")
 	}
 	b := Batch{
 		Codec: Codec(k.Attributes & codecBits), Transactional: k.Attributes&transactionalBit != 0, Control: k.Attributes&controlBit != 0,
@@ -128,7 +128,7 @@ func parseBatch(p []byte) (Batch, error) {
 		var one kmsg.Record
 		length, n := binary.Varint(rest)
 		if n <= 0 || length < 0 || length > int64(len(rest)-n) || one.ReadFrom(rest[:n+int(length)]) != nil {
-			return b, fmt.Errorf("record %d can't be read", len(b.Records))
+			return b, fmt.Errorf("cannot decode record %d", len(b.Records))
 		}
 		r := Record{Offset: b.First + int64(one.OffsetDelta), Time: k.FirstTimestamp + one.TimestampDelta64, Key: one.Key, Value: one.Value, Headers: one.Headers}
 		if b.ByBroker {
@@ -137,7 +137,7 @@ func parseBatch(p []byte) (Batch, error) {
 		b.Records, rest = append(b.Records, r), rest[n+int(length):]
 	}
 	if len(b.Records) != int(k.NumRecords) {
-		return b, fmt.Errorf("it has %d records, and its header says %d", len(b.Records), k.NumRecords)
+		return b, fmt.Errorf("got %d records, but the header says %d", len(b.Records), k.NumRecords)
 	}
 	return b, nil
 }

@@ -86,5 +86,5 @@ func (c Codec) decompress(p []byte) ([]byte, error) {
 	case Zstd:
 		return zstdDecoder().DecodeAll(p, nil)
 	}
-	return nil, errors.New("there is no such codec")
+	return nil, errors.New("unknown codec")
 }

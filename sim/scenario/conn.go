@@ -139,7 +139,7 @@ const responseTimeout = 90 * time.Second
 func (s *Sent) Wait() (protocol.Message, error) {
 	for deadline := s.run.Now().Add(responseTimeout); s.Ended == 0; s.arrived.Wait(s.run.task, deadline) {
 		if s.run.Now() >= deadline {
-			s.run.Missing("%s has no answer after %v", s.api, responseTimeout)
+			s.run.Missing("no response to %s after %v", s.api, responseTimeout)
 		}
 	}
 	return s.response, s.err
@@ -149,7 +149,7 @@ func (s *Sent) Wait() (protocol.Message, error) {
 func Answer[T protocol.Message](s *Sent) T {
 	response, err := s.Wait()
 	if err != nil {
-		s.run.Wrong("%s in version %d has no answer: %v", s.api, s.version, err)
+		s.run.Wrong("no response to %s v%d: %v", s.api, s.version, err)
 	}
 	return response.(T)
 }

@@ -24,7 +24,7 @@ func (r *Run) Agree() {
 	r.Within(Patience, func() string {
 		for _, id := range r.Nodes() {
 			if r.IsServing(id) && r.Process(id).Image().End < end {
-				return fmt.Sprintf("node %d does not know the metadata up to %d", id, end)
+				return fmt.Sprintf("node %d does not have metadata up to %d", id, end)
 			}
 		}
 		return ""
@@ -43,7 +43,7 @@ func (r *Run) Stop(id int32) {
 	r.BeginStop(id)
 	r.Within(Patience, func() string {
 		if r.Process(id) != nil {
-			return fmt.Sprintf("node %d does not stop", id)
+			return fmt.Sprintf("node %d has not stopped", id)
 		}
 		return ""
 	})

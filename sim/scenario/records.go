@@ -87,7 +87,7 @@ func (r *Run) ReadBatches(topic string, index int32, from int64, committed bool)
 		}
 		if n := len(batches); n > 0 {
 			if last := batches[n-1].Last; batches[0].Last < from || last >= end {
-				r.Wrong("%s-%d: a fetch from %d brings offsets %d to %d, and may read up to %d", topic, index, from, batches[0].First, last, end-1)
+				r.Wrong("%s-%d: a fetch from %d returned offsets %d to %d, but may read only up to %d", topic, index, from, batches[0].First, last, end-1)
 			}
 			from, moved = batches[n-1].Last+1, r.Now()
 		}
@@ -95,7 +95,7 @@ func (r *Run) ReadBatches(topic string, index int32, from int64, committed bool)
 			return all
 		}
 		if r.Now().Sub(moved) > Patience {
-			r.Missing("%s-%d ends at %d, and fetches from %d bring nothing", topic, index, end, from)
+			r.Missing("%s-%d ends at %d, but fetches from %d return no records", topic, index, end, from)
 		}
 		if len(batches) == 0 { // the broker is loading them from disk
 			r.Sleep(5 * time.Millisecond)

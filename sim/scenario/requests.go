@@ -33,7 +33,7 @@ func (r *Run) Coordinator(kind Kind, key string) (broker int32) {
 	r.Within(Patience, func() string {
 		row := Ask[*protocol.FindCoordinatorResponse](r.Any(), request, Latest).Coordinators[0]
 		if broker = row.NodeId; row.ErrorCode != protocol.ErrNone || !r.IsServing(broker) {
-			return fmt.Sprintf("%s is coordinated by broker %d: %v", key, broker, row.ErrorCode)
+			return fmt.Sprintf("coordinator of %s: broker %d, error %v", key, broker, row.ErrorCode)
 		}
 		return ""
 	})
@@ -58,7 +58,7 @@ func AskAgain[T protocol.Message](to func() *Conn, request protocol.Message, ver
 		c, response = nil, Answer[T](sent)
 		for _, code := range Codes(response) {
 			if slices.Contains(passing, code) {
-				return fmt.Sprintf("%s is still answered with %v", sent.api, code)
+				return fmt.Sprintf("%s still fails with %v", sent.api, code)
 			}
 		}
 		return ""
@@ -104,6 +104,6 @@ func (r *Run) Expect(response protocol.Message, wanted ...protocol.Error) {
 	}
 	if code := Code(response); !slices.Contains(wanted, code) {
 		api, _ := protocol.APIByKey(response.APIKey())
-		r.Wrong("%s is answered with %v, and right is %v", api.Name, code, wanted)
+		r.Wrong("%s response: got %v, want %v", api.Name, code, wanted)
 	}
 }

@@ -49,7 +49,7 @@ func (r *Run) Sleep(span time.Duration) { r.task.Sleep(r.Now().Add(span)) }
 // last one.
 func (r *Run) Step(format string, arguments ...any) {
 	r.lastStep = fmt.Sprintf(format, arguments...)
-	r.Trace(func() string { return "the scenario: " + r.lastStep })
+	r.Trace(func() string { return "scenario: " + r.lastStep })
 }
 
 // Wrong reports a response that contradicts the model. It does not return.
@@ -95,7 +95,7 @@ func (r *Run) withLastStep(text string) string {
 // empty slices or maps are equal.
 func Same[T any](r *Run, what string, got, want T) {
 	if !reflect.DeepEqual(got, want) && fmt.Sprintf("%+v", got) != fmt.Sprintf("%+v", want) {
-		r.Wrong("%s: %+v, and right is %+v", what, got, want)
+		r.Wrong("%s: got %+v, want %+v", what, got, want)
 	}
 }
 

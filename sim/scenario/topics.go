@@ -94,5 +94,5 @@ func (r *Run) Lead(topic string, index, broker int32) {
 	request.TimeoutMs, request.TopicPartitions = changeTimeoutMs, []protocol.ElectLeadersTopicPartitions{{Topic: topic, Partitions: []int32{index}}}
 	r.Expect(Change[*protocol.ElectLeadersResponse](r, request, Latest), protocol.ErrNone, protocol.ErrElectionNotNeeded)
 	r.Settle()
-	Same(r, "the leader after an election of the first replica", r.Leader(topic, index), broker)
+	Same(r, "leader after a preferred election", r.Leader(topic, index), broker)
 }

@@ -40,10 +40,10 @@ func roundTripMismatch(ours protocol.Message, theirs franzMessage, version int16
 	ours.Encode(w, version)
 	written := w.Bytes()
 	if err := theirs.ReadFrom(written); err != nil {
-		return fmt.Sprintf("franz-go can't read %T in version %d: %v", ours, version, err)
+		return fmt.Sprintf("franz-go cannot decode %T v%d: %v", ours, version, err)
 	}
 	if again := theirs.AppendTo(nil); !bytes.Equal(again, written) {
-		return fmt.Sprintf("%T in version %d is written as %.200x, and franz-go writes it as %.200x", ours, version, written, again)
+		return fmt.Sprintf("%T v%d is encoded as %.200x, but franz-go encodes it as %.200x", ours, version, written, again)
 	}
 	return ""
 }

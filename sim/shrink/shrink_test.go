@@ -52,19 +52,19 @@ func TestWhatTheFailureDoesNotNeedGoes(t *testing.T) {
 			Fails: func(p *plan.Plan) bool { runs.Add(1); return hasPlantedFailure(p) },
 		})
 		if !hasPlantedFailure(small) || int(runs.Load()) != tried {
-			t.Fatalf("%d runs, %d told; fails: %t\n%s", runs.Load(), tried, hasPlantedFailure(small), small)
+			t.Fatalf("%d runs, %d reported; fails: %t\n%s", runs.Load(), tried, hasPlantedFailure(small), small)
 		}
 		maxBrokers := 2 // or more, if the remaining faults need them
 		for _, f := range small.Faults {
 			maxBrokers = max(maxBrokers, int(f.Broker))
 		}
 		if len(small.Faults) != 3 || small.Operations() != 3 || small.Brokers() > maxBrokers || len(small.Settings) != 1 || len(small.Chances) != 0 {
-			t.Errorf("%d jobs: more than is needed is left:\n%s", jobs, small)
+			t.Errorf("%d jobs: the plan is not minimal:\n%s", jobs, small)
 		}
 		texts = append(texts, small.String())
 	}
 	if texts[0] != texts[1] || texts[0] != texts[2] {
-		t.Error("what is left depends on how many runs there are at once")
+		t.Error("the result depends on the number of jobs")
 	}
 }
 
@@ -76,7 +76,7 @@ func TestTheTimeMayBeUp(t *testing.T) {
 			Jobs: 1, Expired: func() bool { return runs >= maxRuns }, Fails: func(p *plan.Plan) bool { runs++; return hasPlantedFailure(p) },
 		})
 		if !hasPlantedFailure(small) {
-			t.Fatalf("after %d runs it does not fail any more", maxRuns)
+			t.Fatalf("after %d runs the plan no longer fails", maxRuns)
 		}
 	}
 }
@@ -89,6 +89,6 @@ func TestOfAFailingScenarioOnlyThatIsLeft(t *testing.T) {
 		Fails: func(p *plan.Plan) bool { return slices.Contains(p.Scenarios, failing) },
 	})
 	if !small.HasOnlyScenarios() || !slices.Equal(small.Scenarios, []plan.Scenario{failing}) {
-		t.Errorf("left is:\n%s", small)
+		t.Errorf("got:\n%s", small)
 	}
 }

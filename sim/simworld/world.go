@@ -93,7 +93,7 @@ func (m *Machine) Do(f func()) {
 	done := false
 	m.Node.Deliver(m.Kernel.Now(), kernel.KindControl, false, 0, kernel.Call(func() { f(); done = true }))
 	for !done {
-		assert.That(m.Node.Alive(), "who died does nothing")
+		assert.That(m.Node.Alive(), "the process died before it could run the function")
 		m.Kernel.Run(m.Kernel.Now() + 100)
 	}
 }

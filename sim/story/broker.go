@@ -66,9 +66,9 @@ func (t *Recorder) recordReplica(b *brokerState, p *replica.Partition) {
 	if !known {
 		was = replicaState{leader: -1, epoch: -1, start: now.start, durableEnd: now.durableEnd, end: now.end, highWatermark: now.highWatermark}
 		if now.end > now.start {
-			tell(page.Written, now.start, now.end, "opens %s and finds %s in it", name, describeOffsets(now.start, now.end))
+			tell(page.Written, now.start, now.end, "opens %s and recovers %s", name, describeOffsets(now.start, now.end))
 		} else {
-			tell(page.Other, now.start, now.end, "opens %s, which is empty and begins at offset %d", name, now.start)
+			tell(page.Other, now.start, now.end, "opens %s, which is empty and starts at offset %d", name, now.start)
 		}
 	}
 	switch {
@@ -76,25 +76,25 @@ func (t *Recorder) recordReplica(b *brokerState, p *replica.Partition) {
 	case p.IsLeader():
 		tell(page.Other, 0, 0, "leads %s in epoch %d", name, now.epoch)
 	case now.leader >= 0:
-		tell(page.Other, 0, 0, "follows broker %d in %s in epoch %d", now.leader, name, now.epoch)
+		tell(page.Other, 0, 0, "follows broker %d for %s in epoch %d", now.leader, name, now.epoch)
 	default:
-		tell(page.Other, 0, 0, "knows no leader of %s in epoch %d", name, now.epoch)
+		tell(page.Other, 0, 0, "has no leader for %s in epoch %d", name, now.epoch)
 	}
 	if now.start > was.start {
-		tell(page.Lost, was.start, now.start, "deletes %s of %s, the oldest ones", describeOffsets(was.start, now.start), name)
+		tell(page.Lost, was.start, now.start, "deletes %s of %s by advancing the log start", describeOffsets(was.start, now.start), name)
 	}
 	if now.end < was.end {
-		tell(page.Lost, now.end, was.end, "takes %s out of %s", describeOffsets(now.end, was.end), name)
+		tell(page.Lost, now.end, was.end, "truncates %s from %s", describeOffsets(now.end, was.end), name)
 	}
 	if now.end > was.end {
 		b.unjournaled = append(b.unjournaled, page.Records{Partition: name, First: int64(was.end), End: int64(now.end)})
-		tell(page.Written, was.end, now.end, "puts %s into its log of %s, in epoch %d", describeOffsets(was.end, now.end), name, now.epoch)
+		tell(page.Written, was.end, now.end, "appends %s to %s in epoch %d", describeOffsets(was.end, now.end), name, now.epoch)
 	}
 	if now.durableEnd > was.durableEnd {
-		tell(page.Synced, was.durableEnd, now.durableEnd, "counts %s of %s as durable", describeOffsets(was.durableEnd, now.durableEnd), name)
+		tell(page.Synced, was.durableEnd, now.durableEnd, "marks %s of %s as durable", describeOffsets(was.durableEnd, now.durableEnd), name)
 	}
 	if now.highWatermark > was.highWatermark && p.IsLeader() {
-		tell(page.Other, was.highWatermark, now.highWatermark, "counts %s of %s as committed: consumers may see that", describeOffsets(was.highWatermark, now.highWatermark), name)
+		tell(page.Other, was.highWatermark, now.highWatermark, "advances the high watermark over %s of %s", describeOffsets(was.highWatermark, now.highWatermark), name)
 	}
 }
 
@@ -118,9 +118,9 @@ func (t *Recorder) RecordLeader(p *metadata.Partition) {
 	case known && was.leader == now.leader && was.epoch == now.epoch:
 		e.Text = fmt.Sprintf("still leads %s in epoch %d", name, p.LeaderEpoch)
 	default:
-		e.Text = fmt.Sprintf("is made the leader of %s in epoch %d", name, p.LeaderEpoch)
+		e.Text = fmt.Sprintf("is elected leader of %s in epoch %d", name, p.LeaderEpoch)
 	}
-	e.Text += "; in sync: brokers " + inSync
+	e.Text += "; ISR: brokers " + inSync
 	t.add(e)
 }
 
@@ -147,9 +147,9 @@ func (t *Recorder) recordDiskOperation(b *brokerState, o simdisk.Progress) {
 		return
 	}
 	e := page.Event{Who: b.diskName, Of: b.journalWrites[o.Number]}
-	verbs := [...]string{"has done", "was still at it when the process ended", "fails"}
+	verbs := [...]string{"completes", "is interrupted by the end of the process", "fails"}
 	if e.Of != nil {
-		verbs = [...]string{"has written", "was still writing when the process ended", "could not write"}
+		verbs = [...]string{"completes a write", "is interrupted in a write by the end of the process", "fails a write"}
 	}
 	what := describeOperation(o, e.Of)
 	switch {
@@ -191,7 +191,7 @@ func (t *Recorder) recordPendingCommits() {
 		b.journalWrites[o.Number], b.unjournaled = b.unjournaled, nil
 		t.add(page.Event{
 			Who: b.name, Whom: b.diskName, Mark: page.Written, Of: b.journalWrites[o.Number],
-			Text: fmt.Sprintf("has %s write: %s", b.diskName, describeOperation(o.Progress, b.journalWrites[o.Number])),
+			Text: fmt.Sprintf("starts a write on %s: %s", b.diskName, describeOperation(o.Progress, b.journalWrites[o.Number])),
 		})
 	}
 	t.pendingCommits = t.pendingCommits[:0]

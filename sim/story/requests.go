@@ -55,7 +55,7 @@ func (t *Recorder) onDelivery(e kernel.Event, in task.Input) {
 		case end&1 == 1: // a response, from the side that accepted the connection
 			id := callID{end >> 1, binary.BigEndian.Uint32(head[4:])}
 			if r, known := t.inFlight[id]; known {
-				t.recordRequest(r, page.Sent, fmt.Sprintf("and is answered after %v", e.At.Sub(r.sentAt).Round(time.Microsecond)))
+				t.recordRequest(r, page.Sent, fmt.Sprintf("and gets a response after %v", e.At.Sub(r.sentAt).Round(time.Microsecond)))
 				delete(t.inFlight, id)
 			}
 		case len(head) >= 12 && !isAcksZeroProduce(head):
@@ -66,7 +66,7 @@ func (t *Recorder) onDelivery(e kernel.Event, in task.Input) {
 }
 
 func (t *Recorder) recordRequest(r pendingRequest, mark page.Mark, what string) (at int) {
-	t.add(page.Event{At: time.Duration(r.sentAt), Who: r.from, Whom: r.to, Mark: mark, Text: fmt.Sprintf("asks %s: %s, %s", r.to, r.api, what)})
+	t.add(page.Event{At: time.Duration(r.sentAt), Who: r.from, Whom: r.to, Mark: mark, Text: fmt.Sprintf("sends %s to %s %s", r.api, r.to, what)})
 	return len(t.page.Events) - 1
 }
 
@@ -77,7 +77,7 @@ func (t *Recorder) onConnectionClosed(connection uint64) {
 	}
 	for _, c := range t.pendingCalls() {
 		if c.connection == connection {
-			t.recordRequest(t.inFlight[c], page.Lost, "and the connection ends without an answer")
+			t.recordRequest(t.inFlight[c], page.Lost, "but the connection closes without a response")
 			delete(t.inFlight, c)
 		}
 	}
@@ -104,7 +104,7 @@ func (t *Recorder) recordPendingRequests(invariant string) {
 	for i, c := range t.pendingCalls() {
 		r := t.inFlight[c]
 		waits := t.kernel.Now().Sub(r.sentAt).Round(time.Microsecond)
-		at := t.recordRequest(r, page.Lost, fmt.Sprintf("and has had no answer for %v", waits))
+		at := t.recordRequest(r, page.Lost, fmt.Sprintf("and has had no response for %v", waits))
 		t.page.Events[at].Proof = isAboutTime && i < maxEvidenceWaiters && waits > minEvidenceWait
 	}
 }

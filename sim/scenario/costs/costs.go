@@ -14,10 +14,10 @@ import (
 // All returns the scenarios.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
-		{Name: "costs-writes", Doc: "writes take one trip to the disks, share syncs, and are stored twice at most", Setup: defaultSetup, Play: playWrites},
-		{Name: "costs-reads", Doc: "a start, a search by time and a fetch read little of a long log, and its files go when it is deleted", Setup: singleBrokerSetup, Play: playReads},
-		{Name: "costs-idle", Doc: "partitions that nobody uses cost no messages and no writes", Setup: threeBrokerSetup, Play: playIdle},
-		{Name: "costs-leaks", Doc: "the same work is done again and again, and nothing in a broker grows with it", Setup: shortExpirationSetup, Play: playLeaks},
+		{Name: "costs-writes", Doc: "writes need one disk round trip, share syncs, and are written at most twice", Setup: defaultSetup, Play: playWrites},
+		{Name: "costs-reads", Doc: "startup, timestamp lookups and fetches read little of a long log, and deletion frees its files", Setup: singleBrokerSetup, Play: playReads},
+		{Name: "costs-idle", Doc: "idle partitions cause no messages and no writes", Setup: threeBrokerSetup, Play: playIdle},
+		{Name: "costs-leaks", Doc: "repeating the same work leaks nothing in a broker", Setup: shortExpirationSetup, Play: playLeaks},
 	}
 }
 
@@ -73,9 +73,9 @@ func measure(r *scenario.Run, work func()) usage {
 
 // checkAtMost reports a cost that exceeds its bound.
 func checkAtMost[T int | uint64 | time.Duration](r *scenario.Run, what string, cost, bound T) {
-	r.Trace(func() string { return fmt.Sprintf("the scenario: %s: %v, of %v at most", what, cost, bound) })
+	r.Trace(func() string { return fmt.Sprintf("scenario: %s: %v (limit %v)", what, cost, bound) })
 	if cost > bound {
-		r.Excessive("%s: %v, and %v would do", what, cost, bound)
+		r.Excessive("%s: got %v, want at most %v", what, cost, bound)
 	}
 }
 

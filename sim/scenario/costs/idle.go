@@ -17,7 +17,7 @@ func playIdle(r *scenario.Run) {
 	r.Write("few", 0, batchOfSize(r, 100))
 	few := rest()
 	checkAtMost(r, "events of an idle cluster", few.events, 200*uint64(span.Seconds()))
-	checkAtMost(r, "bytes that an idle cluster sends", few.bytesSent, 10_000*uint64(span.Seconds()))
+	checkAtMost(r, "bytes sent by an idle cluster", few.bytesSent, 10_000*uint64(span.Seconds()))
 
 	r.MakeTopic("many", 45)
 	r.Write("many", 0, batchOfSize(r, 100))
@@ -29,7 +29,7 @@ func playIdle(r *scenario.Run) {
 	checkAtMost(r, "bytes sent with many idle partitions", many.bytesSent, few.bytesSent*3/2)
 	checkAtMost(r, "bytes written with many idle partitions", many.bytesWritten, 0)
 
-	r.Step("one of many partitions is written to")
+	r.Step("write to one of many partitions")
 	const writes = 20
 	cost := measure(r, func() {
 		for range writes {

@@ -47,7 +47,7 @@ func playLeaks(r *scenario.Run) {
 			return
 		}
 	}
-	r.Excessive("the brokers have had more of %s after each of %d rounds of the same work, and now %d", growing[0], leakRounds-leakWarmUpRounds-1, resources[growing[0]])
+	r.Excessive("leak: %s grew in each of %d identical rounds, to %d", growing[0], leakRounds-leakWarmUpRounds-1, resources[growing[0]])
 }
 
 // countResources counts the memory elements, files and connections of all nodes.
@@ -59,7 +59,7 @@ func countResources(r *scenario.Run) map[string]int {
 		_, _, connections := r.Traffic(id)
 		resources["connections"] += connections
 		resources["open files"] += held.Files
-		resources["memory for the disk"] += held.Memory
+		resources["disk buffer memory"] += held.Memory
 		for _, path := range r.Disk(id).Files() {
 			if !strings.Contains(path, "__") && !strings.Contains(path, "journal") {
 				resources["files"]++
@@ -67,7 +67,7 @@ func countResources(r *scenario.Run) map[string]int {
 		}
 	}
 	resources["open files"] -= resources["journal.segmentFiles.segments"]
-	resources["memory for the disk"] -= resources["journal.chunk.memory"]
+	resources["disk buffer memory"] -= resources["journal.chunk.memory"]
 	return resources
 }
 

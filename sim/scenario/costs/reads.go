@@ -27,26 +27,26 @@ func playReads(r *scenario.Run) {
 		r.Write(topic, 0, b)
 	}
 	r.Stop(1)
-	r.Step("a start after a clean stop")
+	r.Step("restart after a clean shutdown")
 	cost := measure(r, func() {
 		r.Start(1)
 		r.Calm()
 	})
-	checkAtMost(r, "bytes read at a start", cost.bytesRead, 4*journalSegmentBytes)
-	checkAtMost(r, "the time of a start", cost.elapsed, 100*time.Millisecond)
+	checkAtMost(r, "bytes read at startup", cost.bytesRead, 4*journalSegmentBytes)
+	checkAtMost(r, "startup time", cost.elapsed, 100*time.Millisecond)
 
 	at := int64(r.Below(longLogBatches))
-	r.Step("a search for the time of offset %d", at)
+	r.Step("look up the timestamp of offset %d", at)
 	r.Offset(topic, 0, first+longLogBatches-1, false) // the first lookup after a restart may have to build an index
-	cost = measure(r, func() { scenario.Same(r, "the offset of a time", r.Offset(topic, 0, first+at, false), at) })
-	checkAtMost(r, "bytes read for a search by time", cost.bytesRead, longLogBytes/2)
+	cost = measure(r, func() { scenario.Same(r, "offset for the timestamp", r.Offset(topic, 0, first+at, false), at) })
+	checkAtMost(r, "bytes read for a timestamp lookup", cost.bytesRead, longLogBytes/2)
 
 	at = int64(r.Below(longLogBatches))
-	r.Step("a fetch of the batch at offset %d", at)
+	r.Step("fetch the batch at offset %d", at)
 	cost = measure(r, func() { fetch(r, topic, at, 1) })
 	checkAtMost(r, "bytes read for one batch", cost.bytesRead, longLogBytes/3)
 
-	r.Step("a consumer reads everything")
+	r.Step("consume the whole log")
 	fetches := 0
 	cost = measure(r, func() {
 		for at := int64(0); at < longLogBatches; fetches++ {
@@ -55,14 +55,14 @@ func playReads(r *scenario.Run) {
 	})
 	checkAtMost(r, "bytes read for the whole log", cost.bytesRead, 2*longLogBytes)
 	checkAtMost(r, "fetches for the whole log", fetches, 24)
-	checkAtMost(r, "the time for the whole log", cost.elapsed, 50*time.Millisecond)
+	checkAtMost(r, "time to consume the whole log", cost.elapsed, 50*time.Millisecond)
 
-	r.Step("the topic is deleted")
+	r.Step("delete the topic")
 	r.DeleteTopic(topic)
 	r.Within(2*time.Minute, func() string {
 		for _, path := range r.Disk(1).Files() {
 			if strings.Contains(path, topic+"-0") {
-				return fmt.Sprintf("%s is still there", path)
+				return fmt.Sprintf("%s still exists", path)
 			}
 		}
 		return ""
@@ -77,7 +77,7 @@ func fetch(r *scenario.Run, topic string, from int64, bytesMax int32) int64 {
 	r.Expect(response)
 	batches, err := scenario.ParseBatches(response.Responses[0].Partitions[0].Records.Bytes)
 	if err != nil || len(batches) == 0 {
-		r.Wrong("a fetch from offset %d brings no batch: %v", from, err)
+		r.Wrong("a fetch from offset %d returned no batch: %v", from, err)
 	}
 	return batches[len(batches)-1].Last + 1
 }

@@ -16,7 +16,7 @@ func playWrites(r *scenario.Run) {
 	r.Sleep(time.Second) // lets the journal create its first segments
 	replicas := uint64(len(r.Brokers()))
 
-	r.Step("one record after the other")
+	r.Step("sequential writes")
 	const singles = 21
 	var times, heard []time.Duration
 	consumer := r.Connect(r.Leader(topic, 0), scenario.Who{})
@@ -32,17 +32,17 @@ func playWrites(r *scenario.Run) {
 		}
 	})
 	trip := time.Duration(1+replicas/2) * time.Millisecond
-	checkAtMost(r, "the median time of a write", median(times), trip)
-	checkAtMost(r, "the median time until a waiting consumer has the record", median(heard), trip)
-	checkAtMost(r, "syncs for single writes", cost.syncs, 2*singles*replicas)
-	checkAtMost(r, "bytes read from disks for single writes", cost.bytesRead, 0)
-	checkAtMost(r, "events for single writes", cost.events, 12*singles*replicas)
+	checkAtMost(r, "median write latency", median(times), trip)
+	checkAtMost(r, "median latency until a waiting consumer has the record", median(heard), trip)
+	checkAtMost(r, "syncs for sequential writes", cost.syncs, 2*singles*replicas)
+	checkAtMost(r, "disk bytes read for sequential writes", cost.bytesRead, 0)
+	checkAtMost(r, "events for sequential writes", cost.events, 12*singles*replicas)
 
-	r.Step("many records at once")
+	r.Step("pipelined writes")
 	const many = 60
 	cost = measure(r, func() { writePipelined(r, topic, many, 100) })
-	checkAtMost(r, "syncs for writes that come together", cost.syncs, many/3*replicas)
-	checkAtMost(r, "the time of writes that come together", cost.elapsed, 10*trip)
+	checkAtMost(r, "syncs for pipelined writes", cost.syncs, many/3*replicas)
+	checkAtMost(r, "time for pipelined writes", cost.elapsed, 10*trip)
 
 	r.Step("large records")
 	const large, bytes = 30, 40_000
@@ -52,7 +52,7 @@ func playWrites(r *scenario.Run) {
 	})
 	checkAtMost(r, "bytes written for large records", cost.bytesWritten, (2*large*bytes+2*journalSegmentBytes)*replicas)
 	checkAtMost(r, "bytes sent for large records", cost.bytesSent, large*bytes*replicas*5/4)
-	checkAtMost(r, "operations of disks for large records", cost.diskOperations, 120*replicas)
+	checkAtMost(r, "disk operations for large records", cost.diskOperations, 120*replicas)
 }
 
 // journalSegmentBytes is the size of a journal segment, which is written in full when it is

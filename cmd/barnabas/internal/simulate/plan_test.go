@@ -73,7 +73,7 @@ func TestReplaysAndShrinksThatAreRefused(t *testing.T) {
 		{"replay " + mutated, 2, "barnabas sim replay: mutant ack-before-sync is not in this binary"},
 		{"replay --without-mutant " + mutated, 0, ""},
 		{"replay " + unknown, 2, `barnabas sim replay: there is no mutant "ack-before-sink"; the nearest is ack-before-sync`},
-		{"replay " + rejected, 1, "barnabas sim replay: " + rejected + ": the plan's settings are refused: "},
+		{"replay " + rejected, 1, "barnabas sim replay: " + rejected + ": invalid configs in plan: "},
 		{"replay --log picture " + mutated, 2, "barnabas sim replay: --log"},
 		{"shrink " + filepath.Join(dir, "good.plan"), 1, "barnabas sim shrink: " + filepath.Join(dir, "good.plan") + ": its run is clean, so there is nothing to shrink"},
 		{"shrink --jobs 0 " + mutated, 2, "barnabas sim shrink: --jobs 0 is out of bounds"},
