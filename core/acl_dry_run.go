@@ -55,9 +55,10 @@ func (t *aclDryRun) log(r *wire.Request, action api.Action) {
 	d.name = strings.Clone(action.Name) // the name points into the request's frame
 	t.logged[d] = true
 	if len(t.logged) > maxDryRunLogLines {
-		t.broker.env.Talk.Say(fmt.Sprintf("ACLs would refuse more than %d things; the others are not told for an hour", maxDryRunLogLines))
+		t.broker.env.Talk.Say(fmt.Sprintf("ACLs would deny more than %d distinct actions; further denials are not "+
+			"logged for an hour", maxDryRunLogLines))
 		return
 	}
 	of := security.ACL{Resource: action.Resource, Name: action.Name}.DescribeResource()
-	t.broker.env.Talk.Say(fmt.Sprintf("ACLs would refuse: %q from %s: %s %s", client.Principal, client.Host, action.Operation, of))
+	t.broker.env.Talk.Say(fmt.Sprintf("ACLs would deny: %q from %s: %s %s", client.Principal, client.Host, action.Operation, of))
 }

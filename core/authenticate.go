@@ -241,7 +241,7 @@ func (c *bearerExchange) Next(message []byte, done func([]byte, *wire.Identity, 
 	c.auth.broker.env.Work.Do(func(int) { user, lasts, err = check(c.auth.listener, token) }).Then(func(task.Done, error) {
 		c.user = user
 		if err == nil && actsAs != "" && actsAs != user {
-			err = fmt.Errorf("the token is of %q, and can't be used as %q", user, actsAs)
+			err = fmt.Errorf("the token belongs to %q and cannot be used as %q", user, actsAs)
 		}
 		if err == nil && c.auth.isReserved(user) {
 			err = fmt.Errorf("user %q is reserved by the broker's configuration, and a token cannot name it", user)

@@ -107,7 +107,7 @@ func TestRulesOnTrialRefuseNothing(t *testing.T) {
 	}
 	output := 0
 	for _, line := range c.nodes[0].logs {
-		if line == `ACLs would refuse: "User:ANONYMOUS" from `+c.Network.HostOf(c.client.Node)+`: Describe topic "orders"` {
+		if line == `ACLs would deny: "User:ANONYMOUS" from `+c.Network.HostOf(c.client.Node)+`: Describe topic "orders"` {
 			output++
 		}
 	}

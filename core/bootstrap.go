@@ -169,7 +169,7 @@ func (b *Broker) pollClusterID(t *task.Task, others []*discoveryPeer, isFounder 
 	}
 }
 
-const noClusterMessage = "this node's folder is new, and no other node knows which cluster it belongs to: "
+const noClusterMessage = "this node's data directory is new, and no other node has provided a cluster ID: "
 
 func describePeerErrors(others []*discoveryPeer) (text string) {
 	for i, g := range others {
@@ -179,7 +179,7 @@ func describePeerErrors(others []*discoveryPeer) (text string) {
 		if text += g.address + ": "; g.lastErr != nil {
 			text += g.lastErr.Error()
 		} else {
-			text += "reached, and new itself"
+			text += "reachable, but also new"
 		}
 	}
 	return text
@@ -188,10 +188,10 @@ func describePeerErrors(others []*discoveryPeer) (text string) {
 // bootstrapHint tells the operator how a new cluster would start instead.
 func (b *Broker) bootstrapHint(voters int) string {
 	if b.joinsExistingCluster() {
-		return " (to begin a new cluster of several nodes, name those that vote in controller.quorum.voters; " +
-			"a broker of its own needs no controller.quorum.bootstrap.servers)"
+		return " (to bootstrap a new multi-node cluster, list its voters in controller.quorum.voters; a single " +
+			"broker does not need controller.quorum.bootstrap.servers)"
 	}
-	return fmt.Sprintf(" (a new cluster begins when all %d voters are there)", voters)
+	return fmt.Sprintf(" (a new cluster is bootstrapped once all %d voters are up)", voters)
 }
 
 const describeClusterVersion = 1

@@ -302,7 +302,7 @@ func TestAVoterNeedsAListenerForOthers(t *testing.T) {
 	n.setConfig("listeners", "PLAINTEXT://n0:9092")
 	n.start()
 	c.wait("it gives up", func() bool { return len(n.failures) > 0 })
-	if !strings.Contains(n.failures[0], "no listener for the other voters") {
+	if !strings.Contains(n.failures[0], "no controller listener is configured") {
 		t.Errorf("it failed with %q", n.failures)
 	}
 }

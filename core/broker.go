@@ -173,9 +173,9 @@ func (b *Broker) startupSummary() Started {
 	case r.Fresh:
 		s.Recovery = "new log directory"
 	case r.Clean:
-		s.Recovery = fmt.Sprintf("after a clean stop: %d commits redone", r.Commits)
+		s.Recovery = fmt.Sprintf("after a clean stop: %d commits replayed", r.Commits)
 	default:
-		s.Recovery = fmt.Sprintf("after a crash: %d commits redone, unfinished tail dropped: %t", r.Commits, r.TornTail)
+		s.Recovery = fmt.Sprintf("after a crash: %d commits replayed, torn tail dropped: %t", r.Commits, r.TornTail)
 	}
 	return s
 }

@@ -38,7 +38,7 @@ func (b *Broker) describeControllers(r *wire.Request, m *protocol.DescribeCluste
 	if r.Header.RequestApiVersion == 0 { // version 0 has no endpoint type and always means brokers
 		response.EndpointType = endpointTypeBrokers
 		response.ErrorCode = protocol.ErrInvalidRequest
-		response.ErrorMessage = protocol.String("brokers were asked for, and this listener is a controller's")
+		response.ErrorMessage = protocol.String("broker endpoints were requested from a controller listener")
 		return response
 	}
 	if b.directory != nil {
@@ -50,13 +50,14 @@ func (b *Broker) describeControllers(r *wire.Request, m *protocol.DescribeCluste
 	}
 	switch {
 	case m.EndpointType == endpointTypeBrokers:
-		return reject(protocol.ErrMismatchedEndpointType, "brokers were asked for, and this listener is a controller's")
+		return reject(protocol.ErrMismatchedEndpointType, "broker endpoints were requested from a controller listener")
 	case m.EndpointType != endpointTypeControllers:
-		return reject(protocol.ErrUnsupportedEndpointType, "there is no type %d, only 1 (brokers) and 2 (controllers)", m.EndpointType)
+		return reject(protocol.ErrUnsupportedEndpointType, "unknown endpoint type %d, want 1 (brokers) or 2 (controllers)", m.EndpointType)
 	case b.quorum == nil:
 		return response
 	case !b.guard.AllowsCluster(r, api.OperationAlter):
-		return reject(protocol.ErrClusterAuthorizationFailed, "who asks for controllers must be allowed to alter the cluster")
+		return reject(protocol.ErrClusterAuthorizationFailed, "describing controllers requires the Alter permission "+
+			"on the cluster")
 	}
 	for _, c := range b.quorum.Controllers() {
 		if c.ID == b.self {

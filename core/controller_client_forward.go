@@ -28,7 +28,7 @@ func (q *controllerCall) forward(address string) {
 			}
 		})
 	case !servesRequest:
-		err := fmt.Errorf("%w: the controller runs a release that does not serve this request", protocol.ErrUnsupportedVersion)
+		err := fmt.Errorf("%w: the controller runs a release that does not support this request", protocol.ErrUnsupportedVersion)
 		q.done(q.spec.Reject(q.message, err))
 	case servesEnvelope:
 		envelope, err := wire.WrapRequest(q.message, q.version(), q.origin.Header.ClientId, q.origin.Client())

@@ -71,7 +71,7 @@ func (b *Broker) awaitDuplicate(waited time.Duration, announced *bool) error {
 	}
 	if !*announced && waited > controllerDiscoveryGrace { // a normal restart can wait about that long
 		*announced = true
-		b.env.Talk.Say(fmt.Sprintf("another broker with node.id=%d is in the cluster: waiting until it is gone", b.self))
+		b.env.Talk.Say(fmt.Sprintf("another broker with node.id=%d is registered: waiting for its session to expire", b.self))
 	}
 	return nil
 }

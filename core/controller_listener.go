@@ -33,7 +33,7 @@ func (b *Broker) listenForNodes(t *task.Task) error {
 		b.controllerServer.SetSASL(i, gate)
 		l, err := b.env.Network.Listen(m.Address, unauthenticated, b.controllerServer.AcceptAt(i)).Wait(t)
 		if err != nil {
-			b.controllerListenErr = fmt.Errorf("the controller's listener %s can't be opened: %w", m.Address, err)
+			b.controllerListenErr = fmt.Errorf("cannot open the controller listener %s: %w", m.Address, err)
 			return nil //nolint:nilerr // a single-node cluster needs none; otherwise checkControllerListener fails
 		}
 		b.controllerListeners = append(b.controllerListeners, l)
@@ -43,13 +43,14 @@ func (b *Broker) listenForNodes(t *task.Task) error {
 
 // errNoControllerListener is returned if a node is one of several voters and has no controller
 // listener.
-var errNoControllerListener = errors.New("there is no listener for the other voters: add one to listeners, as CONTROLLER://:9093, and name it in controller.listener.names")
+var errNoControllerListener = errors.New("no controller listener is configured: add one to listeners, such as " +
+	"CONTROLLER://:9093, and name it in controller.listener.names")
 
 // checkControllerListener returns an error if other voters need to reach this node and cannot.
 func (b *Broker) checkControllerListener() error {
 	switch {
 	case b.quorum.IsSoleVoter() && b.controllerListenErr != nil:
-		b.env.Talk.Say(b.controllerListenErr.Error() + "; this broker has a cluster of its own and goes on, but no others can join it")
+		b.env.Talk.Say(b.controllerListenErr.Error() + "; continuing as a single-node cluster that other nodes cannot join")
 	case b.quorum.IsSoleVoter() || b.quorum.IsObserver() || len(b.controllerListeners) > 0:
 	case b.controllerListenErr != nil:
 		return b.controllerListenErr
@@ -74,7 +75,7 @@ func (b *Broker) serveNodes() {
 
 // errNotForControllers is the reason for closing a connection that sends a broker API to a
 // controller listener.
-var errNotForControllers = errors.New("a controller's listener does not serve this request")
+var errNotForControllers = errors.New("the request is not supported on a controller listener")
 
 // handleControllerRequest serves a request on a controller listener, from a voter, a broker or an
 // admin client.

@@ -126,7 +126,7 @@ const maxChangeLogLines = 20
 func (b *Broker) logChanges(lines []string) {
 	for i, line := range lines {
 		if i == maxChangeLogLines {
-			b.env.Talk.Say(fmt.Sprintf("… and %d more such changes at once", len(lines)-i))
+			b.env.Talk.Say(fmt.Sprintf("… and %d more changes in the same batch", len(lines)-i))
 			return
 		}
 		b.env.Talk.Say(line)

@@ -188,7 +188,7 @@ func (s *brokerSessions) fenceExpired() {
 	b := s.broker
 	for id, broker := range b.controller.Image().Brokers.All {
 		if !broker.Fenced && s.isMonitored(id) && !s.isAlive(id) && !s.fencing.At(id) {
-			b.env.Talk.Say(fmt.Sprintf("broker %d has been silent for %v: others lead its partitions now", id, s.timeout()))
+			b.env.Talk.Say(fmt.Sprintf("broker %d sent no heartbeat for %v: fencing it and moving its leaderships", id, s.timeout()))
 			s.fence(id)
 			return // the image has changed, so leave other brokers to the next check
 		}

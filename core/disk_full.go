@@ -46,11 +46,12 @@ func (s *brokerSessions) onDiskStatus(id int32, full bool) {
 	led, records := b.controller.LeaderCount(id), b.controller.MoveLeadersOffFullDisks()
 	switch left := led - len(records); {
 	case !full:
-		b.env.Talk.Say(fmt.Sprintf("broker %d has room on its disk again, and may lead", id))
+		b.env.Talk.Say(fmt.Sprintf("broker %d has free disk space again and is eligible for leadership", id))
 	case left == 0:
-		b.env.Talk.Say(fmt.Sprintf("the disk of broker %d is full: others lead its %d partitions now", id, led))
+		b.env.Talk.Say(fmt.Sprintf("the disk of broker %d is full: moving the leadership of its %d partitions", id, led))
 	default:
-		b.env.Talk.Say(fmt.Sprintf("the disk of broker %d is full: others lead %d of its partitions now; it goes on leading %d, of which no replica in sync has room",
+		b.env.Talk.Say(fmt.Sprintf("the disk of broker %d is full: moving the leadership of %d partitions; it keeps "+
+			"%d for which no in-sync replica has free space",
 			id, len(records), left))
 	}
 	b.appendRecords(records, func(error) {})

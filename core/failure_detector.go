@@ -67,7 +67,8 @@ func (s *brokerSessions) suspect(id int32) {
 	s.lastSuspected.Set(id, b.env.Loop.Now())
 	b.env.Loop.Go("look whether a broker lives", func(t *task.Task) {
 		if s.isDead(t, id) {
-			b.env.Talk.Say(fmt.Sprintf("broker %d is dead: it refuses connections, and sends no heartbeats; others lead its partitions now", id))
+			b.env.Talk.Say(fmt.Sprintf("broker %d refuses connections and sends no heartbeats: fencing it and moving "+
+				"its leaderships", id))
 			s.fence(id)
 		}
 	})

@@ -93,7 +93,7 @@ func TestNobodyIsFencedForTimeInWhichAllStoodStill(t *testing.T) {
 		if p := n.partition("t"); p.LeaderEpoch != epoch || len(p.ISR) != 3 {
 			t.Errorf("broker %d: %+v", n.id, *p)
 		}
-		if output := strings.Join(n.logs, "\n"); strings.Contains(output, "lead its partitions now") {
+		if output := strings.Join(n.logs, "\n"); strings.Contains(output, "fencing it and moving its leaderships") {
 			t.Errorf("broker %d said:\n%s", n.id, output)
 		}
 	}

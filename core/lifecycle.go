@@ -44,7 +44,7 @@ func (b *Broker) joinCluster(t *task.Task) error {
 	b.serveNodes()
 	switch {
 	case b.quorum.IsObserver():
-		b.env.Talk.Say("looking for the node that leads the metadata")
+		b.env.Talk.Say("looking for the active controller")
 	case !b.quorum.IsSoleVoter():
 		b.env.Talk.Say("looking for a majority of the voters")
 	}
@@ -60,10 +60,10 @@ func (b *Broker) joinCluster(t *task.Task) error {
 		return err
 	}
 	if kept := b.image.Kept.Idle(b.config.HasAuthorizer()); kept != "" {
-		b.env.Talk.Say("the metadata say more than this version acts on; it is kept, and has no effect here: " + kept)
+		b.env.Talk.Say("the metadata contains state that this release preserves but does not apply: " + kept)
 	}
 	if n := b.image.Kept.ClientQuotas(); n > 0 {
-		b.env.Talk.Say(fmt.Sprintf("clients have quotas: %d; see barnabas quota list", n))
+		b.env.Talk.Say(fmt.Sprintf("client quotas configured: %d; see barnabas quota list", n))
 	}
 	// The registration is committed and replayed, so leadership may now be applied (rule S6).
 	b.directory.SetBrokerEpoch(b.epoch)
@@ -121,13 +121,14 @@ func (b *Broker) register(t *task.Task) error {
 		case protocol.ErrNotController, protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
 			began = b.env.Loop.Now()
 		case protocol.ErrUnsupportedVersion:
-			return errors.New("the cluster has features that this version does not know: see barnabas cluster feature list")
+			return errors.New("the cluster has feature levels that this release does not support: see barnabas " +
+				"cluster feature list")
 		case protocol.ErrDuplicateBrokerRegistration:
 			if err := b.awaitDuplicate(b.env.Loop.Now().Sub(began), &announced); err != nil {
 				return err
 			}
 		default:
-			return fmt.Errorf("the controller does not register this broker: %w", code)
+			return fmt.Errorf("the controller rejected this broker's registration: %w", code)
 		}
 		if err := b.backOff(t); err != nil {
 			return err

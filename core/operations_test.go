@@ -61,7 +61,7 @@ func TestLiveBrokerIsNotFencedWhenTheControllerChanges(t *testing.T) {
 		c.advance(3 * time.Second)
 		brokers[0].machine.Node.Resume()
 		c.advance(10 * time.Second)
-		if log := strings.Join(active.logs, "\n"); strings.Contains(log, "lead its partitions now") {
+		if log := strings.Join(active.logs, "\n"); strings.Contains(log, "fencing it and moving its leaderships") {
 			t.Errorf("firewalled %t: a live broker was fenced:\n%s", isFirewalled, log)
 		}
 	}

@@ -94,9 +94,9 @@ func durabilityGuarantee(d storage.Durability, disk env.DiskDescription) string 
 	on := fmt.Sprintf("%s, %s, %s", disk.FileSystem, disk.Backend, disk.Write)
 	switch {
 	case !disk.Durable:
-		return "nothing survives a power loss, since the data folder is in memory (" + on + ")"
+		return "nothing survives a power loss, since the data directory is in memory (" + on + ")"
 	case d == storage.Fsync:
-		return "acknowledged records are on the device (" + on + ")"
+		return "acknowledged records are synced to disk (" + on + ")"
 	default:
 		return "acknowledged records are written, not synced: a power loss of all in-sync replicas loses some (" + on + ")"
 	}
@@ -129,7 +129,7 @@ func (b *Broker) checkMessageBytes(t *metadata.Topic) {
 	}
 	if text, own := b.image.Setting(t.Name, name); own {
 		if err := b.options.Settings.ValidateTopicConfig(name, text); err != nil {
-			b.env.Talk.Say(fmt.Sprintf("topic %s: %v; larger batches are refused", t.Name, err))
+			b.env.Talk.Say(fmt.Sprintf("topic %s: %v; larger batches are rejected", t.Name, err))
 		}
 	}
 }

@@ -54,7 +54,7 @@ func quotaLogLines(records []protocol.Record) (lines []string) {
 		if m.Remove {
 			value = "none"
 		}
-		lines = append(lines, fmt.Sprintf("quota of %s: %s is %s now", strings.TrimSuffix(metadata.QuotaName(m.Entity), ", "), m.Key, value))
+		lines = append(lines, fmt.Sprintf("quota of %s: %s set to %s", strings.TrimSuffix(metadata.QuotaName(m.Entity), ", "), m.Key, value))
 	}
 	return lines
 }

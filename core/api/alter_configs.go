@@ -68,16 +68,16 @@ func configLogLines(records []protocol.Record, err error) (lines []string) {
 		case m.ResourceType == metadata.ResourceGroup:
 			of = fmt.Sprintf("group %q", m.ResourceName)
 		case m.ResourceType == metadata.ResourceClientMetrics:
-			of = fmt.Sprintf("subscription %q to client metrics", m.ResourceName)
+			of = fmt.Sprintf("client metrics subscription %q", m.ResourceName)
 		}
 		if m.Value.Valid {
 			line := fmt.Sprintf("%s: %s=%s", of, m.Name, config.Redact(m.ResourceType, m.Name, m.Value.Value))
 			if !config.HasEffect(m.ResourceType, m.Name) {
-				line += ", which has no effect here"
+				line += " (has no effect on this broker)"
 			}
 			lines = append(lines, line)
 		} else {
-			lines = append(lines, fmt.Sprintf("%s: %s is not set any more", of, m.Name))
+			lines = append(lines, fmt.Sprintf("%s: %s unset", of, m.Name))
 		}
 	}
 	return lines

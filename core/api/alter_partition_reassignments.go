@@ -25,9 +25,9 @@ func decideAlterPartitionReassignments(
 	s.CommitInBatches(records, respondOnCommit(m, response, rejectAlterPartitionReassignments, func(response *protocol.AlterPartitionReassignmentsResponse) {
 		var lines []string
 		forEachReassignment(m, response, func(topic string, requested *protocol.ReassignablePartition) bool {
-			line := fmt.Sprintf("%s-%d is moved to brokers %d", topic, requested.PartitionIndex, requested.Replicas)
+			line := fmt.Sprintf("%s-%d: reassigning to brokers %d", topic, requested.PartitionIndex, requested.Replicas)
 			if requested.Replicas == nil {
-				line = fmt.Sprintf("%s-%d goes back to the brokers that it was on", topic, requested.PartitionIndex)
+				line = fmt.Sprintf("%s-%d: reassignment canceled", topic, requested.PartitionIndex)
 			}
 			lines = append(lines, line)
 			return true

@@ -18,7 +18,8 @@ import (
 func (h *Handlers) alterUserScramCredentials(t *task.Task, r *wire.Request) {
 	m := r.Message.(*protocol.AlterUserScramCredentialsRequest)
 	if len(m.Upsertions) > 0 && h.options.IsRemotePlaintext != nil && h.options.IsRemotePlaintext(r.Connection()) {
-		h.env.Talk.Say(fmt.Sprintf("warning: %s sends what is as good as the password of user %q, and nothing encrypts it: change users over TLS, or on this machine",
+		h.env.Talk.Say(fmt.Sprintf("warning: %s sent a password-equivalent credential for user %q over an "+
+			"unencrypted connection; alter users over TLS or from this machine",
 			r.RemoteAddress(), m.Upsertions[0].Name))
 	}
 	if err := checkNodeUsers(h.options.Settings(), m); err != nil {
@@ -45,7 +46,7 @@ func checkNodeUsers(s *config.Settings, m *protocol.AlterUserScramCredentialsReq
 			}
 		}
 		if changes {
-			return fmt.Errorf("%w: user %q is defined by sasl.jaas.config of a listener for nodes; change it there",
+			return fmt.Errorf("%w: user %q is defined in sasl.jaas.config of an inter-node listener; change it there",
 				protocol.ErrUnacceptableCredential, user.Name)
 		}
 	}
@@ -110,9 +111,9 @@ func credentialLogLines(records []protocol.Record) (lines []string) {
 	for _, r := range records {
 		switch m := r.Message.(type) {
 		case *protocol.UserScramCredentialRecord:
-			lines = append(lines, fmt.Sprintf("user %q has a new password for %v", m.Name, security.Scram(m.Mechanism)))
+			lines = append(lines, fmt.Sprintf("user %q: %v credential set", m.Name, security.Scram(m.Mechanism)))
 		case *protocol.RemoveUserScramCredentialRecord:
-			lines = append(lines, fmt.Sprintf("user %q has no password for %v any more", m.Name, security.Scram(m.Mechanism)))
+			lines = append(lines, fmt.Sprintf("user %q: %v credential deleted", m.Name, security.Scram(m.Mechanism)))
 		}
 	}
 	return lines

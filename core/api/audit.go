@@ -15,10 +15,10 @@ func (h *Handlers) Audit(a *assert.Audit) {
 	h.sharePartitions.audit(a)
 	h.quotas.usage.Audit(a)
 	if n := h.backpressure.requests.Len(); n > 0 && (a.Quiet || !h.backpressure.isWaiting && !h.backpressure.requests.First().isSuspended) {
-		a.Failf("%d produce requests wait for room, and nobody tells them when there is some", n)
+		a.Failf("%d produce requests are waiting for journal space with no wakeup registered", n)
 	}
 	if a.Quiet && h.slicer.waiting.Len() > 0 {
-		a.Failf("%d requests still wait for their turn", h.slicer.waiting.Len())
+		a.Failf("%d requests are still waiting for a time slice", h.slicer.waiting.Len())
 	}
 	h.groups.Audit(a, h.auditLedPartitions(a, &h.groups.topic, h.groups.Has))
 	h.transactions.Audit(a, h.auditLedPartitions(a, &h.transactions.topic, h.transactions.Has))
@@ -34,7 +34,7 @@ func (h *Handlers) auditLedPartitions(a *assert.Audit, topic *internalTopic, has
 			continue
 		}
 		if led = append(led, p.ID); !has(p.ID) {
-			a.Failf("%s is led here, and nobody coordinates it", p.Log.Name)
+			a.Failf("this broker leads %s but has no coordinator for it", p.Log.Name)
 		}
 	}
 	return func(partition int32) bool { return slices.Contains(led, partition) }
@@ -47,15 +47,16 @@ func (all *fetchSessionCache) audit(a *assert.Audit) {
 			partitions += len(s.partitions)
 		}
 		if all.byID[s.id] != s || s.isRemoved || s.replicaID >= 0 && all.byFollower[s.replicaID] != s {
-			a.Failf("fetch session %d is not found, or over", s.id)
+			a.Failf("fetch session %d is in the LRU list but is removed or not indexed", s.id)
 		}
 		if a.Quiet && s.replicaID < 0 && s.inFlight != nil {
-			a.Failf("a fetch of session %d still waits", s.id)
+			a.Failf("fetch session %d still has a parked fetch", s.id)
 		}
 		s.audit(a)
 	}
 	if partitions != all.partitionCount || len(all.byID) != len(all.lru) {
-		a.Failf("%d fetch sessions have %d partitions of clients; found are %d, and %d partitions are counted", len(all.lru), partitions, len(all.byID), all.partitionCount)
+		a.Failf("fetch session cache: LRU list has %d sessions and %d consumer partitions, index has %d sessions, "+
+			"partition counter is %d", len(all.lru), partitions, len(all.byID), all.partitionCount)
 	}
 }
 
@@ -72,7 +73,7 @@ func (s *fetchSession) audit(a *assert.Audit) {
 		}
 	}
 	if forgotten > 0 {
-		a.Failf("%d partitions of fetch session %d are forgotten: they are not due, and nobody tells when something changes", forgotten, s.id)
+		a.Failf("%d partitions of fetch session %d are neither dirty nor watched", forgotten, s.id)
 	}
 }
 
@@ -87,15 +88,15 @@ func (s *shareSessionCache) audit(a *assert.Audit) {
 		}
 		partitions += count
 		if one.isClosed || one.key != key || len(one.byID) != count || !s.connections.At(one.connection) {
-			a.Failf("the session of share group %s with member %s is over, or its connection is, or %d of its %d partitions are found",
+			a.Failf("share session of group %s, member %s is closed, has no connection, or indexes %d of its %d partitions",
 				one.group, one.holder.Member, len(one.byID), count)
 		}
 	}
 	if partitions != s.partitionCount {
-		a.Failf("members of share groups have %d partitions, and %d are counted", partitions, s.partitionCount)
+		a.Failf("share sessions hold %d partitions, but the counter is %d", partitions, s.partitionCount)
 	}
 	if a.Quiet && s.byMember.Len()+s.connections.Len() > 0 {
-		a.Failf("%d members of share groups, on %d connections, still have sessions", s.byMember.Len(), s.connections.Len())
+		a.Failf("%d share sessions on %d connections are still open", s.byMember.Len(), s.connections.Len())
 	}
 }
 
@@ -123,29 +124,29 @@ func (q *sharePartition) audit(a *assert.Audit, members int) {
 	_, epoch := q.partition.Leader()
 	switch {
 	case !q.partition.IsLeader() || int32(epoch) != q.leaderEpoch || q.isClosed && !q.isFenced:
-		a.Failf("share group %s reads %s here as of an epoch that is over", group, name)
+		a.Failf("share group %s still reads %s in a stale leader epoch", group, name)
 	case q.members != members:
-		a.Failf("%d members of share group %s read %s, and %d are counted", members, group, name, q.members)
+		a.Failf("%d members of share group %s read %s, but the counter is %d", members, group, name, q.members)
 	case a.Quiet:
-		a.Failf("%s is still kept for share group %s, which has %d members here", name, group, members)
+		a.Failf("%s is still loaded for share group %s, which has %d members on this broker", name, group, members)
 	}
 	if q.isClosed {
 		return
 	}
 	for _, f := range q.waiting {
 		if f.request.Responded() || !slices.Contains(f.parkedOn, q) {
-			a.Failf("a member of share group %s that waits for records of %s does not wait any more", group, name)
+			a.Failf("share group %s has a stale parked fetch on %s", group, name)
 		}
 	}
 	if q.state == nil {
 		return
 	}
 	if q.state.NextDeadline(q.now()) != task.Never && !q.lockTimer.IsSet() {
-		a.Failf("members of share group %s have records of %s, and nobody takes them back in time", group, name)
+		a.Failf("share group %s holds acquired records of %s with no lock timer set", group, name)
 	}
 	for _, u := range q.pendingAcks {
 		if q.state.IsPersisted(u.changes) {
-			a.Failf("a member of share group %s is not told that what it said of %s counts", group, name)
+			a.Failf("share group %s has a persisted acknowledgement for %s whose response was not sent", group, name)
 		}
 	}
 	q.state.Audit(a)

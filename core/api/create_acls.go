@@ -65,5 +65,5 @@ func truncateLogLines(lines []string) []string {
 	if len(lines) <= maxACLLogLines {
 		return lines
 	}
-	return append(lines[:maxACLLogLines:maxACLLogLines], fmt.Sprintf("… and %d more of the same request", len(lines)-maxACLLogLines))
+	return append(lines[:maxACLLogLines:maxACLLogLines], fmt.Sprintf("… and %d more in the same request", len(lines)-maxACLLogLines))
 }

@@ -43,7 +43,7 @@ func decideCreatePartitions(s ActiveController, m *protocol.CreatePartitionsRequ
 		var lines []string
 		for i := range response.Results {
 			if row := &response.Results[i]; row.ErrorCode == protocol.ErrNone && !m.ValidateOnly {
-				lines = append(lines, fmt.Sprintf("topic %s has %d partitions now", row.Name, m.Topics[i].Count))
+				lines = append(lines, fmt.Sprintf("topic %s now has %d partitions", row.Name, m.Topics[i].Count))
 			}
 		}
 		s.LogChanges(lines)

@@ -70,7 +70,7 @@ func (d *deleteRecordsOp) deletePartition(topic string, to record.Offset, row *p
 		return err
 	}
 	if protocol.IsInternal(topic) {
-		return fmt.Errorf("%w: %s is internal", protocol.ErrInvalidTopicException, topic)
+		return fmt.Errorf("%w: topic %q is internal", protocol.ErrInvalidTopicException, topic)
 	}
 	p, err := d.handlers.findReplica(d.request, OperationDelete, topic, protocol.UUID{}, row.PartitionIndex)
 	if err != nil {
@@ -78,7 +78,7 @@ func (d *deleteRecordsOp) deletePartition(topic string, to record.Offset, row *p
 	}
 	policy := d.handlers.topicConfig(topic).List("cleanup.policy")
 	if slices.Contains(policy, "compact") && !slices.Contains(policy, "delete") {
-		return fmt.Errorf("%w: cleanup.policy of %s is compact", protocol.ErrPolicyViolation, topic)
+		return fmt.Errorf("%w: topic %q has cleanup.policy=compact", protocol.ErrPolicyViolation, topic)
 	}
 	if to, err = p.DeleteRecords(to); err != nil {
 		return err

@@ -75,7 +75,8 @@ func decideDeleteTopics(s ActiveController, m *protocol.DeleteTopicsRequest, don
 			if row := &response.Responses[i]; row.ErrorCode == protocol.ErrNone {
 				line := fmt.Sprintf("topic %s deleted", row.Name.Value)
 				if orphanedACLs := s.Controller().Image().Kept.Rules.CountLiteral(ResourceTopic, row.Name.Value); orphanedACLs > 0 {
-					line += fmt.Sprintf("; its ACLs stay (%d), and count for the next topic of that name: see barnabas acl list", orphanedACLs)
+					line += fmt.Sprintf("; its ACLs (%d) remain and will apply to a new topic with the same name: "+
+						"see barnabas acl list", orphanedACLs)
 				}
 				lines = append(lines, line)
 			}

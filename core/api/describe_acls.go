@@ -11,7 +11,7 @@ import (
 )
 
 // errNoACLs is the error of ACL requests when no authorizer is configured, as in Kafka.
-var errNoACLs = fmt.Errorf("%w: ACLs count where authorizer.class.name is set; here everybody may do everything", protocol.ErrSecurityDisabled)
+var errNoACLs = fmt.Errorf("%w: no authorizer is configured, so all requests are allowed; set authorizer.class.name to use ACLs", protocol.ErrSecurityDisabled)
 
 // describeACLs returns the ACLs that match a filter, grouped by resource pattern.
 //
@@ -26,7 +26,7 @@ func (h *Handlers) describeACLs(r *wire.Request, m *protocol.DescribeAclsRequest
 		h.reject(r, errNoACLs)
 		return
 	case !filter.IsKnown():
-		h.reject(r, fmt.Errorf("%w: the filter wants something that is not known here", protocol.ErrInvalidRequest))
+		h.reject(r, fmt.Errorf("%w: the filter has an unknown resource type, pattern type, operation or permission type", protocol.ErrInvalidRequest))
 		return
 	}
 	var found []*protocol.AccessControlEntryRecord

@@ -51,18 +51,18 @@ func checkQuotaFilter(parts []protocol.ComponentData) error {
 	for _, c := range parts {
 		switch {
 		case c.EntityType == "" || seen[c.EntityType]:
-			return fmt.Errorf("%w: a filter names each type once, and here it is %q", protocol.ErrInvalidRequest, c.EntityType)
+			return fmt.Errorf("%w: entity type %q is empty or appears more than once in the filter", protocol.ErrInvalidRequest, c.EntityType)
 		case !slices.Contains([]string{metadata.QuotaUser, metadata.QuotaClientID, metadata.QuotaIP}, c.EntityType):
-			return fmt.Errorf("%w: there are no quotas of type %q", protocol.ErrUnsupportedVersion, c.EntityType)
+			return fmt.Errorf("%w: unsupported quota entity type %q", protocol.ErrUnsupportedVersion, c.EntityType)
 		case c.MatchType < matchExact || c.MatchType > matchAny:
-			return fmt.Errorf("%w: a filter matches in no way %d", protocol.ErrInvalidRequest, c.MatchType)
+			return fmt.Errorf("%w: unknown match type %d", protocol.ErrInvalidRequest, c.MatchType)
 		case c.Match.Valid != (c.MatchType == matchExact):
-			return fmt.Errorf("%w: a filter has a name where it wants exactly that, and nowhere else", protocol.ErrInvalidRequest)
+			return fmt.Errorf("%w: a filter component must have a name if and only if its match type is exact", protocol.ErrInvalidRequest)
 		}
 		seen[c.EntityType] = true
 	}
 	if seen[metadata.QuotaIP] && len(parts) > 1 {
-		return fmt.Errorf("%w: quotas of addresses are of nothing else", protocol.ErrInvalidRequest)
+		return fmt.Errorf("%w: the ip entity type cannot be combined with other entity types", protocol.ErrInvalidRequest)
 	}
 	return nil
 }

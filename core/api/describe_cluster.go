@@ -30,11 +30,13 @@ func (h *Handlers) describeCluster(r *wire.Request, m *protocol.DescribeClusterR
 		h.fillClusterResponse(r, m, response)
 	case endpointControllers:
 		response.EndpointType = endpointBrokers
-		response.ErrorCode, response.ErrorMessage = errorCode(fmt.Errorf("%w: controllers were asked for, and this listener is a broker's",
+		response.ErrorCode, response.ErrorMessage = errorCode(fmt.Errorf("%w: controller endpoints were requested "+
+			"from a broker listener",
 			protocol.ErrMismatchedEndpointType))
 	default:
 		response.EndpointType = endpointBrokers
-		response.ErrorCode, response.ErrorMessage = errorCode(fmt.Errorf("%w: there is no type %d, only 1 (brokers) and 2 (controllers)",
+		response.ErrorCode, response.ErrorMessage = errorCode(fmt.Errorf("%w: unknown endpoint type %d, want 1 "+
+			"(brokers) or 2 (controllers)",
 			protocol.ErrUnsupportedEndpointType, m.EndpointType))
 	}
 	r.Respond(response, nil)

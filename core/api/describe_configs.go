@@ -41,7 +41,7 @@ func (h *Handlers) describeConfigs(t *task.Task, r *wire.Request, m *protocol.De
 		key := metadata.ResourceOf(requested.ResourceType, requested.ResourceName)
 		all, err := h.resourceConfigs(r, requested)
 		if named[key] {
-			err = fmt.Errorf("%w: resource %q is named twice in this request", protocol.ErrInvalidRequest, requested.ResourceName)
+			err = fmt.Errorf("%w: resource %q appears more than once in the request", protocol.ErrInvalidRequest, requested.ResourceName)
 		}
 		if named[key] = true; err != nil {
 			row.ErrorCode, row.ErrorMessage = errorCode(err)
@@ -85,15 +85,15 @@ func (h *Handlers) resourceConfigs(r *wire.Request, requested *protocol.Describe
 	case metadata.ResourceClientMetrics:
 		return h.clientMetricsConfigs(requested)
 	default:
-		return nil, fmt.Errorf("%w: there is no resource type %d", protocol.ErrInvalidRequest, requested.ResourceType)
+		return nil, fmt.Errorf("%w: unknown resource type %d", protocol.ErrInvalidRequest, requested.ResourceType)
 	}
-	return nil, fmt.Errorf("%w: this is broker %s, and %q was asked for", protocol.ErrInvalidRequest, self, requested.ResourceName)
+	return nil, fmt.Errorf("%w: broker %s cannot describe broker %q", protocol.ErrInvalidRequest, self, requested.ResourceName)
 }
 
 // groupConfigs returns the configs of a group, which need not exist.
 func (h *Handlers) groupConfigs(group string) ([]config.Description, error) {
 	if group == "" {
-		return nil, fmt.Errorf("%w: there are no settings of groups in general: those are the brokers'", protocol.ErrInvalidRequest)
+		return nil, fmt.Errorf("%w: the group name is empty; group defaults are broker configs", protocol.ErrInvalidRequest)
 	}
 	all := h.options.Settings().OfGroup(func(name string) (string, bool) { return h.image().GroupSetting(group, name) }).Describe()
 	if configs, ok := h.image().Configs.Get(metadata.ResourceOf(metadata.ResourceGroup, group)); ok {
@@ -109,7 +109,7 @@ func (h *Handlers) groupConfigs(group string) ([]config.Description, error) {
 // clientMetricsConfigs returns the stored configs of a client metrics subscription.
 func (h *Handlers) clientMetricsConfigs(requested *protocol.DescribeConfigsResource) (all []config.Description, err error) {
 	if requested.ResourceName == "" {
-		return nil, fmt.Errorf("%w: there are no settings of client metrics in general", protocol.ErrInvalidRequest)
+		return nil, fmt.Errorf("%w: the client metrics subscription name is empty", protocol.ErrInvalidRequest)
 	}
 	if configs, ok := h.image().Configs.Get(metadata.ResourceOf(requested.ResourceType, requested.ResourceName)); ok {
 		for name, value := range configs.Values.All {

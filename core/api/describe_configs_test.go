@@ -83,7 +83,7 @@ func TestDescribeConfigs(t *testing.T) {
 			"partitions of a new topic, unless the request says how many"},
 		{row(aBroker, "1", "log.retention.ms", 4, true, false), "null from 5 type 5 fixed false"},
 		{row(aBroker, "1", "delete.topic.enable", 4, false, false), "true from 5 type 1 fixed true"},
-		{row(aBroker, "1", "durability", 4, false, true), "fsync from 5 type 2 fixed true: acknowledged records are on the device (simulated, simulated, simulated)"},
+		{row(aBroker, "1", "durability", 4, false, true), "fsync from 5 type 2 fixed true: acknowledged records are synced to disk (simulated, simulated, simulated)"},
 		{row(aBroker, "", "durability", 4, false, false), "0 settings"},
 	} {
 		if c.got != c.want {

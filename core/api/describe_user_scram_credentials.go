@@ -41,9 +41,9 @@ func (h *Handlers) describeUserScramCredentials(r *wire.Request, m *protocol.Des
 		switch {
 		case times[name] > 1:
 			row.ErrorCode, row.CredentialInfos = protocol.ErrDuplicateResource, nil
-			row.ErrorMessage = protocol.String(fmt.Sprintf("user %q is asked for twice", name))
+			row.ErrorMessage = protocol.String(fmt.Sprintf("user %q appears more than once in the request", name))
 		case len(row.CredentialInfos) == 0:
-			row.ErrorCode, row.ErrorMessage = protocol.ErrResourceNotFound, protocol.String(fmt.Sprintf("there is no user %q", name))
+			row.ErrorCode, row.ErrorMessage = protocol.ErrResourceNotFound, protocol.String(fmt.Sprintf("user %q does not exist", name))
 		}
 		response.Results = append(response.Results, row)
 	}

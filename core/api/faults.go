@@ -38,7 +38,7 @@ type Fault struct {
 }
 
 // errInjectedDrop is the reason for closing a connection whose request or response was dropped.
-var errInjectedDrop = errors.New("a fault on command has lost what belongs there")
+var errInjectedDrop = errors.New("an injected fault dropped the request or its response")
 
 // injectFault applies the request's fault, if any. It reports whether the fault has taken over the
 // request, in which case the caller must not dispatch it.

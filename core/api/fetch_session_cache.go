@@ -110,7 +110,7 @@ func (all *fetchSessionCache) newContext(
 	fits := all.update(t, s, m)
 	if s.isUpdating = false; !fits {
 		all.remove(s)
-		return nil, fmt.Errorf("%w: it outgrew what all sessions may hold", protocol.ErrFetchSessionIdNotFound)
+		return nil, fmt.Errorf("%w: the session exceeds the partition limit of the fetch session cache", protocol.ErrFetchSessionIdNotFound)
 	}
 	if len(s.partitions) == 0 { // the client removed the last partition
 		all.remove(s)

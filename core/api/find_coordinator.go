@@ -68,7 +68,7 @@ func (h *Handlers) coordinatorResult(r *wire.Request, kind int8, key string) pro
 	}
 	at, has := h.endpoint(r, leader)
 	if !has {
-		row.ErrorCode, row.ErrorMessage = errorCode(fmt.Errorf("%w: broker %d lacks the listener on which the client came in",
+		row.ErrorCode, row.ErrorMessage = errorCode(fmt.Errorf("%w: broker %d has no listener that matches the client's",
 			protocol.ErrCoordinatorNotAvailable, leader.ID))
 		return row
 	}
@@ -100,7 +100,7 @@ func (h *Handlers) lookupCoordinator(kind int8, id string) (*metadata.Broker, er
 	name := offsetsTopic
 	switch {
 	case kind == coordinatorTypeTransaction && id == "":
-		return nil, fmt.Errorf("%w: a transactional id is not empty", protocol.ErrInvalidRequest)
+		return nil, fmt.Errorf("%w: the transactional ID is empty", protocol.ErrInvalidRequest)
 	case kind == coordinatorTypeTransaction:
 		if err := h.transactions.checkSupported(); err != nil {
 			return nil, err
@@ -112,12 +112,12 @@ func (h *Handlers) lookupCoordinator(kind int8, id string) (*metadata.Broker, er
 		}
 		name = shareStateTopic
 	case kind != coordinatorTypeGroup:
-		return nil, fmt.Errorf("%w: there are no coordinators of type %d", protocol.ErrInvalidRequest, kind)
+		return nil, fmt.Errorf("%w: unknown coordinator type %d", protocol.ErrInvalidRequest, kind)
 	}
 	image := h.image()
 	topic := image.Topics.At(name)
 	if topic == nil {
-		return nil, fmt.Errorf("%w: %s could not be made", protocol.ErrCoordinatorNotAvailable, name)
+		return nil, fmt.Errorf("%w: %s could not be created", protocol.ErrCoordinatorNotAvailable, name)
 	}
 	partition := topic.Partitions.At(PartitionOf(id, topic.Partitions.Len()))
 	leader, known := image.Brokers.Get(partition.Leader)

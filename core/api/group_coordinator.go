@@ -118,7 +118,7 @@ func PartitionOf(id string, partitions int) int32 {
 // checkGroupID rejects the empty group ID, which can have offsets but no members.
 func checkGroupID(group string) error {
 	if group == "" {
-		return fmt.Errorf("%w: a group with members has a name", protocol.ErrInvalidGroupId)
+		return fmt.Errorf("%w: the group ID is empty", protocol.ErrInvalidGroupId)
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ func TestOneLineAStateChange(t *testing.T) {
 		}
 	}
 	r.request(m, 7)
-	output("for many topics", append(want, "… and 80 more such changes at once",
+	output("for many topics", append(want, "… and 80 more changes in the same batch",
 		"partitions led here: many00-0 (epoch 0), many01-0 (epoch 0), many02-0 (epoch 0), many03-0 (epoch 0), many04-0 (epoch 0) and 95 more")...)
 	r.request(deleteTopics("many00"), 6)
 	output("for a deletion", "topic many00 deleted")

@@ -21,7 +21,7 @@ func (g *groupCoordinator) readFenced(r *wire.Request, o Operation, id string, d
 	}
 	shard.DecideBounded(offsetRecordBytes, func() {
 		key, err := protocol.AppendKey(nil, &protocol.OffsetCommitKey{Partition: -1})
-		assert.That(err == nil, "a key can be encoded")
+		assert.That(err == nil, "the key must be encodable")
 		shard.Append(key, nil)
 		decide(shard.Machine())
 	}, func(error) { g.read(r, o, id, decide, reject) })

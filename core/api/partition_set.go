@@ -19,7 +19,7 @@ type topicPartition struct {
 func (all partitionSet) add(topic string, index int32) error {
 	key := topicPartition{topic, index}
 	if all[key] {
-		return fmt.Errorf("%w: partition %d of topic %q is named twice in this request", protocol.ErrInvalidRequest, index, topic)
+		return fmt.Errorf("%w: partition %d of topic %q appears more than once in the request", protocol.ErrInvalidRequest, index, topic)
 	}
 	all[key] = true
 	return nil

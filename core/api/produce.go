@@ -145,8 +145,8 @@ type produceOp struct {
 	waits                    []*partitionWait // waitsUsed of them are in use, and pending of those are incomplete
 	waitsUsed                int
 	pending                  int
-	appended                 bool  // every batch was appended or has failed
-	nextTopic                int   // resume position: topic index, partition index within it, and overall batch index
+	appended                 bool // every batch was appended or has failed
+	nextTopic                int  // resume position: topic index, partition index within it, and overall batch index
 	nextPartition, nextBatch int
 	busyErr                  error // why the journal did not accept the next batch
 	firstErr                 error // the first error, for acks=0
@@ -210,7 +210,7 @@ func (p *produceOp) append(topic *protocol.TopicProduceData, data *protocol.Part
 		return replica.Appended{}, nil, err
 	}
 	if protocol.IsInternal(part.Topic) && p.request.Header.ClientId.Value != adminClientID {
-		return replica.Appended{}, part, fmt.Errorf("%w: %s is written by brokers alone", protocol.ErrInvalidTopicException, part.Topic)
+		return replica.Appended{}, part, fmt.Errorf("%w: clients cannot produce to internal topic %q", protocol.ErrInvalidTopicException, part.Topic)
 	}
 	if !part.IsLeader() {
 		return replica.Appended{}, part, protocol.ErrNotLeaderOrFollower
@@ -231,7 +231,7 @@ func (p *produceOp) append(topic *protocol.TopicProduceData, data *protocol.Part
 		return replica.Appended{}, part, nil
 	}
 	if facts.Length > rules.SegmentBytesMax {
-		return replica.Appended{}, part, fmt.Errorf("%w: a batch of %d bytes, segment.bytes is %d",
+		return replica.Appended{}, part, fmt.Errorf("%w: batch of %d bytes exceeds segment.bytes=%d",
 			protocol.ErrRecordListTooLarge, facts.Length, rules.SegmentBytesMax)
 	}
 	timestamp := facts.MaxSeen
@@ -313,7 +313,7 @@ func (p *produceOp) failRemaining() {
 	case p.busyErr != nil:
 		p.busyErr = fmt.Errorf("%w: %w", protocol.ErrKafkaStorageError, p.busyErr)
 	case wasHeld:
-		p.busyErr = fmt.Errorf("%w: others wait for room in the journal", protocol.ErrKafkaStorageError)
+		p.busyErr = fmt.Errorf("%w: earlier requests are waiting for journal space", protocol.ErrKafkaStorageError)
 	default:
 		p.busyErr = fmt.Errorf("%w: the records were not appended", protocol.ErrRequestTimedOut)
 	}

@@ -61,7 +61,7 @@ func (r *recompression) run(w *workerScratch) {
 	w.decoder.Close()
 	switch {
 	case errors.Is(err, compress.ErrOutput):
-		r.err = fmt.Errorf("%w: a batch with more than max.message.bytes=%d, once it is compressed as the topic wants it (%v)",
+		r.err = fmt.Errorf("%w: batch exceeds max.message.bytes=%d after recompression to the topic's compression.type (%v)",
 			protocol.ErrMessageTooLarge, r.maxBytes, r.codec)
 	case err != nil:
 		r.err = err

@@ -18,7 +18,9 @@ type invalidRecordsError struct {
 	now   int64 // the broker's wall clock
 }
 
-func (b *invalidRecordsError) Error() string { return "some records may not enter this topic" }
+func (b *invalidRecordsError) Error() string {
+	return "the batch has records that are invalid for this topic"
+}
 
 // checkRecords validates keys and timestamps. It returns an *invalidRecordsError if individual
 // records are at fault.
@@ -26,7 +28,7 @@ func checkRecords(rules *replica.ProduceConfig, f *record.Facts, now int64) erro
 	switch {
 	case rules.KeyRequired && f.Keyless > 0:
 	case rules.LogAppendTime && f.Attributes.IsLogAppendTime() && !f.Changed:
-		return fmt.Errorf("%w: a producer does not set the timestamp type LogAppendTime", protocol.ErrInvalidTimestamp)
+		return fmt.Errorf("%w: producers must not set the timestamp type LogAppendTime", protocol.ErrInvalidTimestamp)
 	case skewOf(rules, min(f.MinTimestamp, now), now) != skewNone, skewOf(rules, max(f.MaxSeen, now), now) != skewNone:
 	default:
 		return nil
@@ -71,7 +73,7 @@ const maxRecordErrors = 1 << 16
 // collect returns a *recordErrors that lists the invalid records. It touches no shared state, so it
 // may run off the event loop.
 func (b *invalidRecordsError) collect(w *workerScratch, batch []byte, h *record.Header) error {
-	noKey := protocol.String("a record of a compacted topic needs a key")
+	noKey := protocol.String("a compacted topic requires records to have a key")
 	skewMessages := [...]protocol.NullString{
 		skewPast: protocol.String(fmt.Sprintf("the timestamp is before the broker's time %d by more than message.timestamp.before.max.ms=%d",
 			b.now, b.rules.BeforeMax)),
@@ -100,10 +102,10 @@ func (b *invalidRecordsError) collect(w *workerScratch, batch []byte, h *record.
 		return nil
 	})
 	if err == nil && all == 0 {
-		err = errors.New("no record is bad at the second look")
+		err = errors.New("the batch was marked invalid, but a second scan found no invalid record")
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", protocol.ErrInvalidRecord, err)
 	}
-	return &recordErrors{error: fmt.Errorf("%w: %d of %d records are refused, first %s", code, all, h.Count, first), records: named}
+	return &recordErrors{error: fmt.Errorf("%w: %d of %d records are invalid; the first is %s", code, all, h.Count, first), records: named}
 }

@@ -25,9 +25,9 @@ func validateBatch(version int16, m *protocol.ProduceRequest, rules *replica.Pro
 	case m.Acks != int16(replica.AcksAll) && m.Acks != int16(replica.AcksLeader) && m.Acks != int16(replica.AcksNone):
 		return fmt.Errorf("%w: acks=%d, want -1, 0 or 1", protocol.ErrInvalidRequiredAcks, m.Acks)
 	case f.Attributes.IsTransactional() && !m.TransactionalId.Valid:
-		return fmt.Errorf("%w: a transactional batch in a request without a transactional id", protocol.ErrTransactionalIdAuthorizationFailed)
+		return fmt.Errorf("%w: transactional batch in a request without a transactional ID", protocol.ErrTransactionalIdAuthorizationFailed)
 	case f.Batches > 0 && f.BaseOffset != 0:
-		return fmt.Errorf("%w: a producer's batch begins at offset 0, this one at %d", protocol.ErrInvalidRecord, f.BaseOffset)
+		return fmt.Errorf("%w: batch base offset: got %d, want 0", protocol.ErrInvalidRecord, f.BaseOffset)
 	// before f.Err, because an oversized batch may not have been parsed
 	case f.Batches > 0 && f.Length > rules.MessageBytesMax:
 		return tooLargeError(f.Length, rules)
@@ -36,9 +36,9 @@ func validateBatch(version int16, m *protocol.ProduceRequest, rules *replica.Pro
 	case f.Batches != 1:
 		return fmt.Errorf("%w: %d record batches for one partition, want exactly one", protocol.ErrInvalidRecord, f.Batches)
 	case f.Attributes.Codec() == int(compress.Zstd) && version < 7 && !f.Changed:
-		return fmt.Errorf("%w: zstd needs version 7 of Produce, this is %d", protocol.ErrUnsupportedCompressionType, version)
+		return fmt.Errorf("%w: zstd requires Produce version 7 or later, got %d", protocol.ErrUnsupportedCompressionType, version)
 	case !f.Opened:
-		return fmt.Errorf("%w: the records were not looked at", protocol.ErrUnknownServerError)
+		return fmt.Errorf("%w: the records were not validated", protocol.ErrUnknownServerError)
 	}
 	if err := checkHeader(f); err != nil {
 		return err
@@ -47,7 +47,7 @@ func validateBatch(version int16, m *protocol.ProduceRequest, rules *replica.Pro
 }
 
 func tooLargeError(size int, rules *replica.ProduceConfig) error {
-	return fmt.Errorf("%w: a batch of %d bytes, max.message.bytes is %d", protocol.ErrMessageTooLarge, size, rules.MessageBytesMax)
+	return fmt.Errorf("%w: batch of %d bytes exceeds max.message.bytes=%d", protocol.ErrMessageTooLarge, size, rules.MessageBytesMax)
 }
 
 // parseError adds the Kafka error code to the error of an unparsable batch.
@@ -72,15 +72,15 @@ func parseError(err error) error {
 func checkHeader(f *record.Facts) error {
 	switch {
 	case f.Attributes.IsControl():
-		return fmt.Errorf("%w: clients do not write control batches", protocol.ErrInvalidRecord)
+		return fmt.Errorf("%w: clients cannot write control batches", protocol.ErrInvalidRecord)
 	case f.Attributes.IsTransactional() && f.ProducerID == record.NoProducer:
-		return fmt.Errorf("%w: a transactional batch without a producer id", protocol.ErrInvalidRecord)
+		return fmt.Errorf("%w: transactional batch without a producer ID", protocol.ErrInvalidRecord)
 	case f.Attributes.HasDeleteHorizon():
-		return fmt.Errorf("%w: clients set no delete horizon", protocol.ErrInvalidRecord)
+		return fmt.Errorf("%w: clients cannot set a delete horizon", protocol.ErrInvalidRecord)
 	case f.Count < 1 || f.Count != f.LastOffsetDelta+1:
-		return fmt.Errorf("%w: %d records with last offset delta %d", protocol.ErrInvalidRecord, f.Count, f.LastOffsetDelta)
+		return fmt.Errorf("%w: record count %d does not match last offset delta %d", protocol.ErrInvalidRecord, f.Count, f.LastOffsetDelta)
 	case f.ProducerID != record.NoProducer && (f.BaseSequence < 0 || f.ProducerEpoch < 0):
-		return fmt.Errorf("%w: producer %d with epoch %d and sequence %d",
+		return fmt.Errorf("%w: producer %d has an invalid epoch %d or sequence %d",
 			protocol.ErrInvalidRecord, f.ProducerID, f.ProducerEpoch, f.BaseSequence)
 	}
 	return nil

@@ -20,7 +20,7 @@ import (
 func (h *Handlers) shareAcknowledge(r *wire.Request, m *protocol.ShareAcknowledgeRequest) {
 	err := h.checkShareRequest(r, m.GroupId.Value, m.MemberId.Value)
 	if err == nil && m.ShareSessionEpoch == initialShareEpoch {
-		err = fmt.Errorf("%w: a session begins with a fetch", protocol.ErrInvalidShareSessionEpoch)
+		err = fmt.Errorf("%w: a share session must be opened with ShareFetch", protocol.ErrInvalidShareSessionEpoch)
 	}
 	var session *shareSession
 	if err == nil {
@@ -162,7 +162,7 @@ func (h *Handlers) acknowledgePartition(r *wire.Request, s *shareSession, a *par
 	q := h.sharePartitions.loaded(s.group, p)
 	if q == nil {
 		if err = share.CheckAcks(a.batches); err == nil {
-			err = fmt.Errorf("%w: the member has no records of this partition", protocol.ErrInvalidRecordState)
+			err = fmt.Errorf("%w: the member has acquired no records in this partition", protocol.ErrInvalidRecordState)
 		}
 		done(err)
 		return

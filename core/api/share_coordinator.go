@@ -150,7 +150,7 @@ func stateAPIOf(m protocol.Message) stateAPI {
 func (h *Handlers) shareStateSpec(key int16) Spec {
 	return Spec{
 		Key: key, DecidedBy: ByCoordinator, serve: serves(h.serveShareState), clusterOperation: OperationClusterAction,
-		resources: shareStateResources, reject: rejectShareState, Notes: "asked by brokers",
+		resources: shareStateResources, reject: rejectShareState, Notes: "inter-broker",
 	}
 }
 

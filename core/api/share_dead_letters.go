@@ -129,7 +129,7 @@ func (l *deadLetterBatch) read() {
 		case l.batch == nil:
 			l.skipDeleted(l.last + 1)
 		case len(l.batch) > l.sizeLimit():
-			l.complete(fmt.Errorf("%w: a batch of %d bytes, and the limit is %d",
+			l.complete(fmt.Errorf("%w: batch of %d bytes exceeds the limit of %d",
 				protocol.ErrMessageTooLarge, len(l.batch), l.sizeLimit()))
 		default:
 			l.send()
@@ -190,7 +190,7 @@ func (l *deadLetterBatch) shrink(err error) {
 
 func firstBatchHeader(s *storage.Slice) (record.Header, error) {
 	if len(s.Parts) == 0 {
-		return record.Header{}, fmt.Errorf("%w: there is no batch", protocol.ErrKafkaStorageError)
+		return record.Header{}, fmt.Errorf("%w: the read returned no batch", protocol.ErrKafkaStorageError)
 	}
 	return record.ParseHeader(s.Parts[0])
 }
@@ -277,7 +277,8 @@ func (l *deadLetterBatch) complete(err error) {
 	if err != nil {
 		if q.lastDeadLetterError != err.Error() {
 			q.lastDeadLetterError = err.Error()
-			q.handlers.env.Talk.Say(fmt.Sprintf("share group %.100q gave up offset %d of %s, and its copy can't be written to %s yet: %v",
+			q.handlers.env.Talk.Say(fmt.Sprintf("share group %.100q: the dead letter for offset %d of %s cannot be "+
+				"written to %s yet: %v",
 				q.key.Group, l.first, q.partition.Log.Name, l.topic, err))
 		}
 		q.handlers.env.Loop.At(q.now().Add(deadLetterBackoff), func() {

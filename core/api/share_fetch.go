@@ -47,7 +47,7 @@ func (h *Handlers) shareFetch(r *wire.Request, m *protocol.ShareFetchRequest) {
 	var err error
 	if m.ShareSessionEpoch == initialShareEpoch {
 		if len(acks) > 0 {
-			h.reject(r, fmt.Errorf("%w: a session's first fetch brings no acknowledgements", protocol.ErrInvalidRequest))
+			h.reject(r, fmt.Errorf("%w: the first fetch of a share session must not carry acknowledgements", protocol.ErrInvalidRequest))
 			return
 		}
 		session, err = h.shareSessions.create(r, m.GroupId.Value, m.MemberId.Value)
@@ -100,13 +100,13 @@ func (h *Handlers) checkShareRequest(r *wire.Request, group, member string) erro
 		return err
 	}
 	if !h.image().HasShareGroups() {
-		return fmt.Errorf("%w: share.version is 0: barnabas cluster feature upgrade share.version=1", protocol.ErrUnsupportedVersion)
+		return fmt.Errorf("%w: the cluster has share.version=0; run: barnabas cluster feature upgrade share.version=1", protocol.ErrUnsupportedVersion)
 	}
 	if err := checkGroupID(group); err != nil {
 		return err
 	}
 	if member == "" {
-		return fmt.Errorf("%w: a member has an id", protocol.ErrInvalidRequest)
+		return fmt.Errorf("%w: the member ID is empty", protocol.ErrInvalidRequest)
 	}
 	return nil
 }

@@ -9,7 +9,8 @@ import (
 )
 
 // errNoShareGroups is returned while share groups are disabled.
-var errNoShareGroups = fmt.Errorf("%w: the cluster has share.version=0; raise it: barnabas cluster feature upgrade share.version=1", protocol.ErrUnsupportedVersion)
+var errNoShareGroups = fmt.Errorf("%w: the cluster has share.version=0; run: barnabas cluster feature upgrade "+
+	"share.version=1", protocol.ErrUnsupportedVersion)
 
 // shareGroupHeartbeat joins, stays in or leaves a share group (KIP-932).
 //

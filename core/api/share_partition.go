@@ -228,7 +228,8 @@ func (q *sharePartition) findStartOffset(found func(record.Offset)) {
 			switch {
 			case q.isClosed:
 			case err != nil:
-				q.handlers.env.Talk.Say(fmt.Sprintf("share group %.100q begins with all of %s, since its newest records can't be found: %v",
+				q.handlers.env.Talk.Say(fmt.Sprintf("share group %.100q starts at the beginning of %s because its "+
+					"configured start offset cannot be resolved: %v",
 					q.key.Group, log.Name, err))
 				found(log.Start())
 			case at.Found:
@@ -271,7 +272,8 @@ func (q *sharePartition) logGaveUp() {
 	if q.state.Exhausted == q.loggedGaveUp || q.now() < q.logQuietUntil {
 		return
 	}
-	q.handlers.env.Talk.Say(fmt.Sprintf("share group %.100q gave up %d records of %s, since each was tried %d times (share.delivery.count.limit)",
+	q.handlers.env.Talk.Say(fmt.Sprintf("share group %.100q archived %d records of %s after %d delivery attempts "+
+		"each (share.delivery.count.limit)",
 		q.key.Group, q.state.Exhausted-q.loggedGaveUp, q.partition.Log.Name, q.config().DeliveryLimit))
 	q.loggedGaveUp, q.logQuietUntil = q.state.Exhausted, q.now().Add(gaveUpLogInterval)
 }

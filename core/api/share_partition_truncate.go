@@ -40,8 +40,8 @@ func (q *sharePartition) truncateState(done func()) {
 			write, _ := writeStateAPI{}.newRequest(&call)
 			q.callCoordinator(write, func(stateReply) {
 				q.handlers.env.Talk.Say(fmt.Sprintf(
-					"share group %.100q had reached offset %d of %s, but leader epoch %d ends at offset %d: "+
-						"the group receives the records from there on",
+					"share group %.100q had reached offset %d of %s, but leader epoch %d ends at offset %d: delivery "+
+						"resumes from there",
 					q.key.Group, stored.End(), log.Name, summary.LeaderEpoch, end))
 				done()
 			})

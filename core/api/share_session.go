@@ -75,7 +75,7 @@ func (s *shareSessionCache) create(r *wire.Request, group, member string) (*shar
 	key := shareSessionKey(r, group, member)
 	previous := s.byMember.At(key)
 	if previous == nil && s.byMember.Len() >= s.maxSessions {
-		return nil, fmt.Errorf("%w: there are %d", protocol.ErrShareSessionLimitReached, s.maxSessions)
+		return nil, fmt.Errorf("%w: the limit is %d sessions", protocol.ErrShareSessionLimitReached, s.maxSessions)
 	}
 	session := &shareSession{
 		key: key, connection: r.Connection().ID(), group: group, byID: map[sharePartitionID]*shareSessionPartition{},
@@ -123,9 +123,9 @@ func (s *shareSessionCache) find(r *wire.Request, group, member string, epoch in
 	session := s.byMember.At(shareSessionKey(r, group, member))
 	switch {
 	case session == nil:
-		return nil, fmt.Errorf("%w: the member has none with this broker", protocol.ErrShareSessionNotFound)
+		return nil, fmt.Errorf("%w: the member has no share session on this broker", protocol.ErrShareSessionNotFound)
 	case epoch != finalShareEpoch && epoch != session.epoch:
-		return nil, fmt.Errorf("%w: %d, expected %d", protocol.ErrInvalidShareSessionEpoch, epoch, session.epoch)
+		return nil, fmt.Errorf("%w: got %d, want %d", protocol.ErrInvalidShareSessionEpoch, epoch, session.epoch)
 	}
 	return session, nil
 }
@@ -170,7 +170,7 @@ func (s *shareSessionCache) addPartitions(session *shareSession, topics []protoc
 				continue
 			}
 			if s.partitionCount == maxShareSessionPartitions {
-				return fmt.Errorf("%w: members of share groups read %d partitions here", protocol.ErrShareSessionLimitReached, s.partitionCount)
+				return fmt.Errorf("%w: share sessions on this broker already hold %d partitions", protocol.ErrShareSessionLimitReached, s.partitionCount)
 			}
 			p := &shareSessionPartition{sharePartitionID: id}
 			session.byID[id], session.partitions = p, append(session.partitions, p)

@@ -10,7 +10,8 @@ import (
 )
 
 // errNoStreamsGroups is returned while streams groups are disabled.
-var errNoStreamsGroups = fmt.Errorf("%w: the cluster has streams.version=0; raise it: barnabas cluster feature upgrade streams.version=1",
+var errNoStreamsGroups = fmt.Errorf("%w: the cluster has streams.version=0; run: barnabas cluster feature upgrade "+
+	"streams.version=1",
 	protocol.ErrUnsupportedVersion)
 
 // streamsGroupHeartbeat joins, stays in or leaves a streams group (KIP-1071).

@@ -33,7 +33,7 @@ func (b *streamsTopicCreator) create(r *wire.Request, wanted []protocol.Creatabl
 			continue
 		}
 		if !h.isClusterAuthorized(r, OperationCreate) && !h.authorize(r, OperationCreate, ResourceTopic, topic.Name) {
-			b.addStatusDetail(response, fmt.Sprintf("the client may not create %s", topic.Name))
+			b.addStatusDetail(response, fmt.Sprintf("the client is not authorized to create %s", topic.Name))
 			continue
 		}
 		b.inFlight.Set(topic.Name, true)

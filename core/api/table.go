@@ -11,17 +11,18 @@ func (h *Handlers) table() []Spec {
 		{
 			Key: protocol.KeyProduce, DecidedBy: ByLeader, serve: serves(h.produce),
 			resources: listsResources(produceResources), reject: rejects(rejectProduce),
-			Notes: "announced from version 0, because librdkafka stops compressing otherwise; 0 to 2 are refused, as Kafka does",
+			Notes: "advertised from version 0, because librdkafka disables compression otherwise; versions 0 to 2 " +
+				"are rejected, as in Kafka",
 		},
 		{
 			Key: protocol.KeyFetch, DecidedBy: ByLeader, serve: servesSliced(h.fetch),
 			resources: listsResources(fetchResources), reject: rejects(rejectFetch), adapt: adapts(adaptFetch),
-			Notes: "sessions (KIP-227); consumers read in their rack (KIP-392)",
+			Notes: "fetch sessions (KIP-227); fetch from follower (KIP-392)",
 		},
 		{
 			Key: protocol.KeyListOffsets, DecidedBy: ByLeader, serve: servesSliced(h.listOffsets),
 			resources: listsResources(listOffsetsResources), reject: rejects(rejectListOffsets),
-			Notes: "all special timestamps; nothing is tiered, so -5 and -6 find nothing",
+			Notes: "all special timestamps; there is no tiered storage, so -5 and -6 return no offset",
 		},
 		{
 			Key: protocol.KeyMetadata, DecidedBy: ByBroker, serve: servesSliced(h.metadata),
@@ -43,7 +44,7 @@ func (h *Handlers) table() []Spec {
 			Key: protocol.KeyJoinGroup, DecidedBy: ByCoordinator, OnPartialFailure: RestSkipped, serve: serves(h.joinGroup),
 			resources: listsGroups(func(m *protocol.JoinGroupRequest) []string { return []string{m.GroupId} }),
 			reject:    rejects(rejectJoinGroup),
-			Notes:     "a member's rebalance timeout begins when it is told of the rebalance",
+			Notes:     "a member's rebalance timeout starts when it is notified of the rebalance",
 		},
 		{
 			Key: protocol.KeyHeartbeat, DecidedBy: ByCoordinator, OnPartialFailure: RestSkipped, serve: serves(h.heartbeat),
@@ -86,7 +87,7 @@ func (h *Handlers) table() []Spec {
 				func(row *protocol.CreatableTopicResult) protocol.Error { return row.ErrorCode },
 			),
 			decide: decides(decideCreateTopics), reject: rejects(rejectCreateTopics), applied: appliedWhen(createTopicsApplied),
-			Notes: "at most 10,000 partitions and 512 KiB of lists in one request",
+			Notes: "at most 10,000 partitions and 512 KiB of list-valued configs per request",
 		},
 		{
 			Key: protocol.KeyDeleteTopics, DecidedBy: ByController, serve: serves(h.deleteTopics), items: deleteTopicsItems(),
@@ -100,7 +101,7 @@ func (h *Handlers) table() []Spec {
 		{
 			Key: protocol.KeyDeleteRecords, DecidedBy: ByLeader, serve: servesSliced(h.deleteRecords),
 			resources: listsResources(deleteRecordsResources), reject: rejects(rejectDeleteRecords),
-			Notes: "the answer comes when no crash brings the records back",
+			Notes: "responds once the deletion is durable",
 		},
 		{
 			Key: protocol.KeyInitProducerId, DecidedBy: ByCoordinator, OnPartialFailure: RestSkipped, serve: serves(h.initProducerID),
@@ -152,7 +153,7 @@ func (h *Handlers) table() []Spec {
 				func(row *protocol.AclCreationResult) protocol.Error { return row.ErrorCode },
 			),
 			decide: decides(decideCreateACLs), reject: rejects(rejectCreateACLs),
-			Notes: "answered when all brokers in service go by them",
+			Notes: "responds once all live brokers have applied the change",
 		},
 		{
 			Key: protocol.KeyDeleteAcls, DecidedBy: ByController, serve: h.serveACLChange, clusterOperation: OperationAlter,
@@ -161,12 +162,12 @@ func (h *Handlers) table() []Spec {
 				func(row *protocol.DeleteAclsFilterResult) protocol.Error { return row.ErrorCode },
 			),
 			decide: decides(decideDeleteACLs), reject: rejects(rejectDeleteACLs),
-			Notes: "answered when no broker in service goes by them",
+			Notes: "responds once all live brokers have applied the change",
 		},
 		{
 			Key: protocol.KeyDescribeConfigs, DecidedBy: ByBroker, serve: servesSliced(h.describeConfigs),
 			resources: listsResources(describeConfigsResources), reject: rejects(rejectDescribeConfigs),
-			Notes: "there are no loggers, and no defaults of client metrics, which are kept and have no effect",
+			Notes: "no broker loggers; client metrics configs are stored, but have no defaults and no effect",
 		},
 		{
 			Key: protocol.KeyAlterConfigs, DecidedBy: ByController, serve: serves(h.alterConfigs), items: alterConfigsItems(),
@@ -182,7 +183,7 @@ func (h *Handlers) table() []Spec {
 			Key: protocol.KeyDescribeLogDirs, DecidedBy: ByBroker, OnPartialFailure: RestSkipped, serve: servesSliced(h.describeLogDirs), clusterOperation: OperationDescribe,
 			resources: listsResources(describeLogDirsResources),
 			reject:    rejectsWithCode(func(a *protocol.DescribeLogDirsResponse) *protocol.Error { return &a.ErrorCode }),
-			Notes:     "one log directory; the size of the disk is -1",
+			Notes:     "one log directory; total and usable bytes are -1",
 		},
 		{
 			Key: protocol.KeySaslAuthenticate, DecidedBy: ByBroker, serve: serves(h.saslAuthenticate),
@@ -198,7 +199,7 @@ func (h *Handlers) table() []Spec {
 				func(row *protocol.CreatePartitionsTopicResult) protocol.Error { return row.ErrorCode },
 			),
 			decide: decides(decideCreatePartitions), reject: rejects(rejectCreatePartitions),
-			Notes: "at most 10,000 partitions in one request",
+			Notes: "at most 10,000 partitions per request",
 		},
 		{
 			Key: protocol.KeyDeleteGroups, DecidedBy: ByCoordinator, serve: serves(h.deleteGroups),
@@ -221,14 +222,16 @@ func (h *Handlers) table() []Spec {
 				func(row *protocol.IncrementalAlterConfigsResourceResponse) protocol.Error { return row.ErrorCode },
 			),
 			decide: decides(decideIncrementalAlterConfigs), reject: rejects(rejectIncrementalAlterConfigs),
-			Notes: "of brokers, what changes while one runs; Kafka's settings that have no effect here are kept and shown; at most 512 KiB of lists in one request",
+			Notes: "for brokers, dynamic configs only; Kafka configs without effect are stored and shown; at most " +
+				"512 KiB of list-valued configs per request",
 		},
 		{
 			Key: protocol.KeyAlterPartitionReassignments, DecidedBy: ByController, OnPartialFailure: RestSkipped, serve: h.serveForwarded, clusterOperation: OperationAlter,
 			resources: listsResources(alterPartitionReassignmentsResources),
 			errorCode: topLevelCode(func(a *protocol.AlterPartitionReassignmentsResponse) protocol.Error { return a.ErrorCode }),
 			decide:    decides(decideAlterPartitionReassignments), reject: rejects(rejectAlterPartitionReassignments), applied: appliedWhen(reassignmentsApplied),
-			Notes: "unlike in Kafka a move waits while fewer than `min.insync.replicas` would be in sync afterwards, and fewer than now",
+			Notes: "unlike in Kafka, a reassignment does not complete while that would shrink the ISR to below " +
+				"`min.insync.replicas`",
 		},
 		{
 			Key: protocol.KeyListPartitionReassignments, DecidedBy: ByBroker, OnPartialFailure: RestSkipped, serve: serves(h.listPartitionReassignments), clusterOperation: OperationDescribe,
@@ -257,7 +260,7 @@ func (h *Handlers) table() []Spec {
 				func(row *protocol.AlterClientQuotasResponseEntryData) protocol.Error { return row.ErrorCode },
 			),
 			decide: decides(decideAlterClientQuotas), reject: rejects(rejectAlterClientQuotas),
-			Notes: "the answer comes when all brokers in service go by it",
+			Notes: "responds once all live brokers have applied the change",
 		},
 		{
 			Key: protocol.KeyDescribeUserScramCredentials, DecidedBy: ByBroker, serve: serves(h.describeUserScramCredentials), clusterOperation: OperationDescribe,
@@ -274,26 +277,26 @@ func (h *Handlers) table() []Spec {
 				func(row *protocol.AlterUserScramCredentialsResult) protocol.Error { return row.ErrorCode },
 			),
 			decide: decides(decideAlterUserScramCredentials), reject: rejects(rejectAlterUserScramCredentials),
-			Notes: "the answer comes when all brokers in service know it; connections of removed users end",
+			Notes: "responds once all live brokers have applied the change; connections of deleted users are closed",
 		},
 		{
 			Key: protocol.KeyDescribeQuorum, DecidedBy: ByController, serve: serves(h.describeQuorum), clusterOperation: OperationDescribe,
 			errorCode: topLevelCode(func(a *protocol.DescribeQuorumResponse) protocol.Error { return a.ErrorCode }),
 			decide:    decides(decideDescribeQuorum), reject: rejects(rejectDescribeQuorum), idempotent: true,
-			Notes: "voters are told with the addresses of their brokers",
+			Notes: "voters are listed with the addresses of their brokers",
 		},
 		{
 			Key: protocol.KeyUpdateFeatures, DecidedBy: ByController, serve: serves(h.updateFeatures), clusterOperation: OperationAlter,
 			errorCode: topLevelCode(func(a *protocol.UpdateFeaturesResponse) protocol.Error { return a.ErrorCode }),
 			decide:    decides(decideUpdateFeatures), reject: rejects(rejectUpdateFeatures), adapt: adapts(adaptUpdateFeatures), applied: appliedWhen(updateFeaturesApplied),
-			Notes: "an error names all features that can't change",
+			Notes: "an error lists all features that cannot be updated",
 		},
 		{
 			Key: protocol.KeyDescribeCluster, DecidedBy: ByBroker, serve: serves(h.describeCluster),
 			reject: rejectsWithMessage(func(a *protocol.DescribeClusterResponse) (*protocol.Error, *protocol.NullString) {
 				return &a.ErrorCode, &a.ErrorMessage
 			}),
-			Notes: "of brokers; listeners of controllers do not serve it",
+			Notes: "broker endpoints on broker listeners, controller endpoints on controller listeners",
 		},
 		{
 			Key: protocol.KeyDescribeProducers, DecidedBy: ByLeader, serve: serves(h.describeProducers),
@@ -349,7 +352,7 @@ func (h *Handlers) table() []Spec {
 		{
 			Key: protocol.KeyShareFetch, DecidedBy: ByLeader, serve: serves(h.shareFetch),
 			resources: listsResources(shareFetchResources), reject: rejects(rejectShareFetch),
-			Notes: "a member gets no more records than it asks for; while others wait, it leaves them their part",
+			Notes: "a member gets at most the requested number of records, and only a fair share while other members are waiting",
 		},
 		{
 			Key: protocol.KeyShareAcknowledge, DecidedBy: ByLeader, serve: serves(h.shareAcknowledge),
@@ -359,7 +362,7 @@ func (h *Handlers) table() []Spec {
 			Key: protocol.KeyAddRaftVoter, DecidedBy: ByController, serve: h.serveForwarded, clusterOperation: OperationAlter,
 			errorCode: topLevelCode(func(a *protocol.AddRaftVoterResponse) protocol.Error { return a.ErrorCode }),
 			decide:    decides(decideAddRaftVoter), reject: rejects(rejectAddRaftVoter),
-			Notes: "waits up to 20 seconds until the new voter has the metadata",
+			Notes: "waits up to 20 seconds for the new voter to catch up",
 		},
 		{
 			Key: protocol.KeyRemoveRaftVoter, DecidedBy: ByController, serve: h.serveForwarded, clusterOperation: OperationAlter,

@@ -60,7 +60,7 @@ func newTxnCoordinator(h *Handlers) *txnCoordinator {
 func (t *txnCoordinator) checkSupported() error {
 	for id, b := range t.handlers.image().Brokers.All {
 		if !slices.ContainsFunc(b.Features, func(f protocol.BrokerFeature) bool { return f.Name == metadata.FeatureTransaction }) {
-			return fmt.Errorf("%w: broker %d runs a version without transactions", protocol.ErrCoordinatorNotAvailable, id)
+			return fmt.Errorf("%w: broker %d runs a release without transaction support", protocol.ErrCoordinatorNotAvailable, id)
 		}
 	}
 	return nil
@@ -71,7 +71,7 @@ func (t *txnCoordinator) checkSupported() error {
 func (t *txnCoordinator) logUnsupported(err error) {
 	if !t.loggedUnsupported {
 		t.loggedUnsupported = true
-		t.handlers.env.Talk.Say("a client waits for transactions: " + err.Error())
+		t.handlers.env.Talk.Say("transactions are unavailable: " + err.Error())
 	}
 }
 

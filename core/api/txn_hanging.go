@@ -96,18 +96,20 @@ func (l *hangingTxnDetector) abortHanging(t *task.Task) {
 			if err != nil || l.stopped || p == nil || !p.IsLeader() || p.Log.TransactionStart(x.producer) != x.firstOffset {
 				continue // the next scan checks it again
 			}
-			what := fmt.Sprintf("%s-%d: a transaction of producer %d has been open from offset %d on for longer than any may be", p.Topic, p.ID, x.producer, x.firstOffset)
+			what := fmt.Sprintf("%s-%d: hanging transaction of producer %d, open since offset %d, exceeds "+
+				"transaction.max.timeout.ms", p.Topic, p.ID, x.producer, x.firstOffset)
 			if slices.ContainsFunc(known.Topics, func(topic protocol.DescribeTransactionsTopicData) bool {
 				return topic.Topic == p.Topic && slices.Contains(topic.Partitions, p.ID)
 			}) {
 				if !x.logged {
 					l.open.At(number)[i].logged = true
-					l.handlers.env.Talk.Say(fmt.Sprintf("%s; its coordinator has it as %s: barnabas transaction describe %s:%d",
+					l.handlers.env.Talk.Say(fmt.Sprintf("%s; its state at the coordinator is %s: see barnabas "+
+						"transaction describe %s:%d",
 						what, known.TransactionState, p.Topic, p.ID))
 				}
 				continue
 			}
-			l.handlers.env.Talk.Say(what + "; no coordinator knows it, so it is aborted")
+			l.handlers.env.Talk.Say(what + "; aborting it because no coordinator tracks it")
 			l.abort(p, x.producer)
 		}
 	}

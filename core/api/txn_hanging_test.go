@@ -50,7 +50,7 @@ func TestWhatNobodyCoordinatesIsAborted(t *testing.T) {
 	if end := lastStableOffset(r, "orders"); end != 2 {
 		t.Errorf("consumers of committed records read up to %d, want 2", end)
 	}
-	if output := strings.Join(r.logs, "\n"); !strings.Contains(output, "orders-0: a transaction of producer 1000000 has been open from offset 0 on") {
+	if output := strings.Join(r.logs, "\n"); !strings.Contains(output, "orders-0: hanging transaction of producer 1000000, open since offset 0,") {
 		t.Errorf("the operator was told: %s", output)
 	}
 }

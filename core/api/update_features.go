@@ -44,7 +44,7 @@ func decideUpdateFeatures(s ActiveController, m *protocol.UpdateFeaturesRequest,
 		if err == nil && response.ErrorCode == protocol.ErrNone && !m.ValidateOnly {
 			var lines []string
 			for _, u := range m.FeatureUpdates {
-				lines = append(lines, fmt.Sprintf("the cluster has %s=%d now", u.Feature, u.MaxVersionLevel))
+				lines = append(lines, fmt.Sprintf("feature %s set to %d", u.Feature, u.MaxVersionLevel))
 			}
 			s.LogChanges(lines)
 		}

@@ -9,7 +9,7 @@ func (s *Server) Audit(a *assert.Audit) {
 		return
 	}
 	if len(s.pending) > 0 {
-		a.Failf("%d connections have answers that did not leave with their step", len(s.pending))
+		a.Failf("%d connections have responses that were not flushed at the end of the step", len(s.pending))
 	}
 	for _, id := range s.connectionIDs() {
 		s.open[id].audit(a)
@@ -33,15 +33,15 @@ func (c *Connection) audit(a *assert.Audit) {
 	address := c.RemoteAddress()
 	switch {
 	case ahead != c.waitingBytes:
-		a.Failf("%d bytes of %s wait, and %d are counted", ahead, address, c.waitingBytes)
+		a.Failf("%d request bytes from %s are queued, but the counter is %d", ahead, address, c.waitingBytes)
 	case c.pauseCount < holding:
-		a.Failf("%d requests of %s hold later ones back, and %d are counted", holding, address, c.pauseCount)
+		a.Failf("%d requests from %s have paused the connection, but the counter is %d", holding, address, c.pauseCount)
 	case c.waiting.Len() > 0 && c.active.Len() == 0 && c.pauseCount == 0 && !c.awaitsBacklog && c.unsentBytes < c.server.maxUnsentBytes:
-		a.Failf("a request of %s waits, and nothing holds it up", address)
+		a.Failf("a request from %s is queued although nothing blocks it", address)
 	case c.active.Len() > 0 && c.active.First().isReady():
-		a.Failf("an answer to %s is ready, and does not leave", address)
+		a.Failf("a response to %s is ready but was not sent", address)
 	case c.server.maxIdle >= 0 && !c.idleTimer.IsSet():
-		a.Failf("nobody closes the connection of %s when it is idle", address)
+		a.Failf("the connection from %s has no idle timer", address)
 	}
 	if l := c.sasl; l != nil {
 		l.audit(a)
@@ -54,9 +54,9 @@ func (l *saslSession) audit(a *assert.Audit) {
 	address := l.connection.RemoteAddress()
 	switch {
 	case l.identity == nil && !l.timer.IsSet():
-		a.Failf("%s may take as long as it likes to say who it is", address)
+		a.Failf("the unauthenticated connection from %s has no authentication timer", address)
 	case l.identity != nil && l.exchange == nil && l.lifetime > 0 && l.expiresAt < l.handshakeAt.Add(l.lifetime):
-		a.Failf("%s logged in at %v for %v, and its session ends at %v", address, l.handshakeAt, l.lifetime, l.expiresAt)
+		a.Failf("%s authenticated at %v for %v, but its session expires at %v", address, l.handshakeAt, l.lifetime, l.expiresAt)
 	}
 }
 
@@ -64,15 +64,15 @@ func (b *backlog) audit(a *assert.Audit) {
 	bytes := int64(0)
 	for i, c := range b.connections {
 		if bytes += int64(c.unsentBytes); c.unsentBytes <= 0 || c.backlogIndex != i {
-			a.Failf("%s is listed as the client of %d bytes of answers, at place %d instead of %d", c.RemoteAddress(), c.unsentBytes, i, c.backlogIndex)
+			a.Failf("backlog entry for %s has %d unsent bytes and is at index %d, but its stored index is %d", c.RemoteAddress(), c.unsentBytes, i, c.backlogIndex)
 		}
 	}
 	switch {
 	case bytes != b.bytes:
-		a.Failf("clients have %d bytes of answers to read, and %d are counted", bytes, b.bytes)
+		a.Failf("connections have %d unsent response bytes, but the counter is %d", bytes, b.bytes)
 	case b.waiting.Len() > 0 && !b.isFull():
-		a.Failf("%d requests wait until answers have left, and there is room", b.waiting.Len())
+		a.Failf("%d requests are waiting for the response backlog although it has room", b.waiting.Len())
 	case b.isFull() && !b.timer.IsSet():
-		a.Failf("answers take all the room there is, and nobody looks for clients that do not read")
+		a.Failf("the response backlog is full, but no timer checks for stalled clients")
 	}
 }

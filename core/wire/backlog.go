@@ -119,8 +119,8 @@ func (b *backlog) closeSlowest() {
 			break
 		}
 		left -= int64(c.unsentBytes)
-		c.close(&b.server.traffic.Unread, fmt.Sprintf("%s has not read %d bytes of answers for %v, and those of all clients "+
-			"together are as many as may be (queued.max.response.bytes=%d)", c.conn.RemoteAddress(), c.unsentBytes, unread.Round(time.Second), b.maxBytes))
+		c.close(&b.server.traffic.Unread, fmt.Sprintf("%s has not read %d bytes of responses for %v, and unread "+
+			"responses of all clients have reached the limit (queued.max.response.bytes=%d)", c.conn.RemoteAddress(), c.unsentBytes, unread.Round(time.Second), b.maxBytes))
 	}
 	b.timer = b.server.loop.At(now.Add(slowClientCheckInterval), b.closeSlowest)
 }

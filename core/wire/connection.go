@@ -149,7 +149,7 @@ func (c *Connection) dispatch() {
 		c.waiting.Pop()
 		c.waitingBytes -= int64(len(f.Bytes))
 		facts, ok := f.Facts.(*Facts)
-		assert.That(ok, "frames of a server are inspected by Inspect")
+		assert.That(ok, "a server's frames must have been inspected by Inspect")
 		r := c.server.newRequest()
 		*r = Request{
 			Header: facts.Header, Message: facts.Message, Facts: facts, Arrived: c.server.loop.Now(),
@@ -269,7 +269,7 @@ func (c *Connection) close(counted *int64, reason string) {
 // OnClose is called by the network when the connection has closed.
 func (c *Connection) OnClose(err error) {
 	if errors.Is(err, env.ErrFrameLength) {
-		c.server.logRateLimited(fmt.Sprintf("closing a connection of %s: %v", c.conn.RemoteAddress(), err))
+		c.server.logRateLimited(fmt.Sprintf("closing a connection from %s: %v", c.conn.RemoteAddress(), err))
 	}
 	delete(c.server.open, c.conn.ID())
 	c.cleanUp()

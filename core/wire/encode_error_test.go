@@ -33,7 +33,7 @@ func TestAnAnswerThatDoesNotFitEndsOneConnection(t *testing.T) {
 		if len(c.got) != 1 || c.got[0] != 1 || !c.closed || released != 3 {
 			t.Errorf("answers %d came, closed: %t, %d released", c.got, c.closed, released)
 		}
-		if len(w.logs) != 1 || !strings.Contains(w.logs[0], "Produce request (version 3) can't be written") || s.Traffic().Unwritten != 1 {
+		if len(w.logs) != 1 || !strings.Contains(w.logs[0], "Produce request (version 3) cannot be encoded") || s.Traffic().Unwritten != 1 {
 			t.Errorf("it says %q, and counts %d", w.logs, s.Traffic().Unwritten)
 		}
 		w.started = nil

@@ -13,7 +13,7 @@ import (
 )
 
 // ErrPeerTimeout means that a request got no response in time. Its outcome is unknown.
-var ErrPeerTimeout = errors.New("the broker did not answer in time")
+var ErrPeerTimeout = errors.New("the broker did not respond in time")
 
 // ErrUnsent means that a request was never sent because no connection could be established. It had
 // no effect.
@@ -186,7 +186,7 @@ func (h *peerHandler) OnFrame(f *env.Frame) {
 	r.Reset(f.Bytes, decodeBudget(f.Bytes))
 	correlation, m, err := protocol.DecodeResponse(&r, q.key, q.version)
 	if err == nil && correlation != q.correlationID {
-		err = fmt.Errorf("broker at %s answered request %d, expected %d", p.address, correlation, q.correlationID)
+		err = fmt.Errorf("broker at %s: correlation ID: got %d, want %d", p.address, correlation, q.correlationID)
 	}
 	if err != nil {
 		f.Release()

@@ -60,7 +60,7 @@ func (r *Request) Responded() bool { return r.responded }
 // Respond completes the request. The response is sent after those of all earlier requests on the
 // connection. release, if not nil, runs when the response's memory is no longer needed.
 func (r *Request) Respond(m protocol.Message, release func()) {
-	assert.That(!r.responded, "a request is answered once")
+	assert.That(!r.responded, "a request must get only one response")
 	r.responded, r.response, r.release = true, m, release
 	r.complete()
 }
@@ -132,7 +132,7 @@ func (r *Request) encodeOffLoop() {
 func (r *Request) encode(w *protocol.Writer) {
 	if err := r.encodeResponse(w); err != nil {
 		api, _ := protocol.APIByKey(r.Header.RequestApiKey)
-		r.encodeErr = fmt.Errorf("the answer to %s for its %s request (version %d) can't be written, which is a fault of this broker: %w",
+		r.encodeErr = fmt.Errorf("internal error: the response to %s for its %s request (version %d) cannot be encoded: %w",
 			r.RemoteAddress(), api.Name, r.Header.RequestApiVersion, err)
 	}
 }
@@ -147,7 +147,7 @@ func (r *Request) OnEncoded(f func()) { r.onEncoded = f }
 
 // SkipResponse completes a request that has no response (Produce with acks=0).
 func (r *Request) SkipResponse() {
-	assert.That(!r.responded, "a request is answered once")
+	assert.That(!r.responded, "a request must get only one response")
 	r.responded, r.noResponse = true, true
 	r.complete()
 }

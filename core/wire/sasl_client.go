@@ -31,11 +31,11 @@ type saslNetwork struct {
 const saslClientTimeout = 10 * time.Second
 
 // ErrAuthenticationFailed means that the server rejected this node's credentials.
-var ErrAuthenticationFailed = errors.New("the login is refused")
+var ErrAuthenticationFailed = errors.New("authentication failed")
 
 // ErrServerNotVerified means that the server accepted this node but failed to prove that it knows
 // the SCRAM credential.
-var ErrServerNotVerified = errors.New("the other side is not who it says it is")
+var ErrServerNotVerified = errors.New("the server failed to prove its identity")
 
 // Dial connects and authenticates.
 func (n *saslNetwork) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
@@ -75,7 +75,7 @@ func (n *saslNetwork) authenticate(t *task.Task, h *saslClientConn) error {
 		return err
 	}
 	if a := response.(*protocol.SaslHandshakeResponse); a.ErrorCode != protocol.ErrNone {
-		return fmt.Errorf("%w with %s: %w; the other side takes %q", ErrAuthenticationFailed, m.Mechanism, a.ErrorCode, a.Mechanisms)
+		return fmt.Errorf("%w with %s: %w; the server supports %q", ErrAuthenticationFailed, m.Mechanism, a.ErrorCode, a.Mechanisms)
 	}
 	if n.login.Mechanism == security.Plain {
 		_, err := h.authenticate(t, security.WritePlain(n.login.User, n.login.Password))
@@ -83,7 +83,7 @@ func (n *saslNetwork) authenticate(t *task.Task, h *saslClientConn) error {
 	}
 	kind, known := security.FindScram(n.login.Mechanism)
 	if !known {
-		return fmt.Errorf("%w: there is no mechanism %s here", ErrAuthenticationFailed, n.login.Mechanism)
+		return fmt.Errorf("%w: unsupported mechanism %s", ErrAuthenticationFailed, n.login.Mechanism)
 	}
 	client := security.NewScramClient(kind, n.login.User, Nonce(n.env.Secrets))
 	challenge, err := h.authenticate(t, client.First())
@@ -177,7 +177,7 @@ func (h *saslClientConn) OnFrame(f *env.Frame) {
 	f.Release()
 	correlation, m, err := protocol.DecodeResponse(&r, h.header.RequestApiKey, h.header.RequestApiVersion)
 	if err == nil && correlation != h.header.CorrelationId {
-		err = fmt.Errorf("answer %d came instead of %d", correlation, h.header.CorrelationId)
+		err = fmt.Errorf("correlation ID: got %d, want %d", correlation, h.header.CorrelationId)
 	}
 	h.complete(m, err)
 }

@@ -14,7 +14,7 @@ const MaxUnauthenticatedFrames = 1
 
 // errUnauthenticated is the reason for closing a connection that sends other requests before
 // authenticating.
-var errUnauthenticated = errors.New("a client has to say who it is before it asks for anything else (SASL)")
+var errUnauthenticated = errors.New("the client must authenticate with SASL before sending other requests")
 
 // InspectUnauthenticated replaces NewInspect before authentication. It decodes only ApiVersions and
 // the SASL requests.

@@ -47,7 +47,7 @@ func (l *saslSession) armTimeout() {
 		case !wasServing:
 			l.armTimeout()
 		default:
-			l.reject(fmt.Sprintf("it did not say who it is within %v", saslServerTimeout))
+			l.reject(fmt.Sprintf("authentication did not complete within %v", saslServerTimeout))
 		}
 	})
 }
@@ -95,7 +95,7 @@ func (l *saslSession) intercept(r *Request) bool {
 			if l.identity != nil {
 				return false
 			}
-			l.respondAndClose(r, r.illegalSASLState(), "it wants to log in without having said how")
+			l.respondAndClose(r, r.illegalSASLState(), "SaslAuthenticate without a preceding SaslHandshake")
 			return true
 		}
 		l.evaluate(m.AuthBytes, func(response []byte) {
@@ -117,7 +117,7 @@ func (l *saslSession) intercept(r *Request) bool {
 		case l.identity == nil:
 			r.CloseConnection(fmt.Errorf("%s: %w", r.RemoteAddress(), errUnauthenticated))
 		case r.Facts.receivedAt >= l.expiresAt:
-			r.CloseConnection(fmt.Errorf("%s: the session of %q is over, and the client did not log in anew", r.RemoteAddress(), l.identity.Name))
+			r.CloseConnection(fmt.Errorf("%s: the session of %q expired without re-authentication", r.RemoteAddress(), l.identity.Name))
 		default:
 			return false
 		}
@@ -149,7 +149,7 @@ func (l *saslSession) handshake(r *Request, m *protocol.SaslHandshakeRequest) {
 	if !slices.Contains(l.config.Mechanisms, m.Mechanism) {
 		a.ErrorCode = protocol.ErrUnsupportedSaslMechanism
 		l.recordFailure(m.Mechanism, "", a.ErrorCode)
-		l.respondAndClose(r, a, fmt.Sprintf("it wants to log in with %.100q; this listener takes %q", m.Mechanism, l.config.Mechanisms))
+		l.respondAndClose(r, a, fmt.Sprintf("unsupported SASL mechanism %.100q; this listener supports %q", m.Mechanism, l.config.Mechanisms))
 		return
 	}
 	l.handshakeAt, l.mechanism = l.connection.server.loop.Now(), m.Mechanism
@@ -160,7 +160,7 @@ func (l *saslSession) handshake(r *Request, m *protocol.SaslHandshakeRequest) {
 // illegalSASLState returns the response to a SaslAuthenticate without a handshake.
 func (r *Request) illegalSASLState() protocol.Message {
 	a := protocol.NewSaslAuthenticateResponse()
-	a.ErrorCode, a.ErrorMessage = protocol.ErrIllegalSaslState, protocol.String("SaslHandshake comes first")
+	a.ErrorCode, a.ErrorMessage = protocol.ErrIllegalSaslState, protocol.String("SaslHandshake must be sent first")
 	return a
 }
 
@@ -211,7 +211,7 @@ func (l *saslSession) evaluate(message []byte, respond func([]byte), reject func
 // complete installs the authenticated identity and starts or renews the session.
 func (l *saslSession) complete(identity *Identity) error {
 	if l.identity != nil && l.identity.Principal != identity.Principal {
-		return fmt.Errorf("a connection of %q can't become one of %q", l.identity.Name, identity.Name)
+		return fmt.Errorf("a connection of user %q cannot re-authenticate as %q", l.identity.Name, identity.Name)
 	}
 	if identity.IsValid != nil && !identity.IsValid() {
 		return security.ErrAuthenticationFailed // the user was deleted during the exchange
@@ -254,6 +254,6 @@ func (s *Server) CloseRevoked() {
 		if !isOpen || c.sasl == nil || c.sasl.identity == nil || c.sasl.identity.IsValid == nil || c.sasl.identity.IsValid() {
 			continue
 		}
-		c.sasl.reject(fmt.Sprintf("user %q was removed", c.sasl.identity.Name))
+		c.sasl.reject(fmt.Sprintf("user %q was deleted", c.sasl.identity.Name))
 	}
 }

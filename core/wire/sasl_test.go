@@ -110,7 +110,7 @@ func TestWhoIsNotKnownGetsNothing(t *testing.T) {
 		}
 		g.started = nil
 	}
-	if len(g.logs) == 0 || !strings.Contains(g.logs[0], "say who it is") {
+	if len(g.logs) == 0 || !strings.Contains(g.logs[0], "must authenticate") {
 		t.Errorf("the operator reads %q", g.logs)
 	}
 }

@@ -78,7 +78,7 @@ func (s *Server) AcceptAt(listener int) func(env.Conn) env.ConnHandler {
 func (s *Server) accept(c env.Conn, listener int) env.ConnHandler {
 	principal, err := s.tlsPrincipal(c, listener)
 	if err != nil {
-		s.logRateLimited(fmt.Sprintf("closing a connection of %s: %v", c.RemoteAddress(), err))
+		s.logRateLimited(fmt.Sprintf("closing a connection from %s: %v", c.RemoteAddress(), err))
 		return nil
 	}
 	connection := &Connection{server: s, conn: c, listener: listener, principal: principal}
@@ -186,7 +186,7 @@ func (s *Server) startRequest(r *Request) {
 		}, nil)
 		return
 	}
-	r.CloseConnection(fmt.Errorf("request of %s: %w", r.connection.conn.RemoteAddress(), err))
+	r.CloseConnection(fmt.Errorf("request from %s: %w", r.connection.conn.RemoteAddress(), err))
 }
 
 // logInterval is the minimum time between log lines about misbehaving clients.
