@@ -13,15 +13,16 @@ import (
 // All returns the scenarios of this package.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
-		{Name: "access-rules", Doc: "ACLs are made, found and deleted, and users may do what they say", Setup: aclsSetup, Play: playACLs},
-		{Name: "access-requests", Doc: "users with drawn rights send every kind of request", Setup: requestsSetup, Play: playRequests},
-		{Name: "access-members", Doc: "consumers and members of groups gain and lose rights while they work", Setup: membersSetup, Play: playMembers},
-		{Name: "access-users", Doc: "users get, change and lose passwords, and log in with them", Setup: usersSetup, Play: playUsers},
-		{Name: "access-logins", Doc: "clients log in rightly and wrongly, and their sessions end", Setup: saslSetup, Play: playSASL},
-		{Name: "access-quotas", Doc: "quotas are set and found, and hold back producers and consumers", Setup: quotasSetup, Play: playQuotas},
-		{Name: "access-changes", Doc: "quotas hold back clients that make and delete partitions", Setup: mutationQuotaSetup, Play: playMutationQuotas},
-		{Name: "access-connections", Doc: "clients send many requests at once or bad ones, are silent, or hang up", Setup: connectionsSetup, Play: playConnections},
-		{Name: "access-forwarded", Doc: "a user loses its ACLs while a broker stalls, and sends it requests for the controller", Setup: forwardedSetup, Play: playForwarded},
+		{Name: "access-rules", Doc: "ACLs are created, described and deleted, and authorization follows them", Setup: aclsSetup, Play: playACLs},
+		{Name: "access-requests", Doc: "users with random permissions send every request type", Setup: requestsSetup, Play: playRequests},
+		{Name: "access-members", Doc: "consumers and group members gain and lose permissions while they run", Setup: membersSetup, Play: playMembers},
+		{Name: "access-users", Doc: "users' credentials are created, changed and deleted, and used to authenticate", Setup: usersSetup, Play: playUsers},
+		{Name: "access-logins", Doc: "clients authenticate with valid and invalid exchanges, and their sessions expire", Setup: saslSetup, Play: playSASL},
+		{Name: "access-quotas", Doc: "client quotas are altered and described, and throttle producers and consumers", Setup: quotasSetup, Play: playQuotas},
+		{Name: "access-changes", Doc: "mutation quotas throttle clients that create and delete partitions", Setup: mutationQuotaSetup, Play: playMutationQuotas},
+		{Name: "access-connections", Doc: "clients pipeline requests, send invalid ones, go idle, or disconnect", Setup: connectionsSetup, Play: playConnections},
+		{Name: "access-forwarded", Doc: "a user loses its ACLs while a broker is stalled, and sends it requests for " +
+			"the controller", Setup: forwardedSetup, Play: playForwarded},
 		{Name: "access-identities", Doc: "certificates, tokens and old passwords claim the identities of others", Setup: identitiesSetup, Play: playIdentities},
 	}
 }

@@ -186,7 +186,7 @@ func (m *aclModel) create(all ...acl) {
 		return protocol.ErrNone
 	})
 	response := changeOnAllBrokers[*protocol.CreateAclsResponse](m.r, &protocol.CreateAclsRequest{Creations: all}, len(m.acls) > before)
-	scenario.Same(m.r, "the results of CreateAcls", mapSlice(response.Results, func(row protocol.AclCreationResult) protocol.Error { return row.ErrorCode }), wanted)
+	scenario.Same(m.r, "CreateAcls results", mapSlice(response.Results, func(row protocol.AclCreationResult) protocol.Error { return row.ErrorCode }), wanted)
 }
 
 // The highest resource type and operation codes that Kafka defines.
@@ -240,7 +240,7 @@ func (m *aclModel) delete(filters ...aclFilter) {
 		gone = append(gone, found...)
 	}
 	response := changeOnAllBrokers[*protocol.DeleteAclsResponse](m.r, &protocol.DeleteAclsRequest{Filters: filters}, len(gone) > 0)
-	scenario.Same(m.r, "the number of results of DeleteAcls", len(response.FilterResults), len(filters))
+	scenario.Same(m.r, "number of DeleteAcls results", len(response.FilterResults), len(filters))
 	for i, row := range response.FilterResults {
 		m.checkMatches(filters[i], row.ErrorCode, mapSlice(row.MatchingAcls, func(a protocol.DeleteAclsMatchingAcl) acl {
 			return acl{
@@ -270,6 +270,6 @@ func (m *aclModel) describe(broker int32, f aclFilter) {
 
 func (m *aclModel) checkMatches(f aclFilter, code protocol.Error, found []acl) {
 	wanted, wantedCode := m.find(f)
-	scenario.Same(m.r, "the code for a filter of ACLs", code, wantedCode)
-	sameSet(m.r, "the ACLs that a filter finds", found, wanted)
+	scenario.Same(m.r, "error code for an ACL filter", code, wantedCode)
+	sameSet(m.r, "ACLs matching the filter", found, wanted)
 }

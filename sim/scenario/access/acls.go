@@ -39,7 +39,7 @@ func playACLs(r *scenario.Run) {
 		w.change()
 		w.checkUserAccess(scenario.Pick(r, r.Serving()...))
 		f := w.randomFilter()
-		r.Step("describe the ACLs of %+v", f)
+		r.Step("describe ACLs matching %+v", f)
 		w.describe(scenario.Pick(r, r.Serving()...), f)
 	}
 }
@@ -48,7 +48,7 @@ func (w *aclWalk) change() {
 	r := w.r
 	if r.Below(24) < len(w.acls) {
 		filters := randomList(r, 3, w.randomFilter)
-		r.Step("delete the ACLs of %+v", filters)
+		r.Step("delete ACLs matching %+v", filters)
 		w.delete(filters...)
 		return
 	}
@@ -59,7 +59,7 @@ func (w *aclWalk) change() {
 	if r.OneIn(3) {
 		all = scenario.Shuffled(r, append(all, w.invalidate(w.randomACL())))
 	}
-	r.Step("create the ACLs %+v", all)
+	r.Step("create ACLs %+v", all)
 	w.create(all...)
 }
 
@@ -139,7 +139,7 @@ func (w *aclWalk) randomFilter() aclFilter {
 func (w *aclWalk) checkUserAccess(broker int32) {
 	r, names := w.r, nestedNames()
 	user := scenario.Pick(r, "ann", "ann", "ann", "ann", "bob", "anna", superUser)
-	r.Step("%s asks broker %d what it may do, and the ACLs are %v", user, broker, w.acls)
+	r.Step("check the permissions of %s on broker %d with ACLs %v", user, broker, w.acls)
 	c := w.connOf(user, broker)
 	w.checkAuthorizedOperations(c, user, names)
 	w.checkCase(c, user, w.initProducer(user))
@@ -169,7 +169,7 @@ func (m *aclModel) checkAuthorizedOperations(c *scenario.Conn, user string, topi
 	cluster := protocol.NewDescribeClusterRequest()
 	cluster.IncludeClusterAuthorizedOperations = true
 	described := scenario.Ask[*protocol.DescribeClusterResponse](c, cluster, r.Version(cluster, 0, scenario.Latest))
-	scenario.Same(r, "the authorized operations in DescribeCluster", described.ClusterAuthorizedOperations, overall)
+	scenario.Same(r, "authorized operations in DescribeCluster", described.ClusterAuthorizedOperations, overall)
 
 	const lastWithCluster = 10
 	request := &protocol.MetadataRequest{IncludeTopicAuthorizedOperations: true}
@@ -177,12 +177,12 @@ func (m *aclModel) checkAuthorizedOperations(c *scenario.Conn, user string, topi
 	request.IncludeClusterAuthorizedOperations = version <= lastWithCluster
 	response := scenario.Ask[*protocol.MetadataResponse](c, request, version)
 	if version <= lastWithCluster {
-		scenario.Same(r, "the authorized operations of the cluster in Metadata", response.ClusterAuthorizedOperations, overall)
+		scenario.Same(r, "cluster authorized operations in Metadata", response.ClusterAuthorizedOperations, overall)
 	}
 	for _, name := range topics {
 		at := slices.IndexFunc(response.Topics, func(t protocol.MetadataResponseTopic) bool { return t.Name.Value == name })
 		if scenario.Same(r, "whether Metadata lists "+name, at >= 0, m.isServed(user, on(opDescribe, resourceTopic, name))); at >= 0 {
-			scenario.Same(r, "the authorized operations of topic "+name, response.Topics[at].TopicAuthorizedOperations, m.authorizedOperations(user, resourceTopic, name))
+			scenario.Same(r, "authorized operations of topic "+name, response.Topics[at].TopicAuthorizedOperations, m.authorizedOperations(user, resourceTopic, name))
 		}
 	}
 }

@@ -49,15 +49,15 @@ func (m *aclModel) checkCase(c *scenario.Conn, user string, q authCase) {
 		version = *q.version
 	}
 	api, _ := protocol.APIByKey(q.request.APIKey())
-	what := fmt.Sprintf("%s of %s in version %d", api.Name, user, version)
+	what := fmt.Sprintf("%s from %s in version %d", api.Name, user, version)
 	before, ids, end := q.states(), topicNames(r), r.Image().End
 	response := scenario.Ask[protocol.Message](c, q.request, version)
 	facts, missing := flattenResponse(response, ids), slices.IndexFunc(q.required, func(n action) bool { return !m.isServed(user, n) })
 	if missing >= 0 {
 		q.checkDenied(r, what, q.required[missing], facts)
-		scenario.Same(r, what+" is refused, and the state of its rows", q.states(), before)
+		scenario.Same(r, what+" was denied; state of its resources", q.states(), before)
 		if len(r.Nodes()) == 1 {
-			scenario.Same(r, what+" is refused, and the end of the metadata", r.Image().End, end)
+			scenario.Same(r, what+" was denied; metadata end offset", r.Image().End, end)
 		}
 		return
 	}
@@ -71,15 +71,15 @@ func (m *aclModel) checkCase(c *scenario.Conn, user string, q authCase) {
 			q.checkDenied(r, what, n, own)
 			served = slices.DeleteFunc(served, func(f responseItem) bool { return slices.Contains(f.names, n.name) })
 		} else if len(own) == 0 && len(facts.forResource("").codes()) == 0 {
-			r.Wrong("%s has no row about %s: %+v", what, n.name, response)
+			r.Wrong("%s has no result for %s: %+v", what, n.name, response)
 		}
 		if isDone := len(own) > 0 && len(own.codes()) == 0; q.state != nil && isDone == (after[i] == before[i]) {
-			r.Wrong("%s is answered with %v for %s, whose state was %q and is %q", what, own.codes(), n.name, before[i], after[i])
+			r.Wrong("%s returned %v for %s, whose state was %q and is now %q", what, own.codes(), n.name, before[i], after[i])
 		}
 	}
 	for _, code := range served.codes() {
 		if isAuthorizationError(code) {
-			r.Wrong("%s is refused with %v where the ACLs allow it. It needs %v and %v: %+v", what, code, q.required, q.perResource, response)
+			r.Wrong("%s was denied with %v although the ACLs allow it; it requires %v and %v: %+v", what, code, q.required, q.perResource, response)
 		}
 	}
 }
@@ -97,10 +97,10 @@ func (q *authCase) checkDenied(r *scenario.Run, what string, missing action, par
 	if q.code != protocol.ErrNone {
 		wanted = q.code
 	}
-	scenario.Same(r, fmt.Sprintf("%s lacks the right %+v, and its codes are", what, missing), slices.Compact(part.codes()), []protocol.Error{wanted})
+	scenario.Same(r, fmt.Sprintf("%s lacks permission %+v; error codes", what, missing), slices.Compact(part.codes()), []protocol.Error{wanted})
 	for _, f := range part {
 		if f.sensitiveField != "" {
-			r.Wrong("%s lacks the right %+v, and is told %s", what, missing, f.sensitiveField)
+			r.Wrong("%s lacks permission %+v, but the response reveals %s", what, missing, f.sensitiveField)
 		}
 	}
 }

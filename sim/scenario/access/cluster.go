@@ -46,7 +46,7 @@ func changeOnAllBrokers[T protocol.Message](r *scenario.Run, request protocol.Me
 	r.Freeze(slow)
 	sent := to.Send(request, version)
 	if r.Sleep(150 * time.Millisecond); sent.Ended != 0 {
-		r.Wrong("a change is answered, and broker %d, which is in service, does not know it", slow)
+		r.Wrong("a change was acknowledged before live broker %d applied it", slow)
 	}
 	r.Thaw(slow)
 	return scenario.Answer[T](sent)
@@ -55,7 +55,7 @@ func changeOnAllBrokers[T protocol.Message](r *scenario.Run, request protocol.Me
 // withNodeDown takes one of three nodes out of the cluster while a change is made. The node catches
 // up afterward, often from a snapshot. Its process keeps running unless restarts is set.
 func withNodeDown(r *scenario.Run, id int32, restarts bool, during func()) {
-	r.Step("node %d is away", id)
+	r.Step("node %d goes down", id)
 	back := r.Mend
 	if restarts {
 		r.End(id)
@@ -65,7 +65,7 @@ func withNodeDown(r *scenario.Run, id int32, restarts bool, during func()) {
 	}
 	r.Settle()
 	during()
-	r.Step("node %d is back", id)
+	r.Step("node %d comes back", id)
 	back()
 	r.Calm()
 }
@@ -74,7 +74,7 @@ func withNodeDown(r *scenario.Run, id int32, restarts bool, during func()) {
 func disruptNode(r *scenario.Run, change func()) {
 	id := scenario.Pick(r, r.Nodes()...)
 	if r.Calm(); len(r.Nodes()) == 1 || r.OneIn(3) {
-		r.Step("shake node %d", id)
+		r.Step("disrupt node %d", id)
 		r.Shake(id)
 		return
 	}

@@ -44,7 +44,7 @@ func (w *connectionsRun) dial() *rawConn { return dial(w.r, w.r.Address(1), "") 
 
 // checkEndOffset produces a record and checks that it gets the expected offset.
 func (w *connectionsRun) checkEndOffset() {
-	scenario.Same(w.r, "the offset of the next record", w.r.Write(pipelineTopic, 0, w.r.Values("end")), w.end)
+	scenario.Same(w.r, "offset of the next record", w.r.Write(pipelineTopic, 0, w.r.Values("end")), w.end)
 	w.end++
 }
 
@@ -83,7 +83,7 @@ func (w *connectionsRun) randomPipelined(l *rawConn) pipelinedCall {
 	case 1:
 		return pipelinedCall{prepare(w.longPollRequest(time.Duration(r.Below(50)) * time.Millisecond)), func(response protocol.Message) {
 			r.Expect(response, protocol.ErrNone, protocol.ErrOffsetNotAvailable)
-			scenario.Same(r, "the bytes of later records", len(response.(*protocol.FetchResponse).Responses[0].Partitions[0].Records.Bytes), 0)
+			scenario.Same(r, "bytes of later records", len(response.(*protocol.FetchResponse).Responses[0].Partitions[0].Records.Bytes), 0)
 		}}
 	}
 	w.end++
@@ -93,7 +93,7 @@ func (w *connectionsRun) randomPipelined(l *rawConn) pipelinedCall {
 	}
 	return pipelinedCall{prepare(request), func(response protocol.Message) {
 		r.Expect(response)
-		scenario.Same(r, "the offset of a record", response.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0].BaseOffset, end)
+		scenario.Same(r, "offset of a record", response.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0].BaseOffset, end)
 	}}
 }
 
@@ -118,7 +118,7 @@ func (w *connectionsRun) sendPipelined(l *rawConn, limit int, more func() []byte
 }
 
 func (w *connectionsRun) pipeline() {
-	w.r.Step("a client sends many requests at once")
+	w.r.Step("a client pipelines many requests")
 	l := w.dial()
 	w.sendPipelined(l, 90, func() []byte { return nil })
 	l.close()
@@ -150,7 +150,7 @@ func (w *connectionsRun) badRequests() {
 			return l.prepare(&protocol.ListGroupsRequest{StatesFilter: slices.Repeat([]string{"Empty"}, maxElements+1)}, scenario.Latest).bytes
 		},
 	} {
-		r.Step("bad request %d stands between good ones", i)
+		r.Step("send invalid request %d between valid ones", i)
 		l := w.dial()
 		w.sendPipelined(l, 3, func() []byte { return append(framed(bad(l)), framed(l.prepare(w.produceRequest(1, 1), 8).bytes)...) })
 		l.awaitImmediateClose()
@@ -164,7 +164,7 @@ func (w *connectionsRun) badRequests() {
 
 func (w *connectionsRun) badLengths() {
 	for _, length := range []int{intConfig(w.r, "socket.request.max.bytes") + 1, -1, scenario.Pick(w.r, math.MinInt32, math.MaxInt32)} {
-		w.r.Step("a frame has the length %d", length)
+		w.r.Step("send a frame with length %d", length)
 		l := w.dial()
 		l.write(binary.BigEndian.AppendUint32(nil, uint32(length)))
 		l.awaitImmediateClose()
@@ -174,12 +174,12 @@ func (w *connectionsRun) badLengths() {
 // unusualRequests checks that unusual but valid requests are served and leave the connection open.
 func (w *connectionsRun) unusualRequests() {
 	r, l := w.r, w.dial()
-	r.Step("a request has the greatest length")
+	r.Step("send a request of the maximum size")
 	c := l.prepare(protocol.NewMetadataRequest(), 1)
 	l.write(padded(c, intConfig(r, "socket.request.max.bytes")))
 	r.Expect(l.mustReceive(c))
 
-	r.Step("ApiVersions has a version that the broker does not know")
+	r.Step("send ApiVersions in an unsupported version")
 	api, _ := protocol.APIByKey(protocol.KeyApiVersions)
 	c = l.prepare(protocol.NewApiVersionsRequest(), api.Max)
 	binary.BigEndian.PutUint16(c.bytes[2:], uint16(int(api.Max)+r.Between(1, 100)))
@@ -187,9 +187,9 @@ func (w *connectionsRun) unusualRequests() {
 	c.header.RequestApiVersion = 0 // the response uses version 0 (KIP-511)
 	response := l.mustReceive(c).(*protocol.ApiVersionsResponse)
 	r.Expect(response, protocol.ErrUnsupportedVersion)
-	scenario.Same(r, "the versions", response.ApiKeys, []protocol.ApiVersion{{ApiKey: api.Key, MinVersion: api.Min, MaxVersion: api.Max}})
+	scenario.Same(r, "supported versions", response.ApiKeys, []protocol.ApiVersion{{ApiKey: api.Key, MinVersion: api.Min, MaxVersion: api.Max}})
 
-	r.Step("ApiVersions has a wrong name of the client's software")
+	r.Step("send ApiVersions with an invalid client software name")
 	request := &protocol.ApiVersionsRequest{ClientSoftwareName: "a-1.B", ClientSoftwareVersion: "1.0"}
 	r.Expect(l.roundTrip(request, api.Max))
 	*scenario.Pick(r, &request.ClientSoftwareName, &request.ClientSoftwareVersion) = scenario.Pick(r, "-a", "a.", "a b", "a_b")
@@ -211,7 +211,7 @@ func (w *connectionsRun) duplicatePartitions() {
 		return t
 	})
 	request.Topics = append(request.Topics, last)
-	r.Step("a fetch names %v, and the first of them again", named)
+	r.Step("fetch %v, with the first of them repeated", named)
 	var reported []string
 	for _, t := range scenario.Ask[*protocol.FetchResponse](r.To(1), request, r.Version(request, 0, fetchIDsSince-1)).Responses {
 		for _, p := range t.Partitions {
@@ -219,5 +219,5 @@ func (w *connectionsRun) duplicatePartitions() {
 			scenario.Same(r, "whether "+reported[len(reported)-1]+" can be read", p.ErrorCode == protocol.ErrNone, reported[len(reported)-1] == named[0])
 		}
 	}
-	sameSet(r, "the rows", reported, slices.Compact(slices.Sorted(slices.Values(named))))
+	sameSet(r, "partitions in the response", reported, slices.Compact(slices.Sorted(slices.Values(named))))
 }

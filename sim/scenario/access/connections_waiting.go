@@ -18,16 +18,16 @@ func (w *connectionsRun) idle() {
 	for range r.Below(3) {
 		wait := scenario.Pick(r, 0, time.Second, longest+time.Second)
 		r.Sleep(scenario.Pick(r, longest/4, longest-slack))
-		r.Step("a connection that was silent has a fetch wait for %v", wait)
+		r.Step("an idle connection sends a fetch that waits for %v", wait)
 		c := l.send(w.longPollRequest(wait), scenario.Latest)
 		r.Expect(l.mustReceive(c))
-		checkDuration(r, "the answer", c.respondedAt.Sub(c.sentAt), wait)
+		checkDuration(r, "the response", c.respondedAt.Sub(c.sentAt), wait)
 		since = c.sentAt.Add(wait)
 	}
 	r.Step("a connection is idle")
 	l.nextFrame()
 	if took := l.closedAt.Sub(since); took < longest || took > longest+longest/2+slack {
-		r.Wrong("the connection ends after %v, and connections.max.idle.ms is %v", took, longest)
+		r.Wrong("the connection closed after %v, but connections.max.idle.ms is %v", took, longest)
 	}
 }
 
@@ -48,7 +48,7 @@ func (w *connectionsRun) queueBehindLongPoll(count, bytes int) (l *rawConn, call
 // must release everything that it held for them.
 func (w *connectionsRun) hangUp() {
 	r := w.r
-	r.Step("clients hang up while their requests wait")
+	r.Step("clients disconnect while their requests are pending")
 	for range 5 {
 		l, _ := w.queueBehindLongPoll(r.Below(5), 1000)
 		if r.OneIn(2) {
@@ -59,7 +59,7 @@ func (w *connectionsRun) hangUp() {
 	}
 	r.Within(time.Second, func() string {
 		if n := r.Process(1).Abandoned(); n > 0 {
-			return fmt.Sprintf("%d requests of closed connections are in progress", n)
+			return fmt.Sprintf("%d requests of closed connections are still in progress", n)
 		}
 		return ""
 	})
@@ -68,12 +68,12 @@ func (w *connectionsRun) hangUp() {
 // memoryPressure queues more than 1 MiB behind a long-polling fetch, which must then complete
 // early.
 func (w *connectionsRun) memoryPressure() {
-	w.r.Step("requests behind a fetch that waits take much memory")
+	w.r.Step("queue large requests behind a parked fetch")
 	l, calls := w.queueBehindLongPoll(17, 64<<10)
 	for _, c := range calls {
 		w.r.Expect(l.mustReceive(c))
 	}
-	checkDuration(w.r, "the last answer", w.r.Now().Sub(calls[0].sentAt), 0)
+	checkDuration(w.r, "the last response", w.r.Now().Sub(calls[0].sentAt), 0)
 	l.close()
 }
 
@@ -83,7 +83,7 @@ func (w *connectionsRun) memoryPressure() {
 func (w *connectionsRun) unreadResponses() {
 	const patience = 5 * time.Second
 	r, l := w.r, w.dial()
-	r.Step("a client does not read its answers")
+	r.Step("a client does not read its responses")
 	request := r.FetchRequest(pipelineTopic, 0, r.Write(pipelineTopic, 0, r.Values(strings.Repeat("v", 60_000))))
 	w.end++
 	l.isPaused = true
@@ -95,7 +95,7 @@ func (w *connectionsRun) unreadResponses() {
 	other, since := w.dial(), r.Now()
 	fetch := other.send(request, scenario.Latest)
 	w.checkEndOffset()
-	checkDuration(r, "the answer to a producer", r.Now().Sub(since), 0)
+	checkDuration(r, "the response to a producer", r.Now().Sub(since), 0)
 	if r.OneIn(2) {
 		r.Sleep(patience - 4*slack)
 		l.resumeReading()
@@ -105,7 +105,7 @@ func (w *connectionsRun) unreadResponses() {
 	}
 	// the client gets a few more seconds for the bytes that were in flight
 	if r.Expect(other.mustReceive(fetch)); fetch.respondedAt.Sub(since) > 2*patience {
-		r.Missing("another client's fetch is answered only after %v", fetch.respondedAt.Sub(since))
+		r.Missing("another client's fetch completed only after %v", fetch.respondedAt.Sub(since))
 	}
 	l.resumeReading()
 	l.close()

@@ -55,7 +55,7 @@ func playForwarded(r *scenario.Run) {
 	for i, s := range sent {
 		// The broker may have to rediscover the controller, and may lose a request in the meantime.
 		if code := scenario.Code(scenario.Answer[protocol.Message](s)); !isAuthorizationError(code) && code != protocol.ErrRequestTimedOut {
-			r.Unauthorized("%T of %s, who has no ACL, got %v", requests[i], user, code)
+			r.Unauthorized("%T from %s, which has no ACL, got %v", requests[i], user, code)
 		}
 	}
 	r.Calm()

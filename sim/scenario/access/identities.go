@@ -35,17 +35,17 @@ func playIdentities(r *scenario.Run) {
 
 // emptySubject connects with a certificate that has no subject. ANONYMOUS is a super user.
 func emptySubject(r *scenario.Run) {
-	r.Step("a client shows a certificate without a subject")
+	r.Step("a client presents a certificate without a subject")
 	request := &protocol.CreateAclsRequest{Creations: []acl{aclFor(nobody, allow, onCluster(opAll))}}
 	c := r.Connect(scenario.Pick(r, r.Serving()...), scenario.Who{User: env.EmptySubject})
 	if code := scenario.Code(scenario.Ask[protocol.Message](c, request, scenario.Latest)); code != protocol.ErrClusterAuthorizationFailed {
-		r.Misidentified("CreateAcls of a client without a subject got %v", code)
+		r.Misidentified("CreateAcls from a client without a subject got %v", code)
 	}
 }
 
 func reservedTokens(r *scenario.Run) {
 	for _, user := range []string{nodeUser, adminUser, "ANONYMOUS", "ann"} {
-		r.Step("a client shows a token of %s", user)
+		r.Step("a client presents a token for %s", user)
 		l := dialSASL(r, scenario.Pick(r, r.Serving()...))
 		l.mustHandshake("OAUTHBEARER")
 		_, isAccepted := l.sendToken("n,,\x01auth=Bearer " + user + "\x01\x01")
@@ -60,7 +60,7 @@ func reservedTokens(r *scenario.Run) {
 
 // clientJAAS checks that the JAAS config of a client listener defines no user.
 func clientJAAS(r *scenario.Run) {
-	r.Step("%s logs in with the password of the JAAS config, and with that of the metadata", jaasUser)
+	r.Step("%s authenticates with the password from the JAAS config, and with the one from the metadata", jaasUser)
 	stored := randomCredential(r, jaasUser, scramSHA256)
 	expectLogin(r, &credential{user: jaasUser, kind: scramSHA256, password: jaasPassword}, false, false)
 	r.Expect(upsert(r, stored))
@@ -76,7 +76,7 @@ func nodeJAAS(r *scenario.Run) {
 		upsert(r, randomCredential(r, nodeUser, scramSHA256)), scenario.Change[protocol.Message](r, deletion, scenario.Latest),
 	} {
 		if code := scenario.Code(response); code != protocol.ErrUnacceptableCredential {
-			r.Misidentified("a change of %s got %v, and its configured password stays valid", nodeUser, code)
+			r.Misidentified("altering %s got %v, but its configured password remains valid", nodeUser, code)
 		}
 	}
 }
@@ -98,6 +98,6 @@ func upsert(r *scenario.Run, credentials ...*credential) protocol.Message {
 
 func expectLogin(r *scenario.Run, c *credential, isPlain, want bool) {
 	if got := dialSASL(r, scenario.Pick(r, r.Serving()...)).authenticate(c, isPlain); got != want {
-		r.Misidentified("the login of %s succeeds: %t, want %t", c.user, got, want)
+		r.Misidentified("authentication of %s succeeded: got %t, want %t", c.user, got, want)
 	}
 }

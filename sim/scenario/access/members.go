@@ -35,7 +35,7 @@ func playMembers(r *scenario.Run) {
 
 // setPermission creates or deletes the ACL that allows a user one action.
 func (w *membersRun) setPermission(user string, n action, has bool) {
-	w.r.Step("the right %+v of %s: %t", n, user, has)
+	w.r.Step("set permission %+v of %s to %t", n, user, has)
 	if a := aclFor(user, allow, n); has {
 		w.create(a)
 	} else {
@@ -107,12 +107,12 @@ func (w *membersRun) reconcile(all []*consumer) string {
 					continue
 				}
 				if owned += len(t.Partitions); !canDescribe {
-					return fmt.Sprintf("%s has partitions of %s, and may not describe it", c.user, name)
+					return fmt.Sprintf("%s is assigned partitions of %s, which it may not describe", c.user, name)
 				}
 			}
 		}
 		if owned != wanted {
-			return fmt.Sprintf("the members have %d partitions of %s, and right is %d", owned, name, wanted)
+			return fmt.Sprintf("members own %d partitions of %s, want %d", owned, name, wanted)
 		}
 	}
 	return ""
@@ -156,10 +156,10 @@ func (w *membersRun) checkGroupDescribe(group string, topics []string, request p
 	w.delete(aclFilter{ResourceTypeFilter: filterAny, PatternTypeFilter: filterAny, PrincipalFilter: protocol.String("User:" + eve), Operation: filterAny, PermissionType: filterAny})
 	actions := append(onEach(opDescribe, resourceTopic, scenario.Shuffled(r, permanentTopics())[r.Below(2):]), on(scenario.Pick(r, operationsOf(resourceGroup)...), resourceGroup, group))
 	w.create(mapSlice(actions, func(n action) acl { return aclFor(eve, allow, n) })...)
-	r.Step("eve describes %s, whose members have %v, with the rights %v", group, topics, actions)
+	r.Step("eve describes %s, whose members are assigned %v, with permissions %v", group, topics, actions)
 	w.checkCase(w.connOf(eve, 1), eve, requiring(request, onEach(opDescribe, resourceTopic, topics)...))
 	if response := requestWhenLoaded[protocol.Message](w.connOf(eve, 1), request); scenario.Code(response) == protocol.ErrNone {
-		scenario.Same(r, "the authorized operations of the group", reportedOperations(response), w.authorizedOperations(eve, resourceGroup, group))
+		scenario.Same(r, "authorized operations of the group", reportedOperations(response), w.authorizedOperations(eve, resourceGroup, group))
 	}
 }
 

@@ -18,7 +18,7 @@ func (w *membersRun) checkFetch(response protocol.Message, isAllowed bool) {
 		hasRecords = hasRecords || f.sensitiveField != ""
 	}
 	w.r.Expect(response, wanted)
-	scenario.Same(w.r, "whether the fetch brings records", hasRecords, isAllowed)
+	scenario.Same(w.r, "whether the fetch returns records", hasRecords, isAllowed)
 }
 
 // grantReadAndPoll grants a user Read on a topic and returns a fetch that waits at the topic's end.
@@ -71,7 +71,7 @@ func joinShareGroup(r *scenario.Run, c *scenario.Conn, member, topic string) {
 		response := requestWhenLoaded[*protocol.ShareGroupHeartbeatResponse](c, request)
 		r.Expect(response)
 		if request.MemberEpoch = response.MemberEpoch; response.Assignment == nil || len(response.Assignment.TopicPartitions) == 0 {
-			return "the member of the share group has no partitions"
+			return "the share group member has no assignment"
 		}
 		return ""
 	})

@@ -81,14 +81,14 @@ func (a *quotaBucket) debt(now interval) interval {
 // checkThrottleTime compares a throttle time with the debt rounded up to whole milliseconds.
 func (m *bucketModel) checkThrottleTime(throttleMs int32, debt interval) {
 	if reported := float64(throttleMs); reported < debt.lower || reported > 0 && reported > debt.upper+1 || reported < 0 {
-		m.r.Wrong("the throttle time is %d ms, and right is from %.0f to %.0f ms. The quotas are %v", throttleMs, max(debt.lower, 0), max(debt.upper, 0), m.values)
+		m.r.Wrong("throttle time: got %d ms, want %.0f to %.0f ms; quotas: %v", throttleMs, max(debt.lower, 0), max(debt.upper, 0), m.values)
 	}
 }
 
 // connectRandomClient connects as a random client.
 func (m *bucketModel) connectRandomClient(does string) (l *rawConn, client entity, broker int32) {
 	client, broker = randomClient(m.r), scenario.Pick(m.r, m.r.Serving()...)
-	m.r.Step("%v %s at broker %d", client, does, broker)
+	m.r.Step("%v %s on broker %d", client, does, broker)
 	l = dial(m.r, m.r.Address(broker), client.user)
 	l.clientID = client.client
 	return l, client, broker
@@ -101,7 +101,7 @@ func (m *bucketModel) checkMutedAndClose(l *rawConn, last *call, throttleMs int3
 	if wait < 3*time.Second && m.r.OneIn(3) || wait == 0 {
 		l.mustReceive(behind)
 		if behind.respondedAt < last.sentAt.Add(wait) || behind.respondedAt > last.respondedAt.Add(wait+slack) {
-			m.r.Wrong("after a throttle time of %v the next answer comes %v later", wait, behind.respondedAt.Sub(last.respondedAt))
+			m.r.Wrong("after a throttle time of %v, the next response arrived %v later", wait, behind.respondedAt.Sub(last.respondedAt))
 		}
 	}
 	l.close()

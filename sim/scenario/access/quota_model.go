@@ -148,10 +148,10 @@ func (m *quotaModel) send(entries []alterEntry, validateOnly bool) {
 	request := &protocol.AlterClientQuotasRequest{ValidateOnly: validateOnly, Entries: mapSlice(entries, func(e alterEntry) quotaChange { return e.quotaChange })}
 	r.Step("alter quotas: %+v", request)
 	response := changeOnAllBrokers[*protocol.AlterClientQuotasResponse](r, request, fmt.Sprint(m.values) != before)
-	scenario.Same(r, "the number of results", len(response.Entries), len(entries))
+	scenario.Same(r, "number of results", len(response.Entries), len(entries))
 	for i, row := range response.Entries {
-		scenario.Same(r, fmt.Sprint("the code of entry ", i), row.ErrorCode, wanted[i])
-		scenario.Same(r, fmt.Sprint("the entity of entry ", i), fmt.Sprint(row.Entity), fmt.Sprint(entries[i].Entity))
+		scenario.Same(r, fmt.Sprint("error code of entry ", i), row.ErrorCode, wanted[i])
+		scenario.Same(r, fmt.Sprint("entity of entry ", i), fmt.Sprint(row.Entity), fmt.Sprint(entries[i].Entity))
 	}
 }
 
@@ -210,7 +210,7 @@ func (m *quotaModel) describe() {
 	r.Step("describe quotas: %+v", request)
 	response := scenario.Ask[*protocol.DescribeClientQuotasResponse](r.Any(), request, r.Version(request, 0, scenario.Latest))
 	r.Expect(response, code)
-	sameSet(r, "the quotas", m.quotasIn(response), found)
+	sameSet(r, "quotas", m.quotasIn(response), found)
 }
 
 func (m *quotaModel) randomInvalidFilter() ([]protocol.ComponentData, protocol.Error) {
@@ -243,7 +243,7 @@ func (m *quotaModel) quotasIn(response *protocol.DescribeClientQuotasResponse) (
 			}
 		}
 		if len(row.Values) == 0 || slices.ContainsFunc(all, func(l quotaValue) bool { return l.entity == of }) {
-			m.r.Wrong("%v has a second row, or one without quotas", of)
+			m.r.Wrong("%v has a duplicate entry or an entry without quotas", of)
 		}
 		for _, v := range row.Values {
 			all = append(all, quotaValue{of, v.Key, v.Value})

@@ -87,7 +87,7 @@ func (w *bandwidthRun) produce() {
 		due = interval{a.balancedAt.lower, max(a.balancedAt.upper, now.lower)}
 	}
 	if inMillis(behind.respondedAt) < due.lower-1 || inMillis(behind.respondedAt.Add(-slack)) > due.upper {
-		r.Wrong("the request behind one with acks=0 is answered at %.0f ms, and is due at %.0f ms", inMillis(behind.respondedAt), due)
+		r.Wrong("response to the request after one with acks=0: got it at %.0f ms, want %.0f ms", inMillis(behind.respondedAt), due)
 	}
 	l.close()
 }
@@ -126,7 +126,7 @@ func (w *bandwidthRun) fetch() {
 			bytes = len(response.Responses[0].Partitions[0].Records.Bytes)
 		}
 		if response.ThrottleTimeMs == 0 && bytes == 0 || request.SessionId != 0 && response.SessionId != request.SessionId {
-			r.Wrong("a fetch in session %d brings no records, or loses its session: %+v", request.SessionId, response)
+			r.Wrong("a fetch in session %d returned no records or lost its session: %+v", request.SessionId, response)
 		}
 		if w.checkFetchThrottle(broker, client, c, response.ThrottleTimeMs, bytes); left == 1 || response.ThrottleTimeMs > 0 {
 			w.checkMutedAndClose(l, c, response.ThrottleTimeMs)
@@ -145,11 +145,11 @@ func (w *bandwidthRun) checkFetchThrottle(broker int32, client entity, c *call, 
 	debt := a.debt(callInterval(c))
 	switch {
 	case throttleMs > 0 && (bytes > 0 || debt.upper < 0):
-		w.r.Wrong("a fetch with %d bytes is held back, and the client's debt is %v ms. The quotas are %v", bytes, debt, w.values)
+		w.r.Wrong("a fetch with %d bytes was throttled, but the client's debt is %v ms; quotas: %v", bytes, debt, w.values)
 	case throttleMs > 0:
 		w.checkThrottleTime(throttleMs, interval{debt.lower + w.window, debt.upper + w.window})
 	case debt.lower > 0 || a != nil && bytes > max(w.batchBytes, int(-debt.lower*a.rate/1000)+1):
-		w.r.Wrong("a fetch brings %d bytes, and the client's debt is %v ms. The quotas are %v", bytes, debt, w.values)
+		w.r.Wrong("a fetch returned %d bytes, but the client's debt is %v ms; quotas: %v", bytes, debt, w.values)
 	}
 	a.use(bytes)
 }
@@ -158,11 +158,11 @@ func (w *bandwidthRun) checkFetchThrottle(broker int32, client entity, c *call, 
 // follower, which client quotas never throttle.
 func (w *bandwidthRun) shareOrFollowerFetch() {
 	r := w.r
-	l, client, broker := w.connectRandomClient("reads as a member of a share group, or as a follower")
+	l, client, broker := w.connectRandomClient("fetches as a share consumer or a follower")
 	if !w.hasShareGroup || r.OneIn(4) {
 		request := r.FetchRequest(readTopic, broker-1, 0)
 		request.ReplicaId = 7
-		scenario.Same(r, "the throttle time of a follower", l.roundTrip(request, fetchIDsSince).(*protocol.FetchResponse).ThrottleTimeMs, 0)
+		scenario.Same(r, "throttle time of a follower", l.roundTrip(request, fetchIDsSince).(*protocol.FetchResponse).ThrottleTimeMs, 0)
 		l.close()
 		return
 	}
@@ -187,7 +187,7 @@ func (w *bandwidthRun) manyClients() {
 		l.clientID = client
 		w.write(l, entity{user, client}, 1, r.ProduceRequest(writtenTopic, 0, r.Values(strings.Repeat("w", bytes)).Bytes()))
 	}
-	r.Step("many client ids come by")
+	r.Step("connect with many client IDs")
 	write(dial(r, r.Address(1), user), "greedy", 3*int(w.burstMs))
 	l := dial(r, r.Address(1), user)
 	write(l, "modest", int(w.burstMs)-300)

@@ -135,7 +135,7 @@ func (w *mutationQuotaRun) mutate(m *mutation) {
 			debt = a.debt(callInterval(c))
 		}
 		if isRejected && debt.upper <= 0 || !isRejected && debt.lower > 0 {
-			r.Wrong("%s is refused: %t, and the debt that counts is %v ms. The quotas are %v", name, isRejected, debt, w.values)
+			r.Wrong("%s was rejected: %t, but the applicable debt is %v ms; quotas: %v", name, isRejected, debt, w.values)
 		}
 		if isRejected || amount == 0 {
 			m.after[i], amount = before[i], 0
@@ -144,7 +144,7 @@ func (w *mutationQuotaRun) mutate(m *mutation) {
 			wait = a.debt(callInterval(c))
 		}
 	}
-	scenario.Same(r, "the partitions of the topics", mapSlice(m.names, w.partitions), m.after)
+	scenario.Same(r, "partition counts of the topics", mapSlice(m.names, w.partitions), m.after)
 	reported := int32(reflect.ValueOf(response).Elem().FieldByName("ThrottleTimeMs").Int())
 	w.checkThrottleTime(reported, wait)
 	w.checkMutedAndClose(l, c, reported)

@@ -43,7 +43,7 @@ func dial(r *scenario.Run, address, user string) *rawConn {
 	}
 	var err error
 	if l.conn, err = r.Env().Network.Dial(address, options, l).Wait(r.Task()); err != nil {
-		r.Wrong("no connection to %s: %v", address, err)
+		r.Wrong("cannot connect to %s: %v", address, err)
 	}
 	return l
 }
@@ -95,7 +95,7 @@ func (l *rawConn) prepare(request protocol.Message, version int16) *call {
 	}}
 	w := protocol.NewWriter(nil)
 	if err := protocol.EncodeRequest(w, c.header, request); err != nil {
-		l.r.Wrong("%s can't be written: %v", api.Name, err)
+		l.r.Wrong("cannot encode %s: %v", api.Name, err)
 	}
 	l.r.Asked(request, c.header.RequestApiVersion)
 	c.bytes = slices.Concat(w.Pieces(nil)...)[4:]
@@ -113,7 +113,7 @@ func (l *rawConn) nextFrame() (f receivedFrame, has bool) {
 	const patience = time.Minute
 	for deadline := l.r.Now().Add(patience); len(l.frames) == 0 && l.closedAt == 0; l.changed.Wait(l.r.Task(), deadline) {
 		if l.r.Now() >= deadline {
-			l.r.Missing("the broker neither answers nor closes the connection for %v", patience)
+			l.r.Missing("the broker neither responded nor closed the connection within %v", patience)
 		}
 	}
 	if len(l.frames) == 0 {
@@ -133,7 +133,7 @@ func (l *rawConn) receive(c *call) protocol.Message {
 	reader.Reset(f.bytes, 64<<20)
 	correlation, response, err := protocol.DecodeResponse(&reader, c.header.RequestApiKey, c.header.RequestApiVersion)
 	if c.respondedAt = f.at; err != nil || correlation != c.header.CorrelationId {
-		l.r.Wrong("the next answer is not that to %+v: its correlation id is %d: %v", c.header, correlation, err)
+		l.r.Wrong("the next response does not belong to %+v: its correlation ID is %d: %v", c.header, correlation, err)
 	}
 	return response
 }
@@ -142,7 +142,7 @@ func (l *rawConn) receive(c *call) protocol.Message {
 func (l *rawConn) mustReceive(c *call) protocol.Message {
 	response := l.receive(c)
 	if response == nil {
-		l.r.Wrong("the broker closes the connection instead of answering %+v", c.header)
+		l.r.Wrong("the broker closed the connection instead of responding to %+v", c.header)
 	}
 	return response
 }
@@ -157,9 +157,9 @@ func (l *rawConn) ping() *call { return l.send(protocol.NewDescribeClusterReques
 // awaitClose checks that the broker sends nothing more and closes the connection at since+after.
 func (l *rawConn) awaitClose(since task.Instant, after time.Duration) {
 	if f, has := l.nextFrame(); has {
-		l.r.Wrong("the broker sends %d bytes instead of closing the connection", len(f.bytes))
+		l.r.Wrong("the broker sent %d bytes instead of closing the connection", len(f.bytes))
 	}
-	checkDuration(l.r, "the end of the connection", l.closedAt.Sub(since), after)
+	checkDuration(l.r, "the connection close", l.closedAt.Sub(since), after)
 }
 
 // awaitImmediateClose checks that the broker closes the connection now.
@@ -172,6 +172,6 @@ func (l *rawConn) awaitImmediateClose() {
 // checkDuration reports a violation if an event came too early or too late.
 func checkDuration(r *scenario.Run, what string, took, wanted time.Duration) {
 	if took < wanted || took > wanted+slack {
-		r.Wrong("%s comes after %v, and right is %v", what, took, wanted)
+		r.Wrong("%s came after %v, want %v", what, took, wanted)
 	}
 }

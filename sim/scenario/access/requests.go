@@ -114,7 +114,7 @@ func (w *requestsRun) checkAllRequests() {
 			return w.describeTransactions()
 		})
 	}
-	r.Step("%s sends requests, and has these ACLs: %v", w.user, slices.DeleteFunc(slices.Clone(w.acls), func(a acl) bool { return a.Principal != "User:"+w.user }))
+	r.Step("%s sends requests with ACLs %v", w.user, slices.DeleteFunc(slices.Clone(w.acls), func(a acl) bool { return a.Principal != "User:"+w.user }))
 	for _, generate := range scenario.Shuffled(r, all) {
 		w.count++
 		w.group, w.txnID = scenario.Pick(r, offsetGroups()...), scenario.Pick(r, transactionIDs()...)

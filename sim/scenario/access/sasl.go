@@ -62,13 +62,13 @@ func (w *saslRun) dialAuthenticated(c *credential) *saslClient {
 }
 
 func (w *saslRun) mustAuthenticate(l *saslClient, c *credential) {
-	scenario.Same(w.r, "whether "+c.user+" is taken in", l.authenticate(c, w.hasPlain && c.password != "" && w.r.OneIn(4)), true)
+	scenario.Same(w.r, "whether "+c.user+" is authenticated", l.authenticate(c, w.hasPlain && c.password != "" && w.r.OneIn(4)), true)
 }
 
 func (w *saslRun) mustReject(l *saslClient, message string) {
-	w.r.Step("a client says %q", message)
+	w.r.Step("a client sends the token %q", message)
 	if output, isAccepted := l.sendToken(message); isAccepted {
-		w.r.Wrong("the broker takes the message, and answers %q", output)
+		w.r.Wrong("the broker accepted the token and responded with %q", output)
 	}
 }
 
@@ -142,7 +142,7 @@ func (w *saslRun) invalidPlainMessages() {
 func (w *saslRun) replay() {
 	first, second := w.dialUnauthenticated(true), w.dialUnauthenticated(true)
 	e := first.startScram(w.bob)
-	scenario.Same(w.r, "whether bob is taken in", first.finishScram(e), true)
+	scenario.Same(w.r, "whether bob is authenticated", first.finishScram(e), true)
 	first.checkPrincipal("bob")
 	second.mustHandshake(e.mechanism())
 	second.sendToken(e.header + e.firstBare)
@@ -154,31 +154,31 @@ func (w *saslRun) replay() {
 func (w *saslRun) unknownUser() {
 	var salts, rejections []string
 	for _, user := range []string{nobody, nobody, "somebody", "bob"} {
-		w.r.Step("%s logs in with a wrong password", user)
+		w.r.Step("%s authenticates with a wrong password", user)
 		l := w.dialUnauthenticated(false)
 		e := l.startScram(randomCredential(w.r, user, w.bob.kind))
-		scenario.Same(w.r, "whether the client is taken in", l.finishScram(e), false)
+		scenario.Same(w.r, "whether the client is authenticated", l.finishScram(e), false)
 		salts, rejections = append(salts, e.serverSalt), append(rejections, l.lastError)
 	}
 	if salts[0] != salts[1] || salts[1] == salts[2] || len(slices.Compact(slices.Clone(rejections))) > 1 {
-		w.r.Wrong("a stranger can tell which users exist: the salts are %q, and the refusals %q", salts, rejections)
+		w.r.Wrong("an unauthenticated client can tell which users exist: salts %q, errors %q", salts, rejections)
 	}
 }
 
 // outOfOrderRequests sends requests before authentication is complete.
 func (w *saslRun) outOfOrderRequests() {
 	r := w.r
-	r.Step("a request comes before the login")
+	r.Step("send a request before authentication")
 	l := w.dialUnauthenticated(false)
 	l.ping()
 	l.awaitImmediateClose()
 
-	r.Step("SaslAuthenticate comes before SaslHandshake")
+	r.Step("send SaslAuthenticate before SaslHandshake")
 	l = w.dialUnauthenticated(false)
 	r.Expect(l.roundTrip(&protocol.SaslAuthenticateRequest{AuthBytes: []byte("n,,n=bob,r=1")}, 1), protocol.ErrIllegalSaslState)
 	l.awaitImmediateClose()
 
-	r.Step("a request comes during the login")
+	r.Step("send a request during authentication")
 	if l = w.dialUnauthenticated(false); r.OneIn(2) {
 		l.mustHandshake(w.bob.mechanism())
 	} else {
@@ -189,9 +189,9 @@ func (w *saslRun) outOfOrderRequests() {
 	l.awaitImmediateClose()
 	scenario.Same(r, "whether the topic exists", r.Partition(nobody, 0) != nil, false)
 
-	r.Step("a login begins on the listener that asks nobody")
+	r.Step("send SaslHandshake to a listener without SASL")
 	l = &saslClient{rawConn: dial(r, r.Address(1), "")}
-	scenario.Same(r, "the code of SaslHandshake", l.handshake(w.bob.mechanism()), protocol.ErrIllegalSaslState)
+	scenario.Same(r, "SaslHandshake error code", l.handshake(w.bob.mechanism()), protocol.ErrIllegalSaslState)
 }
 
 func (w *saslRun) unsupportedMechanism() {
@@ -200,9 +200,9 @@ func (w *saslRun) unsupportedMechanism() {
 		mechanisms = append(mechanisms, plain)
 	}
 	for _, mechanism := range mechanisms {
-		w.r.Step("a client chooses %q", mechanism)
+		w.r.Step("a client selects the mechanism %q", mechanism)
 		l := w.dialUnauthenticated(true)
-		scenario.Same(w.r, "the code of SaslHandshake", l.handshake(mechanism), protocol.ErrUnsupportedSaslMechanism)
+		scenario.Same(w.r, "SaslHandshake error code", l.handshake(mechanism), protocol.ErrUnsupportedSaslMechanism)
 		l.awaitImmediateClose()
 	}
 }
@@ -211,7 +211,7 @@ func (w *saslRun) unsupportedMechanism() {
 // the proof is valid.
 func (w *saslRun) requestAfterProof() {
 	for _, c := range []*credential{w.bob, randomCredential(w.r, "bob", w.bob.kind)} {
-		w.r.Step("a request comes right behind a proof, which is right: %t", c == w.bob)
+		w.r.Step("pipeline a request behind a proof (valid: %t)", c == w.bob)
 		l := w.dialUnauthenticated(false)
 		e := l.startScram(c)
 		proof, behind := l.send(&protocol.SaslAuthenticateRequest{AuthBytes: []byte(e.finalMessage(e.finalWithoutProof()))}, 1), l.ping()
@@ -227,12 +227,12 @@ func (w *saslRun) deletedDuringExchange() {
 	w.store(c)
 	l := w.dialUnauthenticated(true)
 	e := l.startScram(c)
-	r.Step("a user is deleted while it logs in")
+	r.Step("a user is deleted during authentication")
 	request := &protocol.AlterUserScramCredentialsRequest{Deletions: []protocol.ScramCredentialDeletion{{Name: c.user, Mechanism: c.kind}}}
 	if r.Expect(scenario.Change[protocol.Message](r, request, scenario.Latest)); r.OneIn(2) {
 		w.store(randomCredential(r, c.user, c.kind))
 	}
-	scenario.Same(r, "whether the user is taken in", l.finishScram(e), false)
+	scenario.Same(r, "whether the user is authenticated", l.finishScram(e), false)
 }
 
 // authenticationTimeout checks that authentication times out regardless of what else the client
@@ -240,7 +240,7 @@ func (w *saslRun) deletedDuringExchange() {
 func (w *saslRun) authenticationTimeout() {
 	const patience = 10 * time.Second
 	r, since := w.r, w.r.Now()
-	r.Step("a client does not finish its login")
+	r.Step("a client does not complete authentication")
 	l := w.dialUnauthenticated(false)
 	if r.Sleep(patience / 2); r.OneIn(2) {
 		l.startScram(w.bob)
@@ -263,10 +263,10 @@ func (w *saslRun) oversizedRequests() {
 		bytes    int
 		isServed bool
 	}{{w.dialUnauthenticated(false), limit, true}, {w.dialUnauthenticated(false), limit + 1, false}, {w.dialAuthenticated(w.bob), 2 * limit, true}} {
-		w.r.Step("a request has %d bytes, and those of strangers may have %d", try.bytes, limit)
+		w.r.Step("send a request of %d bytes; the limit before authentication is %d", try.bytes, limit)
 		c := try.l.prepare(protocol.NewApiVersionsRequest(), 0)
 		try.l.write(padded(c, try.bytes))
-		scenario.Same(w.r, "whether it is served", try.l.receive(c) != nil, try.isServed)
+		scenario.Same(w.r, "whether the request is served", try.l.receive(c) != nil, try.isServed)
 	}
 }
 
@@ -275,12 +275,12 @@ func (w *saslRun) reauthentication() {
 	r, c := w.r, scenario.Pick(w.r, w.ann, w.bob)
 	l := w.dialAuthenticated(c)
 	for left := r.Below(3); ; left-- {
-		r.Step("%s uses a session of %v up to its end", c.user, w.sessionLifetime)
-		scenario.Same(r, "the lifetime of the session", l.sessionLifetime, w.sessionLifetime)
+		r.Step("%s uses a session of %v until it expires", c.user, w.sessionLifetime)
+		scenario.Same(r, "session lifetime", l.sessionLifetime, w.sessionLifetime)
 		if w.sessionLifetime == 0 {
 			r.Sleep(11 * time.Second)
 			l.checkPrincipal(c.user)
-			scenario.Same(r, "the code of another SaslHandshake", l.handshake(c.mechanism()), protocol.ErrIllegalSaslState)
+			scenario.Same(r, "error code of a second SaslHandshake", l.handshake(c.mechanism()), protocol.ErrIllegalSaslState)
 			return
 		}
 		r.Sleep(w.sessionLifetime - slack)
@@ -291,7 +291,7 @@ func (w *saslRun) reauthentication() {
 		r.Sleep(scenario.Pick(r, 0, 2*slack)) // a client may renew an expired session
 		w.mustAuthenticate(l, c)
 	}
-	r.Step("%s sends a request after its session", c.user)
+	r.Step("%s sends a request after its session expired", c.user)
 	if r.Sleep(slack); r.OneIn(2) {
 		l.startScram(c) // an incomplete exchange does not renew the session
 	}
@@ -307,11 +307,11 @@ func (w *saslRun) invalidReauthentication() {
 	}
 	for _, c := range []*credential{w.ann, randomCredential(r, "bob", w.bob.kind)} {
 		l := w.dialAuthenticated(w.bob)
-		r.Step("bob renews its session at once")
-		scenario.Same(r, "the code of SaslHandshake", l.handshake(c.mechanism()), protocol.ErrIllegalSaslState)
+		r.Step("bob re-authenticates immediately")
+		scenario.Same(r, "SaslHandshake error code", l.handshake(c.mechanism()), protocol.ErrIllegalSaslState)
 		r.Sleep(time.Second)
-		r.Step("bob renews its session with another credential, of %s", c.user)
-		scenario.Same(r, "whether that is taken", l.authenticate(c, false), false)
+		r.Step("bob re-authenticates with a different credential, of %s", c.user)
+		scenario.Same(r, "whether re-authentication succeeds", l.authenticate(c, false), false)
 	}
 }
 
@@ -319,9 +319,9 @@ func (w *saslRun) invalidReauthentication() {
 // authenticate to each other as such a user.
 func (w *saslRun) staticUser() {
 	r := w.r
-	r.Step("%s logs in", adminUser)
+	r.Step("%s authenticates", adminUser)
 	l := w.dialAuthenticated(&credential{user: adminUser, kind: scramSHA256, password: adminPassword})
-	scenario.Same(r, fmt.Sprint("the lifetime of the session of ", adminUser), l.sessionLifetime, 0)
+	scenario.Same(r, fmt.Sprint("session lifetime of ", adminUser), l.sessionLifetime, 0)
 	r.Sleep(w.sessionLifetime + slack)
 	l.checkPrincipal(adminUser)
 }

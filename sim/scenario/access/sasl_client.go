@@ -107,13 +107,13 @@ func (l *saslClient) handshake(mechanism string) protocol.Error {
 	}
 	response := l.roundTrip(&protocol.SaslHandshakeRequest{Mechanism: mechanism}, version).(*protocol.SaslHandshakeResponse)
 	if response.ErrorCode != protocol.ErrIllegalSaslState {
-		sameSet(l.r, "the mechanisms", response.Mechanisms, strings.Split(l.r.Setting("sasl.enabled.mechanisms"), ","))
+		sameSet(l.r, "mechanisms", response.Mechanisms, strings.Split(l.r.Setting("sasl.enabled.mechanisms"), ","))
 	}
 	return response.ErrorCode
 }
 
 func (l *saslClient) mustHandshake(mechanism string) {
-	scenario.Same(l.r, "the code of SaslHandshake", l.handshake(mechanism), protocol.ErrNone)
+	scenario.Same(l.r, "SaslHandshake error code", l.handshake(mechanism), protocol.ErrNone)
 }
 
 // sendToken sends a SASL token. A rejection must arrive after the configured delay and close the
@@ -134,7 +134,7 @@ func (l *saslClient) sendToken(message string) (output string, isAccepted bool) 
 		return string(response.AuthBytes), true
 	}
 	r.Expect(response, protocol.ErrSaslAuthenticationFailed)
-	checkDuration(r, "the refusal of a login", r.Now().Sub(sent), delay)
+	checkDuration(r, "the authentication failure", r.Now().Sub(sent), delay)
 	l.lastError = response.ErrorMessage.Value
 	l.awaitImmediateClose()
 	return "", false
@@ -160,7 +160,7 @@ func (l *saslClient) startScram(c *credential) *scramExchange {
 	e.challenge, _ = l.sendToken(e.header + e.firstBare)
 	fields := strings.Split(e.challenge, ",")
 	if len(fields) != 3 || !strings.HasPrefix(fields[0], "r="+nonce) || fields[0] == "r="+nonce {
-		r.Wrong("the challenge to %q is %q", e.header+e.firstBare, e.challenge)
+		r.Wrong("invalid challenge to %q: %q", e.header+e.firstBare, e.challenge)
 	}
 	e.nonce, e.serverSalt = fields[0][2:], fields[1][2:]
 	e.serverIterations, _ = strconv.Atoi(fields[2][2:])
@@ -198,8 +198,8 @@ func (e *scramExchange) finalMessage(unproven string) string {
 func (l *saslClient) finishScram(e *scramExchange) bool {
 	output, isAccepted := l.sendToken(e.finalMessage(e.finalWithoutProof()))
 	if isAccepted {
-		scenario.Same(l.r, "the broker's signature", output, "v="+base64Of(e.mac(e.mac(e.salted, "Server Key"), e.authMessage(e.finalWithoutProof()))))
-		scenario.Same(l.r, "the salt and the iterations", fmt.Sprint(e.serverSalt, " ", e.serverIterations), fmt.Sprint(base64Of(e.salt), " ", e.iterations))
+		scenario.Same(l.r, "server signature", output, "v="+base64Of(e.mac(e.mac(e.salted, "Server Key"), e.authMessage(e.finalWithoutProof()))))
+		scenario.Same(l.r, "salt and iterations", fmt.Sprint(e.serverSalt, " ", e.serverIterations), fmt.Sprint(base64Of(e.salt), " ", e.iterations))
 	}
 	return isAccepted
 }

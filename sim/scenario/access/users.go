@@ -44,7 +44,7 @@ func (l *saslClient) checkPrincipal(user string) {
 			served = append(served, row.TransactionalId)
 		}
 	}
-	scenario.Same(l.r, "the user of the connection", served, wanted)
+	scenario.Same(l.r, "principal of the connection", served, wanted)
 }
 
 type usersRun struct {
@@ -167,12 +167,14 @@ func (w *usersRun) send(all ...alteration) {
 			invalid[a.user] = append(invalid[a.user], protocol.ErrDuplicateResource)
 		}
 	}
-	r.Step("alter users: %v", mapSlice(all, func(a alteration) string { return fmt.Sprintf("%q, kind %d, deleted: %t;", a.user, a.kind, a.deletes) }))
+	r.Step("alter users: %v", mapSlice(all, func(a alteration) string {
+		return fmt.Sprintf("%q, mechanism %d, deleted: %t;", a.user, a.kind, a.deletes)
+	}))
 	response := changeOnAllBrokers[*protocol.AlterUserScramCredentialsResponse](r, request, len(invalid) < len(names))
-	sameSet(r, "the users in the answer", mapSlice(response.Results, func(row protocol.AlterUserScramCredentialsResult) string { return row.User }), names)
+	sameSet(r, "users in the response", mapSlice(response.Results, func(row protocol.AlterUserScramCredentialsResult) string { return row.User }), names)
 	for _, row := range response.Results {
 		if codes := invalid[row.User]; !slices.Contains(codes, row.ErrorCode) && (codes != nil || row.ErrorCode != protocol.ErrNone) {
-			r.Wrong("user %q is answered with %v, and its errors are %v", row.User, row.ErrorCode, codes)
+			r.Wrong("user %q: got %v, want one of %v", row.User, row.ErrorCode, codes)
 		}
 	}
 	for _, a := range all {
@@ -200,7 +202,7 @@ func (w *usersRun) checkSessions() {
 	w.sessions = slices.DeleteFunc(w.sessions, func(v *userSession) bool {
 		isServed := v.receive(v.ping()) != nil
 		if isServed == v.isRevoked && (isServed || !v.mayClose) {
-			w.r.Wrong("the connection of %q to broker %d is served: %t, and its credential is deleted: %t", v.credential.user, v.broker, isServed, v.isRevoked)
+			w.r.Wrong("the connection of %q to broker %d is served: %t, but its credential is deleted: %t", v.credential.user, v.broker, isServed, v.isRevoked)
 		}
 		return !isServed
 	})
@@ -223,10 +225,10 @@ func (w *usersRun) authenticate() {
 		c, isPlain, counts = &credential{user: adminUser, kind: c.kind, password: adminPassword}, !r.OneIn(4), true
 	}
 	v := &userSession{credential: c, broker: scenario.Pick(r, r.Serving()...)}
-	r.Step("%q logs in at broker %d with its password for %s, by PLAIN: %t", c.user, v.broker, c.mechanism(), isPlain)
+	r.Step("%q authenticates on broker %d with its password for %s (PLAIN: %t)", c.user, v.broker, c.mechanism(), isPlain)
 	v.saslClient = dialSASL(r, v.broker)
 	v.isRaw = r.OneIn(5)
-	if scenario.Same(r, "whether the login succeeds", v.authenticate(c, isPlain), counts); counts {
+	if scenario.Same(r, "whether authentication succeeds", v.authenticate(c, isPlain), counts); counts {
 		v.checkPrincipal(c.user)
 		w.sessions = append(w.sessions, v)
 	}
@@ -261,5 +263,5 @@ func (w *usersRun) describe() {
 	for i := range reported {
 		reported[i].ErrorMessage = protocol.NullString{}
 	}
-	sameSet(r, fmt.Sprintf("the credentials of %v", request.Users), reported, wanted)
+	sameSet(r, fmt.Sprintf("credentials of %v", request.Users), reported, wanted)
 }

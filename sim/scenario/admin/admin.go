@@ -15,12 +15,13 @@ import (
 // All returns the scenarios of this package.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
-		{Name: "admin-topics", Doc: "topics are made, grown and deleted, and every request that describes them agrees", Setup: topicsSetup, Play: playTopics},
-		{Name: "admin-settings", Doc: "settings change at every layer, and brokers show and use the value in force", Setup: configsSetup, Play: playConfigs},
-		{Name: "admin-features", Doc: "features are raised and lowered, and brokers serve what the levels allow", Setup: randomCluster, Play: playFeatures},
-		{Name: "admin-interrupted", Doc: "the controller dies while a broker has passed a change on to it", Setup: interruptedSetup, Play: playInterrupted},
-		{Name: "admin-metrics", Doc: "the metrics of each broker add up to what the client did", Setup: randomCluster, Play: playMetrics},
-		{Name: "admin-functions", Doc: "drawn input goes to the functions that read settings, place replicas and replay metadata", Setup: oneBroker, Play: playFunctions},
+		{Name: "admin-topics", Doc: "topics are created, expanded and deleted, and all requests that describe them agree", Setup: topicsSetup, Play: playTopics},
+		{Name: "admin-settings", Doc: "configs change at every layer, and brokers report and apply the effective value", Setup: configsSetup, Play: playConfigs},
+		{Name: "admin-features", Doc: "features are upgraded and downgraded, and brokers serve what the levels allow", Setup: randomCluster, Play: playFeatures},
+		{Name: "admin-interrupted", Doc: "the controller crashes after a broker has forwarded a change to it", Setup: interruptedSetup, Play: playInterrupted},
+		{Name: "admin-metrics", Doc: "each broker's metrics match what the client did", Setup: randomCluster, Play: playMetrics},
+		{Name: "admin-functions", Doc: "random input goes to the functions that parse configs, place replicas and " +
+			"replay metadata", Setup: oneBroker, Play: playFunctions},
 	}
 }
 
@@ -71,7 +72,7 @@ func (f expectedErrors) check(r *scenario.Run, what string, got protocol.Error) 
 		f = expectedErrors{protocol.ErrNone}
 	}
 	if !slices.Contains(f, got) {
-		r.Wrong("%s is answered with %v, and right is %v", what, got, f)
+		r.Wrong("%s: got %v, want one of %v", what, got, f)
 	}
 	return got == protocol.ErrNone
 }

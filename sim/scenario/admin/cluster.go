@@ -28,7 +28,7 @@ func (a *outage) disrupt(r *scenario.Run) {
 		a.end(r)
 	case len(r.Nodes()) == 1 || r.OneIn(2):
 		id := scenario.Pick(r, r.Controller(), scenario.Pick(r, r.Nodes()...))
-		r.Step("node %d is shaken", id)
+		r.Step("disrupt node %d", id)
 		r.Shake(id)
 	default:
 		a.begin(r, scenario.Pick(r, r.Brokers()...))
@@ -36,7 +36,7 @@ func (a *outage) disrupt(r *scenario.Run) {
 }
 
 func (a *outage) begin(r *scenario.Run, id int32) {
-	r.Step("broker %d goes away", id)
+	r.Step("broker %d goes down", id)
 	switch a.downBroker = id; r.Below(3) {
 	case 0:
 		r.End(id)

@@ -252,10 +252,10 @@ func (l *configModel) compare(broker int32, requested []resource, rejection func
 		request.Resources = append(request.Resources, request.Resources[0])
 	}
 	response := scenario.Ask[*protocol.DescribeConfigsResponse](r.To(broker), request, version)
-	scenario.Same(r, "the number of rows of DescribeConfigs", len(response.Results), len(requested))
+	scenario.Same(r, "number of DescribeConfigs results", len(response.Results), len(requested))
 	for i, row := range response.Results {
 		of, errs := requested[i], rejection(requested[i])
-		scenario.Same(r, "the resource of a row of DescribeConfigs", resource{row.ResourceType, row.ResourceName}, of)
+		scenario.Same(r, "resource of a DescribeConfigs result", resource{row.ResourceType, row.ResourceName}, of)
 		if errs.check(r, "DescribeConfigs of "+of.String(), row.ErrorCode) {
 			l.view(of, brokerName(broker)).compareConfigs(row.Configs, request, request.Resources[i].ConfigurationKeys, version)
 		}
@@ -283,14 +283,14 @@ func (v configView) compareConfigs(got []description, request *protocol.Describe
 		got = slices.DeleteFunc(got, func(d description) bool { return v.spec(resourceBroker, d.Name).name == "" })
 	}
 	slices.SortFunc(got, byName)
-	what := "at broker " + v.broker + ", a setting of " + v.resource.String()
+	what := "on broker " + v.broker + ", a config of " + v.resource.String()
 	for i := range min(len(got), len(want)) {
-		scenario.Same(v.r, what+" has its documentation", got[i].Documentation.Value != "", request.IncludeDocumentation)
+		scenario.Same(v.r, what+" has documentation", got[i].Documentation.Value != "", request.IncludeDocumentation)
 		got[i].Documentation, want[i].ConfigType = protocol.NullString{}, sinceVersion(version, 3, want[i].ConfigType, 0)
 		if !request.IncludeSynonyms || len(want[i].Synonyms)+len(got[i].Synonyms) == 0 {
 			want[i].Synonyms = got[i].Synonyms[:0]
 		}
 		scenario.Same(v.r, what, got[i], want[i])
 	}
-	scenario.Same(v.r, "the number of settings of "+v.resource.String(), len(got), len(want))
+	scenario.Same(v.r, "number of configs of "+v.resource.String(), len(got), len(want))
 }

@@ -107,7 +107,7 @@ func (w *configsWalk) step() []resource {
 		w.restartWithNewConfigs()
 	case r.OneIn(30):
 		name := scenario.Pick(r, w.topics...)
-		r.Step("topic %s is deleted and made again", name)
+		r.Step("delete and recreate topic %s", name)
 		r.DeleteTopic(name)
 		delete(w.dynamic, resource{resourceTopic, name})
 		r.MakeTopic(name, 1)
@@ -120,7 +120,7 @@ func (w *configsWalk) step() []resource {
 func (w *configsWalk) restartWithNewConfigs() {
 	r := w.r
 	changed := randomStaticConfigs(r.Draws, topicDefaultSpecs())
-	r.Step("all nodes start with %v", changed)
+	r.Step("restart all nodes with %v", changed)
 	for _, one := range changed {
 		w.static[one.Name] = one.Value
 	}
@@ -247,7 +247,7 @@ func (w *configsWalk) checkList(broker int32) {
 			got = append(got, resource{row.ResourceType, row.ResourceName}.String())
 		}
 	}
-	scenario.Same(r, "the resources that have settings", slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want)))
+	scenario.Same(r, "config resources", slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want)))
 }
 
 // checkShareStateTopicProtected tries to set a config on the share group state topic that would
@@ -264,6 +264,6 @@ func (w *configsWalk) checkShareStateTopicProtected() {
 	} {
 		r.Step("alter __share_group_state: %+v", one)
 		requested := []configChange{{resource{resourceTopic, "__share_group_state"}, []alteration{one}}}
-		expectedErrors{protocol.ErrInvalidConfig}.check(r, "the change", sendIncremental(r, requested, false)[0].ErrorCode)
+		expectedErrors{protocol.ErrInvalidConfig}.check(r, "altering the config", sendIncremental(r, requested, false)[0].ErrorCode)
 	}
 }

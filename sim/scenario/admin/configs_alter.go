@@ -50,18 +50,18 @@ func (w *configsWalk) send(requested []configChange, replaces, validateOnly bool
 	for _, c := range requested {
 		named = append(named, c.resource)
 	}
-	r.Step("alter %v; replace all: %t, only validate: %t", requested, replaces, validateOnly)
+	r.Step("alter %v; replace all: %t, validate only: %t", requested, replaces, validateOnly)
 	send := sendIncremental
 	if replaces {
 		send = sendAlterConfigs
 	}
 	responses, taken := send(r, requested, validateOnly), map[resource]configValues{}
-	scenario.Same(r, "the number of rows", len(responses), len(requested))
+	scenario.Same(r, "number of results", len(responses), len(requested))
 	for i, c := range requested {
 		after, errs := w.predict(c, replaces)
 		errs.addIf(count(named, func(of resource) bool { return of == c.resource }) > 1, protocol.ErrInvalidRequest)
-		scenario.Same(r, "the resource of a row", resource{responses[i].ResourceType, responses[i].ResourceName}, c.resource)
-		if errs.check(r, "the change of "+c.resource.String(), responses[i].ErrorCode) && !validateOnly {
+		scenario.Same(r, "resource of a result", resource{responses[i].ResourceType, responses[i].ResourceName}, c.resource)
+		if errs.check(r, "altering "+c.resource.String(), responses[i].ErrorCode) && !validateOnly {
 			taken[c.resource] = after
 		}
 	}

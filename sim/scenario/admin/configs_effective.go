@@ -29,11 +29,11 @@ func (w *configsWalk) checkReplicas() {
 				continue
 			}
 			if want := v.logConfig(); !p.Log.HasConfig(want) {
-				r.Wrong("the log of %s on broker %d does not go by %+v", topic, id, want)
+				r.Wrong("the log of %s on broker %d does not use the config %+v", topic, id, want)
 			}
-			scenario.Same(r, fmt.Sprintf("what %s asks of batches on broker %d", topic, id), p.Rules, v.batchRules())
+			scenario.Same(r, fmt.Sprintf("batch rules of %s on broker %d", topic, id), p.Rules, v.batchRules())
 			if _, replicas, lower := p.ReplicaCounts(); p.IsLeader() {
-				scenario.Same(r, "the in-sync replicas that "+topic+" needs", lower, min(replicas, int(v.number("min.insync.replicas"))))
+				scenario.Same(r, "in-sync replicas that "+topic+" requires", lower, min(replicas, int(v.number("min.insync.replicas"))))
 			}
 		}
 	}
@@ -101,16 +101,16 @@ func (w *configsWalk) probeTopic(topic string) {
 	ahead := scenario.Pick[int64](r, -tenMinutes, tenMinutes)
 	record := scenario.Record{Time: r.Wall() + ahead, Key: scenario.Pick(r, nil, []byte("key"), []byte("key"))}
 	bytes := batchOfSize(record, min(max(specs.MessageBytesMax, 300), 5000)+scenario.Pick(r, 0, 0, 1))
-	r.Step("write %d bytes with the key %q to %s, %d ms ahead", len(bytes), record.Key, topic, ahead)
+	r.Step("produce %d bytes with key %q to %s, timestamp %d ms ahead", len(bytes), record.Key, topic, ahead)
 	var errs expectedErrors
 	errs.addIf(len(bytes) > specs.MessageBytesMax, protocol.ErrMessageTooLarge)
 	errs.addIf(record.Key == nil && specs.KeyRequired, protocol.ErrInvalidRecord)
 	errs.addIf(!specs.LogAppendTime && (ahead > specs.AfterMax || -ahead > specs.BeforeMax), protocol.ErrInvalidTimestamp)
-	if row := produce(r, leader, r.ProduceRequest(topic, 0, bytes)); errs.check(r, "the batch", row.ErrorCode) {
+	if row := produce(r, leader, r.ProduceRequest(topic, 0, bytes)); errs.check(r, "produce", row.ErrorCode) {
 		stored := r.ReadBatches(topic, 0, row.BaseOffset, false)
-		scenario.Same(r, "the number of stored batches", len(stored), 1)
-		scenario.Same(r, "the codec of the stored batch", stored[0].Codec, scenario.Codec(specs.Codec))
-		scenario.Same(r, "whether the stored batch has the broker's time", stored[0].ByBroker, specs.LogAppendTime)
+		scenario.Same(r, "number of stored batches", len(stored), 1)
+		scenario.Same(r, "codec of the stored batch", stored[0].Codec, scenario.Codec(specs.Codec))
+		scenario.Same(r, "whether the stored batch has LogAppendTime", stored[0].ByBroker, specs.LogAppendTime)
 	}
 }
 
@@ -146,8 +146,8 @@ func (w *configsWalk) probeGroup(group string) {
 	}
 	r.Step("join the %s group %s", kind, group)
 	code, interval := join(r, group)
-	expectedErrors{}.check(r, "the heartbeat", code)
-	scenario.Same(r, "the interval between heartbeats", int64(interval), v.bounded(kind+".heartbeat.interval.ms"))
+	expectedErrors{}.check(r, "heartbeat", code)
+	scenario.Same(r, "heartbeat interval", int64(interval), v.bounded(kind+".heartbeat.interval.ms"))
 }
 
 // joinConsumerGroup sends a member's first heartbeat and returns the response's error code and

@@ -18,7 +18,7 @@ func checkAllValues(r *scenario.Run) {
 	groups := groupSpecs(func(_, defaultValue string) string { return defaultValue })
 	brokers := slices.Concat(topicDefaultSpecs(), groupDefaultSpecs(groups), otherBrokerSpecs())
 	for _, u := range brokers {
-		scenario.Same(r, "whether "+u.name+" changes while a broker runs", config.IsDynamic(u.name), !u.isReadOnly && !u.hasNoEffect)
+		scenario.Same(r, "whether "+u.name+" is dynamic", config.IsDynamic(u.name), !u.isReadOnly && !u.hasNoEffect)
 	}
 	checkValues(r, slices.DeleteFunc(brokers, func(u configSpec) bool { return u.isReadOnly || u.hasNoEffect }), s.ValidateBrokerConfig)
 	checkValues(r, topicSpecs(), s.ValidateTopicConfig)
@@ -30,7 +30,7 @@ func checkValues(r *scenario.Run, specs []configSpec, validate func(name, value 
 	for _, u := range specs {
 		for _, value := range slices.Concat(u.valid, u.invalid) {
 			if err := validate(u.name, value); (err == nil) != u.accepts(value) {
-				r.Wrong("%s=%s is right: %t, and the error is: %v", u.name, value, u.accepts(value), err)
+				r.Wrong("%s=%s is valid: %t, but the error is: %v", u.name, value, u.accepts(value), err)
 			}
 		}
 	}
@@ -43,14 +43,14 @@ func checkGroupFallbacks(r *scenario.Run) {
 	kind, session, limit := scenario.Pick(r, groupKinds()...), scenario.Pick(r, 7000, 8000, 8001), r.Between(1, 12)
 	s := parse(r, true, "group."+kind+".min.session.timeout.ms", "7500")
 	own := configValues{kind + ".session.timeout.ms": fmt.Sprint(session), kind + ".heartbeat.interval.ms": "8000", "share.delivery.count.limit": fmt.Sprint(limit)}
-	r.Step("give a group %v", own)
+	r.Step("set group configs %v", own)
 	group := s.OfGroup(func(name string) (string, bool) { return own[name], own[name] != "" })
 	want := config.GroupTimes{Session: 45 * time.Second, Heartbeat: 5 * time.Second, AssignmentInterval: time.Second}
 	if session > 8000 {
 		want.Session, want.Heartbeat = time.Duration(session)*time.Millisecond, 8*time.Second
 	}
-	scenario.Same(r, "the group's times", group.Times(kind), want)
-	scenario.Same(r, "the group's other settings",
+	scenario.Same(r, "group timeouts", group.Times(kind), want)
+	scenario.Same(r, "other group configs",
 		[]any{group.Int("share.delivery.count.limit"), group.Bool("share.renew.acknowledge.enable"), group.String("share.isolation.level"), group.OffsetReset()},
 		[]any{min(max(limit, 2), 10), true, "read_uncommitted", config.OffsetReset{}})
 }

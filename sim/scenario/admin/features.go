@@ -97,7 +97,7 @@ func (w *featuresWalk) update() {
 		got = append(got, row.Feature)
 	}
 	if version < 2 { // later versions have no per-feature results
-		scenario.Same(r, "the features in the answer", got, named)
+		scenario.Same(r, "features in the response", got, named)
 	}
 	if request.ValidateOnly {
 		return
@@ -153,11 +153,11 @@ func (w *featuresWalk) checkLevels(to *scenario.Conn, allKnow bool) {
 			want[name] = [2]int16{level, level}
 		}
 	}
-	scenario.Same(r, "the levels at broker "+brokerName(to.Broker), got, want)
-	scenario.Same(r, "the supported features", response.SupportedFeatures,
+	scenario.Same(r, "feature levels on broker "+brokerName(to.Broker), got, want)
+	scenario.Same(r, "supported features", response.SupportedFeatures,
 		slices.DeleteFunc(supportedFeatures(), func(f protocol.SupportedFeatureKey) bool { return version < 4 && f.MinVersion == 0 }))
 	if response.FinalizedFeaturesEpoch < w.epoch {
-		r.Wrong("the epoch of the features is %d, and right is %d or more", response.FinalizedFeaturesEpoch, w.epoch)
+		r.Wrong("finalized features epoch: got %d, want at least %d", response.FinalizedFeaturesEpoch, w.epoch)
 	}
 	if allKnow {
 		w.epoch = response.FinalizedFeaturesEpoch
@@ -168,7 +168,7 @@ func (w *featuresWalk) checkLevels(to *scenario.Conn, allKnow bool) {
 func (w *featuresWalk) probeGroups() {
 	r := w.r
 	check := func(feature string, code protocol.Error) {
-		scenario.Same(r, "whether groups are refused for "+feature, code == protocol.ErrUnsupportedVersion, w.levels[feature] == 0)
+		scenario.Same(r, "whether groups are rejected for "+feature, code == protocol.ErrUnsupportedVersion, w.levels[feature] == 0)
 	}
 	code, _ := joinConsumerGroup(r, "consumers")
 	check(featureGroup, code)
@@ -183,10 +183,10 @@ func (w *featuresWalk) probeMinISR() {
 	r, id := w.r, scenario.Pick(w.r, w.r.Serving()...)
 	of, errs := resource{resourceBroker, brokerName(id)}, expectedErrors{}
 	w.compare(id, []resource{of}, func(resource) expectedErrors { return nil })
-	r.Step("give broker %d its own min.insync.replicas", id)
+	r.Step("override min.insync.replicas on broker %d", id)
 	errs.addIf(w.levels[featureEligible] > 0, protocol.ErrInvalidConfig)
 	responses := sendIncremental(r, []configChange{{of, []alteration{{Name: "min.insync.replicas", Value: protocol.String("2")}}}}, false)
-	if errs.check(r, "the change", responses[0].ErrorCode) {
+	if errs.check(r, "altering the config", responses[0].ErrorCode) {
 		w.dynamic[of] = configValues{"min.insync.replicas": "2"}
 	}
 }

@@ -76,7 +76,7 @@ func checkImage(r *scenario.Run) {
 		}
 		changed := w.image.TakeChanged()
 		if count(w.touched, func(id protocol.UUID) bool { return !slices.Contains(changed, id) }) > 0 {
-			r.Wrong("the image tells of changes in the topics %v, and right is %v", changed, w.touched)
+			r.Wrong("changed topics in the image: got %v, want %v", changed, w.touched)
 		}
 		if w.touched = nil; r.OneIn(4) {
 			w.compare("a copy", w.image.Copy(), w.entries)
@@ -90,7 +90,7 @@ func (w *imageWalk) compare(what string, image *metadata.Image, want imageEntrie
 	for _, name := range append(sortedKeys(got), sortedKeys(want)...) {
 		scenario.Same(w.r, name+" in "+what, got[name], want[name])
 	}
-	scenario.Same(w.r, "the end of "+what, image.End, w.image.End)
+	scenario.Same(w.r, "end offset of "+what, image.End, w.image.End)
 }
 
 func (w *imageWalk) add(version int16, m protocol.Message) {
@@ -103,7 +103,7 @@ func (w *imageWalk) batch(records []protocol.Record, first record.Offset) []byte
 	for _, one := range append(records, protocol.Record{Message: &protocol.NoOpRecord{}}) {
 		value, err := protocol.AppendRecord(nil, one)
 		if err != nil {
-			w.r.Wrong("%+v can't be written in version %d: %v", one.Message, one.Version, err)
+			w.r.Wrong("cannot encode %+v in version %d: %v", one.Message, one.Version, err)
 		}
 		b.Records = append(b.Records, scenario.Record{Value: value})
 	}
@@ -115,7 +115,7 @@ func (w *imageWalk) batch(records []protocol.Record, first record.Offset) []byte
 // replay applies the new records to the image and compares it with want.
 func (w *imageWalk) replay(want imageEntries) {
 	w.r.Step("replay %d records at offset %d", len(w.records), w.image.End)
-	scenario.Same(w.r, "the error of a batch", w.image.ApplyBatch(w.batch(w.records, w.image.End)), nil)
+	scenario.Same(w.r, "error from applying a batch", w.image.ApplyBatch(w.batch(w.records, w.image.End)), nil)
 	w.records = nil
 	w.compare("the image", &w.image, want)
 }
@@ -147,10 +147,10 @@ func (w *imageWalk) restore(behind *metadata.Image) {
 			concerned = append(concerned, t.ID)
 		}
 	}
-	scenario.Same(r, "the error of a snapshot", behind.Restore([][]byte{w.batch(w.image.Records(), 0)}, w.image.End), nil)
+	scenario.Same(r, "error from restoring a snapshot", behind.Restore([][]byte{w.batch(w.image.Records(), 0)}, w.image.End), nil)
 	w.compare("a restored image", behind, w.entries)
 	changed, brokersChanged := behind.TakeChanged(), behind.TakeBrokersChanged()
 	if count(concerned, func(id protocol.UUID) bool { return !slices.Contains(changed, id) }) > 0 || hadBegun && !brokersChanged {
-		r.Wrong("after a snapshot the topics %v count as changed, of %v, and brokers' settings: %t", changed, concerned, brokersChanged)
+		r.Wrong("after a snapshot, the changed topics are %v, want all of %v; broker configs changed: %t", changed, concerned, brokersChanged)
 	}
 }

@@ -21,7 +21,7 @@ func playInterrupted(r *scenario.Run) {
 		request, isApplied := randomTopicChange(r, name)
 		controller := r.Controller()
 		requested := r.To(scenario.Pick(r, slices.DeleteFunc(r.Brokers(), func(id int32) bool { return id == controller })...))
-		r.Step("broker %d is sent %T about %s, and the controller dies", requested.Broker, request, name)
+		r.Step("broker %d receives %T for %s, and the controller crashes", requested.Broker, request, name)
 		sent := requested.Send(request, r.Version(request, 4, 5))
 		r.Sleep(time.Duration(r.Below(800)) * time.Microsecond)
 		r.Kill(controller)
@@ -30,7 +30,7 @@ func playInterrupted(r *scenario.Run) {
 		r.Start(controller)
 		r.Calm()
 		if code := scenario.Code(response); code != protocol.ErrRequestTimedOut {
-			scenario.Same(r, fmt.Sprintf("after the answer %v the change is made", code), isApplied(), code == protocol.ErrNone)
+			scenario.Same(r, fmt.Sprintf("whether the change is applied after the response %v", code), isApplied(), code == protocol.ErrNone)
 		}
 	}
 }

@@ -117,7 +117,7 @@ func (w *metricsWalk) step(at topicPartition) {
 	case w.downBroker == 0 && r.OneIn(25):
 		w.recreateTopic(at.topic)
 	case w.downBroker == 0 && r.OneIn(20):
-		r.Step("%v gets another leader", at)
+		r.Step("change the leader of %v", at)
 		r.Lead(at.topic, at.index, scenario.Pick(r, r.Partition(at.topic, at.index).ISR...))
 	case r.Leader(at.topic, at.index) > 0:
 		scenario.Pick(r, w.write, w.write, w.write, w.write, w.read, w.read, w.commit, w.commit, w.deleteRecords)(at)
@@ -135,7 +135,7 @@ func (w *metricsWalk) endOutage() {
 // recreateTopic deletes a topic and creates a new one with the same name.
 func (w *metricsWalk) recreateTopic(topic string) {
 	r := w.r
-	r.Step("topic %s is deleted and made again", topic)
+	r.Step("delete and recreate topic %s", topic)
 	r.DeleteTopic(topic)
 	for _, id := range r.Brokers() {
 		delete(w.counters(id).topics, topic)
@@ -168,11 +168,11 @@ func (w *metricsWalk) write(at topicPartition) {
 	errs.addIf(len(bytes) > maxBatchBytes, protocol.ErrMessageTooLarge)
 	errs.addIf(to != p.Leader, protocol.ErrNotLeaderOrFollower)
 	errs.addIf(request.Acks != 1 && w.isUnderMinISR(at), protocol.ErrNotEnoughReplicas)
-	r.Step("write %d bytes to %v at broker %d with acks=%d", len(bytes), at, to, request.Acks)
+	r.Step("produce %d bytes to %v on broker %d with acks=%d", len(bytes), at, to, request.Acks)
 	c := w.counters(to)
 	for range scenario.Pick(r, 1, 1, 2) {
 		c.produces++
-		if code := produce(r, to, request).ErrorCode; !errs.check(r, "the batch", code) {
+		if code := produce(r, to, request).ErrorCode; !errs.check(r, "produce", code) {
 			c.produceErrors[code]++
 		}
 	}
@@ -190,7 +190,7 @@ func (w *metricsWalk) read(at topicPartition) {
 	r, log, leader := w.r, w.logs[at], w.r.Leader(at.topic, at.index)
 	request := r.FetchRequest(at.topic, at.index, int64(r.Between(int(log.start), int(log.highWatermark))))
 	request.Topics[0].Partitions[0].PartitionMaxBytes = scenario.Pick[int32](r, 100, 1<<20)
-	r.Step("read %v", at)
+	r.Step("fetch %v", at)
 	response := scenario.Ask[*protocol.FetchResponse](r.To(leader), request, r.Version(request, 0, scenario.Latest))
 	r.Expect(response, protocol.ErrNone, protocol.ErrOffsetNotAvailable)
 	w.counters(leader).traffic(at.topic).FetchedBytes += int64(len(response.Responses[0].Partitions[0].Records.Bytes))

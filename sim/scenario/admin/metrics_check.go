@@ -17,7 +17,7 @@ func metricsOf(r *scenario.Run, broker int32) core.Metrics {
 	r.Count(broker, func(m core.Metrics) { got = &m })
 	r.Within(scenario.Patience, func() string {
 		if got == nil {
-			return fmt.Sprintf("broker %d does not tell its metrics", broker)
+			return fmt.Sprintf("broker %d does not report its metrics", broker)
 		}
 		return ""
 	})
@@ -45,11 +45,11 @@ func (w *metricsWalk) check(broker int32) {
 		got := seriesOf(m)
 		for _, name := range append(sortedKeys(got), sortedKeys(want)...) {
 			if n, has := got[name]; n != want[name] || !has {
-				return fmt.Sprintf("broker %d has %s = %d (told: %t), and right is %d", broker, name, n, has, want[name])
+				return fmt.Sprintf("broker %d has %s = %d (reported: %t), want %d", broker, name, n, has, want[name])
 			}
 		}
 		if len(got) != len(want) {
-			return fmt.Sprintf("broker %d has the series %v, and right is %v", broker, sortedKeys(got), sortedKeys(want))
+			return fmt.Sprintf("series of broker %d: got %v, want %v", broker, sortedKeys(got), sortedKeys(want))
 		}
 		w.checkBounds(broker, m)
 		return ""
@@ -163,16 +163,16 @@ func (w *metricsWalk) sizes(broker int32) core.Metrics {
 func (w *metricsWalk) checkBounds(broker int32, m core.Metrics) {
 	r := w.r
 	if !m.Ready || m.Failure != nil || m.JournalBytes > m.JournalBytesMax || m.Journal.Bytes == 0 || m.Journal.Took.Count() == 0 {
-		r.Wrong("broker %d serves, and tells of itself: ready %t, failure %v, %d of %d bytes of the journal, %+v",
+		r.Wrong("broker %d is serving but reports: ready %t, failure %v, %d of %d journal bytes, %+v",
 			broker, m.Ready, m.Failure, m.JournalBytes, m.JournalBytesMax, m.Journal)
 	}
 	for i, t := range m.ByTopic {
 		if i > 0 && m.ByTopic[i-1].Topic == t.Topic {
-			r.Wrong("broker %d tells of %s twice", broker, t.Topic)
+			r.Wrong("broker %d reports %s twice", broker, t.Topic)
 		}
 		lower := w.counters(broker).traffic(t.Topic).ReplicatedBytes
 		if t.ReplicatedBytes < lower || t.ReplicatedBytes > 0 && len(r.Partition(t.Topic, 0).Replicas) == 1 {
-			r.Wrong("broker %d has sent %d bytes of %s to followers, and they have acknowledged %d", broker, t.ReplicatedBytes, t.Topic, lower)
+			r.Wrong("broker %d sent %d bytes of %s to followers, but they acknowledged %d", broker, t.ReplicatedBytes, t.Topic, lower)
 		}
 	}
 }
@@ -188,7 +188,7 @@ func checkConnections(r *scenario.Run) {
 		sent += 4 + 4 + 2 + 4 + 6*len(apis) // size, correlation ID, error code, array
 	}
 	after, n := metricsOf(r, 1), int64(len(conns))
-	scenario.Same(r, "the growth of open and accepted connections, of bytes in and out, and of unsent bytes", []int64{
+	scenario.Same(r, "increase in open and accepted connections, bytes in and out, and unsent bytes", []int64{
 		int64(after.Connections - before.Connections), after.Traffic.Accepted - before.Traffic.Accepted,
 		after.Traffic.BytesIn - before.Traffic.BytesIn, after.Traffic.BytesOut - before.Traffic.BytesOut, after.Unsent,
 	}, []int64{n, n, n * (headerBytes + 1), int64(sent), 0})
@@ -197,7 +197,7 @@ func checkConnections(r *scenario.Run) {
 	}
 	r.Within(time.Second, func() string {
 		if open := metricsOf(r, 1).Connections; open != before.Connections {
-			return fmt.Sprintf("%d connections count as open, and right is %d", open, before.Connections)
+			return fmt.Sprintf("open connections: got %d, want %d", open, before.Connections)
 		}
 		return ""
 	})
@@ -214,6 +214,6 @@ func checkHistogram(r *scenario.Run) {
 		want.Sum += took
 		got.Observe(took)
 	}
-	scenario.Same(r, "the histogram", got, want)
-	scenario.Same(r, "the count of the histogram", got.Count(), 20)
+	scenario.Same(r, "histogram", got, want)
+	scenario.Same(r, "histogram count", got.Count(), 20)
 }

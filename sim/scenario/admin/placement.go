@@ -59,7 +59,7 @@ func checkPlacement(r *scenario.Run, brokers []brokerLoad, others [][]int32, cho
 		}
 		for _, p := range brokers {
 			if !slices.Contains(chosen[:i], p.Broker) && slices.Compare(cost(p), cost(loadOf(brokers, id))) < 0 {
-				r.Wrong("a partition is placed on %v, and broker %d is a better choice than %d; the topic has %v on %+v", chosen, p.Broker, id, others, brokers)
+				r.Wrong("a partition is placed on %v, but broker %d is a better choice than %d; the topic has %v on %+v", chosen, p.Broker, id, others, brokers)
 			}
 		}
 	}
@@ -102,7 +102,7 @@ func checkNewPlacement(r *scenario.Run) {
 	others, factor := randomAssignments(r, brokers, 3), r.Between(1, min(4, len(brokers)))
 	placement := controller.NewPlacement(slices.Clone(brokers), others)
 	r.Step("place new partitions")
-	scenario.Same(r, "the replicas of a partition with more of them than there are brokers", placement.Assign(len(brokers)+1), nil)
+	scenario.Same(r, "replicas of a partition whose replication factor exceeds the broker count", placement.Assign(len(brokers)+1), nil)
 	for range r.Between(1, 10) {
 		chosen := placement.Assign(factor)
 		checkPlacement(r, brokers, others, chosen, factor, true)
@@ -119,14 +119,14 @@ func checkSpread(r *scenario.Run) {
 	if factor == 0 && inService < 3 {
 		return // a partition may need more brokers than exist
 	}
-	r.Step("spread %v with the factor %d over %+v", before, factor, idle)
+	r.Step("rebalance %v with replication factor %d over %+v", before, factor, idle)
 	after := controller.NewPlacement(withLoad(idle, before...), before).Rebalance(before, factor)
 	for i, ids := range after {
 		checkDistinct(r, idle, ids, cmp.Or(factor, len(before[i])))
 		for _, p := range idle {
 			had, has := slices.Contains(before[i], p.Broker), slices.Contains(ids, p.Broker)
 			if p.Away && had != has && (has || len(ids) >= len(before[i])) {
-				r.Wrong("a replica comes to or leaves broker %d, which is away: %v", p.Broker, after)
+				r.Wrong("a replica moves to or from broker %d, which is down: %v", p.Broker, after)
 			}
 		}
 	}
@@ -134,7 +134,7 @@ func checkSpread(r *scenario.Run) {
 	for _, ids := range after {
 		checkBalanced(r, brokers, after, ids)
 	}
-	scenario.Same(r, "the topic after it is spread again", controller.NewPlacement(brokers, after).Rebalance(after, factor), after)
+	scenario.Same(r, "assignment after a second rebalance", controller.NewPlacement(brokers, after).Rebalance(after, factor), after)
 }
 
 // checkBalanced reports a violation if moving one replica of a partition, or changing its preferred
@@ -155,13 +155,13 @@ func checkBalanced(r *scenario.Run, brokers []brokerLoad, topic [][]int32, ids [
 			itsReplicas, itsLeads := countLoad(topic, to.Broker)
 			if slices.Contains(ids, to.Broker) {
 				if i == 0 && (from.Away || isUneven(leads-itsLeads, from.Leads-to.Leads)) {
-					r.Wrong("broker %d should be the first of %v, in %v", to.Broker, ids, topic)
+					r.Wrong("broker %d should be the preferred leader of %v, in %v", to.Broker, ids, topic)
 				}
 				continue
 			}
 			more := racks(slices.Replace(slices.Clone(ids), i, i+1, to.Broker)) - racks(ids)
 			if !from.Away && (more > 0 || more == 0 && isUneven(replicas-itsReplicas, from.Replicas-to.Replicas)) {
-				r.Wrong("broker %d should take the place of %d among %v, in %v", to.Broker, id, ids, topic)
+				r.Wrong("broker %d should replace %d in %v, in %v", to.Broker, id, ids, topic)
 			}
 		}
 	}

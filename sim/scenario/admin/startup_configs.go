@@ -26,7 +26,7 @@ func parse(r *scenario.Run, isValid bool, texts ...string) *config.Settings {
 	r.Step("start with %q", texts)
 	s, _, err := config.Parse(pairs)
 	if (err == nil) != isValid {
-		r.Wrong("the settings are right: %t, and the error is: %v", isValid, err)
+		r.Wrong("the configs are valid: %t, but the error is: %v", isValid, err)
 	}
 	return s
 }
@@ -51,7 +51,7 @@ func checkStartupValue(r *scenario.Run) {
 		want = value
 	}
 	if s := parse(r, u.accepts(value), u.name, scenario.Pick(r, "", " ")+value+scenario.Pick(r, "", " \t")); s != nil {
-		scenario.Same(r, "the value that is shown", displayedValue(s, u.name), want)
+		scenario.Same(r, "displayed value", displayedValue(s, u.name), want)
 	}
 }
 
@@ -120,13 +120,13 @@ func checkPrecedence(r *scenario.Run) {
 	scenario.Same(r, "node.id", displayedValue(parse(r, true, texts...), "node.id"), want)
 	parse(r, false, "port", "9092") // ignoring it would make the broker listen on a different port
 	if _, _, err := config.Parse([]config.Pair{{Name: "log.segment.byte", Origin: config.Origin{Source: config.FromFlag}}}); err == nil {
-		r.Wrong("an unknown setting in a flag is taken")
+		r.Wrong("an unknown config in a flag was accepted")
 	}
 	voters := r.Between(1, 5)
 	factor := func(texts ...string) int {
 		return parse(r, true, texts...).WithVoterCount(voters).Int("default.replication.factor")
 	}
-	scenario.Same(r, "the default replication factor", []int{factor(), factor("default.replication.factor", "1")}, []int{min(3, voters), 1})
+	scenario.Same(r, "default replication factor", []int{factor(), factor("default.replication.factor", "1")}, []int{min(3, voters), 1})
 }
 
 func checkListeners(r *scenario.Run) {
@@ -153,10 +153,10 @@ func checkListeners(r *scenario.Run) {
 		"ssl.client.auth", "requested", "listener.name.inside.ssl.client.auth", "none", "listener.name.inside.ssl.client.auth", "required")
 	none := func(string) (string, bool) { return "", false }
 	for _, s := range []*config.Settings{s, s.With(none, none)} { // dynamic configs do not change listeners
-		scenario.Same(r, "the listeners", s.Listeners(), want)
-		scenario.Same(r, "the listener for brokers", s.InterBroker(), between)
-		scenario.Same(r, "the listeners for controllers", s.ControllerListeners(), []config.Listener{{Name: "CONTROLLER", Address: ":9", Protocol: config.TLS}})
-		scenario.Same(r, "what is spoken to controllers", s.ControllerListener().Protocol, config.TLS)
+		scenario.Same(r, "listeners", s.Listeners(), want)
+		scenario.Same(r, "inter-broker listener", s.InterBroker(), between)
+		scenario.Same(r, "controller listeners", s.ControllerListeners(), []config.Listener{{Name: "CONTROLLER", Address: ":9", Protocol: config.TLS}})
+		scenario.Same(r, "controller security protocol", s.ControllerListener().Protocol, config.TLS)
 		scenario.Same(r, "ssl.client.auth of two listeners", []string{s.ListenerValue("INSIDE", "ssl.client.auth"), s.ListenerValue("OUTSIDE", "ssl.client.auth")}, []string{"required", "requested"})
 	}
 }
@@ -171,14 +171,14 @@ func checkLogins(r *scenario.Run) {
 		"listener.name.outside.sasl.enabled.mechanisms", "PLAIN", "admin.password", "secret", "super.users", " User:a ;User:b",
 		"listener.name.outside.plain.sasl.jaas.config", `org.apache.kafka.common.security.plain.PlainLoginModule required username=own password=own user_ann='its';`)
 	admin := config.User{Name: "admin", Password: "secret"}
-	scenario.Same(r, "the users inside", s.Users("INSIDE"), []config.User{admin, {Name: login.User, Password: login.Password, Mechanism: login.Mechanism}})
-	scenario.Same(r, "the users outside", s.Users("OUTSIDE"), []config.User{admin, {Name: "ann", Password: "its", Mechanism: "PLAIN"}})
-	scenario.Same(r, "the login to other brokers", s.Login(s.Listeners()[0], config.InterBrokerMechanism), login)
-	scenario.Same(r, "the super users", s.SuperUsers(), []string{"User:a", "User:b", "User:admin"})
-	scenario.Same(r, "the secrets in a listing", []string{displayedValue(s, name), displayedValue(s, "admin.password")}, []string{"[hidden]", "[hidden]"})
+	scenario.Same(r, "users of INSIDE", s.Users("INSIDE"), []config.User{admin, {Name: login.User, Password: login.Password, Mechanism: login.Mechanism}})
+	scenario.Same(r, "users of OUTSIDE", s.Users("OUTSIDE"), []config.User{admin, {Name: "ann", Password: "its", Mechanism: "PLAIN"}})
+	scenario.Same(r, "inter-broker credentials", s.Login(s.Listeners()[0], config.InterBrokerMechanism), login)
+	scenario.Same(r, "super users", s.SuperUsers(), []string{"User:a", "User:b", "User:admin"})
+	scenario.Same(r, "secrets in a listing", []string{displayedValue(s, name), displayedValue(s, "admin.password")}, []string{"[hidden]", "[hidden]"})
 	got, err := config.ClientLogin(map[string]string{"sasl.mechanism": login.Mechanism, "sasl.jaas.config": login.JAAS()})
-	scenario.Same(r, "the error", err, nil)
-	scenario.Same(r, "a client's login", got, login)
+	scenario.Same(r, "error", err, nil)
+	scenario.Same(r, "client credentials", got, login)
 }
 
 // checkStorageOptions checks that each storage config reaches its own field.
@@ -204,8 +204,8 @@ func checkStorageOptions(r *scenario.Run) {
 	texts = append(texts, "log.cleaner.enable", fmt.Sprint(compaction.Enabled), "durability", durability.String())
 	got := core.StorageOptions(core.Options{Settings: parse(r, true, texts...), OpenFilesMax: filesMax})
 	journal.BatchBytesMax = got.Journal.BatchBytesMax // the boundary cases cover this bound
-	scenario.Same(r, "the options of the journal", got.Journal, journal)
-	scenario.Same(r, "the options of compaction", got.Compaction, compaction)
-	scenario.Same(r, "the durability", got.Durability, durability)
-	scenario.Same(r, "the other sizes", []int{got.CheckpointBytes, got.OpenFilesMax, got.ScrubBytes, got.LargeAppendBytes}, sizes)
+	scenario.Same(r, "journal options", got.Journal, journal)
+	scenario.Same(r, "compaction options", got.Compaction, compaction)
+	scenario.Same(r, "durability", got.Durability, durability)
+	scenario.Same(r, "other sizes", []int{got.CheckpointBytes, got.OpenFilesMax, got.ScrubBytes, got.LargeAppendBytes}, sizes)
 }

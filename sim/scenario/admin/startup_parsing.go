@@ -45,12 +45,12 @@ func checkProperties(r *scenario.Run) {
 	}
 	end := scenario.Pick(r, "\n", "\r\n", "\r")
 	text := scenario.Pick(r, "", "\uFEFF") + strings.Join(lines, end) + scenario.Pick(r, "", end)
-	r.Step("read the properties %q", text)
+	r.Step("parse the properties %q", text)
 	got, err := config.Properties("file", text)
-	scenario.Same(r, "the error", err, nil)
-	scenario.Same(r, "the pairs", got, want)
+	scenario.Same(r, "error", err, nil)
+	scenario.Same(r, "pairs", got, want)
 	if _, err := config.Properties("file", scenario.Pick(r, `a=\u12`, `a=\u123`, `a=\u12g4`, "=b")); err == nil {
-		r.Wrong("a broken line of a properties file is taken")
+		r.Wrong("a malformed line in a properties file was accepted")
 	}
 }
 
@@ -83,14 +83,14 @@ func checkEnvironment(r *scenario.Run) {
 		want[name] = randomText(r, "aB=_ ", 0, 5)
 		variables = append(variables, "BARNABAS_"+strings.ToUpper(strings.ReplaceAll(name, ".", "_"))+"="+want[name])
 	}
-	r.Step("read the environment %q", variables)
+	r.Step("parse the environment %q", variables)
 	got := map[string]string{}
 	for _, p := range config.Environment(scenario.Shuffled(r, variables)) {
 		got[p.Name] = p.Value
-		scenario.Same(r, "the source of "+p.Name, p.Origin.Source, config.FromEnvironment)
+		scenario.Same(r, "source of "+p.Name, p.Origin.Source, config.FromEnvironment)
 	}
-	scenario.Same(r, "the settings", got, want)
-	scenario.Same(r, "whether Kafka's variables are warned of", config.WarnKafkaVariables(variables) != "", slices.Contains(variables, "KAFKA_NODE_ID=2"))
+	scenario.Same(r, "configs", got, want)
+	scenario.Same(r, "whether KAFKA_ variables cause a warning", config.WarnKafkaVariables(variables) != "", slices.Contains(variables, "KAFKA_NODE_ID=2"))
 }
 
 // checkDecimals compares the parsing of fractions, amounts and ISO 8601 durations with exact
@@ -104,16 +104,16 @@ func checkDecimals(r *scenario.Run) {
 		return
 	}
 	none := func(string) (string, bool) { return "", false }
-	scenario.Same(r, "the amount", s.Amount(rate), scaled(amount, 1))
-	scenario.Same(r, "the ratio in millionths", s.OfTopic(none).Millionths("min.cleanable.dirty.ratio"), scaled(ratio, 1_000_000))
+	scenario.Same(r, "amount", s.Amount(rate), scaled(amount, 1))
+	scenario.Same(r, "ratio in millionths", s.OfTopic(none).Millionths("min.cleanable.dirty.ratio"), scaled(ratio, 1_000_000))
 
 	period, want := randomPeriod(r)
-	r.Step("read the period %s", period)
-	scenario.Same(r, "the error", s.ValidateGroupConfig("share.auto.offset.reset", "by_duration:"+period), nil)
+	r.Step("parse the duration %s", period)
+	scenario.Same(r, "error", s.ValidateGroupConfig("share.auto.offset.reset", "by_duration:"+period), nil)
 	group := s.OfGroup(func(string) (string, bool) { return "by_duration:" + period, true })
-	scenario.Same(r, "where a share group begins", group.OffsetReset(), config.OffsetReset{ByDuration: want})
+	scenario.Same(r, "share group offset reset", group.OffsetReset(), config.OffsetReset{ByDuration: want})
 	if bad := scenario.Pick(r, "P", "PT", "P1DT", "P1H", "PT1D", "PT1.5M", "PT1S1M", "PT-1S", "P40000D"); s.ValidateGroupConfig("share.auto.offset.reset", "by_duration:"+bad) == nil {
-		r.Wrong("the period %s is taken", bad)
+		r.Wrong("the invalid duration %s was accepted", bad)
 	}
 }
 

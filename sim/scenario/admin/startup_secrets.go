@@ -27,8 +27,8 @@ func checkPlaceholders(r *scenario.Run) {
 	got, err := config.Expand(value, []string{"vault"}, func(p config.Placeholder) (string, error) {
 		return fmt.Sprintf("<%s %s %s>", p.Provider, p.Path, p.Key), nil
 	})
-	scenario.Same(r, "the error", err, nil)
-	scenario.Same(r, "the expanded value", got, want)
+	scenario.Same(r, "error", err, nil)
+	scenario.Same(r, "expanded value", got, want)
 	parse(r, false, "admin.password", "${env:PASSWORD}") // an unresolved placeholder must not become a password
 }
 
@@ -51,7 +51,7 @@ func checkJAASFile(r *scenario.Run) {
 		}
 	}
 	s := parse(r, true, configs(text)...)
-	scenario.Same(r, "the users inside", s.Users("INSIDE"), []config.User{general})
-	scenario.Same(r, "the users outside", s.Users("OUTSIDE"), []config.User{own})
+	scenario.Same(r, "users of INSIDE", s.Users("INSIDE"), []config.User{general})
+	scenario.Same(r, "users of OUTSIDE", s.Users("OUTSIDE"), []config.User{own})
 	parse(r, false, configs(scenario.Pick(r, text+text, text+"Other {", "KafkaServer { com.example.Module required; };"))...)
 }

@@ -95,7 +95,7 @@ func (w *topicsWalk) step() {
 		w.disrupt(r)
 	case w.downBroker == 0 && r.OneIn(50):
 		id, rack := scenario.Pick(r, r.Brokers()...), scenario.Pick(r, "west", "north", "")
-		r.Step("broker %d moves to the rack %q", id, rack)
+		r.Step("broker %d moves to rack %q", id, rack)
 		r.Configure(id, plan.Setting{Name: "broker.rack", Value: rack})
 		r.Restart(id)
 		w.racks[id] = rack
@@ -141,7 +141,7 @@ func (w *topicsWalk) nameErrors(name string) (errs expectedErrors) {
 func (w *topicsWalk) adopt(name string) {
 	created := w.r.Image().Topics.At(name)
 	if created == nil || created.ID.IsZero() || slices.Contains(w.ids, created.ID) {
-		w.r.Wrong("the new topic %s is not there, or has no id of its own", name)
+		w.r.Wrong("new topic %s does not exist or has no unique ID", name)
 	}
 	w.topics[name], w.ids = &topic{id: created.ID}, append(w.ids, created.ID)
 }
@@ -156,19 +156,19 @@ type growth struct {
 // adoptPartitions validates a topic's new partitions and adds them to the model.
 func (w *topicsWalk) adoptPartitions(name string, g growth) {
 	r, t := w.r, w.topics[name]
-	scenario.Same(r, "the number of partitions of "+name, r.Image().Topics.At(name).Partitions.Len(), len(t.partitions)+g.count)
+	scenario.Same(r, "partition count of "+name, r.Image().Topics.At(name).Partitions.Len(), len(t.partitions)+g.count)
 	for i := range g.count {
 		p := r.Partition(name, int32(len(t.partitions)))
 		if p == nil {
 			r.Wrong("%s lacks partition %d", name, len(t.partitions))
 		}
 		if g.manual != nil {
-			scenario.Same(r, "the replicas of a new partition of "+name, p.Replicas, g.manual[i])
+			scenario.Same(r, "replicas of a new partition of "+name, p.Replicas, g.manual[i])
 		} else {
 			checkPlacement(r, w.brokerLoads(), t.replicas(), p.Replicas, g.factor, g.isOnlyItem)
 		}
 		inSync := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return id == w.downBroker })
-		scenario.Same(r, "the leader, its epoch and the in-sync replicas of a new partition of "+name,
+		scenario.Same(r, "leader, leader epoch and ISR of a new partition of "+name,
 			[]any{p.Leader, p.LeaderEpoch, p.ISR}, []any{inSync[0], int32(0), inSync})
 		t.partitions = append(t.partitions, partition{replicas: slices.Clone(p.Replicas)})
 	}
@@ -189,7 +189,7 @@ func (w *topicsWalk) brokerLoads() (all []brokerLoad) {
 // configs, and partitions cannot be added to it.
 func (w *topicsWalk) createOffsetsTopic() {
 	r := w.r
-	r.Step("ask for a coordinator")
+	r.Step("send FindCoordinator")
 	r.Coordinator(scenario.OfGroup, "group")
 	r.Agree()
 	w.adopt(offsetsTopic)
@@ -209,8 +209,8 @@ func (w *topicsWalk) write() {
 	for i := range w.topics[name].partitions {
 		if p := &w.topics[name].partitions[i]; r.Leader(name, int32(i)) > 0 && r.OneIn(2) {
 			b := r.Values(strings.Repeat("v", r.Below(100)))
-			r.Step("write to %s-%d", name, i)
-			scenario.Same(r, "the offset of the record", r.Write(name, int32(i), b), p.records)
+			r.Step("produce to %s-%d", name, i)
+			scenario.Same(r, "offset of the record", r.Write(name, int32(i), b), p.records)
 			p.records, p.bytes = p.records+1, p.bytes+int64(len(b.Bytes()))
 		}
 	}

@@ -29,13 +29,13 @@ func (w *topicsWalk) create() {
 	response := scenario.Ask[*protocol.CreateTopicsResponse](to, request, version)
 	listed := w.listTopics(to)
 	r.Agree()
-	scenario.Same(r, "the number of rows", len(response.Topics), len(expected))
+	scenario.Same(r, "number of results", len(response.Topics), len(expected))
 	for i, row := range response.Topics {
 		name, c := request.Topics[i].Name, expected[i]
 		c.isOnlyItem = len(expected) == 1
 		c.errors.addIf(count(request.Topics, func(t protocol.CreatableTopic) bool { return t.Name == name }) > 1, protocol.ErrInvalidRequest)
-		scenario.Same(r, "the name in a row", row.Name, name)
-		isAccepted := c.errors.check(r, "the creation of "+name, row.ErrorCode)
+		scenario.Same(r, "topic name in a result", row.Name, name)
+		isAccepted := c.errors.check(r, "creating "+name, row.ErrorCode)
 		if isAccepted && version >= 5 {
 			w.checkCreated(row, c)
 		}
@@ -43,10 +43,10 @@ func (w *topicsWalk) create() {
 			w.adopt(name)
 			w.adoptPartitions(name, c.growth)
 			w.dynamic[resource{resourceTopic, name}] = c.configs
-			scenario.Same(r, "the id of "+name, row.TopicId, sinceVersion(version, 7, w.topics[name].id, protocol.UUID{}))
+			scenario.Same(r, "ID of "+name, row.TopicId, sinceVersion(version, 7, w.topics[name].id, protocol.UUID{}))
 		}
 	}
-	scenario.Same(r, "the topics that the broker lists right after its answer", listed, sortedKeys(w.topics))
+	scenario.Same(r, "topics that the broker lists right after its response", listed, sortedKeys(w.topics))
 }
 
 // listTopics returns the names of all topics that a broker knows.
@@ -62,12 +62,12 @@ func (w *topicsWalk) listTopics(to *scenario.Conn) (names []string) {
 
 // checkCreated checks the topic details in a CreateTopics response (KIP-525).
 func (w *topicsWalk) checkCreated(row protocol.CreatableTopicResult, c creation) {
-	scenario.Same(w.r, "the partitions and replicas of "+row.Name, []int{int(row.NumPartitions), int(row.ReplicationFactor)}, []int{c.count, c.factor})
+	scenario.Same(w.r, "partition count and replication factor of "+row.Name, []int{int(row.NumPartitions), int(row.ReplicationFactor)}, []int{c.count, c.factor})
 	var want []protocol.CreatableTopicConfigs
 	for _, d := range (configView{w.configModel, resource{resourceTopic, row.Name}, c.configs, ""}).describe() {
 		want = append(want, protocol.CreatableTopicConfigs{Name: d.Name, Value: d.Value, ConfigSource: d.ConfigSource})
 	}
-	scenario.Same(w.r, "the settings of "+row.Name, row.Configs, want)
+	scenario.Same(w.r, "configs of "+row.Name, row.Configs, want)
 }
 
 // defaultGrowth returns the partitions of a topic that is created with the defaults.
@@ -176,15 +176,15 @@ func (w *topicsWalk) grow() {
 		requested, c := w.randomGrowth()
 		request.Topics, expected = append(request.Topics, requested), append(expected, c)
 	}
-	r.Step("grow %+v", *request)
+	r.Step("create partitions %+v", *request)
 	response := scenario.Change[*protocol.CreatePartitionsResponse](r, request, r.Version(request, 0, scenario.Latest))
-	scenario.Same(r, "the number of rows", len(response.Results), len(expected))
+	scenario.Same(r, "number of results", len(response.Results), len(expected))
 	for i, row := range response.Results {
 		name, c := request.Topics[i].Name, expected[i]
 		c.isOnlyItem = len(expected) == 1
 		c.errors.addIf(count(request.Topics, func(t protocol.CreatePartitionsTopic) bool { return t.Name == name }) > 1, protocol.ErrInvalidRequest)
-		scenario.Same(r, "the name in a row", row.Name, name)
-		if c.errors.check(r, "the growth of "+name, row.ErrorCode) && !request.ValidateOnly {
+		scenario.Same(r, "topic name in a result", row.Name, name)
+		if c.errors.check(r, "adding partitions to "+name, row.ErrorCode) && !request.ValidateOnly {
 			w.adoptPartitions(name, c.growth)
 		}
 	}
@@ -229,7 +229,7 @@ func (w *topicsWalk) remove() {
 	listed := w.listTopics(to)
 	r.Agree()
 	if r.Setting("delete.topic.enable") == "false" {
-		scenario.Same(r, "the rows that say that deletion is disabled", len(requested),
+		scenario.Same(r, "results with TOPIC_DELETION_DISABLED", len(requested),
 			count(responses, func(row protocol.DeletableTopicResult) bool {
 				return row.ErrorCode == protocol.ErrTopicDeletionDisabled
 			}))
@@ -239,7 +239,7 @@ func (w *topicsWalk) remove() {
 			delete(w.dynamic, resource{resourceTopic, name})
 		}
 	}
-	scenario.Same(r, "the topics that the broker lists right after its answer", listed, sortedKeys(w.topics))
+	scenario.Same(r, "topics that the broker lists right after its response", listed, sortedKeys(w.topics))
 }
 
 // randomDeletion identifies a topic by name or ID, and sometimes by both or neither.
@@ -289,7 +289,7 @@ func (w *topicsWalk) resolveDeletion(one protocol.DeleteTopicState) string {
 // checkDeletions checks the results and returns the deleted topics. Identical items share one
 // result, and a topic that is named twice is not deleted.
 func (w *topicsWalk) checkDeletions(requested []protocol.DeleteTopicState, responses []protocol.DeletableTopicResult, version int16) (gone []string) {
-	scenario.Same(w.r, "the number of rows", len(responses), len(distinct(requested)))
+	scenario.Same(w.r, "number of results", len(responses), len(distinct(requested)))
 	for i, one := range distinct(requested) {
 		name, errs := w.resolveDeletion(one), expectedErrors{}
 		isSame := func(other protocol.DeleteTopicState) bool {
@@ -298,11 +298,11 @@ func (w *topicsWalk) checkDeletions(requested []protocol.DeleteTopicState, respo
 		errs.addIf(count(requested, isSame) > 1 || one.Name.Valid != one.TopicId.IsZero(), protocol.ErrInvalidRequest)
 		errs.addIf(len(errs) == 0 && name == "" && one.Name.Valid, protocol.ErrUnknownTopicOrPartition)
 		errs.addIf(len(errs) == 0 && name == "", protocol.ErrUnknownTopicId)
-		if errs.check(w.r, "the deletion of "+one.Name.Value+" "+one.TopicId.String(), responses[i].ErrorCode) {
+		if errs.check(w.r, "deleting "+one.Name.Value+" "+one.TopicId.String(), responses[i].ErrorCode) {
 			gone = append(gone, name)
 			one = protocol.DeleteTopicState{Name: protocol.String(name), TopicId: sinceVersion(version, 6, w.topics[name].id, protocol.UUID{})}
 		}
-		scenario.Same(w.r, "the topic in a row", protocol.DeleteTopicState{Name: responses[i].Name, TopicId: responses[i].TopicId}, one)
+		scenario.Same(w.r, "topic in a result", protocol.DeleteTopicState{Name: responses[i].Name, TopicId: responses[i].TopicId}, one)
 	}
 	return gone
 }

@@ -48,19 +48,19 @@ func (w *topicsWalk) checkMetadata(broker int32) {
 			requested = append(requested, protocol.MetadataRequestTopic{Name: protocol.String(name)})
 		}
 	}
-	r.Step("ask broker %d for %+v in version %d", broker, *request, version)
+	r.Step("send broker %d the request %+v in version %d", broker, *request, version)
 	response := scenario.Ask[*protocol.MetadataResponse](r.To(broker), request, version)
 	rejected := w.adoptAutoCreated(request)
 	w.checkBrokers(response, version)
-	scenario.Same(r, "the operations on the cluster", response.ClusterAuthorizedOperations, operations(request.IncludeClusterAuthorizedOperations, clusterOperations))
-	scenario.Same(r, "the number of topics", len(response.Topics), len(requested))
+	scenario.Same(r, "cluster authorized operations", response.ClusterAuthorizedOperations, operations(request.IncludeClusterAuthorizedOperations, clusterOperations))
+	scenario.Same(r, "number of topics", len(response.Topics), len(requested))
 	for i, one := range requested {
 		want := w.metadataOf(one, version)
 		if slices.Contains(rejected, one.Name.Value) && one.TopicId.IsZero() {
 			want.ErrorCode = protocol.ErrInvalidTopicException
 		}
 		want.TopicAuthorizedOperations = operations(request.IncludeTopicAuthorizedOperations && want.ErrorCode == protocol.ErrNone, topicOperations)
-		scenario.Same(r, "a topic in Metadata", response.Topics[i], want)
+		scenario.Same(r, "topic in Metadata", response.Topics[i], want)
 	}
 }
 
@@ -157,7 +157,7 @@ func (w *topicsWalk) checkBrokers(response *protocol.MetadataResponse, version i
 		b := w.describeBroker(id)
 		want = append(want, protocol.MetadataResponseBroker{NodeId: id, Host: b.Host, Port: b.Port, Rack: sinceVersion(version, 1, b.Rack, protocol.NullString{})})
 	}
-	scenario.Same(w.r, "the brokers in Metadata", response.Brokers, want)
+	scenario.Same(w.r, "brokers in Metadata", response.Brokers, want)
 	if version >= 2 {
 		w.checkIdentity(response.ClusterId.Value, response.ControllerId)
 	}
@@ -170,7 +170,7 @@ func (w *topicsWalk) checkIdentity(cluster string, controller int32) {
 		w.clusterID = cluster
 	}
 	if cluster == "" || cluster != w.clusterID || !slices.Contains(w.r.Serving(), controller) {
-		w.r.Wrong("the cluster %q is told as %q, with the controller %d", w.clusterID, cluster, controller)
+		w.r.Wrong("cluster %q is reported as %q, with controller %d", w.clusterID, cluster, controller)
 	}
 }
 
@@ -182,7 +182,7 @@ func (w *topicsWalk) checkCluster(broker int32) {
 	if version >= 1 && r.OneIn(5) {
 		request.EndpointType = scenario.Pick[int8](r, 0, ofControllers, 3)
 	}
-	r.Step("ask broker %d for %+v in version %d", broker, *request, version)
+	r.Step("send broker %d the request %+v in version %d", broker, *request, version)
 	response := scenario.Ask[*protocol.DescribeClusterResponse](r.To(broker), request, version)
 	var errs expectedErrors
 	errs.addIf(request.EndpointType == ofControllers, protocol.ErrMismatchedEndpointType)
@@ -196,9 +196,9 @@ func (w *topicsWalk) checkCluster(broker int32) {
 			want = append(want, w.describeBroker(id))
 		}
 	}
-	scenario.Same(r, "the brokers in DescribeCluster", response.Brokers, want)
-	scenario.Same(r, "the type of the endpoints", response.EndpointType, ofBrokers)
-	scenario.Same(r, "the operations on the cluster", response.ClusterAuthorizedOperations, operations(request.IncludeClusterAuthorizedOperations, clusterOperations))
+	scenario.Same(r, "brokers in DescribeCluster", response.Brokers, want)
+	scenario.Same(r, "endpoint type", response.EndpointType, ofBrokers)
+	scenario.Same(r, "cluster authorized operations", response.ClusterAuthorizedOperations, operations(request.IncludeClusterAuthorizedOperations, clusterOperations))
 	w.checkIdentity(response.ClusterId, response.ControllerId)
 }
 
@@ -219,11 +219,11 @@ func (w *topicsWalk) checkPages(broker int32) {
 	}
 	for {
 		request.ResponsePartitionLimit = scenario.Pick[int32](r, 0, 1, 2, 3, 5, 8, 3000)
-		r.Step("ask broker %d for %d partitions of %v from %v on", broker, request.ResponsePartitionLimit, request.Topics, request.Cursor)
+		r.Step("ask broker %d for %d partitions of %v from cursor %v", broker, request.ResponsePartitionLimit, request.Topics, request.Cursor)
 		response := scenario.Ask[*protocol.DescribeTopicPartitionsResponse](r.To(broker), request, scenario.Latest)
 		topics, next := w.page(names, request.Cursor, max(request.ResponsePartitionLimit, 1))
-		scenario.Same(r, "the topics of the page", response.Topics, topics)
-		if scenario.Same(r, "the next cursor", (*cursor)(response.NextCursor), next); next == nil {
+		scenario.Same(r, "topics of the page", response.Topics, topics)
+		if scenario.Same(r, "next cursor", (*cursor)(response.NextCursor), next); next == nil {
 			return
 		}
 		request.Cursor = next
@@ -283,7 +283,7 @@ func (w *topicsWalk) checkLogDirs(broker int32) {
 		}
 	}
 	r.Step("ask broker %d for the logs of %v", broker, request.Topics)
-	scenario.Same(r, "the sizes of the logs", logSizes(r, broker, request), want)
+	scenario.Same(r, "log sizes", logSizes(r, broker, request), want)
 }
 
 // logSizes returns the size of each log in DescribeLogDirs, by directory name. It requires that no
@@ -292,14 +292,14 @@ func logSizes(r *scenario.Run, broker int32, request *protocol.DescribeLogDirsRe
 	response := scenario.Ask[*protocol.DescribeLogDirsResponse](r.To(broker), request, r.Version(request, 0, scenario.Latest))
 	r.Expect(response)
 	if len(response.Results) != 1 || response.Results[0].LogDir != "data" {
-		r.Wrong("DescribeLogDirs does not tell of the one data folder: %+v", response.Results)
+		r.Wrong("DescribeLogDirs does not report exactly the data directory: %+v", response.Results)
 	}
 	sizes := make(map[string]int64)
 	for _, t := range response.Results[0].Topics {
 		for _, p := range t.Partitions {
 			name := fmt.Sprintf("%s-%d", t.Name, p.PartitionIndex)
 			if _, twice := sizes[name]; twice || p.OffsetLag != 0 || p.IsFutureKey {
-				r.Wrong("DescribeLogDirs tells of %s twice, or as behind: %+v", name, p)
+				r.Wrong("DescribeLogDirs reports %s twice or as lagging: %+v", name, p)
 			}
 			sizes[name] = p.PartitionSize
 		}
