@@ -69,7 +69,7 @@ func (a *Administrator) Done() bool { return a.done }
 
 // Pending describes the current job and the condition that it waits for.
 func (a *Administrator) Pending() string {
-	return fmt.Sprintf("an administrator is at job %d (%s), and waits for this: %s", a.job.ID, a.job.What, a.waitingFor)
+	return fmt.Sprintf("administrator is at job %d (%s), waiting for: %s", a.job.ID, a.job.What, a.waitingFor)
 }
 
 func (a *Administrator) now() task.Instant { return a.client.Now() }
@@ -170,7 +170,7 @@ func (a *Administrator) send(r retriedRequest, handle func(response protocol.Mes
 			sentAt := a.now()
 			reply, err := conn.Send(r.message, version, RequestTimeout+r.extraTimeout).Wait(a.task)
 			hooks.CountOperation()
-			a.waitingFor = "an answer to " + api.Name
+			a.waitingFor = "a response to " + api.Name
 			if err == nil {
 				code := handle(reply.Message)
 				reply.Release()
@@ -178,7 +178,7 @@ func (a *Administrator) send(r retriedRequest, handle func(response protocol.Mes
 					return code
 				}
 				a.indeterminate = a.indeterminate || code == protocol.ErrRequestTimedOut
-				a.waitingFor += ", and was last told " + code.Error()
+				a.waitingFor += ", last error: " + code.Error()
 			} else {
 				a.indeterminate = true
 			}

@@ -92,10 +92,10 @@ func (a *Administrator) runAlterJob() {
 		return
 	}
 	for _, address := range a.client.Brokers() {
-		a.await(fmt.Sprintf("the broker at %s says that %s has %v", address, a.name(), own), func() bool { return maps.Equal(a.topicOverrides(address), own) })
+		a.await(fmt.Sprintf("broker %s to report the configs of %s as %v", address, a.name(), own), func() bool { return maps.Equal(a.topicOverrides(address), own) })
 	}
 	tooLarge, isBound := 2900, slices.Contains([]string{"1000", "2000"}, own["max.message.bytes"])
-	a.await(fmt.Sprintf("%s takes a batch of %d bytes: %t", a.name(), tooLarge, !isBound), func() bool {
+	a.await(fmt.Sprintf("%s to apply max.message.bytes to a batch of %d bytes (want accepted: %t)", a.name(), tooLarge, !isBound), func() bool {
 		m := protocol.NewProduceRequest()
 		code := a.produce(0, tooLarge)
 		return a.expect(m, code, protocol.ErrMessageTooLarge) != isBound

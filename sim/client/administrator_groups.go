@@ -73,7 +73,7 @@ func (m *jobMember) joinClassic(count int) {
 	if err != nil {
 		panic(err)
 	}
-	m.await(fmt.Sprintf("the only member of group %s has assigned %d partitions to itself", m.name(), count), func() bool {
+	m.await(fmt.Sprintf("the only member of group %s to assign %d partitions to itself", m.name(), count), func() bool {
 		join := protocol.NewJoinGroupRequest()
 		join.GroupId, join.MemberId, join.ProtocolType = m.name(), m.id, "consumer"
 		join.SessionTimeoutMs, join.RebalanceTimeoutMs = int32(jobMemberSessionTimeout.Milliseconds()), int32(m.rebalanceTimeout.Milliseconds())
@@ -99,7 +99,8 @@ func (m *jobMember) joinClassic(count int) {
 		code = m.sendToCoordinator(sync, 5, func(response protocol.Message) protocol.Error {
 			resp := response.(*protocol.SyncGroupResponse)
 			if resp.ErrorCode == protocol.ErrNone && !bytes.Equal(resp.Assignment, given) {
-				m.reportViolation("WrongAnswer", "the only member of a group has joined anew in generation %d, assigned %d partitions to itself, and was told another assignment: %x", m.epoch, count, resp.Assignment)
+				m.reportViolation("WrongAnswer", "the only member of a group rejoined in generation %d and assigned %d partitions to itself, but got a different assignment: %x",
+					m.epoch, count, resp.Assignment)
 			}
 			return resp.ErrorCode
 		})
@@ -156,7 +157,8 @@ func (m *jobMember) heartbeat() bool {
 	}
 	if hooks, silent := m.client.Hooks(), sentAt.Sub(m.confirmedAt); r.MemberEpoch > 0 && code == protocol.ErrUnknownMemberId && len(m.owned) == 0 && m.attempts == 1 &&
 		was == m.term && was.isCurrent(m.client) && silent < hooks.ConsumerSessionTimeout()/2 && !hooks.MayBeDelayed(was.address, m.now().Sub(m.confirmedAt)+hooks.ConsumerSessionTimeout()) {
-		m.reportViolation("RefusedWithoutReason", "member %s, which has nothing to give up, was in the group %v before, and is not any more; its session is %v", m.id, silent, hooks.ConsumerSessionTimeout())
+		m.reportViolation("RefusedWithoutReason", "member %s was removed from its group %v after its last heartbeat, with no revocation pending and a session timeout of %v",
+			m.id, silent, hooks.ConsumerSessionTimeout())
 	}
 	m.epoch, m.owned, m.assigned = 0, nil, nil
 	return false
@@ -165,7 +167,7 @@ func (m *jobMember) heartbeat() bool {
 // joinConsumer sends heartbeats until the member, the only one in its group, owns all count
 // partitions.
 func (m *jobMember) joinConsumer(count int) {
-	m.await(fmt.Sprintf("the only member of group %s is to read %d partitions", m.name(), count), func() bool {
+	m.await(fmt.Sprintf("the only member of group %s to be assigned %d partitions", m.name(), count), func() bool {
 		if !m.heartbeat() {
 			return false
 		}
@@ -194,7 +196,7 @@ func (a *Administrator) runHoldJob() {
 		waits.heartbeat()
 		holds.heartbeat()
 	}
-	a.await("two members of group "+a.name()+" read a partition each", func() bool {
+	a.await("both members of group "+a.name()+" to be assigned one partition each", func() bool {
 		for _, m := range []*jobMember{holds, waits} {
 			if m.heartbeat() {
 				m.owned = m.assigned
@@ -278,7 +280,8 @@ func (a *Administrator) checkOffsets(group string, to func() string, committed [
 				return row.ErrorCode
 			}
 			if want := committed[row.PartitionIndex]; row.CommittedOffset != want && term.isCurrent(a.client) {
-				a.reportViolation("WrongAnswer", "group %s has committed offset %d in partition %d, and the coordinator says %d", group, want, row.PartitionIndex, row.CommittedOffset)
+				a.reportViolation("WrongAnswer", "group %s committed offset %d for partition %d, but the coordinator returned %d",
+					group, want, row.PartitionIndex, row.CommittedOffset)
 			}
 		}
 		return protocol.ErrNone

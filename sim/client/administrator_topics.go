@@ -85,7 +85,8 @@ func (a *Administrator) produce(index, bytes int) protocol.Error {
 		code := response.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0].ErrorCode
 		hooks := a.client.Hooks()
 		if code == protocol.ErrNotEnoughReplicas && was.IsLeader && !hooks.UnderMinISR(part, was.metadataAt) && !hooks.FaultInjected(was.address, was.metadataAt) {
-			a.reportViolation("RefusedWithoutReason", "produce to %s: %v, and enough replicas were in sync all the time", part, code)
+			a.reportViolation("RefusedWithoutReason", "produce to %s: %v, although the ISR never fell below min.insync.replicas",
+				part, code)
 			return protocol.ErrNone
 		}
 		return code
@@ -152,7 +153,7 @@ func (a *Administrator) runReassignJob() {
 	if canceled || indeterminate {
 		want = targets
 	}
-	a.await(fmt.Sprintf("%s has the replicas that it was to have, which may be %d", a.name(), want), func() bool {
+	a.await(fmt.Sprintf("%s to finish its reassignment, to one of %d", a.name(), want), func() bool {
 		is, moves := a.replicas()
 		return !moves && slices.ContainsFunc(want, func(r []int32) bool { return slices.Equal(slices.Sorted(slices.Values(r)), is) })
 	})

@@ -53,7 +53,7 @@ func (a *Administrator) runTxnJob() {
 	for i, p := range processes {
 		producers[i].abortIfOpen(a.task, p)
 	}
-	a.waitingFor = "all transactions of " + a.name() + " end"
+	a.waitingFor = "all transactions of " + a.name() + " to end"
 	for _, part := range s.AllPartitions() {
 		a.client.newTxnReader(s, part, 0, false).readAll(a.task, &s.History.Left)
 		a.client.newTxnReader(s, part, 0, true).readAll(a.task, &s.History.Written)
@@ -93,7 +93,8 @@ func (a *Administrator) checkLastStableOffset(s *TxnState, processes []*txnInsta
 				continue
 			}
 			if end := a.endOffset(part, true); end > writes[at].Offset && a.now().Sub(p.txnStartedAt) < p.plan.Timeout/2 {
-				a.reportViolation("WrongAnswer", "the latest offset of %s for consumers of committed records is %d, and a transaction is open there that begins at %d", part, end, writes[at].Offset)
+				a.reportViolation("WrongAnswer", "%s: the latest read_committed offset is %d, but a transaction is open from offset %d",
+					part, end, writes[at].Offset)
 			}
 		}
 	}

@@ -12,7 +12,7 @@ import (
 func (c *Client) checkEmptyFetch(what string, row *protocol.FetchPartitionData, position, end int64) {
 	const here = -1 // no redirect to another replica
 	if len(row.Records.Bytes) == 0 && row.ErrorCode == protocol.ErrNone && row.PreferredReadReplica == here && row.DivergingEpoch.Epoch < 0 && position < end {
-		c.Hooks().Violate("RecordsWithheld", fmt.Sprintf("%s at offset %d: no records and no error, and the same answer says that there are some up to offset %d",
+		c.Hooks().Violate("RecordsWithheld", fmt.Sprintf("%s at offset %d: no records and no error, although the response reports records up to offset %d",
 			what, position, end-1))
 	}
 }

@@ -53,7 +53,7 @@ func (c *Client) checkNotLeader(request string, part ledger.Partition, code prot
 	hooks := c.Hooks()
 	is := c.Leadership(part, was.address)
 	if is.IsLeader && was.IsLeader && is.Epoch == was.Epoch && !hooks.Stopping(was.address, sentAt) && !hooks.FaultInjected(was.address, sentAt) {
-		c.reportUnjustifiedError("%s of %s: %v after %v: that broker has led the partition all the time",
+		c.reportUnjustifiedError("%s for %s: %v after %v, although the broker was the leader throughout",
 			request, part, code, c.Now().Sub(sentAt))
 	}
 }
@@ -71,12 +71,12 @@ func (p *Producer) checkErrorJustified(row *protocol.PartitionProduceResponse, w
 	switch row.ErrorCode {
 	case protocol.ErrRequestTimedOut:
 		if now.Sub(sentAt) < p.timeout {
-			report(fmt.Sprintf("the broker had %v", p.timeout))
+			report(fmt.Sprintf("the request timeout is %v", p.timeout))
 		}
 	case protocol.ErrNotEnoughReplicas:
 		// a non-leader may have stale metadata
 		if was.IsLeader && !hooks.UnderMinISR(p.plan.Partition, was.metadataAt) {
-			report("enough replicas were in sync all the time")
+			report("the ISR never fell below min.insync.replicas")
 		}
 	default:
 		c.checkNotLeader("produce", p.plan.Partition, row.ErrorCode, was, sentAt)
@@ -102,7 +102,7 @@ func (c *Client) checkCoordinatorError(request string, s coordinatorRef, code pr
 	switch code {
 	case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress, protocol.ErrRequestTimedOut:
 		if why := c.Hooks().UnjustifiedCoordinatorError(s.kind, s.key, s.address, code, sentAt, s.metadataAt); why != "" {
-			c.reportUnjustifiedError("%s about %s: %v after %v: %s", request, s.key, code, c.Now().Sub(sentAt), why)
+			c.reportUnjustifiedError("%s for %s: %v after %v: %s", request, s.key, code, c.Now().Sub(sentAt), why)
 		}
 	}
 }
@@ -143,6 +143,6 @@ func (m *Member) checkUnknownMember(request string, sentAt task.Instant) {
 	if m.leaving || m.lastConfirmed.id != m.id || !m.lastConfirmed.term.isCurrent(m.client) || silent > timeout-timeout/4 || m.client.Hooks().MayBeDelayed(m.lastConfirmed.term.address, since) {
 		return
 	}
-	m.client.reportUnjustifiedError("%s: the coordinator does not know member %s of group %s any more, which it knew %v before; its session is %v, and a rebalance %v",
+	m.client.reportUnjustifiedError("%s: the coordinator removed member %s of group %s, which it last confirmed %v ago (session timeout %v, rebalance timeout %v)",
 		request, m.name(), m.plan.Group, silent.Round(time.Millisecond), m.sessionTimeout(), m.plan.Rebalance)
 }

@@ -48,7 +48,8 @@ func (l *Conn) checkSessionError(what string, code protocol.Error, began session
 	}
 	hooks := l.client.Hooks()
 	if now := l.sessionOrigin(); now == began && !hooks.InjectsFaults && !hooks.Stopping(l.address, sentAt) && !hooks.FaultInjected(l.address, sentAt) {
-		l.client.reportUnjustifiedError("%s at %s: %v, and neither the broker nor the connection is another one since the session began", what, l.address, code)
+		l.client.reportUnjustifiedError("%s at %s: %v, although the broker and the connection are unchanged since the session began",
+			what, l.address, code)
 	}
 }
 

@@ -94,6 +94,6 @@ func (l *Conn) checkNoResponse(key, version int16, sentAt task.Instant, err erro
 	case errors.Is(err, wire.ErrPeerTimeout):
 		l.client.Hooks().RequestTimedOut(l.address, api.Name, sentAt)
 	case !IsNetworkError(err):
-		l.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("%s in version %d has no good answer: %v", api.Name, version, err))
+		l.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("%s v%d: invalid response: %v", api.Name, version, err))
 	}
 }

@@ -271,23 +271,26 @@ func (c *Consumer) handlePartition(row *protocol.FetchPartitionData) protocol.Er
 		return row.ErrorCode
 	case protocol.ErrFencedLeaderEpoch, protocol.ErrUnknownLeaderEpoch:
 		if c.leaderEpoch < 0 {
-			hooks.Violate("UnexpectedError", fmt.Sprintf("fetch of %s for any epoch: %v", part, row.ErrorCode))
+			hooks.Violate("UnexpectedError", fmt.Sprintf("fetch of %s without a leader epoch: %v", part, row.ErrorCode))
 		}
 		return row.ErrorCode
 	case protocol.ErrKafkaStorageError:
 		if !hooks.DiskMayFail {
-			hooks.Violate("UnexpectedError", fmt.Sprintf("fetch of %s at %d: %v, on a sound disk", part, c.position, row.ErrorCode))
+			hooks.Violate("UnexpectedError", fmt.Sprintf("fetch of %s at offset %d: %v, although the disk is healthy",
+				part, c.position, row.ErrorCode))
 		}
 		return row.ErrorCode
 	default:
-		hooks.Violate("UnexpectedError", fmt.Sprintf("fetch of %s at %d: %v", part, c.position, row.ErrorCode))
+		hooks.Violate("UnexpectedError", fmt.Sprintf("fetch of %s at offset %d: %v", part, c.position, row.ErrorCode))
 		return row.ErrorCode
 	}
 	if row.HighWatermark < c.position && len(row.Records.Bytes) > 0 {
-		hooks.Violate("ReadAboveHighWatermark", fmt.Sprintf("a consumer of %s has read what is before offset %d, and is told that only what is before offset %d is committed", part, c.position, row.HighWatermark))
+		hooks.Violate("ReadAboveHighWatermark", fmt.Sprintf("%s: fetch at offset %d returned records, but the high watermark is at offset %d",
+			part, c.position, row.HighWatermark))
 	}
 	if row.LogStartOffset > row.HighWatermark {
-		hooks.Violate("StartAboveHighWatermark", fmt.Sprintf("%s begins at offset %d, and only what is before offset %d is committed", part, row.LogStartOffset, row.HighWatermark))
+		hooks.Violate("StartAboveHighWatermark", fmt.Sprintf("%s: log start offset %d is above the high watermark at offset %d",
+			part, row.LogStartOffset, row.HighWatermark))
 	}
 	c.client.checkEmptyFetch("fetch of "+part.String(), row, c.position, row.HighWatermark)
 	hooks.Ledger.CheckLogStart(part, row.LogStartOffset)
@@ -295,7 +298,7 @@ func (c *Consumer) handlePartition(row *protocol.FetchPartitionData) protocol.Er
 	var err error
 	hooks.Witness.Polled(c.reader, c.servingEpoch(c.address), func(saw func(offset int64, value []byte)) { err = c.readRecords(row, saw) })
 	if err != nil {
-		hooks.Violate("CorruptBatch", fmt.Sprintf("%s at %d: %v", part, c.position, err))
+		hooks.Violate("CorruptBatch", fmt.Sprintf("%s at offset %d: %v", part, c.position, err))
 	}
 	c.atEnd, c.session.highWatermark = c.position >= row.HighWatermark, row.HighWatermark
 	return protocol.ErrNone
@@ -309,9 +312,11 @@ func (c *Consumer) readRecords(row *protocol.FetchPartitionData, saw func(offset
 		case offset < c.position: // the batch began before the position
 			return
 		case offset > c.position:
-			hooks.Violate("Skipped", fmt.Sprintf("a consumer of %s is given offset %d, and should be given offset %d next", part, offset, c.position))
+			hooks.Violate("Skipped", fmt.Sprintf("%s: a consumer got offset %d, want offset %d",
+				part, offset, c.position))
 		case offset >= row.HighWatermark:
-			hooks.Violate("ReadAboveHighWatermark", fmt.Sprintf("of %s only what is before offset %d is committed, and a consumer is given offset %d", part, row.HighWatermark, offset))
+			hooks.Violate("ReadAboveHighWatermark", fmt.Sprintf("%s: the high watermark is %d, but a consumer received offset %d",
+				part, row.HighWatermark, offset))
 		}
 		hooks.Ledger.Read(part, offset, value)
 		saw(offset, value)

@@ -14,7 +14,7 @@ func (c *Consumer) checkOutOfRange(row *protocol.FetchPartitionData) {
 		return
 	}
 	if row.LogStartOffset <= c.position && c.position <= row.HighWatermark {
-		c.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("fetch of %s at %d: %v, though it holds %d to %d",
+		c.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("fetch of %s at offset %d: %v, although the log has offsets %d to %d",
 			c.plan.Partition, c.position, protocol.ErrOffsetOutOfRange, row.LogStartOffset, row.HighWatermark))
 	}
 }
@@ -28,6 +28,6 @@ func (c *Consumer) checkPositionBeyondEnd(start int64, leads bool) {
 		c.client.Hooks().Probe("consumer-met-former-leader")
 		return
 	}
-	c.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("fetch of %s at %d: %v, though its log starts at %d",
+	c.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("fetch of %s at offset %d: %v, although the log start offset is %d",
 		c.plan.Partition, c.position, protocol.ErrOffsetOutOfRange, start))
 }

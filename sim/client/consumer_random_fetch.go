@@ -71,7 +71,8 @@ func (c *Consumer) fetchRandomOffset(t *task.Task, address string, topicID proto
 				return
 			}
 			if offset > next {
-				hooks.Violate("Skipped", fmt.Sprintf("%s: a fetch from offset %d on is given offset %d after %d", part, at, offset, next-1))
+				hooks.Violate("Skipped", fmt.Sprintf("%s: fetch from offset %d returned offset %d right after %d",
+					part, at, offset, next-1))
 			}
 			hooks.Ledger.Read(part, offset, value)
 			saw(offset, value)
@@ -80,7 +81,7 @@ func (c *Consumer) fetchRandomOffset(t *task.Task, address string, topicID proto
 	})
 	hooks.Probe("consumer-wandered")
 	if err != nil {
-		hooks.Violate("CorruptBatch", fmt.Sprintf("%s at %d: %v", part, at, err))
+		hooks.Violate("CorruptBatch", fmt.Sprintf("%s at offset %d: %v", part, at, err))
 	}
 	return true
 }

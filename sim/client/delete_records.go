@@ -69,7 +69,7 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 	switch response.ErrorCode {
 	case protocol.ErrNone:
 		if response.LowWatermark < before {
-			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("%s: records below %d were deleted, and the low watermark is %d",
+			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("%s: deleted records below offset %d, but the low watermark is %d",
 				plan.Partition, before, response.LowWatermark))
 		}
 		if all {
@@ -88,7 +88,7 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 	case protocol.ErrOffsetOutOfRange:
 		ended(-1)
 		if c.IsStandalone() && !c.Hooks().Corrupted() {
-			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("delete records of %s below %d: %v, and all below %d is acknowledged",
+			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("delete records of %s below %d: %v, although all offsets below %d were acknowledged",
 				plan.Partition, before, response.ErrorCode, end))
 		}
 	case protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:

@@ -137,9 +137,9 @@ func (o *groupAdmin) checkListGroups(v expectedGroup) (ok bool) {
 		case at < 0 && o.client.Hooks().Stopping(address, sentAt): // a stopping broker may have unloaded its groups
 			ok = false
 		case (at >= 0) != (v.state != "Dead"):
-			o.failf("list: it is there: %t, and its state is %s", at >= 0, v.state)
+			o.failf("ListGroups: listed is %t, but the expected state is %s", at >= 0, v.state)
 		case at >= 0 && (version >= 4 && m.Groups[at].GroupState != v.state || version >= 5 && m.Groups[at].GroupType != groupType(v)):
-			o.failf("list: %+v, and it is %s, %s", m.Groups[at], groupType(v), v.state)
+			o.failf("ListGroups: got %+v, want type %s and state %s", m.Groups[at], groupType(v), v.state)
 		}
 	})
 	return ok
@@ -172,9 +172,10 @@ func (o *groupAdmin) checkDescribeGroups(v expectedGroup) (ok bool) {
 			members = 1
 		}
 		if row.GroupState != state || len(row.Members) != members {
-			o.failf("describe: %s with %d members, and it is %s with %d", row.GroupState, len(row.Members), state, members)
+			o.failf("DescribeGroups: got state %s with %d members, want %s with %d",
+				row.GroupState, len(row.Members), state, members)
 		} else if members > 0 && (row.Members[0].MemberId != v.member.id || string(row.Members[0].MemberAssignment) != string(v.member.assignment)) {
-			o.failf("describe: member %+v, which is %+v", row.Members[0], *v.member)
+			o.failf("DescribeGroups member: got %+v, want %+v", row.Members[0], *v.member)
 		}
 	})
 	return ok
@@ -193,9 +194,9 @@ func (o *groupAdmin) checkConsumerGroupDescribe(v expectedGroup) (ok bool) {
 		}
 		switch {
 		case row.GroupState != v.state || (len(row.Members) == 1) != (v.member != nil) || row.GroupEpoch != row.AssignmentEpoch && v.member != nil:
-			o.failf("describe consumer group: %+v, and it is %s", *row, v.state)
+			o.failf("ConsumerGroupDescribe: got %+v, want state %s", *row, v.state)
 		case v.member != nil && (row.Members[0].MemberId != v.member.id || row.Members[0].MemberEpoch != v.member.epoch):
-			o.failf("describe consumer group: member %+v, which is %+v", row.Members[0], *v.member)
+			o.failf("ConsumerGroupDescribe member: got %+v, want %+v", row.Members[0], *v.member)
 		}
 	})
 	return ok
@@ -239,7 +240,7 @@ func (o *groupAdmin) commit(offset int64) (ok bool) {
 func (o *groupAdmin) checkOffset(group string, offset int64) (ok bool) {
 	rows := o.fetchOffsets(group, []ledger.Partition{{Topic: o.plan.Topic}})
 	if rows != nil && rows[0].offset != offset {
-		o.failf("offset %d is committed, which is %d", rows[0].offset, offset)
+		o.failf("committed offset: got %d, want %d", rows[0].offset, offset)
 	}
 	return rows != nil
 }
@@ -302,7 +303,7 @@ func (o *groupAdmin) joinClassic() (*soleMember, bool) {
 	ok = false
 	queryCoordinator(o, sync, 0, func(response *protocol.SyncGroupResponse) {
 		if ok = o.expect("sync", response.ErrorCode, protocol.ErrNone); ok && string(response.Assignment) != string(m.assignment) {
-			o.failf("its only member has %q, and was assigned %q", response.Assignment, m.assignment)
+			o.failf("assignment of the only member: got %q, want %q", response.Assignment, m.assignment)
 		}
 	})
 	return m, ok
@@ -396,10 +397,10 @@ func (o *groupAdmin) expect(what string, code, want protocol.Error) bool {
 	case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress, protocol.ErrUnknownTopicOrPartition:
 		return false
 	}
-	o.failf("%s: %v, want %v", what, code, want)
+	o.failf("%s: got %v, want %v", what, code, want)
 	return false
 }
 
 func (o *groupAdmin) failf(format string, args ...any) {
-	o.client.Hooks().Violate("WrongAnswer", "group "+o.group+", whom only its operator knows: "+fmt.Sprintf(format, args...))
+	o.client.Hooks().Violate("WrongAnswer", "group "+o.group+" (used by one admin client only): "+fmt.Sprintf(format, args...))
 }

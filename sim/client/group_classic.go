@@ -141,7 +141,8 @@ func (m *Member) decodeAssignment(b []byte) (own []ledger.Partition) {
 	r := protocol.NewReader(b[min(versionBytes, len(b)):], MaxFrameBytes)
 	assignment.Decode(r, 0)
 	if r.Err() != nil {
-		m.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("member %s of group %s: its assignment %x: %v", m.name(), m.plan.Group, b, r.Err()))
+		m.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("member %s of group %s: invalid assignment %x: %v",
+			m.name(), m.plan.Group, b, r.Err()))
 	}
 	for _, topic := range assignment.AssignedPartitions {
 		for _, p := range topic.Partitions {

@@ -148,15 +148,16 @@ func (m *Member) OwnedPartitions() (all []ledger.Partition) {
 // commit. It returns "" if the member has caught up.
 func (m *Member) Pending() string {
 	if m.Generation() == NoGeneration {
-		return fmt.Sprintf("member %s of group %s has no part in a generation", m.name(), m.plan.Group)
+		return fmt.Sprintf("member %s of group %s has not joined a generation", m.name(), m.plan.Group)
 	}
 	if m.versions.consumerProtocol && len(m.target) != len(m.owned) {
-		return fmt.Sprintf("member %s of group %s has %d partitions, and is to have %d", m.name(), m.plan.Group, len(m.owned), len(m.target))
+		return fmt.Sprintf("member %s of group %s owns %d partitions, want %d",
+			m.name(), m.plan.Group, len(m.owned), len(m.target))
 	}
 	for _, p := range m.owned {
 		end := m.client.Hooks().Ledger.End(p.Partition())
 		if p.position < end || p.committed < p.position && p.position > 0 {
-			return fmt.Sprintf("member %s of group %s is at %d of %d in %s, and has committed %d",
+			return fmt.Sprintf("member %s of group %s is at offset %d of %d in %s and has committed %d",
 				m.name(), m.plan.Group, p.position, end, p.Partition(), p.committed)
 		}
 	}

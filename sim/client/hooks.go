@@ -21,7 +21,7 @@ type Hooks struct {
 	TopicCreated      func()
 	RecordsDeleted    func(p ledger.Partition, before int64) // called when a broker confirms a DeleteRecords
 	NeverRetry        bool                                   // give up on a batch instead of resending it
-	Probe             func(mark string)                      // records that a coverage probe was reached
+	Probe             func(name string)                      // records that a coverage probe was reached
 	CountResponse     func(request string, code protocol.Error)
 	WallClock         func() int64 // the client's wall clock, in milliseconds
 	ProducerIDsExpire bool         // producer IDs may expire during the run
@@ -37,7 +37,7 @@ type Hooks struct {
 	CountRequest          func(key, version int16) // called when a request is sent
 	// CoordinatorEpoch identifies the term of the broker at address as the coordinator of group. ok
 	// is false unless the broker is the coordinator and knows it.
-	CoordinatorEpoch func(group, address string) (reign int32, ok bool)
+	CoordinatorEpoch func(group, address string) (epoch int32, ok bool)
 	// Stopping reports whether the broker at address was in controlled shutdown at any point since
 	// the given time.
 	Stopping func(address string, since task.Instant) bool
@@ -63,9 +63,9 @@ type Hooks struct {
 	ShareStateUnconfirmedUntil func(key string) task.Instant
 	// UnjustifiedCoordinatorError explains why the broker at address had no reason to return the
 	// coordinator error code for a request about a group or transactional ID. It returns "" if the
-	// error may be legitimate. The request was sent at asked, and the broker's metadata was last up
-	// to date at current.
-	UnjustifiedCoordinatorError func(kind int8, key, address string, code protocol.Error, asked, current task.Instant) (why string)
+	// error may be legitimate. The request was sent at sentAt, and the broker's metadata was last up
+	// to date at metadataAt.
+	UnjustifiedCoordinatorError func(kind int8, key, address string, code protocol.Error, sentAt, metadataAt task.Instant) (why string)
 	// CoordinatorSince reports whether the broker at address has been the coordinator of a group or
 	// transactional ID, and known it, ever since the given time.
 	CoordinatorSince func(kind int8, key, address string, since task.Instant) bool
@@ -78,9 +78,9 @@ type Hooks struct {
 	// it, within the given duration before now.
 	MayBeDelayed func(address string, within time.Duration) bool
 	// UnjustifiedErrors is called with each request and its response, and describes the errors in
-	// the response that have no valid cause. The request was sent at asked, and the broker's
-	// metadata was last up to date at current.
-	UnjustifiedErrors func(address string, request, answer protocol.Message, asked, current task.Instant) (without []string)
+	// the response that have no valid cause. The request was sent at sentAt, and the broker's
+	// metadata was last up to date at metadataAt.
+	UnjustifiedErrors func(address string, request, response protocol.Message, sentAt, metadataAt task.Instant) (unjustified []string)
 	// InjectsFaults is set if the plan injects request faults.
 	InjectsFaults bool
 	// Incarnation returns a number that changes whenever the broker at address restarts.

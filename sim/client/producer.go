@@ -117,7 +117,7 @@ func (p *Producer) Pending() string {
 		return fmt.Sprintf("producer %d of %s has not stopped", p.ledgerID, p.plan.Partition)
 	}
 	last := p.queue[0].lastResult
-	return fmt.Sprintf("producer %d of %s waits for value %s: %v %s %v", p.ledgerID, p.plan.Partition, p.queue[0].values[0],
+	return fmt.Sprintf("producer %d of %s is waiting for the acknowledgment of value %s: %v %s %v", p.ledgerID, p.plan.Partition, p.queue[0].values[0],
 		last.code, last.message, last.err)
 }
 
@@ -282,7 +282,7 @@ func (p *Producer) send(b *producerBatch, address string, topicID protocol.UUID,
 func (p *Producer) checkStorageError(row *protocol.PartitionProduceResponse, after time.Duration) {
 	hooks := p.client.Hooks()
 	if row.ErrorCode == protocol.ErrKafkaStorageError && !hooks.DiskMayFail && !hooks.DiskMayFill && after < p.timeout {
-		hooks.Violate("UnexpectedError", fmt.Sprintf("produce to %s: %v after %v of %v, on a sound disk: %s",
+		hooks.Violate("UnexpectedError", fmt.Sprintf("produce to %s: %v after %v (timeout %v), although the disk is healthy: %s",
 			p.plan.Partition, row.ErrorCode, after, p.timeout, row.ErrorMessage.Value))
 	}
 }

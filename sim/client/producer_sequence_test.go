@@ -15,7 +15,7 @@ func TestSequencesGoOnWithZeroBehindTheGreatest(t *testing.T) {
 		{math.MaxInt32 - 1, 5, 3},
 	} {
 		if got := SequenceAfter(x.sequence, x.count); got != x.want {
-			t.Errorf("%d records after %d comes %d, want %d", x.count, x.sequence, got, x.want)
+			t.Errorf("sequence after %d records from %d: got %d, want %d", x.count, x.sequence, got, x.want)
 		}
 	}
 }

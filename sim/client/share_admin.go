@@ -86,9 +86,9 @@ func (f *ShareAdmin) Done() bool { return f.done }
 
 // Pending describes the group's progress in each partition.
 func (f *ShareAdmin) Pending() string {
-	text := fmt.Sprintf("the queue has %d workers", f.model.activeConsumers)
+	text := fmt.Sprintf("the share group has %d active consumers", f.model.activeConsumers)
 	for i, s := range f.progress {
-		text += fmt.Sprintf(", and stands at %d of %d in %s", s.startOffset, s.logEndOffset, f.model.partitions[i])
+		text += fmt.Sprintf("; start offset %d of %d in %s", s.startOffset, s.logEndOffset, f.model.partitions[i])
 	}
 	return text
 }
@@ -205,7 +205,8 @@ func (f *ShareAdmin) awaitDrained(t *task.Task) {
 			isOver = len(log) == 0 || log[len(log)-1].Offset < f.progress[i].startOffset
 		}
 		if offset, is := q.findUnprocessed(l, log); is {
-			c.Hooks().Violate("QueueLost", fmt.Sprintf("the group is at offset %d of %s, and nobody has done offset %d: %s", f.progress[i].startOffset, l, offset, l.describeRecord(offset)))
+			c.Hooks().Violate("QueueLost", fmt.Sprintf("the share group is at offset %d of %s, but offset %d was never processed: %s",
+				f.progress[i].startOffset, l, offset, l.describeRecord(offset)))
 		}
 	}
 }
@@ -224,7 +225,7 @@ func (f *ShareAdmin) awaitPartitionDrained(t *task.Task, i int) {
 		}
 		s.advancedAt = max(s.advancedAt, c.Hooks().ShareStateUnconfirmedUntil(f.model.partitions[i].stateKey))
 		if now := c.Now(); now.Sub(s.advancedAt) > maxShareStall {
-			c.Hooks().Violate("QueueStands", fmt.Sprintf("for %v now the group has not got beyond offset %d of %s, which ends at %d: %s",
+			c.Hooks().Violate("QueueStands", fmt.Sprintf("the share group has been stalled for %v at offset %d of %s, which ends at %d: %s",
 				now.Sub(s.advancedAt), s.startOffset, f.model.partitions[i], s.logEndOffset, f.model.partitions[i].describeRecord(s.startOffset)))
 			s.advancedAt = now
 		}

@@ -49,7 +49,8 @@ func (w *ShareConsumer) Done() bool { return w.done }
 
 // Pending describes the consumer's epoch and assignment.
 func (w *ShareConsumer) Pending() string {
-	return fmt.Sprintf("%s has not left the queue: it is in epoch %d of the group, and has partitions %v", w.name(), w.membership.epoch, w.membership.assigned)
+	return fmt.Sprintf("%s has not left the share group (member epoch %d, assigned partitions %v)",
+		w.name(), w.membership.epoch, w.membership.assigned)
 }
 
 func (w *ShareConsumer) name() string {

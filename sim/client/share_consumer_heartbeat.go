@@ -104,7 +104,7 @@ func (w *ShareConsumer) heartbeat(t *task.Task) {
 		w.membership.coordinator = ""
 	default: // fatal for Kafka's clients
 		if !c.Hooks().FaultInjected(address, sentAt) {
-			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("heartbeat of %s in a share group: %v", id, response.ErrorCode))
+			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("share group heartbeat of %s: %v", id, response.ErrorCode))
 		}
 	}
 }

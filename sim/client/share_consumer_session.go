@@ -157,13 +157,14 @@ func (w *ShareConsumer) handleAcquired(s *shareSession, row *protocol.ShareFetch
 	hooks, l := w.client.Hooks(), w.model.partitions[row.PartitionIndex]
 	there := make(map[int64][]byte)
 	if err := ledger.ReadBatches(row.Records.Bytes, func(offset int64, value []byte) { there[offset] = value }); err != nil {
-		hooks.Violate("CorruptBatch", fmt.Sprintf("%s, for a share group: %v", l, err))
+		hooks.Violate("CorruptBatch", fmt.Sprintf("share fetch of %s: %v", l, err))
 	}
 	for _, a := range row.AcquiredRecords {
 		for offset := a.FirstOffset; offset <= a.LastOffset; offset++ {
 			value, has := there[offset]
 			if !has {
-				hooks.Violate("QueueLost", fmt.Sprintf("offset %d of %s is given out, and its record is not in the answer", offset, l))
+				hooks.Violate("QueueLost", fmt.Sprintf("offset %d of %s was acquired, but its record is not in the response",
+					offset, l))
 				continue
 			}
 			w.acquired = slices.DeleteFunc(w.acquired, func(g *delivery) bool { return g.partition == l && g.offset == offset }) // the earlier lock has expired
@@ -188,7 +189,7 @@ func (w *ShareConsumer) sendInSession(t *task.Task, s *shareSession, request pro
 		if s.epoch == 0 {
 			s.origin, s.openedAt = s.conn.sessionOrigin(), w.now()
 		} else if !s.conn.mayBeDelayed(s.openedAt) {
-			s.conn.checkSessionError("a member of a share group", code, s.origin, sentAt)
+			s.conn.checkSessionError("share session", code, s.origin, sentAt)
 		}
 	} else {
 		for _, index := range s.partitions {

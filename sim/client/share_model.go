@@ -119,27 +119,28 @@ func (q *ShareGroupModel) checkDelivery(g *delivery, value []byte, violate func(
 		l.firstOffset = g.offset
 	}
 	reportViolation := func(invariant, format string, values ...any) {
-		violate(invariant, fmt.Sprintf("offset %d of %s, given out for the time %d: ", g.offset, l, g.count)+fmt.Sprintf(format, values...))
+		violate(invariant, fmt.Sprintf("offset %d of %s, delivery %d: ",
+			g.offset, l, g.count)+fmt.Sprintf(format, values...))
 	}
 	if why := q.uncommittedReason(value); why != "" && q.ReadCommitted {
 		reportViolation("GivenUncommitted", "%s", why)
 	}
 	if j.acknowledged && (g.requestedAt >= j.acknowledgedAt || g.leaderEpoch >= 0 && g.leaderEpoch == j.acknowledgedBy.leaderEpoch && g.count > j.acknowledgedBy.count) {
-		reportViolation("DoneAgain", "it was done at %v", time.Duration(j.acknowledgedAt))
+		reportViolation("DoneAgain", "already acknowledged at %v", time.Duration(j.acknowledgedAt))
 	}
 	if g.count > q.MaxDeliveries {
-		reportViolation("TriedTooOften", "%d times are allowed", q.MaxDeliveries)
+		reportViolation("TriedTooOften", "the delivery limit is %d", q.MaxDeliveries)
 	}
 	for _, before := range j.deliveries {
 		if g.leaderEpoch < 0 || before.leaderEpoch != g.leaderEpoch {
 			continue
 		}
 		if g.count == before.count || g.requestedAt >= before.receivedAt && g.count < before.count {
-			reportViolation("CountFell", "the same leader said %d before", before.count)
+			reportViolation("CountFell", "the same leader reported delivery count %d earlier", before.count)
 		}
 		if g.count > before.count && !before.returned && !before.session.closed && g.receivedAt < before.requestedAt.Add(q.LockDuration) {
 			before.session.conflicts = append(before.session.conflicts, lockConflict{g.receivedAt, fmt.Sprintf(
-				"offset %d of %s is given out for the time %d, and is locked for another worker, who got it at %v",
+				"offset %d of %s, delivery %d: still locked by another consumer, which acquired it at %v",
 				g.offset, l, g.count, time.Duration(before.receivedAt))})
 		}
 	}
@@ -151,7 +152,7 @@ func (q *ShareGroupModel) checkDelivery(g *delivery, value []byte, violate func(
 func (q *ShareGroupModel) uncommittedReason(value []byte) string {
 	v := decodeTxnValue(value)
 	if int(v.Transaction) >= len(q.writes.History.Transactions) {
-		return fmt.Sprintf("nobody has written %q", value)
+		return fmt.Sprintf("value %q was never produced", value)
 	}
 	switch written := &q.writes.History.Transactions[v.Transaction]; {
 	case written.Ends == linearizability.Never:
@@ -198,13 +199,14 @@ func (q *ShareGroupModel) reset() {
 func (l *sharePartition) describeRecord(offset int64) string {
 	j := l.records[offset]
 	if j == nil {
-		return "it was never given out"
+		return "it was never delivered"
 	}
 	text := ""
 	for _, g := range j.deliveries {
-		text += fmt.Sprintf("given out at %v for the time %d by the leader of epoch %d; ", time.Duration(g.receivedAt), g.count, g.leaderEpoch)
+		text += fmt.Sprintf("delivered at %v with delivery count %d in leader epoch %d; ",
+			time.Duration(g.receivedAt), g.count, g.leaderEpoch)
 	}
-	return text + fmt.Sprintf("%d answers were lost", l.lostResponses)
+	return text + fmt.Sprintf("%d responses were lost", l.lostResponses)
 }
 
 // ackBatch is a consumer's acknowledgments for one partition.

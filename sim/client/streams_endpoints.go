@@ -43,7 +43,8 @@ func (e *endpointCache) update(response *protocol.StreamsGroupHeartbeatResponse)
 func (s *StreamsThread) StaleEndpoint(other *StreamsThread) string {
 	for _, at := range other.sourcePartitions() {
 		if !slices.Contains(s.endpoints.entries, endpoint{other.id, at.Index}) {
-			return fmt.Sprintf("thread %s of application %s does not know that %s works on %s", s.name(), s.plan.Group, other.id, ledger.Partition(at))
+			return fmt.Sprintf("thread %s of application %s does not know that %s owns %s",
+				s.name(), s.plan.Group, other.id, ledger.Partition(at))
 		}
 	}
 	return ""

@@ -249,9 +249,11 @@ func (s *StreamsThread) Pending() string {
 	case s.generation <= 0:
 		return fmt.Sprintf("thread %s of application %s is not in its group", s.name(), s.plan.Group)
 	case len(s.status) > 0:
-		return fmt.Sprintf("thread %s of application %s is told: %s", s.name(), s.plan.Group, s.status[0].StatusDetail)
+		return fmt.Sprintf("thread %s of application %s has status: %s",
+			s.name(), s.plan.Group, s.status[0].StatusDetail)
 	case !slices.Equal(s.tasks, s.targetTasks):
-		return fmt.Sprintf("thread %s of application %s has %d tasks, and is to have %d", s.name(), s.plan.Group, len(s.tasks), len(s.targetTasks))
+		return fmt.Sprintf("thread %s of application %s has %d tasks, want %d",
+			s.name(), s.plan.Group, len(s.tasks), len(s.targetTasks))
 	}
 	return ""
 }

@@ -47,7 +47,7 @@ func (c *Churn) Settled() bool { return c.stopped }
 
 // Pending describes the change in progress.
 func (c *Churn) Pending() string {
-	return fmt.Sprintf("topic %s in its life %d is still being made or deleted", c.plan.Topic, c.incarnation)
+	return fmt.Sprintf("topic %s (incarnation %d) is still being created or deleted", c.plan.Topic, c.incarnation)
 }
 
 func (c *Churn) run(t *task.Task) {
@@ -140,7 +140,8 @@ func (c *Churn) send(t *task.Task, request protocol.Message, version int16) *wir
 // shutdown. Such a request has no effect.
 func (c *Churn) checkBrokerStopping() {
 	if hooks := c.client.Hooks(); !hooks.Stopping(c.client.Brokers()[0], c.sentAt) {
-		hooks.Violate("UnexpectedError", fmt.Sprintf("change topic %s: %v, and the broker is not stopping", c.plan.Topic, protocol.ErrNotController))
+		hooks.Violate("UnexpectedError", fmt.Sprintf("change topic %s: %v, although the broker is not shutting down",
+			c.plan.Topic, protocol.ErrNotController))
 	}
 }
 
@@ -243,7 +244,7 @@ func (c *Churn) checkDeleted(t *task.Task, id protocol.UUID) {
 		return
 	}
 	if code := response.Responses[0].Partitions[0].ErrorCode; code != protocol.ErrUnknownTopicId {
-		c.client.Hooks().Violate("DeletedTopicServes", "topic "+c.plan.Topic+", life "+strconv.Itoa(c.incarnation)+
-			": a fetch after its deletion was confirmed answers "+fmt.Sprint(code))
+		c.client.Hooks().Violate("DeletedTopicServes", "topic "+c.plan.Topic+", incarnation "+strconv.Itoa(c.incarnation)+
+			": a fetch after its confirmed deletion returned "+fmt.Sprint(code))
 	}
 }

@@ -40,7 +40,8 @@ func (c *Churn) checkConfigs(t *task.Task, spec plan.Life) {
 	defer reply.Release()
 	row := &reply.Message.(*protocol.DescribeConfigsResponse).Results[0]
 	if row.ErrorCode != protocol.ErrNone {
-		hooks.Violate("WrongAnswer", fmt.Sprintf("DescribeConfigs of topic %s, which was just made: %v", c.plan.Topic, row.ErrorCode))
+		hooks.Violate("WrongAnswer", fmt.Sprintf("DescribeConfigs of newly created topic %s: %v",
+			c.plan.Topic, row.ErrorCode))
 		return
 	}
 	for _, got := range row.Configs {
@@ -48,9 +49,10 @@ func (c *Churn) checkConfigs(t *task.Task, spec plan.Life) {
 		at := slices.IndexFunc(spec.Settings, func(s plan.Setting) bool { return s.Name == got.Name })
 		switch {
 		case at < 0 && got.ConfigSource == ofTopic:
-			hooks.Violate("WrongAnswer", fmt.Sprintf("topic %s has %s=%s in its life %d, which was made without it", c.plan.Topic, got.Name, got.Value.Value, c.incarnation))
+			hooks.Violate("WrongAnswer", fmt.Sprintf("topic %s has %s=%s, but incarnation %d was created without that config",
+				c.plan.Topic, got.Name, got.Value.Value, c.incarnation))
 		case at >= 0 && got.Value.Value != spec.Settings[at].Value:
-			hooks.Violate("WrongAnswer", fmt.Sprintf("topic %s has %s=%s in its life %d, which was made with %s",
+			hooks.Violate("WrongAnswer", fmt.Sprintf("topic %s has %s=%s, but incarnation %d was created with value %s",
 				c.plan.Topic, got.Name, got.Value.Value, c.incarnation, spec.Settings[at].Value))
 		}
 	}

@@ -28,7 +28,8 @@ func (p *txnInstance) checkConcurrentTransactions(request string, code protocol.
 		p.concurrentSince = now
 	}
 	if limit := maxTxnCompletionTime + txnCompletionWrites*hooks.MaxWriteLatency(); now.Sub(p.concurrentSince) > limit && hooks.FaultFreeSince(p.concurrentSince.Add(-limit)) {
-		p.client.reportUnjustifiedError("%s of %s, producer %d in epoch %d: %v for %v now, in which nothing has hindered any broker", request, p.id, p.producerID, p.epoch, code, now.Sub(p.concurrentSince))
+		p.client.reportUnjustifiedError("%s of %s, producer %d in epoch %d: %v for %v without any fault",
+			request, p.id, p.producerID, p.epoch, code, now.Sub(p.concurrentSince))
 		p.concurrentSince = task.Never // report it only once
 	}
 }

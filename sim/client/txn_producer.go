@@ -57,9 +57,9 @@ func (a *TxnProducer) Done() bool { return a.done }
 
 // Pending describes the current step and the last error.
 func (a *TxnProducer) Pending() string {
-	text := fmt.Sprintf("%s is at its deal %d (%s)", a.id, a.step.ID, a.step.What)
+	text := fmt.Sprintf("%s is at step %d (%s)", a.id, a.step.ID, a.step.What)
 	if a.lastError != "" {
-		text += ", and was last told: " + a.lastError
+		text += ", last error: " + a.lastError
 	}
 	return text
 }
@@ -238,7 +238,7 @@ func (p *txnInstance) checkFatalError(request string, code protocol.Error) {
 	hooks.CountResponse("transaction", code)
 	p.lastError = fmt.Sprintf("%s: %v", request, code)
 	if age := p.now().Sub(p.txnStartedAt); !p.mayBeFenced() && !p.timedOut && (!p.inTxn || age < p.guaranteedTimeout()) {
-		hooks.Violate("RefusedWithoutReason", fmt.Sprintf("%s of %s, producer %d in epoch %d: %v; nobody else has its id, and its transaction (%t) is %v old, of %v",
+		hooks.Violate("RefusedWithoutReason", fmt.Sprintf("%s of %s, producer %d in epoch %d: %v, although it is neither fenced nor timed out (transaction open: %t, age %v, timeout %v)",
 			request, p.id, p.producerID, p.epoch, code, p.inTxn, age, p.plan.Timeout))
 	}
 }

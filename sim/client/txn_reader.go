@@ -86,7 +86,8 @@ func (r *txnReader) poll(t *task.Task, bytesMax int32, wait time.Duration) (all 
 func (r *txnReader) handlePartition(row *protocol.FetchPartitionData) (all []txnRecord) {
 	hooks := r.client.Hooks()
 	if row.LastStableOffset > row.HighWatermark {
-		hooks.Violate("ReadAboveHighWatermark", fmt.Sprintf("%s: last stable offset %d, high watermark %d", r.partition, row.LastStableOffset, row.HighWatermark))
+		hooks.Violate("ReadAboveHighWatermark", fmt.Sprintf("%s: last stable offset %d is above high watermark %d",
+			r.partition, row.LastStableOffset, row.HighWatermark))
 	}
 	r.lastStableOffset, r.highWatermark = row.LastStableOffset, row.HighWatermark
 	end := r.lastStableOffset
@@ -102,7 +103,8 @@ func (r *txnReader) handlePartition(row *protocol.FetchPartitionData) (all []txn
 			break // a response may end with a partial batch
 		}
 		if !r.readUncommitted && h.BaseOffset >= record.Offset(r.lastStableOffset) {
-			hooks.Violate("ReadAboveStableEnd", fmt.Sprintf("%s: a batch at %d, and the last stable offset is %d", r.partition, h.BaseOffset, r.lastStableOffset))
+			hooks.Violate("ReadAboveStableEnd", fmt.Sprintf("%s: read_committed fetch returned a batch at offset %d, but the last stable offset is %d",
+				r.partition, h.BaseOffset, r.lastStableOffset))
 		}
 		for i, a := range row.AbortedTransactions {
 			if !started[i] && a.FirstOffset <= int64(h.LastOffset()) {
@@ -122,7 +124,7 @@ func (r *txnReader) handlePartition(row *protocol.FetchPartitionData) (all []txn
 				}
 			})
 			if err != nil {
-				hooks.Violate("CorruptBatch", fmt.Sprintf("%s at %d: %v", r.partition, h.BaseOffset, err))
+				hooks.Violate("CorruptBatch", fmt.Sprintf("%s at offset %d: %v", r.partition, h.BaseOffset, err))
 			}
 		}
 		r.position = max(r.position, int64(h.EndOffset()))

@@ -82,7 +82,7 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 		}
 		row := reply.Message.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
 		reply.Release()
-		c.checkNotLeader("produce in a transaction", part, row.ErrorCode, was, sentAt)
+		c.checkNotLeader("transactional produce", part, row.ErrorCode, was, sentAt)
 		p.checkConcurrentTransactions("Produce", row.ErrorCode)
 		switch code := row.ErrorCode; code {
 		case protocol.ErrNone:

@@ -72,7 +72,7 @@ func (b *bufferPool) get(size int, alive bool) []byte {
 		return allocAligned(size) // a dead process's memory is not tracked
 	}
 	if got := popExactSize(&b.free, size); got != nil {
-		assert.That(isPoisonIntact(got.memory), "nobody writes to a freed buffer")
+		assert.That(isPoisonIntact(got.memory), "a freed buffer is not modified")
 		got.inUse = true
 		return got.memory
 	}
@@ -102,9 +102,9 @@ func popExactSize(list *[]*buffer, size int) *buffer {
 // put frees a buffer and poisons it.
 func (b *bufferPool) put(p []byte) {
 	u := b.find(p)
-	assert.That(u != nil && u.base == address(p) && len(u.memory) == cap(p), "only a whole buffer is freed")
-	assert.That(u.inUse, "a buffer is freed once")
-	assert.That(u.owners == 0, "no operation owns a buffer that is freed")
+	assert.That(u != nil && u.base == address(p) && len(u.memory) == cap(p), "only a whole buffer from Buffer is freed")
+	assert.That(u.inUse, "a buffer is freed once only")
+	assert.That(u.owners == 0, "no operation owns a buffer when it is freed")
 	u.inUse = false
 	poisonBuffer(u.memory)
 	b.free = append(b.free, u)

@@ -13,7 +13,7 @@ import (
 	"barnabas/sim/kernel"
 )
 
-var update = flag.Bool("update", false, "write the outcomes of crash stories anew")
+var update = flag.Bool("update", false, "regenerate the expected outcomes of the crash cases")
 
 // testMachine is a simulated disk attached to a single node.
 type testMachine struct {
@@ -38,16 +38,16 @@ func (r *testMachine) start() {
 }
 
 // run runs a function as a task and stops the simulation as soon as it returns.
-func (r *testMachine) run(run func(t *task.Task)) {
+func (r *testMachine) run(body func(t *task.Task)) {
 	ended := false
 	r.loop.Go("story", func(t *task.Task) {
-		run(t)
+		body(t)
 		ended = true
 	})
 	r.node.Poke()
 	for !ended {
 		if !r.kernel.Run(r.kernel.Now()+2000) && !ended {
-			panic("the story waits for nothing")
+			panic("the task is blocked and no events are pending")
 		}
 	}
 }
@@ -109,7 +109,7 @@ func TestCrashStories(t *testing.T) {
 func crashOutcomes(t *testing.T, m *Machine, kind Crash) (outcomes []string) {
 	_, complete := m.CrashStates(kind, 1<<14, func(left *Machine) { outcomes = append(outcomes, render(left)) })
 	if !complete {
-		t.Errorf("the story has too many outcomes to list")
+		t.Errorf("too many outcomes to enumerate")
 	}
 	return outcomes
 }

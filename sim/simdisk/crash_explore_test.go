@@ -177,7 +177,7 @@ func (w *sumStoreRun) runStore(additions uint64) {
 // check verifies the recovered sum.
 func (y *sumStore) check(acked, issued uint64) error {
 	if y.added < acked || y.added > issued {
-		return fmt.Errorf("%d additions are left, %d were acknowledged, %d issued", y.added, acked, issued)
+		return fmt.Errorf("%d additions survived, but %d were acknowledged and %d issued", y.added, acked, issued)
 	}
 	want := uint64(0)
 	for n := range y.added {
@@ -241,7 +241,7 @@ func TestExploringFindsWhatIsWrongWithARecovery(t *testing.T) {
 			t.Fatalf("%v: %+v, %+v", s, done, again)
 		}
 		if got := [2]int{done.States, again.States}; got != want[s] {
-			t.Errorf("%v: %d states, and %d of their recoveries, want %v", s, got[0], got[1], want[s])
+			t.Errorf("%v: got %d states and %d recovery states, want %v", s, got[0], got[1], want[s])
 		}
 		t.Logf("%v: %+v, then %+v: %.0f combinations a second", s, done, again,
 			float64(done.Combinations+again.Combinations)/took.Seconds())
@@ -315,7 +315,7 @@ func TestEveryStateIsVisited(t *testing.T) {
 			explore(func() { r.run(func(s *task.Task) { c.run(s, r.disk, f) }) })
 			done := explore(func() {})
 			if len(seen) != c.states || done.States != c.judged || done.Incomplete != 0 || done.Moments != 1 {
-				t.Errorf("%d states, want %d, judged %d: %+v", len(seen), c.states, c.judged, done)
+				t.Errorf("got %d states, want %d visible and %d checked: %+v", len(seen), c.states, c.judged, done)
 			}
 		})
 	}
@@ -360,6 +360,6 @@ func TestEveryCompletionIsAMoment(t *testing.T) {
 		r.kernel.Run(r.kernel.Now() + 1e9)
 	})
 	if done.Moments != 1+1+3 {
-		t.Errorf("before, with all in progress, and after each: %+v", done)
+		t.Errorf("want one crash point before, one with all in flight, and one per completion; got %+v", done)
 	}
 }

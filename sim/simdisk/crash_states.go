@@ -9,17 +9,17 @@ import (
 // crashChooser makes the choices that determine a crash state. Choice 0 keeps the least, and the
 // last choice keeps the most.
 type crashChooser interface {
-	choose(n uint64, stream env.Stream, key, turn, which uint64) uint64
+	choose(n uint64, stream env.Stream, key, seq, which uint64) uint64
 	// rarely decides whether an effect occurs that should hit only a few blocks.
-	rarely(stream env.Stream, key, turn, which uint64) bool
+	rarely(stream env.Stream, key, seq, which uint64) bool
 	// reorder sorts the in-flight operations into the order in which they take effect.
-	reorder(kind Crash, flight []*operation)
+	reorder(kind Crash, pending []*operation)
 	// unitSurvives reports whether one unit of a torn direct write has the new data, when any
 	// subset of the units may.
 	unitSurvives(m *Machine, o *operation, unit, units uint64) bool
 	// garbageUnits returns how many units of a torn direct write are garbage, between 1 and the
 	// given limit.
-	garbageUnits(m *Machine, o *operation, most uint64) uint64
+	garbageUnits(m *Machine, o *operation, limit uint64) uint64
 }
 
 // randomChooser makes random choices. Some crashes are biased to lose everything or nothing,

@@ -190,7 +190,7 @@ func (m *Machine) corruptBlock(f *inode, block int, p *page, fault string) {
 // Remove durably deletes a file, as an external program would, and reports whether it existed. No
 // process may be using the machine.
 func (m *Machine) Remove(path string) bool {
-	assert.That(len(m.disks) == 0, "a file is removed at rest")
+	assert.That(len(m.disks) == 0, "no process uses the machine during Remove")
 	err := m.remove(path)
 	m.syncDirChanges(nil, m.clock)
 	m.recomputeUsage()
@@ -200,7 +200,7 @@ func (m *Machine) Remove(path string) bool {
 // Rewrite replaces the contents of a file with the result of change, which may have any length. It
 // reports whether the file exists. No process may be using the machine.
 func (m *Machine) Rewrite(path string, change func([]byte) []byte) bool {
-	assert.That(len(m.disks) == 0, "a file is rewritten at rest")
+	assert.That(len(m.disks) == 0, "no process uses the machine during Rewrite")
 	p, ok := m.Bytes(path)
 	if !ok {
 		return false

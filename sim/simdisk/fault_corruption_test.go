@@ -28,7 +28,7 @@ func TestBlocksAreThoseThatWereWritten(t *testing.T) {
 		mustWait(t, s, g.WriteSync(filledBlocks(r.disk, 1, 'x'), 3*env.BlockBytes))
 		mustWait(t, s, g.WriteAt([]byte("unsynced"), 0))
 		if got := r.machine.Blocks("*.log"); len(got) != 0 {
-			t.Errorf("a name that is not durable has %v", got)
+			t.Errorf("Blocks of a file without a durable name: got %v, want none", got)
 		}
 		mustWait(t, s, r.disk.SyncDir(""))
 		mustWait(t, s, r.disk.SyncDir("d"))
@@ -58,7 +58,7 @@ func TestAnUnreadableBlockFailsUntilItIsWritten(t *testing.T) {
 	} {
 		r, f := newMachineWithFile(t, 1, PosixMin, 3)
 		if !r.machine.Unreadable(Target{"f", 1}) || r.machine.Unreadable(Target{"f", 3}) || r.machine.Unreadable(Target{"g", 0}) {
-			t.Error("the wrong blocks are there")
+			t.Error("Unreadable misreports which blocks exist")
 		}
 		r.run(func(s *task.Task) {
 			p := make([]byte, env.BlockBytes)
@@ -78,7 +78,7 @@ func TestAnUnreadableBlockFailsUntilItIsWritten(t *testing.T) {
 		bad := 0
 		r.machine.CrashStates(PowerLoss, 64, func(m *Machine) { bad += len(m.Corruptions()) })
 		if bad != 1 {
-			t.Errorf("%s: bad in %d states", name, bad)
+			t.Errorf("%s: unreadable in %d crash states, want 1", name, bad)
 		}
 		r.run(func(s *task.Task) { heal(t, s, r.disk, f) })
 		m := r.powerOff()
@@ -88,7 +88,7 @@ func TestAnUnreadableBlockFailsUntilItIsWritten(t *testing.T) {
 			mustWait(t, s, g.ReadAt(make([]byte, 3*env.BlockBytes), 0))
 		})
 		if len(m.Corruptions()) != 0 {
-			t.Errorf("%s: still %+v", name, m.Corruptions())
+			t.Errorf("%s: corruptions: got %+v, want none", name, m.Corruptions())
 		}
 	}
 }
@@ -106,48 +106,48 @@ func TestBytesRotAtRest(t *testing.T) {
 			want, _ := m.Bytes("f")
 			target := Target{"f", int(seed % 3)}
 			if !m.Rot(target, how) {
-				t.Fatalf("%v does nothing", how)
+				t.Fatalf("%v changed nothing", how)
 			}
 			for _, read := range []func(string) ([]byte, bool){m.Bytes, m.DurableBytes} {
 				got, _ := read("f")
 				first, last := diffRange(got, want)
 				if len(got) != len(want) || first/env.BlockBytes != target.Block || last/env.BlockBytes != target.Block {
-					t.Fatalf("%v of %v: from %d to %d", how, target, first, last)
+					t.Fatalf("%v of %v changed bytes %d to %d", how, target, first, last)
 				}
 				if how == FlipBit && first != last || how == ZeroBlock && target.Block < 2 && last-first != env.BlockBytes-1 ||
 					(how == ZeroSector || how == Noise) && first/sectorBytes != last/sectorBytes {
-					t.Fatalf("%v: from %d to %d", how, first, last)
+					t.Fatalf("%v changed bytes %d to %d", how, first, last)
 				}
 				positions[first] = true
 			}
 			if got, _ := m.UncorruptedBytes("f"); !bytes.Equal(got, want) {
-				t.Fatal("what it was is forgotten")
+				t.Fatal("UncorruptedBytes differs from the original")
 			}
 			if got, want := m.Corruptions(), []Corruption{{"D9", "f", target.Block}}; !reflect.DeepEqual(got, want) {
 				t.Fatalf("got %+v, want %+v", got, want)
 			}
 			m.Rot(target, Noise)
 			if got, _ := m.UncorruptedBytes("f"); !bytes.Equal(got, want) {
-				t.Fatal("what it was is forgotten when it rots once more")
+				t.Fatal("UncorruptedBytes differs from the original after a second corruption")
 			}
 			clone := m.Clone()
 			if len(clone.Corruptions()) != 1 {
-				t.Fatal("a clone forgets damage")
+				t.Fatal("the clone lost the corruption")
 			}
 			r.run(func(s *task.Task) {
 				mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 1, 'x'), int64(target.Block)*env.BlockBytes))
 			})
 			if len(m.Corruptions()) != 0 || len(clone.Corruptions()) != 1 {
-				t.Fatal("a block that is written anew is well, and only that")
+				t.Fatal("overwriting must clear the corruption in the machine but not in its clone")
 			}
 		}
 		if how != ZeroBlock && len(positions) < 10 {
-			t.Errorf("%v hits %d places in 40 seeds", how, len(positions))
+			t.Errorf("%v hit %d positions in 40 seeds, want at least 10", how, len(positions))
 		}
 	}
 	r, _ := newMachineWithFile(t, 1, PosixMin, 1)
 	if !r.machine.Rot(Target{"f", 0}, ZeroBlock) || r.machine.Rot(Target{"f", 0}, ZeroSector) || r.machine.FaultCount("D9") != 1 {
-		t.Error("zeroing zeros counts")
+		t.Error("zeroing a block must count as a fault only the first time")
 	}
 }
 
@@ -171,10 +171,10 @@ func TestRotUnderUnsyncedBytes(t *testing.T) {
 	r.run(func(s *task.Task) { mustWait(t, s, f.WriteAt([]byte("x"), 0)) })
 	r.machine.Rot(Target{"f", 0}, ZeroBlock)
 	if got := render(r.machine); got != "f=x,a*4095" {
-		t.Errorf("it reads %s", got)
+		t.Errorf("unexpected contents: %s", got)
 	}
 	if got := powerLossOutcomes(r.machine); !slices.Equal(got, []string{"f=.*4096", "f=x,a*4095"}) {
-		t.Errorf("it may leave %q", got)
+		t.Errorf("unexpected power-loss outcomes: %q", got)
 	}
 }
 
@@ -193,13 +193,13 @@ func TestAFileIsRewrittenAtRest(t *testing.T) {
 		r, _ := newMachineWithFile(t, 1, PosixMin, 3)
 		m := r.powerOff()
 		if !m.Rewrite("f", c.change) || m.Rewrite("g", c.change) {
-			t.Error("the wrong files are there")
+			t.Error("Rewrite misreports which files exist")
 		}
 		if got := render(m); got != c.want || len(m.Corruptions()) != c.damaged {
 			t.Errorf("got %s, %+v, want %s", got, m.Corruptions(), c.want)
 		}
 		if got := powerLossOutcomes(m); !slices.Equal(got, []string{c.want}) {
-			t.Errorf("it is not durable: %q", got)
+			t.Errorf("the rewrite is not durable: %q", got)
 		}
 		used := int64(0)
 		for _, path := range m.Files() {
@@ -207,10 +207,10 @@ func TestAFileIsRewrittenAtRest(t *testing.T) {
 			used += roundUpToBlock(int64(len(p)))
 		}
 		if m.Used() != used {
-			t.Errorf("%d used, want %d", m.Used(), used)
+			t.Errorf("used bytes: got %d, want %d", m.Used(), used)
 		}
 	}
-	mustPanic(t, "at rest", func() {
+	mustPanic(t, "no process uses the machine", func() {
 		r, _ := newMachineWithFile(t, 1, PosixMin, 1)
 		r.machine.Rewrite("f", bytes.Clone)
 	})
@@ -236,7 +236,7 @@ func TestMisdirectedWrites(t *testing.T) {
 					mustWait(t, s, f.WriteAt(filledBlocks(r.disk, 2, 'x'), 0))
 					mustWait(t, s, f.Sync())
 					if got := render(r.machine); got != "f=x*8192,c*4096" && got != "f=x*12288" {
-						t.Fatalf("before a power loss it reads %s", got)
+						t.Fatalf("unexpected contents before the power loss: %s", got)
 					}
 				} else {
 					mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 2, 'x'), 0))
@@ -246,12 +246,12 @@ func TestMisdirectedWrites(t *testing.T) {
 				}
 			})
 			if r.machine.crash(PowerLoss, &enumerator{}); len(r.machine.Corruptions()) == 0 {
-				t.Fatal("it says nothing of damage")
+				t.Fatal("no corruption is reported")
 			}
 			seen[render(r.machine)] = true
 			whole := append(bytes.Repeat([]byte("x"), 8192), bytes.Repeat([]byte("c"), 4096)...)
 			if got, _ := r.machine.UncorruptedBytes("f"); !bytes.Equal(got, whole) {
-				t.Fatalf("%s: left %s, and says it should be something else", way, render(r.machine))
+				t.Fatalf("%s: UncorruptedBytes is wrong for state %s", way, render(r.machine))
 			}
 		}
 		// The possible pairs of lost block and overwritten block.
@@ -287,7 +287,7 @@ func TestMisdirectedReads(t *testing.T) {
 				}
 			}
 			if string(p) != "ab" || r.machine.FaultCount("D10") != 1 {
-				t.Errorf("then it reads %s", p)
+				t.Errorf("second read: got %s, want ab", p)
 			}
 		})
 	}
@@ -308,7 +308,7 @@ func TestAMachineIsRestored(t *testing.T) {
 		mustWait(t, s, r.disk.SyncDir(""))
 		other = r.machine.Snapshot()
 	})
-	mustPanic(t, "at rest", func() { r.machine.Restore(old) })
+	mustPanic(t, "no process uses the machine", func() { r.machine.Restore(old) })
 	m := r.powerOff()
 	for _, c := range []struct {
 		to   Snapshot
@@ -325,7 +325,7 @@ func TestAMachineIsRestored(t *testing.T) {
 			t.Errorf("restored to %s, %d used, want %s", got, m.Used(), c.want)
 		}
 		if got := powerLossOutcomes(m); !slices.Equal(got, []string{c.want}) {
-			t.Errorf("what is restored is not durable: %q", got)
+			t.Errorf("the restored state is not durable: %q", got)
 		}
 		r.start()
 		r.run(func(s *task.Task) { // later writes must not change the snapshot
@@ -336,7 +336,7 @@ func TestAMachineIsRestored(t *testing.T) {
 		r.powerOff()
 	}
 	if m.FaultCount("D13") != 4 {
-		t.Errorf("counted %d times", m.FaultCount("D13"))
+		t.Errorf("D13 count: got %d, want 4", m.FaultCount("D13"))
 	}
 }
 
@@ -359,13 +359,13 @@ func TestClonesAreApart(t *testing.T) {
 		mustWait(t, s, r.disk.Rename("f", "g"))
 	})
 	if render(clone) != before || clone.Hash() != hash {
-		t.Errorf("the clone was %s and is %s", before, render(clone))
+		t.Errorf("the clone changed from %s to %s", before, render(clone))
 	}
 	mine := render(r.machine)
 	clone.PowerLost()
 	clone.Restore(Snapshot{})
 	if render(r.machine) != mine {
-		t.Errorf("the machine was %s and is %s", mine, render(r.machine))
+		t.Errorf("the machine changed from %s to %s", mine, render(r.machine))
 	}
 }
 
@@ -389,7 +389,7 @@ func TestAClonesHistoryIsItsOwn(t *testing.T) {
 		mustWait(t, s, f.Sync())
 	})
 	if after := powerLossOutcomes(clone); len(before) != 8 || !slices.Equal(before, after) {
-		t.Errorf("the clone might leave %q and then %q", before, after)
+		t.Errorf("the clone's power-loss outcomes were %q, then %q", before, after)
 	}
 }
 
@@ -439,7 +439,7 @@ func TestStrayWritesNeedAWitness(t *testing.T) {
 		p, _ := r.machine.Bytes("f")
 		astray := !bytes.Equal(p[:2*env.BlockBytes], bytes.Repeat([]byte("x"), 2*env.BlockBytes))
 		if want := witness == "later"; astray != want || astray != (r.machine.targetInode(Target{"f", 0}).corruption.Len() > 0) && want {
-			t.Errorf("witness %s: astray %v, %s", witness, astray, render(r.machine))
+			t.Errorf("witness %s: misdirected %v, state %s", witness, astray, render(r.machine))
 		}
 	}
 }

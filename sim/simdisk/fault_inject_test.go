@@ -72,21 +72,21 @@ func TestALieIsNotDurable(t *testing.T) {
 					mustWait(t, s, f.Sync()) // a fake sync of clean data does not count
 				}
 				if lying.Fired != 0 {
-					t.Error("it lied about nothing")
+					t.Error("a fake sync of clean data fired")
 				}
 				c.lie(t, s, r.disk, f)
 			})
 			if lying.Fired != 1 || r.machine.FaultCount("D4") != 1 {
-				t.Errorf("it lied %d times, counted %d", lying.Fired, r.machine.FaultCount("D4"))
+				t.Errorf("fake syncs: fired %d, counted %d, want 1 and 1", lying.Fired, r.machine.FaultCount("D4"))
 			}
 			if got := powerLossOutcomes(r.machine); !slices.Equal(got, c.want) {
-				t.Errorf("it may leave %q, want %q", got, c.want)
+				t.Errorf("power-loss outcomes: got %q, want %q", got, c.want)
 			}
 			whole := c.want[len(c.want)-1]
 			r.machine.CrashStates(PowerLoss, 1<<12, func(m *Machine) {
 				damaged := len(m.Corruptions()) > 0
 				if damaged != (render(m) != whole) {
-					t.Errorf("of %s it says %+v", render(m), m.Corruptions())
+					t.Errorf("state %s: unexpected corruptions %+v", render(m), m.Corruptions())
 				}
 			})
 			r.machine.EndFaults()
@@ -95,10 +95,10 @@ func TestALieIsNotDurable(t *testing.T) {
 				mustWait(t, s, r.disk.SyncDir(""))
 			})
 			if got := powerLossOutcomes(r.machine); !slices.Equal(got, []string{whole}) {
-				t.Errorf("after honest syncs it may leave %q", got)
+				t.Errorf("unexpected power-loss outcomes after real syncs: %q", got)
 			}
 			if r.machine.PowerLost(); len(r.machine.Corruptions()) > 0 {
-				t.Errorf("after honest syncs it says %+v", r.machine.Corruptions())
+				t.Errorf("corruptions after real syncs: got %+v, want none", r.machine.Corruptions())
 			}
 		})
 	}
@@ -118,7 +118,7 @@ func TestAnHonestSyncKeepsAPromise(t *testing.T) {
 	})
 	states, complete := r.machine.CrashStates(PowerLoss, 64, func(m *Machine) {
 		if len(m.Corruptions()) > 0 {
-			t.Errorf("of %s it says %+v", render(m), m.Corruptions())
+			t.Errorf("state %s: unexpected corruptions %+v", render(m), m.Corruptions())
 		}
 	})
 	if states != 2 || !complete {
@@ -158,7 +158,7 @@ func TestASyncAfterAFailedOneProvesNothing(t *testing.T) {
 			mustWait(t, s, f.Sync())
 		})
 		if failing.Fired != 1 || r.machine.FaultCount("D5") != 1 {
-			t.Fatalf("it failed %d times", failing.Fired)
+			t.Fatalf("the rule fired an unexpected %d times", failing.Fired)
 		}
 		content, _ := r.machine.Bytes("f")
 		read[bytes.Count(content, []byte("x"))/env.BlockBytes]++
@@ -169,7 +169,7 @@ func TestASyncAfterAFailedOneProvesNothing(t *testing.T) {
 			mustWait(t, s, f.Sync())
 		})
 		if got := powerLossOutcomes(r.machine); !slices.Equal(got, []string{"f=y*8192"}) {
-			t.Fatalf("seed %d: written anew, it may leave %q", seed, got)
+			t.Fatalf("seed %d: unexpected power-loss outcomes after rewriting: %q", seed, got)
 		}
 	}
 	for what, counts := range map[string][3]int{"seen": read, "durable": durable} {
@@ -180,7 +180,7 @@ func TestASyncAfterAFailedOneProvesNothing(t *testing.T) {
 		}
 	}
 	if read[2] <= durable[2] {
-		t.Errorf("readers are never deceived: %v seen, %v durable", read, durable)
+		t.Errorf("reads never saw data that was then lost: %v seen, %v durable", read, durable)
 	}
 }
 
@@ -198,7 +198,7 @@ func TestAFailedSyncSparesWhatCameAfterIt(t *testing.T) {
 			mustWait(t, s, f.Sync())
 		})
 		if got := powerLossOutcomes(r.machine); !slices.Equal(got, []string{"f=x,y,a*4094"}) {
-			t.Fatalf("seed %d: it may leave %q", seed, got)
+			t.Fatalf("seed %d: unexpected power-loss outcomes: %q", seed, got)
 		}
 	}
 }
@@ -224,12 +224,12 @@ func TestAFailedSyncOfAFolderProvesNothing(t *testing.T) {
 				mustWait(t, s, r.disk.SyncDir(""))
 			})
 			if got := powerLossOutcomes(r.machine); !slices.Equal(got, []string{"f=a*4096 g=x*4096"}) {
-				t.Fatalf("seed %d: made anew, it may leave %q", seed, got)
+				t.Fatalf("seed %d: unexpected power-loss outcomes after recreating: %q", seed, got)
 			}
 		}
 	}
 	if lost[Ordered] != 0 || lost[PosixMin] < 5 || lost[PosixMin] > 55 {
-		t.Errorf("lost for ever in %v of 60 seeds", lost)
+		t.Errorf("permanently lost in %v of 60 seeds", lost)
 	}
 }
 
@@ -254,7 +254,7 @@ func TestWritesFailInTheirMidst(t *testing.T) {
 				mustWait(t, s, f.WriteSync(p, 0))
 			})
 			if got := powerLossOutcomes(r.machine); !slices.Equal(got, []string{"f=x*12288"}) {
-				t.Fatalf("written again, it may leave %q", got)
+				t.Fatalf("unexpected power-loss outcomes after rewriting: %q", got)
 			}
 		}
 	}
@@ -341,7 +341,7 @@ func TestAReadOnlyDiskTakesNoChange(t *testing.T) {
 		mustWait(t, s, f.Sync())
 		mustWait(t, s, r.disk.SyncDir(""))
 		if r.machine.Hash() != before {
-			t.Errorf("it changed to %s", render(r.machine))
+			t.Errorf("the disk changed to %s", render(r.machine))
 		}
 		s.Sleep(r.kernel.Now() + 2e9)
 		mustWait(t, s, f.WriteAt([]byte("x"), 0))
@@ -357,10 +357,10 @@ func TestDescriptorsRunOutAndComeBack(t *testing.T) {
 		mustWait(t, s, f.WriteAt([]byte("x"), 0))
 		mustWait(t, s, r.disk.Rename("f", "h"))
 		if got := render(r.machine); got != "h=x,a*4095" {
-			t.Errorf("it is %s", got)
+			t.Errorf("unexpected contents: %s", got)
 		}
 		if taken.Fired != 2 || r.machine.FaultCount("D7") != 2 {
-			t.Errorf("it failed %d times", taken.Fired)
+			t.Errorf("the rule fired an unexpected %d times", taken.Fired)
 		}
 		s.Sleep(r.kernel.Now() + 2e9)
 		mustWait(t, s, r.disk.Open("g", env.OpenCreate))
@@ -379,7 +379,7 @@ func TestADiskFillsUpAndEmpties(t *testing.T) {
 			if size == env.BlockBytes {
 				shorts++
 			} else if size != 0 {
-				t.Errorf("%d bytes fit", size)
+				t.Errorf("a full disk accepted %d bytes", size)
 			}
 			mustWait(t, s, g.Truncate(0))
 			mustWait(t, s, r.disk.MakeFolder("d"))
@@ -395,6 +395,6 @@ func TestADiskFillsUpAndEmpties(t *testing.T) {
 		})
 	}
 	if shorts < 3 || shorts > 17 {
-		t.Errorf("%d of 20 full disks write what fits", shorts)
+		t.Errorf("short writes in %d of 20 seeds, want 3 to 17", shorts)
 	}
 }

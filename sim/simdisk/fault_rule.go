@@ -26,7 +26,7 @@ const (
 
 func (e Effect) String() string {
 	return [...]string{
-		"fails before", "fails partly", "fails after", "lies", "misdirects",
+		"fails before", "fails partly", "fails after", "fakes the sync", "misdirects",
 		"crashes before", "crashes during", "crashes after",
 	}[e]
 }
@@ -83,8 +83,8 @@ func (i *Injection) End() { i.ended = true }
 // Inject installs a rule for all processes of the machine. If several rules would select an
 // operation, the oldest wins.
 func (m *Machine) Inject(r Rule) *Injection {
-	assert.That(r.Effect != FakeSync || r.Kinds.subsetOf(Syncs), "only syncs lie")
-	assert.That(r.Effect != Misdirect || r.Kinds.subsetOf(misdirectableKinds), "only reads, direct writes and syncs go astray")
+	assert.That(r.Effect != FakeSync || r.Kinds.subsetOf(Syncs), "FakeSync applies only to syncs")
+	assert.That(r.Effect != Misdirect || r.Kinds.subsetOf(misdirectableKinds), "Misdirect applies only to reads, direct writes and syncs")
 	if r.Effect.fails() && r.Error == nil {
 		r.Error = env.ErrIO
 	}

@@ -46,11 +46,11 @@ func TestRulesMeetWhatTheyMatch(t *testing.T) {
 				}
 			}
 			if i.Fired != uint64(strings.Count(got, "1")) {
-				t.Errorf("%+v: says %d", c.rule, i.Fired)
+				t.Errorf("%+v: unexpected Fired %d", c.rule, i.Fired)
 			}
 		})
 		if got != c.want {
-			t.Errorf("%+v: met %s, want %s", c.rule, got, c.want)
+			t.Errorf("%+v: selected %s, want %s", c.rule, got, c.want)
 		}
 	}
 }
@@ -122,10 +122,10 @@ func TestARuleCrashes(t *testing.T) {
 			r.node.Poke()
 			r.kernel.Run(r.kernel.Now() + 1e9)
 			if got || r.node.Alive() || i.Fired != 1 || r.machine.FaultCount([...]string{"P1", "P2"}[c.crash]) != 1 {
-				t.Fatalf("%v: told %t, alive %t, fired %d", c, got, r.node.Alive(), i.Fired)
+				t.Fatalf("%v: completed %t, alive %t, fired %d", c, got, r.node.Alive(), i.Fired)
 			}
 			if seed%2 == 0 && asked != c.crash {
-				t.Fatalf("%v: asked for %v", c, asked)
+				t.Fatalf("%v: OnCrash got %v", c, asked)
 			}
 			seen[render(r.machine)] = true
 			r.start() // the next process must work normally
@@ -171,7 +171,7 @@ func TestFaultyWorldsRunTwiceAlike(t *testing.T) {
 	for seed := range uint64(50) {
 		plain := run(seed, func(*Machine) {})
 		if got := run(seed, never); got != plain {
-			t.Errorf("seed %d: rules that never fire change it", seed)
+			t.Errorf("seed %d: rules that never fire changed the run", seed)
 		}
 		faulty := run(seed, many)
 		if again := run(seed, many); again != faulty {

@@ -86,14 +86,14 @@ func New(k *kernel.Kernel, node *kernel.Node, profile Profile) *Machine {
 // Attach attaches the machine to a node, possibly of another kernel. No process may be using the
 // machine.
 func (m *Machine) Attach(k *kernel.Kernel, node *kernel.Node) {
-	assert.That(m.inFlight() == 0, "a machine in use stays where it is")
+	assert.That(m.inFlight() == 0, "a machine with in-flight operations is not reattached")
 	m.kernel, m.node, m.id = k, node, uint64(node.ID)
 }
 
 // Disk returns the view of a process of the given incarnation. Two views of one incarnation act as
 // two processes: they share files, but not locks or buffers.
 func (m *Machine) Disk(incarnation int) *Disk {
-	assert.That(m.node.Alive() && incarnation == m.node.Incarnation(), "only a living process has a disk")
+	assert.That(m.node.Alive() && incarnation == m.node.Incarnation(), "only a live process gets a disk")
 	if len(m.disks) > 0 && m.disks[0].incarnation != incarnation {
 		m.ProcessDied() // the previous process's death was not reported
 	}

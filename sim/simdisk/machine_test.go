@@ -32,10 +32,10 @@ func mustPanic(t *testing.T, want string, run func()) {
 	defer func() {
 		switch cause := recover().(type) {
 		case nil:
-			t.Errorf("the run goes on, want %q", want)
+			t.Errorf("no assertion failed, want %q", want)
 		case error:
 			if !strings.Contains(cause.Error(), want) {
-				t.Errorf("stopped with %v, want %q", cause, want)
+				t.Errorf("assertion: got %v, want %q", cause, want)
 			}
 		}
 	}()
@@ -76,7 +76,7 @@ func TestMisuseStopsTheRun(t *testing.T) {
 			d.FreeBuffer(p)
 			d.FreeBuffer(p)
 		}},
-		{"writes to a freed buffer", func(_ *testing.T, _ *task.Task, d *Disk, _ env.File) {
+		{"a freed buffer is not modified", func(_ *testing.T, _ *task.Task, d *Disk, _ env.File) {
 			p := d.Buffer(1)
 			d.FreeBuffer(p)
 			p[5] = 1
@@ -198,17 +198,17 @@ func checkCrashesAreEnumerated(t *testing.T, number int, run func(s *task.Task, 
 		states := map[string]bool{}
 		_, complete := r.machine.CrashStates(kind, 1<<12, func(m *Machine) { states[render(m)] = true })
 		if !complete {
-			t.Fatalf("story %d, %v %v: too many states", number, kind, strictness)
+			t.Fatalf("case %d, %v %v: too many states", number, kind, strictness)
 		}
 		r.machine.crash(kind, r.machine.newRandomChooser())
 		got := render(r.machine)
 		if !states[got] {
-			t.Fatalf("story %d, %v %v: %s is not among %d states", number, kind, strictness, got, len(states))
+			t.Fatalf("case %d, %v %v: %s is not among %d states", number, kind, strictness, got, len(states))
 		}
 		hit[got] = true
 	}
 	if len(hit) < 2 {
-		t.Errorf("story %d, %v %v: draws reach only %v", number, kind, strictness, hit)
+		t.Errorf("case %d, %v %v: random crashes reach only %v", number, kind, strictness, hit)
 	}
 }
 
@@ -227,10 +227,10 @@ func TestSeedsRunTwiceAlike(t *testing.T) {
 		digest, hash := run(seed)
 		again, hashAgain := run(seed)
 		if digest != again || hash != hashAgain {
-			t.Fatalf("seed %d differs from itself", seed)
+			t.Fatalf("seed %d is not deterministic", seed)
 		}
 		if digest == last {
-			t.Errorf("seed %d is like the one before", seed)
+			t.Errorf("seed %d has the same digest as the previous seed", seed)
 		}
 		last = digest
 	}
@@ -252,7 +252,7 @@ func TestFaultsAreCounted(t *testing.T) {
 		}
 	}
 	if counts["D1"] != 60 {
-		t.Errorf("a limping window counts once: %v", counts)
+		t.Errorf("each slowdown must count once: %v", counts)
 	}
 }
 
@@ -275,7 +275,7 @@ func TestADeadProcessDoesNothing(t *testing.T) {
 	r.start()
 	last()
 	if len(old.Buffer(5)) != 4096 {
-		t.Error("an unwinding task gets no memory")
+		t.Error("Buffer must still work for a dead process")
 	}
 	r.run(func(s *task.Task) {
 		g := mustWait(t, s, r.disk.Open("f", env.OpenExisting))
@@ -299,11 +299,11 @@ func TestCapacity(t *testing.T) {
 		mustWait(t, s, r.disk.Rename("f", "g"))
 		mustWait(t, s, r.disk.Remove("g"))
 		if used := r.machine.Used(); used != 16<<10 {
-			t.Errorf("%d used while it is open", used)
+			t.Errorf("used bytes of an unlinked open file: got %d, want 16384", used)
 		}
 		f.Close()
 		if used := r.machine.Used(); used != 0 {
-			t.Errorf("%d used", used)
+			t.Errorf("used bytes: got %d, want 0", used)
 		}
 	})
 }
@@ -321,7 +321,7 @@ func TestAPausedProcessStillWrites(t *testing.T) {
 	r.kernel.Run(r.kernel.Now() + 1e9)
 	r.machine.PowerLost()
 	if got := render(r.machine); got != "f=a*4096" {
-		t.Errorf("left %s", got)
+		t.Errorf("unexpected contents: %s", got)
 	}
 }
 

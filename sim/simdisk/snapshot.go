@@ -18,7 +18,7 @@ func (m *Machine) Snapshot() Snapshot {
 // Restore replaces the disk's contents with a snapshot of the same machine (fault D13) or of
 // another one (P4). No process may be using the machine.
 func (m *Machine) Restore(s Snapshot) {
-	assert.That(len(m.disks) == 0, "a disk is restored at rest")
+	assert.That(len(m.disks) == 0, "no process uses the machine during Restore")
 	if s.root == nil {
 		s.root = &inode{isDir: true}
 	}

@@ -18,7 +18,7 @@ func TestReleasedFramesAreSpoilt(t *testing.T) {
 	kept := server.held[0].Bytes
 	w.do(0, server.held[0].Release)
 	if !bytes.Equal(kept, bytes.Repeat([]byte{simnet.Poison}, 5000)) {
-		t.Error("a released frame still reads well")
+		t.Error("a released frame is not poisoned")
 	}
 }
 
@@ -32,7 +32,7 @@ func TestBytesAreTakenWhenTheyLeave(t *testing.T) {
 	})
 	w.runUntil(hour, func() bool { return len(server.got) == 1 })
 	if string(server.got[0]) != "after!" {
-		t.Errorf("a change before sent does not show: %q", server.got[0])
+		t.Errorf("a change to the buffer before the sent callback was not transmitted: %q", server.got[0])
 	}
 }
 
@@ -48,7 +48,7 @@ func TestSendBufferFillsWhenThePeerDoesNotRead(t *testing.T) {
 		}
 	})
 	if w.runUntil(10*time.Second, func() bool { return sent == sends }) {
-		t.Fatal("all was sent though the peer does not read")
+		t.Fatal("all sends completed although the peer does not read")
 	}
 	if sent < 20 || len(server.got) != connOptions.FramesHeldMax {
 		t.Errorf("%d sends done, %d frames delivered", sent, len(server.got))
@@ -91,7 +91,7 @@ func TestBacklogKeepsItsOrder(t *testing.T) {
 		w.runUntil(time.Second, func() bool { return false })
 		w.nodes[0].Resume()
 		if !w.runUntil(time.Second, func() bool { return len(server.got) == frames }) {
-			t.Errorf("seed %d: %d frames came", seed, len(server.got))
+			t.Errorf("seed %d: only %d frames arrived", seed, len(server.got))
 		}
 		checkPrefix(t, server.got, 10)
 	}

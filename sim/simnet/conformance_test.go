@@ -85,7 +85,7 @@ func (w *testNetwork) runUntil(d time.Duration, cond func() bool) bool {
 func (w *testNetwork) mustRunUntil(t *testing.T, what string, cond func() bool) {
 	t.Helper()
 	if !w.runUntil(time.Hour, cond) {
-		t.Fatalf("waited in vain for %s", what)
+		t.Fatalf("timed out waiting for %s", what)
 	}
 }
 

@@ -177,7 +177,7 @@ type closeEvent connEnd
 
 // What describes the close.
 func (in *closeEvent) What() string {
-	return fmt.Sprintf("%s to %s ends: %v", in.local, in.remote, in.cause)
+	return fmt.Sprintf("%s to %s closes: %v", in.local, in.remote, in.cause)
 }
 
 func (in *closeEvent) Happen() { (*connEnd)(in).handleClose() }

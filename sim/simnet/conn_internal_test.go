@@ -37,6 +37,6 @@ func TestEndedConnectionsAreForgotten(t *testing.T) {
 		k.Run(k.Now().Add(time.Second))
 	}
 	if left := len(n.hosts[0].conns); ended != 20 || left != 0 {
-		t.Errorf("%d connections ended, %d ends are kept", ended, left)
+		t.Errorf("%d connections closed and %d ends remain, want 20 and 0", ended, left)
 	}
 }

@@ -9,12 +9,13 @@ import (
 
 // What describes the chunk's length and direction and, if it starts a frame, the API key.
 func (c *chunk) What() string {
-	text := fmt.Sprintf("%d from %s to %s", len(c.bytes), c.from.local, c.to.local)
+	text := fmt.Sprintf("%d bytes from %s to %s", len(c.bytes), c.from.local, c.to.local)
 	if c.fin {
-		text += ", the last"
+		text += ", end of stream"
 	}
 	if len(c.bytes) >= 12 && c.to.number&1 == 1 {
-		text += fmt.Sprintf(", perhaps request %d v%d", int16(c.bytes[4])<<8|int16(c.bytes[5]), int16(c.bytes[6])<<8|int16(c.bytes[7]))
+		text += fmt.Sprintf(", possibly API key %d v%d",
+			int16(c.bytes[4])<<8|int16(c.bytes[5]), int16(c.bytes[6])<<8|int16(c.bytes[7]))
 	}
 	return text
 }

@@ -286,7 +286,7 @@ func (e *connEnd) scheduleSentCallbacks(count int) {
 }
 
 // What describes how many sends completed.
-func (in *sentEvent) What() string { return fmt.Sprintf("%d sent", in.count) }
+func (in *sentEvent) What() string { return fmt.Sprintf("%d sends completed", in.count) }
 
 func (in *sentEvent) Happen() {
 	e, count := in.end, min(in.count, len(in.end.sentCallbacks))

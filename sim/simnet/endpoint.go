@@ -116,11 +116,11 @@ func (p *host) address(port int) string { return p.name + ":" + strconv.Itoa(por
 func splitAddress(address string) (host string, port int, err error) {
 	at := strings.LastIndexByte(address, ':')
 	if at < 0 {
-		return "", 0, fmt.Errorf("address %s: no port", address)
+		return "", 0, fmt.Errorf("address %s: missing port", address)
 	}
 	port, err = strconv.Atoi(address[at+1:])
 	if err != nil || port < 0 || port > 65535 {
-		return "", 0, fmt.Errorf("address %s: no such port", address)
+		return "", 0, fmt.Errorf("address %s: invalid port", address)
 	}
 	return strings.Trim(address[:at], "[]"), port, nil
 }

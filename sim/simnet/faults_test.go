@@ -18,13 +18,13 @@ func TestPeersOfADeadProcessAreTold(t *testing.T) {
 	server, client := w.connectPair(t)
 	w.kill(0)
 	if !w.runUntil(time.Second, func() bool { return client.closed == 1 }) || !errors.Is(client.err, env.ErrClosed) {
-		t.Errorf("the client heard %d ends, %v", client.closed, client.err)
+		t.Errorf("client: %d closes with error %v, want one with ErrClosed", client.closed, client.err)
 	}
 	if server.closed > 0 {
-		t.Error("the dead process heard something")
+		t.Error("the dead process got a callback")
 	}
 	if err := w.dial(t, 1, "n0:32769", &recordingConn{}); !errors.Is(err, env.ErrRefused) {
-		t.Errorf("dialling a dead process gave %v", err)
+		t.Errorf("dialing a dead process: got %v, want ErrRefused", err)
 	}
 }
 
@@ -39,7 +39,7 @@ func TestHalfOpenIsLearnedByAnySend(t *testing.T) {
 		w.kill(0)
 		w.do(1, send)
 		if !w.runUntil(900*time.Millisecond, func() bool { return client.closed > 0 }) {
-			t.Errorf("seed %d: not noticed by sending", seed)
+			t.Errorf("seed %d: sending did not detect the dead peer", seed)
 		}
 	}
 }
@@ -56,13 +56,13 @@ func TestCloseGivesUpOnAPeerThatDoesNotRead(t *testing.T) {
 		client.conn.Close()
 	})
 	if w.runUntil(time.Second, func() bool { return client.closed > 0 }) {
-		t.Error("closed before what was queued has left")
+		t.Error("closed before the queued data was transmitted")
 	}
 	if !w.runUntil(10*time.Second, func() bool { return client.closed > 0 && server.closed > 0 }) {
 		t.Fatal("never closed")
 	}
 	if sent != 100 || client.err != nil || !errors.Is(server.err, env.ErrClosed) {
-		t.Errorf("%d sends done; heard %v and %v", sent, client.err, server.err)
+		t.Errorf("%d sends completed; close causes %v and %v", sent, client.err, server.err)
 	}
 }
 
@@ -78,7 +78,7 @@ func TestEndInTheStepThatSends(t *testing.T) {
 			step := steps
 			server.conn.Send([][]byte{frame(nil)}, func() {
 				if sent++; step == steps {
-					t.Error("a send was done inside the step that sent it")
+					t.Error("a send completed in the step that issued it")
 				}
 			})
 		}
@@ -90,7 +90,7 @@ func TestEndInTheStepThatSends(t *testing.T) {
 		w.runUntil(time.Second, func() bool { return false })
 		w.nodes[0].Resume()
 		if !w.runUntil(time.Second, func() bool { return server.closed == 1 }) || sent != 2 {
-			t.Errorf("seed %d: %d ends, %d sends done", seed, server.closed, sent)
+			t.Errorf("seed %d: %d closes, %d sends completed", seed, server.closed, sent)
 		}
 	}
 }
@@ -129,7 +129,7 @@ func TestHalfOpen(t *testing.T) {
 			}
 			w.runUntil(2*time.Minute, func() bool { return false })
 			if client.closed != 1 || counted != 1 {
-				t.Errorf("%d ends were heard, %d faults counted", client.closed, counted)
+				t.Errorf("%d closes and %d faults counted, want 1 and 1", client.closed, counted)
 			}
 		})
 	}
@@ -151,7 +151,7 @@ func TestDeathCutsTheStream(t *testing.T) {
 		w.runUntil(3*time.Millisecond, func() bool { return false })
 		w.kill(1)
 		if !w.runUntil(hour, func() bool { return server.closed == 1 }) {
-			t.Fatal("the server never heard")
+			t.Fatal("the server never saw the close")
 		}
 		checkPrefix(t, server.got, 1000)
 		switch len(server.got) {
@@ -167,7 +167,8 @@ func TestDeathCutsTheStream(t *testing.T) {
 		}
 	}
 	if none == 0 || some == 0 || all == 0 || inside == 0 {
-		t.Errorf("none %d, some %d, all %d, cut inside a frame %d: want each", none, some, all, inside)
+		t.Errorf("none %d, some %d, all %d, truncated inside a frame %d: want each at least once",
+			none, some, all, inside)
 	}
 }
 
@@ -199,7 +200,7 @@ func TestNothingArrivesAfterAGap(t *testing.T) {
 		}
 	}
 	if cut < 50 {
-		t.Errorf("only %d streams were cut", cut)
+		t.Errorf("only %d streams were truncated", cut)
 	}
 }
 
@@ -210,7 +211,7 @@ func TestLossStallsOrResets(t *testing.T) {
 		w.net.SetFaults(simnet.Faults{LossIn: 20})
 		w.net.OnFault = func(kind string) {
 			if kind != "N2" {
-				t.Errorf("counted %s", kind)
+				t.Errorf("fault: got %s, want N2", kind)
 			}
 		}
 		server, client := w.connectPair(t)
@@ -229,14 +230,14 @@ func TestLossStallsOrResets(t *testing.T) {
 		case server.closed > 0:
 			resets++
 			if client.closed != 1 || !errors.Is(client.err, env.ErrClosed) || !errors.Is(server.err, env.ErrClosed) {
-				t.Errorf("a reset was heard %d and %d times, as %v and %v",
+				t.Errorf("a reset closed the ends %d and %d times, with %v and %v",
 					server.closed, client.closed, server.err, client.err)
 			}
 		case early < 10:
 			stalls++
 		}
 		if server.closed == 0 && len(server.got) != 10 {
-			t.Errorf("%d frames came, and no end", len(server.got))
+			t.Errorf("only %d frames arrived, but the connection is open", len(server.got))
 		}
 	}
 	if resets < 10 || stalls < 10 {
@@ -257,24 +258,24 @@ func TestBlockStallsAndUnblockGoesOn(t *testing.T) {
 		client.conn.Close()
 	})
 	if w.runUntil(time.Minute, func() bool { return len(server.got) > 0 || server.closed > 0 }) {
-		t.Fatal("bytes came through a block")
+		t.Fatal("data or a close crossed a blocked link")
 	}
 	if sent != 5 || client.closed != 1 {
-		t.Errorf("%d sends done, %d ends heard on the closing side", sent, client.closed)
+		t.Errorf("closing side: %d sends completed and %d closes, want 5 and 1", sent, client.closed)
 	}
 	began := w.kernel.Now()
 	if err := w.dial(t, 1, server.conn.LocalAddress(), &recordingConn{}); !errors.Is(err, env.ErrNoResponse) {
-		t.Errorf("a dial through a block gave %v", err)
+		t.Errorf("dial over a blocked link: got %v, want ErrNoResponse", err)
 	}
 	if took := w.kernel.Now().Sub(began); took < w.net.DialTimeout {
 		t.Errorf("the dial gave up after %v", took)
 	}
 	w.net.Unblock(w.nodes[1], w.nodes[0])
 	if !w.runUntil(5*time.Second, func() bool { return server.closed == 1 }) {
-		t.Fatal("the end did not come through after the block")
+		t.Fatal("the close did not arrive after Unblock")
 	}
 	if len(server.got) != 5 {
-		t.Errorf("%d frames came", len(server.got))
+		t.Errorf("frames: got %d, want 5", len(server.got))
 	}
 	checkPrefix(t, server.got, 100)
 }
@@ -294,7 +295,8 @@ func TestABlockOutlivesWhoSent(t *testing.T) {
 	w.net.Unblock(w.nodes[1], w.nodes[0])
 	w.runUntil(time.Minute, func() bool { return false })
 	if len(server.got) > 0 || client.closed != closed {
-		t.Errorf("%d frames came to the dead, who heard of %d ends", len(server.got), client.closed-closed)
+		t.Errorf("after the death: %d frames and %d closes were delivered, want none",
+			len(server.got), client.closed-closed)
 	}
 }
 
@@ -304,7 +306,7 @@ func TestBlockOfOneWayLeavesTheOther(t *testing.T) {
 	w.net.Block(w.nodes[1], w.nodes[0])
 	w.do(0, func() { server.conn.Send([][]byte{frame([]byte("down"))}, nil) })
 	if !w.runUntil(time.Second, func() bool { return len(client.got) == 1 }) {
-		t.Error("the other way is blocked too")
+		t.Error("the reverse direction is blocked too")
 	}
 }
 
@@ -319,22 +321,22 @@ func TestTheDeadHaveNoEffect(t *testing.T) {
 	w.start(0)
 	w.runUntil(time.Second, func() bool { return false })
 	w.do(0, func() {
-		conn.Send([][]byte{frame([]byte("from the grave"))}, func() { t.Error("a dead send was done") })
+		conn.Send([][]byte{frame([]byte("from the grave"))}, func() { t.Error("a dead process's send completed") })
 		conn.Close()
-		shut.conn.Send(nil, func() { t.Error("a dead send on a closed connection was done") })
-		old.Listen("any:7", connOptions, nil).Then(func(env.Listener, error) { t.Error("a dead listen was answered") })
-		old.Dial(address, connOptions, &recordingConn{}).Then(func(env.Conn, error) { t.Error("a dead dial was answered") })
+		shut.conn.Send(nil, func() { t.Error("a dead process's send on a closed connection completed") })
+		old.Listen("any:7", connOptions, nil).Then(func(env.Listener, error) { t.Error("a dead process's Listen completed") })
+		old.Dial(address, connOptions, &recordingConn{}).Then(func(env.Conn, error) { t.Error("a dead process's Dial completed") })
 	})
 	w.runUntil(time.Minute, func() bool { return false })
 	if server.closed > 0 {
-		t.Error("the dead process heard something")
+		t.Error("the dead process got a callback")
 	}
 	listening := false
 	w.do(0, func() {
 		w.endpoints[0].Listen(address, connOptions, nil).Then(func(_ env.Listener, err error) { listening = err == nil })
 	})
 	if !w.runUntil(time.Second, func() bool { return listening }) {
-		t.Error("the new process can't have the old one's port")
+		t.Error("the new process cannot listen on the old one's port")
 	}
 }
 
@@ -345,14 +347,14 @@ func TestNamesAndUnknownHosts(t *testing.T) {
 	address := w.listen(t, 0, func(c env.Conn) env.ConnHandler { server.conn = c; return server })
 	client := &recordingConn{}
 	if err := w.dial(t, 1, "broker-0.example"+address[2:], client); err != nil {
-		t.Errorf("dialling by another name: %v", err)
+		t.Errorf("dialing by another name: %v", err)
 	}
 	for _, bad := range []string{"nobody:1", "n0", "n0:x", "n0:70000"} {
 		if err := w.dial(t, 1, bad, &recordingConn{}); err == nil {
-			t.Errorf("dialling %s worked", bad)
+			t.Errorf("dialing %s succeeded", bad)
 		}
 	}
 	if err := w.dial(t, 0, "localhost"+address[2:], &recordingConn{}); err != nil {
-		t.Errorf("dialling oneself: %v", err)
+		t.Errorf("dialing localhost: %v", err)
 	}
 }

@@ -95,7 +95,7 @@ func (w *testNetwork) dial(t testing.TB, node int, address string, p *recordingC
 		w.endpoints[node].Dial(address, connOptions, p).Then(func(c env.Conn, err error) { p.conn, failed, done = c, err, true })
 	})
 	if !w.runUntil(hour, func() bool { return done }) {
-		t.Fatal("no answer to a dial")
+		t.Fatal("the dial did not complete")
 	}
 	return failed
 }

@@ -93,7 +93,8 @@ func runRandomTraffic(t *testing.T, seed uint64) (digest uint64, counted map[str
 			w.do(tr.node, tr.conn.Close)
 		}
 		if !w.runUntil(time.Minute, func() bool { return tr.closed == 1 && tr.done == tr.sent }) {
-			t.Errorf("seed %d, connection %d: %d ends, %d of %d sends done", seed, i, tr.closed, tr.done, tr.sent)
+			t.Errorf("seed %d, connection %d: %d closes, %d of %d sends completed",
+				seed, i, tr.closed, tr.done, tr.sent)
 		}
 	}
 	return w.kernel.Digest(), counted
@@ -128,7 +129,7 @@ func (tr *checkedConn) send(size int, last bool) {
 	f := frame(payload(number, size))
 	tr.conn.Send([][]byte{f[:2], nil, f[2:]}, func() {
 		if tr.done != number || tr.dead {
-			tr.t.Errorf("send %d was done as number %d, dead %v", number, tr.done, tr.dead)
+			tr.t.Errorf("send %d completed as number %d (dead: %v)", number, tr.done, tr.dead)
 		}
 		tr.done++
 	})
@@ -139,7 +140,7 @@ func (tr *checkedConn) send(size int, last bool) {
 
 func (tr *checkedConn) OnFrame(f *env.Frame) {
 	if tr.closed > 0 || tr.dead {
-		tr.t.Error("a frame after the end")
+		tr.t.Error("a frame arrived after the close")
 	}
 	if !slices.Equal(f.Bytes, payload(tr.got, len(f.Bytes))) {
 		tr.t.Errorf("frame %d is not the one that was sent", tr.got)
@@ -155,7 +156,7 @@ func (tr *checkedConn) OnFrame(f *env.Frame) {
 func (tr *checkedConn) OnClose(error) {
 	tr.closed++
 	if tr.closed > 1 || tr.dead {
-		tr.t.Errorf("%d ends were heard, dead %v", tr.closed, tr.dead)
+		tr.t.Errorf("OnClose was called %d times (dead: %v)", tr.closed, tr.dead)
 	}
 }
 
@@ -180,9 +181,9 @@ func TestOneSeedIsOneRun(t *testing.T) {
 	again, _ := runRandomTraffic(t, 77)
 	other, _ := runRandomTraffic(t, 78)
 	if first != again {
-		t.Error("one seed gave two runs")
+		t.Error("the same seed gave different runs")
 	}
 	if first == other {
-		t.Error("two seeds gave one run")
+		t.Error("different seeds gave the same run")
 	}
 }

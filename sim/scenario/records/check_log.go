@@ -23,7 +23,7 @@ func (w *harness) checkAll() {
 func (w *harness) checkEnds(p *partition) {
 	readCommitted := w.OneIn(2)
 	got := []int64{w.Offset(p.name, p.index, scenario.Earliest, readCommitted), w.Offset(p.name, p.index, scenario.End, readCommitted)}
-	scenario.Same(w.Run, "start and end of "+p.String(), got, []int64{p.start, p.readLimit(readCommitted)})
+	scenario.Same(w.Run, "start and end offset of "+p.String(), got, []int64{p.start, p.readLimit(readCommitted)})
 }
 
 // checkFrom reads a partition from an offset, at a random isolation level, and compares the batches
@@ -45,7 +45,7 @@ func (w *harness) failIf(p *partition, bad string) {
 func (w *harness) awaitEnd(p *partition, end int64) {
 	w.Within(scenario.Patience, func() string {
 		if got := w.Offset(p.name, p.index, scenario.End, false); got != end {
-			return fmt.Sprintf("%v ends at %d, and right is %d", p, got, end)
+			return fmt.Sprintf("%v ends at %d, want %d", p, got, end)
 		}
 		return ""
 	})
@@ -68,14 +68,16 @@ func diffBatches(got, want []scenario.Batch) string {
 			g.Size = 0
 		}
 		if !reflect.DeepEqual(g, m) {
-			return fmt.Sprintf("a batch is %+v of %+v, and right is %+v of %+v", g, g.Producer, m, m.Producer)
+			return fmt.Sprintf("batch: got %+v from producer %+v, want %+v from producer %+v",
+				g, g.Producer, m, m.Producer)
 		}
 		if !slices.EqualFunc(got[i].Records, want[i].Records, sameRecord) {
-			return fmt.Sprintf("the batch at %d has %.400s, and right is %.400s", g.First, formatRecords(got[i].Records), formatRecords(want[i].Records))
+			return fmt.Sprintf("records of the batch at offset %d: got %.400s, want %.400s",
+				g.First, formatRecords(got[i].Records), formatRecords(want[i].Records))
 		}
 	}
 	if len(got) != len(want) {
-		return fmt.Sprintf("there are %d batches, and right is %d", len(got), len(want))
+		return fmt.Sprintf("batches: got %d, want %d", len(got), len(want))
 	}
 	return ""
 }

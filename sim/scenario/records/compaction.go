@@ -240,7 +240,8 @@ func (c *cleaner) missingMarker(batches []scenario.Batch) string {
 	for _, b := range c.dataBatches(batches, false) {
 		t := c.partition.transactionOf(&b)
 		if t != nil && t.marker != noMarker && !slices.ContainsFunc(batches, func(m scenario.Batch) bool { return m.First == t.marker && m.Control }) {
-			return fmt.Sprintf("the batch at %d is there, and its marker at %d is not", b.First, t.marker)
+			return fmt.Sprintf("the batch at offset %d remains, but its marker at offset %d was removed",
+				b.First, t.marker)
 		}
 	}
 	return ""

@@ -97,5 +97,5 @@ func (w *harness) checkDivergingEpoch() {
 	}
 	what := fmt.Sprintf("a fetch of %v from %d after epoch %d", p, from, last)
 	scenario.Same(w.Run, what+": the diverging epoch", row.DivergingEpoch, want)
-	scenario.Same(w.Run, what+": whether it brings records", len(row.Records.Bytes) > 0, !diverges && from < p.end)
+	scenario.Same(w.Run, what+": has records", len(row.Records.Bytes) > 0, !diverges && from < p.end)
 }

@@ -84,7 +84,7 @@ func (f *fetchHarness) fetchOnce() {
 	for _, s := range results {
 		if len(c.available(s.fetchTarget)) > 0 {
 			if f.warm && len(s.batches) == 0 {
-				f.Wrong("%v is the first in the request that has records, and gets none", s.fetchTarget)
+				f.Wrong("%v is the first partition in the request with records, but got none", s.fetchTarget)
 			}
 			return
 		}
@@ -125,7 +125,8 @@ func (c *consumer) longPoll(request *protocol.FetchRequest) *protocol.FetchRespo
 		c.Sleep(maxResponseDelay)
 		isDue := c.isDue(request.MinBytes) || sent.Ended != 0 && mayBeDue()
 		if isDue != (sent.Ended != 0) {
-			c.Wrong("a fetch of %v waits for %d bytes, committed: %t; it is due: %t, and answered: %t", c.targets, request.MinBytes, c.readCommitted, isDue, !isDue)
+			c.Wrong("fetch of %v with min bytes %d, read_committed %t: due is %t, but completed is %t",
+				c.targets, request.MinBytes, c.readCommitted, isDue, !isDue)
 		}
 		if isDue {
 			return scenario.Answer[*protocol.FetchResponse](sent)
@@ -142,7 +143,7 @@ func (c *consumer) longPoll(request *protocol.FetchRequest) *protocol.FetchRespo
 	}
 	response := scenario.Answer[*protocol.FetchResponse](sent)
 	if took := sent.Ended.Sub(sent.At); !c.isDue(request.MinBytes) && !mayBeDue() && (took < longest || took > longest+maxResponseDelay) {
-		c.Wrong("a fetch that waits %v for %d bytes in vain is answered after %v", longest, request.MinBytes, took)
+		c.Wrong("fetch with max wait %v and unreached min bytes %d completed after %v", longest, request.MinBytes, took)
 	}
 	return response
 }

@@ -110,7 +110,8 @@ func (c *consumer) request(targets []*fetchTarget) *protocol.FetchRequest {
 	request.Topics = groupByTopic(partitions, rows, func(t *topic, rows []protocol.FetchPartition) protocol.FetchTopic {
 		return protocol.FetchTopic{Topic: t.name, TopicId: t.id, Partitions: rows}
 	})
-	c.Step("fetch at most %d bytes in version %d, committed: %t, of %v", c.maxBytes, c.version, c.readCommitted, targets)
+	c.Step("fetch at most %d bytes in version %d, read_committed %t, from %v",
+		c.maxBytes, c.version, c.readCommitted, targets)
 	return request
 }
 
@@ -136,7 +137,8 @@ func (c *consumer) splitResponse(response *protocol.FetchResponse) (results []pa
 				return x.p.index == row.PartitionIndex && (c.usesTopicIDs() && x.p.id == t.TopicId || !c.usesTopicIDs() && x.p.name == t.Topic)
 			})
 			if at < 0 {
-				c.Wrong("the answer has partition %d of %s %v, which was not asked for, or has it twice", row.PartitionIndex, t.Topic, t.TopicId)
+				c.Wrong("the response has partition %d of %s %v twice or unrequested",
+					row.PartitionIndex, t.Topic, t.TopicId)
 			}
 			batches, err := scenario.ParseBatches(row.Records.Bytes)
 			if err != nil {
@@ -155,16 +157,17 @@ func (c *consumer) splitResponse(response *protocol.FetchResponse) (results []pa
 // checkResponse compares a response with the model and returns its results. An incremental response
 // must contain exactly the partitions that have changes.
 func (c *consumer) checkResponse(response *protocol.FetchResponse, incremental bool) []partitionResult {
-	scenario.Same(c.Run, "the error of a fetch", response.ErrorCode, protocol.ErrNone)
+	scenario.Same(c.Run, "fetch error", response.ErrorCode, protocol.ErrNone)
 	results := c.splitResponse(response)
 	for i, s := range results {
 		p := c.resolve(s.fetchTarget)
 		hasChanges := !incremental || c.expectedError(s.fetchTarget) != protocol.ErrNone || len(s.batches) > 0 || s.knownRange != [2]int64{p.start, p.end}
 		switch {
 		case hasChanges != (s.row != nil):
-			c.Wrong("%v goes from %d to %d, and the consumer was told %v; the answer has a row for it: %t", s.fetchTarget, p.start, p.end, s.knownRange, s.row != nil)
+			c.Wrong("%v has offsets %d to %d and the session last saw %v, but included in the response is %t",
+				s.fetchTarget, p.start, p.end, s.knownRange, s.row != nil)
 		case !incremental && s.fetchTarget != c.targets[i]:
-			c.Wrong("row %d of the answer is for %v, and that of the request for %v", i, s.fetchTarget, c.targets[i])
+			c.Wrong("partition %d of the response: got %v, want %v", i, s.fetchTarget, c.targets[i])
 		case hasChanges:
 			c.checkPartition(s, p)
 		}
@@ -183,7 +186,8 @@ func (c *consumer) checkPartition(s partitionResult, p *partition) {
 	case protocol.ErrNone:
 		s.knownRange = [2]int64{p.start, p.end}
 		got := []int64{row.LogStartOffset, row.LastStableOffset, row.HighWatermark, int64(row.PreferredReadReplica)}
-		scenario.Same(c.Run, what+": start, stable offset, end, and replica to read from", got, []int64{p.start, p.readLimit(true), p.end, -1})
+		scenario.Same(c.Run, what+": log start offset, last stable offset, high watermark and preferred replica",
+			got, []int64{p.start, p.readLimit(true), p.end, -1})
 		c.checkAborted(s, p)
 	case protocol.ErrNotLeaderOrFollower, protocol.ErrFencedLeaderEpoch:
 		if c.version >= minFetchVersionWithLeader {
@@ -199,13 +203,14 @@ func (c *consumer) checkAborted(s partitionResult, p *partition) {
 	for _, a := range s.row.AbortedTransactions {
 		t := p.transactionOf(&scenario.Batch{Transactional: true, Producer: &scenario.Producer{ID: a.ProducerId}, First: a.FirstOffset})
 		if t == nil || !t.aborted || t.marker < s.offset {
-			c.Wrong("the fetch of %v calls %+v aborted, and the transaction there is %+v", s.fetchTarget, a, t)
+			c.Wrong("the fetch of %v reports %+v as aborted, but the model has transaction %+v", s.fetchTarget, a, t)
 		}
 		named[t] = a.FirstOffset
 	}
 	for _, b := range s.batches {
 		if first, ok := named[p.transactionOf(&b)]; c.readCommitted && p.isAborted(&b) && (!ok || first > b.First) {
-			c.Wrong("the fetch of %v brings the aborted batch at %d, and calls %+v aborted", s.fetchTarget, b.First, s.row.AbortedTransactions)
+			c.Wrong("the fetch of %v returned the aborted batch at offset %d, but reports only %+v as aborted",
+				s.fetchTarget, b.First, s.row.AbortedTransactions)
 		}
 	}
 }
@@ -224,7 +229,8 @@ func (c *consumer) checkByteLimits(results []partitionResult) {
 	for _, s := range results {
 		size := sizeOf(s.batches)
 		if isFirst := total == 0 && len(s.batches) == 1; size > 0 && !isFirst && (size > s.maxBytes || total+size > limit) {
-			c.Wrong("the fetch of %v brings %d bytes after %d of others, and the answer may have %d", s.fetchTarget, size, total, limit)
+			c.Wrong("the fetch of %v returned %d bytes after %d bytes of other partitions; the response limit is %d",
+				s.fetchTarget, size, total, limit)
 		}
 		total += size
 	}
@@ -238,7 +244,8 @@ func (c *consumer) checkByteLimits(results []partitionResult) {
 		}
 		next := int32(rest[0].Size)
 		if total == 0 && !respondsEarly || c.warm && sizeOf(s.batches)+next <= s.maxBytes && total+next <= limit {
-			c.Wrong("the fetch of %v lacks the batch at %d with %d bytes; the answer has %d of %d", s.fetchTarget, rest[0].First, next, total, limit)
+			c.Wrong("the fetch of %v omits the batch at offset %d with %d bytes, although the response has only %d of %d bytes",
+				s.fetchTarget, rest[0].First, next, total, limit)
 		}
 	}
 }

@@ -141,7 +141,7 @@ func (m *sessionConsumer) openSession() {
 	request.SessionId, request.SessionEpoch = m.sessionID, 0
 	m.cache.drop(m)
 	response, isRoom := m.send(request), m.cache.evictFor(len(m.targets))
-	scenario.Same(m.Run, "whether a full fetch gets a session", response.SessionId != 0, isRoom)
+	scenario.Same(m.Run, "a full fetch created a session", response.SessionId != 0, isRoom)
 	if m.sessionID, m.nextEpoch, m.createdAt, m.forgotten = response.SessionId, 1, m.Now(), nil; isRoom {
 		m.cache.touch(m)
 	}
@@ -163,7 +163,7 @@ func (m *sessionConsumer) fetch(send func(*protocol.FetchRequest) *protocol.Fetc
 	m.cache.touch(m)
 	response := send(m.incrementalRequest())
 	m.advance(m.checkResponse(response, true))
-	scenario.Same(m.Run, "the session of an answer", response.SessionId, m.sessionID)
+	scenario.Same(m.Run, "session ID in the response", response.SessionId, m.sessionID)
 	m.nextEpoch++
 }
 
@@ -175,7 +175,8 @@ func (m *sessionConsumer) advance(results []partitionResult) {
 			s.starvedResponses = 0
 		}
 		if m.warm && s.starvedResponses > len(m.targets)+2 {
-			m.Wrong("%v has records, and %d answers of its session had none of them", s.fetchTarget, s.starvedResponses)
+			m.Wrong("%v has records, but was starved for %d responses of its session",
+				s.fetchTarget, s.starvedResponses)
 		}
 		if len(s.batches) > 0 && !m.OneIn(4) {
 			s.offset, s.changed = s.batches[len(s.batches)-1].Last+1, true
@@ -244,7 +245,7 @@ func (m *sessionConsumer) closeSession() {
 		response = m.send(m.incrementalRequest())
 	}
 	m.checkResponse(response, false)
-	scenario.Same(m.Run, "the session of its last answer", response.SessionId, 0)
+	scenario.Same(m.Run, "session ID in the final response", response.SessionId, 0)
 	m.cache.drop(m)
 	m.changeTargets()
 }

@@ -60,7 +60,7 @@ func (w *harness) handOver() {
 	for _, p := range w.partitions() {
 		all = append(all, partitionSnapshot{p, w.epochStarts(p), w.describeProducers(p)})
 	}
-	w.Step("stop the broker, and look at its files")
+	w.Step("stop the broker and check its files")
 	w.checkMetaVersion("version=2")
 	w.Stop(1)
 	w.checkMetaVersion("version=1")
@@ -68,7 +68,7 @@ func (w *harness) handOver() {
 	for _, l := range all {
 		w.checkFiles(l)
 	}
-	w.Step("start on the folder that Kafka left; it crashed: %t", crashed)
+	w.Step("start on the data directory that Kafka left (crashed: %t)", crashed)
 	if crashed {
 		w.Disk(1).Remove(cleanShutdownFile)
 	} else {
@@ -107,7 +107,7 @@ func (w *harness) checkProducers(l partitionSnapshot, crashed bool) {
 
 func (w *harness) checkMetaVersion(version string) {
 	if lines := strings.Fields(string(w.readFile("data/meta.properties"))); !slices.Contains(lines, version) {
-		w.Wrong("meta.properties says %v, and right is %s", lines, version)
+		w.Wrong("meta.properties: got %v, want %s", lines, version)
 	}
 }
 

@@ -26,7 +26,7 @@ func (p *partition) segmentPath(offset int64, kind string) string {
 func (w *harness) readFile(path string) []byte {
 	p, ok := w.Disk(1).Bytes(path)
 	if !ok {
-		w.Wrong("there is no file %s", path)
+		w.Wrong("file %s does not exist", path)
 	}
 	return p
 }
@@ -36,7 +36,7 @@ func readEntries[Entry any](w *harness, path string, p []byte) []Entry {
 	size := binary.Size(*new(Entry))
 	all := make([]Entry, len(p)/size)
 	if err := binary.Read(bytes.NewReader(p), binary.BigEndian, all); err != nil || len(p)%size != 0 {
-		w.Wrong("%s has %d bytes, for entries of %d", path, len(p), size)
+		w.Wrong("%s has %d bytes, not a multiple of the entry size %d", path, len(p), size)
 	}
 	return all
 }
@@ -46,7 +46,7 @@ func readEntries[Entry any](w *harness, path string, p []byte) []Entry {
 func (w *harness) readCheckpoint(path string) []string {
 	all := strings.Split(strings.TrimSuffix(string(w.readFile(path)), "\n"), "\n")
 	if len(all) < 2 || all[0] != "0" || all[1] != itoa(len(all)-2) {
-		w.Wrong("%s says %q", path, all)
+		w.Wrong("%s is malformed: %q", path, all)
 	}
 	return all[2:]
 }
@@ -58,7 +58,7 @@ func (w *harness) segmentBases(p *partition) (bases []int64) {
 		if number, isLog := strings.CutSuffix(name, ".log"); isLog {
 			base, err := strconv.ParseInt(number, 10, 64)
 			if err != nil {
-				w.Wrong("%v has a file %s", p, name)
+				w.Wrong("%v has a segment with invalid name %s", p, name)
 			}
 			bases = append(bases, base)
 		}
@@ -81,7 +81,7 @@ func (w *harness) checkFiles(l partitionSnapshot) {
 	}
 	scenario.Same(w.Run, "the recovery point of "+l.String(), w.checkpointedOffset(l.partition, "recovery-point", -1), l.end)
 	scenario.Same(w.Run, "the high watermark of "+l.String(), w.checkpointedOffset(l.partition, "replication", -1), l.end)
-	scenario.Same(w.Run, "the start of "+l.String(), w.checkpointedOffset(l.partition, "log-start", bases[0]), l.start)
+	scenario.Same(w.Run, "the log start offset of "+l.String(), w.checkpointedOffset(l.partition, "log-start", bases[0]), l.start)
 	var epochs []string
 	for _, e := range l.epochs {
 		epochs = append(epochs, fmt.Sprint(e.epoch, e.start))
@@ -114,7 +114,8 @@ func (w *harness) checkSegment(p *partition, base int64) []scenario.Batch {
 	content := w.readFile(path)
 	batches, err := scenario.ParseBatches(content)
 	if err != nil || int(sizeOf(batches)) != len(content) || len(batches) > 0 && batches[0].First != base {
-		w.Wrong("%s has %d bytes, of which %d are batches, or begins with another offset: %v", path, len(content), sizeOf(batches), err)
+		w.Wrong("%s has %d bytes, of which %d are valid batches, or has the wrong base offset: %v",
+			path, len(content), sizeOf(batches), err)
 	}
 	w.checkIndexes(p, base, batches)
 	if !p.compacted && len(batches) > 0 {
@@ -146,7 +147,7 @@ func (w *harness) checkIndexes(p *partition, base int64, batches []scenario.Batc
 	path := p.segmentPath(base, "index")
 	if content, ok := w.Disk(1).Bytes(path); ok || !p.lacksIndex {
 		if got := readEntries[offsetEntry](w, path, content); !ok || !isSubsequence(got, positions) {
-			w.Wrong("%s has %v, or is missing, and the batches stand at %v", path, got, positions)
+			w.Wrong("%s is missing or wrong: got %v, want a subsequence of %v", path, got, positions)
 		}
 	}
 	if slices.ContainsFunc(batches, func(b scenario.Batch) bool { return len(b.Records) == 0 && b.MaxTime > noTimestamp }) {
@@ -155,19 +156,20 @@ func (w *harness) checkIndexes(p *partition, base int64, batches []scenario.Batc
 	path = p.segmentPath(base, "timeindex")
 	if content, ok := w.Disk(1).Bytes(path); ok || !p.lacksIndex {
 		if got := readEntries[timeEntry](w, path, content); !ok || !isSubsequence(got, peaks) || len(peaks) > 0 && !slices.Contains(got, peaks[len(peaks)-1]) {
-			w.Wrong("%s has %v, or is missing, and the timestamps rise at %v", path, got, peaks)
+			w.Wrong("%s is missing or wrong: got %v, want a subsequence of %v that includes the last entry",
+				path, got, peaks)
 		}
 	}
 }
 
 // isSubsequence reports whether all contains the entries of sub in the same order.
-func isSubsequence[Entry comparable](partitions, all []Entry) bool {
+func isSubsequence[Entry comparable](sub, all []Entry) bool {
 	for _, e := range all {
-		if len(partitions) > 0 && partitions[0] == e {
-			partitions = partitions[1:]
+		if len(sub) > 0 && sub[0] == e {
+			sub = sub[1:]
 		}
 	}
-	return len(partitions) == 0
+	return len(sub) == 0
 }
 
 // checkAborts checks the transaction index against the abort markers in a segment. Entries that
@@ -184,7 +186,7 @@ func (w *harness) checkAborts(p *partition, base, last int64) {
 		at := slices.IndexFunc(got, func(a abort) bool { return a.Marker == t.marker })
 		belongs, want := t.aborted && base <= t.marker && t.marker <= last, abort{0, t.producer, t.first, t.marker, t.stable}
 		if min(t.first, t.stable) >= p.start && (belongs != (at >= 0) || belongs && got[at] != want) {
-			w.Wrong("%s has %+v, and there is the transaction %+v", path, got, *t)
+			w.Wrong("%s has %+v, which does not match transaction %+v", path, got, *t)
 		}
 	}
 }

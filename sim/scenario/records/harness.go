@@ -36,14 +36,14 @@ func itoa[N int | int64](n N) string { return strconv.FormatInt(int64(n), 10) }
 // advanceClocks advances all clocks by clockStep. No transaction may be open, because it would time
 // out.
 func (w *harness) advanceClocks() {
-	w.Step("set the clocks ahead by %d ms", clockStep)
+	w.Step("advance the clocks by %d ms", clockStep)
 	w.SetClocksAhead(time.Duration(clockStep) * time.Millisecond)
 }
 
 // createTopic creates a topic whose records never expire unless configs says otherwise. configs
 // alternates names and values.
 func (w *harness) createTopic(name string, partitions int, configs ...string) *topic {
-	w.Step("make %s with %d partitions and %v", name, partitions, configs)
+	w.Step("create topic %s with %d partitions and configs %v", name, partitions, configs)
 	t := &topic{name: name, configs: map[string]string{
 		"cleanup.policy": "delete", "max.message.bytes": w.Setting("message.max.bytes"), "message.timestamp.after.max.ms": "3600000",
 	}}
@@ -146,10 +146,10 @@ func (w *harness) disruptLeader() {
 	case single && w.mayHandOver && w.OneIn(3):
 		w.handOver()
 	case single || w.OneIn(3):
-		w.Step("shake the leader of %v", p)
+		w.Step("restart the leader of %v", p)
 		w.Shake(w.leader(p))
 	default:
-		w.Step("give %v another leader", p)
+		w.Step("move the leadership of %v", p)
 		w.Lead(p.name, p.index, w.leader(p)%int32(len(w.Brokers()))+1)
 		w.Calm()
 	}
@@ -186,6 +186,6 @@ func flattenRows[Topic, Row any](w *harness, topics []Topic, requested int, of f
 	for _, t := range topics {
 		rows = append(rows, of(t)...)
 	}
-	scenario.Same(w.Run, "the number of rows in the answer", len(rows), requested)
+	scenario.Same(w.Run, "partitions in the response", len(rows), requested)
 	return rows
 }

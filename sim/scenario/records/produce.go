@@ -97,19 +97,19 @@ func (w *harness) checkProduceResponse(q *pendingProduce) {
 	for i, row := range w.awaitProduceResponse(q) {
 		o := q.rows[i]
 		code, bad := w.expectedProduceError(q, o)
-		what := fmt.Sprintf("row %d of Produce, for %v with %v", i, o.partition, o.partition.configs)
+		what := fmt.Sprintf("partition %d of Produce, for %v with %v", i, o.partition, o.partition.configs)
 		scenario.Same(w.Run, what+": partition and error", []any{row.Index, row.ErrorCode}, []any{o.partition.index, code})
 		if code == protocol.ErrNone {
 			w.checkAppended(q, o, &row)
 			continue
 		}
-		scenario.Same(w.Run, what+": the offset of a refused batch", row.BaseOffset, -1)
+		scenario.Same(w.Run, what+": base offset of a rejected batch", row.BaseOffset, -1)
 		var named []int32
 		for _, one := range row.RecordErrors {
 			named = append(named, one.BatchIndex)
 		}
 		if q.version >= minProduceVersionWithRecordErrors {
-			scenario.Same(w.Run, what+": the bad records", named, bad)
+			scenario.Same(w.Run, what+": record errors", named, bad)
 		}
 		if code == protocol.ErrNotLeaderOrFollower && q.version >= minProduceVersionWithLeader {
 			scenario.Same(w.Run, what+": the leader", row.CurrentLeader, protocol.ProduceLeaderIdAndEpoch{LeaderId: w.leader(o.partition), LeaderEpoch: w.leaderEpoch(o.partition)})
@@ -176,13 +176,14 @@ func (o produceRow) storedSize() int64 {
 // checkAppended checks the response for an accepted batch and adds the batch to the model.
 func (w *harness) checkAppended(q *pendingProduce, o produceRow, row *protocol.PartitionProduceResponse) {
 	p, b := o.partition, *o.batch
-	scenario.Same(w.Run, "the offset of a batch in "+p.String(), row.BaseOffset, p.end)
+	scenario.Same(w.Run, "base offset of a batch in "+p.String(), row.BaseOffset, p.end)
 	if q.version >= minProduceVersionWithLogStart && row.LogStartOffset != p.start {
-		w.Wrong("Produce says that %v starts at %d, and right is %d", p, row.LogStartOffset, p.start)
+		w.Wrong("log start offset of %v in Produce: got %d, want %d", p, row.LogStartOffset, p.start)
 	}
 	b.Codec, b.Size, b.LeaderEpoch, b.ByBroker = p.codecFor(b.Codec), int(o.storedSize()), w.leaderEpoch(p), p.usesLogAppendTime()
 	if at := row.LogAppendTimeMs; b.ByBroker && (at < q.sentAtMillis || at > w.Wall()) || !b.ByBroker && at != noTimestamp {
-		w.Wrong("%v with %v tells the append time %d for a request from %d to %d", p, p.configs, at, q.sentAtMillis, w.Wall())
+		w.Wrong("%v with %v: unexpected log append time %d for a request in flight from %d to %d",
+			p, p.configs, at, q.sentAtMillis, w.Wall())
 	}
 	b.Records = slices.Clone(b.Records)
 	for i := 0; b.ByBroker && i < len(b.Records); i++ {

@@ -76,9 +76,10 @@ func (w *harness) resendLastBatch(p *partition) {
 		return
 	}
 	row := w.awaitProduceResponse(q)[0]
-	scenario.Same(w.Run, "error and offset of a repeated batch", []any{row.ErrorCode, row.BaseOffset}, []any{protocol.ErrNone, x.lastStored.First})
+	scenario.Same(w.Run, "error and offset of a duplicate batch",
+		[]any{row.ErrorCode, row.BaseOffset}, []any{protocol.ErrNone, x.lastStored.First})
 	if p.usesLogAppendTime() && x.lastStored.ByBroker {
-		scenario.Same(w.Run, "the append time of a repeated batch", row.LogAppendTimeMs, x.lastStored.MaxTime)
+		scenario.Same(w.Run, "log append time of a duplicate batch", row.LogAppendTimeMs, x.lastStored.MaxTime)
 	}
 }
 
@@ -111,7 +112,7 @@ func (w *harness) stepTransaction(p *partition) {
 func (w *harness) endTransaction(p *partition, x *producerModel) {
 	t := x.openTxn
 	x.openTxn, t.marker, t.aborted = nil, p.end, !w.OneIn(3)
-	w.Step("end the transaction from offset %d of %v; aborted: %t", t.first, p, t.aborted)
+	w.Step("end the transaction that starts at offset %d of %v (abort: %t)", t.first, p, t.aborted)
 	request := protocol.NewEndTxnRequest()
 	request.TransactionalId, request.ProducerId, request.ProducerEpoch, request.Committed = x.transactionalID, x.next.ID, x.next.Epoch, !t.aborted
 	w.Expect(scenario.AskCoordinator[*protocol.EndTxnResponse](w.Run, scenario.OfTransaction, x.transactionalID, request, maxExplicitTxnVersion))
@@ -119,7 +120,7 @@ func (w *harness) endTransaction(p *partition, x *producerModel) {
 	w.awaitCompletion(x)
 	got := w.ReadBatches(p.name, p.index, p.end, false)
 	if len(got) != 1 || !got[0].Control || got[0].Commits() == t.aborted || got[0].Producer.ID != t.producer {
-		w.Wrong("%v has %+v where the marker belongs", p, got)
+		w.Wrong("%v: got %+v, want the transaction marker", p, got)
 	}
 	p.appendBatch(got[0])
 	t.stable = p.readLimit(true)
@@ -133,7 +134,7 @@ func (w *harness) awaitCompletion(x *producerModel) {
 	w.Within(scenario.Patience, func() string {
 		response := scenario.AskCoordinator[*protocol.DescribeTransactionsResponse](w.Run, scenario.OfTransaction, x.transactionalID, request, 0)
 		if state := response.TransactionStates[0].TransactionState; state != "CompleteCommit" && state != "CompleteAbort" {
-			return "the transaction is in the state " + state
+			return "the transaction is in state " + state
 		}
 		return ""
 	})

@@ -11,14 +11,14 @@ import "barnabas/sim/scenario"
 // All returns the scenarios of this package.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
-		{Name: "records-fields", Doc: "every field of a record comes back, through each codec and type of timestamp", Setup: usuallySingleBrokerSetup, Play: playFields},
-		{Name: "records-refusals", Doc: "batches that are broken or out of bounds are refused, and their neighbours are not", Setup: rejectionsSetup, Play: playRejections},
-		{Name: "records-times", Doc: "offsets are found by time and by leader epoch, while the start of the log moves", Setup: usuallySingleBrokerSetup, Play: playTimestamps},
-		{Name: "records-retention", Doc: "segments roll and expire exactly when their sizes and times say so", Setup: retentionSetup, Play: playRetention},
-		{Name: "records-compaction", Doc: "compaction removes what it must, when it may, and nothing else", Setup: compactionSetup, Play: playCompaction},
-		{Name: "records-fetches", Doc: "fetches of many partitions keep their limits of bytes, and wait as long as they should", Setup: fetchesSetup, Play: playFetches},
-		{Name: "records-sessions", Doc: "fetch sessions tell all news and no more, take turns, and give way to each other", Setup: sessionsSetup, Play: playSessions},
-		{Name: "records-handover", Doc: "a clean stop leaves Apache Kafka's files, and a start takes over what Kafka left", Setup: singleBrokerSetup, Play: playHandover},
+		{Name: "records-fields", Doc: "every record field round-trips with each codec and timestamp type", Setup: usuallySingleBrokerSetup, Play: playFields},
+		{Name: "records-refusals", Doc: "invalid batches are rejected without affecting other partitions of the request", Setup: rejectionsSetup, Play: playRejections},
+		{Name: "records-times", Doc: "offset lookups by timestamp and leader epoch, while the log start offset advances", Setup: usuallySingleBrokerSetup, Play: playTimestamps},
+		{Name: "records-retention", Doc: "segments roll and expire exactly at their size and time limits", Setup: retentionSetup, Play: playRetention},
+		{Name: "records-compaction", Doc: "compaction removes exactly the obsolete records, and only when it is due", Setup: compactionSetup, Play: playCompaction},
+		{Name: "records-fetches", Doc: "multi-partition fetches respect their byte limits and wait times", Setup: fetchesSetup, Play: playFetches},
+		{Name: "records-sessions", Doc: "fetch sessions return exactly the changes, starve no partition, and are evicted correctly", Setup: sessionsSetup, Play: playSessions},
+		{Name: "records-handover", Doc: "a clean shutdown leaves valid Apache Kafka files, and startup takes over Kafka's", Setup: singleBrokerSetup, Play: playHandover},
 	}
 }
 

@@ -104,20 +104,20 @@ func (w *harness) writeWithoutAcks() {
 	if isBad {
 		o.bytes[len(o.bytes)-1]++
 	}
-	w.Step("write to %v with acks=0; the batch is bad: %t", p, isBad)
+	w.Step("write to %v with acks=0 (invalid batch: %t)", p, isBad)
 	conn := w.Connect(w.leader(p), scenario.Who{})
 	defer conn.Close()
 	sent := conn.Send(produceRequest([]produceRow{o}, 0), scenario.Latest)
 	if isBad {
 		if _, err := sent.Wait(); err == nil {
-			w.Wrong("a request with acks=0 is answered")
+			w.Wrong("an invalid request with acks=0 got a response")
 		}
 		return
 	}
 	w.checkAppended(&pendingProduce{}, o, &protocol.PartitionProduceResponse{BaseOffset: p.end, LogAppendTimeMs: noTimestamp})
 	w.awaitEnd(p, p.end)
 	if w.Sleep(20 * time.Millisecond); sent.Ended != 0 {
-		w.Wrong("a good request with acks=0 is answered, or ends its connection")
+		w.Wrong("a valid request with acks=0 got a response or lost its connection")
 	}
 }
 

@@ -103,10 +103,10 @@ func (p *partition) applyRetention(now int64) {
 func (w *harness) checkRetention() {
 	w.Sleep(retentionDelay)
 	for _, p := range w.partitions() {
-		before := fmt.Sprintf("%v with %v at %d, of the segments %+v", p, p.configs, w.Wall(), p.segments)
+		before := fmt.Sprintf("%v with %v at time %d, with segments %+v", p, p.configs, w.Wall(), p.segments)
 		p.applyRetention(w.Wall())
 		got := []int64{w.Offset(p.name, p.index, scenario.Earliest, false), w.logSize(p)}
-		scenario.Same(w.Run, "start and size of "+before, got, []int64{p.start, p.bytesFrom(0)})
+		scenario.Same(w.Run, "log start offset and size of "+before, got, []int64{p.start, p.bytesFrom(0)})
 	}
 }
 
@@ -123,7 +123,7 @@ func (w *harness) awaitRemoval(p *partition) {
 		for _, name := range disk.Names(p.dir()) {
 			content, _ := disk.Bytes(p.dir() + "/" + name)
 			if len(content) > 0 && (strings.HasSuffix(name, ".log") || strings.HasSuffix(name, ".log.deleted") && !slices.Contains(before, name)) {
-				return fmt.Sprintf("%v has no records, and still has the file %s", p, name)
+				return fmt.Sprintf("%v has no records, but file %s still exists", p, name)
 			}
 		}
 		return ""

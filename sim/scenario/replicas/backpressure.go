@@ -119,7 +119,7 @@ func (l *busyLoad) expectProgress(span time.Duration) {
 	l.r.Sleep(span)
 	for i, n := range l.acked {
 		if n == before[i] {
-			l.r.Missing("producer %d got no acknowledgement for %v", i, span)
+			l.r.Missing("producer %d got no acknowledgment for %v", i, span)
 		}
 	}
 }

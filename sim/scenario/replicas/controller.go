@@ -63,7 +63,7 @@ func (m *controllerModel) disableELR() {
 func (m *controllerModel) changeMinISR(topic string) {
 	const name = "min.insync.replicas"
 	n := scenario.Pick(m.r, 1, 2, 3, 3, 4)
-	m.r.Step("change %s of %q from %d, with the draw %d", name, topic, m.minISR[topic], n)
+	m.r.Step("change %s of %q from %d (random choice %d)", name, topic, m.minISR[topic], n)
 	switch {
 	case topic == "" && n == m.minISR[topic]:
 		return
@@ -87,7 +87,7 @@ func (m *controllerModel) changeMinISR(topic string) {
 // knows nothing of earlier heartbeats.
 func (m *controllerModel) restartControllerNode() {
 	id := m.r.Controller()
-	m.r.Step("controller %d is started anew", id)
+	m.r.Step("restart controller %d", id)
 	m.r.End(id)
 	m.r.Start(id)
 	for _, id := range m.ids {
@@ -175,7 +175,8 @@ func (m *controllerModel) replaceDisk() {
 }
 
 func (m *controllerModel) register(b *brokerModel, with diskID, previous int64) {
-	m.r.Step("broker %d with disk %d and epoch %d registers with disk %d, and names epoch %d", b.id, b.disk, b.epoch, with, previous)
+	m.r.Step("broker %d (disk %d, epoch %d) registers with disk %d and previous epoch %d",
+		b.id, b.disk, b.epoch, with, previous)
 	m.revokeLeadership(b.id, func(d *partitionChange) {
 		if previous != b.epoch {
 			d.applyUncleanRegistration(b.id, with != b.disk)
@@ -200,7 +201,8 @@ func (m *controllerModel) sendStale() {
 		m.r.Expect(b.send(former.registration(-1)), protocol.ErrDuplicateBrokerRegistration)
 	case 2:
 		response := b.send(b.registration(-1)).(*protocol.BrokerRegistrationResponse)
-		scenario.Same(m.r, "the answer to a repeated registration", *response, protocol.BrokerRegistrationResponse{BrokerEpoch: b.epoch})
+		scenario.Same(m.r, "response to a duplicate registration",
+			*response, protocol.BrokerRegistrationResponse{BrokerEpoch: b.epoch})
 		b.metadataOffset = 0
 	case 3:
 		request := m.alterPartitionRequest(b, m.ledBy(b), m.randomISR)
@@ -213,7 +215,7 @@ func (m *controllerModel) sendStale() {
 // broker gives up its leaderships. It may stop once all other brokers have seen that.
 func (m *controllerModel) stepControlledShutdown() {
 	b := m.randomBroker()
-	m.r.Step("broker %d asks to stop", b.id)
+	m.r.Step("broker %d requests a controlled shutdown", b.id)
 	if b.isActive() && len(m.ledBy(b)) > 0 {
 		m.removeFromISRs(b.id)
 		b.stopping = true
@@ -238,6 +240,7 @@ func (m *controllerModel) requestShutdown(b *brokerModel, may bool) {
 	heartbeat := b.currentHeartbeat()
 	heartbeat.WantShutDown = true
 	response := b.send(heartbeat).(*protocol.BrokerHeartbeatResponse)
-	scenario.Same(m.r, "the answer to a broker that wants to stop", *response, protocol.BrokerHeartbeatResponse{IsCaughtUp: true, IsFenced: may, ShouldShutDown: may})
+	scenario.Same(m.r, "response to a controlled shutdown request",
+		*response, protocol.BrokerHeartbeatResponse{IsCaughtUp: true, IsFenced: may, ShouldShutDown: may})
 	m.applyHeartbeat(b, heartbeat)
 }

@@ -25,14 +25,14 @@ func (m *controllerModel) requestReassignments() {
 		request.Topics = append(request.Topics, protocol.ReassignableTopic{Name: p.topic, Partitions: rows})
 		codes = append(codes, m.applyReassignment(p, rows[0].Replicas, request.AllowReplicationFactorChange), protocol.ErrUnknownTopicOrPartition)
 	}
-	m.r.Step("move %v", request.Topics)
+	m.r.Step("reassign %v", request.Topics)
 	var got []protocol.Error
 	for _, topic := range scenario.Change[*protocol.AlterPartitionReassignmentsResponse](m.r, request, version).Responses {
 		for _, row := range topic.Partitions {
 			got = append(got, row.ErrorCode)
 		}
 	}
-	scenario.Same(m.r, "the error codes of the moves", got, codes)
+	scenario.Same(m.r, "error codes of the reassignments", got, codes)
 	m.awaitRealHeartbeats()
 }
 

@@ -12,7 +12,8 @@ import (
 func (m *controllerModel) diff() string {
 	for _, id := range m.ids {
 		if got, b := m.r.Image().Brokers.At(id), m.brokers[id]; got.Fenced != b.fenced || got.Epoch != b.epoch || !b.fenced && got.Stopping != b.stopping {
-			return fmt.Sprintf("broker %d has epoch %d, fenced %t, stopping %t; right is %d, %t, %t", id, got.Epoch, got.Fenced, got.Stopping, b.epoch, b.fenced, b.stopping)
+			return fmt.Sprintf("broker %d: got epoch %d, fenced %t, stopping %t; want %d, %t, %t",
+				id, got.Epoch, got.Fenced, got.Stopping, b.epoch, b.fenced, b.stopping)
 		}
 	}
 	for _, p := range m.partitions {
@@ -22,7 +23,7 @@ func (m *controllerModel) diff() string {
 			!sameSet(is.ISR, p.isr) || !sameSet(is.ELR, p.elr) || !sameSet(is.LastKnownELR, p.lastKnown) {
 			got := *is
 			got.Directories = nil
-			return fmt.Sprintf("the metadata say %+v, and right is %+v", got, *p)
+			return fmt.Sprintf("partition metadata: got %+v, want %+v", got, *p)
 		}
 	}
 	return ""
@@ -61,7 +62,7 @@ func (m *controllerModel) compareRow(p *partition, row protocol.MetadataResponse
 	offline := filter(p.replicas, func(id int32) bool { return m.brokers[id].fenced })
 	if row.ErrorCode != code || row.LeaderId != p.leader || row.LeaderEpoch != p.epoch || !slices.Equal(row.ReplicaNodes, p.replicas) ||
 		!sameSet(row.IsrNodes, p.isr) || !sameSet(row.OfflineReplicas, offline) {
-		m.r.Wrong("clients are told %+v, and right is %+v with the offline replicas %d", row, *p, offline)
+		m.r.Wrong("partition as reported to clients: got %+v, want %+v with offline replicas %d", row, *p, offline)
 	}
 }
 
@@ -75,7 +76,7 @@ func (m *controllerModel) compareDescription() {
 		OfflineReplicas: row.OfflineReplicas,
 	})
 	if !sameSet(row.EligibleLeaderReplicas, p.elr) || !sameSet(row.LastKnownElr, p.lastKnown) {
-		m.r.Wrong("DescribeTopicPartitions says %+v, and right is %+v", row, *p)
+		m.r.Wrong("DescribeTopicPartitions: got %+v, want %+v", row, *p)
 	}
 }
 
@@ -106,11 +107,11 @@ func (m *controllerModel) compareReassignments() {
 			rows++
 			if p := m.findPartition(topic.Name, row.PartitionIndex); !slices.Contains(moving, p) || !slices.Equal(row.Replicas, p.replicas) ||
 				!sameSet(row.AddingReplicas, p.adding) || !sameSet(row.RemovingReplicas, p.removing) {
-				m.r.Wrong("ListPartitionReassignments says %+v of %s, and right is %+v", row, topic.Name, p)
+				m.r.Wrong("ListPartitionReassignments: got %+v for %s, want %+v", row, topic.Name, p)
 			}
 		}
 	}
-	scenario.Same(m.r, "the number of listed moves", rows, len(moving))
+	scenario.Same(m.r, "listed reassignments", rows, len(moving))
 }
 
 // unknownIndex is a partition index that no topic has.

@@ -48,7 +48,7 @@ func (m *controllerModel) alterISRs() {
 			m.invalidateRow(&request.Topics[i].Partitions[0])
 		}
 	}
-	m.r.Step("broker %d asks for the ISRs of %d partitions", b.id, len(partitions))
+	m.r.Step("broker %d sends AlterPartition for %d partitions", b.id, len(partitions))
 	for range scenario.Pick(m.r, 1, 1, 2) {
 		m.sendAlterPartition(b, partitions, request)
 	}
@@ -79,13 +79,13 @@ func (m *controllerModel) invalidateRow(row *isrRow) {
 // checks the response.
 func (m *controllerModel) sendAlterPartition(b *brokerModel, partitions []*partition, request *protocol.AlterPartitionRequest) {
 	response := b.send(request).(*protocol.AlterPartitionResponse)
-	scenario.Same(m.r, "the number of rows that AlterPartition answers", len(response.Topics), len(partitions))
+	scenario.Same(m.r, "partitions in the AlterPartition response", len(response.Topics), len(partitions))
 	for i, p := range partitions {
 		row, got := &request.Topics[i].Partitions[0], response.Topics[i].Partitions[0]
 		code := m.applyAlterPartition(b, p, row)
 		if got.ErrorCode != code || got.PartitionIndex != p.index || code == protocol.ErrNone &&
 			(got.LeaderId != p.leader || got.LeaderEpoch != p.epoch || got.PartitionEpoch != p.version || !sameSet(got.Isr, p.isr)) {
-			m.r.Wrong("AlterPartition answers %+v with %+v, and right is %v with %+v", *row, got, code, *p)
+			m.r.Wrong("AlterPartition %+v: got %+v, want %v with %+v", *row, got, code, *p)
 		}
 	}
 }

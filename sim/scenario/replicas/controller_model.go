@@ -132,7 +132,8 @@ func (m *controllerModel) checkHeartbeat(b *brokerModel, heartbeat *protocol.Bro
 		m.unfence(b)
 	}
 	m.applyHeartbeat(b, heartbeat)
-	scenario.Same(m.r, "the answer to a heartbeat", *response, protocol.BrokerHeartbeatResponse{IsCaughtUp: caughtUp, IsFenced: b.fenced})
+	scenario.Same(m.r, "heartbeat response",
+		*response, protocol.BrokerHeartbeatResponse{IsCaughtUp: caughtUp, IsFenced: b.fenced})
 }
 
 // candidate returns the winner of an election, or the expected error. all is true if the request

@@ -113,7 +113,7 @@ func (s *sessionModel) randomResponsive() []int32 {
 func (s *sessionModel) stopHeartbeats() {
 	s.heartbeatAll()
 	ids, end := s.randomResponsive(), s.r.Now().Add(sessionTimeout)
-	s.r.Step("the brokers %d fall silent", ids)
+	s.r.Step("brokers %d stop sending heartbeats", ids)
 	s.expectFenced(ids, end, end.Add(time.Duration(len(ids))*sessionCheckInterval))
 }
 
@@ -124,7 +124,7 @@ func (s *sessionModel) disconnect() {
 		return
 	}
 	b, lives := s.brokers[scenario.Pick(s.r, s.responsive()...)], s.r.OneIn(3)
-	s.r.Step("broker %d loses its connection to the controller, and lives: %t", b.id, lives)
+	s.r.Step("broker %d loses its connection to the controller (still alive: %t)", b.id, lives)
 	s.expectNoChangeUntil(s.r.Now().Add(sessionTimeout)) // a broker is suspected at most once per session timeout
 	s.heartbeatAll()
 	b.conn.Close()
@@ -185,7 +185,7 @@ func (s *sessionModel) changeUnclean() {
 // freezeController pauses the controller for longer than the session timeout. The pause must not
 // count against the brokers' sessions.
 func (s *sessionModel) freezeController() {
-	s.r.Step("the controller stands still")
+	s.r.Step("pause the controller")
 	s.r.Freeze(1)
 	s.r.Sleep(sessionTimeout + deadAfterRefusing)
 	s.r.Thaw(1)
@@ -197,7 +197,7 @@ func (s *sessionModel) freezeController() {
 // then fence those that sent no heartbeat.
 func (s *sessionModel) restartController() {
 	ids := s.randomResponsive()
-	s.r.Step("the controller is started anew, and the brokers %d fall silent", ids)
+	s.r.Step("restart the controller; brokers %d stop sending heartbeats", ids)
 	s.r.Kill(1)
 	from := s.r.Now().Add(sessionTimeout)
 	s.r.Start(1)

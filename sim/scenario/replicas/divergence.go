@@ -62,7 +62,7 @@ func (h *divergenceModel) canCommit() bool { return len(h.r.Serving()) >= h.minI
 // its last records.
 func (h *divergenceModel) runRound(next []int32) {
 	r, leader := h.r, h.leader()
-	r.Step("the brokers %d run instead of %d, of which %d leads", next, r.Serving(), leader)
+	r.Step("run brokers %d instead of %d; the leader is %d", next, r.Serving(), leader)
 	for _, id := range without(without(r.Serving(), next...), leader) {
 		h.stopOrKill(id)
 	}
@@ -85,7 +85,7 @@ func (h *divergenceModel) runRound(next []int32) {
 	}
 	log := h.logs[h.leader()]
 	if len(log) < len(h.committed) || !slices.Equal(log[:len(h.committed)], h.committed) {
-		r.Wrong("broker %d leads with %q, and committed is %q", h.leader(), log, h.committed)
+		r.Wrong("leader %d has log %q, which lacks committed records of %q", h.leader(), log, h.committed)
 	}
 	h.awaitReplication(log)
 }
@@ -99,7 +99,7 @@ func (h *divergenceModel) stopOrKill(id int32) {
 	}
 	h.r.Stop(id)
 	if p := h.r.Partition(divergenceTopic, 0); p.Leader == id || p.IsInISR(id) {
-		h.r.Wrong("broker %d has stopped, and the partition is led by %d with the ISR %d", id, p.Leader, p.ISR)
+		h.r.Wrong("broker %d has shut down, but the partition still has leader %d and ISR %d", id, p.Leader, p.ISR)
 	}
 }
 
@@ -134,7 +134,8 @@ func (h *divergenceModel) awaitReplication(log []string) {
 		h.r.Within(scenario.Patience, func() string {
 			_, got := replicaAt(h.r, h.leader(), divergenceTopic, 0).FollowerOffsets(id)
 			if end := replicaAt(h.r, id, divergenceTopic, 0).Log.DurableEnd(); int(end) != len(log) || id != h.leader() && got != end {
-				return fmt.Sprintf("the log of broker %d ends at %d, for the leader at %d, and right is %d", id, end, got, len(log))
+				return fmt.Sprintf("the log of broker %d ends at %d (%d as seen by the leader), want %d",
+					id, end, got, len(log))
 			}
 			return ""
 		})
@@ -153,7 +154,8 @@ func (h *divergenceModel) compare() {
 		h.r.Within(200*time.Millisecond, func() string {
 			start := replicaAt(h.r, h.leader(), divergenceTopic, 0).Log.Start()
 			if int(p.HighWatermark()) != len(h.committed) || p.Log.Start() < start || int64(p.Log.Start()) > h.deletedBelow {
-				return fmt.Sprintf("broker %d has the start %d and the high watermark %d, and the leader %d and %d", id, p.Log.Start(), p.HighWatermark(), start, len(h.committed))
+				return fmt.Sprintf("broker %d has log start offset %d and high watermark %d; the leader has %d and %d",
+					id, p.Log.Start(), p.HighWatermark(), start, len(h.committed))
 			}
 			return ""
 		})

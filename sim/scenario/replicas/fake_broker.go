@@ -63,7 +63,7 @@ func (s *fakeBroker) send(request protocol.Message) protocol.Message {
 	response := scenario.Ask[protocol.Message](s.conn, request, scenario.Latest)
 	s.r.Within(scenario.Patience, func() string {
 		if s.r.Image().End < s.r.Process(s.conn.Broker).Quorum().End() {
-			return "the controller does not commit what it has appended"
+			return "the controller has not committed its appended records"
 		}
 		return ""
 	})
@@ -89,7 +89,7 @@ func (s *fakeBroker) register(previous int64) {
 	s.incarnation++
 	response := s.send(s.registration(previous)).(*protocol.BrokerRegistrationResponse)
 	if s.r.Expect(response); response.BrokerEpoch <= s.epoch {
-		s.r.Wrong("broker %d had the broker epoch %d, and its next process gets %d", s.id, s.epoch, response.BrokerEpoch)
+		s.r.Wrong("broker %d had epoch %d, but its next incarnation got epoch %d", s.id, s.epoch, response.BrokerEpoch)
 	}
 	s.epoch = response.BrokerEpoch
 }

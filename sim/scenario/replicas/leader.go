@@ -71,7 +71,7 @@ func (l *leaderModel) compare() {
 	l.r.Sleep(isrChangeInterval)
 	l.r.Within(4*time.Second, func() string {
 		if p := l.replica(); !sameSet(p.ISR(), l.isr) || int64(p.HighWatermark()) != l.highWatermark || int64(p.Log.DurableEnd()) != l.logEnd() {
-			return fmt.Sprintf("the leader has the ISR %d, the high watermark %d and the end %d; right is %d, %d and %d",
+			return fmt.Sprintf("leader: got ISR %d, high watermark %d and log end offset %d; want %d, %d and %d",
 				p.ISR(), p.HighWatermark(), p.Log.DurableEnd(), l.isr, l.highWatermark, l.logEnd())
 		}
 		return ""
@@ -91,7 +91,8 @@ func (l *leaderModel) fetch(f *follower, offset int64) {
 	l.advanceHighWatermark()
 	row := &response.Responses[0].Partitions[0]
 	if row.HighWatermark < l.highWatermark || row.LogStartOffset != l.logStart || row.DivergingEpoch.EndOffset >= 0 {
-		l.r.Wrong("a follower is told %+v, and right is the high watermark %d and the start %d", *row, l.highWatermark, l.logStart)
+		l.r.Wrong("follower fetch: got %+v, want high watermark %d and log start offset %d",
+			*row, l.highWatermark, l.logStart)
 	}
 	// a new log start offset is sent immediately, without records that are not in memory
 	if f.start == l.logStart || row.Records.Len() > 0 {
@@ -129,7 +130,7 @@ func (l *leaderModel) fetchAll() {
 func (l *leaderModel) sendInvalidFetch() {
 	const noReplica = 1
 	f, kind, code := l.randomFollower(), l.r.Below(7), protocol.ErrOffsetOutOfRange
-	l.r.Step("follower %d sends a wrong fetch of kind %d", f.id, kind)
+	l.r.Step("follower %d sends an invalid fetch of kind %d", f.id, kind)
 	request := l.fetchRequest(f, l.logEnd())
 	row := &request.Topics[0].Partitions[0]
 	switch row.LogStartOffset = l.logStart; {
@@ -168,7 +169,7 @@ func (l *leaderModel) fetchDiverged(request *protocol.FetchRequest) {
 // toggleFenced fences a follower, possibly after an unclean registration, or unfences it.
 func (l *leaderModel) toggleFenced() {
 	f := scenario.Pick(l.r, append(filter(l.followers, func(f *follower) bool { return f.fenced }), l.randomFollower())...)
-	l.r.Step("follower %d goes or comes; it is fenced: %t", f.id, f.fenced)
+	l.r.Step("toggle the fencing of follower %d (currently fenced: %t)", f.id, f.fenced)
 	if f.fenced = !f.fenced; !f.fenced {
 		f.setFenced(false)
 		if !f.isNew { // an earlier fetch could add it to the ISR at any time, so settle that now
@@ -205,7 +206,7 @@ func (l *leaderModel) bounceLeadership() {
 	if !l.isInSync(f) {
 		return
 	}
-	l.r.Step("follower %d leads for a moment", f.id)
+	l.r.Step("move leadership to follower %d and back", f.id)
 	for _, id := range []int32{f.id, realLeader} {
 		l.r.BeginMove(leaderTopic, 0, append([]int32{id}, without(l.r.Brokers(), id)...))
 		elect(l.r, leaderTopic, preferredElection)
@@ -238,13 +239,13 @@ func (l *leaderModel) joinWhilePartitioned() {
 	l.compare()
 	heartbeat := f.heartbeat()
 	heartbeat.WantFence = l.r.OneIn(2)
-	l.r.Step("the leader reaches the controller again, which has fenced follower %d: %t", f.id, heartbeat.WantFence)
+	l.r.Step("the leader reconnects to the controller (follower %d fenced: %t)", f.id, heartbeat.WantFence)
 	l.r.Expect(f.send(heartbeat))
 	l.r.Mend()
 	l.r.Agree()
 	l.r.Within(scenario.Patience, func() string {
 		if l.r.Process(realLeader).Replicas().HasPendingISRChanges() {
-			return "the leader still asks for another ISR"
+			return "the leader still has a pending ISR change"
 		}
 		return ""
 	})
@@ -262,6 +263,7 @@ func (l *leaderModel) epochEnd(epoch int32) int64 {
 // the last one that has records and the requested one.
 func (l *leaderModel) compareEpochEnd(requested, epoch int32, end int64) {
 	if end != l.epochEnd(requested) || epoch > requested || epoch < 0 || end > l.logStart && epoch < l.epochs[end-1] {
-		l.r.Wrong("asked for epoch %d, the leader says that epoch %d ends at %d; its log starts at %d, and has the epochs %d", requested, epoch, end, l.logStart, l.epochs)
+		l.r.Wrong("requested epoch %d: got epoch %d with end offset %d; the log starts at %d and has epochs %d",
+			requested, epoch, end, l.logStart, l.epochs)
 	}
 }

@@ -27,8 +27,8 @@ func (l *leaderModel) sendOnNewConn(request protocol.Message) *scenario.Sent {
 // the log.
 func (l *leaderModel) produce() {
 	l.r.Step("write offset %d with acks=all", l.logEnd())
-	timeout, times := time.Hour, len(l.isr) > 1 && l.r.OneIn(6)
-	if times {
+	timeout, timesOut := time.Hour, len(l.isr) > 1 && l.r.OneIn(6)
+	if timesOut {
 		timeout = time.Duration(l.r.Between(1000, 1500)) * time.Millisecond
 	}
 	sent := l.sendOnNewConn(l.produceRequest(-1, timeout))
@@ -36,13 +36,13 @@ func (l *leaderModel) produce() {
 		l.r.Expect(scenario.Answer[protocol.Message](sent), protocol.ErrNotEnoughReplicas)
 		return
 	}
-	if l.epochs = append(l.epochs, l.epoch); !times {
+	if l.epochs = append(l.epochs, l.epoch); !timesOut {
 		l.waiting = append(l.waiting, delayedRequest{sent: sent, offset: l.logEnd() - 1})
 		return
 	}
 	l.r.Expect(scenario.Answer[protocol.Message](sent), protocol.ErrRequestTimedOut)
 	if took := sent.Ended.Sub(sent.At); took < timeout || took > timeout+slack {
-		l.r.Wrong("a Produce with a timeout of %v times out after %v", timeout, took)
+		l.r.Wrong("a Produce with a timeout of %v timed out after %v", timeout, took)
 	}
 }
 
@@ -75,7 +75,8 @@ func (l *leaderModel) compareWaiting() {
 	l.waiting = slices.DeleteFunc(l.waiting, func(w delayedRequest) bool {
 		if !l.isDue(w) {
 			if w.sent.Ended != 0 {
-				l.r.Wrong("the request about offset %d is answered too early: %+v", w.offset, scenario.Answer[protocol.Message](w.sent))
+				l.r.Wrong("the request for offset %d completed too early: %+v",
+					w.offset, scenario.Answer[protocol.Message](w.sent))
 			}
 			return false
 		}
@@ -91,7 +92,7 @@ func (l *leaderModel) compareWaiting() {
 func (l *leaderModel) awaitResponse(w delayedRequest) protocol.Message {
 	l.r.Within(slack, func() string {
 		if w.sent.Ended == 0 {
-			return fmt.Sprintf("the request about offset %d has no answer; it deletes: %t", w.offset, w.isDelete)
+			return fmt.Sprintf("the request for offset %d has not completed (DeleteRecords: %t)", w.offset, w.isDelete)
 		}
 		return ""
 	})
@@ -107,7 +108,7 @@ func (l *leaderModel) expectDeposed(by *follower) {
 	l.waiting = nil
 	response := scenario.Ask[*protocol.ProduceResponse](l.r.To(realLeader), l.produceRequest(1, time.Minute), scenario.Latest)
 	l.r.Expect(response, protocol.ErrNotLeaderOrFollower)
-	scenario.Same(l.r, "the leader in a refusal", response.Responses[0].PartitionResponses[0].CurrentLeader,
+	scenario.Same(l.r, "current leader in the error response", response.Responses[0].PartitionResponses[0].CurrentLeader,
 		protocol.ProduceLeaderIdAndEpoch{LeaderId: by.id, LeaderEpoch: l.epoch})
 	l.r.Expect(l.sendFetch(l.fetchRequest(l.randomFollower(), l.logEnd())), protocol.ErrNotLeaderOrFollower)
 }
@@ -136,7 +137,8 @@ func (l *leaderModel) consume() {
 		return
 	}
 	row := &response.Responses[0].Partitions[0]
-	scenario.Same(l.r, "the start and the high watermark", []int64{row.LogStartOffset, row.HighWatermark}, []int64{l.logStart, l.highWatermark})
+	scenario.Same(l.r, "log start offset and high watermark",
+		[]int64{row.LogStartOffset, row.HighWatermark}, []int64{l.logStart, l.highWatermark})
 	near := filter(l.followers, func(f *follower) bool {
 		return request.RackId == "west" && f.rack == "west" && l.isInSync(f) && f.start <= offset && offset <= f.end
 	})
@@ -146,7 +148,8 @@ func (l *leaderModel) consume() {
 	if len(near) == 0 && row.PreferredReadReplica == noBrokerID {
 		l.compareRecords(row, offset, l.highWatermark)
 	} else if !slices.ContainsFunc(near, isBest) {
-		l.r.Wrong("a consumer in rack %q at offset %d is sent to broker %d; %d followers fit", request.RackId, offset, row.PreferredReadReplica, len(near))
+		l.r.Wrong("a consumer in rack %q at offset %d was redirected to broker %d; %d followers are eligible",
+			request.RackId, offset, row.PreferredReadReplica, len(near))
 	}
 }
 
@@ -160,7 +163,8 @@ func (l *leaderModel) checkEpochEnd() {
 	if row := response.Topics[0].Partitions[0]; code == protocol.ErrNone && requested <= l.epoch {
 		l.compareEpochEnd(requested, row.LeaderEpoch, row.EndOffset)
 	} else if row.LeaderEpoch != -1 || row.EndOffset != -1 {
-		l.r.Wrong("OffsetForLeaderEpoch answers %+v for epoch %d, and the leader's is %d", row, requested, l.epoch)
+		l.r.Wrong("OffsetForLeaderEpoch: got %+v for epoch %d, want no result; the leader epoch is %d",
+			row, requested, l.epoch)
 	}
 }
 

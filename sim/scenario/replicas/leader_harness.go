@@ -95,11 +95,11 @@ func (l *leaderHarness) sendFetch(request *protocol.FetchRequest) *protocol.Fetc
 func (l *leaderHarness) compareRecords(row *protocol.FetchPartitionData, from, limit int64) {
 	batches, err := scenario.ParseBatches(row.Records.Bytes)
 	if err != nil || from < limit && len(batches) == 0 || int64(len(batches)) > max(limit-from, 0) {
-		l.r.Wrong("a fetch of the offsets from %d and below %d brings %d batches: %v", from, limit, len(batches), err)
+		l.r.Wrong("a fetch of offsets [%d, %d) returned %d batches: %v", from, limit, len(batches), err)
 	}
 	for i, b := range batches {
 		if at := from + int64(i); b.First != at || b.LeaderEpoch != l.epochs[at] || string(b.Records[0].Value) != strconv.FormatInt(at, 10) {
-			l.r.Wrong("a fetch brings %+v, and right is offset %d of epoch %d", b, at, l.epochs[at])
+			l.r.Wrong("fetched batch: got %+v, want offset %d in epoch %d", b, at, l.epochs[at])
 		}
 	}
 }

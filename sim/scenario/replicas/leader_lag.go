@@ -51,7 +51,7 @@ func (p *lagModel) tick(do func()) bool {
 	p.r.Expect(p.sendFetch(p.fetchRequest(p.steady, p.logEnd())))
 	isr := p.r.Partition(leaderTopic, 0).ISR
 	if !slices.Contains(isr, p.steady.id) {
-		p.r.Wrong("follower %d keeps up, and the ISR is %d", p.steady.id, isr)
+		p.r.Wrong("follower %d is caught up, but the ISR is %d", p.steady.id, isr)
 	}
 	return slices.Contains(isr, p.subject.id)
 }
@@ -63,7 +63,7 @@ func (p *lagModel) expect(inSync, span time.Duration, do func()) {
 	for begun := p.r.Now(); p.r.Now().Sub(begun) < span; {
 		is := p.tick(do)
 		if took := p.r.Now().Sub(begun); took < inSync-slack && p.r.Partition(leaderTopic, 0).PartitionEpoch != version {
-			p.r.Wrong("the ISR has changed after %v, and follower %d may stay for %v", took, p.subject.id, inSync)
+			p.r.Wrong("the ISR changed after %v, but follower %d may stay for %v", took, p.subject.id, inSync)
 		} else if !is {
 			return
 		}
@@ -81,7 +81,7 @@ func (p *lagModel) expectLeavesISR(do func()) {
 	p.expect(maxReplicaLag, maxReplicaLag*3/2+slack, do)
 	for range 2 {
 		if p.tick(do) {
-			p.r.Wrong("follower %d is in sync again, and has not caught up", p.subject.id)
+			p.r.Wrong("follower %d rejoined the ISR without catching up", p.subject.id)
 		}
 	}
 	scenario.Same(p.r, "the high watermark", int64(p.replica().HighWatermark()), p.logEnd())
@@ -91,12 +91,12 @@ func (p *lagModel) rejoin() {
 	p.r.Step("follower %d catches up", p.subject.id)
 	catchUp := func() { p.fetchAt(p.logEnd()) }
 	if p.tick(catchUp); !p.tick(catchUp) {
-		p.r.Missing("follower %d has all records, and is not in sync", p.subject.id)
+		p.r.Missing("follower %d is caught up, but not in the ISR", p.subject.id)
 	}
 }
 
 func (p *lagModel) playSilent() {
-	p.r.Step("follower %d fetches no more", p.subject.id)
+	p.r.Step("follower %d stops fetching", p.subject.id)
 	p.expectLeavesISR(scenario.Pick(p.r, p.write, func() {}))
 }
 
@@ -128,12 +128,12 @@ func (p *lagModel) playIdleSession() {
 	first.Topics = append(first.Topics, p.r.FetchRequest(otherTopic, 0, 0).Topics...)
 	p.sessionID, p.sessionEpoch = p.sendFetch(first).SessionId, 1
 	fetchAgain := func() {
-		scenario.Same(p.r, "the error of a fetch in a session", p.sendFetch(p.sessionRequest()).ErrorCode, protocol.ErrNone)
+		scenario.Same(p.r, "error of an incremental fetch", p.sendFetch(p.sessionRequest()).ErrorCode, protocol.ErrNone)
 	}
 	p.expectStaysInISR(fetchAgain)
 	switch p.r.Below(3) {
 	case 0:
-		p.r.Step("the log grows, and follower %d stays where it is", p.subject.id)
+		p.r.Step("the log grows, and follower %d does not advance", p.subject.id)
 		p.write()
 	case 1:
 		p.r.Step("follower %d drops the partition from its session", p.subject.id)
@@ -141,7 +141,7 @@ func (p *lagModel) playIdleSession() {
 		request.ForgottenTopicsData = []protocol.FetchForgottenTopic{{TopicId: p.r.TopicID(leaderTopic), Partitions: []int32{0}}}
 		p.sendFetch(request)
 	case 2:
-		p.r.Step("follower %d fetches no more in its session", p.subject.id)
+		p.r.Step("follower %d stops fetching in its session", p.subject.id)
 		fetchAgain = func() {}
 	}
 	p.expectLeavesISR(fetchAgain)
@@ -158,7 +158,7 @@ func (p *lagModel) sessionRequest() *protocol.FetchRequest {
 // playRestarted re-registers the follower after a clean shutdown. It stays in the ISR while fenced,
 // until the leader's next ISR check (rule S10).
 func (p *lagModel) playRestarted() {
-	p.r.Step("follower %d registers anew, and stays fenced", p.subject.id)
+	p.r.Step("follower %d registers again and stays fenced", p.subject.id)
 	p.subject.register(p.subject.epoch)
 	p.expect(0, maxReplicaLag/2+isrChangeInterval, func() { p.fetchAt(p.logEnd()) })
 	p.subject.setFenced(false)

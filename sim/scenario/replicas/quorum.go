@@ -66,7 +66,7 @@ func describeQuorumRequest() *protocol.DescribeQuorumRequest {
 func (q *quorumModel) diff() string {
 	response := scenario.Ask[*protocol.DescribeQuorumResponse](q.r.Any(), describeQuorumRequest(), scenario.Latest)
 	if code := scenario.Code(response); code != protocol.ErrNone {
-		return fmt.Sprintf("DescribeQuorum is answered with %v", code)
+		return fmt.Sprintf("DescribeQuorum returned %v", code)
 	}
 	row, end := response.Topics[0].Partitions[0], int64(q.r.Image().End)
 	current := func(all []protocol.DescribeQuorumReplicaState) (ids []int32) {
@@ -79,7 +79,8 @@ func (q *quorumModel) diff() string {
 	}
 	if row.LeaderId != q.r.Controller() || row.HighWatermark != end || len(row.CurrentVoters) != len(q.voters) ||
 		!sameSet(current(row.CurrentVoters), q.voters) || !sameSet(current(row.Observers), without(q.r.Nodes(), q.voters...)) {
-		return fmt.Sprintf("DescribeQuorum says %+v, and right is leader %d, the voters %d and the end %d", row, q.r.Controller(), q.voters, end)
+		return fmt.Sprintf("DescribeQuorum: got %+v, want leader %d, voters %d and log end offset %d",
+			row, q.r.Controller(), q.voters, end)
 	}
 	return ""
 }
@@ -99,7 +100,7 @@ func (q *quorumModel) compare() {
 func (q *quorumModel) isolateFollower() {
 	leader, id := q.r.Controller(), q.randomVoterExcept(q.r.Controller())
 	epoch := q.r.Process(leader).Quorum().Epoch()
-	q.r.Step("voter %d is cut off, and comes back", id)
+	q.r.Step("partition voter %d, then heal", id)
 	q.r.Cut(id, scenario.Pick(q.r, nil, []int32{leader})...)
 	q.r.Sleep(fetchTimeout + time.Duration(q.r.Between(200, 1500))*time.Millisecond)
 	q.r.Mend()
@@ -116,7 +117,7 @@ func (q *quorumModel) isolateFollower() {
 func (q *quorumModel) isolateLeader() {
 	const topic = "uncommitted"
 	r, old := q.r, q.r.Controller()
-	r.Step("controller %d is cut off with a long tail", old)
+	r.Step("isolate controller %d with many uncommitted records", old)
 	r.Cut(old)
 	sent := r.To(old).Send(createTopicRequest(topic, slices.Repeat([][]int32{{old}}, 30)), scenario.Latest)
 	if r.OneIn(2) { // truncating this record must restore the voter
@@ -125,14 +126,14 @@ func (q *quorumModel) isolateLeader() {
 	}
 	r.Expect(scenario.Answer[protocol.Message](sent), protocol.ErrRequestTimedOut)
 	if took := sent.Ended.Sub(sent.At); took < fetchTimeout*3/4 || took > fetchTimeout*3/2+2*slack {
-		r.Wrong("a controller that hears nobody resigns after %v", took)
+		r.Wrong("the isolated controller resigned after %v", took)
 	}
 	r.Settle()
 	q.changeMetadata()
 	var gone []int32
 	if r.OneIn(2) {
 		gone = []int32{r.Controller()}
-		r.Step("the successor %d is gone, and voter %d is back", gone, old)
+		r.Step("kill successor %d and reconnect voter %d", gone, old)
 		r.Kill(gone[0])
 	}
 	r.Mend()
@@ -185,7 +186,7 @@ func (q *quorumModel) stopLeader() {
 			return
 		}
 	}
-	q.r.Missing("no other voter leads soon after a controller has stopped")
+	q.r.Missing("no other voter became leader soon after the controller shut down")
 }
 
 // fallBehind makes a node miss many changes, including the deletion and recreation of a topic. With

@@ -31,7 +31,7 @@ func (q *quorumModel) expect(request protocol.Message, code protocol.Error) {
 // directory ID must change nothing.
 func (q *quorumModel) removeAndAdd() {
 	r, id := q.r, scenario.Pick(q.r, q.voters...)
-	r.Step("voter %d is removed, and %d leads", id, r.Controller())
+	r.Step("remove voter %d; the leader is %d", id, r.Controller())
 	removal, addition := q.removeVoterRequest(id), q.addVoterRequest(id, slack)
 	removal.VoterDirectoryId[0]++
 	addition.VoterDirectoryId[0]++
@@ -40,7 +40,7 @@ func (q *quorumModel) removeAndAdd() {
 	if q.voters = without(q.voters, id); id == r.Controller() {
 		q.expect(q.removeVoterRequest(id), protocol.ErrNone)
 		r.Sleep(2 * slack)
-		scenario.Same(r, "the removed voter leads", r.Controller() == id, false)
+		scenario.Same(r, "the removed voter is the leader", r.Controller() == id, false)
 	} else {
 		q.removeWithoutMajority(id)
 	}
@@ -67,7 +67,7 @@ func (q *quorumModel) removeWithoutMajority(id int32) {
 	second := q.addVoterRequest(id, slack)
 	second.AckWhenCommitted = false
 	r.Expect(scenario.Ask[protocol.Message](dialControllerListener(r, leader), second, scenario.Latest), protocol.ErrRequestTimedOut)
-	scenario.Same(r, "the removal is answered without a majority", sent.Ended != 0, false)
+	scenario.Same(r, "the removal completed without a majority", sent.Ended != 0, false)
 	r.Thaw(other)
 	r.Expect(scenario.Answer[protocol.Message](sent))
 }

@@ -86,9 +86,9 @@ func (v *voterModel) changeMetadata() {
 
 func (v *voterModel) compareCommitted() {
 	v.r.Sleep(slack / 2)
-	scenario.Same(v.r, "the end of the committed metadata", int64(v.r.Image().End), v.logEnds[v.committed()])
+	scenario.Same(v.r, "end offset of the committed metadata", int64(v.r.Image().End), v.logEnds[v.committed()])
 	for i, sent := range v.changes {
-		scenario.Same(v.r, fmt.Sprintf("change %d is answered", i), sent.Ended != 0, i < v.committed())
+		scenario.Same(v.r, fmt.Sprintf("change %d has completed", i), sent.Ended != 0, i < v.committed())
 	}
 }
 
@@ -114,7 +114,7 @@ func (v *voterModel) fetch() {
 // sendInvalidFetch sends a fetch at or beyond the log end that must not advance the high watermark.
 func (v *voterModel) sendInvalidFetch() {
 	id, kind, code, divergesAt := scenario.Pick(v.r, v.others...), v.r.Below(5), protocol.ErrNone, int64(-1)
-	v.r.Step("voter %d sends a wrong fetch of kind %d", id, kind)
+	v.r.Step("voter %d sends an invalid fetch of kind %d", id, kind)
 	request := v.fetchRequest(id, v.logEnd())
 	switch row := &request.Topics[0].Partitions[0]; kind {
 	case 0:
@@ -130,7 +130,8 @@ func (v *voterModel) sendInvalidFetch() {
 	}
 	response := scenario.Ask[*protocol.FetchResponse](v.conn, request, scenario.Latest)
 	if v.r.Expect(response, code); code == protocol.ErrNone {
-		scenario.Same(v.r, "where the logs diverge", response.Responses[0].Partitions[0].DivergingEpoch.EndOffset, divergesAt)
+		scenario.Same(v.r, "diverging end offset",
+			response.Responses[0].Partitions[0].DivergingEpoch.EndOffset, divergesAt)
 	}
 	v.compareCommitted()
 }
@@ -142,7 +143,7 @@ func (v *voterModel) crash() {
 	v.r.BeginStart(v.self)
 	v.r.Within(scenario.Patience, func() string {
 		if _, err := v.conn.Send(describeQuorumRequest(), scenario.Latest).Wait(); err != nil {
-			return "the voter does not answer: " + err.Error()
+			return "the voter does not respond: " + err.Error()
 		}
 		return ""
 	})
@@ -183,7 +184,8 @@ func (v *voterModel) vote() {
 		VoterDirectoryId: scenario.Pick(v.r, v.directoryIDs[v.self], v.directoryIDs[v.self], v.directoryIDs[v.self], protocol.UUID{}, v.directoryIDs[id]),
 		LastOffsetEpoch:  v.ledEpoch + scenario.Pick[int32](v.r, -1, 0, 0, 1), LastOffset: v.logEnd() + scenario.Pick[int64](v.r, -1, 0, 0, 1),
 	}
-	v.r.Step("voter %d asks for a vote in epoch %d, with the log %d/%d; as a pre-vote: %t", id, row.ReplicaEpoch, row.LastOffsetEpoch, row.LastOffset, row.PreVote)
+	v.r.Step("voter %d requests a vote in epoch %d with last epoch %d and log end offset %d (pre-vote: %t)",
+		id, row.ReplicaEpoch, row.LastOffsetEpoch, row.LastOffset, row.PreVote)
 	request := protocol.NewVoteRequest()
 	request.ClusterId, request.VoterId = v.clusterID, v.self
 	request.Topics = []protocol.VoteRequestTopicData{{TopicName: metadataTopic, Partitions: []protocol.VoteRequestPartitionData{row}}}

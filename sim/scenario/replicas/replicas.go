@@ -14,16 +14,16 @@ import "barnabas/sim/scenario"
 // All returns the scenarios of this package.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
-		{Name: "replicas-controller", Doc: "brokers come and go, partitions move, and each leader and ISR is compared", Setup: controllerSetup, Play: playController},
-		{Name: "replicas-sessions", Doc: "the controller fences brokers and elects leaders in time, and not before", Setup: sessionsSetup, Play: playSessions},
-		{Name: "replicas-leader", Doc: "followers fetch at drawn offsets, and the leader commits exactly what they have", Setup: leaderSetup, Play: playLeader},
-		{Name: "replicas-pace", Doc: "slow and silent followers leave the ISR in time, and others stay", Setup: lagSetup, Play: playLag},
-		{Name: "replicas-histories", Doc: "logs diverge over several epochs, and followers end with their leader's", Setup: divergenceSetup, Play: playDivergence},
-		{Name: "replicas-throttles", Doc: "moves copy at their throttled rate, and are cancelled or disturbed", Setup: throttlesSetup, Play: playThrottles},
-		{Name: "replicas-quorum", Doc: "voters are cut off, deposed, replaced, removed and added", Setup: quorumSetup, Play: playQuorum},
-		{Name: "replicas-returns", Doc: "a replica or a controller comes back, after keys were deleted, a topic grew, or others decided", Setup: returnsSetup, Play: playReturns},
+		{Name: "replicas-controller", Doc: "leaders and ISRs match the model while brokers join and leave and partitions are reassigned", Setup: controllerSetup, Play: playController},
+		{Name: "replicas-sessions", Doc: "the controller fences brokers and elects leaders neither late nor early", Setup: sessionsSetup, Play: playSessions},
+		{Name: "replicas-leader", Doc: "followers fetch at random offsets, and the leader commits exactly what they have", Setup: leaderSetup, Play: playLeader},
+		{Name: "replicas-pace", Doc: "slow and unresponsive followers leave the ISR in time, and others stay", Setup: lagSetup, Play: playLag},
+		{Name: "replicas-histories", Doc: "logs diverge over several epochs, and followers converge on the leader's log", Setup: divergenceSetup, Play: playDivergence},
+		{Name: "replicas-throttles", Doc: "reassignments copy at the throttled rate, and survive cancellation and restarts", Setup: throttlesSetup, Play: playThrottles},
+		{Name: "replicas-quorum", Doc: "voters are partitioned, deposed, replaced, removed and added", Setup: quorumSetup, Play: playQuorum},
+		{Name: "replicas-returns", Doc: "a replica or controller returns after compaction, topic growth or other controllers' terms", Setup: returnsSetup, Play: playReturns},
 		{Name: "replicas-restores", Doc: "a replica is restored, remounted or cloned, and no committed record is lost", Setup: restoresSetup, Play: playRestores},
-		{Name: "replicas-votes", Doc: "one voter answers drawn fetches and votes, and keeps its word after a crash", Setup: votesSetup, Play: playVotes},
+		{Name: "replicas-votes", Doc: "one voter handles random fetches and votes, and remembers its vote after a crash", Setup: votesSetup, Play: playVotes},
 		{Name: "replicas-limits", Doc: "fetches, ISR changes and markers exceed the size of one request", Setup: limitsSetup, Play: playLimits},
 		{Name: "replicas-backpressure", Doc: "followers stay in the ISR, and rejoin it, under full acks=all load", Setup: backpressureSetup, Play: playBackpressure},
 	}

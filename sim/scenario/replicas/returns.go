@@ -35,7 +35,7 @@ func missesTombstone(r *scenario.Run) {
 	}
 	write("deleted", []byte("old"))
 	away := r.Brokers()[1]
-	r.Step("broker %d is away while a key is deleted and compacted", away)
+	r.Step("broker %d is down while a key is deleted and compacted", away)
 	r.End(away)
 	r.Settle()
 	write("deleted", nil)
@@ -64,12 +64,12 @@ func growsDuringReassignment(r *scenario.Run) {
 	r.MakeTopicOn(topic, [][]int32{ids[:1]})
 	r.End(ids[2])
 	r.Settle()
-	r.Step("a topic grows while its first partition moves to broker %d", ids[2])
+	r.Step("add a partition while the first one is reassigned to broker %d", ids[2])
 	r.BeginMove(topic, 0, ids[2:])
 	r.GrowTopic(topic, 2)
 	r.Start(ids[2])
 	r.Calm()
-	scenario.Same(r, "how many replicas the new partition has", len(r.Partition(topic, 1).Replicas), 1)
+	scenario.Same(r, "replicas of the new partition", len(r.Partition(topic, 1).Replicas), 1)
 }
 
 // controllerReelected isolates one controller after another until one is elected a second time. No
@@ -80,12 +80,12 @@ func controllerReelected(r *scenario.Run) {
 	var former []int32
 	for !slices.Contains(former, r.Controller()) {
 		controller := r.Controller()
-		r.Step("controller %d is cut off", controller)
+		r.Step("isolate controller %d", controller)
 		r.Cut(controller)
 		r.Settle()
 		r.Mend()
 		r.Sleep(returnSessionTimeout)
 		former = append(former, controller)
 	}
-	scenario.Same(r, "how often the partition has changed", r.Partition(topic, 0).PartitionEpoch, 0)
+	scenario.Same(r, "partition epoch", r.Partition(topic, 0).PartitionEpoch, 0)
 }

@@ -50,7 +50,7 @@ func playThrottles(r *scenario.Run) {
 	case r.OneIn(2):
 		t.await(copyTime+copyBurst, t.to)
 		if took := r.Now().Sub(begun); took < copyTime-copyBurst {
-			r.Wrong("the move takes %v, and at its rate %v", took, copyTime)
+			r.Wrong("the reassignment took %v, but needs %v at the throttled rate", took, copyTime)
 		}
 	default:
 		r.Sleep(time.Second)
@@ -58,7 +58,8 @@ func playThrottles(r *scenario.Run) {
 	}
 	for _, index := range throttledPartitions {
 		r.Lead(throttledTopic, index, without(r.Partition(throttledTopic, index).Replicas, t.leader)[0])
-		scenario.Same(r, "the number of records after the move", len(r.Read(throttledTopic, index, 0, false)), batchesPerPartition)
+		scenario.Same(r, "records after the reassignment",
+			len(r.Read(throttledTopic, index, 0, false)), batchesPerPartition)
 	}
 }
 
@@ -87,13 +88,13 @@ func (t *throttleModel) fill() {
 		}
 	}
 	if took := t.r.Now().Sub(begun); took > copyTime/3 {
-		t.r.Wrong("the follower in sync takes %v to copy the records", took)
+		t.r.Wrong("the in-sync follower took %v to copy the records", took)
 	}
 }
 
 // reassign reassigns both partitions. Nil cancels the reassignment.
 func (t *throttleModel) reassign(replicas []int32) {
-	t.r.Step("move the partitions to %d", replicas)
+	t.r.Step("reassign the partitions to %d", replicas)
 	for _, index := range throttledPartitions {
 		t.r.BeginMove(throttledTopic, index, replicas)
 	}
@@ -105,7 +106,7 @@ func (t *throttleModel) await(limit time.Duration, follower int32) {
 	t.r.Within(limit, func() string {
 		for _, index := range throttledPartitions {
 			if p := t.r.Partition(throttledTopic, index); !slices.Equal(p.Replicas, []int32{t.leader, follower}) || !sameSet(p.ISR, p.Replicas) {
-				return fmt.Sprintf("partition %d has the replicas %d and the ISR %d", index, p.Replicas, p.ISR)
+				return fmt.Sprintf("partition %d has replicas %d and ISR %d", index, p.Replicas, p.ISR)
 			}
 			for _, id := range without(t.r.Serving(), t.leader, follower) {
 				if t.r.Process(id).Directory().Find(t.r.TopicID(throttledTopic), index) != nil {
@@ -139,7 +140,7 @@ func (t *throttleModel) removeThrottle() {
 
 func (t *throttleModel) restartBroker() {
 	id := scenario.Pick(t.r, t.r.Controller(), t.leader, t.to)
-	t.r.Step("broker %d is started anew during the move", id)
+	t.r.Step("restart broker %d during the reassignment", id)
 	t.r.Restart(id)
 	t.await(time.Second, t.to)
 }
@@ -147,7 +148,7 @@ func (t *throttleModel) restartBroker() {
 // missCompletion keeps the old follower down while the reassignment completes. It must delete its
 // logs when it restarts.
 func (t *throttleModel) missCompletion() {
-	t.r.Step("broker %d is away until the move has ended", t.from)
+	t.r.Step("broker %d is down until the reassignment completes", t.from)
 	t.r.End(t.from)
 	t.await(scenario.Patience, t.to)
 	t.r.Start(t.from)

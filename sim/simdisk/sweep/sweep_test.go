@@ -44,7 +44,7 @@ func (w *numberWriter) write(s *task.Task) error {
 	for n := uint64(1); n <= numberCount; n++ {
 		if _, err := f.WriteAt(binary.LittleEndian.AppendUint64(nil, n), int64(n-1)*env.BlockBytes).Wait(s); err != nil {
 			if w.bug == "panics" && errors.Is(err, env.ErrNoSpace) {
-				panic("who would have thought")
+				panic("deliberate panic")
 			}
 			return err
 		}
@@ -109,13 +109,13 @@ func writeAndRecover(bug string) sweep.Run {
 		}
 		machine.EndFaults()
 		var there uint64
-		err := errors.New("the reader never ended")
+		err := errors.New("the reader did not finish")
 		live(func(s *task.Task) { there, err = w.read(s) })
 		if err != nil {
 			return err
 		}
 		if there < w.acked {
-			return fmt.Errorf("%d numbers are there, it said %d", there, w.acked)
+			return fmt.Errorf("%d numbers survived, but %d were acknowledged", there, w.acked)
 		}
 		return nil
 	}
@@ -153,7 +153,7 @@ func TestASweepFailsEveryOperation(t *testing.T) {
 
 func TestASweepFindsWhatIsWrong(t *testing.T) {
 	for bug, want := range map[string]string{
-		"ignores": "it said", "retries": "it said", "folder": "it said", "panics": "who would have thought",
+		"ignores": "were acknowledged", "retries": "were acknowledged", "folder": "were acknowledged", "panics": "deliberate panic",
 	} {
 		r, err := sweep.Over(sweep.Options{FailuresMax: 1}, writeAndRecover(bug))
 		if err != nil && bug == "folder" && strings.Contains(err.Error(), want) {
@@ -180,7 +180,7 @@ func TestAFaultThatDoesNotFireIsAFailure(t *testing.T) {
 		t.Errorf("%v\n%v", err, r)
 	}
 	if _, err := sweep.Over(sweep.Options{}, func(func(*simdisk.Machine)) error { return nil }); err == nil {
-		t.Error("a program that is never armed is swept")
+		t.Error("sweeping a program that never calls arm succeeded")
 	}
 }
 

@@ -70,7 +70,7 @@ func (g *aclUser) principal() security.Principal {
 }
 
 func (g *aclUser) reportViolation(invariant, format string, args ...any) {
-	g.client.Hooks().Violate(invariant, fmt.Sprintf("%s and topic %s, deed %d (%s), rules %v: ", g.principal(), g.plan.Topic, g.step.ID, g.step.What, g.acls)+
+	g.client.Hooks().Violate(invariant, fmt.Sprintf("%s on topic %s, step %d (%s), ACLs %v: ", g.principal(), g.plan.Topic, g.step.ID, g.step.What, g.acls)+
 		fmt.Sprintf(format, args...))
 }
 
@@ -200,8 +200,8 @@ func (g *aclUser) checkAuthorization(o security.Operation, address string, code 
 		return
 	}
 	if denied {
-		g.reportViolation("RightRefused", "%s is allowed, and the broker at %s refuses it", o, address)
+		g.reportViolation("RightRefused", "%s is allowed, but broker %s denied it", o, address)
 	} else {
-		g.reportViolation("ForbiddenServed", "%s is not allowed, and the broker at %s answers %v", o, address, code)
+		g.reportViolation("ForbiddenServed", "%s is not allowed, but broker %s returned %v", o, address, code)
 	}
 }

@@ -134,7 +134,8 @@ func (g *aclUser) revokeDuringFetch() {
 	offset, code, ok := g.produceTo(g.client.SharedConn(address, true))
 	_, _, end, responded := g.awaitFetch(waiting)
 	if forbidden && ok && responded && code == protocol.ErrNone && end > offset && g.client.Hooks().IsLeader(g.partition, address) {
-		g.reportViolation("ForbiddenServed", "a fetch has waited, and brings record %d, which was written when nobody allowed it any more", offset)
+		g.reportViolation("ForbiddenServed", "a delayed fetch returned offset %d, which was produced after read access was revoked",
+			offset)
 	}
 }
 
@@ -176,7 +177,8 @@ func (g *aclUser) resumeForeignSession() {
 	}
 	_, code, _, ok = g.awaitFetch(g.startFetch(g.userConn(address), 0, 0, first.SessionId, 1))
 	if ok && code != protocol.ErrFetchSessionIdNotFound {
-		g.reportViolation("ForbiddenServed", "the broker at %s goes on with a fetch session of somebody else, and answers %v", address, code)
+		g.reportViolation("ForbiddenServed", "broker %s let the client use another principal's fetch session and returned %v",
+			address, code)
 	}
 }
 

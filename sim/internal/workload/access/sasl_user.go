@@ -23,10 +23,10 @@ type SASLUserPlan struct {
 	StopAt    task.Instant
 	// MayBeStale reports whether the broker with the given listener was fenced at any point since
 	// the given time. Such a broker may use stale credentials.
-	MayBeStale func(door string, since task.Instant) bool
+	MayBeStale func(listener string, since task.Instant) bool
 	// KeepsConnections reports whether the broker with the given listener has had no reason to
 	// close connections since the given time, other than an expired session.
-	KeepsConnections func(door string, since task.Instant) bool
+	KeepsConnections func(listener string, since task.Instant) bool
 	SessionLifetime  time.Duration // connections.max.reauth.ms; 0: unlimited
 }
 
@@ -105,7 +105,8 @@ func (g *saslUser) send(listener int, conn **wire.Peer, as *security.Login, m pr
 	if err != nil {
 		g.closeConn(conn)
 		if !client.IsNetworkError(err) && !errors.Is(err, wire.ErrAuthenticationFailed) && !errors.Is(err, wire.ErrServerNotVerified) {
-			g.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("user %s: %s has no good answer: %v", as.User, api.Name, err))
+			g.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("user %s: %s: invalid response: %v",
+				as.User, api.Name, err))
 		}
 		return nil, err
 	}
@@ -124,7 +125,7 @@ func (g *saslUser) alterCredentials(m *protocol.AlterUserScramCredentialsRequest
 	g.changedAt = g.client.Now()
 	response, err := g.send(listener, &g.adminConns[listener], &g.plan.Admin, m)
 	if errors.Is(err, wire.ErrAuthenticationFailed) {
-		g.reportViolation("UserRefused", listener, "the administrator is refused: %v", err)
+		g.reportViolation("UserRefused", listener, "the administrator failed to authenticate: %v", err)
 	}
 	if err == nil {
 		row := response.(*protocol.AlterUserScramCredentialsResponse).Results[0]
@@ -135,10 +136,12 @@ func (g *saslUser) alterCredentials(m *protocol.AlterUserScramCredentialsRequest
 		// a broker may have forwarded the request twice, and the first attempt succeeded
 		case protocol.ErrResourceNotFound:
 			if len(g.plan.Listeners) == 1 {
-				g.reportViolation("WrongAnswer", listener, "a change of user %s: %v", g.name(), row.ErrorCode)
+				g.reportViolation("WrongAnswer", listener, "altering the credentials of user %s: %v",
+					g.name(), row.ErrorCode)
 			}
 		default:
-			g.reportViolation("WrongAnswer", listener, "a change of user %s: %v", g.name(), row.ErrorCode)
+			g.reportViolation("WrongAnswer", listener, "altering the credentials of user %s: %v",
+				g.name(), row.ErrorCode)
 		}
 	}
 	g.userNumber++
@@ -214,11 +217,14 @@ func (g *saslUser) checkAccess(listener int) {
 	isBehind := g.plan.MayBeStale(g.plan.Listeners[listener], g.changedAt)
 	switch {
 	case err == nil && !g.exists && !isBehind:
-		g.reportViolation("StrangerServed", listener, "user %s was removed, and is served", g.credentials.User)
+		g.reportViolation("StrangerServed", listener, "user %s was deleted, but still authenticates",
+			g.credentials.User)
 	case errors.Is(err, wire.ErrAuthenticationFailed) && g.exists && !isBehind:
-		g.reportViolation("UserRefused", listener, "user %s is there, and is refused: %v", g.credentials.User, err)
+		g.reportViolation("UserRefused", listener, "user %s exists, but failed to authenticate: %v",
+			g.credentials.User, err)
 	case errors.Is(err, wire.ErrServerNotVerified) && g.exists && !isBehind:
-		g.reportViolation("UserRefused", listener, "user %s is there, and the broker can't prove to it that it is one: %v", g.credentials.User, err)
+		g.reportViolation("UserRefused", listener, "user %s exists, but the broker's SCRAM signature is invalid: %v",
+			g.credentials.User, err)
 	case err == nil && g.exists:
 		g.client.Hooks().Probe("user-served")
 	case errors.Is(err, wire.ErrAuthenticationFailed):
@@ -239,7 +245,7 @@ func (g *saslUser) tryWrongPassword() {
 	request.Topics = slices.Clip(request.Topics)
 	// the broker accepted an invalid proof
 	if _, err := g.send(listener, &conn, as, request); err == nil || errors.Is(err, wire.ErrServerNotVerified) {
-		g.reportViolation("StrangerServed", listener, "somebody without the password of user %s is served", as.User)
+		g.reportViolation("StrangerServed", listener, "a client authenticated without the password of user %s", as.User)
 	}
 	g.closeConn(&conn)
 }

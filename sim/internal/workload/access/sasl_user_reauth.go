@@ -57,7 +57,8 @@ func (g *saslUser) reauthenticate() {
 	request.Topics = []protocol.MetadataRequestTopic{}
 	_, err = g.send(listener, conn, g.credentials, request)
 	if errors.Is(err, env.ErrClosed) && !errors.Is(err, simnet.ErrReset) && now().Sub(again) < session && g.plan.KeepsConnections(g.plan.Listeners[listener], began) {
-		g.reportViolation("UserRefused", listener, "user %s has logged in anew on its connection, and was cut off when the first session of %v was over", g.credentials.User, session)
+		g.reportViolation("UserRefused", listener, "user %s reauthenticated, but was disconnected when its first session of %v expired",
+			g.credentials.User, session)
 	}
 	if err == nil {
 		g.client.Hooks().Probe("user-renewed")

@@ -17,7 +17,7 @@ func (a *apiChecker) createPartitions() {
 		if rows := response.(*protocol.CreatePartitionsResponse).Results; len(rows) == 1 {
 			a.expectChange(rows[0].ErrorCode, want)
 		} else if a.standalone {
-			a.failf("%d rows", len(rows))
+			a.failf("unexpected number of results: %d", len(rows))
 		}
 	})
 }
@@ -100,7 +100,7 @@ func (a *apiChecker) listReassignments() {
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		got := response.(*protocol.ListPartitionReassignmentsResponse)
 		if a.expect(got.ErrorCode, protocol.ErrNone) && len(got.Topics) > 0 && !a.client.Options().CanReassign {
-			a.failf("%d topics are being moved", len(got.Topics))
+			a.failf("%d topics are being reassigned, want none", len(got.Topics))
 		}
 	})
 }
@@ -153,12 +153,12 @@ func (a *apiChecker) describeScramCredentials() {
 			return // the SASL workload creates and deletes users
 		}
 		if len(got.Results) != len(request.Users) {
-			a.failf("%d users, and %d were asked for", len(got.Results), len(request.Users))
+			a.failf("users: got %d, want %d", len(got.Results), len(request.Users))
 			return
 		}
 		for i, user := range request.Users {
 			if row := &got.Results[i]; row.User != user.Name || row.ErrorCode != protocol.ErrResourceNotFound {
-				a.failf("of a user that is not there: %+v", row)
+				a.failf("unexpected result for a nonexistent user: %+v", row)
 			}
 		}
 	})

@@ -146,7 +146,8 @@ func (a *apiChecker) sendInRange(m protocol.Message, minVersion, maxVersion int1
 // failf reports an incorrect response.
 func (a *apiChecker) failf(format string, args ...any) {
 	api, _ := protocol.APIByKey(apiChecks()[a.stepName()].key)
-	a.client.Hooks().Violate("WrongAnswer", fmt.Sprintf("%s about %s: ", api.Name, a.plan.Partition)+fmt.Sprintf(format, args...))
+	a.client.Hooks().Violate("WrongAnswer", fmt.Sprintf("%s for %s: ",
+		api.Name, a.plan.Partition)+fmt.Sprintf(format, args...))
 }
 
 func (a *apiChecker) stepName() string {
@@ -178,7 +179,7 @@ func (a *apiChecker) expect(code protocol.Error, wanted ...protocol.Error) (ok b
 			return false
 		}
 	}
-	a.failf("%v, want %v", code, wanted)
+	a.failf("got %v, want %v", code, wanted)
 	return false
 }
 

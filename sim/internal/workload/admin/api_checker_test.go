@@ -11,6 +11,6 @@ import (
 func TestWhatPlansMayAskHasAJudge(t *testing.T) {
 	want := slices.Sorted(slices.Values(plan.Questions()))
 	if got := slices.Sorted(maps.Keys(apiChecks())); !slices.Equal(got, want) {
-		t.Errorf("questions %v, want %v", got, want)
+		t.Errorf("API checks: got %v, want %v", got, want)
 	}
 }

@@ -21,13 +21,13 @@ func (a *apiChecker) apiVersions() {
 		announced := make(map[int16]bool)
 		for _, v := range got.ApiKeys {
 			if api, known := protocol.APIByKey(v.ApiKey); !known || announced[v.ApiKey] || v.MinVersion != api.AdvertisedMin || v.MaxVersion != api.Max {
-				a.failf("%+v is announced, of %+v", v, api)
+				a.failf("advertised versions %+v are duplicated or differ from %+v", v, api)
 			}
 			announced[v.ApiKey] = true
 		}
 		for _, q := range apiChecks() {
 			if !announced[q.key] {
-				a.failf("key %d is not announced", q.key)
+				a.failf("API key %d is not advertised", q.key)
 			}
 		}
 	})
@@ -54,16 +54,17 @@ func (a *apiChecker) describeCluster() {
 			return
 		}
 		if got.ClusterAuthorizedOperations != operations || got.ClusterId == "" {
-			a.failf("cluster %q, in which everybody may do %b, and not %b", got.ClusterId, got.ClusterAuthorizedOperations, operations)
+			a.failf("cluster %q: authorized operations: got %b, want %b",
+				got.ClusterId, got.ClusterAuthorizedOperations, operations)
 		}
 		for _, b := range got.Brokers {
 			at := int(b.BrokerId-a.client.Options().ControllerOnlyNodes) - 1
 			if all := a.client.Brokers(); at < 0 || at >= len(all) || all[at] != client.JoinAddress(b.Host, b.Port) {
-				a.failf("there is no broker %d at %s:%d", b.BrokerId, b.Host, b.Port)
+				a.failf("the response lists unknown broker %d at %s:%d", b.BrokerId, b.Host, b.Port)
 			}
 		}
 		if a.standalone && (len(got.Brokers) != 1 || got.ControllerId != 1) {
-			a.failf("%d brokers and controller %d, and there is one broker", len(got.Brokers), got.ControllerId)
+			a.failf("got %d brokers and controller %d, want only broker 1", len(got.Brokers), got.ControllerId)
 		}
 	})
 }
@@ -80,7 +81,8 @@ func (a *apiChecker) describeQuorum() {
 		}
 		row := &got.Topics[0].Partitions[0]
 		if a.expect(row.ErrorCode, protocol.ErrNone) && (row.LeaderId != 1 || len(row.CurrentVoters) != 1 || row.CurrentVoters[0].LogEndOffset < row.HighWatermark) {
-			a.failf("led by %d, high watermark %d, voters %v", row.LeaderId, row.HighWatermark, row.CurrentVoters)
+			a.failf("unexpected single-node quorum: leader %d, high watermark %d, voters %v",
+				row.LeaderId, row.HighWatermark, row.CurrentVoters)
 		}
 	})
 }
@@ -92,7 +94,7 @@ func (a *apiChecker) addVoter() {
 	request.Listeners = []protocol.AddRaftVoterListener{{Name: "CONTROLLER", Host: "nowhere", Port: 9093}}
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		if code := response.(*protocol.AddRaftVoterResponse).ErrorCode; code == protocol.ErrNone || code == protocol.ErrDuplicateVoter {
-			a.failf("node 1000 does not exist, and adding it to the voters ends with %v", code)
+			a.failf("adding nonexistent node 1000 as a voter returned %v", code)
 		}
 	})
 }
@@ -103,7 +105,7 @@ func (a *apiChecker) removeVoter() {
 	request.ClusterId, request.VoterId, request.VoterDirectoryId = protocol.NullString{}, 1000, protocol.UUID{1}
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		if response.(*protocol.RemoveRaftVoterResponse).ErrorCode == protocol.ErrNone {
-			a.failf("node 1000 does not exist, and was removed from the voters")
+			a.failf("removing nonexistent voter 1000 succeeded")
 		}
 	})
 }
@@ -126,24 +128,24 @@ func (a *apiChecker) describeTopicPartitions() {
 		a.send(request, 0, func(response protocol.Message, _ int16) {
 			got := response.(*protocol.DescribeTopicPartitionsResponse)
 			if len(got.Topics) != 1 {
-				a.failf("%d topics, and one was asked for", len(got.Topics))
+				a.failf("topics: got %d, want 1", len(got.Topics))
 				return
 			}
 			if !a.expect(got.Topics[0].ErrorCode, protocol.ErrNone) {
 				return
 			}
 			if got.Topics[0].TopicId != a.topicID {
-				a.failf("topic id %v, which was %v", got.Topics[0].TopicId, a.topicID)
+				a.failf("topic ID: got %v, want %v", got.Topics[0].TopicId, a.topicID)
 			}
 			if rows := len(got.Topics[0].Partitions); rows > int(request.ResponsePartitionLimit) {
-				a.failf("%d partitions, and %d were asked for at most", rows, request.ResponsePartitionLimit)
+				a.failf("partitions: got %d, want at most %d", rows, request.ResponsePartitionLimit)
 			}
 			for _, row := range got.Topics[0].Partitions {
 				if row.PartitionIndex != next {
 					a.failf("partition %d follows %d", row.PartitionIndex, next-1)
 				}
 				if a.standalone && (row.LeaderId != 1 || !slices.Equal(row.ReplicaNodes, []int32{1}) || !slices.Equal(row.IsrNodes, []int32{1}) || len(row.OfflineReplicas) > 0) {
-					a.failf("there is one broker: %+v", row)
+					a.failf("got %+v, want broker 1 as the leader and only replica", row)
 				}
 				next = row.PartitionIndex + 1
 			}
@@ -152,7 +154,7 @@ func (a *apiChecker) describeTopicPartitions() {
 				more = c.PartitionIndex == next
 			}
 			if count := a.client.Hooks().BrokerConfig("num.partitions"); !more && a.standalone && count != "" && fmt.Sprint(next) != count {
-				a.failf("%d partitions, and there are %s", next, count)
+				a.failf("partitions: got %d, want %s", next, count)
 			}
 		})
 	}
@@ -174,12 +176,12 @@ func (a *apiChecker) describeLogDirs() {
 			return
 		}
 		if len(row.Topics) != 1 || len(row.Topics[0].Partitions) != 1 {
-			a.failf("the replica is not there")
+			a.failf("the replica is not listed")
 			return
 		}
 		size := row.Topics[0].Partitions[0].PartitionSize
 		if kept := hooks.Ledger.Bounds(part).Start < before.End; size < 0 || size == 0 && kept && before.RetainedForever && !hooks.Corrupted() {
-			a.failf("%d bytes, with records up to %d", size, before.End-1)
+			a.failf("the size is %d bytes, but the log has records up to offset %d", size, before.End-1)
 		}
 	})
 }
@@ -197,7 +199,8 @@ func (a *apiChecker) describeProducers() {
 		}
 		for _, p := range row.ActiveProducers {
 			if !hooks.Ledger.HasProducerID(p.ProducerId) || p.ProducerEpoch != 0 || p.LastSequence < 0 {
-				a.failf("a producer %d with epoch %d and sequence %d", p.ProducerId, p.ProducerEpoch, p.LastSequence)
+				a.failf("unexpected producer %d with epoch %d and sequence %d",
+					p.ProducerId, p.ProducerEpoch, p.LastSequence)
 			}
 		}
 	})

@@ -104,11 +104,11 @@ func (a *apiChecker) describeConfigs() {
 				if row.Rule.Type.IsSecret() {
 					want = "" // secrets are never returned
 					if got[row.Name] != "" {
-						a.failf("%s is told", row.Name)
+						a.failf("the value of %s is disclosed", row.Name)
 					}
 				}
 				if want != "" && got[row.Name] != want {
-					a.failf("%s is %q, and the broker was started with %q", row.Name, got[row.Name], want)
+					a.failf("%s: got %q, want the static value %q", row.Name, got[row.Name], want)
 				}
 			}
 			return
@@ -116,7 +116,7 @@ func (a *apiChecker) describeConfigs() {
 		for _, before := range known {
 			now := a.topicConfigs.Get(before.Topic, before.Name)
 			if before.Topic == topic && before.Known && now.Changes == before.Changes && before.Value != "" && got[before.Name] != before.Value {
-				a.failf("%s is %q, and was set to %q", before.Name, got[before.Name], before.Value)
+				a.failf("%s: got %q, want %q", before.Name, got[before.Name], before.Value)
 			}
 		}
 	})
@@ -141,7 +141,8 @@ func (a *apiChecker) listConfigResources() {
 		listed := make(map[protocol.ConfigResource]bool)
 		for _, r := range got.ConfigResources {
 			if listed[r] || len(request.ResourceTypes) > 0 && r.ResourceType != client.ResourceTopic || version == 0 {
-				a.failf("version %d lists %+v, of types %v", version, r, request.ResourceTypes)
+				a.failf("version %d lists unexpected or duplicate resource %+v for types %v",
+					version, r, request.ResourceTypes)
 			}
 			listed[r] = true
 		}

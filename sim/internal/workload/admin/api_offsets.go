@@ -43,11 +43,13 @@ func (a *apiChecker) listOffsets() {
 		case client.LatestTimestamp:
 			hooks.Witness.Latest(a.reader, sentAt, found.Offset, found.LeaderEpoch)
 			if a.standalone && !hooks.Corrupted() && found.Offset < before.End {
-				a.failf("the log ends at %d, and %d was acknowledged or read before", found.Offset, before.End-1)
+				a.failf("the log end offset is %d, but offset %d was already acknowledged or read",
+					found.Offset, before.End-1)
 			}
 		case client.LatestTieredTimestamp, client.EarliestPendingUploadTimestamp:
 			if found.Offset != -1 {
-				a.failf("offset %d for time %d, though nothing is tiered", found.Offset, time)
+				a.failf("got offset %d for timestamp %d, want -1 because there is no tiered storage",
+					found.Offset, time)
 			}
 		default:
 			ok = true
@@ -99,9 +101,11 @@ func (a *apiChecker) offsetForLeaderEpoch() {
 		}
 		switch {
 		case got.LeaderEpoch > row.LeaderEpoch, (got.LeaderEpoch < 0) != (got.EndOffset < 0):
-			a.failf("epoch %d ended at %d, for epoch %d", got.LeaderEpoch, got.EndOffset, row.LeaderEpoch)
+			a.failf("invalid result: epoch %d with end offset %d for requested epoch %d",
+				got.LeaderEpoch, got.EndOffset, row.LeaderEpoch)
 		case row.LeaderEpoch == known && a.standalone && !hooks.Corrupted() && got.EndOffset >= 0 && got.EndOffset < before.End:
-			a.failf("the present epoch %d ends at %d, and %d was acknowledged or read before", known, got.EndOffset, before.End-1)
+			a.failf("current epoch %d ends at %d, but offset %d was already acknowledged or read",
+				known, got.EndOffset, before.End-1)
 		}
 	})
 }

@@ -18,7 +18,7 @@ func (a *apiChecker) describeQuotas() {
 		}
 		for _, row := range got.Entries {
 			if len(row.Entity) != 1 || row.Entity[0].EntityName.Value != unusedClientID || len(row.Values) != 1 || row.Values[0].Key != "producer_byte_rate" {
-				a.failf("told is %+v", row)
+				a.failf("unexpected quota entry %+v", row)
 			}
 		}
 	})
@@ -40,7 +40,7 @@ func (a *apiChecker) alterQuotas() {
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		got := response.(*protocol.AlterClientQuotasResponse)
 		if len(got.Entries) != 1 {
-			a.failf("one entity was named, and told are %+v", got.Entries)
+			a.failf("got %+v, want one entity", got.Entries)
 			return
 		}
 		a.expectChange(got.Entries[0].ErrorCode, want)

@@ -27,7 +27,7 @@ func (a *apiChecker) alterScramCredentials() {
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		got := response.(*protocol.AlterUserScramCredentialsResponse)
 		if len(got.Results) != 1 || got.Results[0].User != "nobody" {
-			a.failf("one user was named, and told are %+v", got.Results)
+			a.failf("got %+v, want only the requested user", got.Results)
 			return
 		}
 		a.expectChange(got.Results[0].ErrorCode, protocol.ErrResourceNotFound)

@@ -26,7 +26,7 @@ func (a *apiChecker) listTransactions() {
 		if a.client.Hooks().HasTransactions {
 			a.expect(got.ErrorCode, protocol.ErrNone, protocol.ErrCoordinatorLoadInProgress)
 		} else if a.expect(got.ErrorCode, protocol.ErrNone) && len(got.TransactionStates) > 0 {
-			a.failf("%d transactions", len(got.TransactionStates))
+			a.failf("transactions: got %d, want none", len(got.TransactionStates))
 		}
 	})
 }

@@ -38,7 +38,8 @@ func (k *CompactedTopic) checkCompactionCompletes(t *task.Task) {
 			return
 		}
 		if k.client.Now() >= until {
-			k.client.Hooks().Violate("CompactionUndone", fmt.Sprintf("%s: after %v of passes, %s", k.plan.Topic, compactionTimeout, left))
+			k.client.Hooks().Violate("CompactionUndone", fmt.Sprintf("%s: after %v of compaction, %s",
+				k.plan.Topic, compactionTimeout, left))
 			return
 		}
 	}

@@ -69,13 +69,14 @@ func (u *HealthCheck) Done() bool { return u.done }
 
 // Pending describes the current operation.
 func (u *HealthCheck) Pending() string {
-	return fmt.Sprintf("a client that is alone waits for an answer, when it wants to %s for the time %d", u.operation, u.round+1)
+	return fmt.Sprintf("the health check is waiting to %s in round %d", u.operation, u.round+1)
 }
 
 func (u *HealthCheck) now() task.Instant { return u.client.Now() }
 
 func (u *HealthCheck) failf(format string, args ...any) {
-	u.client.Hooks().Violate("WrongAnswer", fmt.Sprintf("%s, by a client that is alone, for the time %d: ", u.operation, u.round+1)+fmt.Sprintf(format, args...))
+	u.client.Hooks().Violate("WrongAnswer", fmt.Sprintf("health check (%s, round %d): ",
+		u.operation, u.round+1)+fmt.Sprintf(format, args...))
 }
 
 func (u *HealthCheck) randomBroker() string {
@@ -110,13 +111,13 @@ func (u *HealthCheck) send(address string, m protocol.Message, version int16, re
 // runRound performs every operation once, on a new topic.
 func (u *HealthCheck) runRound() {
 	u.topic, u.expected = fmt.Sprint("checkup-", u.round), TopicMetrics{}
-	u.measure("make a topic", u.createTopic)
+	u.measure("create a topic", u.createTopic)
 	u.measure("find its leaders", u.findLeaders)
 	u.endOffsets = make([]int64, healthCheckPartitions)
 	for p := range int32(healthCheckPartitions) {
 		u.measure("write", func() protocol.Error { return u.produce(p, 3) })
 	}
-	u.measure("find the ends", u.checkEndOffsets)
+	u.measure("list end offsets", u.checkEndOffsets)
 	u.fetchInSessions()
 	if u.plan.Groups {
 		u.commitOffset()
@@ -124,7 +125,7 @@ func (u *HealthCheck) runRound() {
 	if u.plan.Transactions {
 		u.runTransactions()
 	}
-	u.measure("alter a setting", u.alterConfig)
+	u.measure("alter a config", u.alterConfig)
 	u.measure("delete records", u.deleteRecords)
 	u.checkMetrics()
 	if u.client.Hooks().BrokerConfig("delete.topic.enable") != "false" {
@@ -178,7 +179,7 @@ func (u *HealthCheck) checkEndOffsets() protocol.Error {
 		code := u.send(u.leaders[p], request, 7, func(m protocol.Message) protocol.Error {
 			found := &m.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 			if found.ErrorCode == protocol.ErrNone && found.Offset != u.endOffsets[p] {
-				u.failf("partition %d ends at %d, and %d records were acknowledged", p, found.Offset, u.endOffsets[p])
+				u.failf("partition %d ends at %d, want %d", p, found.Offset, u.endOffsets[p])
 			}
 			return found.ErrorCode
 		})
@@ -209,7 +210,7 @@ func (u *HealthCheck) deleteRecords() protocol.Error {
 	return u.send(u.leaders[0], request, 2, func(m protocol.Message) protocol.Error {
 		got := &m.(*protocol.DeleteRecordsResponse).Topics[0].Partitions[0]
 		if got.ErrorCode == protocol.ErrNone && got.LowWatermark != 1 {
-			u.failf("the low watermark is %d, and was to be 1", got.LowWatermark)
+			u.failf("low watermark: got %d, want 1", got.LowWatermark)
 		}
 		return got.ErrorCode
 	})
@@ -238,6 +239,6 @@ func (u *HealthCheck) checkMetrics() {
 		counted.Bytes = u.expected.Bytes
 	}
 	if counted != u.expected {
-		u.failf("the metrics of all brokers say %+v of a topic that nobody else has, and right is %+v", counted, u.expected)
+		u.failf("topic metrics summed over all brokers: got %+v, want %+v", counted, u.expected)
 	}
 }

@@ -56,7 +56,7 @@ const expirySlack = 2 * time.Second
 
 // checkCommittedOffset checks that the group's committed offset equals offset.
 func (u *HealthCheck) checkCommittedOffset(at string, offset int64) {
-	u.measure("ask for a committed offset", func() protocol.Error {
+	u.measure("fetch a committed offset", func() protocol.Error {
 		request := protocol.NewOffsetFetchRequest()
 		request.GroupId, request.Topics = healthCheckID, []protocol.OffsetFetchRequestTopic{{Name: u.topic, PartitionIndexes: []int32{0}}}
 		return u.send(at, request, 7, func(m protocol.Message) protocol.Error {
@@ -65,7 +65,7 @@ func (u *HealthCheck) checkCommittedOffset(at string, offset int64) {
 				return response.ErrorCode
 			}
 			if row := &response.Topics[0].Partitions[0]; row.ErrorCode == protocol.ErrNone && row.CommittedOffset != offset {
-				u.failf("offset %d is told, and right is %d", row.CommittedOffset, offset)
+				u.failf("committed offset: got %d, want %d", row.CommittedOffset, offset)
 			}
 			return response.Topics[0].Partitions[0].ErrorCode
 		})
@@ -76,7 +76,7 @@ func (u *HealthCheck) checkCommittedOffset(at string, offset int64) {
 func (u *HealthCheck) runTransactions() {
 	at := u.findCoordinator(client.TransactionCoordinator)
 	producer, epoch, sequence := int64(-1), int16(-1), int32(0)
-	u.measure("begin as a transactional producer", func() protocol.Error {
+	u.measure("initialize a transactional producer", func() protocol.Error {
 		request := protocol.NewInitProducerIdRequest()
 		request.TransactionalId, request.TransactionTimeoutMs, request.ProducerId, request.ProducerEpoch = protocol.String(healthCheckID), 10_000, -1, -1
 		return u.send(at, request, 4, func(m protocol.Message) protocol.Error {

@@ -37,7 +37,7 @@ func (u *HealthCheck) handleProduceResponse(m protocol.Message, p int32, count i
 	row := &m.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
 	if row.ErrorCode == protocol.ErrNone {
 		if row.BaseOffset != u.endOffsets[p] {
-			u.failf("the next record of partition %d is at %d, and %d were acknowledged before", p, row.BaseOffset, u.endOffsets[p])
+			u.failf("partition %d: got base offset %d, want %d", p, row.BaseOffset, u.endOffsets[p])
 		}
 		u.endOffsets[p] += int64(count)
 		u.expected.Records, u.expected.Batches, u.expected.Bytes = u.expected.Records+int64(count), u.expected.Batches+1, u.expected.Bytes+bytes
@@ -69,7 +69,7 @@ func (u *HealthCheck) fetchInSessions() {
 			}
 		}
 		u.measure("read", r.readAll)
-		u.measure("hear of a new record", r.awaitNewRecord)
+		u.measure("long-poll for a record", r.awaitNewRecord)
 		u.measure("forget a partition", r.forgetPartition)
 		r.conn.Close()
 	}
@@ -134,13 +134,14 @@ func (r *sessionReader) checkResponse(pending *task.Pending[*wire.Reply], of []i
 				return protocol.ErrOffsetNotAvailable
 			}
 			if err != nil || r.positions[row.PartitionIndex] != r.endOffsets[row.PartitionIndex] {
-				r.failf("partition %d was read up to %d, of %d: %v", row.PartitionIndex, r.positions[row.PartitionIndex], r.endOffsets[row.PartitionIndex], err)
+				r.failf("partition %d: read up to offset %d, want %d (error: %v)",
+					row.PartitionIndex, r.positions[row.PartitionIndex], r.endOffsets[row.PartitionIndex], err)
 			}
 		}
 	}
 	slices.Sort(got)
 	if !slices.Equal(got, of) {
-		r.failf("a fetch in its session is told of partitions %v, and there is news of %v", got, of)
+		r.failf("partitions in an incremental fetch response: got %v, want %v", got, of)
 	}
 	if r.sessionID = response.SessionId; r.sessionID != 0 {
 		r.epoch++

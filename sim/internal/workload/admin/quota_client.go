@@ -126,7 +126,7 @@ func (m *quotaClient) checkUnthrottled(address string) bool {
 		ms := response.(*protocol.ProduceResponse).ThrottleTimeMs
 		// throttling may be an injected fault
 		if late := m.checker.client.Hooks().MayBeDelayed(address, m.now().Sub(sent)+time.Minute); ms > 0 && !late {
-			m.reportViolation("ThrottledWithoutQuota", "it has no quota, and should wait %d ms", ms)
+			m.reportViolation("ThrottledWithoutQuota", "throttled for %d ms without a quota", ms)
 		}
 	})
 }
@@ -152,7 +152,8 @@ func (m *quotaClient) exceedProduceQuota(sizes []int) bool {
 func (m *quotaClient) checkRate(what string, bytes, rate int, start task.Instant) {
 	took := m.now().Sub(start)
 	if limit := int((took+m.burstWindow).Seconds()*float64(rate)) + 1; bytes > limit && !m.checker.client.Hooks().FaultInjected(m.checker.address, start) {
-		m.reportViolation("QuotaExceeded", "%d bytes were %s within %v, and its quota allows %d", bytes, what, took, limit)
+		m.reportViolation("QuotaExceeded", "%d bytes were %s within %v, but the quota allows %d",
+			bytes, what, took, limit)
 	}
 }
 

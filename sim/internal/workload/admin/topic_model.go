@@ -68,7 +68,8 @@ func (s *TopicModel) Done() bool { return s.done }
 
 // Pending describes the current step.
 func (s *TopicModel) Pending() string {
-	return fmt.Sprintf("the only client of %s waits for an answer: step %d, %s", s.plan.Topic, s.step.ID, s.step.What)
+	return fmt.Sprintf("the only client of %s is waiting for a response at step %d (%s)",
+		s.plan.Topic, s.step.ID, s.step.What)
 }
 
 // topicModelSteps returns the steps, by their names in plans.
@@ -170,7 +171,7 @@ func sendAndCheck[T protocol.Message](s *TopicModel, t *task.Task, m protocol.Me
 				return
 			}
 			if !s.isRetriable(code, address, sent) {
-				s.failf("%s version %d: %v, want %v", api.Name, a.version, code, a.want)
+				s.failf("%s version %d: got %v, want %v", api.Name, a.version, code, a.want)
 				return
 			}
 		case !client.IsNetworkError(err):
@@ -228,7 +229,7 @@ func (s *TopicModel) createTopic(t *task.Task) {
 	})
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.CreateTopicsResponse, _ *attempt) protocol.Error {
 		if len(m.Topics) != 1 || m.Topics[0].ErrorCode == protocol.ErrNone {
-			s.failf("it could be created twice: %+v", m.Topics)
+			s.failf("creating the topic again did not fail: %+v", m.Topics)
 			return protocol.ErrNone
 		}
 		return ignoreExpected(m.Topics[0].ErrorCode, protocol.ErrTopicAlreadyExists)
@@ -247,7 +248,7 @@ func ignoreExpected(code, want protocol.Error) protocol.Error {
 
 func (s *TopicModel) checkCreated(m *protocol.CreateTopicsResponse, a *attempt, again bool) protocol.Error {
 	if len(m.Topics) != 1 || m.Topics[0].Name != s.plan.Topic {
-		s.failf("created were %+v", m.Topics)
+		s.failf("unexpected CreateTopics results: %+v", m.Topics)
 		return protocol.ErrNone
 	}
 	row := &m.Topics[0]
@@ -255,7 +256,7 @@ func (s *TopicModel) checkCreated(m *protocol.CreateTopicsResponse, a *attempt, 
 		return protocol.ErrNone
 	}
 	if row.ErrorCode == protocol.ErrNone && a.version >= 5 && (row.NumPartitions != 1 || row.ReplicationFactor != 1) {
-		s.failf("%d partitions with %d replicas were made, and one with one was asked for", row.NumPartitions, row.ReplicationFactor)
+		s.failf("got %d partitions with replication factor %d, want 1 and 1", row.NumPartitions, row.ReplicationFactor)
 	}
 	return row.ErrorCode
 }
@@ -272,7 +273,7 @@ func (s *TopicModel) createDefaultTopic(t *task.Task, name string) {
 			return protocol.ErrNone
 		}
 		if want := s.client.Hooks().BrokerConfig("num.partitions"); row.ErrorCode == protocol.ErrNone && a.version >= 5 && want != "" && fmt.Sprint(row.NumPartitions) != want {
-			s.failf("%s has %d partitions, and num.partitions is %s", name, row.NumPartitions, want)
+			s.failf("%s has %d partitions, but num.partitions is %s", name, row.NumPartitions, want)
 		}
 		return row.ErrorCode
 	})
@@ -293,7 +294,7 @@ func (s *TopicModel) deleteTopic(t *task.Task) {
 	request.TimeoutMs = int32(brokerTimeout.Milliseconds())
 	sendAndCheck(s, t, request, minVersion, maxVersion, func(m *protocol.DeleteTopicsResponse, a *attempt) protocol.Error {
 		if len(m.Responses) != 1 {
-			s.failf("version %d answers one topic with %d", a.version, len(m.Responses))
+			s.failf("version %d: topics in the response: got %d, want 1", a.version, len(m.Responses))
 			return protocol.ErrNone
 		}
 		code := m.Responses[0].ErrorCode
@@ -301,7 +302,7 @@ func (s *TopicModel) deleteTopic(t *task.Task) {
 			return protocol.ErrNone
 		}
 		if a.want = want; code == protocol.ErrNone && want != code {
-			s.failf("version %d deleted it, though topics are not to be deleted", a.version)
+			s.failf("version %d deleted the topic although topic deletion is disabled", a.version)
 			return protocol.ErrNone
 		}
 		return ignoreExpected(code, want)
@@ -318,7 +319,7 @@ func (s *TopicModel) checkTopicUnknown(t *task.Task) {
 	request.AllowAutoTopicCreation = s.client.Hooks().BrokerConfig("auto.create.topics.enable") == "false"
 	sendAndCheck(s, t, request, 4, latestVersion, func(m *protocol.MetadataResponse, _ *attempt) protocol.Error {
 		if len(m.Topics) != 1 || m.Topics[0].ErrorCode == protocol.ErrNone {
-			s.failf("it is there, and nobody has made it: %+v", m.Topics)
+			s.failf("got %+v, want an error for a topic that was never created", m.Topics)
 			return protocol.ErrNone
 		}
 		return ignoreExpected(m.Topics[0].ErrorCode, protocol.ErrUnknownTopicOrPartition)
@@ -337,7 +338,7 @@ func (s *TopicModel) allocateProducerID(t *task.Task) (id int64) {
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.InitProducerIdResponse, _ *attempt) protocol.Error {
 		if m.ErrorCode == protocol.ErrNone {
 			if id = m.ProducerId; m.ProducerEpoch != 0 {
-				s.failf("a new producer has epoch %d", m.ProducerEpoch)
+				s.failf("epoch of a new producer: got %d, want 0", m.ProducerEpoch)
 			}
 			s.client.Hooks().Ledger.RecordProducerID(id)
 		}

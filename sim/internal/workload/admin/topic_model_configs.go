@@ -125,11 +125,11 @@ func (s *TopicModel) alterConfigs(t *task.Task) {
 	}
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.IncrementalAlterConfigsResponse, _ *attempt) protocol.Error {
 		if len(m.Responses) != 1 || m.Responses[0].ResourceName != s.plan.Topic || m.Responses[0].ResourceType != client.ResourceTopic {
-			s.failf("altered were %+v", m.Responses)
+			s.failf("unexpected results for altered configs: %+v", m.Responses)
 			return protocol.ErrNone
 		}
 		if code := m.Responses[0].ErrorCode; code == protocol.ErrNone && want != protocol.ErrNone {
-			s.failf("%+v was taken", resource.Configs)
+			s.failf("invalid configs %+v were accepted", resource.Configs)
 			return protocol.ErrNone
 		}
 		return ignoreExpected(m.Responses[0].ErrorCode, want)
@@ -150,7 +150,7 @@ func (s *TopicModel) replaceConfigs(t *task.Task, to map[string]string) {
 	request.Resources = []protocol.AlterConfigsResource{resource}
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.AlterConfigsResponse, _ *attempt) protocol.Error {
 		if len(m.Responses) != 1 || m.Responses[0].ResourceName != s.plan.Topic {
-			s.failf("altered were %+v", m.Responses)
+			s.failf("unexpected results for altered configs: %+v", m.Responses)
 			return protocol.ErrNone
 		}
 		return m.Responses[0].ErrorCode
@@ -175,11 +175,11 @@ func (s *TopicModel) describeConfigs(t *task.Task) {
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DescribeConfigsResponse, _ *attempt) protocol.Error {
 		rows := m.Results
 		if len(rows) != 2 || rows[0].ResourceName != nobody || rows[1].ResourceName != s.plan.Topic {
-			s.failf("%d resources were told, and two asked for", len(rows))
+			s.failf("got %d resources, want the two requested ones in order", len(rows))
 			return protocol.ErrNone
 		}
 		if rows[0].ErrorCode != protocol.ErrUnknownTopicOrPartition {
-			s.failf("a topic that is not there has settings: %v", rows[0].ErrorCode)
+			s.failf("configs of a nonexistent topic: got %v, want UNKNOWN_TOPIC_OR_PARTITION", rows[0].ErrorCode)
 		}
 		if rows[1].ErrorCode == protocol.ErrNone {
 			s.checkConfigs(mine.ConfigurationKeys, request.IncludeSynonyms, rows[1].Configs)
@@ -192,7 +192,7 @@ func (s *TopicModel) checkConfigs(keys []string, synonyms bool, got []protocol.D
 	rows := make(map[string]*protocol.DescribeConfigsResourceResult)
 	for i := range got {
 		if rows[got[i].Name] != nil || len(keys) > 0 && !slices.Contains(keys, got[i].Name) {
-			s.failf("%s is told, of %v", got[i].Name, keys)
+			s.failf("config %s is duplicated or not among the requested keys %v", got[i].Name, keys)
 		}
 		rows[got[i].Name] = &got[i]
 	}
@@ -207,14 +207,15 @@ func (s *TopicModel) checkConfigs(keys []string, synonyms bool, got []protocol.D
 		// a test-only config, described only if it is overridden
 		case row == nil && one.name == "internal.segment.bytes":
 			if _, own := s.overrides[one.name]; own {
-				s.failf("%s is not told", one.name)
+				s.failf("config %s is missing from the response", one.name)
 			}
 		case row == nil:
-			s.failf("%s is not told", one.name)
+			s.failf("config %s is missing from the response", one.name)
 		case row.Value.Value != value || row.ConfigSource != source || row.ReadOnly || row.IsSensitive:
-			s.failf("%s is %q from %d, and should be %q from %d", one.name, row.Value.Value, row.ConfigSource, value, source)
+			s.failf("%s: got %q from source %d, want %q from source %d, writable and not sensitive",
+				one.name, row.Value.Value, row.ConfigSource, value, source)
 		case synonyms && (len(row.Synonyms) == 0 || row.Synonyms[0].Value.Value != value || row.Synonyms[0].Source != source):
-			s.failf("%s comes from %+v, and should be %q from %d", one.name, row.Synonyms, value, source)
+			s.failf("synonyms of %s: got %+v, want %q from source %d first", one.name, row.Synonyms, value, source)
 		}
 	}
 }

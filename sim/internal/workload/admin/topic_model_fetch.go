@@ -35,7 +35,7 @@ func (s *TopicModel) fetchToEnd(t *task.Task, position int64) {
 				return m.ErrorCode
 			}
 			if len(m.Responses) != 1 || len(m.Responses[0].Partitions) != 1 {
-				s.failf("version %d answers one partition with %d topics", a.version, len(m.Responses))
+				s.failf("version %d: got %d topics, want one topic with one partition", a.version, len(m.Responses))
 				return protocol.ErrNone
 			}
 			got := &m.Responses[0].Partitions[0]
@@ -45,7 +45,7 @@ func (s *TopicModel) fetchToEnd(t *task.Task, position int64) {
 			return got.ErrorCode
 		})
 		if position == was {
-			s.failf("nothing is read at %d", position)
+			s.failf("fetch at offset %d returned no records", position)
 			return
 		}
 	}
@@ -54,20 +54,23 @@ func (s *TopicModel) fetchToEnd(t *task.Task, position int64) {
 // checkFetched checks one partition of a fetch response and returns the next position.
 func (s *TopicModel) checkFetched(got *protocol.FetchPartitionData, position int64, version int16) int64 {
 	if got.HighWatermark != s.end || got.LastStableOffset != s.end || version >= 5 && got.LogStartOffset != s.start {
-		s.failf("version %d says that the log is [%d, %d), and %d is stable", version, got.LogStartOffset, got.HighWatermark, got.LastStableOffset)
+		s.failf("version %d: got log range [%d, %d) and last stable offset %d",
+			version, got.LogStartOffset, got.HighWatermark, got.LastStableOffset)
 	}
 	for p := got.Records.Bytes; len(p) > 0; {
 		h, err := record.Check(p)
 		if err != nil {
-			s.failf("version %d at %d: %v", version, position, err)
+			s.failf("version %d at offset %d: %v", version, position, err)
 			return s.end
 		}
 		if int64(h.EndOffset()) <= position {
-			s.failf("version %d gives a batch of [%d, %d) at %d", version, h.BaseOffset, h.EndOffset(), position)
+			s.failf("version %d returned batch [%d, %d) for a fetch at offset %d",
+				version, h.BaseOffset, h.EndOffset(), position)
 			return s.end
 		}
 		if why := s.compareBatch(&h, p[:h.Length], position); why != "" {
-			s.failf("version %d, batch of [%d, %d) with codec %d: %s", version, h.BaseOffset, h.EndOffset(), h.Attributes.Codec(), why)
+			s.failf("version %d, batch [%d, %d) with codec %d: %s",
+				version, h.BaseOffset, h.EndOffset(), h.Attributes.Codec(), why)
 			return s.end
 		}
 		position, p = int64(h.EndOffset()), p[h.Length:]
@@ -92,14 +95,15 @@ func (s *TopicModel) compareBatch(h *record.Header, batch []byte, from int64) (w
 	base := int64(h.BaseOffset)
 	mine := s.batchOf(max(base, from))
 	if mine == nil {
-		return "nobody has written that"
+		return "no such batch was produced"
 	}
 	if !s.mayBeCompacted {
 		if base != mine.base || int64(h.EndOffset()) != mine.end() || h.Attributes.Codec() != mine.codec || h.Attributes.IsLogAppendTime() != (mine.logAppendTime >= 0) {
-			return fmt.Sprintf("it was written as [%d, %d) with codec %d and time %d", mine.base, mine.end(), mine.codec, mine.logAppendTime)
+			return fmt.Sprintf("want [%d, %d) with codec %d and log append time %d",
+				mine.base, mine.end(), mine.codec, mine.logAppendTime)
 		}
 		if h.MaxTimestamp != mine.maxTimestamp() {
-			return fmt.Sprintf("its greatest time is %d, and was %d", h.MaxTimestamp, mine.maxTimestamp())
+			return fmt.Sprintf("max timestamp: got %d, want %d", h.MaxTimestamp, mine.maxTimestamp())
 		}
 		mine.bytes = h.Length
 	}
@@ -121,7 +125,7 @@ func (s *TopicModel) compareBatch(h *record.Header, batch []byte, from int64) (w
 		}
 		b := s.batchOf(offset)
 		if b == nil || offset != next {
-			return fmt.Errorf("offset %d stands where %d should", offset, next)
+			return fmt.Errorf("got a record at offset %d, want %d", offset, next)
 		}
 		next = offset + 1
 		i := int(offset - b.base)
@@ -130,7 +134,7 @@ func (s *TopicModel) compareBatch(h *record.Header, batch []byte, from int64) (w
 			at = h.MaxTimestamp
 		}
 		if string(r.Key) != want.key || string(r.Value) != want.value || at != b.timestamp(i) {
-			return fmt.Errorf("offset %d has key %q, time %d and %d bytes, and was written with key %q, time %d and %d bytes", offset, r.Key, at, len(r.Value),
+			return fmt.Errorf("offset %d: got key %q, timestamp %d and %d value bytes, want key %q, timestamp %d and %d value bytes", offset, r.Key, at, len(r.Value),
 				want.key, b.timestamp(i), len(want.value))
 		}
 		return nil

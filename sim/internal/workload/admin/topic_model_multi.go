@@ -74,7 +74,7 @@ func (s *TopicModel) createListedTopics(t *task.Task) {
 	}
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.CreateTopicsResponse, a *attempt) protocol.Error {
 		if len(m.Topics) != len(s.listed) {
-			s.failf("%d topics were asked for, and %d are told of", len(s.listed), len(m.Topics))
+			s.failf("requested %d topics, got %d", len(s.listed), len(m.Topics))
 			return protocol.ErrNone
 		}
 		for i := range m.Topics {
@@ -115,7 +115,8 @@ func (s *TopicModel) fillListedTopics(t *task.Task) {
 					return row.ErrorCode
 				}
 				if row.BaseOffset != 0 {
-					s.failf("the first batch of partition %d of %s is at offset %d", row.Index, m.Responses[i].Name, row.BaseOffset)
+					s.failf("base offset of the first batch in partition %d of %s: got %d, want 0",
+						row.Index, m.Responses[i].Name, row.BaseOffset)
 				}
 			}
 		}
@@ -158,7 +159,7 @@ func selectedPartitions(all []selection) (partitions []topicPartition) {
 func (s *TopicModel) checkPartitions(of string, got, want []topicPartition) {
 	slices.SortFunc(got, topicPartition.compare)
 	if !slices.Equal(got, want) {
-		s.failf("%s of %v; there are %v", of, got, want)
+		s.failf("partitions with %s: got %v, want %v", of, got, want)
 	}
 }
 
@@ -213,7 +214,7 @@ func (s *TopicModel) checkPagination(t *task.Task) {
 				}
 			}
 			if rows > int(request.ResponsePartitionLimit) {
-				s.failf("%d partitions, and %d were asked for at most", rows, request.ResponsePartitionLimit)
+				s.failf("partitions: got %d, want at most %d", rows, request.ResponsePartitionLimit)
 			}
 			next = m.NextCursor
 			return protocol.ErrNone
@@ -223,13 +224,13 @@ func (s *TopicModel) checkPagination(t *task.Task) {
 		}
 		to, last := topicPartition{next.TopicName, next.PartitionIndex}, request.Cursor
 		if last != nil && to.compare(topicPartition{last.TopicName, last.PartitionIndex}) <= 0 {
-			s.failf("the page from %+v is followed by one from %+v", last, to)
+			s.failf("the cursor did not advance: %+v is followed by %+v", last, to)
 			return
 		}
 		request.Cursor = &protocol.DescribeTopicPartitionsRequestCursor{TopicName: to.topic, PartitionIndex: to.index}
 	}
 	if !slices.Equal(got, want) {
-		s.failf("pages of %d partitions tell of %v; there are %v", request.ResponsePartitionLimit, got, want)
+		s.failf("partitions listed in pages of %d: got %v, want %v", request.ResponsePartitionLimit, got, want)
 	}
 }
 
@@ -267,7 +268,7 @@ func (s *TopicModel) checkMultiConfigs(t *task.Task) {
 	}
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DescribeConfigsResponse, _ *attempt) protocol.Error {
 		if len(m.Results) != len(some) {
-			s.failf("%d resources were told, and %d asked for", len(m.Results), len(some))
+			s.failf("resources: got %d, want %d", len(m.Results), len(some))
 			return protocol.ErrNone
 		}
 		for i, one := range some {
@@ -276,7 +277,7 @@ func (s *TopicModel) checkMultiConfigs(t *task.Task) {
 				return row.ErrorCode
 			}
 			if row.ResourceName != one.name || len(row.Configs) != 1 || row.Configs[0].Value.Value != one.deleteDelay {
-				s.failf("%+v; right is %s=%s of %s", row, name, one.deleteDelay, one.name)
+				s.failf("got %+v, want %s=%s for %s", row, name, one.deleteDelay, one.name)
 			}
 		}
 		return protocol.ErrNone
@@ -308,7 +309,7 @@ func (s *TopicModel) checkMultiOffsets(t *task.Task) {
 				}
 				at := topicPartition{m.Topics[i].Name, row.PartitionIndex}
 				if got = append(got, at); row.Offset != want[at] {
-					s.failf("version %d finds offset %d of %v; right is %d", a.version, row.Offset, at, want[at])
+					s.failf("version %d: got offset %d for %v, want %d", a.version, row.Offset, at, want[at])
 				}
 			}
 		}
@@ -342,7 +343,8 @@ func (s *TopicModel) checkMultiDeleteRecords(t *task.Task) {
 				at := topicPartition{m.Topics[i].Name, row.PartitionIndex}
 				for _, one := range some {
 					if one.name == at.topic && row.LowWatermark != one.partitions[at.index].start {
-						s.failf("version %d moved the low watermark of %v to %d; right is %d", a.version, at, row.LowWatermark, one.partitions[at.index].start)
+						s.failf("version %d: low watermark of %v: got %d, want %d",
+							a.version, at, row.LowWatermark, one.partitions[at.index].start)
 					}
 				}
 				got = append(got, at)

@@ -75,7 +75,7 @@ func (s *TopicModel) produce(t *task.Task) {
 	request.TopicData = []protocol.TopicProduceData{data}
 	sendAndCheck(s, t, request, minVersion, maxVersion, func(m *protocol.ProduceResponse, a *attempt) protocol.Error {
 		if len(m.Responses) != 1 || len(m.Responses[0].PartitionResponses) != 1 {
-			s.failf("%+v answers one batch", m.Responses)
+			s.failf("got %+v, want one partition result", m.Responses)
 			return protocol.ErrNone
 		}
 		row := &m.Responses[0].PartitionResponses[0]
@@ -83,7 +83,7 @@ func (s *TopicModel) produce(t *task.Task) {
 		a.want = want
 		switch {
 		case row.ErrorCode == protocol.ErrNone && want != protocol.ErrNone && certain:
-			s.failf("version %d took a batch that is %v: %s", a.version, want, w)
+			s.failf("version %d accepted a batch, want %v: %s", a.version, want, w)
 		case row.ErrorCode == protocol.ErrNone:
 			s.checkAccepted(w, row, a)
 		case row.ErrorCode == want:
@@ -245,7 +245,8 @@ func (s *TopicModel) checkAccepted(w *outgoingBatch, row *protocol.PartitionProd
 		s.indeterminate = s.configValue("message.timestamp.type") == "LogAppendTime"
 	}
 	if row.BaseOffset != s.end || a.version >= 5 && row.LogStartOffset != s.start || len(row.RecordErrors) > 0 {
-		s.failf("version %d put a batch at offset %d, with the log's start at %d: %s", a.version, row.BaseOffset, row.LogStartOffset, w)
+		s.failf("version %d: unexpected result with base offset %d and log start %d for batch: %s",
+			a.version, row.BaseOffset, row.LogStartOffset, w)
 		return
 	}
 	s.appendToModel(w, row, a)
@@ -258,10 +259,11 @@ func (s *TopicModel) appendToModel(w *outgoingBatch, row *protocol.PartitionProd
 	if s.configValue("message.timestamp.type") == "LogAppendTime" {
 		b.logAppendTime = row.LogAppendTimeMs
 		if now := s.client.Hooks().WallClock(); b.logAppendTime <= 0 || s.plan.ClocksAccurate && (b.logAppendTime < a.firstSentAt || b.logAppendTime > now) {
-			s.failf("version %d says that a batch was appended at %d, and that was between %d and %d", a.version, b.logAppendTime, a.firstSentAt, now)
+			s.failf("version %d: log append time: got %d, want between %d and %d",
+				a.version, b.logAppendTime, a.firstSentAt, now)
 		}
 	} else if row.LogAppendTimeMs != -1 {
-		s.failf("version %d says that a batch was appended at %d, and its records have their own times", a.version, row.LogAppendTimeMs)
+		s.failf("version %d: log append time: got %d, want -1 for CreateTime", a.version, row.LogAppendTimeMs)
 	}
 	s.batches, s.end = append(s.batches, b), b.end()
 	s.sequence, s.hasWritten, s.lastBatchTimestamp, s.maxTimestamp = client.SequenceAfter(b.lastSequence, 1), true, b.maxTimestamp(), max(s.maxTimestamp, b.maxTimestamp())
@@ -271,7 +273,7 @@ func (s *TopicModel) appendToModel(w *outgoingBatch, row *protocol.PartitionProd
 // invalid.
 func (s *TopicModel) checkRejected(w *outgoingBatch, row *protocol.PartitionProduceResponse, a *attempt) {
 	if row.BaseOffset != -1 {
-		s.failf("version %d put a batch at offset %d, with %v", a.version, row.BaseOffset, row.ErrorCode)
+		s.failf("version %d: got base offset %d with %v, want -1", a.version, row.BaseOffset, row.ErrorCode)
 	}
 	if a.version < 8 || row.ErrorCode != protocol.ErrInvalidRecord && row.ErrorCode != protocol.ErrInvalidTimestamp {
 		return
@@ -281,6 +283,7 @@ func (s *TopicModel) checkRejected(w *outgoingBatch, row *protocol.PartitionProd
 		blamed = int(row.RecordErrors[0].BatchIndex)
 	}
 	if blamed < 0 || blamed >= len(w.records) || row.ErrorCode == protocol.ErrInvalidRecord && w.records[blamed].key != "" {
-		s.failf("version %d refused a batch for its record %d with %v: %+v", a.version, blamed, row.ErrorCode, w.records)
+		s.failf("version %d wrongly reported record %d as the cause of %v: %+v",
+			a.version, blamed, row.ErrorCode, w.records)
 	}
 }

@@ -80,12 +80,13 @@ func (s *TopicModel) listOffset(t *task.Task, time int64) (found int64) {
 	request.Topics = []protocol.ListOffsetsTopic{{Name: s.plan.Topic, Partitions: []protocol.ListOffsetsPartition{other, row, row}}}
 	sendAndCheck(s, t, request, minListOffsetsVersion(time), latestVersion, func(m *protocol.ListOffsetsResponse, a *attempt) protocol.Error {
 		if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 3 {
-			s.failf("%+v answers three rows", m.Topics)
+			s.failf("got %+v, want three partition results", m.Topics)
 			return protocol.ErrNone
 		}
 		rows := m.Topics[0].Partitions
 		if rows[0].PartitionIndex != missingPartition || rows[0].ErrorCode != protocol.ErrUnknownTopicOrPartition || rows[2].ErrorCode != protocol.ErrInvalidRequest {
-			s.failf("a partition that is not there: %v; one that was named before: %v", rows[0].ErrorCode, rows[2].ErrorCode)
+			s.failf("got %v for a nonexistent partition and %v for a duplicate one, want UNKNOWN_TOPIC_OR_PARTITION and INVALID_REQUEST",
+				rows[0].ErrorCode, rows[2].ErrorCode)
 		}
 		if found = rows[1].Offset; rows[1].ErrorCode != protocol.ErrNone {
 			return rows[1].ErrorCode
@@ -95,7 +96,7 @@ func (s *TopicModel) listOffset(t *task.Task, time int64) (found int64) {
 			return protocol.ErrNone // retention is moving the log start offset
 		}
 		if found != offset || rows[1].Timestamp != timestamp || a.version >= 4 && b != nil && b.leaderEpoch >= 0 && rows[1].LeaderEpoch != b.leaderEpoch {
-			s.failf("version %d finds offset %d with time %d and epoch %d for %d; right are offset %d and time %d",
+			s.failf("version %d: got offset %d, timestamp %d and epoch %d for timestamp %d, want offset %d and timestamp %d",
 				a.version, found, rows[1].Timestamp, rows[1].LeaderEpoch, time, offset, timestamp)
 		}
 		return protocol.ErrNone
@@ -129,7 +130,8 @@ func (s *TopicModel) leaderEpoch(t *task.Task) (epoch int32) {
 	}
 	sendAndCheck(s, t, request, minVersion, latestVersion, func(m *protocol.MetadataResponse, a *attempt) protocol.Error {
 		if len(m.Topics) != 1 || len(m.Brokers) != 1 || a.version >= 1 && m.ControllerId != m.Brokers[0].NodeId {
-			s.failf("version %d: %d topics and %d brokers, led by %d", a.version, len(m.Topics), len(m.Brokers), m.ControllerId)
+			s.failf("version %d: got %d topics, %d brokers and controller %d, want one topic and one broker that is the controller",
+				a.version, len(m.Topics), len(m.Brokers), m.ControllerId)
 			return protocol.ErrNone
 		}
 		row := &m.Topics[0]
@@ -141,13 +143,13 @@ func (s *TopicModel) leaderEpoch(t *task.Task) (epoch int32) {
 		}
 		self := []int32{m.Brokers[0].NodeId}
 		if row.Name.Value != s.plan.Topic || row.IsInternal || a.version >= 10 && row.TopicId != s.topicID || len(row.Partitions) != 1 {
-			s.failf("version %d: %+v", a.version, row)
+			s.failf("version %d: unexpected metadata %+v", a.version, row)
 			return protocol.ErrNone
 		}
 		part := &row.Partitions[0]
 		if part.ErrorCode == protocol.ErrNone &&
 			(part.PartitionIndex != 0 || part.LeaderId != self[0] || !slices.Equal(part.ReplicaNodes, self) || !slices.Equal(part.IsrNodes, self)) {
-			s.failf("version %d: %+v", a.version, part)
+			s.failf("version %d: unexpected metadata %+v", a.version, part)
 		}
 		epoch = part.LeaderEpoch
 		return part.ErrorCode
@@ -200,7 +202,7 @@ func (s *TopicModel) checkEpochEnd(t *task.Task, known []epochStart, leader, epo
 	request.Topics = []protocol.OffsetForLeaderTopic{{Topic: s.plan.Topic, Partitions: []protocol.OffsetForLeaderPartition{other, row}}}
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.OffsetForLeaderEpochResponse, a *attempt) protocol.Error {
 		if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 2 || m.Topics[0].Partitions[0].ErrorCode != protocol.ErrUnknownTopicOrPartition {
-			s.failf("%+v answers a partition that is not there, and one that is", m.Topics)
+			s.failf("got %+v, want results for one nonexistent and one existing partition", m.Topics)
 			return protocol.ErrNone
 		}
 		got := &m.Topics[0].Partitions[1]
@@ -208,7 +210,8 @@ func (s *TopicModel) checkEpochEnd(t *task.Task, known []epochStart, leader, epo
 			return protocol.ErrNone
 		}
 		if got.ErrorCode == protocol.ErrNone && (got.LeaderEpoch != want || got.EndOffset != end) {
-			s.failf("version %d: for epoch %d, epoch %d ended at %d; right are epoch %d and %d, of %v", a.version, epoch, got.LeaderEpoch, got.EndOffset, want, end, known)
+			s.failf("version %d, epoch %d: got epoch %d with end offset %d, want epoch %d with end offset %d (epochs: %v)",
+				a.version, epoch, got.LeaderEpoch, got.EndOffset, want, end, known)
 		}
 		return got.ErrorCode
 	})
@@ -230,17 +233,18 @@ func (s *TopicModel) checkProducers(t *task.Task) {
 	request.Topics = []protocol.DescribeProducersTopicRequest{{Name: s.plan.Topic, PartitionIndexes: []int32{missingPartition, 0}}}
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DescribeProducersResponse, _ *attempt) protocol.Error {
 		if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 2 || m.Topics[0].Partitions[0].ErrorCode != protocol.ErrUnknownTopicOrPartition {
-			s.failf("%+v answers a partition that is not there, and one that is", m.Topics)
+			s.failf("got %+v, want results for one nonexistent and one existing partition", m.Topics)
 			return protocol.ErrNone
 		}
 		row := &m.Topics[0].Partitions[1]
 		switch all := row.ActiveProducers; {
 		case row.ErrorCode != protocol.ErrNone || s.plan.ProducerIDsExpire:
 		case len(all) > 1 || len(all) == 1 != s.hasWritten:
-			s.failf("%d producers, and one has written: %t", len(all), s.hasWritten)
+			s.failf("got %d active producers; the only producer has written: %t", len(all), s.hasWritten)
 		case len(all) == 1 && (all[0].ProducerId != s.producerID || all[0].ProducerEpoch != 0 || client.SequenceAfter(all[0].LastSequence, 1) != s.sequence || all[0].LastTimestamp != s.lastBatchTimestamp ||
 			all[0].CoordinatorEpoch != -1 || all[0].CurrentTxnStartOffset != -1):
-			s.failf("%+v; right are producer %d, the sequence before %d and time %d", all[0], s.producerID, s.sequence, s.lastBatchTimestamp)
+			s.failf("got %+v, want producer %d with next sequence %d and timestamp %d",
+				all[0], s.producerID, s.sequence, s.lastBatchTimestamp)
 		}
 		return row.ErrorCode
 	})
@@ -265,11 +269,11 @@ func (s *TopicModel) checkLogSize(t *task.Task) {
 		}
 		topics := m.Results[0].Topics
 		if len(topics) != 1 || len(topics[0].Partitions) != 1 || topics[0].Partitions[0].PartitionIndex != 0 {
-			s.failf("%+v, and there is one partition", topics)
+			s.failf("got %+v, want only partition 0", topics)
 			return protocol.ErrNone
 		}
 		if row := &topics[0].Partitions[0]; whole && row.PartitionSize != int64(want) || row.OffsetLag != 0 || row.IsFutureKey {
-			s.failf("%+v; its batches have %d bytes", row, want)
+			s.failf("got %+v, want a current replica without lag and with %d bytes", row, want)
 		}
 		return protocol.ErrNone
 	})
@@ -301,13 +305,14 @@ func (s *TopicModel) deleteRecords(t *task.Task) {
 	}
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DeleteRecordsResponse, a *attempt) protocol.Error {
 		if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 2 || m.Topics[0].Partitions[1].ErrorCode != protocol.ErrUnknownTopicOrPartition {
-			s.failf("%+v answers one partition that is there, and one that is not", m.Topics)
+			s.failf("got %+v, want results for one existing and one nonexistent partition", m.Topics)
 			return protocol.ErrNone
 		}
 		got := &m.Topics[0].Partitions[0]
 		if got.ErrorCode == protocol.ErrNone {
 			if want != protocol.ErrNone || got.LowWatermark != max(to, s.start) {
-				s.failf("version %d deleted what is below %d, and the low watermark is %d; right is %v", a.version, to, got.LowWatermark, want)
+				s.failf("version %d: deleting below offset %d succeeded with low watermark %d; expected error: %v",
+					a.version, to, got.LowWatermark, want)
 			}
 			s.advanceLogStart(max(to, s.start))
 			return protocol.ErrNone
@@ -354,11 +359,13 @@ func (s *TopicModel) checkRetention(t *task.Task) {
 	whole := slices.ContainsFunc(s.batches, func(b modelBatch) bool { return b.base == start })
 	switch {
 	case start != s.end && (start < s.start || start > s.start && !whole), start > young:
-		s.failf("with %s=%s the log starts at %d; right is no more than %d", name, value, start, young)
+		s.failf("with %s=%s: unexpected log start offset %d; retention may delete up to offset %d",
+			name, value, start, young)
 	// a segment's age may come from a record that was already deleted
 	case age >= 0 && s.maxTimestamp >= now-age, s.mayBeCompacted:
 	case start != s.end && s.leaderEpoch(t) == epoch: // a crash may undo a deletion that was not yet durable
-		s.failf("with %s=%s, the log still starts at %d after %v", name, value, start, time.Duration(polls)*retentionPollInterval)
+		s.failf("with %s=%s: the log start offset is still %d after %v",
+			name, value, start, time.Duration(polls)*retentionPollInterval)
 	}
 	s.advanceLogStart(start)
 }
