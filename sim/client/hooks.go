@@ -25,7 +25,7 @@ type Hooks struct {
 	CountResponse     func(request string, code protocol.Error)
 	WallClock         func() int64 // the client's wall clock, in milliseconds
 	ProducerIDsExpire bool         // producer IDs may expire during the run
-	// brokers may lose producer state, with lost or deleted records
+	// MayLoseProducerState is set if brokers may lose producer state with lost or deleted records.
 	MayLoseProducerState  bool
 	MayResetProducerState bool        // a replica without any producer state may become leader
 	DiskMayFill           bool        // disks may be temporarily full
@@ -63,8 +63,8 @@ type Hooks struct {
 	ShareStateUnconfirmedUntil func(key string) task.Instant
 	// UnjustifiedCoordinatorError explains why the broker at address had no reason to return the
 	// coordinator error code for a request about a group or transactional ID. It returns "" if the
-	// error may be legitimate. The request was sent at sentAt, and the broker's metadata was last up
-	// to date at metadataAt.
+	// error may be legitimate. The request was sent at sentAt, and the broker's metadata was last
+	// up to date at metadataAt.
 	UnjustifiedCoordinatorError func(kind int8, key, address string, code protocol.Error, sentAt, metadataAt task.Instant) (why string)
 	// CoordinatorSince reports whether the broker at address has been the coordinator of a group or
 	// transactional ID, and known it, ever since the given time.
