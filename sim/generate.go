@@ -1,21 +1,27 @@
 package sim
 
 import (
+	"cmp"
+
 	"barnabas/sim/internal/swarm"
 	"barnabas/sim/plan"
 )
 
-// Profile is a named way to generate plans.
+// Profile is a named way to generate plans. Options.Profile accepts both of its names, and they
+// generate the same plans.
 type Profile struct {
-	Name string
+	Name string // the name that the profile was first released with; it never changes
 	Doc  string
+	// PreferredName is the name to show in lists and help, such as "no-faults" for "calm". It
+	// equals Name unless the profile has been renamed.
+	PreferredName string
 }
 
 // Profiles returns all profiles.
 func Profiles() []Profile {
 	var all []Profile
 	for _, p := range swarm.Profiles() {
-		all = append(all, Profile{Name: p.Name, Doc: p.Doc})
+		all = append(all, Profile{Name: cmp.Or(p.FormerName, p.Name), Doc: p.Doc, PreferredName: p.Name})
 	}
 	return all
 }

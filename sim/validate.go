@@ -19,8 +19,8 @@ func validateOptions(o Options) (violations []Violation) {
 	var names []string
 	known := o.Profile == ""
 	for _, p := range Profiles() {
-		names = append(names, p.Name)
-		known = known || p.Name == o.Profile
+		names = append(names, p.PreferredName)
+		known = known || o.Profile == p.Name || o.Profile == p.PreferredName
 	}
 	if !known {
 		violations = append(violations, Violation{Invariant: BadOptions, Detail: fmt.Sprintf(

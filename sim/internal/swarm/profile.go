@@ -2,8 +2,9 @@ package swarm
 
 // Profile is a named bias for generating plans.
 type Profile struct {
-	Name string
-	Doc  string
+	Name       string
+	FormerName string // the name in earlier releases, if it differs; still accepted
+	Doc        string
 
 	brokers               int // 0 lets the seed choose
 	noFaults              bool
@@ -32,25 +33,64 @@ type Profile struct {
 func Profiles() []Profile {
 	return []Profile{
 		{Name: "swarm", Doc: "the seed chooses everything; one seed in ten has no faults"},
-		{Name: "calm", Doc: "random topology, configs and workload, without faults", noFaults: true},
-		{Name: "sound", Doc: "swarm without disk faults, except that power loss drops unsynced data", reliableDisks: true},
-		{Name: "ailing", Doc: "swarm with frequent disk errors of every kind that preserve synced data", flakyDisks: true},
-		{Name: "split", Doc: "swarm with three brokers and frequent network partitions", brokers: 3, frequentPartitions: true},
+		{
+			Name: "no-faults", FormerName: "calm", noFaults: true,
+			Doc: "random topology, configs and workload, without faults",
+		},
+		{
+			Name: "healthy-disks", FormerName: "sound", reliableDisks: true,
+			Doc: "swarm without disk faults, except that power loss drops unsynced data",
+		},
+		{
+			Name: "disk-faults", FormerName: "ailing", flakyDisks: true,
+			Doc: "swarm with frequent disk errors of every kind that preserve synced data",
+		},
+		{
+			Name: "network-partitions", FormerName: "split", brokers: 3, frequentPartitions: true,
+			Doc: "swarm with three brokers and frequent network partitions",
+		},
 		{Name: "single", Doc: "swarm with one broker that is its own controller", brokers: 1},
 		{Name: "replicas", Doc: "swarm with three brokers that replicate every partition", brokers: 3},
-		{Name: "full", Doc: "swarm with one broker whose small journal is sometimes full", brokers: 1, smallJournal: true},
+		{
+			Name: "full-journal", FormerName: "full", brokers: 1, smallJournal: true,
+			Doc: "swarm with one broker whose small journal is sometimes full",
+		},
 		{Name: "groups", Doc: "swarm with a consumer group in every seed", groups: true},
-		{Name: "settings", Doc: "one broker with healthy disks; a model checks topic config changes", brokers: 1, reliableDisks: true, topicModel: true},
+		{
+			Name: "topic-configs", FormerName: "settings", brokers: 1, reliableDisks: true, topicModel: true,
+			Doc: "one broker with healthy disks; a model checks topic config changes",
+		},
 		{Name: "cluster", Doc: "swarm with several nodes, some of them only brokers or controllers", multiBroker: true},
-		{Name: "reigns", Doc: "groups with three brokers and frequent coordinator changes", brokers: 3, groups: true, coordinatorFailovers: true},
+		{
+			Name: "coordinator-failover", FormerName: "reigns", brokers: 3, groups: true, coordinatorFailovers: true,
+			Doc: "groups with three brokers and frequent coordinator changes",
+		},
 		{Name: "compaction", Doc: "one broker with healthy disks that compacts constantly and crashes often", brokers: 1, reliableDisks: true, compaction: true},
-		{Name: "strict", Doc: "groups with three brokers and min.insync.replicas=3", brokers: 3, groups: true, strictMinISR: true},
-		{Name: "mendable", Doc: "one broker with frequent corruption of redundant or rebuildable data", brokers: 1, reliableDisks: true, recoverableCorruption: true},
+		{
+			Name: "strict-isr", FormerName: "strict", brokers: 3, groups: true, strictMinISR: true,
+			Doc: "groups with three brokers and min.insync.replicas=3",
+		},
+		{
+			Name: "repairable-corruption", FormerName: "mendable", brokers: 1, reliableDisks: true, recoverableCorruption: true,
+			Doc: "one broker with frequent corruption of redundant or rebuildable data",
+		},
 		{Name: "transactions", Doc: "cluster with transactional producers and consume-transform-produce loops", multiBroker: true, transactions: true},
-		{Name: "queues", Doc: "cluster with a share group in every seed", multiBroker: true, shareGroups: true},
-		{Name: "rights", Doc: "swarm with changing ACLs in every seed", acls: true},
-		{Name: "commands", Doc: "swarm with faults injected into client requests in every seed", requestFaults: true},
-		{Name: "users", Doc: "swarm with SASL authentication, and users that are created and deleted", saslUsers: true},
+		{
+			Name: "share-groups", FormerName: "queues", multiBroker: true, shareGroups: true,
+			Doc: "cluster with a share group in every seed",
+		},
+		{
+			Name: "acls", FormerName: "rights", acls: true,
+			Doc: "swarm with changing ACLs in every seed",
+		},
+		{
+			Name: "request-faults", FormerName: "commands", requestFaults: true,
+			Doc: "swarm with faults injected into client requests in every seed",
+		},
+		{
+			Name: "sasl", FormerName: "users", saslUsers: true,
+			Doc: "swarm with SASL authentication, and users that are created and deleted",
+		},
 		{Name: "scenarios", Doc: "only the scenarios: small clusters whose responses are checked by models", scenariosOnly: true},
 		{Name: "speed", Doc: "simulator benchmark: a small fixed workload without faults", brokers: 1, noFaults: true, fast: true},
 		{
@@ -62,7 +102,7 @@ func Profiles() []Profile {
 
 func findProfile(name string) Profile {
 	for _, p := range Profiles() {
-		if p.Name == name {
+		if name == p.Name || name != "" && name == p.FormerName {
 			return p
 		}
 	}
