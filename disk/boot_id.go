@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// bootID tells one run of the machine's system from the next. Linux says it; elsewhere it is not known, which is "".
+// bootID returns an ID that changes with each boot of the machine. Only Linux provides one;
+// elsewhere it is "".
 func bootID() string {
 	p, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	return strings.TrimSpace(string(p))

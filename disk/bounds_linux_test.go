@@ -10,7 +10,7 @@ import (
 	"barnabas/core/task"
 )
 
-// numberedBlocks returns blocks that all differ, as one buffer and as a list.
+// numberedBlocks returns distinct blocks, as one buffer and as a list.
 func numberedBlocks(d env.Disk, count int) (all []byte, blocks [][]byte) {
 	all = d.Buffer(count * env.BlockBytes)
 	for i := range count {
@@ -67,7 +67,7 @@ func TestMoreViewsThanMappings(t *testing.T) {
 	withMappedView(t, func(s *task.Task, d *Disk, f env.File, _ env.View, want []byte) {
 		var held []env.View
 		for i := range maxMappings + 10 {
-			// Each size is a distinct part. The first request reads it, and the second may map it.
+			// Each size is a distinct range. The first request reads it, and the second may map it.
 			for range 2 {
 				v := must(t, s, f.View(env.BlockBytes+100, 1+i, func([]byte) (any, error) { return nil, nil }))
 				if held = append(held, v); !bytes.Equal(v.Bytes(), want[:1+i]) {

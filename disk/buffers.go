@@ -11,36 +11,40 @@ import (
 	"barnabas/core/env"
 )
 
-// slabBytes is what small buffers are cut from, so that they don't use up the process's mappings.
+// slabBytes is the size of the slabs that small buffers are carved from, so that they do not
+// exhaust the process's memory mappings.
 const slabBytes = 1 << 20
 
-// maxFreeLargeBytes bounds the memory of large buffers that is kept for reuse: making it anew costs the system more than filling it.
+// maxFreeLargeBytes limits the memory kept in free large buffers. Mapping a new buffer costs more
+// than filling it.
 const maxFreeLargeBytes = 64 << 20
 
-// hugePageBytes is the size of a huge page, or where there are none, of nothing in particular. Larger buffers begin at a multiple of
-// it, so that one page of the system may hold what 512 would: the disk pins a buffer page by page.
+// hugePageBytes is the size of a huge page, where the system has them. Larger buffers are aligned
+// to it, so that direct I/O, which pins a buffer page by page, pins one page instead of 512.
 const hugePageBytes = 2 << 20
 
-// bufferAllocator is anonymous mappings in sizes of powers of two of a block, with a free list a size.
+// bufferAllocator allocates from anonymous mappings in power-of-two multiples of the block size,
+// with one free list per size class.
 type bufferAllocator struct {
 	mutex          sync.Mutex
 	free           [64][][]byte
-	used           map[*byte]int // by its start, the size class of every piece in use
+	used           map[*byte]int // size class of each buffer in use, by its address
 	slabs          [][]byte
-	large          map[*byte][]byte // by the start of every piece larger than a slab, the mapping that it lies in
-	freeLargeBytes int              // bytes in free lists of these
+	large          map[*byte][]byte // mapping of each buffer larger than a slab, by its address
+	freeLargeBytes int              // total size of the free large buffers
 }
 
-// sizeClass returns the size class of a size: its pieces have BlockBytes << class bytes.
+// sizeClass returns the size class for a size. Buffers of a class have BlockBytes << class bytes.
 func sizeClass(size int) int { return bits.Len(uint((size - 1) / env.BlockBytes)) }
 
-// allocate returns memory of whole blocks with any content: clearing it would cost as much as filling it.
+// allocate returns whole blocks of uninitialized memory. Clearing it would cost as much as filling
+// it.
 func (m *bufferAllocator) allocate(size int) []byte {
 	size = max((size+env.BlockBytes-1)&^(env.BlockBytes-1), env.BlockBytes)
 	return m.allocateClass(sizeClass(size))[:size:size]
 }
 
-// allocateClass returns a piece of a class.
+// allocateClass returns a buffer of the size class.
 func (m *bufferAllocator) allocateClass(c int) []byte {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
@@ -60,7 +64,7 @@ func (m *bufferAllocator) allocateClass(c int) []byte {
 	return p
 }
 
-// grow adds at least one piece to a class.
+// grow adds at least one buffer to a size class.
 func (m *bufferAllocator) grow(c int) {
 	size := env.BlockBytes << c
 	if size > slabBytes {
@@ -80,14 +84,14 @@ func (m *bufferAllocator) grow(c int) {
 	}
 }
 
-// mmapAnonymous returns new memory of the system's.
+// mmapAnonymous returns a new anonymous mapping.
 func mmapAnonymous(size int) []byte {
 	p, err := unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
 	assert.That(err == nil, "the system gives memory")
 	return p
 }
 
-// release takes memory back. Large pieces beyond what is kept go back to the system.
+// release frees a buffer. Large buffers beyond maxFreeLargeBytes are unmapped.
 func (m *bufferAllocator) release(p []byte) {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
@@ -107,7 +111,7 @@ func (m *bufferAllocator) release(p []byte) {
 	m.free[c] = append(m.free[c], p)
 }
 
-// unmap gives everything that is free back to the system, and small pieces in use as well.
+// unmap unmaps all free buffers and all slabs, including small buffers that are still in use.
 func (m *bufferAllocator) unmap() {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
@@ -125,7 +129,7 @@ func (m *bufferAllocator) unmap() {
 	m.slabs, m.used, m.large, m.freeLargeBytes = nil, nil, nil, 0
 }
 
-// isAligned says whether p starts at a multiple of a block.
+// isAligned reports whether p starts at a block-aligned address.
 func isAligned(p []byte) bool {
 	return uintptr(unsafe.Pointer(unsafe.SliceData(p)))%env.BlockBytes == 0
 }

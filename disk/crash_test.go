@@ -13,16 +13,17 @@ import (
 	"barnabas/core/task"
 )
 
-// The variables by which the test starts itself as the process that will be killed.
+// Environment variables with which the test re-executes itself as the process to be killed.
 const (
 	crashScenario = "DISK_TEST_CRASH_STORY"
 	crashDir      = "DISK_TEST_CRASH_FOLDER"
 	crashDelay    = "DISK_TEST_CRASH_DELAY"
-	crashRing     = "DISK_TEST_CRASH_RING" // not empty: with io_uring
+	crashRing     = "DISK_TEST_CRASH_RING" // if set, use io_uring
 )
 
-// TestCrashStories runs each story in a process of its own, kills it there as kill -9 does, and looks whether what is
-// left is among what the simulated disk allows. Whoever looks takes the lock first, as a broker does.
+// TestCrashStories runs each scenario in its own process, kills that with SIGKILL, and checks that
+// the resulting files are a state that the simulated disk allows. Like a broker, the checker first
+// acquires the lock.
 func TestCrashStories(t *testing.T) {
 	if name := os.Getenv(crashScenario); name != "" {
 		runUntilKilled(t, name)
@@ -62,7 +63,7 @@ func runKilledProcess(t *testing.T, test string, environment ...string) {
 	}
 }
 
-// runUntilKilled is the process that is killed.
+// runUntilKilled is the body of the process to be killed.
 func runUntilKilled(t *testing.T, name string) {
 	dir := os.Getenv(crashDir)
 	w := openTestDisk(t, dir, Options{Ring: os.Getenv(crashRing) != ""})
@@ -77,14 +78,14 @@ func runUntilKilled(t *testing.T, name string) {
 				t.Fatal(err)
 			}
 			for begun := time.Now(); time.Since(begun) < delay; {
-				_ = begun // the pool works meanwhile
+				_ = begun // the worker pool keeps running meanwhile
 			}
 			killSelf()
 		})
 	}
 }
 
-// killSelf ends the process as kill -9 does.
+// killSelf kills the process with SIGKILL.
 func killSelf() {
 	_ = unix.Kill(unix.Getpid(), unix.SIGKILL)
 	select {}

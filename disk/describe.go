@@ -8,8 +8,8 @@ import (
 	"barnabas/core/env"
 )
 
-// describe finds out what the folder is on and whether it takes direct writes. A folder that is not there yet is on
-// what its nearest parent is on.
+// describe determines the directory's file system and whether it supports direct I/O. For a
+// directory that does not exist yet, it uses the nearest existing ancestor.
 func describe(dir string, buffered bool) (env.DiskDescription, bool) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -33,5 +33,5 @@ func isDir(path string) bool {
 	return err == nil && status.Mode&unix.S_IFMT == unix.S_IFDIR
 }
 
-// isInMemoryFS says whether a file system lives in memory.
+// isInMemoryFS reports whether a file system is backed only by memory.
 func isInMemoryFS(fileSystem string) bool { return fileSystem == "tmpfs" || fileSystem == "ramfs" }

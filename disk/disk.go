@@ -9,30 +9,31 @@ import (
 	"barnabas/core/task"
 )
 
-// Options are what a disk can be told.
+// Options configures a Disk.
 type Options struct {
-	// Dir is where the files will be; the disk describes and probes its file system. "" is the current folder. If it is not there,
-	// it and all in it are made for their owner alone.
+	// Dir is the data directory, whose file system the disk probes and describes. "" means the
+	// current directory. If Dir does not exist, it and its contents are created with owner-only
+	// permissions.
 	Dir string
-	// Workers bounds the operations that run at once; 0 means 16. WriteSyncs have as many of their own, and so have syncs
-	// of files and folders.
+	// Workers limits concurrent operations; 0 means 16. WriteSync has a separate pool of the same
+	// size, and so do file and directory syncs.
 	Workers int
-	// Buffered turns direct writes off.
+	// Buffered disables direct I/O.
 	Buffered bool
-	// CacheBytes bounds the memory for parts of files that were shown and may be asked for again; 0: none.
+	// CacheBytes limits the cache of file ranges returned by View; 0 disables it.
 	CacheBytes int64
-	// Ring has WriteSync go through io_uring. Where the system gives none, or the folder takes no direct writes, Say is told, and
-	// the disk does without.
+	// Ring makes WriteSync use io_uring. If the system lacks io_uring or the directory does not
+	// support direct I/O, the disk logs that through Say and uses its worker pool.
 	Ring bool
 	Say  func(line string)
 }
 
-// Disk is env.Disk on system calls.
+// Disk implements env.Disk with system calls.
 type Disk struct {
 	loop         *task.Loop
 	post         func(task.Input)
-	work         workerPool // everything but
-	commits      workerPool // WriteSync, and
+	work         workerPool // all other operations
+	commits      workerPool // WriteSync and WriteCached
 	syncs        workerPool // Sync and SyncDir
 	buffers      bufferAllocator
 	mappings     mappings
@@ -40,18 +41,18 @@ type Disk struct {
 	viewCounts   viewCounts
 	freeRequests freeList[request]
 	freeReads    freeList[readRequest]
-	ring         *ring // nil: there is none
+	ring         *ring // nil without io_uring
 	direct       bool
 	description  env.DiskDescription
 	permissions  permissions
 	stopping     chan struct{} // closed by Stop
 
 	mutex sync.Mutex
-	locks []int // descriptors, open until the process ends or the disk is stopped
+	locks []int // descriptors of lock files, open until Stop or process exit
 }
 
-// New returns a disk whose operations complete on the loop: post is called from any goroutine and hands the input
-// to a later step of it.
+// New returns a disk whose operations complete on the event loop. post may be called from any
+// goroutine, and must deliver the input to a later step of the loop.
 func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
 	if options.Dir == "" {
 		options.Dir = "."
@@ -75,7 +76,7 @@ func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
 	return d
 }
 
-// openRing has the disk write through io_uring. Errors: why it can't.
+// openRing enables io_uring, or returns the reason why it is unavailable.
 func (d *Disk) openRing() (err error) {
 	if !d.direct {
 		return fmt.Errorf("the data folder is on %s, which takes no direct writes", d.description.FileSystem)
@@ -87,7 +88,8 @@ func (d *Disk) openRing() (err error) {
 	return nil
 }
 
-// Stop waits for the operations in progress and gives up locks and memory. Requires: no operation starts any more.
+// Stop waits for the operations in progress and releases locks and memory. No operation may start
+// afterward.
 func (d *Disk) Stop() {
 	close(d.stopping)
 	if d.ring != nil {
@@ -97,7 +99,7 @@ func (d *Disk) Stop() {
 	d.commits.wait()
 	d.syncs.wait()
 	d.viewCache.close()
-	d.work.wait() // what the cache gave up is unmapped there
+	d.work.wait() // regions evicted from the cache are unmapped by this pool
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
 	for _, descriptor := range d.locks {
@@ -107,7 +109,8 @@ func (d *Disk) Stop() {
 	d.buffers.unmap()
 }
 
-// operation is one request on its way: a job of the pool, then an input of the loop.
+// operation is a call in progress. It is first a job of a worker pool and then an input of the
+// event loop.
 type operation[T any] struct {
 	result task.Pending[T]
 	post   func(task.Input)
@@ -125,7 +128,7 @@ func (o *operation[T]) run() {
 // Happen completes the operation on the loop.
 func (o *operation[T]) Happen() { o.result.Complete(o.value, o.err) }
 
-// start has a pool make the call.
+// start runs the call on a worker pool.
 func start[T any](d *Disk, p *workerPool, call func() (T, error)) *task.Pending[T] {
 	o := &operation[T]{post: d.post, call: call}
 	o.result.Begin(d.loop, nil)
@@ -144,7 +147,7 @@ func (d *Disk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
 	})
 }
 
-// List returns the names in a folder.
+// List returns the names in a directory.
 func (d *Disk) List(dir string) *task.Pending[[]string] {
 	return start(d, &d.work, func() ([]string, error) {
 		entries, err := os.ReadDir(orCurrentDir(dir))
@@ -159,51 +162,51 @@ func (d *Disk) List(dir string) *task.Pending[[]string] {
 	})
 }
 
-// MakeFolder makes the folder and its parents.
+// MakeFolder creates the directory and its parents.
 func (d *Disk) MakeFolder(dir string) *task.Pending[task.Done] {
 	o := d.newRequest("make folder", (*request).mkdir)
 	o.path = orCurrentDir(dir)
 	return o.start(&d.work)
 }
 
-// Rename gives a file or folder another name.
+// Rename renames a file or directory.
 func (d *Disk) Rename(from, to string) *task.Pending[task.Done] {
 	o := d.newRequest("rename", (*request).rename)
 	o.path, o.newPath = from, to
 	return o.start(&d.work)
 }
 
-// Remove removes a file or an empty folder.
+// Remove removes a file or an empty directory.
 func (d *Disk) Remove(path string) *task.Pending[task.Done] {
 	o := d.newRequest("remove", (*request).remove)
 	o.path = path
 	return o.start(&d.work)
 }
 
-// SyncDir makes creations, renames and removals in the folder durable.
+// SyncDir makes creations, renames and removals in the directory durable.
 func (d *Disk) SyncDir(dir string) *task.Pending[task.Done] {
 	o := d.newRequest("sync folder", (*request).syncDir)
 	o.path = orCurrentDir(dir)
 	return o.start(&d.syncs)
 }
 
-// Lock takes the lock file at path, or .lock in the folder at path, until the process ends or the disk is stopped.
+// Lock locks the file at path, or .lock if path is a directory, until Stop or process exit.
 func (d *Disk) Lock(path string) *task.Pending[task.Done] {
 	o := d.newRequest("lock", (*request).lock)
 	o.path = path
 	return o.start(&d.work)
 }
 
-// Buffer returns zeroed memory that the garbage collector does not know.
+// Buffer returns block-aligned, uninitialized memory outside the Go heap.
 func (d *Disk) Buffer(size int) []byte { return d.buffers.allocate(size) }
 
-// FreeBuffer takes it back.
+// FreeBuffer frees memory from Buffer.
 func (d *Disk) FreeBuffer(p []byte) { d.buffers.release(p) }
 
-// Describe says what the disk is made of.
+// Describe returns the properties of the disk's file system.
 func (d *Disk) Describe() env.DiskDescription { return d.description }
 
-// orCurrentDir makes the empty path the current folder.
+// orCurrentDir maps the empty path to the current directory.
 func orCurrentDir(dir string) string {
 	if dir == "" {
 		return "."

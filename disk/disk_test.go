@@ -16,7 +16,7 @@ import (
 	"barnabas/core/task"
 )
 
-// testLoop is a host in small: an inbox and the loop it feeds.
+// testLoop is a minimal host: an inbox and the event loop that it feeds.
 type testLoop struct {
 	loop    *task.Loop
 	inbox   chan task.Input
@@ -29,7 +29,7 @@ func newTestLoop() *testLoop {
 
 func (p *testLoop) post(in task.Input) { p.inbox <- in }
 
-// run runs a story to its end.
+// run runs a task to completion.
 func (p *testLoop) run(fn func(t *task.Task)) {
 	ended := false
 	p.loop.Go("story", func(t *task.Task) {
@@ -66,7 +66,7 @@ func must[T any](t *testing.T, s *task.Task, p *task.Pending[T]) T {
 	return value
 }
 
-// requireRing skips a test where the system or the folder for tests allows no io_uring.
+// requireRing skips the test if the system or the test directory does not support io_uring.
 func requireRing(t testing.TB) {
 	t.Helper()
 	var said string
@@ -136,7 +136,7 @@ func TestErrorsAreTheOnesOfEnv(t *testing.T) {
 	}
 }
 
-// TestNoSpace meets the real ENOSPC.
+// TestNoSpace triggers a real ENOSPC.
 func TestNoSpace(t *testing.T) {
 	descriptor, err := openDescriptor("/dev/full", unix.O_RDWR|unix.O_CLOEXEC)
 	if err != nil {
@@ -218,7 +218,8 @@ func TestPoolKeepsItsLimit(t *testing.T) {
 	}
 }
 
-// TestPoolsDoNotWaitForEachOther fills one after the other with work that does not end.
+// TestPoolsDoNotWaitForEachOther blocks each worker pool in turn and checks that the others keep
+// working.
 func TestPoolsDoNotWaitForEachOther(t *testing.T) {
 	w := openTestDisk(t, t.TempDir(), Options{Workers: 1})
 	d := w.Disk.(*Disk)

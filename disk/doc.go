@@ -1,39 +1,44 @@
-// Package disk is the real disk: files of a POSIX system behind env.Disk.
+// Package disk implements env.Disk on the files of a POSIX system.
 //
-// Operations are system calls on bounded pools of goroutines. A completion is posted as an input to the loop that
-// started the operation; no goroutine of a pool touches the loop. WriteSync has a pool of its own, and so have Sync and
-// SyncDir: no crowd of slow reads stands in front of a commit, and no long flush in front of a read.
+// Operations are system calls that run on bounded pools of goroutines. Each completion is posted as
+// an input to the event loop that started the operation; pool goroutines never touch the loop.
+// WriteSync has its own pool, and so do Sync and SyncDir, so that slow reads cannot delay a commit
+// and a long flush cannot delay a read.
 //
-// With Options.Ring, Linux gets a WriteSync through io_uring instead, if nothing stands in its way: the file is open for direct
-// access, and the page cache holds nothing of it. Else a pool makes it, as it makes a write again that the ring cut short.
+// With Options.Ring, WriteSync uses io_uring on Linux whenever the file is open for direct I/O and
+// has no dirty pages in the page cache. Otherwise a pool performs the write. A pool also repeats
+// any write that the ring left incomplete.
 //
-// A lock is free when nothing of its owner can reach the disk any more. A pool's writes end before their process does. Those of a
-// ring may land after it, so the ring holds the lock file, and Lock waits for an owner that is dead.
+// A directory lock is released only when none of its owner's writes can still reach the disk. A
+// pool's writes end before the process does, but io_uring writes may land later. The ring therefore
+// holds the lock file, and Lock waits for the lock of a dead owner.
 //
-// There are two ways to the bytes of a file. A transfer of whole blocks, offset and length, between the file and memory
-// from Buffer goes past the page cache, with O_DIRECT. Everything else goes through it, and everything does where the
-// file system takes no O_DIRECT. The two differ in speed only:
+// There are two I/O paths. A transfer with a block-aligned offset and length, to or from memory
+// from Buffer, uses O_DIRECT. Every other transfer goes through the page cache, as do all transfers
+// on a file system without O_DIRECT. The paths differ only in speed:
 //
-//	WriteSync              O_DIRECT, and O_DSYNC for this write; else pwrite and fdatasync (F_FULLFSYNC on macOS)
-//	WriteAt, whole blocks  O_DIRECT: at the device when it completes, perhaps in the device's cache, until Sync flushes that
-//	WriteAt, other         in the page cache when it completes, until Sync
-//	WriteCached            the same, of anything
-//	ReadAt, whole blocks   O_DIRECT, unless the file holds bytes written through the cache since the last Sync
-//	ReadCached, View       the same, unless the page cache has all that is asked for (Linux 6.5 tells)
+//	WriteSync              O_DIRECT with O_DSYNC; otherwise pwrite and fdatasync (F_FULLFSYNC on macOS)
+//	WriteAt, whole blocks  O_DIRECT: on completion at the device, possibly in its cache until Sync
+//	WriteAt, other         on completion in the page cache, until Sync
+//	WriteCached            always the page cache
+//	ReadAt, whole blocks   O_DIRECT, unless the file has cached writes since the last Sync
+//	ReadCached, View       the same, unless the page cache has the whole range (Linux 6.5 and later)
 //
-// That a file system takes O_DIRECT proves nothing about its durability: Describe says what kind it is.
+// Support for O_DIRECT says nothing about a file system's durability. Describe reports its type.
 //
-// Both ways may be mixed, which open(2) warns of: the kernel keeps the page cache and the device alike only as far as it
-// can. It always can when no page is dirtied while a direct write is in progress on the same file. So a file lets writes
-// of one kind in at a time, and before a direct write it brings what lies in the cache to the device. If that fails, the
-// direct write fails too. What has completed is then seen by every later read, whichever way it takes. A file that is
-// written both ways in turn pays for each change with a flush; one that is read both ways does not.
+// The two paths may be mixed on one file, although open(2) warns that the kernel keeps the page
+// cache and the device coherent only on a best-effort basis. It always succeeds if no page is
+// dirtied during a direct write to the same file. Each file therefore admits only one kind of write
+// at a time, and flushes its dirty pages before a direct write. If that flush fails, so does the
+// write. Every read, on either path, then sees all completed writes. Alternating between the paths
+// costs a flush per switch for writes, and nothing for reads.
 //
-// A file has one descriptor when nothing is in progress, that of the way it was used last. The other is opened for the
-// first operation that needs it. Where the process has none left, whole blocks go through the page cache if that is
-// where the file's descriptor leads; other transfers fail with ErrTooManyFiles, and nothing has happened.
+// An idle file holds one descriptor, for the path that it used last. The other is opened on demand.
+// If the process is out of descriptors, aligned transfers use the page cache when that is the open
+// path. Other transfers fail with ErrTooManyFiles and have no effect.
 //
-// Parts of files that were read may be kept in memory (read.cache.bytes, see view_cache.go).
+// File ranges that were read may be cached in memory (read.cache.bytes, see view_cache.go).
 //
-// What it does not do: it retries nothing but interrupted and short calls, and orders nothing beyond what env.Disk asks.
+// The package retries only interrupted and short system calls, and guarantees no ordering beyond
+// what env.Disk requires.
 package disk

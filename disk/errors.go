@@ -10,10 +10,10 @@ import (
 	"barnabas/core/env"
 )
 
-// opError is an error of the disk: what was tried on what, which of env's errors it is, and the system's own word.
+// opError is a disk error: the operation, its subject, the env error class, and the system error.
 type opError struct {
 	op, path string
-	class    error // nil when env has no name for it
+	class    error // nil if no env error applies
 	cause    error
 }
 
@@ -26,14 +26,15 @@ func (f *opError) Unwrap() []error {
 	return []error{f.class, f.cause}
 }
 
-// wrapError returns err with the operation and the file's name, and so that errors.Is finds env's error.
+// wrapError adds the operation and the file name to err, and makes errors.Is match the
+// corresponding env error.
 func wrapError(op, name string, err error) error {
 	if err == nil {
 		return nil
 	}
 	var path *fs.PathError
 	if errors.As(err, &path) {
-		err = path.Err // it would say the name again
+		err = path.Err // avoid repeating the path
 	}
 	var link *os.LinkError
 	if errors.As(err, &link) {
@@ -54,7 +55,7 @@ func classify(err error) error {
 		return env.ErrExist
 	case unix.ENOSPC, unix.EDQUOT:
 		if errors.As(err, new(syncError)) {
-			return env.ErrIO // bytes may be lost already, and room will not bring them back
+			return env.ErrIO // data may already be lost, and freeing space will not restore it
 		}
 		return env.ErrNoSpace
 	case unix.EROFS:
@@ -69,7 +70,8 @@ func classify(err error) error {
 	return nil
 }
 
-// syncError is the error of a call that should have made bytes durable. The kernel may have dropped them.
+// syncError is the error of a call that should have made data durable. The kernel may have dropped
+// that data.
 type syncError struct{ cause error }
 
 func (s syncError) Error() string { return s.cause.Error() }

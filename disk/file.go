@@ -12,12 +12,12 @@ import (
 	"barnabas/core/task"
 )
 
-// file is an open file. Its descriptors are closed when it was given up and no operation uses it any more.
+// file is an open file. Its descriptors are closed after Close, once no operation is using them.
 type file struct {
 	disk   *Disk
 	path   string
-	refs   atomic.Int32 // operations in progress, and one until Close
-	closed bool         // known to the loop alone
+	refs   atomic.Int32 // operations in progress, plus one until Close
+	closed bool         // accessed only on the event loop
 	inode  inode
 
 	descriptors *descriptors
@@ -34,7 +34,7 @@ func (d *Disk) open(path string, mode env.OpenMode) (*file, error) {
 	}
 	descriptor, err := openOrCreate(path, flags, d.permissions.fileMode())
 	if errors.Is(err, unix.EACCES) && mode == env.OpenExisting && strings.HasSuffix(path, ".checkpoint") {
-		// Apache Kafka takes everybody's right to write to its metadata snapshots, which are only read.
+		// Apache Kafka makes its metadata snapshots read-only, and they are only read here.
 		descriptor, err = openDescriptor(path, unix.O_RDONLY|unix.O_CLOEXEC)
 	}
 	if err != nil {
@@ -51,7 +51,7 @@ func (d *Disk) open(path string, mode env.OpenMode) (*file, error) {
 	return f, nil
 }
 
-// Size returns the file's present length.
+// Size returns the file's current size.
 func (f *file) Size() *task.Pending[int64] {
 	assert.That(!f.closed, "a closed file is not used")
 	f.refs.Add(1)
@@ -67,7 +67,7 @@ func (f *file) size() (size int64, err error) {
 	return status.Size, err
 }
 
-// Modified returns when the file was last written.
+// Modified returns the file's modification time.
 func (f *file) Modified() *task.Pending[env.Timestamp] {
 	assert.That(!f.closed, "a closed file is not used")
 	f.refs.Add(1)
@@ -85,14 +85,14 @@ func (f *file) stat() (status unix.Stat_t, err error) {
 	return status, err
 }
 
-// withAnyDescriptor makes a call that any of the file's descriptors does for.
+// withAnyDescriptor runs a call that works on either descriptor.
 func (f *file) withAnyDescriptor(call func(descriptor int) error) error {
 	descriptor, a := f.descriptors.acquireAny()
 	defer func() { f.descriptors.release(a, f.gate.isDirty()) }()
 	return call(descriptor)
 }
 
-// withDescriptor makes a call on the descriptor for an access.
+// withDescriptor runs a call on the descriptor for an I/O mode.
 func (f *file) withDescriptor(a ioMode, call func(descriptor int) error) error {
 	descriptor, err := f.descriptors.acquire(a, f.gate.isDirty())
 	if err != nil {
@@ -113,7 +113,7 @@ func (f *file) truncate(size int64) error {
 	f.gate.enter(cached)
 	defer f.gate.leave(cached)
 	if size%env.BlockBytes != 0 {
-		f.gate.markDirty() // the kernel clears the rest of the last block, in the page cache
+		f.gate.markDirty() // the kernel zeroes the rest of the last block in the page cache
 	}
 	return f.truncateUnmapped(size)
 }
@@ -135,7 +135,7 @@ func (f *file) sync() error {
 	})
 }
 
-// Close gives the file up. Operations in progress complete.
+// Close closes the file. Operations in progress still complete.
 func (f *file) Close() {
 	if !f.closed {
 		f.closed = true

@@ -7,30 +7,30 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// noDescriptor is the descriptor of an access that is not in use.
+// noDescriptor marks an I/O mode that has no open descriptor.
 const noDescriptor = -1
 
-// errNotDirect says that a file takes no direct access.
+// errNotDirect means that the file does not support direct I/O.
 var errNotDirect = errors.New("no direct access here")
 
-// descriptors are those of one open file, one for each access. At rest only the one used last is open, so that a broker
-// with many files gets by with few descriptors; the other is opened when it is needed, whatever the file's name is by
-// then. One that the page cache was changed through stays open until that is synced: it is the one the kernel is sure to
-// tell when writing back fails.
+// descriptors holds an open file's descriptors, one per I/O mode. An idle file keeps only the one
+// used last, so that a broker with many files needs few descriptors. The other is opened on demand,
+// even if the file has been renamed. A descriptor that dirtied the page cache stays open until the
+// next sync, because only that one is guaranteed to receive writeback errors.
 type descriptors struct {
 	mutex             sync.Mutex
 	fds               [ioModes]int
 	refs              [ioModes]int
 	lastUsed          ioMode
-	directUnsupported bool // there is no direct access
+	directUnsupported bool // direct I/O is unavailable
 }
 
 func newDescriptors(plain int, directUnsupported bool) *descriptors {
 	return &descriptors{fds: [ioModes]int{plain, noDescriptor}, lastUsed: cached, directUnsupported: directUnsupported}
 }
 
-// acquire returns the descriptor for an access, opened if need be; give ends the use.
-// Errors: errNotDirect, and the system's for want of descriptors.
+// acquire returns the descriptor for an I/O mode, opening it if needed. The caller must call
+// release. It returns errNotDirect, or the system error if no descriptor is available.
 func (d *descriptors) acquire(a ioMode, keepCached bool) (int, error) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
@@ -54,10 +54,10 @@ func (d *descriptors) acquire(a ioMode, keepCached bool) (int, error) {
 	return d.fds[a], nil
 }
 
-// tryAcquireDirect is take for direct access if that takes no call of the system.
+// tryAcquireDirect acquires the direct descriptor only if that needs no system call.
 func (d *descriptors) tryAcquireDirect() (int, bool) {
 	if !d.mutex.TryLock() {
-		return noDescriptor, false // somebody opens the other one, perhaps
+		return noDescriptor, false // another goroutine may be opening the other descriptor
 	}
 	defer d.mutex.Unlock()
 	if d.directUnsupported || d.fds[direct] == noDescriptor || d.lastUsed != direct {
@@ -67,19 +67,19 @@ func (d *descriptors) tryAcquireDirect() (int, bool) {
 	return d.fds[direct], true
 }
 
-// acquireAny is take for calls that any descriptor does for.
+// acquireAny is acquire for calls that work on either descriptor.
 func (d *descriptors) acquireAny() (int, ioMode) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
 	a := d.lastUsed
 	if d.fds[cached] != noDescriptor {
-		a = cached // if it is kept, this is what for
+		a = cached // if it was kept open, it was kept for this call
 	}
 	d.refs[a]++
 	return d.fds[a], a
 }
 
-// release ends a use. keep says whether the page cache holds what is not synced.
+// release ends a use of a descriptor. keep means that the page cache has unsynced writes.
 func (d *descriptors) release(a ioMode, keepCached bool) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
@@ -88,7 +88,7 @@ func (d *descriptors) release(a ioMode, keepCached bool) {
 	d.closeIfIdle(direct, false)
 }
 
-// closeIfIdle closes the descriptor of an access that nobody uses and that was not used last.
+// closeIfIdle closes a descriptor that is unused and was not the last one used.
 func (d *descriptors) closeIfIdle(a ioMode, keepCached bool) {
 	if a == d.lastUsed || d.refs[a] > 0 || d.fds[a] == noDescriptor || a == cached && keepCached {
 		return
@@ -97,7 +97,7 @@ func (d *descriptors) closeIfIdle(a ioMode, keepCached bool) {
 	d.fds[a] = noDescriptor
 }
 
-// disableDirect has the file do without direct access from now on.
+// disableDirect permanently disables direct I/O for the file.
 func (d *descriptors) disableDirect() {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()

@@ -13,7 +13,7 @@ import (
 	"barnabas/core/task"
 )
 
-// openDirect opens a new file where files take direct access, and runs the story.
+// openDirect creates a file on a file system with direct I/O and runs the test function.
 func openDirect(t *testing.T, fn func(s *task.Task, d *Disk, f *file)) {
 	t.Helper()
 	w := openTestDisk(t, t.TempDir(), Options{})
@@ -30,7 +30,8 @@ func openDirect(t *testing.T, fn func(s *task.Task, d *Disk, f *file)) {
 	})
 }
 
-// openModes returns which ways to the file this process has open, by looking at all its descriptors.
+// openModes returns the I/O modes in which the process has the file open, by scanning all its
+// descriptors.
 func openModes(t *testing.T, path string) (found []ioMode) {
 	t.Helper()
 	entries, err := os.ReadDir("/proc/self/fd")
@@ -55,7 +56,7 @@ func openModes(t *testing.T, path string) (found []ioMode) {
 	return found
 }
 
-// TestOneDescriptorAtRest goes back and forth between the two ways to a file's bytes.
+// TestOneDescriptorAtRest alternates between direct and buffered I/O.
 func TestOneDescriptorAtRest(t *testing.T) {
 	openDirect(t, func(s *task.Task, d *Disk, f *file) {
 		block, text := d.Buffer(2*env.BlockBytes), []byte("text")
@@ -92,7 +93,8 @@ func TestOneDescriptorAtRest(t *testing.T) {
 	})
 }
 
-// TestTheWriterOfTheCacheStays: a failed write-back is told to the descriptor that was there, so it must stay until then.
+// A kernel writeback error is reported to the descriptor that was open at the time, so that
+// descriptor must stay open until the sync.
 func TestTheWriterOfTheCacheStays(t *testing.T) {
 	openDirect(t, func(s *task.Task, _ *Disk, f *file) {
 		must(t, s, f.WriteAt([]byte("text"), 0))
@@ -110,7 +112,7 @@ func TestTheWriterOfTheCacheStays(t *testing.T) {
 	})
 }
 
-// residentPages counts the pages of a file that the page cache holds.
+// residentPages counts a file's pages in the page cache.
 func residentPages(t *testing.T, path string) (count int) {
 	t.Helper()
 	content, err := os.OpenFile(path, os.O_RDWR, 0)
@@ -135,7 +137,8 @@ func residentPages(t *testing.T, path string) (count int) {
 	return bytes.Count(pages, []byte{1})
 }
 
-// TestWholeBlocksPassThePageCache: what is filled in the background must not push out what readers need.
+// Aligned writes bypass the page cache, so that background writeback does not evict what readers
+// need.
 func TestWholeBlocksPassThePageCache(t *testing.T) {
 	openDirect(t, func(s *task.Task, d *Disk, f *file) {
 		p := d.Buffer(16 * env.BlockBytes)
@@ -161,7 +164,8 @@ func TestWholeBlocksPassThePageCache(t *testing.T) {
 	})
 }
 
-// TestWaysAgree writes each block one way or the other, all at once and over again; both ways must read the same.
+// TestWaysAgree concurrently and repeatedly writes each block with direct or buffered I/O. Both
+// kinds of read must return the same data.
 func TestWaysAgree(t *testing.T) {
 	openDirect(t, func(s *task.Task, d *Disk, f *file) {
 		const blocks, rounds = 64, 40

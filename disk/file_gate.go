@@ -2,29 +2,29 @@ package disk
 
 import "sync"
 
-// ioMode is a way to a file's bytes.
+// ioMode selects buffered or direct I/O.
 type ioMode uint8
 
 const (
 	cached ioMode = iota // through the page cache
-	direct               // past it, with O_DIRECT
+	direct               // with O_DIRECT
 	ioModes
 )
 
 func (a ioMode) other() ioMode { return ioModes - 1 - a }
 
-// writeGate keeps the writes of one access out of a file while those of the other are in it, and knows whether the page cache
-// may hold what the device does not.
+// writeGate keeps cached and direct writes to a file from overlapping in time, and tracks whether
+// the page cache may have dirty pages.
 //
-// The kernel throws the cached pages away that a direct write changes, and writes dirty ones out before. When somebody
-// dirties such a page in that very moment it can do neither, and what a reader sees from then on is chance.
+// Before a direct write, the kernel flushes and invalidates the affected cached pages. If such a
+// page is dirtied at the same moment, it can do neither, and later reads return undefined data.
 type writeGate struct {
-	turnstile  sync.Mutex // held by whoever waits to go in: those who come later wait behind, so nobody waits for ever
+	turnstile  sync.Mutex // held while waiting to enter, so that later writers queue behind and none starves
 	mutex      sync.Mutex
 	changed    *sync.Cond
 	active     [ioModes]int
 	dirty      bool
-	generation uint64 // moves when a cached write begins and when it ends
+	generation uint64 // incremented when a cached write begins and when it ends
 }
 
 func newWriteGate() *writeGate {
@@ -33,7 +33,7 @@ func newWriteGate() *writeGate {
 	return g
 }
 
-// enter waits until no write of the other access is in progress.
+// enter waits until no write of the other mode is in progress.
 func (g *writeGate) enter(a ioMode) {
 	g.turnstile.Lock()
 	defer g.turnstile.Unlock()
@@ -45,7 +45,7 @@ func (g *writeGate) enter(a ioMode) {
 	g.active[a]++
 }
 
-// tryEnterDirect goes in for a direct write if nothing stands in its way. It waits for nobody.
+// tryEnterDirect enters for a direct write if that is possible without waiting.
 func (g *writeGate) tryEnterDirect() bool {
 	if !g.turnstile.TryLock() {
 		return false
@@ -70,7 +70,7 @@ func (g *writeGate) leave(a ioMode) {
 	g.changed.Broadcast()
 }
 
-// markDirty notes that a write which is inside is about to change the page cache.
+// markDirty records that a write inside the gate is about to dirty the page cache.
 func (g *writeGate) markDirty() {
 	g.mutex.Lock()
 	defer g.mutex.Unlock()
@@ -84,8 +84,8 @@ func (g *writeGate) isDirty() bool {
 	return g.dirty
 }
 
-// sync makes the call that brings the page cache to the device. If it succeeded, and no cached write was in progress
-// meanwhile, the cache holds nothing else any more.
+// sync runs the call that flushes the page cache. If it succeeds and no cached write overlapped it,
+// the file is marked clean.
 func (g *writeGate) sync(call func() error) error {
 	g.mutex.Lock()
 	generation, quiet := g.generation, g.active[cached] == 0

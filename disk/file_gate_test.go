@@ -11,7 +11,8 @@ import (
 	"barnabas/core/env"
 )
 
-// TestTheGateKeepsApart: those of one access go in together, those of the other wait, and nobody overtakes who waits.
+// Writes of one mode enter together, writes of the other mode wait, and no write overtakes a
+// waiting one.
 func TestTheGateKeepsApart(t *testing.T) {
 	for a := range ioModes {
 		g := newWriteGate()
@@ -25,7 +26,7 @@ func TestTheGateKeepsApart(t *testing.T) {
 			in.Store(true)
 			g.leave(a.other())
 		})
-		for g.turnstile.TryLock() { // until somebody stands in it
+		for g.turnstile.TryLock() { // until a writer holds the turnstile
 			g.turnstile.Unlock()
 			if in.Load() {
 				t.Fatalf("access %d is inside, and %d went in", a, a.other())
@@ -36,7 +37,7 @@ func TestTheGateKeepsApart(t *testing.T) {
 	}
 }
 
-// TestACrowdLetsOthersIn: one direct write must get in though cached ones never end.
+// A direct write must get in although cached writes never stop.
 func TestACrowdLetsOthersIn(t *testing.T) {
 	g := newWriteGate()
 	done := make(chan struct{})
@@ -45,7 +46,7 @@ func TestACrowdLetsOthersIn(t *testing.T) {
 	for range 2 {
 		hands.Go(func() {
 			for {
-				g.enter(cached) // before the last one has left, so that one is always inside
+				g.enter(cached) // enter before the previous one leaves, so that one is always inside
 				select {
 				case <-done:
 					g.leave(cached)
@@ -65,7 +66,7 @@ func TestACrowdLetsOthersIn(t *testing.T) {
 	hands.Wait()
 }
 
-// TestWhatASyncCleans: only what was written before it began, and only if it succeeded.
+// A sync cleans only the writes that ended before it began, and only if it succeeds.
 func TestWhatASyncCleans(t *testing.T) {
 	write := func(g *writeGate, call func()) {
 		g.enter(cached)
@@ -107,7 +108,8 @@ func TestWhatASyncCleans(t *testing.T) {
 	}
 }
 
-// TestWantOfSpaceAtASync is a loss, and nothing that passes.
+// TestWantOfSpaceAtASync checks that ENOSPC from a sync is reported as data loss, not as a
+// temporary shortage.
 func TestWantOfSpaceAtASync(t *testing.T) {
 	err := wrapError("sync", "f", newWriteGate().sync(func() error { return unix.ENOSPC }))
 	if !errors.Is(err, env.ErrIO) || errors.Is(err, env.ErrNoSpace) || !errors.Is(err, unix.ENOSPC) {

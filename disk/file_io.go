@@ -8,12 +8,12 @@ import (
 	"barnabas/core/task"
 )
 
-// isBlockAligned says whether a transfer can go past the page cache.
+// isBlockAligned reports whether a transfer can use direct I/O.
 func isBlockAligned(p []byte, offset int64) bool {
 	return len(p) > 0 && len(p)%env.BlockBytes == 0 && offset%env.BlockBytes == 0 && isAligned(p)
 }
 
-// read reads as ReadAt does, or with near as ReadCached.
+// read implements ReadAt and, if the page cache is preferred, ReadCached.
 func (f *file) read(p []byte, offset int64, preferCache bool) (read int, err error) {
 	if isBlockAligned(p, offset) && !f.gate.isDirty() && !(preferCache && f.inPageCache(p, offset)) {
 		if read = f.readDirect(p, offset); read == len(p) || f.endsAt(offset+int64(read)) {
@@ -28,7 +28,8 @@ func (f *file) read(p []byte, offset int64, preferCache bool) (read int, err err
 	return read, err
 }
 
-// inPageCache says whether the page cache has all of the part. A copy from there is faster than the device, and leaves it to others.
+// inPageCache reports whether the page cache has the whole range. Copying from there is faster and
+// leaves the device free for other I/O.
 func (f *file) inPageCache(p []byte, offset int64) (all bool) {
 	_ = f.withAnyDescriptor(func(descriptor int) error {
 		all = isCached(descriptor, offset, len(p))
@@ -37,7 +38,8 @@ func (f *file) inPageCache(p []byte, offset int64) (all bool) {
 	return all
 }
 
-// readDirect reads as much as the device gives at once: all, or as far as the file goes, or as far as nothing is wrong.
+// readDirect issues one direct read, which may stop short at the end of the file or at a device
+// error.
 func (f *file) readDirect(p []byte, offset int64) (read int) {
 	_ = f.withDescriptor(direct, func(descriptor int) error {
 		return retryOnEINTR(func() error {
@@ -49,13 +51,13 @@ func (f *file) readDirect(p []byte, offset int64) (read int) {
 	return read
 }
 
-// endsAt says whether the file has no byte at offset.
+// endsAt reports whether the file ends at or before offset.
 func (f *file) endsAt(offset int64) bool {
 	size, err := f.size()
 	return err == nil && offset >= size
 }
 
-// newWriteRequest is a deed that writes one part.
+// newWriteRequest returns a request that writes one part.
 func (f *file) newWriteRequest(perform func(*request) error, p []byte, offset int64) *request {
 	o := f.newRequest("write", perform)
 	o.singlePart[0] = p
@@ -63,13 +65,13 @@ func (f *file) newWriteRequest(perform func(*request) error, p []byte, offset in
 	return o
 }
 
-// WriteAt writes at offset: whole blocks from memory of Buffer to the device, which may still keep them in a cache of its
-// own, everything else into the page cache.
+// WriteAt writes at offset. Whole blocks in memory from Buffer go directly to the device, which may
+// still hold them in its cache. Everything else goes to the page cache.
 func (f *file) WriteAt(p []byte, offset int64) *task.Pending[task.Done] {
 	return f.newWriteRequest((*request).writeAuto, p, offset).start(&f.disk.work)
 }
 
-// WriteParts writes parts of whole blocks as WriteAt does, with one call.
+// WriteParts is WriteAt for several parts of whole blocks, in one vectored write.
 func (f *file) WriteParts(parts [][]byte, offset int64) *task.Pending[task.Done] {
 	for _, p := range parts {
 		assert.That(isBlockAligned(p, offset), "parts are whole blocks from Buffer")
@@ -80,7 +82,7 @@ func (f *file) WriteParts(parts [][]byte, offset int64) *task.Pending[task.Done]
 }
 
 func (f *file) writeAuto(parts [][]byte, offset int64) error {
-	if isBlockAligned(parts[0], offset) { // and so are the others
+	if isBlockAligned(parts[0], offset) { // then all parts are aligned
 		if err := f.writeDirect(parts, offset, false); err != errNotDirect {
 			return err
 		}
@@ -88,12 +90,13 @@ func (f *file) writeAuto(parts [][]byte, offset int64) error {
 	return f.writeCached(parts, offset)
 }
 
-// WriteCached writes at offset into the page cache. It stands with the commits: no crowd of slow reads is in front of it.
+// WriteCached writes at offset into the page cache. It uses the commit pool, so slow reads cannot
+// delay it.
 func (f *file) WriteCached(p []byte, offset int64) *task.Pending[task.Done] {
 	return f.newWriteRequest((*request).writeCached, p, offset).start(&f.disk.commits)
 }
 
-// WriteSync writes at offset to the device, and through what it caches.
+// WriteSync writes durably at offset, through the device's cache.
 func (f *file) WriteSync(p []byte, offset int64) *task.Pending[task.Done] {
 	assert.That(len(p)%env.BlockBytes == 0 && offset%env.BlockBytes == 0, "direct writes are whole blocks")
 	assert.That(len(p) == 0 || isAligned(p), "direct writes come from Buffer")
@@ -107,7 +110,7 @@ func (f *file) WriteSync(p []byte, offset int64) *task.Pending[task.Done] {
 	return o.start(&f.disk.commits)
 }
 
-// tryEnterDirect lets a direct write in if it need not wait for anything, and returns where it goes.
+// tryEnterDirect admits a direct write if it need not wait, and returns its descriptor.
 func (f *file) tryEnterDirect() (descriptor int, ok bool) {
 	descriptor, ok = f.descriptors.tryAcquireDirect()
 	if ok && !f.gate.tryEnterDirect() {
@@ -127,7 +130,8 @@ func (f *file) writeDurably(parts [][]byte, offset int64) error {
 	return f.sync()
 }
 
-// writeDirect writes past the page cache. Errors: errNotDirect where that can't be, which leaves it to writeCached.
+// writeDirect writes with direct I/O. If that is unavailable it returns errNotDirect, and the
+// caller falls back to writeCached.
 func (f *file) writeDirect(parts [][]byte, offset int64, durable bool) error {
 	err := f.withDescriptor(direct, func(descriptor int) error {
 		f.gate.enter(direct)
@@ -135,7 +139,7 @@ func (f *file) writeDirect(parts [][]byte, offset int64, durable bool) error {
 		if err := f.disk.mappings.detachAll(f.inode); err != nil {
 			return err
 		}
-		// What lies in the page cache goes first, or it would be written over this later.
+		// Flush dirty pages first, or their writeback would later overwrite this write.
 		if f.gate.isDirty() {
 			if err := f.sync(); err != nil {
 				return err
@@ -144,11 +148,11 @@ func (f *file) writeDirect(parts [][]byte, offset int64, durable bool) error {
 		return writeBlocks(descriptor, parts, offset, durable)
 	})
 	switch {
-	case err == unix.EINVAL: // it let us open the file, but not write like this
+	case err == unix.EINVAL: // the file system accepted O_DIRECT at open but rejects the write
 		f.descriptors.disableDirect()
 		return errNotDirect
 	case err == unix.EMFILE || err == unix.ENFILE:
-		return errNotDirect // this time
+		return errNotDirect // fall back for this write only
 	}
 	return err
 }

@@ -10,7 +10,7 @@ import (
 	"barnabas/core/task"
 )
 
-// The time of a file is the system's, whatever way the file is open.
+// Modified returns the system's modification time in either I/O mode.
 func TestAFileTellsWhenItWasWritten(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "file")

@@ -1,12 +1,12 @@
 package disk
 
-// maxFreeListLen is how many things a shelf keeps: more are seldom under way.
+// maxFreeListLen limits the length of a free list. More items are rarely in use at once.
 const maxFreeListLen = 64
 
-// freeList keeps what can be used again. It is the loop's alone.
+// freeList is a pool of reusable items. It is accessed only on the event loop.
 type freeList[T any] struct{ items []*T }
 
-// get returns a kept one, or a new one.
+// get returns a pooled item or a new one.
 func (s *freeList[T]) get() *T {
 	n := len(s.items)
 	if n == 0 {
@@ -17,7 +17,7 @@ func (s *freeList[T]) get() *T {
 	return x
 }
 
-// put takes one back that nobody uses any more, if there is room.
+// put returns an unused item to the pool, unless the pool is full.
 func (s *freeList[T]) put(x *T) {
 	if len(s.items) < maxFreeListLen {
 		s.items = append(s.items, x)

@@ -4,7 +4,7 @@ package disk
 
 import "golang.org/x/sys/unix"
 
-// freeBytes returns how much this user may still write to the folder's file system, or -1.
+// freeBytes returns the space available to this user on the directory's file system, or -1.
 func freeBytes(dir string) int64 {
 	var status unix.Statfs_t
 	if err := retryOnEINTR(func() error { return unix.Statfs(dir, &status) }); err != nil {

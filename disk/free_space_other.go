@@ -2,5 +2,5 @@
 
 package disk
 
-// freeBytes is not known here.
+// freeBytes returns -1: free space is unknown on this platform.
 func freeBytes(string) int64 { return -1 }

@@ -18,13 +18,14 @@ import (
 	"barnabas/core/task"
 )
 
-// limitCase is the variable by which the tests start themselves as a process that the system refuses things.
+// limitCase is the environment variable with which the test re-executes itself under a resource
+// limit.
 const limitCase = "DISK_TEST_LIMIT"
 
-// limits are what a process can be refused. Each runs in a process of its own, in a folder of its own.
+// limits are the restrictions to test. Each runs in its own process and directory.
 var limits = []struct {
 	name  string
-	mount bool // wants to mount, which a user may in a name space of his own
+	mount bool // needs to mount, which requires a user namespace
 	story func(t *testing.T, folder string)
 }{
 	{"short writes", false, shortWrites},
@@ -77,7 +78,8 @@ func newFile(t *testing.T, s *task.Task, d *Disk, path string) env.File {
 	return must(t, s, d.Open(path, env.OpenNew))
 }
 
-// shortWrites has the system cut writes in two: a file may grow to a limit, and the call that crosses it ends there.
+// shortWrites provokes short writes with a file size limit: the write that crosses the limit stops
+// there.
 func shortWrites(t *testing.T, dir string) {
 	const limit = 3*env.BlockBytes + 512
 	old := unix.Rlimit{}
@@ -107,7 +109,7 @@ func shortWrites(t *testing.T, dir string) {
 			}
 			f.Close()
 		}
-		// One that takes whole blocks alone goes on at a block, and gives up when it gets no further.
+		// A direct write resumes at a block boundary, and fails when it makes no progress.
 		f := newFile(t, s, d, dir+"/blocks").(*file)
 		if err := f.withAnyDescriptor(func(descriptor int) error { return writeBlocks(descriptor, [][]byte{p}, 0, false) }); err != unix.EIO {
 			t.Errorf("whole blocks: %v", err)
@@ -115,7 +117,7 @@ func shortWrites(t *testing.T, dir string) {
 	})
 }
 
-// noDescriptors leaves the process without any.
+// noDescriptors exhausts the process's file descriptors.
 func noDescriptors(t *testing.T, dir string) {
 	withDisk(t, dir, func(s *task.Task, d *Disk) {
 		p := d.Buffer(env.BlockBytes)
@@ -142,7 +144,8 @@ func noDescriptors(t *testing.T, dir string) {
 				t.Errorf("%s: %v", verb, err)
 			}
 		}
-		// What is open goes on: a file whose descriptor leads to the page cache takes that way, and is synced all the same.
+		// Open files keep working: one with a buffered descriptor writes through the page cache and
+		// is still synced.
 		must(t, s, fresh.WriteSync(p, 0))
 		must(t, s, fresh.WriteAt(p, env.BlockBytes))
 		must(t, s, fresh.Sync())
@@ -171,10 +174,10 @@ func noDescriptors(t *testing.T, dir string) {
 	})
 }
 
-// noRing forbids io_uring as containers do.
+// noRing blocks io_uring as container runtimes do.
 func noRing(t *testing.T, dir string) {
 	filter := []unix.SockFilter{
-		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}, // the call's number
+		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}, // the system call number
 		{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, Jf: 1, K: unix.SYS_IO_URING_SETUP},
 		{Code: unix.BPF_RET | unix.BPF_K, K: unix.SECCOMP_RET_ERRNO | uint32(unix.EPERM)},
 		{Code: unix.BPF_RET | unix.BPF_K, K: unix.SECCOMP_RET_ALLOW},
@@ -203,7 +206,7 @@ func noRing(t *testing.T, dir string) {
 
 func second[T any](_ T, err error) error { return err }
 
-// diskFull runs out of space in the middle of a write, and finds some again.
+// diskFull runs out of space in the middle of a write, and then frees some.
 func diskFull(t *testing.T, dir string) {
 	const blocks = 64
 	mount(t, dir, 0, "size="+strconv.Itoa(blocks*env.BlockBytes))
@@ -238,7 +241,7 @@ func diskFull(t *testing.T, dir string) {
 	})
 }
 
-// readOnly takes the right to write away.
+// readOnly revokes write access.
 func readOnly(t *testing.T, dir string) {
 	mount(t, dir, 0, "")
 	withDisk(t, dir, func(s *task.Task, d *Disk) {

@@ -12,16 +12,18 @@ import (
 	"barnabas/core/env"
 )
 
-// lockName is the lock file of a folder, the one Kafka has.
+// lockName is the name of a directory's lock file, as in Kafka.
 const lockName = ".lock"
 
-// lockTimeout is how long a start waits for a lock whose owner is dead, and lockPollInterval how long from one look to the next.
+// lockTimeout is how long startup waits for the lock of a dead owner, and lockPollInterval is the
+// time between attempts.
 const (
 	lockTimeout      = 30 * time.Second
 	lockPollInterval = 5 * time.Millisecond
 )
 
-// lock takes a lock file and writes our process id into it, for whoever comes second.
+// lock acquires a lock file and writes the process ID into it, so that a second process can name
+// the owner.
 func lock(path string, mode uint32, stopping <-chan struct{}) (descriptor int, err error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		path += "/" + lockName
@@ -39,8 +41,9 @@ func lock(path string, mode uint32, stopping <-chan struct{}) (descriptor int, e
 	return descriptor, err
 }
 
-// acquireLock locks an open lock file. After kill -9 the system may still be busy with what the process had given to io_uring, and keeps
-// the lock until that has ended. So a lock whose owner is dead is waited for, until the disk stops.
+// acquireLock locks an open lock file. After kill -9, the kernel keeps the lock until the dead
+// process's io_uring writes have completed. If the owner is dead, acquireLock therefore waits,
+// until lockTimeout or Stop.
 func acquireLock(descriptor int, stopping <-chan struct{}) error {
 	pause, timeout := time.NewTicker(lockPollInterval), time.NewTimer(lockTimeout)
 	defer pause.Stop()
@@ -64,13 +67,13 @@ func acquireLock(descriptor int, stopping <-chan struct{}) error {
 	}
 }
 
-// unlock gives a lock up, also where the ring holds its file a little longer.
+// unlock releases a lock explicitly, because the ring may keep the file open a little longer.
 func unlock(descriptor int) {
 	_ = retryOnEINTR(func() error { return unix.Flock(descriptor, unix.LOCK_UN) })
 	closeDescriptor(descriptor)
 }
 
-// lockedError says which process has the lock.
+// lockedError returns an error that names the lock's owner.
 func lockedError(descriptor int) error {
 	pid := readOwnerPID(descriptor)
 	if pid == "" {
@@ -79,7 +82,7 @@ func lockedError(descriptor int) error {
 	return fmt.Errorf("process %s: %w", pid, env.ErrLocked)
 }
 
-// readOwnerPID returns the id of the process that had the lock last, or "".
+// readOwnerPID returns the process ID of the lock's last owner, or "".
 func readOwnerPID(descriptor int) string {
 	p := make([]byte, 32)
 	n, _ := readFull(descriptor, p, 0)

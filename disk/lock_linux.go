@@ -9,12 +9,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ownerIsDead says whether the process that signed the lock file is gone, or as good as gone. Its id may belong to another one by
-// now: in a container the next broker has the same as the last. Whoever was born after the signature did not write it.
+// ownerIsDead reports whether the process that wrote the lock file has exited or is a zombie. Its
+// PID may have been reused: in a container, each broker gets the same one. A process that started
+// after the file was written is not the owner.
 func ownerIsDead(descriptor int) bool {
 	pid, err := strconv.Atoi(readOwnerPID(descriptor))
 	if err != nil || pid <= 0 {
-		return false // nobody signed, so nobody has written anything
+		return false // no process recorded its PID, so none has written anything
 	}
 	if unix.Kill(pid, 0) == unix.ESRCH {
 		return true
@@ -27,15 +28,16 @@ func ownerIsDead(descriptor int) bool {
 	if retryOnEINTR(func() error { return unix.Fstat(descriptor, &status) }) != nil {
 		return false
 	}
-	const blur = 20 * time.Millisecond // of the clocks that births and files have
+	const blur = 20 * time.Millisecond // tolerance between process start times and file times
 	return dead || age+blur < time.Since(time.Unix(status.Mtim.Unix()))
 }
 
-// processAge returns how long ago a process was born, and whether it has died since and only its parent has not noticed.
+// processAge returns how long ago a process started, and whether it is a zombie.
 func processAge(pid int) (age time.Duration, dead, ok bool) {
-	const ticks = 100 // a second, on every machine that Go runs on
+	const ticks = 100 // per second, on every platform that Go supports
 	text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
-	fields := bytes.Fields(text[bytes.LastIndexByte(text, ')')+1:]) // the name before may hold anything
+	// the command name before it may contain any character
+	fields := bytes.Fields(text[bytes.LastIndexByte(text, ')')+1:])
 	var now unix.Timespec
 	if err != nil || len(fields) < 20 || unix.ClockGettime(unix.CLOCK_BOOTTIME, &now) != nil {
 		return 0, false, false

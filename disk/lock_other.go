@@ -2,5 +2,5 @@
 
 package disk
 
-// ownerIsDead says no: without io_uring a lock is free when its process has ended.
+// ownerIsDead returns false: without io_uring, a lock is released as soon as its process exits.
 func ownerIsDead(int) bool { return false }

@@ -11,7 +11,7 @@ import (
 	"barnabas/core/task"
 )
 
-// deviceBytesRead returns how many bytes this process has had read from devices.
+// deviceBytesRead returns the number of bytes that this process has read from devices.
 func deviceBytesRead(t *testing.T) int64 {
 	t.Helper()
 	p, err := os.ReadFile("/proc/self/io")
@@ -26,7 +26,8 @@ func deviceBytesRead(t *testing.T) int64 {
 	return n
 }
 
-// What the page cache has is read from there, and the device is left alone. What it has not, or only a part of, is read past it.
+// A fully cached range is read from the page cache without touching the device. Any other range is
+// read directly.
 func TestReadsLookIntoThePageCache(t *testing.T) {
 	openDirect(t, func(s *task.Task, d *Disk, f *file) {
 		p, got := d.Buffer(16*env.BlockBytes), d.Buffer(16*env.BlockBytes)

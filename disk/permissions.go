@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// DirMode returns which rights a data folder has, and gives to the folders in it: for its owner alone if it is new, and its own if it is
-// there, so that whoever opened it for others need not do so again for each file. Nobody but the owner gets the right to write.
+// DirMode returns the permissions of a data directory, which its subdirectories inherit. A new
+// directory is owner-only. An existing one keeps its mode, so that an operator who granted access
+// to others need not repeat that for each file. Only the owner ever gets write permission.
 func DirMode(dir string) fs.FileMode {
 	info, err := os.Stat(dir)
 	if err != nil {
@@ -17,9 +18,9 @@ func DirMode(dir string) fs.FileMode {
 	return info.Mode()&0o755 | 0o700
 }
 
-// permissions is who may do what with the files of a disk.
+// permissions holds the modes of the files and directories that a disk creates.
 type permissions struct {
-	dataDir string // the data folder, from the root on
+	dataDir string // absolute path of the data directory
 	mode    fs.FileMode
 }
 
@@ -31,10 +32,10 @@ func permissionsFor(dir string) permissions {
 	return permissions{dir, DirMode(dir)}
 }
 
-// fileMode is the mode of a new file.
+// fileMode returns the mode of a new file.
 func (r permissions) fileMode() uint32 { return uint32(r.mode & 0o666) }
 
-// dirMode is the mode of a new folder. The folders above the data folder are nobody's secret.
+// dirMode returns the mode of a new directory. Ancestors of the data directory are not restricted.
 func (r permissions) dirMode(name string) fs.FileMode {
 	if name, err := filepath.Abs(name); err == nil && strings.HasPrefix(r.dataDir, strings.TrimSuffix(name, "/")+"/") {
 		return 0o755

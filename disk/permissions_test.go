@@ -11,12 +11,13 @@ import (
 	"barnabas/core/task"
 )
 
-// TestANewFolderIsForItsOwnerAlone makes files in data folders that are new, open and half open, and looks at who may read them.
+// TestANewFolderIsForItsOwnerAlone checks the permissions of files created in new, world-readable
+// and partly open data directories.
 func TestANewFolderIsForItsOwnerAlone(t *testing.T) {
 	defer unix.Umask(unix.Umask(0o022))
 	for _, c := range []struct {
 		name      string
-		had       os.FileMode // before the start; 0: it is not there
+		had       os.FileMode // the directory's initial mode, or 0 if it does not exist
 		dir, file os.FileMode
 	}{
 		{"new", 0, 0o700, 0o600},

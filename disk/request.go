@@ -10,8 +10,9 @@ import (
 	"barnabas/core/task"
 )
 
-// request is an operation on its way that only succeeds or fails: a job of a pool, then an input of the loop. It is used again when its
-// outcome was released, so what the journal does for each commit and segment costs the heap nothing.
+// request is an operation in progress whose only result is an error. It is first a job of a worker
+// pool and then an input of the event loop. Requests are pooled once their result is released, so
+// the journal's per-commit and per-segment operations do not allocate.
 type request struct {
 	result task.Pending[task.Done]
 	disk   *Disk
@@ -19,18 +20,19 @@ type request struct {
 	call   func(*request) error
 	err    error
 
-	file       *file // stays open for it; nil when names are dealt with:
+	file       *file // kept open for the request; nil for operations on paths
 	path       string
 	newPath    string
 	parts      [][]byte
-	singlePart [1][]byte // parts, if it is one
-	offset     int64     // or a size
+	singlePart [1][]byte // backing array of parts for a single part
+	offset     int64     // or the size, for a truncation
 
-	descriptor int      // that the ring writes to
-	next       *request // that ended with this one
+	descriptor int      // used by the ring
+	next       *request // the next request that completed together with this one
 }
 
-// newRequest returns a deed to be told more, and then started. On the loop.
+// newRequest returns a request for the caller to fill in and start. It must be called on the event
+// loop.
 func (d *Disk) newRequest(op string, call func(*request) error) *request {
 	o := d.freeRequests.get()
 	o.disk, o.op, o.call = d, op, call
@@ -38,7 +40,7 @@ func (d *Disk) newRequest(op string, call func(*request) error) *request {
 	return o
 }
 
-// newRequest is one on the file, which stays open for it.
+// newRequest returns a request on the file, which stays open until the request completes.
 func (f *file) newRequest(op string, call func(*request) error) *request {
 	assert.That(!f.closed, "a closed file is not used")
 	f.refs.Add(1)
@@ -47,7 +49,7 @@ func (f *file) newRequest(op string, call func(*request) error) *request {
 	return o
 }
 
-// start has a pool do it.
+// start submits the request to a worker pool.
 func (o *request) start(p *workerPool) *task.Pending[task.Done] {
 	p.submit(o)
 	return &o.result
@@ -63,7 +65,7 @@ func (o *request) run() {
 	o.disk.post(o)
 }
 
-// subject is what an error speaks of.
+// subject returns the path or paths to name in an error.
 func (o *request) subject() string {
 	switch {
 	case o.file != nil:
@@ -74,17 +76,17 @@ func (o *request) subject() string {
 	return o.path
 }
 
-// Happen completes the deed on the loop, and those that ended with it.
+// Happen completes the request, and those that completed with it, on the event loop.
 func (o *request) Happen() {
 	for o != nil {
 		next := o.next
-		o.next = nil // whoever waited may have the deed used again
+		o.next = nil // the waiter may cause the request to be reused
 		o.result.Complete(task.Done{}, o.err)
 		o = next
 	}
 }
 
-// TakeBack keeps the deed for the next one. On the loop.
+// TakeBack returns the request to the pool. It must be called on the event loop.
 func (o *request) TakeBack() {
 	d := o.disk
 	o.call, o.err, o.file, o.path, o.newPath, o.parts, o.singlePart[0] = nil, nil, nil, "", "", nil, nil
@@ -94,7 +96,7 @@ func (o *request) TakeBack() {
 func (o *request) mkdir() error {
 	err := os.MkdirAll(o.path, o.disk.permissions.dirMode(o.path))
 	if errors.Is(err, unix.ENOTDIR) {
-		err = unix.EEXIST // a file has the name of the folder or of one above it
+		err = unix.EEXIST // a file exists in place of the directory or one of its ancestors
 	}
 	return err
 }

@@ -5,24 +5,25 @@ import (
 	"barnabas/core/task"
 )
 
-// readRequest is a ReadAt on its way. It is used again, as a deed is.
+// readRequest is a read in progress. It is pooled, like request.
 type readRequest struct {
 	result      task.Pending[int]
-	file        *file // stays open for it
+	file        *file // kept open for the request
 	buffer      []byte
 	offset      int64
-	preferCache bool // also from the page cache
+	preferCache bool // use the page cache if it has the range
 	bytesRead   int
 	err         error
 }
 
-// ReadAt reads at offset: whole blocks into memory from Buffer straight from the device, everything else through the page
-// cache. Filling the page cache costs several times what the device does, and what is read so is seldom read twice.
+// ReadAt reads at offset. Whole blocks into memory from Buffer come directly from the device, and
+// everything else through the page cache. Populating the page cache costs several times as much as
+// the device read, and such data is rarely read twice.
 func (f *file) ReadAt(p []byte, offset int64) *task.Pending[int] {
 	return f.startRead(p, offset, false)
 }
 
-// ReadCached does the same, unless the page cache has all of it.
+// ReadCached is like ReadAt, but uses the page cache if that has the whole range.
 func (f *file) ReadCached(p []byte, offset int64) *task.Pending[int] {
 	return f.startRead(p, offset, true)
 }
@@ -45,10 +46,10 @@ func (r *readRequest) run() {
 	r.file.disk.post(r)
 }
 
-// Happen completes the reading on the loop.
+// Happen completes the read on the event loop.
 func (r *readRequest) Happen() { r.result.Complete(r.bytesRead, r.err) }
 
-// TakeBack keeps the reading for the next one. On the loop.
+// TakeBack returns the request to the pool. It must be called on the event loop.
 func (r *readRequest) TakeBack() {
 	d := r.file.disk
 	r.file, r.buffer, r.err = nil, nil, nil

@@ -7,7 +7,8 @@ import (
 	"barnabas/core/task"
 )
 
-// TestReleasedDeedsTakeNoMemory writes, syncs and reads, one after the other, and now and then many at once.
+// TestReleasedDeedsTakeNoMemory writes, syncs and reads, mostly sequentially and sometimes
+// concurrently.
 func TestReleasedDeedsTakeNoMemory(t *testing.T) {
 	w := openTestDisk(t, t.TempDir(), Options{})
 	d := w.Disk.(*Disk)

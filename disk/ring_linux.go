@@ -13,40 +13,42 @@ import (
 	"barnabas/core/assert"
 )
 
-// ringSlots is how many writes are under way at once; more wait for one to end.
+// ringSlots limits the writes in flight. Further writes wait for a free slot.
 const ringSlots = 64
 
-// maxRingLockFiles is how many lock files the ring can hold. A broker has one.
+// maxRingLockFiles limits the lock files that the ring can hold. A broker has one.
 const maxRingLockFiles = 8
 
-// wakeSlot is the place of the read that waits for the bell.
+// wakeSlot is the slot of the read that waits on the wakeup eventfd.
 const wakeSlot = ringSlots
 
-// ring writes through io_uring: a goroutine with a thread of its own hands the kernel all that was asked for, and waits, in one
-// call. A bell wakes it when there is more. What has ended reaches the loop as one input.
+// ring performs writes through io_uring. A goroutine locked to its own thread submits all queued
+// writes and waits for completions in one system call. An eventfd wakes it for new writes.
+// Completions reach the event loop together, as one input.
 //
-// The kernel takes a ring apart after its process is gone, and until then its writes may still land. So the ring holds the lock
-// files too: who gets the lock after kill -9 finds a disk that nothing changes any more.
+// The kernel tears a ring down after its process has exited, and its writes may land until then.
+// The ring therefore also holds the lock files, so that the next process to get the lock after kill
+// -9 finds no write still in flight.
 type ring struct {
 	disk      *Disk
 	uring     *uring
 	wakeFD    int           // an eventfd
-	wakeCount uint64        // where the kernel puts what it reads from the bell
-	done      chan struct{} // closed when the goroutine has
+	wakeCount uint64        // buffer for the eventfd read
+	done      chan struct{} // closed when the goroutine exits
 
 	mutex     sync.Mutex
-	incoming  []*request // that the goroutine has not seen
-	asleep    bool       // the goroutine looks at nothing before the bell rings or a write ends
+	incoming  []*request // requests that the goroutine has not taken yet
+	asleep    bool       // the goroutine is blocked until a wakeup or a completion
 	stopping  bool
 	lockFiles int
 
-	// The goroutine's own:
-	waiting   []*request // for a place
+	// The following fields are owned by the goroutine.
+	waiting   []*request // requests waiting for a slot
 	inFlight  [ringSlots]*request
-	freeSlots []uint64 // places
+	freeSlots []uint64
 }
 
-// newRing returns a ring that runs. Errors: the system gives none.
+// newRing starts a ring. It fails if the system does not provide io_uring.
 func newRing(d *Disk) (*ring, error) {
 	u, err := newUring(2*ringSlots, maxRingLockFiles)
 	if err != nil {
@@ -65,7 +67,7 @@ func newRing(d *Disk) (*ring, error) {
 	return r, nil
 }
 
-// write has the kernel write the deed's part to the descriptor, durably. It does not block.
+// write queues a durable write of the request's part to the descriptor. It does not block.
 func (r *ring) write(o *request, descriptor int) {
 	o.descriptor = descriptor
 	r.mutex.Lock()
@@ -73,7 +75,8 @@ func (r *ring) write(o *request, descriptor int) {
 	r.wakeAndUnlock()
 }
 
-// wakeAndUnlock wakes the goroutine if it sleeps, and gives up the mutex, which the caller holds.
+// wakeAndUnlock wakes the goroutine if it is asleep and unlocks the mutex, which the caller must
+// hold.
 func (r *ring) wakeAndUnlock() {
 	asleep := r.asleep
 	r.asleep = false
@@ -96,7 +99,7 @@ func (r *ring) holdLockFile(descriptor int) error {
 	return r.uring.registerFile(r.lockFiles-1, descriptor)
 }
 
-// stop waits until all that was asked for has ended, and gives the ring up.
+// stop waits for all queued writes to complete and closes the ring.
 func (r *ring) stop() {
 	r.mutex.Lock()
 	r.stopping = true
@@ -106,7 +109,8 @@ func (r *ring) stop() {
 	closeDescriptor(r.wakeFD)
 }
 
-// work is the goroutine. It keeps its thread: the kernel completes what a thread submitted in that thread.
+// work is the ring's goroutine. It stays on one thread, because the kernel completes an operation
+// on the thread that submitted it.
 func (r *ring) work() {
 	defer close(r.done)
 	runtime.LockOSThread()
@@ -115,24 +119,25 @@ func (r *ring) work() {
 	for r.takeIncoming() {
 		r.submit()
 		switch err := r.uring.enter(); err {
-		case nil, unix.EINTR: // the runtime interrupts threads now and then
+		case nil, unix.EINTR: // the Go runtime signals threads for preemption
 		case unix.EAGAIN, unix.EBUSY:
 			time.Sleep(time.Millisecond) // the system is short of memory
 		default:
-			panic(fmt.Errorf("io_uring_enter: %w", err)) // what is under way reads from memory that nobody could give up any more
+			// writes in flight still use their buffers, which could never be freed
+			panic(fmt.Errorf("io_uring_enter: %w", err))
 		}
 		r.reapCompletions()
 	}
 }
 
-// markAwake has the bell keep quiet: the goroutine is about to look.
+// markAwake suppresses wakeups, because the goroutine is about to check the queue.
 func (r *ring) markAwake() {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	r.asleep = false
 }
 
-// armWakeRead has the kernel wait for the bell.
+// armWakeRead submits a read of the wakeup eventfd.
 func (r *ring) armWakeRead() {
 	r.uring.add(submission{
 		operation: opRead, descriptor: int32(r.wakeFD), address: uint64(uintptr(unsafe.Pointer(&r.wakeCount))),
@@ -140,7 +145,8 @@ func (r *ring) armWakeRead() {
 	})
 }
 
-// takeIncoming looks what was asked for. From then on the bell has to ring. It says whether to go on.
+// takeIncoming takes the queued requests and enables wakeups again. It reports whether the
+// goroutine should continue.
 func (r *ring) takeIncoming() bool {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
@@ -151,7 +157,7 @@ func (r *ring) takeIncoming() bool {
 	return !r.stopping || len(r.waiting) > 0 || len(r.freeSlots) < ringSlots
 }
 
-// submit puts into the queue what there are places for.
+// submit moves waiting requests to the submission queue while there are free slots.
 func (r *ring) submit() {
 	count := min(len(r.waiting), len(r.freeSlots))
 	for _, o := range r.waiting[:count] {
@@ -170,7 +176,7 @@ func (r *ring) submit() {
 	r.waiting = r.waiting[:n]
 }
 
-// reapCompletions deals with what has ended, and posts it as one input.
+// reapCompletions processes the completions and posts them as one input.
 func (r *ring) reapCompletions() {
 	r.markAwake()
 	var first, last *request
@@ -187,7 +193,7 @@ func (r *ring) reapCompletions() {
 		r.inFlight[c.slot] = nil
 		r.freeSlots = append(r.freeSlots, c.slot)
 		if !o.completeRingWrite(int(c.result)) {
-			r.disk.commits.submit(o) // which also learns why
+			r.disk.commits.submit(o) // the pool's attempt also finds the cause
 			continue
 		}
 		if last == nil {
@@ -202,8 +208,8 @@ func (r *ring) reapCompletions() {
 	}
 }
 
-// completeRingWrite ends a write that went through the ring. It says whether that settles the deed: a pool does a write again that was cut
-// short, and one that the file does not take like this.
+// completeRingWrite finishes a ring write and reports whether the request is complete. If the write
+// was short or the file rejected direct I/O, a worker pool must repeat it.
 func (o *request) completeRingWrite(result int) bool {
 	f := o.file
 	f.gate.leave(direct)

@@ -12,8 +12,8 @@ import (
 	"barnabas/core/task"
 )
 
-// TestTheRingWrites looks which way writes take: the ring, once the file is open for direct access, and not while the page
-// cache holds something.
+// TestTheRingWrites checks that writes use the ring once the file is open for direct I/O, but not
+// while it has dirty pages.
 func TestTheRingWrites(t *testing.T) {
 	requireRing(t)
 	w := openTestDisk(t, t.TempDir(), Options{Ring: true})
@@ -35,14 +35,14 @@ func TestTheRingWrites(t *testing.T) {
 			if c.first != nil {
 				must(t, s, c.first())
 			}
-			d.commits.limit = 0 // what goes to the pool stays there
+			d.commits.limit = 0 // jobs sent to the pool stay queued
 			written := f.WriteSync(p, 0)
 			d.commits.mutex.Lock()
 			ring := len(d.commits.queue) == d.commits.head
 			d.commits.mutex.Unlock()
 			d.commits.limit = 1
 			if !ring {
-				must(t, s, f.WriteSync(p, env.BlockBytes)) // has the pool begin
+				must(t, s, f.WriteSync(p, env.BlockBytes)) // starts the pool
 			}
 			must(t, s, written)
 			if ring != c.ring {
@@ -52,8 +52,8 @@ func TestTheRingWrites(t *testing.T) {
 	})
 }
 
-// TestTheLockOutlivesItsOwner kills a process with many writes under way in its ring. When the next process has the lock, nothing
-// may change any more.
+// TestTheLockOutlivesItsOwner kills a process with many ring writes in flight. Once the next
+// process holds the lock, the file must not change.
 func TestTheLockOutlivesItsOwner(t *testing.T) {
 	if dir := os.Getenv(crashDir); dir != "" {
 		writeUntilKilled(t, dir)
@@ -63,22 +63,24 @@ func TestTheLockOutlivesItsOwner(t *testing.T) {
 	w := openTestDisk(t, dir, Options{})
 	w.Run(func(s *task.Task) {
 		f := must(t, s, w.Disk.Open(dir+"/f", env.OpenNew))
-		must(t, s, f.WriteSync(w.Disk.Buffer(ringSlots*partBytes), 0)) // writes into a growing file would end with their process
+		// writes that extend a file would end with their process
+		must(t, s, f.WriteSync(w.Disk.Buffer(ringSlots*partBytes), 0))
 		runKilledProcess(t, "^TestTheLockOutlivesItsOwner$", crashDir+"="+dir)
 		begun := time.Now()
 		descriptor, err := openDescriptor(dir+"/"+lockName, unix.O_RDWR|unix.O_CLOEXEC)
 		if err == nil {
-			err = acquireLock(descriptor, nil) // Lock also writes to the file, which takes as long as what is under way
+			// Lock would also write to the lock file, which takes as long as the writes in flight
+			err = acquireLock(descriptor, nil)
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer unlock(descriptor)
 		t.Logf("the lock was free after %v", time.Since(begun))
-		// Of the last part, since to read all of them takes as long as to write them.
+		// Check only the last part, because reading all of them takes as long as writing them.
 		found, again := w.Disk.Buffer(env.BlockBytes), w.Disk.Buffer(env.BlockBytes)
 		must(t, s, f.ReadAt(found, ringSlots*partBytes-env.BlockBytes))
-		for begun := time.Now(); time.Since(begun) < 200*time.Millisecond; { // writes were seen to land that late
+		for begun := time.Now(); time.Since(begun) < 200*time.Millisecond; { // writes have been seen to land this late
 			if must(t, s, f.ReadAt(again, ringSlots*partBytes-env.BlockBytes)); !bytes.Equal(found, again) {
 				t.Fatalf("%v after the lock was free, the file changed", time.Since(begun))
 			}
@@ -87,17 +89,17 @@ func TestTheLockOutlivesItsOwner(t *testing.T) {
 	})
 }
 
-// partBytes is what each write of the process that is killed has.
+// partBytes is the size of each write of the process to be killed.
 const partBytes = 1 << 20
 
-// writeUntilKilled is the process that is killed.
+// writeUntilKilled is the body of the process to be killed.
 func writeUntilKilled(t *testing.T, dir string) {
 	w := openTestDisk(t, dir, Options{Ring: true})
 	w.Run(func(s *task.Task) {
 		must(t, s, w.Disk.Lock(dir))
 		f := must(t, s, w.Disk.Open(dir+"/f", env.OpenExisting))
 		p := w.Disk.Buffer(partBytes)
-		must(t, s, f.WriteSync(p[:env.BlockBytes], 0)) // from here on through the ring
+		must(t, s, f.WriteSync(p[:env.BlockBytes], 0)) // later writes use the ring
 		for i := range p {
 			p[i] = 'x'
 		}
@@ -105,7 +107,7 @@ func writeUntilKilled(t *testing.T, dir string) {
 			f.WriteSync(p, i*partBytes)
 		}
 		for begun := time.Now(); time.Since(begun) < 5*time.Millisecond; {
-			_ = begun // the ring works meanwhile
+			_ = begun // the ring keeps running meanwhile
 		}
 		killSelf()
 	})

@@ -4,7 +4,7 @@ package disk
 
 import "errors"
 
-// ring is io_uring, which only Linux has.
+// ring is a stub, because only Linux has io_uring.
 type ring struct{}
 
 func newRing(*Disk) (*ring, error) { return nil, errors.ErrUnsupported }

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// What linux/io_uring.h says.
+// Constants from linux/io_uring.h.
 const (
 	setupClamp = 1 << 4
 
@@ -53,18 +53,19 @@ type submission struct {
 	descriptor       int32
 	offset, address  uint64
 	length, rwFlags  uint32
-	slot             uint64 // comes back with the completion
+	slot             uint64 // user_data, returned in the completion
 	_                [3]uint64
 }
 
 // completion is struct io_uring_cqe.
 type completion struct {
 	slot   uint64
-	result int32 // bytes, or an error's number below zero
+	result int32 // byte count, or a negated errno
 	flags  uint32
 }
 
-// uring is an io_uring of the kernel: two queues in memory that both sides see. All but keep is its one user's.
+// uring is a kernel io_uring instance: two queues in shared memory. All methods except registerFile
+// must be called from a single goroutine.
 type uring struct {
 	descriptor  int
 	queues      []byte
@@ -72,11 +73,12 @@ type uring struct {
 	submissions []submission
 	completions []completion
 
-	sqHead, sqTail *uint32 // the kernel took those before the first, and finds some up to the second
-	cqHead, cqTail *uint32 // we took those before the first, and find some up to the second
+	sqHead, sqTail *uint32 // the kernel consumes submissions from head to tail
+	cqHead, cqTail *uint32 // this process consumes completions from head to tail
 }
 
-// newUring returns a ring with so many places, and room for files to keep. Errors: the system has none, or none that does.
+// newUring returns a ring with the given number of entries and room for registered files. It fails
+// if the kernel lacks io_uring or a required feature.
 func newUring(slots uint32, files int) (*uring, error) {
 	p := uringParams{flags: setupClamp}
 	descriptor, _, number := unix.Syscall(unix.SYS_IO_URING_SETUP, uintptr(slots), uintptr(unsafe.Pointer(&p)), 0)
@@ -110,7 +112,7 @@ func (u *uring) init(p *uringParams, files int) (err error) {
 	u.completions = unsafe.Slice((*completion)(unsafe.Pointer(&u.queues[p.cq.completions])), p.completions)
 	order := unsafe.Slice(word(p.sq.array), p.submissions)
 	for i := range order {
-		order[i] = uint32(i) // the queue names its entries by number: here always the one at the same place
+		order[i] = uint32(i) // the queue refers to entries by index; use the identity mapping
 	}
 	none := make([]int32, files)
 	for i := range none {
@@ -127,7 +129,7 @@ func (u *uring) mmap(offset int64, size int) ([]byte, error) {
 	return p, nil
 }
 
-// supports says whether the kernel has all these operations.
+// supports reports whether the kernel supports all of the operations.
 func (u *uring) supports(operations ...uint8) bool {
 	var probe struct {
 		_, length uint8
@@ -157,11 +159,12 @@ func (u *uring) register(what uintptr, p unsafe.Pointer, count int) error {
 	return nil
 }
 
-// registerFile has the ring hold a file until the kernel has taken the ring apart, which it does when all writes have ended.
+// registerFile makes the ring hold a file open until the kernel tears the ring down, which is after
+// all writes have completed.
 func (u *uring) registerFile(at, descriptor int) error {
 	number := new(int32)
 	*number = int32(descriptor)
-	var inPlace runtime.Pinner // the kernel finds it by its address
+	var inPlace runtime.Pinner // the kernel accesses it by address
 	inPlace.Pin(number)
 	defer inPlace.Unpin()
 	update := struct {
@@ -171,14 +174,14 @@ func (u *uring) registerFile(at, descriptor int) error {
 	return u.register(registerFilesUpdate, unsafe.Pointer(&update), 1)
 }
 
-// add puts an operation into the queue, which has a place for it.
+// add adds an operation to the submission queue, which must not be full.
 func (u *uring) add(s submission) {
 	tail := *u.sqTail
 	u.submissions[tail&uint32(len(u.submissions)-1)] = s
 	atomic.StoreUint32(u.sqTail, tail+1)
 }
 
-// enter gives the kernel what is in the queue, and waits until an operation is complete.
+// enter submits the queued operations and waits for at least one completion.
 func (u *uring) enter() error {
 	count := *u.sqTail - atomic.LoadUint32(u.sqHead)
 	_, _, number := unix.Syscall6(unix.SYS_IO_URING_ENTER, uintptr(u.descriptor), uintptr(count), 1, enterGetEvents, 0, 0)
@@ -188,7 +191,7 @@ func (u *uring) enter() error {
 	return nil
 }
 
-// next takes a completion, if there is one.
+// next returns the next completion, if there is one.
 func (u *uring) next() (c completion, ok bool) {
 	head := *u.cqHead
 	if head == atomic.LoadUint32(u.cqTail) {

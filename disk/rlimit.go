@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// DescriptorsMax returns how many files and sockets this process may have open at once. That is the hard limit: Go's runtime
-// raises the soft one to it when a process starts.
+// DescriptorsMax returns the process's limit on open files and sockets. That is the hard limit,
+// because the Go runtime raises the soft limit to it at startup.
 func DescriptorsMax() int {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {

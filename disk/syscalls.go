@@ -8,7 +8,7 @@ import (
 	"barnabas/core/env"
 )
 
-// retryOnEINTR makes a call again while a signal interrupts it.
+// retryOnEINTR repeats a call while it is interrupted by a signal.
 func retryOnEINTR(call func() error) error {
 	for {
 		if err := call(); err != unix.EINTR {
@@ -17,12 +17,12 @@ func retryOnEINTR(call func() error) error {
 	}
 }
 
-// openDescriptor opens what is there.
+// openDescriptor opens an existing file.
 func openDescriptor(path string, flags int) (descriptor int, err error) {
 	return openOrCreate(path, flags, 0o600)
 }
 
-// openOrCreate opens the file at path. One that the flags have it make gets the mode.
+// openOrCreate opens the file at path. If the flags create it, it gets the given mode.
 func openOrCreate(path string, flags int, mode uint32) (descriptor int, err error) {
 	err = retryOnEINTR(func() error {
 		descriptor, err = unix.Open(path, flags, mode)
@@ -31,8 +31,8 @@ func openOrCreate(path string, flags int, mode uint32) (descriptor int, err erro
 	return descriptor, err
 }
 
-// closeDescriptor closes once: after an interrupted close the descriptor is gone too. What had to be durable was
-// synced before, so its error says nothing.
+// closeDescriptor closes a descriptor without retrying, because an interrupted close also releases
+// it. The error is ignored, since all data that had to be durable was synced before.
 func closeDescriptor(descriptor int) { _ = unix.Close(descriptor) }
 
 // readFull reads until p is full or the file ends.
@@ -71,8 +71,8 @@ func writeFull(descriptor int, p []byte, offset int64) error {
 	return nil
 }
 
-// writeBlocks is writeFull for a descriptor that takes whole blocks alone: after a write that ended within a block it goes
-// on at the start of that block.
+// writeBlocks is writeFull for a direct descriptor. After a short write that ends inside a block,
+// it resumes at the start of that block.
 func writeBlocks(descriptor int, parts [][]byte, offset int64, durable bool) error {
 	for stuck := false; len(parts) > 0; {
 		n, err := writeDirectly(descriptor, parts[:min(len(parts), maxIovecs)], offset, durable)
@@ -92,10 +92,11 @@ func writeBlocks(descriptor int, parts [][]byte, offset int64, durable bool) err
 	return nil
 }
 
-// maxIovecs is how many parts the system takes at once (IOV_MAX).
+// maxIovecs is the maximum number of parts in one vectored write (IOV_MAX).
 const maxIovecs = 1024
 
-// skipBytes returns the parts less their first n bytes. The list stays as it is: all of it may have to be written in another way.
+// skipBytes returns the parts without their first n bytes. It does not modify the list, which a
+// fallback write may need in full.
 func skipBytes(parts [][]byte, n int) [][]byte {
 	for len(parts) > 0 && n >= len(parts[0]) {
 		n -= len(parts[0])
@@ -107,10 +108,12 @@ func skipBytes(parts [][]byte, n int) [][]byte {
 	return parts
 }
 
-// rename gives a file or folder another name. A folder is put in no other one's place, which the system would do if that is empty.
+// rename renames a file or directory. Unlike rename(2), it never replaces an existing empty
+// directory.
 func rename(from, to string) error {
 	switch err := retryOnEINTR(func() error { return renameNoReplace(from, to) }); err {
-	case unix.EEXIST, unix.EINVAL, unix.ENOSYS, unix.EPERM: // nothing happened; a sandbox may forbid the newer call alone
+	// the call had no effect; a sandbox may forbid only the newer system call
+	case unix.EEXIST, unix.EINVAL, unix.ENOSYS, unix.EPERM:
 	default:
 		return err
 	}
@@ -121,7 +124,7 @@ func rename(from, to string) error {
 	return retryOnEINTR(func() error { return unix.Rename(from, to) })
 }
 
-// syncDir makes the names in a folder durable.
+// syncDir syncs a directory.
 func syncDir(dir string) error {
 	descriptor, err := openDescriptor(dir, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC)
 	if err != nil {

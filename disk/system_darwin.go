@@ -11,12 +11,13 @@ const (
 	bufferedWrite = directWrite
 )
 
-// syncData makes a file's bytes and length durable. fsync alone leaves them in the drive's cache here.
+// syncData makes a file's data and size durable. On macOS, fsync alone leaves them in the drive's
+// cache.
 func syncData(descriptor int) error {
 	return retryOnEINTR(func() error {
 		_, err := unix.FcntlInt(uintptr(descriptor), unix.F_FULLFSYNC, 0)
 		if err == unix.ENOTSUP || err == unix.EINVAL {
-			return unix.Fsync(descriptor) // a file system that has nothing better
+			return unix.Fsync(descriptor) // the file system does not support F_FULLFSYNC
 		}
 		return err
 	})
@@ -30,7 +31,7 @@ func renameNoReplace(string, string) error { return unix.ENOSYS }
 
 func supportsDirectIO(string) bool { return false }
 
-// fileSystem names what the folder is on.
+// fileSystem returns the type of the directory's file system.
 func fileSystem(dir string) string {
 	var status unix.Statfs_t
 	if err := retryOnEINTR(func() error { return unix.Statfs(dir, &status) }); err != nil {
@@ -41,5 +42,5 @@ func fileSystem(dir string) string {
 
 func preferHugePages([]byte) {}
 
-// isCached says no: nothing tells.
+// isCached returns false: this platform cannot query the page cache.
 func isCached(int, int64, int) bool { return false }

@@ -14,13 +14,13 @@ const (
 	bufferedWrite = "pwrite+fdatasync"
 )
 
-// syncData makes a file's bytes and length durable.
+// syncData makes a file's data and size durable.
 func syncData(descriptor int) error {
 	return retryOnEINTR(func() error { return unix.Fdatasync(descriptor) })
 }
 
-// isCached says whether the page cache has all of a part of a file. To try a read that does not wait (RWF_NOWAIT) would be no look: it has
-// the system read ahead, and the device would be read twice. Before Linux 6.5 nothing tells.
+// isCached reports whether the page cache has a whole file range. It needs Linux 6.5. Probing with
+// RWF_NOWAIT is not an option, because that triggers read-ahead and the device would be read twice.
 func isCached(descriptor int, offset int64, size int) bool {
 	var found unix.Cachestat_t
 	err := retryOnEINTR(func() error {
@@ -30,7 +30,7 @@ func isCached(descriptor int, offset int64, size int) bool {
 	return err == nil && int64(found.Cache) == (offset+int64(size)-1)/page-offset/page+1
 }
 
-// reopen opens the file of a descriptor once more for an access, whatever its name is by now.
+// reopen opens a descriptor's file again in an I/O mode, even if the file has been renamed.
 func reopen(descriptor int, a ioMode) (int, error) {
 	flags := unix.O_RDWR | unix.O_CLOEXEC
 	if a == direct {
@@ -39,8 +39,8 @@ func reopen(descriptor int, a ioMode) (int, error) {
 	return openDescriptor("/proc/self/fd/"+strconv.Itoa(descriptor), flags)
 }
 
-// writeDirectly writes whole blocks past the page cache; durable has the device put them where they stay, and the
-// length they need, as O_DSYNC does.
+// writeDirectly writes whole blocks with direct I/O. If durable is set, it also makes the data and
+// the file size durable, as O_DSYNC does.
 func writeDirectly(descriptor int, parts [][]byte, offset int64, durable bool) (int, error) {
 	if !durable {
 		return unix.Pwritev(descriptor, parts, offset)
@@ -48,12 +48,13 @@ func writeDirectly(descriptor int, parts [][]byte, offset int64, durable bool) (
 	return unix.Pwritev2(descriptor, parts, offset, unix.RWF_DSYNC)
 }
 
-// renameNoReplace is rename to a name that nothing has. Errors: EEXIST; EINVAL and ENOSYS where the system can't tell.
+// renameNoReplace renames without replacing an existing file. It returns EEXIST if the target
+// exists, and EINVAL or ENOSYS if the system lacks support.
 func renameNoReplace(from, to string) error {
 	return unix.Renameat2(unix.AT_FDCWD, from, unix.AT_FDCWD, to, unix.RENAME_NOREPLACE)
 }
 
-// supportsDirectIO tries a direct write in the folder, on a file without a name where that is possible.
+// supportsDirectIO probes the directory with a direct write, to an unnamed file if possible.
 func supportsDirectIO(dir string) bool {
 	descriptor, err := openDescriptor(dir, unix.O_TMPFILE|unix.O_RDWR|unix.O_CLOEXEC)
 	if err != nil {
@@ -80,7 +81,7 @@ func tryDirect(descriptor int) bool {
 	return writeBlocks(direct, [][]byte{m.allocate(env.BlockBytes)}, 0, true) == nil
 }
 
-// fileSystemNames are the file systems one meets, by the number statfs gives.
+// fileSystemNames maps the statfs magic numbers of common file systems to their names.
 var fileSystemNames = map[int64]string{
 	0xef53: "ext4", 0x58465342: "xfs", 0x9123683e: "btrfs", 0x01021994: "tmpfs", 0x858458f6: "ramfs",
 	0x794c7630: "overlayfs", 0x2fc12fc1: "zfs", 0x6969: "nfs", 0xf2f52010: "f2fs", 0x65735546: "fuse",
@@ -88,7 +89,8 @@ var fileSystemNames = map[int64]string{
 	0x4d44: "vfat", 0x2011bab0: "exfat", 0x00c36400: "ceph", 0x5346544e: "ntfs", 0x3153464a: "jfs",
 }
 
-// fileSystem names what the folder is on; one we don't know by its number.
+// fileSystem returns the type of the directory's file system, or its magic number if the type is
+// unknown.
 func fileSystem(dir string) string {
 	var status unix.Statfs_t
 	if err := retryOnEINTR(func() error { return unix.Statfs(dir, &status) }); err != nil {
@@ -101,5 +103,6 @@ func fileSystem(dir string) string {
 	return "0x" + strconv.FormatInt(magic, 16)
 }
 
-// preferHugePages asks for memory in huge pages. Where it gets none it is as good as ever, only dearer.
+// preferHugePages advises the kernel to use huge pages. Without them the memory works the same,
+// only slower.
 func preferHugePages(p []byte) { _ = unix.Madvise(p, unix.MADV_HUGEPAGE) }

@@ -13,7 +13,7 @@ const (
 	bufferedWrite = directWrite
 )
 
-// syncData makes a file's bytes and length durable.
+// syncData makes a file's data and size durable.
 func syncData(descriptor int) error {
 	return uninterrupted(func() error { return unix.Fsync(descriptor) })
 }
@@ -30,5 +30,5 @@ func fileSystem(string) string { return "unknown" }
 
 func preferHugePages([]byte) {}
 
-// isCached says no: nothing tells.
+// isCached returns false: this platform cannot query the page cache.
 func isCached(int, int64, int) bool { return false }

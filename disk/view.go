@@ -8,10 +8,11 @@ import (
 	"barnabas/core/task"
 )
 
-// inode tells files apart, whatever their names.
+// inode identifies a file independently of its name.
 type inode struct{ device, number uint64 }
 
-// fileRange names a part of a file as it is now: a file that is changed, or takes the number of one that is gone, has another time.
+// fileRange identifies a range of one version of a file. A modified file, or one that reuses the
+// inode number of a deleted file, has a different timestamp.
 type fileRange struct {
 	inode
 	mtime, ctime     int64
@@ -19,38 +20,39 @@ type fileRange struct {
 	size             int
 }
 
-// identifyRange returns the name of a part.
+// identifyRange returns the fileRange of a range of the file.
 func (f *file) identifyRange(offset int64, size int) (fileRange, error) {
 	status, err := f.stat()
 	return fileRange{f.inode, status.Mtim.Nano(), status.Ctim.Nano(), status.Size, offset, size}, err
 }
 
-// region is a part of a file in memory, for as long as somebody holds it.
+// region is a reference-counted file range in memory.
 type region struct {
 	disk *Disk
 	fileRange
 	pages     []byte // from Buffer, or a mapping
-	bytes     []byte // those that were asked for
+	bytes     []byte // the requested range within pages
 	inspected any
 	refs      atomic.Int32
 
 	mapped  bool
-	inCache atomic.Bool // one of the holds is the cache's
+	inCache atomic.Bool // the cache holds one of the references
 }
 
-// ViewCounts are how often parts of files were asked for, by where they came from.
+// ViewCounts counts View calls by the source of their data.
 type ViewCounts struct{ Cached, Mapped, Read int64 }
 
-// viewCounts counts them.
+// viewCounts is the concurrently updated form of ViewCounts.
 type viewCounts struct{ cached, mapped, read atomic.Int64 }
 
-// Views counts what was shown so far. It may be called from any goroutine.
+// Views returns the counts of View calls so far. It may be called from any goroutine.
 func (d *Disk) Views() ViewCounts {
 	return ViewCounts{d.viewCounts.cached.Load(), d.viewCounts.mapped.Load(), d.viewCounts.read.Load()}
 }
 
-// View looks for the part in the cache. Else it reads what is asked for the first time as ReadCached does, into memory from Buffer.
-// What is asked for again is mapped: the page cache keeps it then, and whoever sends it copies nothing.
+// View returns a file range from the cache if possible. Otherwise the first request for a range
+// reads it into memory from Buffer, as ReadCached does. A repeated request memory-maps it, so that
+// it stays in the page cache and can be sent without a copy.
 func (f *file) View(offset int64, size int, inspect env.ViewInspector) *task.Pending[env.View] {
 	assert.That(!f.closed, "a closed file is not used")
 	f.refs.Add(1)
@@ -94,32 +96,32 @@ func (f *file) view(offset int64, size int, inspect env.ViewInspector) (*region,
 	return r, nil
 }
 
-// Bytes returns what was asked for.
+// Bytes returns the requested range.
 func (r *region) Bytes() []byte { return r.bytes }
 
-// Found returns what was found in it.
+// Found returns the result of the callback that examined the range.
 func (r *region) Found() any { return r.inspected }
 
-// Release gives up the hold of who asked. If nobody else has one, the cache may take it over.
+// Release drops the caller's reference. If it is the last one, the cache may take it over.
 func (r *region) Release() {
 	if r.refs.Load() > 1 || !r.disk.viewCache.offer(r) {
 		r.unref()
 	}
 }
 
-// unref gives up one hold, and with the last one the memory.
+// unref drops one reference and frees the memory with the last.
 func (r *region) unref() {
 	if r.refs.Add(-1) > 0 {
 		return
 	}
 	if r.mapped {
-		r.disk.work.submit(unmapJob{r}) // it takes the system a while
+		r.disk.work.submit(unmapJob{r}) // munmap is slow, so keep it off the event loop
 		return
 	}
 	r.disk.FreeBuffer(r.pages)
 }
 
-// tryRef takes one more, unless the last one was given up.
+// tryRef adds a reference, unless the last one has been dropped.
 func (r *region) tryRef() bool {
 	for {
 		n := r.refs.Load()
@@ -132,7 +134,7 @@ func (r *region) tryRef() bool {
 	}
 }
 
-// unmapJob is the job that gives a mapping back.
+// unmapJob is the worker pool job that unmaps a region.
 type unmapJob struct{ *region }
 
 func (u unmapJob) run() { u.disk.mappings.unmap(u.region) }

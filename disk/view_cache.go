@@ -9,50 +9,53 @@ import (
 	"barnabas/core/env"
 )
 
-// viewCache keeps parts of files that nobody holds any more, as many bytes as it may. Which ones, ristretto decides by how often they were
-// asked for. Who reads files keeps what he has just read for a while: offered here at once, a part that others want a moment later
-// would often be refused. Its zero value keeps nothing.
+// viewCache is a size-limited cache of regions that are no longer referenced. ristretto selects
+// them by access frequency. Regions are offered only on release, because the reader caches them for
+// a while itself, and ristretto would often reject a new region that others need a moment later.
+// The zero value caches nothing.
 type viewCache struct {
 	entries *ristretto.Cache[string, *region]
 }
 
-// newViewCache returns a cache of so many bytes; 0: none.
+// newViewCache returns a cache of the given size. Size 0 disables it.
 func newViewCache(bytes int64) viewCache {
 	if bytes <= 0 {
 		return viewCache{}
 	}
 	kept, err := ristretto.NewCache(&ristretto.Config[string, *region]{
 		NumCounters: max(1000, 10*bytes/typicalViewBytes), MaxCost: bytes, IgnoreInternalCost: true, OnExit: onViewEvicted,
-		// How often a part was asked for counts at once: parts are few and large, and 64 of them, as is usual, may be all there are.
+		// Count each access immediately. Regions are few and large, and the usual buffer of 64
+		// might cover all of them.
 		BufferItems: 1,
 	})
 	assert.That(err == nil, "ristretto takes these bounds")
 	return viewCache{kept}
 }
 
-// typicalViewBytes is about what a part has.
+// typicalViewBytes is the approximate size of a region.
 const typicalViewBytes = 1 << 20
 
-// get returns the part, held once more, or nil.
+// get returns the cached region with a new reference, or nil.
 func (c viewCache) get(p fileRange) *region {
 	if c.entries == nil {
 		return nil
 	}
 	r, ok := c.entries.Get(p.key())
-	if !ok || r == nil || r.fileRange != p || !r.tryRef() { // it may be on its way out
+	if !ok || r == nil || r.fileRange != p || !r.tryRef() { // it may be in the process of eviction
 		return nil
 	}
 	return r
 }
 
-// offer hands the only hold of a region over to the cache. It says whether the cache took it; even so it may soon give it up.
+// offer transfers a region's last reference to the cache and reports whether the cache took it. The
+// region may still be evicted soon after.
 func (c viewCache) offer(r *region) bool {
 	if c.entries == nil || r.inCache.Swap(true) {
 		return false
 	}
 	size := len(r.pages)
 	if !r.mapped {
-		size = env.BlockBytes << sizeClass(size) // what a buffer takes
+		size = env.BlockBytes << sizeClass(size) // the buffer's actual size
 	}
 	if c.entries.Set(r.key(), r, int64(size)) {
 		return true
@@ -61,7 +64,8 @@ func (c viewCache) offer(r *region) bool {
 	return false
 }
 
-// onViewEvicted takes a region out of the cache, on a goroutine of ristretto's. Others may hold it still, and offer it again.
+// onViewEvicted runs on a ristretto goroutine when a region is evicted. Readers may still reference
+// the region and offer it again.
 func onViewEvicted(r *region) {
 	if r != nil {
 		r.inCache.Store(false)
@@ -69,14 +73,14 @@ func onViewEvicted(r *region) {
 	}
 }
 
-// close gives everything up.
+// close evicts all regions.
 func (c viewCache) close() {
 	if c.entries != nil {
 		c.entries.Close()
 	}
 }
 
-// key is the part's name for ristretto.
+// key returns the range's ristretto key.
 func (p fileRange) key() string {
 	b := make([]byte, 0, 56)
 	for _, n := range []uint64{

@@ -7,7 +7,8 @@ import (
 	"barnabas/core/task"
 )
 
-// TestTheCacheKeepsWhatIsAskedForAgain shows parts of a file, some of them again and again, with room for a quarter of them.
+// TestTheCacheKeepsWhatIsAskedForAgain views ranges of a file, some repeatedly, with a cache that
+// fits a quarter of them.
 func TestTheCacheKeepsWhatIsAskedForAgain(t *testing.T) {
 	const size, parts, hot = 64 << 10, 64, 8
 	w := openTestDisk(t, t.TempDir(), Options{CacheBytes: parts / 4 * size})
@@ -27,21 +28,21 @@ func TestTheCacheKeepsWhatIsAskedForAgain(t *testing.T) {
 				t.Fatalf("part %d: %v", number, v.Found())
 			}
 			v.Release()
-			d.viewCache.entries.Wait() // else a part is kept a little later
+			d.viewCache.entries.Wait() // ristretto admits entries asynchronously
 		}
 		for range 20 {
 			for number := range hot {
 				show(number)
 			}
 		}
-		for number := range parts { // a single pass through all of it
+		for number := range parts { // one sequential scan
 			show(number)
 		}
 		before := d.Views().Cached
 		for number := range hot {
 			show(number)
 		}
-		if kept := d.Views().Cached - before; before < 10*hot || kept < hot/4 { // the oldest first would keep none
+		if kept := d.Views().Cached - before; before < 10*hot || kept < hot/4 { // FIFO eviction would keep none
 			t.Errorf("of %d parts that are often asked for, %d are still kept after a single pass through all; before that %d times", hot, kept, before)
 		}
 		other := d.Buffer(size)

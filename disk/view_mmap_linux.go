@@ -14,29 +14,32 @@ import (
 	"barnabas/core/env"
 )
 
-// maxMappings is how many parts of files are mapped at once. Linux allows a process 65,530 mappings of all kinds.
+// maxMappings limits the number of mapped file ranges. Linux allows a process 65,530 mappings in
+// total.
 const maxMappings = 1000
 
-// mappings are the mapped parts of files.
+// mappings tracks the memory-mapped file ranges.
 //
-// A file is shortened only when none of it is mapped: the pages beyond its end would be gone from under whoever sends them. Nor may
-// what is being sent change. So before a file is shortened or written to, parts that are still held become copies, at the same address.
+// A file is truncated only while none of it is mapped, because pages beyond the new end would
+// vanish while being sent. Data being sent must not change either. So before a file is truncated or
+// written, its mappings that are still referenced are replaced with copies at the same address.
 type mappings struct {
-	unsupported bool // this kernel can't read a mapping in one safe call
+	unsupported bool // this kernel cannot populate a mapping safely in one call
 
 	mutex       sync.Mutex
 	regions     map[inode]map[*region]bool
 	count       int
-	regionCount atomic.Int32 // how many regions there are
+	regionCount atomic.Int32 // number of mapped regions
 	truncating  map[inode]int
 
 	seed maphash.Seed
-	seen [1 << 13]atomic.Uint64 // hashes of the parts asked for lately
+	seen [1 << 13]atomic.Uint64 // hashes of recently requested ranges
 }
 
 func (m *mappings) init() {
 	m.regions, m.truncating, m.seed = make(map[inode]map[*region]bool), make(map[inode]int), maphash.MakeSeed()
-	m.unsupported = !kernelAtLeast(6, 9) // before, MADV_POPULATE_READ is missing, or may try a bad sector for ever
+	// in older kernels, MADV_POPULATE_READ is missing or may retry a bad sector forever
+	m.unsupported = !kernelAtLeast(6, 9)
 }
 
 func kernelAtLeast(major, minor int) bool {
@@ -51,14 +54,14 @@ func kernelAtLeast(major, minor int) bool {
 	return a > major || a == major && b >= minor
 }
 
-// seenRecently says whether the part was asked for lately, and remembers it.
+// seenRecently reports whether the range was requested recently, and records this request.
 func (m *mappings) seenRecently(p fileRange) bool {
 	sum := maphash.Comparable(m.seed, p) | 1
 	return m.seen[sum>>51].Swap(sum) == sum
 }
 
-// mapIfRepeated maps a part that was asked for before. It returns nil where it must be read: it is new, it can't be mapped, or something
-// is wrong with it, and reading tells what.
+// mapIfRepeated maps a range that was requested before. It returns nil if the range must be read
+// instead: it is new, it cannot be mapped, or there is an error that a read will report properly.
 func (f *file) mapIfRepeated(p fileRange, inspect env.ViewInspector) *region {
 	m := &f.disk.mappings
 	if m.unsupported || f.gate.isDirty() || !m.seenRecently(p) || p.offset+int64(p.size) > p.fileSize {
@@ -77,7 +80,8 @@ func (f *file) mapIfRepeated(p fileRange, inspect env.ViewInspector) *region {
 	return r
 }
 
-// mapAndPopulate maps the part and reads it, which leaves Go's scheduler free.
+// mapAndPopulate maps the range and populates it in a system call, which, unlike a page fault, does
+// not block the Go scheduler.
 func (m *mappings) mapAndPopulate(r *region, descriptor int) error {
 	skip := r.offset % int64(os.Getpagesize())
 	if err := m.mmap(r, descriptor, r.offset-skip, int(skip)+r.size); err != nil {
@@ -91,7 +95,7 @@ func (m *mappings) mapAndPopulate(r *region, descriptor int) error {
 	return nil
 }
 
-// mmap maps the part, unless its file is being shortened.
+// mmap maps the range, unless its file is being truncated.
 func (m *mappings) mmap(r *region, descriptor int, offset int64, size int) error {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
@@ -112,7 +116,7 @@ func (m *mappings) mmap(r *region, descriptor int, offset int64, size int) error
 	return nil
 }
 
-// unmap gives a mapping back that nobody holds.
+// unmap unmaps an unreferenced region.
 func (m *mappings) unmap(r *region) {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
@@ -121,7 +125,7 @@ func (m *mappings) unmap(r *region) {
 	m.untrackLocked(r)
 }
 
-// truncate calls cut when nothing of the file is mapped, and lets nothing be mapped meanwhile.
+// truncate calls cut once no part of the file is mapped, and blocks new mappings meanwhile.
 func (m *mappings) truncate(of inode, truncate func() error) error {
 	m.mutex.Lock()
 	m.truncating[of]++
@@ -138,7 +142,7 @@ func (m *mappings) truncate(of inode, truncate func() error) error {
 	return err
 }
 
-// isMapped says whether something of the file is mapped.
+// isMapped reports whether any part of the file is mapped.
 func (m *mappings) isMapped(of inode) bool {
 	if m.regionCount.Load() == 0 {
 		return false
@@ -148,7 +152,8 @@ func (m *mappings) isMapped(of inode) bool {
 	return len(m.regions[of]) > 0
 }
 
-// detachAll has what is mapped of the file, and held, be copies from here on: the file is about to change.
+// detachAll replaces the file's referenced mappings with copies, because the file is about to
+// change.
 func (m *mappings) detachAll(of inode) (failed error) {
 	if m.regionCount.Load() == 0 {
 		return nil
@@ -172,7 +177,7 @@ func (m *mappings) detachAll(of inode) (failed error) {
 	return failed
 }
 
-// untrack notes that a region has nothing to do with its file any more.
+// untrack records that a region no longer depends on its file.
 func (m *mappings) untrack(r *region) {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
@@ -190,7 +195,8 @@ func (m *mappings) untrackLocked(r *region) {
 	}
 }
 
-// replaceWithCopy puts a copy in the place of a mapping. Whoever reads there, or has the system read, notices nothing.
+// replaceWithCopy atomically replaces a mapping with a private copy at the same address. Concurrent
+// readers, including the kernel, are unaffected.
 func (r *region) replaceWithCopy() error {
 	size := uintptr(len(r.pages))
 	memory, err := unix.MmapPtr(-1, 0, nil, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
@@ -199,14 +205,16 @@ func (r *region) replaceWithCopy() error {
 	}
 	copied := unsafe.Slice((*byte)(memory), len(r.pages))
 	if err := recoverFault(func() { copy(copied, r.pages) }); err != nil {
-		// The device can't give it any more. Whoever sends it gets an error, with the file's end as with the device.
+		// The data is unreadable. Unmap it, so that a sender gets an error, just as it would from
+		// the device.
 		return unix.MunmapPtr(memory, size)
 	}
 	_, err = unix.MremapPtr(memory, size, unsafe.Pointer(&r.pages[0]), size, unix.MREMAP_MAYMOVE|unix.MREMAP_FIXED)
 	return err
 }
 
-// recoverFault calls what touches a mapping. Errors: the memory behind it could not be read, which would else end the process.
+// recoverFault runs a function that touches a mapping. It turns a memory fault, which would
+// otherwise crash the process, into an error.
 func recoverFault(touch func()) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
@@ -222,7 +230,7 @@ func recoverFault(touch func()) (err error) {
 	return nil
 }
 
-// truncateUnmapped sets the file's length when nothing of it is mapped.
+// truncateUnmapped sets the file's size once no part of it is mapped.
 func (f *file) truncateUnmapped(size int64) error {
 	return f.disk.mappings.truncate(f.inode, func() error { return f.setLength(size) })
 }

@@ -12,7 +12,7 @@ import (
 	"barnabas/core/task"
 )
 
-// withMappedView is a file with a part that is mapped, since it was asked for twice.
+// withMappedView provides a file with a range that is mapped because it was requested twice.
 func withMappedView(t *testing.T, fn func(s *task.Task, d *Disk, f env.File, v env.View, want []byte)) {
 	t.Helper()
 	w := openTestDisk(t, t.TempDir(), Options{})
@@ -46,7 +46,7 @@ func withMappedView(t *testing.T, fn func(s *task.Task, d *Disk, f env.File, v e
 	}
 }
 
-// send has the system read the bytes, as a socket does.
+// send makes the kernel read the bytes, as a socket write does.
 func send(t *testing.T, p []byte) ([]byte, error) {
 	t.Helper()
 	file, err := os.Create(t.TempDir() + "/sent")
@@ -59,10 +59,11 @@ func send(t *testing.T, p []byte) ([]byte, error) {
 	return sent, err
 }
 
-// TestAPartOutlivesItsFile writes other bytes over a part that is held, cuts the file below it, and removes it.
+// TestAPartOutlivesItsFile overwrites a range that is in use, truncates the file below it, and
+// removes the file.
 func TestAPartOutlivesItsFile(t *testing.T) {
 	withMappedView(t, func(s *task.Task, d *Disk, f env.File, v env.View, want []byte) {
-		must(t, s, f.WriteSync(d.Buffer(8*env.BlockBytes), 0)) // after a cut, a log writes over what it had
+		must(t, s, f.WriteSync(d.Buffer(8*env.BlockBytes), 0)) // after a truncation, a log overwrites its old data
 		must(t, s, f.Truncate(env.BlockBytes))
 		must(t, s, d.Remove(f.(*file).path))
 		if sent, err := send(t, v.Bytes()); err != nil || !bytes.Equal(sent, want) {
@@ -71,7 +72,7 @@ func TestAPartOutlivesItsFile(t *testing.T) {
 	})
 }
 
-// TestAFileThatAnotherProgramShortens: whoever sends what was mapped gets an error, and so does who looks at it in an inspection.
+// If another program truncates a file, sending or examining a mapped range returns an error.
 func TestAFileThatAnotherProgramShortens(t *testing.T) {
 	withMappedView(t, func(s *task.Task, _ *Disk, f env.File, v env.View, want []byte) {
 		if err := os.Truncate(f.(*file).path, 0); err != nil {
@@ -88,6 +89,6 @@ func TestAFileThatAnotherProgramShortens(t *testing.T) {
 		} else {
 			again.Release()
 		}
-		must(t, s, f.Truncate(0)) // a part that can't be copied any more is no obstacle
+		must(t, s, f.Truncate(0)) // a range that can no longer be copied does not block the truncation
 	})
 }

@@ -4,7 +4,7 @@ package disk
 
 import "barnabas/core/env"
 
-// mappings are for Linux alone: elsewhere no call reads a mapping without a risk for the process.
+// mappings is a stub. Only Linux can populate a mapping without the risk of crashing the process.
 type mappings struct{}
 
 func (*mappings) init() {}

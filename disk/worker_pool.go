@@ -2,26 +2,26 @@ package disk
 
 import "sync"
 
-// job is what a pool runs.
+// job is a unit of work for a workerPool.
 type job interface{ run() }
 
-// workerPool runs jobs on at most limit goroutines, in the order they came. Idle, it has none.
+// workerPool runs jobs in FIFO order on at most limit goroutines. An idle pool has no goroutines.
 type workerPool struct {
 	limit   int
-	worker  func() // work, bound once: no garbage for each goroutine
+	worker  func() // the work method value, bound once to avoid an allocation per goroutine
 	mutex   sync.Mutex
 	running int
 	queue   []job
-	head    int // those before are taken
+	head    int // index of the first waiting job
 	active  sync.WaitGroup
 }
 
 func (p *workerPool) init(limit int) { p.limit, p.worker = limit, p.work }
 
-// submit has the job run as soon as a goroutine is free. It does not block.
+// submit queues the job to run as soon as a goroutine is free. It does not block.
 func (p *workerPool) submit(j job) {
 	p.mutex.Lock()
-	if p.head > 0 && len(p.queue) == cap(p.queue) { // the place of those that are taken does
+	if p.head > 0 && len(p.queue) == cap(p.queue) { // reuse the slots of jobs already taken
 		n := copy(p.queue, p.queue[p.head:])
 		clear(p.queue[n:])
 		p.queue, p.head = p.queue[:n], 0
@@ -38,7 +38,7 @@ func (p *workerPool) submit(j job) {
 	}
 }
 
-// work runs jobs as long as there are any.
+// work runs jobs until the queue is empty.
 func (p *workerPool) work() {
 	defer p.active.Done()
 	for j := p.next(); j != nil; j = p.next() {
@@ -46,7 +46,7 @@ func (p *workerPool) work() {
 	}
 }
 
-// next takes the first waiting job, or nil when the goroutine may go.
+// next dequeues a job, or returns nil if the goroutine should exit.
 func (p *workerPool) next() job {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()

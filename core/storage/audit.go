@@ -5,7 +5,7 @@ import (
 	"barnabas/core/record"
 )
 
-// Audit counts anew what the directory counts of its logs, and looks whether each log fits itself. It reads no file.
+// Audit recomputes the directory's counters and checks the invariants of every log. It does no I/O.
 func (d *Directory) Audit(a *assert.Audit) {
 	if d.recovery.active || d.stopping || d.journal.Failure() != nil {
 		return
@@ -109,5 +109,5 @@ func (c *readCache) audit(a *assert.Audit) {
 	}
 }
 
-// HasConfig says whether the log goes by these settings.
+// HasConfig reports whether c is the log's current config.
 func (l *Log) HasConfig(c LogConfig) bool { return l.config == c }

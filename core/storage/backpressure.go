@@ -10,13 +10,14 @@ import (
 	"barnabas/core/task"
 )
 
-// ErrBusy is returned by appends when the journal has to wait for partition logs: AwaitRoom tells when to try again.
+// ErrBusy is returned by appends while the journal waits for writeback to free space. Use
+// AwaitCapacity to learn when to retry.
 var ErrBusy = journal.ErrBusy
 
-// ErrFull is returned by appends when the disk has no room, which somebody has to make.
+// ErrFull is returned by appends when the disk is full and space must be freed.
 var ErrFull = journal.ErrFull
 
-// ErrStopping is returned by appends when the directory is being closed: nothing enters it any more.
+// ErrStopping is returned by appends once the directory is being closed.
 var ErrStopping = errors.New("the broker is stopping")
 
 // backpressureState tracks why a directory rejects appends, and the callers that wait to retry.
@@ -32,7 +33,8 @@ type backpressureState struct {
 	onFull   func()
 }
 
-// checkCapacity says whether data may enter. The metadata log goes on in the reserve (rule J14).
+// checkCapacity returns an error unless a batch of this size may be appended. The metadata log may
+// use the journal's reserve (rule J14).
 func (l *Log) checkCapacity(size int) error {
 	d := l.directory
 	if limit := d.BatchBytesMax(); size > limit && !l.alwaysSync {
@@ -55,13 +57,14 @@ func (l *Log) checkCapacity(size int) error {
 	}
 	d.checkpointer.wake.Raise()
 	if errors.Is(err, ErrBusy) && d.backpressure.shortage != nil {
-		// Partition logs can't catch up before somebody ends the want.
+		// Writeback cannot catch up until the operator ends the shortage.
 		return fmt.Errorf("%w: %s", journal.ErrFull, journal.Advice(d.backpressure.shortage))
 	}
 	return err
 }
 
-// CheckCapacity says whether a leader may append a batch of this size now. In the same step it then can. Errors: as AppendAsLeader.
+// CheckCapacity returns the error with which AppendAsLeader would now reject a batch of this size.
+// If it returns nil, there is capacity for the rest of this step.
 func (l *Log) CheckCapacity(size int) error { return l.checkLeaderCapacity(size) }
 
 // BatchBytesMax returns the size of the largest batch that can be appended.
@@ -69,8 +72,9 @@ func (d *Directory) BatchBytesMax() int {
 	return max(d.options.Journal.SegmentBytes/2, d.options.Journal.BatchBytesMax)
 }
 
-// checkLeaderCapacity is room for what a leader appends. Producers wait, too, when logs lag so far behind that what they lack would leave
-// the arena, and have to be read back: then everything would become slower, and they would never catch up.
+// checkLeaderCapacity is checkCapacity for a leader. It also applies backpressure to producers when
+// writeback lags so far that its backlog is about to leave the journal's arena. The backlog would
+// then have to be read back from disk, which is so much slower that writeback would never catch up.
 func (l *Log) checkLeaderCapacity(size int) error {
 	if err := l.checkCapacity(size); err != nil || l.alwaysSync || isCoordinatorLog(l.Name) {
 		return err
@@ -86,8 +90,9 @@ func (l *Log) checkLeaderCapacity(size int) error {
 	return nil
 }
 
-// lagError is ErrBusy because logs lag. Thousands of requests a second may be told and try again, so there is one of it, as of the last
-// refusal, and the words are for who gives up.
+// lagError is the ErrBusy that is caused by writeback lag. Thousands of requests per second may be
+// rejected and retried, so one value is reused, with the figures of the last rejection, and the
+// message is formatted only on demand.
 type lagError struct{ bytes, logs int }
 
 func (e *lagError) Unwrap() error { return ErrBusy }
@@ -99,13 +104,13 @@ func (e *lagError) Error() string {
 	return fmt.Sprintf("%v: %d bytes are not in them yet", ErrBusy, e.bytes)
 }
 
-// AwaitCapacity has f called once, in a later step, when an append that got ErrBusy should be tried again: there may be room, or
-// another answer.
+// AwaitCapacity calls f once, in a later step, when an append that failed with ErrBusy should be
+// retried. The retry may succeed or fail.
 func (d *Directory) AwaitCapacity(f func()) {
 	d.backpressure.waiters = append(d.backpressure.waiters, f)
 }
 
-// wakeCapacityWaiters wakes who waits for room.
+// wakeCapacityWaiters schedules the callbacks of AwaitCapacity.
 func (d *Directory) wakeCapacityWaiters() {
 	for _, f := range d.backpressure.waiters {
 		d.env.Loop.Later(f)
@@ -114,14 +119,14 @@ func (d *Directory) wakeCapacityWaiters() {
 	d.backpressure.waiters = d.backpressure.waiters[:0]
 }
 
-// BytesUsed returns how much of journal.max.bytes is taken.
+// BytesUsed returns how much of journal.max.bytes is in use.
 func (d *Directory) BytesUsed() int { return d.journal.BytesUsed() }
 
-// BytesMax returns how much the journal may take.
+// BytesMax returns the size limit of the journal.
 func (d *Directory) BytesMax() int { return d.journal.BytesMax() }
 
-// JournalCounts are of the commits of a journal.
+// JournalCounts holds the statistics of a journal's commits.
 type JournalCounts = journal.Counts
 
-// JournalCounts returns them.
+// JournalCounts returns the statistics of the journal's commits.
 func (d *Directory) JournalCounts() JournalCounts { return d.journal.Counts() }

@@ -11,7 +11,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// A log that lacks half of what the arena holds has its producer wait, and told as soon as there is less.
+// A log whose backlog is half the arena throttles its producer, which is notified as soon as the
+// backlog shrinks.
 func TestProducersWaitForLogsThatLag(t *testing.T) {
 	r := newHarness(43, simdisk.PosixMin)
 	r.options.Journal.SegmentBytes, r.options.Journal.BytesMax = 1<<20, 64<<20
@@ -26,7 +27,7 @@ func TestProducersWaitForLogsThatLag(t *testing.T) {
 	}
 	var err error
 	taken, told := 0, 0
-	for ; err == nil && taken < 400; taken++ { // the disk never gets to the files
+	for ; err == nil && taken < 400; taken++ { // writeback never gets to run
 		r.step(func() { err = put() })
 	}
 	if !errors.Is(err, ErrBusy) || !strings.Contains(err.Error(), "not in them yet") || taken < 20 || d.BytesUsed() > 8<<20 {
@@ -39,8 +40,8 @@ func TestProducersWaitForLogsThatLag(t *testing.T) {
 	}
 }
 
-// Logs that each get a little are filled before what they lack leaves the arena, also where none has a whole piece to write and no
-// checkpoint is due; and their producers go on.
+// Low-traffic logs are written back before their backlog leaves the arena, even if none fills a
+// whole write and no checkpoint is due. Their producers are not throttled.
 func TestManyLogsThatGetLittleAreFilledInTime(t *testing.T) {
 	r := newHarness(44, simdisk.PosixMin)
 	r.options.Journal.SegmentBytes, r.options.Journal.BytesMax = 1<<20, 64<<20
@@ -76,8 +77,8 @@ func TestManyLogsThatGetLittleAreFilledInTime(t *testing.T) {
 	}
 }
 
-// A log that is listed late, with something that it has lacked for long, comes before those that were listed earlier and lack newer
-// things.
+// A log that is queued late with an old backlog goes before logs that were queued earlier with
+// newer ones.
 func TestTheLogThatHasLackedSomethingForLongestComesFirst(t *testing.T) {
 	r := newHarness(45, simdisk.PosixMin)
 	d := r.mustOpen()

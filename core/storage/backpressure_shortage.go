@@ -9,11 +9,13 @@ import (
 	"barnabas/core/task"
 )
 
-// shortageRetryDelay is how long after a checkpoint the next one tries whether a want is over: nothing else says so.
+// shortageRetryDelay is the interval between the checkpoints that test whether a shortage is over.
+// No event signals its end.
 const shortageRetryDelay = time.Second
 
-// handleShortage says whether an error tells of a want that may go away, of space or of descriptors, and tells the operator once. A failed
-// sync is never tried again, whatever the reason.
+// handleShortage reports whether err is a shortage of disk space or file descriptors, after which
+// the operation may be retried. It logs each shortage once. A failed sync is never retried,
+// whatever its cause.
 func (d *Directory) handleShortage(err error) bool {
 	switch {
 	case errors.Is(err, errSync):
@@ -23,7 +25,7 @@ func (d *Directory) handleShortage(err error) bool {
 		d.beginShortage(env.ErrNoSpace, err)
 		return true
 	case errors.Is(err, env.ErrTooManyFiles):
-		if !d.freeDescriptors() { // else there are some now
+		if !d.freeDescriptors() { // otherwise descriptors are available again
 			d.beginShortage(env.ErrTooManyFiles, err)
 		}
 		return true
@@ -31,8 +33,8 @@ func (d *Directory) handleShortage(err error) bool {
 	return false
 }
 
-// freeDescriptors closes the files that are not in use: at once, or after a sync if they have
-// unsynced writes. It says whether there were any.
+// freeDescriptors closes the idle files: immediately, or after a sync if they have unsynced writes.
+// It reports whether there were any.
 func (d *Directory) freeDescriptors() bool {
 	closed, needsSync := d.files.closeIdle(false), d.files.oldestIdle() != nil
 	if needsSync && !d.files.evicting && !d.isDone() {
@@ -46,12 +48,13 @@ func (d *Directory) freeDescriptors() bool {
 	return closed > 0 || needsSync
 }
 
-// IsFull says whether the disk had no room for what logs or the journal need when that was last tried.
+// IsFull reports whether the last attempt of writeback or of the journal found the disk full.
 func (d *Directory) IsFull() bool {
 	return errors.Is(d.backpressure.shortage, env.ErrNoSpace) || d.journal.IsFull()
 }
 
-// OnFull has f called whenever something finds no room on the disk. It may be called again while the disk stays full.
+// OnFull registers f to be called when a write finds the disk full. It may be called repeatedly
+// while the disk stays full.
 func (d *Directory) OnFull(f func()) { d.backpressure.onFull = f }
 
 func (b *backpressureState) notifyFull() {
@@ -60,13 +63,13 @@ func (b *backpressureState) notifyFull() {
 	}
 }
 
-// beginShortage notes what logs can't be filled for, unless there is a want already.
+// beginShortage records why writeback failed, unless a shortage is already recorded.
 func (d *Directory) beginShortage(want, err error) {
 	if d.backpressure.shortage != nil {
 		return
 	}
 	d.backpressure.shortage, d.backpressure.retryAt = want, d.env.Loop.Now().Add(shortageRetryDelay)
-	d.checkpointer.wake.Raise() // it waits until then
+	d.checkpointer.wake.Raise() // so that the checkpointer sets its timer to retryAt
 	d.wakeCapacityWaiters()
 	if d.IsFull() {
 		d.backpressure.notifyFull()
@@ -74,7 +77,8 @@ func (d *Directory) beginShortage(want, err error) {
 	d.env.Talk.Say(journal.Advice(want) + "; records are taken as long as the journal has room: " + err.Error())
 }
 
-// endShortage notes that everything could be filled. The want lasts as long as files can't be removed for it.
+// endShortage records that writeback has succeeded. The shortage continues for as long as it
+// prevents the deletion of files.
 func (d *Directory) endShortage() {
 	switch {
 	case d.backpressure.shortage == nil || d.trash.hitShortage:

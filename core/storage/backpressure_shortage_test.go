@@ -10,7 +10,7 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Files that are only kept open are closed for whatever needs a descriptor.
+// Idle cached files are closed when anything else needs a descriptor.
 func TestKeptFilesMakeRoomForOthers(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -47,7 +47,7 @@ func TestKeptFilesMakeRoomForOthers(t *testing.T) {
 	}
 }
 
-// A want of descriptors that lasts is told once, and so is its end.
+// A lasting descriptor shortage is logged once, and so is its end.
 func TestAWantOfDescriptorsIsToldOnce(t *testing.T) {
 	r := newHarness(50, simdisk.PosixMin)
 	d := r.mustOpen()
@@ -69,7 +69,8 @@ func TestAWantOfDescriptorsIsToldOnce(t *testing.T) {
 	}
 }
 
-// The journal's next segment may lack space, or a descriptor. Who is refused is told which.
+// Creating the next journal segment may run out of space or of descriptors. A rejected append
+// reports which.
 func TestWhoIsRefusedIsToldWhatIsWanted(t *testing.T) {
 	r := newHarness(50, simdisk.PosixMin)
 	d := r.mustOpen()
@@ -85,7 +86,7 @@ func TestWhoIsRefusedIsToldWhatIsWanted(t *testing.T) {
 	})
 }
 
-// A disk may be so full that no file gets another name, while those that are there can be written.
+// A disk may be too full to rename a file while existing files can still be written.
 func TestAFullDiskIsToldOnceThatOnlyRemovalsFind(t *testing.T) {
 	r := newHarness(50, simdisk.PosixMin)
 	d := r.mustOpen()
@@ -115,7 +116,8 @@ func TestAFullDiskIsToldOnceThatOnlyRemovalsFind(t *testing.T) {
 	}
 }
 
-// The first commit to a segment that is written through the system's cache may need a descriptor, since the segment was made past it.
+// The first buffered commit to a segment may need a new descriptor, because the segment was created
+// with direct I/O.
 func TestACommitWaitsForADescriptor(t *testing.T) {
 	r := newHarness(50, simdisk.PosixMin)
 	r.options.Durability = Replicated
@@ -137,7 +139,7 @@ func TestACommitWaitsForADescriptor(t *testing.T) {
 	}
 }
 
-// A start that lacks a descriptor ends, or leaves nothing behind that would be used twice.
+// Recovery that runs out of descriptors either fails or leaves nothing that would be used twice.
 func TestAStartWithoutADescriptorUsesNoSegmentTwice(t *testing.T) {
 	for which := range uint64(6) {
 		r := newHarness(6, simdisk.PosixMin)
@@ -159,7 +161,7 @@ func TestAStartWithoutADescriptorUsesNoSegmentTwice(t *testing.T) {
 			Kinds: simdisk.Of(simdisk.OpSyncDir), First: which + 1, Times: 1, Effect: simdisk.FailBefore, Error: env.ErrTooManyFiles,
 		})
 		if r.open() != nil {
-			r.mustOpen() // as whoever raised the limit does
+			r.mustOpen() // the operator raised the limit
 		}
 		for range 10 {
 			add(10, 5*time.Millisecond)

@@ -14,8 +14,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Partition logs find no room, so the journal fills up. When there is room again, and nothing else happens, the journal is
-// emptied and records are taken.
+// Writeback runs out of disk space, so the journal fills up. Once space is freed, the journal
+// drains and accepts records without any other trigger.
 func TestAFullJournalIsEmptiedWhenThereIsRoomAgain(t *testing.T) {
 	p := newModelHarness(1, simdisk.PosixMin)
 	err := p.startAndRun(func(t *task.Task) error {
@@ -49,7 +49,8 @@ func TestAFullJournalIsEmptiedWhenThereIsRoomAgain(t *testing.T) {
 	}
 }
 
-// Groups commit their offsets also while producers find no room, but not into all that is kept for control entries.
+// Offset commits are accepted while producers are blocked, but may not use the whole control entry
+// reserve.
 func TestOffsetsOfGroupsHaveRoomWhenProducersHaveNone(t *testing.T) {
 	p := newModelHarness(1, simdisk.PosixMin)
 	err := p.startAndRun(func(t *task.Task) error {
@@ -77,7 +78,7 @@ func TestOffsetsOfGroupsHaveRoomWhenProducersHaveNone(t *testing.T) {
 	}
 }
 
-// Reads of partition logs fail for two seconds: who reads waits, and nothing is in doubt for that.
+// Segment reads fail for two seconds. Readers wait, and nothing is marked corrupt.
 func TestReadsThatFailForAWhilePutNothingInDoubt(t *testing.T) {
 	p := newModelHarness(2, simdisk.PosixMin)
 	if err := p.startAndRun(func(t *task.Task) error { return setUpSegments(p, t) }); err != nil {
@@ -95,7 +96,8 @@ func TestReadsThatFailForAWhilePutNothingInDoubt(t *testing.T) {
 	}
 }
 
-// The journal fails before anybody has asked to be told: a start waits for commits then that never come.
+// The journal fails before a failure callback is registered. Recovery must not wait for commits
+// that never complete.
 func TestAFailureIsToldWhoeverAsksLater(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	d := r.mustOpen()
@@ -110,8 +112,8 @@ func TestAFailureIsToldWhoeverAsksLater(t *testing.T) {
 	}
 }
 
-// A start writes anew what it can't prove, and leaves what is damaged where it was: rows need not stand in the journal in the
-// order of their offsets, and none of them may lose its place.
+// Recovery rewrites batches that are not known durable and leaves corrupt ones in place. Tail
+// batches may then be out of offset order in the journal, and all their segments must be retained.
 func TestTheJournalIsKeptForTheOldestBatchThatNoFileHas(t *testing.T) {
 	l := &Log{writeback: writebackState{syncedEnd: 1}}
 	for i, segment := range []uint32{2, 9, 7, 5, 8} {
@@ -126,8 +128,8 @@ func TestTheJournalIsKeptForTheOldestBatchThatNoFileHas(t *testing.T) {
 	}
 }
 
-// The largest batch fits into a segment with the largest table of a commit before it; and a segment size that was changed holds for
-// what comes after the start.
+// The largest batch fits in a segment together with the largest table of a previous commit. A
+// changed segment size applies to segments created after the restart.
 func TestTheLargestBatchFitsIntoASegment(t *testing.T) {
 	r := newHarness(49, simdisk.PosixMin)
 	r.options.Journal = JournalOptions{
@@ -149,7 +151,7 @@ func TestTheLargestBatchFitsIntoASegment(t *testing.T) {
 	}
 	for range 3 {
 		r.step(func() {
-			for i := range 4000 { // entries without a payload: a table is all that their commit has
+			for i := range 4000 { // entries without a payload, so their commit is only a table
 				l.BeginEpoch(record.LeaderEpoch(i % 2))
 			}
 		})
@@ -169,7 +171,7 @@ func TestTheLargestBatchFitsIntoASegment(t *testing.T) {
 	}
 }
 
-// What a start writes anew need not fit into segments of the size that was set since.
+// The batches that recovery rewrites may exceed a segment size that was reduced since.
 func TestLargeBatchesOutliveASmallerSegmentSize(t *testing.T) {
 	r := newHarness(49, simdisk.PosixMin)
 	r.options.Durability, r.options.CheckpointBytes = Replicated, 4<<20
@@ -197,7 +199,8 @@ func TestLargeBatchesOutliveASmallerSegmentSize(t *testing.T) {
 	}
 }
 
-// The journal's last segment may be larger than all of the journal may be now, or one of the new segments as large as all there are.
+// The journal's last segment may exceed the new journal size limit, or one new segment may be as
+// large as all existing ones.
 func TestAJournalOfAnotherSizeTakesRecords(t *testing.T) {
 	for _, now := range []int{64 << 10, 4 << 20} {
 		r := newHarness(49, simdisk.PosixMin)

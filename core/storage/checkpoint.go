@@ -9,10 +9,11 @@ import (
 	"barnabas/core/task"
 )
 
-// retryDelay is how long after a want of space or descriptors the same is tried again (rule S5).
+// retryDelay is the pause before an operation is retried after a shortage of space or descriptors
+// (rule S5).
 const retryDelay = 100 * time.Millisecond
 
-// maxConcurrentSyncs is how many logs are synced at once.
+// maxConcurrentSyncs limits how many logs are synced concurrently.
 const maxConcurrentSyncs = 16
 
 // checkpointerState is the state of a directory's checkpoint task.
@@ -49,14 +50,14 @@ func (c *checkpointerState) begin(marks journal.Marks) {
 	c.forced, c.unblocked, c.marks = false, false, marks
 }
 
-// runCheckpointer writes checkpoints, which have logs filled and synced, until the directory fails or closes.
+// runCheckpointer writes checkpoints until the directory fails or closes.
 func (d *Directory) runCheckpointer(t *task.Task) {
 	for !d.stopping && d.journal.Failure() == nil {
 		err := d.checkpointIfDue(t)
 		deadline := task.Never
 		switch {
 		case err == nil && d.isJournalCrowded() && d.journal.FirstSegment() < d.checkpointer.oldestSegment:
-			continue // segments that only the checkpoint before needs: the next one frees them
+			continue // the next checkpoint frees the segments that only the previous one needs
 		case err == nil && d.backpressure.shortage != nil:
 			deadline = d.backpressure.retryAt
 		case err == nil:
@@ -73,7 +74,8 @@ func (d *Directory) runCheckpointer(t *task.Task) {
 	d.tasks.done()
 }
 
-// wakeWorkers wakes fillers when logs have a whole piece to write, and the keeper when a checkpoint is due.
+// wakeWorkers wakes the background tasks that have work: the checkpointer, the writeback workers,
+// the large append writers and the trash collector.
 func (d *Directory) wakeWorkers() {
 	if d.env.Probe.Chance(env.BuggifyCheckpoint) {
 		d.checkpointer.forced = true
@@ -84,18 +86,19 @@ func (d *Directory) wakeWorkers() {
 	d.updateLag()
 	d.wakeWritebackWorkers()
 	d.wakeLargeAppendWriters()
-	if d.trash.pendingRenames.Len() > 0 { // they wait for a commit; the others for their time
+	if d.trash.pendingRenames.Len() > 0 { // renames wait for a commit; deletions have a timer
 		d.trash.wake.Raise()
 	}
 }
 
-// journalDistance returns the journal's bytes from one place to another.
+// journalDistance returns the number of bytes between two journal locations.
 func (d *Directory) journalDistance(from, to journal.Location) int {
 	return d.journal.Distance(from, to)
 }
 
-// checkpointDue says whether a checkpoint is: enough journal was written since the last one, the journal is crowded and another one
-// may free something, or a want may be over.
+// checkpointDue reports whether a checkpoint is needed: enough has been written since the last one,
+// a shortage may be over, one was requested, or the journal is crowded and a checkpoint may free
+// space.
 func (d *Directory) checkpointDue() bool {
 	c, at := &d.checkpointer, d.journal.Position()
 	written := d.journalDistance(c.position, at) + d.large.bytesSinceCheckpoint/largeAppendCheckpointDivisor
@@ -107,12 +110,13 @@ func (d *Directory) checkpointDue() bool {
 	return d.isJournalCrowded() && mayFreeSpace
 }
 
-// isJournalCrowded says whether the journal is so full, or the disk, that everything must go to the partition logs.
+// isJournalCrowded reports whether the journal or the disk is so full that all logs must be written
+// back.
 func (d *Directory) isJournalCrowded() bool {
 	return 2*d.journal.BytesUsed() > d.options.Journal.BytesMax || d.journal.Starved()
 }
 
-// checkpointIfDue does what is to be done now.
+// checkpointIfDue writes a checkpoint if one is due or forced.
 func (d *Directory) checkpointIfDue(t *task.Task) error {
 	if d.checkpointDue() || d.checkpointer.forced {
 		return d.checkpoint(t, d.checkpointer.forced || d.isJournalCrowded() || d.backpressure.shortage != nil)
@@ -120,8 +124,9 @@ func (d *Directory) checkpointIfDue(t *task.Task) error {
 	return nil
 }
 
-// checkpoint brings to the partition logs what the journal has held for longest, or everything, makes it durable, writes a
-// checkpoint, and recycles the journal (rule J9: files, folders, checkpoint, and only then the journal).
+// checkpoint writes back the logs with the oldest backlog, or all logs, then syncs them, writes a
+// checkpoint and recycles the journal. Rule J9 requires this order: files, directories, checkpoint,
+// and only then the journal.
 func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 	d.checkpointer.begin(d.journal.Marks())
 	d.large.bytesSinceCheckpoint, d.backpressure.retryAt = 0, d.env.Loop.Now().Add(shortageRetryDelay)
@@ -133,16 +138,17 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 	d.forEachLog(t, func(l *Log) {
 		i := l.firstUnsynced()
 		missing := i < len(l.tail) && l.tail[i].base < l.journaledEnd()
-		// Half the distance: what is left to the next checkpoint is still in the arena then.
+		// With half the interval as the threshold, the backlog that is left for the next checkpoint
+		// is still in the arena by then.
 		old := missing && 2*d.journalDistance(l.tail[i].location, d.journal.Position()) >= d.options.CheckpointBytes
 		if missing && (everything || old) || l.lastBlock.blocksWriteback ||
 			l.writeback.syncedEnd < l.writeback.fileEnd || l.writeback.needsSeal {
 			chosen = append(chosen, l)
 		}
 	})
-	shortage := error(nil) // a want of space must not keep the journal from being recycled as far as can be
+	shortage := error(nil) // a full disk must not prevent recycling as much of the journal as possible
 	workers := writebackWorkers
-	if d.closing { // nobody's commits are in the way any more
+	if d.closing { // there are no commits left to compete with
 		workers = maxWritebackWorkers
 	}
 	writeBack := func(t *task.Task, l *Log) error { return l.writeBackAll(t) }
@@ -160,11 +166,11 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 		shortage = err
 	}
 	if shortage != nil {
-		d.checkpointer.unblocked = true // it may be over at any time, and nothing else says so
+		d.checkpointer.unblocked = true // the shortage may end at any time, and no event signals that
 		if d.journal.Position() == d.checkpointer.position &&
 			d.oldestNeededSegment(t, d.checkpointer.position) == d.checkpointer.oldestSegment &&
 			!d.anyBlockedWriteback(t) {
-			return shortage // another checkpoint would say the same
+			return shortage // another checkpoint would have the same contents
 		}
 	}
 	if err := d.writeCheckpoint(t); err != nil {
@@ -176,22 +182,23 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 	return shortage
 }
 
-// anyBlockedWriteback says whether a log waits for a checkpoint.
+// anyBlockedWriteback reports whether the writeback of some log is waiting for a checkpoint.
 func (d *Directory) anyBlockedWriteback(t *task.Task) (any bool) {
 	d.forEachLog(t, func(l *Log) { any = any || l.lastBlock.blocksWriteback })
 	return any
 }
 
-// oldestNeededSegment returns the oldest journal segment that holds a batch which is not in files.
+// oldestNeededSegment returns the oldest journal segment that holds a batch which is not yet synced
+// to its segment file.
 func (d *Directory) oldestNeededSegment(t *task.Task, position journal.Location) uint32 {
 	oldest := position.Segment
 	d.forEachLog(t, func(l *Log) { oldest = l.oldestNeededSegment(oldest) })
 	return oldest
 }
 
-// oldestNeededSegment returns the oldest journal segment that holds a batch of the log which is not in its files, if that is older than the
-// one given. Batches need not stand in the order of their offsets: what a start wrote anew is newer than what lies between,
-// damaged and left where it was.
+// oldestNeededSegment returns the oldest journal segment that holds an unsynced batch of the log,
+// or oldest if that is older. Journal order can differ from offset order, because recovery rewrites
+// intact batches and leaves the corrupt ones between them in place.
 func (l *Log) oldestNeededSegment(oldest uint32) uint32 {
 	for i := l.firstUnsynced(); i < len(l.tail); i++ {
 		if b := &l.tail[i]; b.location.Segment < oldest && !b.lost && !b.bypassesJournal() {
@@ -201,7 +208,8 @@ func (l *Log) oldestNeededSegment(oldest uint32) uint32 {
 	return oldest
 }
 
-// writeCheckpoint writes the state down and recycles what nobody needs.
+// writeCheckpoint writes a checkpoint of the current state and recycles the journal segments that
+// are no longer needed.
 func (d *Directory) writeCheckpoint(t *task.Task) error {
 	if d.compactor.formatRequested {
 		d.compactor.formatInUse = true

@@ -8,7 +8,8 @@ import (
 	"barnabas/core/storage/journal"
 )
 
-// stateReader reads a state's numbers and texts. The first error stays, and everything after it is zero.
+// stateReader decodes the state in a checkpoint. The first error is sticky, and later reads return
+// zeros.
 type stateReader struct{ in protocol.Reader }
 
 const stateField = "the checkpoint's state"
@@ -19,7 +20,7 @@ func (r *stateReader) Int32() int32       { return r.in.Int32(stateField) }
 func (r *stateReader) Int64() int64       { return r.in.Int64(stateField) }
 func (r *stateReader) Bytes(n int) []byte { return r.in.Raw(n, stateField) }
 
-// Count reads the length of a list whose elements have at least so many bytes.
+// Count reads the length of a list whose elements take at least minBytes each.
 func (r *stateReader) Count(minBytes int) int {
 	n := int(uint32(r.Int32()))
 	if n*minBytes > r.in.Remaining() {
@@ -33,10 +34,11 @@ func readString(r *stateReader) string { return string(r.Bytes(int(uint16(r.Int1
 
 func readOffset(r *stateReader) record.Offset { return record.Offset(r.Int64()) }
 
-// decode takes a state over. Errors: a newer version; anything that can't be.
+// decode loads the state of a checkpoint. It fails if the state has a newer version or is
+// inconsistent.
 func (d *Directory) decode(state []byte) error {
 	if len(state) == 0 {
-		return nil // of a version that kept none: everything is in the journal
+		return nil // written by a version that stored no state: the journal has everything
 	}
 	r := &stateReader{}
 	r.in.Reset(state, len(state))
@@ -90,7 +92,7 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments bool) (*Log, error) {
 	l.checkpointedAt = asOf
 	f := byte(r.Int8())
 	if l.dir.durable, l.compaction.mayHaveKafkaNames = f&logDirDurable != 0, f&logEitherName != 0; l.dir.durable {
-		l.dir.checkpoints = checkpointFiles // a start writes the one it found again, and then another one
+		l.dir.checkpoints = checkpointFiles // recovery rewrites the checkpoint that it found, then writes a second one
 	}
 	l.start, l.end, l.writeback.syncedEnd = readOffset(r), readOffset(r), readOffset(r)
 	if d.compactor.formatInUse {
@@ -120,7 +122,7 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments bool) (*Log, error) {
 		l.segments = append(l.segments, s)
 		l.bytes += int64(s.size)
 	}
-	if f&logHasGaps != 0 && !l.segments.mayHaveGaps() { // of a version that did not say in which segments
+	if f&logHasGaps != 0 && !l.segments.mayHaveGaps() { // written by a version without the per-segment flag
 		for _, s := range l.segments {
 			s.mayHaveGaps = true
 		}
@@ -136,7 +138,7 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments bool) (*Log, error) {
 	return l, l.validateDecoded(end)
 }
 
-// validateDecoded says what can't be of a log that was read.
+// validateDecoded checks that the offsets of a decoded log are consistent.
 func (l *Log) validateDecoded(end record.Offset) error {
 	at := l.writeback.syncedEnd
 	if len(l.tail) > 0 {

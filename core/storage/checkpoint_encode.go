@@ -7,50 +7,60 @@ import (
 	"barnabas/core/storage/journal"
 )
 
-// The state in a checkpoint (rule J9): all there is to know of the directory's logs, so that redo opens no partition file.
-// Redo begins at a place of the journal; what is above the logs is as of that place, and each log as of a moment of its own, there
-// or later, which it names: the entries up to that moment are in it (see checkpoint_snapshot.go). Integers are big-endian; a string
-// or a list has its length before it.
+// The state in a checkpoint (rule J9) describes all logs of the directory, so that replay opens no
+// segment file. Replay begins at a location in the journal, and the directory-wide fields are as of
+// that location. Each log is as of its own moment, at or after that location, and includes the
+// entries up to that moment (see checkpoint_snapshot.go). Integers are big-endian. Strings and
+// lists are preceded by their length.
 //
-//	version uint16 = 4, or 3 if there were never transactions here, or 2 if nothing was ever compacted either
+//	version uint16 = 4; 3 if the directory never had transactions; 2 if it was never compacted either
 //	last log number uint64, broker epoch int64, durability uint8
-//	quorum state: bytes uint32, then as many
+//	quorum state: length uint32, bytes
 //	logs: count uint32, each:
-//	  number uint64, as of: commits up to the sequence uint64, and entries of the next uint32
-//	  topic id 16 bytes, partition int32, name (length uint16)
-//	  flags uint8: 1 the folder is durable, 2 offsets may be missing between batches of some segment, 4 a clean stop has begun to
-//	    give segments the names that Kafka expects, so that each may have either
-//	  start int64, end int64, saved int64: files are durable below it, up to the place of the first row in its segment
-//	  from version 3 on: clean int64, basis int64, last generation uint32 (see compacted)
-//	  safe: bytes uint16: what the file of the segment with the saved end has after its last whole block of 4096
-//	  epochs: count uint32, each epoch int32, start int64; one below the log's start is that of the record before it
-//	  doubts: count uint32, each base int64, end int64
-//	  producers as of the first row: count uint32, each
-//	    id int64, epoch int16, window: count uint8, each first int32, last int32, base int64, end int64, timestamp int64
-//	    from version 4 on: epoch of the coordinator that ended its last transaction int32, timestamp of that marker int64
-//	  from version 4 on, transactions as of the first row: end of the newest marker that committed one int64,
-//	    open ones: count uint32, each producer int64, first offset int64
-//	    aborted ones: count uint32, each producer int64, first offset int64, marker int64, last stable offset int64
-//	  segments: count uint32, each
-//	    base int64, end int64, bytes uint32, flags uint8: 1 sealed, 2 its file is there, durably,
-//	      4 offsets may be missing between its batches, 8 its files have a name of their own
-//	    timestamp of the first batch int64, saved max timestamp int64, saved max offset int64,
-//	    max timestamp int64, max offset int64
-//	    (a negative first or max timestamp is −1 less the time of writing: no record has a timestamp)
-//	    index files: offset entries uint32, time entries uint32, offset sum uint32, time sum uint32
-//	    from version 3 on: generation uint32, greatest timestamp of what it replaced int64
-//	  rows, the batches from saved on, and those before that a truncation may still reach: count uint32, each
-//	    base int64, end int64, max timestamp int64, producer id int64, journal segment uint32, position uint32,
-//	    position in the file uint32, bytes uint32, epoch int32, sequence int32, producer epoch int16, attributes int16,
-//	    flags uint8: 1 a gap
-//	    a batch that is in its file alone has journal segment 0; if that is not known to be durable, the position is its checksum
-//	wastes: count uint32, each
-//	  log uint64, from (length uint16), to (length uint16), flags uint8: 1 a folder, 2 renamed,
-//	    4 a file that compaction replaced
-//	logs that were there at the place and dropped before they were written here: count uint32, each number uint64
-//	as of: sequence uint64, entries uint32, of what is behind the logs
+//	  number uint64, moment: commit sequence uint64, entries of the next commit uint32
+//	  topic ID 16 bytes, partition int32, name (length uint16)
+//	  flags uint8: 1 the directory is durable, 2 some segment may have offset gaps,
+//	    4 a clean shutdown has begun to rename the files, so each may have either name
+//	  start int64, end int64
+//	  synced end int64: the files are durable below it, up to the position of the first tail batch
+//	  since version 3: clean end int64, offset map end int64, generation uint32 (see compactionState)
+//	  last block: length uint16, the bytes before the synced end in its block of 4096
+//	  leader epochs: count uint32, each epoch int32, start int64;
+//	    an entry below the log start gives the epoch of the record before the start
+//	  corrupt ranges: count uint32, each base int64, end int64
+//	  producers as of the first tail batch: count uint32, each:
+//	    ID int64, epoch int16, window: count uint8, each:
+//	      first sequence int32, last sequence int32, base int64, end int64, timestamp int64
+//	    since version 4: coordinator epoch int32 and timestamp int64 of its last marker
+//	  since version 4, transactions as of the first tail batch: end of the last commit marker int64,
+//	    open: count uint32, each producer int64, first offset int64
+//	    aborted: count uint32, each producer int64, first offset int64, marker int64,
+//	      last stable offset int64
+//	  segments: count uint32, each:
+//	    base int64, end int64, bytes uint32
+//	    flags uint8: 1 sealed, 2 its file exists durably, 4 it may have offset gaps,
+//	      8 its file names include the generation
+//	    timestamp of the first batch int64, synced max timestamp int64, its offset int64,
+//	    max timestamp int64, its offset int64
+//	      (if the records have no timestamps, the first and max are -1 minus the write time)
+//	    index files: offset entries uint32, time entries uint32, offset CRC uint32, time CRC uint32
+//	    since version 3: generation uint32, max timestamp of the segments that it replaced int64
+//	  tail (the batches from the synced end on, and earlier ones that a truncation may still reach):
+//	  count uint32, each:
+//	    base int64, end int64, max timestamp int64, producer ID int64,
+//	    journal segment uint32, journal position uint32, file position uint32, bytes uint32,
+//	    leader epoch int32, sequence int32, producer epoch int16, attributes int16,
+//	    flags uint8: 1 lost
+//	    (a batch that is only in its file has journal segment 0, and unless it is known to be
+//	    durable, its CRC in place of the journal position)
+//	trash: count uint32, each:
+//	  log uint64, from (length uint16), to (length uint16),
+//	  flags uint8: 1 a directory, 2 renamed, 4 replaced by compaction
+//	logs that were deleted before the snapshot reached them: count uint32, each number uint64
+//	moment of the two lists above: sequence uint64, entries uint32
 //
-// Version 1 has all as of the place where redo begins: no moments, and no dropped logs.
+// In version 1 everything is as of the location where replay begins: there are no moments and no
+// deleted logs.
 const (
 	stateVersionTransactions = 4
 	stateVersionCompaction   = 3
@@ -71,7 +81,8 @@ const (
 	trashReplaced         = 4
 )
 
-// encodeHeader begins a state: what is above the logs. Their number comes last, so that it can be put in later.
+// encodeHeader appends the directory-wide fields. The log count comes last, so that it can be
+// filled in later.
 func (d *Directory) encodeHeader(p []byte) []byte {
 	be := binary.BigEndian
 	p = be.AppendUint16(p, d.stateVersion())
@@ -108,7 +119,7 @@ func appendString(p []byte, s string) []byte {
 	return append(binary.BigEndian.AppendUint16(p, uint16(len(s))), s...)
 }
 
-// encode writes the log as of a moment, which is now, but for its rows, of which it writes the number.
+// encode appends the state of the log as of now. Of the tail it writes only the count.
 func (l *Log) encode(p []byte, now journal.Moment, batches int) []byte {
 	be := binary.BigEndian
 	p = appendMoment(be.AppendUint64(p, uint64(l.Number)), now)
@@ -128,7 +139,7 @@ func (l *Log) encode(p []byte, now journal.Moment, batches int) []byte {
 	p = be.AppendUint16(p, uint16(len(l.lastBlock.synced)))
 	p = append(p, l.lastBlock.synced...)
 	entries := l.epochs.All()
-	if before := l.epochs.Before(); before >= 0 { // it stands at the offset before the start
+	if before := l.epochs.Before(); before >= 0 { // stored as an entry at the offset before the log start
 		entries = slices.Concat([]EpochStart{{Epoch: before, Start: l.start - 1}}, entries)
 	}
 	p = be.AppendUint32(p, uint32(len(entries)))
@@ -152,7 +163,8 @@ func (l *Log) encode(p []byte, now journal.Moment, batches int) []byte {
 	return be.AppendUint32(p, uint32(batches))
 }
 
-// encode writes a segment. made says that it has a file, durably: something in it is saved.
+// encode appends the segment. created means that its file exists durably, because part of it is
+// synced.
 func (s *logSegment) encode(p []byte, created bool) []byte {
 	be := binary.BigEndian
 	p = be.AppendUint64(p, uint64(s.base))
@@ -172,7 +184,7 @@ func (s *logSegment) encode(p []byte, created bool) []byte {
 	return be.AppendUint32(p, s.indexSums.timeSum)
 }
 
-// batchInfoBytes is the size of a row.
+// batchInfoBytes is the encoded size of a batchInfo.
 const batchInfoBytes = 61
 
 func encodeBatchInfos(p []byte, batches []batchInfo) []byte {
@@ -197,7 +209,8 @@ func encodeBatchInfos(p []byte, batches []batchInfo) []byte {
 	return p
 }
 
-// stateVersion is that of the next checkpoint: what was never compacted, or never had transactions, stays as older versions read it.
+// stateVersion returns the version of the next checkpoint. A directory that never used compaction
+// or transactions stays readable by older releases.
 func (d *Directory) stateVersion() uint16 {
 	switch {
 	case d.txnFormat.inUse:

@@ -10,8 +10,9 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// One of two checkpoints is enough, whichever it is and whatever happened to the other, and the operator is told; and what is
-// recovered survives the power. If the journal does not reach back to it, the start is refused and says why (rule J9).
+// Either checkpoint is enough for recovery, whatever happened to the other. The fallback is logged,
+// and the recovered state survives a power loss. If the journal does not reach back to that
+// checkpoint, Open fails and gives the reason (rule J9).
 func TestOneCheckpointIsEnough(t *testing.T) {
 	for _, lost := range []string{"data/journal-0.checkpoint", "data/journal-1.checkpoint"} {
 		other := map[string]string{"data/journal-0.checkpoint": "journal-1.checkpoint", "data/journal-1.checkpoint": "journal-0.checkpoint"}[lost]
@@ -29,7 +30,7 @@ func TestOneCheckpointIsEnough(t *testing.T) {
 				}
 				said := strings.Join(p.logLines, "\n")
 				told := strings.Contains(said, lost[5:]+" "+name) && strings.Contains(said, "goes on from "+other)
-				if told != (start == 0) { // the first has written it anew
+				if told != (start == 0) { // the first start rewrote it
 					t.Errorf("%s %s, start %d: it says %q", lost, name, start, said)
 				}
 				p.crash(simdisk.PowerLoss)

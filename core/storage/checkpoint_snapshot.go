@@ -9,60 +9,62 @@ import (
 	"barnabas/core/task"
 )
 
-// A directory may have a hundred thousand logs, and a step must not handle all of them (rule T2). So whoever has something to do
-// with each goes through them in shares, and everything else goes on between two shares: logs are appended to, cut, made and
-// dropped.
+// A directory may have 100,000 logs, and one step of the event loop must not process all of them
+// (rule T2). Code that visits every log therefore yields at intervals (see logIterator), and
+// meanwhile logs may be appended to, truncated, created and deleted.
 //
-// A checkpoint is taken that way too. It is not of one moment: each log is as of the moment at which it was written down, and
-// says which that was. Redo begins at the moment the walk began at, and passes over what a log has already.
+// Checkpoints are encoded that way too, so they are fuzzy: each log is as of the moment at which it
+// was encoded, and records that moment. Replay starts where the encoding began, and skips the
+// entries that a log's state already includes.
 //
-// That is right because no entry of the journal concerns two logs. Take the entries of one log in their order: those up to its moment
-// are in its state and are passed over, and each one behind it is redone once. The vote, the broker epoch and the durability setting are
-// whole in each entry, so the last one counts. What is done with files that are on their way out may be done twice.
+// This is correct because no journal entry affects two logs. For each log, the entries up to its
+// moment are skipped, and each later entry is replayed once. Entries for the quorum state, the
+// broker epoch and the durability config hold the complete value, so the last one wins. Operations
+// on the trash are idempotent.
 //
-// To write a log down whenever it is first changed would give one moment for all. But each place that changes a log would have to
-// remember that, and only a crash would show one that forgets.
+// Encoding each log on its first change would give a consistent snapshot. But every function that
+// changes a log would have to remember that, and only a crash would reveal one that does not.
 
-// stateSnapshot is the taking of a checkpoint's state.
+// stateSnapshot encodes the state of one checkpoint.
 type stateSnapshot struct {
 	*logIterator
 	now              func() journal.Moment
 	chunks           [][]byte
-	logCount         uint32       // of logs
-	logCountPosition int          // of the count in the first piece
-	oldestSegment    uint32       // journal segment that holds a batch which is in no file
-	savedBlocks      []logVersion // logs whose unfinished block is in this checkpoint
-	metadataLog      *Log         // the metadata log, if this checkpoint says that its folder is there
-	droppedLogs      []LogNumber  // dropped before they were written down
+	logCount         uint32
+	logCountPosition int          // in the first chunk
+	oldestSegment    uint32       // the oldest journal segment with an unsynced batch
+	savedBlocks      []logVersion // logs whose last block this checkpoint stores
+	metadataLog      *Log         // set if this checkpoint records that its directory exists
+	droppedLogs      []LogNumber  // deleted before they were encoded
 }
 
-// logVersion is a log as it was when it was written down.
+// logVersion identifies a log and its version at the time it was encoded.
 type logVersion struct {
 	log     *Log
 	version uint64
 }
 
-// beginSnapshot begins a state at the place where redo will.
+// beginSnapshot starts a snapshot for the journal location at which replay will begin.
 func (d *Directory) beginSnapshot(now func() journal.Moment, place journal.Location) *stateSnapshot {
 	head := d.encodeHeader(d.checkpointer.buffer[:0])
-	d.checkpointer.buffer = nil // until nobody reads it any more
+	d.checkpointer.buffer = nil // in use until the checkpoint has been written
 	return &stateSnapshot{
 		logIterator: d.iterateLogs(nil), now: now, chunks: [][]byte{head},
 		logCountPosition: len(head) - 4, oldestSegment: place.Segment,
 	}
 }
 
-// logDropped is told of a log that is no more.
+// logDropped records the deletion of a log, if the snapshot has yet to reach it. s may be nil.
 func (s *stateSnapshot) logDropped(l *Log) {
 	if s != nil && l.Number > s.current && l.Number <= s.last {
 		s.droppedLogs = append(s.droppedLogs, l.Number)
 	}
 }
 
-// snapshotChunkBytes is about the size of a piece of a state.
+// snapshotChunkBytes is the approximate size of a chunk of the encoded state.
 const snapshotChunkBytes = 64 << 10
 
-// currentChunk returns the piece to go on with.
+// currentChunk returns the chunk to append to.
 func (s *stateSnapshot) currentChunk() *[]byte {
 	if len(s.chunks[len(s.chunks)-1]) >= snapshotChunkBytes {
 		s.chunks = append(s.chunks, make([]byte, 0, snapshotChunkBytes+snapshotChunkBytes/8))
@@ -70,13 +72,14 @@ func (s *stateSnapshot) currentChunk() *[]byte {
 	return &s.chunks[len(s.chunks)-1]
 }
 
-// encodeAll takes the state, in shares if there is a task.
+// encodeAll encodes the logs and the trash. It yields at intervals unless t is nil.
 func (s *stateSnapshot) encodeAll(t *task.Task) {
 	s.t = t
 	for l := s.next(); l != nil; l = s.next() {
 		s.addLog(l)
 	}
-	items := slices.Clone(s.d.trash.items) // one that is through meanwhile may come back: everything it had to do is done
+	// an item that is deleted meanwhile may reappear after a crash, which is harmless
+	items := slices.Clone(s.d.trash.items)
 	p := s.currentChunk()
 	*p = binary.BigEndian.AppendUint32(*p, uint32(len(items)))
 	for _, w := range items {
@@ -95,7 +98,8 @@ func (s *stateSnapshot) encodeAll(t *task.Task) {
 	binary.BigEndian.PutUint32(s.chunks[0][s.logCountPosition:], s.logCount)
 }
 
-// addLog writes a log down as it is now. Its rows may take more than one share: those that are there now never change.
+// addLog encodes the current state of a log. It may yield while it encodes the tail, because
+// existing tail entries never change.
 func (s *stateSnapshot) addLog(l *Log) {
 	for !l.advanceAnchor(min(l.writeback.syncedEnd, l.highWatermark), s.d.knobs.batchesPerStep) {
 		s.yield()

@@ -12,7 +12,7 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// newHarnessWithLogs makes a directory of so many logs with a batch each.
+// newHarnessWithLogs creates a directory with the given number of logs, each with one batch.
 func newHarnessWithLogs(logs int) (*harness, *Directory) {
 	r := newHarness(1, simdisk.Ordered)
 	r.options.Journal = JournalOptions{
@@ -34,8 +34,9 @@ func newHarnessWithLogs(logs int) (*harness, *Directory) {
 	return r, d
 }
 
-// No step handles more than a share of the logs, or of the rows of one (rule T2), and what was taken in many steps, while logs
-// were appended to, cut, made and dropped, is what recovery needs.
+// Each event loop step handles a bounded number of logs and tail batches (rule T2). A snapshot
+// taken over many steps, while logs are appended to, truncated, created and dropped, still recovers
+// correctly.
 func TestACheckpointIsTakenInShares(t *testing.T) {
 	const logs = 2000
 	r, d := newHarnessWithLogs(logs)
@@ -95,7 +96,7 @@ func TestACheckpointIsTakenInShares(t *testing.T) {
 	}
 }
 
-// Where nothing is to be read, the scrubber finds that out in shares, and goes on where it was.
+// With nothing to read, the scrubber visits the logs in bounded steps and resumes where it stopped.
 func TestTheScrubberLooksAtAShareOfLogsAtOnce(t *testing.T) {
 	const logs = 1000
 	r, d := newHarnessWithLogs(logs)
@@ -121,7 +122,7 @@ func TestTheScrubberLooksAtAShareOfLogsAtOnce(t *testing.T) {
 	}
 }
 
-// describe tells what a directory holds.
+// describe returns a description of the directory's contents.
 func describe(d *Directory) string {
 	var text strings.Builder
 	for _, l := range d.Logs().All {
@@ -130,7 +131,7 @@ func describe(d *Directory) string {
 	return text.String()
 }
 
-// diffLines returns the lines of a that b has not.
+// diffLines returns the lines of a that are not in b.
 func diffLines(a, b string) string {
 	known := make(map[string]bool)
 	for line := range strings.Lines(b) {
@@ -145,7 +146,8 @@ func diffLines(a, b string) string {
 	return only.String()
 }
 
-// An entry is as of its place in a commit: what a log has already ends within one.
+// Replay tracks the position within a commit, because a log's snapshot may include only some of a
+// commit's entries.
 func TestRedoGoesOnWithinACommit(t *testing.T) {
 	a, b := journal.Moment{Sequence: 4, Entries: 2}, journal.Moment{Sequence: 4, Entries: 3}
 	if !a.Before(b) || b.Before(a) || a.Before(a) || !b.Before(journal.Moment{Sequence: 5}) {
@@ -177,7 +179,8 @@ func TestRedoGoesOnWithinACommit(t *testing.T) {
 	}
 }
 
-// The longest step while a checkpoint of 10,000 logs is taken and written, in the best of some tries.
+// BenchmarkCheckpointStep measures the longest event loop step during a checkpoint of 10,000 logs,
+// as the best of several runs.
 func BenchmarkCheckpointStep(b *testing.B) {
 	best := time.Hour
 	for b.Loop() {

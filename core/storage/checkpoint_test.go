@@ -11,7 +11,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// A sync that fails while another log finds the disk full is not taken for a want of room: bytes may be lost (rule S5).
+// A sync that fails while another log hits a full disk is not treated as a space shortage, because
+// data may be lost (rule S5).
 func TestAFailedSyncOutranksAFullDisk(t *testing.T) {
 	r := newHarness(45, simdisk.PosixMin)
 	d := r.mustOpen()
@@ -31,8 +32,8 @@ func TestAFailedSyncOutranksAFullDisk(t *testing.T) {
 	})
 }
 
-// A log that lags by many small segments has several closed at once: its producers may wait for that, and one after
-// the other would take half a minute.
+// A log that lags by many small segments seals several concurrently. Its producers may be waiting,
+// and sealing them sequentially would take half a minute.
 func TestSmallSegmentsAreClosedTogether(t *testing.T) {
 	const count = 40
 	took := func(limit int) time.Duration {
@@ -59,12 +60,13 @@ func TestSmallSegmentsAreClosedTogether(t *testing.T) {
 		}
 		return r.kernel.Now().Sub(begun)
 	}
-	if one, all := took(1), took(count); all > 15*one { // one after the other it would be 20 times as long
+	if one, all := took(1), took(count); all > 15*one { // sequential sealing would take 20 times as long
 		t.Errorf("one takes %v, %d take %v", one, count, all)
 	}
 }
 
-// A clean stop has many logs filled at once: each takes a folder and a few syncs, and nothing else is going on.
+// A clean shutdown writes back many logs concurrently, because each needs a directory and several
+// syncs, and the disk is otherwise idle.
 func TestAStopFillsManyLogsTogether(t *testing.T) {
 	took := func(logs int) time.Duration {
 		r := newHarness(51, simdisk.PosixMin)
@@ -89,7 +91,8 @@ func TestAStopFillsManyLogsTogether(t *testing.T) {
 	}
 }
 
-// A folder's sync that fails for want of space has failed: the next one would succeed, and the new names in it be lost with the power.
+// A directory sync that fails with ENOSPC is a failed sync. A retry would succeed, but a power loss
+// would still drop the new names.
 func TestAFailedSyncOfAFolderIsNotTriedAgain(t *testing.T) {
 	for _, dir := range []string{"data", "orders-0"} {
 		r := newHarness(50, simdisk.PosixMin)
@@ -103,10 +106,10 @@ func TestAFailedSyncOfAFolderIsNotTriedAgain(t *testing.T) {
 		r.step(func() {
 			l := d.Find(topic, 0)
 			c := defaultConfig()
-			c.SegmentBytes = 100 // the next batch begins a file
+			c.SegmentBytes = 100 // the next batch starts a new segment file
 			l.Configure(c)
 			_ = appendBytes(l, 5000)
-			_ = appendBytes(l, 5000) // and this one a segment of the journal
+			_ = appendBytes(l, 5000) // and this one starts a new journal segment
 		})
 		r.checkpoint()
 		if failed.Fired != 1 || !errors.Is(d.Failure(), errSync) {

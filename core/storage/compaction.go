@@ -12,22 +12,22 @@ import (
 	"barnabas/core/task"
 )
 
-// Compaction keeps, for each key, the newest record (cleanup.policy=compact). One task of the directory does it, one log at a time and
-// one pass after the other; nobody waits for it.
+// Compaction keeps the newest record of each key (cleanup.policy=compact). One background task per
+// directory compacts one log at a time, and no request waits for it. A pass has three phases:
 //
-//	learn     which offset is the newest of each key, from what is new since the last pass (compaction_offset_map.go)
-//	write     segments beside the old ones, without what is superseded (compaction_filter.go), and make them durable
-//	replace   the old ones by an entry in the journal, in the order of offsets (compaction_swap.go)
+//	map      find the newest offset of each key in the dirty range (compaction_offset_map.go)
+//	write    write and sync new segments without the superseded records (compaction_filter.go)
+//	swap     replace the old segments, in offset order, by journal entries (compaction_swap.go)
 //
-// Whatever goes wrong before the entry gives the pass up, and the log is as it was. The active segment is left alone, and so is what
-// may still be cut off.
+// An error before the journal entry aborts the pass and leaves the log unchanged. Neither the
+// active segment nor anything that may still be truncated is compacted.
 
-// CompactionOptions say how a directory compacts its logs. They are Kafka's settings log.cleaner.….
+// CompactionOptions configure compaction. They correspond to Kafka's log.cleaner.* configs.
 type CompactionOptions struct {
 	Enabled        bool
-	Backoff        time.Duration // between two looks for something to do
-	KeyBytes       int           // for the table of keys
-	BytesPerSecond int64         // read and written; 0: without bound
+	Backoff        time.Duration // the pause when there is nothing to compact
+	KeyBytes       int           // the size limit of the offset map
+	BytesPerSecond int64         // limits reads plus writes; 0 means unlimited
 }
 
 // compactionState tracks the compaction of one log.
@@ -59,7 +59,8 @@ type compactorState struct {
 	scratch          []filterScratch // one for each worker thread
 }
 
-// PauseCompaction has the log left alone until release is called: who replays it needs everything in its place.
+// PauseCompaction suspends compaction of the log until release is called, so that the caller can
+// replay the log without records disappearing.
 func (l *Log) PauseCompaction() (release func()) {
 	l.compaction.pauses++
 	released := false
@@ -71,24 +72,26 @@ func (l *Log) PauseCompaction() (release func()) {
 	}
 }
 
-// RetainTombstonesFrom has records that delete a key stay from the offset on that f returns, however old: a replica that has not got them yet
-// would keep the key.
+// RetainTombstonesFrom makes compaction keep all tombstones at or above the offset that f returns,
+// however old they are. A replica that has not fetched them yet would otherwise keep the deleted
+// keys.
 func (l *Log) RetainTombstonesFrom(f func() record.Offset) { l.compaction.retainTombstonesFrom = f }
 
-// ConfigureCompaction changes how logs are compacted from now on. Whether they are is decided when the directory is opened.
+// ConfigureCompaction changes the compaction options. It ignores Enabled, which is fixed when the
+// directory is opened.
 func (d *Directory) ConfigureCompaction(o CompactionOptions) {
 	o.Enabled = d.options.Compaction.Enabled
 	if o != d.options.Compaction {
 		d.options.Compaction = o
-		d.compactor.wake.Raise() // a long wait may be shorter now
+		d.compactor.wake.Raise() // the current backoff may be too long now
 	}
 }
 
-// runCompactor compacts what needs it most, until the directory fails or closes.
+// runCompactor repeatedly compacts the dirtiest log, until the directory fails or closes.
 func (d *Directory) runCompactor(t *task.Task) {
 	for !d.stopping && d.journal.Failure() == nil {
 		l, unsynced := d.dirtiestLog(t)
-		if l == nil && unsynced { // on a quiet broker the next checkpoint may be far away
+		if l == nil && unsynced { // on an idle broker the next checkpoint may be far off
 			d.checkpointer.forced = true
 			d.awaitCheckpoint(t)
 			l, _ = d.dirtiestLog(t)
@@ -103,7 +106,8 @@ func (d *Directory) runCompactor(t *task.Task) {
 	d.tasks.done()
 }
 
-// awaitCheckpoint waits for the checkpoint that the caller has made due, at most for the backoff.
+// awaitCheckpoint waits for the checkpoint that the caller has requested, but no longer than the
+// backoff.
 func (d *Directory) awaitCheckpoint(t *task.Task) {
 	if d.stopping {
 		return
@@ -113,14 +117,14 @@ func (d *Directory) awaitCheckpoint(t *task.Task) {
 	d.compactor.wake.Wait(t, d.env.Loop.Now().Add(max(d.options.Compaction.Backoff, time.Millisecond)))
 }
 
-// dirtiestLog returns the log of which the greatest share is new, among those that are due, or nil.
-// unsaved reports whether a log would be due if its segment files were durable.
+// dirtiestLog returns the log with the highest dirty ratio among those that are due for compaction,
+// or nil. unsynced reports whether some log would be due if its segment files were synced.
 func (d *Directory) dirtiestLog(t *task.Task) (dirtiest *Log, unsynced bool) {
 	limit := int64(-1)
 	wall := int64(d.env.Clock.Wall())
 	d.forEachLog(t, func(l *Log) {
 		if l.config.Compact && l.config.Delete {
-			l.ApplyRetention(d.env.Clock.Wall(), l.highWatermark) // old segments go before anybody compacts them
+			l.ApplyRetention(d.env.Clock.Wall(), l.highWatermark) // do not compact segments that retention would delete
 		}
 		if share, due := l.dirtyRatio(wall, true); due && share > limit {
 			dirtiest, limit = l, share
@@ -132,8 +136,9 @@ func (d *Directory) dirtiestLog(t *task.Task) (dirtiest *Log, unsynced bool) {
 	return dirtiest, unsynced
 }
 
-// dirtyRatio returns which share of the log is new since its last pass, in millionths, of what may be compacted now; and whether that is
-// enough for another one (Kafka: LogToClean, LogCleanerManager). Without durable, what its files do not have durably yet counts as if they had.
+// dirtyRatio returns the part of the cleanable range that was written since the last pass, in
+// millionths, and whether the log is due for compaction (Kafka: LogToClean, LogCleanerManager). If
+// durable is false, unsynced segments are treated as synced.
 func (l *Log) dirtyRatio(wall int64, durable bool) (share int64, due bool) {
 	c := &l.config
 	if !c.Compact || l.alwaysSync || l.compaction.pauses > 0 {
@@ -163,8 +168,9 @@ func (l *Log) dirtyRatio(wall int64, durable bool) (share int64, due bool) {
 	return int64(millionths), due || int64(millionths) > c.DirtyMillionths
 }
 
-// cleanableEnd returns the offset up to which the log may be compacted now: closed segments that files have durably, that nobody may
-// want to cut any more, whose transactions have ended, and that are old enough.
+// cleanableEnd returns the offset below which the log may be compacted now. The segments below it
+// are closed and synced, cannot be truncated any more, hold no open transaction, and are older than
+// min.compaction.lag.ms.
 func (l *Log) cleanableEnd(wall int64, durable bool) record.Offset {
 	end, stableEnd := l.start, min(l.LastStableOffset(l.highWatermark), l.durableEnd)
 	for i, s := range l.segments {
@@ -178,7 +184,8 @@ func (l *Log) cleanableEnd(wall int64, durable bool) record.Offset {
 	return end
 }
 
-// compactLog makes a pass over the log, and says whether it got anywhere. A pass that fails is given up, and tried again later.
+// compactLog runs one pass over the log and reports whether it succeeded. A pass that fails is
+// abandoned and retried later.
 func (d *Directory) compactLog(t *task.Task, l *Log) bool {
 	if !d.enableCompactionFormat(t) {
 		return false
@@ -197,7 +204,7 @@ func (d *Directory) compactLog(t *task.Task, l *Log) bool {
 		d.env.Probe.Sometimes(env.ProbeCompacted)
 		return true
 	case errors.Is(err, errSync):
-		d.journal.Fail(err) // of the folder, which concerns others' files
+		d.journal.Fail(err) // the failed directory sync also covered other files
 	case !errors.Is(err, errStale) && l.compaction.lastError != err.Error():
 		l.compaction.lastError = err.Error()
 		d.env.Talk.Say(fmt.Sprintf("compaction of %s was given up, and will be tried again: %v", l.Name, err))
@@ -206,8 +213,9 @@ func (d *Directory) compactLog(t *task.Task, l *Log) bool {
 	return false
 }
 
-// enableCompactionFormat has the journal and the state take the formats that compaction needs, and says whether a durable checkpoint has them: a
-// version that does not know them refuses the folder from then on.
+// enableCompactionFormat requests the journal and checkpoint formats that compaction needs, and
+// reports whether a durable checkpoint has them. From then on, releases without compaction refuse
+// to open the directory.
 func (d *Directory) enableCompactionFormat(t *task.Task) bool {
 	if !d.compactor.formatInUse || !d.journal.Allows(journal.Replaced) {
 		d.compactor.formatRequested, d.checkpointer.dueForCompaction = true, true

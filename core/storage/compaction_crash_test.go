@@ -13,15 +13,15 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// compactionScenario is a log of few keys that is compacted and stopped, and crashed at every step of that.
+// compactionScenario compacts a log with few keys and shuts it down, crashing at every step.
 type compactionScenario struct {
 	*modelHarness
 	written     []keyedRecord
 	passes      int
-	crashStates int // crash states that were judged
+	crashStates int // number of crash states checked
 }
 
-// keyedConfig has segments of a few batches, and deletions that go with the second pass.
+// keyedConfig has segments of a few batches, and tombstones that the second pass removes.
 func keyedConfig() LogConfig {
 	c := compactedConfig()
 	c.SegmentBytes = 900
@@ -30,7 +30,7 @@ func keyedConfig() LogConfig {
 
 func (w *compactionScenario) log() *Log { return w.directory.Find(topic, 0) }
 
-// write appends a batch with each of the keys once; one in four of them is deleted.
+// write appends a batch with one record per key. One in four is a tombstone.
 func (w *compactionScenario) write(t *task.Task, keys ...int) error {
 	var records []keyValue
 	for _, key := range keys {
@@ -52,7 +52,7 @@ func (w *compactionScenario) write(t *task.Task, keys ...int) error {
 	return nil
 }
 
-// compact makes a pass, once the formats allow it.
+// compact runs one compaction pass, once the on-disk format allows it.
 func (w *compactionScenario) compact(t *task.Task) error {
 	d := w.directory
 	d.compactor.scratch = make([]filterScratch, 1)
@@ -68,7 +68,7 @@ func (w *compactionScenario) compact(t *task.Task) error {
 	return nil
 }
 
-// checkCrashState recovers what a crash left, and says what is wrong with it.
+// checkCrashState recovers from a crash state and returns any violation.
 func (w *compactionScenario) checkCrashState(left *simdisk.Machine, kind simdisk.Crash) error {
 	w.crashStates++
 	p := &compactionScenario{modelHarness: newModelHarnessOn(left, uint64(w.crashStates), w.options), written: w.written}
@@ -79,7 +79,7 @@ func (w *compactionScenario) checkCrashState(left *simdisk.Machine, kind simdisk
 	if w.crashStates%3 != 0 {
 		return nil
 	}
-	// It goes on, is compacted once more and stopped, and is whole again.
+	// The log must accept appends, compact again, shut down, and reopen intact.
 	err := p.run(func(t *task.Task) error {
 		p.log().Configure(keyedConfig())
 		p.log().AdvanceHighWatermark(p.log().DurableEnd())
@@ -107,7 +107,7 @@ func (w *compactionScenario) checkRecovery() error {
 	return err
 }
 
-// check compares the log with what was written, as far as it was recovered.
+// check compares the recovered log with what was written.
 func (w *compactionScenario) check(t *task.Task) error {
 	l := w.log()
 	all, err := readKeyed(t, l)
@@ -132,7 +132,8 @@ func (w *compactionScenario) check(t *task.Task) error {
 	return nil
 }
 
-// exploreCompaction tells the world and crashes it everywhere. Appends of largeBytes or more go to their file first; 0: none do.
+// exploreCompaction runs the scenario and crashes it at every point. Appends of at least largeBytes
+// bypass the journal; 0 disables that.
 func exploreCompaction(s simdisk.Strictness, durability Durability, largeBytes, limit int) (*compactionScenario, error) {
 	w := &compactionScenario{modelHarness: &modelHarness{harness: newHarness(3, s), probesHit: map[env.CoverageProbe]bool{}}}
 	w.options.Durability, w.options.LargeAppendBytes, w.options.Compaction.Backoff = durability, largeBytes, 2*time.Millisecond
@@ -164,8 +165,9 @@ func exploreCompaction(s simdisk.Strictness, durability Durability, largeBytes, 
 	return w, errors.Join(append(done.Wrong, told)...)
 }
 
-// TestEveryCrashOfACompactionRecovers crashes the format's change, the writing beside, the entry, the old files' end and the renames of a
-// clean stop, at every moment in every way.
+// TestEveryCrashOfACompactionRecovers tries every crash at every point of the format upgrade, the
+// writing of the new segment, the journal entry, the deletion of the old files, and the renames at
+// clean shutdown.
 func TestEveryCrashOfACompactionRecovers(t *testing.T) {
 	for _, strictness := range []simdisk.Strictness{simdisk.Ordered, simdisk.PosixMin, simdisk.Adversarial} {
 		for i, durability := range []Durability{Fsync, Replicated, Replicated} {

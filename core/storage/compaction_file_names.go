@@ -9,10 +9,11 @@ import (
 	"barnabas/core/task"
 )
 
-// The files of a segment have the names that Apache Kafka gives them, which follow from its first offset. What compaction writes
-// stands beside what it replaces, so its files have names of their own, and these are part of the log's state. A clean stop gives
-// them Kafka's names. Before it begins to, a durable checkpoint says that either name counts, and the next start looks which is
-// there.
+// Segment files normally have Kafka's names, which derive from the base offset. A compacted segment
+// coexists with the segments that it replaces, so its file names carry a generation suffix, which
+// is part of the log's state. A clean shutdown renames such files to Kafka's names. Before it does,
+// a durable checkpoint records that either name is valid, and the next recovery checks which one
+// exists.
 
 // fileName returns the name of one of the segment's files.
 func (s *logSegment) fileName(kind segment.Kind) string {
@@ -23,7 +24,7 @@ func (s *logSegment) fileName(kind segment.Kind) string {
 	return name.String()
 }
 
-// fileNames returns the names that the file may have.
+// fileNames returns the names that one of the segment's files may have on disk.
 func (l *Log) fileNames(s *logSegment, kind segment.Kind) []string {
 	names := []string{s.fileName(kind)}
 	if l.compaction.mayHaveKafkaNames && s.hasGenerationName {
@@ -32,13 +33,14 @@ func (l *Log) fileNames(s *logSegment, kind segment.Kind) []string {
 	return names
 }
 
-// segmentKinds are the files that a segment has.
+// segmentKinds lists the files of a segment.
 var segmentKinds = [...]segment.Kind{segment.Log, segment.OffsetIndex, segment.TimeIndex}
 
-// indexKinds are those of them that can be made anew from the first.
+// indexKinds lists the files that can be rebuilt from the .log file.
 var indexKinds = [...]segment.Kind{segment.OffsetIndex, segment.TimeIndex}
 
-// resolveFileNames looks which names the files have where a stop was cut off that gave them others. Errors: the disk's.
+// resolveFileNames finds out which names the files have, after a shutdown that may have been
+// interrupted while it renamed them.
 func (d *Directory) resolveFileNames(t *task.Task) error {
 	for _, l := range d.logs.All {
 		if !l.compaction.mayHaveKafkaNames {
@@ -58,7 +60,8 @@ func (d *Directory) resolveFileNames(t *task.Task) error {
 	return nil
 }
 
-// resolveFileName decides for one segment. Where a power loss left both names, both are one file, and Kafka's goes.
+// resolveFileName resolves the names of one segment. If a power loss left both names, they refer to
+// the same file, and Kafka's name is removed.
 func (l *Log) resolveFileName(t *task.Task, s *logSegment, names []string) error {
 	if !s.hasGenerationName {
 		return nil
@@ -80,7 +83,7 @@ func (l *Log) resolveFileName(t *task.Task, s *logSegment, names []string) error
 	return nil
 }
 
-// useKafkaNames notes that a clean stop has given all files the names that Kafka expects.
+// useKafkaNames records that a clean shutdown has renamed all files to Kafka's names.
 func (l *Log) useKafkaNames() {
 	for _, s := range l.segments {
 		s.hasGenerationName = false
@@ -88,8 +91,8 @@ func (l *Log) useKafkaNames() {
 	l.compaction.mayHaveKafkaNames, l.dir.lastPath = false, cachedPath{}
 }
 
-// renameForKafka gives the log's files the names that Kafka expects. Requires: a durable checkpoint says that either name counts.
-// Errors: the disk's.
+// renameForKafka renames the log's files to Kafka's names. Requires: a durable checkpoint records
+// that either name is valid.
 func (l *Log) renameForKafka(t *task.Task) error {
 	d := l.directory
 	for _, s := range l.segments {
@@ -102,7 +105,7 @@ func (l *Log) renameForKafka(t *task.Task) error {
 			d.files.invalidate(from)
 			d.files.invalidate(to)
 			_, err := d.env.Disk.Rename(from, to).Wait(t)
-			if err != nil && (kind == segment.Log || !errors.Is(err, env.ErrNotExist)) { // indexes are made anew
+			if err != nil && (kind == segment.Log || !errors.Is(err, env.ErrNotExist)) { // a missing index is rebuilt
 				return err
 			}
 		}
@@ -111,7 +114,8 @@ func (l *Log) renameForKafka(t *task.Task) error {
 	return nil
 }
 
-// removeOrphanedFiles removes what compaction wrote in an earlier life and no entry took into the log. Errors: the disk's.
+// removeOrphanedFiles removes the files that compaction wrote in an earlier process and never
+// swapped into the log.
 func (l *Log) removeOrphanedFiles(t *task.Task) error {
 	d := l.directory
 	names, err := d.env.Disk.List(l.dirPath()).Wait(t)
@@ -131,7 +135,7 @@ func (l *Log) removeOrphanedFiles(t *task.Task) error {
 	return nil
 }
 
-// ownsRewrittenFile says whether the file is one of the log's.
+// ownsRewrittenFile reports whether the file belongs to one of the log's segments.
 func (l *Log) ownsRewrittenFile(f segment.Rewritten) bool {
 	s := l.segments.withBase(f.Offset)
 	return s != nil && s.hasGenerationName && s.generation == f.Generation

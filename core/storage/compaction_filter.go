@@ -11,38 +11,39 @@ import (
 	"barnabas/core/record"
 )
 
-// batchFilter writes batches anew without the records that newer ones of the same key have replaced. It runs apart from the loop, so it has
-// copies of all it needs to know.
+// batchFilter rewrites batches without the records that newer records of the same key supersede. It
+// runs off the event loop, so it holds copies of the log state that it needs.
 //
-// What it writes covers every offset: where nothing is left of neighbouring batches of one leader epoch, one empty batch stands for
-// them. So readers and followers see no gap, and damage can't pass for one.
+// Its output covers every offset: adjacent batches of one leader epoch that lose all their records
+// become a single empty batch. Readers and followers therefore see no gaps, and corruption cannot
+// be mistaken for one.
 type batchFilter struct {
 	offsets              *offsetMap
 	epochs               Epochs
-	producerLastOffsets  map[int64]record.Offset // the last offset that each producer has in the log
-	now                  int64                   // by the wall clock, in milliseconds
-	deleteRetention      int64                   // how long a record that deletes a key stays after the first pass over it
-	retainTombstonesFrom record.Offset           // such records stay in any case from here on, and so do markers
+	producerLastOffsets  map[int64]record.Offset // by producer ID
+	now                  int64                   // wall clock, in milliseconds
+	deleteRetention      int64                   // delete.retention.ms
+	retainTombstonesFrom record.Offset           // tombstones and markers from this offset on are always kept
 	txns                 *txnOutcomes
 	maxRemovedAborts     int // env.LimitForgottenAborts
 
-	out        []byte // what is to be written next
+	out        []byte // output that has not been written yet
 	outBatches []batchInfo
-	position   uint32        // where out goes
-	nextOffset record.Offset // the end of what was handled
+	position   uint32        // the file position of out
+	nextOffset record.Offset // the end of the input so far
 	emptyRange emptyRange
-	changed    bool // it is worth to put what is written in the place of what was read
+	changed    bool // the output differs from the input
 
-	removedAborts []record.Offset // abort markers that went, ascending
+	removedAborts []record.Offset // offsets of the abort markers that were removed, ascending
 }
 
-// emptyRange is a row of offsets of one epoch of which nothing is left.
+// emptyRange is a range of offsets in one leader epoch that has no records left.
 type emptyRange struct {
 	from, end record.Offset
 	epoch     record.LeaderEpoch
 }
 
-// filterScratch is what the places of work keep for it.
+// filterScratch holds the codecs and buffers that one worker thread reuses.
 type filterScratch struct {
 	decoder      compress.Decoder
 	encoder      compress.Encoder
@@ -52,10 +53,11 @@ type filterScratch struct {
 	encoded      []byte
 }
 
-// errUnreadable says that a pass must leave a segment alone.
+// errUnreadable means that a batch cannot be decompressed or parsed, so the pass must skip its
+// segment.
 var errUnreadable = errors.New("a batch can't be opened")
 
-// decompress returns the records of a batch, uncompressed.
+// decompress returns the uncompressed records of a batch.
 func (w *filterScratch) decompress(p []byte, h *record.Header) ([]byte, error) {
 	records := p[record.HeaderBytes:h.Length]
 	if h.Attributes.Codec() == 0 || h.Count == 0 {
@@ -73,7 +75,8 @@ func (w *filterScratch) decompress(p []byte, h *record.Header) ([]byte, error) {
 	return w.decompressed.Bytes(), nil
 }
 
-// addBatch has the table know the keys of a batch's records from an offset on. It says false when the table is full.
+// addBatch adds the keys of the batch's records at or above from. It returns false if the map is
+// full.
 func (k *offsetMap) addBatch(
 	w *filterScratch, p []byte, h *record.Header, from record.Offset, o *txnOutcomes,
 ) (bool, error) {
@@ -108,16 +111,16 @@ func (k *offsetMap) addBatch(
 	return true, nil
 }
 
-// shouldRetain says whether a record stays.
+// shouldRetain reports whether a record survives compaction.
 func (s *batchFilter) shouldRetain(h *record.Header, r *record.Record, isAborted bool) bool {
 	at := h.BaseOffset + record.Offset(r.OffsetDelta)
 	switch {
 	case at >= s.offsets.end:
-		return true // what is newer was not looked at
+		return true // beyond the offset map
 	case isAborted:
 		return false
 	case r.Key == nil:
-		return false // as in Kafka: nothing could ever replace it
+		return false // as in Kafka: no record could ever supersede it
 	case !s.offsets.isLatest(r.Key, at):
 		return false
 	case r.Value != nil:
@@ -129,7 +132,7 @@ func (s *batchFilter) shouldRetain(h *record.Header, r *record.Record, isAborted
 	return at >= s.retainTombstonesFrom || !h.Attributes.HasDeleteHorizon() || s.now < h.BaseTimestamp
 }
 
-// filterBatch handles the next batch. Errors: errUnreadable.
+// filterBatch filters the next batch of the input. Errors: errUnreadable.
 func (s *batchFilter) filterBatch(w *filterScratch, p []byte, h *record.Header) error {
 	if h.BaseOffset > s.nextOffset {
 		s.fillGap(h.BaseOffset, h.LeaderEpoch)
@@ -164,7 +167,8 @@ func (s *batchFilter) filterBatch(w *filterScratch, p []byte, h *record.Header) 
 	if err != nil {
 		return errors.Join(errUnreadable, err)
 	}
-	setHorizon := left.HasTombstones && !h.Attributes.HasDeleteHorizon() // from now on the time runs for records that delete
+	// from now on the time runs for records that delete
+	setHorizon := left.HasTombstones && !h.Attributes.HasDeleteHorizon()
 	if mutant.On(mutant.DeletionsStay) {
 		setHorizon = false
 	}
@@ -180,7 +184,8 @@ func (s *batchFilter) filterBatch(w *filterScratch, p []byte, h *record.Header) 
 	return s.rewrite(w, *h, left, setHorizon)
 }
 
-// rewrite writes a batch with what is left of its records, if only to remember its producer.
+// rewrite writes a batch with its remaining records. It writes an empty batch too, which preserves
+// the producer's state.
 func (s *batchFilter) rewrite(w *filterScratch, h record.Header, left record.Retained, setHorizon bool) error {
 	h.Count = left.Count
 	if left.Count == 0 {
@@ -215,11 +220,11 @@ func (s *batchFilter) rewrite(w *filterScratch, h record.Header, left record.Ret
 	return nil
 }
 
-// defaultCompressionLevels are those that Kafka compresses with unless it is told otherwise.
+// defaultCompressionLevels are Kafka's default levels, by codec.
 var defaultCompressionLevels = [...]int{compress.Gzip: -1, compress.Snappy: 0, compress.LZ4: 9, compress.Zstd: 3}
 
-// fillGap takes account of offsets up to end that another program's compaction has left out. The epoch is that of what follows, for
-// where the log knows of none.
+// fillGap covers the offsets up to end, which Kafka's compaction has left out, with empty batches.
+// epoch is that of the following batch, and is used where the log has no leader epoch for them.
 func (s *batchFilter) fillGap(end record.Offset, epoch record.LeaderEpoch) {
 	s.changed = true
 	for s.nextOffset < end {
@@ -238,7 +243,7 @@ func (s *batchFilter) fillGap(end record.Offset, epoch record.LeaderEpoch) {
 	}
 }
 
-// remove notes that nothing is left of the offsets.
+// remove records that the offsets have no records left.
 func (s *batchFilter) remove(from, end record.Offset, epoch record.LeaderEpoch) {
 	if s.emptyRange.end == from && s.emptyRange.epoch == epoch && s.emptyRange.from < s.emptyRange.end {
 		s.emptyRange.end = end
@@ -248,7 +253,7 @@ func (s *batchFilter) remove(from, end record.Offset, epoch record.LeaderEpoch) 
 	s.emptyRange = emptyRange{from, end, epoch}
 }
 
-// flushEmptyRange writes the empty batch of the present run.
+// flushEmptyRange writes the empty batch for the current empty range.
 func (s *batchFilter) flushEmptyRange() {
 	r := s.emptyRange
 	s.emptyRange = emptyRange{}
@@ -259,7 +264,7 @@ func (s *batchFilter) flushEmptyRange() {
 	}
 }
 
-// write writes a batch behind the run before it.
+// write appends a batch to the output, after any pending empty range.
 func (s *batchFilter) write(h *record.Header, p []byte) {
 	if s.emptyRange.from < s.emptyRange.end {
 		s.flushEmptyRange()
@@ -275,7 +280,7 @@ func (s *batchFilter) append(h *record.Header, p []byte) {
 	s.out = append(s.out, p...)
 }
 
-// finish writes what is left up to the end of the last segment that was read.
+// finish completes the output up to end, the end of the last input segment.
 func (s *batchFilter) finish(end record.Offset) {
 	if s.nextOffset < end {
 		s.fillGap(end, s.epochs.Latest())

@@ -12,8 +12,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// halfCompacted returns a log with closed segments, of which a pass has just replaced the first. The key "gone" is deleted, and a producer
-// is silent since its first batch.
+// halfCompacted returns a log with closed segments, the first of which compaction has just
+// replaced. The key "gone" has a tombstone, and one producer has been idle since its first batch.
 func halfCompacted(t *testing.T, r *harness) *Log {
 	t.Helper()
 	enableFastCompaction(&r.options)
@@ -53,7 +53,7 @@ func halfCompacted(t *testing.T, r *harness) *Log {
 	return nil
 }
 
-// compactionViolation compacts a log and says which promise was broken, or nothing.
+// compactionViolation compacts a log and returns the guarantee that was violated, if any.
 func compactionViolation(t *testing.T) string {
 	r := newHarness(5, simdisk.PosixMin)
 	defer r.kernel.End()
@@ -96,7 +96,7 @@ func TestCompactionKeepsItsPromises(t *testing.T) {
 	}
 }
 
-// Who replays a log finds everything in its place until the end.
+// PauseCompaction keeps a log unchanged while a reader replays it.
 func TestCompactionIsHeld(t *testing.T) {
 	r := newHarness(6, simdisk.PosixMin)
 	defer r.kernel.End()

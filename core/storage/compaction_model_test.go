@@ -17,7 +17,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// compactionModel is a compacted log beside all that was ever appended to it.
+// compactionModel pairs a compacted log with everything that was ever appended to it.
 type compactionModel struct {
 	*harness
 	t       *rapid.T
@@ -25,14 +25,14 @@ type compactionModel struct {
 	config  LogConfig
 	number  int
 	codec   compress.Codec
-	ids     map[int64]int32 // producers, with their next sequence
+	ids     map[int64]int32 // next sequence of each producer
 	epochs  map[int64]int16
 	writers []offsetOrigin // by offset
 }
 
 func (m *compactionModel) log() *Log { return m.directory.Find(topic, 0) }
 
-// append appends a batch of a few records with few keys, of which some are deletions.
+// append appends a batch of a few records over few keys. Some are tombstones.
 func (m *compactionModel) append(t *rapid.T) {
 	m.number++
 	attributes, w := record.Attributes(m.codec), offsetOrigin{producer: -1}
@@ -83,7 +83,7 @@ func (m *compactionModel) append(t *rapid.T) {
 	}
 }
 
-// tryAppend appends a batch, and says whether there was room.
+// tryAppend appends a batch and reports whether the log accepted it.
 func (m *compactionModel) tryAppend(p []byte) (taken bool) {
 	m.step(func() {
 		l := m.log()
@@ -131,14 +131,14 @@ func (m *compactionModel) check(when string) {
 		}
 	}
 	for key, x := range want {
-		mustStay := x.value != "" || m.config.DeleteRetention == time.Hour // else nobody need learn any more that it was deleted
+		mustStay := x.value != "" || m.config.DeleteRetention == time.Hour // otherwise the tombstone may have expired
 		if got, ok := state[key]; got != x && (mustStay || ok) {
 			m.t.Fatalf("%s: the last of %s is %+v, want %+v; clean up to %d, by what is below %d", when, key, got, x, l.compaction.cleanEnd, l.compaction.offsetMapEnd)
 		}
 	}
 }
 
-// readDecompressed is readKeyed of batches that may be compressed.
+// readDecompressed is readKeyed for batches that may be compressed.
 func readDecompressed(t *task.Task, l *Log) (all []keyedRecord, err error) {
 	var w filterScratch
 	next := l.Start()
@@ -150,7 +150,7 @@ func readDecompressed(t *task.Task, l *Log) (all []keyedRecord, err error) {
 		if h.BaseOffset > next || h.EndOffset() <= next {
 			return all, fmt.Errorf("a batch of [%d, %d) where %d belongs", h.BaseOffset, h.EndOffset(), next)
 		}
-		from := next // it may begin before, where a segment was replaced since the last batch was read
+		from := next // the batch may start earlier if a segment was replaced since the last read
 		next = h.EndOffset()
 		records, err := w.decompress(p, &h)
 		if err != nil {
@@ -181,7 +181,7 @@ func readDecompressed(t *task.Task, l *Log) (all []keyedRecord, err error) {
 	return all, nil
 }
 
-// lookUp looks a record up by its time, which must be found if it is there.
+// lookUp searches for a record by timestamp, and must find it if it is still in the log.
 func (m *compactionModel) lookUp(t *rapid.T) {
 	m.runTask(func(s *task.Task) {
 		all, err := readDecompressed(s, m.log())
@@ -190,7 +190,7 @@ func (m *compactionModel) lookUp(t *rapid.T) {
 		}
 		x := all[rapid.IntRange(0, len(all)-1).Draw(t, "looked up")]
 		if x.value == "" || m.outcomes()[x.offset] != outcomeCommitted || slices.ContainsFunc(m.written[x.offset+1:], func(y keyedRecord) bool { return y.key == x.key }) {
-			return // it may go at any time
+			return // it may be compacted away at any time
 		}
 		for from := record.Offset(0); ; {
 			found, err := m.log().FindTimestamp(x.time, from, m.log().End()).Wait(s)
@@ -227,7 +227,7 @@ func (m *compactionModel) act(t *rapid.T) {
 	}
 }
 
-// restart ends the process in some way, and starts another one.
+// restart stops or crashes the process and starts a new one.
 func (m *compactionModel) restart(t *rapid.T) {
 	how := rapid.IntRange(0, 2).Draw(t, "end")
 	promised := m.log().DurableEnd()
@@ -259,8 +259,8 @@ func (m *compactionModel) restart(t *rapid.T) {
 	m.check(fmt.Sprint("after end ", how))
 }
 
-// Whatever is written, compacted and crashed: of every key the last record stands at its offset, a key that was deleted stays so, and
-// the rest is in order and without a gap.
+// After any sequence of appends, compactions and crashes, each key's latest record is at its
+// offset, deleted keys stay deleted, and the batches are in order without offset gaps.
 func TestCompactionKeepsTheLastOfEveryKey(t *testing.T) {
 	compacted := 0
 	rapid.Check(t, func(rt *rapid.T) {
@@ -278,9 +278,9 @@ func TestCompactionKeepsTheLastOfEveryKey(t *testing.T) {
 		m.mustOpen()
 		r.step(func() {
 			r.directory.Create(topic, 0, "orders-0").Configure(c)
-			_ = m.log().CheckTransactionFormat() // not yet, but soon
+			_ = m.log().CheckTransactionFormat() // starts the format upgrade
 		})
-		r.advance(1200 * time.Millisecond) // the log is there for good
+		r.advance(1200 * time.Millisecond) // the log's creation is durable
 		for range rapid.IntRange(5, 90).Draw(rt, "actions") {
 			m.act(rt)
 		}

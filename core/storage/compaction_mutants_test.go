@@ -8,7 +8,7 @@ import (
 	"barnabas/core/mutant"
 )
 
-// Each of the bugs breaks a promise of compaction.
+// Each mutant violates a compaction guarantee.
 func TestCompactionWithoutItsRulesBreaksPromises(t *testing.T) {
 	for name, id := range map[string]mutant.ID{
 		"deletions go early": mutant.TombstoneTooEarly, "the last batch of a producer goes": mutant.ProducersLastRemoved,

@@ -8,30 +8,32 @@ import (
 	"barnabas/core/record"
 )
 
-// offsetMap remembers the newest offset of each key, in a bounded number of slots. It keeps 128 bits of a keyed hash in the place of a
-// key: two keys that fall together would cost the older one's value, and without the secret nobody can make such two.
+// offsetMap maps each key to its newest offset, in a fixed number of slots. It stores a 128-bit
+// keyed hash instead of the key. A collision would lose the value of the older key, and a client
+// cannot construct one without the secret.
 type offsetMap struct {
 	secret [2]uint64
 	slots  []offsetMapSlot
-	free   int           // how many more keys it takes
-	end    record.Offset // it knows the records below; see put
+	free   int           // how many more keys fit
+	end    record.Offset // the map covers the records below it, see put
 }
 
 type offsetMapSlot struct {
 	hash [2]uint64
-	next record.Offset // the key's newest offset, plus one; 0: the slot is free
+	next record.Offset // the key's newest offset plus one, or 0 if the slot is free
 }
 
-// offsetMapSlotBytes is the size of a slot.
+// offsetMapSlotBytes is the size of an offsetMapSlot.
 const offsetMapSlotBytes = 24
 
-// newOffsetMap returns a table for so many keys, or for as many as the bytes have room for: a quarter of the slots stays free.
+// newOffsetMap returns a map for the given number of keys, limited to bytesMax. A quarter of the
+// slots stays free.
 func newOffsetMap(secret [2]uint64, keys, bytesMax int) *offsetMap {
 	slots := max(min(keys+keys/3+2, bytesMax/offsetMapSlotBytes), 2)
 	return &offsetMap{secret: secret, slots: make([]offsetMapSlot, slots), free: max(slots*3/4, 1)}
 }
 
-// slot returns where the key is, or would be.
+// slot returns the slot that holds the key or would receive it, and the key's hash.
 func (k *offsetMap) slot(key []byte) (*offsetMapSlot, [2]uint64) {
 	hash := hashKey(k.secret, key)
 	if mutant.On(mutant.KeysShareHash) {
@@ -48,8 +50,8 @@ func (k *offsetMap) slot(key []byte) (*offsetMapSlot, [2]uint64) {
 	}
 }
 
-// put notes that the record at the offset has the key. It returns false when there is no room for another key: the table then ends
-// below this offset.
+// put records that the key occurs at the offset. It returns false if the key is new and the map is
+// full, in which case the map ends before this offset.
 func (k *offsetMap) put(key []byte, at record.Offset) bool {
 	s, hash := k.slot(key)
 	if s.next == 0 {
@@ -63,7 +65,7 @@ func (k *offsetMap) put(key []byte, at record.Offset) bool {
 	return true
 }
 
-// isLatest says whether the table knows no newer record of the key than the one at the offset.
+// isLatest reports whether the map has no newer offset for the key.
 func (k *offsetMap) isLatest(key []byte, at record.Offset) bool {
 	s, _ := k.slot(key)
 	return s.next <= at+1
@@ -89,7 +91,7 @@ func hashKey(secret [2]uint64, key []byte) [2]uint64 {
 	return [2]uint64{first, v.finish()}
 }
 
-// sipState is the state of the hash.
+// sipState is the internal state of SipHash.
 type sipState [4]uint64
 
 func (v *sipState) absorb(m uint64) {
@@ -119,7 +121,7 @@ func (v *sipState) round() {
 	v[2] = bits.RotateLeft64(v[2], 32)
 }
 
-// sipKeyOf makes a secret of an id.
+// sipKeyOf turns a random ID into a SipHash key.
 func sipKeyOf(id [16]byte) [2]uint64 {
 	return [2]uint64{binary.BigEndian.Uint64(id[:]), binary.BigEndian.Uint64(id[8:])}
 }

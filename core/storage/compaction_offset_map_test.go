@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The first vectors that the authors of SipHash publish for 128 bits of output.
+// The first of the published SipHash test vectors for 128-bit output.
 func TestKeysAreHashedAsPublished(t *testing.T) {
 	secret := [2]uint64{0x0706050403020100, 0x0f0e0d0c0b0a0908}
 	for n, want := range []string{"a3817f04ba25a8e66df67214c7550293", "da87c1d86b99af44347659119b22fc45"} {
@@ -24,7 +24,7 @@ func TestKeysAreHashedAsPublished(t *testing.T) {
 	}
 }
 
-// The table says the same as a map, as far as it got.
+// The offset map agrees with a Go map for all keys that it accepted.
 func TestAKeyTableKnowsTheNewest(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		table := newOffsetMap([2]uint64{1, rapid.Uint64().Draw(t, "secret")}, rapid.IntRange(1, 40).Draw(t, "keys"), rapid.IntRange(1, 40).Draw(t, "slots")*offsetMapSlotBytes)

@@ -12,21 +12,22 @@ import (
 	"barnabas/core/task"
 )
 
-// compactionPass is one compaction of a log.
+// compactionPass is one round of compaction of a log.
 type compactionPass struct {
 	log      *Log
-	version  uint64        // of the log, as long as only the pass itself changes it
-	end      record.Offset // of what may be compacted
+	version  uint64        // the log's version, including the pass's own changes
+	end      record.Offset // of the cleanable range
 	offsets  *offsetMap
 	txns     *txnOutcomes
-	cleanEnd record.Offset // nothing below had to be left alone
-	replaced int           // how many segments were
+	cleanEnd record.Offset // no segment below it was skipped
+	replaced int           // the number of swaps so far
 	started  task.Instant
-	bytes    int64 // read and written
-	rate     int64 // at which that was
+	bytes    int64 // read and written since started
+	rate     int64 // the rate limit that applied to those bytes
 }
 
-// run makes the pass. Errors: errStale, when the log was changed or is wanted meanwhile; the disk's.
+// run executes the pass. Errors: errStale if the log was changed or compaction was paused
+// meanwhile; I/O errors.
 func (p *compactionPass) run(t *task.Task) error {
 	l := p.log
 	if !l.compaction.orphansRemoved {
@@ -56,7 +57,7 @@ func (p *compactionPass) run(t *task.Task) error {
 	return nil
 }
 
-// checkStale says whether the pass may go on.
+// checkStale returns errStale if the pass must stop.
 func (p *compactionPass) checkStale() error {
 	l, d := p.log, p.log.directory
 	if d.journal.Failure() != nil || d.stopping || d.logs.At(l.Number) != l || l.version != p.version ||
@@ -66,7 +67,7 @@ func (p *compactionPass) checkStale() error {
 	return nil
 }
 
-// buildOffsetMap fills the table of keys with what is new since the last pass.
+// buildOffsetMap fills the offset map from the records that were written since the last pass.
 func (p *compactionPass) buildOffsetMap(t *task.Task) error {
 	l, o := p.log, &p.log.directory.options.Compaction
 	from := max(l.compaction.cleanEnd, l.start)
@@ -85,7 +86,7 @@ func (p *compactionPass) buildOffsetMap(t *task.Task) error {
 		})
 		switch {
 		case errors.Is(errRead, errCorruptSegment) || errors.Is(err, errUnreadable):
-			continue // it is left alone, too
+			continue // the rewrite skips this segment too
 		case errRead != nil || err != nil:
 			return errors.Join(errRead, err)
 		case !room:
@@ -100,18 +101,19 @@ func (p *compactionPass) buildOffsetMap(t *task.Task) error {
 	return nil
 }
 
-// errCorruptSegment says that a segment turned out to be damaged. It is in doubt now, and stays as it is.
+// errCorruptSegment means that a segment was found to be corrupt. The range has been marked, and
+// the segment stays as it is.
 var errCorruptSegment = errors.New("a batch is damaged")
 
-// scannedBatches is a run of whole, checked batches of a segment in memory.
+// scannedBatches holds consecutive verified batches of a segment.
 type scannedBatches struct {
 	memory    []byte
 	headers   []record.Header
 	positions []uint32
 }
 
-// readSegment reads a segment's batches and has take called for each, apart from the loop, until it says false. Errors: errCorruptSegment,
-// errStale, the disk's.
+// readSegment calls take for each batch of the segment, off the event loop, until it returns false.
+// Errors: errCorruptSegment, errStale, I/O errors.
 func (p *compactionPass) readSegment(t *task.Task, s *logSegment, take func(w *filterScratch, batch []byte, h *record.Header) bool) error {
 	l, d := p.log, p.log.directory
 	at, next := uint32(0), s.base
@@ -152,13 +154,13 @@ func (p *compactionPass) readSegment(t *task.Task, s *logSegment, take func(w *f
 	return p.checkStale()
 }
 
-// throttle waits until reading and writing so much more is in order.
+// throttle accounts for bytes of I/O and waits as long as the rate limit requires.
 func (p *compactionPass) throttle(t *task.Task, bytes int64) {
 	d := p.log.directory
 	p.bytes += bytes
 	for !d.stopping {
 		rate := d.options.Compaction.BytesPerSecond
-		if rate != p.rate { // what was done at another rate does not count
+		if rate != p.rate { // restart the accounting when the limit changes
 			p.rate, p.started, p.bytes = rate, d.env.Loop.Now(), bytes
 		}
 		if rate == 0 {
@@ -174,8 +176,8 @@ func (p *compactionPass) throttle(t *task.Task, bytes int64) {
 	}
 }
 
-// groupSegments returns the segments below the end of the table, those together that fit into one. Requires: nothing was waited for since the
-// log was checked.
+// groupSegments divides the segments that the offset map covers into groups that each fit into one
+// segment. Requires: the task has not waited since checkStale.
 func (p *compactionPass) groupSegments() (groups [][]*logSegment) {
 	l := p.log
 	var group []*logSegment
@@ -185,7 +187,7 @@ func (p *compactionPass) groupSegments() (groups [][]*logSegment) {
 		if s.end > p.end || s.base >= p.offsets.end {
 			break
 		}
-		if l.corrupt.overlaps(s) { // it is left as it is, and what stands around it need not be
+		if l.corrupt.overlaps(s) { // skip it, but compact its neighbors
 			p.cleanEnd = min(p.cleanEnd, s.base)
 			if len(group) > 0 {
 				groups, group = append(groups, group), nil
@@ -213,8 +215,9 @@ func (p *compactionPass) groupSegments() (groups [][]*logSegment) {
 	return groups
 }
 
-// rewrite puts one segment in the place of a group, if that saves anything. What is damaged or can't be opened is left as it is, and
-// so are records above it that delete keys: there may be an older value in it. Errors: as of run.
+// rewrite replaces a group of segments with one compacted segment, if that changes anything. A
+// group that is corrupt or unreadable is skipped. All later tombstones are then kept, because the
+// group may hold older values of their keys. Errors: as for run.
 func (p *compactionPass) rewrite(t *task.Task, group []*logSegment) error {
 	l, d := p.log, p.log.directory
 	w, err := p.newSegmentWriter(group)
@@ -241,7 +244,7 @@ func (p *compactionPass) rewrite(t *task.Task, group []*logSegment) error {
 	return err
 }
 
-// replace takes what was written into the log.
+// replace swaps the new segment into the log.
 func (p *compactionPass) replace(w *segmentWriter) error {
 	l := p.log
 	if err := p.checkStale(); err != nil {

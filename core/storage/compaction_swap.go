@@ -11,27 +11,32 @@ import (
 	"barnabas/core/storage/segment"
 )
 
-// replacement is one segment that compaction wrote, and the segments whose place it takes. Without any it says no more than how
-// far compaction came.
+// replacement describes a compacted segment and the segments that it replaces. A replacement
+// without segments only records the progress of compaction.
 type replacement struct {
 	segment       *logSegment
 	replaced      []segmentKey
 	cleanEnd      record.Offset // see compactionState
 	offsetMapEnd  record.Offset
-	removedAborts []record.Offset // markers of aborted transactions of which nothing is left
+	removedAborts []record.Offset // markers of aborted transactions that were removed entirely
 }
 
-// segmentKey names one segment for ever: another one that begins at its offset has another generation, or came after the log was
-// cut there.
+// segmentKey identifies a segment permanently. Another segment with the same base offset has a
+// different generation, or was created after a truncation to that offset.
 type segmentKey struct {
 	base       record.Offset
 	generation uint32
 }
 
-// The body of the entry: clean int64, basis int64, replaced: count uint16, each base int64, generation uint32. If there are any, the
-// new segment, whose offsets the entry itself has: generation uint32, bytes uint32, timestamp of the first batch int64, max
-// timestamp int64, max offset int64, greatest timestamp of what it replaces int64; index files: offset entries uint32, time
-// entries uint32, offset sum uint32, time sum uint32. Then the forgotten markers, each int64.
+// The body of a Replaced entry:
+//
+//	clean end int64, offset map end int64
+//	replaced segments: count uint16, each base int64, generation uint32
+//	if there are any, the new segment (the entry's Base and End are its offsets):
+//	  generation uint32, bytes uint32, timestamp of the first batch int64,
+//	  max timestamp int64, its offset int64, max timestamp of the replaced segments int64,
+//	  index files: offset entries uint32, time entries uint32, offset CRC uint32, time CRC uint32
+//	offsets of the removed abort markers, each int64
 const (
 	segmentKeyBytes        = 12
 	replacementHeaderBytes = 18
@@ -71,7 +76,7 @@ func (r *replacement) entry() journal.Entry {
 	return e
 }
 
-// decodeReplacement reads what entry has written. Errors: it is none.
+// decodeReplacement decodes what replacement.entry has written.
 func decodeReplacement(e *journal.Entry) (*replacement, error) {
 	r := &stateReader{}
 	r.in.Reset(e.Body, len(e.Body))
@@ -101,14 +106,16 @@ func decodeReplacement(e *journal.Entry) (*replacement, error) {
 	return x, r.in.Done()
 }
 
-// markCompacted has the segment be what compaction leaves: complete, durable, and under names of its own.
+// markCompacted marks the segment as the output of compaction: sealed, durable, and with a
+// generation in its file names.
 func (s *logSegment) markCompacted() {
 	s.syncedMaxTimestamp, s.syncedMaxTimestampOffset = s.maxTimestamp, s.maxTimestampOffset
 	s.sealed, s.fileExists, s.hasGenerationName = true, true, true
 }
 
-// replace puts a segment in the place of others. Their files go when a durable checkpoint names the new one. Errors: they do not
-// stand there. Requires: files have all of them durably.
+// replace swaps a compacted segment into the log. The old files are deleted once a durable
+// checkpoint refers to the new segment. It fails if the log does not have the replaced segments.
+// Requires: they are synced.
 func (l *Log) replace(r *replacement) error {
 	if len(r.replaced) > 0 {
 		at, ok := l.segments.find(r.replaced)
@@ -134,10 +141,10 @@ func (l *Log) replace(r *replacement) error {
 	return nil
 }
 
-// markSyncedBelow has files count as complete and durable below the offset, where a segment ends. That is so when something there was replaced; a
-// checkpoint from before need not know it yet.
+// markSyncedBelow treats the files as complete and synced below end, which is a segment boundary. A
+// replacement proves that they are, although an older checkpoint may not record it.
 func (l *Log) markSyncedBelow(end record.Offset) {
-	if l.writeback.syncedEnd <= end { // the unfinished block that is kept was of a file that goes
+	if l.writeback.syncedEnd <= end { // the stored last block belongs to a replaced file
 		l.advanceSyncedEnd(end, nil)
 		l.lastBlock.blocksWriteback = false
 		for _, s := range l.segments {
@@ -149,14 +156,14 @@ func (l *Log) markSyncedBelow(end record.Offset) {
 	}
 	l.advanceAnchor(end, len(l.tail))
 	n := 0
-	for n < len(l.tail) && l.tail[n].end <= end { // a reader would find there what was removed
+	for n < len(l.tail) && l.tail[n].end <= end { // through the tail, a reader would find removed records
 		n++
 	}
 	l.tail = l.tail[n:]
 	l.recountBacklog()
 }
 
-// replayReplaced redoes an entry of that kind.
+// replayReplaced replays a Replaced entry.
 func (l *Log) replayReplaced(e *journal.Entry) error {
 	l.directory.compactor.formatInUse = true
 	r, err := decodeReplacement(e)
@@ -166,7 +173,8 @@ func (l *Log) replayReplaced(e *journal.Entry) error {
 	return l.replace(r)
 }
 
-// truncatesCompacted says whether a cut at the offset takes records for whose sake older ones are gone. What is left would lack both.
+// truncatesCompacted reports whether truncating at end would remove records that have superseded
+// older ones. The log would then have neither.
 func (l *Log) truncatesCompacted(end record.Offset) bool {
 	if mutant.On(mutant.CleanAboveCut) {
 		return false
@@ -174,7 +182,7 @@ func (l *Log) truncatesCompacted(end record.Offset) bool {
 	return end < l.compaction.offsetMapEnd
 }
 
-// fields say what was replaced by what.
+// fields describes the replacement for Inspect.
 func (r *replacement) fields() []Field {
 	fields := []Field{{"clean", r.cleanEnd}, {"basis", r.offsetMapEnd}, {"replaced segments", len(r.replaced)}}
 	if r.segment == nil {

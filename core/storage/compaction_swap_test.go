@@ -7,7 +7,7 @@ import (
 	"barnabas/core/storage/journal"
 )
 
-// The entry is on disks. These bytes never change.
+// The entry is an on-disk format. These bytes must never change.
 func TestTheEntryOfAReplacementIsFrozen(t *testing.T) {
 	r := &replacement{
 		cleanEnd: 0x11, offsetMapEnd: 0x22, replaced: []segmentKey{{0x33, 0}, {0x44, 5}},

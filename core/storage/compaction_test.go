@@ -11,19 +11,19 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// compactedConfig has small segments and compacts whatever it can.
+// compactedConfig has small segments and compacts as eagerly as possible.
 func compactedConfig() LogConfig {
 	c := defaultConfig()
 	c.SegmentBytes, c.IndexIntervalBytes, c.FileDeleteDelay, c.Compact = 2000, 500, time.Millisecond, true
 	return c
 }
 
-// enableFastCompaction has a directory look for something to compact every few milliseconds.
+// enableFastCompaction makes the cleaner check for work every few milliseconds.
 func enableFastCompaction(o *Options) {
 	o.Compaction = CompactionOptions{Enabled: true, Backoff: 5 * time.Millisecond, KeyBytes: 1 << 20}
 }
 
-// keyValue is one record of a batch; an empty value deletes the key.
+// keyValue is one record of a batch. An empty value is a tombstone.
 type keyValue struct{ key, value string }
 
 func keyedBatch(time int64, records ...keyValue) []byte {
@@ -45,7 +45,7 @@ type keyedRecord struct {
 	time   int64
 }
 
-// readKeyed reads a log batch by batch, and says what is wrong with the row of offsets.
+// readKeyed reads a log batch by batch and checks that the offsets are contiguous.
 func readKeyed(t *task.Task, l *Log) (all []keyedRecord, err error) {
 	next := l.Start()
 	for p := readAllBatches(t, l); len(p) > 0; {
@@ -71,7 +71,8 @@ func readKeyed(t *task.Task, l *Log) (all []keyedRecord, err error) {
 	return all, nil
 }
 
-// Of many records with few keys little more than the last of each is left, at its offset, before and after a crash and a stop.
+// Compaction of many records with few keys leaves little more than each key's latest record, at its
+// offset, before and after a crash and a clean shutdown.
 func TestALogIsCompacted(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	enableFastCompaction(&r.options)
@@ -130,7 +131,7 @@ func TestALogIsCompacted(t *testing.T) {
 	}
 }
 
-// A log that nobody writes to any more is compacted as well, though the journal would not need a checkpoint for long.
+// An idle log is compacted too, although the journal would not need a checkpoint for a long time.
 func TestAQuietLogIsCompacted(t *testing.T) {
 	r := newHarness(2, simdisk.PosixMin)
 	enableFastCompaction(&r.options)
@@ -154,7 +155,7 @@ func TestAQuietLogIsCompacted(t *testing.T) {
 	})
 }
 
-// The checkpoints that a first pass needs do not cost further backoffs.
+// The checkpoints that a first pass needs do not cause further backoffs.
 func TestCompactionStartsWithinOneBackoff(t *testing.T) {
 	r := newHarness(2, simdisk.PosixMin)
 	enableFastCompaction(&r.options)
@@ -177,7 +178,7 @@ func TestCompactionStartsWithinOneBackoff(t *testing.T) {
 	})
 }
 
-// How compaction goes about may change while it waits, however long that wait would have been.
+// A change of the cleaner's configs takes effect during its backoff, however long that is.
 func TestCompactionIsConfiguredWhileItWaits(t *testing.T) {
 	r := newHarness(2, simdisk.PosixMin)
 	enableFastCompaction(&r.options)

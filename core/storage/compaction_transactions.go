@@ -7,26 +7,29 @@ import (
 	"barnabas/core/storage/segment"
 )
 
-// txnOutcomes tell a pass of compaction how transactions ended. Records of an aborted one go, whatever their keys.
+// txnOutcomes tells a compaction pass how transactions ended. Records of aborted transactions are
+// removed regardless of their keys.
 //
-// A marker stays while a batch of its transaction stands before it. After that it stays as long as a record that deletes a key, since a
-// replica may have the batches and lack the marker. An abort marker and its row in the list of aborted transactions go in the same entry
-// of the journal: a consumer that is told of the row leaves out what the producer wrote until it meets the marker.
+// A marker is kept while any batch of its transaction precedes it. After that it is kept as long as
+// a tombstone would be, because a replica may have the batches and lack the marker. An abort marker
+// and its entry in the list of aborted transactions are removed by the same journal entry, because
+// a consumer that receives the list skips the producer's records until it sees the marker.
 //
-// A pass shows them all batches from the log's start on, in order.
+// The pass must present all batches in order, from the log start on.
 type txnOutcomes struct {
 	aborted     map[int64][]segment.Aborted // by producer, ascending
-	lastMarkers map[int64]markerStamp       // of producers of whom no batch is remembered
-	ongoing     map[int64]bool              // producers of whose transaction a batch was seen, and not yet its end
+	lastMarkers map[int64]markerStamp       // for producers with an empty deduplication window
+	ongoing     map[int64]bool              // producers with a batch whose marker has not been seen yet
 }
 
-// markerStamp is what a log knows of a producer whose last sign of life was a marker.
+// markerStamp identifies the marker that is a producer's last write.
 type markerStamp struct {
 	epoch int16
 	time  int64
 }
 
-// txnOutcomesBelow returns how the transactions ended that have batches below the offset. Requires: all of them have.
+// txnOutcomesBelow returns the outcomes of the transactions that have batches below end. Requires:
+// all of them have ended.
 func (l *Log) txnOutcomesBelow(end record.Offset) *txnOutcomes {
 	o := &txnOutcomes{
 		aborted: map[int64][]segment.Aborted{}, lastMarkers: map[int64]markerStamp{},
@@ -43,7 +46,8 @@ func (l *Log) txnOutcomesBelow(end record.Offset) *txnOutcomes {
 	return o
 }
 
-// findAborted returns the aborted transaction whose batches or marker the offset lies in.
+// findAborted returns the producer's aborted transaction that spans the offset, including its
+// marker.
 func (o *txnOutcomes) findAborted(producer int64, at record.Offset) (a segment.Aborted, ok bool) {
 	all := o.aborted[producer]
 	i := sort.Search(len(all), func(i int) bool { return all[i].Marker >= at })
@@ -53,7 +57,7 @@ func (o *txnOutcomes) findAborted(producer int64, at record.Offset) (a segment.A
 	return all[i], true
 }
 
-// onBatch notes a batch of records, and says whether its transaction was aborted.
+// onBatch records a data batch and reports whether its transaction was aborted.
 func (o *txnOutcomes) onBatch(h *record.Header) (isAborted bool) {
 	if !h.Attributes.IsTransactional() {
 		return false
@@ -63,7 +67,8 @@ func (o *txnOutcomes) onBatch(h *record.Header) (isAborted bool) {
 	return isAborted
 }
 
-// onMarker notes a marker, and says whether it has to stay: for batches before it, or as the last sign of its producer.
+// onMarker records a marker and reports whether it must be kept, because batches of its transaction
+// precede it or because it is the producer's last write.
 func (o *txnOutcomes) onMarker(h *record.Header) bool {
 	hasBatches := o.ongoing[h.ProducerID]
 	delete(o.ongoing, h.ProducerID)
@@ -71,7 +76,7 @@ func (o *txnOutcomes) onMarker(h *record.Header) bool {
 	return hasBatches || isNewest && newest == markerStamp{h.ProducerEpoch, h.MaxTimestamp}
 }
 
-// filterMarker handles a control batch. Errors: errUnreadable.
+// filterMarker filters a control batch. Errors: errUnreadable.
 func (s *batchFilter) filterMarker(w *filterScratch, p []byte, h *record.Header) error {
 	isNeeded := h.Count > 0 && !h.Attributes.IsMarker() || s.txns.onMarker(h) ||
 		h.BaseOffset >= min(s.retainTombstonesFrom, s.offsets.end)
@@ -80,7 +85,7 @@ func (s *batchFilter) filterMarker(w *filterScratch, p []byte, h *record.Header)
 	case isNeeded || isListed && len(s.removedAborts) == s.maxRemovedAborts:
 		s.write(h, p[:h.Length])
 		return nil
-	case h.Count == 0: // Apache Kafka leaves that of some markers
+	case h.Count == 0: // Apache Kafka's cleaner leaves some markers as empty batches
 	case !h.Attributes.HasDeleteHorizon():
 		s.changed = true
 		all := record.Retained{Records: p[record.HeaderBytes:h.Length], Count: h.Count, MaxTimestamp: h.MaxTimestamp}

@@ -14,8 +14,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Half of many transactions over few keys are aborted. Of all that little more is left than the last committed record of each key: neither
-// aborted records, nor markers without any, nor rows in the list of aborted transactions.
+// Half of many transactions over few keys are aborted. Compaction leaves little more than each
+// key's last committed record: no aborted records, no markers of empty transactions, and no entries
+// in the aborted transaction list.
 func TestTransactionsAreCompacted(t *testing.T) {
 	r := newHarness(31, simdisk.PosixMin)
 	enableFastCompaction(&r.options)
@@ -88,7 +89,7 @@ func TestTransactionsAreCompacted(t *testing.T) {
 	check("after a power loss")
 }
 
-// txnOutcome is what becomes of a record, or that the offset has a marker.
+// txnOutcome is the fate of the record at an offset, or marks the offset as a transaction marker.
 type txnOutcome int
 
 const (
@@ -99,13 +100,13 @@ const (
 	outcomeAbortMarker
 )
 
-// offsetOrigin is who wrote an offset.
+// offsetOrigin identifies the producer of an offset.
 type offsetOrigin struct {
-	producer int64      // -1: it was no transaction
-	outcome  txnOutcome // of a record in a transaction: outcomeOpen
+	producer int64      // -1 if not transactional
+	outcome  txnOutcome // outcomeOpen for a transactional record
 }
 
-// outcomes says what has become of each offset of the log.
+// outcomes returns the outcome of each offset of the log.
 func (m *compactionModel) outcomes() []txnOutcome {
 	all, open := make([]txnOutcome, len(m.writers)), map[int64][]int{}
 	for i, w := range m.writers {
@@ -124,7 +125,8 @@ func (m *compactionModel) outcomes() []txnOutcome {
 	return all
 }
 
-// drawTransactional has the next batch belong to a transaction. Producer 12 is one whose offsets a coordinator writes: they have no sequences.
+// drawTransactional makes the next batch transactional. Producer 12 stands for offsets that a
+// coordinator writes, which have no sequences.
 func (m *compactionModel) drawTransactional(t *rapid.T) (id int64, sequence int32) {
 	if id = rapid.Int64Range(10, 12).Draw(t, "in a transaction of"); id == 12 {
 		return id, -1
@@ -132,7 +134,7 @@ func (m *compactionModel) drawTransactional(t *rapid.T) (id int64, sequence int3
 	return id, m.ids[id]
 }
 
-// endTransaction ends a transaction. Producer 11 gets a new epoch with it.
+// endTransaction ends a transaction. For producer 11 it also bumps the epoch.
 func (m *compactionModel) endTransaction(t *rapid.T) {
 	id, w := rapid.Int64Range(10, 12).Draw(t, "end of"), offsetOrigin{outcome: outcomeAbortMarker}
 	if w.producer = id; rapid.Bool().Draw(t, "commits") {
@@ -152,8 +154,8 @@ func (m *compactionModel) endTransaction(t *rapid.T) {
 	}
 }
 
-// readCommitted reads as a consumer of committed records does: it leaves out what the producers of aborted transactions wrote, from where
-// these begin until it meets the marker.
+// readCommitted reads like a read_committed consumer. It skips a producer's records from the start
+// of an aborted transaction to its marker.
 func readCommitted(t *task.Task, l *Log) (all []record.Offset, err error) {
 	var w filterScratch
 	end := l.LastStableOffset(l.highWatermark)
@@ -192,8 +194,8 @@ func readCommitted(t *task.Task, l *Log) (all []record.Offset, err error) {
 	return all, nil
 }
 
-// readOutcomes says what has become of the transactional batches that are left, as one reads it off the log alone: a new replica does, and so
-// do groups.
+// readOutcomes derives the outcomes of the remaining transactional batches from the log alone, as a
+// new replica or the group coordinator does.
 func readOutcomes(t *task.Task, l *Log) map[record.Offset]txnOutcome {
 	all, open := map[record.Offset]txnOutcome{}, map[int64][]record.Offset{}
 	for p := readAllBatches(t, l); len(p) > 0; {
@@ -216,7 +218,7 @@ func readOutcomes(t *task.Task, l *Log) map[record.Offset]txnOutcome {
 	return all
 }
 
-// checkAbortedMarkers wants the marker of each row in the list of aborted transactions.
+// checkAbortedMarkers checks that each listed aborted transaction still has its marker.
 func (m *compactionModel) checkAbortedMarkers(when string, t *task.Task) {
 	markers := map[record.Offset]bool{}
 	for p := readAllBatches(t, m.log()); len(p) > 0; {
@@ -231,7 +233,7 @@ func (m *compactionModel) checkAbortedMarkers(when string, t *task.Task) {
 	}
 }
 
-// checkReadCommitted compares what consumers of committed records see with what was committed.
+// checkReadCommitted compares what a read_committed consumer sees with what was committed.
 func (m *compactionModel) checkReadCommitted(when string, t *task.Task) {
 	m.checkAbortedMarkers(when, t)
 	fates, seen := m.outcomes(), map[record.Offset]bool{}
@@ -266,7 +268,8 @@ func (m *compactionModel) checkReadCommitted(when string, t *task.Task) {
 	}
 }
 
-// A crash may come before the next checkpoint, so the entry says which aborted transactions were forgotten.
+// The journal entry lists the removed aborted transactions, because a crash may come before the
+// next checkpoint.
 func TestForgottenTransactionsAreInTheJournal(t *testing.T) {
 	r := &replacement{
 		segment: &logSegment{base: 5, end: 90}, replaced: []segmentKey{{5, 0}, {50, 1}}, cleanEnd: 5, offsetMapEnd: 90, removedAborts: []record.Offset{7, 88},

@@ -11,20 +11,20 @@ import (
 	"barnabas/core/task"
 )
 
-// segmentWriter is the writing of one segment that will take the place of a group. Its files stand beside theirs, and are nothing to the log
-// until an entry says so.
+// segmentWriter writes the segment that will replace a group of segments. Its files coexist with
+// theirs, and become part of the log only through a journal entry.
 type segmentWriter struct {
 	*batchFilter
 	pass        *compactionPass
 	group       []*logSegment
 	segment     *logSegment
-	fileCreated bool // its file may be there
+	fileCreated bool // the file may exist
 }
 
-// newSegmentWriter begins to write beside a group of segments.
+// newSegmentWriter returns a writer for the replacement of a group.
 func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, error) {
 	l, d := p.log, p.log.directory
-	l.compaction.generation++ // also of what is given up: its name must not be met again
+	l.compaction.generation++ // even if the pass is abandoned: a file name is never reused
 	first, last := group[0], group[len(group)-1]
 	s := &logSegment{
 		base: first.base, end: last.end, generation: l.compaction.generation, hasGenerationName: true,
@@ -48,7 +48,8 @@ func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, 
 	return w, nil
 }
 
-// write writes the segment's batches. Errors: as of run; errCorruptSegment, errUnreadable.
+// write filters the group into the new segment file. Errors: as for compactionPass.run;
+// errCorruptSegment; errUnreadable.
 func (w *segmentWriter) write(t *task.Task) error {
 	l, d := w.pass.log, w.pass.log.directory
 	path := l.path(w.segment)
@@ -91,7 +92,7 @@ func (w *segmentWriter) write(t *task.Task) error {
 	return err
 }
 
-// writeOutput writes what has come together.
+// writeOutput writes the filter's pending output to the file.
 func (w *segmentWriter) writeOutput(t *task.Task, file env.File) error {
 	if len(w.out) == 0 {
 		return nil
@@ -117,10 +118,11 @@ func (w *segmentWriter) writeOutput(t *task.Task, file env.File) error {
 	return err
 }
 
-// hasChanges says whether the log gains anything.
+// hasChanges reports whether the new segment differs from the group.
 func (w *segmentWriter) hasChanges() bool { return w.changed }
 
-// finish writes the indexes and makes all names durable. Errors: the disk's; errSync, when names of others are concerned.
+// finish writes the index files and makes all file names durable. Errors: errSync if a failed sync
+// also covered other files; I/O errors.
 func (w *segmentWriter) finish(t *task.Task) error {
 	l, d, s := w.pass.log, w.pass.log.directory, w.segment
 	s.index.Seal()
@@ -139,11 +141,12 @@ func (w *segmentWriter) finish(t *task.Task) error {
 	return w.syncNames(t)
 }
 
-// syncNames makes the names durable. Nobody else makes or renames files in the folder meanwhile: a sync that fails leaves open what it should
-// have covered, and must not concern them.
+// syncNames syncs the partition directory. No other task creates or renames files in it meanwhile,
+// because a failed sync leaves every name that it covered undefined, and should affect only this
+// pass.
 func (w *segmentWriter) syncNames(t *task.Task) error {
 	l, d := w.pass.log, w.pass.log.directory
-	l.locks.sync.lock(t) // a sync that closes a segment writes its index files, and must not do so meanwhile
+	l.locks.sync.lock(t) // sealing a segment creates index files, which must not happen meanwhile
 	defer l.locks.sync.unlock()
 	l.lockFiles(t)
 	defer l.unlockAndRequeue()
@@ -161,8 +164,8 @@ func (w *segmentWriter) syncNames(t *task.Task) error {
 	return fmt.Errorf("%w: %w", errSync, err)
 }
 
-// removeFiles removes what was written, after a pass that was given up. What can't be removed now goes before the first pass of the next
-// life.
+// removeFiles removes the files of an abandoned rewrite. Files that cannot be removed now are
+// removed before the next pass.
 func (w *segmentWriter) removeFiles(t *task.Task) {
 	l, d := w.pass.log, w.pass.log.directory
 	if !w.fileCreated || d.logs.At(l.Number) != l {

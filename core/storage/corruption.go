@@ -10,17 +10,19 @@ import (
 	"barnabas/core/storage/journal"
 )
 
-// corruptRange is a range of offsets whose bytes were acknowledged, or may have been, and are damaged (rules S11, S12). The range is
-// offline; what lies around it is served. It is part of the log's state, so a restart does not clear it.
+// corruptRange is a range of offsets that were, or may have been, acknowledged and whose bytes are
+// corrupt (rules S11, S12). The range is offline, and the records around it are still served. It is
+// part of the log's durable state, so a restart does not clear it.
 type corruptRange struct {
 	base, end record.Offset
-	reason    string // where the damage is; "" when it was found in an earlier life
+	reason    string // where the corruption is, or "" if an earlier process found it
 }
 
 // corruptRanges holds the corrupt ranges of a log. They ascend, and neither overlap nor touch.
 type corruptRanges []corruptRange
 
-// CorruptRanges returns the ranges in doubt, ascending, as pairs of a first offset and the offset after the last.
+// CorruptRanges returns the corrupt ranges in ascending order, each as its first offset and its
+// exclusive end.
 func (l *Log) CorruptRanges() [][2]record.Offset {
 	all := make([][2]record.Offset, 0, len(l.corrupt))
 	for _, d := range l.corrupt {
@@ -29,7 +31,7 @@ func (l *Log) CorruptRanges() [][2]record.Offset {
 	return all
 }
 
-// at returns the doubt about the offset, or nil.
+// at returns the range that contains the offset, or nil.
 func (c corruptRanges) at(offset record.Offset) *corruptRange {
 	for i := range c {
 		if d := &c[i]; d.base <= offset && offset < d.end {
@@ -39,7 +41,7 @@ func (c corruptRanges) at(offset record.Offset) *corruptRange {
 	return nil
 }
 
-// overlaps says whether something in the segment is in doubt.
+// overlaps reports whether any part of the segment is corrupt.
 func (c corruptRanges) overlaps(s *logSegment) bool {
 	for _, d := range c {
 		if d.base < s.end && s.base < d.end {
@@ -49,7 +51,7 @@ func (c corruptRanges) overlaps(s *logSegment) bool {
 	return false
 }
 
-// SkipCorruption returns the offset, or where the damage ends that it lies in.
+// SkipCorruption returns the first offset at or above the given one that is not in a corrupt range.
 func (l *Log) SkipCorruption(offset record.Offset) record.Offset {
 	for d := l.corrupt.at(offset); d != nil; d = l.corrupt.at(offset) {
 		offset = d.end
@@ -57,7 +59,7 @@ func (l *Log) SkipCorruption(offset record.Offset) record.Offset {
 	return offset
 }
 
-// corruptionError is the error of a read within a doubt.
+// corruptionError returns the error for a read in a corrupt range.
 func (l *Log) corruptionError(d *corruptRange) error {
 	l.directory.env.Probe.Sometimes(env.ProbeCorruptRangeRejected)
 	reason := d.reason
@@ -68,7 +70,7 @@ func (l *Log) corruptionError(d *corruptRange) error {
 		protocol.ErrKafkaStorageError, d.base, d.end-1, l.Name, reason)
 }
 
-// markCorrupt puts the range in doubt, durably, and says so.
+// markCorrupt marks a range as corrupt, journals that, and logs it.
 func (l *Log) markCorrupt(base, end record.Offset, reason string) {
 	if base >= end || l.corrupt.covers(base, end) {
 		return
@@ -97,7 +99,7 @@ func (c corruptRanges) covers(base, end record.Offset) bool {
 	return true
 }
 
-// addCorruptRange keeps the ranges ascending and apart.
+// addCorruptRange inserts a range and merges it with those that it overlaps or touches.
 func (l *Log) addCorruptRange(d corruptRange) {
 	kept := l.corrupt[:0:0]
 	for _, o := range l.corrupt {
@@ -113,12 +115,12 @@ func (l *Log) addCorruptRange(d corruptRange) {
 	l.directory.readCache.invalidate(l.Number)
 }
 
-// dropBelow forgets what lies below the log's start.
+// dropBelow removes the ranges below a new log start offset.
 func (c *corruptRanges) dropBelow(start record.Offset) {
 	*c = slices.DeleteFunc(*c, func(d corruptRange) bool { return d.end <= start })
 }
 
-// truncate forgets what lies beyond the log's end.
+// truncate removes everything beyond a new log end offset.
 func (c *corruptRanges) truncate(end record.Offset) {
 	*c = slices.DeleteFunc(*c, func(d corruptRange) bool { return d.base >= end })
 	for i := range *c {

@@ -10,25 +10,26 @@ import (
 	"barnabas/core/task"
 )
 
-// handleMissingFiles takes the outcome of work on the log's files. When they are gone, because somebody removed them, the log goes on with new ones,
-// and the directory with it: what only they had is lost, and a reader finds that; what the journal has is filled anew, and again says
-// that there is some. Requires: the caller has claimed the log.
+// handleMissingFiles handles the error of an operation on the log's files. If the files were
+// deleted externally, the log continues with new ones and the directory stays online. Batches that
+// only those files held are lost, which readers detect. Batches that the journal still has must be
+// written back again, which the result again reports. Requires: the caller holds the files lock.
 func (l *Log) handleMissingFiles(t *task.Task, err error) (again bool, _ error) {
 	d := l.directory
 	if !errors.Is(err, env.ErrNotExist) {
 		return false, err
 	}
 	if d.logs.At(l.Number) != l || l.awaitsTrashRename() {
-		return false, nil // they were to go anyhow
+		return false, nil // the files were due for deletion anyway
 	}
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
 	if err := d.checkDirExists(t, err); err != nil {
 		return false, err
 	}
-	d.files.invalidateDir(l.dirPath()) // or what is written there next goes to a file that has no name any more
+	d.files.invalidateDir(l.dirPath()) // otherwise later writes would go to unlinked files
 	names, failed := l.ensureDir(t)
-	if failed != nil && !errors.Is(failed, env.ErrNotExist) { // else it is removed once more, and made with the next piece
+	if failed != nil && !errors.Is(failed, env.ErrNotExist) { // if it was removed again, the next write recreates it
 		return false, failed
 	}
 	if l.markMissingFiles(names) {
@@ -36,11 +37,12 @@ func (l *Log) handleMissingFiles(t *task.Task, err error) (again bool, _ error) 
 			l.dirPath(), err))
 	}
 	d.checkpointer.unblocked = true
-	d.checkpointer.wake.Raise() // whoever waits for room waits for this log, too
+	d.checkpointer.wake.Raise() // appends that wait for capacity depend on this log too
 	return true, nil
 }
 
-// markMissingFiles has the log know which of its files are not among the names in its folder, and fill them anew from what is saved on.
+// markMissingFiles marks the segments whose files are not among names as missing, and restarts
+// writeback at the synced end.
 func (l *Log) markMissingFiles(names []string) (lost bool) {
 	for _, s := range l.segments {
 		if s.fileExists && !slices.Contains(names, s.fileName(segment.Log)) {
@@ -53,7 +55,7 @@ func (l *Log) markMissingFiles(names []string) (lost bool) {
 	return lost
 }
 
-// ensureDir makes the log's folder if it is gone, and returns the names in it.
+// ensureDir recreates the partition directory if it is missing, and returns its file names.
 func (l *Log) ensureDir(t *task.Task) ([]string, error) {
 	d := l.directory
 	names, err := d.env.Disk.List(l.dirPath()).Wait(t)

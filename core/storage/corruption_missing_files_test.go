@@ -11,8 +11,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Somebody removes a partition's folder, or a file in it, while the broker runs or between two lives. The log goes on, and so do the others;
-// what the journal still has is there.
+// A partition directory, or a file in it, is deleted while the broker is running or stopped. All
+// logs keep working, and the batches still in the journal are preserved.
 func TestALogOutlivesItsFiles(t *testing.T) {
 	for name, files := range map[string][]string{
 		"the folder":            {"00000000000000000000.log", "00000000000000000000.index", "00000000000000000000.timeindex", "00000000000000000003.log", "partition.metadata", ""},
@@ -59,7 +59,7 @@ func TestALogOutlivesItsFiles(t *testing.T) {
 				if err := r.directory.Failure(); err != nil || l.End() != 10 || l.writeback.syncedEnd != 10 {
 					t.Fatalf("%s, stopped %v: the log ends at %d, %d are saved; the directory: %v", name, stopped, l.End(), l.writeback.syncedEnd, err)
 				}
-				// What was written to a file that somebody removed while it was open is lost with it.
+				// Data written to a file that was deleted while open is lost.
 				if served := r.readableOffsets(l); !strings.HasSuffix(served, "6789") {
 					t.Errorf("%s, stopped %v: served are %q", name, stopped, served)
 				}
@@ -70,7 +70,7 @@ func TestALogOutlivesItsFiles(t *testing.T) {
 	}
 }
 
-// readableOffsets returns the offsets that can be read, a digit each.
+// readableOffsets returns the readable offsets, one digit each.
 func (r *harness) readableOffsets(l *Log) (digits string) {
 	r.runTask(func(t *task.Task) {
 		for at := l.Start(); at < l.End(); at++ {
@@ -89,10 +89,10 @@ func (r *harness) readableOffsets(l *Log) (digits string) {
 	return digits
 }
 
-// removePartitionDir removes the folder of orders-0 when none of its segments is kept open.
+// removePartitionDir deletes the directory of orders-0 once none of its segments is open.
 func (r *harness) removePartitionDir(t *task.Task) {
 	disk := r.directory.env.Disk
-	for err := error(nil); !errors.Is(err, env.ErrNotExist); { // somebody may write there
+	for err := error(nil); !errors.Is(err, env.ErrNotExist); { // writeback may be creating files there
 		names, _ := disk.List("data/orders-0").Wait(t)
 		for _, name := range names {
 			if strings.HasSuffix(name, ".log") {
@@ -105,7 +105,7 @@ func (r *harness) removePartitionDir(t *task.Task) {
 	mustWait(t, disk.SyncDir("data"))
 }
 
-// Files are removed while several tasks work on them, and so are those that replace them.
+// Files are deleted while several tasks use them, and so are their replacements.
 func TestABusyLogOutlivesItsFiles(t *testing.T) {
 	for seed := range uint64(20) {
 		r := newHarness(seed, simdisk.PosixMin)
@@ -124,7 +124,7 @@ func TestABusyLogOutlivesItsFiles(t *testing.T) {
 			}
 			r.step(func() {
 				for range 10 {
-					_ = appendBytes(l, 3000) // it may have to wait
+					_ = appendBytes(l, 3000) // the append may be throttled
 				}
 			})
 			r.advance(100 * time.Microsecond)
@@ -137,7 +137,7 @@ func TestABusyLogOutlivesItsFiles(t *testing.T) {
 	}
 }
 
-// A journal that is full when files are found gone has no commits that ask for the next checkpoint.
+// If the journal is full when missing files are found, no commit triggers the next checkpoint.
 func TestAFullJournalOutlivesFiles(t *testing.T) {
 	r := newHarness(50, simdisk.PosixMin)
 	d := r.mustOpen()
@@ -162,7 +162,7 @@ func TestAFullJournalOutlivesFiles(t *testing.T) {
 	})
 }
 
-// The new files are as durable as the old ones were, and as complete; and the operator is told.
+// The recreated files are as durable and complete as the old ones, and the loss is logged.
 func TestWhatReplacesRemovedFilesIsDurable(t *testing.T) {
 	for seed := range uint64(10) {
 		r := newHarness(seed, simdisk.PosixMin)
@@ -181,7 +181,7 @@ func TestWhatReplacesRemovedFilesIsDurable(t *testing.T) {
 				mustWait(s, d.env.Disk.SyncDir("data/orders-0"))
 			}
 		})
-		for range 9 { // until the journal has let go of the first ones
+		for range 9 { // until the journal has recycled the first batches
 			r.step(func() { _ = appendBytes(l, 20000) })
 			r.checkpoint()
 		}
@@ -199,7 +199,7 @@ func TestWhatReplacesRemovedFilesIsDurable(t *testing.T) {
 	}
 }
 
-// A directory that can't be listed for want of a descriptor is not one that is gone.
+// A directory that cannot be listed for lack of descriptors is not treated as missing.
 func TestAMissingFileWithoutDescriptorsIsWaitedFor(t *testing.T) {
 	r := newHarness(50, simdisk.PosixMin)
 	d := r.mustOpen()
@@ -216,7 +216,7 @@ func TestAMissingFileWithoutDescriptorsIsWaitedFor(t *testing.T) {
 	}
 }
 
-// A topic is deleted whose files somebody removed a moment before.
+// A topic is deleted just after its files were removed externally.
 func TestADroppedLogNeedsNoFiles(t *testing.T) {
 	for after := range 100 {
 		r := newHarness(50, simdisk.PosixMin)
@@ -227,7 +227,7 @@ func TestADroppedLogNeedsNoFiles(t *testing.T) {
 			c := defaultConfig()
 			c.SegmentBytes = 100
 			l.Configure(c)
-			for range 2 * minOpenFiles { // some are closed again before they are synced
+			for range 2 * minOpenFiles { // some files are closed before they are synced
 				_ = appendBytes(l, 100)
 			}
 		})
@@ -249,16 +249,16 @@ func TestADroppedLogNeedsNoFiles(t *testing.T) {
 	}
 }
 
-// The whole directory is moved away for a moment while somebody reads: what it holds is not damaged.
+// The log directory is moved away briefly during a read. Its data must not be marked corrupt.
 func TestADirectoryThatIsAwayIsNotDamaged(t *testing.T) {
 	r := newHarness(50, simdisk.PosixMin)
 	d := r.mustOpen()
 	r.step(func() { _ = appendBytes(d.Create(topic, 0, "orders-0"), 20000) })
-	for range 9 { // until the journal has let go of the first ones
+	for range 9 { // until the journal has recycled the first batches
 		r.step(func() { _ = appendBytes(d.Find(topic, 0), 20000) })
 		r.checkpoint()
 	}
-	r.crash(simdisk.PowerLoss) // and memory
+	r.crash(simdisk.PowerLoss) // and clear the caches
 	l := r.mustOpen().Find(topic, 0)
 	disk := r.directory.env.Disk
 	r.runTask(func(t *task.Task) { mustWait(t, disk.Rename("data", "away")) })

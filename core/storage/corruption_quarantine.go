@@ -10,15 +10,16 @@ import (
 	"barnabas/core/task"
 )
 
-// A batch that fails verification becomes a gap, and the write-back puts zeros in its place: stale
-// bytes there could pass for batches of the log. But what the segment file holds there may be the
-// only copy of most of the batch's records, so it is first copied to a quarantine file (rule J10).
+// A batch that fails verification is marked as lost, and writeback puts zeros in its place, because
+// stale bytes there could pass for batches of the log. But the segment file may hold the only copy
+// of most of the batch's records, so those bytes are first copied to a quarantine file (rule J10).
 
-// QuarantinedBatchPrefix begins the names of those files, which lie in the root of the directory.
+// QuarantinedBatchPrefix is the name prefix of quarantined batches, which are stored in the root of
+// the log directory.
 const QuarantinedBatchPrefix = "quarantine-batch-"
 
-// quarantineLost copies the file contents of every gap that was not written back yet.
-// Requires: the caller has claimed the log. Errors: the disk's; errStale.
+// quarantineLost quarantines every lost batch that has not been written back yet. Requires: the
+// caller holds the files lock. Errors: errStale, I/O errors.
 func (l *Log) quarantineLost(t *task.Task, version uint64) error {
 	if len(l.corrupt) == 0 {
 		return nil
@@ -41,8 +42,8 @@ func (l *Log) quarantineLost(t *task.Task, version uint64) error {
 	return nil
 }
 
-// quarantine makes a durable copy of what the segment file holds in the place of a batch, unless
-// that is all zeros or the disk is full. Errors: the disk's.
+// quarantine makes a durable copy of the bytes that the segment file holds at a batch's position,
+// unless they are all zeros or the disk is full.
 func (l *Log) quarantine(t *task.Task, b *batchInfo) error {
 	d, s := l.directory, l.segments.containing(b.base)
 	blockOffset := int(b.position % env.BlockBytes)

@@ -9,10 +9,11 @@ import (
 	"barnabas/core/task"
 )
 
-// scrubInterval is how often the scrubber looks for something to read.
+// scrubInterval is the scrubber's pause between two segments.
 const scrubInterval = time.Second
 
-// scrub reads partition logs at rest, at a bounded rate, and puts in doubt what is damaged, before somebody needs it.
+// scrub reads segment files at a limited rate to detect corruption before a client needs the
+// records.
 func (d *Directory) scrub(t *task.Task) {
 	var at LogNumber
 	var base record.Offset
@@ -36,7 +37,8 @@ func (d *Directory) scrub(t *task.Task) {
 	d.tasks.done()
 }
 
-// nextSegmentToScrub returns the first segment with something saved at or after the place.
+// nextSegmentToScrub returns the first segment with synced data at or after the given log and base
+// offset.
 func (d *Directory) nextSegmentToScrub(t *task.Task, at LogNumber, base record.Offset) (*Log, *logSegment) {
 	w := d.iterateLogs(t)
 	w.current = max(at, 1) - 1
@@ -50,7 +52,7 @@ func (d *Directory) nextSegmentToScrub(t *task.Task, at LogNumber, base record.O
 	return nil, nil
 }
 
-// scrubSegment reads what files have of a segment.
+// scrubSegment verifies the batches in a segment's file.
 func (d *Directory) scrubSegment(t *task.Task, l *Log, s *logSegment) error {
 	d.env.Probe.Sometimes(env.ProbeScrubbed)
 	sc := &scanner{log: l, segment: s, version: l.version, readSize: scanBytes, bypassCache: true, nextOffset: s.base}
@@ -62,7 +64,7 @@ func (d *Directory) scrubSegment(t *task.Task, l *Log, s *logSegment) error {
 			return true
 		}, func() bool { return read >= scanBytes })
 		if read >= scanBytes {
-			// As long as it may take at the rate.
+			// Apply the rate limit.
 			since = since.Add(time.Duration(read) * time.Second / time.Duration(d.options.ScrubBytes))
 			d.tasks.wakeScrubber.Wait(t, since)
 			read, since = 0, d.env.Loop.Now()

@@ -16,8 +16,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// A corruption changes the bytes of one file at a place. It returns nil where it can't be done there. One that does nothing to them
-// makes the block there unreadable.
+// A corruption changes one file's bytes at a position. It returns nil if it does not apply there.
+// One that leaves the bytes unchanged makes the block unreadable instead.
 type corruption struct {
 	name  string
 	apply func(c *corruptionCampaign, path string, p []byte, at int) []byte
@@ -41,9 +41,9 @@ var corruptions = []corruption{
 	{"unreadable block", nil},
 	{"misdirected block", func(c *corruptionCampaign, path string, p []byte, at int) []byte {
 		from := slices.Index(c.paths, path) + 1
-		other := c.bytes[c.paths[from%len(c.paths)]] // of another file
+		other := c.bytes[c.paths[from%len(c.paths)]] // from another file
 		if len(p) > 3*env.BlockBytes {
-			other = p // or of the same
+			other = p // or from the same file
 		}
 		block := make([]byte, env.BlockBytes)
 		copy(block, other[(at+2*env.BlockBytes)%max(len(other), 1)&^(env.BlockBytes-1):])
@@ -52,7 +52,7 @@ var corruptions = []corruption{
 	}},
 }
 
-// corruptionCampaign is a stopped machine that is damaged again and again, each time in another way.
+// corruptionCampaign corrupts copies of a stopped machine, each in a different way.
 type corruptionCampaign struct {
 	machine  *simdisk.Machine
 	options  Options
@@ -61,19 +61,20 @@ type corruptionCampaign struct {
 	paths    []string
 	bytes    map[string][]byte
 	older    map[string][]byte
-	table    map[string]map[string]*[outcomeCount]int // by structure and damage
+	table    map[string]map[string]*[outcomeCount]int // outcome counts by structure and corruption
 	failures []string
 }
 
-// The outcomeCount of damage.
+// The outcomes of a corruption.
 const (
-	harmless      = iota // everything is served, as it was
-	partlyOffline        // some offsets are offline, the rest is served
-	openRejected         // the open names the file
+	harmless      = iota // everything is served unchanged
+	partlyOffline        // some offsets are offline, and the rest is served
+	openRejected         // Open fails and names the file
 	outcomeCount
 )
 
-// newCorruptionCampaign returns a machine whose directory has everything that a directory has, as a stop or a crash left it.
+// newCorruptionCampaign returns a machine whose directory has every kind of file, as left by a
+// clean shutdown or a crash.
 func newCorruptionCampaign(t *testing.T, clean bool) *corruptionCampaign {
 	t.Helper()
 	p := newModelHarness(3, simdisk.PosixMin)
@@ -105,7 +106,7 @@ func newCorruptionCampaign(t *testing.T, clean bool) *corruptionCampaign {
 		if clean {
 			return p.directory.Close(t)
 		}
-		return p.sleep(t, 15*time.Millisecond) // the last commit has its successor
+		return p.sleep(t, 15*time.Millisecond) // wait for the witness commit
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -121,7 +122,7 @@ func newCorruptionCampaign(t *testing.T, clean bool) *corruptionCampaign {
 	return c
 }
 
-// structureAt names what the file's bytes at a place are.
+// structureAt names the structure at a position of the file.
 func structureAt(path string, p []byte, at int) string {
 	switch class := simdisk.Class(path); class {
 	case "journal-#.segment":
@@ -137,7 +138,7 @@ func structureAt(path string, p []byte, at int) string {
 	}
 }
 
-// partOfCommit says which part of a commit the place is in.
+// partOfCommit names the part of a commit that contains the position.
 func partOfCommit(p []byte, at int) string {
 	for begin := env.BlockBytes; begin+128 <= len(p); {
 		if string(p[begin:begin+4]) != "JCMT" {
@@ -160,7 +161,7 @@ func partOfCommit(p []byte, at int) string {
 	return "behind the commits"
 }
 
-// try damages a copy of the machine and looks what becomes of it.
+// try corrupts a copy of the machine and checks the outcome.
 func (c *corruptionCampaign) try(path string, at int, d corruption) {
 	before := c.bytes[path]
 	var after []byte
@@ -194,7 +195,7 @@ func (c *corruptionCampaign) try(path string, at int, d corruption) {
 	c.table[part][d.name][outcome]++
 }
 
-// openAndCheck opens the directory, reads everything and looks everything up.
+// openAndCheck opens the directory, reads every batch, and runs every lookup.
 func (c *corruptionCampaign) openAndCheck(p *modelHarness) (int, error) {
 	var found directoryState
 	err := p.startAndRun(func(t *task.Task) (err error) {
@@ -228,7 +229,8 @@ func (c *corruptionCampaign) openAndCheck(p *modelHarness) (int, error) {
 	return harmless, nil
 }
 
-// checkRejected expects that a range in doubt is refused with all that an operator must know.
+// checkRejected checks that a read of a corrupt range fails with all the details that an operator
+// needs.
 func (c *corruptionCampaign) checkRejected(p *modelHarness, l logState, d [2]record.Offset) error {
 	err := p.log(l.number).Read(&Slice{}, d[0], l.end, 1<<20, true)
 	if !errors.Is(err, protocol.ErrKafkaStorageError) {
@@ -242,7 +244,7 @@ func (c *corruptionCampaign) checkRejected(p *modelHarness, l logState, d [2]rec
 	return nil
 }
 
-// checkNamesFile expects that an error names a file.
+// checkNamesFile checks that an error names a file.
 func checkNamesFile(err error) error {
 	for _, file := range []string{"journal", "meta.properties", "partition.metadata", ".log", ".kafka_cleanshutdown", "by Apache Kafka"} {
 		if strings.Contains(err.Error(), file) {
@@ -252,7 +254,8 @@ func checkNamesFile(err error) error {
 	return fmt.Errorf("the open is refused, and names no file: %w", err)
 }
 
-// TestDamageIsNeverServedNorDroppedInSilence damages everything there is on disk in every way.
+// TestDamageIsNeverServedNorDroppedInSilence applies every kind of corruption to every on-disk
+// structure.
 func TestDamageIsNeverServedNorDroppedInSilence(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: damage to every structure of a folder, in every way")
@@ -273,7 +276,7 @@ func TestDamageIsNeverServedNorDroppedInSilence(t *testing.T) {
 	}
 }
 
-// positions yields places of the file: of each structure in it some.
+// positions yields a few positions in each structure of the file.
 func (c *corruptionCampaign) positions(path string) map[int]bool {
 	p := c.bytes[path]
 	places := map[int]bool{}

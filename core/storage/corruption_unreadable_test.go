@@ -11,10 +11,10 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// A block that can't be read must not keep a directory from going on, nor from starting: to cut a file within it fails, and to write to a
-// part of it. What is lost is what it had.
+// An unreadable block makes partial writes to it and truncations within it fail. That must not stop
+// the directory from running or starting, and only the block's own data may be lost.
 
-// The last block of a segment that then takes no more.
+// The last block of a segment that is then closed.
 func TestASegmentWhoseEndCannotBeReadIsClosed(t *testing.T) {
 	r := newHarness(46, simdisk.PosixMin)
 	r.makeLastBlockUnreadable(t)
@@ -34,7 +34,7 @@ func TestASegmentWhoseEndCannotBeReadIsClosed(t *testing.T) {
 	}
 }
 
-// The last block of a log when the broker stops, which cuts the file to its size, too.
+// The last block of a log at shutdown, which also trims the file.
 func TestALogWhoseEndCannotBeReadIsHandedOver(t *testing.T) {
 	r := newHarness(46, simdisk.PosixMin)
 	r.makeLastBlockUnreadable(t)
@@ -48,7 +48,8 @@ func TestALogWhoseEndCannotBeReadIsHandedOver(t *testing.T) {
 	}
 }
 
-// makeLastBlockUnreadable makes a log whose next batch begins a segment, and whose last block can't be read.
+// makeLastBlockUnreadable creates a log whose last block is unreadable and whose next batch starts
+// a new segment.
 func (r *harness) makeLastBlockUnreadable(t *testing.T) {
 	t.Helper()
 	d := r.mustOpen()
@@ -67,7 +68,7 @@ func (r *harness) makeLastBlockUnreadable(t *testing.T) {
 	}
 }
 
-// A file that is written anew, and one that is given back in steps.
+// A file that is rewritten, and one that is deleted incrementally.
 func TestAFileWhoseEndCannotBeReadIsReplacedAndRemoved(t *testing.T) {
 	r := newHarness(47, simdisk.PosixMin)
 	d := r.mustOpen()
@@ -99,12 +100,12 @@ func TestAFileWhoseEndCannotBeReadIsReplacedAndRemoved(t *testing.T) {
 	})
 }
 
-// The journal still has what the block held.
+// The journal still has the block's data.
 func TestAnEndThatCannotBeReadIsWrittenAnew(t *testing.T) {
 	r := newHarness(46, simdisk.PosixMin)
 	r.makeLastBlockUnreadable(t)
 	l := r.directory.Find(topic, 0)
-	for range 7 { // until the journal has let go of the first ones
+	for range 7 { // until the journal has recycled the first batches
 		r.step(func() {
 			l.AdvanceHighWatermark(l.DurableEnd())
 			_ = appendBytes(l, 20000)
@@ -117,7 +118,8 @@ func TestAnEndThatCannotBeReadIsWrittenAnew(t *testing.T) {
 	}
 }
 
-// A file that can't be opened once says nothing of what is in it. What is written behind that must leave it as it is.
+// A transient failure to open a file says nothing about its contents. Later writes must preserve
+// them.
 func TestAFileThatCantBeOpenedOnceKeepsItsRecords(t *testing.T) {
 	r := newHarness(48, simdisk.PosixMin)
 	d := r.mustOpen()
@@ -128,12 +130,12 @@ func TestAFileThatCantBeOpenedOnceKeepsItsRecords(t *testing.T) {
 		mustAppendAsLeader(l, newBatch(1, 1, 0, strings.Repeat("v", 3*env.BlockBytes)), 0)
 	})
 	r.checkpoint()
-	r.step(func() { d.Find(topic, 0).Truncate(1) }) // within a block that nobody remembers
+	r.step(func() { d.Find(topic, 0).Truncate(1) }) // inside a block that is not in memory
 	r.advance(time.Second)
-	r.step(func() { d.files.closeIdle(true) }) // so that the file is opened again
+	r.step(func() { d.files.closeIdle(true) }) // so that the file must be reopened
 	failed := r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpOpen), Files: "*.log", Times: 1, Effect: simdisk.FailBefore, Error: env.ErrIO})
 	r.step(func() { mustAppendAsLeader(d.Find(topic, 0), newBatch(1, 1, 0, "second"), 0) })
-	r.checkpoint() // which knows the block, so that it may be written
+	r.checkpoint() // the checkpoint records the block, which allows rewriting it
 	r.checkpoint()
 	if failed.Fired == 0 {
 		t.Fatal("every file was opened")

@@ -11,7 +11,7 @@ import (
 	"barnabas/sim/simdisk/sweep"
 )
 
-// TestSmallWorldsFindMutants switches mutants on and expects that small worlds show what they break.
+// TestSmallWorldsFindMutants checks that the crash scenarios detect each mutant.
 func TestSmallWorldsFindMutants(t *testing.T) {
 	for name, id := range map[string]mutant.ID{
 		"folder not synced": mutant.FolderNotSynced, "recovery not idempotent": mutant.RecoveryNotIdempotent,
@@ -34,7 +34,8 @@ func TestSmallWorldsFindMutants(t *testing.T) {
 	}
 }
 
-// TestTheSweepFindsMutants expects that failing every sync shows who believes in a second one.
+// TestTheSweepFindsMutants checks that the fault sweep detects the mutants that retry a failed
+// sync.
 func TestTheSweepFindsMutants(t *testing.T) {
 	for name, id := range map[string]mutant.ID{"sync error ignored": mutant.SyncErrorIgnored, "sync retried": mutant.SyncRetried} {
 		t.Run(name, func(t *testing.T) {

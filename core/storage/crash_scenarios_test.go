@@ -7,12 +7,13 @@ import (
 	"barnabas/core/task"
 )
 
-// A crashScenario is a script short enough that every crash of it can be tried. What comes before is told and not crashed.
+// A crashScenario is a script short enough to try every possible crash of it. Its setup runs
+// without crashes.
 type crashScenario struct {
 	name       string
 	durability Durability
-	before     func(p *modelHarness, t *task.Task) error // nil: there is no directory yet
-	script     func(p *modelHarness, t *task.Task) error // of another life
+	before     func(p *modelHarness, t *task.Task) error // setup; nil starts without a directory
+	script     func(p *modelHarness, t *task.Task) error // runs in a new process
 }
 
 var crashScenarios = []crashScenario{
@@ -134,7 +135,8 @@ var crashScenarios = []crashScenario{
 	}},
 }
 
-// checkpoints writes several: what was cut is written again only after the second or third.
+// checkpoints writes several checkpoints, because a truncated range is rewritten only after the
+// second or third.
 func (p *modelHarness) checkpoints(t *task.Task) error {
 	for range 4 {
 		if err := p.checkpoint(t); err != nil {
@@ -146,7 +148,7 @@ func (p *modelHarness) checkpoints(t *task.Task) error {
 
 func (p *modelHarness) log(number LogNumber) *Log { return p.directory.Logs().At(number) }
 
-// setUpTwoLogs have a little each, in the journal only.
+// setUpTwoLogs creates two small logs that exist only in the journal.
 func setUpTwoLogs(p *modelHarness, t *task.Task) error {
 	for i := range int32(2) {
 		l := p.create(topic, i, [...]string{"orders-0", "orders-1"}[i])
@@ -157,7 +159,7 @@ func setUpTwoLogs(p *modelHarness, t *task.Task) error {
 	return p.awaitDurable(t)
 }
 
-// setUpSegments logs have segments on disk, and some of the last in the journal only.
+// setUpSegments creates logs with segment files, and with their latest batches only in the journal.
 func setUpSegments(p *modelHarness, t *task.Task) error {
 	if err := setUpTwoLogs(p, t); err != nil {
 		return err
@@ -177,7 +179,7 @@ func setUpSegments(p *modelHarness, t *task.Task) error {
 	return p.awaitDurable(t)
 }
 
-// setUpFullJournalSegment has the journal's segment nearly full.
+// setUpFullJournalSegment almost fills the current journal segment.
 func setUpFullJournalSegment(p *modelHarness, t *task.Task) error {
 	if err := setUpTwoLogs(p, t); err != nil {
 		return err

@@ -17,7 +17,8 @@ import (
 
 var exploreSeeds = flag.Int("explore.seeds", 1, "how often every small world is explored, each time with other latencies")
 
-// maxCombinations is how many combinations are tried at one moment: few where a world is explored once, as every run of the tests does.
+// maxCombinations is the number of crash states tried at one point. It is small by default, when
+// each scenario is explored once.
 func maxCombinations() int {
 	if *exploreSeeds == 1 {
 		return 8
@@ -25,23 +26,24 @@ func maxCombinations() int {
 	return 24
 }
 
-// exploration crashes one world wherever it can.
+// exploration crashes one scenario at every possible point.
 type exploration struct {
 	*modelHarness
 	scenario           crashScenario
 	violations         []error
-	after              func(p *modelHarness, t *task.Task) error // goes on with each recovered directory, or nil
+	after              func(p *modelHarness, t *task.Task) error // if not nil, runs on each recovered directory
 	states             int
 	repeatedRecoveries int
 	done               simdisk.ExplorationResult
 }
 
-// explore tells a world and crashes it everywhere, trying at most so many combinations of choices at one moment.
+// explore runs a scenario and crashes it at every point, trying a limited number of crash states at
+// each.
 func explore(w crashScenario, s simdisk.Strictness, seed uint64, limit int) *exploration {
 	return exploreThen(w, s, seed, limit, nil)
 }
 
-// exploreThen is explore, and has something done after each recovery.
+// exploreThen is explore with a function to run after each recovery.
 func exploreThen(w crashScenario, s simdisk.Strictness, seed uint64, limit int, after func(*modelHarness, *task.Task) error) *exploration {
 	x := &exploration{modelHarness: newModelHarness(seed, s), scenario: w, after: after}
 	x.options.Durability = w.durability
@@ -67,12 +69,13 @@ func exploreThen(w crashScenario, s simdisk.Strictness, seed uint64, limit int, 
 	return x
 }
 
-// promised changes whenever more must survive.
+// promised changes whenever more data must survive a crash.
 func (x *exploration) promised() uint64 {
 	return uint64(x.firstSurvivingState(simdisk.PowerLoss))<<32 | uint64(x.firstSurvivingState(simdisk.ProcessDeath))
 }
 
-// checkCrashState recovers from a crash and says what is wrong with what was recovered. Now and then it crashes the recovery too.
+// checkCrashState recovers from a crash and returns any violation. It sometimes crashes the
+// recovery too.
 func (x *exploration) checkCrashState(left *simdisk.Machine, kind simdisk.Crash) error {
 	x.states++
 	n := uint64(x.states)
@@ -117,8 +120,8 @@ func (x *exploration) recover(left *simdisk.Machine, n uint64, moments []directo
 	return p.continueAndRestart(first)
 }
 
-// unexpectedWarnings leaves out that a crash cut a checkpoint's writing off, and that the power took what was never promised to survive it: neither is
-// damage.
+// unexpectedWarnings filters out the warnings that do not indicate corruption: a checkpoint torn by
+// the crash, and unsynced data lost with the power.
 func unexpectedWarnings(said []string) (left []string) {
 	for _, line := range said {
 		if !strings.Contains(line, "a crash cut its writing off") && !strings.HasPrefix(line, "LOST: ") {
@@ -128,7 +131,8 @@ func unexpectedWarnings(said []string) (left []string) {
 	return left
 }
 
-// checkRecovery opens the directory and returns what it holds, which must be one of the moments, found without an alarm.
+// checkRecovery opens the directory and returns its contents, which must match a recorded state,
+// without unexpected warnings.
 func (p *modelHarness) checkRecovery(moments []directoryState) (found directoryState, err error) {
 	err = p.startAndRun(func(t *task.Task) error {
 		if found, err = p.observe(t); err != nil {
@@ -147,10 +151,11 @@ func (p *modelHarness) checkRecovery(moments []directoryState) (found directoryS
 	return found, err
 }
 
-// continueAndRestart uses a recovered directory, stops it, and opens it again.
+// continueAndRestart uses a recovered directory, shuts it down, and reopens it.
 func (p *modelHarness) continueAndRestart(from directoryState) error {
 	p.adopt(from)
-	forgets := !p.directory.ClosedCleanly() // it never registers, so its clean stop must not hide the crash (rule S10)
+	// it never registers, so its clean shutdown must not hide the crash (rule S10)
+	forgets := !p.directory.ClosedCleanly()
 	err := p.run(func(t *task.Task) error {
 		for _, l := range p.directory.Logs().All {
 			if err := p.append(t, l, 2, 3000, -1); err != nil {
@@ -179,15 +184,16 @@ func (p *modelHarness) continueAndRestart(from directoryState) error {
 	return nil
 }
 
-// minCrashStates is how many crash states a round over all worlds visits at least.
+// minCrashStates is the minimum number of crash states in one round over all scenarios.
 const minCrashStates = 12_000
 
-// TestEveryCrashOfASmallWorldRecovers crashes every world at every moment in every way, or as many as there is time for.
+// TestEveryCrashOfASmallWorldRecovers tries every crash at every point of every scenario, as far as
+// time allows.
 func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: a crash at every moment of small worlds")
 	}
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // machines are cloned by the thousand
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the test clones thousands of machines
 	began := time.Now()
 	var states, deeper atomic.Int64
 	t.Run("worlds", func(t *testing.T) {

@@ -14,39 +14,41 @@ import (
 // Durability is what an acknowledgement waits for.
 type Durability uint8
 
-// The two settings.
+// The values of the durability config.
 const (
-	Fsync      Durability = iota // a batch counts when it survives a power loss
-	Replicated                   // a batch counts when it survives the process, as in Kafka
+	Fsync      Durability = iota // acknowledge a batch when it would survive a power loss
+	Replicated                   // acknowledge a batch when it would survive a process crash, as in Kafka
 )
 
 func (d Durability) String() string { return [...]string{"fsync", "replicated"}[d] }
 
-// JournalOptions are the bounds of a directory's journal.
+// JournalOptions are the size limits of a directory's journal.
 type JournalOptions = journal.Options
 
-// Options are what a directory needs to know.
+// Options configure a Directory.
 type Options struct {
 	Dir       string
 	NodeID    int32
-	ClusterID string // "": the directory's own, or a new one
-	// FindCluster, if not nil, finds the id that a new directory gets if ClusterID is not given; "": a drawn one. It may wait for long.
+	ClusterID string // if empty, the directory's own or a new one
+	// FindCluster, if not nil, returns the cluster ID for a new directory when ClusterID is empty.
+	// If it returns "", a random ID is generated. It may block for a long time.
 	FindCluster func(t *task.Task) (string, error)
 	Durability  Durability
-	Journal     JournalOptions // its Folder and Synced are set here
-	// CheckpointBytes is how much journal is written between two checkpoints (journal.checkpoint.bytes).
+	Journal     JournalOptions // Open sets its Dir and Synced
+	// CheckpointBytes is the journal volume between two checkpoints (journal.checkpoint.bytes).
 	CheckpointBytes  int
-	OpenFilesMax     int // partition files open at once (open.files.max)
+	OpenFilesMax     int // the limit on open segment files (open.files.max)
 	QuorumStateCodec QuorumStateCodec
-	// ValidateImport looks at the logs that Apache Kafka left, before anything is changed, and says why they can't be taken over.
+	// ValidateImport checks the logs that Apache Kafka left, before the directory changes owner,
+	// and returns an error if they cannot be imported.
 	ValidateImport   func(t *task.Task, d *Directory) error
-	ScrubBytes       int // read a second in search of damage at rest (scrub.bytes.per.second); 0: none
+	ScrubBytes       int // the scrubber's read rate (scrub.bytes.per.second); 0 disables it
 	Compaction       CompactionOptions
-	LargeAppendBytes int // what comes at once to a log and has so many bytes may go to its file first, see large_append.go; 0: nothing
+	LargeAppendBytes int // appends of at least this size may bypass the journal (see large_append.go); 0 disables that
 }
 
-// Directory is one open log directory: a journal, the logs that share it, and their background tasks.
-// All methods run on the event loop.
+// Directory is one open log directory: a journal, the logs that share it, and their background
+// tasks. All methods run on the event loop.
 type Directory struct {
 	Identity  Identity
 	Recovered journal.Recovered
@@ -93,9 +95,10 @@ type taskGroup struct {
 	wakeDirWatcher *task.Signal
 }
 
-// Open opens the log directory, or makes one, and recovers what it holds. It may wait long.
-// Errors: another process uses the folder (env.ErrLocked); the folder is another broker's, of another cluster or format;
-// the journal's.
+// Open opens or creates a log directory and recovers its logs. It may take a long time.
+//
+// It fails with env.ErrLocked if another process uses the directory. It also fails if the directory
+// belongs to another broker or cluster, has an unknown format, or its journal cannot be opened.
 func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d := &Directory{env: e, options: o, node: nodeState{brokerEpoch: -1}}
 	d.writeback.writeBytes = e.Limits.Of(env.LimitWritebackBytes)
@@ -138,7 +141,7 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d.journal.OnCapacity(d.wakeCapacityWaiters)
 	d.journal.OnShortage(func(err error) {
 		if errors.Is(err, env.ErrTooManyFiles) {
-			d.freeDescriptors() // those that are only kept open are in its way
+			d.freeDescriptors() // idle cached files hold descriptors that the journal needs
 		} else {
 			d.backpressure.notifyFull()
 		}
@@ -164,7 +167,8 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		e.Talk.Say("DAMAGED: " + damage)
 	}
 	if version == exclusiveVersion {
-		// Last, for a new directory; and anew, for an old one: a sync of the folder may have failed after it was written.
+		// A new directory gets its identity last. An existing one has it rewritten, because the
+		// directory sync after the last write may have failed.
 		if err := writeIdentity(t, e, o.Dir, d.Identity, exclusiveVersion); err != nil {
 			return nil, err
 		}
@@ -196,10 +200,10 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	return d, nil
 }
 
-// minOpenFiles is the least number of partition files that may be open at once.
+// minOpenFiles is the lower bound of Options.OpenFilesMax.
 const minOpenFiles = 16
 
-// startTask starts one of the directory's tasks. It calls stopped when it ends.
+// startTask starts a background task, which must call tasks.done when it ends.
 func (d *Directory) startTask(name string, fn func(*task.Task)) {
 	d.tasks.running++
 	d.env.Loop.Go(name, fn)
@@ -211,7 +215,8 @@ func (g *taskGroup) done() {
 	}
 }
 
-// OnFailure has f called once, when the directory goes offline for good: at once if it did while it was opened.
+// OnFailure registers f to be called once, when the directory goes offline permanently. If it
+// already is offline, f is called immediately.
 func (d *Directory) OnFailure(f func(error)) {
 	d.onFailure = f
 	if err := d.Failure(); err != nil {
@@ -233,7 +238,7 @@ func (d *Directory) Find(topicID [16]byte, partition int32) *Log {
 	return d.byPartition[partitionKey{topicID, partition}]
 }
 
-// addLog makes the log one of the directory's.
+// addLog registers a log with the directory.
 func (d *Directory) addLog(l *Log) {
 	d.logs.Set(l.Number, l)
 	if d.byPartition == nil {
@@ -242,13 +247,14 @@ func (d *Directory) addLog(l *Log) {
 	d.byPartition[partitionKey{l.TopicID, l.Partition}] = l
 }
 
-// partitionKey names a partition.
+// partitionKey identifies a partition.
 type partitionKey struct {
 	topic     [16]byte
 	partition int32
 }
 
-// Create makes a log. synced is for logs that are durable before they count, whatever the setting (rule S9).
+// Create creates a log. name is the name of its partition directory, which is created at the first
+// writeback.
 func (d *Directory) Create(topicID [16]byte, partition int32, name string) *Log {
 	d.lastLogNumber++
 	l := newLog(d, d.lastLogNumber, topicID, partition, name)
@@ -267,7 +273,7 @@ func (l *Log) journalCreate(body []byte) {
 	l.directory.trackAdvance(l)
 }
 
-// Drop ends the log: its number is never used again, and its space is dead.
+// Drop deletes the log. Its number is never reused, and its files are removed in the background.
 func (d *Directory) Drop(l *Log) {
 	assert.That(d.logs.At(l.Number) == l, "a log is dropped once")
 	l.appendEntry(journal.Entry{Kind: journal.Drop})
@@ -276,7 +282,7 @@ func (d *Directory) Drop(l *Log) {
 	l.onDurable = nil
 }
 
-// removeLog takes the log out of the directory and its folder to the trash.
+// removeLog unregisters the log and moves its partition directory to the trash.
 func (d *Directory) removeLog(l *Log, sequence uint64) {
 	d.logs.Delete(l.Number)
 	d.checkpointer.snapshot.logDropped(l)
@@ -288,17 +294,18 @@ func (d *Directory) removeLog(l *Log, sequence uint64) {
 	l.discardDir(sequence)
 }
 
-// isMetadataTopic says whether the topic id is that of __cluster_metadata, which Kafka reserves.
+// isMetadataTopic reports whether id is the topic ID that Kafka reserves for __cluster_metadata.
 func isMetadataTopic(id [16]byte) bool {
 	metadata := [16]byte{15: 1}
 	return id == metadata
 }
 
-// OpenCount returns how often the directory was opened, also by this process.
+// OpenCount returns how many times the directory has been opened, including by this process.
 func (d *Directory) OpenCount() uint64 { return d.journal.Generation() }
 
-// isDone says whether nothing is begun any more.
+// isDone reports whether the directory is closing or has failed, so that no new work may start.
 func (d *Directory) isDone() bool { return d.stopping || d.journal.Failure() != nil }
 
-// mustYieldToClose says that a task must end, whatever is left to do.
+// mustYieldToClose reports whether Close is waiting for the background tasks, which must then end
+// without finishing their work.
 func (d *Directory) mustYieldToClose() bool { return d.stopping && !d.closing }

@@ -7,11 +7,13 @@ import (
 	"barnabas/core/task"
 )
 
-// Close writes everything to the partition logs and ends with a checkpoint and a closing commit: what was appended before is
-// durable then. If all of it is in order, the directory is handed over to Apache Kafka too (see kafka_export.go).
+// Close writes back all logs, then writes a checkpoint and a closing commit, after which every
+// earlier append is durable. If all logs are intact, it also leaves the directory in a state that
+// Apache Kafka can open (see kafka_export.go).
 func (d *Directory) Close(t *task.Task) error {
 	d.stopping = true
-	if !d.node.registered && d.node.brokerEpoch >= 0 && !d.ClosedCleanly() { // or the next process would take this stop for a proof that nothing was lost
+	// otherwise the next process would take this shutdown as proof that nothing was lost
+	if !d.node.registered && d.node.brokerEpoch >= 0 && !d.ClosedCleanly() {
 		d.node.brokerEpoch = -1
 		d.appendControl(journal.Entry{Kind: journal.BrokerEpoch, Flags: journal.FlagRequired, Base: -1}, nil)
 	}
@@ -53,7 +55,7 @@ func (d *Directory) Close(t *task.Task) error {
 	return nil
 }
 
-// flushAll fills, syncs and checkpoints everything, and removes what was to be removed later.
+// flushAll writes back, syncs and checkpoints all logs, and empties the trash.
 func (d *Directory) flushAll(t *task.Task) error {
 	if _, err := d.journal.AwaitDurable(d.journal.LastSequence()).Wait(t); err != nil {
 		return err
@@ -63,7 +65,7 @@ func (d *Directory) flushAll(t *task.Task) error {
 		return err
 	}
 	write := func(t *task.Task) error { return d.checkpoint(t, true) }
-	for range 2 { // the second time for what waited for the first's checkpoint
+	for range 2 { // the second round writes back the logs that were waiting for the first checkpoint
 		if err := d.files.retryWithEviction(t, write); err != nil {
 			return err
 		}
@@ -71,7 +73,7 @@ func (d *Directory) flushAll(t *task.Task) error {
 	if !d.compactor.formatInUse {
 		return nil
 	}
-	if err := d.emptyTrash(t); err != nil { // what compaction replaced went by that checkpoint
+	if err := d.emptyTrash(t); err != nil { // that checkpoint released the files that compaction replaced
 		return err
 	}
 	for _, l := range d.logs.All {

@@ -16,11 +16,12 @@ type commitTracker struct {
 	advancedLogs []*Log           // scratch space of onJournalProgress
 }
 
-// inflightCommit is one commit that is not stable for everybody yet: what it makes stable when it is.
+// inflightCommit is a journal commit that has not yet taken effect for all of its logs, with the
+// offsets that it will make durable.
 type inflightCommit struct {
 	sequence  uint64
 	advances  []logAdvance
-	callbacks []func() // for non-log entries: run when durable
+	callbacks []func() // of directory-wide entries; they run when the commit is synced
 }
 
 type logAdvance struct {
@@ -28,13 +29,14 @@ type logAdvance struct {
 	start, end record.Offset
 }
 
-// maxFreeCommits is how many flights are kept to be used again, and maxPooledAdvances how many logs one may have touched for that.
+// maxFreeCommits limits the inflightCommit values that are kept for reuse. One that has grown
+// beyond maxPooledAdvances logs is not kept.
 const (
 	maxFreeCommits    = 64
 	maxPooledAdvances = 4096
 )
 
-// currentCommit returns the flight of the commit that took the last entry.
+// currentCommit returns the inflightCommit of the commit that holds the last journal entry.
 func (d *Directory) currentCommit() *inflightCommit {
 	sequence := d.journal.LastSequence()
 	if n := len(d.commits.inFlight); n == 0 || d.commits.inFlight[n-1].sequence != sequence {
@@ -48,7 +50,8 @@ func (d *Directory) currentCommit() *inflightCommit {
 	return &d.commits.inFlight[len(d.commits.inFlight)-1]
 }
 
-// trackAdvance notes that the commit that took the last entry, once stable, makes stable what the journal has of the log now.
+// trackAdvance records that the current commit makes everything durable that the log has journaled
+// so far.
 func (d *Directory) trackAdvance(l *Log) {
 	if mutant.On(mutant.StableBeforeEntered) {
 		d.trackAdvanceTo(l, l.end)
@@ -57,7 +60,7 @@ func (d *Directory) trackAdvance(l *Log) {
 	d.trackAdvanceTo(l, l.journaledEnd())
 }
 
-// trackAdvanceTo is touch where the commit has the log only up to an offset.
+// trackAdvanceTo is trackAdvance for a commit that covers the log only up to end.
 func (d *Directory) trackAdvanceTo(l *Log, end record.Offset) {
 	f := d.currentCommit()
 	if i := l.commitIndex; i < len(f.advances) && f.advances[i].log == l {
@@ -68,7 +71,7 @@ func (d *Directory) trackAdvanceTo(l *Log, end record.Offset) {
 	f.advances = append(f.advances, logAdvance{l, l.start, end})
 }
 
-// recycle takes back a flight that is over. Nothing is left in it but memory.
+// recycle clears a completed commit and keeps its memory for reuse.
 func (c *commitTracker) recycle(f inflightCommit, advances []logAdvance) {
 	if len(c.free) == maxFreeCommits || cap(advances) > maxPooledAdvances {
 		return
@@ -78,7 +81,8 @@ func (c *commitTracker) recycle(f inflightCommit, advances []logAdvance) {
 	c.free = append(c.free, inflightCommit{advances: advances[:0], callbacks: f.callbacks[:0]})
 }
 
-// capAtEnd lets no commit in flight make stable what a truncation has just taken from the log.
+// capAtEnd prevents the commits in flight from making offsets durable that a truncation has just
+// removed.
 func (c *commitTracker) capAtEnd(l *Log) {
 	for i := range c.inFlight {
 		for k := range c.inFlight[i].advances {
@@ -89,10 +93,10 @@ func (c *commitTracker) capAtEnd(l *Log) {
 	}
 }
 
-// onJournalProgress moves stable ends as far as the marks of the journal allow.
+// onJournalProgress advances the durable offsets of logs as far as the journal's marks allow.
 func (d *Directory) onJournalProgress(m journal.Marks) {
 	advanced := d.commits.advancedLogs[:0]
-	d.commits.advancedLogs = nil // what is woken may come here again
+	d.commits.advancedLogs = nil // the callbacks below may reenter this function
 	kept := d.commits.inFlight[:0]
 	for _, f := range d.commits.inFlight {
 		if f.sequence > m.Written {

@@ -8,22 +8,22 @@ import (
 	"barnabas/core/task"
 )
 
-// createDataDir makes the data folder if it is not there, and its name durable, and that of every folder above it: a directory whose
-// own name is lost takes everything that was acknowledged with it.
+// createDataDir creates the data directory if needed, and makes its name and those of all its
+// ancestors durable. If one of those names were lost, so would be every acknowledged record.
 func createDataDir(t *task.Task, disk env.Disk, dir string) error {
 	file, err := disk.Open(dir+"/"+identityFile, env.OpenExisting).Wait(t)
 	if err == nil {
 		file.Close()
-		return nil // its identity is there, which was written after the names above were durable
+		return nil // the identity file is written only after those names are durable
 	}
 	if !errors.Is(err, env.ErrNotExist) {
-		return err // it may be there
+		return err // the file may exist
 	}
 	return createDirDurably(t, disk, dir)
 }
 
-// createDirDurably has a folder be there for good, after those above it. So if this fails, at most the last one that is there was made
-// and not made durable, and it is empty.
+// createDirDurably creates a directory durably, ancestors first. If it fails, at most the deepest
+// existing directory is not durable, and that one is empty.
 func createDirDurably(t *task.Task, disk env.Disk, dir string) error {
 	above := dir[:max(strings.LastIndexByte(dir, '/'), 0)]
 	if above != "" {
@@ -42,7 +42,7 @@ func createDirDurably(t *task.Task, disk env.Disk, dir string) error {
 	case err == nil && len(names) == 0:
 		ours, err = relinkDir(t, disk, dir)
 	case errors.Is(err, env.ErrPermission):
-		err = nil // what is in it is found by its name all the same
+		err = nil // its entries can still be opened by name
 	}
 	if err != nil {
 		return err
@@ -52,14 +52,15 @@ func createDirDurably(t *task.Task, disk env.Disk, dir string) error {
 	}
 	_, err = disk.SyncDir(above).Wait(t)
 	if !ours && errors.Is(err, env.ErrPermission) {
-		return nil // somebody else made it, and saw to it
+		return nil // another user created it and is responsible for its durability
 	}
 	return err
 }
 
-// relinkDir gives an empty folder its name anew, and says whether it could. A start before may have made it and failed to sync
-// that, after which no later sync proves that it is durable: only a change that came after the failure is. What can't be renamed, a
-// mount point or a folder in another user's or in a read-only one, was made by no start of ours.
+// relinkDir renames an empty directory away and back, and reports whether that was possible. An
+// earlier start may have created it and failed to sync its name. Later syncs prove nothing about
+// that name unless it is changed again. A directory that cannot be renamed (a mount point, or one
+// whose parent is read-only or another user's) was not created by the broker.
 func relinkDir(t *task.Task, disk env.Disk, dir string) (bool, error) {
 	if _, err := disk.Rename(dir, dir+renamingSuffix).Wait(t); err != nil {
 		if errors.Is(err, env.ErrIO) || errors.Is(err, env.ErrNoSpace) || errors.Is(err, env.ErrTooManyFiles) {
@@ -71,5 +72,6 @@ func relinkDir(t *task.Task, disk env.Disk, dir string) (bool, error) {
 	return true, err
 }
 
-// renamingSuffix is how the name of a folder ends that is being renamed. A start that ended between gives it back its own.
+// renamingSuffix marks a directory that relinkDir has renamed away. If the process dies at that
+// point, the next start renames it back.
 const renamingSuffix = ".being-renamed"

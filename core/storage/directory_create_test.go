@@ -9,8 +9,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// A sync of a folder above failed, and that the next one succeeds proves nothing: a folder whose name was never
-// durable is gone after a power loss, with all that was acknowledged.
+// The sync of an ancestor directory failed, and a successful retry proves nothing. A directory
+// whose name never became durable vanishes at a power loss, with all acknowledged data.
 func TestTheNameOfTheFolderSurvivesAFailedSync(t *testing.T) {
 	for seed := range uint64(120) {
 		r := newHarness(seed, simdisk.PosixMin)
@@ -30,7 +30,7 @@ func TestTheNameOfTheFolderSurvivesAFailedSync(t *testing.T) {
 	}
 }
 
-// A folder that was made for the broker may stand in one that it may not read.
+// The broker's directory may have a parent that the broker cannot read.
 func TestAFolderAboveMayBeSomebodyElses(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered)
 	r.options.Dir = "theirs/data"

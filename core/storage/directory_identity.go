@@ -13,7 +13,7 @@ import (
 	"barnabas/core/task"
 )
 
-// Identity is what a log directory's meta.properties says.
+// Identity holds the contents of a log directory's meta.properties.
 type Identity struct {
 	ClusterID string
 	NodeID    int32
@@ -22,18 +22,19 @@ type Identity struct {
 
 const (
 	identityFile = segment.MetaPropertiesFile
-	// While we own a directory the version is 2, which Apache Kafka refuses: our last writes are in the journal, and it
-	// would not see them (rule K1).
+	// exclusiveVersion is used while this broker owns the directory. Apache Kafka rejects it, as it
+	// must, because it would miss the writes that are only in the journal (rule K1).
 	exclusiveVersion = 2
-	// Kafka's version: it owns the directory, or we left it complete.
+	// sharedVersion is Kafka's version: Kafka owns the directory, or a clean shutdown left it
+	// complete.
 	sharedVersion     = 1
 	maxSmallFileBytes = 64 << 10
 )
 
 var uuidEncoding = base64.RawURLEncoding
 
-// openIdentity reads the directory's identity and its version, or finds one for a directory that is none yet. That one is
-// written when all else is there (see Open), so a directory with an identity has a journal.
+// openIdentity reads the identity and version of the directory, or generates an identity for a new
+// one. Open writes a new identity last, so a directory with an identity always has a journal.
 func openIdentity(t *task.Task, e env.Env, o Options) (id Identity, version int, fresh bool, err error) {
 	name := o.Dir + "/" + identityFile
 	p, err := readFile(t, e.Disk, name, maxSmallFileBytes)
@@ -72,8 +73,8 @@ func parseIdentity(p []byte) (Identity, int, error) {
 	return Identity{ClusterID: m.ClusterID, NodeID: m.NodeID, Directory: m.Directory}, m.Version, nil
 }
 
-// newIdentity makes an identity up. What a first start left that was cut off before it had written one is removed. Errors: there
-// is a journal with something in it, or a topic's records.
+// newIdentity generates an identity, and removes the files of an interrupted first start. It fails
+// if the directory holds a nonempty journal or the records of a topic.
 func newIdentity(t *task.Task, e env.Env, o Options) (Identity, error) {
 	names, err := e.Disk.List(o.Dir).Wait(t)
 	if err != nil {
@@ -112,17 +113,17 @@ func newIdentity(t *task.Task, e env.Env, o Options) (Identity, error) {
 	return id, nil
 }
 
-// findDirWithRecords returns the first folder among names that holds a topic's records, or "". A new log directory knows of no topic, so
-// the next one of that name would be written over them.
+// findDirWithRecords returns the first partition directory among names that holds records, or "". A
+// new log directory knows no topics, so a new topic of that name would overwrite them.
 func findDirWithRecords(t *task.Task, disk env.Disk, dir string, names []string) string {
 	for _, name := range names {
 		f, err := segment.ParsePartitionDir(name)
 		if err != nil || f.State != segment.Live || name == metadataDir {
-			continue // the metadata log may be left of a first start that was cut off
+			continue // an interrupted first start may have left a metadata log
 		}
 		files, err := disk.List(dir + "/" + name).Wait(t)
 		if err != nil {
-			continue // it is a file
+			continue // not a directory
 		}
 		if slices.ContainsFunc(files, isSegmentFile) {
 			return name
@@ -131,14 +132,15 @@ func findDirWithRecords(t *task.Task, disk env.Disk, dir string, names []string)
 	return ""
 }
 
-// writeIdentity has meta.properties say who owns the directory, durably.
+// writeIdentity durably writes meta.properties with the given version.
 func writeIdentity(t *task.Task, e env.Env, dir string, id Identity, version int) error {
 	text := segment.EncodeMetaProperties(segment.MetaProperties{
 		Version: version, ClusterID: id.ClusterID, NodeID: id.NodeID, Directory: id.Directory,
 	})
 	err := replaceIdentity(t, e, dir, text)
 	if errors.Is(err, env.ErrNoSpace) {
-		// A start on a full disk must not need room: the two versions differ in one byte. A first start does.
+		// A restart on a full disk must not need space, and the two versions differ in one byte.
+		// Only a first start needs space.
 		if again := overwriteIdentity(t, e, dir, text); !errors.Is(again, env.ErrNotExist) {
 			return again
 		}
@@ -146,7 +148,7 @@ func writeIdentity(t *task.Task, e env.Env, dir string, id Identity, version int
 	return err
 }
 
-// overwriteIdentity writes over a file of the same length.
+// overwriteIdentity overwrites meta.properties in place. The file must have the same length.
 func overwriteIdentity(t *task.Task, e env.Env, dir string, text []byte) error {
 	file, err := e.Disk.Open(dir+"/"+identityFile, env.OpenExisting).Wait(t)
 	if err != nil {
@@ -167,10 +169,11 @@ func overwriteIdentity(t *task.Task, e env.Env, dir string, text []byte) error {
 	return err
 }
 
-// replaceIdentity writes the file anew and puts it in the place of the old one.
+// replaceIdentity writes a temporary file and renames it to meta.properties.
 func replaceIdentity(t *task.Task, e env.Env, dir string, text []byte) error {
 	name := dir + "/" + identityFile
-	// Of a rename a power loss may have left both names: what has the other one is the identity itself.
+	// A power loss during an earlier rename may have left both names, in which case the temporary
+	// name is a link to meta.properties itself.
 	if _, err := e.Disk.Remove(name + ".tmp").Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}

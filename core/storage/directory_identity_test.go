@@ -82,11 +82,11 @@ func TestAFolderOfSomeoneElseIsRefused(t *testing.T) {
 	}
 }
 
-// Somebody took meta.properties away, or copied only the folders of topics.
+// An operator deleted meta.properties, or copied only the partition directories.
 func TestRecordsWithoutIdentityAreNotWrittenOver(t *testing.T) {
 	for _, c := range []struct {
 		file string
-		want bool // it is refused
+		want bool // whether Open must fail
 	}{
 		{"orders-0/00000000000000000000.log", true},
 		{"orders-0/note", false},
@@ -144,7 +144,8 @@ func TestAFirstStartMaySufferAnyCrash(t *testing.T) {
 	}
 }
 
-// A power loss may leave anything in a file that was never written: no commit, so there is nothing to keep.
+// After a power loss, a file that was never written may hold anything. Without a commit in it,
+// there is nothing to preserve.
 func TestAFirstStartMayFindGarbage(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered)
 	r.mustOpen()

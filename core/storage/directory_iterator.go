@@ -8,26 +8,27 @@ import (
 	"barnabas/core/task"
 )
 
-// buggifyYieldDelay is how long the simulator lets other things happen between two logs.
+// buggifyYieldDelay is how long the simulator may pause an iteration between two logs.
 const buggifyYieldDelay = 3 * time.Millisecond
 
-// logIterator is one going through a directory's logs.
+// logIterator visits a directory's logs in the order of their numbers, and yields to the event loop
+// at intervals (rule T2).
 type logIterator struct {
 	d       *Directory
-	t       *task.Task // nil: all at once, nobody waits for anything yet
-	last    LogNumber  // the newest log there was at the beginning: later ones are left out
-	current LogNumber  // the one that was visited last
-	logs    int        // in this share
+	t       *task.Task // nil during recovery, which never yields
+	last    LogNumber  // the newest log when the iteration began; later ones are skipped
+	current LogNumber  // the log that was visited last
+	logs    int        // visited since the last yield
 	batches int
 
-	visits int // in all
+	visits int // in total
 }
 
 func (d *Directory) iterateLogs(t *task.Task) *logIterator {
 	return &logIterator{d: d, t: t, last: d.lastLogNumber}
 }
 
-// next returns the next log, or nil at the end. It may wait before.
+// next returns the next log, or nil at the end. It may yield first.
 func (w *logIterator) next() *Log {
 	if w.logs == w.d.knobs.logsPerStep || w.batches > w.d.knobs.batchesPerStep {
 		w.yield()
@@ -48,7 +49,7 @@ func (w *logIterator) next() *Log {
 	return w.d.logs.At(w.current)
 }
 
-// yield ends the share.
+// yield lets the event loop run other work.
 func (w *logIterator) yield() {
 	if w.d.onYield != nil {
 		w.d.onYield(w)
@@ -59,7 +60,7 @@ func (w *logIterator) yield() {
 	}
 }
 
-// forEachLog visits every log.
+// forEachLog calls visit for every log. It may yield between two calls.
 func (d *Directory) forEachLog(t *task.Task, visit func(l *Log)) {
 	w := d.iterateLogs(t)
 	for l := w.next(); l != nil; l = w.next() {

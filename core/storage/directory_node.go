@@ -19,16 +19,16 @@ type nodeState struct {
 	sameBoot       bool         // the machine has not rebooted since the newest broker epoch began
 }
 
-// QuorumState returns the newest quorum state that was voted, or nil.
+// QuorumState returns the newest quorum state that was passed to Vote, or nil.
 func (d *Directory) QuorumState() []byte { return d.node.quorumState }
 
-// Vote writes the whole quorum state; done runs when it is durable (rules S9, J8).
+// Vote journals the complete quorum state, and calls done when it is durable (rules S9, J8).
 func (d *Directory) Vote(state []byte, done func()) {
 	d.node.quorumState = state
 	d.appendControl(journal.Entry{Kind: journal.Vote, Flags: journal.FlagRequired, Body: state}, done)
 }
 
-// BrokerEpoch returns the newest journalled broker epoch, or -1.
+// BrokerEpoch returns the newest journaled broker epoch, or -1.
 func (d *Directory) BrokerEpoch() int64 { return d.node.brokerEpoch }
 
 // SetBrokerEpoch journals the broker epoch of a confirmed registration (rule S10).

@@ -10,11 +10,12 @@ import (
 	"barnabas/core/task"
 )
 
-// dirCheckInterval is how often it is looked whether the directory is still there.
+// dirCheckInterval is the interval between checks that the log directory still exists.
 const dirCheckInterval = 5 * time.Second
 
-// watchDir takes the directory offline when somebody has removed it. Files that are open take writes all the same, so records would be
-// acknowledged that nobody finds again. It may be away for a moment: two looks must miss it.
+// watchDir takes the directory offline if it is removed. Open files still accept writes, so the
+// broker would otherwise acknowledge records that no restart could find. A brief absence is
+// tolerated: two consecutive checks must fail.
 func (d *Directory) watchDir(t *task.Task) {
 	missed := false
 	for !d.stopping && d.journal.Failure() == nil {
@@ -35,8 +36,9 @@ func (d *Directory) watchDir(t *task.Task) {
 	d.tasks.done()
 }
 
-// checkDirExists returns the error that says that a file is missing if the whole directory is, and nil if not: it may come back, with all it
-// had. Errors: also env.ErrTooManyFiles, when nobody can tell.
+// checkDirExists is called with the error for a missing file. It returns that error if the whole
+// log directory is missing, because the directory may come back intact, and nil otherwise. It
+// returns env.ErrTooManyFiles if it cannot tell.
 func (d *Directory) checkDirExists(t *task.Task, missing error) error {
 	names, err := d.env.Disk.List(d.options.Dir).Wait(t)
 	if errors.Is(err, env.ErrTooManyFiles) {

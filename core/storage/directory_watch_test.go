@@ -9,14 +9,15 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Files that are open take records also when their folder was removed: a broker that goes on would acknowledge what nobody finds again.
+// Open files accept writes even after their directory is deleted. A broker that kept running would
+// acknowledge records that can never be read again.
 func TestADirectoryThatWasRemovedGoesOffline(t *testing.T) {
 	r := newHarness(51, simdisk.PosixMin)
 	d := r.mustOpen()
 	move := func(from, to string) {
 		r.runTask(func(t *task.Task) { mustWait(t, d.env.Disk.Rename(from, to)) })
 	}
-	r.advance(time.Minute) // the journal has its spare
+	r.advance(time.Minute) // the journal has created its spare segment
 	move("data", "away")
 	r.advance(dirCheckInterval)
 	move("away", "data")

@@ -1,40 +1,66 @@
-// Package storage keeps the logs of one log directory and finds its way after a crash.
+// Package storage stores the partition logs of one log directory and recovers them after a crash.
 //
-// A Directory has one journal (package journal) and any number of logs. A Log is a sequence of record batches with two
-// ends (rule S1):
+// A Directory has any number of logs, which share one write-ahead log, the journal (package
+// journal). Logs are identified by number. The package knows no topic names, except as part of a
+// partition directory's name. A Log is a sequence of record batches with two exclusive end offsets
+// (rule S1):
 //
-//	start ≤ stable end ≤ end
+//	start ≤ durable end ≤ end
 //
-// The end is what was appended; the stable end is what the durability setting in force lets the replica promise, and moves
-// when a commit of the journal that covers it is durable (fsync) or written (replicated). Both are exclusive.
+// The end covers everything that was appended. The durable end covers what the replica may
+// acknowledge. It advances when the journal commit that holds a batch has been synced
+// (durability=fsync) or written (durability=replicated).
 //
-// Beside its batches a log has state that can't be derived from them: leader epochs, the log start, and the
-// producers' windows. All of it changes in memory when an entry is appended to the journal, and is redone from the journal
-// at start.
+// A log also has state that cannot be derived from its batches: the leader epochs, the log start
+// offset and the producer state. This state changes in memory when an entry is appended to the
+// journal, and recovery rebuilds it by replaying the journal.
 //
-// Logs are known by number; topic names are not known here (the folder name of a log is only carried for Kafka's layout).
+// # Writes
 //
-// # Where a batch is
+// An append goes to the journal, and its acknowledgement waits for nothing else. Background tasks
+// write the batches back to segment files in Kafka's layout and formats, in large throttled writes,
+// and sync the files concurrently. Two more offsets track that:
 //
-// An append goes into the journal, and nothing else is on the way of an acknowledgement. A task behind it (checkpoint.go, writeback.go)
-// writes partition logs in Kafka's layout and formats, in large pieces, paced, and syncs them side by side. So a log has two
-// more marks, both offsets:
+//	synced end ≤ file end ≤ end     the files hold everything below file end, durably below synced end
 //
-//	saved ≤ filled ≤ stable end     files have all below filled, and durably all below saved
+// Each batch from the synced end on has an entry in the log's tail, in memory and in every
+// checkpoint, with its location in the journal. After enough journal volume, a checkpoint stores
+// the state of all logs, and the journal segments that no tail refers to are recycled. Recovery
+// loads the newest checkpoint and replays the later entries without opening segment files. Large
+// appends can bypass the journal, so that they are written only once.
 //
-// Batches from saved on have a row in the log's tail, in memory and in each checkpoint, with their place in the journal. When
-// enough was journalled, a checkpoint is written: all logs' state as of that moment (checkpoint_encode.go). Then the journal is recycled
-// as far as no row needs it. Recovery reads the newest checkpoint and redoes the entries after it (recovery.go), which touches no
-// file.
+// # Reads
 //
-// Reads come from the journal's memory, else from the segment's file (read_cache.go), checked on the way (read_scan.go). Closed segments are
-// shown to who only sends their batches (read_mapped.go): the disk may map them, so nobody here reads those bytes. What is
-// damaged and nowhere else is in doubt (corruption.go): those offsets are offline, everything around them is served.
+// Reads are served from the journal's memory, or else from segment files through a cache, and
+// batches are verified as they are loaded. Closed segments can be memory-mapped for readers that
+// only send the bytes. Corrupt batches without another copy form a corrupt range: those offsets are
+// offline, and the rest of the log is still served.
 //
-// Files leave in two steps (trash.go): out of the log, by an entry; then, when that is durable, by a new name, and after a
-// while for good, in small steps.
+// # Deletion
 //
-// Compaction writes segments beside those whose place they take (compaction.go).
+// A journal entry removes files from their log. Once the entry is durable they are renamed, and
+// after a delay they are deleted in small steps.
 //
-// What it does not do yet: compact logs with transactions; move a log to another directory; get damaged ranges back from other replicas.
+// # Files
+//
+//	log*, segment*      a log: append, truncation, retention, segments and indexes
+//	directory*          opening, closing, identity, and the tracking of commits
+//	backpressure*       when appends are rejected
+//	writeback*          copying batches from the journal to segment files
+//	large_append*       appends that bypass the journal
+//	checkpoint*         writing checkpoints, and their format
+//	recovery*           replaying the journal
+//	read*               fetches and timestamp lookups
+//	compaction*         log compaction
+//	transactions_*      durability and format rules for transactions
+//	trash*              deleting files
+//	corruption*         corrupt ranges, scrubbing, missing files
+//	kafka_*             importing and exporting Apache Kafka's log directories
+//	inspect*            decoding files for tools
+//
+// Leader epochs and producer state are in internal/epochs and internal/producers, and Kafka's file
+// formats are in package segment.
+//
+// The package does not move logs between directories, and does not itself fetch corrupt ranges from
+// other replicas.
 package storage

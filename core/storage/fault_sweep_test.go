@@ -15,36 +15,37 @@ import (
 
 var sweepPerClass = flag.Int("sweep.sites", 2, "how many operations of each kind on each class of files are failed; 0: all")
 
-// expectation is what must become of a directory that meets a fault.
+// expectation is the required outcome of a fault.
 type expectation uint8
 
 const (
-	expectCrash           expectation = iota // the fault ends the process
-	expectRecovery                           // a want that goes away: everything goes on
-	expectOffline                            // a failed sync: for good
-	expectOnlineOrOffline                    // either it goes on, or it is offline and says why
+	expectCrash           expectation = iota // the fault kills the process
+	expectRecovery                           // a temporary shortage: the directory keeps working
+	expectOffline                            // a failed sync: the directory goes offline permanently
+	expectOnlineOrOffline                    // the directory keeps working, or goes offline and reports the cause
 )
 
-// faultRun is a program with one fault.
+// faultRun is one run of a program with one injected fault.
 type faultRun struct {
 	*modelHarness
 	expect       expectation
-	failure      error // of the directory
-	openRejected bool  // an open said no
+	failure      error // the directory's failure
+	openRejected bool  // an Open failed
 	killed       bool
 }
 
-// mixedProgram returns a program to sweep: two lives of a directory with a past, in which everything happens that happens to one.
+// mixedProgram returns a program that runs two processes on an existing directory and exercises
+// every operation.
 func mixedProgram(seed uint64, s simdisk.Strictness, expect expectation) sweep.Run {
 	return multiProcessProgram(seed, s, expect, setUpSegments, (*faultRun).mixedWorkload, (*faultRun).restartWorkload)
 }
 
-// largeProgram returns one whose appends go to their file first.
+// largeProgram returns a program whose appends bypass the journal.
 func largeProgram(seed uint64, s simdisk.Strictness, expect expectation) sweep.Run {
 	return multiProcessProgram(seed, s, expect, withJournaledBatches(withLargeAppends(setUpTwoLogs)), (*faultRun).largeAppendWorkload, (*faultRun).restartWorkload)
 }
 
-// multiProcessProgram returns a program that tells a story in each life, after what came before.
+// multiProcessProgram returns a program that runs a setup and then one script per process.
 func multiProcessProgram(seed uint64, s simdisk.Strictness, expect expectation, before func(*modelHarness, *task.Task) error, stories ...func(*faultRun, *task.Task) error) sweep.Run {
 	return func(arm func(*simdisk.Machine)) error {
 		p := &faultRun{modelHarness: newModelHarness(seed, s), expect: expect}
@@ -64,7 +65,7 @@ func multiProcessProgram(seed uint64, s simdisk.Strictness, expect expectation, 
 	}
 }
 
-// firstStartProgram returns a program whose directory is made.
+// firstStartProgram returns a program that creates the directory.
 func firstStartProgram(seed uint64, s simdisk.Strictness, expect expectation) sweep.Run {
 	return func(arm func(*simdisk.Machine)) error {
 		p := &faultRun{modelHarness: newModelHarness(seed, s), expect: expect}
@@ -83,7 +84,8 @@ func firstStartProgram(seed uint64, s simdisk.Strictness, expect expectation) sw
 	}
 }
 
-// runProcess has a life tell its story. When the open is refused it tries once more. It returns what no fault excuses.
+// runProcess runs one process's script, retrying once if Open fails. It returns any error that the
+// fault does not explain.
 func (p *faultRun) runProcess(fn func(*task.Task) error) error {
 	for range 2 {
 		err := p.startAndRun(fn)
@@ -97,7 +99,7 @@ func (p *faultRun) runProcess(fn func(*task.Task) error) error {
 			p.killed = true
 			return nil
 		}
-		if p.directory == nil { // the open was refused
+		if p.directory == nil { // Open failed
 			if p.openRejected {
 				return fmt.Errorf("the second open is refused, too: %w", err)
 			}
@@ -118,7 +120,7 @@ func (p *faultRun) runProcess(fn func(*task.Task) error) error {
 	return nil
 }
 
-// stop has a directory that failed close: it says why, and does not wait for what will never be.
+// stop closes a failed directory. Close must return the cause and must not hang.
 func (p *faultRun) stop() error {
 	err := p.run(func(t *task.Task) error { return p.directory.Close(t) })
 	if !errors.Is(err, p.failure) {
@@ -132,7 +134,7 @@ func (p *faultRun) stop() error {
 	return fmt.Errorf("the failure does not say what happened: %w", err)
 }
 
-// check says what is wrong with the outcome, and has the directory go on without faults.
+// check validates the outcome and then uses the directory without faults.
 func (p *faultRun) check(err error) error {
 	if err != nil {
 		return err
@@ -155,7 +157,7 @@ func (p *faultRun) check(err error) error {
 	return p.continueAndRestart(found)
 }
 
-// mixedWorkload is a life in which everything happens.
+// mixedWorkload exercises every operation.
 func (p *faultRun) mixedWorkload(t *task.Task) error {
 	a, b := p.log(1), p.log(2)
 	for i := range 6 {
@@ -182,7 +184,7 @@ func (p *faultRun) mixedWorkload(t *task.Task) error {
 	return p.directory.Close(t)
 }
 
-// largeAppendWorkload is a life in which everything happens to a log with large appends.
+// largeAppendWorkload exercises every operation on a log with large appends.
 func (p *faultRun) largeAppendWorkload(t *task.Task) error {
 	l := p.log(1)
 	for i := range 6 {
@@ -215,7 +217,7 @@ func (p *faultRun) largeAppendWorkload(t *task.Task) error {
 	return p.directory.Close(t)
 }
 
-// change truncates, refills, deletes, drops and makes again.
+// change truncates, appends, deletes records, drops a log and recreates it.
 func (p *faultRun) change(t *task.Task, a, b *Log) error {
 	p.truncate(b, b.End()-2)
 	if err := p.appendAsFollower(t, b, 1, 900); err != nil {
@@ -239,7 +241,7 @@ func (p *faultRun) change(t *task.Task, a, b *Log) error {
 	return p.checkpoints(t)
 }
 
-// verifyWithRetry looks, and looks again if the disk did not let it.
+// verifyWithRetry verifies the directory, and retries after an I/O error.
 func (p *faultRun) verifyWithRetry(t *task.Task) error {
 	err := p.verify(t)
 	if err != nil && !errors.Is(err, errViolation) && p.directory.Failure() == nil {
@@ -248,7 +250,7 @@ func (p *faultRun) verifyWithRetry(t *task.Task) error {
 	return err
 }
 
-// restartWorkload is another life: it recovers, reads what is in files, and stops.
+// restartWorkload recovers, reads from the segment files, and shuts down.
 func (p *faultRun) restartWorkload(t *task.Task) error {
 	if err := p.verifyWithRetry(t); err != nil {
 		return err
@@ -259,14 +261,15 @@ func (p *faultRun) restartWorkload(t *task.Task) error {
 	return p.directory.Close(t)
 }
 
-// faultClass is a sort of faults.
+// faultClass is a class of faults.
 type faultClass struct {
 	name   string
 	expect expectation
-	small  bool // on small files only, which are written whole each time
+	small  bool // only on small files, which are always rewritten in full
 }
 
-// outcomes returns the outcomes of the sort. A sync without space is tried again where all that it covers is written again.
+// outcomes returns the class's fault outcomes. A sync that fails with ENOSPC may be retried only if
+// all the data it covers is rewritten.
 func (s *faultClass) outcomes(k simdisk.Kind) (all []sweep.Outcome) {
 	for _, o := range sweep.Legal(k) {
 		space, lack := o.Error == env.ErrNoSpace, o.Error == env.ErrNoSpace || o.Error == env.ErrTooManyFiles
@@ -288,10 +291,11 @@ func (s *faultClass) outcomes(k simdisk.Kind) (all []sweep.Outcome) {
 	return all
 }
 
-// keep says which sites the sort is for.
+// keep selects the fault sites that the class applies to.
 func (s *faultClass) keep(site simdisk.Site) bool {
 	if site.Kind == simdisk.OpSyncDir && site.Class == "/" && s.expect == expectOffline {
-		// The name of the data folder itself: it can't be made anew without taking away what an operator may have made.
+		// The data directory's own name cannot be recreated without destroying what an operator may
+		// have set up.
 		return false
 	}
 	appended := site.Class == "#.log" || site.Class == "journal-#.segment"
@@ -300,7 +304,7 @@ func (s *faultClass) keep(site simdisk.Site) bool {
 
 const largeLife = "life of large appends"
 
-// faultClasses of faults: together they are all that are legal.
+// faultClasses together cover all legal faults.
 var faultClasses = []faultClass{
 	{"crash", expectCrash, false},
 	{"want", expectRecovery, false},
@@ -310,7 +314,8 @@ var faultClasses = []faultClass{
 	{"other", expectOnlineOrOffline, false},
 }
 
-// TestEveryOperationFails fails each disk operation of two programs in every way, one at a time.
+// TestEveryOperationFails injects every kind of fault into each disk operation of the programs, one
+// at a time.
 func TestEveryOperationFails(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: a failure of every disk operation, in every way")
@@ -320,7 +325,7 @@ func TestEveryOperationFails(t *testing.T) {
 			"birth": firstStartProgram, "life": mixedProgram, largeLife: largeProgram,
 		} {
 			keep := s.keep
-			if kind == largeLife && *sweepPerClass > 0 { // the others are as in any life
+			if kind == largeLife && *sweepPerClass > 0 { // the other operations are the same in every program
 				keep = func(site simdisk.Site) bool {
 					return s.keep(site) && (site.Class == "#.log" || site.Class == "journal-#.segment")
 				}

@@ -10,17 +10,17 @@ import (
 	"barnabas/core/task"
 )
 
-// fileCache are the open files of partition logs: at most so many, the least recently used are closed first, so that many
-// partitions work under a small limit of descriptors.
+// fileCache keeps a limited number of segment files open and closes the least recently used first,
+// so that many partitions work under a low descriptor limit.
 //
 // A file with unsynced writes is synced before it is closed (rule S15). Linux remembers a failed
-// write-back only while the inode is cached, and only an open descriptor keeps it there: a sync
+// writeback only while the inode is cached, and only an open descriptor keeps it there: a sync
 // after reopening the file could succeed although the bytes are lost.
 type fileCache struct {
 	disk    env.Disk
 	maxOpen int
 	open    map[string]*openFile
-	lru     openFile // a ring of all that are open: recent.next was used last, recent.prev longest ago
+	lru     openFile // the head of a circular list: lru.next is the most recently used, lru.prev the least
 
 	evicting bool // a task is syncing and closing files, see freeDescriptors
 
@@ -28,18 +28,18 @@ type fileCache struct {
 	onFailure func(error) // reports a failed sync during eviction, which no log waits for
 }
 
-// openFile is a file in use, or kept for its next use.
+// openFile is a cached open file.
 type openFile struct {
 	env.File
 	path       string
 	refs       int
-	stale      bool      // forgotten: closed after the last use
+	stale      bool      // invalidated: closed after the last release
 	unsynced   bool      // a write completed since the last sync began
 	syncMutex  taskMutex // the kernel reports an error to only one of two concurrent syncs
 	prev, next *openFile
 }
 
-// touch makes the file the one used last.
+// touch marks the file as most recently used.
 func (f *fileCache) touch(o *openFile) {
 	if o.next != nil {
 		o.unlink()
@@ -56,8 +56,8 @@ func (o *openFile) unlink() {
 	o.prev, o.next = nil, nil
 }
 
-// retryWithEviction does something that takes descriptors. When there are none left it closes the files that are only kept, and does it once
-// more.
+// retryWithEviction calls do. If that runs out of descriptors, it closes all idle files and calls
+// do once more.
 func (f *fileCache) retryWithEviction(t *task.Task, do func(t *task.Task) error) error {
 	err := do(t)
 	if errors.Is(err, env.ErrTooManyFiles) && !errors.Is(err, errSync) {
@@ -68,7 +68,7 @@ func (f *fileCache) retryWithEviction(t *task.Task, do func(t *task.Task) error)
 	return err
 }
 
-// acquire opens the file, or finds it open, and keeps it so until release. Errors: the disk's.
+// acquire returns the open file for path, opening it if needed. It stays open until release.
 func (f *fileCache) acquire(t *task.Task, path string, mode env.OpenMode) (*openFile, error) {
 	if o, ok := f.open[path]; ok {
 		o.refs++
@@ -86,7 +86,7 @@ func (f *fileCache) acquire(t *task.Task, path string, mode env.OpenMode) (*open
 	if err != nil {
 		return nil, err
 	}
-	if o, ok := f.open[path]; ok { // somebody else opened it meanwhile
+	if o, ok := f.open[path]; ok { // another task opened it meanwhile
 		file.Close()
 		o.refs++
 		return o, nil
@@ -106,7 +106,7 @@ func (f *fileCache) release(o *openFile) {
 	}
 }
 
-// invalidate closes the file, now or after its last use: it will get another name, or go.
+// invalidate closes a file that is about to be renamed or deleted, now or after its last release.
 func (f *fileCache) invalidate(path string) {
 	if o, ok := f.open[path]; ok {
 		f.drop(o)
@@ -121,7 +121,7 @@ func (f *fileCache) drop(o *openFile) {
 	}
 }
 
-// sync makes the completed writes of a file durable. Requires: the caller has taken the file.
+// sync makes the completed writes of a file durable. Requires: the caller has acquired the file.
 // Errors: errSync.
 func (f *fileCache) sync(t *task.Task, o *openFile) error {
 	o.syncMutex.lock(t)
@@ -153,10 +153,11 @@ func (f *fileCache) oldestIdle() *openFile {
 	return nil
 }
 
-// evict closes files that are not in use, least recently used first, until no more than most
-// are open. Errors: errSync.
+// evict closes idle files, least recently used first, until at most limit files are open. Errors:
+// errSync.
 func (f *fileCache) evict(t *task.Task, limit int) error {
-	// A sync and a close for each file: one that is written all the time must not keep the loop going.
+	// Allow one sync and one close per file, so that a file that is written continuously cannot
+	// keep the loop running.
 	for steps := 2 * len(f.open); steps > 0 && len(f.open) > limit; steps-- {
 		o := f.oldestIdle()
 		if o == nil {
@@ -191,7 +192,7 @@ func (f *fileCache) closeIdle(unsyncedToo bool) (closed int) {
 	return closed
 }
 
-// invalidateDir forgets all files in the folder.
+// invalidateDir invalidates all files below dir.
 func (f *fileCache) invalidateDir(dir string) {
 	for o := f.lru.prev; o != nil && o != &f.lru; {
 		before := o.prev

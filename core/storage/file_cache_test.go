@@ -13,7 +13,7 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Of the files that are kept open, those used longest ago go first, and none that is in use.
+// The file cache closes the least recently used files first, and never one that is in use.
 func TestTheLeastRecentlyUsedFileIsClosed(t *testing.T) {
 	r := newHarness(21, simdisk.PosixMin)
 	e := r.startProcess()
@@ -73,8 +73,8 @@ func TestTheLeastRecentlyUsedFileIsClosed(t *testing.T) {
 	})
 }
 
-// lossyDisk loses the writes to one file, as a failed write-back does. Only a sync through the
-// handle that wrote reports it: Linux may forget the error once the file is closed.
+// lossyDisk loses the writes to one file, as a failed kernel writeback does. Only a sync through
+// the handle that wrote reports it, because Linux may forget the error once the file is closed.
 type lossyDisk struct {
 	env.Disk
 	path    string
@@ -116,8 +116,8 @@ func (f *lossyFile) Sync() *task.Pending[task.Done] {
 	return f.File.Sync()
 }
 
-// More logs are written back than files may be open, and the write-back of the first one fails.
-// The directory must go offline, so that the journal keeps the acknowledged batch.
+// More logs are written back than files may be open, and the kernel's writeback of the first one
+// fails. The directory must go offline, so that the journal keeps the acknowledged batch.
 func TestWriteBackErrorOfAnEvictedFileIsNoticed(t *testing.T) {
 	for _, durability := range []Durability{Fsync, Replicated} {
 		r := newHarness(1, simdisk.PosixMin)
@@ -149,7 +149,8 @@ func TestWriteBackErrorOfAnEvictedFileIsNoticed(t *testing.T) {
 	}
 }
 
-// When the journal needs a descriptor and all open files have unsynced writes, they are synced and closed.
+// When the journal needs a descriptor and all open files have unsynced writes, they are synced and
+// closed.
 func TestUnsyncedFilesMakeRoomForTheJournal(t *testing.T) {
 	r := newHarness(1, simdisk.Adversarial)
 	batches := r.appendUnsynced(t, 5000)

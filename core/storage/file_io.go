@@ -10,14 +10,14 @@ import (
 	"barnabas/core/task"
 )
 
-// maxWholeFileBytes limits the files in Kafka's formats that are written and read in one piece: indexes,
-// producer snapshots, and the lists of epochs and offsets. It is the size of the largest Java
-// array. writeWholeFile enforces it too, so the broker can read every file that it wrote.
+// maxWholeFileBytes limits the files in Kafka's formats that are written and read in one piece:
+// indexes, producer snapshots, and the lists of epochs and offsets. It is the size of the largest
+// Java array. writeWholeFile enforces it too, so the broker can read every file that it wrote.
 const maxWholeFileBytes = math.MaxInt32
 
 var errTooLarge = errors.New("the file is larger than it can be")
 
-// readWholeFile reads a whole file. Errors: the disk's; errTooLarge.
+// readWholeFile reads a whole file through the file cache. Errors: errTooLarge, I/O errors.
 func (d *Directory) readWholeFile(t *task.Task, path string, limit int) ([]byte, error) {
 	file, err := d.files.acquire(t, path, env.OpenExisting)
 	if err != nil {
@@ -36,7 +36,7 @@ func (d *Directory) readWholeFile(t *task.Task, path string, limit int) ([]byte,
 	return p[:n], err
 }
 
-// writeWholeFile has the file hold just p, durably but for its name.
+// writeWholeFile replaces the contents of a file and syncs it. It does not sync the directory.
 func (d *Directory) writeWholeFile(t *task.Task, path string, p []byte) error {
 	if len(p) > maxWholeFileBytes {
 		return fmt.Errorf("%s: %w: %d bytes", path, errTooLarge, len(p))
@@ -46,7 +46,8 @@ func (d *Directory) writeWholeFile(t *task.Task, path string, p []byte) error {
 		return err
 	}
 	defer d.files.release(file)
-	if _, err := file.Truncate(0).Wait(t); err != nil { // not len(p): that may mean to read a block, which may fail for good
+	// truncating to len(p) could require reading a block, which may be unreadable
+	if _, err := file.Truncate(0).Wait(t); err != nil {
 		return err
 	}
 	if len(p) > 0 {
@@ -58,7 +59,8 @@ func (d *Directory) writeWholeFile(t *task.Task, path string, p []byte) error {
 	return err
 }
 
-// recreateFile is writeWholeFile with a new name: one that is there may be what a failed sync of the folder left in memory only.
+// recreateFile is writeWholeFile for a newly created file. After a failed directory sync, an
+// existing name may be in the page cache only.
 func (d *Directory) recreateFile(t *task.Task, path string, p []byte) error {
 	d.files.invalidate(path)
 	if _, err := d.env.Disk.Remove(path).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
@@ -67,7 +69,8 @@ func (d *Directory) recreateFile(t *task.Task, path string, p []byte) error {
 	return d.writeWholeFile(t, path, p)
 }
 
-// readFile reads a small file. Errors: the disk's; a file larger than most.
+// readFile reads a whole file, bypassing the file cache. Errors: errTooLarge if it exceeds limit;
+// I/O errors.
 func readFile(t *task.Task, disk env.Disk, name string, limit int64) ([]byte, error) {
 	file, err := disk.Open(name, env.OpenExisting).Wait(t)
 	if err != nil {
@@ -95,11 +98,12 @@ func fileSize(t *task.Task, disk env.Disk, path string) (int64, error) {
 	return file.Size().Wait(t)
 }
 
-// maxReadRetries is how often a read that fails is tried again before its bytes count as damaged, each time after twice as long: three
-// seconds in all.
+// maxReadRetries is how often a failed read is retried before its bytes are considered corrupt. The
+// backoff doubles each time, and adds up to three seconds.
 const maxReadRetries = 5
 
-// readWithRetry is ReadAt, and tries again: an error may pass, and what is put in doubt stays so.
+// readWithRetry is ReadAt with retries. An I/O error may be transient, whereas a corrupt range is
+// permanent.
 func (d *Directory) readWithRetry(t *task.Task, file env.File, p []byte, at int64) (int, error) {
 	for try := 0; ; try++ {
 		n, err := file.ReadAt(p, at).Wait(t)
@@ -110,10 +114,10 @@ func (d *Directory) readWithRetry(t *task.Task, file env.File, p []byte, at int6
 	}
 }
 
-// errSync is a failed sync: whatever else it says, it is never tried again.
+// errSync marks a failed sync, which is never retried, whatever its cause.
 var errSync = journal.ErrSync
 
-// syncDir makes the names in a folder durable. Errors: as of journal.SyncDir.
+// syncDir makes the names in a directory durable. Errors: as for journal.SyncDir.
 func (d *Directory) syncDir(t *task.Task, dir string) error {
 	return d.files.retryWithEviction(t, func(t *task.Task) error { return journal.SyncDir(t, d.env.Disk, dir) })
 }

@@ -17,7 +17,7 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// unpack puts a data folder that a real broker left, killed, on the rig's disk.
+// unpack copies the data directory of a real, killed broker to the harness's disk.
 func (r *harness) unpack(t *testing.T, archive string) {
 	t.Helper()
 	file, err := os.Open(archive)
@@ -63,7 +63,7 @@ func (r *harness) unpack(t *testing.T, archive string) {
 		r.replaceFile("data/"+name, files[name])
 	}
 	e = r.startProcess()
-	r.runTask(func(s *task.Task) { // it was there for long
+	r.runTask(func(s *task.Task) { // make the files durable
 		for _, dir := range []string{"data/orders-0", "data/__cluster_metadata-0", "data", ""} {
 			if _, err := e.Disk.SyncDir(dir).Wait(s); err != nil && !errors.Is(err, env.ErrNotExist) {
 				panic(err)
@@ -74,10 +74,11 @@ func (r *harness) unpack(t *testing.T, archive string) {
 	r.options.ClusterID = ""
 }
 
-// Folders of all formats open whole. Of the first, which the first release wrote, no record is missing; the second is of a topic that
-// was compacted, whose files still have names of their own; in the third each append was a large one, and in the fourth too, under
-// durability=replicated. Each holds sixty records that were in files at a clean stop, and five of a broker
-// that was killed: they were in its journal alone, or in a file before the journal knew.
+// Directories of every format open intact. Format 1 was written by the first release. Format 2 has
+// a compacted topic whose files still have generation names. In format 3 every append is a large
+// append, as in format 4, which used durability=replicated. Each holds 60 records that were in
+// segment files at a clean shutdown, and 5 more from a broker that was killed, which are only in
+// the journal or were in a segment file before the journal recorded them.
 func TestFoldersOfEveryFormatOpen(t *testing.T) {
 	for format, least := range map[int]int{1: 65, 2: 10, 3: 65, 4: 65} {
 		r := newHarness(uint64(format), simdisk.PosixMin)

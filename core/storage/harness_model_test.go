@@ -16,36 +16,38 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// modelHarness is a directory on a simulated machine that a script uses, and beside it what the directory should hold. Recovery must
-// lead to one of its moments (rule S7): one that no acknowledgement lies behind.
+// modelHarness is a directory on a simulated machine, together with a model of what it should
+// contain. Recovery must produce one of the recorded states, no older than the last acknowledged
+// one (rule S7).
 type modelHarness struct {
 	*harness
-	expected  []*expectedLog // ascending by number
+	expected  []*expectedLog // sorted by log number
 	history   []directoryState
 	number    uint32
-	logLines  []string // to the operator
-	floor     int      // the first moment that the last crash may have left
+	logLines  []string // the broker's log output
+	floor     int      // index of the oldest state that the last crash may have left
 	probesHit map[env.CoverageProbe]bool
 }
 
-// expectedLog is what one log should hold.
+// expectedLog is the expected contents of one log.
 type expectedLog struct {
 	modelLog
 	number LogNumber
 	name   string
 }
 
-// directoryState is what a whole directory holds after one change, and the commit that took it.
+// directoryState is the contents of the directory after one change, and the commit that holds the
+// change.
 type directoryState struct {
 	sequence uint64
-	awaits   *pendingAppend // or nil
+	awaits   *pendingAppend // nil unless the change is a pending large append
 	unsynced []unsyncedState
 	votes    string
 	epoch    int64
 	logs     []logState
 }
 
-// logState is what one log holds.
+// logState is the contents of one log.
 type logState struct {
 	number     LogNumber
 	name       string
@@ -64,7 +66,7 @@ func (s directoryState) String() string {
 	return text.String()
 }
 
-// newModelHarness returns a machine whose directories do everything they do soon.
+// newModelHarness returns a machine whose directories have short timers and low thresholds.
 func newModelHarness(seed uint64, s simdisk.Strictness) *modelHarness {
 	p := &modelHarness{harness: newHarness(seed, s), probesHit: map[env.CoverageProbe]bool{}}
 	p.options.CheckpointBytes = 24 << 10
@@ -73,29 +75,31 @@ func newModelHarness(seed uint64, s simdisk.Strictness) *modelHarness {
 	return p
 }
 
-// newModelHarnessOn returns a play of its own that goes on with a machine no process uses.
+// newModelHarnessOn returns an independent harness on a machine that no process is using.
 func newModelHarnessOn(left *simdisk.Machine, seed uint64, o Options) *modelHarness {
 	r := newHarnessOn(simworld.New(env.NewRandom(seed, 21)).AddWith(left), seed)
 	r.options = o
 	return &modelHarness{harness: r, probesHit: map[env.CoverageProbe]bool{}}
 }
 
-// Say takes a line for the operator.
+// Say records a log line.
 func (p *modelHarness) Say(line string) { p.logLines = append(p.logLines, line) }
 
-// Fail takes the reason why the process ends.
+// Fail records the reason why the process exits.
 func (p *modelHarness) Fail(reason error) { p.Say(reason.Error()) }
 
-// Sometimes notes what was reached.
+// Sometimes records a coverage probe.
 func (p *modelHarness) Sometimes(m env.CoverageProbe) { p.probesHit[m] = true }
 
-// errKilled says that the process died before its story was over; errHangs that it waits for ever.
+// errKilled means that the process died before its script ended. errHangs means that the script is
+// blocked forever.
 var (
 	errKilled = errors.New("the process died")
 	errHangs  = errors.New("the story hangs")
 )
 
-// startAndRun starts a process, has it open the directory and tell a story, and returns how that ended. The process may live on.
+// startAndRun starts a process that opens the directory and runs a script, and returns the script's
+// result. The process may keep running.
 func (p *modelHarness) startAndRun(fn func(t *task.Task) error) error {
 	e := p.startProcess()
 	e.Talk, e.Probe = p, p
@@ -111,7 +115,7 @@ func (p *modelHarness) startAndRun(fn func(t *task.Task) error) error {
 	})
 }
 
-// run has the living process tell a story.
+// run runs a script in the current process.
 func (p *modelHarness) run(fn func(t *task.Task) error) error {
 	result := errHangs
 	ended := false
@@ -146,7 +150,7 @@ func smallSegments() LogConfig {
 	return c
 }
 
-// recordState remembers the present moment.
+// recordState records the current state.
 func (p *modelHarness) recordState() {
 	s := directoryState{epoch: -1}
 	if d := p.directory; d != nil {
@@ -163,7 +167,7 @@ func (p *modelHarness) recordState() {
 	p.history = append(p.history, s)
 }
 
-// describeMetadata tells what a log has beside its batches.
+// describeMetadata describes a log's leader epochs and producers.
 func describeMetadata(l *Log) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "epochs %v before %d producers", l.epochs.All(), l.epochs.Before()+1)
@@ -173,14 +177,14 @@ func describeMetadata(l *Log) string {
 	return text.String()
 }
 
-// kill ends the process.
+// kill kills the process.
 func (p *modelHarness) kill(kind simdisk.Crash) {
 	p.floor = p.firstSurvivingState(kind)
 	p.directory = nil
 	p.crash(kind)
 }
 
-// firstSurvivingState returns the index of the first moment that may be left by a crash now.
+// firstSurvivingState returns the index of the oldest state that a crash may leave now.
 func (p *modelHarness) firstSurvivingState(kind simdisk.Crash) int {
 	if p.directory == nil {
 		return p.floor
@@ -200,7 +204,7 @@ func (p *modelHarness) firstSurvivingState(kind simdisk.Crash) int {
 	return first
 }
 
-// observe reads everything the open directory holds.
+// observe reads the entire contents of the open directory.
 func (p *modelHarness) observe(t *task.Task) (directoryState, error) {
 	d := p.directory
 	s := directoryState{votes: string(d.QuorumState()), epoch: d.BrokerEpoch()}
@@ -219,7 +223,7 @@ func (p *modelHarness) observe(t *task.Task) (directoryState, error) {
 	return s, nil
 }
 
-// batches reads the batches of a log, but for those in doubt.
+// batches reads a log's batches, skipping corrupt ranges.
 func (p *modelHarness) batches(t *task.Task, l *Log) (all []modelBatch, err error) {
 	for at := l.Start(); at < l.End(); {
 		s := &Slice{}
@@ -254,7 +258,7 @@ func (p *modelHarness) batches(t *task.Task, l *Log) (all []modelBatch, err erro
 	return all, nil
 }
 
-// appendModelBatches appends the batches that lie one after another in p.
+// appendModelBatches appends the consecutive batches in p.
 func appendModelBatches(all []modelBatch, p []byte) ([]modelBatch, error) {
 	for len(p) > 0 {
 		h, err := record.Check(p)
@@ -275,7 +279,7 @@ func appendModelBatches(all []modelBatch, p []byte) ([]modelBatch, error) {
 	return all, nil
 }
 
-// matches says whether the scene is the other one, but for what is in doubt.
+// matches reports whether two states are equal outside corrupt ranges.
 func (s directoryState) matches(want *directoryState) bool {
 	if s.votes != want.votes || s.epoch != want.epoch || len(s.logs) != len(want.logs) {
 		return false
@@ -306,7 +310,7 @@ func (s *logState) matches(want *logState) bool {
 	return slices.Equal(s.batches, served)
 }
 
-// checkAmong finds the scene among the moments from the first on.
+// checkAmong checks that the state matches a recorded one at or after first.
 func (s directoryState) checkAmong(moments []directoryState) error {
 	for i := range moments {
 		if s.matches(&moments[i]) {

@@ -11,9 +11,9 @@ import (
 	"barnabas/core/task"
 )
 
-// The acts of a script. Each changes the directory and what it should hold in one step.
+// The operations of a script. Each changes the directory and the model in one event loop step.
 
-// create makes a log.
+// create creates a log.
 func (p *modelHarness) create(id [16]byte, partition int32, name string) *Log {
 	l := p.directory.Create(id, partition, name)
 	l.Configure(smallSegments())
@@ -31,7 +31,7 @@ func (p *modelHarness) expectedFor(l *Log) *expectedLog {
 	panic("no such log")
 }
 
-// value returns the next batch's value, which tells it from all others.
+// value returns a unique value for the next batch.
 func (p *modelHarness) value(size int) []byte {
 	p.number++
 	v := make([]byte, 4+size)
@@ -39,7 +39,7 @@ func (p *modelHarness) value(size int) []byte {
 	return v
 }
 
-// append appends a batch as a leader does, once there is room. Errors: the directory's.
+// append appends a batch as the leader, waiting for capacity. It returns the directory's errors.
 func (p *modelHarness) append(t *task.Task, l *Log, count, size int, producer int64) error {
 	value := p.value(size)
 	b := record.NewBuilder(nil, 0, 0)
@@ -56,7 +56,7 @@ func (p *modelHarness) append(t *task.Task, l *Log, count, size int, producer in
 	batch := b.Finish(0)
 	epoch := record.LeaderEpoch(p.number / 5)
 	if epoch > l.Epochs().Latest() {
-		l.BeginEpoch(epoch) // an entry of its own, so a moment of its own
+		l.BeginEpoch(epoch) // a separate journal entry, so a separate state
 		p.recordState()
 	}
 	return p.retryAppend(t, l, count, func() error {
@@ -65,7 +65,7 @@ func (p *modelHarness) append(t *task.Task, l *Log, count, size int, producer in
 	})
 }
 
-// appendAsFollower appends a batch as a follower does, once there is room.
+// appendAsFollower appends a batch as a follower, waiting for capacity.
 func (p *modelHarness) appendAsFollower(t *task.Task, l *Log, count, size int) error {
 	epoch := max(l.Epochs().Latest(), record.LeaderEpoch(p.number/5))
 	value := p.value(size)
@@ -106,14 +106,14 @@ func (p *modelHarness) truncate(l *Log, end record.Offset) {
 	p.recordState()
 }
 
-// expire lets retention take what is too much of a log.
+// expire applies retention to a log.
 func (p *modelHarness) expire(l *Log) int {
 	n := l.ApplyRetention(0, l.DurableEnd())
 	p.updateStart(l)
 	return n
 }
 
-// updateStart takes the log's start over.
+// updateStart copies the log start offset to the model.
 func (p *modelHarness) updateStart(l *Log) {
 	s := p.expectedFor(l)
 	s.start = l.Start()
@@ -129,14 +129,14 @@ func (p *modelHarness) moveStart(l *Log, start record.Offset) {
 	p.updateStart(l)
 }
 
-// reset empties a log and has it begin elsewhere.
+// reset empties a log and restarts it at another offset.
 func (p *modelHarness) reset(l *Log, start record.Offset) {
 	l.Reset(start)
 	p.expectedFor(l).modelLog = modelLog{start: start, end: start}
 	p.recordState()
 }
 
-// drop ends a log.
+// drop deletes a log.
 func (p *modelHarness) drop(l *Log) {
 	p.directory.Drop(l)
 	for i, s := range p.expected {
@@ -155,14 +155,14 @@ func (p *modelHarness) vote(state string, epoch int64) {
 	p.recordState()
 }
 
-// checkpoint has the directory fill everything and write a checkpoint, and waits a while.
+// checkpoint requests a full writeback and a checkpoint, and waits briefly.
 func (p *modelHarness) checkpoint(t *task.Task) error {
 	p.directory.checkpointer.forced = true
 	p.directory.checkpointer.wake.Raise()
 	return p.sleep(t, 8*time.Millisecond)
 }
 
-// sleep waits, and returns why the directory is offline if it is.
+// sleep waits, and returns the directory's failure if it is offline.
 func (p *modelHarness) sleep(t *task.Task, d time.Duration) error {
 	t.Sleep(p.loop.Now().Add(d))
 	return p.directory.Failure()
@@ -174,7 +174,7 @@ func (p *modelHarness) awaitDurable(t *task.Task) error {
 	return err
 }
 
-// verify reads everything, finds timestamps, and compares both with what should be there.
+// verify reads all batches, looks up their timestamps, and compares both with the model.
 func (p *modelHarness) verify(t *task.Task) error {
 	for number := range p.directory.Logs().All {
 		p.directory.readCache.invalidate(number)
@@ -189,7 +189,7 @@ func (p *modelHarness) verify(t *task.Task) error {
 	return p.verifyTimestamps(t)
 }
 
-// errViolation is what no fault excuses.
+// errViolation marks an error that no injected fault explains.
 var errViolation = errors.New("wrong")
 
 // verifyTimestamps finds each batch by its timestamp, which is its number.
@@ -212,7 +212,7 @@ func (p *modelHarness) verifyTimestamps(t *task.Task) error {
 	return nil
 }
 
-// adopt has the play go on from what was recovered.
+// adopt resets the model to the recovered state.
 func (p *modelHarness) adopt(s directoryState) {
 	p.expected = nil
 	for _, l := range s.logs {

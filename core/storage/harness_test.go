@@ -17,8 +17,8 @@ import (
 // harness is one simulated machine with one log directory.
 type harness struct {
 	host    *simworld.Machine
-	kernel  *kernel.Kernel   // of its world
-	node    *kernel.Node     // of the host
+	kernel  *kernel.Kernel   // the simulation kernel
+	node    *kernel.Node     // the simulated host
 	machine *simdisk.Machine // the host's disk
 	loop    *task.Loop
 	clock   env.Clock
@@ -56,7 +56,7 @@ func (r *harness) startProcess() env.Env {
 	return e
 }
 
-// runTask runs a story to its end.
+// runTask runs a task to completion.
 func (r *harness) runTask(fn func(t *task.Task)) {
 	ended := false
 	r.loop.Go("story", func(t *task.Task) {
@@ -88,10 +88,11 @@ func (r *harness) crash(kind simdisk.Crash) { r.host.Crash(kind == simdisk.Power
 
 func (r *harness) advance(d time.Duration) { r.kernel.Run(r.kernel.Now().Add(d)) }
 
-// step has f run within one step.
+// step runs f within one event loop step.
 func (r *harness) step(f func()) { r.host.Do(f) }
 
-// stateHash is the directory's state as one list of numbers, but for the journal's sequence, which every start moves.
+// stateHash returns the directory's state as a list of numbers. It omits the journal sequence,
+// which every start advances.
 func stateHash(d *Directory) (state []uint64) {
 	d.hashLogs(func(v uint64) { state = append(state, v) })
 	return slices.Delete(state, 1, 2)
@@ -106,7 +107,7 @@ func newBatch(base record.Offset, count int, epoch record.LeaderEpoch, value str
 	return b.Finish(base)
 }
 
-// newIdempotentBatch is made by an idempotent producer.
+// newIdempotentBatch returns a batch of an idempotent producer.
 func newIdempotentBatch(id int64, epoch int16, sequence int32, count int) []byte {
 	b := record.NewBuilder(nil, 0, 0)
 	b.SetProducer(id, epoch, sequence)
@@ -132,14 +133,14 @@ func mustAppendAsLeader(l *Log, p []byte, epoch record.LeaderEpoch) record.Offse
 	return base
 }
 
-// appendBytes appends a batch of about so many bytes.
+// appendBytes appends a batch of about the given size.
 func appendBytes(l *Log, bytes int) error {
 	p := newBatch(0, 1, 0, strings.Repeat("v", bytes))
 	_, err := l.AppendAsLeader(p, mustParseHeader(p), 0)
 	return err
 }
 
-// fillJournal appends until nothing more is taken.
+// fillJournal appends until the journal rejects an append.
 func (r *harness) fillJournal(l *Log) {
 	for taken := true; taken; r.advance(100 * time.Microsecond) {
 		r.step(func() { taken = appendBytes(l, 3000) == nil })
@@ -152,7 +153,7 @@ func mustAppendAsFollower(l *Log, p []byte) {
 	}
 }
 
-// readAllBatches reads everything a log holds, from memory or from the journal.
+// readAllBatches reads all of a log's batches, from memory or from the journal.
 func readAllBatches(t *task.Task, l *Log) (all []byte) {
 	for at := l.Start(); at < l.End(); {
 		s := &Slice{}
@@ -181,13 +182,13 @@ func (r *harness) stop() (err error) {
 	return err
 }
 
-// readFile returns a file of the stopped machine, and whether it is there.
+// readFile returns a file of the stopped machine, and whether it exists.
 func (r *harness) readFile(name string) (string, bool) {
 	p, ok := r.machine.Bytes("data/" + name)
 	return string(p), ok
 }
 
-// replaceFile puts other bytes into a file of a stopped machine; nil removes it.
+// replaceFile replaces a file's contents on a stopped machine. nil removes the file.
 func (r *harness) replaceFile(path string, p []byte) {
 	e := r.startProcess()
 	r.runTask(func(t *task.Task) {
@@ -204,14 +205,14 @@ func (r *harness) replaceFile(path string, p []byte) {
 	r.crash(simdisk.ProcessDeath)
 }
 
-// checkpoint has the directory write one with everything.
+// checkpoint forces a checkpoint with full writeback.
 func (r *harness) checkpoint() {
 	r.advance(time.Second)
 	r.step(func() {
 		r.directory.checkpointer.forced = true
 		r.directory.checkpointer.wake.Raise()
 	})
-	r.advance(20 * time.Second) // with time for what is tried again
+	r.advance(20 * time.Second) // long enough for retries
 }
 
 // useDefaultSizes gives the journal the sizes of the broker's default configs.
@@ -229,13 +230,13 @@ func mustWait[T any](t *task.Task, p *task.Pending[T]) T {
 	return value
 }
 
-// readLogBytes returns what the log holds.
+// readLogBytes returns the log's contents.
 func readLogBytes(r *harness, l *Log) (all []byte) {
 	r.runTask(func(t *task.Task) { all = readAllBatches(t, l) })
 	return all
 }
 
-// openWithLog opens the directory and returns what it said.
+// openWithLog opens the directory and returns its log output.
 func openWithLog(r *harness) (said string, err error) {
 	e := r.startProcess()
 	heard := &recordingLogger{}
@@ -250,14 +251,14 @@ func (h *recordingLogger) Say(line string) { h.lines = append(h.lines, line) }
 
 func (h *recordingLogger) Fail(err error) { h.lines = append(h.lines, err.Error()) }
 
-// discardLogger says nothing to nobody.
+// discardLogger discards log output.
 type discardLogger struct{}
 
 func (discardLogger) Say(string) {}
 
 func (discardLogger) Fail(error) {}
 
-// sliceLogger is a broker's talk as a list of lines.
+// sliceLogger collects log output as lines.
 type sliceLogger struct{ lines *[]string }
 
 func (h sliceLogger) Say(line string) { *h.lines = append(*h.lines, line) }

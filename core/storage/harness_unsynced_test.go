@@ -8,17 +8,19 @@ import (
 	"barnabas/core/record"
 )
 
-// unsyncedState is what a power loss may take of a log at some moment, though the journal is durable: large appends that only the system's memory has.
+// unsyncedState describes what a power loss may take from a log although the journal is durable:
+// the large appends that are only in the page cache.
 type unsyncedState struct {
 	log        *Log
 	version    uint64
 	end        record.Offset
-	from       record.Offset // what was not durable then
-	epochAtEnd bool          // an epoch began at the end: it goes with the batch that follows
+	from       record.Offset // first offset that was not durable
+	epochAtEnd bool          // an epoch began at the log end, and is lost with the next batch
 	contents   modelLog
 }
 
-// firstUnsyncedLargeAppend returns where the first batch begins that only a file has, and maybe not durably.
+// firstUnsyncedLargeAppend returns the base offset of the first batch that is only in a segment
+// file and may not be durable.
 func firstUnsyncedLargeAppend(l *Log) record.Offset {
 	for i := l.firstUnsynced(); i < len(l.tail); i++ {
 		if b := &l.tail[i]; b.bypassesJournal() && !b.lost {
@@ -28,7 +30,7 @@ func firstUnsyncedLargeAppend(l *Log) record.Offset {
 	return math.MaxInt64
 }
 
-// unsyncedStates returns that of the logs of a directory, where there may be any.
+// unsyncedStates returns the unsyncedState of each log that may have one.
 func unsyncedStates(d *Directory) (all []unsyncedState) {
 	if d == nil || !d.acksFromPageCache() || d.options.LargeAppendBytes == 0 {
 		return nil
@@ -41,7 +43,7 @@ func unsyncedStates(d *Directory) (all []unsyncedState) {
 	return all
 }
 
-// isSafe says whether a power loss leaves what the log had at that moment.
+// isSafe reports whether the log's state at that point survives a power loss.
 func (x *unsyncedState) isSafe() bool {
 	if x.log.version != x.version || x.log.directory.logs.At(x.log.Number) != x.log {
 		return x.from >= x.end && !x.epochAtEnd
@@ -54,7 +56,7 @@ func areSafe(all []unsyncedState) bool {
 	return !slices.ContainsFunc(all, func(x unsyncedState) bool { return !x.isSafe() })
 }
 
-// possibleOutcomes returns what a power loss may leave of a single log.
+// possibleOutcomes returns the states in which a power loss may leave a single log.
 func (x *unsyncedState) possibleOutcomes() (all []string) {
 	from := x.from
 	if x.log.version == x.version {

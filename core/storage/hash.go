@@ -1,12 +1,13 @@
 package storage
 
-// Hash feeds the state of the directory's logs to add, in a fixed order: what the logs are, and where it stands.
+// Hash feeds the state of the directory's logs to add in a fixed order: first the logical state,
+// then the physical layout.
 func (d *Directory) Hash(add func(uint64)) {
 	d.hashLogs(add)
 	d.hashPositions(add)
 }
 
-// hashLogs feeds what the logs are: ends, epochs, producers.
+// hashLogs feeds the logical state: offsets, leader epochs and producers.
 func (d *Directory) hashLogs(add func(uint64)) {
 	add(uint64(d.lastLogNumber))
 	add(d.journal.LastSequence())
@@ -23,7 +24,7 @@ func (d *Directory) hashLogs(add func(uint64)) {
 	}
 }
 
-// hashPositions feeds where the logs' batches stand.
+// hashPositions feeds the physical layout: segments and journal locations.
 func (d *Directory) hashPositions(add func(uint64)) {
 	for _, l := range d.logs.All {
 		add(uint64(l.writeback.syncedEnd))

@@ -12,50 +12,51 @@ import (
 	"barnabas/core/storage/segment"
 )
 
-// InspectedFile is a file to be looked at. Nothing is ever written to it.
+// InspectedFile is the input of Inspect, which never writes to it.
 type InspectedFile struct {
-	Name  string // without its folder
-	Dir   string // the name of the folder, without those above it; "" if it is not known
+	Name  string // the base name
+	Dir   string // the base name of its directory, or "" if unknown
 	Bytes io.ReaderAt
 	Size  int64
-	// OpenSibling opens another file of the same folder. Errors: it is not there.
+	// OpenSibling opens another file in the same directory. It fails if the file does not exist.
 	OpenSibling func(name string) (io.ReaderAt, int64, error)
 }
 
-// InspectOptions say how much to tell.
+// InspectOptions select the level of detail.
 type InspectOptions struct {
-	Entries bool // of commits
-	Records bool // of batches
+	Entries bool // list the entries of each commit
+	Records bool // list the records of each batch
 }
 
-// Item is one thing found in a file, as a kind and what there is to say of it.
+// Item describes one structure in a file.
 type Item struct {
 	Kind    string
-	Nested  bool   // it belongs to the item before it that is not within another
-	Problem string // what is damaged; "": nothing
+	Nested  bool   // it is part of the last item that is not nested
+	Problem string // describes the corruption, or is ""
 	Fields  []Field
 }
 
-// Field is a name and a value: a number, a text, a truth value, or a protocol.Message.
+// Field is a named value: a number, a string, a bool or a protocol.Message.
 type Field struct {
 	Name  string
 	Value any
 }
 
-// InspectResult is the outcome of looking at a file.
+// InspectResult summarizes an inspected file.
 type InspectResult struct {
 	Kind    string // the kind of file
-	Corrupt int    // how many of the items are damaged
+	Corrupt int    // the number of corrupt items
 }
 
-// ErrUnknownFile says that neither name nor first bytes tell what a file is.
+// ErrUnknownFile means that neither the name nor the first bytes of a file identify its format.
 var ErrUnknownFile = errors.New("neither its name nor its first bytes are those of a file of a log directory")
 
-// quarantinedCommitPrefix begins the names of the files with damaged commits.
+// quarantinedCommitPrefix is the name prefix of files that hold a corrupt commit.
 const quarantinedCommitPrefix = "quarantine-commit-"
 
-// Inspect looks at any file of a log directory, alone, and tells visit what it holds, in order. Batches and commits are
-// streamed: memory holds one of them at a time. Errors: ErrUnknownFile, the reader's, visit's; damage is no error.
+// Inspect decodes any single file of a log directory and calls visit for each item in order. It
+// holds only one batch or commit in memory at a time. Corruption is reported in the items and is
+// not an error. Errors: ErrUnknownFile, and those of the reader and of visit.
 func Inspect(file InspectedFile, o InspectOptions, visit func(Item) error) (InspectResult, error) {
 	in := &inspector{file: file, options: o, visit: visit}
 	what, inspect, err := in.recognize()
@@ -65,7 +66,7 @@ func Inspect(file InspectedFile, o InspectOptions, visit func(Item) error) (Insp
 	return InspectResult{what, in.corrupt}, err
 }
 
-// inspector is one file on its way through Inspect.
+// inspector holds the state of one call of Inspect.
 type inspector struct {
 	file    InspectedFile
 	options InspectOptions
@@ -73,7 +74,8 @@ type inspector struct {
 	corrupt int
 }
 
-// recognize tells by name, and else by the first bytes, what the file is and how to look at it.
+// recognize identifies the file by its name, or else by its first bytes, and returns its kind and
+// the function that decodes it.
 func (in *inspector) recognize() (what string, inspect func() error, err error) {
 	head := make([]byte, record.HeaderBytes)
 	n, err := in.file.read(head, 0)
@@ -129,18 +131,18 @@ func (in *inspector) recognize() (what string, inspect func() error, err error) 
 	return "", nil, ErrUnknownFile
 }
 
-// batchAt reads and checks the batch at the position.
+// batchAt reads and verifies the batch at the position.
 func (in *inspector) batchAt(position int64) (record.Header, error) {
 	w := fileWindow{file: in.file}
 	return w.readBatch(position)
 }
 
-// report hands an item on. wrong is "" or what is damaged.
+// report emits an item. problem describes its corruption, or is "".
 func (in *inspector) report(kind, problem string, fields ...Field) error {
 	return in.emit(Item{Kind: kind, Problem: problem, Fields: fields})
 }
 
-// reportNested hands on an item that belongs to the one before it.
+// reportNested emits an item that is part of the previous one.
 func (in *inspector) reportNested(kind, problem string, fields ...Field) error {
 	return in.emit(Item{Kind: kind, Nested: true, Problem: problem, Fields: fields})
 }
@@ -152,7 +154,7 @@ func (in *inspector) emit(i Item) error {
 	return in.visit(i)
 }
 
-// read fills p as far as the file goes, and says how far.
+// read fills p up to the end of the file and returns the number of bytes read.
 func (f *InspectedFile) read(p []byte, at int64) (int, error) {
 	if at >= f.Size {
 		return 0, nil
@@ -164,7 +166,7 @@ func (f *InspectedFile) read(p []byte, at int64) (int, error) {
 	return n, err
 }
 
-// readAll reads the file into memory. Errors: the reader's; it is larger than such a file can be.
+// readAll reads the file into memory. Errors: errTooLarge, and those of the reader.
 func (f *InspectedFile) readAll() ([]byte, error) {
 	if f.Size > maxWholeFileBytes {
 		return nil, fmt.Errorf("%w: %d bytes", errTooLarge, f.Size)
@@ -174,7 +176,7 @@ func (f *InspectedFile) readAll() ([]byte, error) {
 	return p[:n], err
 }
 
-// readCheckpoint reads as much of a checkpoint file as its header names. Errors: the reader's.
+// readCheckpoint reads a checkpoint file up to the length that its header gives.
 func (f *InspectedFile) readCheckpoint() ([]byte, error) {
 	p := make([]byte, env.BlockBytes)
 	n, err := f.read(p, 0)
@@ -185,7 +187,7 @@ func (f *InspectedFile) readCheckpoint() ([]byte, error) {
 	return p[:n], err
 }
 
-// openSibling opens another file of the folder.
+// openSibling opens another file in the same directory.
 func (f *InspectedFile) openSibling(name string) (InspectedFile, error) {
 	if f.OpenSibling == nil {
 		return InspectedFile{}, errors.New("no folder is known")

@@ -7,10 +7,11 @@ import (
 	"barnabas/core/storage/segment"
 )
 
-// indexInterval is only there for ParseIndex to have one: nothing is appended to what is parsed here.
+// indexInterval is a placeholder for the parser. It has no effect, because nothing is appended to
+// these indexes.
 const indexInterval = 4096
 
-// openLogFile opens the .log that an index belongs to. ok is false when it is not there.
+// openLogFile opens the .log file that belongs to the index. ok is false if it does not exist.
 func (in *inspector) openLogFile(base record.Offset) (w *fileWindow, ok bool) {
 	name := segment.FileName{Offset: base, Kind: segment.Log}
 	of := name.String()
@@ -21,12 +22,13 @@ func (in *inspector) openLogFile(base record.Offset) (w *fileWindow, ok bool) {
 	return &fileWindow{file: file}, err == nil
 }
 
-// reportUnverified tells that there is nothing to compare an index with.
+// reportUnverified reports that the index has no .log file to be checked against.
 func (in *inspector) reportUnverified(entries int) error {
 	return in.report("verified", "", Field{"entries", entries}, Field{"is", "not compared: its .log is not beside it"})
 }
 
-// offsetIndex tells an offset index, and compares each entry with the batch that stands at its position.
+// offsetIndex reports the entries of an offset index, and checks each against the batch at its
+// position.
 func (in *inspector) offsetIndex(base record.Offset) error {
 	p, err := in.file.readAll()
 	if err != nil {
@@ -59,7 +61,8 @@ func (in *inspector) offsetIndex(base record.Offset) error {
 	return nil
 }
 
-// timeIndex tells a time index, and compares each entry with the batch that holds its offset.
+// timeIndex reports the entries of a time index, and checks each against the batch that holds its
+// offset.
 func (in *inspector) timeIndex(base record.Offset) error {
 	p, err := in.file.readAll()
 	if err != nil {
@@ -99,8 +102,8 @@ func (in *inspector) timeIndex(base record.Offset) error {
 	return nil
 }
 
-// find walks on from a position to the good batch that holds the offset, and returns where it stopped: at that batch, or at the
-// first beyond it.
+// find scans from a position for the valid batch that holds the offset. It returns where it
+// stopped: at that batch, or at the first one after the offset.
 func (w *fileWindow) find(
 	offset record.Offset, at int64, next, base record.Offset,
 ) (record.Header, int64, record.Offset, bool, error) {

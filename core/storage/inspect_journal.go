@@ -7,7 +7,7 @@ import (
 	"barnabas/core/storage/journal"
 )
 
-// journalSegment tells the header and every commit of a segment of the journal.
+// journalSegment reports the header and all commits of a journal segment.
 func (in *inspector) journalSegment() error {
 	number := int64(-1)
 	if n, ok := journal.SegmentNumber(in.file.Name); ok {
@@ -37,7 +37,8 @@ func (in *inspector) journalSegment() error {
 	return journal.InspectSegment(in.file.Bytes, in.file.Size, facts, in.journalContext(facts), in.finding)
 }
 
-// journalContext is what the checkpoints and the next segment beside this one say of its journal.
+// journalContext collects what the checkpoints and the next segment in the same directory say about
+// the journal.
 func (in *inspector) journalContext(facts journal.SegmentInfo) (k journal.InspectContext) {
 	for which := range uint64(2) {
 		file, err := in.file.openSibling(journal.CheckpointName(which))
@@ -62,7 +63,7 @@ func (in *inspector) journalContext(facts journal.SegmentInfo) (k journal.Inspec
 	return k
 }
 
-// finding tells one finding of a segment.
+// finding reports one finding of journal.InspectSegment.
 func (in *inspector) finding(f journal.Finding) error {
 	c := &f.Commit
 	place := []Field{{"position", f.Position}, {"sequence", f.Sequence}}
@@ -100,7 +101,7 @@ func (in *inspector) finding(f journal.Finding) error {
 	return journal.EachEntry(c.Entries, in.entry)
 }
 
-// quarantined tells a damaged commit that a recovery has put aside.
+// quarantined reports a corrupt commit that recovery has quarantined.
 func (in *inspector) quarantined() error {
 	p, err := in.file.readAll()
 	if err != nil {
@@ -124,7 +125,7 @@ var entryNames = [...]string{
 	journal.Written: "written", journal.Synced: "synced",
 }
 
-// entry tells one entry of a commit, with what its kind has.
+// entry reports one entry of a commit, with the fields of its kind.
 func (in *inspector) entry(e journal.Entry) error {
 	fields := []Field{{"kind", entryNames[e.Kind]}}
 	if e.Log != 0 {
@@ -187,7 +188,7 @@ func durabilityText(number int64) string {
 	return fmt.Sprintf("unknown (%d)", number)
 }
 
-// onlyZeros says whether there is nothing but zeros from the position on.
+// onlyZeros reports whether the file holds only zeros from the position on.
 func (in *inspector) onlyZeros(at int64) (bool, error) {
 	p := make([]byte, 256<<10)
 	for at < in.file.Size {
@@ -207,7 +208,7 @@ func (in *inspector) onlyZeros(at int64) (bool, error) {
 	return true, nil
 }
 
-// journalCheckpoint tells a checkpoint and the state in it.
+// journalCheckpoint reports a checkpoint and the state in it.
 func (in *inspector) journalCheckpoint() error {
 	p, err := in.file.readCheckpoint()
 	if err != nil {
@@ -244,7 +245,7 @@ func (in *inspector) journalCheckpoint() error {
 	return in.state(d)
 }
 
-// state tells what a checkpoint knows of the directory.
+// state reports the directory state of a checkpoint.
 func (in *inspector) state(d *Directory) error {
 	under := "unknown"
 	if n := len(d.node.pastDurability); n > 0 {
@@ -271,7 +272,7 @@ func (in *inspector) state(d *Directory) error {
 	return nil
 }
 
-// logState tells a log of a checkpoint, with all that belongs to it.
+// logState reports one log of a checkpoint and its nested items.
 func (in *inspector) logState(l *Log) error {
 	err := in.report("log", "", Field{"number", uint64(l.Number)}, Field{"name", l.Name},
 		Field{"topic", uuidEncoding.EncodeToString(l.TopicID[:])}, Field{"start", l.start}, Field{"end", l.end},

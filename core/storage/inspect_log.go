@@ -10,17 +10,17 @@ import (
 	"barnabas/core/record"
 )
 
-// fileWindow is a part of a file in memory, which moves along with who reads it.
+// fileWindow is a read buffer that slides over a file.
 type fileWindow struct {
 	file       InspectedFile
 	memory     []byte
-	base       int64 // position of memory[0]
-	validBytes int   // bytes of memory that are the file's
+	base       int64 // the file position of memory[0]
+	validBytes int   // how much of memory holds file contents
 }
 
 const windowBytes = 1 << 20
 
-// peek returns at least so many bytes from the position on, as far as the file has them.
+// peek returns at least need bytes from the position on, or fewer at the end of the file.
 func (w *fileWindow) peek(position int64, need int) ([]byte, error) {
 	if from := position - w.base; from >= 0 && from <= int64(w.validBytes) &&
 		(int64(w.validBytes)-from >= int64(need) || w.base+int64(w.validBytes) == w.file.Size) {
@@ -34,7 +34,8 @@ func (w *fileWindow) peek(position int64, need int) ([]byte, error) {
 	return w.memory[:n], err
 }
 
-// peekBatch returns memory that begins with the batch at the position, and holds all of it as far as its length can be believed.
+// peekBatch returns bytes that begin at the position and include the whole batch there, if its
+// length is plausible.
 func (w *fileWindow) peekBatch(position int64) ([]byte, error) {
 	p, err := w.peek(position, record.HeaderBytes)
 	if err != nil || len(p) < record.HeaderBytes {
@@ -47,7 +48,7 @@ func (w *fileWindow) peekBatch(position int64) ([]byte, error) {
 	return w.peek(position, int(length))
 }
 
-// readBatch reads and checks the batch at the position. Errors: the reader's; what is wrong with it.
+// readBatch reads and verifies the batch at the position.
 func (w *fileWindow) readBatch(position int64) (record.Header, error) {
 	p, err := w.peekBatch(position)
 	if err != nil {
@@ -56,8 +57,8 @@ func (w *fileWindow) readBatch(position int64) (record.Header, error) {
 	return record.Check(p)
 }
 
-// logSegment tells every batch of a segment's file that begins at the base offset. Where one is bad it goes on at the next good
-// one.
+// logSegment reports every batch of the segment with the given base offset. After a corrupt batch
+// it continues at the next valid one.
 func (in *inspector) logSegment(base record.Offset) error {
 	w := &fileWindow{file: in.file}
 	next, epoch := base, record.LeaderEpoch(-1)
@@ -93,8 +94,9 @@ func (in *inspector) logSegment(base record.Offset) error {
 	return nil
 }
 
-// isPadding says whether nothing but zeros stands between the position and the end of the file: a segment that is written to is
-// filled up to whole blocks, by Kafka to its greatest size. A few zeros elsewhere are what is left of a batch.
+// isPadding reports whether the file holds only padding from the position on. This broker pads the
+// active segment with zeros to a whole block, and Kafka may preallocate it to its maximum size. A
+// few zeros in any other file are the remains of a batch.
 func (in *inspector) isPadding(at, good int64) (bool, error) {
 	few := good-at < record.HeaderBytes && in.file.Size%env.BlockBytes != 0
 	if good < in.file.Size || few {
@@ -103,8 +105,8 @@ func (in *inspector) isPadding(at, good int64) (bool, error) {
 	return in.onlyZeros(at)
 }
 
-// checkBatchOrder says what is wrong with a batch behind the offset and epoch before it. Offsets may be missing: another program may
-// have compacted the log.
+// checkBatchOrder checks that neither the offset nor the leader epoch of a batch goes backwards.
+// Gaps are allowed, because Kafka may have compacted the log.
 func checkBatchOrder(h *record.Header, next record.Offset, epoch record.LeaderEpoch) error {
 	if h.BaseOffset < next {
 		return fmt.Errorf("a batch says offset %d where %d belongs", h.BaseOffset, next)
@@ -115,7 +117,8 @@ func checkBatchOrder(h *record.Header, next record.Offset, epoch record.LeaderEp
 	return nil
 }
 
-// resync searches byte by byte for the next good batch of the segment, and returns its position, or the file's size.
+// resync searches byte by byte for the next valid batch of the segment, and returns its position or
+// the file size.
 func (w *fileWindow) resync(at int64, next, base record.Offset) (int64, error) {
 	for ; at+record.HeaderBytes <= w.file.Size; at++ {
 		p, err := w.peek(at, record.HeaderBytes)
@@ -139,8 +142,8 @@ func (w *fileWindow) resync(at int64, next, base record.Offset) (int64, error) {
 	return w.file.Size, nil
 }
 
-// batch tells a batch that is good by its checksum, and its records if that is asked for. expected is the offset after the
-// batch before it.
+// batch reports a batch with a valid CRC, and its records if they were requested. expected is the
+// end offset of the previous batch.
 func (in *inspector) batch(h *record.Header, at int64, p []byte, expected record.Offset) error {
 	problem := ""
 	if h.Attributes.Codec() == 0 {

@@ -9,11 +9,11 @@ import (
 	"barnabas/core/record"
 )
 
-// metadataDir is the folder of the metadata log.
+// metadataDir is the partition directory of the metadata log.
 const metadataDir = "__cluster_metadata-0"
 
-// records tells the records of an uncompressed batch, decoded where it is known what they are. Those of the metadata log are
-// decoded in any case: one that can't be is damage.
+// records reports the records of an uncompressed batch, decoded if their schema is known. Metadata
+// records are always decoded, because one that fails to decode is corrupt.
 func (in *inspector) records(h *record.Header, p []byte) error {
 	control, metadata := h.Attributes.IsControl(), in.file.Dir == metadataDir
 	if !in.options.Records && !metadata {
@@ -43,7 +43,7 @@ func (in *inspector) records(h *record.Header, p []byte) error {
 	})
 }
 
-// controlNames are the types of control records that hold no message of raft's.
+// controlNames names the control record types that are not Raft messages.
 var controlNames = [...]string{0: "abort", 1: "commit"}
 
 func controlFields(r *record.Record) ([]Field, error) {
@@ -74,8 +74,8 @@ func metadataFields(r *record.Record) ([]Field, error) {
 	return fields, nil
 }
 
-// redactSecrets returns what anybody may see of a metadata record, and the names of the fields that it leaves empty for that. What
-// Kafka stores of a user's password is nearly as good as the password.
+// redactSecrets returns a metadata record without its secrets, and the names of the fields that it
+// cleared. A stored SCRAM credential is nearly as sensitive as the password.
 func redactSecrets(m protocol.Message) (shown protocol.Message, hidden string) {
 	switch m := m.(type) {
 	case *protocol.ConfigRecord:
@@ -91,13 +91,13 @@ func redactSecrets(m protocol.Message) (shown protocol.Message, hidden string) {
 	return m, ""
 }
 
-// messageName is the name of the message's type, which is Kafka's for it.
+// messageName returns the Go type name of the message, which is also Kafka's name for it.
 func messageName(m protocol.Message) string {
 	name := fmt.Sprintf("%T", m)
 	return name[strings.LastIndexByte(name, '.')+1:]
 }
 
-// dataFields are the bytes as they are, nil for null: how to show them is for who shows them.
+// dataFields returns the raw key, value and headers, with nil for null. The caller formats them.
 func dataFields(r *record.Record) []Field {
 	fields := []Field{{"key", r.Key}, {"value", r.Value}}
 	for _, h := range r.Headers {

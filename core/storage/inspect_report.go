@@ -6,49 +6,50 @@ import (
 	"barnabas/core/task"
 )
 
-// Report is what a directory is, as plain data.
+// Report describes the state of a directory as plain data.
 type Report struct {
-	Durability  string // that the journal was last written under; "": it says none
+	Durability  string // the config under which the journal was last written, or "" if unknown
 	BrokerEpoch int64
 	Logs        []LogReport // by number
 	Wastes      []TrashReport
 }
 
-// LogReport is what one log is.
+// LogReport describes one log.
 type LogReport struct {
 	Number     uint64
-	Name       string // of its folder
+	Name       string // of its partition directory
 	Start, End record.Offset
 	Bytes      int64 // of all its batches
-	Unfilled   int64 // of these, not in its files: the journal has them
-	Folder     bool  // its folder is there, durably
+	Unfilled   int64 // the part of Bytes that is only in the journal
+	Folder     bool  // its partition directory exists durably
 	Doubts     []CorruptRangeReport
 	Segments   []SegmentReport
 }
 
-// CorruptRangeReport is a range of offsets that is offline.
+// CorruptRangeReport describes a range of offsets that is offline.
 type CorruptRangeReport struct {
 	Base, Last record.Offset
-	Why        string // "": it was found before
+	Why        string // "" if an earlier process found it
 }
 
-// SegmentReport is what the files of a segment must be.
+// SegmentReport describes what the files of a segment must hold.
 type SegmentReport struct {
-	Name      string // of its .log
+	Name      string // of its .log file
 	Base, End record.Offset
 	Bytes     uint32
-	Filled    uint32   // of these, in its file at least; all that stands behind them means nothing
-	Sealed    bool     // it is complete: its file has the very size
-	Derived   []string // names of the files that can be made anew from it, if they are there
+	Filled    uint32   // the part of Bytes that the file holds; later bytes in the file are meaningless
+	Sealed    bool     // the segment is complete, and its file has exactly Bytes bytes
+	Derived   []string // names of the index files, which may be missing and can be rebuilt
 }
 
-// TrashReport is a file or folder that waits for its removal, by the names it has before and after it left its log.
+// TrashReport describes a file or directory that awaits deletion, with its names before and after
+// the rename.
 type TrashReport struct {
-	From, To string // below the directory
+	From, To string // relative to the log directory
 	Folder   bool
 }
 
-// Report says what the directory is now.
+// Report describes the current state of the directory.
 func (d *Directory) Report() Report {
 	r := Report{BrokerEpoch: d.node.brokerEpoch}
 	if n := len(d.node.pastDurability); n > 0 {
@@ -86,9 +87,10 @@ func (l *Log) report() LogReport {
 	return r
 }
 
-// VerifyBatches checks every batch in the files of all logs, and puts in doubt what is damaged. It returns how many batches are good,
-// and their bytes. The directory takes nothing more and keeps nothing after it. Requires: called before the directory's tasks
-// had a turn, so in the step that opened it. Errors: the disk's.
+// VerifyBatches verifies every batch in the segment files of all logs, and marks the corrupt ones.
+// It returns the number and total size of the valid batches. Afterwards the directory accepts no
+// appends and runs no background tasks. Requires: it is called in the step that opened the
+// directory, before those tasks have run.
 func (d *Directory) VerifyBatches(t *task.Task) (batches, bytes int64, err error) {
 	d.stopping = true
 	for _, l := range d.logs.All {

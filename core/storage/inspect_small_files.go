@@ -4,7 +4,8 @@ import (
 	"barnabas/core/storage/segment"
 )
 
-// decodeFile reads a small file whole and decodes it. What is wrong with it is told as an item of the kind, and ok is false then.
+// decodeFile reads and decodes a whole file. If decoding fails, it reports an item of the given
+// kind and ok is false.
 func decodeFile[T any](in *inspector, kind string, decode func([]byte) (T, error)) (value T, ok bool, err error) {
 	p, err := in.file.readAll()
 	if err != nil {
@@ -63,7 +64,7 @@ func (in *inspector) metaProperties() error {
 		Field{"directory", uuidEncoding.EncodeToString(m.Directory[:])}, Field{"is", versionText(m.Version)})
 }
 
-// versionText says what a version of meta.properties means here.
+// versionText explains a version of meta.properties.
 func versionText(version int) string {
 	switch version {
 	case exclusiveVersion:

@@ -16,14 +16,14 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// inspectOutput is an outcome of Inspect, its items as text.
+// inspectOutput is the result of Inspect, with its items as text.
 type inspectOutput struct {
 	InspectResult
 	items []string
 	err   error
 }
 
-// inspect looks at a file of a folder that holds no more than these.
+// inspect inspects one file of a directory that holds only the given files.
 func inspect(dir, name string, files map[string][]byte, o InspectOptions) (got inspectOutput) {
 	open := func(name string) (io.ReaderAt, int64, error) {
 		p, ok := files[name]
@@ -58,7 +58,8 @@ const (
 	timesName = "00000000000000000100.timeindex"
 )
 
-// indexedFiles are a segment of count batches of two records, from offset 100 on, and its indexes.
+// indexedFiles returns a segment of count two-record batches starting at offset 100, and its
+// indexes.
 func indexedFiles(count int) map[string][]byte {
 	x := segment.NewIndex(100, 300)
 	var p []byte
@@ -72,7 +73,7 @@ func indexedFiles(count int) map[string][]byte {
 	return map[string][]byte{logName: p, indexName: x.OffsetBytes(0), timesName: x.TimeBytes(0)}
 }
 
-// openAndRun opens the directory, and has story told in the same step.
+// openAndRun opens the directory and runs a function in the same step.
 func (r *harness) openAndRun(fn func(*task.Task, *Directory)) (d *Directory) {
 	e := r.startProcess()
 	r.runTask(func(t *task.Task) {
@@ -98,15 +99,15 @@ func TestInspectASegment(t *testing.T) {
 	if want := "record offset=103 timestamp=103 key= value=valuevalue"; !strings.HasPrefix(got.items[5], want) {
 		t.Errorf("%s\nwant %s", got.items[5], want)
 	}
-	files[logName] = append(files[logName], make([]byte, 1000)...) // filled up to whole blocks
+	files[logName] = append(files[logName], make([]byte, 1000)...) // padded to whole blocks
 	got = inspect("t-0", logName, files, InspectOptions{})
 	if want := fmt.Sprintf("zeros position=%d bytes=1000", 6*size); got.Corrupt != 0 || got.items[6] != want {
 		t.Errorf("%v", got)
 	}
 }
 
-// Every byte of a batch that is turned over is found, but for those of its epoch and offset that make a larger one: both are
-// outside the checksum. The batches around it are told all the same.
+// Flipping any byte of a batch is detected, unless it increases the leader epoch or base offset,
+// which the CRC does not cover. The neighboring batches are still reported.
 func TestInspectFindsEveryFlip(t *testing.T) {
 	files := indexedFiles(4)
 	good := files[logName]
@@ -136,7 +137,7 @@ func TestInspectFindsEveryFlip(t *testing.T) {
 	}
 }
 
-// Batches larger than what is read at once are told, and searched for behind damage.
+// Batches larger than the read size are reported, and are found again after corruption.
 func TestInspectLargeBatches(t *testing.T) {
 	one := newBatch(100, 1, 0, strings.Repeat("a", windowBytes+1000))
 	two := newBatch(101, 1, 0, strings.Repeat("b", 3*windowBytes))
@@ -177,7 +178,8 @@ func TestInspectIndexes(t *testing.T) {
 	}
 }
 
-// The metadata log's records are decoded; one that can't be is damage, though its batch has a good checksum.
+// Metadata log records are decoded. An undecodable record is corruption even if its batch has a
+// valid CRC.
 func TestInspectMetadata(t *testing.T) {
 	topic := protocol.NewTopicRecord()
 	topic.Name = "orders"
@@ -212,7 +214,7 @@ func TestInspectMetadata(t *testing.T) {
 	}
 }
 
-// Records of the metadata log are told without passwords, and without what is stored of them.
+// Metadata log records are printed without passwords or stored credentials.
 func TestInspectTellsNoSecret(t *testing.T) {
 	b := record.NewBuilder(nil, 0, 1)
 	for _, m := range []protocol.Message{
@@ -271,7 +273,8 @@ func TestInspectSmallFiles(t *testing.T) {
 	}
 }
 
-// A checkpoint tells all of its state, and the segments beside it are told with what it knows.
+// Inspecting a checkpoint reports its whole state, and journal segments are classified using the
+// checkpoints next to them.
 func TestInspectADirectory(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	d := r.openAndRun(func(*task.Task, *Directory) {})
@@ -322,7 +325,7 @@ func TestInspectADirectory(t *testing.T) {
 			t.Errorf("nothing is like %s in\n%v", want, all)
 		}
 	}
-	// A commit at the end of a segment that the next one does not go on from is missing.
+	// If the next segment does not continue from a segment's last commit, a commit is missing.
 	first := files["journal-0000000001.segment"]
 	last := bytes.LastIndex(first[:len(first)-1], []byte("JCMT"))
 	first[last+1] ^= 1
@@ -331,7 +334,7 @@ func TestInspectADirectory(t *testing.T) {
 	}
 }
 
-// The report has what the directory has, and Examine finds damage in files that redo did not touch.
+// The report matches the directory, and Examine finds corruption in files that replay did not read.
 func TestReportAndExamine(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	d := r.openAndRun(func(*task.Task, *Directory) {})

@@ -8,30 +8,33 @@ import (
 	"barnabas/core/task"
 )
 
-// A clean stop hands the directory over: it then holds all that Apache Kafka would have left, and Kafka may start on it
-// (rules K1, J16). The order is what makes that safe:
+// A clean shutdown exports the directory: it then holds everything that Apache Kafka would have
+// left, and Kafka can start on it (rules K1, J16). The order of the steps makes this crash-safe:
 //
-//	partition folders, checkpoint files, quorum-state    complete and durable
-//	the journal's closing commit                         nothing follows it
-//	.kafka_cleanshutdown                                 signed with that commit
-//	meta.properties, version=1                           from here on the directory is Kafka's as much as ours
+//	partition directories, offset checkpoints, quorum-state    complete and durable
+//	the journal's closing commit                               nothing follows it
+//	.kafka_cleanshutdown                                       signed with that commit
+//	meta.properties, version=1                                 now either broker may open it
 //
-// A crash before the last step leaves a directory of version 2, which the journal describes. What Kafka does afterwards
-// shows in the signature: it removes the file at its start and writes one of its own at its stop.
+// A crash before the last step leaves a directory of version 2, which the journal describes. The
+// signature reveals whether Kafka has used the directory since, because Kafka removes the file at
+// startup and writes its own at shutdown.
 
-// QuorumState is what quorum-state says: what a voter must not forget.
+// QuorumState is the content of Kafka's quorum-state file: what a Raft voter must persist.
 type QuorumState = segment.QuorumState
 
-// QuorumStateCodec are the two forms a vote is kept in: as the journal has it, and as quorum-state has it.
+// QuorumStateCodec converts the quorum state between its opaque form in the journal and the
+// quorum-state file.
 type QuorumStateCodec struct {
 	ToFile   func(vote []byte) (QuorumState, error)
 	FromFile func(QuorumState) []byte
 }
 
-// errNotExportable is why a directory is not handed over.
+// errNotExportable wraps the reason why a directory cannot be left in Kafka's format.
 var errNotExportable = errors.New("the folder stays in this broker's own form, which Apache Kafka refuses")
 
-// export writes Kafka's files. Requires: everything was filled and synced. Errors: errNotExportable; the disk's.
+// export writes Kafka's files. Requires: all logs are written back and synced. Errors:
+// errNotExportable, I/O errors.
 func (d *Directory) export(t *task.Task) error {
 	if len(d.trash.items) > 0 {
 		return fmt.Errorf("%w: %s is not removed yet", errNotExportable, d.trash.items[0].from)
@@ -51,7 +54,7 @@ func (d *Directory) export(t *task.Task) error {
 		return err
 	}
 	for _, l := range logs {
-		if err := l.checkExportable(); err != nil { // exporting reads files, and may have found damage
+		if err := l.checkExportable(); err != nil { // the export reads files and may have found corruption
 			return err
 		}
 	}
@@ -61,7 +64,7 @@ func (d *Directory) export(t *task.Task) error {
 	return d.syncDir(t, d.options.Dir)
 }
 
-// checkExportable says why the log can't be handed over, or nil.
+// checkExportable returns an error if the log cannot be exported.
 func (l *Log) checkExportable() error {
 	_, err := segment.ParsePartitionDir(l.Name)
 	switch {
@@ -77,7 +80,8 @@ func (l *Log) checkExportable() error {
 	return nil
 }
 
-// exportOffsets writes the files in the root with an offset for each partition. The metadata log is in none of them.
+// exportOffsets writes Kafka's offset checkpoint files in the root of the directory. They do not
+// include the metadata log.
 func (d *Directory) exportOffsets(t *task.Task, logs []*Log) error {
 	var ends, starts, marks, clean []segment.PartitionOffset
 	for _, l := range logs {
@@ -109,7 +113,7 @@ func (d *Directory) exportOffsets(t *task.Task, logs []*Log) error {
 		{segment.CleanerFile, clean},
 	} {
 		if f.name == segment.CleanerFile && len(f.offsets) == 0 {
-			continue // Kafka makes it when it needs it
+			continue // Kafka creates it on demand
 		}
 		if err := d.recreateFile(t, d.options.Dir+"/"+f.name, segment.EncodeOffsets(f.offsets)); err != nil {
 			return err
@@ -118,12 +122,13 @@ func (d *Directory) exportOffsets(t *task.Task, logs []*Log) error {
 	return nil
 }
 
-// signature names the last commit of the journal.
+// signature identifies the journal and its last commit.
 func (d *Directory) signature() string {
 	return fmt.Sprintf("%x-%d", d.journal.ID(), d.journal.LastSequence())
 }
 
-// releaseOwnership makes the directory Kafka's as much as ours. Requires: it was exported, and the journal is closed.
+// releaseOwnership marks the directory as usable by Apache Kafka. Requires: it has been exported,
+// and the journal is closed.
 func (d *Directory) releaseOwnership(t *task.Task) error {
 	root := d.options.Dir + "/"
 	if err := d.recreateFile(t, root+segment.CleanShutdownFile,

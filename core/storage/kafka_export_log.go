@@ -10,18 +10,18 @@ import (
 	"barnabas/core/task"
 )
 
-// export has the log's folder hold what Kafka would have left, and no file of a segment or a snapshot beside it.
-// Errors: errNotExportable; the disk's.
+// export makes the partition directory hold what Kafka would have left, and no other segment or
+// snapshot files. Errors: errNotExportable, I/O errors.
 func (l *Log) export(t *task.Task) error {
 	d := l.directory
 	if err := l.createDir(t); err != nil {
 		return err
 	}
-	if l.dir.exported && !l.alwaysSync { // but leader epochs may have begun
+	if l.dir.exported && !l.alwaysSync { // only the leader epochs can have changed
 		if l.epochs.Fingerprint() == l.dir.exportedEpochs {
 			return nil
 		}
-		// Its name is durable, and stays.
+		// The file's name is already durable, so overwrite it in place.
 		return d.writeWholeFile(t, l.dirPath()+"/"+segment.LeaderEpochFile, l.encodeEpochFile())
 	}
 	if err := l.renameForKafka(t); err != nil {
@@ -54,12 +54,12 @@ func (l *Log) export(t *task.Task) error {
 	return d.syncDir(t, l.dirPath())
 }
 
-// markExported notes that the log's folder holds what a clean stop has to leave.
+// markExported records that the partition directory holds what a clean shutdown must leave.
 func (l *Log) markExported() {
 	l.dir.exported, l.dir.exportedEpochs = true, l.epochs.Fingerprint()
 }
 
-// exportQuorumState writes quorum-state beside the metadata log.
+// exportQuorumState writes quorum-state, if this is the metadata log.
 func (l *Log) exportQuorumState(t *task.Task) error {
 	d := l.directory
 	if !l.alwaysSync || d.node.quorumState == nil {
@@ -72,8 +72,8 @@ func (l *Log) exportQuorumState(t *task.Task) error {
 	return d.recreateFile(t, l.dirPath()+"/"+segment.QuorumStateFile, segment.EncodeQuorumState(state))
 }
 
-// exportSegments has each segment's files complete, and returns their names. A log without segments gets an empty one, as
-// Kafka would make it.
+// exportSegments completes the files of each segment and returns their names. A log without
+// segments gets an empty one, as in Kafka.
 func (l *Log) exportSegments(t *task.Task, names []string) (wanted []string, err error) {
 	segments := l.segments
 	if len(segments) == 0 {
@@ -104,7 +104,8 @@ func (l *Log) exportSegments(t *task.Task, names []string) (wanted []string, err
 	return wanted, nil
 }
 
-// exportLogFile cuts the segment's file to its size: the zeros after its last batch would be damage to Kafka.
+// exportLogFile truncates the segment file to its exact size. Kafka would treat the zero padding as
+// corruption.
 func (l *Log) exportLogFile(t *task.Task, s *logSegment, cut bool) error {
 	d := l.directory
 	mode := env.OpenExisting
@@ -139,8 +140,8 @@ func (l *Log) exportLogFile(t *task.Task, s *logSegment, cut bool) error {
 	return err
 }
 
-// exportIndex writes the index of a segment that has none in its files yet. What the log knows of its index stays as it
-// is: the next process begins from the checkpoint, and finds these files or not.
+// exportIndex writes the index files of a segment that has none yet. It does not record them in the
+// log's state: the next process starts from the checkpoint, and does not depend on these files.
 func (l *Log) exportIndex(t *task.Task, s *logSegment) error {
 	if s.index == nil && s.size == 0 {
 		s.index = newIndex(s.base, &l.config)
@@ -152,7 +153,8 @@ func (l *Log) exportIndex(t *task.Task, s *logSegment) error {
 	return err
 }
 
-// removeStaleFiles removes the files of segments and snapshots that are no part of the log: a crash left them.
+// removeStaleFiles removes segment and snapshot files that are not part of the log, which a crash
+// may have left.
 func (l *Log) removeStaleFiles(t *task.Task, names, wanted []string) error {
 	d := l.directory
 	for _, name := range names {

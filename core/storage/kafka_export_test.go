@@ -14,8 +14,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// populateDirectory is a directory with all that a folder of Kafka's must show: several segments, producers, deleted records, epochs,
-// an empty log, and one that was dropped.
+// populateDirectory fills a directory with everything that an export must represent: several
+// segments, producers, deleted records, epochs, an empty log, and a dropped log.
 func populateDirectory(r *harness) {
 	d := r.mustOpen()
 	r.step(func() {
@@ -41,7 +41,8 @@ func populateDirectory(r *harness) {
 	r.advance(time.Second)
 }
 
-// What the metadata say may still begin an epoch in any step of a stop. Nothing is written to files that are closed.
+// A metadata update may begin a leader epoch at any step of a shutdown. Closed files must not be
+// written.
 func TestAClosedJournalIsLeftAlone(t *testing.T) {
 	for at, steps := 0, 1; at < steps; at++ {
 		r := newHarness(4, simdisk.PosixMin)
@@ -68,7 +69,7 @@ func TestACleanStopLeavesKafkasFiles(t *testing.T) {
 		r := newHarness(3, s)
 		populateDirectory(r)
 		d, l := r.directory, r.directory.Find(topic, 0)
-		// Its timestamp is in no index until the segment is closed.
+		// Its timestamp is not indexed until the segment is sealed.
 		r.step(func() { mustAppendAsLeader(l, newBatch(27, 1, 1, "x"), 1) })
 		r.advance(time.Second)
 		r.step(func() { l.AdvanceHighWatermark(l.DurableEnd()) })
@@ -81,7 +82,7 @@ func TestACleanStopLeavesKafkasFiles(t *testing.T) {
 		if err := r.stop(); err != nil {
 			t.Fatal(err)
 		}
-		r.crash(simdisk.PowerLoss) // a stop leaves nothing that a power loss could take
+		r.crash(simdisk.PowerLoss) // a clean shutdown leaves nothing unsynced
 		for name, want := range map[string]string{
 			"recovery-point-offset-checkpoint":        "0\n2\norders 0 28\norders 1 0\n",
 			"replication-offset-checkpoint":           "0\n2\norders 0 28\norders 1 0\n",
@@ -110,8 +111,8 @@ func TestACleanStopLeavesKafkasFiles(t *testing.T) {
 	}
 }
 
-// checkSegments looks into the files of each segment: nothing but batches, each index entry at its batch, and the greatest
-// timestamp noted last.
+// checkSegments checks each segment's files: the log holds only batches, each index entry points to
+// its batch, and the last time index entry has the max timestamp.
 func checkSegments(t *testing.T, r *harness, l *Log) {
 	t.Helper()
 	if len(l.segments) < 3 {
@@ -140,7 +141,8 @@ func checkSegments(t *testing.T, r *harness, l *Log) {
 	}
 }
 
-// checkNames expects no folder but the logs', and no file of a segment or snapshot that the log does not have.
+// checkNames checks that there are no directories, segment files or snapshots besides those of the
+// logs.
 func checkNames(t *testing.T, r *harness, l *Log) {
 	t.Helper()
 	e := r.startProcess()
@@ -183,9 +185,7 @@ func TestAStartAfterACleanStopIsOurs(t *testing.T) {
 	}
 }
 
-// TestNoCrashOfAStopHandsOverTooEarly takes the power at many moments of a stop and of the start after it. Whenever the
-// directory says version 1 and has a clean-shutdown file, everything Kafka needs is there; and we always find our way.
-// A second clean stop writes the files of logs that changed, and of no other.
+// A second clean shutdown rewrites the files of the logs that changed, and no others.
 func TestACleanStopExportsWhatChanged(t *testing.T) {
 	r := newHarness(3, simdisk.PosixMin)
 	populateDirectory(r)
@@ -203,7 +203,7 @@ func TestACleanStopExportsWhatChanged(t *testing.T) {
 	if err := r.stop(); err != nil {
 		t.Fatal(err)
 	}
-	r.crash(simdisk.ProcessDeath) // the marker's name is not durable
+	r.crash(simdisk.ProcessDeath) // the marker file's name is not durable
 	if _, ok := r.readFile("orders-0/" + marker); ok {
 		t.Error("a log that changed was not exported")
 	}
@@ -221,7 +221,7 @@ func TestACleanStopExportsWhatChanged(t *testing.T) {
 	}
 	r.crash(simdisk.ProcessDeath)
 	r.mustOpen()
-	r.crash(simdisk.ProcessDeath) // no clean stop
+	r.crash(simdisk.ProcessDeath) // not a clean shutdown
 	r.mustOpen()
 	if err := r.stop(); err != nil {
 		t.Fatal(err)
@@ -231,6 +231,9 @@ func TestACleanStopExportsWhatChanged(t *testing.T) {
 	}
 }
 
+// TestNoCrashOfAStopHandsOverTooEarly cuts the power at many points of a shutdown and of the next
+// startup. Whenever the directory has version 1 and a clean shutdown file, it must hold everything
+// that Kafka needs. Recovery must always succeed.
 func TestNoCrashOfAStopHandsOverTooEarly(t *testing.T) {
 	shared, own := 0, 0
 	for at := task.Instant(0); at < 12_000_000; at += 97_000 {

@@ -10,25 +10,28 @@ import (
 	"barnabas/core/task"
 )
 
-// A directory that Apache Kafka had last is taken over as it is: its segments become ours in place, and the first
-// checkpoint of a new journal describes them. Nothing is copied. After a clean stop no file of a partition is written;
-// after a crash the logs are recovered as Kafka does it: what lies beyond the recovery point is checked, and cut at the
-// first batch that is damaged. Until meta.properties says version 2 nothing of this counts, and a start that ends before
-// leaves the directory Kafka's.
+// A directory that Apache Kafka used last is imported in place: nothing is copied, and the first
+// checkpoint of a new journal describes Kafka's segments. After a clean shutdown of Kafka, no
+// partition file is written. After a crash, the logs are recovered as Kafka would recover them:
+// everything beyond the recovery point is verified, and the log is truncated at the first corrupt
+// batch. The import takes effect when meta.properties has version 2. If the process stops before
+// that, the directory is still Kafka's.
 
-// importer reads the directory.
+// importer holds the state of an import.
 type importer struct {
 	d              *Directory
 	cleanShutdown  bool
-	recoveryPoints map[segment.PartitionDir]record.Offset // recovery points: Kafka had synced what is below
-	logStarts      map[segment.PartitionDir]record.Offset // log starts, where they are not the first segment's base
-	highWatermarks map[segment.PartitionDir]record.Offset // high watermarks
-	// cleanerOffsets has the logs that Kafka's cleaner has been at, with how far it was.
+	recoveryPoints map[segment.PartitionDir]record.Offset // Kafka had synced everything below them
+	logStarts      map[segment.PartitionDir]record.Offset // only where they differ from the first segment's base offset
+	highWatermarks map[segment.PartitionDir]record.Offset
+	// cleanerOffsets has an entry for each log that Kafka has compacted, with the cleaner's
+	// progress.
 	cleanerOffsets map[segment.PartitionDir]record.Offset
 	records        int64
 }
 
-// importFromKafka makes logs of what Kafka left. Errors: what can't be taken over, by name; the disk's.
+// importFromKafka creates logs from the files that Kafka left. Its errors name what cannot be
+// imported.
 func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 	if d.options.QuorumStateCodec.FromFile == nil || d.options.ValidateImport == nil {
 		return fmt.Errorf("%s was left by Apache Kafka, and nobody here reads its metadata", d.options.Dir)
@@ -75,7 +78,8 @@ func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 	return nil
 }
 
-// removeOldJournal removes what is left of an earlier journal of ours: Kafka has gone on since.
+// removeOldJournal removes an earlier journal, which is obsolete because Kafka has used the
+// directory since.
 func (d *Directory) removeOldJournal(t *task.Task) error {
 	journals, err := d.journalFiles(t)
 	if err != nil || len(journals) == 0 {
@@ -90,7 +94,7 @@ func (d *Directory) removeOldJournal(t *task.Task) error {
 	return err
 }
 
-// readOffsets reads the checkpoint files in the root. A log that was compacted has gaps between its batches.
+// readOffsets reads Kafka's offset checkpoint files in the root of the directory.
 func (im *importer) readOffsets(t *task.Task) error {
 	for _, f := range []struct {
 		name string
@@ -117,7 +121,7 @@ func (im *importer) readOffsets(t *task.Task) error {
 	return nil
 }
 
-// importDir takes one folder over.
+// importDir imports one partition directory.
 func (im *importer) importDir(t *task.Task, name string, f segment.PartitionDir) error {
 	d := im.d
 	switch f.State {
@@ -133,7 +137,7 @@ func (im *importer) importDir(t *task.Task, name string, f segment.PartitionDir)
 	return nil
 }
 
-// importQuorumState keeps what quorum-state says, so that no epoch is voted in twice.
+// importQuorumState imports quorum-state, so that the node never votes twice in one epoch.
 func (d *Directory) importQuorumState(t *task.Task) error {
 	for _, l := range d.logs.All {
 		if !l.alwaysSync {

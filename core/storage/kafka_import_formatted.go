@@ -9,14 +9,16 @@ import (
 	"barnabas/core/task"
 )
 
-// `kafka-storage format` makes a log directory before its first broker starts. It has an identity and no log yet. What the cluster
-// begins with stands in bootstrap.checkpoint, and with --standalone the voters stand in a snapshot of a metadata log that has nothing
-// else. Such a directory is taken over as any other of Kafka's, and its cluster begins here.
+// `kafka-storage format` prepares a log directory before its first broker starts. The directory has
+// an identity and no log. The initial metadata records are in bootstrap.checkpoint, and with
+// --standalone the voters are in a snapshot of an otherwise empty metadata log. Such a directory is
+// imported like any other of Kafka's, and this broker bootstraps the cluster.
 
-// bootstrapFile has the records that a new cluster begins with.
+// bootstrapFile holds the initial metadata records of a new cluster.
 const bootstrapFile = "bootstrap.checkpoint"
 
-// isFormatted says whether the directory was formatted and never used: none of its folders holds a record.
+// isFormatted reports whether the directory was formatted and never used: no partition directory
+// has a segment or a quorum state.
 func isFormatted(t *task.Task, d *Directory, names []string) (bool, error) {
 	for _, name := range names {
 		if f, err := segment.ParsePartitionDir(name); err != nil || f.State != segment.Live {
@@ -35,8 +37,9 @@ func isFormatted(t *task.Task, d *Directory, names []string) (bool, error) {
 	return true, nil
 }
 
-// importFormatted takes a directory over that was formatted and never used. The folder of the metadata log gets what tells whose it is,
-// as Kafka's first start gives it; until the directory is ours that changes nothing for Kafka.
+// importFormatted imports a directory that was formatted and never used. It writes the metadata
+// log's partition.metadata, as Kafka's first start would, which is harmless to Kafka if the import
+// is interrupted.
 func (im *importer) importFormatted(t *task.Task, names []string) error {
 	d := im.d
 	for _, name := range names {
@@ -67,8 +70,8 @@ func (im *importer) importFormatted(t *task.Task, names []string) error {
 	return nil
 }
 
-// BootstrapRecords returns the file with the records that `kafka-storage format` wants a new cluster to begin with, or nothing.
-// Errors: the disk's.
+// BootstrapRecords returns the initial metadata records that `kafka-storage format` wrote, or nil
+// if there are none.
 func (d *Directory) BootstrapRecords(t *task.Task) ([]byte, error) {
 	p, err := readFile(t, d.env.Disk, d.options.Dir+"/"+bootstrapFile, maxWholeFileBytes)
 	if errors.Is(err, env.ErrNotExist) {

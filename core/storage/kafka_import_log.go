@@ -13,7 +13,7 @@ import (
 	"barnabas/core/task"
 )
 
-// importLog makes a log of a partition's folder.
+// importLog creates a log from a partition directory.
 func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir) error {
 	d := im.d
 	path := d.options.Dir + "/" + name
@@ -81,14 +81,16 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 	return nil
 }
 
-// isCoordinatorLog says whether the folder is one of the topics in which coordinators keep their state.
+// isCoordinatorLog reports whether the partition belongs to one of the internal topics that hold
+// coordinator state.
 func isCoordinatorLog(name string) bool {
 	return strings.HasPrefix(name, protocol.ConsumerOffsets.String()+"-") ||
 		strings.HasPrefix(name, protocol.TransactionState.String()+"-") ||
 		strings.HasPrefix(name, protocol.ShareGroupState.String()+"-")
 }
 
-// classifyFiles sorts the names of a folder: the segments' base offsets, and the snapshots' offsets, each ascending.
+// classifyFiles returns the base offsets of the segments and the offsets of the producer snapshots
+// among names, each in ascending order. It moves deleted files to the trash.
 func (im *importer) classifyFiles(l *Log, names []string) (bases, snapshots []record.Offset, err error) {
 	for _, name := range names {
 		n, ok := segment.ParseFileName(name)
@@ -109,7 +111,7 @@ func (im *importer) classifyFiles(l *Log, names []string) (bases, snapshots []re
 	return bases, snapshots, nil
 }
 
-// importEpochs reads the log's leader epochs.
+// importEpochs reads the log's leader-epoch-checkpoint.
 func (l *Log) importEpochs(t *task.Task) error {
 	p, err := readFile(t, l.directory.env.Disk, l.dirPath()+"/"+segment.LeaderEpochFile, maxWholeFileBytes)
 	if err != nil && !errors.Is(err, env.ErrNotExist) {
@@ -122,7 +124,8 @@ func (l *Log) importEpochs(t *task.Task) error {
 	return err
 }
 
-// importSegments makes the log's segments of their files. All but the last are closed: they end where the next one begins.
+// importSegments creates the log's segments from their files. All but the last are sealed, and end
+// where the next one begins.
 func (im *importer) importSegments(t *task.Task, l *Log, bases []record.Offset) error {
 	for i, base := range bases {
 		s := newSegment(base, &l.config)
@@ -152,8 +155,8 @@ func (im *importer) importSegments(t *task.Task, l *Log, bases []record.Offset) 
 	return nil
 }
 
-// importIndex reads the index files of a segment. Where they are missing or are no index, it is built anew when it is needed.
-// What an index says is checked against the batches whenever it is used.
+// importIndex reads the index files of a segment. A missing or malformed index is rebuilt on
+// demand. Index entries are checked against the batches whenever they are used.
 func (l *Log) importIndex(t *task.Task, s *logSegment) error {
 	var parts [2][]byte
 	for i, kind := range []segment.Kind{segment.OffsetIndex, segment.TimeIndex} {

@@ -13,9 +13,10 @@ import (
 	"barnabas/core/task"
 )
 
-// recoverLog finds the log's end, what its segments' timestamps reach to, and its producers. After a clean stop it reads the
-// newest batches of the last segment, and what the newest snapshot of producers does not cover; after a crash everything
-// from the recovery point on. Of the other segments it reads the first batch alone.
+// recoverLog determines the log end offset, the max timestamp of each segment and the producer
+// state. After a clean shutdown it reads the newest batches of the last segment and those that the
+// newest producer snapshot does not cover. After a crash it reads everything from the recovery
+// point on. Of the other segments it reads only the first batch.
 func (im *importer) recoverLog(t *task.Task, l *Log, snapshots []record.Offset, point record.Offset) error {
 	first := max(len(l.segments)-1, 0)
 	if !im.cleanShutdown {
@@ -35,7 +36,7 @@ func (im *importer) recoverLog(t *task.Task, l *Log, snapshots []record.Offset, 
 	}
 	for i, s := range l.segments {
 		if i >= len(l.segments) {
-			break // cut off
+			break // the log was truncated
 		}
 		if err := l.importFirstBatch(t, s); err != nil {
 			return err
@@ -45,7 +46,7 @@ func (im *importer) recoverLog(t *task.Task, l *Log, snapshots []record.Offset, 
 				return err
 			}
 			s.index = nil
-			s.mayHaveGaps = true // there may be some: it was a replica of a compacted log, or was one itself once
+			s.mayHaveGaps = true // it may have been compacted, here or on the leader that it was copied from
 		} else if err := im.scanSegment(t, l, i, covered); err != nil {
 			return err
 		}
@@ -58,8 +59,9 @@ func (im *importer) recoverLog(t *task.Task, l *Log, snapshots []record.Offset, 
 	return nil
 }
 
-// importProducers reads the newest snapshot that is whole, and returns the offset up to which it covers the log. After a crash
-// it must not reach into what is going to be checked.
+// importProducers loads the newest intact producer snapshot and returns the offset up to which it
+// covers the log. After a crash, the snapshot must not reach into the segments that are about to be
+// verified.
 func (im *importer) importProducers(t *task.Task, l *Log, snapshots []record.Offset, first int) (record.Offset, error) {
 	for i := len(snapshots) - 1; i >= 0; i-- {
 		if !im.cleanShutdown && snapshots[i] > l.segments[first].base {
@@ -81,8 +83,9 @@ func (im *importer) importProducers(t *task.Task, l *Log, snapshots []record.Off
 	return 0, nil
 }
 
-// importMaxTimestamp finds the greatest timestamp of a closed segment: in its time index, or in its batches where that is missing or tells of
-// none though the first batch has one. Damage is left for whoever reads the records.
+// importMaxTimestamp finds the max timestamp of a closed segment in its time index. It scans the
+// batches if the index is missing, or has no timestamp although the first batch has one. Corruption
+// is left for readers to detect.
 func (im *importer) importMaxTimestamp(t *task.Task, l *Log, s *logSegment) error {
 	if s.indexHasTimes() {
 		s.maxTimestamp, s.maxTimestampOffset = s.index.MaxTimestamp().Timestamp, s.index.MaxTimestamp().Last
@@ -94,12 +97,13 @@ func (im *importer) importMaxTimestamp(t *task.Task, l *Log, s *logSegment) erro
 	return err
 }
 
-// indexHasTimes says whether the index at hand tells the greatest timestamp up to its last entry.
+// indexHasTimes reports whether the loaded index gives the max timestamp up to its last entry.
 func (s *logSegment) indexHasTimes() bool {
 	return s.index != nil && (s.index.MaxTimestamp().Timestamp >= 0 || s.firstTimestamp < 0)
 }
 
-// importFirstBatch reads the first batch's header of the segment: what it says of the format, and of the age of the segment.
+// importFirstBatch reads the header of the segment's first batch, to check the record format and to
+// learn the segment's age.
 func (l *Log) importFirstBatch(t *task.Task, s *logSegment) error {
 	if s.size < record.HeaderBytes {
 		return nil
@@ -119,12 +123,12 @@ func (l *Log) importFirstBatch(t *task.Task, s *logSegment) error {
 	}
 	s.firstTimestamp = max(int64(binary.BigEndian.Uint64(p[35:])), record.NoTimestamp)
 	modified, err := file.Modified().Wait(t)
-	s.writeTimes.last = int64(modified) // in case no record says more
+	s.writeTimes.last = int64(modified) // used if no record has a timestamp
 	return err
 }
 
-// scanSegment checks the batches of segment number i: all of them, or after a clean stop those from the last index entry on, if
-// the producers are known up to there.
+// scanSegment verifies the batches of segment i. After a clean shutdown it starts at the last index
+// entry, if the producer snapshot covers everything before that.
 func (im *importer) scanSegment(t *task.Task, l *Log, i int, covered record.Offset) error {
 	s := l.segments[i]
 	last := i == len(l.segments)-1
@@ -133,14 +137,14 @@ func (im *importer) scanSegment(t *task.Task, l *Log, i int, covered record.Offs
 		if entries, _ := x.Len(); entries > 0 && x.Entry(entries-1).Last < covered {
 			at = x.Resume()
 			s.maxTimestamp, s.maxTimestampOffset = x.MaxTimestamp().Timestamp, x.MaxTimestamp().Last
-			next = -1 // the entry tells the batch's last offset, the batch its first
+			next = -1 // the index entry has only the last offset of the batch
 		}
 	}
 	end, reason, err := im.scanBatches(t, l, s, at, next, covered)
 	if err != nil {
 		return err
 	}
-	s.index = nil // it is read again when it is needed
+	s.index = nil // reloaded on demand
 	if last {
 		s.indexSums = indexSums{}
 	} else if nextBase := l.segments[i+1].base; reason == nil && s.end != nextBase {
@@ -158,8 +162,8 @@ func (im *importer) scanSegment(t *task.Task, l *Log, i int, covered record.Offs
 	return im.truncateLog(t, l, i, end, reason)
 }
 
-// scanBatches goes from batch to batch to the end of the segment's file and notes what each brings. It returns where it ended,
-// and why if that is not the file's end.
+// scanBatches imports the batches from a position to the end of the segment file. It returns the
+// position at which it stopped, the corruption that stopped it, if any, and any I/O error.
 func (im *importer) scanBatches(
 	t *task.Task, l *Log, s *logSegment, at uint32, next, covered record.Offset,
 ) (uint32, error, error) {
@@ -204,7 +208,7 @@ func (im *importer) scanBatches(
 	return at, nil, nil
 }
 
-// bytesToCheck is how many bytes must be at hand to check the batch that p begins with.
+// bytesToCheck returns how many bytes are needed to verify the batch at the start of p.
 func bytesToCheck(p []byte) int {
 	if len(p) < record.HeaderBytes {
 		return record.HeaderBytes
@@ -212,7 +216,7 @@ func bytesToCheck(p []byte) int {
 	return max(record.HeaderBytes, int(int64(int32(binary.BigEndian.Uint32(p[8:])))+12))
 }
 
-// importBatch notes a batch that was found in the segment's file.
+// importBatch applies a batch from the segment file to the log's state.
 func (l *Log) importBatch(s *logSegment, p []byte, h *record.Header, covered record.Offset) {
 	s.end = h.EndOffset()
 	if h.MaxTimestamp > s.maxTimestamp {
@@ -227,7 +231,8 @@ func (l *Log) importBatch(s *logSegment, p []byte, h *record.Header, covered rec
 	}
 }
 
-// truncateLog ends a log where its first damaged batch stands, as Kafka does after a crash, and says so.
+// truncateLog truncates the log at its first corrupt batch, as Kafka does after a crash, and logs
+// that.
 func (im *importer) truncateLog(t *task.Task, l *Log, i int, position uint32, reason error) error {
 	s := l.segments[i]
 	bytes := int64(s.size - position)
@@ -264,7 +269,7 @@ func (im *importer) truncateLog(t *task.Task, l *Log, i int, position uint32, re
 	return im.syncSegment(t, l, s)
 }
 
-// syncSegment makes what was found in a segment durable, which a Kafka that crashed may not have done.
+// syncSegment syncs a segment file, which Kafka may not have done before it crashed.
 func (im *importer) syncSegment(t *task.Task, l *Log, s *logSegment) error {
 	if im.cleanShutdown {
 		return nil
@@ -278,7 +283,8 @@ func (im *importer) syncSegment(t *task.Task, l *Log, s *logSegment) error {
 	return err
 }
 
-// importLastBlock reads what the last segment's file has of its last block: the next write begins with it.
+// importLastBlock reads the partly filled last block of the active segment, with which the next
+// write begins.
 func (l *Log) importLastBlock(t *task.Task, s *logSegment) error {
 	file, err := l.directory.env.Disk.Open(l.path(s), env.OpenExisting).Wait(t)
 	if err != nil {

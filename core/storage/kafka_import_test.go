@@ -13,8 +13,9 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// populateKafkaDirectory turns what a clean stop of ours has left into what Apache Kafka would leave: its own clean-shutdown file, or none
-// after a crash. The journal stays, as Kafka lets it.
+// populateKafkaDirectory converts a cleanly closed directory into what Apache Kafka would leave:
+// Kafka's own clean shutdown file, or none after a crash. The journal stays, because Kafka ignores
+// it.
 func populateKafkaDirectory(r *harness, clean bool) {
 	populateDirectory(r)
 	r.runTask(func(t *task.Task) {
@@ -31,7 +32,8 @@ func populateKafkaDirectory(r *harness, clean bool) {
 	r.markLeftByKafka(clean)
 }
 
-// markLeftByKafka has the folder pass for one that a node of Apache Kafka left, cleanly or not.
+// markLeftByKafka makes the directory look as if Apache Kafka had used it last, with or without a
+// clean shutdown.
 func (r *harness) markLeftByKafka(clean bool) {
 	var file []byte
 	if clean {
@@ -205,15 +207,18 @@ func TestWhatIsNotTakenOverStaysAsItIs(t *testing.T) {
 	}
 }
 
-// A log that nothing was appended to is left as it was found: Kafka's index files need not be those we would have written.
+// A log without new appends is left unchanged, although Kafka's index files may differ from the
+// ones this package would write.
 func TestAFolderThatWasOnlyOpenedIsNotRewritten(t *testing.T) {
 	r := newHarness(14, simdisk.PosixMin)
 	populateKafkaDirectory(r, true)
 	l := r.directory.Find(topic, 0)
 	last := l.segments[len(l.segments)-1].base
 	names := []string{fmt.Sprintf("%020d.log", last), fmt.Sprintf("%020d.index", last), fmt.Sprintf("%020d.timeindex", last), "00000000000000000027.snapshot"}
-	r.replaceFile("data/orders-0/"+names[1], []byte{})                                         // a restart of Kafka's leaves fewer entries
-	r.replaceFile("data/orders-0/00000000000000000007.snapshot", segment.EncodeProducers(nil)) // Kafka keeps one for each segment
+	// a Kafka restart leaves fewer entries
+	r.replaceFile("data/orders-0/"+names[1], []byte{})
+	// Kafka keeps one snapshot per segment
+	r.replaceFile("data/orders-0/00000000000000000007.snapshot", segment.EncodeProducers(nil))
 	names = append(names, "00000000000000000007.snapshot")
 	before := map[string]string{}
 	for _, name := range names {

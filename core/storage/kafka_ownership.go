@@ -10,18 +10,19 @@ import (
 	"barnabas/core/task"
 )
 
-// ownership is how a log directory was left: who is to be asked for what it holds.
+// ownership describes who last used a log directory, and thus whether the journal or Kafka's files
+// are authoritative.
 type ownership struct {
-	shared        bool   // version 1: complete by itself, or somebody else's
-	cleanShutdown bool   // there is a clean-shutdown file
-	brokerEpoch   int64  // the broker epoch in it, or −1
-	signature     string // our own in it, if our journal is there too; else what is there was left by Apache Kafka
+	shared        bool   // meta.properties has version 1: the directory was exported, or is Kafka's
+	cleanShutdown bool   // .kafka_cleanshutdown exists
+	brokerEpoch   int64  // from that file, or -1
+	signature     string // from that file, if the journal exists too; "" if Apache Kafka left the directory
 }
 
-// leftByKafka says that Apache Kafka had the directory last.
+// leftByKafka reports whether Apache Kafka used the directory last.
 func (n *ownership) leftByKafka() bool { return n.shared && n.signature == "" }
 
-// readOwnership looks who left the directory.
+// readOwnership determines who last used the directory.
 func (d *Directory) readOwnership(t *task.Task, version int) (ownership, error) {
 	n := ownership{shared: version == sharedVersion, brokerEpoch: -1}
 	if !n.shared {
@@ -40,7 +41,7 @@ func (d *Directory) readOwnership(t *task.Task, version int) (ownership, error) 
 	}
 	n.cleanShutdown = true
 	if n.brokerEpoch, err = segment.DecodeCleanShutdown(p); err != nil {
-		n.brokerEpoch = -1 // as Kafka reads it: a clean stop of a broker whose epoch is not known
+		n.brokerEpoch = -1 // as in Kafka: a clean shutdown with an unknown broker epoch
 	}
 	journals, err := d.journalFiles(t)
 	if len(journals) > 0 {
@@ -60,8 +61,9 @@ func (d *Directory) journalFiles(t *task.Task) (journals []string, err error) {
 	return journals, err
 }
 
-// takeOwnership makes the directory ours alone, durably, before anything enters it: version 2 comes first, and only then does the
-// clean-shutdown file go. Errors: the journal is another one than the one that left the directory; the disk's.
+// takeOwnership durably marks the directory as exclusively this broker's, before anything is
+// appended. It writes version 2 first, and only then removes .kafka_cleanshutdown. It fails if the
+// journal is not the one that signed that file.
 func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 	if !n.shared {
 		return nil
@@ -72,7 +74,7 @@ func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 	}
 	if !n.leftByKafka() {
 		for _, l := range d.logs.All {
-			l.markExported() // our own clean stop left it complete, and its folder durable
+			l.markExported() // our own clean shutdown left the log exported and its directory durable
 			l.dir.durable, l.lastBlock.maybeTorn = true, false
 			l.useKafkaNames()
 		}
@@ -81,7 +83,9 @@ func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 		if err := d.options.ValidateImport(t, d); err != nil {
 			return fmt.Errorf("%s can't be taken over from Apache Kafka: %w", d.options.Dir, err)
 		}
-		if err := d.endTakeover(t); err != nil { // if the rest is cut off, the next start need not ask again
+		// if the start is interrupted after this, the next one need not repeat the first-import
+		// checks
+		if err := d.endTakeover(t); err != nil {
 			return err
 		}
 	}

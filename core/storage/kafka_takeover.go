@@ -7,17 +7,21 @@ import (
 	"barnabas/core/task"
 )
 
-// The first takeover of a directory from Apache Kafka may be refused for reasons that do not count later, see Returns. The journal tells
-// that a directory was ours before. But a takeover has a journal before it has succeeded, and one that was refused or cut off leaves it
-// there. So a file says that the directory has never been ours, from before that journal until nothing speaks against the takeover.
+// The first import of a directory from Apache Kafka may be rejected for reasons that do not apply
+// to later imports (see ReturnedFromKafka). A journal normally shows that this broker has owned the
+// directory before. But an import creates its journal before it has succeeded, and a rejected or
+// interrupted import leaves it behind. A marker file therefore records that the directory has never
+// been ours, from before the journal is created until the import has been validated.
 
-// firstTakeoverFile is its name.
+// firstTakeoverFile is the name of the marker file.
 const firstTakeoverFile = "takeover-begun"
 
-// ReturnedFromKafka says whether Apache Kafka got the directory from us, and we have it back.
+// ReturnedFromKafka reports whether the directory was imported from Apache Kafka and had belonged
+// to this broker before that.
 func (d *Directory) ReturnedFromKafka() bool { return d.returnedFromKafka }
 
-// beginTakeover finds out whether the directory was ours before, and notes durably if it was not.
+// beginTakeover determines whether this broker has owned the directory before, and durably creates
+// the marker file if not.
 func (d *Directory) beginTakeover(t *task.Task) error {
 	journals, err := d.journalFiles(t)
 	if err != nil {
@@ -43,7 +47,7 @@ func (d *Directory) beginTakeover(t *task.Task) error {
 	return err
 }
 
-// endTakeover says that the directory may be ours. The caller makes that durable.
+// endTakeover removes the marker file. The caller syncs the directory.
 func (d *Directory) endTakeover(t *task.Task) error {
 	_, err := d.env.Disk.Remove(d.options.Dir + "/" + firstTakeoverFile).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {

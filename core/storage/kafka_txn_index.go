@@ -10,8 +10,9 @@ import (
 	"barnabas/core/task"
 )
 
-// importTxnIndexes reads which transactions were aborted below the offset that the snapshot of producers covers. What lies beyond is found in
-// the batches: a Kafka that crashed may have left an index without its last entries.
+// importTxnIndexes reads the transactions that were aborted below covered, the offset of the
+// producer snapshot. Later ones are recovered from the batches, because a crash of Kafka may have
+// lost the last index entries.
 func (im *importer) importTxnIndexes(t *task.Task, l *Log, covered record.Offset) error {
 	for _, s := range l.segments {
 		if s.base >= covered {
@@ -38,8 +39,8 @@ func (im *importer) importTxnIndexes(t *task.Task, l *Log, covered record.Offset
 	return nil
 }
 
-// exportTxnIndex writes the index of the transactions that were aborted in a segment, as Kafka needs it, and returns its name, or "" if
-// there are none.
+// exportTxnIndex writes the segment's .txnindex file and returns its name, or "" if no transaction
+// was aborted in the segment.
 func (l *Log) exportTxnIndex(t *task.Task, s *logSegment) (string, error) {
 	var all []segment.Aborted
 	for _, a := range l.producers.Txns.Aborted() {

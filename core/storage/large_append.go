@@ -8,33 +8,39 @@ import (
 	"barnabas/core/storage/journal"
 )
 
-// Small appends go to the journal, and to their log's file later: every byte is written twice, and nobody waits for the second time. When the
-// disk has more to write than it can, that halves what it takes in. So large appends then go to their file first, and are written once:
+// A normal append is written twice: to the journal, and later, in the background, to its segment
+// file. On a saturated disk that halves throughput. Large appends then bypass the journal and are
+// written once:
 //
-//	append    a batch gets its offset, and is copied into memory that is laid out as its file will be
-//	prepare   what the journal has of the log before is filled and synced, as for a checkpoint
-//	write     the file gets the batches in one synced write (large_append_write.go)
-//	tell      an entry of the journal says that the file has them (large_append_entry_filed.go)
+//	append    the batch gets its offset and is copied to memory that mirrors its place in the file
+//	prepare   the log's earlier batches are written back and synced, as for a checkpoint
+//	write     one synced write puts the batches in the file (large_append_write.go)
+//	journal   a Filed entry records that the file has them (large_append_entry_filed.go)
 //
-// They count when the commit with that entry does. An entry names only what is durable, so a start takes its word and opens no file. Under
-// durability=replicated the write goes to the system's memory, and files are synced later (large_append_entry_written.go).
+// The batches are acknowledged when the commit with that entry is. The entry describes only durable
+// data, so recovery trusts it and opens no file. Under durability=replicated the write goes to the
+// page cache, and the file is synced later (large_append_entry_written.go).
 //
-// Until then a batch is pending: no entry has it. Whatever else is journalled for its log first has what is pending enter the journal,
-// as appends like any others. So the journal knows the order of all that happens to a log (rule S7), and no cut, epoch, checkpoint or full
-// disk needs care of its own. Room in the journal is reserved for that.
+// Until it has an entry, a batch is pending. Before anything else is journaled for the log, its
+// pending batches are journaled as normal appends, for which the journal has reserved space. The
+// journal therefore has all changes of a log in order (rule S7), and truncations, epoch changes,
+// checkpoints and a full disk need no special handling.
 
-// Large appends go to their file first when so many times the size that makes them large waits to be written, of everything, and until it has
-// been less than the second for a while: 2 MiB and 512 KiB by default. One request has at most 1 MiB, so a producer that sends one at a time
-// goes by way of the journal, which answers sooner. Where several wait for the same commits, there is nothing to write at times, though the
-// disk is busy.
+// The disk counts as busy once the unwritten bytes of all logs reach busyFactor times
+// Options.LargeAppendBytes, and until they have stayed below stillBusyFactor times that size for
+// busyHoldTime. By default these thresholds are 2 MiB and 512 KiB. A request has at most 1 MiB, so
+// a producer that sends one at a time uses the journal, which has lower latency. The hold time is
+// needed because, when several producers wait for the same commits, a busy disk briefly has nothing
+// to write.
 const (
 	busyFactor      = 32
 	stillBusyFactor = 8
 	busyHoldTime    = 200 * time.Millisecond
 )
 
-// busyLagDivisor is the part of the arena that logs lack when the disk is busy although commits wait for nothing: under durability=replicated they
-// are written to the system's memory. Up to there, who fills logs leaves the device to others now and then (pace).
+// busyLagDivisor defines a second sign of a busy disk: a writeback lag of 1/busyLagDivisor of the
+// arena. It is needed under durability=replicated, where commits go to the page cache and never
+// queue up. Below that lag, writeback is throttled (see throttleWriteback).
 const busyLagDivisor = 4
 
 // largeAppendState tracks the appends of a log that bypass the journal.
@@ -49,18 +55,18 @@ type largeAppendState struct {
 	verifying  bool           // recovery is verifying batches that exist only in the segment files
 }
 
-// appendGroup is what goes to a file in one write.
+// appendGroup is a sequence of pending batches that go to the segment file in one write.
 type appendGroup struct {
 	base, end     record.Offset
-	startsSegment bool // a segment
+	startsSegment bool
 	memory        journal.Pin
 	batches       int
 	bytes         int
-	writing       bool // what comes now is in the next one
+	writing       bool // the write has begun, so new batches join the next group
 }
 
-// appendBatch makes a batch the log's last one, and returns the copy that is kept of it, which may be patched in this step. arriving is how many
-// bytes of the log come together, this batch first.
+// appendBatch appends a batch and returns the stored copy, which the caller may patch during this
+// step. arrivingBytes is the size of this batch plus those that arrive with it.
 func (l *Log) appendBatch(p []byte, h *record.Header, arrivingBytes int) []byte {
 	if l.shouldBypassJournal(h, arrivingBytes) {
 		return l.bufferLargeAppend(p, h, arrivingBytes)
@@ -71,30 +77,33 @@ func (l *Log) appendBatch(p []byte, h *record.Header, arrivingBytes int) []byte 
 	return memory
 }
 
-// shouldBypassJournal says whether a batch goes to the log's file before the journal hears of it.
+// shouldBypassJournal reports whether a batch is written to the segment file instead of the
+// journal.
 func (l *Log) shouldBypassJournal(h *record.Header, arrivingBytes int) bool {
 	d := l.directory
 	switch {
 	case d.backpressure.shortage != nil || h.BaseOffset != l.end:
 		return false
-	case len(l.large.pending) > 0: // it can't come before them
+	case len(l.large.pending) > 0: // it must not overtake the pending batches
 		return true
 	case d.options.LargeAppendBytes == 0 || arrivingBytes < d.options.LargeAppendBytes || l.alwaysSync || l.txnSync.bypassesCache ||
 		isCoordinatorLog(l.Name):
 		return false
 	}
-	// Where acknowledgements wait for the system's memory alone, that takes the file's part at once.
+	// If acknowledgements wait only for the page cache, bypassing always pays, because the write to
+	// the file returns immediately.
 	return (d.acksFromPageCache() || d.isDiskBusy() || d.env.Probe.Chance(env.BuggifyDirectWrite)) &&
 		l.canBypassJournal() && d.enableLargeAppendFormat()
 }
 
-// canBypassJournal says whether the log's file may be written before the journal knows what.
+// canBypassJournal reports whether the segment file may be written before the journal records the
+// write.
 func (l *Log) canBypassJournal() bool {
 	return l.canWriteBack() && !l.lastBlock.blocksWriteback && !l.lastBlock.blocksLargeAppends &&
 		l.directory.backpressure.shortage == nil
 }
 
-// isDiskBusy says whether the disk has more to write than it can.
+// isDiskBusy reports whether writes arrive faster than the disk completes them.
 func (d *Directory) isDiskBusy() bool {
 	waits := (d.journal.UnwrittenBytes() + d.large.pendingBytes) / d.options.LargeAppendBytes
 	now := d.env.Loop.Now()
@@ -105,12 +114,14 @@ func (d *Directory) isDiskBusy() bool {
 	return now < d.large.busyUntil
 }
 
-// maxPendingBytes is how much may be pending before producers wait: one spare segment is kept for a full disk, and has to take it.
+// maxPendingBytes returns the limit on pending bytes at which producers must wait. On a full disk
+// they all have to fit into the journal's one spare segment.
 func (d *Directory) maxPendingBytes() int {
 	return min(d.knobs.largePendingBytes, d.options.Journal.SegmentBytes/2)
 }
 
-// enableLargeAppendFormat says whether the journal may hold entries of large appends, and has the next checkpoint allow it.
+// enableLargeAppendFormat reports whether the journal accepts the entries for large appends. If
+// not, it requests a checkpoint that allows them.
 func (d *Directory) enableLargeAppendFormat() bool {
 	if d.journal.Allows(d.largeAppendKind()) {
 		return true
@@ -122,7 +133,7 @@ func (d *Directory) enableLargeAppendFormat() bool {
 	return false
 }
 
-// bufferLargeAppend is store of a batch that goes to its file first.
+// bufferLargeAppend is appendBatch for a batch that bypasses the journal.
 func (l *Log) bufferLargeAppend(p []byte, h *record.Header, arrivingBytes int) []byte {
 	d := l.directory
 	startsSegment := l.shouldRoll(h)
@@ -143,13 +154,13 @@ func (l *Log) bufferLargeAppend(p []byte, h *record.Header, arrivingBytes int) [
 		l.large.queued = true
 		d.large.queue = append(d.large.queue, l)
 	}
-	if l.large.pending[0] == g && g.batches == 1 { // nobody is under way for the log
+	if l.large.pending[0] == g && g.batches == 1 { // no writer is working on this log yet
 		d.wakeLargeAppendWriters()
 	}
 	return memory
 }
 
-// groupFor returns the group that a batch of so many bytes joins.
+// groupFor returns the group for a batch of the given size, starting a new one if needed.
 func (l *Log) groupFor(base record.Offset, startsSegment bool, bytes, arrivingBytes int) *appendGroup {
 	size := max(bytes, min(arrivingBytes, l.directory.knobs.largeWriteBytes))
 	if n := len(l.large.pending); n > 0 {
@@ -158,7 +169,8 @@ func (l *Log) groupFor(base record.Offset, startsSegment bool, bytes, arrivingBy
 			last.memory.Available() >= bytes {
 			return last
 		}
-		size = max(size, min(2*last.bytes, l.directory.knobs.largeWriteBytes)) // there is more than the disk takes one by one
+		// batches arrive faster than single writes complete, so grow the groups
+		size = max(size, min(2*last.bytes, l.directory.knobs.largeWriteBytes))
 	}
 	g := &appendGroup{
 		base: base, startsSegment: startsSegment,
@@ -168,7 +180,7 @@ func (l *Log) groupFor(base record.Offset, startsSegment bool, bytes, arrivingBy
 	return g
 }
 
-// journaledEnd returns the end of what the journal knows of the log.
+// journaledEnd returns the end offset of the batches that journal entries cover.
 func (l *Log) journaledEnd() record.Offset {
 	if len(l.large.pending) > 0 {
 		return l.large.pending[0].base
@@ -176,7 +188,8 @@ func (l *Log) journaledEnd() record.Offset {
 	return l.end
 }
 
-// journalPending has everything that is pending enter the journal. A group that is being written then ends as what was filled.
+// journalPending journals all pending batches as normal appends. If a group is being written, that
+// write then serves as its writeback.
 func (l *Log) journalPending() {
 	groups := l.large.pending
 	if len(groups) == 0 {
@@ -197,7 +210,7 @@ func (l *Log) journalPending() {
 func (l *Log) journalPendingBatch(b *batchInfo, g *appendGroup, startsSegment bool) {
 	p, err := g.memory.Batch(b.location, b.bytes)
 	if err != nil {
-		panic(err) // it never was on a disk
+		panic(err) // the memory was never read from disk, so it is not verified
 	}
 	h, err := record.ParseHeader(p)
 	if err != nil {
@@ -208,17 +221,17 @@ func (l *Log) journalPendingBatch(b *batchInfo, g *appendGroup, startsSegment bo
 	l.directory.addBacklog(l, int(b.bytes))
 }
 
-// releaseGroup ends that a group is pending.
+// releaseGroup releases the accounting and memory of a group that is no longer pending.
 func (l *Log) releaseGroup(g *appendGroup) {
 	d := l.directory
 	d.large.pendingBytes -= g.bytes
 	d.journal.Reserve(-g.bytes)
-	if !g.writing { // who writes it releases it
+	if !g.writing { // otherwise the writer releases it
 		g.memory.Release()
 	}
 }
 
-// truncatePending takes back what is pending from the border on.
+// truncatePending discards the pending groups that begin at or after cutoff.
 func (l *Log) truncatePending(cutoff record.Offset) {
 	n := len(l.large.pending)
 	for ; n > 0 && l.large.pending[n-1].base >= cutoff; n-- {

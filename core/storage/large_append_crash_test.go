@@ -8,8 +8,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// exploreLarge crashes a world of large appends, and the first of them twice more: what follows a start must not depend on a block that the
-// crash has torn.
+// exploreLarge explores the crashes of a large append scenario. It explores the first scenario
+// twice more, to check that nothing after recovery depends on a block that the crash tore.
 func exploreLarge(w crashScenario, s simdisk.Strictness, seed uint64, limit int) error {
 	then := []func(*modelHarness, *task.Task) error{nil}
 	if w.name == largeAppendScenarios[0].name && s == simdisk.Adversarial {
@@ -23,8 +23,8 @@ func exploreLarge(w crashScenario, s simdisk.Strictness, seed uint64, limit int)
 	return nil
 }
 
-// TestEveryCrashOfASmallWorldRecoversLargeAppends crashes worlds of large appends at every moment. One seed takes one file system for each
-// world, more take all.
+// TestEveryCrashOfASmallWorldRecoversLargeAppends crashes the large append scenarios at every
+// point. With one seed each scenario runs on one file system, and with more seeds on all.
 func TestEveryCrashOfASmallWorldRecoversLargeAppends(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: a crash at every moment of small worlds")

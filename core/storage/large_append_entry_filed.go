@@ -10,22 +10,23 @@ import (
 	"barnabas/core/storage/journal"
 )
 
-// An entry of the kind Filed says that the log's files have batches, and everything before them, durably. Redo takes its word and opens no
-// file. Its payload is what the file has after its last whole block: the next write begins with that, and if it tears, nothing else has
-// those bytes.
+// A Filed entry records that the segment files durably hold some batches and everything before
+// them. Recovery trusts the entry and opens no file. Its payload is the partly filled last block of
+// the file: the next write rewrites that block, and if it tears, the payload is the only other
+// copy.
 //
-// The body: the offset that the segment begins with int64, checksum of the payload uint32, and the batches as in the rows of a
-// checkpoint.
+// The body holds the segment's base offset (int64) and the payload's CRC (uint32), which make up
+// largeAppendHeaderBytes, followed by the batches in the format of a checkpoint's tail.
 const largeAppendHeaderBytes = 12
 
-// largeAppendEntry is what such an entry says.
+// largeAppendEntry is the decoded body of a Filed or Written entry.
 type largeAppendEntry struct {
 	segmentBase record.Offset
 	payloadCRC  uint32
 	batches     []batchInfo
 }
 
-// encodeLargeAppendEntry makes the entry of batches that stand one behind the other in one segment, which they may begin.
+// encodeLargeAppendEntry returns the entry for consecutive batches of one segment.
 func encodeLargeAppendEntry(
 	body []byte, s *logSegment, startsSegment bool, batches []batchInfo, partialBlock []byte,
 ) journal.Entry {
@@ -39,7 +40,7 @@ func encodeLargeAppendEntry(
 	return e
 }
 
-// decodeLargeAppendEntry reads what encodeLargeAppendEntry has written. Errors: it is none.
+// decodeLargeAppendEntry decodes what encodeLargeAppendEntry has written.
 func decodeLargeAppendEntry(e *journal.Entry) (*largeAppendEntry, error) {
 	r := &stateReader{}
 	r.in.Reset(e.Body, len(e.Body))
@@ -53,7 +54,8 @@ func decodeLargeAppendEntry(e *journal.Entry) (*largeAppendEntry, error) {
 	return f, r.in.Done()
 }
 
-// replayFiled adds the batches of such an entry to the log. The payload may be damaged: then the file has those bytes.
+// replayFiled replays a Filed entry. A corrupt payload is ignored, because the file has the same
+// bytes.
 func (l *Log) replayFiled(e *journal.Entry, payload []byte) error {
 	f, err := l.replayBatches(e)
 	if err != nil {
@@ -66,7 +68,8 @@ func (l *Log) replayFiled(e *journal.Entry, payload []byte) error {
 	return nil
 }
 
-// replayBatches adds the batches of an entry that says that the log's files have them, under their names.
+// replayBatches adds the batches of a Filed or Written entry to the log. Either entry implies that
+// the names of the files are durable.
 func (l *Log) replayBatches(e *journal.Entry) (*largeAppendEntry, error) {
 	f, err := decodeLargeAppendEntry(e)
 	if err != nil {
@@ -94,7 +97,8 @@ func (l *Log) replayBatches(e *journal.Entry) (*largeAppendEntry, error) {
 	return f, nil
 }
 
-// trustFilesUpTo has the log's files count as durable up to an offset. The block is what the last one has after its last whole block, if that is known.
+// trustFilesUpTo treats the segment files as synced up to end. block is their partly filled last
+// block, or nil if it is unknown.
 func (l *Log) trustFilesUpTo(end record.Offset, block []byte) {
 	l.advanceSyncedEnd(end, bytes.Clone(block))
 	l.writeback.fileEnd, l.lastBlock.written = l.writeback.syncedEnd, l.lastBlock.synced
@@ -103,7 +107,7 @@ func (l *Log) trustFilesUpTo(end record.Offset, block []byte) {
 	l.lastBlock.blocksWriteback = int(at%env.BlockBytes) != len(block)
 }
 
-// fields say what the entry says.
+// fields describes the entry for Inspect.
 func (f *largeAppendEntry) fields(e *journal.Entry) []Field {
 	bytes := 0
 	for i := range f.batches {

@@ -9,20 +9,23 @@ import (
 	"barnabas/core/storage/journal"
 )
 
-// Under durability=replicated a batch counts when it survives the process, and the system's memory does. So a large append is written to its
-// file through that memory, and nobody waits for the device:
+// Under durability=replicated a batch is acknowledged once it would survive a process crash, for
+// which the page cache suffices. A large append therefore goes through the page cache, and does not
+// wait for the device:
 //
-//	write     the file gets the batches in one write, which returns when the system has them
-//	tell      an entry of the kind Written names them with their checksums; they count when its commit is written
-//	prove     soon after, files are synced, and then an entry of the kind Synced says how far (large_append_sync.go)
+//	write     one buffered write puts the batches in the file
+//	journal   a Written entry lists them with their CRCs; they are acknowledged when it is written
+//	sync      soon afterwards the files are synced, and a Synced entry records up to which offset
+//	          (large_append_sync.go)
 //
-// What the last such entry, or the state of a checkpoint, does not vouch for may be gone after a power loss, in any part. So the next start
-// looks at those batches, and cuts the log at the first that is not whole (large_append_recovery.go).
+// A power loss may destroy any part of what neither a Synced entry nor a checkpoint covers.
+// Recovery verifies those batches and truncates the log at the first torn one
+// (large_append_recovery.go).
 
-// acksFromPageCache says whether large appends count when the system's memory has them.
+// acksFromPageCache reports whether large appends are acknowledged once they are in the page cache.
 func (d *Directory) acksFromPageCache() bool { return d.options.Durability == Replicated }
 
-// largeAppendKind returns the kind of the entry that names large appends.
+// largeAppendKind returns the kind of journal entry that records large appends.
 func (d *Directory) largeAppendKind() journal.Kind {
 	if d.acksFromPageCache() {
 		return journal.Written
@@ -30,14 +33,14 @@ func (d *Directory) largeAppendKind() journal.Kind {
 	return journal.Filed
 }
 
-// bypassesJournal says whether the batch stands in its file and not in the journal.
+// bypassesJournal reports whether the batch is a large append, whose bytes are not in the journal.
 func (b *batchInfo) bypassesJournal() bool { return b.location.Segment == 0 || b.location.IsExternal() }
 
-// isOnlyInFile says whether the segment file holds the only copy of a batch that is not known to be
-// corrupt.
+// isOnlyInFile reports whether the segment file holds the only copy of a batch that is not known to
+// be corrupt.
 func (b *batchInfo) isOnlyInFile() bool { return b.bypassesJournal() && !b.lost }
 
-// replayWritten adds the batches of such an entry to the log. Whether its file has them, a start finds out when everything is redone.
+// replayWritten replays a Written entry. Recovery verifies the batches after the replay.
 func (l *Log) replayWritten(e *journal.Entry) error {
 	_, err := l.replayBatches(e)
 	if mutant.On(mutant.WrittenTrusted) && err == nil {
@@ -46,16 +49,17 @@ func (l *Log) replayWritten(e *journal.Entry) error {
 	return err
 }
 
-// syncedEntryBytes is the size of the body of an entry of the kind Synced: the size of the last of those files uint32, and the checksum of the
-// payload uint32. Base is the offset that the file begins with. The payload is what the file has after its last whole block, as in the kind
-// Filed.
+// syncedEntryBytes is the size of a Synced entry's body: the synced size of the last file (uint32)
+// and the payload's CRC (uint32). The entry's Base is the base offset of that file. As in a Filed
+// entry, the payload is the file's partly filled last block.
 const syncedEntryBytes = 8
 
-// journalSynced has the journal say up to where the log's files are durable.
+// journalSynced appends a Synced entry with the log's synced end.
 func (l *Log) journalSynced() {
 	d := l.directory
 	s, at := l.positionOf(l.writeback.syncedEnd)
-	if s == nil || !d.journal.Allows(journal.Synced) { // a start had no room for a checkpoint of its own; the next one says the same
+	// recovery had no space for its checkpoint; the next checkpoint records the same
+	if s == nil || !d.journal.Allows(journal.Synced) {
 		return
 	}
 	body := binary.BigEndian.AppendUint32(make([]byte, 0, syncedEntryBytes), at)
@@ -66,7 +70,7 @@ func (l *Log) journalSynced() {
 	}, l.lastBlock.synced, false)
 }
 
-// replaySynced has the log's files count as durable as far as such an entry says.
+// replaySynced replays a Synced entry.
 func (l *Log) replaySynced(e *journal.Entry, payload []byte) error {
 	if len(e.Body) != syncedEntryBytes || record.Offset(e.End) > l.end {
 		return fmt.Errorf("%w: log %d (%s) ends at %d, and its files are durable up to %d", errInconsistentJournal,
@@ -78,8 +82,8 @@ func (l *Log) replaySynced(e *journal.Entry, payload []byte) error {
 	if record.Checksum(payload) != binary.BigEndian.Uint32(e.Body[4:]) {
 		payload = nil
 	}
-	// The files are there, whatever an older checkpoint says: it names only those that were durable when it was written. One that is taken for
-	// missing would be made anew, without its records.
+	// The files exist, even if an older checkpoint does not list them because they were not yet
+	// durable. A file that is wrongly taken to be missing would be recreated empty.
 	for _, s := range l.segments {
 		s.fileExists = s.fileExists || s.base < record.Offset(e.End)
 	}

@@ -10,7 +10,7 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Each of the bugs loses something that was promised, or has a start refuse the folder, in some crash of a small world.
+// In some crash of some scenario, each mutant loses acknowledged data or makes Open fail.
 func TestLargeAppendsWithoutTheirRulesBreakPromises(t *testing.T) {
 	for name, id := range map[string]mutant.ID{
 		"the entry comes before the sync": mutant.FiledBeforeSync, "older pieces are not synced": mutant.OlderNotSynced,
@@ -31,7 +31,8 @@ func TestLargeAppendsWithoutTheirRulesBreakPromises(t *testing.T) {
 	}
 }
 
-// largeAppendViolation crashes small worlds, and returns what was wrong first. An assertion that breaks counts.
+// largeAppendViolation explores the crash scenarios and returns the first violation. A failed
+// assertion counts as one.
 func largeAppendViolation() (wrong error) {
 	defer func() {
 		if r := recover(); r != nil {

@@ -11,15 +11,16 @@ import (
 	"barnabas/core/task"
 )
 
-// Large appends may have been acknowledged from the page cache (large_append_entry_written.go). A power loss, or a sync
-// that failed just before the process died, may have lost them. So recovery verifies and rewrites
-// each batch that is not known to be durable, and the next sync covers it (rule S15).
+// Large appends may have been acknowledged from the page cache (large_append_entry_written.go). A
+// power loss, or a sync that failed just before the process died, may have lost them. So recovery
+// verifies and rewrites each batch that is not known to be durable, and the next sync covers it
+// (rule S15).
 //
-// After a reboot, the log is truncated at the first torn batch. Without one it is truncated only if part
-// of the batch was never written: the file system failed, and was mounted again. Any other mismatch is
-// corruption, and the batches behind it are kept.
+// After a reboot, the log is truncated at the first torn batch. Without one it is truncated only if
+// part of the batch was never written: the file system failed, and was mounted again. Any other
+// mismatch is corruption, and the batches behind it are kept.
 
-// verifyLargeAppends does that for all logs. Errors: the disk's.
+// verifyLargeAppends verifies and rewrites the unsynced large appends of all logs.
 func (d *Directory) verifyLargeAppends(t *task.Task) error {
 	var logs []*Log
 	for _, l := range d.logs.All {
@@ -32,7 +33,8 @@ func (d *Directory) verifyLargeAppends(t *task.Task) error {
 	})
 }
 
-// lastUnsyncedLargeAppend returns the last batch that only a file has, and maybe not durably, or nil.
+// lastUnsyncedLargeAppend returns the last batch that is only in its segment file and not known to
+// be synced, or nil.
 func (l *Log) lastUnsyncedLargeAppend() *batchInfo {
 	for i := len(l.tail) - 1; i >= 0 && l.tail[i].end > l.writeback.syncedEnd; i-- {
 		if b := &l.tail[i]; b.isOnlyInFile() {
@@ -42,7 +44,8 @@ func (l *Log) lastUnsyncedLargeAppend() *batchInfo {
 	return nil
 }
 
-// verifyLargeAppends does it for one log. Errors: the disk's.
+// verifyLargeAppends rereads the batches that were acknowledged from the page cache, rewrites them,
+// and truncates the log at the first torn one.
 func (l *Log) verifyLargeAppends(t *task.Task) error {
 	l.large.verifying = true
 	defer func() { l.large.verifying = false }()
@@ -53,17 +56,18 @@ func (l *Log) verifyLargeAppends(t *task.Task) error {
 		l.directory.large.scheduleSync(l)
 		return nil
 	}
-	return l.syncLargeAppends(t) // what counts is durable from now on
+	return l.syncLargeAppends(t) // under durability=fsync, everything below the durable end must be synced
 }
 
-// rewriteUpTo fills the log's files anew up to an offset. They were written when no earlier file of their names was left, and every cut before them
-// was durable, so nothing has to be waited for. Errors: the disk's.
+// rewriteUpTo writes the log back again up to end. It need not wait for the trash or the write
+// barrier: when these files were first written, older files of the same names were gone and all
+// earlier truncations were durable.
 func (l *Log) rewriteUpTo(t *task.Task, end record.Offset) error {
 	l.lockFiles(t)
 	defer l.unlockAndRequeue()
 	for _, s := range l.segments {
 		if s.end > l.writeback.syncedEnd && s.base < end {
-			s.fileExists, s.dirtyInPageCache = true, true // an entry names batches after the names of their files were durable
+			s.fileExists, s.dirtyInPageCache = true, true // an entry is journaled only after the file's name is durable
 		}
 	}
 	l.dir.durable, l.lastBlock.blocksWriteback = true, false
@@ -76,9 +80,10 @@ func (l *Log) rewriteUpTo(t *task.Task, end record.Offset) error {
 		if errors.Is(err, env.ErrNoSpace) {
 			next := l.nextUnverifiedLargeAppend()
 			if next == nil {
-				return nil // the journal has the rest, which the fillers write when there is space
+				return nil // the journal has the rest, and writeback resumes when there is space
 			}
-			if !l.directory.node.sameBoot && next.base > l.writeback.fileEnd { // the power loss took batches before it from the file
+			// the power loss took earlier batches from the file
+			if !l.directory.node.sameBoot && next.base > l.writeback.fileEnd {
 				l.truncateLost(next, err)
 				continue
 			}
@@ -91,7 +96,8 @@ func (l *Log) rewriteUpTo(t *task.Task, end record.Offset) error {
 	return nil
 }
 
-// nextUnverifiedLargeAppend returns the first batch that is only in the file and was not rewritten yet, or nil.
+// nextUnverifiedLargeAppend returns the first batch that is only in the file and has not been
+// rewritten yet, or nil.
 func (l *Log) nextUnverifiedLargeAppend() *batchInfo {
 	for i := l.tail.search(l.writeback.fileEnd); i < len(l.tail); i++ {
 		if b := &l.tail[i]; b.isOnlyInFile() {
@@ -101,17 +107,18 @@ func (l *Log) nextUnverifiedLargeAppend() *batchInfo {
 	return nil
 }
 
-// truncateLost ends the log at a batch that the power took.
+// truncateLost truncates the log at a batch that was lost with the page cache.
 func (l *Log) truncateLost(b *batchInfo, reason error) {
 	d, end := l.directory, l.end
 	left := l.Truncate(b.base)
-	d.node.sameBoot = false // the page cache did not survive, whatever the boot id says
+	d.node.sameBoot = false // the page cache did not survive, whatever the boot ID says
 	d.env.Probe.Sometimes(env.ProbeLargeAppendsTruncated)
 	d.env.Talk.Say(fmt.Sprintf("LOST: %s ends at offset %d, and ended at %d before a power loss or a file system failure; under durability=replicated the device need not have the last records (%v)",
 		l.Name, left, end, reason))
 }
 
-// readLargeAppend reads a batch that only its file has, laid out as it is there. Errors: the disk's; errStale, also when the batch is not whole.
+// readLargeAppend reads and verifies a batch that is only in its segment file, with the same block
+// alignment as in the file. Errors: errStale, also if the batch is corrupt; I/O errors.
 func (l *Log) readLargeAppend(t *task.Task, b *batchInfo, version uint64) ([]byte, pin, error) {
 	d, s := l.directory, l.segments.containing(b.base)
 	blockOffset := int(b.position % env.BlockBytes)
@@ -134,7 +141,8 @@ func (l *Log) readLargeAppend(t *task.Task, b *batchInfo, version uint64) ([]byt
 		return nil, nil, err
 	}
 	reason := fmt.Errorf("%s does not have at position %d what was written there", l.path(s), b.position)
-	if l.large.verifying && (!d.node.sameBoot || isUnwritten) && b.base >= l.compaction.offsetMapEnd { // compaction has seen all below that, so it was durable
+	// anything that compaction has read was durable
+	if l.large.verifying && (!d.node.sameBoot || isUnwritten) && b.base >= l.compaction.offsetMapEnd {
 		l.truncateLost(b, reason)
 	} else {
 		l.markBatchLost(b, reason)
@@ -142,8 +150,8 @@ func (l *Log) readLargeAppend(t *task.Task, b *batchInfo, version uint64) ([]byt
 	return nil, nil, errStale
 }
 
-// hasZeroSector reports whether a sector's share of p is all zeros, as a write leaves it that never
-// reached the device. p begins at that offset of a block.
+// hasZeroSector reports whether the part of p in some sector is all zeros, as after a write that
+// never reached the device. p begins at the given offset within a block.
 func hasZeroSector(p []byte, offset int) bool {
 	const sectorBytes = 512
 	for n := sectorBytes - offset%sectorBytes; len(p) > 0; n = sectorBytes {
@@ -156,7 +164,8 @@ func hasZeroSector(p []byte, offset int) bool {
 	return false
 }
 
-// readAvailable reads a part of the segment's file, of which a file that is gone, and a block that can't be read, have nothing. Errors: the disk's.
+// readAvailable reads part of the segment file. It returns 0 bytes if the file is missing or a
+// block is unreadable.
 func (l *Log) readAvailable(t *task.Task, s *logSegment, p []byte, at int64) (int, error) {
 	d := l.directory
 	file, err := d.files.acquire(t, l.path(s), env.OpenExisting)
@@ -167,7 +176,7 @@ func (l *Log) readAvailable(t *task.Task, s *logSegment, p []byte, at int64) (in
 		return 0, err
 	}
 	defer d.files.release(file)
-	n, err := file.ReadCached(p, at).Take(t) // the device may have less than the system's memory
+	n, err := file.ReadCached(p, at).Take(t) // the page cache may have more than the device
 	if errors.Is(err, env.ErrIO) {
 		n, err = d.readWithRetry(t, file, p, at)
 	}
@@ -177,11 +186,11 @@ func (l *Log) readAvailable(t *task.Task, s *logSegment, p []byte, at int64) (in
 	return n, err
 }
 
-// diskBuffer is memory of the disk.
+// diskBuffer is a pin for a buffer from env.Disk.
 type diskBuffer struct {
 	disk  env.Disk
 	bytes []byte
 }
 
-// Release gives it back.
+// Release frees the buffer.
 func (m *diskBuffer) Release() { m.disk.FreeBuffer(m.bytes) }

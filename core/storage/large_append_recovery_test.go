@@ -12,7 +12,7 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// openPageCacheLog returns a directory with a log whose large appends go to the system's memory.
+// openPageCacheLog returns a directory with a log whose large appends go to the page cache.
 func (r *harness) openPageCacheLog() *Log {
 	r.options.Durability, r.options.LargeAppendBytes, r.probe = Replicated, 1000, largeAppendOnlyProbe{}
 	d := r.mustOpen()
@@ -20,14 +20,16 @@ func (r *harness) openPageCacheLog() *Log {
 	r.step(func() {
 		d.SetBrokerEpoch(7)
 		l = d.Create(topic, 0, "orders-0")
-		mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 2000)), 0) // from the next checkpoint on files may be first
+		// the next checkpoint enables large appends
+		mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 2000)), 0)
 	})
 	r.advance(100 * time.Millisecond)
 	return l
 }
 
-// What was acknowledged from the system's memory survives the process. A power loss may take what was not synced, and leaves a log that ends
-// before that, with nothing in doubt, of a broker that says that it may have lost something (rules J13, S10).
+// Data acknowledged from the page cache survives a process crash. A power loss may take the
+// unsynced part. The log then ends before it, has no corrupt ranges, and the broker reports
+// possible data loss (rules J13, S10).
 func TestLargeAppendsInTheSystemsMemorySurviveTheProcessAlone(t *testing.T) {
 	cut, whole := 0, 0
 	for seed := range uint64(24) {
@@ -67,7 +69,7 @@ func TestLargeAppendsInTheSystemsMemorySurviveTheProcessAlone(t *testing.T) {
 			if want := slices.Concat(batches...); !bytes.HasPrefix(want, got) || l.End() == 11 && len(got) < len(want) || len(l.CorruptRanges()) > 0 {
 				t.Fatalf("seed %d, %v: %d bytes of %d are there, in doubt %v", seed, kind, len(got), len(want), l.CorruptRanges())
 			}
-			if kind == simdisk.PowerLoss { // what was found is durable now
+			if kind == simdisk.PowerLoss { // the recovered data is durable now
 				end, saved = l.End(), l.End()
 				r.runTask(func(t *task.Task) { mustWait(t, d.journal.AwaitDurable(d.journal.LastSequence())) })
 			}
@@ -83,7 +85,7 @@ func TestLargeAppendsInTheSystemsMemorySurviveTheProcessAlone(t *testing.T) {
 	}
 }
 
-// Files are synced soon after, and the journal says so: the next start believes it.
+// The files are synced soon afterward and the journal records that, so recovery trusts them.
 func TestLargeAppendsInTheSystemsMemoryAreSyncedSoon(t *testing.T) {
 	r := newHarness(1, simdisk.Adversarial)
 	l := r.openPageCacheLog()
@@ -102,9 +104,9 @@ func TestLargeAppendsInTheSystemsMemoryAreSyncedSoon(t *testing.T) {
 	}
 }
 
-// A sync fails, and the process dies before it notices. The page cache keeps or drops the pages that
-// were never written. Recovery truncates the log at the first missing batch and rewrites the others,
-// so a power loss after the next sync loses nothing.
+// A sync fails, and the process dies before it notices. The page cache keeps or drops the pages
+// that were never written. Recovery truncates the log at the first missing batch and rewrites the
+// others, so a power loss after the next sync loses nothing.
 func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 	whole, missed := 0, 0
 	for seed := range uint64(40) {
@@ -134,7 +136,7 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 				t.Fatalf("seed %d, %s: log end: got %d, want %d; corrupt ranges: %v", seed, when, l.End(), end, l.CorruptRanges())
 			}
 			end = l.End()
-			in := 0 // truncated batches
+			in := 0 // number of truncated batches
 			r.runTask(func(s *task.Task) {
 				for _, p := range batches {
 					h := mustParseHeader(p)
@@ -169,7 +171,7 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 			} else {
 				missed++
 			}
-			r.advance(3 * time.Second) // files are synced
+			r.advance(3 * time.Second) // the files are synced
 			if l.writeback.syncedEnd != end {
 				t.Fatalf("seed %d, %s: durable up to %d of %d", seed, when, l.writeback.syncedEnd, end)
 			}
@@ -182,8 +184,8 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 	}
 }
 
-// A process that finds that the power took something, and stops before it has registered, leaves a clean stop. The next one must not take that for
-// a proof that nothing is missing (rule S10).
+// A process that detects data loss and shuts down before it registers leaves a clean shutdown
+// behind. The next process must not take that as proof that nothing is missing (rule S10).
 func TestACleanStopHidesNoLoss(t *testing.T) {
 	r := newHarness(3, simdisk.Adversarial)
 	l := r.openPageCacheLog()
@@ -202,7 +204,7 @@ func TestACleanStopHidesNoLoss(t *testing.T) {
 	}
 }
 
-// A directory that crashed is not made clean by a process that stops before it has registered (rule S10).
+// A process that shuts down before it registers does not make a crashed directory clean (rule S10).
 func TestACleanStopHidesNoCrash(t *testing.T) {
 	r := newHarness(3, simdisk.Adversarial)
 	r.openPageCacheLog()
@@ -219,8 +221,8 @@ func TestACleanStopHidesNoCrash(t *testing.T) {
 	}
 }
 
-// A checkpoint that is taken before a file is synced does not vouch for the file. The entry that says later that it is durable does, so the next
-// process goes on with that file and does not make it anew.
+// A checkpoint taken before a file is synced does not declare the file durable, but the later
+// Synced entry does. The next process must keep that file instead of recreating it.
 func TestFilesThatWereSyncedAfterACheckpointAreKept(t *testing.T) {
 	r := newHarness(1, simdisk.Adversarial)
 	l := r.openPageCacheLog()
@@ -228,7 +230,7 @@ func TestFilesThatWereSyncedAfterACheckpointAreKept(t *testing.T) {
 	r.step(func() { mustAppendAsLeader(l, slices.Clone(p), 0) })
 	r.advance(10 * time.Millisecond)
 	r.crash(simdisk.ProcessDeath)
-	if l = r.mustOpen().Find(topic, 0); l.writeback.syncedEnd != 0 { // the start has written a checkpoint
+	if l = r.mustOpen().Find(topic, 0); l.writeback.syncedEnd != 0 { // recovery has written a checkpoint
 		t.Fatalf("the log is durable up to %d right after a start", l.writeback.syncedEnd)
 	}
 	r.advance(3 * time.Second)

@@ -9,27 +9,28 @@ import (
 	"barnabas/core/task"
 )
 
-// largeAppendThreshold is the size of appends that go to their file first in small worlds.
+// largeAppendThreshold is the size from which appends bypass the journal in the crash scenarios.
 const largeAppendThreshold = 1000
 
-// Chance takes no rare path, but the one of large appends where they are on.
+// Chance takes no buggify path except that of large appends, if they are enabled.
 func (p *modelHarness) Chance(site env.BuggifyPoint) bool {
 	return site == env.BuggifyDirectWrite && p.options.LargeAppendBytes > 0
 }
 
-// withLargeAppends has the next life's large appends go to their file first.
+// withLargeAppends enables large appends for the next process.
 func withLargeAppends(before func(p *modelHarness, t *task.Task) error) func(p *modelHarness, t *task.Task) error {
 	return func(p *modelHarness, t *task.Task) error {
 		if err := before(p, t); err != nil {
 			return err
 		}
-		p.options.LargeAppendBytes, p.options.CheckpointBytes = largeAppendThreshold, 256<<10 // those checkpoints that the world asks for are enough
+		// no checkpoints besides those that the scenario requests
+		p.options.LargeAppendBytes, p.options.CheckpointBytes = largeAppendThreshold, 256<<10
 		p.directory.large.formatRequested = true
 		return p.checkpoint(t)
 	}
 }
 
-// withBrokerEpoch has the broker have an epoch, so that the next start knows whether the machine has run on.
+// withBrokerEpoch records a broker epoch, so that recovery can tell whether the machine rebooted.
 func withBrokerEpoch(before func(p *modelHarness, t *task.Task) error) func(p *modelHarness, t *task.Task) error {
 	return func(p *modelHarness, t *task.Task) error {
 		if err := before(p, t); err != nil {
@@ -40,7 +41,7 @@ func withBrokerEpoch(before func(p *modelHarness, t *task.Task) error) func(p *m
 	}
 }
 
-// withJournaledBatches has the journal have something that files lack.
+// withJournaledBatches leaves batches in the journal that are not yet written back.
 func withJournaledBatches(before func(p *modelHarness, t *task.Task) error) func(p *modelHarness, t *task.Task) error {
 	return func(p *modelHarness, t *task.Task) error {
 		if err := before(p, t); err != nil {
@@ -55,7 +56,8 @@ func withJournaledBatches(before func(p *modelHarness, t *task.Task) error) func
 	}
 }
 
-// largeAppendScenarios have large appends, of one log at a time: nothing orders what is pending of one log and what is journalled of another.
+// largeAppendScenarios use large appends on one log at a time, because one log's pending batches
+// are not ordered relative to another's journal entries.
 var largeAppendScenarios = []crashScenario{
 	{"large appends", Fsync, withLargeAppends(setUpSharedBlock), func(p *modelHarness, t *task.Task) error {
 		l := p.log(1)
@@ -63,7 +65,8 @@ var largeAppendScenarios = []crashScenario{
 			if err := p.append(t, l, 1, size, 7); err != nil {
 				return err
 			}
-			if err := p.sleep(t, 100*time.Microsecond); err != nil { // each comes while the one before is written
+			// each append arrives while the previous one is being written
+			if err := p.sleep(t, 100*time.Microsecond); err != nil {
 				return err
 			}
 		}
@@ -82,7 +85,7 @@ var largeAppendScenarios = []crashScenario{
 	}},
 	{"large appends in the system's memory", Replicated, withBrokerEpoch(withLargeAppends(setUpSharedBlock)), func(p *modelHarness, t *task.Task) error {
 		l := p.log(1)
-		for i, size := range []int{3000, 1500, 200, 2500, 2800, 1200} { // the last but one begins a segment
+		for i, size := range []int{3000, 1500, 200, 2500, 2800, 1200} { // the second to last starts a new segment
 			if err := p.append(t, l, 1, size, 7); err != nil {
 				return err
 			}
@@ -92,7 +95,7 @@ var largeAppendScenarios = []crashScenario{
 			var err error
 			switch i % 3 {
 			case 0:
-				err = p.awaitDurable(t) // the journal is durable, and the file is not
+				err = p.awaitDurable(t) // the journal is durable, but the file is not
 			case 1:
 				err = l.syncLargeAppends(t)
 			}
@@ -127,7 +130,7 @@ var largeAppendScenarios = []crashScenario{
 		return l.syncLargeAppends(t)
 	}},
 	{"large appends behind journalled ones", Fsync, withJournaledBatches(withLargeAppends(setUpTwoLogs)), func(p *modelHarness, t *task.Task) error {
-		for _, size := range []int{1200, 1200, 5000} { // the last begins a segment
+		for _, size := range []int{1200, 1200, 5000} { // the last starts a new segment
 			if err := p.append(t, p.log(1), 1, size, 7); err != nil {
 				return err
 			}
@@ -144,7 +147,7 @@ var largeAppendScenarios = []crashScenario{
 				return err
 			}
 		}
-		if err := p.sleep(t, 150*time.Microsecond); err != nil { // they are being written
+		if err := p.sleep(t, 150*time.Microsecond); err != nil { // the batches are being written
 			return err
 		}
 		p.truncate(l, l.End()-2)
@@ -161,7 +164,7 @@ var largeAppendScenarios = []crashScenario{
 		if err := p.appendAsFollower(t, l, 1, 1100); err != nil {
 			return err
 		}
-		if err := p.sleep(t, 2*time.Millisecond); err != nil { // their file has them
+		if err := p.sleep(t, 2*time.Millisecond); err != nil { // the batches are in the file
 			return err
 		}
 		p.truncate(l, l.End()-1)
@@ -214,19 +217,19 @@ var largeAppendScenarios = []crashScenario{
 	}},
 }
 
-// unassignedSequence is the commit of what no entry has yet.
+// unassignedSequence is the commit sequence of a change that has no journal entry yet.
 const unassignedSequence = ^uint64(0)
 
-// pendingAppend is an append that is pending.
+// pendingAppend is a large append that the journal has not recorded yet.
 type pendingAppend struct {
 	log *Log
 	end record.Offset
 }
 
-// isPending says whether no entry has it yet.
+// isPending reports whether the append still has no journal entry.
 func (a *pendingAppend) isPending() bool { return a.log.journaledEnd() < min(a.end, a.log.End()) }
 
-// pendingAppendOf returns what the present moment waits for, or nil.
+// pendingAppendOf returns the pending append that the current state depends on, or nil.
 func pendingAppendOf(d *Directory) *pendingAppend {
 	if d == nil {
 		return nil
@@ -239,7 +242,8 @@ func pendingAppendOf(d *Directory) *pendingAppend {
 	return nil
 }
 
-// appendToNewSegment goes on in a new segment. A crash may have torn the last block of the one before, and what it held is to be there.
+// appendToNewSegment appends in a new segment. A crash may have torn the previous segment's last
+// block, whose data must survive.
 func appendToNewSegment(p *modelHarness, t *task.Task) error {
 	if err := p.append(t, p.log(1), 1, 8500, -1); err != nil {
 		return err
@@ -247,7 +251,7 @@ func appendToNewSegment(p *modelHarness, t *task.Task) error {
 	return p.checkpointAndVerify(t)
 }
 
-// truncateIntoBlock cuts into that block.
+// truncateIntoBlock truncates the log inside a block that a crash may have torn.
 func truncateIntoBlock(p *modelHarness, t *task.Task) error {
 	l := p.log(1)
 	p.truncate(l, l.End()-1)
@@ -269,7 +273,7 @@ func (p *modelHarness) checkpointAndVerify(t *task.Task) error {
 	return nil
 }
 
-// setUpSharedBlock has a log with several small batches.
+// setUpSharedBlock creates a log with several small batches in one block.
 func setUpSharedBlock(p *modelHarness, t *task.Task) error {
 	if err := setUpTwoLogs(p, t); err != nil {
 		return err
@@ -282,12 +286,12 @@ func setUpSharedBlock(p *modelHarness, t *task.Task) error {
 	return p.awaitDurable(t)
 }
 
-// resolvePending finds the commits of moments whose appends an entry has by now.
+// resolvePending assigns commit sequences to the states whose appends now have journal entries.
 func (p *modelHarness) resolvePending() {
 	for i := range p.history {
 		m := &p.history[i]
 		if a := m.awaits; a != nil && a.isPending() && a.log.DurableEnd() >= a.end {
-			m.sequence = 0 // it is promised, and no entry has it
+			m.sequence = 0 // acknowledged without a journal entry
 		} else if a != nil && !a.isPending() {
 			m.sequence, m.awaits = p.directory.journal.LastSequence(), nil
 		}

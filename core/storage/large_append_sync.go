@@ -8,10 +8,11 @@ import (
 	"barnabas/core/task"
 )
 
-// largeAppendSyncInterval is how long large appends stay unsynced, but for how long the syncs before take (rule J6).
+// largeAppendSyncInterval is how long large appends stay unsynced, not counting the duration of
+// earlier syncs (rule J6).
 const largeAppendSyncInterval = time.Second
 
-// scheduleSync has the log's files synced soon.
+// scheduleSync queues the log for the next sync of large appends.
 func (w *largeAppendWriter) scheduleSync(l *Log) {
 	if l.large.syncQueued {
 		return
@@ -21,7 +22,8 @@ func (w *largeAppendWriter) scheduleSync(l *Log) {
 	w.wakeSyncer.Raise()
 }
 
-// runLargeAppendSyncer makes large appends durable behind their acknowledgements, until the directory fails or closes: a clean stop syncs everything.
+// runLargeAppendSyncer periodically syncs the large appends that were acknowledged from the page
+// cache, until the directory fails or closes. A clean shutdown syncs the rest.
 func (d *Directory) runLargeAppendSyncer(t *task.Task) {
 	for !d.stopping && d.journal.Failure() == nil {
 		if len(d.large.syncQueue) == 0 {
@@ -55,7 +57,7 @@ func (d *Directory) runLargeAppendSyncer(t *task.Task) {
 	d.tasks.done()
 }
 
-// syncLargeAppends syncs the log's files, and has the journal say so. Errors: the disk's.
+// syncLargeAppends syncs the log's files and journals a Synced entry.
 func (l *Log) syncLargeAppends(t *task.Task) error {
 	d, syncedEnd := l.directory, l.writeback.syncedEnd
 	if mutant.On(mutant.SyncedBeforeSync) && d.logs.At(l.Number) == l {

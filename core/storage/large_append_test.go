@@ -10,14 +10,15 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// What was pending enters the journal before anybody could write it, and the disk falls quiet. The next large append is written all the same.
+// Pending batches are journaled before a writer takes them, and the disk goes idle. The next large
+// append must still be written.
 func TestALargeAppendIsWrittenAfterOneThatEnteredTheJournal(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	r.options.LargeAppendBytes, r.probe = 2000, largeAppendProbe{env.NoProbe{}}
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() { l = d.Create(topic, 0, "orders-0") })
-	for range 3 { // the first one has a checkpoint allow the entry
+	for range 3 { // the first append triggers the checkpoint that enables the format
 		r.step(func() {
 			if err := appendBytes(l, 3000); err != nil {
 				t.Error(err)
@@ -49,8 +50,8 @@ func TestALargeAppendIsWrittenAfterOneThatEnteredTheJournal(t *testing.T) {
 	}
 }
 
-// Who sends one large append at a time is answered sooner by way of the journal, though files lack all of them for a while. Where many wait,
-// the next ones go to their file first.
+// A single large append in flight is acknowledged sooner through the journal, although it adds to
+// the backlog. When many are waiting, further ones bypass the journal.
 func TestALoneLargeAppendGoesToTheJournal(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered)
 	r.options.LargeAppendBytes = 1000

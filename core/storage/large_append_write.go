@@ -26,17 +26,20 @@ type largeAppendWriter struct {
 	entryBody            []byte // reused for each entry
 }
 
-// maxLargeAppendWriters is how many logs' files are written first at once.
+// maxLargeAppendWriters limits how many logs write large appends concurrently.
 const maxLargeAppendWriters = 8
 
-// largeAppendCheckpointDivisor is how many bytes that went to files first have a checkpoint come as early as one that was journalled: each has what is pending
-// written twice, but closes segments, and forgets what is known of their batches.
+// largeAppendCheckpointDivisor scales large appends when a checkpoint is scheduled: this many bytes
+// of them count as one journaled byte. A checkpoint writes the pending batches twice, but it also
+// closes segments and frees their tail batches.
 const largeAppendCheckpointDivisor = 8
 
-// maxUnsealedSegments is how many segments large appends may fill until a checkpoint closes them.
+// maxUnsealedSegments is the number of segments that large appends may fill before a checkpoint
+// must seal them.
 const maxUnsealedSegments = 16
 
-// runLargeAppendWriter writes one group after the other to its file, until the directory fails or closes.
+// runLargeAppendWriter writes pending groups to their segment files until the directory fails or
+// closes.
 func (d *Directory) runLargeAppendWriter(t *task.Task, f *worker) {
 	for !d.stopping && d.journal.Failure() == nil {
 		l := d.large.nextLog()
@@ -61,7 +64,7 @@ func (d *Directory) runLargeAppendWriter(t *task.Task, f *worker) {
 	d.tasks.done()
 }
 
-// nextLog returns the log whose turn it is, or nil.
+// nextLog returns the next log to write, in round-robin order, or nil.
 func (w *largeAppendWriter) nextLog() (next *Log) {
 	left := w.queue[:0]
 	for _, l := range w.queue {
@@ -75,7 +78,7 @@ func (w *largeAppendWriter) nextLog() (next *Log) {
 		}
 		left = append(left, l)
 	}
-	if next != nil { // it comes after all others then
+	if next != nil { // move it to the back of the queue
 		left = append(left, next)
 	}
 	clear(w.queue[len(left):])
@@ -83,12 +86,13 @@ func (w *largeAppendWriter) nextLog() (next *Log) {
 	return next
 }
 
-// canWritePending says whether what is pending can go on its way: what the journal has of the log is stable, so that it may be filled.
+// canWritePending reports whether the pending batches can be written. The log's journaled batches
+// must be durable first, because they are written back before the group.
 func (l *Log) canWritePending() bool {
 	return len(l.large.pending) > 0 && !l.large.writing && l.durableEnd >= l.journaledEnd()
 }
 
-// wakeLargeAppendWriters wakes as many tasks as there are logs for, or all of them when they are to end.
+// wakeLargeAppendWriters wakes one writer per log that has work, or all writers on shutdown.
 func (d *Directory) wakeLargeAppendWriters() {
 	n := 0
 	for _, l := range d.large.queue {
@@ -112,13 +116,14 @@ func (d *Directory) wakeLargeAppendWriters() {
 	}
 }
 
-// writePending writes the first group that is pending, or has everything enter the journal where that can't be. Errors: the disk's.
+// writePending writes the first pending group to its segment file. If that is not possible, it
+// journals the pending batches instead.
 func (l *Log) writePending(t *task.Task) error {
 	bytes := 0
 	for _, g := range l.large.pending {
 		bytes += g.bytes
 	}
-	if bytes < l.directory.options.LargeAppendBytes { // only small ones follow: the journal is faster
+	if bytes < l.directory.options.LargeAppendBytes { // only small batches remain: the journal is faster
 		l.journalPending()
 		return nil
 	}
@@ -148,7 +153,8 @@ func (l *Log) writePending(t *task.Task) error {
 	return err
 }
 
-// preparedEnd returns the end of what the log's files have in the way that an entry of large appends promises.
+// preparedEnd returns the offset up to which the log's files meet the guarantee that a large
+// append's journal entry makes.
 func (l *Log) preparedEnd() record.Offset {
 	if l.directory.acksFromPageCache() {
 		return l.writeback.fileEnd
@@ -156,8 +162,8 @@ func (l *Log) preparedEnd() record.Offset {
 	return l.writeback.syncedEnd
 }
 
-// prepareForLargeAppend has the log's files hold what the journal has, and durably where the entry promises that: it speaks of everything before the
-// appends, too.
+// prepareForLargeAppend writes back the log's backlog, and syncs it if the large append's journal
+// entry will declare the file durable. That entry also covers everything before the append.
 func (l *Log) prepareForLargeAppend(t *task.Task) error {
 	if err := l.writeBackAll(t); err != nil || l.directory.acksFromPageCache() {
 		return err
@@ -168,8 +174,8 @@ func (l *Log) prepareForLargeAppend(t *task.Task) error {
 	return l.syncOrRecreate(t)
 }
 
-// writeFirstGroup writes the first group to its file, and has the journal say so. Requires: the caller has claimed the log, and nobody else syncs
-// it. Errors: the disk's.
+// writeFirstGroup writes the first pending group to its segment file and records that in the
+// journal. The caller must hold the log's files lock, and no other task may be syncing the log.
 func (l *Log) writeFirstGroup(t *task.Task) error {
 	d, g, version := l.directory, l.large.pending[0], l.version
 	d.trash.pinDir(l.Name)
@@ -186,12 +192,12 @@ func (l *Log) writeFirstGroup(t *task.Task) error {
 	blocks, position, partialBlock := g.memory.Blocks(l.lastBlock.written)
 	err := l.writeBlocks(t, s, blocks, position)
 	if err != nil || l.version != version || d.logs.At(l.Number) != l {
-		l.journalPending() // if it has not: what was written, or was not, is beyond what counts now
+		l.journalPending() // unless it was journaled already; whatever the write left in the file is past the file end
 		return err
 	}
 	l.writeback.fileEnd, l.lastBlock.maybeTorn = g.end, false
 	l.lastBlock.setWritten(partialBlock)
-	if len(l.large.pending) == 0 || l.large.pending[0] != g { // it has entered the journal meanwhile
+	if len(l.large.pending) == 0 || l.large.pending[0] != g { // the group was journaled during the write
 		l.writeback.setBacklog(l.writeback.backlogBytes - g.bytes)
 		return nil
 	}
@@ -199,8 +205,9 @@ func (l *Log) writeFirstGroup(t *task.Task) error {
 	return nil
 }
 
-// writeBlocks writes whole blocks to the segment's file, which is made if need be, with its folder. It makes everything durable, or only the
-// names where bytes may stay in the system's memory.
+// writeBlocks writes whole blocks to the segment file, creating the file and its directory if
+// needed. It syncs the data and the names, or only the names if the data may stay in the page
+// cache.
 func (l *Log) writeBlocks(t *task.Task, s *logSegment, blocks []byte, position int64) error {
 	d := l.directory
 	if err := l.createDir(t); err != nil {
@@ -229,7 +236,7 @@ func (l *Log) writeBlocks(t *task.Task, s *logSegment, blocks []byte, position i
 	return l.syncNewFileNames(t)
 }
 
-// journalGroup has the journal say that the file has the first group.
+// journalGroup appends the journal entry that records that the first group is in the segment file.
 func (l *Log) journalGroup(s *logSegment, g *appendGroup) {
 	d := l.directory
 	if l.large.pending = l.large.pending[1:]; len(l.large.pending) == 0 {

@@ -13,7 +13,7 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// extendFile gives a file of a stopped machine that size, with zeros that take no memory.
+// extendFile extends a file on a stopped machine to the given size, with sparse zeros.
 func (r *harness) extendFile(path string, size int64) {
 	e := r.startProcess()
 	r.runTask(func(t *task.Task) {
@@ -24,7 +24,7 @@ func (r *harness) extendFile(path string, size int64) {
 	r.crash(simdisk.ProcessDeath)
 }
 
-// zeroPadded is a file that continues with zeros without end.
+// zeroPadded is a file followed by endless zeros.
 type zeroPadded []byte
 
 func (f zeroPadded) ReadAt(p []byte, at int64) (int, error) {
@@ -82,7 +82,7 @@ func TestStateIsReadInSeveralChunks(t *testing.T) {
 	}
 }
 
-// A clean stop writes a producer snapshot of any size, so Inspect has to read it.
+// A clean shutdown writes producer snapshots of any size, so Inspect must be able to read them.
 func TestLargeProducerSnapshotIsInspected(t *testing.T) {
 	states := make([]segment.ProducerState, 400_000) // 18 MB
 	for i := range states {

@@ -13,7 +13,8 @@ import (
 	"barnabas/core/storage/journal"
 )
 
-// LogNumber names a log within its directory. It is never reused (rule J7); 0 is no log.
+// LogNumber identifies a log within its directory. Numbers are never reused (rule J7). Zero means
+// no log.
 type LogNumber uint64
 
 // Epochs is the read-only view of a log's leader epochs.
@@ -50,12 +51,12 @@ type Log struct {
 
 	segments segmentList
 	tail     logTail
-	bytes    int64 // of all segments
+	bytes    int64 // total size of all segments
 	gaps     offsetGaps
 	corrupt  corruptRanges
 
 	epochs    epochs.Cache
-	producers producers.State // as of end
+	producers producers.State // producer state at the log end offset
 	anchor    tailAnchor
 
 	writeback  writebackState
@@ -90,35 +91,40 @@ func newLog(d *Directory, number LogNumber, topicID [16]byte, partition int32, n
 // Start returns the log start offset.
 func (l *Log) Start() record.Offset { return l.start }
 
-// DurableStart returns the log start offset that a crash leaves in force.
+// DurableStart returns the log start offset that would survive a crash.
 func (l *Log) DurableStart() record.Offset { return l.durableStart }
 
-// End returns the log end offset: what was appended.
+// End returns the log end offset.
 func (l *Log) End() record.Offset { return l.end }
 
-// DurableEnd returns the end of what this replica may promise (rule S1).
+// DurableEnd returns the durable end offset. This replica may acknowledge only records below it
+// (rule S1).
 func (l *Log) DurableEnd() record.Offset { return l.durableEnd }
 
 // Epochs returns the log's leader epochs.
 func (l *Log) Epochs() *Epochs { return &l.epochs.History }
 
-// Bytes returns the size of the log's batches.
+// Bytes returns the total size of the log's batches.
 func (l *Log) Bytes() int64 { return l.bytes }
 
-// OnDurable has f called whenever the stable end, or the stable start, moved forward, and when something turned out to be damaged.
+// OnDurable registers f to be called when the durable end or the durable start advances, and when
+// corruption is found.
 func (l *Log) OnDurable(f func()) { l.onDurable = f }
 
-// AdvanceHighWatermark says that no truncation below the offset is expected any more: the high watermark. Batches above it are kept at hand.
+// AdvanceHighWatermark records the high watermark, below which no truncation is expected. Batches
+// above it stay in the tail.
 func (l *Log) AdvanceHighWatermark(offset record.Offset) {
 	l.highWatermark = max(l.highWatermark, offset)
 	l.producers.Txns.AdvanceHighWatermark(l.highWatermark)
 }
 
-// KnownHighWatermark returns an offset that the high watermark had reached: in this process, or by the last checkpoint.
+// KnownHighWatermark returns a lower bound of the high watermark, from this process or from the
+// last checkpoint.
 func (l *Log) KnownHighWatermark() record.Offset { return max(l.highWatermark, l.anchor.offset) }
 
-// AppendAsLeader gives the batch the next offsets and the epoch, appends it, and returns its base offset. p is copied.
-// Errors: ErrBusy, ErrStopping, journal.ErrFull, journal.ErrOffline. Requires: the batch was checked, and its producer too.
+// AppendAsLeader assigns the next offsets and the leader epoch to the batch, appends a copy of p,
+// and returns the base offset. The caller must have validated the batch and its producer. Errors:
+// ErrBusy, ErrStopping, journal.ErrFull, journal.ErrOffline.
 func (l *Log) AppendAsLeader(p []byte, h record.Header, epoch record.LeaderEpoch) (record.Offset, error) {
 	if err := l.checkLeaderCapacity(len(p)); err != nil {
 		return -1, err
@@ -135,9 +141,10 @@ func (l *Log) AppendAsLeader(p []byte, h record.Header, epoch record.LeaderEpoch
 	return h.BaseOffset, nil
 }
 
-// AppendAsFollower appends batches as the leader sent them and returns the new end. Each must begin where the log ends, or beyond
-// it (see bridge), and have been checked (rule S8). p is copied. Errors: ErrBusy, journal.ErrFull,
-// journal.ErrOffline, a gap.
+// AppendAsFollower appends a copy of batches fetched from the leader and returns the new log end
+// offset. Each batch must have been validated (rule S8) and must start at the log end offset or
+// beyond it (see fillGap). Errors: ErrBusy, journal.ErrFull, journal.ErrOffline, or an offset
+// mismatch.
 func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
 	for len(p) > 0 {
 		h, err := record.ParseHeader(p)
@@ -145,7 +152,7 @@ func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
 			return l.end, err
 		}
 		switch {
-		case h.BaseOffset > l.end: // another program has compacted the leader's log, which sends what is left of it
+		case h.BaseOffset > l.end: // the leader's log was compacted by another program and has offset gaps
 			epoch := l.epochs.Latest()
 			if epoch < 0 {
 				epoch = h.LeaderEpoch
@@ -154,7 +161,8 @@ func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
 				return l.end, err
 			}
 		case h.Count == 0 && h.ProducerID == record.NoProducer && h.BaseOffset < l.end && l.end < h.EndOffset():
-			// The leader's compaction has put one empty batch in the place of several, and this log ends among those.
+			// Compaction on the leader replaced several batches with one empty batch, and this log
+			// ends inside its range.
 			if err := l.fillGap(h.EndOffset(), h.LeaderEpoch); err != nil {
 				return l.end, err
 			}
@@ -164,7 +172,8 @@ func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
 		if !l.canFollow(h.BaseOffset, h.EndOffset()) {
 			return l.end, fmt.Errorf("batch at offset %d does not follow the log's end %d", h.BaseOffset, l.end)
 		}
-		if h.BaseOffset < l.end && len(l.segments) > 0 { // a cut has left an empty segment, which begins behind this batch's first offset
+		// a truncation left an empty segment whose base offset is past the batch's
+		if h.BaseOffset < l.end && len(l.segments) > 0 {
 			l.Reset(l.start)
 		}
 		if err := l.checkCapacity(h.Length); err != nil {
@@ -179,7 +188,8 @@ func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
 	return l.end, nil
 }
 
-// fillGap appends empty batches up to an offset, so that this log has no gaps of its own. Errors: as of AppendAsFollower.
+// fillGap appends empty batches up to the given offset, so that this log has no offset gaps. It
+// returns the same errors as AppendAsFollower.
 func (l *Log) fillGap(to record.Offset, epoch record.LeaderEpoch) error {
 	for p := record.AppendEmpty(nil, l.end, to, epoch); len(p) > 0; {
 		h, err := record.ParseHeader(p)
@@ -195,7 +205,7 @@ func (l *Log) fillGap(to record.Offset, epoch record.LeaderEpoch) error {
 	return nil
 }
 
-// rollAndJournal journals a batch, and begins a segment with it if it must.
+// rollAndJournal journals a batch, rolling a new segment first if needed.
 func (l *Log) rollAndJournal(p []byte, h *record.Header) (journal.Location, []byte) {
 	l.journalPending()
 	startsSegment := l.shouldRoll(h)
@@ -205,7 +215,8 @@ func (l *Log) rollAndJournal(p []byte, h *record.Header) (journal.Location, []by
 	return l.journalBatch(p, h, startsSegment, l.segments[len(l.segments)-1].size)
 }
 
-// journalBatch journals a batch that will stand at a position of its file. A large one begins within a block as it will there.
+// journalBatch journals a batch that belongs at the given position of its segment file. A large
+// batch gets the same block alignment in the journal as in the file.
 func (l *Log) journalBatch(
 	p []byte, h *record.Header, startsSegment bool, position uint32,
 ) (at journal.Location, memory []byte) {
@@ -233,32 +244,35 @@ func (l *Log) journalBatch(
 	return at, memory
 }
 
-// canFollow says whether a batch may be appended: it begins where the log ends, or it is the first of an empty log and holds the
-// start, because records were deleted up to the middle of it (KIP-107).
+// canFollow reports whether a batch may be appended. It must start at the log end offset, or, in an
+// empty log, contain the log start offset, because DeleteRecords can move the start into the middle
+// of a batch (KIP-107).
 func (l *Log) canFollow(base, end record.Offset) bool {
 	return base == l.end || l.start == l.end && base < l.end && l.end < end
 }
 
-// addJournaled makes a batch part of the log that its files lack.
+// addJournaled adds a batch that is in the journal but not yet in a segment file.
 func (l *Log) addJournaled(b batchInfo) {
 	l.addBatch(b)
 	l.directory.addBacklog(l, int(b.bytes))
 }
 
-// addBatch makes a batch part of the log. Its epoch starts with it if it is new. Requires: there is a segment.
+// addBatch adds a batch to the log and begins its leader epoch if that is new. The log must have a
+// segment.
 func (l *Log) addBatch(b batchInfo) {
 	if b.epoch > l.epochs.Latest() {
 		l.epochs.Begin(b.epoch, max(b.base, l.start))
 	}
-	if b.attributes.IsTransactional() && !l.directory.txnFormat.inUse { // a start redoes what came behind a checkpoint that allowed it
+	// recovery is replaying entries written after a checkpoint that enabled transactions
+	if b.attributes.IsTransactional() && !l.directory.txnFormat.inUse {
 		l.directory.useTransactionFormat()
 	}
 	l.dir.exported = false
 	l.addToSegment(&b)
-	l.producers.Apply(b.producerBatch()) // also of a gap: it was acknowledged
+	l.producers.Apply(b.producerBatch()) // also for a lost batch, because it was acknowledged
 }
 
-// addToSegment puts the batch at the end of the last segment and of the tail.
+// addToSegment appends the batch to the active segment and to the tail.
 func (l *Log) addToSegment(b *batchInfo) {
 	s := l.segments[len(l.segments)-1]
 	b.position = s.size
@@ -271,13 +285,15 @@ func (l *Log) addToSegment(b *batchInfo) {
 	l.end = b.end
 }
 
-// BeginEpoch notes that the epoch starts at the log's end, also when it never writes anything (KAFKA-7415).
+// BeginEpoch records that the leader epoch starts at the log end offset, even if no batch is ever
+// written in it (KAFKA-7415).
 func (l *Log) BeginEpoch(epoch record.LeaderEpoch) {
 	l.epochs.Begin(epoch, l.end)
 	l.appendEntry(journal.Entry{Kind: journal.EpochStart, End: int64(l.end), Epoch: int32(epoch)})
 }
 
-// Reset empties the log and has it start at the offset (a follower whose leader's log begins beyond our end).
+// Reset empties the log and restarts it at the offset. A follower calls it when the leader's log
+// starts beyond the follower's end.
 func (l *Log) Reset(start record.Offset) {
 	l.reset(start)
 	l.appendEntry(journal.Entry{Kind: journal.Reset, End: int64(start)})
@@ -304,7 +320,8 @@ func (l *Log) reset(start record.Offset) {
 	l.producers, l.anchor.producers = producers.State{}, producers.State{}
 }
 
-// AdvanceStart has the log start at the offset; what lies wholly below it is gone. Requires: start ≤ stable end.
+// AdvanceStart moves the log start offset forward and deletes the segments entirely below it. start
+// must not exceed the durable end.
 func (l *Log) AdvanceStart(start record.Offset) {
 	if start <= l.start {
 		return
@@ -344,7 +361,7 @@ func (l *Log) advanceStart(start record.Offset) {
 	}
 }
 
-// dropTailBelow forgets the rows of segments that are gone, and has the files count as written up to there.
+// dropTailBelow drops the tail batches of deleted segments and advances the file end past them.
 func (l *Log) dropTailBelow(start record.Offset) {
 	from := start
 	if len(l.segments) > 0 {
@@ -365,15 +382,16 @@ func (l *Log) dropTailBelow(start record.Offset) {
 	l.invalidate()
 }
 
-// invalidate has everything that was begun on the log before not count any more.
+// invalidate makes all operations in progress on the log stale.
 func (l *Log) invalidate() {
 	l.dir.exported, l.gaps = false, nil
 	l.version++
 	l.directory.readCache.invalidate(l.Number)
 }
 
-// appendEntry appends an entry of this log, without a payload, to the journal's open commit, behind everything that happened to the log before.
-// The commit makes stable what the log's end is now; who moves the end after this touches the log again.
+// appendEntry appends an entry without a payload to the journal's open commit, after all earlier
+// entries of this log. The commit makes the current log end offset durable. A caller that moves the
+// end afterward must register the log with the commit again.
 func (l *Log) appendEntry(e journal.Entry) {
 	e.Log, e.Flags = uint64(l.Number), e.Flags|journal.FlagRequired
 	if mutant.On(mutant.CutWithoutEntering) && e.Kind == journal.Truncate {
@@ -386,10 +404,10 @@ func (l *Log) appendEntry(e journal.Entry) {
 	l.directory.trackAdvance(l)
 }
 
-// errStale ends what was begun before the log was cut, emptied or dropped.
+// errStale aborts an operation that began before the log was truncated, reset or dropped.
 var errStale = errors.New("the log was changed meanwhile")
 
-// ignoreStale returns nil for errStale: what was begun does not count, and that is all.
+// ignoreStale drops errStale: the log changed during the operation, so the result is obsolete.
 func ignoreStale(err error) error {
 	if errors.Is(err, errStale) || errors.Is(err, journal.ErrRecycled) {
 		return nil

@@ -2,26 +2,29 @@ package storage
 
 import "time"
 
-// LogConfig are the settings of one log, by Kafka's names and with its meanings.
+// LogConfig holds the configs of one log, with Kafka's semantics.
 type LogConfig struct {
-	SegmentBytes       int           // segment.bytes: a segment that would grow beyond it is closed first
-	SegmentAge         time.Duration // segment.ms: … or whose first record is older than this, by record timestamps
-	SegmentJitter      time.Duration // segment.jitter.ms: subtracted from SegmentAge, drawn per segment
+	SegmentBytes int           // segment.bytes: roll before a segment exceeds this size
+	SegmentAge   time.Duration // segment.ms: roll when the first record is older than this, by record timestamps
+	// segment.jitter.ms: a random amount up to this is subtracted from each segment's SegmentAge
+	SegmentJitter      time.Duration
 	IndexIntervalBytes int           // index.interval.bytes
 	IndexBytesMax      int           // segment.index.bytes
 	Delete             bool          // cleanup.policy contains delete
-	RetentionAge       time.Duration // retention.ms; negative: for ever
-	RetentionBytes     int64         // retention.bytes; negative: without bound
-	FileDeleteDelay    time.Duration // file.delete.delay.ms: between taking a file out of the log and removing it
+	RetentionAge       time.Duration // retention.ms; negative means unlimited
+	RetentionBytes     int64         // retention.bytes; negative means unlimited
+	FileDeleteDelay    time.Duration // file.delete.delay.ms: delay between removing a file from the log and deleting it
 
 	Compact         bool          // cleanup.policy contains compact
-	DirtyMillionths int64         // min.cleanable.dirty.ratio: the share of the log that must be new for a pass
-	CompactionLag   time.Duration // min.compaction.lag.ms: younger segments are left alone
-	CompactionDue   time.Duration // max.compaction.lag.ms: an older record has a pass begin, whatever the share
-	DeleteRetention time.Duration // delete.retention.ms: how long a record that deletes a key stays after its first pass
+	DirtyMillionths int64         // min.cleanable.dirty.ratio, in millionths
+	CompactionLag   time.Duration // min.compaction.lag.ms: younger segments are not compacted
+	// max.compaction.lag.ms: an older record triggers compaction regardless of the dirty ratio
+	CompactionDue   time.Duration
+	DeleteRetention time.Duration // delete.retention.ms: how long a tombstone is kept after its first compaction
 }
 
-// rollAge is how old a segment may grow. What must be compacted in time has to be in a closed segment by then, as in Kafka.
+// rollAge returns the age at which a segment is rolled. As in Kafka, max.compaction.lag.ms caps it,
+// because only closed segments are compacted.
 func (c *LogConfig) rollAge() time.Duration {
 	age := c.SegmentAge
 	if c.Compact && c.CompactionDue > 0 {
@@ -30,11 +33,11 @@ func (c *LogConfig) rollAge() time.Duration {
 	return age - c.SegmentJitter
 }
 
-// Configure gives the log its settings. They count from the next append on.
+// Configure sets the log's configs. They apply from the next append.
 func (l *Log) Configure(c LogConfig) {
 	if c.IndexIntervalBytes != l.config.IndexIntervalBytes {
 		for _, s := range l.segments {
-			s.index = nil // it is a function of the interval: built anew when it is needed
+			s.index = nil // the index depends on the interval, so rebuild it on demand
 		}
 	}
 	l.config = c

@@ -15,7 +15,8 @@ type Duplicate = producers.Duplicate
 // ActiveProducer describes a producer for DescribeProducers.
 type ActiveProducer = producers.Description
 
-// CheckProducer decides whether the batch may follow, see Producers. Nothing is changed.
+// CheckProducer validates the batch's producer epoch and sequence without changing any state. See
+// producers.State.Check.
 func (l *Log) CheckProducer(h *record.Header) (*Duplicate, error) {
 	if h.ProducerID == record.NoProducer {
 		return nil, nil
@@ -23,8 +24,8 @@ func (l *Log) CheckProducer(h *record.Header) (*Duplicate, error) {
 	return l.producers.Check(h)
 }
 
-// ExpectSequence notes that an unknown producer begins its transaction at this sequence or below, so
-// that a later batch cannot overtake a first one that is rejected and retried.
+// ExpectSequence records that an unknown producer starts its transaction at or below this sequence,
+// so that a later batch cannot overtake a first batch that is rejected and retried.
 func (l *Log) ExpectSequence(producer int64, epoch int16, sequence int32) {
 	l.producers.ExpectSequence(producer, epoch, sequence)
 }
@@ -35,7 +36,8 @@ func (l *Log) CheckMarker(producer int64, epoch int16, coordinator int32, versio
 	return l.producers.CheckMarker(producer, epoch, coordinator, version)
 }
 
-// CheckProducerEpoch says whether what a coordinator writes for a producer may be appended. Errors: INVALID_PRODUCER_EPOCH.
+// CheckProducerEpoch validates the producer epoch of a batch that a coordinator writes on a
+// producer's behalf. Errors: INVALID_PRODUCER_EPOCH.
 func (l *Log) CheckProducerEpoch(producer int64, epoch int16) error {
 	_, err := l.producers.Check(&record.Header{
 		ProducerID: producer, ProducerEpoch: epoch, BaseSequence: -1, Attributes: record.TransactionalBatch,
@@ -43,23 +45,25 @@ func (l *Log) CheckProducerEpoch(producer int64, epoch int16) error {
 	return err
 }
 
-// CompletedTransactions returns a number that is another one after a transaction of the producer has ended in the log.
+// CompletedTransactions returns a value that changes whenever one of the producer's transactions
+// completes in this log.
 func (l *Log) CompletedTransactions(producer int64) int {
 	return l.producers.CompletedTransactions(producer)
 }
 
-// ActiveProducers yields the producers that are remembered, in the order of their ids.
+// ActiveProducers yields the known producers in ID order.
 func (l *Log) ActiveProducers(yield func(ActiveProducer) bool) {
 	l.producers.Active(yield)
 }
 
-// LastStableOffset returns the last stable offset: consumers of committed records read up to there. highWatermark is the end of what other
-// consumers may read.
+// LastStableOffset returns the last stable offset (LSO) for the given high watermark.
+// read_committed consumers read up to it.
 func (l *Log) LastStableOffset(highWatermark record.Offset) record.Offset {
 	return max(l.producers.Txns.LastStableOffset(highWatermark), min(l.start, highWatermark))
 }
 
-// AbortedIn returns the aborted transactions that have records in [from, end). Consumers of committed records leave these out.
+// AbortedIn returns the aborted transactions that have records in [from, end). read_committed
+// consumers skip their records.
 func (l *Log) AbortedIn(from, end record.Offset) []segment.Aborted {
 	return l.producers.Txns.AbortedIn(from, end)
 }
@@ -69,12 +73,13 @@ func (l *Log) InTransaction(producer int64, epoch int16) bool {
 	return l.producers.InTransaction(producer, epoch)
 }
 
-// OpenTransactions yields the producers that have a transaction open, and where it begins.
+// OpenTransactions yields each producer with an open transaction and that transaction's first
+// offset.
 func (l *Log) OpenTransactions(yield func(producer int64, first record.Offset) bool) {
 	l.producers.Txns.Open(yield)
 }
 
-// TransactionStart returns where the producer's open transaction begins, or -1.
+// TransactionStart returns the first offset of the producer's open transaction, or -1.
 func (l *Log) TransactionStart(producer int64) record.Offset {
 	return l.producers.Txns.FirstOffset(producer)
 }

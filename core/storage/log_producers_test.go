@@ -11,7 +11,7 @@ import (
 	"barnabas/core/storage/internal/producers"
 )
 
-// What an append's entry says of its producer is on disks, so its format stays.
+// The producer fields of an append entry are an on-disk format and must not change.
 func TestTheProducerOfAnEntryIsFrozen(t *testing.T) {
 	h := batchInfo{producerID: 1<<40 + 7, producerEpoch: 3, sequence: math.MaxInt32, maxTimestamp: 1700000000123}
 	p := encodeProducer(nil, &h)
@@ -23,7 +23,7 @@ func TestTheProducerOfAnEntryIsFrozen(t *testing.T) {
 	if b.decodeProducer(p[:producerEntryBytes-1]); b.producerID != record.NoProducer {
 		t.Errorf("half an entry's body is read as producer %d", b.producerID)
 	}
-	b.decodeProducer(append(p, 1, 2)) // a later version may say more
+	b.decodeProducer(append(p, 1, 2)) // a later version may add fields
 	if b.producerID != h.producerID || b.producerEpoch != 3 || b.sequence != math.MaxInt32 || b.maxTimestamp != h.maxTimestamp {
 		t.Errorf("read back as %+v", b)
 	}

@@ -8,9 +8,10 @@ import (
 	"barnabas/core/record"
 )
 
-// ApplyRetention moves the log start past the segments that retention gives up, oldest first, and returns how many those are. A
-// segment that reaches beyond limit stays (Kafka: the high watermark), and the wall clock is compared with record
-// timestamps, or with the time of writing where records have none. The files go later, in small steps. It never waits.
+// ApplyRetention advances the log start offset past the expired segments, oldest first, and returns
+// their number. It keeps any segment that extends beyond limit (the high watermark, in Kafka). Age
+// is the wall clock minus the record timestamps, or minus the write time if the records have none.
+// ApplyRetention never blocks; the files are deleted later, incrementally.
 func (l *Log) ApplyRetention(wall env.Timestamp, limit record.Offset) int {
 	c := &l.config
 	if !c.Delete || l.directory.journal.Failure() != nil {
@@ -37,8 +38,8 @@ func (l *Log) ApplyRetention(wall env.Timestamp, limit record.Offset) int {
 	return gone
 }
 
-// ExpireProducers forgets producers whose newest batch is older than age, and returns how many those are
-// (producer.id.expiration.ms).
+// ExpireProducers removes the producers whose newest batch is older than age
+// (producer.id.expiration.ms) and returns their number.
 func (l *Log) ExpireProducers(wall env.Timestamp, age time.Duration) int {
 	l.anchor.producers.Expire(int64(wall), age.Milliseconds())
 	n := l.producers.Expire(int64(wall), age.Milliseconds())

@@ -9,14 +9,14 @@ import (
 	"barnabas/core/storage/journal"
 )
 
-// logTail describes the newest batches of a log, in offset order: every batch that is not yet synced
-// to its segment file, every batch from the anchor on, and possibly some before them.
+// logTail describes the newest batches of a log, in offset order: every batch that is not yet
+// synced to its segment file, every batch from the anchor on, and possibly some before them.
 type logTail []batchInfo
 
 // search returns the index in the tail of the first batch that ends after the offset.
 func (tail logTail) search(offset record.Offset) int {
 	n := len(tail)
-	if n > 0 && tail[n-1].base <= offset { // consumers mostly read the newest
+	if n > 0 && tail[n-1].base <= offset { // fast path: most consumers read the newest batch
 		if tail[n-1].end > offset {
 			return n - 1
 		}
@@ -25,7 +25,8 @@ func (tail logTail) search(offset record.Offset) int {
 	return sort.Search(n, func(i int) bool { return tail[i].end > offset })
 }
 
-// tailStart returns the base of the tail's first batch, or the log's end.
+// tailStart returns the base offset of the first tail batch, or the log end offset if the tail is
+// empty.
 func (l *Log) tailStart() record.Offset {
 	if len(l.tail) == 0 {
 		return l.end
@@ -39,10 +40,11 @@ func (l *Log) tailStart() record.Offset {
 // yields the producer state at any later offset.
 type tailAnchor struct {
 	offset    record.Offset
-	producers producers.State // as of offset
+	producers producers.State // producer state at offset
 }
 
-// advanceAnchor moves the anchor as far as nobody may want to cut, over so many rows at most, and says whether it is there.
+// advanceAnchor moves the anchor toward the lowest offset that may still be truncated, over a
+// limited number of batches. It reports whether the anchor got there.
 func (l *Log) advanceAnchor(to record.Offset, limit int) (done bool) {
 	for i := l.tail.search(l.anchor.offset); i < len(l.tail) && l.tail[i].end <= to; i++ {
 		if limit--; limit < 0 {
@@ -57,7 +59,7 @@ func (l *Log) advanceAnchor(to record.Offset, limit int) (done bool) {
 	return true
 }
 
-// firstUnsynced returns the index in the tail of the first batch that is not saved.
+// firstUnsynced returns the index of the first tail batch at or above the synced end.
 func (l *Log) firstUnsynced() int {
 	i := l.tail.search(l.writeback.syncedEnd)
 	if i < len(l.tail) && l.tail[i].base < l.writeback.syncedEnd {
@@ -66,24 +68,26 @@ func (l *Log) firstUnsynced() int {
 	return i
 }
 
-// batchInfo is a row of a log's tail: where a batch stands, and what must be known of it without reading it.
+// batchInfo describes one batch of a log's tail: its location and the header fields that are needed
+// without reading it.
 type batchInfo struct {
 	base, end     record.Offset
 	maxTimestamp  int64
 	producerID    int64
 	location      journal.Location // in the journal
-	position      uint32           // in the segment's file
+	position      uint32           // in the segment file
 	bytes         uint32
 	epoch         record.LeaderEpoch
 	sequence      int32
 	producerEpoch int16
 	attributes    record.Attributes
-	lost          bool   // it was damaged before it reached its file, which has zeros in its place
-	quarantined   bool   // of a gap: what the file held in its place was copied, see quarantineLost
-	crc           uint32 // its checksum, if a start has to look whether the file has it
+	lost          bool   // corrupted before writeback; the segment file has zeros in its place
+	quarantined   bool   // lost batches only: the file's bytes at this position were saved, see quarantineLost
+	crc           uint32 // set if recovery must verify that the segment file has the batch
 }
 
-// newBatchInfo returns the row of a batch. A marker, which has no sequence, has the epoch of the coordinator that wrote it there.
+// newBatchInfo returns the batchInfo of a batch. For a transaction marker, which has no sequence,
+// the sequence field holds the coordinator epoch.
 func newBatchInfo(p []byte, h *record.Header, at journal.Location) batchInfo {
 	b := batchInfo{
 		base: h.BaseOffset, end: h.EndOffset(), maxTimestamp: h.MaxTimestamp, producerID: h.ProducerID, location: at,
@@ -108,11 +112,15 @@ func (b *batchInfo) producerBatch() producers.Batch {
 	}
 }
 
-// producerEntryBytes is what the entry of an idempotent producer's append says of it, in its body: producer id int64, epoch int16,
-// first sequence int32, max timestamp int64; and, if it is transactional, the attributes of its row uint16. Redo takes all that from the batch itself, but where that is damaged: a repeat of
-// it must be known all the same, or it would be stored a second time. Such a repeat is answered as a repeat of an intact batch: the
-// first copy did become durable, and the only error that fits is one that clients try again for ever. The timestamp says when the
-// producer may be forgotten.
+// producerEntryBytes is the size of the producer fields in the journal entry of an idempotent
+// append: producer ID int64, epoch int16, base sequence int32 and max timestamp int64. A
+// transactional append adds the batchInfo attributes, uint16.
+//
+// Replay normally takes these from the batch. It needs the copy when the batch is corrupt, because
+// a retry must still be recognized as a duplicate or it would be stored twice. Such a retry gets
+// the same response as a duplicate of an intact batch: the first copy did become durable, and the
+// only fitting error is one that clients retry forever. The timestamp determines when the producer
+// expires.
 const producerEntryBytes = 22
 
 func encodeProducer(p []byte, b *batchInfo) []byte {
@@ -127,8 +135,8 @@ func encodeProducer(p []byte, b *batchInfo) []byte {
 	return p
 }
 
-// decodeProducer takes over what an entry says of the batch's producer. There is nothing when it had none, or was appended by a
-// version that did not write this.
+// decodeProducer reads the producer fields from an entry body. They are absent if the batch has no
+// producer ID or was written by an older version.
 func (b *batchInfo) decodeProducer(p []byte) {
 	if len(p) < producerEntryBytes {
 		return
@@ -141,7 +149,8 @@ func (b *batchInfo) decodeProducer(p []byte) {
 	}
 }
 
-// trimTail forgets rows whose journal segment was recycled, as far as nobody may want to cut there.
+// trimTail drops the tail batches whose journal segment was recycled and that can no longer be
+// truncated.
 func (l *Log) trimTail() {
 	n := 0
 	for n < len(l.tail) {
@@ -151,7 +160,7 @@ func (l *Log) trimTail() {
 		n++
 	}
 	l.tail = l.tail[n:]
-	if n > 2*len(l.tail) { // most of the memory is of no use any more
+	if n > 2*len(l.tail) { // most of the backing array is unused
 		l.tail = append([]batchInfo(nil), l.tail...)
 	}
 }

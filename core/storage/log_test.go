@@ -13,7 +13,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// TestAfterReopenTheStateIsWhatItWas does everything a log can do, stops in each way, and compares the whole state.
+// TestAfterReopenTheStateIsWhatItWas runs every log operation, stops the process in each way, and
+// compares the whole state.
 func TestAfterReopenTheStateIsWhatItWas(t *testing.T) {
 	stories := []struct {
 		name string
@@ -142,7 +143,7 @@ func TestTheStartMovesAndStays(t *testing.T) {
 	})
 	r.advance(time.Millisecond)
 	r.step(func() { l.AdvanceStart(4) })
-	r.step(func() { l.AdvanceStart(2) }) // never back
+	r.step(func() { l.AdvanceStart(2) }) // the start never moves back
 	r.advance(20 * time.Millisecond)
 	before := stateHash(d)
 	for range 2 {
@@ -158,7 +159,8 @@ func TestTheStartMovesAndStays(t *testing.T) {
 	}
 }
 
-// TestTheStableEndMovesWithTheSetting: durable under fsync, written under replicated, and always durable for metadata.
+// The durable end offset advances on sync under durability=fsync, on write under
+// durability=replicated, and always on sync for the metadata log.
 func TestTheStableEndMovesWithTheSetting(t *testing.T) {
 	metadata := [16]byte{15: 1}
 	for _, durability := range []Durability{Fsync, Replicated} {
@@ -192,7 +194,8 @@ func TestTheStableEndMovesWithTheSetting(t *testing.T) {
 	}
 }
 
-// TestACommitInFlightMakesNothingStableThatWasCut: the new bytes at an offset are not the old ones.
+// A commit in flight must not advance the durable end over truncated offsets, which may hold
+// different batches by then.
 func TestACommitInFlightMakesNothingStableThatWasCut(t *testing.T) {
 	for _, how := range []string{"truncate", "reset"} {
 		r := newHarness(1, simdisk.PosixMin)
@@ -223,7 +226,8 @@ func TestACommitInFlightMakesNothingStableThatWasCut(t *testing.T) {
 	}
 }
 
-// After an unclean election a follower is cut back to its start, where its only segment begins. The new leader's batch there begins earlier.
+// After an unclean election, a follower is truncated to its log start, which is also the base of
+// its only segment. The new leader's batch at that offset starts earlier.
 func TestAFollowerThatWasCutToItsStartTakesABatchAroundIt(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	l := r.mustOpen().Create(topic, 0, "orders-0")
@@ -251,7 +255,7 @@ func TestAFollowerThatWasCutToItsStartTakesABatchAroundIt(t *testing.T) {
 	}
 }
 
-// What a leader lacks since another program compacted its log, a follower's own log says with an empty batch.
+// A follower fills the offset gaps of a leader that another program compacted with empty batches.
 func TestAFollowerBridgesGaps(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	d := r.mustOpen()
@@ -277,7 +281,8 @@ func TestAFollowerBridgesGaps(t *testing.T) {
 	}
 }
 
-// A leader's compaction puts one empty batch in the place of several. A follower whose log ends among them takes the rest of it.
+// Compaction on the leader replaces several batches with one empty batch. A follower whose log ends
+// inside that range appends the rest of it.
 func TestAFollowerEndsWithinAnEmptyBatch(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	l := r.mustOpen().Create(topic, 0, "orders-0")
@@ -342,7 +347,8 @@ func TestTimestampsAreFound(t *testing.T) {
 			t.Errorf("timestamp %d below %d: %+v, want %d", c.timestamp, c.limit, got, c.want)
 		}
 	}
-	for _, c := range [][4]int64{{0, 5, 2, 50}, {3, 5, 4, 50}, {3, 4, 3, 30}} { // from, limit, where, what
+	// from, limit, expected offset, expected timestamp
+	for _, c := range [][4]int64{{0, 5, 2, 50}, {3, 5, 4, 50}, {3, 4, 3, 30}} {
 		var got TimestampMatch
 		r.runTask(func(s *task.Task) { got, _ = l.FindMaxTimestamp(record.Offset(c[0]), record.Offset(c[1])).Wait(s) })
 		if int64(got.Base) != c[2] || got.MaxTimestamp != c[3] {
@@ -351,7 +357,7 @@ func TestTimestampsAreFound(t *testing.T) {
 	}
 }
 
-// The greatest timestamp of a file is that of what is left in it when its end was cut.
+// After a truncation, a segment's max timestamp is that of the remaining batches.
 func TestGreatestTimestampAfterACut(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	d := r.mustOpen()
@@ -375,7 +381,7 @@ func TestGreatestTimestampAfterACut(t *testing.T) {
 	}
 }
 
-// Files may have more than was committed when somebody asked for the greatest timestamp of that.
+// A max timestamp lookup must ignore batches in the files beyond its limit.
 func TestGreatestTimestampBelowWhatIsInFiles(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	l := r.mustOpen().Create(topic, 0, "orders-0")
@@ -384,7 +390,7 @@ func TestGreatestTimestampBelowWhatIsInFiles(t *testing.T) {
 	})
 	r.step(func() { l.AdvanceHighWatermark(3) })
 	other := r.directory.Create(topic, 1, "orders-1")
-	for len(l.tail) > 0 { // until the journal's segment is used again
+	for len(l.tail) > 0 { // until the journal segment is recycled
 		r.step(func() { _ = appendBytes(other, 3000) })
 		r.checkpoint()
 	}
@@ -397,7 +403,8 @@ func TestGreatestTimestampBelowWhatIsInFiles(t *testing.T) {
 	}
 }
 
-// A directory that went offline before anybody asked to be told, as while it was opened, says so at once.
+// A failure callback that is registered after the directory went offline, for example during Open,
+// is called immediately.
 func TestAFailureBeforeItIsAskedForIsTold(t *testing.T) {
 	r := newHarness(3, simdisk.Ordered)
 	d := r.mustOpen()

@@ -9,32 +9,39 @@ import (
 	"barnabas/core/storage/journal"
 )
 
-// Truncate cuts the log so that it ends at the greatest batch border ≤ end that is known without reading files, and returns the
-// new end: the very border above what is settled, the start of a segment below. Epochs that start at the end or beyond go too,
-// also when no batch does: a leader that was replaced before it wrote anything has such an epoch, and keeping it would make
-// every fetch diverge anew.
+// Truncate truncates the log to the greatest batch boundary ≤ end that is known without reading
+// files, and returns the new log end offset. That is the exact boundary within the tail, and the
+// start of a segment below it.
 //
-// A cut that takes what compaction went by empties the log, which is then copied anew: the older records are gone already. So does one
-// that opens transactions again whose beginnings are forgotten.
+// Leader epochs that start at or after the new end are removed even if no batch is. A leader that
+// was replaced before it wrote anything has such an epoch, and keeping it would make every fetch
+// diverge again.
+//
+// Truncating records that compaction relied on empties the log, which is then replicated from
+// scratch, because the records they superseded are already gone. So does a truncation that would
+// reopen transactions whose first offsets are no longer known.
 func (l *Log) Truncate(end record.Offset) record.Offset {
 	if l.truncatesCompacted(end) {
 		l.Reset(l.start)
 		return l.end
 	}
 	cutoff, position := l.truncationPoint(min(end, l.end))
-	if cutoff < l.anchor.offset && cutoff < l.anchor.producers.Txns.LastCommitEnd() { // nobody remembers where the transactions began that are open there
+	// the first offsets of the transactions open at the cutoff are unknown
+	if cutoff < l.anchor.offset && cutoff < l.anchor.producers.Txns.LastCommitEnd() {
 		l.Reset(l.start)
 		return l.end
 	}
 	l.truncate(cutoff, position)
-	// Redo has fewer rows at hand than there were, so the entry says where in its segment's file the log ends.
+	// Replay has a shorter tail than the running log, so the entry records the file position of the
+	// new end.
 	l.appendEntry(journal.Entry{Kind: journal.Truncate, Base: int64(position), End: int64(cutoff)})
 	l.directory.commits.capAtEnd(l)
 	l.setWriteBarrier()
 	return l.end
 }
 
-// truncationPoint returns the greatest known batch border ≤ end, and its place in the segment that has it.
+// truncationPoint returns the greatest known batch boundary ≤ end and its position in its segment
+// file.
 func (l *Log) truncationPoint(end record.Offset) (record.Offset, uint32) {
 	if end >= l.end {
 		if n := len(l.segments); n > 0 {
@@ -51,17 +58,17 @@ func (l *Log) truncationPoint(end record.Offset) (record.Offset, uint32) {
 	return l.start, 0
 }
 
-// truncate has the log end at the border, which stands at the position of its segment.
+// truncate ends the log at a batch boundary, given as an offset and a position in its segment file.
 func (l *Log) truncate(cutoff record.Offset, position uint32) {
 	if s := l.segments.containing(cutoff); cutoff == l.start && cutoff < l.end && s != nil && s.base < cutoff {
-		l.reset(cutoff) // the batch that the start lies in goes, and with it the last one
+		l.reset(cutoff) // the batch that contains the log start offset is removed, so the log is empty
 		return
 	}
 	block := l.truncatedBlock(l.lastBlock.written, l.writeback.fileEnd, cutoff, position)
 	syncedBlock := l.truncatedBlock(l.lastBlock.synced, l.writeback.syncedEnd, cutoff, position)
 	n := sort.Search(len(l.tail), func(i int) bool { return l.tail[i].end > cutoff })
 	l.truncatePending(cutoff)
-	l.tail = l.tail[:n:n] // who writes rows to a checkpoint keeps those that go
+	l.tail = l.tail[:n:n] // force a copy on append: a checkpoint in progress may still use the removed batches
 	l.truncateSegments(cutoff, position)
 	l.end = cutoff
 	l.durableEnd, l.highWatermark = min(l.durableEnd, cutoff), min(l.highWatermark, cutoff)
@@ -89,7 +96,7 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 	l.invalidate()
 }
 
-// rebuildProducers makes the producers what they are at the log's end.
+// rebuildProducers recomputes the producer state at the log end offset.
 func (l *Log) rebuildProducers() {
 	l.producers = l.anchor.producers.Clone()
 	for i := l.tail.search(l.anchor.offset); i < len(l.tail); i++ {
@@ -99,7 +106,8 @@ func (l *Log) rebuildProducers() {
 	}
 }
 
-// truncateSegments takes the segments beyond the border away and shortens the one it falls into, which takes appends again.
+// truncateSegments discards the segments after the cutoff and shortens the one that contains it,
+// which becomes the active segment.
 func (l *Log) truncateSegments(cutoff record.Offset, position uint32) {
 	n := len(l.segments)
 	for n > 1 && l.segments[n-1].base > cutoff || n > 1 && l.segments[n-1].base == cutoff && position > 0 {
@@ -123,10 +131,11 @@ func (l *Log) truncateSegments(cutoff record.Offset, position uint32) {
 	}
 }
 
-// truncate shortens the segment. What is known of its timestamps is that of its saved part; the log adds the rest.
+// truncate shortens the segment. Its max timestamp reverts to that of the synced part; the log then
+// reapplies the remaining batches.
 func (s *logSegment) truncate(cutoff record.Offset, position uint32) {
 	s.end, s.size = max(cutoff, s.base), position
-	if s.syncedMaxTimestampOffset >= s.end { // what is left has no greater one, and nobody knows which it is
+	if s.syncedMaxTimestampOffset >= s.end { // still an upper bound, but the actual maximum is now unknown
 		s.syncedMaxTimestampOffset = s.base - 1
 	}
 	s.maxTimestamp, s.maxTimestampOffset = s.syncedMaxTimestamp, s.syncedMaxTimestampOffset
@@ -137,7 +146,8 @@ func (s *logSegment) truncate(cutoff record.Offset, position uint32) {
 	s.sealed, s.indexSums = false, indexSums{}
 }
 
-// truncateIndex shortens the segment's index, or forgets it when the batches that it must see again are not at hand.
+// truncateIndex shortens the segment's index, or drops it if the batches needed to restore its
+// state are not in the tail.
 func (l *Log) truncateIndex(s *logSegment) {
 	if s.size == 0 {
 		s.index = newIndex(s.base, &l.config)
@@ -158,7 +168,8 @@ func (l *Log) truncateIndex(s *logSegment) {
 	}
 }
 
-// setWriteBarrier lets no file of the log be written before the last entry is durable (rule J10).
+// setWriteBarrier blocks writes to the log's files until the latest journal entry is durable (rule
+// J10).
 func (l *Log) setWriteBarrier() {
 	l.writeback.barrier = l.directory.journal.LastSequence()
 	l.directory.assignTrashSequence(l)

@@ -8,8 +8,9 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// A cut at a log start that lies inside a batch leaves nothing, wherever in its segment the batch stands: what comes next begins
-// at the start, and the rows before it would leave a gap.
+// Truncating to a log start offset inside a batch empties the log, wherever that batch is in its
+// segment. The next append begins at the start offset, so keeping earlier batches would leave a
+// gap.
 func TestACutAtAStartInsideABatchEmptiesTheLog(t *testing.T) {
 	r := newHarness(22, simdisk.PosixMin)
 	d := r.mustOpen()
@@ -29,7 +30,7 @@ func TestACutAtAStartInsideABatchEmptiesTheLog(t *testing.T) {
 		mustAppendAsLeader(l, newBatch(0, 2, 0, "next"), 0)
 	})
 	r.advance(time.Second)
-	for range 2 { // the second start reads what the first has written
+	for range 2 { // the second recovery reads what the first wrote
 		r.crash(simdisk.PowerLoss)
 		d = r.mustOpen()
 		if l := d.Find(topic, 0); l.Start() != 5 || l.End() != 7 {

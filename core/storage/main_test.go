@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestMain has rapid try more than its usual hundred worlds: ours are small.
+// TestMain raises rapid's default of 100 checks, because these test cases are small.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if f := flag.Lookup("rapid.checks"); f.Value.String() == f.DefValue {

@@ -15,13 +15,13 @@ import (
 	"barnabas/core/task"
 )
 
-// MetadataSnapshot names a snapshot of the metadata log.
+// MetadataSnapshot identifies a snapshot of the metadata log.
 type MetadataSnapshot = segment.MetadataSnapshot
 
-// partialSuffix is how the name of a snapshot ends that is being written, as Kafka has it.
+// partialSuffix marks a snapshot file that is still being written, as in Kafka.
 const partialSuffix = ".part"
 
-// Snapshots returns the snapshots in the metadata log's folder, the newest first. Errors: the disk's.
+// Snapshots lists the snapshots in the metadata log's directory, newest first.
 func (l *Log) Snapshots(t *task.Task) (snapshots []MetadataSnapshot, err error) {
 	names, err := l.directory.env.Disk.List(l.dirPath()).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {
@@ -32,18 +32,19 @@ func (l *Log) Snapshots(t *task.Task) (snapshots []MetadataSnapshot, err error) 
 			snapshots = append(snapshots, s)
 		}
 	}
-	slices.Reverse(snapshots) // names ascend as offsets do
+	slices.Reverse(snapshots) // names sort by offset
 	return snapshots, err
 }
 
-// ReadSnapshot returns the bytes of a snapshot's file: record batches. As in WriteSnapshot, its
-// size is not limited. Errors: the disk's.
+// ReadSnapshot returns the contents of a snapshot file, which are record batches. As in
+// WriteSnapshot, there is no size limit.
 func (l *Log) ReadSnapshot(t *task.Task, s MetadataSnapshot) ([]byte, error) {
 	return readFile(t, l.directory.env.Disk, l.dirPath()+"/"+s.String(), math.MaxInt64)
 }
 
-// WriteSnapshot writes a snapshot's file: it has its name when it is whole and durable. A stop waits for it.
-// Errors: ErrStopping; the disk's. After a failed sync the directory is offline, as after any other (rule S15).
+// WriteSnapshot writes a snapshot file and gives it its final name once it is complete and durable.
+// Shutdown waits for it. It returns ErrStopping or an I/O error. A failed sync takes the directory
+// offline, like any other (rule S15).
 func (l *Log) WriteSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 	d := l.directory
 	if d.isDone() {
@@ -56,7 +57,7 @@ func (l *Log) WriteSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 	l.unlockAndRequeue()
 	if err != nil {
 		if !d.handleShortage(err) {
-			d.journal.Fail(err) // as where the folder is made for the log itself
+			d.journal.Fail(err) // same as when createDir fails for the log itself
 		}
 		return err
 	}
@@ -70,12 +71,13 @@ func (l *Log) WriteSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 	case errors.Is(err, errSync):
 		d.journal.Fail(err)
 	case err != nil:
-		_, _ = d.env.Disk.Remove(path + partialSuffix).Wait(t) // the next one removes it, if that fails
+		_, _ = d.env.Disk.Remove(path + partialSuffix).Wait(t) // if this fails, the next snapshot removes the file
 	}
 	return err
 }
 
-// writeThrottled writes a new file in pieces, so that commits need not wait for long (rule A2). Errors: ErrStopping; errSync; the disk's.
+// writeThrottled writes a new file in chunks, so that journal commits are not delayed for long
+// (rule A2). It returns ErrStopping, errSync or an I/O error.
 func (d *Directory) writeThrottled(t *task.Task, path string, p []byte) error {
 	if _, err := d.env.Disk.Remove(path).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
@@ -103,12 +105,14 @@ func (d *Directory) writeThrottled(t *task.Task, path string, p []byte) error {
 	return nil
 }
 
-// checkpointFiles is how many there are: a start may have to go on from the older one.
+// checkpointFiles is the number of checkpoint files. Recovery may have to fall back to the older
+// one.
 const checkpointFiles = 2
 
-// AwaitDirCheckpointed returns when both checkpoints say that the log's folder is there. A start whose checkpoint does not say so makes the
-// folder anew, and without the snapshots in it (see makeFolder): until then the log must not begin behind its first record.
-// Errors: ErrStopping.
+// AwaitDirCheckpointed blocks until both checkpoints record that the log's partition directory
+// exists. Recovery from a checkpoint without that record recreates the directory and so loses the
+// snapshots in it (see createDir). Until then the log start offset must not advance. Errors:
+// ErrStopping.
 func (l *Log) AwaitDirCheckpointed(t *task.Task) error {
 	d := l.directory
 	assert.That(l.dir.durable, "a folder that is secured was made")
@@ -128,11 +132,11 @@ func (l *Log) AwaitDirCheckpointed(t *task.Task) error {
 	return nil
 }
 
-// checkpointPollInterval is how often it is looked whether a checkpoint was written.
+// checkpointPollInterval is how often a waiter polls for a completed checkpoint.
 const checkpointPollInterval = 20 * time.Millisecond
 
-// DeleteSnapshots removes the snapshots that end below the offset, and what is left of those that were never whole.
-// Errors: ErrStopping; the disk's.
+// DeleteSnapshots deletes the snapshots that end below the offset, and leftover partial snapshots.
+// It returns ErrStopping or an I/O error.
 func (l *Log) DeleteSnapshots(t *task.Task, before record.Offset) error {
 	d := l.directory
 	if d.isDone() {
@@ -156,7 +160,8 @@ func (l *Log) DeleteSnapshots(t *task.Task, before record.Offset) error {
 	return nil
 }
 
-// LimitSegments says when the log begins a new segment: only whole ones go when the log is cut behind a snapshot.
+// LimitSegments sets when the log rolls a new segment. Only whole segments are deleted when the log
+// start advances to a snapshot.
 func (l *Log) LimitSegments(bytes int, age time.Duration) {
 	c := l.config
 	c.SegmentBytes, c.SegmentAge = bytes, age

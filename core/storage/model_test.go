@@ -16,7 +16,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// modelLog is what a log should hold: batches, each known by the number in its value.
+// modelLog is the expected contents of a log. Each batch is identified by the number in its value.
 type modelLog struct {
 	start, end record.Offset
 	batches    []modelBatch
@@ -39,16 +39,16 @@ func (m *modelLog) truncate(end record.Offset) {
 
 func (m *modelLog) String() string { return fmt.Sprintf("[%d,%d) %v", m.start, m.end, m.batches) }
 
-// modelState is the model after one operation, and the commit that took it.
+// modelState is the model after one operation, and the commit that holds the operation.
 type modelState struct {
 	logs     string
 	sequence uint64
-	awaits   *pendingAppend // or nil
+	awaits   *pendingAppend // nil unless the operation is a pending large append
 	unsynced []unsyncedState
 }
 
-// model is a directory beside what it should hold. Recovery must lead to one of its moments (rule S7): one that no
-// acknowledgement lies behind.
+// model pairs a directory with its expected contents. Recovery must produce one of the recorded
+// states, no older than the last acknowledged one (rule S7).
 type model struct {
 	*harness
 	t       *rapid.T
@@ -76,7 +76,7 @@ func (m *model) configure() {
 	}
 }
 
-// recordState remembers the present moment.
+// recordState records the current state.
 func (m *model) recordState() {
 	for i := range m.history {
 		if at := &m.history[i]; at.awaits != nil && !at.awaits.isPending() {
@@ -119,7 +119,7 @@ func (m *model) act(t *rapid.T) {
 	}
 }
 
-// change changes a log.
+// change applies a random operation to a log.
 func (m *model) change(t *rapid.T) {
 	l, shadow := m.log(t)
 	at := record.Offset(rapid.IntRange(int(l.Start()), int(l.End())).Draw(t, "offset"))
@@ -169,7 +169,8 @@ func (m *model) append(t *rapid.T, l *Log, shadow *modelLog) {
 	shadow.end = end
 }
 
-// crashAndReopen kills the process, perhaps with the power, and expects one of the moments that may be left.
+// crashAndReopen kills the process, possibly with a power loss, and checks that recovery produces
+// an allowed state.
 func (m *model) crashAndReopen(t *rapid.T) {
 	kind := rapid.SampledFrom([]simdisk.Crash{simdisk.ProcessDeath, simdisk.PowerLoss}).Draw(t, "kind")
 	marks := m.directory.journal.Marks()
@@ -180,7 +181,7 @@ func (m *model) crashAndReopen(t *rapid.T) {
 	first := 0
 	for i, at := range m.history {
 		promised := at.sequence <= survives
-		if at.awaits != nil { // an entry of no other change has taken it
+		if at.awaits != nil { // no later journal entry has flushed the pending append
 			promised = at.awaits.log.DurableEnd() >= at.awaits.end && (m.options.Durability == Fsync || kind == simdisk.ProcessDeath)
 		}
 		if promised {
@@ -210,7 +211,7 @@ func (m *model) crashAndReopen(t *rapid.T) {
 	m.t.Fatalf("after a %v loss, what was recovered is none of %d moments:\n%s\nthe least is\n%s", kind, len(m.history)-first, found, m.history[first].logs)
 }
 
-// readState reads the logs as they are.
+// readState reads the logs' actual contents.
 func (m *model) readState() string {
 	held := model{}
 	m.runTask(func(s *task.Task) {
@@ -239,7 +240,7 @@ func readLog(s *task.Task, l *Log) *modelLog {
 	return found
 }
 
-// adopt has the model go on from what was recovered.
+// adopt resets the model to the recovered state.
 func (m *model) adopt() {
 	m.runTask(func(s *task.Task) {
 		for i := range m.logs {
@@ -261,7 +262,7 @@ func (m *model) verify() {
 	}
 }
 
-// yieldProbe lets walks through the logs wait between any two of them.
+// yieldProbe makes iterations over the logs yield between any two logs.
 type yieldProbe struct {
 	env.NoProbe
 	random env.Random
@@ -274,7 +275,7 @@ func (p *yieldProbe) Chance(s env.BuggifyPoint) bool {
 	return s == env.BuggifyYieldInLogScan && p.random.OneIn(p.oneIn, env.StreamJournalID, p.calls)
 }
 
-// largeAppendProbe has large appends go to their file first.
+// largeAppendProbe makes large appends bypass the journal.
 type largeAppendProbe struct{ env.Probe }
 
 func (p largeAppendProbe) Chance(s env.BuggifyPoint) bool {
@@ -290,7 +291,8 @@ func TestRecoveryLeadsToAMomentThatWas(t *testing.T) {
 		}
 		m := &model{harness: r, t: rt}
 		logs := 2
-		if rapid.Bool().Draw(rt, "large") { // of one log: nothing orders what is pending of one and journalled of another
+		// one log only: its pending batches are not ordered relative to another log's entries
+		if rapid.Bool().Draw(rt, "large") {
 			r.options.LargeAppendBytes, logs = 1000, 1
 			r.probe = largeAppendProbe{r.probe}
 		}
@@ -301,7 +303,7 @@ func TestRecoveryLeadsToAMomentThatWas(t *testing.T) {
 		}
 		m.segmentBytes = rapid.SampledFrom([]int{2000, 9000, 1 << 20}).Draw(rt, "segment bytes")
 		m.configure()
-		r.step(func() { // a checkpoint allows the entry of large appends: few runs live long enough to get there by themselves
+		r.step(func() { // force the checkpoint that enables large appends, which few runs would reach otherwise
 			d.large.formatRequested, d.checkpointer.forced = r.options.LargeAppendBytes > 0, true
 			d.checkpointer.wake.Raise()
 		})

@@ -21,16 +21,20 @@ type partitionDir struct {
 	hasNewFiles   bool // a file was created whose name may not be durable
 	syncsInFlight int  // directory syncs for such files
 
-	exported       bool               // the directory holds what a clean shutdown must leave, and the log is unchanged since
+	// the directory holds what a clean shutdown must leave, and the log is unchanged since
+	exported       bool
 	exportedEpochs epochs.Fingerprint // the leader epochs at that time
 
 	lastPath cachedPath
 }
 
-// createDir makes the log's folder durable, with the file that names the topic. It is called when the log is first written to files, and
-// not when it is created: a topic of 1,000 partitions then takes one commit, and not 2,000 syncs of folders. The checkpoint says which
-// folders are durable, so one that is missing is noticed all the same. One that is there already is worth as little
-// as a file, see openOrCreate, unless it is somebody else's.
+// createDir durably creates the partition directory and its partition.metadata file. It runs at the
+// first writeback rather than at log creation, so that creating a topic with 1,000 partitions takes
+// one journal commit instead of 2,000 directory syncs. The checkpoint records which directories are
+// durable, so a missing one is still detected.
+//
+// A leftover directory of the same name is recreated for the same reason as a leftover file (see
+// openOrCreate), unless it belongs to another log.
 func (l *Log) createDir(t *task.Task) error {
 	if l.dir.durable {
 		return nil
@@ -58,8 +62,8 @@ func (l *Log) createDir(t *task.Task) error {
 	return nil
 }
 
-// renameStrayDir gives a folder that stands where the log's is to be another name, if it holds records that are not the log's: somebody put
-// them there, as from a copy. Kafka calls such folders stray, too.
+// renameStrayDir renames a directory that has this log's name but holds other records, for example
+// after an operator copied it there. Kafka also calls such directories stray.
 func (l *Log) renameStrayDir(t *task.Task) error {
 	d := l.directory
 	stray, err := l.isStrayDir(t)
@@ -68,7 +72,7 @@ func (l *Log) renameStrayDir(t *task.Task) error {
 	}
 	f, err := segment.ParsePartitionDir(l.Name)
 	if err != nil {
-		return nil // it is named like no topic's
+		return nil // not a valid partition directory name
 	}
 	f.State = segment.StrayPartition
 	for n := 0; ; n++ {
@@ -84,8 +88,9 @@ func (l *Log) renameStrayDir(t *task.Task) error {
 	}
 }
 
-// isStrayDir says whether the folder of the log's name holds records of something else, and says so: what an earlier life of the log left
-// when the power went need not tell whose it is.
+// isStrayDir reports whether the directory with this log's name holds records and identifies itself
+// as another log's. A directory that an earlier process left for this log at a power loss may lack
+// any identification.
 func (l *Log) isStrayDir(t *task.Task) (bool, error) {
 	d := l.directory
 	names, err := d.env.Disk.List(l.dirPath()).Wait(t)
@@ -103,7 +108,7 @@ func (l *Log) isStrayDir(t *task.Task) (bool, error) {
 	return err == nil && id != l.TopicID, nil
 }
 
-// isSegmentFile says whether a file of that name holds records.
+// isSegmentFile reports whether name is that of a segment's log file.
 func isSegmentFile(name string) bool {
 	f, ok := segment.ParseFileName(name)
 	return ok && f.Kind == segment.Log && f.Stage == segment.InUse
@@ -116,7 +121,7 @@ func (l *Log) filePath(s *logSegment, kind segment.Kind) string {
 	return l.dirPath() + "/" + s.fileName(kind)
 }
 
-// path returns the path of the file with the segment's batches.
+// path returns the path of the segment's log file.
 func (l *Log) path(s *logSegment) string {
 	if l.dir.lastPath.segment != s {
 		l.dir.lastPath = cachedPath{s, l.filePath(s, segment.Log)}
@@ -124,7 +129,8 @@ func (l *Log) path(s *logSegment) string {
 	return l.dir.lastPath.path
 }
 
-// cachedPath is the path of the file that was wanted last: mostly of the segment that is filled.
+// cachedPath caches the most recently requested file path, usually that of the segment being
+// written back.
 type cachedPath struct {
 	segment *logSegment
 	path    string

@@ -9,8 +9,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// A sync of a folder fails after a file or folder was made in it, the process goes, and the next finds it there. What that one
-// then saves in it survives a power loss all the same.
+// A directory sync fails after a file or directory was created in it. The process exits, and the
+// next one finds the entry. What that process syncs there must still survive a power loss.
 func TestWhatIsSavedIsInFilesWhoseNamesAreDurable(t *testing.T) {
 	failed := 0
 	for seed := range uint64(120) {

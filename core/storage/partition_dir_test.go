@@ -11,8 +11,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Who copies a topic's folder into the directory finds it again when a topic of that name is made. What an earlier life of the log
-// itself left is made anew.
+// A partition directory that an operator copied in is preserved when a topic of that name is
+// created. One that an earlier process left for the same log is recreated.
 func TestAFolderOfSomethingElseIsSetAside(t *testing.T) {
 	other := topic
 	other[0]++

@@ -12,27 +12,30 @@ import (
 	"barnabas/core/record"
 )
 
-// Slice is a run of whole batches of a log, in memory that stays in place until Release. Parts may be fewer than batches:
-// neighbours in memory are one part.
+// Slice is a sequence of whole batches of a log, pinned in memory until Release. Batches that are
+// adjacent in memory share one part.
 type Slice struct {
 	Parts [][]byte
 	Bytes int
-	// ToSend says that nobody will read the bytes, but hand them to the network: then files are shown to it, and not read.
+	// ToSend means that the caller only passes the bytes to the network, so files may be
+	// memory-mapped instead of read.
 	ToSend bool
-	// MergesEmpty makes one of batches without records that follow each other: some consumers can't read two of them in a row.
+	// MergesEmpty merges consecutive empty batches into one, because some consumers cannot handle
+	// two in a row.
 	MergesEmpty bool
 
-	End          record.Offset // after the last batch
-	More         bool          // there is another batch: it would have exceeded the bytes allowed, or is not in memory
+	End          record.Offset // the offset after the last batch
+	More         bool          // another batch follows, but it exceeds the size limit or is not in memory
 	pins         []pin
-	pendingEmpty batchView // an empty batch that another one may follow
-	lastPartEnd  uint32    // where the last part ends in what holds it
+	pendingEmpty batchView // an empty batch that may be merged with the next
+	lastPartEnd  uint32    // end of the last part within its backing memory
 
 	poison bool // see Batches
 }
 
-// Batches walks the batches one by one. The bytes of each are valid until the next one comes: they are the log's, which uses its memory again. That
-// may be long after, so the simulator has them spoilt at once.
+// Batches yields the batches one by one. Each batch's bytes are valid only until the next
+// iteration, because the log reuses its memory. Reuse may happen much later, so in simulation the
+// bytes are poisoned immediately.
 func (s *Slice) Batches(yield func([]byte) bool) {
 	for _, part := range s.Parts {
 		for len(part) > 0 {
@@ -57,13 +60,13 @@ func (s *Slice) yieldBatch(batch []byte, yield func([]byte) bool) bool {
 	return more
 }
 
-// poisonByte fills memory that nobody may look at any more.
+// poisonByte overwrites memory that must no longer be read.
 const poisonByte = 0xDB
 
-// pin keeps memory in place.
+// pin keeps memory from being freed or reused.
 type pin interface{ Release() }
 
-// Release gives the memory up. It may be called once, on the loop.
+// Release unpins the memory. Call it at most once, on the event loop.
 func (s *Slice) Release() {
 	for _, p := range s.pins {
 		p.Release()
@@ -77,12 +80,12 @@ var ErrNotInMemory = errors.New("the batch is not in memory")
 // batchView is a batch in memory.
 type batchView struct {
 	base, end record.Offset
-	bytes     []byte // with the capacity of what holds it, of which nobody writes anything
-	from      uint32 // where it stands in what holds it
-	pin       pin    // what holds it
+	bytes     []byte // read-only; the capacity extends to the end of the backing memory
+	from      uint32 // position within the backing memory
+	pin       pin    // keeps the backing memory alive
 }
 
-// add appends a batch that is in memory. Neighbours become one part, under one pin.
+// add appends a batch that is in memory. Adjacent batches share one part and one pin.
 func (s *Slice) add(v batchView) {
 	if last := len(s.pins) - 1; last >= 0 && s.pins[last] == v.pin {
 		v.pin.Release()
@@ -100,10 +103,12 @@ func (s *Slice) add(v batchView) {
 	s.End, s.lastPartEnd = v.end, v.from+uint32(len(v.bytes))
 }
 
-// Read adds to s the batches from the one that holds the offset on, as long as they end at or before limit and s stays
-// within bytesMax; the first batch comes in any case when whole is true. It stops early at a batch that is not in memory.
-// Errors: OFFSET_OUT_OF_RANGE below the start or above the end; ErrNotInMemory for the first batch; KAFKA_STORAGE_ERROR
-// for a damaged batch.
+// Read adds batches to s, starting with the one that contains the offset, while they end at or
+// before limit and s stays within bytesMax. If whole is true, the first batch is added regardless
+// of its size. Read stops early at a batch that is not in memory.
+//
+// Errors: OFFSET_OUT_OF_RANGE if the offset is outside the log; ErrNotInMemory if the first batch
+// must be loaded; KAFKA_STORAGE_ERROR for a corrupt batch.
 func (l *Log) Read(s *Slice, from, limit record.Offset, bytesMax int, whole bool) error {
 	err := l.read(s, from, limit, bytesMax, whole)
 	s.poison = !s.ToSend && l.directory.env.Probe.Chance(env.BuggifyPoisonRead)
@@ -133,7 +138,7 @@ func (l *Log) read(s *Slice, from, limit record.Offset, bytesMax int, whole bool
 		}
 		v, ok, err := l.viewBatch(at, s.ToSend)
 		if err != nil && !s.isEmpty() {
-			s.More = true // what lies before the damage is served
+			s.More = true // serve the batches before the corruption
 			return nil
 		}
 		if err != nil {
@@ -164,7 +169,7 @@ func (l *Log) read(s *Slice, from, limit record.Offset, bytesMax int, whole bool
 	}
 }
 
-// merge adds a batch behind those without records before it, which become one.
+// merge adds a batch, first merging the empty batches that precede it into one.
 func (s *Slice) merge(v batchView) {
 	hasRecords := len(v.bytes) > record.HeaderBytes
 	if last := s.pendingEmpty; last.pin != nil {
@@ -184,16 +189,16 @@ func (s *Slice) merge(v batchView) {
 	}
 }
 
-// noopPin is a batch that was made for its reader.
+// noopPin is the pin of a batch that was allocated for a single reader.
 type noopPin struct{ _ byte }
 
-// Release has nothing to do.
+// Release does nothing.
 func (*noopPin) Release() {}
 
 func (s *Slice) isEmpty() bool { return len(s.pins) == 0 && s.pendingEmpty.pin == nil }
 
-// viewBatch returns the batch that holds the offset, or the next one when there is none for it. ok is false when it is not in
-// memory.
+// viewBatch returns the batch that contains the offset, or the next batch if the offset is in a
+// gap. ok is false if the batch is not in memory.
 func (l *Log) viewBatch(at record.Offset, toSend bool) (batchView, bool, error) {
 	if l.tailStart() > at {
 		v, ok := l.directory.readCache.find(l, at, toSend)
@@ -211,7 +216,7 @@ func (l *Log) viewBatch(at record.Offset, toSend bool) (batchView, bool, error) 
 	p, from, pinned, err := l.directory.journal.Bytes(b.location, b.bytes)
 	ok := pinned != nil
 	if err == nil && ok && !l.matchesHeader(p, b) {
-		pinned.Release() // the two fields that the batch's own checksum leaves out
+		pinned.Release() // the two fields that the batch CRC does not cover
 		err = b.mismatchError()
 	}
 	if err != nil && b.end > l.writeback.fileEnd {
@@ -225,13 +230,13 @@ func (l *Log) viewBatch(at record.Offset, toSend bool) (batchView, bool, error) 
 	return batchView{b.base, b.end, p, from, pinned}, true, nil
 }
 
-// matchesHeader says whether the bytes are those of the row.
+// matchesHeader reports whether the bytes have the header that the batchInfo describes.
 func (l *Log) matchesHeader(p []byte, b *batchInfo) bool {
 	return record.Offset(binary.BigEndian.Uint64(p)) == b.base &&
 		record.LeaderEpoch(binary.BigEndian.Uint32(p[12:])) == b.epoch
 }
 
-// mismatchError is the error for bytes that are not the row's.
+// mismatchError returns the error for bytes that do not match the batchInfo.
 func (b *batchInfo) mismatchError() error {
 	return fmt.Errorf("journal-%010d.segment, position %d: the stored batch says another offset or epoch",
 		b.location.Segment, b.location.Position)

@@ -8,26 +8,26 @@ import (
 	"barnabas/core/record"
 )
 
-// cachedRange is a run of whole, checked batches of a log, read from a segment's file.
+// cachedRange is a sequence of whole, verified batches read from a segment file.
 type cachedRange struct {
 	log        LogNumber
 	memory     []byte
-	batches    []cachedBatch // ascending
+	batches    []cachedBatch // in offset order
 	pins       int
-	sequential bool // somebody reads the log from one run to the next: what follows is wanted soon
-	accessed   bool // somebody has looked into it
-	consumed   bool // and got its last batch
-	reread     bool // and somebody else has begun to read it after that
+	sequential bool // the log is being read sequentially, so the next range will be needed soon
+	accessed   bool // a reader has accessed the range
+	consumed   bool // a reader has reached its last batch
+	reread     bool // another reader started on it after it was consumed
 	reader     *readState
-	toSend     bool // it was loaded for somebody who only sends it
-	evicted    bool // forgotten: freed after the last pin
+	toSend     bool // loaded for a Slice with ToSend
+	evicted    bool // removed from the cache; freed when the last pin is released
 	cache      *readCache
-	mapping    env.View // what has the memory, of which nobody here reads a byte; nil: a buffer
+	mapping    env.View // the memory mapping, which this package never dereferences; nil for a buffer
 }
 
 type cachedBatch struct {
 	base, end record.Offset
-	from, to  uint32 // in memory
+	from, to  uint32 // bounds within the range's memory
 	epoch     record.LeaderEpoch
 }
 
@@ -35,13 +35,13 @@ func (r *cachedRange) base() record.Offset { return r.batches[0].base }
 
 func (r *cachedRange) end() record.Offset { return r.batches[len(r.batches)-1].end }
 
-// search returns the number of the batch that holds the offset.
+// search returns the index of the batch that contains the offset.
 func (r *cachedRange) search(at record.Offset) (int, bool) {
 	i := sort.Search(len(r.batches), func(i int) bool { return r.batches[i].end > at })
 	return i, i < len(r.batches) && r.batches[i].base <= at
 }
 
-// markRead is told that a reader gets the batch.
+// markRead records that a reader received the batch.
 func (r *cachedRange) markRead(v batchView) {
 	if r.consumed && v.base == r.base() {
 		r.reread, r.reader.multipleReaders = true, true
@@ -49,25 +49,26 @@ func (r *cachedRange) markRead(v batchView) {
 	r.consumed = r.consumed || v.end == r.end()
 }
 
-// Release gives one pin up.
+// Release drops one pin.
 func (r *cachedRange) Release() {
 	if r.pins--; r.pins == 0 && r.evicted {
 		r.cache.free(r)
 	}
 }
 
-// readCache holds runs, the oldest go first. A run is a copy, so nothing that happens to a file reaches who holds one
-// (rule A3).
+// readCache caches ranges and evicts the oldest first. A range is a copy, so later changes to the
+// file do not affect its readers (rule A3).
 //
-// Above softLimit, fully read runs are evicted unless another reader follows close behind. Memory
+// Above softLimit, fully read ranges are evicted unless another reader follows close behind. Memory
 // that is reused soon is still in the CPU caches, which saves a quarter of the CPU time per GB.
 type readCache struct {
 	softLimit, hardLimit int
 
 	disk   env.Disk
 	bytes  int
-	ranges []*cachedRange // in order of birth
-	// byLog has the same runs by log, ascending. None lies within another, so they ascend in their ends, too.
+	ranges []*cachedRange // oldest first
+	// byLog indexes the same ranges by log, in offset order. No range contains another, so their
+	// end offsets are sorted too.
 	byLog map[LogNumber][]*cachedRange
 }
 
@@ -78,7 +79,8 @@ func newReadCache(e env.Env) readCache {
 	}
 }
 
-// find returns the batch that holds the offset, pinned. A view is for those alone who only send it.
+// find returns the batch that contains the offset, pinned. Memory-mapped ranges are returned only
+// to callers that just send the bytes.
 func (c *readCache) find(l *Log, at record.Offset, toSend bool) (batchView, bool) {
 	runs := c.byLog[l.Number]
 	last := sort.Search(len(runs), func(i int) bool { return runs[i].base() > at }) - 1
@@ -99,7 +101,8 @@ func (c *readCache) find(l *Log, at record.Offset, toSend bool) (batchView, bool
 	return batchView{b.base, b.end, r.memory[b.from:b.to], b.from, r}, true
 }
 
-// add keeps a run, instead of those that lie within it or around it, and of the oldest where there are too many.
+// add inserts a range. It evicts the ranges that contain it or that it contains, and the oldest
+// ranges if the cache is full.
 func (c *readCache) add(r *cachedRange) {
 	for _, other := range slices.Clone(c.byLog[r.log]) {
 		if r.base() <= other.base() && other.end() <= r.end() || other.base() <= r.base() && r.end() <= other.end() {
@@ -114,7 +117,7 @@ func (c *readCache) add(r *cachedRange) {
 	c.evict()
 }
 
-// evict drops the oldest, but never the last one: somebody waits for it.
+// evict drops the oldest ranges, but never the newest, which a reader is waiting for.
 func (c *readCache) evict() {
 	for i := 0; i < len(c.ranges)-1 && c.bytes > c.softLimit; {
 		if r := c.ranges[i]; r.consumed && !r.reader.multipleReaders {
@@ -129,8 +132,8 @@ func (c *readCache) evict() {
 	}
 }
 
-// unread returns the last of the runs that follow this one without a gap, and how many of them nobody has looked into, with those
-// right before it.
+// unread follows the contiguous ranges after this one. It returns the last of them and the number
+// of unaccessed ranges at the end of that chain.
 func (c *readCache) unread(r *cachedRange) (last *cachedRange, count int) {
 	runs := c.byLog[r.log]
 	at := slices.Index(runs, r)
@@ -145,7 +148,8 @@ func (c *readCache) unread(r *cachedRange) (last *cachedRange, count int) {
 	return runs[at], count
 }
 
-// canReadAhead says whether there is room for what nobody has asked for yet: half of the cache is for what somebody has.
+// canReadAhead reports whether the cache has room for read-ahead. Half of it is reserved for ranges
+// that were requested.
 func (c *readCache) canReadAhead() bool {
 	bytes := 0
 	for _, r := range c.ranges {
@@ -181,7 +185,7 @@ func (c *readCache) free(r *cachedRange) {
 	r.memory, r.batches, r.mapping = nil, nil, nil
 }
 
-// invalidate drops what there is of a log: its offsets may mean something else from now on.
+// invalidate drops all of a log's ranges, because its offsets may now refer to different records.
 func (c *readCache) invalidate(log LogNumber) {
 	for len(c.byLog[log]) > 0 {
 		c.drop(c.byLog[log][0])

@@ -7,7 +7,7 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Runs that were read to their end make room for others, long before those go that are still wanted.
+// Fully read ranges are evicted long before ranges that are still needed.
 func TestWhatWasReadToItsEndGoesFirst(t *testing.T) {
 	const size = 1 << 20
 	r := newHarness(1, simdisk.Ordered)
@@ -37,7 +37,7 @@ func TestWhatWasReadToItsEndGoesFirst(t *testing.T) {
 	}
 }
 
-// What follows a run without a gap is known, and how much of it is still to be read.
+// The cache finds the contiguous ranges after a range, and counts the unread ones.
 func TestRunsThatFollowEachOther(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered)
 	c := newReadCache(r.startProcess())
@@ -54,7 +54,7 @@ func TestRunsThatFollowEachOther(t *testing.T) {
 	}
 }
 
-// Where one reader follows another, what the first has read stays for the second.
+// When one reader follows another, the ranges that the first has read stay cached for the second.
 func TestWhatSeveralReadStays(t *testing.T) {
 	for _, behind := range []int{0, 3} {
 		r := newHarness(1, simdisk.Ordered)

@@ -12,36 +12,37 @@ import (
 	"barnabas/core/task"
 )
 
-// readState is what a log knows of reads of its files.
+// readState tracks the reads of a log's segment files.
 type readState struct {
-	nextOffset   record.Offset   // where the last run ended: who goes on there reads one run after the other
-	nextPosition filePosition    // of what follows it
-	readSize     int             // the last run's
-	inflight     []inflightLoad  // way
-	boundaries   rangeBoundaries // through the segment that is shown
+	nextOffset   record.Offset   // end of the last range; a read that starts here is sequential
+	nextPosition filePosition    // file position of nextOffset
+	readSize     int             // size of the last read
+	inflight     []inflightLoad  // loads in progress
+	boundaries   rangeBoundaries // range boundaries in the memory-mapped segment
 
-	multipleReaders bool // several read the log, one behind the other
+	multipleReaders bool // several readers are following each other through the log
 }
 
-// filePosition is where a batch begins in a segment's file, as long as the log is not cut.
+// filePosition is the position of a batch in a segment file. It is valid until the log is
+// truncated.
 type filePosition struct {
 	segment  *logSegment
 	position uint32
 	version  uint64
 }
 
-// inflightLoad is a run that is being read.
+// inflightLoad is a range that is being read.
 type inflightLoad struct {
 	offset record.Offset
 	done   *task.Pending[task.Done]
 	toSend bool
 }
 
-// Load brings the batch that holds the offset, and what follows it, into memory. Errors: KAFKA_STORAGE_ERROR with the disk's,
-// or because the batch turns out to be damaged.
+// Load reads the batch that contains the offset, and some that follow, into memory. It returns
+// KAFKA_STORAGE_ERROR on an I/O error or a corrupt batch.
 func (l *Log) Load(offset record.Offset) *task.Pending[task.Done] { return l.load(offset, false) }
 
-// LoadToSend is Load for a Slice that is to be sent.
+// LoadToSend is Load for a Slice with ToSend.
 func (l *Log) LoadToSend(offset record.Offset) *task.Pending[task.Done] { return l.load(offset, true) }
 
 func (l *Log) load(offset record.Offset, toSend bool) *task.Pending[task.Done] {
@@ -49,7 +50,7 @@ func (l *Log) load(offset record.Offset, toSend bool) *task.Pending[task.Done] {
 	offset = l.gaps.skip(offset)
 	if i := l.tail.search(offset); i < len(l.tail) && l.tail[i].base <= offset && l.tail[i].end > l.writeback.fileEnd {
 		done := task.NewPending[task.Done](loop)
-		if l.tail[i].bypassesJournal() { // who fills the log will find that, too, and put it in doubt
+		if l.tail[i].bypassesJournal() { // writeback will hit the same corruption and mark the range corrupt
 			done.Complete(task.Done{}, fmt.Errorf("%w: offset %d of %s was in a file that was removed",
 				protocol.ErrKafkaStorageError, offset, l.Name))
 			return done
@@ -67,7 +68,8 @@ func (l *Log) load(offset record.Offset, toSend bool) *task.Pending[task.Done] {
 	return l.loadRange(offset, toSend)
 }
 
-// loadError is the error of a load for who asked. Nil where it is worth looking again: the batch is elsewhere now.
+// loadError converts a load's error for the caller. It returns nil if the batch has moved and the
+// caller should retry the read.
 func loadError(err error) error {
 	if errors.Is(err, journal.ErrRecycled) || errors.Is(err, errStale) {
 		return nil
@@ -78,7 +80,8 @@ func loadError(err error) error {
 	return err
 }
 
-// loadRange reads a run that begins with the offset's batch, unless that is being done already.
+// loadRange reads a range that starts with the batch containing the offset, unless such a read is
+// already in progress.
 func (l *Log) loadRange(offset record.Offset, toSend bool) *task.Pending[task.Done] {
 	for _, u := range l.reads.inflight {
 		if u.offset == offset && (toSend || !u.toSend) {
@@ -101,11 +104,12 @@ func (l *Log) loadRange(offset record.Offset, toSend bool) *task.Pending[task.Do
 	return done
 }
 
-// readAheadRanges is how many runs are read before their reader comes to them: while one is on its way to a client, the device should be
-// at the next.
+// readAheadRanges is the number of ranges to read ahead, so that the device reads the next range
+// while one is sent to the client.
 const readAheadRanges = 2
 
-// readAhead begins to read what follows a run, and those after it, when its reader is likely to want it soon.
+// readAhead starts loading the ranges after the given one if its reader is likely to need them
+// soon.
 func (l *Log) readAhead(r *cachedRange) {
 	last, unread := l.directory.readCache.unread(r)
 	next := last.end()
@@ -116,14 +120,15 @@ func (l *Log) readAhead(r *cachedRange) {
 	}
 }
 
-// isInArena says whether the journal's memory has the batch with the offset.
+// isInArena reports whether the batch that contains the offset is in the journal's arena.
 func (l *Log) isInArena(offset record.Offset) bool {
 	i := l.tail.search(offset)
 	return i < len(l.tail) && l.tail[i].base <= offset && l.directory.journal.IsInMemory(l.tail[i].location, l.tail[i].bytes)
 }
 
-// loadFile brings the batch that holds the offset, and what follows it, from its segment's file into memory. Batches are
-// checked first (rule A4). Errors: the disk's; KAFKA_STORAGE_ERROR for damage; errStale.
+// loadFile reads the batch that contains the offset, and some that follow, from the segment file
+// and verifies them (rule A4). It returns an I/O error, KAFKA_STORAGE_ERROR for corruption, or
+// errStale.
 func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 	d := l.directory
 	d.env.Probe.Sometimes(env.ProbeFileRead)
@@ -140,15 +145,16 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 	}
 	sc := &scanner{log: l, segment: s, version: version, readSize: l.reads.readSize}
 	p := l.reads.nextPosition
-	known := ahead && p.segment == s && p.version == version // the index would lead to the batch before, which would be read once more
+	// the index would point to the previous batch, which would be read twice
+	known := ahead && p.segment == s && p.version == version
 	r := &cachedRange{log: l.Number, reader: &l.reads, sequential: ahead, toSend: toSend}
 	if toSend {
 		if ok, err := sc.mapRange(t, r, offset, known); ok || err != nil {
 			return err
 		}
 	}
-	// After a crash the active segment has no index, and a rebuild reads up to 1 GiB. Followers fetch
-	// the end of the log, where the rows have the positions.
+	// After a crash the active segment has no index, and a rebuild reads up to 1 GiB. Followers
+	// fetch near the log end, where the tail has the positions.
 	if b := l.activeTailBatch(s, offset); known {
 		sc.position, sc.nextOffset = p.position, offset
 	} else if b != nil && s.index == nil {
@@ -181,7 +187,7 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 		return err
 	}
 	if first := r.batches[0].base; first > offset && l.corrupt.at(offset) == nil {
-		if !s.mayHaveGaps { // who asked would look, not find it, and ask again, for ever
+		if !s.mayHaveGaps { // otherwise the caller would miss the cache and reload forever
 			d.env.Disk.FreeBuffer(r.memory)
 			return l.loadFromJournal(t, s, offset)
 		}
@@ -189,13 +195,14 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 	}
 	l.reads.nextOffset, l.reads.nextPosition = r.end(), filePosition{s, sc.position, version}
 	d.readCache.add(r)
-	if !s.mayHaveGaps { // else the next run may be there already, behind a gap
+	if !s.mayHaveGaps { // with gaps, the next range may already be cached
 		l.readAhead(r)
 	}
 	return nil
 }
 
-// loadFromJournal brings a batch that the segment's file should have, and has not, from the journal into memory. Errors: as of loadFile.
+// loadFromJournal reads a batch from the journal because the segment file should have it but does
+// not. It returns the same errors as loadFile.
 func (l *Log) loadFromJournal(t *task.Task, s *logSegment, offset record.Offset) error {
 	i := l.tail.search(offset)
 	if offset < l.writeback.syncedEnd || i == len(l.tail) || l.tail[i].lost || l.tail[i].bypassesJournal() {

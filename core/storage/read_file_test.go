@@ -9,8 +9,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Who reads a log from its start gets long runs of it, and no byte is read twice: a file is read about as often as runs fit into
-// it, whatever the size of its batches.
+// A sequential reader gets large ranges, and no byte is read twice. The number of reads is about
+// the file size divided by the range size, whatever the batch size.
 func TestALogIsReadInLongRuns(t *testing.T) {
 	for _, bytes := range []int{300, 9000, 30_000} {
 		r := newHarness(41, simdisk.PosixMin)
@@ -34,18 +34,19 @@ func TestALogIsReadInLongRuns(t *testing.T) {
 		reads := r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpReadAt), Files: "*.log", First: 1 << 60})
 		var size int64
 		r.runTask(func(tk *task.Task) { size = int64(len(readAllBatches(tk, l))) })
-		// Runs of 256 and 512 KiB, then of 1 MiB, and some that are cut short: by what is not filled yet, or does not fit.
+		// Ranges are 256 KiB, 512 KiB and then 1 MiB. A few are shorter, because of unwritten data
+		// or a batch that does not fit.
 		if limit := uint64(size>>20) + 8; reads.Met > limit || size != l.Bytes() {
 			t.Errorf("batches of %d bytes: %d reads for %d bytes of %d, want at most %d", bytes, reads.Met, size, l.Bytes(), limit)
 		}
 	}
 }
 
-// A large batch brings its own checksum into its commit's: the commit must be whole for the next start.
+// A commit's checksum reuses the CRC of a large batch. The commit must still verify at recovery.
 func TestALargeBatchIsRecovered(t *testing.T) {
 	r := newHarness(45, simdisk.PosixMin)
 	r.options.Journal.SegmentBytes, r.options.Journal.BytesMax, r.options.Journal.ArenaBytesMax = 256<<10, 8<<20, 4<<20
-	r.options.CheckpointBytes = 2 << 20 // none: redo has to read what was journalled
+	r.options.CheckpointBytes = 2 << 20 // no checkpoint, so that replay must read the commits
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() { l = d.Create(topic, 0, "orders-0") })

@@ -7,17 +7,17 @@ import (
 	"barnabas/core/record"
 )
 
-// Apache Kafka compacts: batches may be missing anywhere in a log that it left, but at its end. Whoever asks for an offset that
-// is gone gets the next batch. Only the files tell where offsets are missing, so what a load found of it is remembered: a reader
-// would ask for ever otherwise.
+// A log that Apache Kafka compacted may have offset gaps anywhere except at its end. A fetch for a
+// removed offset returns the next batch. Only the segment files reveal the gaps, so the log
+// remembers those that loads have found. Otherwise a reader would reload forever.
 
-// offsetGap is a range of offsets that no batch of the log holds.
+// offsetGap is a range of offsets that no batch of the log contains.
 type offsetGap struct{ from, end record.Offset }
 
 // offsetGaps holds the gaps that reads have found most recently, at most env.LimitHoles of them.
 type offsetGaps []offsetGap
 
-// skip returns the offset, or where the holes that it lies in end.
+// skip returns the end of the gaps that cover the offset, or the offset itself if none does.
 func (gaps offsetGaps) skip(at record.Offset) record.Offset {
 	for i := 0; i < len(gaps); i++ {
 		if h := gaps[i]; h.from <= at && at < h.end {
@@ -27,12 +27,12 @@ func (gaps offsetGaps) skip(at record.Offset) record.Offset {
 	return at
 }
 
-// GapEnd returns where the offsets end that no batch holds, from this one on, as far as reads have found: the offset itself if
-// there may be one for it.
+// GapEnd returns the end of the known offset gap that contains the offset, or the offset itself if
+// no read has found a gap there.
 func (l *Log) GapEnd(from record.Offset) record.Offset { return min(l.gaps.skip(from), l.end) }
 
-// addGap remembers that no batch holds the offsets. A hole that continues another is merged with
-// it, so that a reader never needs more than one entry, however many empty segments it crosses.
+// addGap records an offset gap. Adjacent gaps are merged, so that a reader needs only one entry
+// however many empty segments it crosses.
 func (l *Log) addGap(from, end record.Offset) {
 	if i := slices.IndexFunc(l.gaps, func(h offsetGap) bool { return h.end == from }); i >= 0 {
 		from = l.gaps[i].from

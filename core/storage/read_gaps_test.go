@@ -15,8 +15,9 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// populateKafkaCompacted turns a directory into one whose log Apache Kafka has compacted: batches are missing in the middle of the first
-// segment, at its end, and at the second one's beginning. It returns the batches that are left.
+// populateKafkaCompacted makes a directory look as if Apache Kafka had compacted its log. Batches
+// are missing in the middle and at the end of the first segment, and at the start of the second. It
+// returns the remaining batches.
 func populateKafkaCompacted(r *harness, clean bool) (left [][]byte) {
 	d := r.mustOpen()
 	r.step(func() {
@@ -59,7 +60,8 @@ func populateKafkaCompacted(r *harness, clean bool) (left [][]byte) {
 			continue
 		}
 		r.replaceFile("data/"+name, slices.Concat(batches...))
-		for _, kind := range []segment.Kind{segment.OffsetIndex, segment.TimeIndex} { // as good as Kafka's: they are derived
+		// indexes are derived data, so Kafka's are not needed
+		for _, kind := range []segment.Kind{segment.OffsetIndex, segment.TimeIndex} {
 			r.replaceFile("data/orders-0/"+segment.FileName{Offset: s.base, Kind: kind}.String(), nil)
 		}
 	}
@@ -68,8 +70,8 @@ func populateKafkaCompacted(r *harness, clean bool) (left [][]byte) {
 	return left
 }
 
-// A log that Kafka has compacted is read as it is: who asks for an offset that is gone gets the next batch, also over the end
-// of a segment, and nobody asks a disk for ever.
+// A log that Kafka compacted is readable as it is. A read of a removed offset returns the next
+// batch, even across segments, and never reloads forever.
 func TestALogWithGapsIsRead(t *testing.T) {
 	for _, clean := range []bool{true, false} {
 		r := newHarness(31, simdisk.PosixMin)
@@ -94,7 +96,7 @@ func TestALogWithGapsIsRead(t *testing.T) {
 	}
 }
 
-// checkReadsAcrossGaps reads the log from each of its offsets, one batch at a time.
+// checkReadsAcrossGaps reads one batch from each offset of the log.
 func checkReadsAcrossGaps(t *testing.T, r *harness, when string, left [][]byte) {
 	t.Helper()
 	l := r.directory.Find(topic, 0)

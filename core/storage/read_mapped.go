@@ -9,8 +9,9 @@ import (
 	"barnabas/core/task"
 )
 
-// mapRange has the disk show a run of a closed segment, and check it there. known says that the offset's batch stands where the last run
-// ended. ok is false where the scanner has to read it: it knows what to do about damage. Errors: errStale.
+// mapRange memory-maps a range of a closed segment and verifies it in place. known means that the
+// offset's batch starts where the previous range ended. ok is false if the caller must fall back to
+// the scanner, which handles corruption. Errors: errStale.
 func (sc *scanner) mapRange(t *task.Task, r *cachedRange, offset record.Offset, known bool) (ok bool, err error) {
 	l, s, d := sc.log, sc.segment, sc.log.directory
 	if !s.sealed || s.mayHaveGaps || s.end >= l.end || s.end > l.writeback.syncedEnd {
@@ -63,26 +64,28 @@ func (sc *scanner) mapRange(t *task.Task, r *cachedRange, offset record.Offset, 
 	return true, nil
 }
 
-// rangeBoundaries is what a look into the index of a closed segment has told: where to begin, and where the runs from there on end. So the index
-// itself need not be in memory.
+// rangeBoundaries caches the result of one lookup in a closed segment's index: a start position and
+// the ends of the ranges after it. The index itself then need not be in memory.
 type rangeBoundaries struct {
 	segment *logSegment
 	version uint64
 	spacing uint32 // see add
 
 	position   uint32
-	nextOffset record.Offset // as a scanner's
+	nextOffset record.Offset // same encoding as scanner.nextOffset
 	ends       []uint32
 }
 
-// maxRangeBoundaries is for how many runs one look is enough.
+// maxRangeBoundaries is the number of range ends that one index lookup collects.
 const maxRangeBoundaries = 64
 
-// seekRange moves to where the offset is to be looked for, and returns where the run from there on ends.
+// seekRange positions the scanner at or before the offset and returns the end position of the range
+// that starts there.
 func (sc *scanner) seekRange(t *task.Task, offset record.Offset, known bool) (end uint32, ok bool) {
 	l, s := sc.log, sc.segment
 	g := &l.reads.boundaries
-	// The ends are a little closer to each other than what is wanted at once: a run begins before one, and its memory is a power of two.
+	// The spacing is slightly less than the read size, because a range starts before a boundary and
+	// its memory size is a power of two.
 	spacing := uint32(sc.readSize - sc.readSize/8)
 	if known {
 		sc.position, sc.nextOffset = l.reads.nextPosition.position, offset
@@ -100,7 +103,7 @@ func (sc *scanner) seekRange(t *task.Task, offset record.Offset, known bool) (en
 	}
 	size, base := s.size, s.base
 	inspect := func(x *segment.Index) {
-		fresh.ends = nil // it may be called again, when the index has to be read anew
+		fresh.ends = nil // the callback runs again if the index must be reread
 		if !known {
 			fresh.position, fresh.nextOffset = 0, base
 			if position, last, ok := x.Lookup(offset); ok && position < size {
@@ -121,8 +124,9 @@ func (sc *scanner) seekRange(t *task.Task, offset record.Offset, known bool) (en
 	return fresh.ends[0], true
 }
 
-// add notes where runs end: before the batch that goes beyond the next of the borders that divide a segment. So whoever reads the
-// segment comes to the same runs, wherever he began, and the disk can keep them for all.
+// add records range ends. The segment is divided at fixed intervals, and a range ends before the
+// batch that crosses the next division. All readers therefore use the same ranges wherever they
+// start, and the disk layer can share its mappings among them.
 func (g *rangeBoundaries) add(x *segment.Index, size uint32) {
 	for at := g.position; at < size && len(g.ends) < maxRangeBoundaries; {
 		end := size
@@ -137,8 +141,8 @@ func (g *rangeBoundaries) add(x *segment.Index, size uint32) {
 	}
 }
 
-// withMappedIndex has the disk show the offset index of a closed segment to look, apart from the loop. It says whether the index is what
-// was written.
+// withMappedIndex memory-maps the offset index of a closed segment and passes it to the callback,
+// off the event loop. It reports whether the index matches its checksum.
 func (l *Log) withMappedIndex(t *task.Task, s *logSegment, inspect func(x *segment.Index)) bool {
 	if s.indexSums.offsetEntries == 0 {
 		x := segment.WrapOffsetIndex(s.base, nil)
@@ -167,10 +171,10 @@ func (l *Log) withMappedIndex(t *task.Task, s *logSegment, inspect func(x *segme
 	return true
 }
 
-// errCorruptIndex ends a look into an index that is not what was written: it is built anew.
+// errCorruptIndex aborts a lookup in an index that fails its checksum. The index is then rebuilt.
 var errCorruptIndex = errors.New("the index is damaged")
 
-// verifyBatches checks batches that lie one behind the other (rule A4), and lists them.
+// verifyBatches verifies consecutive batches (rule A4) and lists them.
 func verifyBatches(p []byte) (any, error) {
 	var found []cachedBatch
 	for at := 0; at < len(p); {

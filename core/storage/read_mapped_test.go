@@ -14,7 +14,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// newHarnessWithClosedSegments returns a machine that was stopped, with a log of three closed segments and an open one.
+// newHarnessWithClosedSegments returns a stopped machine with a log of three closed segments and an
+// active one.
 func newHarnessWithClosedSegments() *harness {
 	r := newHarness(51, simdisk.PosixMin)
 	d := r.mustOpen()
@@ -38,8 +39,8 @@ func newHarnessWithClosedSegments() *harness {
 	return r
 }
 
-// fetchAll reads the log as a fetch does, from the offset on, and returns the bytes, where the views began that they came from, and the
-// offsets that it was refused.
+// fetchAll reads the log from the offset as a fetch does. It returns the bytes, the start offsets
+// of the views they came from, and the offsets whose reads failed.
 func (r *harness) fetchAll(l *Log, from record.Offset) (all []byte, views []record.Offset, refused []record.Offset) {
 	r.runTask(func(t *task.Task) {
 		for at := from; at < l.End(); {
@@ -61,7 +62,7 @@ func (r *harness) fetchAll(l *Log, from record.Offset) (all []byte, views []reco
 					views = append(views, r.base())
 				}
 			}
-			all = append(all, slices.Concat(s.Parts...)...) // the simulated disk shows copies
+			all = append(all, slices.Concat(s.Parts...)...) // the simulated disk's views are copies
 			at = s.End
 			s.Release()
 		}
@@ -69,7 +70,8 @@ func (r *harness) fetchAll(l *Log, from record.Offset) (all []byte, views []reco
 	return all, views, refused
 }
 
-// What is only sent comes in views of closed segments, the same for all who read the log. Who reads the bytes gets none of them.
+// Data that is only sent comes from views of closed segments, which all readers share. Callers that
+// read the bytes get no views.
 func TestClosedSegmentsAreShown(t *testing.T) {
 	r := newHarnessWithClosedSegments()
 	l := r.mustOpen().Find(topic, 0)
@@ -94,7 +96,7 @@ func TestClosedSegmentsAreShown(t *testing.T) {
 	}
 }
 
-// Damage in a closed segment is found when it is to be sent, and costs the batch that has it.
+// Corruption in a closed segment is detected before sending, and affects only the corrupt batch.
 func TestWhatIsShownWasChecked(t *testing.T) {
 	r := newHarnessWithClosedSegments()
 	name := "orders-0/00000000000000000000.log"
@@ -109,7 +111,7 @@ func TestWhatIsShownWasChecked(t *testing.T) {
 	}
 }
 
-// An index that is not what was written is built anew.
+// An index that fails its checksum is rebuilt.
 func TestADamagedIndexIsNoGuide(t *testing.T) {
 	r := newHarnessWithClosedSegments()
 	name := "orders-0/00000000000000000000.index"
@@ -123,7 +125,7 @@ func TestADamagedIndexIsNoGuide(t *testing.T) {
 	}
 }
 
-// A view that somebody holds is not changed by a cut into its segment, and nobody gets it after that.
+// Truncating a segment does not change a view that is in use, and later reads do not get that view.
 func TestACutIntoWhatIsShown(t *testing.T) {
 	r := newHarnessWithClosedSegments()
 	l := r.mustOpen().Find(topic, 0)

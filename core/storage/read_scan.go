@@ -11,42 +11,48 @@ import (
 	"barnabas/core/task"
 )
 
-// scanBytes is how much a scan of a whole segment reads at once.
+// scanBytes is the read size for scanning a whole segment.
 const scanBytes = 1 << 20
 
-// scanner walks the batches of one segment's file and checks each: checksum, offsets, epoch. Where one is damaged it puts the
-// offsets up to the next good batch in doubt and goes on there (rule S12). What is not saved is no loss, unless it is in doubt already: a sync
-// that fails may take it from the file before anybody is told, and the journal has it. There the scan ends.
+// scanner iterates over the batches of one segment file and verifies the CRC, offsets and leader
+// epoch of each. At a corrupt batch it marks the offsets up to the next valid batch as corrupt and
+// continues there (rule S12).
+//
+// An invalid batch above the synced end just ends the scan, unless it is already marked corrupt. It
+// is not a loss: a failing sync can drop it from the file before the error is reported, and the
+// journal still has it.
 type scanner struct {
 	log         *Log
 	segment     *logSegment
-	version     uint64        // of the log, when the scan was begun
-	position    uint32        // where the next batch stands
-	nextOffset  record.Offset // what it begins with
-	readSize    int           // bytes to read at once
-	bypassCache bool          // it looks for damage on the device
+	version     uint64        // the log's version when the scan began
+	position    uint32        // file position of the next batch
+	nextOffset  record.Offset // expected base offset of the next batch
+	readSize    int           // bytes per read
+	bypassCache bool          // read from the device, to detect corruption there
 
 	memory      []byte
-	memoryStart uint32        // position of memory[0]
-	validBytes  int           // bytes of memory that hold the file's
-	detached    bool          // memory is somebody else's
-	header      record.Header // of the batch that is visited
-	gaveUp      bool          // up, where the file is not what was written, and the journal has it
+	memoryStart uint32        // file position of memory[0]
+	validBytes  int           // length of the file data in memory
+	detached    bool          // the caller has taken ownership of memory
+	header      record.Header // header of the current batch
+	gaveUp      bool          // stopped at an invalid batch that the journal still has
 }
 
-// seek has the scan begin at the index's last entry before the offset, or at the segment's start.
+// seek positions the scanner at the last index entry before the offset, or at the start of the
+// segment.
 func (sc *scanner) seek(offset record.Offset) {
 	sc.position, sc.nextOffset = 0, sc.segment.base
 	if sc.segment.index == nil {
 		return
 	}
 	if position, last, ok := sc.segment.index.Lookup(offset); ok && position < sc.log.fileBytes(sc.segment) {
-		// The entry names the batch's last offset; its first is known when it was read.
+		// The entry holds the batch's last offset. Its base offset is known only once it is read.
 		sc.position, sc.nextOffset = position, -1-last
 	}
 }
 
-// alignReadToBatch has the first read end where a batch does, as far as the index knows: what is read beyond would be read again.
+// alignReadToBatch makes the first read end at a batch boundary known from the index, because a
+// partial batch would be read twice.
 func (sc *scanner) alignReadToBatch() {
 	if sc.segment.index == nil {
 		return
@@ -56,15 +62,16 @@ func (sc *scanner) alignReadToBatch() {
 	}
 }
 
-// detach leaves the memory to the caller, who frees it. The scan must not read again.
+// detach transfers the memory to the caller, which must free it. The scanner must not read again.
 func (sc *scanner) detach() []byte {
 	sc.detached = true
 	return sc.memory
 }
 
-// scan calls visit for each good batch from the place on, until it returns false, until it has enough (asked before every
-// further read and at damage, when it is given), or the file ends. The header and the bytes are valid during the call.
-// Errors: the disk's; errStale.
+// scan calls visit for each valid batch from the current position, until visit returns false,
+// enough returns true, or the file ends. enough is optional, and is called before each further read
+// and at corruption. The header and bytes are valid only during the call to visit. scan returns an
+// I/O error or errStale.
 func (sc *scanner) scan(t *task.Task, visit func(h *record.Header, p []byte) bool, hasEnough func() bool) error {
 	defer sc.free()
 	for sc.position < sc.limit() {
@@ -76,7 +83,7 @@ func (sc *scanner) scan(t *task.Task, visit func(h *record.Header, p []byte) boo
 		var reason error
 		if *h, reason = sc.check(p); reason != nil {
 			if hasEnough != nil && hasEnough() {
-				return nil // it is found when somebody goes on here
+				return nil // the next scan from here will find the corruption
 			}
 			if sc.nextOffset >= sc.log.writeback.syncedEnd && sc.log.corrupt.at(sc.nextOffset) == nil {
 				sc.gaveUp = true
@@ -96,7 +103,7 @@ func (sc *scanner) scan(t *task.Task, visit func(h *record.Header, p []byte) boo
 	return nil
 }
 
-// free gives the scanner's memory back.
+// free releases the scanner's memory.
 func (sc *scanner) free() {
 	if sc.memory != nil && !sc.detached {
 		sc.log.directory.env.Disk.FreeBuffer(sc.memory)
@@ -104,11 +111,11 @@ func (sc *scanner) free() {
 	sc.memory, sc.validBytes = nil, 0
 }
 
-// limit is the end of what the file has.
+// limit returns the end of the valid data in the file.
 func (sc *scanner) limit() uint32 { return sc.log.fileBytes(sc.segment) }
 
-// peekBatch returns memory that begins with the batch at the place and holds all of it, as far as its length can be believed. nil
-// means that there is enough.
+// peekBatch returns memory that starts with the batch at the current position and holds all of it,
+// provided its length field is plausible. It returns nil if enough ends the scan.
 func (sc *scanner) peekBatch(t *task.Task, hasEnough func() bool) ([]byte, error) {
 	need := record.HeaderBytes
 	for range 2 {
@@ -132,7 +139,7 @@ func (sc *scanner) peekBatch(t *task.Task, hasEnough func() bool) ([]byte, error
 	return sc.buffered(), nil
 }
 
-// buffered returns what memory holds from the place on.
+// buffered returns the buffered bytes from the current position on.
 func (sc *scanner) buffered() []byte {
 	from := int(sc.position) - int(sc.memoryStart)
 	if sc.memory == nil || from < 0 || from > sc.validBytes {
@@ -141,7 +148,7 @@ func (sc *scanner) buffered() []byte {
 	return sc.memory[from:sc.validBytes]
 }
 
-// refill brings at least so many bytes from the place on into memory.
+// refill buffers at least the given number of bytes from the current position.
 func (sc *scanner) refill(t *task.Task, need int) error {
 	l, d := sc.log, sc.log.directory
 	base := sc.position &^ (env.BlockBytes - 1)
@@ -150,13 +157,13 @@ func (sc *scanner) refill(t *task.Task, need int) error {
 		sc.free()
 		sc.memory = d.env.Disk.Buffer(size)
 	}
-	known := sc.limit() // what is filled while the file is read may not be in what was read
+	known := sc.limit() // data written back during the read may be missing from the result
 	n, err := sc.readFile(t, base, sc.memory[:size])
 	if err != nil {
 		return err
 	}
 	if l.version != sc.version || d.logs.At(l.Number) != l || l.segments.withBase(sc.segment.base) != sc.segment {
-		return errStale // the file may be gone with its segment, and nothing is damaged by that
+		return errStale // the file may have been deleted with its segment, which is not corruption
 	}
 	clear(sc.memory[n:])
 	sc.memoryStart, sc.validBytes = base, min(size, int(min(known, sc.limit())-base))
@@ -164,8 +171,9 @@ func (sc *scanner) refill(t *task.Task, need int) error {
 	return nil
 }
 
-// readFile reads the file into p, and says how much of it there is. A file that is gone, and blocks that can't be read, count as
-// zeros: what they should hold is damaged. It has patience with the first block that can't be read.
+// readFile reads the file into p and returns the number of bytes available. A missing file and
+// unreadable blocks read as zeros, so their batches appear corrupt. The first unreadable block is
+// retried.
 func (sc *scanner) readFile(t *task.Task, base uint32, p []byte) (int, error) {
 	d := sc.log.directory
 	files := &d.files
@@ -204,8 +212,8 @@ func (sc *scanner) readFile(t *task.Task, base uint32, p []byte) (int, error) {
 	return len(p), nil
 }
 
-// overlayLastBlock puts the block that is known into what was read: a crash may have torn it while it was written anew, and what it
-// held is in memory since the start.
+// overlayLastBlock copies the known last block over the data read. A crash may have torn that block
+// while it was rewritten, and recovery restored its contents in memory.
 func (sc *scanner) overlayLastBlock() {
 	l := sc.log
 	if len(l.lastBlock.written) == 0 || sc.segment.base > l.writeback.fileEnd || sc.segment.end < l.writeback.fileEnd {
@@ -217,7 +225,7 @@ func (sc *scanner) overlayLastBlock() {
 	}
 }
 
-// check says what is wrong with the batch that p begins with.
+// check validates the batch at the start of p.
 func (sc *scanner) check(p []byte) (record.Header, error) {
 	h, err := record.Check(p)
 	if err != nil {
@@ -226,7 +234,7 @@ func (sc *scanner) check(p []byte) (record.Header, error) {
 	return h, sc.validatePlacement(h.BaseOffset, h.EndOffset(), h.LeaderEpoch)
 }
 
-// validatePlacement says what speaks against a good batch standing here.
+// validatePlacement checks that an intact batch belongs at the current position.
 func (sc *scanner) validatePlacement(base, end record.Offset, epoch record.LeaderEpoch) error {
 	want := sc.expectedOffset(base, end)
 	if base != want && !(sc.segment.mayHaveGaps && base > want) {
@@ -241,13 +249,13 @@ func (sc *scanner) validatePlacement(base, end record.Offset, epoch record.Leade
 	return nil
 }
 
-// expectedOffset returns the offset that the batch must begin with: behind the last one, or behind a range that was lost before it
-// reached the file.
+// expectedOffset returns the base offset that the next batch must have: the end of the previous
+// batch, or the end of a range that was lost before writeback.
 func (sc *scanner) expectedOffset(base, end record.Offset) record.Offset {
 	want := sc.nextOffset
 	if want < 0 {
 		if mutant.On(mutant.IndexOffByOne) {
-			return base // the bug needs a reader that trusts the index
+			return base // the mutant needs a reader that trusts the index
 		}
 		if last := -1 - want; end-1 == last {
 			return base
@@ -260,12 +268,14 @@ func (sc *scanner) expectedOffset(base, end record.Offset) record.Offset {
 	return want
 }
 
-// skipCorruption finds the next good batch, puts what lies before it in doubt, and moves there.
+// skipCorruption finds the next valid batch, marks the offsets before it as corrupt, and moves
+// there.
 func (sc *scanner) skipCorruption(t *task.Task, reason error) error {
 	l := sc.log
 	from, begin := sc.position, sc.nextOffset
 	if begin < 0 {
-		// An index entry led here. Walk the segment from its start instead, so that the damage gets its right bounds.
+		// An index entry led here. Rescan from the start of the segment to find the exact bounds of
+		// the corruption.
 		sc.position, sc.nextOffset = 0, sc.segment.base
 		sc.segment.index = nil
 		return nil
@@ -282,22 +292,23 @@ func (sc *scanner) skipCorruption(t *task.Task, reason error) error {
 	return nil
 }
 
-// agreesWithTail says whether nothing is known against a batch that begins with the offset standing here: a block that was written to
-// the wrong place may hold whole batches, also some of this log.
+// agreesWithTail reports whether the tail allows a batch with this base offset at this position. A
+// misdirected write can leave intact batches in the wrong place, even batches of this log.
 func (sc *scanner) agreesWithTail(base record.Offset) bool {
 	tail, i := sc.log.tail, sc.log.tail.search(base)
 	switch {
 	case i < len(tail) && tail[i].base <= base:
 		return tail[i].base == base && tail[i].position == sc.position
 	case i > 0 && tail[i-1].base >= sc.segment.base && tail[i-1].position >= sc.position:
-		return false // one that is known to stand before it does not
+		return false // a batch known to precede it would not
 	case i < len(tail) && tail[i].base < sc.segment.end && tail[i].position <= sc.position:
 		return false
 	}
 	return true
 }
 
-// resync searches byte by byte for the next good batch, and returns its place and base, or the end of the file's.
+// resync searches byte by byte for the next valid batch and returns its position and base offset,
+// or the end of the file.
 func (sc *scanner) resync(t *task.Task) (uint32, record.Offset, error) {
 	end := sc.log.fileEndOffset(sc.segment)
 	for from := sc.nextOffset; sc.position+1 < sc.limit(); {
@@ -326,5 +337,5 @@ func (sc *scanner) resync(t *task.Task) (uint32, record.Offset, error) {
 	return sc.limit(), end, nil
 }
 
-// fileEndOffset returns the offset that the file of the segment ends at.
+// fileEndOffset returns the end offset of the data in the segment file.
 func (l *Log) fileEndOffset(s *logSegment) record.Offset { return min(s.end, l.writeback.fileEnd) }

@@ -12,8 +12,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Who looks for a timestamp goes from one segment to the next, and waits for the disk. Meanwhile retention may remove the next one. Its file is
-// gone then, and nothing is damaged.
+// A timestamp lookup waits for the disk between segments, and retention may delete the next segment
+// meanwhile. Its missing file is not corruption.
 func TestASegmentRemovedUnderItsReaderIsNotDamaged(t *testing.T) {
 	r := newHarness(51, simdisk.PosixMin)
 	r.mustOpen()

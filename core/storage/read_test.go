@@ -8,7 +8,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Compaction leaves a batch without records for each producer. Consumers get one in place of several, with the same offsets.
+// Compaction leaves an empty batch per producer. Consumers get consecutive empty batches merged
+// into one that covers the same offsets.
 func TestConsumersGetNoTwoEmptyBatchesInARow(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	d := r.mustOpen()

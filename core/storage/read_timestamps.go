@@ -21,8 +21,9 @@ func timestampMatch(b *batchInfo) TimestampMatch {
 	return TimestampMatch{b.base, b.end, b.maxTimestamp, b.epoch, true}
 }
 
-// FindTimestamp finds the first batch that has offsets in [from, limit), ends within them, and has a record at or after the
-// timestamp, which may lie below from. Errors: the disk's; the log was dropped meanwhile.
+// FindTimestamp finds the first batch that overlaps [from, limit), ends at or before limit, and has
+// a record at or after the timestamp. That record may be below from. It fails on an I/O error or if
+// the log is dropped meanwhile.
 func (l *Log) FindTimestamp(timestamp int64, from, limit record.Offset) *task.Pending[TimestampMatch] {
 	loop := l.directory.env.Loop
 	from = max(from, l.start)
@@ -55,7 +56,7 @@ func (l *Log) findInTail(timestamp int64, from, limit record.Offset) TimestampMa
 	return TimestampMatch{}
 }
 
-// findInFiles looks through the segments that may have the timestamp, as far as files have them, and then the tail.
+// findInFiles searches the files of the segments that may contain the timestamp, and then the tail.
 func (l *Log) findInFiles(t *task.Task, timestamp int64, from, limit record.Offset) (TimestampMatch, error) {
 	var found TimestampMatch
 	for i := 0; i < len(l.segments); i++ {
@@ -77,7 +78,8 @@ func (l *Log) findInFiles(t *task.Task, timestamp int64, from, limit record.Offs
 	return l.findInTail(timestamp, from, limit), nil
 }
 
-// findInFile looks through one segment's file, from where its time index says, and says whether the limit was reached.
+// findInFile searches one segment file, starting where its time index points, and reports whether
+// it reached the limit.
 func (l *Log) findInFile(t *task.Task, s *logSegment, timestamp int64, from, limit record.Offset, found *TimestampMatch,
 ) (over bool, err error) {
 	version := l.version
@@ -106,8 +108,9 @@ func (l *Log) findInFile(t *task.Task, s *logSegment, timestamp int64, from, lim
 	return over, err
 }
 
-// FindMaxTimestamp finds the batch with the greatest timestamp, the earliest of several, of those that end in (from, limit]. Base is an
-// offset in the batch. Errors: as of FindTimestamp.
+// FindMaxTimestamp finds the batch with the greatest timestamp among those that end in (from,
+// limit], preferring the earliest. The result's Base is an offset within that batch. It returns the
+// same errors as FindTimestamp.
 func (l *Log) FindMaxTimestamp(from, limit record.Offset) *task.Pending[TimestampMatch] {
 	loop := l.directory.env.Loop
 	from = max(from, l.start)
@@ -123,15 +126,16 @@ func (l *Log) FindMaxTimestamp(from, limit record.Offset) *task.Pending[Timestam
 	return done
 }
 
-// knowsMaxTimestamp says whether each segment knows its greatest timestamp among the batches that end in (from, limit].
+// knowsMaxTimestamp reports whether every segment knows its max timestamp among the batches that
+// end in (from, limit].
 func (l *Log) knowsMaxTimestamp(from, limit record.Offset) bool {
 	return !slices.ContainsFunc(l.segments, func(s *logSegment) bool {
 		return s.end > from && s.base < limit && !s.knowsMaxTimestamp(from, limit)
 	})
 }
 
-// knowsMaxTimestamp says whether the batch that has the segment's greatest timestamp is one of those from the offset on. It is not if it was
-// cut: then it counts as standing before the segment.
+// knowsMaxTimestamp reports whether the batch with the segment's max timestamp is at or after the
+// offset. A batch that was truncated away is treated as preceding the segment.
 func (s *logSegment) knowsMaxTimestamp(from, limit record.Offset) bool {
 	from = max(from, s.base)
 	if s.end <= limit {
@@ -140,7 +144,8 @@ func (s *logSegment) knowsMaxTimestamp(from, limit record.Offset) bool {
 	return s.syncedMaxTimestamp < 0 || s.syncedMaxTimestampOffset >= from && s.syncedMaxTimestampOffset < limit
 }
 
-// scanMaxTimestamp does the same, and looks through the files of segments that do not know it.
+// scanMaxTimestamp is cachedMaxTimestamp, except that it scans the files of segments whose max
+// timestamp is unknown.
 func (l *Log) scanMaxTimestamp(t *task.Task, from, limit record.Offset) (found TimestampMatch, err error) {
 	note := func(at TimestampMatch) {
 		if at.End > from && at.End <= limit && at.MaxTimestamp >= 0 &&
@@ -167,7 +172,8 @@ func (l *Log) scanMaxTimestamp(t *task.Task, from, limit record.Offset) (found T
 	return found, nil
 }
 
-// visitBatches visits the batches of a segment that end behind from, and ends with the first that reaches the limit.
+// visitBatches visits a segment's batches that end after from, up to and including the first that
+// reaches the limit.
 func (l *Log) visitBatches(t *task.Task, s *logSegment, from, limit record.Offset, visit func(TimestampMatch)) error {
 	sc := &scanner{log: l, segment: s, version: l.version, readSize: l.directory.knobs.readBytes, nextOffset: s.base}
 	if err := l.ensureIndex(t, s); err != nil {
@@ -186,7 +192,7 @@ func (l *Log) visitBatches(t *task.Task, s *logSegment, from, limit record.Offse
 	return err
 }
 
-// cachedMaxTimestamp returns what FindMaxTimestamp finds where each segment knows its greatest timestamp.
+// cachedMaxTimestamp implements FindMaxTimestamp when every segment knows its max timestamp.
 func (l *Log) cachedMaxTimestamp(from, limit record.Offset) (found TimestampMatch) {
 	for _, s := range l.segments {
 		if s.end <= from {
@@ -226,15 +232,16 @@ func (l *Log) segmentMaxTimestamp(s *logSegment, from, limit record.Offset) (fou
 	return found
 }
 
-// findInFilesWithRetry is findInFiles, and begins anew when a segment was replaced meanwhile, or the start of the log moved. Errors: as of
-// FindTimestamp.
+// findInFilesWithRetry calls findInFiles, and restarts if a segment is replaced or the log start
+// offset moves meanwhile. It returns the same errors as FindTimestamp.
 func (l *Log) findInFilesWithRetry(t *task.Task, timestamp int64, from, limit record.Offset) (TimestampMatch, error) {
 	return retryIfStale(t, l, func(t *task.Task) (TimestampMatch, error) {
 		return l.findInFiles(t, timestamp, max(from, l.start), limit)
 	})
 }
 
-// retryIfStale looks for something in files of the log until none of them is replaced meanwhile.
+// retryIfStale repeats a search of the log's files until it completes without a file being
+// replaced.
 func retryIfStale(t *task.Task, l *Log, find func(t *task.Task) (TimestampMatch, error)) (TimestampMatch, error) {
 	for {
 		swaps, version := l.compaction.swaps, l.version

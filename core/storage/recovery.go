@@ -16,28 +16,30 @@ import (
 type recoveryState struct {
 	active bool
 
-	// droppedLogs were deleted while the checkpoint was being encoded, before it reached them. Their
-	// entries up to droppedUntil are skipped.
+	// droppedLogs were deleted while the checkpoint was being encoded, before it reached them.
+	// Their entries up to droppedUntil are skipped.
 	droppedLogs  ordered.Map[LogNumber, bool]
 	droppedUntil journal.Moment
 }
 
-// replayer applies the entries of an existing journal to the state of its checkpoint (rule J11). No file is opened: the state says
-// what files may be trusted for, and everything beyond is in the journal. Every entry was applied once before, so anything
-// that does not fit is damage, and nothing is guessed (rule J8).
+// replayer applies the journal's entries to the checkpointed state (rule J11). It opens no segment
+// file: the state records how far the files can be trusted, and the journal has everything after
+// that. Every entry was applied successfully once before, so an entry that does not apply means
+// corruption, and the replayer never guesses (rule J8).
 type replayer struct{ d *Directory }
 
-// State takes the checkpoint's state over.
+// State loads the checkpointed state.
 func (r replayer) State(p []byte) error { return r.d.decode(p) }
 
-// Snapshot returns the state as it is now.
+// Snapshot encodes the current state.
 func (r replayer) Snapshot(now journal.Moment, position journal.Location) ([][]byte, uint32) {
 	s := r.d.beginSnapshot(func() journal.Moment { return now }, position)
 	s.encodeAll(nil)
 	return s.chunks, s.oldestSegment
 }
 
-// Unsynced returns the batches that stand in the journal from a place on and durably in no file.
+// Unsynced returns the batches at or after a journal location that are not yet durable in a segment
+// file.
 func (r replayer) Unsynced(from journal.Location) (pieces []journal.BatchRef) {
 	for _, l := range r.d.logs.All {
 		for i := l.firstUnsynced(); i < len(l.tail); i++ {
@@ -55,12 +57,12 @@ func (r replayer) Unsynced(from journal.Location) (pieces []journal.BatchRef) {
 		if a.At.Before(b.At) {
 			return -1
 		}
-		return 1 // no two stand at one place
+		return 1 // locations are unique
 	})
 	return pieces
 }
 
-// Relocated has the batch read from its new place.
+// Relocated updates the journal location of a batch that was copied.
 func (r replayer) Relocated(p journal.BatchRef, at journal.Location) {
 	l, ok := r.d.logs.Get(LogNumber(p.Log))
 	if !ok {
@@ -70,7 +72,7 @@ func (r replayer) Relocated(p journal.BatchRef, at journal.Location) {
 	i := l.tail.search(base)
 	if i == len(l.tail) || l.tail[i].base != base || l.tail[i].end != end ||
 		l.tail[i].epoch != record.LeaderEpoch(p.Epoch) {
-		return // it was cut off since, or is in a file
+		return // the batch has since been truncated or written back
 	}
 	l.tail[i].location = at
 }
@@ -105,7 +107,7 @@ func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Locati
 		return fmt.Errorf("%w: an entry of kind %d for log %d, which does not exist", errInconsistentJournal, e.Kind, e.Log)
 	}
 	if !l.checkpointedAt.Before(after) {
-		return nil // the state has it
+		return nil // already reflected in the checkpointed state
 	}
 	switch e.Kind {
 	case journal.Append:
@@ -137,14 +139,14 @@ func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Locati
 	return nil
 }
 
-// CorruptEntry redoes what has a payload and stands in a damaged commit. A batch that is whole by its own checksum is good; another one leaves a gap
-// in doubt.
+// CorruptEntry replays an entry with a payload from a corrupt commit. A batch that passes its own
+// CRC is kept. Any other becomes a lost batch in a corrupt range.
 func (r replayer) CorruptEntry(e journal.Entry, after journal.Moment, at journal.Location, payload []byte, reason string) error {
 	if e.Kind == journal.Relocated {
-		return nil // the batch is known from its first place, and read there
+		return nil // the batch is already known at its original location and is read from there
 	}
 	if e.Kind == journal.Filed || e.Kind == journal.Synced {
-		return r.Entry(e, after, at, payload) // files have the batches, and the payload too
+		return r.Entry(e, after, at, payload) // the batches, including the payload, are in the segment files
 	}
 	h, err := record.Check(payload)
 	if err == nil && int(h.Length) == int(e.Bytes) && h.BaseOffset == record.Offset(e.Base) &&
@@ -176,8 +178,8 @@ func (r replayer) CorruptEntry(e journal.Entry, after journal.Moment, at journal
 	return nil
 }
 
-// markCorruptInTail makes a gap of a row that the state has, and whose bytes are damaged where the journal has them, if no file has
-// them durably.
+// markCorruptInTail marks a checkpointed tail batch as lost if its journal copy is corrupt and no
+// segment file has it durably.
 func (l *Log) markCorruptInTail(e journal.Entry, at journal.Location, reason string) {
 	i := l.tail.search(record.Offset(e.Base))
 	if i == len(l.tail) || l.tail[i].base != record.Offset(e.Base) || l.tail[i].location != at ||
@@ -202,7 +204,8 @@ func (r replayer) create(e journal.Entry) error {
 	return nil
 }
 
-// replayAppend indexes what an append entry holds. Redo compares offsets, never bytes (rule J11).
+// replayAppend adds the batch of an append entry to its log. Replay compares offsets, never bytes
+// (rule J11).
 func (l *Log) replayAppend(e journal.Entry, at journal.Location, payload []byte) error {
 	if !l.canFollow(record.Offset(e.Base), record.Offset(e.End)) {
 		return fmt.Errorf("%w: log %d (%s) ends at %d and an append begins at %d", errInconsistentJournal,
@@ -231,7 +234,8 @@ func (l *Log) replayAppend(e journal.Entry, at journal.Location, payload []byte)
 	return nil
 }
 
-// reuseLogByName is a mutant's: a log that is known by its name inherits what a dropped one of that name held.
+// reuseLogByName implements a mutant: a new log inherits the contents of a dropped log with the
+// same name.
 func (d *Directory) reuseLogByName(l *Log) *Log {
 	for _, old := range d.logs.All {
 		if old.Name == l.Name {

@@ -8,26 +8,28 @@ import (
 	"barnabas/core/task"
 )
 
-// Under durability=replicated the system's memory holds what was promised. It outlives the process, and goes with the power. So the
-// directory remembers in a small file under which boot of the machine its newest broker epoch began. When the next process finds the
-// same epoch and another boot, it knows that it may have lost records. The same boot proves
-// nothing: the file system may have been mounted again (rule S10).
+// Under durability=replicated, acknowledged records may exist only in the page cache, which
+// survives a process crash but not a power loss. The directory therefore records in a small file
+// the machine's boot ID at the start of the latest broker epoch. If the next process finds the same
+// epoch with a different boot ID, it may have lost records. An equal boot ID proves nothing,
+// because the file system may have been remounted (rule S10).
 //
-// The file is not synced, since it only counts as long as the system's memory does. Versions that do not know it pass over it, and then
-// have another epoch.
+// The file is not synced, since it matters only while the page cache survives. Older versions
+// ignore it, and the epoch they register no longer matches it.
 
-// bootFile has one line: the broker epoch, and the machine's boot.
+// bootFile holds one line: the broker epoch and the boot ID.
 const bootFile = "last-boot"
 
-// maxBootFileBytes bounds what is read of it.
+// maxBootFileBytes limits how much of bootFile is read.
 const maxBootFileBytes = 4096
 
-// bootLine returns what the file says when promises of this epoch are still in this machine's memory.
+// bootLine returns the contents of bootFile for this broker epoch and the current boot.
 func (n *nodeState) bootLine(boot string) string {
 	return fmt.Sprintf("%d %s\n", n.brokerEpoch, boot)
 }
 
-// writeBootFile writes the file. Without it the next process only knows less, so an error changes nothing.
+// writeBootFile writes bootFile. Errors are ignored, because without the file the next process is
+// only more conservative.
 func (d *Directory) writeBootFile(t *task.Task) {
 	defer d.tasks.done()
 	boot := d.env.Disk.Describe().Boot
@@ -42,14 +44,16 @@ func (d *Directory) writeBootFile(t *task.Task) {
 	_, _ = file.WriteAt([]byte(d.node.bootLine(boot)), 0).Wait(t)
 }
 
-// clearBootFile is called when the disk has failed: the system may have dropped from its memory what never reached the device.
+// clearBootFile is called after a disk failure, when the kernel may have dropped dirty pages from
+// the page cache.
 func (n *nodeState) clearBootFile() {
 	if n.bootFile != nil {
 		n.bootFile.Truncate(0)
 	}
 }
 
-// readBootFile looks whether the machine still runs that the newest epoch began on. Requires: the journal is recovered.
+// readBootFile checks whether the machine has rebooted since the latest broker epoch began. The
+// journal must have been recovered.
 func (d *Directory) readBootFile(t *task.Task) {
 	boot := d.env.Disk.Describe().Boot
 	p, err := readFile(t, d.env.Disk, d.options.Dir+"/"+bootFile, maxBootFileBytes)

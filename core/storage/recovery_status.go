@@ -4,9 +4,9 @@ package storage
 // Only that proves that the logs are complete (rule S10).
 func (d *Directory) ClosedCleanly() bool { return d.Recovered.Clean && d.NoLossDetected() }
 
-// NoLossDetected reports whether recovery found no sign of loss: the directory was closed cleanly, or
-// every acknowledgement waited for a sync, or the machine was not rebooted; and no log is corrupt.
-// That is no proof, because a restored snapshot or a lost page cache may leave no sign.
+// NoLossDetected reports whether recovery found no sign of data loss: no log is corrupt, and the
+// shutdown was clean, every acknowledgment waited for a sync, or the machine did not reboot. This
+// is not proof, because a restored disk snapshot or a lost page cache may leave no trace.
 func (d *Directory) NoLossDetected() bool {
 	for _, l := range d.logs.All {
 		if len(l.corrupt) > 0 {
@@ -19,7 +19,7 @@ func (d *Directory) NoLossDetected() bool {
 	return d.node.weakestDurability() == Fsync && !d.Recovered.Fresh
 }
 
-// weakestDurability returns the weakest setting that the recovered journal was written under.
+// weakestDurability returns the weakest durability that the recovered journal was written under.
 func (n *nodeState) weakestDurability() Durability {
 	for _, durability := range n.pastDurability {
 		if durability != Fsync {
@@ -29,8 +29,9 @@ func (n *nodeState) weakestDurability() Durability {
 	return Fsync
 }
 
-// checkpointDurability returns the setting that a checkpoint names. Until this process has a broker epoch, what counts is what its predecessors
-// promised: it may end before, and the next one is asked for the same.
+// checkpointDurability returns the durability to record in a checkpoint. Until this process has a
+// broker epoch, that is the durability of earlier processes: this one may exit before it registers,
+// and the next must then report the same.
 func (d *Directory) checkpointDurability() Durability {
 	if weakest := d.node.weakestDurability(); !d.node.registered && weakest != Fsync {
 		return weakest

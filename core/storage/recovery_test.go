@@ -17,9 +17,9 @@ import (
 
 const firstSegment = "data/orders-0/00000000000000000000.log"
 
-// appendUnsynced appends batches with values of these sizes under durability=replicated, and returns
-// all batches of the log. All are acknowledged, and the segment file was never synced. Batches
-// below 1000 bytes go to the journal, the others only to the file.
+// appendUnsynced appends batches with values of these sizes under durability=replicated, and
+// returns all batches of the log. All are acknowledged, and the segment file was never synced.
+// Batches below 1000 bytes go to the journal, the others only to the file.
 func (r *harness) appendUnsynced(t *testing.T, sizes ...int) (batches [][]byte) {
 	t.Helper()
 	r.options.CheckpointBytes = 64 << 20
@@ -37,7 +37,8 @@ func (r *harness) appendUnsynced(t *testing.T, sizes ...int) (batches [][]byte) 
 	return batches
 }
 
-// crashDuringOpen starts recovery and crashes after the delay. It returns whether recovery was over.
+// crashDuringOpen starts recovery and crashes after the delay. It reports whether recovery had
+// finished.
 func (r *harness) crashDuringOpen(delay time.Duration, kind simdisk.Crash) (finished bool) {
 	e := r.startProcess()
 	r.loop.Go("open", func(t *task.Task) {
@@ -83,7 +84,7 @@ func TestRecoveryKeepsLargeUnsyncedBatches(t *testing.T) {
 	}
 }
 
-// Recovery is killed ever later until it gets through. No kill may change an acknowledged byte.
+// Recovery is killed later and later until it completes. No kill may change an acknowledged byte.
 func TestKillsDuringRecoveryLoseNothing(t *testing.T) {
 	for seed := range uint64(6) {
 		r := newHarness(seed, simdisk.Strictness(seed%3))
@@ -108,7 +109,8 @@ func TestKillsDuringRecoveryLoseNothing(t *testing.T) {
 	}
 }
 
-// Without a reboot, a flipped bit is corruption of one batch, and missing bytes are a lost page cache.
+// Without a reboot, a flipped bit is corruption of one batch, and missing bytes are a lost page
+// cache.
 func TestRecoveryTellsCorruptionFromALostPageCache(t *testing.T) {
 	for name, c := range map[string]struct {
 		harm         func(batch []byte)
@@ -131,13 +133,13 @@ func TestRecoveryTellsCorruptionFromALostPageCache(t *testing.T) {
 	}
 }
 
-// The journal's copy of a batch is corrupt, so the batch becomes a gap. The copy in the segment
-// file must not be destroyed, also when recovery is killed.
+// The journal's copy of a batch is corrupt, so the batch is marked lost. The copy in the segment
+// file must not be destroyed, even if recovery is killed.
 func TestRecoveryQuarantinesACorruptBatch(t *testing.T) {
 	r := newHarness(1, simdisk.Adversarial)
 	batches := r.appendUnsynced(t, 5000, 800, 5000)
 	r.runTask(func(t *task.Task) { mustWait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
-	r.advance(50 * time.Millisecond) // a later commit says that the batch was durable
+	r.advance(50 * time.Millisecond) // a later commit declares the batch durable
 	r.crash(simdisk.ProcessDeath)
 	path := "data/" + journal.SegmentName(1)
 	file, _ := r.machine.Bytes(path)
@@ -159,8 +161,8 @@ func TestRecoveryQuarantinesACorruptBatch(t *testing.T) {
 	}
 }
 
-// The journaled batches at the end of the log do not fit into the file. That must neither stop the
-// start (rule J15) nor truncate the intact batch before them.
+// There is no disk space for the journaled batches at the end of the log. That must neither fail
+// recovery (rule J15) nor truncate the intact batch before them.
 func TestRecoveryOnAFullDiskKeepsIntactBatches(t *testing.T) {
 	for _, kind := range []simdisk.Crash{simdisk.ProcessDeath, simdisk.PowerLoss} {
 		r := newHarness(1, simdisk.Adversarial)

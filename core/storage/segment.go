@@ -16,7 +16,8 @@ import (
 // segmentList holds the segments of a log in offset order. The last one is the active segment.
 type segmentList []*logSegment
 
-// containing returns the segment that has the offset, or nil. Offsets at the end belong to no segment.
+// containing returns the segment that contains the offset, or nil. No segment contains the log end
+// offset.
 func (list segmentList) containing(offset record.Offset) *logSegment {
 	i := sort.Search(len(list), func(i int) bool { return list[i].end > offset })
 	if i == len(list) || list[i].base > offset {
@@ -25,7 +26,7 @@ func (list segmentList) containing(offset record.Offset) *logSegment {
 	return list[i]
 }
 
-// withBase returns the segment that begins at the offset, or nil.
+// withBase returns the segment with the given base offset, or nil.
 func (list segmentList) withBase(base record.Offset) *logSegment {
 	for _, s := range list {
 		if s.base == base {
@@ -35,7 +36,8 @@ func (list segmentList) withBase(base record.Offset) *logSegment {
 	return nil
 }
 
-// find returns where the segments stand that are to be replaced. ok is false when one of them does not any more.
+// find returns the position in the list of the segments to be replaced. ok is false if one of them
+// is no longer in the list.
 func (list segmentList) find(replaced []segmentKey) (at int, ok bool) {
 	at = slices.IndexFunc(list, func(s *logSegment) bool { return s.base == replaced[0].base })
 	if at < 0 || at+len(replaced) > len(list) {
@@ -49,42 +51,43 @@ func (list segmentList) find(replaced []segmentKey) (at int, ok bool) {
 	return at, true
 }
 
-// mayHaveGaps says whether offsets may be missing between batches of some segment.
+// mayHaveGaps reports whether any segment may have offset gaps.
 func (list segmentList) mayHaveGaps() bool {
 	return slices.ContainsFunc(list, func(s *logSegment) bool { return s.mayHaveGaps })
 }
 
-// logSegment is one segment of a log in Kafka's layout: what is known of it without opening its files. Its bytes are those of
-// all batches appended to it; how many of them its file has is the log's to know (saved and filled).
+// logSegment is the in-memory metadata of one segment in Kafka's layout. Its size includes all
+// appended batches, even those not yet written back. The log tracks how much of it is in the file
+// (the synced end and the file end).
 type logSegment struct {
 	base record.Offset
 	end  record.Offset
 	size uint32
 
-	firstTimestamp           int64         // the greatest of the first batch, or -1: what rolling by time is measured from
-	maxTimestamp             int64         // the greatest of all, or -1
-	maxTimestampOffset       record.Offset // the last offset of the batch that has it
-	syncedMaxTimestamp       int64         // maxTimestamp and maxTimestampOffset as of the log's saved end
+	firstTimestamp           int64         // max timestamp of the first batch, or -1; the basis of time-based rolling
+	maxTimestamp             int64         // max timestamp of all batches, or -1
+	maxTimestampOffset       record.Offset // last offset of the batch with maxTimestamp
+	syncedMaxTimestamp       int64         // maxTimestamp and maxTimestampOffset at the log's synced end
 	syncedMaxTimestampOffset record.Offset
-	writeTimes               writeTimes // where records have no timestamps
+	writeTimes               writeTimes // used for records without timestamps
 
-	generation        uint32 // unique in the log for what compaction wrote; 0: it took appends
-	hasGenerationName bool   // its files have names of their own, with the generation, and not those that Kafka gives
-	mayHaveGaps       bool   // offsets may be missing between its batches: another program compacted it
-	replacedTimestamp int64  // how new what it replaced was, see newest, or 0: it grows old like that, whatever is left
+	generation        uint32 // unique within the log if compaction wrote the segment, otherwise 0
+	hasGenerationName bool   // its file names include the generation, unlike Kafka's
+	mayHaveGaps       bool   // compacted by another program, so there may be offset gaps between batches
+	replacedTimestamp int64  // retentionTimestamp of the segments it replaced, or 0; it expires as they would have
 
-	index            *segment.Index // nil: not in memory
-	indexSums        indexSums      // of the index files, when sealed or exported
-	sealed           bool           // its files are complete, cut to size, indexed and durable
-	fileExists       bool           // its file is there
-	unsynced         bool           // its file has bytes that were not synced
-	dirtyInPageCache bool           // some of them in the system's memory
+	index            *segment.Index // nil if not loaded
+	indexSums        indexSums      // checksums of the index files, once sealed or exported
+	sealed           bool           // its files are complete, trimmed, indexed and durable
+	fileExists       bool           // its log file has been created
+	unsynced         bool           // its file has unsynced writes
+	dirtyInPageCache bool           // some of those writes went to the page cache
 
 	loadingIndex bool                       // a task is in loadIndex
-	indexWaiters []*task.Pending[task.Done] // for that task
+	indexWaiters []*task.Pending[task.Done] // tasks waiting for that load
 }
 
-// indexSums say what the index files of a segment must hold.
+// indexSums holds the checksums of a segment's index files.
 type indexSums struct {
 	offsetEntries, timeEntries uint32
 	offsetSum, timeSum         uint32
@@ -101,7 +104,7 @@ func newIndex(base record.Offset, c *LogConfig) *segment.Index {
 	return &x
 }
 
-// add makes the batch, which stands at the segment's end, part of it.
+// add appends a batch to the segment's metadata.
 func (s *logSegment) add(b *batchInfo) {
 	if s.size == 0 {
 		s.firstTimestamp = b.maxTimestamp
@@ -120,14 +123,15 @@ func (s *logSegment) add(b *batchInfo) {
 	s.end = b.end
 }
 
-// markSynced takes account of a batch that is durable in the file.
+// markSynced records that a batch is durable in the segment file.
 func (s *logSegment) markSynced(b *batchInfo) {
 	if b.maxTimestamp > s.syncedMaxTimestamp && !b.lost {
 		s.syncedMaxTimestamp, s.syncedMaxTimestampOffset = b.maxTimestamp, b.end-1
 	}
 }
 
-// defaultConfig is that of a log nobody configured, such as the metadata log: Kafka's defaults, and nothing ever expires.
+// defaultConfig applies to logs that are never configured, such as the metadata log. It has Kafka's
+// defaults, with unlimited retention.
 func defaultConfig() LogConfig {
 	return LogConfig{
 		SegmentBytes: 1 << 30, SegmentAge: math.MaxInt64, IndexIntervalBytes: 4096, IndexBytesMax: 10 << 20,
@@ -135,7 +139,8 @@ func defaultConfig() LogConfig {
 	}
 }
 
-// shouldRoll says whether a batch of so many bytes must begin a new segment (Kafka: LogSegment.shouldRoll).
+// shouldRoll reports whether a batch of the given size must start a new segment (Kafka:
+// LogSegment.shouldRoll).
 func (l *Log) shouldRoll(h *record.Header) bool {
 	if len(l.segments) == 0 {
 		return true
@@ -153,12 +158,13 @@ func (l *Log) shouldRoll(h *record.Header) bool {
 	return int64(h.EndOffset()-s.base) > math.MaxInt32
 }
 
-// isOlderThan says whether more than age lies between two timestamps.
+// isOlderThan reports whether two timestamps are more than age apart.
 func isOlderThan(now, then int64, age time.Duration) bool {
 	return now-then > age.Milliseconds()
 }
 
-// roll begins a segment at the offset: the log's end, or a little below it when the log is empty (see follows).
+// roll starts a new segment at the offset, which is the log end offset or, in an empty log,
+// slightly below it (see canFollow).
 func (l *Log) roll(base record.Offset) {
 	if len(l.segments) > 0 {
 		l.directory.env.Probe.Sometimes(env.ProbeSegmentRolled)
@@ -169,11 +175,11 @@ func (l *Log) roll(base record.Offset) {
 	l.segments = append(l.segments, newSegment(base, &l.config))
 }
 
-// Segments returns how many segments the log has.
+// Segments returns the number of segments.
 func (l *Log) Segments() int { return len(l.segments) }
 
-// FirstSegment returns the offsets from which and up to which the oldest segment goes, and its size in bytes. ok is false when
-// the log has none.
+// FirstSegment returns the base offset, end offset and size of the oldest segment. ok is false if
+// the log has no segments.
 func (l *Log) FirstSegment() (base, end record.Offset, bytes int, ok bool) {
 	if len(l.segments) == 0 {
 		return 0, 0, 0, false
@@ -182,7 +188,7 @@ func (l *Log) FirstSegment() (base, end record.Offset, bytes int, ok bool) {
 	return s.base, s.end, int(s.size), true
 }
 
-// fileBytes returns how many bytes of the segment its file has.
+// fileBytes returns how many of the segment's bytes have been written to its file.
 func (l *Log) fileBytes(s *logSegment) uint32 {
 	if s.end <= l.writeback.fileEnd {
 		return s.size

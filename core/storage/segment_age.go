@@ -2,18 +2,19 @@ package storage
 
 import "barnabas/core/record"
 
-// Some producers send records without a timestamp. A segment of such records has no age by the times of its records, so its age
-// is that of its bytes: retention and rolling go by the clock of the broker that wrote them. Apache Kafka takes the times of the
-// files, and of the segment in memory.
+// Some producers send records without timestamps. For a segment of such records, retention and
+// rolling use the broker's clock at the time of the append. Apache Kafka uses the file modification
+// time and the in-memory segment creation time instead.
 
-// writeTimes says when a segment got its bytes, in milliseconds of the broker's clock, as far as its records do not say so. 0: not
-// known, as in the state of a version that did not keep this.
+// writeTimes records when a segment's batches were appended, in broker wall-clock milliseconds, if
+// the records have no timestamps. Zero means unknown, as in checkpoints of older versions.
 type writeTimes struct {
-	first int64 // the first batch, which has no timestamp
-	last  int64 // the last batch, as long as no record of the segment has a timestamp
+	first int64 // time of the first batch, if it has no timestamp
+	last  int64 // time of the last batch, while no record in the segment has a timestamp
 }
 
-// recordWriteTime takes account of a batch without a timestamp, which is about to become part of the segment.
+// recordWriteTime records the append time of a batch without a timestamp, before it is added to the
+// segment.
 func (l *Log) recordWriteTime(s *logSegment) {
 	now := int64(l.directory.env.Clock.Wall())
 	if s.size == 0 {
@@ -22,8 +23,9 @@ func (l *Log) recordWriteTime(s *logSegment) {
 	s.writeTimes.last = now
 }
 
-// retentionTimestamp returns the time that retention compares with the clock: of the newest record, or, where none has a timestamp, of the
-// last append. Where that is not known, it is now, from now on.
+// retentionTimestamp returns the time that retention compares with the clock: the max record
+// timestamp, or the time of the last append if no record has one. If that is unknown too, the
+// current time is recorded and used.
 func (s *logSegment) retentionTimestamp(now int64) int64 {
 	if s.replacedTimestamp > 0 {
 		return max(s.maxTimestamp, s.replacedTimestamp)
@@ -37,8 +39,9 @@ func (s *logSegment) retentionTimestamp(now int64) int64 {
 	return s.writeTimes.last
 }
 
-// exceedsRollAge says whether the segment is too old to take the batch. That is told by the times of its first batch and of the new one,
-// or, where the first has none, by the clock (Kafka: LogSegment.timeWaitedForRoll).
+// exceedsRollAge reports whether the segment is too old to take the batch. It compares the
+// timestamps of the first batch and the new one, or uses the clock if the first batch has none
+// (Kafka: LogSegment.timeWaitedForRoll).
 func (l *Log) exceedsRollAge(s *logSegment, h *record.Header) bool {
 	from, to := s.firstTimestamp, h.MaxTimestamp
 	if from < 0 {
@@ -51,10 +54,10 @@ func (l *Log) exceedsRollAge(s *logSegment, h *record.Header) bool {
 	return isOlderThan(to, from, l.config.rollAge())
 }
 
-// The state of a checkpoint has one number for a timestamp and for what takes its place: a time of writing stands there as a
-// negative number, which a version that does not know of it takes for no timestamp.
+// A checkpoint stores a timestamp and its fallback write time in one field. A write time is stored
+// negated, which older versions read as no timestamp.
 
-// encodeTimestamp returns the number for a timestamp, or for the time of writing if there is none.
+// encodeTimestamp encodes the timestamp, or the write time if there is no timestamp.
 func encodeTimestamp(timestamp, written int64) int64 {
 	if timestamp >= 0 || written <= 0 {
 		return max(timestamp, record.NoTimestamp)
@@ -62,7 +65,7 @@ func encodeTimestamp(timestamp, written int64) int64 {
 	return record.NoTimestamp - written
 }
 
-// decodeTimestamp is the reverse.
+// decodeTimestamp is the inverse of encodeTimestamp.
 func decodeTimestamp(n int64) (timestamp, written int64) {
 	if n >= record.NoTimestamp {
 		return n, 0

@@ -11,14 +11,14 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// newBatchWithoutTimestamp returns a batch as a producer sends it that knows no time.
+// newBatchWithoutTimestamp returns a batch whose records have no timestamps.
 func newBatchWithoutTimestamp(value string) []byte {
 	b := record.NewBuilder(nil, 0, 0)
 	b.Append(record.NoTimestamp, nil, []byte(value))
 	return b.Finish(0)
 }
 
-// applyRetention has retention look at the log and returns where it starts then.
+// applyRetention applies retention and returns the new log start offset.
 func (r *harness) applyRetention(l *Log) (start record.Offset) {
 	r.step(func() {
 		l.ApplyRetention(r.clock.Wall(), l.End())
@@ -33,8 +33,8 @@ func shortRetentionConfig() LogConfig {
 	return c
 }
 
-// Records without timestamps are as old as their bytes: their segments are closed and removed all the same, and what comes behind
-// them is, too. A restart changes nothing in that.
+// Records without timestamps age from their append time. Their segments are rolled and deleted like
+// any others, and so are later segments, even across a restart.
 func TestRecordsWithoutTimestampsGrowOld(t *testing.T) {
 	r := newHarness(61, simdisk.PosixMin)
 	d := r.mustOpen()
@@ -54,7 +54,7 @@ func TestRecordsWithoutTimestampsGrowOld(t *testing.T) {
 	if l.Segments() != 2 {
 		t.Errorf("%d segments after 6 of 4 seconds", l.Segments())
 	}
-	r.advance(6 * time.Second) // the newest of the first segment is 9 seconds old
+	r.advance(6 * time.Second) // the first segment's newest batch is 9 seconds old
 	if start := r.applyRetention(l); start != 0 {
 		t.Errorf("too early: the log starts at %d", start)
 	}
@@ -74,7 +74,8 @@ func TestRecordsWithoutTimestampsGrowOld(t *testing.T) {
 	}
 }
 
-// The state that an older version wrote has no time of writing: the age is counted from when it is first asked for.
+// A checkpoint of an older version has no write times, so the age is measured from the first
+// retention check.
 func TestATimeOfWritingThatIsNotKnownIsNow(t *testing.T) {
 	for _, c := range []struct{ timestamp, written, number int64 }{
 		{-1, 0, -1}, {0, 0, 0}, {5, 0, 5}, {-1, 7, -8},
@@ -92,7 +93,7 @@ func TestATimeOfWritingThatIsNotKnownIsNow(t *testing.T) {
 	}
 }
 
-// What Kafka has left is as old as its files, as it was there.
+// Imported Kafka segments age from their files' modification times, as in Kafka.
 func TestSegmentsOfKafkasWithoutTimestampsHaveTheAgeOfTheirFiles(t *testing.T) {
 	r := newHarness(63, simdisk.PosixMin)
 	r.machine.Wall = func() env.Timestamp { return r.clock.Wall() }
@@ -119,7 +120,7 @@ func TestSegmentsOfKafkasWithoutTimestampsHaveTheAgeOfTheirFiles(t *testing.T) {
 	}
 }
 
-// Kafka builds indexes anew that are missing. What they tell of times must be known after a take-over, too.
+// Kafka rebuilds missing indexes, so an import must find the timestamps without them too.
 func TestTimesAreKnownWithoutIndexFiles(t *testing.T) {
 	for name, spoil := range map[string]func(r *harness, base string){
 		"both are missing": func(r *harness, base string) {

@@ -9,8 +9,8 @@ import (
 	"barnabas/core/task"
 )
 
-// ensureIndex has the segment's index in memory: from its files where they are what they must be, else built anew from the
-// batches, which are checked on the way. Errors: the disk's; errStale.
+// ensureIndex loads the segment's index from its files if they match their checksums. Otherwise it
+// rebuilds the index from the batches, verifying each. It returns an I/O error or errStale.
 func (l *Log) ensureIndex(t *task.Task, s *logSegment) error {
 	version := l.version
 	for s.index == nil && s.loadingIndex { // a rebuild reads the whole segment, so concurrent readers share one
@@ -33,7 +33,7 @@ func (l *Log) ensureIndex(t *task.Task, s *logSegment) error {
 	return err
 }
 
-// loadIndex reads or rebuilds the index. Errors: as of ensureIndex.
+// loadIndex reads or rebuilds the index. It returns the same errors as ensureIndex.
 func (l *Log) loadIndex(t *task.Task, s *logSegment, version uint64) error {
 	x, ok, err := l.readIndex(t, s)
 	if err != nil {
@@ -53,7 +53,8 @@ func (l *Log) loadIndex(t *task.Task, s *logSegment, version uint64) error {
 	return nil
 }
 
-// activeTailBatch returns the row of the batch with the offset, if s is the active segment and the log still has the row.
+// activeTailBatch returns the tail batch that contains the offset, if s is the active segment and
+// the batch is still in the tail.
 func (l *Log) activeTailBatch(s *logSegment, offset record.Offset) *batchInfo {
 	i := l.tail.search(offset)
 	if n := len(l.segments); n == 0 || s != l.segments[n-1] || i == len(l.tail) ||
@@ -63,8 +64,8 @@ func (l *Log) activeTailBatch(s *logSegment, offset record.Offset) *batchInfo {
 	return &l.tail[i]
 }
 
-// readIndex reads the index files of a segment that has them. ok is false where they are missing or not what was written:
-// they are derived, so that is no loss.
+// readIndex reads a segment's index files. ok is false if they are missing or fail their checksums,
+// which loses nothing because indexes are derived data.
 func (l *Log) readIndex(t *task.Task, s *logSegment) (x *segment.Index, ok bool, err error) {
 	if s.indexSums == (indexSums{}) || l.fileBytes(s) < s.size {
 		return nil, false, nil
@@ -93,7 +94,7 @@ func indexSumsOf(x *segment.Index) indexSums {
 	return indexSums{uint32(offsets), uint32(times), offsetSum, timeSum}
 }
 
-// buildIndex builds the index of what the segment's file has, and of the rows beyond it.
+// buildIndex builds the index from the segment file and the tail batches beyond it.
 func (l *Log) buildIndex(t *task.Task, s *logSegment, version uint64) (*segment.Index, error) {
 	l.directory.env.Probe.Sometimes(env.ProbeIndexRebuilt)
 	x := newIndex(s.base, &l.config)
@@ -101,7 +102,7 @@ func (l *Log) buildIndex(t *task.Task, s *logSegment, version uint64) (*segment.
 	sc.nextOffset = s.base
 	err := sc.scan(t, func(h *record.Header, _ []byte) bool {
 		if l.activeTailBatch(s, h.BaseOffset) != nil {
-			return false // the rows describe the rest, and the file may grow faster than it is read
+			return false // the tail describes the rest, and the file may grow faster than it is read
 		}
 		x.Append(h.LastOffset(), sc.position, h.MaxTimestamp)
 		return true
@@ -120,7 +121,7 @@ func (l *Log) buildIndex(t *task.Task, s *logSegment, version uint64) (*segment.
 	return x, nil
 }
 
-// writeIndex writes the index files of the segment and makes them durable. Errors: the disk's; errStale.
+// writeIndex writes and syncs the segment's index files. It returns an I/O error or errStale.
 func (l *Log) writeIndex(t *task.Task, s *logSegment, sealed bool) (indexSums, error) {
 	if err := l.ensureIndex(t, s); err != nil {
 		return indexSums{}, err

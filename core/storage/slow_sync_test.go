@@ -10,10 +10,11 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// slowSync is how long the device of newSlowSyncHarness takes for a sync, in virtual time.
+// slowSync is the sync latency of newSlowSyncHarness's device, in virtual time.
 const slowSync = 100 * time.Millisecond
 
-// newSlowSyncHarness has durability=replicated, and a device that is slow in nothing but its syncs.
+// newSlowSyncHarness returns a harness with durability=replicated and a device on which only syncs
+// are slow.
 func newSlowSyncHarness() *harness {
 	p := simdisk.Plain(simdisk.Ordered)
 	p.Sync, p.Jitter, p.SlowOneIn = slowSync, 0, 1<<20
@@ -23,7 +24,8 @@ func newSlowSyncHarness() *harness {
 	return r
 }
 
-// longestWait appends batches one after the other, and returns how many syncs fit into the longest wait for an acknowledgement.
+// longestWait appends batches sequentially and returns the longest acknowledgment latency, in units
+// of slowSync.
 func (r *harness) longestWait(t *testing.T, l *Log, batches, bytes int) (syncs int) {
 	for range batches {
 		begun := r.kernel.Now()
@@ -40,7 +42,8 @@ func (r *harness) longestWait(t *testing.T, l *Log, batches, bytes int) (syncs i
 	return syncs
 }
 
-// A young journal has no segments to use again. Commits that find none wait for a few syncs, not for one with each MiB of the new one.
+// A new journal has no segments to recycle. Commits that wait for a new segment wait for a few
+// syncs, not for one per MiB.
 func TestANewSegmentOfTheJournalHoldsProducersForFewSyncs(t *testing.T) {
 	r := newSlowSyncHarness()
 	r.options.Journal = JournalOptions{
@@ -55,7 +58,8 @@ func TestANewSegmentOfTheJournalHoldsProducersForFewSyncs(t *testing.T) {
 	}
 }
 
-// Large appends go on while a full segment of their log is synced and gets its indexes. They wait only for the name of the next file.
+// Large appends continue while a full segment of their log is synced and indexed. They wait only
+// for the next file's name to be synced.
 func TestClosingASegmentHoldsNoProducer(t *testing.T) {
 	r := newSlowSyncHarness()
 	r.options.Journal.SegmentBytes, r.options.Journal.BytesMax = 1<<20, 64<<20
@@ -65,7 +69,7 @@ func TestClosingASegmentHoldsNoProducer(t *testing.T) {
 	c.SegmentBytes = 2 << 20
 	r.step(func() { l.Configure(c) })
 	r.advance(10 * time.Second)
-	r.longestWait(t, l, 1, 2000) // which makes the folder
+	r.longestWait(t, l, 1, 2000) // creates the partition directory
 	if syncs := r.longestWait(t, l, 3000, 2000); syncs > 1 {
 		t.Errorf("a producer waited for %d syncs", syncs)
 	}

@@ -2,13 +2,13 @@ package storage
 
 import "barnabas/core/task"
 
-// taskMutex has tasks do something one after the other, in the order in which they came.
+// taskMutex is a mutex for tasks on the event loop. Waiters are woken in FIFO order.
 type taskMutex struct {
 	locked  bool
 	waiters []*task.Signal
 }
 
-// lock waits until it is the caller's turn.
+// lock blocks the task until it holds the mutex.
 func (q *taskMutex) lock(t *task.Task) {
 	for q.locked {
 		signal := task.NewSignal(t.Loop())
@@ -18,10 +18,10 @@ func (q *taskMutex) lock(t *task.Task) {
 	q.locked = true
 }
 
-// unlock lets the next one take its turn.
+// unlock releases the mutex and wakes the first waiter.
 func (q *taskMutex) unlock() {
 	q.locked = false
-	if len(q.waiters) > 0 { // who is woken and finds it taken again waits behind the others
+	if len(q.waiters) > 0 { // a woken task that finds the mutex taken again goes to the back of the queue
 		q.waiters[0].Raise()
 		q.waiters = q.waiters[1:]
 	}

@@ -6,8 +6,9 @@ import (
 	"barnabas/core/task"
 )
 
-// forEachParallel has the same done to each of them, at most so many at a time, until it fails for one. Where several fail at once, a failed
-// sync is what counts: the others may be tried again.
+// forEachParallel calls a function for each item with bounded concurrency, and stops at the first
+// failure. If several calls fail, a sync error takes precedence, because the other errors can be
+// retried.
 func forEachParallel[T any](t *task.Task, name string, limit int, all []T, do func(t *task.Task, x T) error) error {
 	r := &parallelRun[T]{remaining: all, do: do, running: min(limit, len(all)), done: *task.NewSignal(t.Loop())}
 	help := r.work
@@ -20,9 +21,9 @@ func forEachParallel[T any](t *task.Task, name string, limit int, all []T, do fu
 	return r.err
 }
 
-// parallelRun is the doing of the same to each of some things, by several tasks.
+// parallelRun is the state shared by the tasks of one forEachParallel call.
 type parallelRun[T any] struct {
-	remaining []T // not begun yet
+	remaining []T // items not yet started
 	do        func(t *task.Task, x T) error
 	running   int
 	err       error

@@ -2,8 +2,9 @@ package storage
 
 import "barnabas/core/record"
 
-// A version that does not know transactions would serve their open and aborted records as committed. So a checkpoint of a version that it
-// does not read is durable before the first transactional batch is appended.
+// A version without transaction support would serve open and aborted records as committed. To
+// prevent such a downgrade, a checkpoint in a format that it rejects is made durable before the
+// first transactional batch is appended.
 
 // txnFormatState tracks the switch to the checkpoint format that has transactions.
 //
@@ -14,8 +15,8 @@ type txnFormatState struct {
 	durable   bool // such a checkpoint is durable
 }
 
-// admitsTransactions says whether a batch may be appended. If its log may hold no transactions yet, the next checkpoint changes that, and AwaitRoom
-// tells when.
+// admitsTransactions reports whether the on-disk format allows the batch. If transactions are not
+// yet allowed, the next checkpoint enables them, and AwaitCapacity signals when to retry.
 func (d *Directory) admitsTransactions(a record.Attributes) bool {
 	if !a.IsTransactional() || d.txnFormat.durable {
 		return true
@@ -27,12 +28,12 @@ func (d *Directory) admitsTransactions(a record.Attributes) bool {
 	return false
 }
 
-// useTransactionFormat has the state be one that older versions refuse.
+// useTransactionFormat switches checkpoints to the format that older versions reject.
 func (d *Directory) useTransactionFormat() {
 	d.txnFormat.inUse, d.compactor.formatInUse = true, true
 }
 
-// onTransactionFormatDurable notes that a durable checkpoint has such a state.
+// onTransactionFormatDurable records that a checkpoint in that format is durable.
 func (d *Directory) onTransactionFormatDurable() {
 	if d.txnFormat.inUse && !d.txnFormat.durable {
 		d.txnFormat.durable = true
@@ -40,7 +41,7 @@ func (d *Directory) onTransactionFormatDurable() {
 	}
 }
 
-// CheckTransactionFormat says whether a transactional batch may be appended. Errors: ErrBusy, until a checkpoint allows it.
+// CheckTransactionFormat returns ErrBusy until a checkpoint allows transactional batches.
 func (l *Log) CheckTransactionFormat() error {
 	if !l.directory.admitsTransactions(record.TransactionalBatch) {
 		return ErrBusy

@@ -12,8 +12,8 @@ import (
 
 // A transaction spans several logs, often on several brokers, and under durability=replicated a
 // power loss takes a different tail from each. Transactions therefore ignore that setting (rule
-// S24): a transactional batch, a marker or a record of the transaction coordinator becomes stable
-// only when it is durable.
+// S24): the durable end offset passes a transactional batch, a marker or a transaction coordinator
+// record only after a sync.
 //
 // Recovery truncates a log at the first large append that the page cache lost, so such a batch is
 // durable only if no unsynced large append precedes it. Before its first transactional batch, a log
@@ -23,15 +23,15 @@ import (
 type txnSyncState struct {
 	bypassesCache bool   // large appends go through the journal
 	cacheFlushing bool   // a task is syncing the earlier large appends
-	cacheFlushed  bool   // they are durable, and the journal has an entry that says so
+	cacheFlushed  bool   // they are durable, and the journal records that
 	sequence      uint64 // the durable end offset does not pass an unsynced commit until this one is durable
 }
 
 // flushRetryDelay is the pause before another attempt to sync a log's large appends.
 const flushRetryDelay = 50 * time.Millisecond
 
-// admitsBatch reports whether a batch with these attributes may be appended now. If not, AwaitRoom tells
-// when to retry.
+// admitsBatch reports whether a batch with these attributes may be appended now. If not,
+// AwaitCapacity signals when to retry.
 func (l *Log) admitsBatch(a record.Attributes) bool {
 	d := l.directory
 	allowed := d.admitsTransactions(a)
@@ -50,7 +50,7 @@ func (l *Log) admitsBatch(a record.Attributes) bool {
 		}
 		return false
 	}
-	l.journalSynced() // a checkpoint may have synced the files, and not be durable itself yet
+	l.journalSynced() // a checkpoint may have synced the files without being durable itself yet
 	l.txnSync.cacheFlushed = true
 	return allowed
 }
@@ -70,8 +70,8 @@ func (l *Log) flushCache(t *task.Task) {
 	d.wakeCapacityWaiters()
 }
 
-// needsSync reports whether a batch of this log must be durable before it is stable, whatever the
-// durability setting is.
+// needsSync reports whether a batch must be synced before the durable end passes it, regardless of
+// the durability setting.
 func (l *Log) needsSync(h *record.Header) bool {
 	if mutant.On(mutant.TransactionNotSynced) {
 		return l.alwaysSync
@@ -79,5 +79,5 @@ func (l *Log) needsSync(h *record.Header) bool {
 	return l.alwaysSync || h.Attributes.IsTransactional() || strings.HasPrefix(l.Name, transactionLogPrefix)
 }
 
-// transactionLogPrefix begins the names of the transaction coordinator's logs.
+// transactionLogPrefix is the name prefix of the transaction coordinator's logs.
 var transactionLogPrefix = protocol.TransactionState.String() + "-"

@@ -14,7 +14,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// appendTransactional appends a transactional batch or a marker, and waits where the log may have none yet.
+// appendTransactional appends a transactional batch or a marker, first waiting for the format
+// upgrade if needed.
 func appendTransactional(t *testing.T, r *harness, l *Log, p []byte) {
 	t.Helper()
 	for range 100 {
@@ -43,7 +44,7 @@ func newMarker(producer int64, committed bool) []byte {
 	return record.AppendMarker(nil, record.Marker{Committed: committed, CoordinatorEpoch: 5}, producer, 0, 2)
 }
 
-// describeTransactions says what the log knows of its transactions.
+// describeTransactions describes the log's transaction state.
 func describeTransactions(l *Log) string {
 	text := fmt.Sprint("stable ", l.LastStableOffset(l.End()), " of ", l.End(), ", aborted ", l.AbortedIn(0, l.End()))
 	for p := range l.ActiveProducers {
@@ -95,7 +96,7 @@ func TestTransactionsSurviveWhateverALogSurvives(t *testing.T) {
 		t.Errorf("Kafka would find an index of aborted transactions of %d bytes", len(index))
 	}
 	for _, clean := range []bool{true, false} {
-		if !clean { // only the batches tell then
+		if !clean { // the state must then be rebuilt from the batches
 			for _, name := range []string{"00000000000000000008.snapshot", "00000000000000000000.txnindex"} {
 				r.replaceFile("data/orders-0/"+name, nil)
 			}
@@ -112,7 +113,8 @@ func TestTransactionsSurviveWhateverALogSurvives(t *testing.T) {
 	}
 }
 
-// A version that knows no transactions would serve aborted records: it has to refuse the folder before there are any.
+// A version without transaction support would serve aborted records, so it must reject the
+// directory before any exist.
 func TestOlderVersionsRefuseAFolderWithTransactions(t *testing.T) {
 	r := newHarness(22, simdisk.PosixMin)
 	r.mustOpen()

@@ -13,29 +13,33 @@ import (
 	"barnabas/core/task"
 )
 
-// trashItem is a file or folder that is out of its log and will be removed: it first gets another name, so that its successor may
-// have the old one, and goes after a delay, in small steps.
+// trashItem is a file or directory that no longer belongs to a log and awaits deletion. It is
+// renamed first, so that a successor can use its name, and deleted incrementally after a delay.
 type trashItem struct {
 	log      LogNumber
-	from, to string // in the directory
+	from, to string // relative to the log directory
 	isDir    bool
-	sequence uint64 // the commit that takes it out of the log; nothing happens before that is durable (rules J10, J12)
+	sequence uint64 // the commit that removes it from the log, which must be durable first (rules J10, J12)
 	renamed  bool
-	replaced bool         // by compaction: nothing happens before a durable checkpoint names its successor, see releaseReplaced
-	due      task.Instant // when it goes
+	// replaced by compaction: held until a durable checkpoint lists its successor, see
+	// releaseReplaced
+	replaced bool
+	due      task.Instant // deletion time
 	delay    time.Duration
 }
 
-// trash is what a directory will remove. It is part of the checkpoint, so a crash forgets none of it.
+// trash is the directory's list of pending deletions. It is part of the checkpoint, so it survives
+// a crash.
 type trash struct {
 	items          []*trashItem
-	pendingRenames ordered.Map[string, int] // folders with wastes that have not got their new name yet
-	inUse          ordered.Map[string, int] // folders that are being written to: nothing gets a new name there meanwhile
+	pendingRenames ordered.Map[string, int] // partition directories with items that are not yet renamed
+	inUse          ordered.Map[string, int] // partition directories being written to, in which nothing may be renamed
 	wake           *task.Signal
-	hitShortage    bool // for space or descriptors, when last tried
+	hitShortage    bool // the last attempt ran out of disk space or file descriptors
 }
 
-// pinDir keeps wastes of the folder from getting new names until leave: who writes there would make the old ones anew.
+// pinDir postpones renames in a partition directory until it is unpinned, because a concurrent
+// writer would recreate the old names.
 func (tr *trash) pinDir(dir string) { tr.inUse.Set(dir, tr.inUse.At(dir)+1) }
 
 func (tr *trash) unpinDir(dir string) {
@@ -49,10 +53,10 @@ func (tr *trash) unpinDir(dir string) {
 	}
 }
 
-// pendingSequence is the sequence of a waste whose entry is not journalled yet.
+// pendingSequence is the sequence of an item whose entry is not yet journaled.
 const pendingSequence = ^uint64(0)
 
-// blocks says whether files must not be made in the folder yet, nor the folder itself.
+// blocks reports whether pending renames forbid creating the partition directory or files in it.
 func (tr *trash) blocks(dir string) bool { return tr.pendingRenames.At(dir) > 0 }
 
 func (tr *trash) add(w *trashItem) {
@@ -72,7 +76,7 @@ func (tr *trash) markRenamed(w *trashItem) {
 	}
 }
 
-// discardSegment takes the segment out of the log and its files to the trash.
+// discardSegment removes the segment from the log and moves its files to the trash.
 func (l *Log) discardSegment(s *logSegment) {
 	d := l.directory
 	l.bytes -= int64(s.size)
@@ -87,7 +91,7 @@ func (l *Log) discardSegment(s *logSegment) {
 	}
 }
 
-// discardFile takes one file of a segment to the trash.
+// discardFile moves one file of a segment to the trash.
 func (l *Log) discardFile(s *logSegment, kind segment.Kind, replaced bool) {
 	d := l.directory
 	sequence := pendingSequence
@@ -103,10 +107,10 @@ func (l *Log) discardFile(s *logSegment, kind segment.Kind, replaced bool) {
 	}
 }
 
-// deletedSuffix is how the names of files end that are out of their log, here as in Kafka.
+// deletedSuffix marks files that await deletion, as in Kafka.
 const deletedSuffix = ".deleted"
 
-// discardDir takes the whole folder of a dropped log to the trash.
+// discardDir moves the partition directory of a dropped log to the trash.
 func (l *Log) discardDir(sequence uint64) {
 	to := l.Name + fmt.Sprintf(".%032x-delete", uint64(l.Number))
 	if f, err := segment.ParsePartitionDir(l.Name); err == nil {
@@ -118,15 +122,17 @@ func (l *Log) discardDir(sequence uint64) {
 	})
 }
 
-// assignTrashSequence lets the log's new wastes wait for the commit of the last entry.
+// assignTrashSequence makes the log's new trash items wait for the commit of the latest entry.
 func (d *Directory) assignTrashSequence(l *Log) {
 	for i := len(d.trash.items) - 1; i >= 0 && d.trash.items[i].sequence == pendingSequence; i-- {
-		d.trash.items[i].sequence = d.journal.LastSequence() // they are this log's: no call leaves any behind
+		// all pending items are this log's, because every call assigns them all
+		d.trash.items[i].sequence = d.journal.LastSequence()
 	}
 	d.trash.wake.Raise()
 }
 
-// runTrashCollector renames and removes what may go, until the directory fails or closes.
+// runTrashCollector renames and deletes trash items as they become due, until the directory fails
+// or closes.
 func (d *Directory) runTrashCollector(t *task.Task) {
 	for !d.stopping && d.journal.Failure() == nil {
 		next, err := d.collectTrash(t)
@@ -146,7 +152,7 @@ func (d *Directory) runTrashCollector(t *task.Task) {
 	d.tasks.done()
 }
 
-// collectTrash goes through the trash once and returns when to look again.
+// collectTrash makes one pass over the trash and returns the time of the next pass.
 func (d *Directory) collectTrash(t *task.Task) (next task.Instant, err error) {
 	if err := d.renameTrash(t); err != nil {
 		return task.Never, err
@@ -157,7 +163,7 @@ func (d *Directory) collectTrash(t *task.Task) (next task.Instant, err error) {
 			return next, nil
 		}
 		if !w.renamed {
-			continue // whoever moves the marks, or leaves the folder, wakes us
+			continue // the collector is woken when a commit becomes durable or the directory is unpinned
 		}
 		if d.env.Loop.Now() < w.due {
 			next = min(next, w.due)
@@ -171,7 +177,7 @@ func (d *Directory) collectTrash(t *task.Task) (next task.Instant, err error) {
 	return next, nil
 }
 
-// renameTrash gives the wastes that may have them their new names, and makes those durable, folder by folder.
+// renameTrash renames the eligible items and syncs the renames, one directory at a time.
 func (d *Directory) renameTrash(t *task.Task) error {
 	var moved []*trashItem
 	var parents ordered.Map[string, bool]
@@ -196,19 +202,19 @@ func (d *Directory) renameTrash(t *task.Task) error {
 		w.due = d.env.Loop.Now().Add(w.delay)
 	}
 	if len(moved) > 0 {
-		d.checkpointer.unblocked = true // logs may be filled again
+		d.checkpointer.unblocked = true // writeback may resume
 		d.checkpointer.wake.Raise()
 	}
 	return nil
 }
 
-// partitionDir is the partition's folder that the waste is in, or is.
+// partitionDir returns the partition directory that contains the item or is the item.
 func (w *trashItem) partitionDir() string {
 	dir, _, _ := strings.Cut(w.from, "/")
 	return dir
 }
 
-// parentDir is the folder that has the waste's name.
+// parentDir returns the directory that contains the item.
 func (w *trashItem) parentDir(root string) string {
 	if w.isDir {
 		return root
@@ -225,7 +231,7 @@ func (tr *trash) remove(w *trashItem) {
 	}
 }
 
-// renameTrashItem gives the waste its new name. What is not there any more was renamed in an earlier life.
+// renameTrashItem renames the item. If it is missing, an earlier process already renamed it.
 func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 	root := d.options.Dir + "/"
 	if d.isNameReused(w) {
@@ -238,19 +244,21 @@ func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 	}
 	_, err := d.env.Disk.Rename(root+w.from, root+w.to).Wait(t)
 	if err == nil && !w.isDir {
-		// After a crash in the middle of a rename both names may stand for one file; it must not keep the old one.
+		// A crash during a rename can leave both names linked to one file. Remove the old name.
 		_, err = d.env.Disk.Remove(root + w.from).Wait(t)
 	}
 	if errors.Is(err, env.ErrNotExist) || w.isDir && errors.Is(err, env.ErrExist) {
-		return nil // renamed in an earlier life; a folder of the old name is its successor's then
+		return nil // an earlier process renamed it, so a directory with the old name is its successor's
 	}
 	return err
 }
 
-// isNameReused says whether what has the waste's name belongs to a log in use. Nobody makes a file of that name, or in that folder, before the
-// waste has its new one. So it got that in an earlier life, and may be removed by now. Large appends are in their file alone.
+// isNameReused reports whether the item's old name now belongs to a live log. No file is created
+// under that name, or in that directory, before the item is renamed. So an earlier process renamed
+// the item and may have deleted it. The live file must be kept, because it may hold the only copy
+// of large appends.
 func (d *Directory) isNameReused(w *trashItem) bool {
-	if w.sequence > 0 { // it is of this life
+	if w.sequence > 0 { // discarded by this process
 		return false
 	}
 	for _, l := range d.logs.All {
@@ -262,7 +270,7 @@ func (d *Directory) isNameReused(w *trashItem) bool {
 	return false
 }
 
-// isFileOf says whether the waste has the name of one of the segment's files.
+// isFileOf reports whether the item has the name of one of the segment's files.
 func (l *Log) isFileOf(s *logSegment, w *trashItem) bool {
 	for _, kind := range segmentKinds {
 		if w.from == l.Name+"/"+s.fileName(kind) {
@@ -272,7 +280,7 @@ func (l *Log) isFileOf(s *logSegment, w *trashItem) bool {
 	return false
 }
 
-// deleteTrashItem removes the waste for good.
+// deleteTrashItem deletes the item from disk.
 func (d *Directory) deleteTrashItem(t *task.Task, w *trashItem) error {
 	path := d.options.Dir + "/" + w.to
 	if !w.isDir {
@@ -283,12 +291,12 @@ func (d *Directory) deleteTrashItem(t *task.Task, w *trashItem) error {
 	return d.removeDir(t, path, d.mustYieldToClose)
 }
 
-// neverAbort never hurries.
+// neverAbort is an abort callback that always returns false.
 func neverAbort() bool { return false }
 
-// removeDir removes a folder and the files in it, or leaves what is left when there is hurry.
+// removeDir deletes a directory and its files. It stops early if the abort callback returns true.
 func (d *Directory) removeDir(t *task.Task, path string, shouldAbort func() bool) error {
-	for range 3 { // who wrote there when it was renamed may have left one more file
+	for range 3 { // a write in progress during the rename may have created another file
 		names, err := d.env.Disk.List(path).Wait(t)
 		if errors.Is(err, env.ErrNotExist) {
 			return nil
@@ -311,8 +319,8 @@ func (d *Directory) removeDir(t *task.Task, path string, shouldAbort func() bool
 	return nil
 }
 
-// removeFile truncates the file in small steps and then removes it. Freeing a large file at once can
-// stall every commit on the same file system for hundreds of milliseconds.
+// removeFile truncates the file in small steps and then removes it. Freeing a large file at once
+// can stall every commit on the same file system for hundreds of milliseconds.
 func (d *Directory) removeFile(t *task.Task, path string, shouldAbort func() bool) error {
 	file, err := d.env.Disk.Open(path, env.OpenExisting).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {
@@ -324,7 +332,8 @@ func (d *Directory) removeFile(t *task.Task, path string, shouldAbort func() boo
 	size, err := file.Size().Wait(t)
 	step := int64(roundUp(d.env.Limits.Of(env.LimitRemoveStep)))
 	for err == nil && size > step && !shouldAbort() {
-		size = (size - 1) / step * step // whole blocks: to cut within one means to read it, which may fail for good
+		// truncate at block boundaries: a partial block must be read, which may fail permanently
+		size = (size - 1) / step * step
 		if _, err = file.Truncate(size).Wait(t); err == nil {
 			t.Sleep(d.env.Loop.Now().Add(removePause))
 		}
@@ -342,7 +351,7 @@ func (d *Directory) removeFile(t *task.Task, path string, shouldAbort func() boo
 
 const removePause = 2 * time.Millisecond
 
-// emptyTrash removes what waits to be removed, whatever its delay.
+// emptyTrash deletes all trash items, ignoring their delays.
 func (d *Directory) emptyTrash(t *task.Task) error {
 	if err := d.renameTrash(t); err != nil {
 		return err

@@ -7,10 +7,11 @@ import (
 	"barnabas/core/storage/segment"
 )
 
-// Files that compaction has replaced stay in their place until a durable checkpoint names what took it: if the commit with the entry
-// was damaged before, the log would go on with the old ones. Meanwhile they keep nobody from writing to the folder.
+// Files that compaction replaced stay in place until a durable checkpoint lists their successor. If
+// the commit that records the replacement were corrupted before then, recovery would continue with
+// the old files. Meanwhile they do not block writes to the partition directory.
 
-// discardReplaced takes the files of a segment that was replaced to the trash.
+// discardReplaced moves the files of a replaced segment to the trash.
 func (l *Log) discardReplaced(s *logSegment) {
 	l.bytes -= int64(s.size)
 	for _, kind := range segmentKinds {
@@ -22,8 +23,9 @@ func (l *Log) discardReplaced(s *logSegment) {
 	}
 }
 
-// releaseReplaced lets the files go whose successors are named by a checkpoint that is durable now, and covers the commits up to the
-// sequence. One whose log is gone went with its folder. One that a log still has, since the entry was lost, stays.
+// releaseReplaced allows deletion of the replaced files covered by a newly durable checkpoint,
+// which includes the commits up to the sequence. A file of a dropped log is deleted with its
+// directory. A file that a log still uses, because the replacement entry was lost, is kept.
 func (d *Directory) releaseReplaced(covered uint64) {
 	kept := d.trash.items[:0:0]
 	for _, w := range d.trash.items {
@@ -40,7 +42,7 @@ func (d *Directory) releaseReplaced(covered uint64) {
 	d.trash.items = kept
 }
 
-// ownsFile says whether the file is one of the log's segments'.
+// ownsFile reports whether the file belongs to one of the log's segments.
 func (l *Log) ownsFile(w *trashItem) bool {
 	name := w.from[strings.LastIndexByte(w.from, '/')+1:]
 	f, ok := segment.ParseFileName(name)
@@ -54,7 +56,7 @@ func (l *Log) ownsFile(w *trashItem) bool {
 	return s != nil && s.fileName(f.Kind) == name
 }
 
-// contains says whether a file of that name waits to be removed.
+// contains reports whether a file with that name awaits deletion.
 func (tr *trash) contains(from string) bool {
 	for _, w := range tr.items {
 		if w.from == from {

@@ -12,13 +12,14 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// largeAppendOnlyProbe has large appends go to their file first.
+// largeAppendOnlyProbe makes large appends bypass the journal.
 type largeAppendOnlyProbe struct{ env.NoProbe }
 
 func (largeAppendOnlyProbe) Chance(site env.BuggifyPoint) bool { return site == env.BuggifyDirectWrite }
 
-// A log is dropped before it has files, or long after that, and another one of its name has some. The next start finds the drop in the
-// journal, and must not take the files for those of the former log: large appends are nowhere else.
+// A log is dropped, before or long after it has files, and a new log with the same name writes
+// files. Recovery replays the drop and must not delete the new log's files, which hold the only
+// copy of its large appends.
 func TestTheFilesOfASuccessorStay(t *testing.T) {
 	for _, files := range []bool{false, true} {
 		r := newHarness(9, simdisk.PosixMin)
@@ -26,7 +27,8 @@ func TestTheFilesOfASuccessorStay(t *testing.T) {
 		d := r.mustOpen()
 		var l *Log
 		large := newBatch(0, 1, 0, strings.Repeat("v", 4000))
-		r.step(func() { mustAppendAsLeader(d.Create(topic, 1, "t-1"), large, 0) }) // from the next checkpoint on files may be first
+		// the next checkpoint enables large appends
+		r.step(func() { mustAppendAsLeader(d.Create(topic, 1, "t-1"), large, 0) })
 		r.advance(time.Second)
 		r.step(func() {
 			l = d.Create(topic, 0, "t-0")
@@ -36,7 +38,7 @@ func TestTheFilesOfASuccessorStay(t *testing.T) {
 		})
 		r.advance(time.Second)
 		r.step(func() { d.Drop(l) })
-		r.advance(100 * time.Millisecond) // its folder is gone for good
+		r.advance(100 * time.Millisecond) // its directory has been deleted
 		r.step(func() {
 			l = d.Create(topic, 0, "t-0")
 			mustAppendAsLeader(l, large, 0)

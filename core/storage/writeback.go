@@ -29,10 +29,10 @@ type writebackState struct {
 	inAgeQueue  bool // the log is in writebackScheduler.ageQueue
 }
 
-// setBacklog notes how many bytes the log's files lack.
+// setBacklog sets the number of the log's bytes that await writeback.
 func (w *writebackState) setBacklog(bytes int) { w.backlogBytes = max(0, bytes) }
 
-// recountBacklog counts what the log's files lack.
+// recountBacklog recomputes the log's backlog.
 func (l *Log) recountBacklog() {
 	bytes := 0
 	for i := l.tail.search(l.writeback.fileEnd); i < len(l.tail) && l.tail[i].base < l.journaledEnd(); i++ {
@@ -41,9 +41,9 @@ func (l *Log) recountBacklog() {
 	l.writeback.setBacklog(bytes)
 }
 
-// writeBack writes one piece of what the log's files lack, and says whether there may be more. Pieces
-// are whole blocks: the last one is padded (see padLastBlock) and written again by the next piece. Only
-// what is stable is written. Errors: the disk's.
+// writeBack performs one write of the log's backlog to a segment file and reports whether more may
+// remain. It writes whole blocks: the last is padded (see padLastBlock) and rewritten by the next
+// write. Only batches below the durable end are written.
 func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 	d := l.directory
 	if !l.canWriteBack() {
@@ -81,7 +81,7 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 	}
 	err = l.writeParts(t, s, w.parts, int64(first.position)-int64(len(l.lastBlock.written)))
 	if l.version != version || d.logs.At(l.Number) != l {
-		return true, nil // what was written, or was not, is beyond what counts now
+		return true, nil // whatever the write left in the file is past the new file end
 	}
 	if err != nil {
 		return false, err
@@ -95,26 +95,28 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 	return true, nil
 }
 
-// canWriteBack says whether the log's files may be written now.
+// canWriteBack reports whether the log's files may be written now.
 func (l *Log) canWriteBack() bool {
 	d := l.directory
 	return d.logs.At(l.Number) == l && (l.writeback.barrier <= d.journal.Marks().Durable || l.large.verifying) &&
 		!l.awaitsTrashRename()
 }
 
-// awaitsTrashRename says whether files of the log's name wait for another one. A start that looks at what the log's own files have knows that none does.
+// awaitsTrashRename reports whether trash in the log's partition directory must be renamed first.
+// That is never so while recovery verifies the log's own files.
 func (l *Log) awaitsTrashRename() bool {
 	return l.directory.trash.blocks(l.Name) && !l.large.verifying
 }
 
-// loadLastBlock has l.block hold what the file has of the block that the position falls into, before it.
+// loadLastBlock fills lastBlock.written with the file's bytes from the start of the block up to the
+// position.
 func (l *Log) loadLastBlock(t *task.Task, s *logSegment, position uint32) error {
 	need := int(position % env.BlockBytes)
 	if need == 0 {
 		if err := l.repairTornBlock(t); err != nil {
 			return err
 		}
-		l.lastBlock.written, l.lastBlock.blocksWriteback = nil, false // nothing that is saved is written again
+		l.lastBlock.written, l.lastBlock.blocksWriteback = nil, false // no synced data is rewritten
 	}
 	if len(l.lastBlock.written) == need {
 		return nil
@@ -122,7 +124,7 @@ func (l *Log) loadLastBlock(t *task.Task, s *logSegment, position uint32) error 
 	d, version := l.directory, l.version
 	p := d.env.Disk.Buffer(env.BlockBytes)
 	defer d.env.Disk.FreeBuffer(p)
-	clear(p) // what is not there or can't be read stays zero: a reader finds the damage
+	clear(p) // missing or unreadable bytes stay zero, and a reader will detect the corruption
 	file, err := d.files.acquire(t, l.path(s), env.OpenExisting)
 	switch {
 	case err == nil:
@@ -132,7 +134,7 @@ func (l *Log) loadLastBlock(t *task.Task, s *logSegment, position uint32) error 
 			return err
 		}
 	case !errors.Is(err, env.ErrNotExist):
-		return err // which says nothing of the block: it is not to be written over with zeros
+		return err // this error does not mean that the block is lost, so do not overwrite it with zeros
 	}
 	if l.version != version {
 		return errStale
@@ -144,11 +146,12 @@ func (l *Log) loadLastBlock(t *task.Task, s *logSegment, position uint32) error 
 	return nil
 }
 
-// minUncachedReadBytes is how large a batch is that is read back from the journal for itself; smaller ones come with their neighbours.
+// minUncachedReadBytes is the size from which a batch is read back from the journal on its own.
+// Smaller batches are read together with their neighbors.
 const minUncachedReadBytes = 64 << 10
 
-// gatherBatches adds the rows' bytes from the journal to the piece. Errors: the disk's; errStale, also when a batch turned out to be
-// damaged.
+// gatherBatches copies the batches from the journal into the write buffer. It returns an I/O error
+// or errStale, the latter also if a batch is corrupt.
 func (l *Log) gatherBatches(t *task.Task, w *writeBuffer, version uint64) error {
 	for i := range w.batches {
 		b := &w.batches[i]
@@ -171,9 +174,9 @@ func (l *Log) gatherBatches(t *task.Task, w *writeBuffer, version uint64) error 
 	return nil
 }
 
-// padLastBlock completes the last block of the piece. The block may hold the beginning of later batches
-// of which the file has the only copy: those are read and verified, and keep their bytes (rule
-// J10). The rest is zeros. Errors: as of gather.
+// padLastBlock completes the last block of the write buffer. The block may hold the start of later
+// batches whose only copy is in the file. Those are read, verified and preserved (rule J10). The
+// rest is zeros. It returns the same errors as gatherBatches.
 func (l *Log) padLastBlock(t *task.Task, w *writeBuffer, s *logSegment, version uint64) error {
 	last, padding := w.batches[len(w.batches)-1], w.pad()
 	if mutant.On(mutant.PaddingOverwritesBatch) {
@@ -194,8 +197,8 @@ func (l *Log) padLastBlock(t *task.Task, w *writeBuffer, s *logSegment, version 
 	return nil
 }
 
-// batchBytes returns a row's bytes and what holds them in memory, and reads them back if need be.
-// Errors: the disk's; errStale, also when the batch turned out to be damaged.
+// batchBytes returns a tail batch's bytes and their pin, reading them back from the journal if
+// needed. It returns an I/O error or errStale, the latter also if the batch is corrupt.
 func (l *Log) batchBytes(t *task.Task, b *batchInfo, version uint64) ([]byte, pin, error) {
 	for {
 		p, _, pinned, err := l.directory.journal.Bytes(b.location, b.bytes)
@@ -207,7 +210,7 @@ func (l *Log) batchBytes(t *task.Task, b *batchInfo, version uint64) ([]byte, pi
 				return nil, nil, err
 			}
 			if pinned == nil {
-				continue // it is in the arena
+				continue // now in the arena
 			}
 			p, err = pinned.Batch(b.location, b.bytes)
 		}
@@ -225,8 +228,9 @@ func (l *Log) batchBytes(t *task.Task, b *batchInfo, version uint64) ([]byte, pi
 	}
 }
 
-// readFromJournal reads a row from the journal: a large one for itself, a small one, with its neighbours, into the arena, and then there
-// is no pin. Errors: as of batchBytes.
+// readFromJournal reads a batch back from the journal. A large batch is read on its own and
+// returned pinned. A small one is loaded into the arena with its neighbors, and the pin is nil. It
+// returns the same errors as batchBytes.
 func (l *Log) readFromJournal(t *task.Task, b *batchInfo, version uint64) (pinned journal.Pin, err error) {
 	d := l.directory
 	for try := 0; ; try++ {
@@ -252,7 +256,7 @@ func (l *Log) readFromJournal(t *task.Task, b *batchInfo, version uint64) (pinne
 	}
 }
 
-// markBatchLost makes a gap of a row whose bytes were damaged before they reached its file.
+// markBatchLost marks a tail batch as lost because it was corrupted before writeback.
 func (l *Log) markBatchLost(b *batchInfo, reason error) {
 	if i := l.tail.search(b.base); i < len(l.tail) && l.tail[i].base == b.base {
 		l.tail[i].lost = true
@@ -260,7 +264,8 @@ func (l *Log) markBatchLost(b *batchInfo, reason error) {
 	}
 }
 
-// writeParts writes whole blocks to the segment's file, which is made if need be, with its folder.
+// writeParts writes whole blocks to the segment file, creating the file and its directory if
+// needed.
 func (l *Log) writeParts(t *task.Task, s *logSegment, parts [][]byte, position int64) error {
 	d := l.directory
 	if err := l.createDir(t); err != nil {
@@ -276,7 +281,7 @@ func (l *Log) writeParts(t *task.Task, s *logSegment, parts [][]byte, position i
 		_, err = file.WriteParts(parts, position).Take(t)
 		return err
 	}
-	for _, p := range parts { // a write past the system's memory has to wait until that is synced, and others behind it
+	for _, p := range parts { // a direct write would block until the dirty pages are flushed, and stall other writes
 		if _, err := file.WriteCached(p, position).Take(t); err != nil {
 			return err
 		}
@@ -285,12 +290,12 @@ func (l *Log) writeParts(t *task.Task, s *logSegment, parts [][]byte, position i
 	return nil
 }
 
-// openOrCreate opens the segment's file, or makes it. A file that an earlier life left, and that the state says nothing of, is
-// made anew: a sync of the folder may have failed after it was made, and then its name is lost with the power whatever is
-// synced later.
+// openOrCreate opens or creates the segment file. A file left by an earlier process and unknown to
+// the checkpoint is recreated: a directory sync may have failed after its creation, and then a
+// power loss drops its name whatever is synced later.
 func (l *Log) openOrCreate(t *task.Task, s *logSegment) (*openFile, error) {
 	d := l.directory
-	if s.fileExists { // and if it is gone all the same, survive has to know: the name of another one is to be made durable, too
+	if s.fileExists { // if the file is missing, handleMissingFiles must find out, so that the new file's name is synced
 		return d.files.acquire(t, l.path(s), env.OpenExisting)
 	}
 	file, err := d.files.acquire(t, l.path(s), env.OpenNew)
@@ -303,7 +308,8 @@ func (l *Log) openOrCreate(t *task.Task, s *logSegment) (*openFile, error) {
 	return d.files.acquire(t, l.path(s), env.OpenNew)
 }
 
-// writeBackAll fills a log as far as it is stable now: what comes meanwhile is the next checkpoint's, or this one would not end.
+// writeBackAll writes back the log up to its current durable end. Later appends are left to the
+// next checkpoint, or this one might never finish.
 func (l *Log) writeBackAll(t *task.Task) error {
 	d := l.directory
 	l.lockFiles(t)

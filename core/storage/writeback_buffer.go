@@ -4,25 +4,26 @@ import (
 	"barnabas/core/env"
 )
 
-// writeBuffer is what one write to a partition log takes: whole blocks, most of them copies in a buffer. The blocks of a large batch
-// that lies in the journal's memory as it will lie in the file are written from there.
+// writeBuffer holds the whole blocks of one write to a segment file. Most are copied into its
+// memory. The blocks of a large batch with the same alignment in the arena as in the file are
+// written without a copy.
 type writeBuffer struct {
 	batches   []batchInfo
 	buffer    []byte
-	partStart int // what lies before is in parts
-	used      int // where the next byte goes: as far into a block as in the file
+	partStart int // the bytes before this index are already in parts
+	used      int // index of the next byte, with the same block alignment as in the file
 	parts     [][]byte
-	pins      []pin // what parts lie in
+	pins      []pin // pins of the memory that parts refer to
 }
 
-// minAlignedBatchBytes is how large a batch is for which it pays that it lies in the journal as it will in its file: on average half a
-// block is lost before it.
+// minAlignedBatchBytes is the size from which a batch is aligned in the journal as in its segment
+// file. Alignment wastes half a block on average.
 const minAlignedBatchBytes = 64 << 10
 
-// minZeroCopyBytes is how large a batch is that has a whole block, wherever it begins.
+// minZeroCopyBytes is the size from which a batch spans a whole block at any alignment.
 const minZeroCopyBytes = 2 * env.BlockBytes
 
-// begin has the piece begin with the block that the file's last bytes are in.
+// begin starts the buffer with the file's partial last block.
 func (w *writeBuffer) begin(buffer, block []byte) {
 	w.buffer, w.partStart, w.used = buffer, 0, copy(buffer, block)
 }
@@ -34,8 +35,8 @@ func (w *writeBuffer) addZeros(n int) {
 	w.used += n
 }
 
-// addInPlace adds bytes of which whole blocks are written from where they are. Requires: they begin as far into a block as what is
-// added does, and there are minZeroCopyBytes or more.
+// addInPlace adds bytes without copying their whole blocks. They must have the block alignment of
+// the buffer's current end and be at least minZeroCopyBytes long.
 func (w *writeBuffer) addInPlace(p []byte, pinned pin) {
 	head := -w.used & (env.BlockBytes - 1)
 	w.add(p[:head])
@@ -46,7 +47,7 @@ func (w *writeBuffer) addInPlace(p []byte, pinned pin) {
 	w.add(p[head+whole:])
 }
 
-// endPart makes a part of what was copied since the last one.
+// endPart turns the bytes copied since the previous part into a new part.
 func (w *writeBuffer) endPart() {
 	if w.used > w.partStart {
 		w.parts = append(w.parts, w.buffer[w.partStart:w.used])
@@ -54,7 +55,7 @@ func (w *writeBuffer) endPart() {
 	}
 }
 
-// pad ends the piece with zeros up to a whole block, and returns those zeros.
+// pad fills the last block with zeros and returns the padding.
 func (w *writeBuffer) pad() []byte {
 	used := w.used
 	w.addZeros(roundUp(used) - used)
@@ -63,12 +64,13 @@ func (w *writeBuffer) pad() []byte {
 	return w.buffer[used:roundUp(used)]
 }
 
-// lastBlock returns what is used of the last block, if that is not full.
+// lastBlock returns the used bytes of the last block, if it is partial.
 func (w *writeBuffer) lastBlock() []byte { return w.buffer[w.used&^(env.BlockBytes-1) : w.used] }
 
-// nextWritebackBatches adds to rows the next ones for one write: of one segment, stable, at most writeback.writeBytes unless
-// a single batch is larger. Batches that are only in the file share no piece with others, so that
-// rewriting them needs no free space. The rows are a copy: the tail may change during the write.
+// nextWritebackBatches collects the batches for the next write. They are durable, belong to one
+// segment, and total at most writeback.writeBytes unless a single batch is larger. Batches that
+// exist only in the file never share a write with others, so that rewriting them needs no free
+// space. The result is a copy, because the tail may change during the write.
 func (l *Log) nextWritebackBatches(batches []batchInfo) []batchInfo {
 	bytes := 0
 	for i := l.tail.search(l.writeback.fileEnd); i < len(l.tail) && l.tail[i].end <= l.durableEnd; i++ {
@@ -83,14 +85,14 @@ func (l *Log) nextWritebackBatches(batches []batchInfo) []batchInfo {
 	return batches
 }
 
-// maxFreeWriteBuffers is how many pieces are kept to be used again, as many as are filled at once, and maxPooledBatches how many rows one may
-// have had for that.
+// maxFreeWriteBuffers is the size of the write buffer pool, one per concurrent writeback. A buffer
+// that held more than maxPooledBatches batches is not pooled.
 const (
 	maxFreeWriteBuffers = 2 * writebackWorkers
 	maxPooledBatches    = 4096
 )
 
-// acquireBuffer returns an empty piece.
+// acquireBuffer returns an empty write buffer.
 func (s *writebackScheduler) acquireBuffer() *writeBuffer {
 	last := len(s.freeBuffers) - 1
 	if last < 0 {
@@ -101,7 +103,8 @@ func (s *writebackScheduler) acquireBuffer() *writeBuffer {
 	return w
 }
 
-// releaseWriteBuffer ends the use of a piece. Nothing is left in it but memory, so that a use after this shows.
+// releaseWriteBuffer returns a buffer to the pool. It clears everything but the memory, to expose
+// any use after release.
 func (d *Directory) releaseWriteBuffer(w *writeBuffer) {
 	for _, pinned := range w.pins {
 		pinned.Release()

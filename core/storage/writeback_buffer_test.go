@@ -11,8 +11,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Large batches are written to their file from where they lie in the journal's memory, between small ones that are copied. The
-// file holds what was appended, byte for byte, and so does the log after the power was lost at any moment.
+// Large batches are written back directly from the arena, between small ones that are copied. The
+// file matches the appended bytes exactly, and so does the log after a power loss at any point.
 func TestLargeBatchesAreFilledInPlace(t *testing.T) {
 	sizes := []int{100, 70_000, 300, 5000, 66_000, 130_000, 4096, 100, 200_000, 65_536, 65_600}
 	moments := 12
@@ -64,7 +64,7 @@ func TestLargeBatchesAreFilledInPlace(t *testing.T) {
 	}
 }
 
-// fileBytes returns what the log's only file holds of it.
+// fileBytes returns the log's data in its only segment file.
 func fileBytes(t *task.Task, d *Directory, l *Log) []byte {
 	file, err := d.env.Disk.Open(l.path(l.segments[0]), env.OpenExisting).Wait(t)
 	if err != nil {
@@ -79,7 +79,8 @@ func fileBytes(t *task.Task, d *Directory, l *Log) []byte {
 	return p[:n]
 }
 
-// A piece is whole blocks, which together are what was added, and the blocks of what was added in place are not copied.
+// A write buffer consists of whole blocks that together equal the bytes added. Blocks added in
+// place are not copied.
 func TestAPieceCopiesNoWholeBlockOfALargeBatch(t *testing.T) {
 	const block = env.BlockBytes
 	source := make([]byte, 20*block)
@@ -116,7 +117,7 @@ func TestAPieceCopiesNoWholeBlockOfALargeBatch(t *testing.T) {
 	}
 }
 
-// countingPin is a pin.
+// countingPin is a pin that counts its releases.
 type countingPin int
 
 func (c *countingPin) Release() { *c++ }

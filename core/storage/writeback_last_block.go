@@ -9,15 +9,16 @@ import (
 	"barnabas/core/task"
 )
 
-// Files are written in whole blocks, so a write begins with the block in which the one before it ended. If the power goes meanwhile, that
-// block may be lost, with bytes that were promised long ago. So nothing rewrites it unless a redo would know what it held: from the state
-// of a checkpoint, or from an entry of the kind Filed. After a crash it is written anew before the log's files are extended or closed, and
-// until then readers get it from memory (scanner.overlay).
+// Segment files are written in whole blocks, so each write starts with the block in which the
+// previous one ended. A power loss can tear that block, including bytes that were acknowledged long
+// ago. It is therefore rewritten only if recovery can restore its contents, from a checkpoint or
+// from a large append's journal entry. After a crash, the block is repaired before the log's files
+// are extended or sealed. Until then readers get it from memory (see scanner.overlayLastBlock).
 
 // lastBlock holds copies of the partly filled block at the end of a log's segment file.
 //
-// Invariant: a block that holds synced bytes is rewritten only if recovery could restore them from a
-// durable checkpoint or journal entry.
+// Invariant: a block that holds synced bytes is rewritten only if recovery could restore them from
+// a durable checkpoint or journal entry.
 type lastBlock struct {
 	written []byte // as of fileEnd; the next write begins with it
 	synced  []byte // as of syncedEnd; checkpoints store it
@@ -27,8 +28,8 @@ type lastBlock struct {
 	maybeTorn          bool // the last crash may have torn the block, see repairTornBlock
 }
 
-// setWritten makes a copy of p the block that the next write begins with. What it was is written over, unless the checkpoint
-// knows the same memory.
+// setWritten stores a copy of p as the block that the next write starts with. It reuses the old
+// memory unless the checkpointed block shares it.
 func (b *lastBlock) setWritten(p []byte) {
 	if len(b.written) > 0 && len(b.synced) > 0 && &b.written[0] == &b.synced[0] {
 		b.written = nil
@@ -36,7 +37,8 @@ func (b *lastBlock) setWritten(p []byte) {
 	b.written = append(b.written[:0], p...)
 }
 
-// positionOf returns where the batches below an offset end: in which segment, and where in its file. The segment is nil when there are none.
+// positionOf returns the segment and file position at which the batches below the offset end. The
+// segment is nil if there are no such batches.
 func (l *Log) positionOf(end record.Offset) (*logSegment, uint32) {
 	n := sort.Search(len(l.segments), func(i int) bool { return l.segments[i].base >= end })
 	if n == 0 {
@@ -49,13 +51,14 @@ func (l *Log) positionOf(end record.Offset) (*logSegment, uint32) {
 	return s, s.size
 }
 
-// hasSyncedBlock says whether the state has what the file holds of the block in which the saved end lies.
+// hasSyncedBlock reports whether the log has a copy of the partial block at the synced end.
 func (l *Log) hasSyncedBlock() bool {
 	_, at := l.positionOf(l.writeback.syncedEnd)
 	return int(at%env.BlockBytes) == len(l.lastBlock.synced)
 }
 
-// truncatedBlock returns what a cut leaves of the unfinished block behind an offset: nothing, unless the border falls into it.
+// truncatedBlock returns what a truncation leaves of the partial block that ends at an offset. That
+// is nothing, unless the cutoff falls inside the block.
 func (l *Log) truncatedBlock(block []byte, end, cutoff record.Offset, position uint32) []byte {
 	if mutant.On(mutant.BlockForgottenAtCut) {
 		return nil
@@ -70,7 +73,8 @@ func (l *Log) truncatedBlock(block []byte, end, cutoff record.Offset, position u
 	return nil
 }
 
-// repairTornBlock writes the block anew that a crash may have torn. Requires: the caller has claimed the log. Errors: the disk's.
+// repairTornBlock rewrites the block that a crash may have torn. The caller must hold the log's
+// files lock.
 func (l *Log) repairTornBlock(t *task.Task) error {
 	if mutant.On(mutant.TornBlockLeft) {
 		return nil
@@ -79,7 +83,7 @@ func (l *Log) repairTornBlock(t *task.Task) error {
 		return nil
 	}
 	s, at := l.positionOf(l.writeback.fileEnd)
-	if s == nil || s.sealed || len(l.lastBlock.written) == 0 { // who closed it has seen to that
+	if s == nil || s.sealed || len(l.lastBlock.written) == 0 { // sealing has taken care of it
 		l.lastBlock.maybeTorn = false
 		return nil
 	}

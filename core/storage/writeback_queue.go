@@ -2,19 +2,21 @@ package storage
 
 import "barnabas/core/storage/journal"
 
-// ageEntry are the logs that lack something in their files, by the place in the journal of the oldest batch they lack. Fillers
-// take a log that lacks a whole piece at once; of thousands of logs that each get a little, none does for long, and what they
-// lack must be written before it leaves the arena all the same: read back from the journal, each small batch takes a read of its
-// own, and a checkpoint takes minutes.
+// ageEntry is an entry of the queue that orders logs with a backlog by the journal location of
+// their oldest unwritten batch.
+//
+// Workers immediately take a log whose backlog fills a whole write. With thousands of low-traffic
+// logs that rarely happens, yet their batches must be written before they leave the arena.
+// Otherwise each small batch needs its own journal read, and a checkpoint takes minutes.
 type ageEntry struct {
 	log *Log
-	at  journal.Location // of what it lacked first when it was listed
+	at  journal.Location // location of the log's oldest unwritten batch when it was queued
 }
 
-// Before says whether a comes before b.
+// Before reports whether a sorts before b.
 func (a ageEntry) Before(b ageEntry) bool { return a.at.Before(b.at) }
 
-// enqueueByAge lists a log that lacks something.
+// enqueueByAge queues a log that has a backlog.
 func (d *Directory) enqueueByAge(l *Log) {
 	if l.writeback.inAgeQueue || d.recovery.active {
 		return
@@ -25,7 +27,8 @@ func (d *Directory) enqueueByAge(l *Log) {
 	}
 }
 
-// peekOldest returns the log at the head of the list and how far behind the journal's end what it lacks stands, or nil.
+// peekOldest returns the log at the head of the age queue, or nil, and how far its oldest unwritten
+// batch is behind the end of the journal.
 func (d *Directory) peekOldest() (*Log, int) {
 	for range d.knobs.ageQueueScan {
 		if d.writeback.ageQueue.Len() == 0 {
@@ -38,22 +41,23 @@ func (d *Directory) peekOldest() (*Log, int) {
 		}
 		d.writeback.ageQueue.Pop()
 		l.writeback.inAgeQueue = false
-		if d.logs.At(l.Number) == l && !l.locks.files.locked { // who fills it lists it again
+		if d.logs.At(l.Number) == l && !l.locks.files.locked { // a log that is being written back is requeued afterward
 			d.enqueueByAge(l)
 		}
 	}
 	return nil, 0
 }
 
-// Logs are old when what they lack is a quarter of the arena behind the journal's end, and late when it is half of it. Arenas lose
-// their memory in large pieces, and read-backs take some of it: of what is three quarters behind, a part had to be read back, that
-// drove out more, and soon everything was.
+// A backlog is old when it is a quarter of the arena behind the end of the journal, and late at
+// half. The margin is needed because the arena evicts large chunks and read-backs use part of it.
+// At three quarters, some batches had to be read back, which evicted more, until everything was
+// read back.
 const (
 	oldArenaDivisor  = 4
 	lateArenaDivisor = 2
 )
 
-// popOld takes a log off the list that is old, or returns nil.
+// popOld dequeues a log with an old backlog, or returns nil.
 func (d *Directory) popOld() *Log {
 	l, distance := d.peekOldest()
 	if l == nil || oldArenaDivisor*distance < d.options.Journal.ArenaBytesMax {
@@ -64,8 +68,9 @@ func (d *Directory) popOld() *Log {
 	return l
 }
 
-// backlogAge says whether there is such a log, and whether there are many, and what they lack is about to leave the arena.
-// Fewer logs are written back quickly, and one that lags far makes its producers wait anyway (isLate).
+// backlogAge reports whether some log has an old backlog, and whether many logs have backlogs that
+// are about to leave the arena. A few logs are written back quickly, and one that lags far behind
+// throttles its producers anyway (see isLate).
 func (d *Directory) backlogAge() (isOld, isLate bool) {
 	_, distance := d.peekOldest()
 	limit := d.options.Journal.ArenaBytesMax

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/task"
 )
 
-// syncOrRecreate is sync, and has the log go on where its files are gone. Errors: the disk's.
+// syncOrRecreate is sync, except that it recreates missing files so that the log can continue.
 func (l *Log) syncOrRecreate(t *task.Task) error {
 	err := l.sync(t)
 	if !errors.Is(err, env.ErrNotExist) {
@@ -21,18 +21,18 @@ func (l *Log) syncOrRecreate(t *task.Task) error {
 	return err
 }
 
-// sync makes what was filled durable, closes segments that take no more, and moves the saved end. Errors: the disk's.
+// sync makes the written data durable, seals closed segments, and advances the synced end.
 func (l *Log) sync(t *task.Task) error {
 	l.locks.sync.lock(t)
 	defer l.locks.sync.unlock()
 	d, version, fileEnd := l.directory, l.version, l.writeback.fileEnd
-	block := append([]byte(nil), l.lastBlock.written...) // fillers go on
+	block := append([]byte(nil), l.lastBlock.written...) // copy, because writeback continues during the sync
 	if l.awaitsTrashRename() || d.logs.At(l.Number) != l {
 		return nil
 	}
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
-	segments := l.segments // retention may take the first ones meanwhile, and makes another list
+	segments := l.segments // retention may meanwhile replace the list with a shorter one
 	if err := l.syncSegments(t, segments, fileEnd, version); err != nil {
 		return ignoreStale(err)
 	}
@@ -49,14 +49,14 @@ func (l *Log) sync(t *task.Task) error {
 	return nil
 }
 
-// syncNewFileNames makes the names of new files durable. Errors: as of syncDir.
+// syncNewFileNames makes the names of new files durable. It returns the same errors as syncDir.
 func (l *Log) syncNewFileNames(t *task.Task) error {
-	l.locks.dirSync.lock(t) // who finds nothing to do has to know that it is done
+	l.locks.dirSync.lock(t) // a caller that finds nothing to do must still wait for a sync in progress
 	defer l.locks.dirSync.unlock()
 	if !l.dir.hasNewFiles {
 		return nil
 	}
-	l.dir.hasNewFiles = false // another file may be made while the folder is synced
+	l.dir.hasNewFiles = false // clear first: another file may be created during the sync
 	if mutant.On(mutant.FolderNotSynced) {
 		return nil
 	}
@@ -67,11 +67,11 @@ func (l *Log) syncNewFileNames(t *task.Task) error {
 	return err
 }
 
-// maxConcurrentSegmentSyncs is how many segments of one log are synced at once.
+// maxConcurrentSegmentSyncs limits how many segments of one log are synced concurrently.
 const maxConcurrentSegmentSyncs = 4
 
-// syncSegments syncs what is in files, and closes the segments that take no more: there are many when they are small and the log lags.
-// Errors: the disk's; errStale.
+// syncSegments syncs the log's segment files and seals the closed segments, which can be many if
+// segments are small and writeback lags. It returns an I/O error or errStale.
 func (l *Log) syncSegments(t *task.Task, segments []*logSegment, fileEnd record.Offset, version uint64) error {
 	due, one := 0, 0
 	for i, s := range segments {
@@ -99,17 +99,18 @@ func (l *Log) syncSegments(t *task.Task, segments []*logSegment, fileEnd record.
 		})
 }
 
-// isClosed says whether the segment takes no more, when the log is filled so far.
+// isClosed reports whether the segment will receive no more writes, given the log's file end.
 func (s *logSegment) isClosed(fileEnd record.Offset, last bool) bool {
 	return !last && s.end <= fileEnd
 }
 
-// needsSync says whether the segment's file has something that is not durable, or is to be closed.
+// needsSync reports whether the segment has unsynced data or must be sealed.
 func (s *logSegment) needsSync(fileEnd record.Offset, last bool) bool {
 	return s.size > 0 && s.base < fileEnd && (s.unsynced || !s.sealed && s.isClosed(fileEnd, last))
 }
 
-// syncSegment makes a segment's file durable; when it is closed, at its very size and with its indexes.
+// syncSegment syncs a segment file. If the segment is closed, it also trims the file to its exact
+// size and writes the indexes.
 func (l *Log) syncSegment(t *task.Task, s *logSegment, closed bool) error {
 	d, version := l.directory, l.version
 	take := l.openForSync
@@ -148,7 +149,8 @@ func (l *Log) sealIfClosed(t *task.Task, s *logSegment, closed bool, version uin
 	return nil
 }
 
-// openForSync opens the segment's file, which is only made where survive found it missing.
+// openForSync opens the segment file. It creates the file only if handleMissingFiles found it
+// missing.
 func (l *Log) openForSync(t *task.Task, s *logSegment) (*openFile, error) {
 	created := s.fileExists
 	file, err := l.openOrCreate(t, s)
@@ -158,9 +160,9 @@ func (l *Log) openForSync(t *task.Task, s *logSegment) (*openFile, error) {
 	return file, err
 }
 
-// openAndTrim is openForSync of a segment that takes no more, and cuts the file to its size. Nobody may write to it meanwhile, should the log be
-// truncated into it. The log is claimed for that alone: large appends would wait for every sync that is made under the claim.
-// Errors: the disk's; errStale.
+// openAndTrim is openForSync for a closed segment, and trims the file to its exact size. It holds
+// the files lock, because a truncation could reopen the segment for writes. The lock is not held
+// for the sync itself, which would block large appends. It returns an I/O error or errStale.
 func (l *Log) openAndTrim(t *task.Task, s *logSegment) (*openFile, error) {
 	d, version := l.directory, l.version
 	l.lockFiles(t)
@@ -182,9 +184,10 @@ func (l *Log) openAndTrim(t *task.Task, s *logSegment) (*openFile, error) {
 	return file, nil
 }
 
-// trimFile cuts a segment's file to its size, which within a block means to read it. One that can't be read must not keep the directory
-// from ever starting again. What is not saved is filled anew by the next start, which needs the error; the rest is written anew here,
-// as far as the journal still has it.
+// trimFile truncates a segment file to its exact size, which reads the last block if that is
+// partial. An unreadable block must not prevent the directory from ever starting again. If the
+// block has unsynced data, the error is returned, and recovery writes that data back again.
+// Otherwise the block is rebuilt here from whatever the journal still has.
 func (l *Log) trimFile(t *task.Task, file env.File, s *logSegment) error {
 	size := int64(s.size)
 	_, err := file.Truncate(size).Take(t)
@@ -208,8 +211,9 @@ func (l *Log) trimFile(t *task.Task, file env.File, s *logSegment) error {
 	return err
 }
 
-// rebuildFromJournal has p hold what the segment has from a place on, as far as it is in the journal. The rest is lost, so zeros take its place, and
-// a reader finds the damage. Errors: as of batchBytes.
+// rebuildFromJournal fills p with the segment's bytes from a position on, using the journal. Bytes
+// that the journal no longer has become zeros, which a reader will detect as corruption. It returns
+// the same errors as batchBytes.
 func (l *Log) rebuildFromJournal(t *task.Task, s *logSegment, p []byte, from uint32) error {
 	clear(p)
 	version := l.version
@@ -226,14 +230,15 @@ func (l *Log) rebuildFromJournal(t *task.Task, s *logSegment, p []byte, from uin
 		if err != nil {
 			return err
 		}
-		before := max(0, int(from)-int(b.position)) // of the batch
+		before := max(0, int(from)-int(b.position)) // bytes of the batch that precede from
 		copy(p[int(b.position)+before-int(from):], bytes[before:])
 		pinned.Release()
 	}
 	return nil
 }
 
-// advanceSyncedEnd moves the saved end, unless somebody else has moved it further. The block is what the file has before it in its last block.
+// advanceSyncedEnd advances the synced end, unless another task has moved it further. block holds
+// the bytes of the partial block before the new synced end.
 func (l *Log) advanceSyncedEnd(end record.Offset, block []byte) {
 	if end < l.writeback.syncedEnd {
 		return

@@ -9,14 +9,15 @@ import (
 	"barnabas/core/task"
 )
 
-// writebackWorkers is how many logs are filled at once, behind the journal and, apart from these, for a checkpoint; and maxWritebackWorkers how
-// many when there are many that each get a little: most of the time of a small piece is waiting for one thing after the other.
+// writebackWorkers is the number of logs written back concurrently in the background, and
+// separately by a checkpoint. maxWritebackWorkers applies when many logs have small backlogs,
+// because small writes are dominated by latency.
 const (
 	writebackWorkers    = 4
 	maxWritebackWorkers = 16
 )
 
-// writebackPause is how long a filler leaves the device to commits after each piece.
+// writebackPause is how long a worker yields the device to journal commits after each write.
 const writebackPause = 500 * time.Microsecond
 
 // writebackScheduler decides which log of a directory is written back next.
@@ -34,15 +35,17 @@ type writebackScheduler struct {
 	late     bool // some backlog is about to leave the journal's arena, see isLate
 }
 
-// worker is one of the tasks that fill partition logs as soon as they lack a whole piece, whatever checkpoints do meanwhile:
-// what is filled late has left the arena, and must be read back from the journal.
+// worker is a task that writes back a log as soon as its backlog fills a whole write, independently
+// of checkpoints. Batches that are written back late have left the arena and must be read back from
+// the journal.
 type worker struct {
-	extra bool // it helps when there are many logs
+	extra bool // runs only when many logs have a backlog
 	wake  *task.Signal
 	idle  bool
 }
 
-// startWritebackWorkers has so many fillers in all. Those beyond writebackWorkers are started when there are many logs for the first time.
+// startWritebackWorkers starts workers up to the given total. Those beyond writebackWorkers start
+// the first time that many logs have a backlog.
 func (d *Directory) startWritebackWorkers(n int) {
 	for i := len(d.writeback.workers); i < n; i++ {
 		f := &worker{extra: i >= writebackWorkers, wake: task.NewSignal(d.env.Loop)}
@@ -51,7 +54,7 @@ func (d *Directory) startWritebackWorkers(n int) {
 	}
 }
 
-// runWritebackWorker fills one piece of a log after the other, until the directory fails or closes.
+// runWritebackWorker performs one write at a time until the directory fails or closes.
 func (d *Directory) runWritebackWorker(t *task.Task, f *worker) {
 	for !d.stopping && d.journal.Failure() == nil {
 		l := d.nextWriteback(f)
@@ -75,7 +78,7 @@ func (d *Directory) runWritebackWorker(t *task.Task, f *worker) {
 	d.tasks.done()
 }
 
-// nextWriteback takes the log that the filler is to go on with, or returns nil.
+// nextWriteback dequeues the worker's next log, or returns nil.
 func (d *Directory) nextWriteback(f *worker) *Log {
 	if f.extra && d.writeback.ageQueue.Len() < d.knobs.manyLogs {
 		return nil
@@ -86,7 +89,8 @@ func (d *Directory) nextWriteback(f *worker) *Log {
 	return d.popFull()
 }
 
-// updateLag takes account of what large logs lack, and wakes producers when it is little enough.
+// updateLag updates the total backlog of high-traffic logs and wakes throttled producers once it is
+// small enough.
 func (d *Directory) updateLag() {
 	d.writeback.lagBytes = 0
 	_, d.writeback.late = d.backlogAge()
@@ -103,13 +107,14 @@ func (d *Directory) updateLag() {
 	}
 }
 
-// isLagging says whether logs lag too far behind the journal: all together, or one that gets more than others do.
+// isLagging reports whether writeback is too far behind the journal, either in total or for one
+// high-traffic log.
 func (d *Directory) isLagging() bool {
 	return (2*d.writeback.lagBytes >= d.options.Journal.ArenaBytesMax || d.writeback.late ||
 		d.large.pendingBytes >= d.maxPendingBytes()) && d.backpressure.shortage == nil
 }
 
-// isLate says whether the log lacks much, and what it lacks will soon have left the arena.
+// isLate reports whether the log has a large backlog that is about to leave the arena.
 func (l *Log) isLate() bool {
 	limit := l.directory.options.Journal.ArenaBytesMax
 	if 16*l.writeback.backlogBytes < limit {
@@ -119,7 +124,7 @@ func (l *Log) isLate() bool {
 	return b != nil && 4*l.directory.journalDistance(b.location, l.directory.journal.Position()) >= 3*limit
 }
 
-// firstUnwritten returns the first batch that the journal has and the log's files lack, or nil.
+// firstUnwritten returns the first journaled batch that awaits writeback, or nil.
 func (l *Log) firstUnwritten() *batchInfo {
 	if i := l.tail.search(l.writeback.fileEnd); i < len(l.tail) && l.tail[i].base < l.journaledEnd() {
 		return &l.tail[i]
@@ -127,7 +132,7 @@ func (l *Log) firstUnwritten() *batchInfo {
 	return nil
 }
 
-// wakeWritebackWorkers wakes as many fillers as there are logs for, or all of them when they are to end.
+// wakeWritebackWorkers wakes one worker per queued log, or all workers on shutdown.
 func (d *Directory) wakeWritebackWorkers() {
 	n := len(d.writeback.fullQueue)
 	if old, _ := d.backlogAge(); old {
@@ -151,14 +156,14 @@ func (d *Directory) wakeWritebackWorkers() {
 	}
 }
 
-// addBacklog takes account of bytes appended to a log.
+// addBacklog adds appended bytes to the log's backlog.
 func (d *Directory) addBacklog(l *Log, bytes int) {
 	l.writeback.setBacklog(l.writeback.backlogBytes + bytes)
 	d.enqueueIfFull(l)
 	d.enqueueByAge(l)
 }
 
-// enqueueIfFull puts a log that lacks a whole piece on the list of those that do.
+// enqueueIfFull queues a log whose backlog fills a whole write.
 func (d *Directory) enqueueIfFull(l *Log) {
 	if l.writeback.backlogBytes >= d.writeback.writeBytes && !l.writeback.inFullQueue &&
 		!l.locks.files.locked && !d.recovery.active {
@@ -167,8 +172,9 @@ func (d *Directory) enqueueIfFull(l *Log) {
 	}
 }
 
-// popFull takes the log off the list that lacks what has been in the journal for longest, or returns nil: so the logs together
-// lack no more than what came last, and that is still in the arena.
+// popFull dequeues the log with the oldest unwritten batch among those with a full write, or
+// returns nil. Oldest first keeps the total backlog near the end of the journal, where it is still
+// in the arena.
 func (d *Directory) popFull() (oldest *Log) {
 	var since journal.Location
 	left := d.writeback.fullQueue[:0]
@@ -193,7 +199,7 @@ func (d *Directory) popFull() (oldest *Log) {
 	return oldest
 }
 
-// writeBackOnce writes one piece of a log, and puts it back on the list if there are more.
+// writeBackOnce performs one write for a log and requeues the log if more remains.
 func (d *Directory) writeBackOnce(t *task.Task, l *Log) error {
 	l.lockFiles(t)
 	more, err := l.writeBack(t)
@@ -207,20 +213,21 @@ func (d *Directory) writeBackOnce(t *task.Task, l *Log) error {
 	return err
 }
 
-// lockFiles makes the caller the one who writes to the log's files, as soon as nobody else does.
+// lockFiles blocks until the caller has exclusive write access to the log's files.
 func (l *Log) lockFiles(t *task.Task) {
 	l.locks.files.lock(t)
 	l.directory.writeback.locked = append(l.directory.writeback.locked, l)
 }
 
-// unlockFiles lets the next one claim the log.
+// unlockFiles releases the files lock.
 func (l *Log) unlockFiles() {
 	d := l.directory
 	d.writeback.locked = slices.DeleteFunc(d.writeback.locked, func(c *Log) bool { return c == l })
 	l.locks.files.unlock()
 }
 
-// unlockAndRequeue ends a claim that may have kept fillers from the log.
+// unlockAndRequeue releases the files lock and requeues the log, which workers may have skipped
+// meanwhile.
 func (l *Log) unlockAndRequeue() {
 	l.unlockFiles()
 	l.directory.enqueueIfFull(l)
@@ -229,8 +236,8 @@ func (l *Log) unlockAndRequeue() {
 	l.directory.wakeWritebackWorkers()
 }
 
-// throttleWriteback leaves the device to commits for a while, if the journal is not in need of room (rule A2), and the logs do not lag so
-// far that what they lack may have to be read back from the journal.
+// throttleWriteback briefly yields the device to journal commits (rule A2), unless the journal is
+// short of space or the backlog is at risk of leaving the arena.
 func (d *Directory) throttleWriteback(t *task.Task) {
 	if !d.stopping && 4*d.journal.BytesUsed() < d.options.Journal.BytesMax &&
 		4*d.writeback.lagBytes < d.options.Journal.ArenaBytesMax {

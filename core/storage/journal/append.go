@@ -6,16 +6,17 @@ import (
 	"barnabas/core/record"
 )
 
-// Append adds an entry to the open commit and returns where its payload stands and the memory that holds it, which the
-// caller may still patch in this step. mustSync is for entries that count only when durable (rule S9).
-// Requires: Room said yes for data.
+// Append adds an entry to the open commit. It returns the location of the payload and its copy in
+// the arena, which the caller may still patch during this event loop step. mustSync marks entries
+// that take effect only once synced (rule S9). For data entries, CheckCapacity must have succeeded.
 func (j *Journal) Append(e Entry, payload []byte, mustSync bool) (Location, []byte) {
 	j.checkKind(e.Kind)
 	return j.append(e, payload, mustSync, j.openFor(e.size(), len(payload)))
 }
 
-// AppendAligned is Append of a payload that begins so many bytes behind the beginning of a block: if it does so in another file
-// too, its whole blocks can be written there from here. What is left before it is zeros.
+// AppendAligned is like Append, but places the payload at the given offset within a block, padding
+// with zeros. If the payload has the same alignment in another file, its whole blocks can be
+// written there without a copy.
 func (j *Journal) AppendAligned(e Entry, payload []byte, mustSync bool, blockOffset int) (Location, []byte) {
 	c := j.openFor(e.size(), len(payload)+env.BlockBytes)
 	at := c.start + HeaderBytes + c.payload
@@ -39,11 +40,13 @@ func (j *Journal) append(e Entry, payload []byte, mustSync bool, c *commit) (Loc
 	c.entries++
 	c.mustSync = c.mustSync || mustSync
 	c.chunk.used = uint32(at + len(payload))
-	// Sealing takes checksums, so it waits until the caller has patched the memory: the next entry, or the step's end.
+	// Sealing computes checksums, so it is deferred to the next entry or the end of the step, after
+	// the caller has patched the payload.
 	return Location{c.at.Segment, c.at.Position + e.Position}, memory
 }
 
-// openFor returns the open commit with room for one more entry, after sealing one that has none.
+// openFor returns an open commit with room for one more entry, sealing the current one if it is
+// full.
 func (j *Journal) openFor(entry, payload int) *commit {
 	if c := j.commits.open; c != nil {
 		if j.fits(c, entry+payload) && !j.tableTooLong(c, entry) &&
@@ -56,7 +59,7 @@ func (j *Journal) openFor(entry, payload int) *commit {
 	for int(j.position.Position)+need > j.segmentBytes(j.position.Segment) {
 		if j.position.Position == segmentHeaderBytes {
 			assert.That(j.position.Segment <= j.growth.lastOldSegment && payload > 0, "an entry fits into a segment")
-			j.openFor(0, 0) // the segment is from before they grew; the chain of commits goes through it
+			j.openFor(0, 0) // this segment predates the size increase, but the commit chain must pass through it
 			j.seal()
 			need = roundUp(HeaderBytes + payload + entry + len(j.sealed.table) + env.BlockBytes)
 		}
@@ -71,15 +74,17 @@ func (j *Journal) openFor(entry, payload int) *commit {
 	return c
 }
 
-// tableTooLong says whether one more entry would make the commit's table long: the next commit has a copy of it, and a large batch beside that.
+// tableTooLong reports whether one more entry would make the commit's entry table too long. The
+// next commit must fit a copy of the table and a large batch.
 func (j *Journal) tableTooLong(c *commit, entry int) bool {
 	return c.entries > 0 && entry > longEntryBytes && len(c.table)+entry > j.options.SegmentBytes/8
 }
 
-// longEntryBytes is more than what an entry of a small append has.
+// longEntryBytes exceeds the entry size of any small append.
 const longEntryBytes = 256
 
-// fits says whether the open commit can take so many more bytes without outgrowing its bound, its chunk or its segment.
+// fits reports whether the open commit can grow by the given size without exceeding its limit, its
+// chunk or its segment.
 func (j *Journal) fits(c *commit, more int) bool {
 	bytes := c.bytes(len(j.sealed.table))
 	with := bytes + more + env.BlockBytes
@@ -87,22 +92,24 @@ func (j *Journal) fits(c *commit, more int) bool {
 		int(c.at.Position)+with <= j.segmentBytes(c.at.Segment)
 }
 
-// memoryFor returns the memory that mirrors the journal's position: the rest of the newest chunk, or a new one.
+// memoryFor returns the arena memory for the journal's write position: the rest of the newest
+// chunk, or a new chunk.
 func (j *Journal) memoryFor(need int) (*chunk, int) {
 	at := j.position
-	if c := j.arena.newest; c != nil && c.segment == at.Segment && c.base+c.used == at.Position { // a gap would pass for memory of the file
+	// a gap in the chunk would be mistaken for file contents
+	if c := j.arena.newest; c != nil && c.segment == at.Segment && c.base+c.used == at.Position {
 		start := int(at.Position - c.base)
 		if start+need <= len(c.memory) {
 			c.pins++
 			return c, start
 		}
 	}
-	// Memory for more than the rest of the segment would never be used, and count all the same.
+	// Memory beyond the end of the segment would never be used but would count against the limit.
 	size := min(max(j.options.ChunkBytes, need), max(j.segmentBytes(at.Segment)-int(at.Position), need))
 	return j.arena.add(at.Segment, at.Position, size), 0
 }
 
-// seal closes the open commit and queues it.
+// seal closes the open commit and queues it for writing.
 func (j *Journal) seal() {
 	c := j.commits.open
 	j.commits.open = nil
@@ -133,9 +140,10 @@ func (j *Journal) seal() {
 	j.commits.queue.Push(c)
 }
 
-// declarableDurable returns the highest commit that a commit may declare durable, and with it all before. As long as redo would begin
-// before what the start found and does not know to be durable, that is the commit before: a power loss may take those, and leave
-// what was written behind them.
+// declarableDurable returns the highest sequence that a new commit may declare durable, together
+// with all earlier ones. While replay would still start before recovered commits that are not known
+// to be durable, that is the sequence before those commits. A power loss could drop them and keep
+// later writes.
 func (j *Journal) declarableDurable() uint64 {
 	if j.startup.limitsDurable {
 		return min(j.startup.knownDurable, j.marks.Durable)

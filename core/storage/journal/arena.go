@@ -7,46 +7,48 @@ import (
 	"barnabas/core/env"
 )
 
-// chunk is memory that mirrors a run of one segment. Commits are laid out in it as they will stand on disk, so appending
-// is the only copy, and reads are slices of it (rule A1). A chunk stays as long as something reads from it, so slow readers may keep more
-// memory than the bound says. A ring would have the oldest reader stop the newest writer.
+// chunk is memory that mirrors a contiguous range of one journal segment. Commits are built in it
+// in their on-disk layout, so an append is the only copy, and reads are slices of it (rule A1). A
+// chunk lives while it is pinned, so slow readers can keep the arena above its limit. With a ring
+// buffer, the slowest reader would block the writer instead.
 type chunk struct {
 	arena    *arena
 	segment  uint32
 	base     uint32 // position in the segment that memory[0] mirrors
 	used     uint32
 	memory   []byte
-	pins     int  // commits not stable yet, readers, and the writer while it fills the chunk
-	cold     bool // filled from the file: checksum before use (rule A4)
-	detached bool // not one of the arena's
+	pins     int  // held by unacknowledged commits, by readers, and by the writer while it fills the chunk
+	cold     bool // read from the file: verify checksums before use (rule A4)
+	detached bool // not part of the arena
 }
 
 func (c *chunk) covers(at Location, length uint32) bool {
 	return c.segment == at.Segment && at.Position >= c.base && at.Position+length <= c.base+c.used
 }
 
-// arena is the memory of a journal: a cache of it, bounded, made of chunks that are dropped oldest first when they are
-// neither pinned nor needed for a commit.
+// arena is a bounded in-memory cache of the journal. It consists of chunks, which are evicted
+// oldest first once they are neither pinned nor needed by a commit.
 type arena struct {
 	disk       env.Disk
 	maxBytes   int
 	bytes      int
-	coldBytes  int      // of them, what was read back
-	chunks     []*chunk // in order of birth
-	newest     *chunk   // of those that commits were laid out in: what is read back comes in between, and must not end its use
+	coldBytes  int      // bytes in cold chunks
+	chunks     []*chunk // oldest first
+	newest     *chunk   // the chunk that commits are being built in; cold chunks added later do not replace it
 	segments   map[uint32][]*chunk
-	freeChunks []*chunk   // gone, to be used again
-	freeLists  [][]*chunk // of segments that have none any more, to be used again
+	freeChunks []*chunk   // pool of evicted chunks
+	freeLists  [][]*chunk // pool of empty per-segment chunk lists
 }
 
-// maxFreeChunks is how many chunks, without their memory, and how many lists of them are kept to be used again.
+// maxFreeChunks limits the pools of chunk structs (without their memory) and of chunk lists.
 const maxFreeChunks = 64
 
 func newArena(disk env.Disk, bytesMax int) *arena {
 	return &arena{disk: disk, maxBytes: bytesMax, segments: make(map[uint32][]*chunk)}
 }
 
-// add makes a chunk of at least size bytes that mirrors the segment from base on, pinned once for its maker.
+// add creates a chunk of at least size bytes that mirrors the segment from base. It is pinned once,
+// for the caller.
 func (a *arena) add(segment, base uint32, size int) *chunk {
 	c := a.allocate(segment, base, size)
 	a.adopt(c)
@@ -54,7 +56,7 @@ func (a *arena) add(segment, base uint32, size int) *chunk {
 	return c
 }
 
-// allocate returns a chunk that is pinned once and not yet the arena's.
+// allocate returns a chunk that is pinned once and not yet part of the arena.
 func (a *arena) allocate(segment, base uint32, size int) *chunk {
 	var c *chunk
 	if last := len(a.freeChunks) - 1; last >= 0 {
@@ -66,7 +68,7 @@ func (a *arena) allocate(segment, base uint32, size int) *chunk {
 	return c
 }
 
-// free frees a chunk's memory. Nothing of it is left, so a use after this shows.
+// free frees a chunk's memory and clears the chunk, to expose any use after free.
 func (a *arena) free(c *chunk) {
 	a.disk.FreeBuffer(c.memory)
 	*c = chunk{arena: a}
@@ -75,7 +77,7 @@ func (a *arena) free(c *chunk) {
 	}
 }
 
-// adopt makes the chunk, pinned by its maker, part of the arena.
+// adopt adds a chunk that the caller has pinned to the arena.
 func (a *arena) adopt(c *chunk) {
 	a.shrink(a.maxBytes - len(c.memory))
 	a.bytes += len(c.memory)
@@ -90,7 +92,7 @@ func (a *arena) adopt(c *chunk) {
 	a.segments[c.segment] = append(of, c)
 }
 
-// find returns a chunk that holds the bytes, or nil when they are on disk only.
+// find returns a chunk that holds the bytes, or nil if they are only on disk.
 func (a *arena) find(at Location, length uint32) *chunk {
 	for _, c := range slices.Backward(a.segments[at.Segment]) {
 		if c.covers(at, length) {
@@ -112,12 +114,12 @@ func (a *arena) unpin(c *chunk) {
 	}
 }
 
-// coldArenaDivisor is what part of the arena is left to what was read back: more of it would drive out what is wanted next, which must
-// then be read back, too.
+// coldArenaDivisor limits the share of the arena that cold chunks may use. More would evict data
+// that is needed next, which would then have to be read back too.
 const coldArenaDivisor = 8
 
-// shrink drops unpinned chunks, oldest first, until at most limit bytes are held, or none can be dropped. What was read back goes
-// before anything else, as far as it takes more than its share.
+// shrink evicts unpinned chunks, oldest first, until the arena is within limit bytes or nothing can
+// be evicted. Cold chunks beyond their share are evicted first.
 func (a *arena) shrink(limit int) {
 	if a.coldBytes > a.maxBytes/coldArenaDivisor {
 		a.dropWhile(func(c *chunk) bool { return c.cold && a.coldBytes > a.maxBytes/coldArenaDivisor && a.bytes > limit })

@@ -2,18 +2,20 @@ package journal
 
 import "barnabas/core/env"
 
-// Large appends may go to a partition log before the journal hears of them. Until then they are in memory of the arena, laid out as in
-// their file, and stay there afterwards like what was journalled. Readers find them in the same way: by a place, whose segment has a
-// number that no segment of the journal gets.
+// A large append may be written to its segment file before the journal records it. It is buffered
+// in the arena in its file layout, and stays cached there afterward like journaled data. Readers
+// address it with an ordinary Location whose segment number is outside the range of journal
+// segments.
 
-// firstExternalSegment is the first of those numbers.
+// firstExternalSegment is the lowest segment number of external memory.
 const firstExternalSegment = 1 << 31
 
-// IsExternal says whether the place is one of memory beside the journal.
+// IsExternal reports whether the location refers to external memory rather than to the journal.
 func (l Location) IsExternal() bool { return l.Segment >= firstExternalSegment }
 
-// AllocateExternal returns memory that mirrors so many bytes of another file, or a few more, from the block on that the position falls into. Put
-// begins at the position. The memory stays until Release, and then as long as the arena has room for it.
+// AllocateExternal returns memory that mirrors at least the given number of bytes of another file,
+// starting at the block that contains the position. Put starts at the position. The memory is
+// pinned until Release, and cached afterward while the arena has room.
 func (j *Journal) AllocateExternal(position uint32, bytes int) Pin {
 	j.lastExternalID = (j.lastExternalID + 1) &^ firstExternalSegment
 	blockOffset := position % env.BlockBytes
@@ -23,8 +25,8 @@ func (j *Journal) AllocateExternal(position uint32, bytes int) Pin {
 	return c
 }
 
-// Put copies p behind what the memory has, and returns its place and the copy, which the caller may patch in this step. Requires: Rest is
-// large enough.
+// Put appends a copy of p and returns its location and the copy, which the caller may patch during
+// this event loop step. Available must be at least len(p).
 func (c *chunk) Put(p []byte) (Location, []byte) {
 	at := Location{c.segment, c.base + c.used}
 	memory := c.memory[c.used:][:len(p)]
@@ -33,11 +35,12 @@ func (c *chunk) Put(p []byte) (Location, []byte) {
 	return at, memory
 }
 
-// Available returns how much more the memory takes.
+// Available returns the number of bytes that can still be put.
 func (c *chunk) Available() int { return len(c.memory) - int(c.used) }
 
-// Blocks returns the whole blocks of what was put, and where they go in their file. head is what the file has in the first of them already;
-// zeros follow what was put last, of which the last block is returned, too, unless that is full.
+// Blocks returns the contents as whole blocks, and their position in the file. head is the data
+// that the file already has in the first block. The last block is padded with zeros, and is also
+// returned separately unless it is full.
 func (c *chunk) Blocks(head []byte) (blocks []byte, position int64, partialBlock []byte) {
 	copy(c.memory, head)
 	end := roundUp(int(c.used))
@@ -45,12 +48,12 @@ func (c *chunk) Blocks(head []byte) (blocks []byte, position int64, partialBlock
 	return c.memory[:end], int64(c.base), c.memory[c.used&^(env.BlockBytes-1) : c.used]
 }
 
-// Reserve has so many bytes count as if they were in the journal, twice: they may still have to enter, at any time. A negative number
-// takes that back.
+// Reserve reserves journal capacity for external bytes, which may have to be journaled at any time.
+// They count twice. A negative size releases the reservation.
 func (j *Journal) Reserve(bytes int) { j.reservedBytes += bytes }
 
-// IsGone says whether the journal has nothing at the place any more: its segment was recycled, or the memory beside the journal is used for
-// something else. What stood there is in a partition log.
+// IsGone reports whether the location is no longer readable, because its segment was recycled or
+// its external memory was evicted. The data is then in a partition's segment file.
 func (j *Journal) IsGone(at Location) bool {
 	if at.IsExternal() {
 		return len(j.arena.segments[at.Segment]) == 0

@@ -6,8 +6,8 @@ import (
 	"barnabas/core/task"
 )
 
-// What is read back takes memory of its own. The next commit goes on in the rest of that in which the last one was laid out: else
-// most of the arena would hold nothing, and what it should hold would have to be read back, too.
+// Read-backs get their own chunks, and the next commit continues in the previous commit's chunk.
+// Otherwise most of the arena would be empty, and more data would have to be read back.
 func TestReadsDoNotEndTheUseOfMemory(t *testing.T) {
 	r, s, _ := newJournalWithCommits(t, 3, 3000, true)
 	r.options.ChunkBytes = 48 << 10

@@ -2,7 +2,7 @@ package journal
 
 import "barnabas/core/assert"
 
-// Audit counts the journal's memory anew, and looks whether what was written will be synced.
+// Audit recounts the journal's memory and checks that every write will be synced.
 func (j *Journal) Audit(a *assert.Audit) {
 	bytes, cold, pins := 0, 0, 0
 	for _, c := range j.arena.chunks {

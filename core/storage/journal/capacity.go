@@ -6,35 +6,37 @@ import (
 	"barnabas/core/env"
 )
 
-// BytesMax returns how much the journal may take.
+// BytesMax returns the journal's size limit.
 func (j *Journal) BytesMax() int { return j.options.BytesMax }
 
-// BytesUsed returns how much of BytesMax is taken.
+// BytesUsed returns how much of BytesMax is in use.
 func (j *Journal) BytesUsed() int {
 	used := j.Distance(Location{Segment: j.files.first}, j.position)
-	for n := j.files.first; n <= j.growth.lastOldSegment && n < j.position.Segment; n++ { // of those from before segments grew
+	// segments from before the size increase
+	for n := j.files.first; n <= j.growth.lastOldSegment && n < j.position.Segment; n++ {
 		used -= j.options.SegmentBytes - j.segmentBytes(n)
 	}
 	return used
 }
 
-// exceedsLimit says whether a segment would exceed the bound.
+// exceedsLimit reports whether another segment would exceed the size limit.
 func (j *Journal) exceedsLimit(number uint32) bool {
 	return int(number-j.files.first+1)*j.options.SegmentBytes > j.options.BytesMax
 }
 
-// CheckCapacity says whether size bytes of data may enter: the last sixteenth is for control entries (rule J14), and so is all that is
-// left when the disk has no room for the next segment. Control entries themselves never wait, and exceed the bound if they must: a full
-// journal is freed by a checkpoint, which waits for the commits before it.
+// CheckCapacity checks whether size bytes of data may be appended. The last sixteenth of the
+// journal is reserved for control entries (rule J14), as is all remaining space when the disk has
+// no room for another segment. Control entries never wait and may exceed the limit, because only a
+// checkpoint frees a full journal, and it waits for the commits before it.
 func (j *Journal) CheckCapacity(size int) error { return j.checkCapacity(size, j.options.BytesMax/16) }
 
-// CheckOffsetsCapacity is Room for the offsets that groups commit: they may go on in half of what is kept for control entries, so that
-// consumers go on while producers wait.
+// CheckOffsetsCapacity is CheckCapacity for consumer offset commits. They may use half of the
+// control entry reserve, so that consumers continue while producers are blocked.
 func (j *Journal) CheckOffsetsCapacity(size int) error {
 	return j.checkCapacity(size, j.options.BytesMax/32)
 }
 
-// checkCapacity says whether size bytes may enter, and leave so many free.
+// checkCapacity checks whether size bytes can be appended while leaving the given reserve free.
 func (j *Journal) checkCapacity(size, kept int) error {
 	if j.failure != nil {
 		return fmt.Errorf("%w: %w", ErrOffline, j.failure)

@@ -12,21 +12,22 @@ import (
 	"barnabas/core/task"
 )
 
-// Checkpoint files (rule J9) are written whole, alternately:
+// The two checkpoint files (rule J9) are written alternately, each time in full:
 //
-//	 0 magic "BARNJCHK"     28 journal id   16 bytes   76 sequence of the last commit it covers  uint64
-//	 8 format   uint16      44 directory id 16 bytes   84 hash of that commit                    uint64
-//	10 high     uint16      60 generation   uint64     92 place of the next commit: segment uint32, position uint32
+//	 0 magic "BARNJCHK"     28 journal ID   16 bytes   76 sequence of the last covered commit   uint64
+//	 8 format   uint16      44 directory ID 16 bytes   84 hash of that commit                   uint64
+//	10 high     uint16      60 generation   uint64     92 next commit: segment uint32, position uint32
 //	12 features uint32      68 known durable uint64   100 state bytes uint32
 //	16 number   uint64                                104 crc uint32 of bytes 0–103 and the state
-//	24 oldest   uint32                                108 state: storage's own
+//	24 oldest   uint32                                108 state, encoded by package storage
 //
-// A number is higher than any before it. The state is as of the sequence, and redo goes on at the place. Segments from the
-// oldest on are in use; files of older ones are spares. A file has room for twice what it holds, so that a later checkpoint
-// fits when the disk is full; what follows the state means nothing.
+// Checkpoint numbers strictly increase. The state is as of the sequence, and replay resumes at the
+// next commit. Segments from oldest on are in use, and the files of older ones are spares. Each
+// file is preallocated to twice its contents, so that a later checkpoint fits on a full disk. Bytes
+// after the state are ignored.
 //
-// The size of the state has 48 bits, of which high holds the upper 16. Neither writing nor reading
-// limits it.
+// The state size is a 48-bit number whose upper 16 bits are in high. Neither the writer nor the
+// reader limits it further.
 const (
 	checkpointMagic       = "BARNJCHK"
 	checkpointHeaderBytes = 108
@@ -34,9 +35,9 @@ const (
 
 func checkpointName(which uint64) string { return fmt.Sprintf("journal-%d.checkpoint", which%2) }
 
-// checkpoint is what a checkpoint file says.
+// checkpoint is the decoded contents of a checkpoint file.
 type checkpoint struct {
-	format     uint16 // of the journal
+	format     uint16 // the journal's format
 	number     uint64
 	id         identity
 	generation uint64
@@ -45,10 +46,10 @@ type checkpoint struct {
 	hash       uint64
 	next       Location
 	oldest     uint32
-	state      [][]byte // in pieces, so that no step has to handle all of it
+	state      [][]byte // in chunks, so that no event loop step handles all of it
 }
 
-// joinedState returns the state in one piece.
+// joinedState returns the state as one slice.
 func (c *checkpoint) joinedState() []byte {
 	if len(c.state) == 1 {
 		return c.state[0]
@@ -56,8 +57,8 @@ func (c *checkpoint) joinedState() []byte {
 	return bytes.Join(c.state, nil)
 }
 
-// encode returns the file in pieces; the first has the header. It yields after each chunk of the
-// state that it has checksummed (rule T2).
+// encode returns the file contents in chunks, the first of which holds the header. It yields after
+// checksumming each chunk of the state (rule T2).
 func (c *checkpoint) encode(t *task.Task, chunkBytes int) [][]byte {
 	size := 0
 	for _, s := range c.state {
@@ -108,8 +109,8 @@ func CheckpointLength(head []byte) int64 {
 	return checkpointHeaderBytes + int64(be.Uint16(head[10:]))<<32 + int64(be.Uint32(head[100:]))
 }
 
-// parseCheckpoint reads a checkpoint file. ok is false when it is not a whole one; an error means that this version must
-// not touch the journal.
+// parseCheckpoint decodes a checkpoint file. ok is false if the file is not intact. An error means
+// that this version must not open the journal.
 func parseCheckpoint(p []byte) (c checkpoint, ok bool, err error) {
 	be := binary.BigEndian
 	length := CheckpointLength(p)
@@ -133,17 +134,18 @@ func parseCheckpoint(p []byte) (c checkpoint, ok bool, err error) {
 	return c, true, nil
 }
 
-// loadedCheckpoints is what the checkpoint files hold.
+// loadedCheckpoints is the result of reading both checkpoint files.
 type loadedCheckpoints struct {
 	newest     checkpoint
-	name       string // of the newest one's file
-	intact     int    // how many of the two are
-	problem    string // the file that is not, and holds something else than nothing: which, and why
-	unreadable string // the file that can't be read
+	name       string // file name of the newest checkpoint
+	intact     int    // number of intact files
+	problem    string // names the file that is neither intact nor empty, and the reason
+	unreadable string // name of the file that cannot be read
 }
 
-// readCheckpoints reads both checkpoint files. One that can't be read is as one that is damaged: what the other one needs is kept
-// (rule J9). Errors: a newer format; the disk's.
+// readCheckpoints reads both checkpoint files. An unreadable file is treated as corrupt, which is
+// safe because the segments that the other one needs are retained (rule J9). It fails on a newer
+// format or an I/O error.
 func (s *checkpointFiles) readCheckpoints(t *task.Task) (found loadedCheckpoints, err error) {
 	for which := range uint64(2) {
 		name := checkpointName(which)
@@ -184,7 +186,7 @@ func (s *checkpointFiles) readCheckpoints(t *task.Task) (found loadedCheckpoints
 	return found, nil
 }
 
-// fallbackMessage says which file had to be passed over and what is taken instead, or "".
+// fallbackMessage describes which checkpoint was skipped and which is used instead, or returns "".
 func (c *loadedCheckpoints) fallbackMessage() string {
 	if c.intact != 1 || c.problem == "" {
 		return ""
@@ -193,7 +195,7 @@ func (c *loadedCheckpoints) fallbackMessage() string {
 		c.problem, c.name, c.newest.number)
 }
 
-// annotate says of a failed start that it could not begin where the last one left off.
+// annotate adds to a recovery error that recovery had to fall back to the older checkpoint.
 func (c *loadedCheckpoints) annotate(err error) error {
 	if c.fallbackMessage() == "" {
 		return err
@@ -201,7 +203,7 @@ func (c *loadedCheckpoints) annotate(err error) error {
 	return fmt.Errorf("%w (%s; put the first of these files back if there is a copy)", err, c.fallbackMessage())
 }
 
-// readWithRetry is read, and retries for three seconds: an error may be transient.
+// readWithRetry calls read and retries for three seconds, because an error may be transient.
 func (s *checkpointFiles) readWithRetry(t *task.Task, name string) (p []byte, blank bool, err error) {
 	for try := 0; ; try++ {
 		p, blank, err = s.read(t, name)
@@ -212,7 +214,7 @@ func (s *checkpointFiles) readWithRetry(t *task.Task, name string) (p []byte, bl
 	}
 }
 
-// maxReadRetries is how often a read that fails is tried again, each time after twice as long.
+// maxReadRetries is the number of times a failed read is retried, with exponential backoff.
 const maxReadRetries = 5
 
 func isZero(p []byte) bool {
@@ -224,18 +226,19 @@ func isZero(p []byte) bool {
 	return true
 }
 
-// Moment is a place among entries: behind all commits up to a sequence, and so many entries of the next one.
+// Moment is a point in the entry stream: after all commits up to a sequence and a number of entries
+// of the next commit.
 type Moment struct {
 	Sequence uint64
 	Entries  uint32
 }
 
-// Before says whether m comes before o.
+// Before reports whether m precedes o.
 func (m Moment) Before(o Moment) bool {
 	return m.Sequence < o.Sequence || m.Sequence == o.Sequence && m.Entries < o.Entries
 }
 
-// Now returns the moment behind the last entry.
+// Now returns the moment after the latest entry.
 func (j *Journal) Now() Moment {
 	if c := j.commits.open; c != nil {
 		return Moment{c.header.sequence - 1, uint32(c.entries)}
@@ -243,23 +246,23 @@ func (j *Journal) Now() Moment {
 	return Moment{Sequence: j.sequence}
 }
 
-// Boundary is a place between two commits. A state taken at the moment of Boundary, or later, holds the effect of everything
-// before it.
+// Boundary is a point between two commits. A state captured at or after the boundary includes the
+// effects of everything before it.
 type Boundary struct {
 	sequence uint64
 	hash     uint64
 	next     Location
 }
 
-// Sequence returns that of the commit before the boundary.
+// Sequence returns the sequence of the commit before the boundary.
 func (b Boundary) Sequence() uint64 { return b.sequence }
 
-// Next returns where the commit after the boundary goes.
+// Next returns the location of the commit after the boundary.
 func (b Boundary) Next() Location { return b.next }
 
-// Boundary ends the open commit and returns the place behind it. It may be called within a step only. Commits that the start
-// found and that are not known durable need not stand where they are when the next start looks, so it never lies before the
-// end of those.
+// Boundary seals the open commit and returns the boundary after it. It must be called within an
+// event loop step. The boundary is never before the end of recovered commits that are not known to
+// be durable, because the next recovery might not find those.
 func (j *Journal) Boundary() Boundary {
 	if j.commits.open == nil && j.startup.lastUnsynced > 0 && j.sequence <= j.startup.lastUnsynced {
 		j.openFor(0, 0)
@@ -270,11 +273,13 @@ func (j *Journal) Boundary() Boundary {
 	return Boundary{j.sequence, j.sealed.hash, j.position}
 }
 
-// Checkpoint writes a checkpoint of a state when it is durable, and then recycles segments below the oldest one (exclusive:
-// number oldest stays). Redo goes on at the boundary, and the state may have been taken in parts, at moments from there on: it
-// tells of commits up to until. The checkpoint before it stays usable: what it needs is recycled by the next one, so that damage
-// to either file loses nothing.
-// Requires: everything that only older segments hold is durable elsewhere. Errors: the disk's; ErrOffline.
+// Checkpoint waits until the commits that the state reflects are durable, writes a checkpoint, and
+// recycles the segments below oldest. Replay resumes at the boundary. The state may have been
+// captured in parts at or after the boundary, and reflects commits up to until.
+//
+// The previous checkpoint stays usable: its segments are recycled only by the next checkpoint, so
+// corruption of either file loses nothing. Everything that exists only in older segments must
+// already be durable elsewhere. Checkpoint returns an I/O error or ErrOffline.
 func (j *Journal) Checkpoint(t *task.Task, b Boundary, until uint64, state [][]byte, oldest uint32) error {
 	if _, err := j.AwaitDurable(until).Wait(t); err != nil {
 		return err

@@ -8,8 +8,9 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// A start finds a checkpoint that only the page cache has, and segments of another size than new ones get. Until that checkpoint is
-// durable, it removes none of those that the one before needs: a power loss may leave just that one.
+// Recovery finds a checkpoint that is only in the page cache, and segments of an old size. Until
+// that checkpoint is durable, it must keep the segments that the previous one needs, because a
+// power loss may leave only the previous one.
 func TestAStartRemovesNothingThatTheOlderCheckpointNeeds(t *testing.T) {
 	unproven := 0
 	for kill := 2000; kill <= 2800; kill += 40 { // microseconds

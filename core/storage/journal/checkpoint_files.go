@@ -9,21 +9,21 @@ import (
 	"barnabas/core/task"
 )
 
-// checkpointFiles are the two checkpoint files, as they are read and written.
+// checkpointFiles reads and writes the two checkpoint files.
 type checkpointFiles struct {
 	disk       env.Disk
 	dir        string
 	chunkBytes int      // env.LimitCheckpointChunk
-	sizes      [2]int64 // the files' sizes, as far as they are known
+	sizes      [2]int64 // file sizes, where known
 }
 
 func newCheckpointFiles(e env.Env, dir string) checkpointFiles {
 	return checkpointFiles{disk: e.Disk, dir: dir, chunkBytes: e.Limits.Of(env.LimitCheckpointChunk)}
 }
 
-// read returns the beginning of a checkpoint file, with as much of the state as its header names,
-// and whether the file holds only zeros. The space behind the state is read too, and not kept: an
-// unreadable block there would fail a later write.
+// read returns a checkpoint file's header and state, and whether the file holds only zeros. It also
+// reads and discards the space after the state, because an unreadable block there would fail a
+// later write.
 func (s *checkpointFiles) read(t *task.Task, name string) (p []byte, blank bool, err error) {
 	file, err := s.disk.Open(s.dir+"/"+name, env.OpenExisting).Wait(t)
 	if err != nil {
@@ -56,8 +56,8 @@ func (s *checkpointFiles) read(t *task.Task, name string) (p []byte, blank bool,
 // checkpointGrowthBytes is the unit in which checkpoint files grow.
 const checkpointGrowthBytes = 64 << 10
 
-// write writes the checkpoint to the older of the two files and makes it durable. Both files get room for twice as much first, so
-// that the next fits on a full disk.
+// write writes the checkpoint to the older file and syncs it. Both files are first preallocated to
+// twice its size, so that the next checkpoint fits on a full disk.
 func (s *checkpointFiles) write(t *task.Task, c checkpoint) error {
 	p := c.encode(t, s.chunkBytes)
 	if err := s.preallocate(t, c.number+1, p); err != nil {
@@ -76,7 +76,7 @@ func lengthOf(pieces [][]byte) (length int64) {
 	return length
 }
 
-// open opens the file of a number and notes its size.
+// open opens the file for a checkpoint number and records its size.
 func (s *checkpointFiles) open(t *task.Task, number uint64) (env.File, error) {
 	file, err := s.disk.Open(s.dir+"/"+checkpointName(number), env.OpenCreate).Wait(t)
 	if err != nil {
@@ -91,7 +91,7 @@ func (s *checkpointFiles) open(t *task.Task, number uint64) (env.File, error) {
 	return file, nil
 }
 
-// preallocate gives the file of a number room for the pieces, durably, unless it has it.
+// preallocate durably grows the file for a checkpoint number if the chunks do not fit in it.
 func (s *checkpointFiles) preallocate(t *task.Task, number uint64, pieces [][]byte) error {
 	if s.sizes[number%2] >= lengthOf(pieces) {
 		return nil
@@ -111,7 +111,7 @@ func (s *checkpointFiles) preallocate(t *task.Task, number uint64, pieces [][]by
 	return err
 }
 
-// writeOne writes the pieces to the file of a number and makes them durable there.
+// writeOne writes the chunks to the file for a checkpoint number and syncs it.
 func (s *checkpointFiles) writeOne(t *task.Task, number uint64, pieces [][]byte) error {
 	file, err := s.open(t, number)
 	if err != nil {
@@ -134,7 +134,7 @@ func (s *checkpointFiles) writeOne(t *task.Task, number uint64, pieces [][]byte)
 	return err
 }
 
-// grow writes zeros to the file from its end, until there is room for twice the pieces.
+// grow appends zeros to the file until it can hold the chunks twice.
 func (s *checkpointFiles) grow(t *task.Task, file env.File, number uint64, pieces [][]byte) error {
 	size := &s.sizes[number%2]
 	room := (2*lengthOf(pieces) + checkpointGrowthBytes - 1) / checkpointGrowthBytes * checkpointGrowthBytes

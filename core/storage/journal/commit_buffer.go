@@ -11,36 +11,37 @@ import (
 type commitPipeline struct {
 	open     *commit                // accepts entries, or nil
 	queue    ordered.Queue[*commit] // sealed and not yet submitted
-	inFlight ordered.Queue[*commit] // submitted
+	inFlight ordered.Queue[*commit] // submitted to the disk
 	free     []*commit              // completed, kept for reuse
 }
 
-// commit is one commit from its first entry until it is durable.
+// commit is a commit in memory, from its first entry until it is durable.
 type commit struct {
 	header      commitHeader
 	at          Location
 	chunk       *chunk
-	start       int // in chunk.memory
+	start       int // position in chunk.memory
 	payload     int
 	table       []byte
 	entries     int
-	checksummed []span // batches within the payload whose checksum is known
-	mustSync    bool   // holds an entry that must be durable before it counts, whatever the setting (rule S9)
+	checksummed []span // batches in the payload whose checksum is already known
+	mustSync    bool   // holds an entry that must be synced under any durability setting (rule S9)
 	written     bool
-	submittedAt task.Instant // when its write was submitted first
+	submittedAt task.Instant // when its write was first submitted
 
-	segment   *segment // where it is written
+	segment   *segment // the segment it is written to
 	result    *task.Pending[task.Done]
 	onWritten func(task.Done, error)
 }
 
-// maxFreeCommits is how many commits are kept to be used again, and maxPooledTableBytes how large a table may be that is kept with one.
+// maxFreeCommits is the size of the commit pool. maxPooledTableBytes is the largest entry table
+// that a pooled commit keeps.
 const (
 	maxFreeCommits      = 64
 	maxPooledTableBytes = 128 << 10
 )
 
-// newCommit returns a commit with nothing in it.
+// newCommit returns an empty commit.
 func (j *Journal) newCommit() *commit {
 	if last := len(j.commits.free) - 1; last >= 0 {
 		c := j.commits.free[last]
@@ -52,7 +53,8 @@ func (j *Journal) newCommit() *commit {
 	return c
 }
 
-// recycle takes back a commit that nobody refers to any more. Nothing of it is left but memory, so a use after this shows.
+// recycle returns an unreferenced commit to the pool. It clears everything but the memory, to
+// expose any use after release.
 func (p *commitPipeline) recycle(c *commit) {
 	if len(p.free) == maxFreeCommits {
 		return
@@ -64,7 +66,7 @@ func (p *commitPipeline) recycle(c *commit) {
 	p.free = append(p.free, c)
 }
 
-// bytes is what the commit would take if it were sealed now.
+// bytes returns the size that the commit would have if it were sealed now.
 func (c *commit) bytes(previousTable int) int {
 	return roundUp(HeaderBytes + c.payload + len(c.table) + previousTable)
 }

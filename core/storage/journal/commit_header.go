@@ -13,16 +13,16 @@ const HeaderBytes = 128
 
 const (
 	commitMagic = 0x4a434d54 // "JCMT"
-	flagClosing = 1          // the last commit of a clean stop (rule J4)
+	flagClosing = 1          // the last commit of a clean shutdown (rule J4)
 )
 
-// Location is a place in the journal.
+// Location is a position in the journal.
 type Location struct {
 	Segment  uint32
 	Position uint32
 }
 
-// Before says whether the place comes before another one.
+// Before reports whether the location precedes another.
 func (l Location) Before(other Location) bool {
 	return l.Segment < other.Segment || l.Segment == other.Segment && l.Position < other.Position
 }
@@ -71,7 +71,7 @@ func (h *commitHeader) encode(p []byte) (hash uint64) {
 	return uint64(sum)<<32 | uint64(h.payloadSum)
 }
 
-// parseHeader reads a header of this journal. ok is false for anything that is not a whole one.
+// parseHeader decodes a commit header. ok is false unless it is an intact header of this journal.
 func parseHeader(p []byte, journalID [16]byte) (h commitHeader, hash uint64, ok bool) {
 	be := binary.BigEndian
 	if len(p) < HeaderBytes || be.Uint32(p) != commitMagic || be.Uint16(p[4:]) != HeaderBytes {
@@ -96,7 +96,7 @@ func parseHeader(p []byte, journalID [16]byte) (h commitHeader, hash uint64, ok 
 	return h, uint64(sum)<<32 | uint64(h.payloadSum), true
 }
 
-// verifyBody checks the rest of a commit against its header. p is the whole commit.
+// verifyBody verifies the rest of a commit against its header. p is the whole commit.
 func (h *commitHeader) verifyBody(p []byte) (payload, table []byte, err error) {
 	payload = p[HeaderBytes : HeaderBytes+h.payload]
 	table = p[HeaderBytes+h.payload : HeaderBytes+h.payload+h.table]
@@ -112,14 +112,16 @@ func (h *commitHeader) verifyBody(p []byte) (payload, table []byte, err error) {
 // roundUp returns n rounded up to whole blocks.
 func roundUp(n int) int { return (n + env.BlockBytes - 1) &^ (env.BlockBytes - 1) }
 
-// span is a part of a commit's payload.
+// span is a range of a commit's payload.
 type span struct{ from, to int }
 
-// minChecksumReuseBytes is how long a batch is whose checksum is worth more than another look at its bytes.
+// minChecksumReuseBytes is the batch size from which reusing the batch's CRC is cheaper than
+// checksumming its bytes again.
 const minChecksumReuseBytes = 16 << 10
 
-// payloadSum returns the checksum of the payload. A large batch has brought its own, which was checked before it came here, and
-// its bytes are not read once more; should they have changed since, the commit is as damaged as the batch is.
+// payloadSum returns the checksum of the payload. For a large batch it reuses the batch's own CRC,
+// which was verified on arrival. If the bytes have changed since, the commit fails verification
+// just as the batch does.
 func (c *commit) payloadSum(payload []byte) uint32 {
 	sum, at := uint32(0), 0
 	for _, s := range c.checksummed {

@@ -42,7 +42,8 @@ func mustWait[T any](t *task.Task, p *task.Pending[T]) T {
 	return value
 }
 
-// newJournalWithCommits returns a stopped machine whose journal holds count commits of one batch each, and where they stand.
+// newJournalWithCommits returns a stopped machine whose journal holds count commits of one batch
+// each, and their locations.
 func newJournalWithCommits(t *testing.T, count, size int, clean bool) (*harness, *history, []Location) {
 	t.Helper()
 	r := newHarness(1, simdisk.PosixMin, smallOptions)
@@ -56,7 +57,7 @@ func newJournalWithCommits(t *testing.T, count, size int, clean bool) (*harness,
 		at = append(at, Location{last.Segment, last.Position - HeaderBytes})
 	}
 	if !clean {
-		r.advance(12 * time.Millisecond) // the successor, rule J4
+		r.advance(12 * time.Millisecond) // the witness commit, rule J4
 		r.crash(simdisk.PowerLoss)
 	} else if err := r.close(); err != nil {
 		t.Fatal(err)
@@ -71,7 +72,7 @@ func flip(at int) func([]byte) []byte {
 	}
 }
 
-// A damaged commit that was durable costs no more than the batches whose own bytes are damaged (rule J5).
+// Corruption of a durable commit loses only the batches whose own bytes are corrupt (rule J5).
 func TestACorruptCommitIsMended(t *testing.T) {
 	const size = 5000
 	payload := len(newBatch(0, size))
@@ -130,8 +131,9 @@ func TestACorruptCommitIsMended(t *testing.T) {
 	}
 }
 
-// Nothing of a damaged commit may be left, and still it is known in which segment it stood: a wrong one would pass for what is
-// needed of the journal, or be recycled under batches that stand there.
+// Recovery must determine a corrupt commit's segment even if nothing of the commit remains. With
+// the wrong segment, it would retain the wrong part of the journal, or recycle a segment that still
+// holds batches.
 func TestADamagedCommitIsMendedWhereItStood(t *testing.T) {
 	const count = 10
 	_, _, at := newJournalWithCommits(t, count, 12000, true)
@@ -179,7 +181,7 @@ func TestATornTailIsDropped(t *testing.T) {
 		r.step(func() { r.append(&s, 100) })
 		r.advance(time.Millisecond)
 		r.step(func() { r.append(&s, 5000) })
-		r.advance(time.Millisecond) // durable, but nothing says so yet
+		r.advance(time.Millisecond) // durable, but not yet declared so
 		r.crash(simdisk.PowerLoss)
 		end := int(s.items[1].at.Position) - HeaderBytes + cut
 		r.editFile(firstSegment, func(p []byte) []byte {
@@ -212,7 +214,7 @@ func TestADroppedCommitNeverComesBack(t *testing.T) {
 	r.step(func() { r.append(&s, 100) })
 	r.advance(time.Millisecond)
 	r.step(func() { r.append(&s, 5000) })
-	r.step(func() { r.append(&s, 200) }) // in flight together: neither says that the other is durable
+	r.step(func() { r.append(&s, 200) }) // both in flight, so neither declares the other durable
 	r.advance(time.Millisecond)
 	r.crash(simdisk.PowerLoss)
 	second := int(s.items[1].at.Position) - HeaderBytes + env.BlockBytes
@@ -227,7 +229,7 @@ func TestADroppedCommitNeverComesBack(t *testing.T) {
 		t.Fatalf("%d entries behind the tear", len(r.replayed.items))
 	}
 	r.crash(simdisk.PowerLoss)
-	// The next life wrote the same batch there, and its write tore the other way round.
+	// The next process wrote the same batch there, and the other half of that write was torn.
 	r.editFile(firstSegment, func(p []byte) []byte {
 		copy(p[second:], lost)
 		return p
@@ -238,7 +240,7 @@ func TestADroppedCommitNeverComesBack(t *testing.T) {
 	}
 }
 
-// patchWithChecksum changes bytes under a checksum.
+// patchWithChecksum changes bytes and updates the checksum that covers them.
 func patchWithChecksum(change func([]byte), from, to, sum int) func([]byte) []byte {
 	return func(p []byte) []byte {
 		change(p)
@@ -320,7 +322,7 @@ func TestEitherCheckpointIsEnough(t *testing.T) {
 	}
 }
 
-// closedAtOnce returns a machine whose journal was told to close in the step of its last append.
+// closedAtOnce returns a machine whose journal was closed in the same step as its last append.
 func closedAtOnce(synced bool) (*harness, *history) {
 	o := smallOptions
 	o.Synced = synced
@@ -331,7 +333,7 @@ func closedAtOnce(synced bool) (*harness, *history) {
 	r.advance(time.Millisecond)
 	started := r.kernel.Now()
 	r.runTask(func(t *task.Task) {
-		r.append(&s, 100) // not yet in a commit of its own when the closing one comes
+		r.append(&s, 100) // still in the open commit when Close is called
 		if err := r.journal.Close(t); err != nil {
 			panic(err)
 		}
@@ -364,10 +366,10 @@ func TestTheClosingCommitVouchesForTheLastOne(t *testing.T) {
 	}
 }
 
-// When neither the commit nor its successor says what it held, nothing is guessed.
+// If both copies of a commit's table are lost, recovery fails instead of guessing.
 func TestACommitThatNobodyKnowsStopsTheStart(t *testing.T) {
 	r, _, at := newJournalWithCommits(t, 5, 5000, true)
-	r.editFile(firstSegment, flip(int(at[2].Position)+30)) // the header, and so the place of its table
+	r.editFile(firstSegment, flip(int(at[2].Position)+30)) // the header, which locates the table
 	r.editFile(firstSegment, func(p []byte) []byte {
 		next := p[at[3].Position:]
 		copyAt := HeaderBytes + binary.BigEndian.Uint32(next[60:]) + binary.BigEndian.Uint32(next[64:])
@@ -393,7 +395,7 @@ func TestTheLastCommitGetsASuccessorInTime(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin, smallOptions)
 	r.mustOpen()
 	var s history
-	for range 9 { // the first one's time is nearly over when the last one comes
+	for range 9 { // the first commit's witness delay has almost expired when the last arrives
 		r.step(func() { r.append(&s, 100) })
 		r.advance(time.Millisecond)
 	}
@@ -422,7 +424,7 @@ func TestDamagedColdBytesAreNotServed(t *testing.T) {
 	})
 }
 
-// corruptByte rots a byte under a running process.
+// corruptByte corrupts a byte on disk while the process is running.
 func (r *harness) corruptByte(path string, at int64) {
 	r.runTask(func(t *task.Task) {
 		f := mustWait(t, r.journal.env.Disk.Open(path, env.OpenExisting))
@@ -431,8 +433,9 @@ func (r *harness) corruptByte(path string, at int64) {
 	})
 }
 
-// Under durability=replicated commits are synced long after they got their successors. Once they are, and nothing else comes, another
-// one says so: damage to any of them is known for what it is.
+// Under durability=replicated, commits are synced long after their successors were written. If the
+// journal is idle after the sync, a witness commit declares them durable, so that their corruption
+// is not mistaken for a torn write.
 func TestWhatWasSyncedLaterHasAWitness(t *testing.T) {
 	for which := range 5 {
 		o := smallOptions

@@ -12,12 +12,12 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// A crashScenario is small enough to try every crash of: a script of a few commits on one journal. Each inner list is what one
-// step appends, as rig.append takes it.
+// A crashScenario is a script of a few commits, small enough to try every possible crash of it.
+// Each inner list holds the appends of one step, as arguments of harness.append.
 type crashScenario struct {
 	name   string
 	steps  [][]int
-	gap    time.Duration // between steps
+	gap    time.Duration // pause between steps
 	synced bool
 	early  bool // several commits in flight
 	close  bool
@@ -35,19 +35,19 @@ var crashScenarios = []crashScenario{
 }
 
 const (
-	statesPerCrash = 32 // tried at one point; where there are more, so many samples
+	statesPerCrash = 32 // crash states per point; a sample if there are more
 )
 
-// crashExplorer is one script being crashed at every event.
+// crashExplorer crashes one scenario at every event.
 type crashExplorer struct {
 	*harness
 	scenario  crashScenario
 	violation []string
 	issued    history
-	must      [2]int // entries that survive, by kind of crash
+	must      [2]int // number of entries that must survive, by kind of crash
 	states    int
 	points    int
-	seen      map[uint64]bool // states already recovered, with what must be in them
+	seen      map[uint64]bool // states already checked, including their required entries
 }
 
 var exploreSeeds = flag.Int("explore.seeds", 1, "how often every small world is explored, each time with other latencies")
@@ -56,7 +56,7 @@ func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: a crash at every moment of small worlds")
 	}
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // machines are cloned by the thousand
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the test clones thousands of machines
 	began := time.Now()
 	var states, points atomic.Int64
 	t.Run("worlds", func(t *testing.T) {
@@ -94,7 +94,7 @@ func newCrashExplorer(w crashScenario, s simdisk.Strictness, seed uint64) *crash
 	return e
 }
 
-// run tells the script and crashes it at every event, up to the first state that is wrong.
+// run runs the scenario and crashes it at every event, stopping at the first violation.
 func (e *crashExplorer) run() {
 	defer e.kernel.End()
 	ended := false
@@ -124,7 +124,7 @@ func (e *crashExplorer) run() {
 	})
 	var last [5]uint64
 	for !ended && len(e.violation) == 0 {
-		e.kernel.Run(e.kernel.Now() + 20) // no two events of one machine are nearer
+		e.kernel.Run(e.kernel.Now() + 20) // the minimum time between two events of one machine
 		now := [5]uint64{uint64(e.machine.InFlight()), e.machine.Operations, uint64(len(e.issued.items))}
 		if e.journal != nil {
 			now[3], now[4] = e.journal.marks.Written, e.journal.marks.Durable
@@ -160,10 +160,11 @@ func (e *crashExplorer) crashHere() {
 	}
 }
 
-// recover opens what a crash left and compares it. Every eighth state goes on: another commit, another power loss.
+// recover opens a crash state and checks it. Every eighth state continues with another commit and
+// another power loss.
 func (e *crashExplorer) recover(left *simdisk.Machine, must int) error {
 	r := newHarnessOnDisk(left, uint64(e.states), e.options)
-	defer r.kernel.End() // or its tasks keep the whole world in memory
+	defer r.kernel.End() // otherwise its tasks keep the whole simulation in memory
 	if err := r.open(); err != nil {
 		return err
 	}

@@ -6,43 +6,43 @@ import (
 	"fmt"
 )
 
-// Kind says what an entry does to a log (rule J8).
+// Kind identifies what an entry does to a log (rule J8).
 type Kind uint8
 
-// The kinds of entries. Numbers are on disk; never change one.
+// Entry kinds. The numbers are stored on disk and must never change.
 const (
-	Create         Kind = 1  // binds a log number to topic id, partition and folder name (rule J7)
-	Append         Kind = 2  // batches: epoch, base, end; their bytes are in the payload
-	Truncate       Kind = 3  // the log ends at End
-	Reset          Kind = 4  // the log is empty and starts at End
-	StartMoved     Kind = 5  // the log starts at End
-	EpochStart     Kind = 6  // Epoch starts at End
-	Drop           Kind = 7  // the log is gone
-	CorruptRange   Kind = 8  // [Base, End) may be damaged
-	Vote           Kind = 9  // the whole quorum state, opaque in Body
+	Create         Kind = 1  // binds a log number to a topic ID, partition and directory name (rule J7)
+	Append         Kind = 2  // appends the batches in the payload, with Epoch, Base and End
+	Truncate       Kind = 3  // truncates the log to End
+	Reset          Kind = 4  // empties the log and restarts it at End
+	StartMoved     Kind = 5  // advances the log start offset to End
+	EpochStart     Kind = 6  // leader epoch Epoch starts at End
+	Drop           Kind = 7  // deletes the log
+	CorruptRange   Kind = 8  // [Base, End) may be corrupt
+	Vote           Kind = 9  // the complete quorum state, opaque in Body
 	BrokerEpoch    Kind = 10 // the broker epoch of a confirmed registration, in Base (rule S10)
-	DurabilityMode Kind = 11 // the durability in force, in Base (rule J17)
-	Relocated      Kind = 12 // batches that an append gave to the log stand here too: recovery wrote them anew; never required
-	Replaced       Kind = 13 // compaction put one segment in the place of others; Body says which and how. Only from format 2 on
-	Filed          Kind = 14 // batches that the log's files had durably before this entry: Body describes them. Only from format 3 on
-	Written        Kind = 15 // batches that the log's files had before this entry, maybe in the system's memory alone. Only from format 4 on
-	Synced         Kind = 16 // the log's files are durable up to End. Only from format 4 on
+	DurabilityMode Kind = 11 // the durability setting in effect, in Base (rule J17)
+	Relocated      Kind = 12 // a copy of appended batches that recovery rewrote; never required
+	Replaced       Kind = 13 // compaction replaced segments with the one that Body describes; since format 2
+	Filed          Kind = 14 // Body describes batches that are already durable in the segment file; since format 3
+	Written        Kind = 15 // like Filed, but the batches may be only in the page cache; since format 4
+	Synced         Kind = 16 // the log's files are durable up to End; since format 4
 )
 
-// Flags of an entry.
+// Entry flags.
 const (
-	FlagRequired      uint8 = 1 // a reader that does not know the kind stops
-	FlagStartsSegment uint8 = 2 // an append that starts a segment of its log
+	FlagRequired      uint8 = 1 // a reader that does not know the kind must fail
+	FlagStartsSegment uint8 = 2 // the append starts a new segment of its log
 )
 
-// Entry is one row of a commit's table. On disk:
+// Entry is one entry of a commit's table. Its encoding is:
 //
 //	kind uint8, flags uint8, body bytes uint16, log uint64, body
 //
-// The body is base int64, end int64, epoch int32, payload position uint32 (from the commit's start), payload bytes
-// uint32, and then whatever the kind adds (topic id, partition and name; a quorum state; an idempotent producer, its epoch, the
-// first sequence and the greatest timestamp of a batch). The payload of the kinds Filed and Synced is what the log's file has after its last
-// whole block.
+// The body is base int64, end int64, epoch int32, payload position uint32 (from the start of the
+// commit) and payload bytes uint32, followed by kind-specific fields: the topic ID, partition and
+// name; the quorum state; or a batch's producer ID, producer epoch, base sequence and max
+// timestamp. The payload of a Filed or Synced entry is the partial last block of the segment file.
 type Entry struct {
 	Kind     Kind
 	Flags    uint8
@@ -61,7 +61,7 @@ const (
 	maxEntryBodyBytes = 1 << 15
 )
 
-// size returns the bytes the entry takes in a table.
+// size returns the encoded size of the entry.
 func (e *Entry) size() int { return entryHeaderBytes + entryFixedBytes + len(e.Body) }
 
 func (e *Entry) append(p []byte) []byte {
@@ -78,8 +78,8 @@ func (e *Entry) append(p []byte) []byte {
 
 var errMalformedTable = errors.New("journal table is malformed")
 
-// parseTable calls visit for every entry of a table, in order. Bodies point into p.
-// Errors: a malformed table, an unknown required kind, what visit returns.
+// parseTable calls visit for each entry of a table, in order. Bodies alias p. It fails on a
+// malformed table, an unknown required kind, or an error from visit.
 func parseTable(p []byte, visit func(Entry) error) error {
 	for len(p) > 0 {
 		if len(p) < entryHeaderBytes+entryFixedBytes {

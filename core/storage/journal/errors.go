@@ -6,25 +6,28 @@ import (
 	"barnabas/core/env"
 )
 
-// ErrFull is returned when data may not enter the journal until somebody makes room on the disk (rule J14).
+// ErrFull is returned when the journal accepts no data until disk space is freed (rule J14).
 var ErrFull = errors.New("the journal is full")
 
-// ErrBusy is returned when data may not enter the journal yet: partition logs have to catch up, and OnCapacity tells when.
+// ErrBusy is returned when the journal accepts no data until writeback catches up. OnCapacity
+// signals when to retry.
 var ErrBusy = errors.New("the journal is full until partition logs have caught up")
 
-// ErrOffline is returned when the journal failed: its directory is offline until a restart (rules S5, S14).
+// ErrOffline is returned after the journal has failed. Its directory is offline until a restart
+// (rules S5, S14).
 var ErrOffline = errors.New("the log directory is offline")
 
-// ErrSync is a failed sync: whatever else it says, it is never tried again. Another one would succeed and prove nothing.
+// ErrSync marks a failed sync. It is never retried, whatever the cause, because a second sync would
+// succeed without making the data durable.
 var ErrSync = errors.New("a sync failed")
 
-// retryable says whether an error tells of a want that may go away: nothing happened then, and the same may be tried again
-// (rule S5).
+// retryable reports whether the error is a temporary resource shortage. The operation then had no
+// effect and may be retried (rule S5).
 func retryable(err error) bool {
 	return !errors.Is(err, ErrSync) && (errors.Is(err, env.ErrNoSpace) || errors.Is(err, env.ErrTooManyFiles))
 }
 
-// Advice says what is wanted where an error tells of a want, and what to do.
+// Advice names the resource that a shortage error is about, and what the operator can do.
 func Advice(want error) string {
 	if errors.Is(want, env.ErrTooManyFiles) {
 		return "the process may open no more files: raise its limit (ulimit -n)"

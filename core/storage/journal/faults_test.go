@@ -11,12 +11,12 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// faultyDisk is a disk some of whose operations fail. It changes nothing else.
+// faultyDisk wraps a disk and fails selected operations.
 type faultyDisk struct {
 	env.Disk
 	loop *task.Loop
 	fail func(operation, path string) error
-	log  []string // what reached it: operation and path
+	log  []string // the operations received, with their paths
 	open int
 }
 
@@ -26,7 +26,8 @@ type faultyFile struct {
 	path string
 }
 
-// injectFaults puts a faulty disk before the rig's and returns where the next one will be.
+// injectFaults wraps the harness's disk in a faultyDisk, and returns a pointer through which the
+// next process's wrapper can be reached.
 func (r *harness) injectFaults(fail func(operation, path string) error) **faultyDisk {
 	at := new(*faultyDisk)
 	r.wrap = func(r *harness, disk env.Disk) env.Disk {
@@ -136,7 +137,7 @@ func TestAFailedWriteTakesTheJournalOffline(t *testing.T) {
 			if err := r.journal.CheckCapacity(1); !errors.Is(err, ErrOffline) || !errors.Is(err, errBroken) {
 				t.Errorf("there is room: %v", err)
 			}
-			// Nothing is tried again, and nothing else is promised, also when the device is well again.
+			// Nothing is retried or acknowledged, even after the device recovers.
 			broken = false
 			count, marks := len((*disk).log), r.journal.Marks()
 			r.advance(3 * time.Second)
@@ -216,7 +217,7 @@ func TestAfterAFailureAFullDeviceIsNotTriedAgain(t *testing.T) {
 	}
 }
 
-// earlyCommitProbe seals commits though others are in flight.
+// earlyCommitProbe seals commits while others are in flight.
 type earlyCommitProbe struct{ env.NoProbe }
 
 func (earlyCommitProbe) Chance(site env.BuggifyPoint) bool { return site == env.BuggifyCommitEarly }
@@ -255,7 +256,8 @@ func TestAFullDiskDelaysTheNextSegment(t *testing.T) {
 	}
 }
 
-// A full disk is no want while there is a spare: those that are recycled while another one is made count too.
+// A full disk does not starve the journal while it has a spare, including one recycled while
+// another is being created.
 func TestASegmentThatIsRecycledMeanwhileEndsTheWantOfRoom(t *testing.T) {
 	for _, c := range []struct {
 		name   string

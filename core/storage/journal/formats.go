@@ -2,10 +2,13 @@ package journal
 
 import "barnabas/core/assert"
 
-// The formats. A journal is begun with the first. Kinds of entries that came later have formats of their own: a checkpoint says so before
-// there is any such entry, and a version that does not know the kind refuses that checkpoint. So a folder in which a kind was never used
-// stays readable by versions that do not know it. Nothing else differs, and headers of segments are always of the first format. features
-// are the required-feature bits that are known: none yet.
+// Journal formats. A new journal has the first format. Entry kinds that were added later have their
+// own formats: a checkpoint records the format before the first such entry is appended, and older
+// versions reject that checkpoint. A directory that never used a kind therefore stays readable by
+// versions that do not know it. Nothing else differs, and segment headers always have the first
+// format.
+//
+// features holds the known required-feature bits. There are none yet.
 const (
 	formatBase     = 1
 	formatReplaced = 2
@@ -15,7 +18,7 @@ const (
 	featuresKnown  = 0
 )
 
-// formatOf returns the first format that has the kind.
+// formatOf returns the first format that supports the kind.
 func formatOf(k Kind) uint16 {
 	switch k {
 	case Replaced:
@@ -29,20 +32,21 @@ func formatOf(k Kind) uint16 {
 	}
 }
 
-// Allow has the next checkpoint say that the journal may hold entries of the kind.
+// Allow makes the next checkpoint record a format that supports the kind.
 func (j *Journal) Allow(k Kind) { j.format = max(j.format, formatOf(k)) }
 
-// Allows says whether a durable checkpoint says so: only then such an entry may be appended.
+// Allows reports whether a durable checkpoint's format supports the kind. Only then may such an
+// entry be appended.
 func (j *Journal) Allows(k Kind) bool { return j.lastCheckpoint.format >= formatOf(k) }
 
-// checkKind looks at an entry that is appended.
+// checkKind asserts that the format allows an appended entry.
 func (j *Journal) checkKind(k Kind) {
 	assert.That(formatOf(k) == formatBase || j.Allows(k),
 		"a version that does not know an entry refuses the journal before it meets it")
 }
 
-// replayEntry redoes an entry. Where recovery began at the checkpoint before the one that allowed this kind, the journal has its format all
-// the same.
+// replayEntry replays an entry. It raises the journal's format to the one that the entry needs,
+// because recovery may have started at a checkpoint from before the upgrade.
 func (c *recovery) replayEntry(e Entry, after Moment, at Location, payload []byte) error {
 	c.j.Allow(e.Kind)
 	return c.redo.Entry(e, after, at, payload)

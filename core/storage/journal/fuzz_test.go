@@ -9,7 +9,7 @@ import (
 	"barnabas/core/env"
 )
 
-// goldenBytes reads a golden hexdump back.
+// goldenBytes parses a golden hex dump.
 func goldenBytes(f *testing.F, name string) []byte {
 	text, err := os.ReadFile(filepath.Join("testdata", name+".hex"))
 	if err != nil {
@@ -18,8 +18,8 @@ func goldenBytes(f *testing.F, name string) []byte {
 	return undump(f, string(text))
 }
 
-// FuzzInspect reads damaged segments, commits, tables of entries and checkpoints. None may panic, what is found lies within
-// the file, and an inspection ends.
+// FuzzInspect inspects corrupt segments, commits, entry tables and checkpoints. Inspection must
+// terminate without a panic, and all findings must be within the file.
 func FuzzInspect(f *testing.F) {
 	header, commit := goldenBytes(f, "segment"), goldenBytes(f, "commit-1")
 	segment := make([]byte, 3*env.BlockBytes)

@@ -14,10 +14,11 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// The format is frozen: what these files hold is on disks. Write them anew (-update) only for a new format version.
+// The golden files pin the on-disk format. Regenerate them with -update only for a new format
+// version.
 var update = flag.Bool("update", false, "write golden files anew")
 
-// field is a named run of bytes, as doc.go lists them.
+// field is a named byte range, as listed in doc.go.
 type field struct {
 	name  string
 	bytes int
@@ -89,7 +90,7 @@ var checkpointFields = []field{
 	{"crc", 4},
 }
 
-// dump writes bytes as annotated hexadecimal, a field a line.
+// dump formats bytes as annotated hex, one field per line.
 func dump(p []byte, fields ...field) string {
 	var text strings.Builder
 	at := 0
@@ -106,7 +107,7 @@ func dump(p []byte, fields ...field) string {
 	return text.String()
 }
 
-// undump reads what dump wrote.
+// undump is the inverse of dump.
 func undump(t testing.TB, text string) (p []byte) {
 	for line := range strings.Lines(text) {
 		if words := strings.Fields(line); len(words) > 0 && words[0] != "#" {
@@ -138,7 +139,7 @@ func golden(t *testing.T, name, got string) string {
 	return string(want)
 }
 
-// goldenEntries are one commit of every kind of entry, and a second one.
+// goldenEntries are a commit with every kind of entry, and a second commit.
 func goldenEntries() [][]Entry {
 	return [][]Entry{{
 		{Kind: Create, Flags: FlagRequired, Log: 1, Body: append([]byte{0: 0xaa, 15: 0xbb, 19: 7}, "orders-7"...)},
@@ -205,7 +206,7 @@ func TestTheFormatOnDiskIsFrozen(t *testing.T) {
 	golden(t, "commit-3-closing", dump(segment[12288:12288+sizeOf(closing)], closing...))
 }
 
-// An entry of the last format, in a commit of its own.
+// An entry of the latest format, in its own commit.
 func TestTheEntryOfLargeAppendsIsFrozen(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered, smallOptions)
 	r.mustOpen()
@@ -293,7 +294,7 @@ func (k *entryRecorder) Relocated(BatchRef, Location) {}
 func (k *entryRecorder) Snapshot(Moment, Location) ([][]byte, uint32)               { return nil, 1 }
 func (k *entryRecorder) CorruptEntry(Entry, Moment, Location, []byte, string) error { return nil }
 
-// writeFile writes a file in a folder that may not be there yet.
+// writeFile writes a file, creating its directory if needed.
 func (r *harness) writeFile(t *testing.T, path string, p []byte) {
 	t.Helper()
 	disk := r.startProcess().Disk

@@ -16,25 +16,25 @@ import (
 
 var directoryID = [16]byte{0: 0xd1, 15: 0x01}
 
-// smallOptions are options under which segments roll, chunks are dropped and the journal fills up soon.
+// smallOptions make segments roll, chunks get evicted and the journal fill up quickly.
 var smallOptions = Options{
 	Dir: "data", SegmentBytes: 64 << 10, BytesMax: 512 << 10, CommitBytesMax: 16 << 10, ArenaBytesMax: 96 << 10,
 	ChunkBytes: 16 << 10, Synced: true,
 }
 
-// harness is one simulated machine, and a journal on it.
+// harness is one simulated machine with a journal.
 type harness struct {
 	host    *simworld.Machine
-	kernel  *kernel.Kernel   // of its world
-	node    *kernel.Node     // of the host
+	kernel  *kernel.Kernel   // the simulation kernel
+	node    *kernel.Node     // the simulated host
 	machine *simdisk.Machine // the host's disk
 	loop    *task.Loop
 	seed    uint64
 	starts  uint64
-	wrap    func(*harness, env.Disk) env.Disk // puts a fault injector before the disk
+	wrap    func(*harness, env.Disk) env.Disk // wraps the disk in a fault injector
 
 	options     Options
-	recyclesAll bool // see story
+	recyclesAll bool // see history
 	probe       env.Probe
 	journal     *Journal
 	replayed    *history
@@ -46,7 +46,7 @@ func newHarness(seed uint64, s simdisk.Strictness, o Options) *harness {
 	return newHarnessOn(simworld.New(env.NewRandom(seed, 11)).Add(simdisk.Plain(s)), seed, o)
 }
 
-// newHarnessOnDisk returns a rig of its own that goes on with a machine no process uses.
+// newHarnessOnDisk returns an independent harness on a machine that no process is using.
 func newHarnessOnDisk(machine *simdisk.Machine, seed uint64, o Options) *harness {
 	return newHarnessOn(simworld.New(env.NewRandom(seed, 11)).AddWith(machine), seed, o)
 }
@@ -55,7 +55,7 @@ func newHarnessOn(host *simworld.Machine, seed uint64, o Options) *harness {
 	return &harness{host: host, kernel: host.Kernel, node: host.Node, machine: host.Disk, seed: seed, options: o, probe: env.NoProbe{}}
 }
 
-// runTask runs a story to its end.
+// runTask runs a task to completion.
 func (r *harness) runTask(fn func(t *task.Task)) {
 	ended := false
 	r.loop.Go("story", func(t *task.Task) {
@@ -70,13 +70,13 @@ func (r *harness) runTask(fn func(t *task.Task)) {
 	}
 }
 
-// step has f run within one step.
+// step runs f within one event loop step.
 func (r *harness) step(f func()) { r.host.Do(f) }
 
-// advance lets time go by.
+// advance advances virtual time.
 func (r *harness) advance(d time.Duration) { r.kernel.Run(r.kernel.Now().Add(d)) }
 
-// startProcess starts a process that has no journal open.
+// startProcess starts a process without opening the journal.
 func (r *harness) startProcess() env.Env {
 	r.starts++
 	e := r.host.Start()
@@ -85,7 +85,7 @@ func (r *harness) startProcess() env.Env {
 	return e
 }
 
-// startOpen starts a process that opens the journal; run the kernel to let it.
+// startOpen starts a process that opens the journal once the kernel runs.
 func (r *harness) startOpen(opened func(error)) {
 	e := r.startProcess()
 	if r.wrap != nil {
@@ -125,20 +125,20 @@ func (r *harness) open() error {
 	return result
 }
 
-// mustOpen opens and panics if it does not.
+// mustOpen opens the journal and panics on an error.
 func (r *harness) mustOpen() {
 	if err := r.open(); err != nil {
 		panic(err)
 	}
 }
 
-// crash ends the process.
+// crash kills the process.
 func (r *harness) crash(kind simdisk.Crash) {
 	r.host.Crash(kind == simdisk.PowerLoss)
 	r.journal = nil
 }
 
-// close stops cleanly.
+// close shuts down cleanly.
 func (r *harness) close() error {
 	var err error
 	r.runTask(func(t *task.Task) { err = r.journal.Close(t) })
@@ -146,24 +146,24 @@ func (r *harness) close() error {
 	return err
 }
 
-// historyEntry is one entry that was issued.
+// historyEntry is one appended entry.
 type historyEntry struct {
 	number    int64
-	sequence  uint64 // of its commit; 0 once it was recovered
+	sequence  uint64 // sequence of its commit, or 0 once recovered
 	at        Location
 	payload   []byte
 	synced    bool
-	relocated bool // a start wrote it anew, at another place
+	relocated bool // recovery rewrote it at another location
 }
 
 func (i *historyEntry) String() string {
 	return fmt.Sprintf("entry %d (%d bytes, commit %d)", i.number, len(i.payload), i.sequence)
 }
 
-// history is what a journal holds, in order. It is a Redo.
+// history is the ordered contents of a journal. It implements Replayer.
 type history struct {
 	items       []*historyEntry
-	recyclesAll bool // what is in a checkpoint needs no segment any more
+	recyclesAll bool // checkpointed entries need no segments
 }
 
 func (s *history) Entry(e Entry, _ Moment, at Location, payload []byte) error {
@@ -175,7 +175,8 @@ func (s *history) Entry(e Entry, _ Moment, at Location, payload []byte) error {
 	return nil
 }
 
-// CorruptEntry takes an append of a damaged commit for what it is: number −1 − its own if its payload is not whole.
+// CorruptEntry records an append from a corrupt commit. If its payload is invalid, its number n is
+// recorded as −1 − n.
 func (s *history) CorruptEntry(e Entry, after Moment, at Location, payload []byte, _ string) error {
 	if h, err := record.Check(payload); err != nil || int64(h.BaseOffset) != e.Base || h.LeaderEpoch != 1 {
 		e.Base = -1 - e.Base
@@ -183,7 +184,7 @@ func (s *history) CorruptEntry(e Entry, after Moment, at Location, payload []byt
 	return s.Entry(e, after, at, payload)
 }
 
-// Unsynced returns the items with a payload from the place on.
+// Unsynced returns the entries with a payload at or after the location.
 func (s *history) Unsynced(from Location) (pieces []BatchRef) {
 	for _, it := range s.items {
 		if !it.at.Before(from) && len(it.payload) > 0 {
@@ -193,7 +194,7 @@ func (s *history) Unsynced(from Location) (pieces []BatchRef) {
 	return pieces
 }
 
-// Relocated moves an item.
+// Relocated updates an entry's location.
 func (s *history) Relocated(p BatchRef, at Location) {
 	for _, it := range s.items {
 		if it.number == p.Base {
@@ -202,7 +203,7 @@ func (s *history) Relocated(p BatchRef, at Location) {
 	}
 }
 
-// Snapshot returns all items, and that none of them may be recycled.
+// Snapshot encodes all entries and retains their segments.
 func (s *history) Snapshot(_ Moment, position Location) ([][]byte, uint32) {
 	be := binary.BigEndian
 	p := be.AppendUint32(nil, uint32(len(s.items)))
@@ -218,7 +219,7 @@ func (s *history) Snapshot(_ Moment, position Location) ([][]byte, uint32) {
 	return [][]byte{p}, 1
 }
 
-// State takes the items of a snapshot.
+// State loads the entries of a snapshot.
 func (s *history) State(p []byte) error {
 	be := binary.BigEndian
 	n := int(be.Uint32(p))
@@ -233,7 +234,7 @@ func (s *history) State(p []byte) error {
 	return nil
 }
 
-// newBatch returns a whole record batch that no other number has.
+// newBatch returns a valid record batch that is unique to the number.
 func newBatch(number int64, size int) []byte {
 	value := bytes.Repeat([]byte{byte(number)}, size)
 	b := record.NewBuilder(nil, 0, 1)
@@ -241,7 +242,7 @@ func newBatch(number int64, size int) []byte {
 	return b.Finish(record.Offset(number))
 }
 
-// append issues an entry: a batch, or with size < 0 a vote, which must be synced.
+// append appends a batch or, if size < 0, a vote, which must be synced.
 func (r *harness) append(s *history, size int) {
 	number := int64(len(s.items))
 	e, synced := Entry{Kind: Append, Flags: FlagRequired, Log: 1, Base: number, End: number + 1, Epoch: 1}, size < 0
@@ -255,8 +256,8 @@ func (r *harness) append(s *history, size int) {
 	s.items = append(s.items, &historyEntry{number: number, sequence: r.journal.LastSequence(), at: at, payload: payload, synced: synced})
 }
 
-// compare says how what was found differs from what is allowed: the first acked items for sure, then any more of those
-// issued, in order.
+// compare checks the recovered entries: they must be a prefix of the appended ones and include all
+// acknowledged ones.
 func (s *history) compare(found *history, acked int) error {
 	if len(found.items) < acked {
 		return fmt.Errorf("%d entries recovered, %d were acknowledged: %v is lost", len(found.items), acked, s.items[len(found.items)])
@@ -276,7 +277,7 @@ func (s *history) compare(found *history, acked int) error {
 	return nil
 }
 
-// acked counts the items, from the first on, that a commit up to the sequence holds.
+// acked counts the leading entries that are in commits up to the sequence.
 func (s *history) acked(sequence uint64) int {
 	for i, it := range s.items {
 		if it.sequence > sequence {
@@ -286,7 +287,7 @@ func (s *history) acked(sequence uint64) int {
 	return len(s.items)
 }
 
-// borders says whether a count of items ends where a commit ends.
+// isCommitBoundary reports whether the first count entries end at a commit boundary.
 func (s *history) isCommitBoundary(count int) bool {
 	return count == 0 || count >= len(s.items) || s.items[count].sequence == 0 ||
 		s.items[count-1].sequence != s.items[count].sequence

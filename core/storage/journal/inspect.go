@@ -11,7 +11,7 @@ import (
 	"barnabas/core/record"
 )
 
-// SegmentInfo is what the header block of a segment's file says. Nothing in it was believed.
+// SegmentInfo holds the fields of a segment's header block, as found and unvalidated.
 type SegmentInfo struct {
 	Format    uint16
 	Features  uint32
@@ -21,50 +21,52 @@ type SegmentInfo struct {
 	Directory [16]byte
 }
 
-// CommitInfo is what the header of a commit says.
+// CommitInfo holds the fields of a commit header.
 type CommitInfo struct {
 	Sequence, Generation                 uint64
 	KnownDurable                         uint64 // the highest sequence known durable when it was written
 	Hash, PreviousHash                   uint64
-	Closing                              bool // the last of a clean stop
+	Closing                              bool // the last commit of a clean shutdown
 	Total, Payload, Table, PreviousTable uint32
-	Entries                              []byte // its table, for EachEntry; valid while it is told
+	Entries                              []byte // the entry table, for EachEntry; valid only during the callback
 }
 
-// FindingKind says what stands at a place of a segment.
+// FindingKind classifies a range of a segment.
 type FindingKind uint8
 
-// What can stand there.
+// Finding kinds.
 const (
-	Intact  FindingKind = iota // a commit, and every checksum of it is good
-	Corrupt                    // something is wrong with what was durable
-	Torn                       // a commit that was never finished, or dropped by a recovery, and what follows it
-	Unused                     // no commit of this journal, to the end of the file
+	Intact  FindingKind = iota // a commit whose checksums are all valid
+	Corrupt                    // invalid data that had been durable
+	Torn                       // a commit that was never completed or that recovery dropped, and what follows it
+	Unused                     // no commits of this journal up to the end of the file
 )
 
-// Finding is one thing found in a segment.
+// Finding describes one range of a segment.
 type Finding struct {
 	Kind     FindingKind
 	Position uint32
-	Sequence uint64     // of the commit; 0: nothing tells
-	Commit   CommitInfo // of one whose header is good
-	Problem  string     // what is wrong
+	Sequence uint64     // the commit's sequence, or 0 if unknown
+	Commit   CommitInfo // set if the commit header is valid
+	Problem  string     // what is wrong with the range
 }
 
-// InspectContext is what other files say of the journal: its checkpoints, and the segment after the one that is looked at.
+// InspectContext is what the checkpoints and the next segment reveal about the segment being
+// inspected.
 type InspectContext struct {
-	Durable          uint64 // the highest sequence that was durable
-	Covered          uint64 // the highest sequence that a checkpoint covers, whether or not it was known durable then
-	Generation       uint64 // older commits beyond Durable and Covered were dropped by a recovery
-	Next             uint64 // the sequence of the first commit of the next segment; 0: it has none
-	NextUnrecognized bool   // something stands at the start of the next segment that is no commit
+	Durable          uint64 // the highest sequence known durable
+	Covered          uint64 // the highest sequence that a checkpoint covers, whether or not it was known durable
+	Generation       uint64 // commits of older generations beyond Durable and Covered were dropped by recovery
+	Next             uint64 // sequence of the next segment's first commit, or 0 if it has none
+	NextUnrecognized bool   // the next segment starts with data that is not a commit
 }
 
-// ErrNotJournal says that a file is no segment, or no checkpoint, of a journal.
+// ErrNotJournal means that a file is not a journal segment or checkpoint.
 var ErrNotJournal = errors.New("the file does not begin as a file of a journal does")
 
-// InspectHeader reads the header block of a segment's file. wrong says what contradicts it; number is the one in the file's
-// name, negative if it has another name. Errors: the reader's; ErrNotJournal.
+// InspectHeader reads the header block of a segment file and describes any inconsistency in it.
+// number is the segment number from the file name, or negative if the name has none. It returns the
+// reader's errors or ErrNotJournal.
 func InspectHeader(r io.ReaderAt, number int64) (info SegmentInfo, problem string, err error) {
 	p := make([]byte, 68)
 	if n, err := readAt(r, p, 0); err != nil || n < len(p) || string(p[:8]) != segmentMagic {
@@ -88,9 +90,10 @@ func InspectHeader(r io.ReaderAt, number int64) (info SegmentInfo, problem strin
 	return info, "", nil
 }
 
-// InspectSegment tells visit what a segment's file of so many bytes holds, in order, without the rest of the journal: a bad
-// commit counts as damaged when a later one of the file, or what is known, says that it had been durable, else as torn (rule
-// J3). At most one commit is in memory at a time. Errors: the reader's; visit's.
+// InspectSegment calls visit, in order, for each range of a segment file of the given size. It
+// needs no other files. An invalid commit is corrupt if a later commit in the file, or the
+// InspectContext, shows that it had been durable, and torn otherwise (rule J3). At most one commit
+// is in memory at a time. It returns the errors of the reader and of visit.
 func InspectSegment(r io.ReaderAt, size int64, info SegmentInfo, known InspectContext, visit func(Finding) error) error {
 	in := &inspector{reader: r, size: size, segment: info, context: known}
 	for at := int64(segmentHeaderBytes); at+env.BlockBytes <= size; {
@@ -106,12 +109,12 @@ func InspectSegment(r io.ReaderAt, size int64, info SegmentInfo, known InspectCo
 	return nil
 }
 
-// InspectNext adds to what is known what the segment after the one of the facts says. number is that of its name. Errors: the
-// reader's.
+// InspectNext adds what the following segment reveals to the context. number is the segment number
+// from that file's name. It returns the reader's errors.
 func (k *InspectContext) InspectNext(r io.ReaderAt, info SegmentInfo, number uint32) error {
 	next, problem, err := InspectHeader(r, int64(number))
 	if errors.Is(err, ErrNotJournal) || err == nil && (problem != "" || next.Journal != info.Journal) {
-		return nil // it is none of this journal's, or it was not begun
+		return nil // it belongs to another journal or is unused
 	}
 	p := make([]byte, env.BlockBytes)
 	if _, err = readAt(r, p, segmentHeaderBytes); err != nil {
@@ -127,18 +130,18 @@ func (k *InspectContext) InspectNext(r io.ReaderAt, info SegmentInfo, number uin
 	return nil
 }
 
-// inspector is on its way through a segment's file.
+// inspector iterates over a segment file.
 type inspector struct {
 	reader  io.ReaderAt
 	size    int64
 	segment SegmentInfo
 	context InspectContext
-	last    commitHeader // the last good commit; its sequence is 0 when there was none
-	hash    uint64       // of it; 0: not known
+	last    commitHeader // the last valid commit; its sequence is 0 if there is none
+	hash    uint64       // hash of last, or 0 if unknown
 	memory  []byte
 }
 
-// inspectAt says what stands at the place, and where to go on; 0: nowhere.
+// inspectAt classifies the range at the position and returns the next position, or 0 at the end.
 func (in *inspector) inspectAt(at int64) (Finding, int64, error) {
 	f := Finding{Position: uint32(at)}
 	h, hash, ok, err := in.headerAt(at)
@@ -156,19 +159,19 @@ func (in *inspector) inspectAt(at int64) (Finding, int64, error) {
 	if f.Problem = h.checksumProblem(p); f.Problem != "" {
 		f, next, err := in.classifyBadCommit(f, at+int64(h.total))
 		if f.Kind == Corrupt && next > 0 {
-			in.last, in.hash = h, hash // its header is good, so the next must follow it
+			in.last, in.hash = h, hash // the header is valid, so the next commit must chain to it
 		}
 		return f, next, err
 	}
 	f.Commit.Entries = p[HeaderBytes+h.payload : HeaderBytes+h.payload+h.table]
 	if f.Problem = h.tableProblem(p); f.Problem != "" {
-		f.Kind = Corrupt // its bytes are what was written, or recovery takes them for it
+		f.Kind = Corrupt // the checksums match, so recovery would accept these bytes
 	}
 	in.last, in.hash = h, hash
 	return f, at + int64(h.total), nil
 }
 
-// follows says whether the commit is the next of the chain, as far as the file tells.
+// follows reports whether the commit continues the chain, as far as this file shows.
 func (in *inspector) follows(h *commitHeader) bool {
 	if in.wasDropped(h) {
 		return false
@@ -176,13 +179,13 @@ func (in *inspector) follows(h *commitHeader) bool {
 	return in.last.sequence == 0 || h.sequence == in.last.sequence+1 && (in.hash == 0 || h.previousHash == in.hash)
 }
 
-// wasDropped says whether the commit was torn once, and dropped by a recovery.
+// wasDropped reports whether an earlier recovery dropped the commit as torn.
 func (in *inspector) wasDropped(h *commitHeader) bool {
 	return h.generation < in.last.generation ||
 		h.sequence > max(in.context.Durable, in.context.Covered) && h.generation < in.context.Generation
 }
 
-// classifyBadCommit decides what a bad place is, by what is found from a later place on.
+// classifyBadCommit classifies an invalid range by scanning for later commits.
 func (in *inspector) classifyBadCommit(f Finding, from int64) (Finding, int64, error) {
 	durable, later, resumeAt := in.context.Durable, false, int64(0)
 	first := commitHeader{}
@@ -222,12 +225,14 @@ func (in *inspector) classifyBadCommit(f Finding, from int64) (Finding, int64, e
 	return f, 0, nil
 }
 
-// rolled says whether the commit stands in the next segment, or may stand there: the rest of this one was too short for it.
+// rolled reports whether the commit is, or may be, in the next segment because it did not fit in
+// this one.
 func (in *inspector) rolled(sequence uint64) bool {
 	return in.context.NextUnrecognized || in.context.Next > 0 && sequence >= in.context.Next
 }
 
-// headerAt reads the header at the place; ok is false unless it is one of this segment that names the place.
+// headerAt reads the commit header at the position. ok is false unless the header is valid and
+// records this location.
 func (in *inspector) headerAt(at int64) (h commitHeader, hash uint64, ok bool, err error) {
 	var p [HeaderBytes]byte
 	if n, err := readAt(in.reader, p[:], at); err != nil || n < len(p) {
@@ -246,7 +251,7 @@ func (in *inspector) read(at int64, size int) ([]byte, error) {
 	return in.memory[:size], err
 }
 
-// InspectCommit reads the bytes of a commit that a recovery has put aside. Why says what is wrong with it.
+// InspectCommit decodes a quarantined commit and describes what is wrong with it.
 func InspectCommit(p []byte) Finding {
 	f := Finding{Kind: Corrupt, Problem: "no header of a commit stands here, or it is damaged"}
 	if len(p) < HeaderBytes {
@@ -275,7 +280,7 @@ func (h *commitHeader) info(hash uint64) CommitInfo {
 	}
 }
 
-// checksumProblem says which checksum of the commit p fails, or "".
+// checksumProblem names the checksum of commit p that fails, or returns "".
 func (h *commitHeader) checksumProblem(p []byte) string {
 	if _, _, err := h.verifyBody(p); err != nil {
 		return err.Error()
@@ -283,7 +288,7 @@ func (h *commitHeader) checksumProblem(p []byte) string {
 	return ""
 }
 
-// tableProblem says what else is wrong with the commit p, or "". Requires: wrong found nothing.
+// tableProblem describes any other defect of commit p, or returns "". The checksums must be valid.
 func (h *commitHeader) tableProblem(p []byte) string {
 	from := HeaderBytes + h.payload
 	if err := parseTable(p[from:from+h.table], func(Entry) error { return nil }); err != nil {
@@ -296,10 +301,11 @@ func (h *commitHeader) tableProblem(p []byte) string {
 	return ""
 }
 
-// EachEntry calls visit for each entry of a commit's table that this version knows. Errors: a malformed table; visit's.
+// EachEntry calls visit for each entry of a known kind in a commit's table. It fails on a malformed
+// table or an error from visit.
 func EachEntry(table []byte, visit func(Entry) error) error { return parseTable(table, visit) }
 
-// readAt fills p as far as the file goes.
+// readAt fills p, stopping at the end of the file.
 func readAt(r io.ReaderAt, p []byte, at int64) (int, error) {
 	n, err := r.ReadAt(p, at)
 	clear(p[n:])
@@ -309,19 +315,19 @@ func readAt(r io.ReaderAt, p []byte, at int64) (int, error) {
 	return n, err
 }
 
-// CheckpointInfo is what a checkpoint says.
+// CheckpointInfo holds the fields of a checkpoint.
 type CheckpointInfo struct {
 	Number, Generation uint64
 	Durable            uint64 // the highest sequence known durable when it was written
-	Sequence, Hash     uint64 // of the last commit it covers
+	Sequence, Hash     uint64 // of the last covered commit
 	Next               Location
 	Oldest             uint32
 	Journal, Directory [16]byte
 	State              []byte
 }
 
-// InspectCheckpoint reads the bytes of a checkpoint's file. empty says that nothing was ever written to it: its place is kept
-// for a checkpoint to come. Errors: what is wrong with it.
+// InspectCheckpoint decodes a checkpoint file. empty means that the file is preallocated but was
+// never written. An error describes what is wrong with the file.
 func InspectCheckpoint(p []byte) (info CheckpointInfo, empty bool, err error) {
 	c, ok, err := parseCheckpoint(p)
 	switch {
@@ -343,14 +349,14 @@ func InspectCheckpoint(p []byte) (info CheckpointInfo, empty bool, err error) {
 // CheckpointName returns the name of one of the two checkpoint files.
 func CheckpointName(which uint64) string { return checkpointName(which) }
 
-// SegmentName returns the name of a segment's file.
+// SegmentName returns the file name of a segment.
 func SegmentName(number uint32) string { return segmentName(number) }
 
-// SegmentNumber returns the number in the name of a segment's file.
+// SegmentNumber parses the segment number from a file name.
 func SegmentNumber(name string) (uint32, bool) { return segmentNumber(name) }
 
-// IsSegment tells a segment by what it begins with.
+// IsSegment reports whether the bytes start with the magic of a journal segment.
 func IsSegment(p []byte) bool { return bytes.HasPrefix(p, []byte(segmentMagic)) }
 
-// IsCheckpoint tells a checkpoint by what it begins with.
+// IsCheckpoint reports whether the bytes start with the magic of a checkpoint.
 func IsCheckpoint(p []byte) bool { return bytes.HasPrefix(p, []byte(checkpointMagic)) }

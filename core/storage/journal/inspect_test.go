@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// inspectFirstSegment returns what the first segment of a stopped machine holds, and says whether the header is good.
+// inspectFirstSegment returns the findings in the first segment of a stopped machine, and whether
+// its header is valid.
 func (r *harness) inspectFirstSegment(t *testing.T, known InspectContext) (findings []Finding) {
 	t.Helper()
 	p, _ := r.machine.Bytes(firstSegment)
@@ -35,7 +36,7 @@ func countFindings(findings []Finding, kind FindingKind) (n int) {
 	return n
 }
 
-// A journal that nothing happened to has whole commits, in order, and nothing behind them.
+// An intact journal has valid commits in order, and nothing after them.
 func TestInspectionOfAGoodJournal(t *testing.T) {
 	r, s, at := newJournalWithCommits(t, 5, 100, true)
 	findings := r.inspectFirstSegment(t, InspectContext{})
@@ -63,7 +64,8 @@ func TestInspectionOfAGoodJournal(t *testing.T) {
 	}
 }
 
-// Damage to any part of any commit is found at its place, as recovery finds it, and what follows is found all the same.
+// Corruption in any part of any commit is reported at its position, in agreement with recovery, and
+// later commits are still found.
 func TestInspectionFindsDamage(t *testing.T) {
 	const size = 5000
 	payload := len(newBatch(0, size))
@@ -92,7 +94,8 @@ func TestInspectionFindsDamage(t *testing.T) {
 	}
 }
 
-// The copy of the table before is checked too: nothing else would tell of damage to it before it is needed.
+// The copy of the previous table is verified too. Nothing else would reveal its corruption before
+// it is needed.
 func TestInspectionFindsDamageToTheCopiedTable(t *testing.T) {
 	r, _, at := newJournalWithCommits(t, 3, 100, false)
 	findings := r.inspectFirstSegment(t, InspectContext{})
@@ -104,7 +107,7 @@ func TestInspectionFindsDamageToTheCopiedTable(t *testing.T) {
 	}
 }
 
-// A last commit that nothing vouches for is torn; with a checkpoint that does, it is damaged.
+// An invalid last commit is torn if nothing declares it durable, and corrupt if a checkpoint does.
 func TestInspectionTellsTornFromDamaged(t *testing.T) {
 	r, s := closedAtOnce(true)
 	findings := r.inspectFirstSegment(t, InspectContext{})
@@ -118,7 +121,7 @@ func TestInspectionTellsTornFromDamaged(t *testing.T) {
 	}
 }
 
-// What a recovery dropped stays dropped, though it is whole again.
+// A commit that recovery dropped stays dropped even if it becomes intact again.
 func TestInspectionLeavesOutWhatWasDropped(t *testing.T) {
 	r, _, _ := newJournalWithCommits(t, 3, 100, false)
 	for known, want := range map[InspectContext]int{{}: 4, {Durable: 2, Generation: 1}: 4, {Durable: 2, Generation: 2}: 2} {
@@ -128,7 +131,7 @@ func TestInspectionLeavesOutWhatWasDropped(t *testing.T) {
 	}
 }
 
-// Headers and checkpoints that are not whole, or of another version, are told.
+// Invalid headers and checkpoints, and those of another version, are reported.
 func TestInspectionOfHeaders(t *testing.T) {
 	r, _, _ := newJournalWithCommits(t, 1, 100, true)
 	p, _ := r.machine.Bytes(firstSegment)
@@ -166,7 +169,7 @@ func TestInspectionOfHeaders(t *testing.T) {
 	}
 }
 
-// A commit that was put aside tells what is left of it.
+// Inspecting a quarantined commit reports what remains of it.
 func TestInspectionOfACommit(t *testing.T) {
 	r, _, at := newJournalWithCommits(t, 2, 100, true)
 	p, _ := r.machine.Bytes(firstSegment)
@@ -185,7 +188,7 @@ func TestInspectionOfACommit(t *testing.T) {
 	}
 }
 
-// A whole commit that does not belong where it stands is no commit there: one of another history, or of another place.
+// An intact commit from another history or another location is not valid where it is found.
 func TestInspectionFindsMisplacedCommits(t *testing.T) {
 	r, _, at := newJournalWithCommits(t, 5, 100, false)
 	other, _, _ := newJournalWithCommits(t, 5, 101, false)

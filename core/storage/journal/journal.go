@@ -7,36 +7,40 @@ import (
 	"barnabas/core/metric"
 )
 
-// Options are the bounds of a journal.
+// Options configures a journal.
 type Options struct {
-	Dir            string
-	SegmentBytes   int // of a new segment; a multiple of env.BlockBytes. Segments become larger for large entries, see segment_grow.go
-	BytesMax       int // of all segments together
+	Dir string
+	// size of a new segment, a multiple of env.BlockBytes; grows for large entries, see
+	// segment_grow.go
+	SegmentBytes   int
+	BytesMax       int // total size of all segments
 	CommitBytesMax int // a commit is sealed at this size; one large entry may exceed it
-	BatchBytesMax  int // the largest entry; 0: half a segment
+	BatchBytesMax  int // the largest entry; 0 means half a segment
 	ArenaBytesMax  int
 	ChunkBytes     int
-	// Synced: a commit is stable when it is durable (durability=fsync). Otherwise when its write returned
-	// (durability=replicated); commits with entries that are always synced are durable first all the same (rule S9).
+	// Synced acknowledges a commit once it is durable (durability=fsync). Otherwise a commit is
+	// acknowledged once its write returns (durability=replicated), unless it holds an entry that
+	// must always be synced (rule S9).
 	Synced bool
-	// Existing: there was a journal, so there must be one.
+	// Existing makes Open fail if it finds no journal.
 	Existing bool
 }
 
-// Timings of the journal.
+// Journal timings.
 const (
 	witnessDelay = 10 * time.Millisecond  // rule J4
-	syncInterval = time.Second            // how long an unsynced commit stays so (rule J6)
-	retryDelay   = 100 * time.Millisecond // after ENOSPC and EDQUOT: the same bytes, the same place (rule S5)
+	syncInterval = time.Second            // the longest that a commit stays unsynced (rule J6)
+	retryDelay   = 100 * time.Millisecond // after ENOSPC or EDQUOT, before repeating the same write (rule S5)
 )
 
-// Marks tell how far commits are. Both are inclusive sequences.
+// Marks holds the journal's progress as inclusive commit sequences.
 type Marks struct {
-	Written uint64 // the write returned; survives the process
+	Written uint64 // the write returned; survives a process crash
 	Durable uint64 // synced; survives a power loss
 }
 
-// Journal is an open journal. All methods run on the event loop, and only those that take a task wait.
+// Journal is an open journal. All methods run on the event loop, and only those that take a task
+// wait.
 //
 // Invariants: marks.Durable ≤ marks.Written ≤ sequence, and writtenEnd is not beyond position. Once
 // failure is set, no further commit is submitted (rule S5).
@@ -64,7 +68,7 @@ type Journal struct {
 	startup startupState
 
 	arena          *arena
-	lastExternalID uint32 // see Beside
+	lastExternalID uint32 // see AllocateExternal
 	reservedBytes  int    // for large appends that may still have to be journaled
 
 	checkpointFiles checkpointFiles
@@ -92,20 +96,21 @@ type callbacks struct {
 	onShortage func(error)
 }
 
-// OnMarks has f called whenever a mark moved.
+// OnMarks registers f to be called whenever a mark advances.
 func (j *Journal) OnMarks(f func(Marks)) { j.callbacks.onMarks = f }
 
-// OnFailure has f called once, when the journal fails for good.
+// OnFailure registers f to be called once, when the journal fails permanently.
 func (j *Journal) OnFailure(f func(error)) { j.callbacks.onFailure = f }
 
-// OnCapacity has f called when what Room answers may have changed: segments were recycled, or the disk turned out to be full.
+// OnCapacity registers f to be called when the result of CheckCapacity may have changed, because
+// segments were recycled or the disk is full.
 func (j *Journal) OnCapacity(f func()) { j.callbacks.onCapacity = f }
 
-// OnShortage has f called whenever the journal lacks space or a descriptor, with the disk's error: for its next segment, or for a write. The same
-// is tried again.
+// OnShortage registers f to be called with the error whenever creating a segment or writing a
+// commit runs out of disk space or file descriptors. The operation is retried.
 func (j *Journal) OnShortage(f func(error)) { j.callbacks.onShortage = f }
 
-// notifyShortage is told of an error after which the same is tried again.
+// notifyShortage reports an error that will be retried.
 func (c *callbacks) notifyShortage(err error) {
 	if c.onShortage != nil {
 		c.onShortage(err)
@@ -118,30 +123,31 @@ func (c *callbacks) notifyCapacity() {
 	}
 }
 
-// Counts are of commits whose write returned, since the journal was opened.
+// Counts holds statistics of the commits written since the journal was opened.
 type Counts struct {
 	Bytes int64
-	Took  metric.Histogram // a commit's write, with its sync under durability=fsync
+	Took  metric.Histogram // write latency, including the sync under durability=fsync
 }
 
-// Counts returns them.
+// Counts returns the commit statistics.
 func (j *Journal) Counts() Counts { return j.counts }
 
-// Marks returns how far commits are.
+// Marks returns the written and durable sequences.
 func (j *Journal) Marks() Marks { return j.marks }
 
-// Failure returns why the journal failed, or nil.
+// Failure returns the error that failed the journal, or nil.
 func (j *Journal) Failure() error { return j.failure }
 
-// Distance returns how many bytes there are from one place to another, if all segments are as large as new ones.
+// Distance returns the number of bytes between two locations, assuming that all segments have the
+// current segment size.
 func (j *Journal) Distance(from, to Location) int {
 	return int(to.Segment-from.Segment)*j.options.SegmentBytes + int(to.Position) - int(from.Position)
 }
 
-// Position returns where the next commit goes.
+// Position returns the location of the next commit.
 func (j *Journal) Position() Location { return j.position }
 
-// UnwrittenBytes returns how many bytes were appended and are not written yet.
+// UnwrittenBytes returns the number of bytes appended but not yet written.
 func (j *Journal) UnwrittenBytes() int {
 	waitingBytes := max(0, j.Distance(j.writtenEnd, j.position))
 	if j.commits.open != nil {
@@ -150,12 +156,14 @@ func (j *Journal) UnwrittenBytes() int {
 	return waitingBytes
 }
 
-// FirstSegment returns the number of the oldest segment in use: places in older ones are gone.
+// FirstSegment returns the number of the oldest segment in use. Locations in older segments are
+// invalid.
 func (j *Journal) FirstSegment() uint32 { return j.files.first }
 
-// segmentBytes returns how much of a segment is written, whether it is there yet or not. Of one that was made under another setting it is
-// not more than of new ones, or the rest of a single one might be more than the whole journal may take now; but what the start writes
-// anew has to fit.
+// segmentBytes returns the usable size of a segment, whether or not it exists yet. A segment
+// created under another configuration is limited to the current segment size, because its remainder
+// alone might exceed the journal's size limit. The exception is that the batches which recovery
+// rewrites must fit.
 func (j *Journal) segmentBytes(number uint32) int {
 	s := j.files.segment(number)
 	switch {
@@ -170,7 +178,8 @@ func (j *Journal) segmentBytes(number uint32) int {
 	}
 }
 
-// fail takes the journal offline for good. Nothing in flight is taken back or tried again (rule S5).
+// fail takes the journal offline permanently. Writes in flight are neither undone nor retried (rule
+// S5).
 func (j *Journal) fail(err error) {
 	if j.failure != nil {
 		return
@@ -182,14 +191,14 @@ func (j *Journal) fail(err error) {
 	}
 }
 
-// Fail takes the journal offline for a reason of its directory's, and for good.
+// Fail takes the journal offline permanently because its directory has failed.
 func (j *Journal) Fail(err error) { j.fail(err) }
 
-// ID returns the journal's id.
+// ID returns the journal's ID.
 func (j *Journal) ID() [16]byte { return j.id.journal }
 
-// Generation returns how often the journal was opened, also by this process.
+// Generation returns the number of times the journal has been opened, including this time.
 func (j *Journal) Generation() uint64 { return j.generation }
 
-// LastSequence returns the sequence of the commit that took the last entry.
+// LastSequence returns the sequence of the commit that holds the latest entry.
 func (j *Journal) LastSequence() uint64 { return j.sequence }

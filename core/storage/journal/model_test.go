@@ -16,7 +16,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// seededProbe takes rare paths by the numbers of a seed.
+// seededProbe takes buggify paths at random, from a seed.
 type seededProbe struct {
 	random env.Random
 	calls  uint64
@@ -30,18 +30,18 @@ func (p *seededProbe) Chance(site env.BuggifyPoint) bool {
 
 func (p *seededProbe) Sometimes(m env.CoverageProbe) { p.seen[m]++ }
 
-// model is a journal beside what it should hold.
+// model pairs a journal with its expected contents.
 type model struct {
 	*harness
 	t        *rapid.T
 	issued   history
-	reported Marks // of the present process
+	reported Marks // the marks that the current process reported
 	crashes  int
-	sizes    []int // that are appended
+	sizes    []int // the entry sizes to append
 }
 
 func (m *model) reopen() {
-	// Segments that were made under another setting keep their size.
+	// Segments created under another configuration keep their size.
 	m.options.SegmentBytes = rapid.SampledFrom([]int{smallOptions.SegmentBytes, smallOptions.SegmentBytes, 48 << 10, 80 << 10}).Draw(m.t, "segment bytes")
 	if err := m.open(); err != nil {
 		m.t.Fatalf("life %d: %v", m.starts, err)
@@ -59,7 +59,7 @@ func (m *model) watch() {
 	})
 }
 
-// check compares what was recovered with the model and goes on from there.
+// check compares the recovered entries with the model, and resets the model to them.
 func (m *model) check(acked int) {
 	if err := m.issued.compare(m.replayed, acked); err != nil {
 		m.t.Fatalf("life %d, %v: %v", m.starts, m.machine.Profile().Strictness, err)
@@ -73,10 +73,10 @@ func (m *model) check(acked int) {
 	}
 }
 
-// survivorCounts are how many entries survive the loss of the power, and of the process alone.
+// survivorCounts holds how many entries must survive a power loss, and a process crash.
 type survivorCounts struct{ durable, acked int }
 
-// crashNow ends the process and returns how many entries must survive.
+// crashNow kills the process and returns how many entries must survive.
 func (m *model) crashNow(kind simdisk.Crash) (e survivorCounts) {
 	e.durable = m.issued.acked(m.reported.Durable)
 	e.acked = e.durable
@@ -105,7 +105,8 @@ func (m *model) act(t *rapid.T) {
 	}
 }
 
-// closeAndReopen stops cleanly. A journal so full that not even the closing commit has room says so.
+// closeAndReopen shuts down cleanly and reopens. Close reports an error if even the closing commit
+// does not fit.
 func (m *model) closeAndReopen() {
 	err := m.close()
 	must := len(m.issued.items)
@@ -116,7 +117,7 @@ func (m *model) closeAndReopen() {
 	}
 	m.reopen()
 	m.check(must)
-	// What a crash left behind the end may still be there, and looks like a tail.
+	// Leftovers of an earlier crash may remain after the end and look like a torn tail.
 	if !m.recovered.Clean && m.crashes == 0 && err == nil {
 		m.t.Fatalf("a clean stop was not recognised: %+v", m.recovered)
 	}
@@ -136,7 +137,8 @@ func (m *model) appendSome(t *rapid.T) {
 func (m *model) crashAndReopen(t *rapid.T) {
 	kinds := rapid.SampledFrom([]simdisk.Crash{simdisk.ProcessDeath, simdisk.PowerLoss})
 	must := m.crashNow(kinds.Draw(t, "kind"))
-	m.options.Synced = rapid.Bool().Draw(t, "synced") // rule J17: what is there is redone, whatever the new setting
+	// rule J17: existing commits are replayed whatever the new setting is
+	m.options.Synced = rapid.Bool().Draw(t, "synced")
 	for rapid.IntRange(0, 2).Draw(t, "crash while opening") == 0 {
 		m.startOpen(func(err error) {
 			if err != nil {

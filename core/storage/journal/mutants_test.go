@@ -10,7 +10,7 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// TestMutantsAreFound switches each mutant of the journal on and expects the small worlds to show what it breaks.
+// TestMutantsAreFound checks that the crash scenarios detect each journal mutant.
 func TestMutantsAreFound(t *testing.T) {
 	for _, c := range []struct {
 		id   mutant.ID

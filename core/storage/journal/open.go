@@ -11,38 +11,42 @@ import (
 	"barnabas/core/task"
 )
 
-// Replayer is told, in order, what an existing journal holds, and becomes what it describes.
+// Replayer receives the contents of an existing journal, in order, and rebuilds the state from
+// them.
 type Replayer interface {
-	// State takes the state of the checkpoint that redo begins at. It comes first, and not at all from a new journal.
+	// State loads the state of the checkpoint that replay starts at. It is called first, and not at
+	// all for a new journal.
 	State(p []byte) error
-	// Entry redoes one entry; after is the moment at which it had taken effect, and what the state tells of as of that moment, or
-	// a later one, has it already. payload is nil for entries without one, and valid during the call only.
+	// Entry replays one entry. after is the moment just after the entry, so state captured at or
+	// after that moment already includes it. payload is nil if the entry has none, and is valid
+	// only during the call.
 	Entry(e Entry, after Moment, at Location, payload []byte) error
-	// CorruptEntry redoes an append of a commit that was damaged after it had been durable: the payload may be anything. why is
-	// for the operator (rule J5).
+	// CorruptEntry replays an append from a commit that was corrupted after it became durable. The
+	// payload may hold anything. why is a message for the operator (rule J5).
 	CorruptEntry(e Entry, after Moment, at Location, payload []byte, why string) error
-	// Unsynced returns the batches from a place of the journal on that no file has durably, in the journal's order. Carried says
-	// that one of them stands at another place now, too.
+	// Unsynced returns, in journal order, the batches at or after a location that are not durable
+	// in a segment file. Relocated reports that one of them has been copied to a new location.
 	Unsynced(from Location) []BatchRef
 	Relocated(p BatchRef, at Location)
-	// Snapshot returns the state as it is now, which is the moment given, and the oldest segment that it refers to.
+	// Snapshot returns the current state, which is as of the given moment, and the oldest segment
+	// that it refers to.
 	Snapshot(now Moment, position Location) (state [][]byte, oldest uint32)
 }
 
-// Recovered says what Open found.
+// Recovered describes what Open found.
 type Recovered struct {
 	Fresh    bool     // there was no journal
-	Commits  uint64   // redone
-	Bytes    int64    // of the commits redone
-	TornTail bool     // something unfinished followed the last commit and was dropped
-	Clean    bool     // the last commit was a clean stop's
-	Fallback string   // "", or which checkpoint is not whole, and what recovery went on from instead
-	Damaged  []string // commits that had been durable and were damaged, each with its place
+	Commits  uint64   // number of commits replayed
+	Bytes    int64    // size of the commits replayed
+	TornTail bool     // a torn write followed the last commit and was dropped
+	Clean    bool     // the journal ends with a clean shutdown
+	Fallback string   // if not empty, which checkpoint was invalid and which one recovery used instead
+	Damaged  []string // the corrupt commits that had been durable, with their locations
 }
 
-// Open opens the journal of a log directory, or makes one, and redoes what it holds. It may wait long.
-// Errors: the disk's; a journal of another directory or a newer version; a corrupt commit whose entries can't be told any
-// more (rule J5), which is never passed over in silence.
+// Open opens or creates the journal of a log directory and replays it, which may take long. It
+// fails on an I/O error, on a journal of another directory or a newer version, and on a corrupt
+// commit whose entries cannot be determined, which is never skipped silently (rule J5).
 func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer) (*Journal, Recovered, error) {
 	j := &Journal{
 		env: e, options: o, arena: newArena(e.Disk, o.ArenaBytesMax),
@@ -94,7 +98,8 @@ func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer)
 	return j, c.result, nil
 }
 
-// resume has the journal go on behind the chain: what was found is made durable before anybody is told of it.
+// resume prepares the journal for appends after the recovered chain. It makes the recovered state
+// durable before that state is exposed.
 func (j *Journal) resume(t *task.Task, c *recovery, found loadedCheckpoints, redo Replayer) error {
 	j.startup.resuming = true
 	defer func() { j.startup.resuming = false }()
@@ -104,11 +109,11 @@ func (j *Journal) resume(t *task.Task, c *recovery, found loadedCheckpoints, red
 	if err := j.removeUnusedSegments(t); err != nil {
 		return err
 	}
-	if !c.lastIntact || c.durable < j.sequence { // also where the checkpoint's own last commit is the one
+	if !c.lastIntact || c.durable < j.sequence { // also if that is the checkpoint's own last commit
 		j.startup.lastUnsynced = j.sequence
 	}
 	j.writtenEnd = j.position
-	if len(c.unsynced) > 0 && !c.sawClosingCommit { // a closing commit comes when everything else is durable
+	if len(c.unsynced) > 0 && !c.sawClosingCommit { // a closing commit is written only after everything else is durable
 		knownDurable := c.unsynced[0].sequence - 1
 		j.marks, j.startup.limitsDurable, j.startup.knownDurable = Marks{j.sequence, knownDurable}, true, knownDurable
 		if err := j.rewriteUnsynced(t, c.unsynced[0].at, redo); err != nil {
@@ -119,8 +124,9 @@ func (j *Journal) resume(t *task.Task, c *recovery, found loadedCheckpoints, red
 	return j.writeStartupCheckpoint(t, found, redo)
 }
 
-// resyncNewestCheckpoint makes the newer of two checkpoints durable, by writing it again where it is. It may have been found in memory only: then
-// the older one is what a power loss leaves, and neither its file may be written over, nor a segment that it needs be used again.
+// resyncNewestCheckpoint makes the newer checkpoint durable by rewriting it in place. Recovery may
+// have read it from the page cache. A power loss would then leave only the older one, so until this
+// is done, that file must not be overwritten and its segments must not be recycled.
 func (j *Journal) resyncNewestCheckpoint(t *task.Task, found loadedCheckpoints) error {
 	if mutant.On(mutant.CheckpointInCache) {
 		return nil
@@ -135,16 +141,17 @@ func (j *Journal) resyncNewestCheckpoint(t *task.Task, found loadedCheckpoints) 
 	return err
 }
 
-// writeStartupCheckpoint writes the checkpoint of this process: what was recovered. On a disk too full for that it repeats the last one under
-// the new generation, for which there is room.
+// writeStartupCheckpoint checkpoints the recovered state. If the disk is too full for that, it
+// rewrites the previous checkpoint with the new generation, which always fits.
 func (j *Journal) writeStartupCheckpoint(t *task.Task, found loadedCheckpoints, redo Replayer) error {
 	last := found.newest
-	if found.unreadable != "" { // to write over a part of a block may mean to read it
+	if found.unreadable != "" { // a partial block write may need to read the block
 		if _, err := j.env.Disk.Remove(j.options.Dir + "/" + found.unreadable).Wait(t); err != nil {
 			return err
 		}
 	}
-	// What was carried may have got its successor meanwhile (rule J4): the checkpoint covers it, so it must be durable, too.
+	// The rewritten commits may have gained a witness commit meanwhile (rule J4). The checkpoint
+	// covers it, so it must be durable too.
 	if err := j.flushAndWait(t); err != nil {
 		return err
 	}
@@ -181,8 +188,9 @@ func (j *Journal) writeStartupCheckpoint(t *task.Task, found loadedCheckpoints, 
 	return nil
 }
 
-// checkpointDurable returns what a checkpoint may vouch for that covers the commits up to a sequence: one that was found at the start
-// and is not known durable, or is damaged, need not stand there when it is read.
+// checkpointDurable returns the sequence that a checkpoint covering the given sequence may declare
+// durable. A recovered commit that is corrupt or not known to be durable may be missing at the next
+// recovery.
 func (j *Journal) checkpointDurable(sequence uint64) uint64 {
 	if j.startup.lastUnsynced > 0 && sequence <= j.startup.lastUnsynced {
 		return sequence - 1
@@ -190,8 +198,9 @@ func (j *Journal) checkpointDurable(sequence uint64) uint64 {
 	return max(sequence, j.marks.Durable)
 }
 
-// IsBlank says whether the files, all those of a journal in the folder, are what a first start leaves that was cut off: nothing was
-// ever appended. Errors: the disk's; a newer format.
+// IsBlank reports whether the given files, which must be all journal files in the directory, were
+// left by an interrupted first start, so that nothing was ever appended. It fails on an I/O error
+// or a newer format.
 func IsBlank(t *task.Task, disk env.Disk, dir string, names []string) (bool, error) {
 	files := newCheckpointFiles(env.Env{Disk: disk}, dir)
 	found, err := files.readCheckpoints(t)
@@ -210,7 +219,8 @@ func IsBlank(t *task.Task, disk env.Disk, dir string, names []string) (bool, err
 		if err != nil {
 			return false, err
 		}
-		// Where a file was never written a power loss may leave anything, so what counts is whether a commit begins there.
+		// After a power loss, unwritten parts of a file may hold anything, so check only whether a
+		// commit starts here.
 		if len(p) >= 4 && binary.BigEndian.Uint32(p) == commitMagic {
 			return false, nil
 		}
@@ -230,7 +240,8 @@ func readFirstCommit(t *task.Task, disk env.Disk, path string) ([]byte, error) {
 	return p[:n], err
 }
 
-// createFresh makes the first segment, and then the checkpoint that says there is a journal.
+// createFresh creates the first segment and then the first checkpoint, which marks the journal as
+// existing.
 func (j *Journal) createFresh(t *task.Task, redo Replayer) error {
 	if err := j.removeUnusedSegments(t); err != nil {
 		return err
@@ -253,8 +264,9 @@ func (j *Journal) createFresh(t *task.Task, redo Replayer) error {
 	return nil
 }
 
-// openSegments opens the segments that are there and checks their headers. Without a checkpoint, a segment can only be
-// left from a first start that was cut off; with one, only the last may be unfinished, and those below the first are spares.
+// openSegments opens the existing segments and checks their headers. Without a checkpoint, a
+// segment can only be left from an interrupted first start. With a checkpoint, only the last
+// segment may be unfinished, and those below the oldest in use are spares.
 func (j *Journal) openSegments(t *task.Task, found bool, id identity) error {
 	names, err := j.env.Disk.List(j.options.Dir).Wait(t)
 	if err != nil {
@@ -270,7 +282,7 @@ func (j *Journal) openSegments(t *task.Task, found bool, id identity) error {
 			return err
 		}
 		if number == spareNumber {
-			file.Close() // nobody knows how far its making got: it is made again, in the room it has
+			file.Close() // its creation may have stopped anywhere, so recreate it in the space it has
 			continue
 		}
 		if number < j.files.first && found {
@@ -291,8 +303,9 @@ func (j *Journal) openSegments(t *task.Task, found bool, id identity) error {
 	return nil
 }
 
-// adoptSpare keeps a segment's file for later use, if it has the size. A file whose header has another number than its name got
-// that number just before a crash; if there is a file of that name too, both are one, and the old name goes.
+// adoptSpare keeps a segment file as a spare if it has the right size. A file whose header number
+// differs from its name was being renumbered at a crash. If a file with the new name exists too,
+// both names link to the same file, and the old name is removed.
 func (j *Journal) adoptSpare(t *task.Task, file env.File, number uint32, names []string) error {
 	size, err := file.Size().Wait(t)
 	if err != nil {
@@ -311,7 +324,8 @@ func (j *Journal) adoptSpare(t *task.Task, file env.File, number uint32, names [
 		return nil
 	}
 	file.Close()
-	j.files.unfinished = append(j.files.unfinished, segmentName(number)) // the checkpoint before may need it until this one is durable
+	// the previous checkpoint may need it until the new one is durable
+	j.files.unfinished = append(j.files.unfinished, segmentName(number))
 	return nil
 }
 
@@ -333,7 +347,7 @@ func (j *Journal) openSegment(t *task.Task, file env.File, number uint32, found 
 		return fmt.Errorf("%s does not continue this journal: the folder was mixed up, or segment %d is missing",
 			segmentName(number), want)
 	}
-	// The header is the last thing that is written when a segment is made, so all of it was there.
+	// The header is written last when a segment is created, so the file once had its full size.
 	if size, err := file.Size().Wait(t); err != nil || size < int64(bytes) {
 		if err == nil {
 			err = fmt.Errorf("%s has %d bytes of %d: it was cut off, and commits with it: restore the folder from a replica or a copy",
@@ -345,7 +359,7 @@ func (j *Journal) openSegment(t *task.Task, file env.File, number uint32, found 
 	return nil
 }
 
-// checkUnfinished looks at a segment whose making was cut off, and refuses if it holds commits all the same.
+// checkUnfinished fails if a segment whose creation was interrupted nevertheless holds commits.
 func (j *Journal) checkUnfinished(t *task.Task, file env.File, number uint32) error {
 	defer file.Close()
 	p := j.env.Disk.Buffer(env.BlockBytes)
@@ -362,7 +376,8 @@ func (j *Journal) checkUnfinished(t *task.Task, file env.File, number uint32) er
 	return nil
 }
 
-// Close waits until everything is durable, and then writes a closing commit, which says so of all before it.
+// Close waits until everything is durable and then writes a closing commit, which declares all
+// earlier commits durable.
 func (j *Journal) Close(t *task.Task) error {
 	if j.commits.open != nil && j.failure == nil {
 		j.seal()

@@ -10,19 +10,22 @@ import (
 	"barnabas/core/task"
 )
 
-// readAheadBytes is how much a cold read brings in at least: neighbours are likely to be wanted next.
+// readAheadBytes is the minimum size of a cold read, because neighboring batches are likely to be
+// needed next.
 const readAheadBytes = 256 << 10
 
-// Pin keeps memory of the journal from being dropped: one for every call of Bytes, equal for the same piece of memory.
+// Pin keeps an arena chunk from being evicted. Each call of Bytes returns one, and pins of the same
+// chunk are equal.
 type Pin = *chunk
 
-// Release gives one pin up; it must not outlive the journal.
+// Release drops the pin. A pin must not outlive the journal.
 func (c *chunk) Release() { c.arena.unpin(c) }
 
-// Bytes returns the batch at the location without copying it, where it stands in the piece of memory that holds it, and a pin
-// that keeps this in place. The slice has the capacity of the piece, so that neighbours can be made one; nobody may write to
-// it. The pin is nil when the bytes are not in memory: Load brings them. Bytes that came from the file are checksummed before
-// they are returned (rule A4); an error means that they are damaged.
+// Bytes returns the batch at the location without copying it, its position within its chunk, and a
+// pin of that chunk. The slice is read-only. Its capacity extends to the end of the chunk, so that
+// adjacent batches can be merged. The pin is nil if the bytes are not in memory; call Load first.
+// Bytes read from the file are verified before they are returned (rule A4), and an error means that
+// they are corrupt.
 func (j *Journal) Bytes(at Location, length uint32) (p []byte, from uint32, pin Pin, err error) {
 	c := j.arena.find(at, length)
 	if c == nil {
@@ -36,10 +39,11 @@ func (j *Journal) Bytes(at Location, length uint32) (p []byte, from uint32, pin 
 	return p, from, c, nil
 }
 
-// IsInMemory says whether Bytes would find the bytes in memory.
+// IsInMemory reports whether Bytes would find the bytes in memory.
 func (j *Journal) IsInMemory(at Location, length uint32) bool { return j.arena.find(at, length) != nil }
 
-// Batch returns the batch at the location, which the piece of memory holds. What came from the file is checksummed (rule A4).
+// Batch returns the batch at the location, which must be in the pinned chunk. Bytes read from the
+// file are verified (rule A4).
 func (c *chunk) Batch(at Location, length uint32) ([]byte, error) {
 	p := c.memory[at.Position-c.base:][:length]
 	if c.cold {
@@ -50,16 +54,19 @@ func (c *chunk) Batch(at Location, length uint32) ([]byte, error) {
 	return p, nil
 }
 
-// ErrRecycled is returned by Load when the segment was recycled meanwhile: what stood there is in a partition log.
+// ErrRecycled is returned by Load if the segment has been recycled. The data is then in a
+// partition's segment file.
 var ErrRecycled = errors.New("the journal segment was recycled")
 
-// Load brings the bytes at the location into memory, with what follows them. Errors: the disk's; ErrOffline; ErrRecycled.
+// Load reads the bytes at the location, and some that follow, into the arena. It returns an I/O
+// error, ErrOffline or ErrRecycled.
 func (j *Journal) Load(at Location, length uint32) *task.Pending[task.Done] {
 	pending := task.NewPending[task.Done](j.env.Loop)
 	j.load(at, length, max(length, readAheadBytes), func(c *chunk, err error) {
 		if err == nil {
 			j.arena.adopt(c)
-			// It stays until the step is over: continuations that waited have looked then, and tasks too.
+			// Keep the pin until the step ends, by which time all waiting continuations and tasks
+			// have run.
 			j.env.Loop.At(j.env.Loop.Now()+1, func() { j.arena.unpin(c) })
 		}
 		pending.Complete(task.Done{}, err)
@@ -67,8 +74,9 @@ func (j *Journal) Load(at Location, length uint32) *task.Pending[task.Done] {
 	return pending
 }
 
-// LoadDetached brings the bytes at the location into memory of the caller's, who releases it: what is wanted once should not
-// drive out of the arena what is wanted next. Errors: as of Load.
+// LoadDetached reads the bytes at the location into memory outside the arena, which the caller must
+// release. That keeps one-time reads from evicting data that is needed next. It returns the same
+// errors as Load.
 func (j *Journal) LoadDetached(at Location, length uint32) *task.Pending[Pin] {
 	pending := task.NewPending[Pin](j.env.Loop)
 	j.load(at, length, length, func(c *chunk, err error) {
@@ -80,13 +88,14 @@ func (j *Journal) LoadDetached(at Location, length uint32) *task.Pending[Pin] {
 	return pending
 }
 
-// load reads so many bytes or more into a new chunk, pinned for done, which gets nil when there is an error.
+// load reads at least the given number of bytes into a new chunk and passes it, pinned, to done.
+// The chunk is nil on an error.
 func (j *Journal) load(at Location, length, want uint32, done func(*chunk, error)) {
 	if j.closed {
 		done(nil, ErrOffline)
 		return
 	}
-	if at.IsExternal() { // it was in memory only, and is in a file now
+	if at.IsExternal() { // it was never in the journal file and is now in a partition's segment file
 		done(nil, ErrRecycled)
 		return
 	}
@@ -100,7 +109,7 @@ func (j *Journal) load(at Location, length, want uint32, done func(*chunk, error
 	base := at.Position &^ (env.BlockBytes - 1)
 	end := min(int(s.bytes), roundUp(int(at.Position+want)))
 	if at.Segment == j.writtenEnd.Segment {
-		end = min(end, int(j.writtenEnd.Position)) // what lies beyond is still in memory, and not in the file
+		end = min(end, int(j.writtenEnd.Position)) // the rest is only in memory
 	}
 	assert.That(end >= int(at.Position+length), "what is not in memory is in the file")
 	c := j.arena.allocate(at.Segment, base, end-int(base))
@@ -111,7 +120,7 @@ func (j *Journal) load(at Location, length, want uint32, done func(*chunk, error
 				int(base)+n, at.Position)
 		}
 		if err == nil && at.Segment < j.files.first {
-			err = ErrRecycled // the file may have got new bytes while it was read
+			err = ErrRecycled // the segment may have been overwritten during the read
 		}
 		if err != nil {
 			j.arena.free(c)

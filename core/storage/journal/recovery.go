@@ -9,30 +9,31 @@ import (
 	"barnabas/core/task"
 )
 
-// recovery is recovery on its way along the commits.
+// recovery is the state of a replay of the commit chain.
 type recovery struct {
 	j                *Journal
 	redo             Replayer
 	checkpoint       checkpoint
-	durable          uint64 // the highest sequence that anything valid declares durable
+	durable          uint64 // the highest sequence that a valid commit or checkpoint declares durable
 	sawClosingCommit bool
 	result           Recovered
 	scanner          segmentReader
-	memory           []byte        // of the segment that the chain's end is in
-	laterCommits     []laterCommit // valid headers of later commits, seen beyond the chain's end
+	memory           []byte        // contents of the segment that holds the end of the chain
+	laterCommits     []laterCommit // valid commit headers found beyond the end of the chain
 
-	unsynced              []unsyncedCommit // redone, and not known durable
-	lastIntact            bool             // the last commit of the chain is whole, and stands where the checkpoint of this start will say
-	checkpointCommitFound bool             // the last commit that the checkpoint covers is where it says
+	unsynced []unsyncedCommit // replayed commits not known to be durable
+	// the chain's last commit is intact and located where the startup checkpoint will point
+	lastIntact            bool
+	checkpointCommitFound bool // the checkpoint's last covered commit was found at its recorded location
 }
 
-// laterCommit is a header that was seen.
+// laterCommit is a commit header found beyond the end of the chain.
 type laterCommit struct {
 	header commitHeader
 	at     Location
 }
 
-// replay redoes the chain from the checkpoint on, and decides what its end is (rule J3).
+// replay replays the chain from the checkpoint and classifies its end (rule J3).
 func (j *Journal) replay(t *task.Task, from checkpoint, redo Replayer) (*recovery, error) {
 	c := &recovery{j: j, redo: redo, checkpoint: from, durable: from.durable}
 	c.scanner = segmentReader{disk: j.env.Disk, segments: j.files.segments}
@@ -44,7 +45,7 @@ func (j *Journal) replay(t *task.Task, from checkpoint, redo Replayer) (*recover
 	return c, err
 }
 
-// replayAll redoes commits until nothing that had been durable follows.
+// replayAll replays commits, repairing corrupt ones, until no commit that had been durable remains.
 func (c *recovery) replayAll(t *task.Task) error {
 	for {
 		if err := c.replayChain(t); err != nil {
@@ -65,13 +66,13 @@ func (c *recovery) replayAll(t *task.Task) error {
 	}
 }
 
-// replayChain redoes commits until the chain ends, and leaves the journal's position there.
+// replayChain replays commits until the chain ends, and leaves the journal's position there.
 func (c *recovery) replayChain(t *task.Task) error {
 	j := c.j
 	for {
 		s := j.files.segment(j.position.Segment)
 		if s == nil {
-			c.memory = nil // the last segment was full to its end, and the next was never made
+			c.memory = nil // the last segment is exactly full, and the next was never created
 			return nil
 		}
 		memory, err := c.scanner.read(t, s)
@@ -102,7 +103,7 @@ func (c *recovery) replayChain(t *task.Task) error {
 	}
 }
 
-// replayCommit redoes the commit at the position, if it is the next of the chain.
+// replayCommit replays the commit at the position if it continues the chain.
 func (c *recovery) replayCommit(s *segment, memory []byte, at int) (total int, ok bool, err error) {
 	j := c.j
 	h, hash, ok := parseHeader(memory[at:], j.id.journal)
@@ -142,14 +143,15 @@ func (c *recovery) replayCommit(s *segment, memory []byte, at int) (total int, o
 	return int(h.total), true, nil
 }
 
-// wasDropped says whether the commit is one that an earlier recovery dropped as torn. The same bytes, written again in its
-// place and torn too, can make it whole, and its neighbours are still there: it stays dropped.
+// wasDropped reports whether an earlier recovery dropped the commit as torn. A later torn write of
+// the same bytes at the same location can make it intact again, with its neighbors still in place.
+// It must stay dropped.
 func (c *recovery) wasDropped(h *commitHeader) bool {
 	return h.sequence > c.checkpoint.durable && h.generation < c.checkpoint.generation
 }
 
-// continuesInNextSegment says whether the next commit of the chain stands at the start of the next segment: the rest of this one was
-// too short for it.
+// continuesInNextSegment reports whether the chain's next commit is at the start of the next
+// segment because it did not fit in this one.
 func (c *recovery) continuesInNextSegment(t *task.Task, s *segment) (bool, error) {
 	next := c.j.files.segment(s.number + 1)
 	if next == nil {
@@ -166,7 +168,7 @@ func (c *recovery) continuesInNextSegment(t *task.Task, s *segment) (bool, error
 		h.at == Location{next.number, segmentHeaderBytes}, nil
 }
 
-// scanBeyondEnd looks through everything beyond the chain's end.
+// scanBeyondEnd scans everything after the end of the chain for commit headers.
 func (c *recovery) scanBeyondEnd(t *task.Task) error {
 	j := c.j
 	c.laterCommits = c.laterCommits[:0]
@@ -186,8 +188,9 @@ func (c *recovery) scanBeyondEnd(t *task.Task) error {
 	return nil
 }
 
-// scanForCommits searches a segment from a position on for later commits, and takes note of what they declare durable. A header is
-// enough: it was issued, so what it says was so. Recycled segments hold old commits, which name another place.
+// scanForCommits scans a segment from a position for later commits and records what they declare
+// durable. A valid header is enough, because its declaration was true when the write was issued.
+// Old commits in recycled segments are ignored because they record another location.
 func (c *recovery) scanForCommits(segment uint32, memory []byte, from int) {
 	for at := from; at+env.BlockBytes <= len(memory); at += env.BlockBytes {
 		h, _, ok := parseHeader(memory[at:], c.j.id.journal)
@@ -203,17 +206,20 @@ func (c *recovery) scanForCommits(segment uint32, memory []byte, from int) {
 	}
 }
 
-// finish decides what the end of the chain is. Errors: what the checkpoint covers is not there.
+// finish classifies the end of the chain. It fails if commits that the checkpoint covers are
+// missing.
 func (c *recovery) finish() error {
 	j := c.j
 	if c.result.Commits == 0 && !c.checkpointCommitFound && c.checkpoint.requiresLastCommit() {
-		// The commit had been durable before the checkpoint was written, and everything behind it is gone with it.
+		// The commit was durable before the checkpoint was written, and everything after it is lost
+		// too.
 		return fmt.Errorf(
 			"%s: commit %d ended at position %d when the last checkpoint was written, and nothing of it is there: the file is an older copy, or damaged. Nothing was changed; put the right file back, or restore the folder from a copy or a replica",
 			segmentName(c.checkpoint.next.Segment), c.checkpoint.sequence, c.checkpoint.next.Position)
 	}
 	c.dropDurable()
-	c.result.Clean = c.sawClosingCommit // what follows a closing commit is older: dropped by an earlier recovery
+	// anything after a closing commit is older and was dropped by an earlier recovery
+	c.result.Clean = c.sawClosingCommit
 	if c.result.TornTail {
 		j.env.Probe.Sometimes(env.ProbeRecoveredTornTail)
 	} else {
@@ -222,12 +228,14 @@ func (c *recovery) finish() error {
 	return nil
 }
 
-// requiresLastCommit says whether the checkpoint vouches for the commit before the place where redo begins.
+// requiresLastCommit reports whether the checkpoint declares durable the commit just before the
+// start of replay.
 func (c *checkpoint) requiresLastCommit() bool {
 	return c.sequence > 0 && c.durable >= c.sequence && c.next.Position > segmentHeaderBytes
 }
 
-// hasLastCommit says whether the last commit that the checkpoint covers stands in the segment, right before the place where redo begins.
+// hasLastCommit reports whether the checkpoint's last covered commit is in the segment, immediately
+// before the start of replay.
 func (c *checkpoint) hasLastCommit(memory []byte, journal [16]byte) bool {
 	for at := int(c.next.Position) - env.BlockBytes; at >= segmentHeaderBytes; at -= env.BlockBytes {
 		h, hash, ok := parseHeader(memory[at:], journal)

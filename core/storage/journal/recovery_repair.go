@@ -9,9 +9,10 @@ import (
 	"barnabas/core/task"
 )
 
-// repairCommit takes the chain past one commit that had been durable and is damaged now (rule J5). What the commit did is in its
-// table, or in the copy of it that the next commit carries; the payload is handed to the redo as far as it is there, and each
-// batch in it has a checksum of its own. Errors: both tables are lost, so nobody knows which logs are concerned.
+// repairCommit advances the chain past a commit that had been durable and is now corrupt (rule J5).
+// The entries come from the commit's table or from the copy in the next commit. Whatever remains of
+// the payload goes to the Replayer, which verifies each batch by its own CRC. If both tables are
+// lost, repairCommit fails, because the affected logs are unknown.
 func (c *recovery) repairCommit(t *task.Task) error {
 	j := c.j
 	bad := j.sequence + 1
@@ -55,20 +56,21 @@ func (c *recovery) repairCommit(t *task.Task) error {
 		segmentName(j.position.Segment), j.position.Position, bad, c.durable)
 }
 
-// candidateLocations returns where the damaged commit may stand: where the chain ends or, if it did not fit there, at the start of the next
-// segment. The commit after it tells which, as there is nothing between the two.
+// candidateLocations returns the possible locations of the corrupt commit: the end of the chain or,
+// if it did not fit there, the start of the next segment. Its successor, which follows it directly,
+// determines which.
 func (c *recovery) candidateLocations(next *laterCommit) []Location {
 	here, there := c.j.position, Location{c.j.position.Segment + 1, segmentHeaderBytes}
 	switch {
 	case next == nil:
-		return []Location{here, there} // its own header tells: without that, nothing is known of it at all
+		return []Location{here, there} // only its own header can decide; without that, nothing is known about it
 	case next.at.Segment == here.Segment || next.at == there:
 		return []Location{here}
 	}
 	return []Location{there}
 }
 
-// successor returns the commit after the bad one, if it was seen.
+// successor returns the commit after the corrupt one, if the scan found it.
 func (c *recovery) successor(bad uint64) *laterCommit {
 	for i := range c.laterCommits {
 		if c.laterCommits[i].header.sequence == bad+1 {
@@ -78,7 +80,8 @@ func (c *recovery) successor(bad uint64) *laterCommit {
 	return nil
 }
 
-// readToSegmentEnd returns the journal's bytes from the place to its segment's end, on the heap; none when there is no such segment.
+// readToSegmentEnd returns a heap copy of the bytes from the location to the end of its segment, or
+// nothing if the segment does not exist.
 func (c *recovery) readToSegmentEnd(t *task.Task, at Location) ([]byte, error) {
 	s := c.j.files.segment(at.Segment)
 	if s == nil {
@@ -89,7 +92,7 @@ func (c *recovery) readToSegmentEnd(t *task.Task, at Location) ([]byte, error) {
 	return p[:n], err
 }
 
-// tableOf returns the table of the damaged commit: its own, or the copy in its successor.
+// tableOf returns the corrupt commit's table, or the copy in its successor.
 func (c *recovery) tableOf(
 	t *task.Task, memory []byte, ownHeader commitHeader, intact bool, next *laterCommit,
 ) (table []byte, known bool, err error) {
@@ -134,7 +137,8 @@ func (c *recovery) replayCorrupt(sequence uint64, table []byte, location Locatio
 	})
 }
 
-// quarantine copies the damaged commit's bytes to a file of its own: its segment will be recycled. Without room there is no copy.
+// quarantine copies the corrupt commit to its own file, because its segment will be recycled. The
+// copy is skipped if the disk is full.
 func (c *recovery) quarantine(
 	t *task.Task, sequence uint64, at Location, memory []byte, ownHeader commitHeader, intact bool, next *laterCommit,
 ) error {

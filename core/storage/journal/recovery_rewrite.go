@@ -9,16 +9,20 @@ import (
 	"barnabas/core/task"
 )
 
-// What recovery reads need not be on the device. When a sync has failed, the system may go on to show bytes that it will
-// never write, and another sync then proves nothing. So a commit that recovery found, and that nothing declares durable, is
-// not promised where it stands: its batches are written once more, as new commits behind it, and the checkpoint of the
-// start, which holds everything else, points there (rule S15). Its own place is not written: it may be durable, and
-// acknowledged, and a write that tears would take it. Nor could the process that saw the failed sync leave a note: it may die first, and
-// the disk that failed is the one to write to.
+// Data that recovery reads is not necessarily on the device. After a failed sync, the page cache
+// may keep serving bytes that the kernel will never write, and a second sync proves nothing.
+// Recovery therefore does not rely on a commit that nothing declares durable. It rewrites that
+// commit's batches as new commits at the end of the journal, and the startup checkpoint, which
+// holds everything else, points to the copies (rule S15).
 //
-// One case is not covered. The commit stays behind in the chain. If the checkpoint of the start rots, the one before it leads over that
-// place. Where a failed sync and a power loss have taken the commit, it is then reported as damaged, or the start is refused, though its
-// batches stand further on. That takes three faults of a disk, and nothing wrong is served.
+// The commit is not rewritten in place, because it may be durable and acknowledged, and a torn
+// write would destroy it. Nor can the process that saw the failed sync record the failure: it may
+// crash first, and it would have to write to the failing disk.
+//
+// One case is not covered. The original commit stays in the chain. If the startup checkpoint is
+// corrupted, replay from the previous checkpoint passes through it. If a failed sync and a power
+// loss have destroyed the commit, it is then reported as corrupt, or recovery fails, although its
+// batches exist later in the journal. That takes three disk faults, and no wrong data is served.
 
 // startupState tracks the commits that recovery found and does not know to be durable.
 //
@@ -30,7 +34,7 @@ type startupState struct {
 	knownDurable  uint64 // the commit before them
 }
 
-// BatchRef is a batch that stands in the journal and nowhere else.
+// BatchRef refers to a batch whose only copy is in the journal.
 type BatchRef struct {
 	Log       uint64
 	Base, End int64
@@ -39,19 +43,19 @@ type BatchRef struct {
 	Bytes     uint32
 }
 
-// unsyncedCommit is a commit of the chain that nothing is known to declare durable yet.
+// unsyncedCommit is a replayed commit that nothing has declared durable yet.
 type unsyncedCommit struct {
 	sequence uint64
 	at       Location
 }
 
-// addUnsynced takes account of a commit that was redone, and of what is known durable by then.
+// addUnsynced records a replayed commit and drops the earlier ones that are now known durable.
 func (c *recovery) addUnsynced(sequence uint64, at Location) {
 	c.unsynced = append(c.unsynced, unsyncedCommit{sequence, at})
 	c.dropDurable()
 }
 
-// dropDurable forgets the commits that something declares durable.
+// dropDurable drops the commits that have been declared durable.
 func (c *recovery) dropDurable() {
 	n := 0
 	for n < len(c.unsynced) && c.unsynced[n].sequence <= c.durable {
@@ -60,11 +64,13 @@ func (c *recovery) dropDurable() {
 	c.unsynced = c.unsynced[n:]
 }
 
-// rewriteWindowBytes is how much is read at once of what is carried, and how much is written before it is waited for.
+// rewriteWindowBytes is the read size for the batches being rewritten, and the amount written
+// between flushes.
 func (j *Journal) rewriteWindowBytes() int { return j.env.Limits.Of(env.LimitCarryWindow) }
 
-// rewriteUnsynced writes anew what stands in the journal from a place on. Where there is no room for that, and none can be made, it
-// makes durable what is there, which is worth something only if no sync has failed. Errors: the disk's.
+// rewriteUnsynced rewrites the batches at or after a location. If there is no space for that and
+// none can be freed, it syncs them in place instead, which is effective only if no earlier sync
+// failed.
 func (j *Journal) rewriteUnsynced(t *task.Task, from Location, redo Replayer) error {
 	pieces := redo.Unsynced(from)
 	if len(pieces) == 0 {
@@ -85,7 +91,7 @@ func (j *Journal) rewriteUnsynced(t *task.Task, from Location, redo Replayer) er
 			return err
 		}
 		if _, err := record.Check(payload); err != nil {
-			continue // whoever reads it finds that out, and where it is
+			continue // a reader will detect the corruption at the original location
 		}
 		e := Entry{Kind: Relocated, Log: p.Log, Base: p.Base, End: p.End, Epoch: p.Epoch}
 		at, _ := j.Append(e, payload, true)
@@ -99,13 +105,13 @@ func (j *Journal) rewriteUnsynced(t *task.Task, from Location, redo Replayer) er
 		}
 	}
 	if !rewritten {
-		return j.commitEmpty(t) // what is there will never be known durable, so nobody may wait for it
+		return j.commitEmpty(t) // the recovered commits will never be known durable, so nothing may wait for them
 	}
 	return j.flushAndWait(t)
 }
 
-// commitEmpty ends the journal with an empty commit that is known durable, so that the checkpoint may vouch for it. It is left out
-// where the segment has no room for it.
+// commitEmpty appends an empty commit and syncs it, so that the checkpoint can declare it durable.
+// The commit is omitted if it does not fit in the segment.
 func (j *Journal) commitEmpty(t *task.Task) error {
 	need := roundUp(HeaderBytes + len(j.sealed.table) + env.BlockBytes)
 	if int(j.position.Position)+need > int(j.files.segment(j.position.Segment).bytes) {
@@ -115,8 +121,8 @@ func (j *Journal) commitEmpty(t *task.Task) error {
 	return j.flushAndWait(t)
 }
 
-// flushAndWait waits until all commits are durable. That includes an empty one that follows while a sync is slow (rule J4), since the start counts
-// them all as durable afterwards.
+// flushAndWait waits until all commits are durable. That includes a witness commit added during a
+// slow sync (rule J4), because recovery then treats them all as durable.
 func (j *Journal) flushAndWait(t *task.Task) error {
 	if j.commits.open != nil {
 		j.seal()
@@ -130,14 +136,14 @@ func (j *Journal) flushAndWait(t *task.Task) error {
 	}
 }
 
-// rewriteWindow is a window on a segment's file.
+// rewriteWindow buffers a range of a journal segment.
 type rewriteWindow struct {
 	segment uint32
 	base    uint32
 	bytes   []byte
 }
 
-// read returns the piece's bytes, as far as the file has them. They are valid until the next call.
+// read returns the batch's bytes, as far as the file has them. They are valid until the next call.
 func (w *rewriteWindow) read(t *task.Task, j *Journal, p BatchRef) ([]byte, error) {
 	if w.segment != p.At.Segment || p.At.Position < w.base || int(p.At.Position+p.Bytes) > int(w.base)+len(w.bytes) {
 		s := j.files.segment(p.At.Segment)
@@ -152,17 +158,17 @@ func (w *rewriteWindow) read(t *task.Task, j *Journal, p BatchRef) ([]byte, erro
 	return w.bytes[min(from, len(w.bytes)):min(from+int(p.Bytes), len(w.bytes))], nil
 }
 
-// reserveForRewrite sees to it that the segments are there that the pieces will need, and says whether they are. The spare that is
-// kept for a full disk is one of them if need be (rule J14).
+// reserveForRewrite creates the segments that the rewritten batches will need and reports whether
+// it succeeded. If necessary it uses the spare that is reserved for a full disk (rule J14).
 func (j *Journal) reserveForRewrite(t *task.Task, pieces []BatchRef) (bool, error) {
 	rest := func(s uint32, position uint32) int { return int(j.files.segment(s).bytes) - int(position) }
 	room, bytes := rest(j.position.Segment, j.position.Position), 0
 	size := j.options.SegmentBytes
 	for _, s := range j.files.segments {
-		size = max(size, int(s.bytes)) // what fitted into a segment of another setting
+		size = max(size, int(s.bytes)) // the batch may come from a segment with a larger configured size
 	}
 	for _, p := range pieces {
-		// No entry shares its commit in the worst case, and each commit copies the table before it.
+		// Worst case: each entry has its own commit, and each commit copies the previous table.
 		need := roundUp(HeaderBytes+int(p.Bytes)+len(j.sealed.table)+2*(entryHeaderBytes+entryFixedBytes)) + env.BlockBytes
 		if bytes+need <= room {
 			bytes += need
@@ -173,7 +179,9 @@ func (j *Journal) reserveForRewrite(t *task.Task, pieces []BatchRef) (bool, erro
 		if errors.Is(err, env.ErrNoSpace) && retryable(err) {
 			return false, nil
 		}
-		if err != nil { // also for want of a descriptor: a spare may have its new name by then, and the next new segment would get that, too
+		// even for lack of descriptors: a spare may already have its new name, which the next new
+		// segment would also get
+		if err != nil {
 			return false, err
 		}
 		j.files.segments = append(j.files.segments, s)
@@ -182,7 +190,8 @@ func (j *Journal) reserveForRewrite(t *task.Task, pieces []BatchRef) (bool, erro
 	return true, nil
 }
 
-// takeOrCreateSpare makes a spare of so many bytes the segment of a number, now. One that was begun and not finished has room already.
+// takeOrCreateSpare synchronously turns a spare of the given size into the segment with the given
+// number. An unfinished segment already has its space allocated.
 func (j *Journal) takeOrCreateSpare(t *task.Task, number uint32, bytes int) (*segment, error) {
 	if len(j.files.spares) == 0 || int(j.files.spares[0].bytes) < bytes {
 		s := &segment{number: spareNumber, bytes: uint32(bytes)}
@@ -199,7 +208,7 @@ func (j *Journal) takeOrCreateSpare(t *task.Task, number uint32, bytes int) (*se
 	return s, err
 }
 
-// syncFrom syncs the segments from a place on.
+// syncFrom syncs the segments at and after a location.
 func (j *Journal) syncFrom(t *task.Task, from Location) error {
 	for _, s := range j.files.segments {
 		if s.number < from.Segment {
@@ -212,9 +221,9 @@ func (j *Journal) syncFrom(t *task.Task, from Location) error {
 	return nil
 }
 
-// removeUnusedSegments removes the segments behind the one that the chain ends in, and those whose making was cut off: a sync of the
-// folder may have failed after they were made, and then their names are as little worth as a commit that nothing declares
-// durable. They are made anew when they are needed.
+// removeUnusedSegments removes the unfinished segments and those after the end of the chain. A
+// directory sync may have failed after their creation, so their names are as unreliable as a commit
+// that nothing declares durable. They are recreated when needed.
 func (j *Journal) removeUnusedSegments(t *task.Task) error {
 	names := j.files.unfinished
 	for n := len(j.files.segments); n > 1 && j.files.segments[n-1].number > j.position.Segment; n-- {
@@ -228,7 +237,7 @@ func (j *Journal) removeUnusedSegments(t *task.Task) error {
 		if _, err := j.env.Disk.Remove(j.options.Dir + "/" + names[i]).Wait(t); err != nil {
 			return err
 		}
-		if i > 0 { // a crash must not bring a later one back without an earlier one
+		if i > 0 { // a crash must not restore a later segment without the earlier ones
 			if _, err := j.env.Disk.SyncDir(j.options.Dir).Wait(t); err != nil {
 				return err
 			}

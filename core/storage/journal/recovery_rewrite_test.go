@@ -11,8 +11,9 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// A commit fails, the process goes, and the next finds what readers see of it: that may be what the system will never write,
-// whatever is synced later. What the start then counts as recovered survives a power loss all the same.
+// A commit fails and the process exits. The next process reads the commit from the page cache,
+// which may never be written whatever is synced later. Everything that it recovers must still
+// survive a power loss.
 func TestWhatRecoveryFindsSurvivesThePower(t *testing.T) {
 	carried, held := 0, 0
 	for seed := range uint64(120) {
@@ -62,8 +63,9 @@ func TestWhatRecoveryFindsSurvivesThePower(t *testing.T) {
 	}
 }
 
-// On a slow disk what was carried gets its successor while the start is still writing checkpoints, which the power may end at any
-// moment: they vouch for nothing that is on its way.
+// On a slow disk, the rewritten commits get their witness while recovery is still writing
+// checkpoints. Power may fail at any point, so those checkpoints must not declare a commit in
+// flight durable.
 func TestAStartVouchesForNoCommitThatIsOnItsWay(t *testing.T) {
 	carried := 0
 	for after := range 60 {
@@ -95,8 +97,8 @@ func TestAStartVouchesForNoCommitThatIsOnItsWay(t *testing.T) {
 	}
 }
 
-// A commit that nothing declares durable, and behind which no other finds room, is not vouched for by the second start either,
-// which finds it covered by the first one's checkpoint.
+// A commit that nothing declares durable has no room for a successor. The second recovery must not
+// declare it durable either, although the first one's checkpoint covers it.
 func TestNoLaterStartVouchesForAnUnprovenCommit(t *testing.T) {
 	for seed := range uint64(20) {
 		r := newHarness(seed, []simdisk.Strictness{simdisk.PosixMin, simdisk.Adversarial}[seed%2], smallOptions)
@@ -127,7 +129,7 @@ func TestNoLaterStartVouchesForAnUnprovenCommit(t *testing.T) {
 	}
 }
 
-// readAll reads every batch that was found where it was found.
+// readAll reads every recovered batch at its recovered location.
 func (r *harness) readAll(t *testing.T, seed uint64) {
 	t.Helper()
 	r.runTask(func(s *task.Task) {
@@ -150,7 +152,7 @@ func (r *harness) readAll(t *testing.T, seed uint64) {
 	})
 }
 
-// A segment's name may be what a failed sync of the folder left in memory only.
+// After a failed directory sync, a segment's name may exist only in memory.
 func TestCommitsGoToSegmentsWhoseNamesAreDurable(t *testing.T) {
 	for seed := range uint64(60) {
 		o := smallOptions
@@ -189,7 +191,7 @@ func TestCommitsGoToSegmentsWhoseNamesAreDurable(t *testing.T) {
 	}
 }
 
-// On a disk without any room a start neither fails nor waits.
+// Recovery on a completely full disk neither fails nor blocks.
 func TestAStartOnAFullDiskCarriesIntoTheRoomThereIs(t *testing.T) {
 	for _, size := range []int{300, 12000} {
 		o := smallOptions
@@ -218,7 +220,7 @@ func TestAStartOnAFullDiskCarriesIntoTheRoomThereIs(t *testing.T) {
 	}
 }
 
-// An older copy of the newest segment lacks what the checkpoint vouches for.
+// An older copy of the newest segment lacks commits that the checkpoint declares durable.
 func TestAnOlderCopyOfTheNewestSegmentIsRefused(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin, smallOptions)
 	r.mustOpen()

@@ -5,19 +5,19 @@ import (
 	"barnabas/core/task"
 )
 
-// segmentReader reads whole segments, one ahead of the one that is looked at. Two buffers are used again and again: memory that
-// was never touched costs more than reading into it.
+// segmentReader reads whole segments, with one segment of read-ahead. It reuses two buffers,
+// because faulting in fresh memory costs more than the read.
 type segmentReader struct {
 	disk     env.Disk
 	segments []*segment
 	buffers  [2][]byte
-	ahead    *task.Pending[int] // the read of segment number, into its buffer
+	ahead    *task.Pending[int] // the read-ahead of segment number
 	number   uint32
 }
 
 func (r *segmentReader) buffer(s *segment) []byte { return r.buffers[s.number%2][:s.bytes] }
 
-// start begins to read a segment into its buffer.
+// start starts reading a segment into its buffer.
 func (r *segmentReader) start(s *segment) {
 	which := s.number % 2
 	if len(r.buffers[which]) < int(s.bytes) {
@@ -29,7 +29,8 @@ func (r *segmentReader) start(s *segment) {
 	r.number, r.ahead = s.number, s.file.ReadAt(r.buffer(s), 0)
 }
 
-// read returns the bytes of a segment, zeros behind its end, and begins to read the next. They are valid until the next call.
+// read returns a segment's bytes, padded with zeros, and starts reading the next segment. The bytes
+// are valid until the next call.
 func (r *segmentReader) read(t *task.Task, s *segment) ([]byte, error) {
 	if r.ahead == nil || r.number != s.number {
 		r.drain(t)
@@ -48,7 +49,7 @@ func (r *segmentReader) read(t *task.Task, s *segment) ([]byte, error) {
 	return memory, nil
 }
 
-// drain waits for a read that nobody wants any more: it owns its buffer until it completes.
+// drain waits for an abandoned read, which owns its buffer until it completes.
 func (r *segmentReader) drain(t *task.Task) {
 	if r.ahead != nil {
 		_, _ = r.ahead.Wait(t)
@@ -56,7 +57,7 @@ func (r *segmentReader) drain(t *task.Task) {
 	}
 }
 
-// close gives the buffers back.
+// close frees the buffers.
 func (r *segmentReader) close(t *task.Task) {
 	r.drain(t)
 	for i, b := range r.buffers {

@@ -13,7 +13,7 @@ import (
 
 const segmentMagic = "BARNJSEG"
 
-// segmentHeaderBytes is where the first commit of a segment stands.
+// segmentHeaderBytes is the position of a segment's first commit.
 const segmentHeaderBytes = env.BlockBytes
 
 // segmentFiles holds the segment files of a journal.
@@ -43,13 +43,13 @@ type segment struct {
 	number uint32
 	bytes  uint32
 	file   env.File
-	path   string // the file's; it follows from the number, and to make it anew would cost the heap at each recycling
+	path   string // derived from the number, and cached to avoid an allocation at each recycling
 }
 
 func segmentName(number uint32) string { return segmentPath("", number)[1:] }
 
-// segmentPath returns the name in the folder. It is not formatted, which gives more to the heap: there is a new name every few requests
-// with large batches.
+// segmentPath returns the path of a segment file. It avoids fmt, which allocates more, because with
+// large batches a new name is needed every few requests.
 func segmentPath(dir string, number uint32) string {
 	var digits [10]byte
 	for i := len(digits) - 1; i >= 0; i-- {
@@ -58,7 +58,7 @@ func segmentPath(dir string, number uint32) string {
 	return dir + "/journal-" + string(digits[:]) + ".segment"
 }
 
-// segmentNumber returns the number in a segment's file name.
+// segmentNumber parses the segment number from a file name.
 func segmentNumber(name string) (uint32, bool) {
 	digits, isJournal := strings.CutPrefix(name, "journal-")
 	digits, isSegment := strings.CutSuffix(digits, ".segment")
@@ -69,7 +69,7 @@ func segmentNumber(name string) (uint32, bool) {
 	return uint32(n), err == nil
 }
 
-// identity is what ties segments and checkpoints to one journal in one directory.
+// identity ties segments and checkpoints to one journal in one directory.
 type identity struct {
 	journal   [16]byte
 	directory [16]byte
@@ -86,8 +86,8 @@ func (s *segment) encodeHeader(p []byte, id identity) {
 	binary.BigEndian.PutUint32(p[64:], record.Checksum(p[:64]))
 }
 
-// parseSegmentHeader reads a segment's header. ok is false when it is not a whole one (a segment that was being made when
-// the power went); an error means that this version must not touch the journal.
+// parseSegmentHeader decodes a segment header. ok is false if it is not intact, as after a power
+// loss during the segment's creation. An error means that this version must not open the journal.
 func parseSegmentHeader(p []byte, number uint32) (id identity, bytes uint32, ok bool, err error) {
 	if len(p) < 68 || string(p[:8]) != segmentMagic || binary.BigEndian.Uint32(p[64:]) != record.Checksum(p[:64]) {
 		return id, 0, false, nil
@@ -107,11 +107,13 @@ func parseSegmentHeader(p []byte, number uint32) (id identity, bytes uint32, ok 
 	return id, uint32(binary.BigEndian.Uint64(p[56:])), true, nil
 }
 
-// A new segment is written in pieces, each with a sync. They are small where commits wait for the device, so as not to hold those up (rule A2).
-// They are large where commits go to the system's memory: these fill a segment in less time than many syncs take, and then wait for the next.
+// A new segment is zero-filled in chunks, each followed by a sync. The chunks are small if commits
+// wait for the device, to avoid delaying them (rule A2). They are large if commits go to the page
+// cache, because such commits fill a segment faster than many syncs complete and would then wait
+// for the next segment.
 const prewriteBytes = 1 << 20
 
-// zeroFillBytes returns the size of those pieces.
+// zeroFillBytes returns the chunk size for zero-filling a segment.
 func (j *Journal) zeroFillBytes() int {
 	bytes := roundUp(j.env.Limits.Of(env.LimitPrewrite))
 	if j.options.Synced {
@@ -120,8 +122,9 @@ func (j *Journal) zeroFillBytes() int {
 	return bytes
 }
 
-// createSegment makes a segment's file, writes it full of zeros and then its header, and makes all of it durable. Written
-// space is three times faster to commit to than allocated space, and can't fail for want of room later.
+// createSegment creates a segment file, fills it with zeros, writes its header, and syncs it.
+// Commits to written space are three times faster than to merely allocated space, and cannot fail
+// with ENOSPC.
 func (j *Journal) createSegment(t *task.Task, s *segment) (err error) {
 	disk, dir := j.env.Disk, j.options.Dir
 	s.path = segmentPath(dir, s.number)
@@ -131,7 +134,7 @@ func (j *Journal) createSegment(t *task.Task, s *segment) (err error) {
 	}
 	defer func() {
 		if err != nil {
-			file.Close() // who tries again opens it again
+			file.Close() // a retry reopens it
 		}
 	}()
 	s.file = file

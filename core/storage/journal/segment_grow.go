@@ -9,26 +9,30 @@ import (
 	"barnabas/core/task"
 )
 
-// A batch stands in one segment, with its commit. Topics may allow larger batches than segments hold, so the first such batch waits
-// until a larger segment is there, and from then on all new ones are as large, until the next start. The larger segment is there
-// before the batch is let in: what is in the journal's queue never waits for space (rule J14).
+// A batch and its commit must fit in one segment, but topics may allow batches larger than a
+// segment. The first such batch waits until a larger segment exists, and all new segments have that
+// size until the next restart. The larger segment is created before the batch is admitted, because
+// queued commits must never wait for space (rule J14).
 
-// commitOverheadBytes is room for what a commit has beside its payload and tables: its header, one long entry, and the zeros between.
+// commitOverheadBytes is the space that a commit needs besides its payload and tables: its header,
+// one long entry, and padding.
 const commitOverheadBytes = 64 << 10
 
-// segmentFits says whether a segment of so many bytes has room for an entry with its commit, and with the table of the commit before, which
-// may be nearly as large as commits may be. Half a segment is taken in any case.
+// segmentFits reports whether a segment of the given size can hold an entry, its commit, and the
+// previous commit's table, which may be almost as large as a commit. An entry of up to half a
+// segment always fits.
 func (o *Options) segmentFits(segment, entry int) bool {
 	return 2*entry <= segment || entry+o.CommitBytesMax+commitOverheadBytes <= segment
 }
 
-// FitsSegment says whether new segments have room for an entry of so many bytes.
+// FitsSegment reports whether new segments can hold an entry of the given size.
 func (j *Journal) FitsSegment(entry int) bool {
 	return j.options.segmentFits(j.options.SegmentBytes, entry)
 }
 
-// segmentBytesFor returns how large segments have to become for an entry: twice as large as they are, or more often that. They do not
-// become larger than an eighth of the journal, or one of them could not be used again while others are written.
+// segmentBytesFor doubles the segment size until the entry fits, and returns it. The size is
+// limited to an eighth of the journal, so that one segment can be recycled while others are
+// written.
 func (o *Options) segmentBytesFor(entry int) int {
 	bytes := o.SegmentBytes
 	for !o.segmentFits(bytes, entry) {
@@ -37,8 +41,9 @@ func (o *Options) segmentBytesFor(entry int) int {
 	return max(min(bytes, o.BytesMax/8&^(env.BlockBytes-1)), o.SegmentBytes)
 }
 
-// CheckMetadataCapacity says whether a batch of the metadata may enter. It needs no room but a segment that holds it. Another node may have made it,
-// whose journal is larger: then the bound of this one rises, so that segments can become large enough.
+// CheckMetadataCapacity checks whether a metadata log batch may be appended. It only needs a
+// segment that is large enough. The batch may come from a node with a larger journal, in which case
+// this journal's size limit is raised so that its segments can grow.
 func (j *Journal) CheckMetadataCapacity(size int) error {
 	if j.failure == nil && j.FitsSegment(size) {
 		return nil
@@ -55,19 +60,21 @@ func (j *Journal) CheckMetadataCapacity(size int) error {
 	return j.checkCapacity(size, 0)
 }
 
-// growth is how segments become larger.
+// growth tracks increases of the segment size.
 type growth struct {
 	running  bool
-	shortage error // of space or descriptors: what kept the last attempt from it; told once
-	// Segments up to this number are from before the last growth. Those that are not there yet were laid out for so many bytes.
+	shortage error // the lack of space or descriptors that failed the last attempt; reported once
+	// Segments up to this number predate the last increase. Those not yet created were laid out for
+	// the old size.
 	lastOldSegment  uint32
 	oldSegmentBytes int
 }
 
-// errGrowing is ErrBusy because a larger segment is being made.
+// errGrowing is the ErrBusy returned while a larger segment is being created.
 var errGrowing = fmt.Errorf("%w: a larger segment is being made for a large batch", ErrBusy)
 
-// startGrowth has segments become large enough for an entry, in the background, and says why it can't enter yet.
+// startGrowth starts growing segments in the background to fit an entry, and returns the reason why
+// the entry cannot be appended yet.
 func (j *Journal) startGrowth(entry int) error {
 	if want := j.growth.shortage; want != nil {
 		j.growth.shortage = nil
@@ -83,7 +90,8 @@ func (j *Journal) startGrowth(entry int) error {
 	return errGrowing
 }
 
-// grow makes the spare segment larger, and then has all new ones be as large. Errors go to startGrowth, or the journal fails.
+// grow enlarges the spare segment and then raises the size of all new segments. An error is either
+// reported through startGrowth or fails the journal.
 func (j *Journal) grow(t *task.Task, bytes int) {
 	defer func() { j.growth.running = false }()
 	for len(j.files.spares) == 0 || j.files.replenishing ||
@@ -99,7 +107,7 @@ func (j *Journal) grow(t *task.Task, bytes int) {
 	}
 	s := j.files.spares[0]
 	j.files.spares = j.files.spares[1:]
-	j.files.replenishing = true // a new spare might get this one's name
+	j.files.replenishing = true // a new spare might otherwise get this one's name
 	err := j.enlarge(t, s, bytes)
 	if err == nil {
 		err = j.removeSpares(t)
@@ -121,7 +129,7 @@ func (j *Journal) grow(t *task.Task, bytes int) {
 	j.addSpare(s)
 }
 
-// enlarge writes zeros behind a spare's end. If that fails, the spare is what it was.
+// enlarge appends zeros to a spare. If that fails, the spare is unchanged.
 func (j *Journal) enlarge(t *task.Task, s *segment, bytes int) error {
 	piece := j.env.Disk.Buffer(min(j.zeroFillBytes(), bytes-int(s.bytes)))
 	defer j.env.Disk.FreeBuffer(piece)
@@ -138,7 +146,8 @@ func (j *Journal) enlarge(t *task.Task, s *segment, bytes int) error {
 	return nil
 }
 
-// removeSpares removes the spares that are there: they are too small. Those that come later are removed when they are retired.
+// removeSpares removes the current spares, which are too small. Later ones are removed as they are
+// retired.
 func (j *Journal) removeSpares(t *task.Task) error {
 	for len(j.files.spares) > 0 {
 		s := j.files.spares[0]

@@ -11,14 +11,14 @@ import (
 	"pgregory.net/rapid"
 )
 
-// growableOptions are options under which segments may become four times as large.
+// growableOptions allow segments to grow to four times their size.
 func growableOptions() Options {
 	o := smallOptions
 	o.BytesMax, o.BatchBytesMax = 2<<20, 128<<10
 	return o
 }
 
-// A batch that is larger than a segment waits until there is a larger one, and others do not.
+// A batch larger than a segment waits for a larger segment. Other batches do not wait.
 func TestSegmentsGrowForALargeBatch(t *testing.T) {
 	r := newHarness(5, simdisk.PosixMin, growableOptions())
 	r.mustOpen()
@@ -53,7 +53,7 @@ func TestSegmentsGrowForALargeBatch(t *testing.T) {
 	}
 }
 
-// On a full disk the batch is refused and told why, and the journal goes on as it was.
+// On a full disk, the batch is rejected with the reason, and the journal keeps working.
 func TestSegmentsDoNotGrowOnAFullDisk(t *testing.T) {
 	r := newHarness(6, simdisk.PosixMin, growableOptions())
 	r.mustOpen()
@@ -82,7 +82,7 @@ func TestSegmentsDoNotGrowOnAFullDisk(t *testing.T) {
 	})
 }
 
-// The model of the journal, with batches for which segments grow, up to twice.
+// The model test, with batches that make segments grow up to two times.
 func TestEveryCrashKeepsLargeBatches(t *testing.T) {
 	grown := 0
 	rapid.Check(t, func(rt *rapid.T) {
@@ -105,8 +105,8 @@ func TestEveryCrashKeepsLargeBatches(t *testing.T) {
 	}
 }
 
-// Each commit repeats the table of the one before. Entries of many batches each must not make that so long that a batch of half a segment
-// finds no room behind it.
+// Each commit copies the previous commit's table. Entries that describe many batches must not make
+// the table so long that a batch of half a segment no longer fits.
 func TestLongEntriesLeaveRoomForALargeBatch(t *testing.T) {
 	o := smallOptions
 	o.CommitBytesMax, o.ChunkBytes = 32<<10, 64<<10

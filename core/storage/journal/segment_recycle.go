@@ -7,7 +7,7 @@ import (
 	"barnabas/core/task"
 )
 
-// recycle makes spares of the segments below the number.
+// recycle turns the segments below the number into spares.
 func (j *Journal) recycle(number uint32) {
 	for len(j.files.segments) > 0 && j.files.first < number && j.files.first < j.position.Segment {
 		j.retire(j.files.segments[0])
@@ -19,8 +19,9 @@ func (j *Journal) recycle(number uint32) {
 	j.callbacks.notifyCapacity()
 }
 
-// prepareSegment makes the segment in the background unless it is there. What must be written is written, also when that exceeds the
-// bound: only data waits for room (rule J14).
+// prepareSegment creates the segment in the background if it does not exist. It ignores the size
+// limit, because queued commits must be written. Only the admission of data waits for capacity
+// (rule J14).
 func (j *Journal) prepareSegment(number uint32) {
 	if j.files.preparing != 0 || j.files.segment(number) != nil {
 		return
@@ -40,8 +41,9 @@ func (j *Journal) runPrepareSegment(t *task.Task) {
 	j.submit()
 }
 
-// createNextSegment makes a segment of a spare, or a new one. The last spare is the reserve for a full disk: what is in the journal's
-// queue, and the entries that make room, must never wait for space (rule J14).
+// createNextSegment reuses a spare or creates a new segment. The last spare is reserved for a full
+// disk, because queued commits and the entries that free space must never wait for space (rule
+// J14).
 func (j *Journal) createNextSegment(t *task.Task, number uint32) (*segment, error) {
 	for {
 		if len(j.files.spares) > 1 {
@@ -53,7 +55,7 @@ func (j *Journal) createNextSegment(t *task.Task, number uint32) (*segment, erro
 			return s, err
 		}
 		if len(j.files.spares) > 1 {
-			continue // they were recycled meanwhile
+			continue // segments were recycled meanwhile
 		}
 		j.markStarved(err)
 		if len(j.files.spares) > 0 {
@@ -63,21 +65,22 @@ func (j *Journal) createNextSegment(t *task.Task, number uint32) (*segment, erro
 	}
 }
 
-// takeSpare makes a spare the segment of a number.
+// takeSpare turns a spare into the segment with the given number.
 func (j *Journal) takeSpare(t *task.Task, number uint32) (*segment, error) {
 	s := j.files.spares[0]
 	j.files.spares = j.files.spares[1:]
 	for {
 		err := j.renumber(t, s, number)
 		if err == nil || !retryable(err) {
-			j.replenish() // not before: a new spare would get the old one's name
+			j.replenish() // only now: a new spare would have taken the old one's name
 			return s, err
 		}
 		t.Sleep(j.env.Loop.Now().Add(retryDelay))
 	}
 }
 
-// replenish sees to it, in the background, that there is a spare. As long as there is not, the disk counts as full.
+// replenish creates a spare in the background if there is none. Until one exists, the disk is
+// considered full.
 func (j *Journal) replenish() {
 	if len(j.files.spares) > 0 || j.files.replenishing {
 		return
@@ -96,7 +99,7 @@ func (j *Journal) replenish() {
 				j.fail(err)
 				return
 			}
-			if len(j.files.spares) == 0 { // else one was recycled meanwhile
+			if len(j.files.spares) == 0 { // otherwise a segment was recycled meanwhile
 				j.markStarved(err)
 			}
 			t.Sleep(j.env.Loop.Now().Add(retryDelay))
@@ -104,21 +107,22 @@ func (j *Journal) replenish() {
 	})
 }
 
-// markStarved notes that the disk has no room for the next segment. The next spare ends that, so there must be none but what is
-// taken at once.
+// markStarved records that the next segment cannot be created. The next spare clears that state, so
+// any existing spare must be taken immediately.
 func (j *Journal) markStarved(err error) {
 	j.files.starved = err
 	j.callbacks.notifyShortage(err)
 	j.callbacks.notifyCapacity()
 }
 
-// Starved says whether the disk has no room for the next segment.
+// Starved reports whether the next segment cannot be created.
 func (j *Journal) Starved() bool { return j.files.starved != nil }
 
-// IsFull says whether that is for want of space.
+// IsFull reports whether the journal is starved for lack of disk space.
 func (j *Journal) IsFull() bool { return errors.Is(j.files.starved, env.ErrNoSpace) }
 
-// retire makes a spare of a segment that nobody needs any more, or removes it when new ones have another size.
+// retire turns an unneeded segment into a spare, or removes it if new segments have a different
+// size.
 func (j *Journal) retire(s *segment) {
 	if int(s.bytes) == j.options.SegmentBytes {
 		j.addSpare(s)
@@ -126,11 +130,11 @@ func (j *Journal) retire(s *segment) {
 	}
 	s.file.Close()
 	j.env.Loop.Go("journal: remove a segment", func(t *task.Task) {
-		_, _ = j.env.Disk.Remove(s.path).Wait(t) // the next start removes what is left
+		_, _ = j.env.Disk.Remove(s.path).Wait(t) // recovery removes any leftover
 	})
 }
 
-// spareNumber is the number of a spare that was never in use: below all others.
+// spareNumber is the number of a spare that was never used. It is below all segment numbers.
 const spareNumber = 0
 
 func (j *Journal) addSpare(s *segment) {
@@ -143,8 +147,8 @@ func (j *Journal) addSpare(s *segment) {
 	j.callbacks.notifyCapacity()
 }
 
-// renumber gives a spare its new number: first in its header, durably, then by name. A crash between the two leaves a file
-// of an old name, which is a spare still.
+// renumber gives a spare its new number, first durably in its header and then in its file name. A
+// crash between the two leaves a file with an old name, which is still a spare.
 func (j *Journal) renumber(t *task.Task, s *segment, number uint32) error {
 	head := j.env.Disk.Buffer(segmentHeaderBytes)
 	defer j.env.Disk.FreeBuffer(head)

@@ -10,10 +10,10 @@ import (
 	"barnabas/core/task"
 )
 
-// Under durability=replicated a commit is stable when its write returned, and "known durable" advances only by explicit
-// syncs (rule J6): at once for commits that must be durable before they count, otherwise once in a while, by time and
-// by bytes. Commits go through the system's cache; segments are made, numbered and read past it, and the disk keeps both
-// ways alike.
+// Under durability=replicated a commit is acknowledged when its write returns, and the durable mark
+// advances only through explicit syncs (rule J6). A sync is immediate for commits that require one,
+// and otherwise periodic, by time and by bytes. Commits go through the page cache, whereas segments
+// are created, renumbered and read with direct I/O. The disk keeps the two coherent.
 
 // syncer schedules those syncs.
 //
@@ -46,7 +46,8 @@ func (j *Journal) scheduleSync() {
 	}
 }
 
-// sync makes everything written so far durable. While one is under way it does nothing: its end looks again.
+// sync makes everything written so far durable. It does nothing while a sync is in progress, whose
+// completion checks whether another is needed.
 func (j *Journal) sync() {
 	if j.syncer.running || len(j.syncer.dirty) == 0 || j.failure != nil {
 		return
@@ -59,7 +60,7 @@ func (j *Journal) sync() {
 	for _, s := range files {
 		s.file.Sync().Then(func(_ task.Done, err error) {
 			if err != nil {
-				// A failed sync proves that bytes may be lost; another one would prove nothing.
+				// After a failed sync, data may be lost, and a second sync would prove nothing.
 				j.fail(err)
 				return
 			}
@@ -75,14 +76,14 @@ func (j *Journal) sync() {
 	}
 }
 
-// durableWaiter is somebody who waits until a commit is durable.
+// durableWaiter waits for a commit to become durable.
 type durableWaiter struct {
 	sequence uint64
 	done     *task.Pending[task.Done]
 }
 
-// AwaitDurable completes when all commits up to the sequence are durable, under either setting, or with why they never
-// will be.
+// AwaitDurable completes when all commits up to the sequence are durable, under either durability
+// setting, or with the error that failed the journal.
 func (j *Journal) AwaitDurable(sequence uint64) *task.Pending[task.Done] {
 	done := task.NewPending[task.Done](j.env.Loop)
 	if j.failure != nil || j.marks.Durable >= sequence {
@@ -110,7 +111,8 @@ func (j *Journal) wakeDurableWaiters() {
 	j.syncer.waiters = left
 }
 
-// SyncDir makes the names in a folder durable. Errors: ErrSync; env.ErrTooManyFiles and env.ErrNotExist, for then none was begun.
+// SyncDir syncs a directory. It returns ErrSync if the sync failed, or env.ErrTooManyFiles or
+// env.ErrNotExist if it could not be started.
 func SyncDir(t *task.Task, disk env.Disk, dir string) error {
 	_, err := disk.SyncDir(dir).Take(t)
 	if err == nil || errors.Is(err, env.ErrTooManyFiles) || errors.Is(err, env.ErrNotExist) {

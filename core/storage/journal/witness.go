@@ -14,7 +14,8 @@ type witnessState struct {
 	progressAt task.Instant // when the marks last advanced
 }
 
-// scheduleWitness gives the last commit an empty successor if nothing else follows it soon (rule J4).
+// scheduleWitness appends an empty witness commit after the last commit if no other follows soon
+// (rule J4).
 func (j *Journal) scheduleWitness() {
 	if mutant.On(mutant.LastCommitUnwitnessed) {
 		return
@@ -27,9 +28,10 @@ func (j *Journal) scheduleWitness() {
 	j.env.Loop.Arm(&j.witness.timer, j.witness.progressAt.Add(witnessDelay), j.witness.onDue)
 }
 
-// needsWitness says whether an empty commit would have something to tell: that the last one was there, or under
-// durability=replicated, where the sync comes later, that it is durable. Else damage to it would pass for a tear, and take what lies
-// behind it along.
+// needsWitness reports whether a witness commit would add information: that the last commit was
+// written or, under durability=replicated, where the sync comes later, that it is durable. Without
+// a witness, corruption of that commit would be mistaken for a torn write, and everything after it
+// would be dropped.
 func (j *Journal) needsWitness() bool {
 	return j.sealed.hasEntries ||
 		!j.options.Synced && j.sealed.knownDurable < j.sealed.lastNonEmpty && j.declarableDurable() >= j.sealed.lastNonEmpty

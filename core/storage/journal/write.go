@@ -5,8 +5,9 @@ import (
 	"barnabas/core/mutant"
 )
 
-// Flush lets what was appended leave, at the end of a step: one commit while none is in flight, more only when large.
-// Everything else waits for the one in flight and goes in one write after it.
+// Flush submits the appended entries at the end of an event loop step. It starts a commit if none
+// is in flight, and further commits only if they are large. Everything else is grouped into one
+// write after the commit in flight.
 func (j *Journal) Flush() {
 	if j.failure != nil || j.closed {
 		return
@@ -42,7 +43,7 @@ func (j *Journal) submit() {
 	}
 }
 
-// write writes a commit, in the way the setting asks.
+// write writes a commit as the durability setting requires.
 func (j *Journal) write(c *commit) {
 	p := c.chunk.memory[c.start : c.start+int(c.header.total)]
 	if j.options.Synced {

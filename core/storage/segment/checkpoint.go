@@ -8,20 +8,21 @@ import (
 	"barnabas/core/record"
 )
 
-// EpochStart is a line of leader-epoch-checkpoint: where a leader epoch begins.
+// EpochStart is a line of leader-epoch-checkpoint: a leader epoch and its start offset.
 type EpochStart struct {
 	Epoch record.LeaderEpoch
 	Start record.Offset
 }
 
-// PartitionOffset is a line of a file that has an offset for each partition.
+// PartitionOffset is a line of an offset checkpoint file.
 type PartitionOffset struct {
 	Topic     string
 	Partition int32
 	Offset    record.Offset
 }
 
-// EncodeEpochs returns the content of leader-epoch-checkpoint. Requires: they ascend.
+// EncodeEpochs returns the contents of leader-epoch-checkpoint. The epochs must be in ascending
+// order.
 func EncodeEpochs(epochs []EpochStart) []byte {
 	p := appendCheckpointHeader(nil, len(epochs))
 	for _, e := range epochs {
@@ -33,7 +34,8 @@ func EncodeEpochs(epochs []EpochStart) []byte {
 	return p
 }
 
-// DecodeEpochs reads leader-epoch-checkpoint. Epochs and offsets must ascend. Errors: ErrInvalid, ErrVersion.
+// DecodeEpochs reads leader-epoch-checkpoint. Epochs and offsets must ascend. Errors: ErrInvalid,
+// ErrVersion.
 func DecodeEpochs(p []byte) ([]EpochStart, error) {
 	var epochs []EpochStart
 	before := EpochStart{-1, -1}
@@ -60,7 +62,7 @@ func DecodeEpochs(p []byte) ([]EpochStart, error) {
 	return epochs, nil
 }
 
-// EncodeOffsets returns the content of one of the files with an offset for each partition.
+// EncodeOffsets returns the contents of an offset checkpoint file.
 func EncodeOffsets(offsets []PartitionOffset) []byte {
 	p := appendCheckpointHeader(nil, len(offsets))
 	for _, o := range offsets {
@@ -74,8 +76,8 @@ func EncodeOffsets(offsets []PartitionOffset) []byte {
 	return p
 }
 
-// DecodeOffsets reads the file of the name, which has an offset for each partition. The order is the file's, and no
-// partition comes twice. Errors: ErrInvalid, ErrVersion.
+// DecodeOffsets decodes the named offset checkpoint file. It preserves the file's order and rejects
+// duplicate partitions. Errors: ErrInvalid, ErrVersion.
 func DecodeOffsets(name string, p []byte) ([]PartitionOffset, error) {
 	type partition struct {
 		topic  string
@@ -110,15 +112,15 @@ func DecodeOffsets(name string, p []byte) ([]PartitionOffset, error) {
 	return offsets, nil
 }
 
-// appendCheckpointHeader begins a checkpoint: a line with the version, and one with the number of the lines to come.
+// appendCheckpointHeader appends the version line and the entry count line.
 func appendCheckpointHeader(p []byte, lines int) []byte {
 	p = append(p, "0\n"...)
 	p = strconv.AppendInt(p, int64(lines), 10)
 	return append(p, '\n')
 }
 
-// forEachCheckpointLine reads a checkpoint, and calls visit with the fields of each line after the head; visit says what is wrong with
-// them. An empty file, as Kafka makes when it starts, has no lines.
+// forEachCheckpointLine calls visit with the fields of each line after the header, and visit
+// reports any problem with them. An empty file, which Kafka creates at startup, has no lines.
 func forEachCheckpointLine(name string, p []byte, fields int, visit func(fields []string) string) error {
 	if len(p) == 0 {
 		return nil
@@ -152,7 +154,7 @@ func forEachCheckpointLine(name string, p []byte, fields int, visit func(fields 
 	return nil
 }
 
-// maxErrorLineBytes is how much of a bad line an error shows.
+// maxErrorLineBytes limits how much of an invalid line an error quotes.
 const maxErrorLineBytes = 80
 
 func lineError(name string, number int, line, problem string) error {

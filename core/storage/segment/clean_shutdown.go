@@ -2,14 +2,14 @@ package segment
 
 import "fmt"
 
-// EncodeCleanShutdown returns the content of .kafka_cleanshutdown: a log directory that has this file was left in order,
-// by a broker with this epoch.
+// EncodeCleanShutdown returns the contents of .kafka_cleanshutdown, which marks a log directory as
+// cleanly shut down by a broker with this epoch.
 func EncodeCleanShutdown(brokerEpoch int64) []byte {
 	return fmt.Appendf(nil, `{"version":0,"brokerEpoch":%d}`, brokerEpoch)
 }
 
-// DecodeCleanShutdown reads .kafka_cleanshutdown and returns the broker's epoch, −1 from the empty file of earlier
-// versions. Later versions are read too, as Kafka does. Errors: ErrInvalid.
+// DecodeCleanShutdown decodes .kafka_cleanshutdown and returns the broker epoch, or −1 for the
+// empty file of older Kafka versions. Like Kafka, it accepts newer versions. Errors: ErrInvalid.
 func DecodeCleanShutdown(p []byte) (brokerEpoch int64, err error) {
 	if len(p) == 0 {
 		return -1, nil
@@ -25,13 +25,13 @@ func DecodeCleanShutdown(p []byte) (brokerEpoch int64, err error) {
 	return brokerEpoch, nil
 }
 
-// EncodeSignedShutdown is EncodeCleanShutdown with a signature: Kafka reads past a field it does not know, and puts a file
-// of its own in place of this one. Requires: the signature needs no escapes.
+// EncodeSignedShutdown is EncodeCleanShutdown with an added signature field. Kafka ignores the
+// field, and drops it when it rewrites the file. The signature must not need JSON escaping.
 func EncodeSignedShutdown(brokerEpoch int64, signature string) []byte {
 	return fmt.Appendf(nil, `{"version":0,"brokerEpoch":%d,"journal":"%s"}`, brokerEpoch, signature)
 }
 
-// ShutdownSignature returns the signature of .kafka_cleanshutdown, "" if it has none.
+// ShutdownSignature returns the signature in .kafka_cleanshutdown, or "" if there is none.
 func ShutdownSignature(p []byte) string {
 	fields, err := parseJSONObject(string(p))
 	if err != nil {

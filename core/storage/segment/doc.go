@@ -1,36 +1,37 @@
-// Package segment knows Apache Kafka's files on disk, byte for byte, and does no I/O.
+// Package segment encodes and decodes Apache Kafka's on-disk files, byte for byte. It performs no
+// I/O.
 //
-// A log directory holds a folder for each partition, and small files about all of them. Of these this package reads and
-// writes, as version 4.3 of Kafka does:
+// A log directory holds one directory per partition and a few small files about all partitions.
+// This package reads and writes the following, as Kafka 4.3 does:
 //
-//	TOPIC-PARTITION/                    see Folder
-//	  BASE.log                          record batches, see package record; BASE is the segment's base offset, 20 digits
+//	TOPIC-PARTITION/                    see PartitionDir
+//	  BASE.log                          record batches, see package record; BASE is the base offset, 20 digits
 //	  BASE.index                        offset index, see Index
 //	  BASE.timeindex                    time index, see Index
-//	  BASE.txnindex                     aborted transactions: the name only
-//	  END.snapshot                      the producers of all that is below END, see ProducerState
+//	  BASE.txnindex                     aborted transactions, see Aborted
+//	  END.snapshot                      producer state at offset END, see ProducerState
 //	  leader-epoch-checkpoint           text, see EpochStart
-//	  partition.metadata                text: the topic's id
+//	  partition.metadata                text: the topic ID
 //	__cluster_metadata-0/
 //	  quorum-state                      JSON, see QuorumState
-//	recovery-point-offset-checkpoint    text, see PartitionOffset; so are the next two
+//	recovery-point-offset-checkpoint    text, see PartitionOffset, as are the next two
 //	log-start-offset-checkpoint
 //	replication-offset-checkpoint       (the high watermarks)
-//	.kafka_cleanshutdown                JSON: the broker's epoch
+//	.kafka_cleanshutdown                JSON: the broker epoch
 //	meta.properties                     Java properties, see MetaProperties
 //
 // Numbers in binary files are big-endian.
 //
-//	offset index, an entry of 8 bytes        time index, an entry of 12 bytes
+//	offset index entry, 8 bytes              time index entry, 12 bytes
 //	 0 offset − base offset   int32           0 timestamp, milliseconds   int64
 //	 4 position in the .log   int32           8 offset − base offset      int32
 //
 //	producer snapshot
 //	 0 version            int16   1
-//	 2 CRC-32C            uint32  of all that follows
+//	 2 CRC-32C            uint32  of the rest of the file
 //	 6 number of entries  int32
 //	10 entries of 46 bytes:
-//	    0 producer id               int64
+//	    0 producer ID               int64
 //	    8 producer epoch            int16
 //	   10 last sequence             int32   −1: no batch is known
 //	   14 last offset               int64   −1: no batch is known
@@ -40,19 +41,19 @@
 //	   38 first offset of the open  int64   −1: no transaction is open
 //	      transaction
 //
-// All that is decoded here may be damaged: what is wrong with it is an error that names the place, and no decoder
-// allocates more than a small multiple of its input.
+// Any input may be corrupt. Decoders return errors that name the position of the problem, and never
+// allocate more than a small multiple of the input size.
 package segment
 
 import "errors"
 
-// What can be wrong with a file. The text after the colon says where, and what is there.
+// Decoding errors. They are wrapped with the position and the value found.
 var (
 	ErrInvalid = errors.New("not in its format")
 	ErrVersion = errors.New("has a version this broker does not read")
 )
 
-// Names of the files that have but one.
+// Fixed file names.
 const (
 	LeaderEpochFile       = "leader-epoch-checkpoint"
 	PartitionMetadataFile = "partition.metadata"
@@ -60,7 +61,7 @@ const (
 	RecoveryPointFile     = "recovery-point-offset-checkpoint"
 	LogStartFile          = "log-start-offset-checkpoint"
 	HighWatermarkFile     = "replication-offset-checkpoint"
-	CleanerFile           = "cleaner-offset-checkpoint" // how far compaction came
+	CleanerFile           = "cleaner-offset-checkpoint" // compaction progress
 	CleanShutdownFile     = ".kafka_cleanshutdown"
 	MetaPropertiesFile    = "meta.properties"
 )

@@ -7,7 +7,7 @@ import (
 	"barnabas/core/record"
 )
 
-// Kind is what a file that is named after an offset holds.
+// Kind is the type of a file that is named after an offset.
 type Kind uint8
 
 const (
@@ -22,29 +22,29 @@ var extensions = [...]string{
 	Log: ".log", OffsetIndex: ".index", TimeIndex: ".timeindex", TxnIndex: ".txnindex", ProducerSnapshot: ".snapshot",
 }
 
-// Stage says that a file is on its way into a log or out of it.
+// Stage is the suffix of a file that is being added to or removed from a log.
 type Stage uint8
 
 const (
 	InUse   Stage = iota
-	Deleted       // out of the log, and soon gone
+	Deleted       // removed from the log and awaiting deletion
 	Cleaned       // being written by compaction
-	Swap          // written by compaction, and about to take the place of what it replaces
+	Swap          // written by compaction and about to replace the old segments
 )
 
 var stageSuffixes = [...]string{InUse: "", Deleted: ".deleted", Cleaned: ".cleaned", Swap: ".swap"}
 
-// FileName is the name of a file of a partition that is named after an offset.
+// FileName is the name of a partition file that is named after an offset.
 type FileName struct {
-	Offset record.Offset // the base offset of a segment; of a snapshot the end of what it covers
+	Offset record.Offset // a segment's base offset, or the end offset of a snapshot
 	Kind   Kind
 	Stage  Stage
 }
 
-// offsetDigits is how wide offsets are written, so that names sort as offsets do.
+// offsetDigits is the zero-padded width of offsets, which makes names sort by offset.
 const offsetDigits = 20
 
-// String returns the name. Requires: the offset is not negative.
+// String returns the file name. The offset must not be negative.
 func (n FileName) String() string {
 	name := make([]byte, 0, offsetDigits+32)
 	digits := strconv.AppendInt(name[offsetDigits:offsetDigits], int64(n.Offset), 10)
@@ -53,7 +53,7 @@ func (n FileName) String() string {
 	return string(append(append(name, extensions[n.Kind]...), stageSuffixes[n.Stage]...))
 }
 
-// ParseFileName reads a name that String has written; it says whether this is one.
+// ParseFileName is the inverse of String. It reports whether the name is valid.
 func ParseFileName(name string) (FileName, bool) {
 	if len(name) < offsetDigits || !isDigits(name[:offsetDigits]) {
 		return FileName{}, false

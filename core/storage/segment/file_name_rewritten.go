@@ -5,19 +5,20 @@ import (
 	"strings"
 )
 
-// Rewritten is the name of a file that compaction wrote in the place of others: the name that Apache Kafka would give it, a dot
-// and a number. So old and new can stand side by side, and Kafka, which looks at how a name ends, passes it over.
+// Rewritten is the name of a file that compaction wrote: Apache Kafka's name for it, followed by a
+// dot and a generation number. Old and new files can therefore coexist, and Kafka ignores the new
+// ones because of their suffix.
 type Rewritten struct {
 	FileName
 	Generation uint32 // unique in the log; never 0
 }
 
-// String returns the name.
+// String returns the file name.
 func (n Rewritten) String() string {
 	return n.FileName.String() + "." + strconv.FormatUint(uint64(n.Generation), 10)
 }
 
-// ParseRewritten reads a name that String has written; it says whether this is one.
+// ParseRewritten is the inverse of String. It reports whether the name is valid.
 func ParseRewritten(name string) (Rewritten, bool) {
 	dot := strings.LastIndexByte(name, '.')
 	if dot < 0 {

@@ -76,7 +76,8 @@ func TestFolders(t *testing.T) {
 	}
 }
 
-// File systems take 255 bytes for a name. Kafka shortens the topic of a folder that will only be removed.
+// File names are limited to 255 bytes. Kafka shortens the topic in the name of a directory that
+// awaits deletion.
 func TestFoldersOfLongTopics(t *testing.T) {
 	const id = "0123456789abcdef0123456789abcdef"
 	topic := strings.Repeat("t", maxTopicNameBytes)

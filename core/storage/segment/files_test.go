@@ -13,7 +13,7 @@ import (
 	"barnabas/core/record"
 )
 
-// invalidInput is a content that a decoder must not take, with a part of what it must say.
+// invalidInput is an input that a decoder must reject, with a substring of the expected error.
 type invalidInput struct{ content, want string }
 
 func checkRejected(t *testing.T, decode func([]byte) error, cases []invalidInput) {
@@ -145,7 +145,7 @@ func TestDamagedProducerSnapshots(t *testing.T) {
 			t.Errorf("bit %d flipped: %v", bit, got)
 		}
 	}
-	// Checksummed, and yet wrong.
+	// Invalid contents with a valid checksum.
 	sum := func(p []byte) string {
 		sum := record.Checksum(p[6:])
 		return string(append([]byte{0, 1, byte(sum >> 24), byte(sum >> 16), byte(sum >> 8), byte(sum)}, p[6:]...))
@@ -209,7 +209,7 @@ func TestCleanShutdowns(t *testing.T) {
 		{`{"a":[1 2],"brokerEpoch":1}`, "at byte 8"},
 		{`{"a":{"b"},"brokerEpoch":1}`, "at byte 9"},
 		{`{"a":"\"`, "at byte 8"},
-		{`{"a":[[[[[[[[[1]]]]]]]]],"brokerEpoch":6}`, "at byte 14"}, // deeper than anybody goes
+		{`{"a":[[[[[[[[[1]]]]]]]]],"brokerEpoch":6}`, "at byte 14"}, // nested too deeply
 	})
 }
 

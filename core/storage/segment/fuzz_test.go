@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// decodings are what can be read here: each decodes, and encodes what it got.
+// decodings lists a decode and re-encode function for each format.
 var decodings = []func([]byte) ([]byte, error){
 	func(p []byte) ([]byte, error) { v, err := DecodeEpochs(p); return EncodeEpochs(v), err },
 	func(p []byte) ([]byte, error) { v, err := DecodeOffsets("offsets", p); return EncodeOffsets(v), err },
@@ -39,8 +39,8 @@ var decodings = []func([]byte) ([]byte, error){
 	func(p []byte) ([]byte, error) { v, err := ParseKafkaIndex(7, 4096, nil, p); return v.TimeBytes(0), err },
 }
 
-// FuzzDecode reads damaged files of all formats. None may panic, an error is of a known kind, and what was read is read
-// again after it was written.
+// FuzzDecode decodes corrupt files of all formats. Decoders must not panic, errors must be of a
+// known kind, and decoded values must survive a round trip.
 func FuzzDecode(f *testing.F) {
 	for i, content := range []string{
 		"0\n2\n0 0\n2 23000\n", "0\n1\nplain 1 2637\n", "version: 0\ntopic_id: J8aAPcfLQt2bqs1JT_rMgQ",

@@ -12,9 +12,10 @@ import (
 	"barnabas/core/record"
 )
 
-// testdata/kafka was written by Apache Kafka 4.3.1 (but for the spelling of binary files in hexadecimal digits, an entry a
-// line): three runs of a node, three leader epochs, four producers. batches.txt lists the batches of the segment that
-// index.hex and timeindex.hex belong to: last offset, position, max timestamp.
+// testdata/kafka was written by Apache Kafka 4.3.1 over three runs of a node, with three leader
+// epochs and four producers. Binary files are stored as hex, one entry per line. batches.txt lists
+// the last offset, position and max timestamp of each batch in the segment that index.hex and
+// timeindex.hex belong to.
 
 func kafkaFile(t *testing.T, name string) []byte {
 	t.Helper()
@@ -108,7 +109,7 @@ func TestFilesOfKafka(t *testing.T) {
 	if err != nil || m.Version != 1 || m.NodeID != 1 || m.ClusterID == "" || m.Directory == ([16]byte{}) {
 		t.Errorf("%+v %v", m, err)
 	}
-	for line := range strings.Lines(string(EncodeMetaProperties(m))) { // Java writes them in no order
+	for line := range strings.Lines(string(EncodeMetaProperties(m))) { // Java writes them in arbitrary order
 		if !bytes.Contains(kafkaFile(t, MetaPropertiesFile), []byte(line)) {
 			t.Errorf("Kafka has no line %q", line)
 		}

@@ -11,40 +11,41 @@ import (
 
 // Index is the offset index and the time index of one segment.
 //
-// Both are sparse. A batch gets an entry in the offset index when more than the interval lies between its position and
-// the position of the batch that got the entry before it (the beginning of the segment, for the first). At that moment
-// the time index notes the greatest timestamp so far, with the last offset of the batch that brought it, unless its
-// last entry says so already. When the segment is closed it is noted once more.
+// Both are sparse. A batch gets an offset index entry if its position is more than the interval
+// past the previous indexed batch (or the start of the segment). At the same time, the time index
+// gets an entry with the max timestamp so far and the last offset of the batch that has it, unless
+// that would repeat its last entry. Sealing the segment adds a final time index entry in the same
+// way.
 //
-// So an index is a function of the segment's batches, of the interval, and of being closed; it does not depend on how
-// often the broker was started meanwhile. What Kafka writes can differ: it begins to count anew at each start, and notes
-// the greatest timestamp at each stop.
+// An index is therefore a function of the segment's batches, the interval, and whether it is
+// sealed, and does not depend on broker restarts. Kafka's indexes can differ, because Kafka
+// restarts the interval at each startup and adds a time index entry at each shutdown.
 //
-// The entries are kept as the files hold them: no pointers, and nothing to encode.
+// Entries are stored in their file format, so they hold no pointers and need no encoding.
 type Index struct {
 	base      record.Offset
-	interval  int64 // bytes
+	interval  int64 // in bytes
 	offsets   []byte
 	times     []byte
 	offsetSum uint32
 	timeSum   uint32
-	maxTime   TimeEntry // of the batches appended so far
+	maxTime   TimeEntry // max timestamp of the batches appended so far
 }
 
-// Entry is an entry of the offset index: where a batch stands.
+// Entry is an offset index entry, which locates a batch.
 type Entry struct {
 	Last     record.Offset // the last offset of the batch
-	Position uint32        // of its first byte in the segment
+	Position uint32        // position of the batch in the segment
 }
 
-// TimeEntry is an entry of the time index: no record up to Last has a greater timestamp.
+// TimeEntry is a time index entry. No record up to Last has a greater timestamp.
 type TimeEntry struct {
 	Timestamp int64         // milliseconds; −1: no record has a timestamp
 	Last      record.Offset // the last offset of the first batch with this timestamp
 }
 
 const (
-	EntryBytes     = 8 // what an entry of the offset index takes
+	EntryBytes     = 8 // size of an offset index entry
 	timeEntryBytes = 12
 )
 
@@ -55,21 +56,22 @@ func NewIndex(base record.Offset, interval int) Index {
 	return Index{base: base, interval: int64(interval), maxTime: TimeEntry{-1, base}}
 }
 
-// Fits says whether the offset can be in the segment: indexes have 31 bits for its distance from the base offset.
+// Fits reports whether the offset can be indexed: its distance from the base offset must fit in 31
+// bits.
 func (x *Index) Fits(offset record.Offset) bool {
 	return offset >= x.base && offset-x.base <= math.MaxInt32
 }
 
-// Full says that the segment has to be closed since one of the files has reached segment.index.bytes. The time index
-// keeps room for the entry of Seal.
+// Full reports whether either index has reached segment.index.bytes, so that the segment must be
+// rolled. The time index reserves room for the entry that Seal adds.
 func (x *Index) Full(bytesMax int) bool {
 	offsets, times := x.Len()
 	return offsets >= bytesMax/EntryBytes || times >= bytesMax/timeEntryBytes-1
 }
 
-// Append notes a batch by its last offset, its position and its max timestamp. Batches come in the order of the segment;
-// batches that were noted before may come again (see Resume) and change nothing. Requires: the last offset fits, and the
-// position is below 2 GiB.
+// Append indexes a batch, given its last offset, position and max timestamp. Batches must be
+// appended in order. Appending a batch again (see Resume) has no effect. The last offset must fit,
+// and the position must be below 2 GiB.
 func (x *Index) Append(last record.Offset, position uint32, maxTimestamp int64) {
 	assert.That(x.Fits(last), "the offset fits into the segment's index")
 	assert.That(position <= math.MaxInt32, "the position fits into the segment's index")
@@ -87,9 +89,9 @@ func (x *Index) Append(last record.Offset, position uint32, maxTimestamp int64) 
 	x.appendTimeEntry()
 }
 
-// Seal closes the segment. Kafka takes the last entry of the time index for the greatest timestamp in the segment, so the
-// active segment of a log that is to be opened by Kafka must be closed too. A segment that is appended to after all is
-// truncated at its end first.
+// Seal adds the final time index entry. Kafka takes that entry as the segment's max timestamp, so
+// the active segment must be sealed too before Kafka opens the log. To append to a sealed segment,
+// first call Truncate with its end offset.
 func (x *Index) Seal() { x.appendTimeEntry() }
 
 func (x *Index) appendTimeEntry() {
@@ -101,9 +103,9 @@ func (x *Index) appendTimeEntry() {
 	x.timeSum = crc32.Update(x.timeSum, castagnoli, x.times[len(x.times)-timeEntryBytes:])
 }
 
-// Truncate forgets the batches at or after the end, which is the base offset of one of them, and that the segment was
-// closed. The batches that stay must then be appended again from Resume on: which timestamp was the greatest is known
-// only up to there.
+// Truncate removes the batches at or after end, which must be a batch boundary, and unseals the
+// index. The caller must then append the remaining batches again from Resume on, because the max
+// timestamp is known only up to there.
 func (x *Index) Truncate(end record.Offset) {
 	x.offsets = x.offsets[:EntryBytes*x.entriesBelow(end)]
 	x.offsetSum = crc32.Checksum(x.offsets, castagnoli)
@@ -116,18 +118,18 @@ func (x *Index) Truncate(end record.Offset) {
 	x.maxTime = x.lastTimeEntry()
 }
 
-// Resume returns the position of the last batch with an entry, 0 if there is none. After Truncate and Parse, the batches
-// from there to the end of the segment must be appended again.
+// Resume returns the position of the last indexed batch, or 0. After Truncate or ParseIndex, the
+// batches from there to the end of the segment must be appended again.
 func (x *Index) Resume() uint32 { return x.lastEntry().Position }
 
-// MaxTimestamp returns the greatest timestamp in the segment, with the last offset of the first batch that has it; −1 and
-// the base offset if no record has one.
+// MaxTimestamp returns the segment's max timestamp and the last offset of the first batch that has
+// it, or −1 and the base offset if no record has a timestamp.
 func (x *Index) MaxTimestamp() TimeEntry { return x.maxTime }
 
-// Len returns the numbers of entries.
+// Len returns the number of entries in each index.
 func (x *Index) Len() (offsets, times int) {
 	return len(x.offsets) / EntryBytes, len(x.times) / timeEntryBytes
 }
 
-// Sums returns the CRC-32C of the offset index, and that of the time index, as the files hold them.
+// Sums returns the CRC-32C of the offset index file and of the time index file.
 func (x *Index) Sums() (offsets, times uint32) { return x.offsetSum, x.timeSum }

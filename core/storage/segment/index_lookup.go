@@ -9,13 +9,14 @@ import (
 	"barnabas/core/record"
 )
 
-// WrapOffsetIndex returns an index for looking up offsets and positions in the bytes of an offset index. It copies none of them.
+// WrapOffsetIndex returns a lookup-only Index over the bytes of an offset index, without copying
+// them.
 func WrapOffsetIndex(base record.Offset, offsets []byte) Index {
 	return Index{base: base, offsets: offsets, offsetSum: crc32.Checksum(offsets, castagnoli)}
 }
 
-// Lookup returns the last entry whose offset is not above the given one: a reader of the offset begins at its position,
-// since the batch it needs is that one or comes later. Without such an entry it begins at the segment's first byte.
+// Lookup returns the last entry whose offset is at most the given one, or the start of the segment
+// if there is none. A reader scans forward from the entry's position.
 func (x *Index) Lookup(offset record.Offset) (position uint32, last record.Offset, ok bool) {
 	offsets, _ := x.Len()
 	n := sort.Search(offsets, func(i int) bool { return x.Entry(i).Last > offset })
@@ -26,7 +27,7 @@ func (x *Index) Lookup(offset record.Offset) (position uint32, last record.Offse
 	return e.Position, e.Last, true
 }
 
-// LookupPosition returns the position of the last entry that is not above the given one, or 0: a batch begins there.
+// LookupPosition returns the greatest indexed batch position that is at most the given one, or 0.
 func (x *Index) LookupPosition(position uint32) uint32 {
 	offsets, _ := x.Len()
 	n := sort.Search(offsets, func(i int) bool { return x.Entry(i).Position > position })
@@ -36,9 +37,9 @@ func (x *Index) LookupPosition(position uint32) uint32 {
 	return x.Entry(n - 1).Position
 }
 
-// LookupTimestamp returns the offset of the last time entry that is not later than the timestamp. No batch that ends
-// before this offset reaches the timestamp: who looks for the first record that does begins at Lookup of the offset.
-// Without such an entry that is the segment's first byte.
+// LookupTimestamp returns the offset of the last time index entry at or before the timestamp, or
+// the base offset if there is none. No batch that ends before that offset reaches the timestamp, so
+// a search starts at Lookup of the offset.
 func (x *Index) LookupTimestamp(timestamp int64) (last record.Offset, ok bool) {
 	_, times := x.Len()
 	n := sort.Search(times, func(i int) bool { return x.TimeEntry(i).Timestamp > timestamp })
@@ -60,13 +61,13 @@ func (x *Index) TimeEntry(n int) TimeEntry {
 	return TimeEntry{int64(binary.BigEndian.Uint64(e)), x.base + record.Offset(binary.BigEndian.Uint32(e[8:]))}
 }
 
-// OffsetBytes returns what the .index file holds from entry number from on. The slice is the caller's.
+// OffsetBytes returns a copy of the .index file contents, starting at entry from.
 func (x *Index) OffsetBytes(from int) []byte { return bytes.Clone(x.offsets[from*EntryBytes:]) }
 
-// TimeBytes returns what the .timeindex file holds from entry number from on. The slice is the caller's.
+// TimeBytes returns a copy of the .timeindex file contents, starting at entry from.
 func (x *Index) TimeBytes(from int) []byte { return bytes.Clone(x.times[from*timeEntryBytes:]) }
 
-// lastEntry returns the base offset at 0 if there is none.
+// lastEntry returns the last offset index entry, or the base offset at position 0.
 func (x *Index) lastEntry() Entry {
 	if len(x.offsets) == 0 {
 		return Entry{x.base, 0}
@@ -74,7 +75,7 @@ func (x *Index) lastEntry() Entry {
 	return x.Entry(len(x.offsets)/EntryBytes - 1)
 }
 
-// lastTimeEntry returns −1 at the base offset if there is none.
+// lastTimeEntry returns the last time index entry, or timestamp −1 at the base offset.
 func (x *Index) lastTimeEntry() TimeEntry {
 	if len(x.times) == 0 {
 		return TimeEntry{-1, x.base}

@@ -10,9 +10,10 @@ import (
 	"barnabas/core/record"
 )
 
-// ParseIndex reads the two files of a segment's index. It copies them, and checks that they have the shape an index has,
-// not that the segment is as they say (see Within, Entry.Verify and TimeEntry.Verify). The batches from Resume on must
-// then be appended again. The interval is index.interval.bytes. Errors: ErrInvalid.
+// ParseIndex decodes and copies a segment's two index files. It checks that they are well formed,
+// but not that they match the segment (see CheckBounds, Entry.Verify and TimeEntry.Verify). The
+// caller must then append the batches from Resume on again. The interval is index.interval.bytes.
+// Errors: ErrInvalid.
 func ParseIndex(base record.Offset, interval int, offsets, times []byte) (Index, error) {
 	x := NewIndex(base, interval)
 	if len(offsets)%EntryBytes != 0 {
@@ -34,16 +35,16 @@ func ParseIndex(base record.Offset, interval int, offsets, times []byte) (Index,
 	return x, nil
 }
 
-// ParseKafkaIndex reads the files as Kafka may leave them when it was not stopped in order: while a segment is the active
-// one they have their greatest size, and zeros after the last entry.
+// ParseKafkaIndex is ParseIndex for files that Kafka may leave after an unclean shutdown. The
+// active segment's indexes are preallocated to their maximum size, with zeros after the last entry.
 func ParseKafkaIndex(base record.Offset, interval int, offsets, times []byte) (Index, error) {
-	if len(times) != timeEntryBytes { // a single entry can be all zeros: records of 1970
+	if len(times) != timeEntryBytes { // a single all-zero entry is valid: timestamp 0 at the base offset
 		times = trimZeroEntries(times, timeEntryBytes)
 	}
 	return ParseIndex(base, interval, trimZeroEntries(offsets, EntryBytes), times)
 }
 
-// trimZeroEntries drops the entries at the end that are all zeros, and lets a last entry that is not whole stay.
+// trimZeroEntries drops trailing all-zero entries. It leaves a partial last entry in place.
 func trimZeroEntries(p []byte, size int) []byte {
 	if len(p)%size != 0 {
 		return p
@@ -52,7 +53,8 @@ func trimZeroEntries(p []byte, size int) []byte {
 	return p[:(used+size-1)/size*size]
 }
 
-// checkOffsets: the first batch of a segment never gets an entry, so that offset and position begin above 0.
+// checkOffsets validates an offset index. A segment's first batch is never indexed, so offsets and
+// positions start above 0.
 func checkOffsets(base record.Offset, p []byte) error {
 	var offset, position uint32
 	for n := range len(p) / EntryBytes {

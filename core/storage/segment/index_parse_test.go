@@ -28,7 +28,7 @@ func TestAnIndexOfTheWrongShape(t *testing.T) {
 	cases := []struct {
 		name           string
 		offsets, times []byte
-		want           string // part of the error; "" for none
+		want           string // substring of the error, or "" for success
 	}{
 		{"empty", nil, nil, ""},
 		{"whole", words(1, 10, 2, 20), times(0, 0, 7, 1), ""},

@@ -12,7 +12,7 @@ import (
 	"barnabas/core/record"
 )
 
-// storedBatch is a batch of a segment, as an index is told of it.
+// storedBatch holds the fields of a batch that an index needs.
 type storedBatch struct {
 	base, last record.Offset
 	position   uint32
@@ -45,7 +45,8 @@ func (s *segmentModel) grow(t *rapid.T) storedBatch {
 	return b
 }
 
-// referenceIndexes writes the two files as Kafka's LogSegment.append and onBecomeInactiveSegment would in one run.
+// referenceIndexes builds both index files as Kafka's LogSegment.append and onBecomeInactiveSegment
+// would without a restart.
 func (s *segmentModel) referenceIndexes(sealed bool) (offsets, times []byte) {
 	since, greatest, noted := 0, TimeEntry{-1, s.base}, int64(-1)
 	note := func() {
@@ -73,7 +74,7 @@ func (s *segmentModel) referenceIndexes(sealed bool) (offsets, times []byte) {
 	return offsets, times
 }
 
-// resume appends again what an index asks for.
+// resume appends the batches from the index's Resume position again.
 func (s *segmentModel) resume(x *Index) {
 	for _, b := range s.batches {
 		if b.position >= x.Resume() {
@@ -82,7 +83,7 @@ func (s *segmentModel) resume(x *Index) {
 	}
 }
 
-// findOffset returns the number of the first batch that reaches the offset, looking from the position on.
+// findOffset returns the index of the first batch at or after the position that reaches the offset.
 func (s *segmentModel) findOffset(offset record.Offset, from uint32) int {
 	for i, b := range s.batches {
 		if b.position >= from && b.last >= offset {
@@ -92,7 +93,8 @@ func (s *segmentModel) findOffset(offset record.Offset, from uint32) int {
 	return -1
 }
 
-// findTimestamp returns the number of the first batch that reaches the timestamp, looking from the position on.
+// findTimestamp returns the index of the first batch at or after the position that reaches the
+// timestamp.
 func (s *segmentModel) findTimestamp(timestamp int64, from uint32) int {
 	for i, b := range s.batches {
 		if b.position >= from && b.timestamp >= timestamp {
@@ -123,8 +125,8 @@ func (s *segmentModel) check(t *rapid.T, x *Index, sealed bool) {
 	}
 }
 
-// checkLookups: who begins where the index says finds what reading the whole segment finds, and the index does not send
-// anybody further back than it must.
+// checkLookups checks that a scan from the position that the index returns finds the same batch as
+// a full scan, and that the position is no earlier than necessary.
 func (s *segmentModel) checkLookups(t *rapid.T, x *Index) {
 	end, _ := s.end()
 	offsets, _ := x.Len()
@@ -277,11 +279,11 @@ func TestWhatFitsIntoAnIndex(t *testing.T) {
 	}
 }
 
-// Kafka gives a time index one entry less than the file has room for, which is for the one of Seal.
+// Kafka reserves the last entry of a time index for the one that Seal adds.
 func TestAFullIndex(t *testing.T) {
 	cases := []struct {
 		name       string
-		timestamps []int64 // of batches that all get an entry, but for the first
+		timestamps []int64 // all batches but the first get an offset index entry
 		bytesMax   int
 		want       bool
 	}{

@@ -6,8 +6,8 @@ import (
 	"barnabas/core/record"
 )
 
-// CheckBounds checks that no entry lies outside the segment, which ends at an offset and has so many bytes. Errors:
-// ErrInvalid.
+// CheckBounds checks that all entries are within a segment with the given end offset and size.
+// Errors: ErrInvalid.
 func (x *Index) CheckBounds(end record.Offset, bytes uint32) error {
 	if offsets, _ := x.Len(); offsets > 0 {
 		if e := x.lastEntry(); e.Last >= end || e.Position >= bytes {
@@ -24,7 +24,7 @@ func (x *Index) CheckBounds(end record.Offset, bytes uint32) error {
 	return nil
 }
 
-// Verify compares the entry with the batch that stands at its position. Errors: ErrInvalid.
+// Verify checks the entry against the batch at its position. Errors: ErrInvalid.
 func (e Entry) Verify(h *record.Header) error {
 	if h.LastOffset() != e.Last {
 		return fmt.Errorf("offset index: %w: position %d is said to hold the batch up to %d, and holds the one from %d to %d",
@@ -33,7 +33,7 @@ func (e Entry) Verify(h *record.Header) error {
 	return nil
 }
 
-// Verify compares the entry with the batch that holds its offset. Errors: ErrInvalid.
+// Verify checks the entry against the batch that contains its offset. Errors: ErrInvalid.
 func (e TimeEntry) Verify(h *record.Header) error {
 	if h.LastOffset() != e.Last || h.MaxTimestamp != e.Timestamp {
 		return fmt.Errorf("time index: %w: the batch up to %d is said to reach timestamp %d, and the one from %d to %d reaches %d",

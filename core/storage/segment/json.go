@@ -5,14 +5,14 @@ import (
 	"strconv"
 )
 
-// jsonObject is a JSON object whose values were not looked into: the text of each by its name.
+// jsonObject maps the names in a JSON object to their unparsed values.
 type jsonObject map[string]string
 
-// maxJSONDepth bounds how deep values may be nested; the files known have at most 2.
+// maxJSONDepth limits the nesting of values. Known files nest at most 2 deep.
 const maxJSONDepth = 8
 
-// parseJSONObject reads a JSON object. Names must be plain: without escapes, and each there once. The error says at which
-// byte the text stops being one.
+// parseJSONObject parses a JSON object. Names must be unique and contain no escapes. An error gives
+// the position of the first invalid byte.
 func parseJSONObject(text string) (jsonObject, error) {
 	s := jsonScanner{text: text}
 	fields := make(jsonObject)
@@ -42,7 +42,7 @@ func parseJSONObject(text string) (jsonObject, error) {
 	return fields, nil
 }
 
-// number returns a field that is a number of at most so many bits.
+// number returns an integer field of the given bit size.
 func (o jsonObject) number(name string, bits int) (int64, error) {
 	n, err := strconv.ParseInt(o[name], 10, bits)
 	if err != nil {
@@ -51,7 +51,7 @@ func (o jsonObject) number(name string, bits int) (int64, error) {
 	return n, nil
 }
 
-// int32AtLeast returns a field that is a number of 32 bits and not below the least.
+// int32AtLeast returns an int32 field that must not be below a minimum.
 func (o jsonObject) int32AtLeast(name string, minimum int32) (int32, error) {
 	n, err := o.number(name, 32)
 	if err == nil && n < int64(minimum) {
@@ -60,7 +60,7 @@ func (o jsonObject) int32AtLeast(name string, minimum int32) (int32, error) {
 	return int32(n), err
 }
 
-// id returns a field that is an id.
+// id returns a field that holds an ID.
 func (o jsonObject) id(name string) ([16]byte, error) {
 	s := jsonScanner{text: o[name]}
 	text, _ := s.plainString()
@@ -71,7 +71,7 @@ func (o jsonObject) id(name string) ([16]byte, error) {
 	return id, nil
 }
 
-// jsonScanner walks over a JSON text.
+// jsonScanner scans JSON text.
 type jsonScanner struct {
 	text     string
 	position int
@@ -94,7 +94,7 @@ func (s *jsonScanner) consume(c byte) bool {
 	return true
 }
 
-// plainString takes a string and returns what is between the quotes, if it has no escapes.
+// plainString consumes a string without escapes and returns its contents.
 func (s *jsonScanner) plainString() (string, bool) {
 	s.skipSpace()
 	begin := s.position
@@ -127,7 +127,8 @@ func (s *jsonScanner) skipString() bool {
 	return false
 }
 
-// skipValue takes a value of any kind. Inside arrays and objects it only counts: nobody reads what they hold.
+// skipValue consumes any value. It only balances the brackets of arrays and objects, whose contents
+// are never used.
 func (s *jsonScanner) skipValue(depth int) bool {
 	s.skipSpace()
 	if s.position == len(s.text) || depth > maxJSONDepth {

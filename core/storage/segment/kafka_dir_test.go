@@ -12,15 +12,16 @@ import (
 	"barnabas/core/record"
 )
 
-// kafkaDirVariable names a log directory that Apache Kafka has written; the folder with ".running" after its name is
-// a copy taken while it ran. cmd/barnabas/compat/kafka/create-data-dir makes both.
+// kafkaDirVariable names a log directory written by Apache Kafka. The directory with the suffix
+// ".running" is a copy taken while Kafka was running. cmd/barnabas/compat/kafka/create-data-dir
+// creates both.
 const kafkaDirVariable = "BARNABAS_KAFKA_FOLDER"
 
-// kafkaIntervalBytes is Kafka's default of index.interval.bytes.
+// kafkaIntervalBytes is Kafka's default index.interval.bytes.
 const kafkaIntervalBytes = 4096
 
-// TestAFolderOfKafka reads all that Kafka has written, holds it against the batches that Kafka has stored, and writes
-// it again.
+// TestAFolderOfKafka decodes every file that Kafka wrote, checks it against the stored batches, and
+// encodes it again.
 func TestAFolderOfKafka(t *testing.T) {
 	root := os.Getenv(kafkaDirVariable)
 	if root == "" {
@@ -37,14 +38,14 @@ func TestAFolderOfKafka(t *testing.T) {
 	t.Logf("still running: %d segments, indexes of %d equal byte for byte, %d with zeros at the end", running.segments, running.equal, running.zeros)
 }
 
-// kafkaDir counts what was looked at.
+// kafkaDir counts what the test has checked.
 type kafkaDir struct {
 	root      string
 	segments  int
-	equal     int // segments whose indexes are what ours would be
-	zeros     int // segments whose indexes had zeros at the end
+	equal     int // segments whose indexes equal the ones this package builds
+	zeros     int // segments whose indexes had trailing zeros
 	snapshots int
-	ends      []PartitionOffset // of the partitions with records
+	ends      []PartitionOffset // end offsets of the partitions that have records
 }
 
 // readFile returns a file's content.
@@ -82,7 +83,7 @@ func (k *kafkaDir) read(t *testing.T, root string) {
 			again = EncodeCleanShutdown(epoch)
 		case MetaPropertiesFile:
 			_, err = DecodeMetaProperties(content)
-			again = content // lines in no order, and a date
+			again = content // the file has unordered lines and a date
 		case ".lock", "bootstrap.checkpoint":
 			again = content
 		default:
@@ -100,16 +101,16 @@ func (k *kafkaDir) readPartition(t *testing.T, name string) {
 		t.Errorf("%+v %v", dir, err)
 	}
 	if dir.State == Deleting {
-		return // Kafka lets go of its files as they are
+		return // Kafka abandons these files in any state
 	}
 	if strings.HasPrefix(name, "__consumer_offsets-") || strings.HasPrefix(name, "__transaction_state-") {
-		return // they hold transactions, of which producers' snapshots and indexes say more than ours do
+		return // these hold transactions, whose snapshots and indexes this test does not model
 	}
 	entries, err := os.ReadDir(filepath.Join(k.root, name))
 	if err != nil {
 		t.Fatal(err)
 	}
-	var batches []kafkaBatch // of the whole partition; file names sort as offsets do, and .log before .snapshot
+	var batches []kafkaBatch // of the whole partition; file names sort by offset, and .log before .snapshot
 	var snapshots []record.Offset
 	for _, e := range entries {
 		content := readFile(t, k.root, name, e.Name())
@@ -131,7 +132,7 @@ func (k *kafkaDir) readPartition(t *testing.T, name string) {
 			again = content
 			file, ok := ParseFileName(e.Name())
 			switch {
-			case !ok && strings.HasSuffix(e.Name(), ".checkpoint"): // of metadata: batches, like a .log
+			case !ok && strings.HasSuffix(e.Name(), ".checkpoint"): // a metadata snapshot holds batches, like a .log
 			case !ok || file.String() != e.Name():
 				t.Errorf("%s/%s: unknown", name, e.Name())
 			case file.Kind == Log:
@@ -170,8 +171,8 @@ func readBatches(t *testing.T, name string, log []byte) (batches []kafkaBatch) {
 	return batches
 }
 
-// readSegment checks the indexes of a segment, and returns its batches. Where Kafka was not started anew between two
-// batches (it then leads in a new epoch), the indexes must be what ours are.
+// readSegment checks a segment's indexes and returns its batches. Unless Kafka restarted within the
+// segment, which shows as a new leader epoch, the indexes must equal the ones this package builds.
 func (k *kafkaDir) readSegment(t *testing.T, name string, base record.Offset, log []byte) []kafkaBatch {
 	k.segments++
 	batches := readBatches(t, name, log)
@@ -217,7 +218,7 @@ func (k *kafkaDir) readSegment(t *testing.T, name string, base record.Offset, lo
 	return batches
 }
 
-// verifyIndex holds every entry against the batches.
+// verifyIndex checks every entry against the batches.
 func verifyIndex(t *testing.T, name string, x *Index, batches []kafkaBatch) {
 	t.Helper()
 	offsets, times := x.Len()
@@ -247,7 +248,7 @@ func verifyIndex(t *testing.T, name string, x *Index, batches []kafkaBatch) {
 	}
 }
 
-// checkSnapshot compares a snapshot with the last batch that each producer has below its end.
+// checkSnapshot compares a snapshot with each producer's last batch below the snapshot's offset.
 func (k *kafkaDir) checkSnapshot(t *testing.T, name string, end record.Offset, batches []kafkaBatch) {
 	k.snapshots++
 	content := readFile(t, k.root, name, FileName{Offset: end, Kind: ProducerSnapshot}.String())
@@ -270,14 +271,14 @@ func (k *kafkaDir) checkSnapshot(t *testing.T, name string, end record.Offset, b
 		}
 	}
 	byID := func(a, b ProducerState) int { return cmp.Compare(a.ID, b.ID) }
-	slices.SortFunc(got, byID) // Kafka has them in no order
+	slices.SortFunc(got, byID) // Kafka writes them in arbitrary order
 	slices.SortFunc(want, byID)
 	if !slices.Equal(got, want) {
 		t.Errorf("%s, snapshot at %d\n%+v\nwant, by the batches\n%+v", name, end, got, want)
 	}
 }
 
-// checkEpochs: each batch is of the epoch that the file says leads at its offset.
+// checkEpochs checks that each batch has the leader epoch that the file gives for its offset.
 func checkEpochs(t *testing.T, name string, content []byte, batches []kafkaBatch) {
 	epochs, err := DecodeEpochs(content)
 	if err != nil {
@@ -296,7 +297,7 @@ func checkEpochs(t *testing.T, name string, content []byte, batches []kafkaBatch
 	}
 }
 
-// checkOffsets: after a stop in order, all that there is has been flushed and is committed.
+// checkOffsets checks that everything is flushed and committed after a clean shutdown.
 func (k *kafkaDir) checkOffsets(t *testing.T) {
 	for _, name := range []string{RecoveryPointFile, HighWatermarkFile} {
 		offsets, err := DecodeOffsets(name, readFile(t, k.root, name))

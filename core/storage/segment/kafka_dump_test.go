@@ -13,11 +13,12 @@ import (
 	"barnabas/core/record"
 )
 
-// kafkaDumpVariable names a program that is Apache Kafka's kafka-dump-log. cmd/barnabas/compat/kafka/dump-log is one.
+// kafkaDumpVariable names a program that runs Apache Kafka's kafka-dump-log, such as
+// cmd/barnabas/compat/kafka/dump-log.
 const kafkaDumpVariable = "BARNABAS_KAFKA_DUMP"
 
-// writtenPartition is a partition's folder that we have written: three closed segments of many batches, one of a single batch, and
-// the active one, whose index is not closed.
+// writtenPartition is a partition directory written by this package: three closed segments of many
+// batches, one of a single batch, and the active segment, whose index is not sealed.
 type writtenPartition struct {
 	folder string
 	bases  []record.Offset
@@ -88,7 +89,7 @@ func (w writtenPartition) files(kinds ...Kind) (names []string) {
 	for i, base := range w.bases {
 		for _, kind := range kinds {
 			name := FileName{base, kind, InUse}
-			if kind == ProducerSnapshot && i == 0 { // it is of the end of the segment before
+			if kind == ProducerSnapshot && i == 0 { // a snapshot is as of the end of the previous segment
 				continue
 			}
 			names = append(names, filepath.Join(w.folder, name.String()))
@@ -97,7 +98,7 @@ func (w writtenPartition) files(kinds ...Kind) (names []string) {
 	return names
 }
 
-// dump runs the program on files.
+// dump runs kafka-dump-log on files.
 func dump(t *testing.T, files []string, flags ...string) (output, complaints string, err error) {
 	t.Helper()
 	var out, bad bytes.Buffer
@@ -107,7 +108,8 @@ func dump(t *testing.T, files []string, flags ...string) (output, complaints str
 	return out.String(), bad.String(), err
 }
 
-// spuriousWarning: with --deep-iteration the program takes each file for the continuation of offset −1.
+// spuriousWarning matches a false warning: with --deep-iteration, kafka-dump-log expects each file
+// to continue from offset −1.
 var spuriousWarning = regexp.MustCompile(`(?m)^Non-consecutive offsets in .*\n  -1 is followed by \d+\n`)
 
 func TestKafkaReadsOurFiles(t *testing.T) {
@@ -118,7 +120,7 @@ func TestKafkaReadsOurFiles(t *testing.T) {
 	all := w.files(Log, OffsetIndex, TimeIndex, ProducerSnapshot)
 	for _, c := range []struct {
 		name, flag string
-		said       string // what the output must have
+		said       string // expected substring of the output
 		times      int
 	}{
 		{"plainly", "--print-data-log", "\n| offset: ", 4*150 + 1},
@@ -145,7 +147,7 @@ func TestKafkaReadsOurFiles(t *testing.T) {
 	}
 }
 
-// corruption is what a test does to a file, and a part of what the program then says.
+// corruption is a change to a file, and a substring of what kafka-dump-log then prints.
 type corruption struct {
 	name string
 	kind Kind
@@ -153,7 +155,7 @@ type corruption struct {
 	want string
 }
 
-// add changes the number of 32 bits at a place.
+// add adds to the 32-bit number at a position.
 func add(p []byte, at, change int) []byte {
 	binary.BigEndian.PutUint32(p[at:], binary.BigEndian.Uint32(p[at:])+uint32(change))
 	return p
@@ -166,18 +168,20 @@ func flip(p []byte, at int) []byte {
 	return p
 }
 
-// writeCorruptPartition writes a partition with the damage, and returns the path of the damaged file.
+// writeCorruptPartition writes a partition with the corruption and returns the path of the corrupt
+// file.
 func writeCorruptPartition(t *testing.T, d corruption) string {
 	w := writePartition(t)
 	files := w.files(d.kind)
-	file := files[len(files)-3] // of a closed segment of many batches
+	file := files[len(files)-3] // a file of a closed segment with many batches
 	if err := os.WriteFile(file, d.do(readFile(t, file)), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	return file
 }
 
-// TestKafkaNoticesDamage shows that the silence above means something, and records what the program looks at.
+// TestKafkaNoticesDamage shows that kafka-dump-log does report corruption, so that its silence in
+// the other test is meaningful, and documents what it checks.
 func TestKafkaNoticesDamage(t *testing.T) {
 	if os.Getenv(kafkaDumpVariable) == "" {
 		t.Skip(kafkaDumpVariable + " names no program")
@@ -207,7 +211,7 @@ func TestKafkaNoticesDamage(t *testing.T) {
 			t.Errorf("%s: nothing of %q in\n%.2000s", d.name, want, complaints)
 		}
 	}
-	for _, d := range []corruption{ // these end the program
+	for _, d := range []corruption{ // these make kafka-dump-log exit with an error
 		{"zeros after the last time entry", TimeIndex, func(p []byte) []byte { return append(p, make([]byte, 120)...) }, "CorruptIndexException"},
 		{"a time index cut within an entry", TimeIndex, dropLastByte, "CorruptIndexException"},
 		{"an offset index cut within an entry", OffsetIndex, dropLastByte, "CorruptIndexException"},

@@ -6,15 +6,16 @@ import (
 	"strings"
 )
 
-// MetaProperties says whose log directory this is.
+// MetaProperties identifies the cluster and node that own a log directory.
 type MetaProperties struct {
 	Version   int // Kafka writes 1
 	ClusterID string
 	NodeID    int32
-	Directory [16]byte // zeros: it has none
+	Directory [16]byte // all zeros if absent
 }
 
-// EncodeMetaProperties returns the content of meta.properties. Requires: the cluster's id is printable ASCII.
+// EncodeMetaProperties returns the contents of meta.properties. The cluster ID must be printable
+// ASCII.
 func EncodeMetaProperties(m MetaProperties) []byte {
 	p := fmt.Appendf(nil, "version=%d\ncluster.id=%s\nnode.id=%d\n", m.Version, escapeProperty(m.ClusterID), m.NodeID)
 	if m.Directory != ([16]byte{}) {
@@ -23,8 +24,8 @@ func EncodeMetaProperties(m MetaProperties) []byte {
 	return p
 }
 
-// DecodeMetaProperties reads meta.properties of versions from 1 on: what a version means is for the caller to say. Errors:
-// ErrInvalid, ErrVersion.
+// DecodeMetaProperties decodes meta.properties of version 1 or later. The caller interprets the
+// version. Errors: ErrInvalid, ErrVersion.
 func DecodeMetaProperties(p []byte) (MetaProperties, error) {
 	var m MetaProperties
 	values, err := parseProperties(string(p))
@@ -58,8 +59,8 @@ func propertyError(values map[string]string, name, problem string) error {
 	return fmt.Errorf("%s: %w: %s is %q, %s", MetaPropertiesFile, ErrInvalid, name, values[name], problem)
 }
 
-// parseProperties reads lines NAME=VALUE, as Java writes them: it escapes with backslashes, and its comments begin with
-// '#'. Lines that go on in the next one it reads but never writes; here they are errors.
+// parseProperties parses NAME=VALUE lines as Java writes them, with backslash escapes and '#'
+// comments. Continuation lines, which Java reads but never writes, are errors.
 func parseProperties(text string) (map[string]string, error) {
 	values := make(map[string]string)
 	number := 0
@@ -82,7 +83,7 @@ func parseProperties(text string) (map[string]string, error) {
 	return values, nil
 }
 
-// escapeProperty puts a backslash before what Java would take for something else.
+// escapeProperty escapes the characters that are special in Java properties.
 func escapeProperty(value string) string {
 	var text strings.Builder
 	for i := range len(value) {
@@ -94,7 +95,8 @@ func escapeProperty(value string) string {
 	return text.String()
 }
 
-// unescapeProperty takes the backslashes away. Escapes for characters that are not printable ASCII it does not know.
+// unescapeProperty removes backslash escapes. It does not support escapes for characters other than
+// printable ASCII.
 func unescapeProperty(text string) (string, bool) {
 	var value strings.Builder
 	for i := 0; i < len(text); i++ {

@@ -8,8 +8,8 @@ import (
 	"barnabas/core/record"
 )
 
-// MetadataSnapshot names a snapshot of the metadata log: the state that the records below End add up to. Epoch is the leader
-// epoch of the last of them (KIP-630).
+// MetadataSnapshot identifies a snapshot of the metadata log, which holds the state after the
+// records below End. Epoch is the leader epoch of the last of those records (KIP-630).
 type MetadataSnapshot struct {
 	End   record.Offset
 	Epoch record.LeaderEpoch
@@ -20,13 +20,13 @@ const (
 	epochDigits               = 10
 )
 
-// String returns the file's name. Requires: neither is negative.
+// String returns the file name. End and Epoch must not be negative.
 func (s MetadataSnapshot) String() string {
 	return fmt.Sprintf("%0*d-%0*d%s", offsetDigits, s.End, epochDigits, s.Epoch, metadataSnapshotExtension)
 }
 
-// ParseMetadataSnapshot reads a name that String has written; it says whether this is one. Files that are being written
-// (….checkpoint.part) or removed (….checkpoint.deleted) are none.
+// ParseMetadataSnapshot is the inverse of String. It reports whether the name is valid. Partial
+// (.checkpoint.part) and deleted (.checkpoint.deleted) files are not.
 func ParseMetadataSnapshot(name string) (MetadataSnapshot, bool) {
 	rest, ok := strings.CutSuffix(name, metadataSnapshotExtension)
 	if !ok || len(rest) != offsetDigits+1+epochDigits || rest[offsetDigits] != '-' ||

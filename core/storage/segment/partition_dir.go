@@ -6,46 +6,47 @@ import (
 	"strings"
 )
 
-// DirState says what a partition's folder is for.
+// DirState is the state of a partition directory, as encoded in its name.
 type DirState uint8
 
 const (
 	Live           DirState = iota
-	Deleting                // of a deleted topic, and soon gone
-	FutureReplica           // being filled, to replace the folder in another log directory
-	StrayPartition          // found at a start, and of no partition that this broker has
+	Deleting                // belongs to a deleted topic and awaits deletion
+	FutureReplica           // being copied, to replace the replica in another log directory
+	StrayPartition          // found at startup, but not assigned to this broker
 )
 
 var dirSuffixes = [...]string{Live: "", Deleting: "-delete", FutureReplica: "-future", StrayPartition: "-stray"}
 
-// PartitionDir is the name of a partition's folder: TOPIC-PARTITION, or TOPIC-PARTITION.ID-delete and so on.
+// PartitionDir is the name of a partition directory: TOPIC-PARTITION, TOPIC-PARTITION.ID-delete,
+// and so on.
 type PartitionDir struct {
-	Topic     string // only its beginning, if the name of a folder to be removed would else be too long
+	Topic     string // may be truncated in a directory that awaits deletion, to keep the name short enough
 	Partition int32
 	State     DirState
-	ID        string // makes the name unique unless the folder is live; Kafka takes 32 hexadecimal digits
+	ID        string // makes the name unique unless the directory is live; Kafka uses 32 hex digits
 }
 
 const (
-	maxDirNameBytes   = 255 // what file systems take
+	maxDirNameBytes   = 255 // the file system's limit
 	maxTopicNameBytes = 249
 )
 
-// String returns the name. Requires: an ID exactly if the folder is not live.
+// String returns the directory name. ID must be set if and only if the directory is not live.
 func (f PartitionDir) String() string {
 	rest := fmt.Sprintf("-%d", f.Partition)
 	if f.State != Live {
 		rest += "." + f.ID + dirSuffixes[f.State]
 	}
 	topic := f.Topic
-	// A folder with a future gets the topic back from its name, so that one is never shortened.
+	// A future replica's topic is recovered from the name, so that name is never shortened.
 	if f.State == Deleting || f.State == StrayPartition {
 		topic = topic[:max(0, min(len(topic), maxDirNameBytes-len(rest)))]
 	}
 	return topic + rest
 }
 
-// ParsePartitionDir reads the name of a partition's folder. Errors: ErrInvalid.
+// ParsePartitionDir parses the name of a partition directory. Errors: ErrInvalid.
 func ParsePartitionDir(name string) (PartitionDir, error) {
 	var f PartitionDir
 	rest := name
@@ -75,7 +76,7 @@ func ParsePartitionDir(name string) (PartitionDir, error) {
 	return f, nil
 }
 
-// isValidTopicName says whether Kafka would take the name for a topic.
+// isValidTopicName reports whether Kafka accepts the name for a topic.
 func isValidTopicName(name string) bool {
 	return hasOnlyLegalChars(name) && name != "." && name != ".." && len(name) <= maxTopicNameBytes
 }

@@ -11,8 +11,8 @@ func EncodePartitionMetadata(topicID [16]byte) []byte {
 	return []byte("version: 0\ntopic_id: " + encodeID(topicID))
 }
 
-// DecodePartitionMetadata reads partition.metadata and returns the topic's id. Later versions are read too, as Kafka
-// does: they would keep the first two lines. Errors: ErrInvalid, ErrVersion.
+// DecodePartitionMetadata decodes partition.metadata and returns the topic ID. Like Kafka, it
+// accepts newer versions, which would keep the first two lines. Errors: ErrInvalid, ErrVersion.
 func DecodePartitionMetadata(p []byte) ([16]byte, error) {
 	lines := strings.Split(strings.TrimSuffix(string(p), "\n"), "\n")
 	text, ok := metadataValue(lines[0], "version")

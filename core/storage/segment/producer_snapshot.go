@@ -7,22 +7,23 @@ import (
 	"barnabas/core/record"
 )
 
-// ProducerState is what Kafka keeps of a producer beyond a restart: its last batch, not the four before it.
+// ProducerState is a producer's entry in a Kafka snapshot. It holds only the last batch, not the
+// four before it.
 type ProducerState struct {
 	ID               int64
 	Epoch            int16
 	LastSequence     int32         // −1: no batch is known
 	LastOffset       record.Offset // −1: no batch is known
 	OffsetDelta      int32         // last minus first offset of the last batch
-	Timestamp        int64         // milliseconds: the greatest of the last batch
-	CoordinatorEpoch int32         // −1: no transaction of it has ended
+	Timestamp        int64         // max timestamp of the last batch, in milliseconds
+	CoordinatorEpoch int32         // −1: none of its transactions has ended
 	TxnFirstOffset   record.Offset // −1: it has no open transaction
 }
 
 const (
 	snapshotVersion     = 1
 	snapshotHeaderBytes = 10
-	snapshotCRCStart    = 6 // what stands before is version and sum
+	snapshotCRCStart    = 6 // the version and the CRC come before this
 	producerEntryBytes  = 46
 )
 

@@ -6,22 +6,23 @@ import (
 	"barnabas/core/record"
 )
 
-// QuorumState is what a voter must not forget.
+// QuorumState is a Raft voter's persistent state.
 type QuorumState struct {
 	LeaderID       int32 // −1: unknown
 	LeaderEpoch    record.LeaderEpoch
 	VotedID        int32    // −1: none
-	VotedDirectory [16]byte // of the voter it voted for; zeros: none, or unknown
+	VotedDirectory [16]byte // directory ID of the candidate it voted for; all zeros if none or unknown
 }
 
-// EncodeQuorumState returns the content of quorum-state, in data version 1, which goes with kraft.version 1.
+// EncodeQuorumState returns the contents of quorum-state in data version 1, as used with
+// kraft.version 1.
 func EncodeQuorumState(s QuorumState) []byte {
 	return fmt.Appendf(nil, `{"leaderId":%d,"leaderEpoch":%d,"votedId":%d,"votedDirectoryId":"%s","data_version":1}`,
 		s.LeaderID, s.LeaderEpoch, s.VotedID, encodeID(s.VotedDirectory))
 }
 
-// DecodeQuorumState reads quorum-state, in data version 0 or 1. Version 0 knows no directories; the voters it lists are
-// left out. Errors: ErrInvalid, ErrVersion.
+// DecodeQuorumState decodes quorum-state in data version 0 or 1. Version 0 has no directory IDs,
+// and its voter list is ignored. Errors: ErrInvalid, ErrVersion.
 func DecodeQuorumState(p []byte) (QuorumState, error) {
 	s, err := decodeQuorumState(string(p))
 	if err != nil {

@@ -7,12 +7,13 @@ import (
 	"barnabas/core/record"
 )
 
-// Aborted is a transaction that was aborted, as the .txnindex of the segment with its marker has it.
+// Aborted is an aborted transaction, as stored in the .txnindex of the segment that holds its
+// marker.
 type Aborted struct {
 	Producer int64
-	First    record.Offset // of its records
-	Marker   record.Offset // that ended it
-	Stable   record.Offset // the last stable offset after that: who ended later began there or beyond
+	First    record.Offset // offset of its first record
+	Marker   record.Offset // offset of its abort marker
+	Stable   record.Offset // the last stable offset after the abort; transactions that ended later start at or after it
 }
 
 const abortedEntryBytes = 34
@@ -29,8 +30,8 @@ func EncodeAborted(all []Aborted) []byte {
 	return p
 }
 
-// DecodeAborted reads a .txnindex file. A crash may have cut the last entry off: the log tells of it, too. Errors: ErrInvalid,
-// ErrVersion.
+// DecodeAborted decodes a .txnindex file. It tolerates a last entry truncated by a crash, which can
+// be recovered from the log. Errors: ErrInvalid, ErrVersion.
 func DecodeAborted(p []byte) ([]Aborted, error) {
 	var all []Aborted
 	for ; len(p) >= abortedEntryBytes; p = p[abortedEntryBytes:] {

@@ -21,7 +21,8 @@ type Entry struct {
 // and start offset. An epoch in which nothing was written has an entry too (KAFKA-7415).
 type History struct {
 	entries []Entry
-	// before is the epoch of the record before the log start offset, plus one, or 0 if it is unknown.
+	// before is the epoch of the record before the log start offset, plus one, or 0 if it is
+	// unknown.
 	before record.LeaderEpoch
 }
 
@@ -29,7 +30,7 @@ type History struct {
 // be recorded in the journal. The zero value is empty.
 type Cache struct{ History }
 
-// Latest returns the newest epoch, or -1.
+// Latest returns the latest leader epoch, or -1.
 func (e *History) Latest() record.LeaderEpoch {
 	if len(e.entries) == 0 {
 		return -1
@@ -37,14 +38,14 @@ func (e *History) Latest() record.LeaderEpoch {
 	return e.entries[len(e.entries)-1].Epoch
 }
 
-// Before returns the epoch of the record before the log's start, or -1.
+// Before returns the epoch of the record just before the log start offset, or -1.
 func (e *History) Before() record.LeaderEpoch { return e.before - 1 }
 
-// All returns the epochs in ascending order. The slice is the cache's own.
+// All returns the entries in ascending order. The caller must not modify the slice.
 func (e *History) All() []Entry { return e.entries }
 
-// Begin notes that the epoch starts at the offset. Entries at or above the offset, or of a later epoch, were of a history
-// that is gone.
+// Begin records that the epoch starts at the offset. It removes entries at or above the offset and
+// entries of later epochs, which belong to a divergent history.
 func (e *Cache) Begin(epoch record.LeaderEpoch, start record.Offset) {
 	for n := len(e.entries); n > 0; n-- {
 		last := e.entries[n-1]
@@ -59,14 +60,15 @@ func (e *Cache) Begin(epoch record.LeaderEpoch, start record.Offset) {
 	e.entries = append(e.entries, Entry{epoch, start})
 }
 
-// TruncateEnd forgets what starts at or after the end.
+// TruncateEnd removes the epochs that start at or after end.
 func (e *Cache) TruncateEnd(end record.Offset) {
 	for n := len(e.entries); n > 0 && e.entries[n-1].Start >= end; n-- {
 		e.entries = e.entries[:n-1]
 	}
 }
 
-// TruncateStart forgets epochs that ended at or before the start, and lets the one it falls into begin there.
+// TruncateStart removes the epochs that end at or before start, and moves the start offset of the
+// epoch that contains start up to it.
 func (e *Cache) TruncateStart(start record.Offset) {
 	e.before = e.At(start-1) + 1
 	first := 0
@@ -79,9 +81,10 @@ func (e *Cache) TruncateStart(start record.Offset) {
 	}
 }
 
-// EndOf returns the largest known epoch ≤ epoch and the offset where it ends, as OffsetForLeaderEpoch answers: the
-// start of the next epoch, or the log's end for the newest. Below the first known epoch it returns the epoch itself and
-// the first start; (-1, -1) when nothing is known, or epoch is beyond the newest.
+// EndOf returns the largest known epoch ≤ epoch and its end offset, as in an OffsetForLeaderEpoch
+// response. The end offset is the start of the next epoch, or the log end offset for the latest.
+// For an epoch below the first known one, it returns that epoch and the first start offset. It
+// returns (-1, -1) if the cache is empty or epoch is beyond the latest.
 func (e *History) EndOf(epoch record.LeaderEpoch, logEnd record.Offset) (record.LeaderEpoch, record.Offset) {
 	if len(e.entries) == 0 || epoch > e.Latest() || epoch < 0 {
 		return -1, -1
@@ -102,10 +105,14 @@ func (e *History) EndOf(epoch record.LeaderEpoch, logEnd record.Offset) (record.
 	return e.entries[next-1].Epoch, e.entries[next].Start
 }
 
-// EndForFollower is EndOf for a replica that still has the record before our log's start, and whose history must be ours up to
-// there: it tells of the epoch that wrote that record, or, to a replica that can't have it of that epoch, of an end before it. The
-// replica then finds that it lacks what our log begins with, and starts anew there. Kafka takes what lies below the start for
-// common, and with it the producers of another history. So do we where the epoch is not known: our log was itself begun there.
+// EndForFollower is EndOf for a follower that still has the record just before this log's start,
+// and whose history must match up to there. It returns the epoch that wrote that record or, if the
+// follower cannot have the record in that epoch, an end offset before it. The follower then finds
+// that it ends below this log's start and restarts its log there.
+//
+// Kafka assumes that everything below the start is common history, and so keeps producer state from
+// a divergent one. EndForFollower assumes the same only if that epoch is unknown because this log
+// was itself restarted there.
 func (e *History) EndForFollower(
 	epoch record.LeaderEpoch, logStart, logEnd record.Offset,
 ) (record.LeaderEpoch, record.Offset) {
@@ -138,7 +145,8 @@ func (e *Cache) RestoreBefore(epoch record.LeaderEpoch) { e.before = epoch + 1 }
 // Clone returns a copy that later changes do not affect.
 func (e *Cache) Clone() History { return History{slices.Clone(e.entries), e.before} }
 
-// Fingerprint tells whether leader epochs have changed: they only grow at one end and go away at either.
+// Fingerprint summarizes the cache for change detection. A summary suffices because entries are
+// only appended at the end or removed from either end.
 type Fingerprint struct {
 	count       int
 	first, last Entry

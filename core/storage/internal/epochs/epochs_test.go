@@ -108,7 +108,8 @@ func TestTheEpochOfAnOffset(t *testing.T) {
 	}
 }
 
-// A follower's history must be the leader's up to its log start, of which the leader remembers one epoch more.
+// A follower's history must match the leader's up to the leader's log start, so the leader
+// remembers the epoch just before it.
 func TestTheEndOfAnEpochForAFollower(t *testing.T) {
 	const start, end = 15, 30
 	known := newCache(2, 5, 4, 10, 6, 15, 8, 20)

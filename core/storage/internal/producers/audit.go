@@ -5,7 +5,7 @@ import (
 	"barnabas/core/record"
 )
 
-// Audit looks whether a search for aborted transactions finds all of them, wherever it may end: see abortedIn.
+// Audit checks the invariant that lets AbortedIn stop early without missing an aborted transaction.
 func (t *Transactions) Audit(a *assert.Audit, log string) {
 	first := record.Offset(-1)
 	for _, at := range t.open.All {

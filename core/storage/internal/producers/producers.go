@@ -12,7 +12,8 @@ import (
 	"barnabas/core/record"
 )
 
-// maxWindowBatches is how many batches of a producer are remembered: as many as a client keeps in flight (KIP-98).
+// maxWindowBatches is the number of batches kept per producer for duplicate detection. It equals
+// the client's limit on in-flight requests (KIP-98).
 const maxWindowBatches = 5
 
 // Batch is the part of an appended batch that producer state depends on.
@@ -47,7 +48,7 @@ func newProducer(epoch int16) *Producer {
 	return &Producer{Epoch: epoch, CoordinatorEpoch: -1, MarkerTimestamp: record.NoTimestamp}
 }
 
-// LastBatch returns its newest batch, if one is known.
+// LastBatch returns the producer's newest batch, if one is known.
 func (p *Producer) LastBatch() (b RecentBatch, ok bool) {
 	if n := len(p.Window); n > 0 {
 		return p.Window[n-1], true
@@ -64,33 +65,36 @@ type State struct {
 	expected ordered.Map[int64, expectedSequence] // by epochKey, for producers that are not in byID
 }
 
-// expectedSequence is the lowest sequence with which an unknown producer has tried to begin a transaction.
-// It exists only in the memory of the leader that saw the attempt.
+// expectedSequence is the lowest sequence with which an unknown producer has tried to begin a
+// transaction. It exists only in the memory of the leader that saw the attempt.
 type expectedSequence struct {
 	sequence  int32
-	firstSeen int64 // when expire first saw it, or 0
+	firstSeen int64 // when Expire first saw it, or 0
 }
 
-// epochKey is distinct for each epoch of the first 2^48 producer ids.
+// epochKey is distinct for each epoch of the first 2^48 producer IDs.
 func epochKey(producer int64, epoch int16) int64 { return producer<<16 | int64(uint16(epoch)) }
 
-// Len returns how many producers are remembered.
+// Len returns the number of known producers.
 func (p *State) Len() int { return p.byID.Len() }
 
-// Duplicate is what a batch turned out to repeat.
+// Duplicate describes the original of a duplicate batch.
 type Duplicate struct {
-	Base, End record.Offset // of the batch it repeats
-	Timestamp int64         // the greatest of that
+	Base, End record.Offset // offsets of the original batch
+	Timestamp int64         // max timestamp of the original batch
 }
 
-// Check decides whether a batch of an idempotent producer may be appended. It returns the batch it repeats, if any.
-// Errors: INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER; INVALID_TXN_STATE for a plain batch within a transaction.
+// Check validates a batch of an idempotent producer. If the batch is a duplicate, Check returns the
+// original. Errors: INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER, or INVALID_TXN_STATE for
+// a non-transactional batch during a transaction.
 //
-// Of a producer that nothing is remembered of, any first sequence is taken, as in Kafka: memory rightly goes away, and a producer that
-// is alive would be refused for ever. The price is a gap that nobody notices. If a producer sends two batches at once, and the first is
-// refused because this broker did not lead yet, the second may be taken as the first ever seen. The first then gets
-// OUT_OF_ORDER_SEQUENCE_NUMBER each time it is sent again. Nothing that was acknowledged is lost. Java's client takes a new epoch then,
-// and its records arrive after later ones (KIP-360). Within transactions, ExpectSequence closes the gap.
+// As in Kafka, an unknown producer may start at any sequence. Producer state legitimately expires,
+// and a live producer would otherwise be rejected forever. The cost is an undetected gap: if a
+// producer has two batches in flight and the first is rejected because this broker is not yet the
+// leader, the second may be accepted as its first. Every retry of the first then gets
+// OUT_OF_ORDER_SEQUENCE_NUMBER. No acknowledged record is lost. The Java client bumps its epoch,
+// and those records arrive after later ones (KIP-360). For transactions, ExpectSequence closes the
+// gap.
 func (p *State) Check(h *record.Header) (*Duplicate, error) {
 	if duplicate, err := p.checkSequence(h); duplicate != nil || err != nil {
 		return duplicate, err
@@ -102,7 +106,7 @@ func (p *State) Check(h *record.Header) (*Duplicate, error) {
 	return nil, nil
 }
 
-// checkSequence is the part of check that concerns the epoch and the sequence.
+// checkSequence is the part of Check that validates the producer epoch and the sequence.
 func (p *State) checkSequence(h *record.Header) (*Duplicate, error) {
 	known, ok := p.byID.Get(h.ProducerID)
 	if !ok {
@@ -110,13 +114,14 @@ func (p *State) checkSequence(h *record.Header) (*Duplicate, error) {
 			return nil, fmt.Errorf("%w: the transaction of producer %d begins with sequence %d, want %d",
 				protocol.ErrOutOfOrderSequenceNumber, h.ProducerID, h.BaseSequence, f.sequence)
 		}
-		return nil, nil // no memory: expired, or the log start moved; any sequence is taken
+		return nil, nil // unknown producer (expired, or below the log start offset): accept any sequence
 	}
 	if h.ProducerEpoch < known.Epoch {
 		return nil, fmt.Errorf("%w: epoch %d of producer %d, its newest is %d",
 			protocol.ErrInvalidProducerEpoch, h.ProducerEpoch, h.ProducerID, known.Epoch)
 	}
-	if h.BaseSequence == -1 && h.Attributes.IsTransactional() { // a coordinator wrote it for the producer, and does not number what it writes
+	// a coordinator wrote the batch on the producer's behalf, without a sequence
+	if h.BaseSequence == -1 && h.Attributes.IsTransactional() {
 		return nil, nil
 	}
 	if h.ProducerEpoch > known.Epoch || len(known.Window) == 0 {
@@ -145,7 +150,7 @@ func (p *State) checkSequence(h *record.Header) (*Duplicate, error) {
 	return nil, nil
 }
 
-// Apply remembers an appended batch. Followers and redo only note, they never check.
+// Apply records an appended batch. Followers and replay call it without Check.
 func (p *State) Apply(b Batch) {
 	if b.ProducerID == record.NoProducer {
 		return
@@ -165,7 +170,7 @@ func (p *State) Apply(b Batch) {
 		known.completed++
 		return
 	}
-	if b.Sequence < 0 { // see check
+	if b.Sequence < 0 { // see checkSequence
 		known.MarkerTimestamp = max(known.MarkerTimestamp, b.MaxTimestamp)
 		return
 	}
@@ -184,17 +189,17 @@ func (p *State) Apply(b Batch) {
 	})
 }
 
-// Description is what a log remembers of a producer, as clients are told.
+// Description is a producer's state as reported by DescribeProducers.
 type Description struct {
 	ID            int64
 	Epoch         int16
-	LastSequence  int32         // of the last record it appended, or -1
-	LastTimestamp int64         // the greatest in its last batch, or that of a later marker
-	Coordinator   int32         // the epoch of the coordinator that ended its last transaction, or -1
-	OpenSince     record.Offset // where its open transaction begins, or -1
+	LastSequence  int32         // sequence of its last record, or -1
+	LastTimestamp int64         // max timestamp of its last batch, or of a later marker
+	Coordinator   int32         // epoch of the coordinator that ended its last transaction, or -1
+	OpenSince     record.Offset // first offset of its open transaction, or -1
 }
 
-// Clone returns a copy that shares nothing.
+// Clone returns a deep copy.
 func (p *State) Clone() State {
 	c := State{Txns: p.Txns.clone()}
 	for id, known := range p.byID.All {
@@ -205,7 +210,8 @@ func (p *State) Clone() State {
 	return c
 }
 
-// Truncate forgets what was remembered of batches that end beyond the offset, and producers of whom nothing is left.
+// Truncate removes the batches that end beyond the offset, and the producers that have no state
+// left.
 func (p *State) Truncate(end record.Offset) {
 	p.Txns.truncate(end)
 	p.removeIf(func(_ int64, known *Producer) bool {
@@ -218,8 +224,9 @@ func (p *State) Truncate(end record.Offset) {
 	})
 }
 
-// Expire forgets producers whose newest batch or marker is more than so many milliseconds old, and returns how many those are. A batch
-// without a timestamp is as old as the first call that saw it. Who has a transaction open is not forgotten.
+// Expire removes the producers whose newest batch or marker is older than the given number of
+// milliseconds, and returns their number. A batch without a timestamp ages from the first call that
+// saw it. Producers with an open transaction never expire.
 func (p *State) Expire(now, age int64) int {
 	for _, key := range slices.Clone(p.expected.Keys()) {
 		f := p.expected.At(key)
@@ -257,8 +264,8 @@ func (p *State) removeIf(shouldRemove func(int64, *Producer) bool) int {
 	return len(gone)
 }
 
-// ExpectSequence notes that an unknown producer begins its transaction at this sequence or below, so
-// that a later batch cannot overtake a first one that is rejected and retried.
+// ExpectSequence records that an unknown producer starts its transaction at or below this sequence,
+// so that a later batch cannot overtake a first batch that is rejected and retried.
 func (p *State) ExpectSequence(producer int64, epoch int16, sequence int32) {
 	if _, known := p.byID.Get(producer); known {
 		return
@@ -269,10 +276,12 @@ func (p *State) ExpectSequence(producer int64, epoch int16, sequence int32) {
 	}
 }
 
-// CheckMarker says whether a transaction of the producer may be ended in the log. Nothing is changed.
+// CheckMarker validates a transaction marker for the producer without changing any state.
 //
-// Errors: INVALID_PRODUCER_EPOCH, if the producer has written in a later epoch; TRANSACTION_COORDINATOR_FENCED, if a later coordinator has
-// ended one. Under transaction.version 2 each end has an epoch of its own, so a marker that comes late can't end the next transaction.
+// It returns INVALID_PRODUCER_EPOCH if the producer has written in a later epoch, and
+// TRANSACTION_COORDINATOR_FENCED if a later coordinator has written a marker. Under
+// transaction.version 2 every marker bumps the epoch, so a delayed marker cannot end the next
+// transaction.
 func (p *State) CheckMarker(producer int64, epoch int16, coordinator int32, version int16) error {
 	known, ok := p.byID.Get(producer)
 	if !ok {
@@ -291,10 +300,12 @@ func (p *State) CheckMarker(producer int64, epoch int16, coordinator int32, vers
 	return nil
 }
 
-// epochBumpSince is the transaction.version from which on each end of a transaction has a new epoch.
+// epochBumpSince is the first transaction.version in which every transaction ends with an epoch
+// bump.
 const epochBumpSince = 2
 
-// CompletedTransactions returns a number that is another one after a transaction of the producer has ended in the log.
+// CompletedTransactions returns a value that changes whenever one of the producer's transactions
+// completes in the log.
 func (p *State) CompletedTransactions(producer int64) int {
 	if known, ok := p.byID.Get(producer); ok {
 		return known.completed
@@ -302,7 +313,7 @@ func (p *State) CompletedTransactions(producer int64) int {
 	return 0
 }
 
-// Active yields the producers that are remembered, in the order of their ids.
+// Active yields the known producers in ID order.
 func (p *State) Active(yield func(Description) bool) {
 	for id, known := range p.byID.All {
 		last, _ := known.LastBatch()
@@ -315,8 +326,9 @@ func (p *State) Active(yield func(Description) bool) {
 	}
 }
 
-// InTransaction says whether the producer has a transaction open here in that epoch. One of an older epoch has been decided, and its marker is on its
-// way: what the producer writes in a later epoch belongs to the next one.
+// InTransaction reports whether the producer has an open transaction in that epoch. An open
+// transaction of an older epoch is already decided and only awaits its marker. Writes in a later
+// epoch belong to the next transaction.
 func (p *State) InTransaction(producer int64, epoch int16) bool {
 	_, open := p.Txns.open.Get(producer)
 	known, ok := p.byID.Get(producer)
@@ -326,7 +338,8 @@ func (p *State) InTransaction(producer int64, epoch int16) bool {
 	return open && ok && known.Epoch == epoch
 }
 
-// LastOffsets returns the last offset that each producer has in the log, as far as those lie below the end.
+// LastOffsets returns each producer's last offset, for the producers whose last offset is below
+// end.
 func (p *State) LastOffsets(end record.Offset) map[int64]record.Offset {
 	offsets := make(map[int64]record.Offset)
 	for id, known := range p.byID.All {

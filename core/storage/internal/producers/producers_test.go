@@ -41,7 +41,7 @@ func TestTheWindowOfAProducer(t *testing.T) {
 		name   string
 		known  []sentBatch
 		next   sentBatch
-		repeat record.Offset // base of the batch it repeats, or -1
+		repeat record.Offset // base offset of the batch that it duplicates, or -1
 		err    error
 	}{
 		{"an unknown producer begins anywhere", nil, sentBatch{0, 42, 3}, -1, nil},
@@ -99,7 +99,7 @@ func TestPlainBatchDuringTransaction(t *testing.T) {
 	}
 }
 
-// An idempotent producer whose records have no timestamps is remembered as long as any other.
+// An idempotent producer whose records have no timestamps expires no sooner than any other.
 func TestAProducerWithoutTimestampsIsNotForgottenAtOnce(t *testing.T) {
 	b := Batch{ProducerID: 7, End: 1, MaxTimestamp: record.NoTimestamp}
 	p := &State{}

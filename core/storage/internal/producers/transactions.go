@@ -10,24 +10,27 @@ import (
 	"barnabas/core/storage/segment"
 )
 
-// Transactions is what a log remembers of its producers' transactions, as of some offset. A transaction begins with a producer's first
-// transactional batch, and ends with a marker. Consumers of committed records read up to the first offset whose transaction is open, and
-// are told which of those before were aborted.
+// Transactions is the state of a log's transactions at some offset. A transaction begins with a
+// producer's first transactional batch and ends with a marker. read_committed consumers read up to
+// the first offset of the earliest open transaction, and receive the list of aborted transactions
+// before it.
 type Transactions struct {
-	open          ordered.Map[int64, record.Offset] // by producer: where its open transaction begins
-	firstOpen     record.Offset                     // the least of these, if there is one
-	unreplicated  []completedTxn                    // ascending: those whose markers may be above the high watermark
-	aborted       []segment.Aborted                 // ascending by their markers
-	lastCommitEnd record.Offset                     // the end of the newest marker that committed something
+	open      ordered.Map[int64, record.Offset] // first offset of each producer's open transaction
+	firstOpen record.Offset                     // the minimum of open, if it is not empty
+	// completed transactions whose markers may be above the high watermark, in order
+	unreplicated  []completedTxn
+	aborted       []segment.Aborted // in order of marker offset
+	lastCommitEnd record.Offset     // end offset of the latest marker that committed records
 }
 
-// completedTxn is a transaction that has its marker.
+// completedTxn is a transaction whose marker is in the log.
 type completedTxn struct{ first, marker record.Offset }
 
-// AbortMarker is an attribute of rows alone: the marker aborts its transaction. Kafka uses the lower seven bits.
+// AbortMarker is an attribute bit that marks an abort marker. It appears only in Batch, never in a
+// record batch. Kafka uses the lower seven bits.
 const AbortMarker record.Attributes = 1 << 14
 
-// apply takes account of a batch that was appended.
+// apply updates the state for an appended batch.
 func (t *Transactions) apply(b Batch) {
 	if !b.Attributes.IsTransactional() {
 		return
@@ -77,7 +80,8 @@ func (t *Transactions) end(producer int64) {
 	}
 }
 
-// AdvanceHighWatermark forgets which transactions ended below the high watermark: their markers are committed.
+// AdvanceHighWatermark drops the completed transactions whose markers are below the high watermark,
+// and so are replicated.
 func (t *Transactions) AdvanceHighWatermark(highWatermark record.Offset) {
 	n := 0
 	for n < len(t.unreplicated) && t.unreplicated[n].marker < highWatermark {
@@ -86,7 +90,8 @@ func (t *Transactions) AdvanceHighWatermark(highWatermark record.Offset) {
 	t.unreplicated = t.unreplicated[n:]
 }
 
-// LastStableOffset returns up to where every transaction has ended below the high watermark: the last stable offset.
+// LastStableOffset returns the last stable offset: every transaction that starts before it has its
+// marker below the high watermark.
 func (t *Transactions) LastStableOffset(highWatermark record.Offset) record.Offset {
 	end := highWatermark
 	if mutant.On(mutant.OpenTransactionsShown) {
@@ -101,7 +106,7 @@ func (t *Transactions) LastStableOffset(highWatermark record.Offset) record.Offs
 	return end
 }
 
-// AbortedIn returns the aborted transactions that have records from one offset on and below another.
+// AbortedIn returns the aborted transactions that have records in the given half-open offset range.
 func (t *Transactions) AbortedIn(from, end record.Offset) (all []segment.Aborted) {
 	i := sort.Search(len(t.aborted), func(i int) bool { return t.aborted[i].Marker >= from })
 	for ; i < len(t.aborted); i++ {
@@ -109,13 +114,14 @@ func (t *Transactions) AbortedIn(from, end record.Offset) (all []segment.Aborted
 			all = append(all, t.aborted[i])
 		}
 		if t.aborted[i].Stable >= end {
-			break // every transaction that ended later began there or beyond
+			break // every transaction that ended later started at or after the end of the range
 		}
 	}
 	return all
 }
 
-// truncate takes back what was noted from the offset on. Requires: no marker that committed something stands there, see Truncate.
+// truncate undoes the changes at and after the offset. No commit marker with records may be in that
+// range; see Truncate.
 func (t *Transactions) truncate(end record.Offset) {
 	var gone []int64
 	for id, first := range t.open.All {
@@ -138,13 +144,13 @@ func (t *Transactions) truncate(end record.Offset) {
 	}
 }
 
-// AdvanceStart forgets the aborted transactions whose records are all below the log's start.
+// AdvanceStart drops the aborted transactions that are entirely below the log start offset.
 func (t *Transactions) AdvanceStart(start record.Offset) {
 	n := sort.Search(len(t.aborted), func(i int) bool { return t.aborted[i].Marker >= start })
 	t.aborted = t.aborted[n:]
 }
 
-// clone returns a copy that shares nothing that changes.
+// clone returns a copy that shares no mutable state.
 func (t *Transactions) clone() Transactions {
 	c := Transactions{
 		firstOpen: t.firstOpen, unreplicated: slices.Clone(t.unreplicated),
@@ -156,12 +162,12 @@ func (t *Transactions) clone() Transactions {
 	return c
 }
 
-// InUse says whether the log has had transactions that still matter.
+// InUse reports whether there is any transaction state to keep.
 func (t *Transactions) InUse() bool {
 	return t.open.Len() > 0 || len(t.aborted) > 0 || t.lastCommitEnd > 0
 }
 
-// FirstOffset returns where the producer's open transaction begins, or -1.
+// FirstOffset returns the first offset of the producer's open transaction, or -1.
 func (t *Transactions) FirstOffset(producer int64) record.Offset {
 	if first, ok := t.open.Get(producer); ok {
 		return first
@@ -169,7 +175,8 @@ func (t *Transactions) FirstOffset(producer int64) record.Offset {
 	return -1
 }
 
-// RemoveAborted takes aborted transactions off the list, by their markers, ascending. Others may have the present list.
+// RemoveAborted removes the aborted transactions with the given marker offsets, which must be
+// ascending. It builds a new list, because the current one may be shared.
 func (t *Transactions) RemoveAborted(markers []record.Offset) {
 	if len(markers) == 0 {
 		return
@@ -183,10 +190,12 @@ func (t *Transactions) RemoveAborted(markers []record.Offset) {
 // Open yields the producers that have an open transaction, with its first offset.
 func (t *Transactions) Open(yield func(producer int64, first record.Offset) bool) { t.open.All(yield) }
 
-// Aborted returns all aborted transactions, ordered by marker offset. The caller must not change them.
+// Aborted returns all aborted transactions, ordered by marker offset. The caller must not change
+// them.
 func (t *Transactions) Aborted() []segment.Aborted { return t.aborted }
 
-// RestoreAborted appends an aborted transaction that was read from one of Kafka's transaction indexes.
+// RestoreAborted appends an aborted transaction that was read from one of Kafka's transaction
+// indexes.
 func (t *Transactions) RestoreAborted(a segment.Aborted) { t.aborted = append(t.aborted, a) }
 
 // LastCommitEnd returns the offset after the newest commit marker, or 0.

@@ -11,10 +11,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// txnSpan is a transaction as one reads it off a list of rows.
+// txnSpan is a transaction derived from a list of batches.
 type txnSpan struct {
 	producer      int64
-	first, marker record.Offset // -1: it is open
+	first, marker record.Offset // marker is -1 while the transaction is open
 	aborted       bool
 }
 
@@ -32,7 +32,7 @@ func txnSpans(rows []Batch) (all []txnSpan) {
 	return all
 }
 
-// Whatever is appended and cut, a log knows of its transactions what its batches say.
+// After any appends and truncations, the transaction state matches what the batches imply.
 func TestTransactionsAreThoseOfTheBatches(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var rows []Batch
