@@ -166,18 +166,18 @@ func (l *Log) importIndex(t *task.Task, s *logSegment) error {
 		}
 		if parts[i] = p; err != nil {
 			s.index, s.indexSums = nil, indexSums{}
-			return nil //nolint:nilerr // it is derived
+			return nil //nolint:nilerr // indexes are derived data and are rebuilt
 		}
 	}
 	x, err := segment.ParseKafkaIndex(s.base, l.config.IndexIntervalBytes, parts[0], parts[1])
 	s.index, s.indexSums = nil, indexSums{}
 	if err != nil {
-		return nil //nolint:nilerr // it is derived
+		return nil //nolint:nilerr // indexes are derived data and are rebuilt
 	}
 	if s.index = &x; s.sealed {
 		if err := x.CheckBounds(s.end, s.size); err != nil {
 			s.index = nil
-			return nil //nolint:nilerr // it is derived
+			return nil //nolint:nilerr // indexes are derived data and are rebuilt
 		}
 		s.indexSums = indexSumsOf(&x)
 	}

@@ -148,7 +148,7 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 					for got == nil {
 						x := &Slice{}
 						err := l.Read(x, h.BaseOffset, h.EndOffset(), 1<<20, true)
-						if err == ErrNotInMemory { //nolint:errorlint // it is returned as it is
+						if err == ErrNotInMemory { //nolint:errorlint // never wrapped
 							_, err = l.Load(h.BaseOffset).Wait(s)
 						} else if err == nil {
 							got = slices.Concat(x.Parts...)

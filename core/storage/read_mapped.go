@@ -29,12 +29,12 @@ func (sc *scanner) mapRange(t *task.Task, r *cachedRange, offset record.Offset, 
 	}
 	file, err := d.files.acquire(t, l.path(s), env.OpenExisting)
 	if err != nil {
-		return false, nil //nolint:nilerr // the scanner reads the file next, and reports what is wrong with it
+		return false, nil //nolint:nilerr // the scanner reads the file next and reports the error
 	}
 	v, err := file.View(int64(sc.position), int(end-sc.position), verifyBatches).Wait(t)
 	d.files.release(file)
 	if err != nil {
-		return false, nil //nolint:nilerr // the scanner reads the file next, and reports what is wrong with it
+		return false, nil //nolint:nilerr // the scanner reads the file next and reports the error
 	}
 	if l.version != sc.version || d.logs.At(l.Number) != l {
 		v.Release()

@@ -83,7 +83,7 @@ func (l *Log) readIndex(t *task.Task, s *logSegment) (x *segment.Index, ok bool,
 	}
 	parsed, err := segment.ParseIndex(s.base, l.config.IndexIntervalBytes, parts[0], parts[1])
 	if err != nil || indexSumsOf(&parsed) != s.indexSums {
-		return nil, false, nil //nolint:nilerr // it is built anew
+		return nil, false, nil //nolint:nilerr // the index is rebuilt
 	}
 	return &parsed, true, nil
 }
